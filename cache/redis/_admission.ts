@@ -133,8 +133,8 @@ export class Admission {
   #diskFault(): string | undefined {
     if (this.folderFault !== "") return `MISCONF ${this.folderFault}`;
     if (this.saveFailed !== "" && this.engine.config.yes("stop-writes-on-bgsave-error")) {
-      return `MISCONF Errors writing snapshots to disk: ${this.saveFailed}. Commands that may modify the data set ` +
-        "are disabled until one succeeds (stop-writes-on-bgsave-error).";
+      return `MISCONF Errors writing snapshots to disk: ${this.saveFailed}. Writes are refused ` +
+        "until a snapshot succeeds (stop-writes-on-bgsave-error).";
     }
     return this.sinkFault === "" ? undefined : `MISCONF ${this.sinkFault}`;
   }

@@ -96,12 +96,12 @@ export class Output {
     if (client.out.startsWith("-")) {
       this.engine.log(
         "warning",
-        `== CRITICAL == This primary is sending an error to its replica: ${reply}`,
+        `An error goes to a replica, which may now differ: ${reply}`,
       );
     }
     this.engine.log(
       "warning",
-      `Replica generated a reply to command '${client.lastCommand}', disconnecting it: ${reply}`,
+      `Dropping a replica that answered '${client.lastCommand}': ${reply}`,
     );
     client.out = "";
     client.closing = true;

@@ -44,6 +44,9 @@ const PLAIN = /^(?!\d?[a-z]: |.* (?:\||;|->) )[a-z]/;
 /** A step on another connection, or one that only reads. */
 const OUT_OF_TURN = /^\d?[a-z]: |^\.\.\./;
 
+/** The advice that follows an error's message. Ours is in our own words, so it is not compared. */
+const ADVICE = /(?<=\w\. |of XREADGROUP: |be zero: |already authenticated, )\S.*/;
+
 /** Whether events are read after a step. One that Redis does not have shows at the next such step. */
 function hasEvents(input: string, expected: string | undefined): boolean {
   return expected === undefined || ENDS_WITH_EVENT.test(expected) ||
@@ -70,7 +73,7 @@ function toRanges(items: string[]): string[] {
 
 function toJson(reply: unknown): string {
   const text = JSON.stringify(reply, (_, value) => {
-    if (value instanceof RespErrorReply) return { error: value.message };
+    if (value instanceof RespErrorReply) return { error: value.message.replace(ADVICE, "…") };
     if (value instanceof RespPush) return { push: value.items };
     if (value instanceof Map) return { map: [...value].flat() };
     if (value instanceof Set) return { set: [...value] };

@@ -219,7 +219,7 @@ jemalloc-bg-thread yes
     const lines = (await Deno.readTextFile(`${dir}/redis.log`)).trim().split("\n");
     assertEquals(lines.length, 3);
     assertStringIncludes(lines[2]!, `${Deno.pid}:M `);
-    assertStringIncludes(lines[2]!, "* DB saved on disk");
+    assertStringIncludes(lines[2]!, "* The snapshot is saved");
     await assertRejects(() => Deno.stat(`${dir}/redis.pid`), Deno.errors.NotFound);
   });
 });

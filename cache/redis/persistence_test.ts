@@ -405,8 +405,8 @@ Deno.test("commands of the append-only file that fail at the start are logged", 
     aof,
     log: (entry) => logged.push(entry.message),
   });
-  assertEquals(logged.filter((line) => line.includes("CRITICAL")), [
-    "== CRITICAL == 'incr' of the append-only file failed 2 time(s)",
+  assertEquals(logged.filter((line) => line.includes("may be incomplete")), [
+    "The data may be incomplete: 'incr' of the append-only file failed 2 time(s)",
   ]);
 });
 

@@ -6,19 +6,23 @@ import { Escaper, MARKUP } from "./_escaper.ts";
 import { MESSAGE_FUNCTIONS } from "./_message_functions.ts";
 import { type Message, webhookBody } from "./notice.ts";
 
-/** The names are Alertmanager's, since people's templates call and redefine them. */
+/**
+ * The names are Alertmanager's, since people's templates call and redefine them. So is the tag that
+ * begins a subject, such as `[FIRING:2]`, which mail filters look for.
+ */
 const DEFINITIONS = `
 {{ define "__alertmanager" }}Alertmanager{{ end }}
 {{ define "__alertmanagerURL" }}{{ .ExternalURL }}/#/alerts?receiver={{ urlquery .Receiver }}{{ end }}
-{{ define "__subject" }}[{{ toUpper .Status }}{{ with .Alerts.Firing }}:{{ len . }}{{ end }}] {{ join " " .GroupLabels.Values }} {{
-  with .CommonLabels.Remove .GroupLabels.Names }}({{ join " " .Values }}){{ end }}{{ end }}
-{{ define "__pairs" }}{{ range .SortedPairs }}{{ printf " - %s = %s\\n" .Name .Value }}{{ end }}{{ end }}
-{{ define "__text_alert_list" }}{{ range . }}Labels:\n{{ template "__pairs" .Labels -}}
-  Annotations:\n{{ template "__pairs" .Annotations }}Source: {{ .GeneratorURL }}\n{{ end }}{{ end }}
-{{ define "__items" }}{{ range .SortedPairs }}{{ printf "  - %s = %s\\n" .Name .Value }}{{ end }}{{ end }}
-{{ define "__text_alert_list_markdown" }}{{ range . }}\nLabels:\n{{ template "__items" .Labels }}
-Annotations:\n{{ template "__items" .Annotations }}\nSource: {{ .GeneratorURL }}\n{{ end }}\n{{ end }}
-{{ define "slack.default.fallback" }}{{ template "slack.default.title" . }} | {{ template "slack.default.titlelink" . }}{{ end }}
+{{ define "__tag" }}{{ with .Alerts.Firing }}[FIRING:{{ len . }}]{{ else }}[RESOLVED]{{ end }}{{ end }}
+{{ define "__subject" }}{{ template "__tag" . }} {{ join ", " .CommonLabels.Values }}{{ end }}
+{{ define "__labels" }}{{ range .Labels.SortedPairs }} {{ .Name }}={{ .Value }}{{ end }}{{ end }}
+{{ define "__text_alert_list" }}{{ range . -}}
+  Alert{{ template "__labels" . }}\n{{ range .Annotations.SortedPairs }}  {{ .Name }}: {{ .Value }}\n{{ end }}
+  {{- with .GeneratorURL }}  {{ . }}\n{{ end }}{{ end }}{{ end }}
+{{ define "__text_alert_list_markdown" }}{{ range . -}}
+  -{{ template "__labels" . }}\n{{ range .Annotations.SortedPairs }}  - {{ .Name }}: {{ .Value }}\n{{ end }}
+  {{- with .GeneratorURL }}  - [Graph]({{ . }})\n{{ end }}{{ end }}{{ end }}
+{{ define "slack.default.fallback" }}{{ template "slack.default.title" . }}{{ end }}
 {{ define "slack.default.color" }}{{ if .Alerts.Firing }}danger{{ else }}good{{ end }}{{ end }}
 {{ define "email.default.text" }}{{ with .Alerts.Firing }}Firing\n\n{{ template "__text_alert_list" . }}\n{{ end }}
   {{- with .Alerts.Resolved }}Resolved\n\n{{ template "__text_alert_list" . }}{{ end }}{{ end }}

@@ -257,7 +257,7 @@ Deno.test("Mail goes by STARTTLS or TLS with a login, and not to a server that i
     assertEquals(smtp.commands.slice(0, 4), commands);
     if (failure) assertMatch(it.logs[0], failure);
     else {
-      assertEquals(smtp.mails[0].Subject, "[FIRING:1] A (b)");
+      assertEquals(smtp.mails[0].Subject, "[FIRING:1] A, b");
       assertStringIncludes(smtp.mails[0]["text/plain"], " - summary = It is down\n");
     }
   }

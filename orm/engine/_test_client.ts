@@ -12,6 +12,15 @@ const TYPE_NAMES = new Map(
 const ERROR_FIELDS = { D: "DETAIL", H: "HINT", n: "CONSTRAINT", c: "COLUMN" };
 const SETTINGS = { TimeZone: "UTC", DateStyle: "ISO, MDY" };
 
+const SENTENCE = /[.?]$|^Valid options /;
+/** The details that drivers and applications take apart, and our own advice on versions. */
+const KEPT_SENTENCE = /^(?:Key \(|Key is|Failing row |Partition key of )|--pg-version/;
+
+/** Hides the words of a hint or a detail that is written for people, since ours are our own. */
+export function maskedSentence(text: string): string {
+  return SENTENCE.test(text) && !KEPT_SENTENCE.test(text) ? "…" : text;
+}
+
 function integer(value: number, sizeBytes: number): Buffer {
   const bytes = Buffer.alloc(sizeBytes);
   bytes.writeIntBE(value, 0, sizeBytes);
@@ -75,7 +84,7 @@ function readRow(body: Buffer, columns: Column[]): string {
 function readReport(body: Buffer, sql = ""): string {
   const fields = new Map(body.toString().split("\0").map((field) => [field[0], field.slice(1)]));
   const more = Object.entries(ERROR_FIELDS).filter(([code]) => fields.has(code))
-    .map(([code, name]) => ` ${name}: ${fields.get(code)}`);
+    .map(([code, name]) => ` ${name}: ${maskedSentence(fields.get(code)!)}`);
   if (sql.endsWith("-- fields")) more.push(` IN: ${[..."Rstd"].map((code) => fields.get(code))}`);
   if (sql.endsWith("-- inner")) {
     const inner = { P: "AT", q: "QUERY", p: "QUERY AT", W: "CONTEXT" };

@@ -18,7 +18,7 @@ import { LocalSession } from "./local_session.ts";
 import { checkLimit, POLICY } from "./options.ts";
 import { dropTemporary } from "./session/backend.ts";
 import { Cluster } from "./session/cluster.ts";
-import { logIn, refuseDoubledNames } from "./session/login.ts";
+import { logIn, refuseDoubledRole } from "./session/login.ts";
 import { SqlError } from "./sql_error.ts";
 import type { AttachOptions, HostFunction, TableSource } from "./table_source.ts";
 import { LocalSocket } from "./wire/local_socket.ts";
@@ -223,7 +223,7 @@ export class Engine implements AsyncDisposable {
     }
     const engine = Engine.#of(cluster);
     try {
-      if (path !== undefined) refuseDoubledNames(cluster.first);
+      if (path !== undefined) refuseDoubledRole(cluster.first);
       for (const [signature, body] of cluster.functions) {
         await engine.createFunction(signature, body);
       }

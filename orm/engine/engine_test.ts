@@ -219,7 +219,7 @@ Deno.test("a folder does not open under a name that would double a role or a dat
     await assertRejects(
       () => Engine.open(path, { database: "shop" }),
       Error,
-      'the database "shop"',
+      'database "shop" already exists',
     );
 
     await using renamed = await Engine.open(path, { user: "owner" });

@@ -66,7 +66,8 @@ const upsert: MakeChange = (db, model, random, t) => {
       if (!updates || (where !== undefined && !where.of(old))) continue;
       if (old.deletedAt !== null && !("deletedAt" in overrides)) continue;
     }
-    rows.push(old ? model.updated(t, old, { [copied]: row[copied], ...overrides }) : row);
+    const changed = { [copied]: row[copied], ...overrides, hooked: clock.tick };
+    rows.push(old ? model.updated(t, old, changed) : row);
     model.replace(t, [...model.all(t).filter((other) => other !== old), rows.at(-1)!]);
   }
   const set = { [copied]: excluded(columnOf(t, copied)), ...overrides };

@@ -211,7 +211,7 @@ function checkFirstArgument(name: string, allows: boolean, table: CommandTable):
 
 function afterWildcard(kind: string, items: string): AclError {
   return new AclError(
-    `Adding a pattern after the * pattern (or the 'all${kind}' flag) is not valid and does not have any ` +
-      `effect. Try 'reset${kind}' to start with an empty list of ${items}`,
+    `Adding a pattern after the * pattern (or the 'all${kind}' flag) is not valid and does ` +
+      `not have any effect. Put 'reset${kind}' first to allow only some ${items}`,
   );
 }

@@ -29,11 +29,11 @@ export function applyClaim(context: ClusterContext, node: ClusterNode, claim: Cl
   if (isSibling || config.yes("cluster-allow-replica-migration")) {
     context.log(
       "notice",
-      `Configuration change detected. Reconfiguring myself as a replica of ${node.label}`,
+      `${node.label} has taken over the slots; following it`,
     );
     context.replicate(node);
   } else if (mine === myself) {
-    context.log("notice", `My last slot was migrated to ${node.label}. I am now an empty primary.`);
+    context.log("notice", `${node.label} took the last slot of this primary`);
   }
 }
 
@@ -86,7 +86,7 @@ function applyReplica(context: ClusterContext, sender: ClusterNode, header: Head
   ) {
     context.log(
       "notice",
-      `I'm a sub-replica! Reconfiguring myself as a replica of ${primary.label}`,
+      `The primary has become a replica; following ${primary.label}`,
     );
     context.replicate(primary);
   }

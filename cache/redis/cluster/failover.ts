@@ -66,7 +66,7 @@ export class Failover {
   /** Takes a replica's request for a manual failover, and returns whether it is one of this node's. */
   handOver(replica: ClusterNode, nowMs: number): boolean {
     if (replica.primary !== this.context.topology.myself) return false;
-    this.context.log("notice", `Manual failover requested by replica ${replica.label}.`);
+    this.context.log("notice", `${replica.label} asks to take over`);
     this.#handover = { untilMs: nowMs + 2 * MANUAL_MS, replica };
     return true;
   }
@@ -87,7 +87,7 @@ export class Failover {
     if (!topology.myself.isVoter) return;
     const objection = this.#objection(candidate, request, nowMs);
     if (objection !== undefined) {
-      return this.context.log("notice", `Failover auth denied to ${candidate.label}: ${objection}`);
+      return this.context.log("notice", `No vote for ${candidate.label}: ${objection}`);
     }
     topology.lastVoteEpoch = topology.currentEpoch;
     topology.version++;
@@ -97,7 +97,7 @@ export class Failover {
     bus.sendTo([candidate], { type: "auth-ack" });
     this.context.log(
       "notice",
-      `Failover auth granted to ${candidate.label} for epoch ${topology.currentEpoch}`,
+      `Voted for ${candidate.label} in epoch ${topology.currentEpoch}`,
     );
   }
 
@@ -127,7 +127,7 @@ export class Failover {
   /** Ends a manual failover that has taken too long, and repeats this primary's offset to its successor. */
   tick(nowMs: number): void {
     if (nowMs > ((this.#manual ?? this.#handover)?.untilMs ?? Infinity)) {
-      this.context.log("warning", "Manual failover timed out.");
+      this.context.log("warning", "The requested failover took too long, and is given up");
       this.reset();
     }
     if (this.#handover !== undefined) this.context.announce([this.#handover.replica]);
@@ -149,13 +149,13 @@ export class Failover {
       topology.version++;
       this.context.log(
         "notice",
-        `Starting a failover election for epoch ${topology.currentEpoch}.`,
+        `Asking for votes in epoch ${topology.currentEpoch}`,
       );
       bus.sendTo(topology.peers, { type: "auth-req" });
     } else if (
       nowMs - election.request.sentMs <= lengthMs && election.votes.size >= topology.quorum
     ) {
-      this.context.log("notice", "Failover election won: I'm the new primary.");
+      this.context.log("notice", "Elected as the primary");
       topology.myself.configEpoch = Math.max(topology.myself.configEpoch, election.request.epoch);
       this.#win();
     }
@@ -194,9 +194,8 @@ export class Failover {
     const rank = this.isManual ? 0 : this.#rank;
     this.context.log(
       "notice",
-      `Start of election delayed for ${
-        delayMs + rank * RANK_MS
-      } milliseconds (rank #${rank}, offset ${offset}).`,
+      `Waiting ${delayMs + rank * RANK_MS} ms before asking for votes (rank ${rank}, offset ` +
+        `${offset})`,
     );
     // The other replicas need this one's offset for their own rank.
     this.context.announce(topology.replicasOf(topology.shardPrimary));

@@ -24,7 +24,7 @@ export class FailureDetector {
     if (!node.reports.has(sender)) {
       this.context.log(
         "notice",
-        `Node ${sender.label} reported node ${node.label} as not reachable.`,
+        `${sender.label} cannot reach ${node.label}`,
       );
     }
     node.reports.set(sender, nowMs);
@@ -36,7 +36,7 @@ export class FailureDetector {
     const { topology, timeoutMs } = this.context;
     if (node.health !== "up" || node.pingSentMs === 0) return;
     if (nowMs - Math.max(node.pingSentMs, node.heardMs) <= timeoutMs) return;
-    this.context.log("verbose", `Node ${node.label} is possibly failing`);
+    this.context.log("verbose", `${node.label} does not answer`);
     node.health = "suspected";
     this.#confirm(node, nowMs);
     // The others need not wait for the next ping to count this opinion.
@@ -55,7 +55,7 @@ export class FailureDetector {
   fail(node: ClusterNode, nowMs: number, reason: string): void {
     const { topology } = this.context;
     if (node === topology.myself || node.health === "failed") return;
-    this.context.log("notice", `Marking node ${node.label} as failing (${reason}).`);
+    this.context.log("notice", `${node.label} counts as failed (${reason})`);
     node.health = "failed";
     node.failedMs = nowMs;
     topology.version++;
@@ -67,7 +67,7 @@ export class FailureDetector {
     node.pongReceivedMs = nowMs;
     if (node.health === "failed") {
       if (node.isVoter && nowMs - node.failedMs <= 2 * this.context.timeoutMs) return;
-      this.context.log("notice", `Clear FAIL state for node ${node.label}: it is reachable again.`);
+      this.context.log("notice", `${node.label} answers again, and no longer counts as failed`);
       this.context.topology.version++;
     }
     node.health = "up";

@@ -79,7 +79,7 @@ export function failover(cluster: Cluster, client: Caller, args: string[]): void
   if (mode === undefined && (primary.health === "failed" || !cluster.bus.linkTo(primary)?.isOpen)) {
     throw new CommandError("ERR Master is down or failed, please use CLUSTER FAILOVER FORCE");
   }
-  cluster.log("notice", `Manual failover user request accepted${mode ? ` (${mode})` : ""}.`);
+  cluster.log("notice", `Taking over on request${mode ? ` (${mode})` : ""}`);
   if (mode === "takeover") cluster.failover.takeOver();
   else cluster.failover.request(mode === "force", systemClock.now());
   client.ok();

@@ -35,6 +35,6 @@ export function migrateIfSpare(context: ClusterContext, nowMs: number): void {
   const most = Math.max(...[...working.values()].map(({ length }) => length));
   const spare = [...working.values()].filter(({ length }) => length === most).flat();
   if (spare.map(({ id }) => id).sort()[0] !== myself.id) return;
-  context.log("notice", `Migrating to orphaned primary ${orphan.label}`);
+  context.log("notice", `Following ${orphan.label}, which had no replica`);
   context.replicate(orphan);
 }

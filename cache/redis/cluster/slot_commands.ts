@@ -77,7 +77,7 @@ function giveSlot(cluster: Cluster, slot: number, node: ClusterNode): void {
     if (config.yes("cluster-allow-replica-migration")) cluster.replicate(node);
     else {cluster.log(
         "notice",
-        `My last slot was migrated to ${node.label}. I am now an empty primary.`,
+        `${node.label} took the last slot of this primary`,
       );}
   }
   if (node !== myself || !topology.importing.delete(slot)) return;

@@ -5,7 +5,7 @@ import { type Caller, type CommandRow, NO_KEYS } from "./caller.ts";
 export function help(name: string, lines: readonly string[]): (client: Caller) => void {
   return (client) => {
     client.array(lines.length + 3);
-    client.simple(`${name} <subcommand> [<arg> [value] [opt] ...]. Subcommands are:`);
+    client.simple(`${name} has these subcommands:`);
     for (const line of lines) client.simple(line);
     client.simple("HELP");
     client.simple("    Print this help.");

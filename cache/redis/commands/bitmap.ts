@@ -226,7 +226,7 @@ interface FieldOperation {
 }
 
 const TYPE_ERROR = new CommandError(
-  "ERR Invalid bitfield type. Use something like i16 u8. Note that u64 is not supported but i64 is.",
+  "ERR Invalid bitfield type. The types are i1 to i64 and u1 to u63.",
 );
 
 function parseFieldOperations(client: Caller, args: string[], readOnly: boolean): FieldOperation[] {

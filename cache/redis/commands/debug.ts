@@ -14,9 +14,8 @@ import { dumpBytes } from "../rdb/dump.ts";
 
 function notAllowed(command: "debug" | "module"): CommandError {
   return new CommandError(
-    `ERR ${command.toUpperCase()} command not allowed. If the enable-${command}-command option is set to "local", ` +
-      "you can run it from a local connection, otherwise you need to set this option in the configuration file, " +
-      "and then restart the server.",
+    `ERR ${command.toUpperCase()} command not allowed. Start the server with ` +
+      `enable-${command}-command set to "yes", or to "local" for clients on this machine.`,
   );
 }
 
@@ -186,7 +185,8 @@ function debugProtocol(client: Caller, kind: string): void {
       return client.raw("(1234567999999999999999999999999999999\r\n");
     default:
       throw new CommandError(
-        "ERR Wrong protocol type name. Please use one of the following: string|integer|double|null|array|set|map|attrib|push|verbatim|true|false",
+        "ERR Wrong protocol type name. The names are array, attrib, double, false, integer, " +
+          "map, null, push, set, string, true and verbatim.",
       );
   }
 }

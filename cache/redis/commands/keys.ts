@@ -281,16 +281,16 @@ function objectInfo(client: Caller, args: string[]): void {
   if (what === "freq") {
     if (!engine.access.lfu) {
       throw new CommandError(
-        "ERR An LFU maxmemory policy is not selected, access frequency not tracked. " +
-          "Please note that when switching between policies at runtime LRU and LFU data will take some time to adjust.",
+        "ERR An LFU maxmemory policy is not selected, access frequency not tracked. Set " +
+          "maxmemory-policy to allkeys-lfu or volatile-lfu.",
       );
     }
     return client.int(lfuDecay(word, engine.now, engine.config));
   }
   if (engine.access.lfu) {
     throw new CommandError(
-      "ERR An LFU maxmemory policy is selected, idle time not tracked. " +
-        "Please note that when switching between policies at runtime LRU and LFU data will take some time to adjust.",
+      "ERR An LFU maxmemory policy is selected, idle time not tracked. Ask for OBJECT FREQ, " +
+        "or change maxmemory-policy.",
     );
   }
   client.int(Math.max(0, Math.floor(engine.now / 1000) - word));

@@ -160,8 +160,7 @@ function lpos(client: Caller, args: string[]): void {
       }
       if (rank === 0) {
         throw new CommandError(
-          "ERR RANK can't be zero: use 1 to start from the first match, 2 from the second ... " +
-            "or use negative to start from the end of the list",
+          "ERR RANK can't be zero: 1 is the first match, and -1 the last",
         );
       }
     } else if (option === "count") {

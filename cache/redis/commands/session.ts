@@ -13,8 +13,8 @@ import { CommandError, SYNTAX_ERROR } from "../data/values.ts";
 import { ALL_KEYS, type Caller, type CommandRow, NO_KEYS, ONE_KEY } from "./caller.ts";
 
 const RULES_CHANGED =
-  "NOPERM ACLs rules changed between the moment the transaction was accumulated and the EXEC call. " +
-  "This command is no longer allowed for the following reason: no permission to ";
+  "NOPERM ACLs rules changed between the moment the transaction was accumulated and the EXEC " +
+  "call. The user now has no permission to ";
 const NO_PERMISSION = {
   command: "execute the command or subcommand",
   key: "touch the specified keys",
@@ -220,8 +220,8 @@ function hello(client: Caller, args: string[]): void {
   if (credentials !== undefined) engine.acl.logIn(client, credentials[0], credentials[1]);
   if (engine.acl.needsAuth(client)) {
     throw new CommandError(
-      "NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO <proto> AUTH <user> <pass> " +
-        "option can be used to authenticate the client and select the RESP protocol version at the same time",
+      "NOAUTH HELLO must be called with the client already authenticated, so send AUTH " +
+        "first, or add AUTH with a user and a password to HELLO",
     );
   }
   if (name !== undefined) client.name = name;
@@ -454,8 +454,10 @@ function tracking(client: Caller, args: string[]): void {
           const known = state.prefixes.includes(other);
           throw new CommandError(
             known
-              ? `ERR Prefix '${prefix}' overlaps with an existing prefix '${other}'. Prefixes for a single client must not overlap.`
-              : `ERR Prefix '${other}' overlaps with another provided prefix '${prefix}'. Prefixes for a single client must not overlap.`,
+              ? `ERR Prefix '${prefix}' overlaps with an existing prefix '${other}'. Keep only ` +
+                "the shorter one."
+              : `ERR Prefix '${other}' overlaps with another provided prefix '${prefix}'. Keep ` +
+                "only the shorter one.",
           );
         }
       }

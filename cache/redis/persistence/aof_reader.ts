@@ -79,7 +79,7 @@ export function replayAof(
     for (const [name, count] of failures) {
       engine.log(
         "warning",
-        `== CRITICAL == '${name}' of the append-only file failed ${count} time(s)`,
+        `The data may be incomplete: '${name}' of the append-only file failed ${count} time(s)`,
       );
     }
     return good;

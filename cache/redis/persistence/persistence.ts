@@ -376,7 +376,7 @@ export class Persistence {
     this.#saves++;
     this.#recordSnapshot();
     this.engine.admission.saveFailed = "";
-    this.engine.log("notice", "DB saved on disk");
+    this.engine.log("notice", "The snapshot is saved");
   }
 
   #failed(error: unknown): void {
@@ -399,7 +399,8 @@ export class Persistence {
     if (this.#runningKind === "aof") {
       if (!schedule) {
         throw new CommandError(
-          "ERR Another child process is active (AOF?): can't BGSAVE right now. Use BGSAVE SCHEDULE in order to schedule a BGSAVE whenever possible.",
+          "ERR Another child process is active (AOF?): can't BGSAVE right now. BGSAVE " +
+            "SCHEDULE waits for its turn.",
         );
       }
       this.#scheduledSave = true;

@@ -163,7 +163,7 @@ export class Followers implements EffectSink {
     this.#followers.set(client, follower);
     if (missing) {
       engine.stats.partialSyncs++;
-      engine.log("notice", `Partial resynchronization request from ${nameOf(follower)} accepted`);
+      engine.log("notice", `Replica ${nameOf(follower)} continues from the backlog`);
       this.#write(follower, toBytes(`+CONTINUE ${history.id}\r\n`));
       return this.#write(follower, missing);
     }
@@ -233,7 +233,7 @@ export class Followers implements EffectSink {
       for (const bytes of rest) this.#write(each, bytes);
       each.state = "online";
       each.heardMs = systemClock.monotonic();
-      this.engine.log("notice", `Synchronization with replica ${nameOf(each)} succeeded`);
+      this.engine.log("notice", `Replica ${nameOf(each)} has the snapshot`);
       if (isSnapshotOnly) each.client.transport!.close(false);
       // Redis finds the mark only where nothing follows it, so the stream waits for an acknowledgement.
       else if (!takesMark) this.#release(each);
@@ -292,7 +292,7 @@ export class Followers implements EffectSink {
     if (follower === undefined) return;
     this.#followers.delete(client);
     this.#aloneSinceMs = systemClock.monotonic();
-    this.engine.log("notice", `Connection with replica ${nameOf(follower)} lost`);
+    this.engine.log("notice", `Replica ${nameOf(follower)} is gone`);
   }
 
   /** Disconnects all replicas, so that they learn of a new ID when they come back. */

@@ -170,7 +170,7 @@ export class PrimaryLink {
     if (id === undefined && !continued) throw new Error(`PSYNC was answered with ${reply}`);
     this.#endHandover(true);
     if (continued) {
-      engine.log("notice", "Successful partial resynchronization with the primary");
+      engine.log("notice", "Continuing from the primary's backlog");
       if ((continued[1] ?? history.id) !== history.id) {
         history.shift(continued[1]!);
         engine.followers.disconnect();
@@ -209,7 +209,7 @@ export class PrimaryLink {
     this.#stop.signal.throwIfAborted();
     engine.followers.disconnect();
     engine.followers.history.end();
-    engine.log("notice", "Full resynchronization: Loading DB in memory");
+    engine.log("notice", "Loading the primary's snapshot");
     const fields = await engine.host!.replaceData(spool);
     if (holdsJson(engine.dbs)) engine.commands.enableJson();
     engine.followers.history.begin(id, offset);
@@ -217,7 +217,7 @@ export class PrimaryLink {
     this.#durableOffset = -1;
     this.#syncing = undefined;
     socket.heardMs = systemClock.monotonic();
-    engine.log("notice", "Full resynchronization: Finished with success");
+    engine.log("notice", "The primary's snapshot is loaded");
   }
 
   async #stream(socket: PrimarySocket): Promise<never> {
@@ -296,7 +296,10 @@ export class PrimaryLink {
     this.engine.stats.unexpectedErrors++;
     const command = args[0]!.slice(0, 64).toLowerCase();
     const reply = client.out.slice(0, 200).trim();
-    this.engine.log("warning", `== CRITICAL == The primary's '${command}' failed here: ${reply}`);
+    this.engine.log(
+      "warning",
+      `This replica may now differ, since the primary's '${command}' failed here: ${reply}`,
+    );
   }
 
   /** Answers `REPLCONF GETACK` at the end of the batch. */

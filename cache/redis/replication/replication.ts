@@ -78,7 +78,7 @@ export class Replication {
       client.error(UNBLOCKED);
       client.closing = true;
     }
-    engine.log("notice", `Connecting to MASTER ${address.hostname}:${address.port}`);
+    engine.log("notice", `Connecting to the primary at ${address.hostname}:${address.port}`);
     this.link = outsideTrace(() => new PrimaryLink(engine, address, db, onHandover));
   }
 
@@ -92,7 +92,7 @@ export class Replication {
     engine.followers.history.shift(randomId());
     engine.followers.disconnect();
     engine.followers.produce();
-    engine.log("notice", "MASTER MODE enabled");
+    engine.log("notice", "No longer following a primary");
   }
 
   #stopLink(): void {

@@ -152,7 +152,7 @@ export class Debugger {
   #listBreakpoints(): void {
     const { size } = this.#breakpoints;
     this.#log(
-      size > 0 ? `${size} breakpoints set:` : "No breakpoints set. Use 'b <line>' to add one.",
+      size > 0 ? `${size} breakpoints set:` : "No breakpoints set. 'b LINE' sets one.",
     );
     for (const line of this.#breakpoints) this.#list(line, 0);
   }

@@ -252,7 +252,7 @@ export class Scripting {
         const [targets] = args;
         if (args.length !== 1) refuse("redis.set_repl() requires one argument.");
         if (typeof targets !== "number" || (targets & ~3) !== 0) {
-          refuse("Invalid replication flags. Use REPL_AOF, REPL_REPLICA, REPL_ALL or REPL_NONE.");
+          refuse("Invalid replication flags. Give REPL_ALL, REPL_NONE, REPL_AOF or REPL_REPLICA.");
         }
         engine.effects.to = targets;
         return [];
@@ -377,7 +377,8 @@ export class Scripting {
     const fault = this.engine.admission.whyReadOnly();
     if (fault?.startsWith("MISCONF")) {
       throw new CommandError(
-        `${fault} Writable scripts are blocked. Use 'no-writes' flag for read only scripts.`,
+        `${fault} Writable scripts are blocked. A script with the flag 'no-writes' still ` +
+          "runs.",
       );
     }
     if (fault !== undefined) throw new CommandError(fault);
@@ -484,8 +485,8 @@ export function killScript(engine: ScriptingHost, kind: ScriptCall["kind"]): voi
   if (script === undefined) throw new CommandError("NOTBUSY No scripts in execution right now.");
   if (script.wrote) {
     throw new CommandError(
-      "UNKILLABLE Sorry the script already executed write commands against the dataset. " +
-        "You can either wait the script termination or kill the server in a hard way using the SHUTDOWN NOSAVE command.",
+      "UNKILLABLE Sorry the script already executed write commands against the dataset. Let " +
+        "it finish, or end the server with SHUTDOWN NOSAVE.",
     );
   }
   if (script.kind !== kind) throw new CommandError(engine.suspension.busyReply);

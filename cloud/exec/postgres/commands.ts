@@ -52,7 +52,7 @@ const connect: Command = async ({ session, args }) => {
   const { login } = session.connection.target;
   const place = placeOf(session) === before ? "" : ` ${placeOf(session)}`;
   await session.inform(
-    `You are now connected to database "${login.dbname}" as user "${login.user}"${place}.`,
+    `Switched to database "${login.dbname}" with the user "${login.user}"${place}.`,
   );
 };
 
@@ -183,7 +183,7 @@ const COMMANDS: Readonly<Record<string, Command>> = {
   },
   r({ session, lexer }) {
     lexer.takeStatement();
-    return session.inform("Query buffer reset (cleared).");
+    return session.inform("Discarded the statement typed so far.");
   },
   timing({ session, args: [value] }) {
     session.isTiming = value === undefined ? !session.isTiming : booleanOf(value) === true;
@@ -195,7 +195,7 @@ const COMMANDS: Readonly<Record<string, Command>> = {
   },
   conninfo({ session }) {
     const { dbname, user } = session.connection.target.login;
-    const sentence = `You are connected to database "${dbname}" as user "${user}" ${
+    const sentence = `This session uses database "${dbname}" with the user "${user}" ${
       placeOf(session)
     }.\n`;
     return session.process.stdout.write(sentence);

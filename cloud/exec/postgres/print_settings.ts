@@ -23,41 +23,38 @@ export function changeSetting(
       const format = FORMATS.find((format) => format.startsWith(value ?? options.format));
       if (format === undefined) throw new Unsupported(`psql's format ${value}`);
       options.format = format;
-      return `Output format is ${format}.`;
+      return `Results are now printed as ${format}.`;
     }
     case "x":
     case "expanded":
       // Without a terminal's width, a table always fits.
       options.isExpanded = value !== "auto" && toggled(name, value, options.isExpanded);
-      return `Expanded display is ${
-        value === "auto" ? "used automatically" : state(options.isExpanded)
-      }.`;
+      return `One line for each column: ${value === "auto" ? "auto" : state(options.isExpanded)}.`;
     case "t":
     case "tuples_only":
       options.isTuplesOnly = toggled(name, value, options.isTuplesOnly);
-      return value ? undefined : `Tuples only is ${state(options.isTuplesOnly)}.`;
+      return value ? undefined : `Rows without headings: ${state(options.isTuplesOnly)}.`;
     case "footer":
       options.hasFooter = toggled(name, value, options.hasFooter);
-      return value ? undefined : `Default footer is ${state(options.hasFooter)}.`;
+      return value ? undefined : `The count of rows: ${state(options.hasFooter)}.`;
     case "null":
       options.nullText = value ?? options.nullText;
-      return `Null display is "${options.nullText}".`;
+      return `NULL is printed as "${options.nullText}".`;
     case "fieldsep":
       options.fieldSeparator = value ?? options.fieldSeparator;
-      return `Field separator is "${options.fieldSeparator}".`;
+      return `Fields are separated by "${options.fieldSeparator}".`;
     case "csv_fieldsep":
       options.csvSeparator = value ?? options.csvSeparator;
-      return `Field separator for CSV is "${options.csvSeparator}".`;
+      return `CSV fields are separated by "${options.csvSeparator}".`;
     case "recordsep":
       options.recordSeparator = value ?? options.recordSeparator;
-      return `Record separator is ${
-        options.recordSeparator === "\n" ? "<newline>" : `"${options.recordSeparator}"`
-      }.`;
+      return "Records are separated by " +
+        `${options.recordSeparator === "\n" ? "<newline>" : `"${options.recordSeparator}"`}.`;
     case "title":
       options.title = value;
-      return value === undefined ? "Title is unset." : `Title is "${value}".`;
+      return value === undefined ? "Results have no title." : `Results have the title "${value}".`;
     case "pager":
-      return "Pager usage is off.";
+      return "No pager is used.";
     default:
       throw new Unsupported(`\\pset ${name} ${value ?? ""}`.trim());
   }

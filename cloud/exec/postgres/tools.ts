@@ -48,7 +48,7 @@ export const pgIsready: Program = async (process) => {
 
 function usageError({ name }: Process, message: string, exitCode = 1): Failure {
   return new Failure(
-    `error: ${message}\n${name}: hint: Try "${name} --help" for more information.`,
+    `error: ${message}\n${name}: hint: "${name} --help" lists the options.`,
     exitCode,
   );
 }

@@ -19,8 +19,9 @@ import { formatCsv, formatForTerminal, formatRaw } from "./reply_format.ts";
 const DEFAULT_PORT = 6379;
 const READ_BYTES = 65_536;
 const MAX_REDIRECTS = 16;
-const AUTH_WARNING = "Warning: Using a password with '-a' or '-u' option on the command line " +
-  "interface may not be safe.\n";
+const AUTH_WARNING =
+  "Warning: Using a password as an argument shows it to other users of this machine. Set " +
+  "REDISCLI_AUTH instead.\n";
 /** The commands whose reply is a report, which is printed as it is. */
 const REPORT =
   /^(?:info|lolwut|client (?:list|info)|cluster (?:nodes|info)|memory (?:doctor|malloc-stats)|latency (?:graph|doctor))(?: |$)/;
@@ -117,7 +118,7 @@ class RedisCli implements Disposable {
     const send = async () => {
       for (let chunk; (chunk = await stdin.read());) await socket.write(chunk);
       await socket.write(Buffer.concat([encode("\r\n"), encodeRequest(["ECHO", marker])]));
-      await stdout.write("All data transferred. Waiting for the last reply...\n");
+      await stdout.write("Everything is sent; waiting for the replies.\n");
     };
     const counts = { errors: 0, replies: 0 };
     const receive = async () => {
@@ -132,7 +133,7 @@ class RedisCli implements Disposable {
       }
     };
     await Promise.all([send(), receive()]);
-    await stdout.write("Last reply received from server.\n");
+    await stdout.write("All replies are in.\n");
     await stdout.write(`errors: ${counts.errors}, replies: ${counts.replies}\n`);
     return Number(counts.errors > 0);
   }

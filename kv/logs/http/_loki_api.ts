@@ -224,7 +224,7 @@ export const queryInstant: Endpoint = async (exchange) => {
   const parameters = await exchange.call.parameters(), query = queryOf(exchange, parameters);
   if ("logs" in query) {
     throw malformed(
-      "log queries are not supported as an instant query type, please change your query to a range query type",
+      "log queries are not supported as an instant query type; send this one to query_range",
     );
   }
   const { timeMs } = timeOf(parameters, "time") ?? nowOf(exchange);

@@ -195,7 +195,7 @@ function checkNotStream(name: string, catalog: Catalog): void {
   if (template === undefined && backingIndexes(catalog, name).length === 0) return;
   throw illegal(
     `cannot create index with name [${name}], because it matches with template [${template?.name}] ` +
-      "that creates data streams only, use create data stream api instead",
+      "that creates data streams only; create it with PUT /_data_stream/NAME",
   );
 }
 

@@ -151,7 +151,7 @@ function checkStreamWrite({ index, write }: Item, name: string, { catalog }: Con
   if (name === index && ifSequence === undefined) {
     throw illegal(
       "index request with no if_primary_term and if_seq_no set targeting backing indices is " +
-        `disallowed, target corresponding data stream [${stream.name}] instead`,
+        `disallowed; write to the data stream [${stream.name}]`,
     );
   }
   if (valuesAt(parseObject(text), stream.timestampField).length === 1) return;

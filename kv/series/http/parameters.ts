@@ -76,7 +76,8 @@ export class Parameters {
     if (stepMs > 0) return stepMs;
     throw badParameter(
       "step",
-      "zero or negative query resolution step widths are not accepted. Try a positive integer",
+      "zero or negative query resolution step widths are not accepted. Give a step such as " +
+        "15s",
     );
   }
 

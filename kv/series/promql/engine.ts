@@ -116,15 +116,14 @@ export class QueryEngine {
     if (endMs < startMs) refuse("end timestamp must not be before start time");
     if (!(stepMs >= 1)) {
       refuse(
-        "zero or negative query resolution step widths are not accepted. Try a positive integer",
+        "zero or negative query resolution step widths are not accepted. Give a step such as " +
+          "15s",
       );
     }
     if (Math.floor((endMs - startMs) / stepMs) > maxPoints) {
       refuse(
-        `exceeded maximum resolution of ${
-          maxPoints.toLocaleString("en-US")
-        } points per timeseries. ` +
-          "Try decreasing the query resolution (?step=XX)",
+        `exceeded maximum resolution of ${maxPoints.toLocaleString("en-US")} points per ` +
+          "timeseries. Give a longer step or a shorter range",
       );
     }
     const expr = parseQuery(query);

@@ -55,8 +55,8 @@ function generatedError(
     "428C9",
     message,
     generated
-      ? { detail: `Column "${name}" is a generated column.` }
-      : { detail: `Column "${name}" is an identity column defined as GENERATED ALWAYS.`, hint },
+      ? { detail: `The value of "${name}" is computed from other columns.` }
+      : { detail: `"${name}" was declared GENERATED ALWAYS AS IDENTITY.`, hint },
   );
 }
 
@@ -106,7 +106,7 @@ export function rowBuilder(
           `cannot insert a non-DEFAULT value into column "${column.name}"`,
           column.name,
           column.generated,
-          "Use OVERRIDING SYSTEM VALUE to override.",
+          "To set it yourself, add OVERRIDING SYSTEM VALUE.",
         );
       }
       const assigned = assignPart(

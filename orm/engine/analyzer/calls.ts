@@ -67,7 +67,7 @@ function checkDecorations(node: Call, { fn, args }: ResolvedCall): void {
   const wrong = (message: string, hint?: string) =>
     new SqlError("42809", message, { position: node.pos, hint });
   if (fn.routine?.kind === "procedure") {
-    throw wrong(`${describeCall(node, args)} is a procedure`, "To call a procedure, use CALL.");
+    throw wrong(`${describeCall(node, args)} is a procedure`, "Run it with CALL.");
   }
   if (fn.kind === "window" && !node.over) {
     throw wrong(`window function ${name} requires an OVER clause`);

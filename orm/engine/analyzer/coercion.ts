@@ -60,7 +60,9 @@ function parentConversion(
 function rowMismatch(target: t.Type, count: number, position?: number): SqlError {
   return new SqlError("42846", `cannot cast type record to ${target.sqlName}`, {
     position,
-    detail: `Input has too ${count < target.fields!.length ? "few" : "many"} columns.`,
+    detail: `The row has too ${
+      count < target.fields!.length ? "few" : "many"
+    } fields for this type.`,
   });
 }
 
@@ -361,7 +363,7 @@ export function coerceToColumn(
     `column "${name}" is of type ${type.sqlName} but ${noun} is of type ${expr.type.sqlName}`,
     {
       position: expr.pos,
-      hint: "You will need to rewrite or cast the expression.",
+      hint: "Cast the expression to the type that is expected.",
       routine: "transformAssignedExpr",
     },
   );
@@ -433,7 +435,7 @@ export function comparable(scope: Scope, expr: Expr, purpose: "ordering" | "equa
   const typed = resolveUnknown(scope, expr);
   if (typed.type.compare) return typed;
   const hint = purpose === "ordering"
-    ? "Use an explicit ordering operator or modify the query."
+    ? "Sort by a value that has an order, or name an operator with USING."
     : undefined;
   throw new SqlError(
     "42883",

@@ -33,8 +33,7 @@ export function inOrderOf(scope: Scope, item: SortItem | undefined, expr: Expr):
   if (expr.type.element || !isCollatable(expr.type)) {
     const { sqlName } = expr.type;
     throw new SqlError("42883", `operator does not exist: ${sqlName} ${operator} ${sqlName}`, {
-      hint:
-        "No operator matches the given name and argument types. You might need to add explicit type casts.",
+      hint: "Check the operator and the types on both sides; a cast may be missing.",
     });
   }
   return withOrder(expr, withCollation(scope.backend, expr.type, "C", true), "byte order");

@@ -151,7 +151,7 @@ function allEntries(scope: Scope): RangeEntry[] {
   return scope.chain().flatMap(({ level }) => level.entries);
 }
 
-const OUT_OF_REACH = "but it cannot be referenced from this part of the query.";
+const OUT_OF_REACH = "which is out of scope here.";
 
 function missingEntry(scope: Scope, name: string, position: number): SqlError {
   const entry = allEntries(scope).find((one) => one.name === name || one.table?.name === name);
@@ -164,10 +164,9 @@ function missingEntry(scope: Scope, name: string, position: number): SqlError {
   }
   const advice = entry.name === name
     ? {
-      [scope.version >= 16 ? "detail" : "hint"]:
-        `There is an entry for table "${name}", ${OUT_OF_REACH}`,
+      [scope.version >= 16 ? "detail" : "hint"]: `The query has a table "${name}", ${OUT_OF_REACH}`,
     }
-    : { hint: `Perhaps you meant to reference the table alias "${entry.name}".` };
+    : { hint: `This table goes by its alias "${entry.name}" here.` };
   return new SqlError("42P01", `invalid reference to FROM-clause entry for table "${name}"`, {
     position,
     ...advice,
@@ -188,13 +187,12 @@ function columnHint(
     })
   ).sort((a, b) => a.distance - b.distance);
   if (near[0]?.distance === 0) {
-    return `There is a column named "${name}" in table "${near[0].table}", ${OUT_OF_REACH}`;
+    return `"${name}" is a column of "${near[0].table}", ${OUT_OF_REACH}`;
   }
   const best = near.filter(({ distance }) => distance === near[0]!.distance);
   if (best.length === 0 || best.length > 2) return undefined;
-  return `Perhaps you meant to reference ${
-    best.map(({ table, column }) => `the column "${table}.${column}"`).join(" or ")
-  }.`;
+  return "Did you mean " +
+    `${best.map(({ table, column }) => `the column "${table}.${column}"`).join(" or ")}?`;
 }
 
 function missingColumn(scope: Scope, names: string[], position: number): SqlError {
@@ -287,7 +285,7 @@ export function resolveColumn(scope: Scope, names: string[], position: number): 
   if (column && parameter && conflict === "error") {
     throw new SqlError("42702", `column reference "${names.join(".")}" is ambiguous`, {
       position,
-      detail: "It could refer to either a PL/pgSQL variable or a table column.",
+      detail: "Both a PL/pgSQL variable and a column have this name. Qualify or rename one.",
     });
   }
   const found = column ?? parameter;

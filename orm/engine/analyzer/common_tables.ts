@@ -51,7 +51,9 @@ function checkRecursiveTypes(
       } has type ${own} in non-recursive term but type ${wanted} overall`,
       {
         position: expr.pos,
-        hint: "Cast the output of the non-recursive term to the correct type.",
+        hint:
+          "Cast this column in the part before UNION to the type that the recursive part gives " +
+          "it.",
       },
     );
   });

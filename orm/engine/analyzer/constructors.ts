@@ -77,7 +77,7 @@ export function analyzeArray(
   if (items.length === 0) {
     throw new SqlError("42P18", "cannot determine type of empty array", {
       position,
-      hint: "Explicitly cast to the desired type, for example ARRAY[]::integer[].",
+      hint: "Give the array a type, as in ARRAY[]::text[].",
     });
   }
   const { args, type } = unify(scope, items, "ARRAY");
@@ -161,7 +161,7 @@ function jsonbAccess(scope: Scope, subscripts: Subscript[]): Access {
     if (typed) return typed;
     throw new SqlError("42804", `subscript type ${key.type.sqlName} is not supported`, {
       position: key.pos,
-      hint: "jsonb subscript must be coercible to either integer or text.",
+      hint: "Index jsonb with a text key or an integer position.",
     });
   });
   return { type: t.jsonb, keys, read: jsonbSubscript, write: jsonbAssign };

@@ -419,7 +419,7 @@ function joinPlan(
       `invalid reference to FROM-clause entry for table "${lateral.relation}"`,
       {
         position: lateral.pos,
-        detail: "The combining JOIN type must be INNER or LEFT for a LATERAL reference.",
+        detail: "LATERAL cannot look across a RIGHT or FULL join.",
       },
     );
   }

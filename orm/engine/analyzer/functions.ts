@@ -148,11 +148,11 @@ function choose(scope: Scope, node: Call, given: Expr[]): Overload {
     : bestMatches(scope.backend, all.filter((one) => exactMatch(all, one.args) === one), types);
   const rivals = matches.length === 1 ? all.filter((one) => areIndistinct(one, matches[0]!)) : [];
   if (matches.length === 1 && rivals.length <= 1) return matches[0]!;
-  const advice = "You might need to add explicit type casts.";
+  const advice = "Check the name and the arguments' types; a cast may be missing.";
   if (matches.length > 0) {
     throw new SqlError("42725", `function ${describeCall(node, given)} is not unique`, {
       position,
-      hint: `Could not choose a best candidate function. ${advice}`,
+      hint: `Several functions fit equally well. ${advice}`,
     });
   }
   if (overloadsNamed(scope, node).length === 0) refuseMissingFunction(node.name);
@@ -164,7 +164,7 @@ function choose(scope: Scope, node: Call, given: Expr[]): Overload {
   }
   const error = new SqlError("42883", `function ${describeCall(node, given)} does not exist`, {
     position,
-    hint: `No function matches the given name and argument types. ${advice}`,
+    hint: `No function fits this call. ${advice}`,
   });
   const later = overloadsNamed(scope, node, LATEST_VERSION)
     .flatMap((fn) => arrange(fn, node, given.length) ?? []);

@@ -52,8 +52,8 @@ export function resolveHypothetical(
   const [result, finish] = RANKS.get(name)!;
   const [directArgs, order] = [node.args.length, node.order!];
   if (directArgs !== order.length) {
-    const hint =
-      `To use the hypothetical-set aggregate ${name}, the number of hypothetical direct arguments (here ${directArgs}) must match the number of ordering columns (here ${order.length}).`;
+    const hint = `${name} needs one argument for each ORDER BY column, but has ${directArgs} for ` +
+      `${order.length}.`;
     throw new SqlError("42883", `function ${describeCall(node, given)} does not exist`, {
       position: node.pos,
       hint,

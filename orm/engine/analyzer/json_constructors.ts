@@ -87,7 +87,7 @@ export function outputField(
     throw refuse("cannot set JSON encoding for non-bytea output types");
   }
   if (format?.encoding && format.encoding !== "utf8") {
-    throw refuse("unsupported JSON encoding", "Only UTF8 JSON encoding is supported.");
+    throw refuse("unsupported JSON encoding", "Encode JSON as UTF8.");
   }
   return field;
 }
@@ -153,7 +153,7 @@ function checkConstructor(
       "42804",
       `cannot use type ${result.sqlName} in RETURNING clause of JSON_SERIALIZE()`,
       {
-        hint: "Try returning a string type or bytea.",
+        hint: "Give RETURNING a text type or bytea.",
       },
     );
   }

@@ -53,17 +53,17 @@ const BEHAVIORS: Record<
 > = {
   exists: {
     allowed: ["false", "true", "unknown", "error"],
-    listed: "ERROR, TRUE, FALSE, or UNKNOWN",
+    listed: "TRUE, FALSE, UNKNOWN or ERROR",
     columns: "EXISTS",
   },
   value: {
     allowed: ["null", "error", "default"],
-    listed: "ERROR, NULL, or DEFAULT expression",
+    listed: "NULL, ERROR or a DEFAULT",
     columns: "scalar",
   },
   query: {
     allowed: ["null", "error", "default", "empty array", "empty object"],
-    listed: "ERROR, NULL, EMPTY ARRAY, EMPTY OBJECT, or DEFAULT expression",
+    listed: "NULL, ERROR, EMPTY ARRAY, EMPTY OBJECT or a DEFAULT",
     columns: "formatted",
   },
 };
@@ -111,7 +111,7 @@ function defaultExpr(scope: Scope, node: Expression, { type, typmod }: t.Field):
     `cannot cast behavior expression of type ${given.type.sqlName} to ${type.sqlName}`,
     {
       position,
-      hint: `You will need to explicitly cast the expression to type ${type.sqlName}.`,
+      hint: `Cast it to ${type.sqlName}.`,
     },
   );
 }
@@ -179,7 +179,7 @@ class QueryForm {
         `invalid ${clause} behavior${result.name && ` for column "${result.name}"`}`,
         {
           position: behavior!.pos,
-          detail: `Only ${listed} is allowed in ${clause} for ${place}.`,
+          detail: `For ${place}, ${clause} takes ${listed}.`,
         },
       );
     }
@@ -284,7 +284,7 @@ function resolveTable(
   if (onError && !raises && onError.kind !== "empty array") {
     throw new SqlError("42601", "invalid ON ERROR behavior", {
       position: onError.pos,
-      detail: "Only EMPTY [ ARRAY ] or ERROR is allowed in the top-level ON ERROR clause.",
+      detail: "The outermost ON ERROR takes ERROR, EMPTY or EMPTY ARRAY.",
     });
   }
   const { scope } = form;

@@ -52,7 +52,7 @@ export function checkCommitted(
   if (!isAdded(catalog) || isAdded(database.committedCatalog())) return;
   if (version >= 17 && !database.committedCatalog().find(oid)) return;
   throw new SqlError("55P04", `unsafe use of new value "${label}" of enum type ${sqlName}`, {
-    hint: "New enum values must be committed before they can be used.",
+    hint: "Commit the transaction that added this value, and use it afterwards.",
   });
 }
 

@@ -93,7 +93,7 @@ function arbiters(scope: Scope, table: Table, slots: Slot[], node: OnConflict): 
     throw new SqlError(
       "42601",
       "ON CONFLICT DO UPDATE requires inference specification or constraint name",
-      { position: node.pos, hint: "For example, ON CONFLICT (column_name)." },
+      { position: node.pos, hint: "Name the unique columns, as in ON CONFLICT (id)." },
     );
   }
   const wanted = node.keys.map((key) => scope.analyzeExpr(key));
@@ -240,7 +240,7 @@ function merge(outer: Scope, target: WriteTarget, node: Of<Modification, "merge"
   const source = analyzeFromItem(outer, node.source);
   if (source.entries.some(({ name }) => name === target.name.name)) {
     throw new SqlError("42712", `name "${target.name.name}" specified more than once`, {
-      detail: "The name is used both as MERGE target table and data source.",
+      detail: "The target and the source of MERGE need different names. Give one an alias.",
     });
   }
   const both = outer.with({ entries: [...source.entries, ...entries] });

@@ -62,8 +62,7 @@ function findOperator(
   if (matches.length > 1) {
     throw new SqlError("42725", `operator is not unique: ${text}`, {
       position,
-      hint:
-        "Could not choose a best candidate operator. You might need to add explicit type casts.",
+      hint: "Several operators fit equally well. Cast an operand to choose one.",
     });
   }
   if (
@@ -72,11 +71,11 @@ function findOperator(
     throw unsupported(`operator ${text}`, position);
   }
   const advice = types.length > 1
-    ? "types. You might need to add explicit type casts."
-    : "type. You might need to add an explicit type cast.";
+    ? "the types on both sides; a cast may be missing."
+    : "its operand's type; a cast may be missing.";
   throw new SqlError("42883", `operator does not exist: ${text}`, {
     position,
-    hint: `No operator matches the given name and argument ${advice}`,
+    hint: `Check the operator and ${advice}`,
   });
 }
 

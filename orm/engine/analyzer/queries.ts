@@ -55,7 +55,8 @@ function setOperation(scope: Scope, node: Of<Query, "setOperation">): Relation {
   if (computed) {
     throw new SqlError("0A000", "invalid UNION/INTERSECT/EXCEPT ORDER BY clause", {
       position: startOf(computed.expr),
-      detail: "Only result column names can be used, not expressions or functions.",
+      detail:
+        "After UNION, INTERSECT or EXCEPT, sort by the name or the number of a result column.",
     });
   }
   // A chain of operations leans to the left, and may be longer than the stack is deep.

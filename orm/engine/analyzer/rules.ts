@@ -209,7 +209,7 @@ export function applyRules(scope: Scope, change: Change, rules: Rule[]): Relatio
   const command = node.kind.toUpperCase();
   if (node.kind === "merge") {
     throw new SqlError("0A000", `cannot execute MERGE on relation "${table.name}"`, {
-      detail: "MERGE is not supported for relations with rules.",
+      detail: "This relation has rules, which MERGE cannot apply.",
     });
   }
   const isDiscarded = rules.every((rule) =>
@@ -230,7 +230,7 @@ export function applyRules(scope: Scope, change: Change, rules: Rule[]): Relatio
   );
   if (node.returning && !primary && rules.some(({ instead }) => instead)) {
     throw new SqlError("0A000", `cannot perform ${command} RETURNING on relation "${table.name}"`, {
-      hint: `You need an unconditional ON ${command} DO INSTEAD rule with a RETURNING clause.`,
+      hint: `Add RETURNING to a DO INSTEAD rule for ${command} that has no condition.`,
     });
   }
   if (!rules.some(replacesStatement)) {

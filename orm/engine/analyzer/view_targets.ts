@@ -41,7 +41,7 @@ interface TargetRows {
 }
 
 function obstacleOf(node: Query): string | undefined | false {
-  if (node.kind !== "select") return "containing UNION, INTERSECT, or EXCEPT";
+  if (node.kind !== "select") return "with a set operation such as UNION";
   const clause = node.distinct
     ? "DISTINCT"
     : node.groupingSets
@@ -53,7 +53,7 @@ function obstacleOf(node: Query): string | undefined | false {
     : node.with
     ? "WITH"
     : (node.limit ?? node.offset) && "LIMIT or OFFSET";
-  return clause && `containing ${clause}`;
+  return clause && `with ${clause}`;
 }
 
 export function viewTarget(
@@ -69,10 +69,10 @@ export function viewTarget(
         { insert: "insert into", delete: "delete from" }[kind] ?? kind
       } view "${view.name}"`,
       {
-        detail: `Views ${which} are not automatically updatable.`,
-        hint: `To enable ${
-          { insert: "inserting into", delete: "deleting from" }[kind] ?? "updating"
-        } the view, provide an INSTEAD OF ${kind.toUpperCase()} trigger or an unconditional ON ${kind.toUpperCase()} DO INSTEAD rule.`,
+        detail: `Writes cannot pass to the table behind views ${which}.`,
+        hint: `For ${{ insert: "inserting into", delete: "deleting from" }[kind] ?? "updating"} ` +
+          `this view, create an INSTEAD OF ${kind.toUpperCase()} trigger, or a DO INSTEAD rule ` +
+          `for ${kind.toUpperCase()} without a condition.`,
       },
     );
   const node = storedTree(view.query!) as Of<Query, "select">;
@@ -81,7 +81,9 @@ export function viewTarget(
   const root = viewScope(outer, view);
   const [item, second] = node.from;
   const source = item?.kind === "table" && !second && root.relation(item.name);
-  if (!source || !isTable(source)) throw refusal("that do not select from a single table or view");
+  if (!source || !isTable(source)) {
+    throw refusal("that read anything but exactly one table or view");
+  }
   const base = tableOf(root, item.name);
   const over: TargetView["over"] = (slots) => {
     const below = base.over(slots);
@@ -172,7 +174,7 @@ export function retarget(
       `cannot ${
         node.kind === "update" ? "update" : `${node.kind} into`
       } column "${target.name}" of view "${view.name}"`,
-      { detail: "View columns that are not columns of their base relation are not updatable." },
+      { detail: "The view computes this column, so there is nowhere to store it." },
     );
   };
   const renameAll = (set: Assignment[]) =>

@@ -45,18 +45,16 @@ function handlesMerge(scope: Scope, view: Table, kinds: string[]): boolean {
   const refusal = (detail: string) =>
     new SqlError("0A000", `cannot execute MERGE on relation "${view.name}"`, { detail });
   if (scope.version < 17) {
-    throw needsVersion(refusal("This operation is not supported for views."), 17);
+    throw needsVersion(refusal("A view does not allow this."), 17);
   }
   if (scope.backend.catalog.children(view.oid, "rule").length > 0) {
-    throw refusal("MERGE is not supported for relations with rules.");
+    throw refusal("This relation has rules, which MERGE cannot apply.");
   }
   const handled = kinds.filter((kind) => handlesChanges(scope, view, kind));
   if (handled.length === 0 || handled.length === kinds.length) return handled.length > 0;
   throw new SqlError("0A000", `cannot merge into view "${view.name}"`, {
-    detail:
-      "MERGE is not supported for views with INSTEAD OF triggers for some actions but not all.",
-    hint:
-      "To enable merging into the view, either provide a full set of INSTEAD OF triggers or drop the existing INSTEAD OF triggers.",
+    detail: "The view has an INSTEAD OF trigger for only some of the actions of this MERGE.",
+    hint: "Give every action such a trigger, or none.",
   });
 }
 
@@ -65,7 +63,7 @@ export function targetView(scope: Scope, name: Name, kind: string, actions?: str
   const view = scope.relation(name);
   if (actions && view.kind === "materialized view") {
     throw new SqlError("0A000", `cannot execute MERGE on relation "${view.name}"`, {
-      detail: "This operation is not supported for materialized views.",
+      detail: "A materialized view does not allow this.",
     });
   }
   const isView = view.kind === "view" && view.oid >= FIRST_USER_OID;

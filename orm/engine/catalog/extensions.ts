@@ -68,68 +68,75 @@ const LO_SCRIPT = `CREATE DOMAIN lo AS oid;
     END $$`;
 
 export const EXTENSIONS = new Map(Object.entries<Extension>({
-  btree_gin: { version: "1.3", comment: "support for indexing common datatypes in GIN" },
+  btree_gin: { version: "1.3", comment: "GIN indexes on ordinary scalar types" },
   btree_gist: {
     version: "1.7",
-    comment: "support for indexing common datatypes in GiST",
+    comment: "GiST indexes on ordinary scalar types",
     operatorClasses: BTREE_GIST_TYPES.map((type) => `gist_${type}_ops`),
   },
   bloom: {
     version: "1.0",
-    comment: "bloom access method - signature file based index",
+    comment: "indexes that keep a Bloom filter for each row",
     needsSuperuser: true,
   },
-  lo: { version: "1.1", comment: "Large Object maintenance", script: LO_SCRIPT },
-  citext: { version: "1.6", comment: "data type for case-insensitive character strings" },
+  lo: {
+    version: "1.1",
+    comment: "removes a large object with the row that refers to it",
+    script: LO_SCRIPT,
+  },
+  citext: { version: "1.6", comment: "text that compares without regard to case" },
   cube: {
     version: "1.5",
-    comment: "data type for multidimensional cubes",
+    comment: "points and boxes in any number of dimensions",
     operatorClasses: ["gist_cube_ops"],
   },
   dblink: {
     version: "1.2",
-    comment: "connect to other PostgreSQL databases from within a database",
+    comment: "runs queries in another database",
     needsSuperuser: true,
     script: "CREATE FOREIGN DATA WRAPPER dblink_fdw",
   },
   earthdistance: {
     version: "1.1",
-    comment: "calculate great-circle distances on the surface of the Earth",
+    comment: "distances between places on the globe",
     requires: ["cube"],
   },
   file_fdw: {
     version: "1.0",
-    comment: "foreign-data wrapper for flat file access",
+    comment: "reads a file as a foreign table",
     needsSuperuser: true,
     script: "CREATE FOREIGN DATA WRAPPER file_fdw",
   },
   postgres_fdw: {
     version: "1.1",
-    comment: "foreign-data wrapper for remote PostgreSQL servers",
+    comment: "reads another PostgreSQL's tables as foreign tables",
     needsSuperuser: true,
     script: "CREATE FOREIGN DATA WRAPPER postgres_fdw",
   },
-  fuzzystrmatch: { version: "1.1", comment: "determine similarities and distance between strings" },
+  fuzzystrmatch: { version: "1.1", comment: "edit distances and phonetic codes of strings" },
   hstore: {
     version: "1.8",
-    comment: "data type for storing sets of (key, value) pairs",
+    comment: "maps from text to text",
     operatorClasses: ["btree_hstore_ops", "hash_hstore_ops", "gist_hstore_ops", "gin_hstore_ops"],
   },
   intarray: {
     version: "1.5",
-    comment: "functions, operators, and index support for 1-D arrays of integers",
+    comment: "treats arrays of integers as sets",
     operatorClasses: ["gin__int_ops", "gist__int_ops", "gist__intbig_ops"],
   },
-  isn: { version: "1.2", comment: "data types for international product numbering standards" },
+  isn: { version: "1.2", comment: "ISBN, ISSN, EAN-13 and related numbers" },
   ltree: {
     version: "1.2",
-    comment: "data type for hierarchical tree-like structures",
+    comment: "paths of labels in a tree",
     operatorClasses: ["gist_ltree_ops", "gist__ltree_ops"],
   },
-  moddatetime: { version: "1.0", comment: "functions for tracking last modification time" },
+  moddatetime: {
+    version: "1.0",
+    comment: "a trigger that stamps a row with the time of its change",
+  },
   pg_stat_statements: {
     version: "1.10",
-    comment: "track planning and execution statistics of all SQL statements executed",
+    comment: "counts and times each kind of statement",
     script: `
       CREATE VIEW pg_stat_statements AS SELECT * FROM pg_stat_statements(true);
       CREATE VIEW pg_stat_statements_info AS SELECT * FROM pg_stat_statements_info();
@@ -137,30 +144,31 @@ export const EXTENSIONS = new Map(Object.entries<Extension>({
   },
   pg_trgm: {
     version: "1.6",
-    comment: "text similarity measurement and index searching based on trigrams",
+    comment: "fuzzy text matching by trigrams",
     operatorClasses: ["gin_trgm_ops", "gist_trgm_ops"],
   },
-  pgcrypto: { version: "1.3", comment: "cryptographic functions" },
-  pgstattuple: { version: "1.5", comment: "show tuple-level statistics", needsSuperuser: true },
+  pgcrypto: { version: "1.3", comment: "hashes, passwords and encryption" },
+  pgstattuple: { version: "1.5", comment: "counts live and dead rows", needsSuperuser: true },
+  // Older dumps set this comment again, which succeeds only if it is the same.
   plpgsql: { version: "1.0", comment: "PL/pgSQL procedural language" },
   tablefunc: {
     version: "1.0",
-    comment: "functions that manipulate whole tables, including crosstab",
+    comment: "crosstab, and other functions that return tables",
     script: [2, 3, 4].map(crosstabScript).join(";"),
   },
   tsm_system_rows: {
     version: "1.0",
-    comment: "TABLESAMPLE method which accepts number of rows as a limit",
+    comment: "samples a fixed number of rows",
   },
   unaccent: {
     version: "1.1",
-    comment: "text search dictionary that removes accents",
+    comment: "strips diacritics from text",
     script: "CREATE TEXT SEARCH DICTIONARY unaccent (TEMPLATE = unaccent, RULES = 'unaccent')",
   },
-  "uuid-ossp": { version: "1.1", comment: "generate universally unique identifiers (UUIDs)" },
+  "uuid-ossp": { version: "1.1", comment: "makes UUIDs of versions 1, 3, 4 and 5" },
   vector: {
     version: "0.8.0",
-    comment: "vector data type and ivfflat and hnsw access methods",
+    comment: "vectors, and indexes for their nearest neighbours",
     operatorClasses: ["vector", "halfvec", "sparsevec"]
       .flatMap((type) => ["l2", "ip", "cosine", "l1"].map((distance) => `${type}_${distance}_ops`))
       .concat("bit_hamming_ops", "bit_jaccard_ops"),

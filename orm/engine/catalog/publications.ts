@@ -90,15 +90,15 @@ function identityFault(
   const places = columnMap(how.table, table);
   const identity = identityColumns(catalog, table)?.map((column) => places[column]!) ?? [];
   if (how.where?.uses.some(([, column]) => column !== undefined && !identity.includes(column))) {
-    return "Column used in the publication WHERE expression is not part of the replica identity.";
+    return "The publication filters by a column outside the replica identity.";
   }
   const sent = sentColumns(publication, how);
   const lacksIdentity = identity.some((column) => !sent.includes(column));
   if (how.targetColumns && (lacksIdentity || table.replicaIdentity === "full")) {
-    return "Column list used by the publication does not cover the replica identity.";
+    return "The publication leaves out a column of the replica identity.";
   }
   if (lacksIdentity && catalog.builtins.version >= 18) {
-    return "Replica identity must not contain unpublished generated columns.";
+    return "The replica identity has a generated column that is not published.";
   }
 }
 
@@ -121,9 +121,8 @@ export function checkReplicaIdentity(
       "55000",
       `${subject} because it does not have a replica identity and publishes ${event}s`,
       {
-        hint: `To enable ${
-          event === "delete" ? "deleting from" : "updating"
-        } the table, set REPLICA IDENTITY using ALTER TABLE.`,
+        hint: `Before ${event === "delete" ? "deleting from" : "updating"} this table, give it a ` +
+          "primary key, or run ALTER TABLE ... REPLICA IDENTITY.",
       },
     );
   }

@@ -18,10 +18,10 @@ export function refusal(
 /** The detail that only roles with an attribute may do something to roles that have it. */
 export function onlyWith(attribute: string, verb: string): string {
   const name = attribute.toUpperCase();
-  return `Only roles with the ${name} attribute may ${verb} roles with the ${name} attribute.`;
+  return `You need ${name} yourself to ${verb} a role that has ${name}.`;
 }
 
 export function onlyAdmins({ name }: Role, verb: string, needsCreateRole = true): string {
   const attribute = needsCreateRole ? "CREATEROLE attribute and the " : "";
-  return `Only roles with the ${attribute}ADMIN option on role "${name}" may ${verb} this role.`;
+  return `To ${verb} "${name}", you need the ${attribute}ADMIN option on it.`;
 }

@@ -78,7 +78,7 @@ import { asColumnChange, keepNotNullNames, refuseInheritedNotNull } from "./not_
 export function checkSchemaName(name: string): void {
   if (name.startsWith("pg_")) {
     throw new SqlError("42939", `unacceptable schema name "${name}"`, {
-      detail: 'The prefix "pg_" is reserved for system schemas.',
+      detail: 'Only the system\'s own schemas may begin with "pg_".',
     });
   }
 }
@@ -330,7 +330,7 @@ function checkHierarchyChange(
     !table.columns[columnIndex(table, change.name)]!.notNull
   ) {
     throw new SqlError("42P16", "constraint must be added to child tables too", {
-      hint: "Do not specify the ONLY keyword.",
+      hint: "Leave out ONLY.",
     });
   }
   if (change.kind === "renameConstraint") {
@@ -356,7 +356,7 @@ function checkHierarchyChange(
       "42P16",
       "cannot remove constraint from only the partitioned table when partitions exist",
       {
-        hint: "Do not specify the ONLY keyword.",
+        hint: "Leave out ONLY.",
       },
     );
   }
@@ -472,8 +472,8 @@ export function alter(
       "55000",
       `cannot alter partition "${object.name}" with an incomplete detach`,
       {
-        hint:
-          "Use ALTER TABLE ... DETACH PARTITION ... FINALIZE to complete the pending detach operation.",
+        hint: "A detach was interrupted. Finish it with ALTER TABLE ... DETACH PARTITION ... " +
+          "FINALIZE.",
       },
     );
   }

@@ -113,7 +113,7 @@ function checkRetypable({ catalog, names }: CatalogContext, table: Table, index:
     if (kind === "table") {
       const [used, user] = [index, part[1]!].map((i) => table.columns[i]?.name);
       throw new SqlError("0A000", "cannot alter type of a column used by a generated column", {
-        detail: `Column "${used}" is used by generated column "${user}".`,
+        detail: `"${user}" is generated from "${used}".`,
       });
     }
     if (use) {
@@ -162,14 +162,13 @@ function changeType(
   );
   if (!value && change.using) {
     throw new SqlError("42804", `result of USING clause for ${problem}`, {
-      hint: "You might need to add an explicit cast.",
+      hint: "Convert the values with a cast.",
     });
   }
   if (!value) {
     throw new SqlError("42804", problem, {
-      hint: `You might need to specify "USING ${quoteIdentifier(column.name)}::${
-        backend.names.printType(type, typmod)
-      }".`,
+      hint: 'Say how to convert the values, as in "USING ' +
+        `${quoteIdentifier(column.name)}::${backend.names.printType(type, typmod)}".`,
     });
   }
   const kept = typedDefault(backend, column);
@@ -181,7 +180,7 @@ function changeType(
   refuseIfStored(backend, table);
   if (column.generated && change.using) {
     throw new SqlError("42611", "cannot specify USING when altering type of generated column", {
-      detail: `Column "${column.name}" is a generated column.`,
+      detail: `The value of "${column.name}" is computed from other columns.`,
     });
   }
   const convert = rowFunction(scope, slots, [value]);
@@ -299,7 +298,8 @@ function changedAttributes(
           "ALTER TABLE / DROP EXPRESSION is not supported for virtual generated columns",
           {
             detail:
-              `Column "${column.name}" of relation "${table.name}" is a virtual generated column.`,
+              `In "${table.name}", "${column.name}" is computed when it is read, and is not ` +
+              "stored.",
           },
         );
       }

@@ -295,12 +295,12 @@ function findRoutine(
   if (types ? byAll && byAll !== found[0] : found.length > 1) {
     const hint = types
       ? undefined
-      : `Specify the argument list to select the ${kind} unambiguously.`;
+      : `Add the types of the arguments to say which ${kind} you mean.`;
     throw new SqlError("42725", `${kind} name "${nameText(name)}" is not unique`, { hint });
   }
   if (isAggregate === false && found[0].aggregate) {
     throw new SqlError("42809", `"${nameText(name)}" is an aggregate function`, {
-      hint: "Use DROP AGGREGATE to drop aggregate functions.",
+      hint: "An aggregate is removed with DROP AGGREGATE.",
     });
   }
   if (isAggregate && !found[0].aggregate) {

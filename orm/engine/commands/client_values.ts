@@ -18,9 +18,9 @@ export function decodeClientText(backend: CatalogContext, bytes: Uint8Array): st
 
 /** The messages and hints of `escape_string_warning`, by the character after the backslash. */
 const ESCAPE_WARNINGS: Record<string, [subject: string, hint: string]> = {
-  "'": ["\\'", "Use '' to write quotes in strings, or use the escape string syntax (E'...')."],
-  "\\": ["\\\\", "Use the escape string syntax for backslashes, e.g., E'\\\\'."],
-  other: ["escape", "Use the escape string syntax for escapes, e.g., E'\\r\\n'."],
+  "'": ["\\'", "Double the quote, or put E before the string."],
+  "\\": ["\\\\", "Put E before a string that escapes a backslash, as in E'a\\\\b'."],
+  other: ["escape", "Put E before a string with escapes, as in E'a\\tb'."],
 };
 
 /** A client's SQL in a form that means the same under any setting, as stored definitions need. */

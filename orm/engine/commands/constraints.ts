@@ -129,8 +129,7 @@ function checkMethod(backend: CommandContext, index: Index): void {
       "42704",
       `data type ${scalar.type.sqlName} has no default operator class for access method "${method}"`,
       {
-        hint:
-          "You must specify an operator class for the index or define a default operator class for the data type.",
+        hint: "Name an operator class in the index, or give this type a default one.",
       },
     );
   }
@@ -201,7 +200,7 @@ function indexKey(
       "42704",
       `operator class "${rest.operatorClass}" does not exist for access method "${method}"`,
       {
-        hint: `It is part of the extension ${extension}.`,
+        hint: `It comes with the extension ${extension}.`,
       },
     );
   }
@@ -518,11 +517,12 @@ export function validateForeignKey(backend: CommandContext, key: ForeignKey): vo
     const to = catalog.field(catalog.get(key.target).columns[key.targetColumns[i]!]!);
     if (keyConversion(backend, from.type, to.type)) return;
     const subject = backend.version >= 18
-      ? `"${from.name}" of the referencing table and "${to.name}" of the referenced table`
+      ? `"${from.name}" here and "${to.name}" in the referenced table`
       : `"${from.name}" and "${to.name}"`;
     throw new SqlError("42804", `foreign key constraint "${key.name}" cannot be implemented`, {
       detail:
-        `Key columns ${subject} are of incompatible types: ${from.type.sqlName} and ${to.type.sqlName}.`,
+        `The columns ${subject} cannot be compared: their types are ${from.type.sqlName} and ` +
+        `${to.type.sqlName}.`,
     });
   });
   const guard = new ForeignKeyGuard(backend, key, tableWriter);

@@ -57,7 +57,7 @@ export function* fetch(
     !cursor.traits.scroll
   ) {
     throw new SqlError("55000", "cursor can only scan forward", {
-      hint: "Declare it with SCROLL option to enable backward scan.",
+      hint: "Only a cursor declared with SCROLL can move backward.",
     });
   }
   const [low, high] = mode !== "scan" ? [to, to] : to >= from ? [from + 1, to] : [to, from - 1];

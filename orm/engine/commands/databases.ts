@@ -71,9 +71,9 @@ function requireUnused(backend: CommandContext, name: string, noun = "database")
   if (length === 0) return;
   if (backend.clock.now() < backend.statementMicros / 1000 + GRACE_MS) throw new Wait(POLL_MS);
   throw new SqlError("55006", `${noun} "${name}" is being accessed by other users`, {
-    detail: `There ${
-      length > 1 ? `are ${length} other sessions` : "is 1 other session"
-    } using the database.`,
+    detail:
+      `${length > 1 ? `${length} more sessions are` : "One more session is"} still connected ` +
+      "to it.",
   });
 }
 
@@ -216,8 +216,8 @@ export function dropDatabase(
       `database "${name}" is used by an active logical replication slot`,
       {
         detail: activeCount === 1
-          ? "There is 1 active slot."
-          : `There are ${activeCount} active slots.`,
+          ? "One of its slots is in use."
+          : `${activeCount} of its slots are in use.`,
       },
     );
   }

@@ -62,8 +62,8 @@ function markDetaching(backend: CommandContext, parent: Table, partition: Table)
         backend.names.print(parent, true)
       }"`,
       {
-        hint:
-          "Use ALTER TABLE ... DETACH PARTITION ... FINALIZE to complete the pending detach operation.",
+        hint: "A detach was interrupted. Finish it with ALTER TABLE ... DETACH PARTITION ... " +
+          "FINALIZE.",
       },
     );
   }

@@ -75,7 +75,7 @@ function report(
     throw new SqlError("2BP01", message, {
       detail: cascaded.map(({ part, cause }) => `${describe(part)} depends on ${describe(cause!)}`)
         .join("\n"),
-      hint: "Use DROP ... CASCADE to drop the dependent objects too.",
+      hint: "Add CASCADE to drop these as well.",
     });
   }
   const lines = cascaded.map(({ part }) => `drop cascades to ${describe(part)}`);
@@ -178,7 +178,7 @@ function checkDroppable(
 ): void {
   const actual = ["enum", "composite", "range"].includes(object.kind) ? "type" : object.kind;
   if (!isOfKind(object, kind)) {
-    throw wrongKind(object, kind, `Use DROP ${actual.toUpperCase()} to remove a ${actual}.`);
+    throw wrongKind(object, kind, `It is removed with DROP ${actual.toUpperCase()}.`);
   }
   if (!object.schema || !names.rights.owns(catalog.get(object.schema))) {
     names.rights.requireOwner(object);
@@ -196,7 +196,7 @@ function checkDroppable(
     throw new SqlError(
       "2BP01",
       `cannot drop ${describePart(names, [object.oid])} because ${owner} requires it`,
-      { hint: `You can drop ${owner} instead.` },
+      { hint: `It goes away when you drop ${owner}.` },
     );
   }
 }
@@ -256,7 +256,7 @@ export function truncate(
       return name.only ? table : attachedTree(catalog, table);
     }
     throw new SqlError("42809", "cannot truncate only a partitioned table", {
-      hint: "Do not specify the ONLY keyword, or use TRUNCATE ONLY on the partitions directly.",
+      hint: "A partitioned table has no rows of its own. Leave out ONLY, or name the partitions.",
     });
   }));
   for (const table of tables) {
@@ -268,8 +268,8 @@ export function truncate(
           "0A000",
           "cannot truncate a table referenced in a foreign key constraint",
           {
-            detail: `Table "${child.name}" references "${table.name}".`,
-            hint: `Truncate table "${child.name}" at the same time, or use TRUNCATE ... CASCADE.`,
+            detail: `"${child.name}" has a foreign key to "${table.name}".`,
+            hint: `Add "${child.name}" to the same TRUNCATE, or add CASCADE.`,
           },
         );
       }

@@ -28,7 +28,7 @@ export function createEventTrigger(
   const { name, event } = node;
   if (!backend.names.rights.role.superuser) {
     throw insufficientPrivilege(`permission denied to create event trigger "${name}"`, {
-      hint: "Must be superuser to create an event trigger.",
+      hint: "Event triggers are for superusers only.",
     });
   }
   if (!EVENTS.includes(event)) throw syntaxError(`unrecognized event name "${event}"`);

@@ -96,9 +96,8 @@ function checkCreatable(
   const { needsSuperuser } = extension;
   if (needsSuperuser ? rights.role.superuser : rights.has(shared.currentDatabase, "create")) return;
   throw insufficientPrivilege(`permission denied to create extension "${name}"`, {
-    hint: `Must ${
-      needsSuperuser ? "be superuser" : "have CREATE privilege on current database"
-    } to create this extension.`,
+    hint: "This extension can be created only by " +
+      `${needsSuperuser ? "a superuser" : "a role with CREATE on this database"}.`,
   });
 }
 
@@ -122,7 +121,7 @@ export function createExtension(
     if (backend.catalog.extension(required)) continue;
     if (!cascade) {
       throw new SqlError("42704", `required extension "${required}" is not installed`, {
-        hint: "Use CREATE EXTENSION ... CASCADE to install required extensions too.",
+        hint: "Add CASCADE to create what it needs as well.",
       });
     }
     backend.notice("NOTICE", "00000", `installing required extension "${required}"`);

@@ -56,9 +56,9 @@ export function checkOptionNames(
   if (unknown === undefined) return;
 
   const hint = known.length === 0
-    ? "There are no valid options in this context."
+    ? "This object takes no options."
     : version < 16
-    ? `Valid options in this context are: ${known.join(", ")}`
+    ? `The options here are ${known.join(", ")}.`
     : undefined;
   throw new SqlError("HV00D", `invalid option "${unknown}"`, { hint });
 }
@@ -90,7 +90,7 @@ export function changedColumnOptions(
       "42809",
       `ALTER action ALTER COLUMN ... OPTIONS cannot be performed on relation "${name}"`,
       {
-        detail: "This operation is not supported for tables.",
+        detail: "A plain table does not allow this.",
       },
     );
   }
@@ -125,7 +125,7 @@ export function alterForeign(
     throw new SqlError(
       "42809",
       `ALTER action OPTIONS cannot be performed on relation "${object.name}"`,
-      { detail: `This operation is not supported for ${object.kind}s.` },
+      { detail: `This is not possible with ${object.kind}s.` },
     );
   } else if (object.foreign.server === "none") {
     const { server, options } = object.foreign.declared!;

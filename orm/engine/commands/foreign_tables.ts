@@ -37,7 +37,7 @@ function checkForeignOptions({ server, options }: Foreign): void {
   for (const [name, value] of Object.entries(options)) {
     if (!known.includes(name)) {
       throw new SqlError("HV00D", `invalid option "${name}"`, {
-        hint: `Valid options in this context are: ${known.join(", ")}`,
+        hint: `The options here are ${known.join(", ")}.`,
       });
     }
     if (VALID_VALUES[name]?.test(value) === false) {

@@ -7,8 +7,7 @@ import type { Type } from "../types/mod.ts";
 function userDefined(message: string, what: string, position?: number): SqlError {
   return new SqlError("0A000", message, {
     position,
-    detail:
-      `Virtual generated columns that make use of user-defined ${what} are not yet supported.`,
+    detail: `A virtual generated column can use only built-in ${what}.`,
   });
 }
 
@@ -64,6 +63,6 @@ export function differentKind(
 ): SqlError {
   const [parent, child] = isParentVirtual ? ["VIRTUAL", "STORED"] : ["STORED", "VIRTUAL"];
   return new SqlError(code, `column "${name}" inherits from generated column of different kind`, {
-    detail: `Parent column is ${parent}, child column is ${child}.`,
+    detail: `It is ${parent} in the parent, but ${child} in the child.`,
   });
 }

@@ -88,7 +88,7 @@ export function withoutOrphans(acl: Acl, owner: number, cascade: boolean, above:
     ) {
       if (!cascade) {
         throw new SqlError("2BP01", "dependent privileges exist", {
-          hint: "Use CASCADE to revoke them too.",
+          hint: "Others hold this right by that grant. Add CASCADE to take it from them too.",
         });
       }
       acl = withoutGrant(acl, { ...item, granted: letter, grantable: letter });

@@ -74,14 +74,14 @@ function checkGeneration(
     if (!isOverridden) {
       throw conflict(
         `column "${name}" inherits conflicting generation expressions`,
-        "To resolve the conflict, specify a generation expression explicitly.",
+        "Write the column's GENERATED clause in this table to settle it.",
       );
     }
   }
   if (!column.inherited && generated && (version < 16) === (old.generated !== undefined)) {
     const hint = version < 16
       ? undefined
-      : "A child table column cannot be generated unless its parent column is.";
+      : "Make the column generated in the parent too, or in neither.";
     throw conflict(`child column "${name}" specifies generation expression`, hint);
   }
   if (old.generated && (column.default || column.identity)) {
@@ -148,7 +148,7 @@ export function mergeColumns(
       "00000",
       message,
       moving && !column.inherited
-        ? { detail: "User-specified column moved to the position of the inherited column." }
+        ? { detail: "The column takes the place that it has in the parent." }
         : {},
     );
     checkGeneration(
@@ -161,7 +161,7 @@ export function mergeColumns(
       old.default.sql !== column.default.sql;
     if (conflicts && !own.some((one) => one.name === column.name && one.default)) {
       throw new SqlError("42611", `column "${column.name}" inherits conflicting default values`, {
-        hint: "To resolve the conflict, specify a default explicitly.",
+        hint: "Write the column's DEFAULT in this table to settle it.",
       });
     }
     merged[at] = {
@@ -241,7 +241,7 @@ function link(backend: CommandContext, parent: Table, child: Table, node: Lineag
       "55000",
       `table "${child.name}" being attached contains an identity column "${identity.name}"`,
       {
-        detail: "The new partition may not contain an identity column.",
+        detail: "Drop the identity of this column before you attach the table.",
       },
     );
   }
@@ -320,7 +320,7 @@ export function applyLineage(
 function finishDetaching(backend: CommandContext, parent: Table, child: Table): string | undefined {
   if (!child.detaching) {
     throw new SqlError("55000", `cannot complete detaching partition "${child.name}"`, {
-      detail: "There's no pending concurrent detach.",
+      detail: "No DETACH ... CONCURRENTLY is waiting to be finished.",
     });
   }
   return parent.partitionKey?.strategy === "hash"

@@ -54,7 +54,7 @@ export function addNotNull(
     const message =
       `cannot create not-null constraint "${name}" on column "${node.column}" of table "${table.name}"`;
     throw new SqlError("55000", message, {
-      detail: `A not-null constraint named "${given}" already exists for this column.`,
+      detail: `The column already has NOT NULL, under the name "${given}".`,
     });
   }
   if (name !== undefined && name !== own?.name) checkNewName(backend, table, name);
@@ -125,9 +125,9 @@ export function refuseInvalidNotNull(table: Table, index: number): void {
   const { name, notNullTraits: traits } = table.columns[index]!;
   if (!traits?.notValid) return;
   throw new SqlError("55000", `cannot create primary key on column "${name}"`, {
-    detail:
-      `The constraint "${traits.name}" on column "${name}" of table "${table.name}", marked NOT VALID, is incompatible with a primary key.`,
-    hint: "You might need to validate it using ALTER TABLE ... VALIDATE CONSTRAINT.",
+    detail: `A primary key needs a validated NOT NULL, but "${traits.name}" on ` +
+      `"${table.name}"."${name}" is NOT VALID.`,
+    hint: "Run ALTER TABLE ... VALIDATE CONSTRAINT first.",
   });
 }
 

@@ -51,7 +51,7 @@ function checkOption(kind: string, name: string, value: string): void {
     }
   } else if (!(Number(value) >= values[0] && Number(value) <= values[1])) {
     throw new SqlError("22023", `value ${value} out of bounds for option "${name}"`, {
-      detail: `Valid values are between "${values[0]}" and "${values[1]}".`,
+      detail: `It ranges from ${values[0]} to ${values[1]}.`,
     });
   }
 }

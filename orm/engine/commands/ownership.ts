@@ -40,9 +40,7 @@ export function changeOwner(backend: CommandContext, object: CatalogObject, role
       `cannot change owner of ${object.kind} "${object.name}"`,
       object.kind === "sequence"
         ? {
-          detail: `Sequence "${object.name}" is linked to table "${
-            catalog.get(object.parent).name
-          }".`,
+          detail: `"${object.name}" belongs to a column of "${catalog.get(object.parent).name}".`,
         }
         : {},
     );

@@ -58,7 +58,7 @@ export function storeKey(
     if (!generated) return stored;
     throw new SqlError("42P17", "cannot use generated column in partition key", {
       position: expr.pos,
-      detail: `Column "${generated.name}" is a generated column.`,
+      detail: `The value of "${generated.name}" is computed from other columns.`,
     });
   });
   return {

@@ -32,7 +32,7 @@ function publishesGenerated(value: string): boolean {
   throw new SqlError(
     "42601",
     `invalid value for publication parameter "publish_generated_columns": "${value}"`,
-    { detail: 'Valid values are "none" and "stored".' },
+    { detail: 'Choose "none" or "stored".' },
   );
 }
 
@@ -87,8 +87,9 @@ function checkFilter(filter: Expr): void {
     one.kind === "call" && (one.volatility ?? one.routine) !== undefined;
   const detail =
     contains(filter, ({ type }) => type.oid >= FIRST_USER_OID || Boolean(type.extension))
-      ? "User-defined types are not allowed."
-      : contains(filter, isUnsafe) && "User-defined or built-in mutable functions are not allowed.";
+      ? "A row filter can use only built-in types."
+      : contains(filter, isUnsafe) &&
+        "A row filter can call only built-in functions that are immutable.";
   if (detail) throw new SqlError("0A000", "invalid publication WHERE expression", { detail });
 }
 
@@ -143,15 +144,14 @@ function checkAddition(
       "22023",
       `cannot use publication WHERE clause for relation "${object.name}"`,
       {
-        detail:
-          "WHERE clause cannot be used for a partitioned table when publish_via_partition_root is false.",
+        detail: "To filter a partitioned table, turn on publish_via_partition_root.",
       },
     );
   }
   const detail = members.some((one) => catalog.find(one.target)!.kind === "schema")
-    ? "Column lists cannot be specified in publications containing FOR TABLES IN SCHEMA elements."
+    ? "A publication has either column lists or whole schemas, not both."
     : isIgnored &&
-      "Column lists cannot be specified for partitioned tables when publish_via_partition_root is false.";
+      "To choose columns of a partitioned table, turn on publish_via_partition_root.";
   if (!targetColumns || !detail) return;
   const relation = `${catalog.get(object.schema).name}.${object.name}`;
   const message = `cannot use column list for relation "${relation}" in publication "${name}"`;
@@ -182,8 +182,7 @@ function checkChange(
   const addsSchema = contents.some(({ target }) => catalog.find(target)!.kind === "schema");
   if (addsSchema && old.some(({ targetColumns }) => targetColumns)) {
     throw new SqlError("22023", `cannot add schema to publication "${publication.name}"`, {
-      detail:
-        "Schemas cannot be added if any tables that specify a column list are already part of the publication.",
+      detail: "This publication has a column list, so it cannot take a whole schema.",
     });
   }
 }
@@ -198,9 +197,8 @@ function checkWithoutRoot({ catalog }: CommandContext, { oid, name }: Publicatio
       "22023",
       `cannot set parameter ${option} to false for publication "${name}"`,
       {
-        detail: `The publication contains a ${
-          where ? "WHERE clause" : "column list"
-        } for partitioned table "${table.name}", which is not allowed when ${option} is false.`,
+        detail: `The ${where ? "WHERE clause" : "column list"} of the partitioned table ` +
+          `"${table.name}" needs ${option} to stay on.`,
       },
     );
   }
@@ -231,7 +229,7 @@ export function changeMembers(
 ): void {
   if (publication.allTables && members.length > 0) {
     throw new SqlError("55000", `publication "${publication.name}" is defined as FOR ALL TABLES`, {
-      detail: "Tables cannot be added to or dropped from FOR ALL TABLES publications.",
+      detail: "A publication FOR ALL TABLES has no list of tables to change.",
     });
   }
   const current = () => backend.catalog.children(publication.oid, "publication member");

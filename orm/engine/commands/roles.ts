@@ -37,7 +37,9 @@ function checkNewName({ names }: CatalogContext, name: string): void {
     throw new SqlError(
       "42939",
       `role name "${name}" is reserved`,
-      name.startsWith("pg_") ? { detail: 'Role names starting with "pg_" are reserved.' } : {},
+      name.startsWith("pg_")
+        ? { detail: 'Only the system\'s own roles may begin with "pg_".' }
+        : {},
     );
   }
   if (names.shared.findRole(name)) throw new SqlError("42710", `role "${name}" already exists`);
@@ -170,7 +172,7 @@ function checkCreation(backend: CommandContext, options: Partial<Record<RoleFlag
     throw refusal(backend, earlier, "create role", onlyWith(flag, "create"));
   }
   if (mayCreate) return;
-  const detail = "Only roles with the CREATEROLE attribute may create roles.";
+  const detail = "This takes the CREATEROLE attribute.";
   throw refusal(backend, "permission denied to create role", "create role", detail);
 }
 
@@ -212,7 +214,7 @@ export function checkRoleChange(
 ): void {
   if (role.name.startsWith("pg_")) {
     throw new SqlError("42939", `role name "${role.name}" is reserved`, {
-      detail: "Cannot alter reserved roles.",
+      detail: "The system's own roles stay as they are.",
     });
   }
   if (role.superuser) rights.requireSuperuser("alter superusers");
@@ -325,8 +327,7 @@ export function dropRoles(
   { names, ifExists }: Of<Definition, "dropRoles">,
 ): void {
   if (!backend.names.rights.hasAttribute("createrole")) {
-    const detail =
-      "Only roles with the CREATEROLE attribute and the ADMIN option on the target roles may drop roles.";
+    const detail = "This takes CREATEROLE, and the ADMIN option on each role to be dropped.";
     throw refusal(backend, "permission denied to drop role", "drop role", detail);
   }
   for (const name of names) {

@@ -87,9 +87,8 @@ function checkReplacement({ names }: CatalogContext, old: Routine, routine: Rout
       "remove parameter defaults from existing function";
   if (problem) {
     throw new SqlError("42P13", `cannot ${problem}`, {
-      hint: `Use DROP ${
-        describePart(names, [old.oid]).replace(/\w+/, old.kind.toUpperCase())
-      } first.`,
+      hint: `Run DROP ${describePart(names, [old.oid]).replace(/\w+/, old.kind.toUpperCase())}, ` +
+        "and then create it anew.",
     });
   }
 }
@@ -199,8 +198,8 @@ function checkRangeResults({ catalog }: CommandContext, routine: Routine): void 
   if (!open) return;
   const prefix = isCompatiblePlaceholder(open) ? "anycompatible" : "any";
   throw new SqlError("42P13", "cannot determine result data type", {
-    detail:
-      `A result of type ${open.name} requires at least one input of type ${prefix}range or ${prefix}multirange.`,
+    detail: `To return ${open.name}, take an argument of type ${prefix}range or ` +
+      `${prefix}multirange.`,
   });
 }
 

@@ -27,7 +27,7 @@ function ownership(
   if (names.length === 0) return { parent: 0, column: undefined };
   if (names.length === 1) {
     throw new SqlError("42601", "invalid OWNED BY option", {
-      hint: "Specify OWNED BY table.column or OWNED BY NONE.",
+      hint: "OWNED BY takes a table and its column, or NONE.",
     });
   }
   const table = findOwnTable(backend, toName(names.slice(0, -1)), "table");

@@ -41,7 +41,7 @@ export function setLogging(
       unlogged ? "UN" : ""
     }LOGGED cannot be performed on relation "${object.name}"`;
     throw new SqlError("42809", message, {
-      detail: "This operation is not supported for partitioned tables.",
+      detail: "A partitioned table does not allow this.",
     });
   }
   if (
@@ -49,7 +49,9 @@ export function setLogging(
   ) {
     const message =
       `cannot change table "${object.name}" to unlogged because it is part of a publication`;
-    throw new SqlError("55000", message, { detail: "Unlogged relations cannot be replicated." });
+    throw new SqlError("55000", message, {
+      detail: "An unlogged table writes no changes that could be published.",
+    });
   }
   for (const each of [object, ...catalog.children(object.oid, "sequence")]) {
     saveObject(backend, { ...each, unlogged });

@@ -236,7 +236,8 @@ export function storeGeneration(
       `cannot use generated column "${nested.name}" in column generation expression`,
       {
         position: nested.pos,
-        detail: "A generated column cannot reference another generated column.",
+        detail:
+          "Repeat the other column's expression here: one generated column cannot read another.",
       },
     );
   }

@@ -205,7 +205,7 @@ export function lockTables(
         ? "composite types"
         : `${named.kind}s`;
       throw new SqlError("42809", `cannot lock relation "${named.name}"`, {
-        detail: `This operation is not supported for ${kinds}.`,
+        detail: `This is not possible with ${kinds}.`,
       });
     }
     backend.names.rights.require(named, "maintain", ...lockPrivileges(mode, backend.version));

@@ -24,7 +24,7 @@ function checkTiming(
     : !isInstead && forEachRow && "row-level BEFORE or AFTER";
   if (misfit) {
     throw new SqlError("42809", `"${name}" is a ${kind}`, {
-      detail: `${kind === "table" ? "Tables" : "Views"} cannot have ${misfit} triggers.`,
+      detail: `${kind === "table" ? "Tables" : "Views"} take no ${misfit} trigger.`,
     });
   }
   if (forEachRow && events.includes("truncate")) throw unsupported("TRUNCATE FOR EACH ROW");

@@ -62,7 +62,7 @@ export function finishPrepared(backend: CommandContext, name: string, commit: bo
   }
   if (prepared.owner !== backend.settings.currentRole && backend.setting("is_superuser") !== "on") {
     throw new SqlError("42501", "permission denied to finish prepared transaction", {
-      hint: "Must be superuser or the user that prepared the transaction.",
+      hint: "Finish it as the role that prepared it, or as a superuser.",
     });
   }
   // Earlier statements of a pipeline.

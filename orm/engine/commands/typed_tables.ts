@@ -67,6 +67,6 @@ export function typedTablesFor(
   throw new SqlError(
     "2BP01",
     `cannot alter type "${object.name}" because it is the type of a typed table`,
-    { hint: "Use ALTER ... CASCADE to alter the typed tables too." },
+    { hint: "Add CASCADE to change the tables of this type as well." },
   );
 }

@@ -17,7 +17,7 @@ export function saveEnum(backend: CommandContext, object: Enum): void {
   object.labels.forEach((label, i) => {
     if (truncateName(label) !== label) {
       throw new SqlError("42602", `invalid enum label "${label}"`, {
-        detail: "Labels must be 63 bytes or less.",
+        detail: "A label has at most 63 bytes.",
       });
     }
     if (object.labels.indexOf(label) < i) {

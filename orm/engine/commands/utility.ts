@@ -66,7 +66,7 @@ function* bindArguments(
   const types = prepared.parameterTypes;
   if (args.length !== types.length) {
     throw new SqlError("42601", `wrong number of parameters for prepared statement "${name}"`, {
-      detail: `Expected ${types.length} parameters but got ${args.length}.`,
+      detail: `It takes ${types.length} parameters, and was given ${args.length}.`,
     });
   }
   const exprs = args.map((arg, i) => {
@@ -78,7 +78,7 @@ function* bindArguments(
       `parameter $${i + 1} of type ${given.type.sqlName} cannot be coerced to the expected type ${
         types[i]!.sqlName
       }`,
-      { position: given.pos, hint: "You will need to rewrite or cast the expression." },
+      { position: given.pos, hint: "Cast the expression to the type that is expected." },
     );
   });
   return yield* evaluate(scope, exprs, params);
@@ -139,8 +139,8 @@ function withoutOutputs(scope: Scope<CommandContext>, node: Call): Call {
     const call = describeCall(node, node.args.map((arg) => analyzeExpr(scope, arg)));
     throw new SqlError("42883", `procedure ${call} does not exist`, {
       position: node.pos,
-      hint:
-        "No procedure matches the given name and argument types. You might need to add explicit type casts.",
+      hint: "No procedure fits this call. Check the name and the arguments' types; a cast may be " +
+        "missing.",
     });
   }
   return {
@@ -160,7 +160,7 @@ function procedureCall(
   if (routine?.kind === "procedure") return { expr: buildCall(scope, node, resolved), routine };
   throw new SqlError("42809", `${describeCall(node, resolved.args)} is not a procedure`, {
     position: node.pos,
-    hint: "To call a function, use SELECT.",
+    hint: "Run it with SELECT.",
   });
 }
 

@@ -49,7 +49,7 @@ function checkReplacement({ names, catalog }: CatalogContext, old: Table, column
       throw new SqlError(
         "42P16",
         `cannot change name of view column "${before.name}" to "${after.name}"`,
-        { hint: "Use ALTER VIEW ... RENAME COLUMN ... to change name of view column instead." },
+        { hint: "A column of a view is renamed with ALTER VIEW ... RENAME COLUMN." },
       );
     }
     if (before.type === after.type && before.collation !== after.collation) {
@@ -131,8 +131,7 @@ function checkConcurrentRefresh(
     "55000",
     `cannot refresh materialized view "${names.print(view, true)}" concurrently`,
     {
-      hint:
-        "Create a unique index with no WHERE clause on one or more columns of the materialized view.",
+      hint: "The view needs a unique index on plain columns that covers all of its rows.",
     },
   );
 }
@@ -142,7 +141,7 @@ function vacate(backend: CommandContext, name: Name): Name {
   const table = findOwnTable(backend, name, "table", "view");
   if (table.kind === "table" && backend.version >= 16) {
     throw new SqlError("42809", `relation "${table.name}" cannot have ON SELECT rules`, {
-      detail: "This operation is not supported for tables.",
+      detail: "A plain table does not allow this.",
     });
   }
   if (table.kind === "table") {

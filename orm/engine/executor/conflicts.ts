@@ -34,7 +34,7 @@ function* findRival(
 /** Stands in for the move of an updated row to another partition. */
 export function refuseMove(): never {
   throw new SqlError("0A000", "invalid ON UPDATE specification", {
-    detail: "The result tuple would appear in a different partition than the original tuple.",
+    detail: "The new values belong in another partition.",
   });
 }
 
@@ -54,8 +54,7 @@ export function* findConflict(
       !transaction.isCommitted(table, tuple) && !hasTuple(snapshot.tree(heapOf(table.oid)), tuple)
     ) {
       throw new SqlError("21000", "ON CONFLICT DO UPDATE command cannot affect row a second time", {
-        hint:
-          "Ensure that no rows proposed for insertion within the same command have duplicate constrained values.",
+        hint: "Two rows of this INSERT have the same key. Keep only one of them.",
       });
     }
     if (yield* transaction.lockRow(table, tuple, "no key update")) {

@@ -104,7 +104,7 @@ export class ForeignKeyGuard {
       `insert or update on table "${this.#child.name}" violates foreign key constraint "${this.key.name}"`;
     if (key.includes(null)) {
       if (this.key.matchFull && key.some((value) => value !== null)) {
-        this.#fail(message, "MATCH FULL does not allow mixing of null and nonnull key values.");
+        this.#fail(message, "With MATCH FULL, the key's columns are all NULL or none is.");
       }
       return;
     }

@@ -282,8 +282,8 @@ export class IndexAccess implements TreeHandle<IndexEntry> {
       `index row size ${size} exceeds btree version 4 maximum ${MAX_BTREE_ENTRY_BYTES} for index "${name}"`,
       {
         constraint: name,
-        hint:
-          "Values larger than 1/3 of a buffer page cannot be indexed.\nConsider a function index of an MD5 hash of the value, or use full text indexing.",
+        hint: "An entry must fit in a third of a page. Index a hash of the value, or use text " +
+          "search.",
       },
     );
   }

@@ -19,7 +19,7 @@ type Modify = Of<Plan, "modify">;
 
 function mergedTwice(): SqlError {
   return new SqlError("21000", "MERGE command cannot affect row a second time", {
-    hint: "Ensure that not more than one source row matches any one target row.",
+    hint: "Several rows of the source join the same row of the target. Keep only one of them.",
   });
 }
 

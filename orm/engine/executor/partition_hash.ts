@@ -94,8 +94,7 @@ export function keyHash(backend: CatalogContext, type: t.Type): Hash {
     "42704",
     `data type ${type.sqlName} has no default operator class for access method "hash"`,
     {
-      hint:
-        "You must specify a hash operator class or define a default hash operator class for the data type.",
+      hint: "Name a hash operator class in the partition key, or give this type a default one.",
     },
   );
 }

@@ -134,8 +134,7 @@ export class PartitionMap {
     if (bound.kind === "range" && this.#compare(own[0]!, own[1]!) >= 0) {
       const [lower, upper] = own.map((point) => this.#printPoint(point));
       throw new SqlError("42P17", `empty range bound specified for partition "${name}"`, {
-        detail:
-          `Specified lower bound (${lower}) is greater than or equal to upper bound (${upper}).`,
+        detail: `FROM (${lower}) must be below TO (${upper}).`,
       });
     }
     const rival = this.partitions.find(({ points, table: { bound: other } }) => {

@@ -45,12 +45,12 @@ function checkResult(
     `return type mismatch in function declared to return ${result.sqlName}`,
     {
       detail: !fields
-        ? "Function's final statement must be SELECT or INSERT/UPDATE/DELETE RETURNING."
+        ? "End the function with a SELECT, or with a change that has RETURNING."
         : isRow(result)
         ? undefined
         : fields.length === 1
-        ? `Actual return type is ${fields[0]!.type.sqlName}.`
-        : "Final statement must return exactly one column.",
+        ? `Its body returns ${fields[0]!.type.sqlName}.`
+        : "Its last statement has to give a single column.",
     },
   );
 }

@@ -298,7 +298,7 @@ export function tableScan(c: Compiler, plan: Scan, conditions: Expr[] = []): Ope
   const { table } = plan;
   if (table.unpopulated) {
     throw new SqlError("55000", `materialized view "${table.name}" has not been populated`, {
-      hint: "Use the REFRESH MATERIALIZED VIEW command.",
+      hint: "Fill it with REFRESH MATERIALIZED VIEW.",
     });
   }
   const computed = sessionOf(c.backend).systemRows(table) !== undefined;

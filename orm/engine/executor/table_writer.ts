@@ -30,8 +30,8 @@ export function alreadyModified(action: "updated" | "deleted"): SqlError {
     "27000",
     `tuple to be ${action} was already modified by an operation triggered by the current command`,
     {
-      hint:
-        "Consider using an AFTER trigger instead of a BEFORE trigger to propagate changes to other rows.",
+      hint: "A BEFORE trigger changed a row that this statement changes too. Do that in an AFTER " +
+        "trigger.",
     },
   );
 }

@@ -33,7 +33,7 @@ function concatenate(a: SqlArray | null, b: SqlArray | null): SqlArray | null {
   const refuse = (which: string) =>
     subscriptError(
       "cannot concatenate incompatible arrays",
-      `Arrays ${which} dimensions are not compatible for concatenation.`,
+      `Arrays ${which} dimensions cannot be joined.`,
     );
   if (gap > 1) throw refuse(`of ${a.lengths.length} and ${b.lengths.length}`);
   const inner = (array: SqlArray, from: number) =>
@@ -78,12 +78,12 @@ function fill(value: Value, ...shape: (SqlArray | null)[]): SqlArray {
   }
   const wrong = (detail: string) => subscriptError("wrong number of array subscripts", detail);
   const [lengths = [], lowerBounds] = (shape as SqlArray[]).map((array) => {
-    if (array.lengths.length > 1) throw wrong("Dimension array must be one dimensional.");
+    if (array.lengths.length > 1) throw wrong("List the lengths in a flat array.");
     if (array.values.includes(null)) throw nullNotAllowed("dimension values cannot be null");
     return array.values as number[];
   });
   if (lowerBounds && lowerBounds.length !== lengths.length) {
-    throw wrong("Low bound array has different size than dimensions array.");
+    throw wrong("Give one lower bound for each length.");
   }
   return shaped(new Array(checkShape(lengths)).fill(value), lengths, lowerBounds);
 }

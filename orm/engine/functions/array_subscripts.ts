@@ -75,7 +75,7 @@ function arrayFromSlice(lowers: Bounds, uppers: Bounds, source: SqlArray): SqlAr
   if (lowers.includes(undefined) || uppers.includes(undefined)) {
     throw subscriptError(
       "array slice subscript must provide both boundaries",
-      "When assigning to a slice of an empty array value, slice boundaries must be fully specified.",
+      "The array is empty, so the slice needs both of its bounds.",
     );
   }
   const lowerBounds = lowers as number[];

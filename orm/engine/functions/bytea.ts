@@ -27,7 +27,7 @@ function decodeBase64(text: string): Uint8Array {
   }
   if (symbols.length % 4 === 0) return bytesOf(symbols, "base64");
   throw invalidParameter("invalid base64 end sequence", {
-    hint: "Input data is missing padding, is truncated, or is otherwise corrupted.",
+    hint: 'The text is cut short or damaged, or lacks its final "=".',
   });
 }
 

@@ -140,7 +140,7 @@ function formatItem({ key, text, prefix }: TemplateItem, fields: Fields): string
   if (key === "") return text;
   if (!fields.abbreviation && CALENDAR_ONLY.test(key)) {
     throw new SqlError("22007", "invalid format specification for an interval value", {
-      hint: "Intervals are not tied to specific calendar dates.",
+      hint: "An interval has no place in the calendar.",
     });
   }
   const number = NUMBERS.get(key);

@@ -58,7 +58,7 @@ const WORDS: [RegExp, string, readonly string[]][] = [
 ];
 
 const SEPARATOR = /[\s!-/:-@[-`{-~]/y;
-const NOT_FIXED_WIDTH = 'If your source string is not fixed-width, try using the "FM" modifier.';
+const NOT_FIXED_WIDTH = "Put FM before a field whose width varies.";
 
 function fail(message: string, detail?: string, hint?: string): never {
   throw new SqlError("22007", message, { detail, hint });
@@ -130,7 +130,8 @@ export class TemplateReader extends Scanner {
       fail(
         "invalid combination of date conventions",
         undefined,
-        "Do not mix Gregorian and ISO week date conventions in a formatting template.",
+        "Use either ISO week fields, such as IYYY and IW, or calendar fields, such as YYYY " +
+          "and MM.",
       );
     }
     const integer = (width = key.length) => this.#integer(text, fixedWidth ? width : undefined);
@@ -186,32 +187,32 @@ export class TemplateReader extends Scanner {
       this.at += length;
       return true;
     }
-    fail(`invalid value "${rest}" for "${field}"`, "Time zone abbreviation is not recognized.");
+    fail(`invalid value "${rest}" for "${field}"`, "No time zone has this abbreviation.");
   }
 
   #integer(name: string, width: number | undefined): number {
     const rest = this.text.slice(this.skipSpace().at).slice(0, width);
     const [digits = ""] = /^[+-]?\d+/.exec(rest) ?? [];
     const lacks = (count: number, verb: string) =>
-      `Field requires ${width} characters, but only ${count} ${verb}.`;
+      `The field is ${width} characters wide; ${count} ${verb}.`;
     if (width && rest.length < width) {
       fail(
         `source string too short for "${name}" formatting field`,
-        lacks(rest.length, "remain"),
+        lacks(rest.length, "are left"),
         NOT_FIXED_WIDTH,
       );
     }
     const invalid = `invalid value "${
       rest.slice(0, width ?? name.replace(/\d+/, "").length)
     }" for "${name}"`;
-    if (digits === "") fail(invalid, "Value must be an integer.");
+    if (digits === "") fail(invalid, "This field takes digits.");
     if (width && digits.length < width) {
-      fail(invalid, lacks(digits.length, "could be parsed"), NOT_FIXED_WIDTH);
+      fail(invalid, lacks(digits.length, "are digits"), NOT_FIXED_WIDTH);
     }
     this.at += digits.length;
     if ((Number(digits) | 0) === Number(digits)) return Number(digits) | 0;
     throw new SqlError("22008", `value for "${name}" in source string is out of range`, {
-      detail: "Value must be in the range -2147483648 to 2147483647.",
+      detail: "The number does not fit in 32 bits.",
     });
   }
 
@@ -222,7 +223,7 @@ export class TemplateReader extends Scanner {
     if (index < 0) {
       fail(
         `invalid value "${this.match(/\S*/y)}" for "${name}"`,
-        "The given value did not match any of the allowed values for this field.",
+        "This is none of the words that the field takes.",
       );
     }
     this.at += words[index]!.length;
@@ -233,7 +234,7 @@ export class TemplateReader extends Scanner {
     if ((this.#fields[field] ||= value) === value) return;
     fail(
       `conflicting values for "${name}" field in formatting string`,
-      "This value contradicts a previous setting for the same field type.",
+      "An earlier field gave this part another value.",
     );
   }
 
@@ -249,7 +250,7 @@ export class TemplateReader extends Scanner {
         fail(
           `hour "${hour}" is invalid for the 12-hour clock`,
           undefined,
-          "Use the 24-hour clock, or give an hour between 1 and 12.",
+          "Hours above 12 need HH24.",
         );
       }
       hour = hour % 12 + (half === 2 ? 12 : 0);

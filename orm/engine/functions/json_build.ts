@@ -136,15 +136,14 @@ function nullKey(flavor: JsonFlavor, at: number, version: number): SqlError {
   if (flavor === BINARY) return invalidParameter(`argument ${at + 1}: key must not be null`);
   if (version >= 16) return new SqlError("22004", "null value not allowed for object key");
   return invalidParameter(`argument ${at + 1} cannot be null`, {
-    hint: "Object keys should be text.",
+    hint: "Cast each key to text.",
   });
 }
 
 function buildObject(flavor: JsonFlavor, site: CallSite, values: t.Value[]): string {
   if (values.length % 2 !== 0) {
     throw invalidParameter("argument list must have even number of elements", {
-      hint:
-        `The arguments of ${flavor.type.name}_build_object() must consist of alternating keys and values.`,
+      hint: `${flavor.type.name}_build_object() takes pairs: a key, and then its value.`,
     });
   }
   const members: string[] = [];

@@ -80,7 +80,7 @@ export class Populator {
       if (kind(value) !== "array") {
         const place = path.length === 0 ? "value" : `array element [${path.join("][")}]`;
         throw new SqlError("22P02", "expected JSON array", {
-          hint: element.name ? `See the ${place} of key "${element.name}".` : undefined,
+          hint: element.name ? `It is the ${place} under "${element.name}".` : undefined,
         });
       }
       const members = items(value);
@@ -88,7 +88,7 @@ export class Populator {
         return members.flatMap((item, at) => flatten(item, [...path, at]));
       }
       throw new SqlError("22P02", "malformed JSON array", {
-        detail: "Multidimensional arrays must have sub-arrays with matching dimensions.",
+        detail: "All inner arrays at one depth need the same length.",
       });
     };
     return shaped(flatten(json, []), lengths);
@@ -102,8 +102,7 @@ function fieldsOf(name: string, result: Type, base: SqlRow | null): readonly Fie
     throw new SqlError("42804", `first argument of ${name} must be a row type`);
   }
   throw new SqlError("0A000", `could not determine row type for result of ${name}`, {
-    hint:
-      "Provide a non-null record argument, or call the function in the FROM clause using a column definition list.",
+    hint: "Pass a row of the type that you want, or list the columns after AS in FROM.",
   });
 }
 

@@ -25,7 +25,7 @@ function edited(target: Jsonb, edit: Edit, depth: number): Jsonb {
   if (Array.isArray(target)) return editedArray(target, step, edit, depth);
   if (edit.action !== "assign") return target;
   throw invalidParameter("cannot replace existing key", {
-    detail: "The path assumes key is a composite object, but it is a scalar value.",
+    detail: "The path leads through a scalar, which has no keys.",
   });
 }
 
@@ -53,7 +53,7 @@ function editedObject(target: Map<string, Jsonb>, key: string, edit: Edit, depth
     return new Map(target).set(key, edited(old, edit, depth + 1));
   }
   throw invalidParameter("cannot replace existing key", {
-    hint: "Try using the function jsonb_set to replace key value.",
+    hint: "Replace that scalar with jsonb_set() first.",
   });
 }
 
@@ -123,9 +123,8 @@ function setLax(
     );
   }
   throw new SqlError("22004", "JSON value must not be null", {
-    detail: 'Exception was raised because null_value_treatment is "raise_exception".',
-    hint:
-      "To avoid, either change the null_value_treatment argument or ensure that an SQL NULL is not passed.",
+    detail: 'The new value is NULL, and null_value_treatment says "raise_exception".',
+    hint: "Pass a value, or choose another null_value_treatment.",
   });
 }
 

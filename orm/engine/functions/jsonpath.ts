@@ -41,7 +41,7 @@ function binder<T>(
       return run(new PathEvaluator(path, document, variables, context, useZone), silent);
     }
     throw invalidParameter('"vars" argument is not an object', {
-      detail: 'Jsonpath parameters should be encoded as key-value pairs of "vars" object.',
+      detail: "Pass the variables as one object, with a key for each.",
     });
   };
 }

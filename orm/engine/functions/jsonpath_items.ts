@@ -82,7 +82,7 @@ function zoneNeeded(from: t.Type, to: t.Type): SqlError {
     "0A000",
     `cannot convert value from ${from.name} to ${to.name} without time zone usage`,
     {
-      hint: "Use *_tz() function for time zone support.",
+      hint: "Call the form of this function whose name ends in _tz.",
     },
   );
 }
@@ -135,7 +135,7 @@ function parseDateTime(text: string, template?: string): DateTimeItem {
     if (item !== null) return item;
   }
   throw new SqlError("22031", `datetime format is not recognized: "${text}"`, {
-    hint: "Use a datetime template argument to specify the input data format.",
+    hint: "Describe the format in the argument of .datetime().",
   });
 }
 

@@ -74,7 +74,7 @@ function danglingEscape(pattern: string): (text: string) => boolean {
 function checkEscape(escape: string): void {
   if (characterCount(escape) <= 1) return;
   throw new SqlError("22025", "invalid escape string", {
-    hint: "Escape string must be empty or one character.",
+    hint: "ESCAPE takes a single character, or none.",
   });
 }
 

@@ -110,8 +110,7 @@ function shortened(hex: string): string {
     return hex.slice(0, VENDOR_DIGITS) + hex.slice(-VENDOR_DIGITS);
   }
   throw new SqlError("22003", "macaddr8 data out of range to convert to macaddr", {
-    hint:
-      "Only addresses that have FF and FE as values in the 4th and 5th bytes from the left, for example xx:xx:xx:ff:fe:xx:xx:xx, are eligible to be converted from macaddr8 to macaddr.",
+    hint: "A macaddr8 fits into a macaddr only if its two middle bytes are ff:fe.",
   });
 }
 

@@ -33,7 +33,7 @@ const CONFLICTS: [RegExp, string[], string, string?][] = [
     /^EEEE$/,
     ["B", "FM", "S", "PR", "MI", "PL", "SG", "RN", "V"],
     '"EEEE" is incompatible with other formats',
-    '"EEEE" may only be used together with digit and decimal point patterns.',
+    'Beside "EEEE", use only digits and a decimal point.',
   ],
 ];
 

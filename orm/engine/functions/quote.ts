@@ -14,7 +14,7 @@ export function quoteLiteral(text: string | null): string {
 }
 
 const SPECIFIER = /%%|%(?:(\d+)\$)?(-*)(?:(\*)(?:(\d+)(\$?))?|(\d+))?(.?)/gsu;
-const HINT = { hint: 'For a single "%" use "%%".' };
+const HINT = { hint: 'Write "%%" to get a percent sign.' };
 
 function numberOf(digits: string): number {
   return Number(digits) > 0x7fffffff ? raise(outOfRange("number is")) : Number(digits);

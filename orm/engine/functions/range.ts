@@ -72,7 +72,7 @@ function checkBounds(bounds: string | null): string {
   }
   if (/^[[(][\])]$/.test(bounds)) return bounds;
   throw new SqlError("42601", "invalid range bound flags", {
-    hint: 'Valid values are "[]", "[)", "(]", and "()".',
+    hint: 'The bounds are two characters: "[" or "(", and then "]" or ")".',
   });
 }
 

@@ -41,7 +41,7 @@ const textOf = (text: string, span: Spans[number]) => span ? text.slice(...span)
 function compileFor(search: Search, name: string, pattern: string, flags = ""): Regex {
   search.compile("", flags);
   if (!flags.includes("g")) return search.compile(pattern, flags);
-  const hint = name === "match" ? "Use the regexp_matches function instead." : undefined;
+  const hint = name === "match" ? "regexp_matches() returns all matches." : undefined;
   throw invalidParameter(`regexp_${name}() does not support the "global" option`, { hint });
 }
 
@@ -219,8 +219,8 @@ export function defineRegexSearches(library: Library, type: string, preset = "")
         );
       }
       throw invalidParameter(`invalid regular expression option: "${flags[0]}"`, {
-        hint:
-          "If you meant to use regexp_replace() with a start parameter, cast the fourth argument to integer explicitly.",
+        hint: "A fourth argument of type text holds flags. For a start position, cast it to " +
+          "integer.",
       });
     },
   );

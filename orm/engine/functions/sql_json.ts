@@ -174,7 +174,7 @@ export class JsonQuery {
     }
     if (wrapper !== "without") return this.#convert(items.map(asJsonb));
     throw new SqlError("22034", this.#mustReturn("item when no wrapper is requested"), {
-      hint: "Use the WITH WRAPPER clause to wrap SQL/JSON items into an array.",
+      hint: "Add WITH WRAPPER to get all of the items as an array.",
     });
   }
 

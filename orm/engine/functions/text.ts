@@ -109,7 +109,7 @@ function unistr(text: string): string {
       if (escape === "\\") return escape;
       if (escape === undefined) {
         throw new SqlError("42601", "invalid Unicode escape", {
-          hint: "Unicode escapes must be \\XXXX, \\+XXXXXX, \\uXXXX, or \\UXXXXXXXX.",
+          hint: "Write 4 hex digits after \\ or \\u, 6 after \\+, or 8 after \\U.",
         });
       }
       const code = parseInt(escape.replace(/^[uU+]/, ""), 16);

@@ -144,9 +144,7 @@ export class Interpreter {
         const { fields, rows } = this.#note(yield* env.run(step.source));
         if (!isRow(this.resultType) && fields!.length !== 1) {
           throw new SqlError("42804", "structure of query does not match function result type", {
-            detail: `Number of returned columns (${
-              fields!.length
-            }) does not match expected column count (1).`,
+            detail: `The query gives ${fields!.length} columns, and the function returns one.`,
           });
         }
         for (const row of rows) this.#emit(fields!, row);
@@ -228,7 +226,7 @@ export class Interpreter {
     const body = bodies[index] ?? otherwise;
     if (!body) {
       throw new SqlError("20000", "case not found", {
-        hint: "CASE statement is missing ELSE part.",
+        hint: "Add an ELSE branch for the remaining values.",
       });
     }
     return yield* this.run(body);
@@ -271,7 +269,7 @@ export class Interpreter {
     if (!fields) throw syntaxError("INTO used with a command that cannot return data");
     if (strict && rows.length === 0) throw new SqlError("P0002", "query returned no rows");
     if (rows.length > 1 && (strict || (!discard && command !== "SELECT"))) {
-      const hint = given && "Make sure the query returns a single row, or use LIMIT 1.";
+      const hint = given && "Narrow the query to one row, or add LIMIT 1.";
       throw new SqlError("P0003", "query returned more than one row", { hint });
     }
     this.env.assignRow(into, fields, rows[0]);

@@ -265,8 +265,8 @@ export class Pgoutput implements Plugin {
     if (this.#missing.has(name)) return;
     this.#missing.add(name);
     this.sink.warn("55000", `skipped loading publication "${name}"`, {
-      detail: "The publication does not exist at this point in the WAL.",
-      hint: "Create the publication if it does not exist.",
+      detail: "These changes are older than the publication.",
+      hint: "If it is missing, run CREATE PUBLICATION.",
     });
   }
 

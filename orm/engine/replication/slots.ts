@@ -27,7 +27,7 @@ export function requireReplicationRole(backend: ReplicationContext, use: "slots"
     throw insufficientPrivilege(`must be superuser or replication role to ${earlier}`);
   }
   throw insufficientPrivilege(`permission denied to ${action}`, {
-    detail: `Only roles with the REPLICATION attribute may ${object}.`,
+    detail: `It takes the REPLICATION attribute to ${object}.`,
   });
 }
 
@@ -49,8 +49,7 @@ function checkName(name: string): void {
   if (name.length > MAX_NAME_BYTES) throw new SqlError("42622", `${subject} is too long`);
   if (!/^[a-z0-9_]+$/.test(name)) {
     throw new SqlError("42602", `${subject} contains invalid character`, {
-      hint:
-        "Replication slot names may only contain lower case letters, numbers, and the underscore character.",
+      hint: 'Use only a to z, 0 to 9 and "_" in a slot\'s name.',
     });
   }
 }
@@ -72,7 +71,7 @@ function checkRequest(backend: ReplicationContext, request: SlotRequest): void {
   if (slots.length >= Number(backend.setting("max_replication_slots"))) {
     const setting = backend.version >= 17 ? '"max_replication_slots"' : "max_replication_slots";
     throw new SqlError("53400", "all replication slots are in use", {
-      hint: `Free one or increase ${setting}.`,
+      hint: `Drop a slot, or raise ${setting}.`,
     });
   }
   findPlugin(request.plugin);
@@ -174,13 +173,13 @@ export function* dropSlot(backend: ReplicationContext, name: string, waits = fal
 export type SlotUse = "stream" | "read" | "advance";
 
 export function lostSlot({ version }: ReplicationContext, { name }: Slot, use: SlotUse): SqlError {
-  const tooLarge = "This slot has been invalidated because it exceeded the maximum reserved size.";
-  const unreserved = "This slot has never previously reserved WAL, or it has been invalidated.";
+  const tooLarge = "The slot fell too far behind, and the changes that it kept were discarded.";
+  const unreserved = "The slot keeps no changes: it never did, or it has lost them.";
   const noChanges = `can no longer get changes from replication slot "${name}"`;
   const [message, detail] = version >= 18
     ? [
       `can no longer access replication slot "${name}"`,
-      'This replication slot has been invalidated due to "wal_removed".',
+      'The changes that the slot kept are gone ("wal_removed").',
     ]
     : use === "advance"
     ? [`replication slot "${name}" cannot be advanced`, unreserved]

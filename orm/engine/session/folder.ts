@@ -82,7 +82,7 @@ export function absolutePath(path: string | URL): string {
 function writeFailure(cause: unknown, isPassing = false): SqlError {
   const message = `could not write to the database: ${(cause as Error).message}`;
   const error = isPassing
-    ? new SqlError("53100", message, { hint: "Check free disk space." })
+    ? new SqlError("53100", message, { hint: "Make room on the disk." })
     : new SqlError("58030", message, { hint: "Remove the cause and open the database again." });
   return Object.assign(error, { cause });
 }

@@ -10,22 +10,16 @@ export function findRole(database: Database, name: string): Role | undefined {
   return new SharedObjects(database.committedCatalog(), database).findRole(name);
 }
 
-/**
- * The first role and the first database have the names that the engine is opened with. Refuses a name that
- * another role or database of the stored data has.
- */
-export function refuseDoubledNames(database: Database): void {
-  const { roles, databases } = new SharedObjects(database.committedCatalog(), database);
-  const lists = { user: roles, database: databases };
-  for (const [option, objects] of Object.entries(lists)) {
-    const wanted = database.cluster.config[option as keyof typeof lists];
-    if (objects.filter(({ name }) => name === wanted).length < 2) continue;
-    throw new SqlError(
-      "42710",
-      `Cannot open the data with the ${option} "${wanted}": that would give the first ${option} the ` +
-        `name of one that was created later. Name the ${option} that the data was created with`,
-    );
-  }
+/** The first role has the name that the engine is opened with. Refuses one that a later role has. */
+export function refuseDoubledRole(database: Database): void {
+  const { user } = database.cluster.config;
+  const { roles } = new SharedObjects(database.committedCatalog(), database);
+  if (roles.filter(({ name }) => name === user).length < 2) return;
+  throw new SqlError(
+    "42710",
+    `Cannot open the data with the user "${user}": that would give the first user the name of ` +
+      "one that was created later. Name the user that the data was created with",
+  );
 }
 
 function checkLimit({ kind, name, connectionLimit }: Role | DatabaseEntry, sessions: number): void {
@@ -47,7 +41,7 @@ export function logIn(backend: Backend, name: string): void {
   }
   if (!rights.of(role.oid).has(database, "connect")) {
     throw insufficientPrivilege(`permission denied for database "${database.name}"`, {
-      detail: "User does not have CONNECT privilege.",
+      detail: "The role lacks CONNECT on this database.",
     });
   }
   backend.settings.restart(

@@ -34,7 +34,7 @@ const MAX_LOGGED_EFFECTS = 1_000_000;
 /** For a statement that would have to run again, but has gone too far. */
 export function cannotRestart(): SqlError {
   return new SqlError("40001", "could not restart the statement after a lock conflict", {
-    hint: "The transaction might succeed if retried.",
+    hint: "Run the transaction again.",
   });
 }
 

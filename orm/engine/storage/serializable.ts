@@ -43,7 +43,7 @@ export function dependencyFailure(): SqlError {
   return new SqlError(
     "40001",
     "could not serialize access due to read/write dependencies among transactions",
-    { hint: "The transaction might succeed if retried." },
+    { hint: "Run the transaction again." },
   );
 }
 

@@ -187,7 +187,7 @@ function sortItem(p: Parser): SortItem {
     throw unsupported("ORDER BY USING with this operator", pos);
   }
   throw new SqlError("42809", `operator ${name} is not a valid ordering operator`, {
-    hint: 'Ordering operators must be "<" or ">" members of btree operator families.',
+    hint: "USING takes the less-than or greater-than operator of a btree family.",
     position: pos,
   });
 }

@@ -297,7 +297,7 @@ function tablePrimary(p: Parser, nested = false): FromItem {
     if (!needsAlias || (nested && atQueryTail(p))) return item;
     throw new SqlError("42601", "subquery in FROM must have an alias", {
       position,
-      hint: "For example, FROM (SELECT ...) [AS] foo.",
+      hint: "Add a name after the closing parenthesis, as in FROM (SELECT 1) AS t.",
     });
   }
   if (p.at("xmltable (")) return xmlTable(p, alias);

@@ -94,7 +94,7 @@ function addSizes(library: Library): void {
   define("pg_relation_size(regclass, text) -> int8", (backend, oid, fork) => {
     if (!["main", "fsm", "vm", "init"].includes(fork)) {
       throw invalidParameter("invalid fork name", {
-        hint: 'Valid fork names are "main", "fsm", "vm", and "init".',
+        hint: "The forks are main, fsm, vm and init.",
       });
     }
     const relation = backend.catalog.find(oid);

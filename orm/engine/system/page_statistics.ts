@@ -151,9 +151,7 @@ function inspected(backend: SystemContext, given: string | number): CatalogObjec
   const hasRows = /^(?:table|materialized view|index)$/.test(relation.kind);
   if (hasRows && !("partitionKey" in relation && relation.partitionKey)) return relation;
   throw new SqlError("0A000", `cannot get tuple-level statistics for relation "${relation.name}"`, {
-    detail: `This operation is not supported for ${
-      hasRows ? "partitioned table" : relation.kind
-    }s.`,
+    detail: `This is not possible with ${hasRows ? "partitioned table" : relation.kind}s.`,
   });
 }
 

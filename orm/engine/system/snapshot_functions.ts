@@ -63,7 +63,7 @@ function addUntrackedFunctions(library: Library): void {
   ) {
     define(signature, () => {
       throw new SqlError("55000", "could not get commit timestamp data", {
-        hint: 'Make sure the configuration parameter "track_commit_timestamp" is set.',
+        hint: "Turn on the setting track_commit_timestamp.",
       });
     });
   }

@@ -51,7 +51,9 @@ function runsOf(rows: Texts[]): Texts[][] {
 function crosstab(backend: SystemContext, _: number, source: string): Texts[] {
   const rows = queryTexts(backend, source);
   if (rows[0] && rows[0].length !== 3) {
-    throw invalidSource("The provided SQL must return 3 columns: rowid, category, and values.");
+    throw invalidSource(
+      "The query has to give three columns: the row's name, a category and a value.",
+    );
   }
   return runsOf(rows).map((run) => [run[0]![0]!, ...run.map((row) => row[2]!)]);
 }
@@ -74,12 +76,14 @@ function crosstabByCategory(
     throw new SqlError("42710", "duplicate category name");
   }
   if (rows[0] && rows[0].length < 3) {
-    throw invalidSource("The provided SQL must return 3  columns; rowid, category, and values.");
+    throw invalidSource(
+      "The query has to give three columns: the row's name, a category and a value.",
+    );
   }
   const needed = rows[0] ? rows[0].length - 2 + categories.length : width;
   if (needed !== width) {
     throw invalidResult(
-      `Query-specified return tuple has ${width} columns but crosstab returns ${needed}.`,
+      `AS lists ${width} columns, and the categories make ${needed}.`,
     );
   }
   return runsOf(rows).map((run) => {
@@ -94,7 +98,7 @@ function connectBy(backend: SystemContext, width: number, ...args: (string | num
   const order = typeof args[1] === "string" ? args.shift() : undefined;
   const [start, maxDepth, delimiter] = args as [string, number, string?];
   if (width !== 3 + Number(delimiter !== undefined) + Number(order !== undefined)) {
-    throw invalidResult("Query-specified return tuple has wrong number of columns.");
+    throw invalidResult("AS lists too few or too many columns.");
   }
   const children = Map.groupBy(
     queryTexts(

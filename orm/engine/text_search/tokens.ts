@@ -107,7 +107,7 @@ export class Configuration {
       const dictionaries = this.#dictionariesFor(token.type);
       if (dictionaries.length > 0 && Buffer.byteLength(token.text) > MAX_LEXEME_BYTES) {
         this.context.notice("NOTICE", "54000", "word is too long to be indexed", {
-          detail: `Words longer than ${MAX_LEXEME_BYTES + 1} characters are ignored.`,
+          detail: `A word of more than ${MAX_LEXEME_BYTES + 1} characters is left out.`,
         });
         continue;
       }

@@ -86,7 +86,7 @@ export function formatArrayLiteral(array: SqlArray, delimiter: string): string {
   return array.lowerBounds.every((lower) => lower === 1) ? body : `${formatBounds(array)}=${body}`;
 }
 
-const RAGGED = "Multidimensional arrays must have sub-arrays with matching dimensions.";
+const RAGGED = "All inner arrays at one depth need the same length.";
 
 /** Reads an array of strings. */
 export class ArrayLiteralParser extends Scanner {
@@ -102,18 +102,18 @@ export class ArrayLiteralParser extends Scanner {
     const bounds: { lower: number; length: number }[] = [];
     while (this.skipSpace().accept("[")) checkDimensions(bounds.push(this.#bound()));
     const bounded = bounds.length > 0;
-    if (bounded && !this.accept("=")) this.#fail('Missing "=" after array dimensions.');
+    if (bounded && !this.accept("=")) this.#fail('"=" has to follow the bounds.');
     if (!this.skipSpace().accept("{")) {
       this.#fail(
         bounded
-          ? 'Array contents must start with "{".'
-          : 'Array value must start with "{" or dimension information.',
+          ? '"{" has to follow the "=".'
+          : 'An array begins with "{", or with bounds such as [1:2]=.',
       );
     }
     this.#level(0);
-    if (!this.skipSpace().done) this.#fail("Junk after closing right brace.");
+    if (!this.skipSpace().done) this.#fail('There is more text after the final "}".');
     if (bounded && bounds.map(({ length }) => length).join() !== this.#lengths.join()) {
-      this.#fail("Specified array dimensions do not match array contents.");
+      this.#fail("The elements do not fill the given bounds.");
     }
     return shaped(
       this.#values,
@@ -125,11 +125,9 @@ export class ArrayLiteralParser extends Scanner {
   #bound(): { lower: number; length: number } {
     const number = (problem: string) =>
       Number((this.match(/[+-]?\d{1,20}/y) ?? this.#fail(problem))[0]);
-    const first = number('"[" must introduce explicitly-specified array dimensions.');
-    const [lower, upper] = this.accept(":")
-      ? [first, number("Missing array dimension value.")]
-      : [1, first];
-    if (!this.accept("]")) this.#fail('Missing "]" after array dimensions.');
+    const first = number('Bounds have to follow "[".');
+    const [lower, upper] = this.accept(":") ? [first, number("A bound is missing.")] : [1, first];
+    if (!this.accept("]")) this.#fail('The bounds are not closed with "]".');
     if (upper < lower) throw new SqlError("2202E", "upper bound cannot be less than lower bound");
     return { lower, length: upper - lower + 1 };
   }
@@ -167,11 +165,11 @@ export class ArrayLiteralParser extends Scanner {
   }
 
   #unexpected(): never {
-    const next = this.peek() ?? this.#fail("Unexpected end of input.");
+    const next = this.peek() ?? this.#fail("The text ends too early.");
     this.#fail(
       `{}\\${this.delimiter}`.includes(next)
-        ? `Unexpected "${next}" character.`
-        : "Unexpected array element.",
+        ? `"${next}" cannot stand here.`
+        : "An element cannot stand here.",
     );
   }
 

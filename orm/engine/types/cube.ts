@@ -37,10 +37,12 @@ function parseCube(input: string): Cube {
   );
   if (!first || !second) throw invalid();
   if (first.length !== second.length) {
-    throw invalid(`Different point dimensions in (${lists[0]}) and (${lists[1]}).`);
+    throw invalid(
+      `The corners (${lists[0]}) and (${lists[1]}) differ in their number of coordinates.`,
+    );
   }
   if (first.length <= MAX_CUBE_DIMENSIONS) return [first, second];
-  throw invalid(`A cube cannot have more than ${MAX_CUBE_DIMENSIONS} dimensions.`);
+  throw invalid(`The limit is ${MAX_CUBE_DIMENSIONS} dimensions.`);
 }
 
 function formatCube(value: Cube, context: CallContext): string {

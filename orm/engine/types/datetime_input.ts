@@ -249,7 +249,10 @@ export class DateTimeParser extends Scanner {
       if (era === "bc") year = 1 - year;
     }
     if (month < 1 || month > 12 || day < 1 || day > 31) {
-      throw fieldOutOfRange(this.input, 'Perhaps you need a different "datestyle" setting.');
+      throw fieldOutOfRange(
+        this.input,
+        "If day and month are swapped, change the setting DateStyle.",
+      );
     }
     if ((year ?? this.#fields.month ?? this.#fields.day) === undefined) return;
     if (days !== undefined || !this.#hasDate) this.#fail();

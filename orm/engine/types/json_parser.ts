@@ -21,7 +21,7 @@ export interface JsonBuilder<T> {
 const LITERAL = /^(?:-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?|true|false|null)$/;
 const WORD = /(?:-|(?=\d))\d*(?:\.\d*)?(?:[eE][+-]?)?[\w\x80-\uffff]*|[\w\x80-\uffff]+|./sy;
 const PLAIN = /[ !#-[\]-\uffff]*/y;
-const UNPAIRED = "Unicode low surrogate must follow a high surrogate.";
+const UNPAIRED = "A surrogate pair is incomplete.";
 
 export class JsonParser<T> extends Scanner {
   /** The source of the current token; empty at the end. */
@@ -104,12 +104,12 @@ export class JsonParser<T> extends Scanner {
       if (this.done) this.#invalidToken(start);
       if (!escaped) {
         const code = this.text.charCodeAt(this.at).toString(16).padStart(2, "0");
-        this.#fail(`Character with value 0x${code} must be escaped.`);
+        this.#fail(`The control character 0x${code} needs an escape.`);
       }
       const letter = this.next();
       if (letter === "u") this.#unicodeEscape();
       else if (!'"\\/bfnrt'.includes(letter)) {
-        this.#fail(`Escape sequence "\\${letter}" is invalid.`);
+        this.#fail(`JSON has no escape "\\${letter}".`);
       }
     }
   }
@@ -118,7 +118,7 @@ export class JsonParser<T> extends Scanner {
     const [digits] = this.match(/[\da-f]{0,4}/iy)!;
     if (digits.length === 4) return parseInt(digits, 16);
     this.next();
-    this.#fail('"\\u" must be followed by four hexadecimal digits.');
+    this.#fail('"\\u" needs four hex digits.');
   }
 
   #unicodeEscape(): void {
@@ -126,7 +126,7 @@ export class JsonParser<T> extends Scanner {
     if (this.builder.lenient) return;
     if (unit === 0) {
       this.#fail(
-        "\\u0000 cannot be converted to text.",
+        "Text cannot hold the character \\u0000.",
         "22P05",
         "unsupported Unicode escape sequence",
       );
@@ -134,19 +134,19 @@ export class JsonParser<T> extends Scanner {
     if ((unit & 0xfc00) === 0xdc00) this.#fail(UNPAIRED);
     if ((unit & 0xfc00) !== 0xd800) return;
     const second = this.next() === "\\" && this.next() === "u" ? this.#codeUnit() & 0xfc00 : 0;
-    if (second === 0xd800) this.#fail("Unicode high surrogate must not follow a high surrogate.");
+    if (second === 0xd800) this.#fail("Two first halves of a surrogate pair follow each other.");
     if (second !== 0xdc00) this.#fail(UNPAIRED);
   }
 
   #invalidToken(start: number): never {
-    this.#fail(`Token "${this.text.slice(start, this.at)}" is invalid.`);
+    this.#fail(`"${this.text.slice(start, this.at)}" is not JSON.`);
   }
 
   #expected(what: string): never {
     this.#fail(
       this.#token === ""
-        ? "The input string ended unexpectedly."
-        : `Expected ${what}, but found "${this.#token}".`,
+        ? "The text ends too early."
+        : `Found "${this.#token}" in place of ${what}.`,
     );
   }
 

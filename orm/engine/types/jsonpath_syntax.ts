@@ -146,7 +146,7 @@ export class JsonPathParser extends Scanner {
     const stray = /[^ismxq]/u.exec(flags);
     if (stray) {
       throw new SqlError("42601", "invalid input syntax for type jsonpath", {
-        detail: `Unrecognized flag character "${stray}" in LIKE_REGEX predicate.`,
+        detail: `like_regex has no flag "${stray}".`,
       });
     }
     if (flags.includes("x") && !flags.includes("q")) {

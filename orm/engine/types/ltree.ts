@@ -52,7 +52,7 @@ export function checkLevels(count: number, what = "ltree levels"): void {
 
 function syntaxError(scanner: Scanner, type: string): SqlError {
   if (scanner.done) {
-    return new SqlError("42601", `${type} syntax error`, { detail: "Unexpected end of input." });
+    return new SqlError("42601", `${type} syntax error`, { detail: "The text ends too early." });
   }
   const position = characterCount(scanner.text.slice(0, scanner.at)) + 1;
   return new SqlError("42601", `${type} syntax error at character ${position}`);
@@ -116,7 +116,7 @@ function scanLevel(scanner: LabelScanner): Level {
   }
   if (least > most) {
     throw new SqlError("42601", "lquery syntax error", {
-      detail: `Low limit (${least}) is greater than high limit (${most}).`,
+      detail: `The minimum, ${least}, is above the maximum, ${most}.`,
     });
   }
   return { variants, isNegated, least, most, isCounted: true };

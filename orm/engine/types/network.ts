@@ -81,7 +81,7 @@ function networkType(name: string, oids: [number, number]): Type<Network> {
   const checked = (value: Network, input = formatNetwork(value)) => {
     if (!isCidr || (value.address & hostMask(value)) === 0n) return value;
     throw new SqlError("22P02", `invalid cidr value: "${input}"`, {
-      detail: "Value has bits set to right of mask.",
+      detail: "A cidr has only zeros after its prefix. Use inet for a host's address.",
     });
   };
   return {

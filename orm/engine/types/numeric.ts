@@ -65,7 +65,7 @@ export const scaleOf = (typmod: number): number => typmod - 4 << 21 >> 21;
 
 function fieldOverflow(typmod: number, reason: string): SqlError {
   return new SqlError("22003", "numeric field overflow", {
-    detail: `A field with precision ${precisionOf(typmod)}, scale ${scaleOf(typmod)} ${reason}.`,
+    detail: `A value of numeric(${precisionOf(typmod)},${scaleOf(typmod)}) ${reason}.`,
   });
 }
 
@@ -83,16 +83,14 @@ const modifier: Modifier<Numeric> = {
   format: (typmod) => `numeric(${precisionOf(typmod)},${scaleOf(typmod)})`,
   apply(value, typmod) {
     if (typeof value === "number") {
-      return Number.isNaN(value)
-        ? value
-        : raise(fieldOverflow(typmod, "cannot hold an infinite value"));
+      return Number.isNaN(value) ? value : raise(fieldOverflow(typmod, "cannot be infinite"));
     }
     const rounded = value.round(scaleOf(typmod));
     const whole = precisionOf(typmod) - scaleOf(typmod);
     if (exact.abs(rounded.units) < exact.powerOfTen(whole + rounded.scale)) return rounded;
     throw fieldOverflow(
       typmod,
-      `must round to an absolute value less than ${whole === 0 ? 1 : `10^${whole}`}`,
+      `has to stay below ${whole === 0 ? 1 : `10^${whole}`} in size after rounding`,
     );
   },
 };

@@ -28,7 +28,7 @@ export function scanField(scanner: Scanner, ends: string, error: typeof malforme
   const start = scanner.at;
   let text = "";
   for (let quoted = false; quoted || scanner.done || !ends.includes(scanner.peek()!);) {
-    if (scanner.done) throw error(scanner, "Unexpected end of input.");
+    if (scanner.done) throw error(scanner, "The text ends too early.");
     const character = scanner.next();
     if (character === "\\") text += scanner.next();
     else if (character !== '"' || quoted && scanner.accept('"')) text += character;
@@ -39,14 +39,18 @@ export function scanField(scanner: Scanner, ends: string, error: typeof malforme
 
 function parse(fields: readonly Field[], input: string, context: CallContext): SqlRow {
   const scanner = new Scanner(input);
-  if (!scanner.skipSpace().accept("(")) throw malformed(scanner, "Missing left parenthesis.");
+  if (!scanner.skipSpace().accept("(")) throw malformed(scanner, 'A row begins with "(".');
   const values = fields.map((field, at) => {
-    if (at > 0 && !scanner.accept(",")) throw malformed(scanner, "Too few columns.");
+    if (at > 0 && !scanner.accept(",")) {
+      throw malformed(scanner, "The row has fewer fields than its type.");
+    }
     const text = scanField(scanner, ",)", malformed);
     return text === null ? null : parseField(field, text, context);
   });
-  if (!scanner.accept(")")) throw malformed(scanner, "Too many columns.");
-  if (!scanner.skipSpace().done) throw malformed(scanner, "Junk after right parenthesis.");
+  if (!scanner.accept(")")) throw malformed(scanner, "The row has more fields than its type.");
+  if (!scanner.skipSpace().done) {
+    throw malformed(scanner, 'There is more text after the final ")".');
+  }
   return new SqlRow(fields, values);
 }
 

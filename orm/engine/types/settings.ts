@@ -25,12 +25,12 @@ function dateStyle(value: string, current: string): string {
     word !== "default" && ![...STYLES, ...ORDERS].some(([, pattern]) => pattern.test(word))
   );
   if (stray !== undefined) {
-    throw invalid("DateStyle", value, { detail: `Unrecognized key word: "${stray}".` });
+    throw invalid("DateStyle", value, { detail: `"${stray}" is no style or order of dates.` });
   }
   const [style, order] = [STYLES, ORDERS].map((choices) => {
     const chosen = choices.filter(([, pattern]) => words.some((word) => pattern.test(word)));
     if (chosen.length > 1) {
-      throw invalid("DateStyle", value, { detail: 'Conflicting "datestyle" specifications.' });
+      throw invalid("DateStyle", value, { detail: "Give at most one style and one order." });
     }
     return chosen[0]?.[0];
   });
@@ -56,5 +56,5 @@ export function canonicalSetting(name: string, value: string, current: string): 
   if (name === "datestyle") return dateStyle(value, current);
   const styles = Object.keys(INTERVAL_STYLES);
   if (styles.includes(value.toLowerCase())) return value.toLowerCase();
-  throw invalid("IntervalStyle", value, { hint: `Available values: ${styles.join(", ")}.` });
+  throw invalid("IntervalStyle", value, { hint: `Choose one of ${styles.join(", ")}.` });
 }

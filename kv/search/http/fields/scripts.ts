@@ -133,7 +133,7 @@ class FieldValues extends Array<Value> {
       return isOfPoint ? (first as HostObject).call?.(method, parameters) : first;
     }
     throw new ScriptError(
-      "A document doesn't have a value for a field! Use doc[<field>].size()==0 to check if a document is missing a field!",
+      "A document doesn't have a value for a field! Read it only where doc[<field>].size() is above 0.",
       "illegal_state_exception",
     );
   }

@@ -40,7 +40,7 @@ function copiedColumns(table: Table, names: string[] | undefined): number[] {
     }
     if (table.columns[index]!.generated) {
       throw new SqlError("42P10", `column "${name}" is a generated column`, {
-        detail: "Generated columns cannot be used in COPY.",
+        detail: "Leave generated columns out of the column list of COPY.",
       });
     }
     return index;
@@ -65,7 +65,7 @@ export function copyTarget(
   }
   if (scope.rights.isRestricted(table)) {
     throw new SqlError("0A000", "COPY FROM not supported with row-level security", {
-      hint: "Use INSERT statements instead.",
+      hint: "Load these rows with INSERT.",
     });
   }
   return {
@@ -95,7 +95,7 @@ function rowFilter(
     throw new SqlError(
       "42P10",
       "generated columns are not supported in COPY FROM WHERE conditions",
-      { detail: `Column "${generated.name}" is a generated column.` },
+      { detail: `The value of "${generated.name}" is computed from other columns.` },
     );
   }
   const evaluate = rowFunction(scope, slots, [test]);
@@ -226,7 +226,7 @@ export function* copyFrom(
         return rowFunction(scope, [], [columnDefault(scope, table, i)]);
       }
       throw new SqlError("22P04", "unexpected default marker in COPY data", {
-        detail: `Column "${name}" has no default value.`,
+        detail: `There is no default for "${name}" to take.`,
       });
     })
   );

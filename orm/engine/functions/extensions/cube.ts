@@ -24,7 +24,7 @@ function cubeOf(first: readonly number[], second = first): Cube {
   if (first.length !== second.length) throw arrayError("UR and LL arrays must be of same length");
   if (first.length <= MAX_CUBE_DIMENSIONS) return [first, second];
   throw new SqlError("54000", "can't extend cube", {
-    detail: `A cube cannot have more than ${MAX_CUBE_DIMENSIONS} dimensions.`,
+    detail: `The limit is ${MAX_CUBE_DIMENSIONS} dimensions.`,
   });
 }
 

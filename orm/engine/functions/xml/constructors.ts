@@ -14,7 +14,7 @@ function schemaTime(value: t.Value, type: t.Type, context: t.CallContext): strin
   const text = type.format(value, Object.create(context, { setting: { value: setting } }));
   if (text.endsWith("infinity")) {
     throw new SqlError("22008", `${type === t.date ? "date" : "timestamp"} out of range`, {
-      detail: `XML does not support infinite ${type === t.date ? "date" : "timestamp"} values.`,
+      detail: `XML has no way to write an infinite ${type === t.date ? "date" : "timestamp"}.`,
     });
   }
   return text.replace(/ (?=\d)/, "T").replace(/(?<=T.*[+-]\d\d)(?!:)/, ":00");
@@ -68,12 +68,12 @@ function instruction(target: string, content?: string | null): string | null {
   const message = "invalid XML processing instruction";
   if (target.toLowerCase() === "xml") {
     throw new SqlError("42601", message, {
-      detail: `XML processing instruction target name cannot be "${target}".`,
+      detail: `The name "${target}" is reserved in processing instructions.`,
     });
   }
   if (content?.includes("?>")) {
     throw new SqlError("2200T", message, {
-      detail: 'XML processing instruction cannot contain "?>".',
+      detail: '"?>" would end the instruction early.',
     });
   }
   if (content === null) return null;

@@ -17,7 +17,7 @@ function documentOf(text: string): XmlNode {
 function namespacesOf({ values, lengths }: t.SqlArray): Map<string, string> {
   if (values.length > 0 && (lengths.length !== 2 || lengths[1] !== 2)) {
     throw new SqlError("22000", "invalid array for XML namespace mapping", {
-      detail: "The array must be two-dimensional with length of the second axis equal to 2.",
+      detail: "Pass an array of pairs, each with a prefix and its URI.",
     });
   }
   if (values.includes(null)) {

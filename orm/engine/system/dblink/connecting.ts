@@ -108,9 +108,8 @@ export function connect(
     const isLater = backend.version >= 16;
     const secret = isLater ? "password or GSSAPI delegated credentials" : "password";
     throw new SqlError("2F003", `${secret} ${isLater ? "required" : "is required"}`, {
-      detail: `Non-superusers must provide a password in the connection string${
-        isLater ? " or send delegated GSSAPI credentials" : ""
-      }.`,
+      detail: "Unless you are a superuser, put a password in the connection " +
+        `string${isLater ? ", or delegate GSSAPI credentials" : ""}.`,
     });
   }
 
