@@ -258,7 +258,7 @@ Deno.test("Mail goes by STARTTLS or TLS with a login, and not to a server that i
     if (failure) assertMatch(it.logs[0], failure);
     else {
       assertEquals(smtp.mails[0].Subject, "[FIRING:1] A, b");
-      assertStringIncludes(smtp.mails[0]["text/plain"], " - summary = It is down\n");
+      assertStringIncludes(smtp.mails[0]["text/plain"], "  summary: It is down\n");
     }
   }
 });

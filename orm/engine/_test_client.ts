@@ -1,6 +1,7 @@
 /** A client for tests that reports what a server sends as lines of text, without converting any value. */
 import { Buffer } from "node:buffer";
 import type { Duplex } from "node:stream";
+import { maskedSentence } from "./conformance/sentences.ts";
 import { arrayOf, BUILTIN_TYPES } from "./types/mod.ts";
 
 const FIRST_USER_OID = 16_384;
@@ -11,15 +12,6 @@ const TYPE_NAMES = new Map(
 );
 const ERROR_FIELDS = { D: "DETAIL", H: "HINT", n: "CONSTRAINT", c: "COLUMN" };
 const SETTINGS = { TimeZone: "UTC", DateStyle: "ISO, MDY" };
-
-const SENTENCE = /[.?]$|^Valid options /;
-/** The details that drivers and applications take apart, and our own advice on versions. */
-const KEPT_SENTENCE = /^(?:Key \(|Key is|Failing row |Partition key of )|--pg-version/;
-
-/** Hides the words of a hint or a detail that is written for people, since ours are our own. */
-export function maskedSentence(text: string): string {
-  return SENTENCE.test(text) && !KEPT_SENTENCE.test(text) ? "…" : text;
-}
 
 function integer(value: number, sizeBytes: number): Buffer {
   const bytes = Buffer.alloc(sizeBytes);

@@ -1,7 +1,7 @@
 // The scripts in testdata/ must print the same through psql as they do on PostgreSQL.
 import { assert, assertEquals } from "@std/assert";
 import { cluster, postgresTest } from "../postgres/_test_cluster.ts";
-import { maskedSentence } from "./_test_client.ts";
+import { withMaskedSentences } from "./conformance/sentences.ts";
 import { Engine, EngineServer } from "./mod.ts";
 
 const FOLDER = new URL("testdata/", import.meta.url);
@@ -23,8 +23,7 @@ async function client(args: string[], input = ""): Promise<string> {
 
 async function psql(url: string, script: string, echo = "all"): Promise<string> {
   const options = ["-X", "-v", `ECHO=${echo}`, "-v", "SHOW_CONTEXT=never"];
-  const output = await client(["psql", ...options, url], script);
-  return output.replace(/(?<=^(?:DETAIL|HINT): {2}).*/gm, maskedSentence);
+  return withMaskedSentences(await client(["psql", ...options, url], script));
 }
 
 for (const { name } of Deno.readDirSync(FOLDER)) {

@@ -14,7 +14,7 @@ const BIG = "1234567890123456789";
 /** The search that the manual gives. */
 function searchOfManual(): string {
   const page = Deno.readTextFileSync(
-    new URL("../../../docs/services/elasticsearch.md", import.meta.url),
+    new URL("../../../docs/guides/upgrading.md", import.meta.url),
   );
   return /## Numbers that an earlier version rounded[^]*?```json\n([^]*?)```/.exec(page)![1]!;
 }

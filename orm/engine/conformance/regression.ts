@@ -1,4 +1,5 @@
 /** PostgreSQL's regression scripts through `psql`, and its isolation specs through `isolationtester`. */
+import { withMaskedSentences } from "./sentences.ts";
 import {
   describeDifference,
   type FileResult,
@@ -33,7 +34,7 @@ function splitOutput(script: readonly string[], output: string): Map<number, str
   const units = new Map<number, string[]>();
   let unit: string[] = [];
   let next = 0;
-  for (const line of output.split("\n")) {
+  for (const line of withMaskedSentences(output).split("\n")) {
     while (script[next] === "") next++;
     if (line === script[next]) units.set(++next, unit = []);
     else unit.push(line);
@@ -92,7 +93,7 @@ export async function* runRegression(
 
 /** The engine has plans of its own, so only the place of each is compared. */
 function withoutPlans(output: string): string {
-  return output.replace(/^QUERY PLAN *\n[^]*?^\(\d+ rows?\)$/gm, "QUERY PLAN");
+  return withMaskedSentences(output).replace(/^QUERY PLAN *\n[^]*?^\(\d+ rows?\)$/gm, "QUERY PLAN");
 }
 
 export async function* runIsolation(

@@ -175,7 +175,7 @@ function truncationUnit(word: string, type: t.Type): string {
   const unit = findUnit(word);
   if (unit === undefined || DERIVED.test(unit)) unrecognized(word, type);
   if (unit === "week" && type === t.interval) {
-    throw unsupportedUnit(word, type, "A month is no whole number of weeks.");
+    throw unsupportedUnit(word, type, "A month is not a whole number of weeks.");
   }
   return unit.startsWith("timezone") ? raise(unsupportedUnit(word, type)) : unit;
 }

@@ -30,7 +30,7 @@ function parseSize(text: string): exact.Exact {
   const power = unit ? UNITS.findIndex((name) => name.toLowerCase() === unit.toLowerCase()) : 0;
   if (power >= 0) return checkInt8(amount.multiply(new Decimal(1024 ** power)).round(0).units);
   throw invalidParameter(`invalid size: "${text}"`, {
-    detail: `"${unit}" is no unit of size.`,
+    detail: `"${unit}" is not a unit of size.`,
     hint: "Use bytes, kB, MB, GB, TB or PB.",
   });
 }

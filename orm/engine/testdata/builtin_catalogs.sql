@@ -10,7 +10,7 @@ select aggkind, aggnumdirectargs from pg_aggregate where aggfnoid = 'count()'::r
 \df pg_backend_pid
 create schema tools;
 create extension citext schema tools;
-\dx
+select extname, extversion, extnamespace::regnamespace, obj_description(oid) is not null from pg_extension order by 1;
 select typnamespace::regnamespace from pg_type where typname = 'citext';
 select pronamespace::regnamespace from pg_proc where oid = 'tools.strpos(tools.citext, tools.citext)'::regprocedure;
 select pg_describe_object(classid, objid, 0) from pg_depend where deptype = 'e' and objid in ('tools.citext'::regtype, 'tools.strpos(tools.citext, tools.citext)'::regprocedure) order by 1;

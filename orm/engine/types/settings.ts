@@ -25,7 +25,9 @@ function dateStyle(value: string, current: string): string {
     word !== "default" && ![...STYLES, ...ORDERS].some(([, pattern]) => pattern.test(word))
   );
   if (stray !== undefined) {
-    throw invalid("DateStyle", value, { detail: `"${stray}" is no style or order of dates.` });
+    throw invalid("DateStyle", value, {
+      detail: `"${stray}" is not a style or an order of dates.`,
+    });
   }
   const [style, order] = [STYLES, ORDERS].map((choices) => {
     const chosen = choices.filter(([, pattern]) => words.some((word) => pattern.test(word)));
