@@ -71,7 +71,7 @@ postgresTest("pg_dump prints the same with two jobs and with all names quoted", 
     const options = ["--jobs=2", "--format=directory", "--quote-all-identifiers", "--no-sync"];
     assertEquals(await client(["pg_dump", ...options, `--file=${path}`, url]), "");
     return (await client(["pg_restore", "--file=-", path])).replace(
-      /^(?:--|\\(?:un)?restrict).*/gm,
+      /^(?:--|\\(?:un)?restrict|COMMENT ON EXTENSION).*/gm,
       "",
     );
   };

@@ -31,7 +31,8 @@ import { CommandError, StreamValue, SYNTAX_ERROR } from "../data/values.ts";
 
 const MAX_ID = 2n ** 128n - 1n;
 const NO_KEY = new CommandError(
-  "ERR The XGROUP subcommand requires the key to exist. Note that for CREATE you may want to use the MKSTREAM option to create an empty stream automatically.",
+  "ERR The XGROUP subcommand requires the key to exist. " +
+    "Add MKSTREAM to XGROUP CREATE to make the stream too.",
 );
 
 /** An end of a range: `-`, `+`, an id, or an id after "(". */
@@ -567,7 +568,7 @@ function replyBatches(client: Caller, batches: readonly Batch[]): void {
 
 function onlyForGroups(option: string): CommandError {
   return new CommandError(
-    `ERR The ${option} option is only supported by XREADGROUP. You called XREAD instead.`,
+    `ERR The ${option} option is only supported by XREADGROUP. Leave it out, or read as a group.`,
   );
 }
 
@@ -719,7 +720,8 @@ function xread(client: Caller, args: string[]): void {
 function startOfGroupRead(text: string): bigint | undefined {
   if (text === "$" || text === "+") {
     throw new CommandError(
-      `ERR The ${text} ID is meaningless in the context of XREADGROUP: you want to read the history of this consumer by specifying a proper ID, or use the > ID to get new messages. The ${text} ID would just return an empty result set.`,
+      `ERR The ${text} ID is meaningless in the context of XREADGROUP: ` +
+        "give > for new entries, or an ID for those that are pending.",
     );
   }
   return text === ">" ? undefined : parseId(text, 0n);
