@@ -309,7 +309,7 @@ Deno.test({
       await assertRejects(
         () => FetchSession.open(new HttpTransport(`${open.url}/nothing.git`)),
         GitError,
-        "not found",
+        "has no repository",
       );
     } finally {
       await Deno.remove(root, { recursive: true });
