@@ -10,7 +10,7 @@
 import { type ByteString, fromByteString, toByteString } from "../_bytes.ts";
 import { align, UNMATCHED } from "./_alignment.ts";
 import { placeChanges, type TextPair } from "./_placement.ts";
-import { bytesOfLines, equalLines, Lines } from "./lines.ts";
+import { bytesOfLines, equalLines, Lines, linesWithin } from "./lines.ts";
 
 /** The rules for comparing lines and placing changes. */
 export interface LineDiffOptions {
@@ -174,12 +174,31 @@ function findChanges(texts: TextPair, options: LineDiffOptions): LineChange[] {
 function equalEnds({ old: a, new: b }: TextPair): { head: number; tail: number } {
   const most = Math.min(a.count, b.count);
 
-  let head = 0;
+  // Most lines of two versions are in their equal ends. Whole words get near their limits quickly.
+  const { front, back } = equalWords(a.data, b.data);
+
+  let head = Math.max(0, linesWithin(a, front) - 1);
   while (head < most && equalLines(a, head, b, head)) head++;
 
-  let tail = 0;
+  let tail = Math.min(most - head, Math.max(0, a.count - linesWithin(a, a.data.length - back) - 1));
   while (head + tail < most && equalLines(a, a.count - 1 - tail, b, b.count - 1 - tail)) tail++;
   return { head, tail };
+}
+
+/** How many bytes, in words of four, both arrays start with and end with. The two may overlap. */
+function equalWords(a: Uint8Array, b: Uint8Array): { front: number; back: number } {
+  const x = new DataView(a.buffer, a.byteOffset, a.length);
+  const y = new DataView(b.buffer, b.byteOffset, b.length);
+  const last = Math.min(a.length, b.length) - 4;
+
+  let front = 0;
+  while (front <= last && x.getInt32(front) === y.getInt32(front)) front += 4;
+
+  const lastOfA = a.length - 4;
+  const lastOfB = b.length - 4;
+  let back = 0;
+  while (back <= last && x.getInt32(lastOfA - back) === y.getInt32(lastOfB - back)) back += 4;
+  return { front, back };
 }
 
 /** Numbers lines by the place of the first equal line in `before`, or its count if it has none. */

@@ -66,6 +66,18 @@ export function equalLines(a: Lines, i: number, b: Lines, j: number): boolean {
   return same === length;
 }
 
+/** How many lines lie wholly inside the first `byteCount` bytes. */
+export function linesWithin({ starts, count }: Lines, byteCount: number): number {
+  let low = 0;
+  let high = count;
+  while (low < high) {
+    const middle = (low + high + 1) >> 1;
+    if (starts[middle]! <= byteCount) low = middle;
+    else high = middle - 1;
+  }
+  return low;
+}
+
 /** The columns of white space in front of a line's text, or `undefined` for a blank line. */
 export function indentationOf({ data, starts }: Lines, i: number): number | undefined {
   let columns = 0;
