@@ -138,7 +138,7 @@ export class Matcher {
     } else this.#assign(destination, source.name || undefined, source.id, refspec.force);
   }
 
-  /** What the left side of a refspec sends, or an error message. An empty side sends the zero id. */
+  /** The left side of a refspec as a ref, or an error message. An empty side has the zero id. */
   #source(text: ByteString): LocalRef | ByteString {
     if (text === "") return { name: "", id: this.#zero };
 

@@ -78,7 +78,7 @@ function reasonToKeep(context: Context, name: ByteString, force: boolean): ByteS
     `To delete it and lose its commits: git branch -D ${name}`;
 }
 
-/** What a ref holds, in a form that lets the user restore it. */
+/** The value of a ref, in a form that lets the user restore it. */
 function describeValue(context: Context, full: ByteString): ByteString {
   const value = readQuietly(context, full);
   if (value === undefined) return "broken";

@@ -139,7 +139,7 @@ function fixupOf(
 }
 
 /** Fails for options that contradict each other, or the state of the repository. */
-function checkOptions(
+function refuseContradictions(
   options: MakeCommitOptions,
   origin: CommitOrigin,
   head: ObjectId | undefined,
@@ -204,7 +204,7 @@ function readRequest(
 ): CommitRequest {
   const origin = originOf(context);
   const head = context.repo.head();
-  checkOptions(options, origin, head);
+  refuseContradictions(options, origin, head);
 
   const amend = options.amend === true;
   const fixup = fixupOf(options, paths, origin);

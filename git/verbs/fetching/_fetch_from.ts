@@ -41,7 +41,7 @@ export interface FetchOutcome {
   readonly changes: readonly RefChange[];
 }
 
-/** What has arrived from the remote. */
+/** The result of the exchange with the remote. */
 interface Delivery {
   readonly url: ByteString;
   readonly selection: Selection;

@@ -14,7 +14,7 @@ import type { Context } from "../context.ts";
 import type { FetchOptions } from "../fetch.ts";
 import type { Assignment } from "./_selection.ts";
 
-/** What a fetch does to a local ref. */
+/** The effect of a fetch on a local ref. */
 export type Verdict =
   | "unchanged"
   | "created"

@@ -1,5 +1,5 @@
 /**
- * What a fetch tells people and programs: the table of git-fetch, "Output", and `FETCH_HEAD`.
+ * The output of a fetch: the table of git-fetch, "Output", and `FETCH_HEAD`.
  *
  * @module
  */

@@ -1,5 +1,5 @@
 /**
- * Which refs of a remote a fetch takes, and where it stores them (git-fetch, "<refspec>" and
+ * The refs of a remote that a fetch takes, and their local names (git-fetch, "<refspec>" and
  * "Configured remote-tracking branches"; git-pull, "Default behaviour").
  *
  * @module
@@ -41,7 +41,7 @@ export interface Assignment {
   readonly force: boolean;
 }
 
-/** What the arguments and the settings ask for, before the remote's refs are known. */
+/** The request of the arguments and the settings, before the remote's refs are known. */
 export interface Query {
   /** The refspecs that choose refs. They also limit pruning. */
   readonly refspecs: readonly Refspec[];
