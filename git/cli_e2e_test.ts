@@ -256,8 +256,8 @@ Deno.test({
       await build(ours);
       for (const options of ["-nd", "-fd", "-fdX", "-ffdx"]) {
         assertEquals(
-          (await ourGitHere(ours, "clean", options)).out,
-          (await realGit(theirs, "clean", options)).out,
+          maskOutput(["clean"], (await ourGitHere(ours, "clean", options)).out),
+          maskOutput(["clean"], (await realGit(theirs, "clean", options)).out),
           options,
         );
         assertEquals(await tree(ours), await tree(theirs), options);

@@ -133,7 +133,7 @@ export function simplifyMerges(
     const sources = original.filter((parent) => same(id, parent));
     const parents = removeRedundant(store, original.flatMap((parent) => standInOf(parent) ?? []));
 
-    // The manual: "take care to never drop all parents that we are TREESAME to".
+    // If the commit took its content from a parent, one such parent must stay to explain it.
     const source = sources.map(standInOf).find((standIn) => standIn !== undefined);
     if (source !== undefined && !sources.some((parent) => parents.includes(standInOf(parent)!))) {
       const rank = (standIn: ObjectId) => original.map(standInOf).indexOf(standIn);

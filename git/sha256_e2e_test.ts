@@ -32,7 +32,7 @@ async function run(root: string, steps: readonly Step[]): Promise<Ran[]> {
 
 /** What both must say of a repository. */
 const QUESTIONS = [
-  "log --all --graph --format=%H:%T:%P:%s",
+  "log --all --topo-order --format=%H:%T:%P:%s",
   "rev-list --objects --all",
   "ls-files --stage",
   "ls-tree -r -t HEAD",

@@ -701,14 +701,14 @@ class Fsck {
       if (table.type(number) === 0) {
         const type = objects.describe(id)?.type;
         if (type === undefined) {
-          throw new GitError("corrupt", `Cannot pack ${id}: the object is missing or damaged`);
+          throw new GitError("corrupt", `Cannot check ${id}: the object is missing or damaged`);
         }
         table.setType(number, TYPES.indexOf(type));
         if (type === "blob") return;
       }
       const object = objects.read(id);
       if (object === undefined) {
-        throw new GitError("corrupt", `Cannot pack ${id}: the object is missing or damaged`);
+        throw new GitError("corrupt", `Cannot check ${id}: the object is missing or damaged`);
       }
       if (object.type === "commit") {
         const commit = parseCommit(object.data, algorithm);
