@@ -6,6 +6,7 @@
  * `--pipeline=64` runs one depth only, `--memory` the memory only, `--commands=set,eval-loop` some commands only.
  * `--aof` gives both an append-only file (everysec, no rewrites). `--cpu` divides by the server's processor time
  * instead of the elapsed time, for a machine that is doing other work. `--requests=300000` shortens the rounds.
+ * `--node` runs the package on Node.js, after `deno task pack --build`.
  */
 const ROUNDS = 3;
 /** Until the collector of an idle program has given memory back: it starts after eight seconds of rest. */
@@ -26,14 +27,15 @@ const COMMANDS = option("commands")?.split(",") ??
   ["set", "get", "incr", "lpush", "zadd", "hset", ...Object.keys(SCRIPTS)];
 const WITH_AOF = Deno.args.includes("--aof");
 const BY_CPU = Deno.args.includes("--cpu");
+const ON_NODE = Deno.args.includes("--node");
 const REQUESTS: Record<number, number> = { 1: 60_000, 16: 400_000, 64: 800_000 };
 const KEYS = 1_000_000;
 
+const MODULE = ON_NODE ? "../../dist/cache/redis/mod.js" : "../../cache/redis/mod.ts";
 const server = `
-import { RedisServer } from ${
-  JSON.stringify(new URL("../../cache/redis/mod.ts", import.meta.url).href)
-};
-const server = await RedisServer.start({ port: Number(Deno.args[0]), parameters: JSON.parse(Deno.args[1]) });
+import { argv } from "node:process";
+import { RedisServer } from ${JSON.stringify(new URL(MODULE, import.meta.url).href)};
+const server = await RedisServer.start({ port: Number(argv[2]), parameters: JSON.parse(argv[3]) });
 await server.finished;
 `;
 
@@ -98,7 +100,7 @@ async function residentBytes(pid: number): Promise<number> {
 }
 
 const folder = await Deno.makeTempDir();
-const script = `${folder}/server.ts`;
+const script = `${folder}/server.mjs`;
 await Deno.writeTextFile(script, server);
 const map = Deno.args.filter((argument) => argument.startsWith("--import-map"))
   .map((argument) => `--import-map=${Deno.realPathSync(argument.slice("--import-map=".length))}`);
@@ -113,12 +115,9 @@ async function servers<T>(use: (ports: number[], pids: number[]) => Promise<T>):
     "auto-aof-rewrite-percentage": "0",
   });
   const processes = [
-    new Deno.Command(Deno.execPath(), {
+    new Deno.Command(ON_NODE ? "node" : Deno.execPath(), {
       args: [
-        "run",
-        "-A",
-        "--no-check",
-        ...map,
+        ...ON_NODE ? [] : ["run", "-A", "--no-check", ...map],
         script,
         String(ports[0]),
         JSON.stringify(parameters()),
