@@ -5,12 +5,24 @@
  *     filter       := bits  number of probes(1 byte)
  *
  * One filter covers the keys of the data blocks that start in one 2 KiB range of the file.
+ * Probe i of a key is bit (h + i * d) mod 2^32 mod the number of bits, counted from the low bit of
+ * each byte, where h is the key's hash and d is h rotated right by 17.
  */
-import { ByteWriter, readFixed32 } from "./_bytes.ts";
+import { ByteWriter, concatBytes, readFixed32 } from "./_bytes.ts";
 
 /** The name in the metaindex block. */
 export const FILTER_NAME = "filter.leveldb.BuiltinBloomFilter2";
-const BASE_LOG = 11;
+/** The binary logarithm of the bytes in a range. */
+const RANGE_LOG = 11;
+/** The offset of the offsets, and the logarithm. */
+const TAIL_BYTES = 5;
+/** Greater numbers of probes are reserved for other kinds of filter. */
+const MAX_PROBES = 30;
+/** With `PROBES`, about one absent key in a hundred passes. */
+const BITS_PER_KEY = 10;
+const PROBES = 7;
+/** In fewer bytes, the probes of a key would often fall on the same bits. */
+const MIN_FILTER_BYTES = 8;
 
 /**
  * The hash that the format requires. Its formula and constants are those of LevelDB's
@@ -35,110 +47,92 @@ export function bloomHash(key: Uint8Array, start: number, length: number): numbe
   return hash >>> 0;
 }
 
+/** The bit that a probe stands for in a filter of `bitCount` bits. */
+function probedBit(hash: number, probe: number, bitCount: number): number {
+  const stride = hash >>> 17 | hash << 15;
+  return (hash + Math.imul(probe, stride) >>> 0) % bitCount;
+}
+
+function appendFilter(out: ByteWriter, hashes: readonly number[]): void {
+  const sizeBytes = Math.max(MIN_FILTER_BYTES, Math.ceil(hashes.length * BITS_PER_KEY / 8));
+  out.reserve(sizeBytes);
+  const { bytes, length: start } = out;
+  bytes.fill(0, start, start + sizeBytes);
+
+  for (const hash of hashes) {
+    for (let probe = 0; probe < PROBES; probe++) {
+      const bit = probedBit(hash, probe, 8 * sizeBytes);
+      bytes[start + (bit >>> 3)]! |= 1 << (bit & 7);
+    }
+  }
+  out.length += sizeBytes;
+  out.byte(PROBES);
+}
+
 /** Builds the filter block of one table. */
 export class FilterBuilder {
-  #bitsPerKey: number;
-  #probes: number;
-  #hashes = new Uint32Array(256);
-  #count = 0;
-  #out = new ByteWriter(4096);
-  #offsets: number[] = [];
+  /** The hashes of each range, with a hole where no block starts. */
+  readonly #ranges: (number[] | undefined)[] = [];
 
-  constructor(bitsPerKey: number) {
-    this.#bitsPerKey = bitsPerKey;
-    this.#probes = Math.min(30, Math.max(1, Math.floor(bitsPerKey * 0.69)));
+  /** Notes that the data block at `blockOffset` holds the key of this hash. */
+  add(blockOffset: number, hash: number): void {
+    const hashes = this.#ranges[Math.floor(blockOffset / 2 ** RANGE_LOG)] ??= [];
+    // The versions of a key come together, and count once.
+    if (hashes.at(-1) !== hash) hashes.push(hash);
   }
 
-  /** A data block starts at this offset of the file. */
-  startBlock(offset: number): void {
-    const index = Math.floor(offset / 2 ** BASE_LOG);
-    while (index > this.#offsets.length) this.#generate();
-  }
-
-  add(key: Uint8Array, start: number, length: number): void {
-    if (this.#count === this.#hashes.length) {
-      const grown = new Uint32Array(this.#count * 2);
-      grown.set(this.#hashes);
-      this.#hashes = grown;
-    }
-    this.#hashes[this.#count++] = bloomHash(key, start, length);
-  }
-
+  /** Returns the filter block. */
   finish(): Uint8Array {
-    if (this.#count > 0) this.#generate();
-    const start = this.#out.length;
-    for (const offset of this.#offsets) this.#out.fixed32(offset);
-    this.#out.fixed32(start);
-    this.#out.byte(BASE_LOG);
-    return this.#out.view();
-  }
-
-  #generate(): void {
-    const out = this.#out;
-    this.#offsets.push(out.length);
-    if (this.#count === 0) return;
-    const size = Math.max(64, this.#count * this.#bitsPerKey) + 7 >>> 3;
-    const bits = size * 8;
-    out.reserve(size + 1);
-    const bytes = out.bytes;
-    const start = out.length;
-    bytes.fill(0, start, start + size);
-    for (let i = 0; i < this.#count; i++) {
-      let hash = this.#hashes[i]!;
-      const delta = hash >>> 17 | hash << 15;
-      for (let probe = 0; probe < this.#probes; probe++) {
-        const bit = (hash >>> 0) % bits;
-        bytes[start + (bit >>> 3)]! |= 1 << (bit & 7);
-        hash = hash + delta | 0;
-      }
+    const filters = new ByteWriter();
+    const offsets = new ByteWriter();
+    for (const hashes of this.#ranges) {
+      offsets.fixed32(filters.length);
+      if (hashes !== undefined) appendFilter(filters, hashes);
     }
-    bytes[start + size] = this.#probes;
-    out.length = start + size + 1;
-    this.#count = 0;
+    offsets.fixed32(filters.length);
+    return concatBytes(filters.view(), offsets.view(), Uint8Array.of(RANGE_LOG));
   }
+}
+
+/** Where each filter starts, and where the last one ends. Empty if the block is malformed. */
+function readBounds(block: Uint8Array): Uint32Array {
+  const none = new Uint32Array(0);
+  const tail = block.length - TAIL_BYTES;
+  if (tail < 0) return none;
+  const first = readFixed32(block, tail);
+  if (first > tail || (tail - first) % 4 !== 0) return none;
+
+  // The offset of the offsets follows them, and is the end of the last filter too.
+  const bounds = new Uint32Array((tail - first) / 4 + 1)
+    .map((_, i) => readFixed32(block, first + 4 * i));
+  return bounds.every((bound, i) => i === 0 || bounds[i - 1]! <= bound) ? bounds : none;
 }
 
 /** Answers from a filter block; one that does not parse lets every key pass. */
 export class FilterReader {
-  #bytes: Uint8Array;
-  #offsets: number;
-  #count: number;
-  #baseLog: number;
+  readonly #block: Uint8Array;
+  readonly #bounds: Uint32Array;
+  readonly #rangeBytes: number;
 
-  constructor(bytes: Uint8Array) {
-    this.#bytes = bytes;
-    this.#count = 0;
-    this.#offsets = 0;
-    this.#baseLog = 0;
-    if (bytes.length < 5) return;
-    const offsets = readFixed32(bytes, bytes.length - 5);
-    if (offsets > bytes.length - 5) return;
-    this.#baseLog = Math.min(31, bytes[bytes.length - 1]!);
-    this.#offsets = offsets;
-    this.#count = bytes.length - 5 - offsets >>> 2;
+  constructor(block: Uint8Array) {
+    this.#block = block;
+    this.#bounds = readBounds(block);
+    this.#rangeBytes = 2 ** (block.at(-1) ?? RANGE_LOG);
   }
 
   /** Whether the data block at `blockOffset` may hold the key of this hash. */
   mayContain(blockOffset: number, hash: number): boolean {
-    const index = blockOffset >= 0x1_0000_0000
-      ? Math.floor(blockOffset / 2 ** this.#baseLog)
-      : blockOffset >>> this.#baseLog;
-    if (index >= this.#count) return true;
-    const bytes = this.#bytes;
-    const at = this.#offsets + index * 4;
-    const start = readFixed32(bytes, at);
-    const limit = readFixed32(bytes, at + 4);
-    if (start > limit || limit > this.#offsets) return true;
-    const size = limit - start - 1;
-    if (size < 1) return false;
-    const probes = bytes[limit - 1]!;
-    if (probes > 30) return true;
-    const bits = size * 8;
-    const delta = hash >>> 17 | hash << 15;
-    for (let probe = 0; probe < probes; probe++) {
-      const bit = (hash >>> 0) % bits;
-      if ((bytes[start + (bit >>> 3)]! & 1 << (bit & 7)) === 0) return false;
-      hash = hash + delta | 0;
+    const range = Math.floor(blockOffset / this.#rangeBytes);
+    if (range + 1 >= this.#bounds.length) return true;
+
+    const block = this.#block;
+    const start = this.#bounds[range]!;
+    const probesAt = this.#bounds[range + 1]! - 1;
+    if (probesAt <= start || block[probesAt]! > MAX_PROBES) return true;
+
+    for (let probe = 0; probe < block[probesAt]!; probe++) {
+      const bit = probedBit(hash, probe, 8 * (probesAt - start));
+      if ((block[start + (bit >>> 3)]! & 1 << (bit & 7)) === 0) return false;
     }
     return true;
   }

@@ -20,6 +20,7 @@ import type { Compression } from "./_table_builder.ts";
 import type { Edit, Table, Version } from "./_version.ts";
 import { CorruptionError } from "./errors.ts";
 
+// The two thresholds, 8 and 12, are those at which LevelDB slows down and stops writes.
 /** Tables of level 0 from which writers do three times the work of compaction, or wait. */
 const SLOW_TABLES = 8;
 /** Tables of level 0 from which a write finishes the job, or waits until it is finished. */

@@ -10,8 +10,8 @@
 import zlib from "node:zlib";
 import { runtimeHas } from "../_internal/runtime_has.ts";
 import { BlockBuilder } from "./_block.ts";
-import { FILTER_NAME, FilterBuilder } from "./_bloom.ts";
-import { ByteWriter, compareRanges, EMPTY, writeFixed32 } from "./_bytes.ts";
+import { bloomHash, FILTER_NAME, FilterBuilder } from "./_bloom.ts";
+import { ByteWriter, commonPrefix, compareRanges, concatBytes, EMPTY } from "./_bytes.ts";
 import { crc32c, maskCrc } from "../_internal/bytes/crc32c.ts";
 import { internalKey, TRAILER_BYTES, writeTrailer } from "./_internal_key.ts";
 import { snappyBound, snappyCompress } from "./snappy.ts";
@@ -36,43 +36,80 @@ export function requireZstd(): void {
   throw new DatabaseOptionsError("This runtime has no zstd: it needs Deno or Node.js 22.15");
 }
 
+/** Blocks are collected up to this size before the file gets them. */
 const WRITE_BYTES = 65536;
-const FILTER_BITS = 10;
+/** The first byte of a block's trailer. */
+const COMPRESSION_CODES = { none: 0, snappy: 1, zstd: 2 } as const;
+/** A block that compression leaves above this share of its size is not worth decompressing. */
+const MAX_COMPRESSED_SHARE = 0.9;
+
+/** Appends a block in compressed form. Appends nothing and returns false if that does not pay. */
+function appendCompressed(out: ByteWriter, block: Uint8Array, compression: Compression): boolean {
+  const maxBytes = block.length * MAX_COMPRESSED_SHARE;
+  if (compression === "snappy") {
+    out.reserve(snappyBound(block.length));
+    const sizeBytes = snappyCompress(block, 0, block.length, out.bytes, out.length);
+    if (sizeBytes > maxBytes) return false;
+    out.length += sizeBytes;
+    return true;
+  }
+
+  if (compression === "none" || block.length > MAX_ZSTD_BLOCK) return false;
+  requireZstd();
+  const compressed = zlib.zstdCompressSync(block);
+  if (compressed.length > maxBytes) return false;
+  out.append(compressed);
+  return true;
+}
+
+/** Completes a block and returns a view of its bytes. */
+function contentsOf(block: BlockBuilder): Uint8Array {
+  const length = block.finish();
+  return block.out.subarray(0, length);
+}
+
+/**
+ * The index key of a block that ends with the internal key `last` and is followed by the user key
+ * `next`: the shortest prefix of `next` that lies strictly between them, if that saves bytes.
+ */
+function indexKeyBetween(last: Uint8Array, next: Uint8Array): Uint8Array {
+  const lastLength = last.length - TRAILER_BYTES;
+  const length = commonPrefix(last, 0, lastLength, next, 0, next.length) + 1;
+  return length < Math.min(lastLength, next.length) ? internalKey(next, 0, length, 0, true) : last;
+}
 
 /** Writes one table; entries come in order. */
 export class TableBuilder {
-  file: StorageFile;
-  compression: Compression;
-  blockBytes: number;
-  /** Bytes handed over so far, those in `out` among them. */
-  offset = 0;
-  out: Uint8Array<ArrayBuffer> = new Uint8Array(2 * WRITE_BYTES);
-  outLength = 0;
-  data = new BlockBuilder(16);
-  index = new BlockBuilder(1);
-  filter = new FilterBuilder(FILTER_BITS);
-  key: Uint8Array<ArrayBuffer> = new Uint8Array(256);
-  keyLength = 0;
-  entries = 0;
-  handle = new ByteWriter(20);
-  pending = false;
+  /** The first internal key. */
   smallest: Uint8Array = EMPTY;
 
+  readonly #file: StorageFile;
+  readonly #compression: Compression;
+  readonly #blockBytes: number;
+  readonly #data = new BlockBuilder(16);
+  readonly #index = new BlockBuilder(1);
+  readonly #filter = new FilterBuilder();
+  /** The latest internal key; empty before the first. */
+  readonly #lastKey = new ByteWriter();
+  /** Finished blocks that the file does not have yet. */
+  readonly #unwritten = new ByteWriter(2 * WRITE_BYTES);
+  /** Where in the table the next block starts. */
+  #offset = 0;
+
   constructor(file: StorageFile, compression: Compression, blockBytes = 4096) {
-    this.file = file;
-    this.compression = compression;
-    this.blockBytes = blockBytes;
-    this.filter.startBlock(0);
+    this.#file = file;
+    this.#compression = compression;
+    this.#blockBytes = blockBytes;
   }
 
   /** Bytes written, with the block that is being filled. */
   get sizeBytes(): number {
-    return this.offset + this.data.length;
+    return this.#offset + this.#data.length;
   }
 
   /** The last internal key. */
   get largest(): Uint8Array {
-    return this.key.slice(0, this.keyLength);
+    return this.#lastKey.copy();
   }
 
   /** Adds a version. Versions of one key come together, from new to old. */
@@ -86,128 +123,72 @@ export class TableBuilder {
     valueStart: number,
     valueLength: number,
   ): void {
-    if (this.pending) this.addIndex(key, keyStart, keyLength);
-    const length = keyLength + TRAILER_BYTES;
-    if (length > this.key.length) this.key = new Uint8Array(length * 2);
-    const own = this.key;
-    for (let i = 0; i < keyLength; i++) own[i] = key[keyStart + i]!;
-    writeTrailer(own, keyLength, sequence, live);
-    this.keyLength = length;
-    if (this.entries++ === 0) {
-      this.smallest = internalKey(key, keyStart, keyLength, sequence, live);
+    // A full block stays open until here, where the keys on both sides of its end are known.
+    const lastKey = this.#lastKey;
+    if (lastKey.length === 0) this.smallest = internalKey(key, keyStart, keyLength, sequence, live);
+    else if (this.#data.sizeBytes >= this.#blockBytes) {
+      const next = key.subarray(keyStart, keyStart + keyLength);
+      this.#closeDataBlock(indexKeyBetween(lastKey.view(), next));
     }
-    this.filter.add(own, 0, keyLength);
-    this.data.add(own, length, value, valueStart, live ? valueLength : 0);
-    if (this.data.length >= this.blockBytes) this.flush();
-  }
 
-  /** The index entry of the block before, once the key behind it is known. */
-  addIndex(next: Uint8Array, start: number, length: number): void {
-    this.pending = false;
-    const last = this.key;
-    const lastLength = this.keyLength - TRAILER_BYTES;
-    // As LevelDB: the shortest key at or behind the last one and before the next.
-    let shared = 0;
-    const most = Math.min(lastLength, length);
-    while (shared < most && last[shared] === next[start + shared]) shared++;
-    let key: Uint8Array = last;
-    let keyLength = this.keyLength;
-    if (
-      shared < most && shared + 1 < lastLength && last[shared]! < 255 &&
-      last[shared]! + 1 < next[start + shared]!
-    ) {
-      const short = last.slice(0, shared + 1 + TRAILER_BYTES);
-      short[shared]! += 1;
-      this.seekTrailer(short, shared + 1);
-      key = short;
-      keyLength = short.length;
-    }
-    this.index.add(key, keyLength, this.handle.bytes, 0, this.handle.length);
-  }
+    lastKey.clear();
+    lastKey.range(key, keyStart, keyLength);
+    lastKey.reserve(TRAILER_BYTES);
+    writeTrailer(lastKey.bytes, keyLength, sequence, live);
+    lastKey.length += TRAILER_BYTES;
 
-  /** The greatest sequence number there is: the key then stands before all versions. */
-  seekTrailer(key: Uint8Array, at: number): void {
-    key[at] = 1;
-    key.fill(255, at + 1, at + TRAILER_BYTES);
-  }
-
-  flush(): void {
-    if (this.data.entries === 0) return;
-    this.writeBlock(this.data, this.compression);
-    this.pending = true;
-    this.data.reset();
-    this.filter.startBlock(this.offset);
-  }
-
-  writeBlock(block: BlockBuilder, compression: Compression): void {
-    const size = block.finish(); // may move the block's memory
-    this.write(block.out, size, compression);
-  }
-
-  /** Writes a block; its handle is then in `handle`. */
-  write(raw: Uint8Array, length: number, compression: Compression): void {
-    const room = snappyBound(length) + BLOCK_TRAILER_BYTES;
-    if (this.outLength >= WRITE_BYTES || this.outLength + room > this.out.length) this.drain();
-    const large = room > this.out.length; // a value of megabytes: not worth keeping the memory
-    const out = large ? new Uint8Array(room) : this.out;
-    const { outLength } = this;
-    let size = length;
-    let type = 0;
-    if (compression === "snappy") {
-      const packed = snappyCompress(raw, 0, length, out, outLength);
-      // As LevelDB: saving less than an eighth does not pay for the time of decompression.
-      if (packed < length - (length >>> 3)) {
-        size = packed;
-        type = 1;
-      }
-    } else if (compression === "zstd" && length <= MAX_ZSTD_BLOCK) {
-      const packed = zlib.zstdCompressSync(raw.subarray(0, length));
-      if (packed.length < length - (length >>> 3)) {
-        out.set(packed, outLength);
-        size = packed.length;
-        type = 2;
-      }
-    }
-    if (type === 0) out.set(raw.subarray(0, length), outLength);
-    out[outLength + size] = type;
-    writeFixed32(out, outLength + size + 1, maskCrc(crc32c(out, outLength, size + 1)));
-    this.handle.length = 0;
-    this.handle.varint(this.offset);
-    this.handle.varint(size);
-    this.offset += size + BLOCK_TRAILER_BYTES;
-    if (large) this.file.append(out.subarray(0, size + BLOCK_TRAILER_BYTES));
-    else this.outLength += size + BLOCK_TRAILER_BYTES;
-  }
-
-  drain(): void {
-    if (this.outLength > 0) this.file.append(this.out.subarray(0, this.outLength));
-    this.outLength = 0;
+    this.#data.add(lastKey.bytes, lastKey.length, value, valueStart, valueLength);
+    this.#filter.add(this.#offset, bloomHash(key, keyStart, keyLength));
   }
 
   /** Writes what is left and makes the file durable; gives its size. */
   finish(): number {
-    this.flush();
-    if (this.pending) {
-      this.pending = false;
-      this.index.add(this.key, this.keyLength, this.handle.bytes, 0, this.handle.length);
-    }
-    const filter = this.filter.finish();
-    this.write(filter, filter.length, "none");
-    const meta = new BlockBuilder(1);
-    const name = new TextEncoder().encode(FILTER_NAME);
-    meta.add(name, name.length, this.handle.bytes, 0, this.handle.length);
-    this.writeBlock(meta, "none");
-    const footer = new ByteWriter(FOOTER_BYTES);
-    footer.range(this.handle.bytes, 0, this.handle.length);
-    this.writeBlock(this.index, this.compression);
-    footer.range(this.handle.bytes, 0, this.handle.length);
-    while (footer.length < 40) footer.byte(0);
-    footer.range(MAGIC, 0, 8);
-    this.drain();
-    this.file.append(footer.view());
-    this.file.sync();
-    this.offset += FOOTER_BYTES;
-    return this.offset;
+    if (this.#lastKey.length > 0) this.#closeDataBlock(this.#lastKey.view());
+
+    const filterName = new TextEncoder().encode(FILTER_NAME);
+    const filterHandle = this.#appendBlock(this.#filter.finish(), "none");
+    const metaindex = new BlockBuilder(1);
+    metaindex.add(filterName, filterName.length, filterHandle, 0, filterHandle.length);
+
+    const handles = [metaindex, this.#index]
+      .map((block) => this.#appendBlock(contentsOf(block), this.#compression));
+    const footer = new Uint8Array(FOOTER_BYTES);
+    footer.set(concatBytes(...handles));
+    footer.set(MAGIC, FOOTER_BYTES - MAGIC.length);
+    this.#unwritten.append(footer);
+
+    this.#writeOut();
+    this.#file.sync();
+    return this.#offset + FOOTER_BYTES;
+  }
+
+  #closeDataBlock(indexKey: Uint8Array): void {
+    const handle = this.#appendBlock(contentsOf(this.#data), this.#compression);
+    this.#index.add(indexKey, indexKey.length, handle, 0, handle.length);
+    this.#data.reset();
+    if (this.#unwritten.length >= WRITE_BYTES) this.#writeOut();
+  }
+
+  /** Adds a block and its trailer to the table, and returns its handle. */
+  #appendBlock(block: Uint8Array, compression: Compression): Uint8Array {
+    const out = this.#unwritten;
+    const start = out.length;
+    const isCompressed = appendCompressed(out, block, compression);
+    if (!isCompressed) out.append(block);
+
+    const handle = new ByteWriter(32);
+    handle.varint(this.#offset);
+    handle.varint(out.length - start);
+
+    out.byte(COMPRESSION_CODES[isCompressed ? compression : "none"]);
+    out.fixed32(maskCrc(crc32c(out.bytes, start, out.length - start)));
+    this.#offset += out.length - start;
+    return handle.copy();
+  }
+
+  #writeOut(): void {
+    this.#file.append(this.#unwritten.view());
+    this.#unwritten.clear();
   }
 }
 
