@@ -1,32 +1,17 @@
 /**
- * Monkey by engine on the program that the books time, `fibonacci(35)`: 29,860,703 calls with 64-bit integers, counted steps and
- * a checked depth. The peer is the same function written in JavaScript, which has none of these. The books' own figures, in
- * Go on their author's machine, are 11.33 s for the evaluator and 3.91 s for the VM.
+ * Monkey by engine on a doubly recursive `fibonacci(35)`: 29,860,703 calls with 64-bit integers,
+ * counted steps and a checked depth. The peer is the same function written in JavaScript, which has
+ * none of these.
  */
 import { Monkey, type MonkeyEngine } from "../parser/monkey/mod.ts";
 
-const PROGRAM = `let fibonacci = fn(x) {
-  if (x == 0) {
-    0
-  } else {
-    if (x == 1) {
-      return 1;
-    } else {
-      fibonacci(x - 1) + fibonacci(x - 2);
-    }
-  }
-};`;
+const PROGRAM = `let fibonacci = fn(n) {
+  if (n < 2) { n } else { fibonacci(n - 2) + fibonacci(n - 1) }
+};
+`;
 
-function fibonacci(x: number): number {
-  if (x === 0) {
-    return 0;
-  } else {
-    if (x === 1) {
-      return 1;
-    } else {
-      return fibonacci(x - 1) + fibonacci(x - 2);
-    }
-  }
+function fibonacci(n: number): number {
+  return n < 2 ? n : fibonacci(n - 2) + fibonacci(n - 1);
 }
 
 function check(result: unknown): void {

@@ -43,19 +43,12 @@ const ENGINES = ["auto", "eval", "vm", "jit", "wasm"] as const;
 
 type Flags = Given<typeof OPTIONS>;
 
-/** The program that the books time. */
-export const FIBONACCI = `let fibonacci = fn(x) {
-  if (x == 0) {
-    0
-  } else {
-    if (x == 1) {
-      return 1;
-    } else {
-      fibonacci(x - 1) + fibonacci(x - 2);
-    }
-  }
+/** The 35th Fibonacci number by double recursion, which mostly measures calls. */
+export const FIBONACCI = `let fibonacci = fn(n) {
+  if (n < 2) { n } else { fibonacci(n - 2) + fibonacci(n - 1) }
 };
-fibonacci(35);`;
+fibonacci(35);
+`;
 
 function define(
   shown: Parameters<typeof showOnly<typeof OPTIONS>>[1],

@@ -1,4 +1,7 @@
-/** DEBUG DIGEST: a digest of the data that does not depend on the order of tables. */
+/**
+ * DEBUG DIGEST: a digest of the data that does not depend on the order of tables. What is hashed and
+ * how the hashes are combined is Redis' formula, so that its digests can be compared with ours.
+ */
 import { createHash } from "node:crypto";
 import type { Db } from "../_db.ts";
 import { JsonValue } from "./json.ts";

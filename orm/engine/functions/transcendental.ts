@@ -120,7 +120,10 @@ export function isOdd(integer: Decimal): boolean {
   return exact.remainder(integer.round(0).units, 2) !== 0;
 }
 
-/** A negative base must have an integer exponent. */
+/**
+ * A negative base must have an integer exponent. The special cases and the scale of the result follow
+ * PostgreSQL's rules for `numeric`.
+ */
 export function power(base: Decimal, exponent: Decimal, version: number): Decimal {
   const whole = exponent.round(0).units;
   if (exponent.isInteger && exact.fitsInt32(whole)) {

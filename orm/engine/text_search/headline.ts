@@ -1,4 +1,7 @@
-/** `ts_headline`: excerpts of a document with the terms of a query marked (PostgreSQL 15, section 12.3.4). */
+/**
+ * `ts_headline`: excerpts of a document with the terms of a query marked (PostgreSQL 15, section
+ * 12.3.4). The rules that choose and trim an excerpt are PostgreSQL's, since results depend on them.
+ */
 import { SqlError } from "../sql_error.ts";
 import { checkLength, invalidParameter } from "../types/errors.ts";
 import { int4 } from "../types/integer.ts";

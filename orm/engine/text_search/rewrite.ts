@@ -1,4 +1,7 @@
-/** `ts_rewrite`: replaces parts of a query (PostgreSQL 15, section 12.4.2.1). */
+/**
+ * `ts_rewrite`: replaces parts of a query (PostgreSQL 15, section 12.4.2.1). The rules for matching
+ * and ordering operands are PostgreSQL's, since results depend on them.
+ */
 import { Buffer } from "node:buffer";
 import { compareText } from "../types/text.ts";
 import {

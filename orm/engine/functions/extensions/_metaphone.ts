@@ -1,4 +1,7 @@
-/** Lawrence Philips' Metaphone and Double Metaphone, in the variants of PostgreSQL's `fuzzystrmatch`. */
+/**
+ * Metaphone and Double Metaphone, in the variants of PostgreSQL's `fuzzystrmatch`. The tables state
+ * the rules of Lawrence Philips' published algorithms, on which the results depend.
+ */
 import { Buffer } from "node:buffer";
 import { memoize } from "../../types/memoize.ts";
 
