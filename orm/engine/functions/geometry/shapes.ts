@@ -56,17 +56,37 @@ export function boxContains(a: Pair, b: Pair): boolean {
   );
 }
 
-export function slopeOf([a, b]: Pair): number {
-  return isNear(a[0], b[0]) ? Infinity : isNear(a[1], b[1]) ? 0 : (a[1] - b[1]) / (a[0] - b[0]);
+/** Adding zero turns -0 into 0 and changes no other number. */
+const withoutNegativeZero = (value: number): number => value + 0;
+
+function pointAt(x: number, y: number): Point {
+  return [withoutNegativeZero(x), withoutNegativeZero(y)];
+}
+
+/** The vector from a segment's start to its end. A part within the tolerance counts as zero. */
+function directionOf([start, end]: Pair): Point {
+  const along = (axis: 0 | 1) => isNear(start[axis], end[axis]) ? 0 : end[axis] - start[axis];
+  return [along(0), along(1)];
+}
+
+function slopeAlong([run, rise]: Point): number {
+  return run === 0 ? Infinity : withoutNegativeZero(rise / run);
+}
+
+/** The slope of a segment, which is infinite if it is vertical or has no length. */
+export function slopeOf(segment: Pair): number {
+  return slopeAlong(directionOf(segment));
 }
 
 /** The slope of the lines at right angles to a segment. */
-export function normalSlope([a, b]: Pair): number {
-  return isNear(a[0], b[0]) ? 0 : isNear(a[1], b[1]) ? Infinity : (a[0] - b[0]) / (b[1] - a[1]);
+export function normalSlope(segment: Pair): number {
+  return slopeAlong([-slopeOf(segment), 1]);
 }
 
+/** The line through a point, in the form that is printed: `{m,-1,c}`, or `{-1,0,x}` if vertical. */
 export function lineAt([x, y]: Point, slope: number): Triple {
-  return Math.abs(slope) === Infinity ? [-1, 0, x] : [slope, -1, y - slope * x + 0];
+  if (Math.abs(slope) === Infinity) return [-1, 0, withoutNegativeZero(x)];
+  return [withoutNegativeZero(slope), -1, withoutNegativeZero(y - slope * x)];
 }
 
 export function lineThrough(segment: Pair): Triple {
@@ -81,23 +101,31 @@ export function onSegment(point: Point, [a, b]: Pair): boolean {
   return isNear(distance(point, a) + distance(point, b), distance(a, b));
 }
 
-/** The point where two lines meet, unless they are parallel. */
-export function linesMeet(first: Triple, second: Triple): Point | null {
-  const [[a, b, c], [d, e, f]] = isNear(first[1], 0) ? [second, first] : [first, second];
-  if (isNear(b, 0) || isNear(d, a * (e / b))) return null;
-  const x = (b * f - e * c) / (a * e - d * b);
-  return [x + 0, -(a * x + c) / b + 0];
+/** The point where two lines meet, by Cramer's rule, unless they are parallel. */
+export function linesMeet([a, b, c]: Triple, [d, e, f]: Triple): Point | null {
+  // Divided by the lengths of the normals, the determinant is the sine of the lines' angle.
+  const determinant = a * e - b * d;
+  if (isNear(determinant / Math.hypot(a, b) / Math.hypot(d, e), 0)) return null;
+  return pointAt((b * f - c * e) / determinant, (c * d - a * f) / determinant);
 }
 
+/** The point where a line crosses or touches a segment that is not parallel to it. */
 export function segmentMeetsLine(segment: Pair, line: Triple): Point | null {
-  const point = linesMeet(lineThrough(segment), line);
-  if (!point || !onSegment(point, segment)) return null;
-  return segment.find((end) => coincide(end, point)) ?? point;
+  const crossing = linesMeet(lineThrough(segment), line);
+  return crossing && within(segment, crossing);
 }
 
+/** A point of a segment's line if it is between the ends. An end stands for the points near it. */
+function within(segment: Pair, point: Point): Point | null {
+  const end = segment.find((end) => coincide(end, point));
+  if (end !== undefined) return pointAt(end[0], end[1]);
+  return boxContains(boundsOf(segment), [point, point]) ? point : null;
+}
+
+/** The point that two segments share, unless they are parallel. */
 export function segmentsMeet(a: Pair, b: Pair): Point | null {
-  const point = segmentMeetsLine(a, lineThrough(b));
-  return point && onSegment(point, b) ? point : null;
+  const crossing = segmentMeetsLine(a, lineThrough(b));
+  return crossing && within(b, crossing);
 }
 
 export function segmentMeetsBox(segment: Pair, box: Pair): boolean {
@@ -116,48 +144,71 @@ export function closestOf(all: readonly Closest[]): Closest {
   return all.reduce((best, one) => one.distance < best.distance ? one : best);
 }
 
-export function lineToPoint(line: Triple, target: Point): Closest {
-  const [a, b] = line;
-  const slope = isNear(a, 0) ? Infinity : isNear(b, 0) ? 0 : b / a;
-  const point = linesMeet(lineAt(target, slope), line) ?? target;
-  return { point, distance: distance(point, target) };
+function measured(point: Point, target: Point): Closest {
+  return { point: pointAt(point[0], point[1]), distance: distance(point, target) };
 }
 
+/** The point of a line that is closest to a target: the foot of the perpendicular. */
+export function lineToPoint([a, b, c]: Triple, target: Point): Closest {
+  const [x, y] = target;
+  const along = b * x - a * y;
+  const squaredNormal = a * a + b * b;
+  const foot: Point = [(b * along - a * c) / squaredNormal, (-a * along - b * c) / squaredNormal];
+  return measured(foot, target);
+}
+
+/** The point of a segment that is closest to a line. */
 export function segmentToLine(segment: Pair, line: Triple): Closest {
-  const point = segmentMeetsLine(segment, line);
-  if (point) return { point, distance: 0 };
-  return closestOf(segment.toReversed().map((end) => ({ ...lineToPoint(line, end), point: end })));
+  const crossing = segmentMeetsLine(segment, line);
+  if (crossing !== null) return { point: crossing, distance: 0 };
+  return closestOf(segment.map((end) => measured(end, lineToPoint(line, end).point)));
 }
 
-export function segmentToPoint(segment: Pair, target: Point): Closest {
-  const { point } = segmentToLine(segment, lineAt(target, normalSlope(segment)));
-  return { point, distance: distance(point, target) };
+/** The point of a segment that is closest to a target. */
+export function segmentToPoint([start, end]: Pair, target: Point): Closest {
+  // The target's projection lies `along / squaredLength` of the way from the start to the end.
+  const [run, rise] = [end[0] - start[0], end[1] - start[1]];
+  const along = (target[0] - start[0]) * run + (target[1] - start[1]) * rise;
+  const squaredLength = run * run + rise * rise;
+  if (along <= 0) return measured(start, target);
+  if (along >= squaredLength) return measured(end, target);
+
+  // The cross product gives the distance without the rounding of the projected point.
+  const across = (target[0] - start[0]) * rise - (target[1] - start[1]) * run;
+  const { point } = lineToPoint(lineThrough([start, end]), target);
+  return { point, distance: Math.sqrt(across * across / squaredLength) };
 }
 
+/** The point of a segment that is closest to another segment. */
 export function segmentToSegment(segment: Pair, other: Pair): Closest {
-  const point = segmentsMeet(segment, other);
-  if (point) return { point, distance: 0 };
+  const crossing = segmentsMeet(segment, other);
+  if (crossing !== null) return { point: crossing, distance: 0 };
+
+  // The shortest way between segments that do not cross starts at one of the four ends.
   return closestOf([
     ...other.map((end) => segmentToPoint(segment, end)),
-    ...segment.map((end) => ({ ...segmentToPoint(other, end), point: end })),
+    ...segment.map((end) => measured(end, segmentToPoint(other, end).point)),
   ]);
 }
 
-function sidesOf(box: Pair): Pair[] {
-  const [low, upperLeft, high, lowerRight] = outline(box) as [Point, Point, Point, Point];
-  return [[low, upperLeft], [high, upperLeft], [low, lowerRight], [high, lowerRight]];
+/** The point of a box, with its inside, that is closest to a target. */
+export function boxToPoint([high, low]: Pair, target: Point): Closest {
+  const clamp = (axis: 0 | 1) => Math.min(Math.max(target[axis], low[axis]), high[axis]);
+  return measured([clamp(0), clamp(1)], target);
 }
 
-export function boxToPoint(box: Pair, point: Point): Closest {
-  if (inBox(point, box)) return { point, distance: 0 };
-  return closestOf(sidesOf(box).map((side) => segmentToPoint(side, point)));
-}
-
+/**
+ * The point of a box that is closest to a segment. If they touch, it is the point of the segment
+ * that is closest to the box's center.
+ */
 export function boxToSegment(box: Pair, segment: Pair): Closest {
   if (segmentMeetsBox(segment, box)) {
-    return { ...segmentToPoint(segment, middle(box)), distance: 0 };
+    return { point: segmentToPoint(segment, middle(box)).point, distance: 0 };
   }
-  return closestOf(sidesOf(box).map((side) => segmentToSegment(side, segment)));
+  return closestOf([
+    ...segment.map((end) => boxToPoint(box, end)),
+    ...outline(box).map((corner) => measured(corner, segmentToPoint(segment, corner).point)),
+  ]);
 }
 
 /** A point on an edge is inside. Otherwise the edges must wind around it. */
