@@ -117,10 +117,8 @@ export class Client<Host extends ClientHost = ClientHost> {
   queueFailed = false;
   /** Whether a watched key changed. */
   dirtyWatch = false;
-  /** Watched keys: database, key, whether it had expired then. */
-  watching: { db: Db; key: string; expired: boolean }[] = [];
-  /** How many of them had expired. */
-  staleWatches = 0;
+  /** Watched keys: database and key. */
+  watching: { db: Db; key: string }[] = [];
   /** Subscribed channels. */
   readonly channels: Set<string> = new Set<string>();
   /** Subscribed patterns. */
@@ -228,7 +226,6 @@ export class Client<Host extends ClientHost = ClientHost> {
       if (watchers?.size === 0) db.watched.delete(key);
     }
     this.watching = [];
-    this.staleWatches = 0;
     this.dirtyWatch = false;
   }
 

@@ -75,8 +75,8 @@ export class Db {
   expiringHashes: ExpiryQueue = new ExpiryQueue();
   /** Clients that wait for a key, in order of arrival. */
   readonly blocked: Map<string, Set<Client>> = new Map<string, Set<Client>>();
-  /** Clients that watch a key. */
-  readonly watched: Map<string, Set<Client>> = new Map<string, Set<Client>>();
+  /** Clients that watch a key, each with whether the key was live when it began to. */
+  readonly watched: Map<string, Map<Client, boolean>> = new Map<string, Map<Client, boolean>>();
   /** Keys that clients of a writable replica have given a TTL, which no primary will delete. */
   readonly ownExpiries: Set<string> = new Set<string>();
   /** Estimated bytes of all keys. */
@@ -302,16 +302,7 @@ export class Db {
 
   /** The part of {@linkcode Db.touch} that does not count as a change of data by a command. */
   changed(key: string, by: Client | null = this.engine.running.client): void {
-    if (this.watched.size > 0) {
-      const watchers = this.watched.get(key);
-      if (watchers !== undefined) {
-        for (const client of watchers) {
-          // A key that had expired already when it was watched has not changed by its removal.
-          if (client.staleWatches > 0 && this.#leavesStale(client, key)) continue;
-          client.markDirty();
-        }
-      }
-    }
+    if (this.watched.size > 0 && this.watched.has(key)) this.#failWatchers(key, this.dict.has(key));
     const engine = this.engine;
     if (engine.tracking.active) engine.tracking.invalidate(key, by);
     if (this.blocked.size > 0 && this.blocked.has(key)) {
@@ -319,35 +310,22 @@ export class Db {
     }
   }
 
-  /** Whether a watched key was expired from the start and is gone now; it counts as absent from then on. */
-  #leavesStale(client: Client, key: string): boolean {
-    const entry = client.watching.find((each) => each.db === this && each.key === key);
-    if (entry === undefined || !entry.expired || this.dict.has(key)) return false;
-    entry.expired = false;
-    client.staleWatches--;
-    return true;
+  /** Whether a key has a value that has not expired. Unlike a read, this deletes nothing. */
+  isLive(key: string): boolean {
+    return this.dict.has(key) && !this.isExpired(key);
+  }
+
+  /** Fails the transactions that watch a changed key, unless it had no value and still has none. */
+  #failWatchers(key: string, hasValue: boolean): void {
+    for (const [client, wasLive] of this.watched.get(key) ?? []) {
+      if (wasLive || hasValue) client.markDirty();
+    }
   }
 
   /** Tells watchers that everything goes, or is exchanged for what another database holds. */
   touchWatched(replacement?: Db): void {
-    for (const [key, clients] of this.watched) {
-      const present = this.dict.has(key);
-      const replaced = replacement !== undefined && replacement.dict.has(key);
-      if (!present && !replaced) continue;
-      for (const client of clients) {
-        const entry = client.watching.find((each) => each.db === this && each.key === key)!;
-        if (entry.expired && !replaced) {
-          entry.expired = false;
-          client.staleWatches--;
-          continue;
-        }
-        if (replaced && replacement.isExpired(key) && (entry.expired || !present)) {
-          if (!entry.expired) client.staleWatches++;
-          entry.expired = true;
-          continue;
-        }
-        client.markDirty();
-      }
+    for (const key of this.watched.keys()) {
+      this.#failWatchers(key, replacement?.isLive(key) ?? false);
     }
   }
 

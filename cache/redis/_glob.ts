@@ -6,6 +6,39 @@ function lower(code: number): number {
   return code >= 65 && code <= 90 ? code + 32 : code;
 }
 
+/** The characters that a member of a set takes: `\x`, `x-y` or `x`. */
+function memberLength(pattern: string, at: number): number {
+  const left = pattern.length - at;
+  if (left >= 2 && pattern[at] === "\\") return 2;
+  return left >= 3 && pattern[at + 1] === "-" ? 3 : 1;
+}
+
+/**
+ * Matches a character against the set that starts at `start`, after its `[`. Returns where the
+ * pattern goes on, or -1. A set without a `]` ends with the pattern.
+ */
+function matchSet(pattern: string, start: number, target: number, ignoreCase: boolean): number {
+  const isNegated = pattern[start] === "^";
+  let at = isNegated ? start + 1 : start;
+  let isMember = false;
+
+  while (at < pattern.length && pattern[at] !== "]") {
+    // Every member is a range, in either direction; a single character is both of its ends.
+    const length = memberLength(pattern, at);
+    const to = pattern.charCodeAt(at + length - 1);
+    const from = length === 3 ? pattern.charCodeAt(at) : to;
+    isMember ||= ignoreCase
+      ? isBetween(target, lower(from), lower(to))
+      : isBetween(target, from, to);
+    at += length;
+  }
+  return isMember === isNegated ? -1 : Math.min(at + 1, pattern.length);
+}
+
+function isBetween(code: number, from: number, to: number): boolean {
+  return Math.min(from, to) <= code && code <= Math.max(from, to);
+}
+
 /** Steps after which a match is given up: the product of a long pattern and a long text. */
 const MAX_STEPS = 200_000_000;
 /** Groups of `*` after which nothing matches, as in Redis. */
@@ -44,39 +77,8 @@ export function globMatch(pattern: string, text: string, ignoreCase = false): bo
         matched = true;
         next = p + 1;
       } else if (code === 91) {
-        next = p + 1;
-        let negate = false;
-        if (pattern.charCodeAt(next) === 94) {
-          negate = true;
-          next++;
-        }
-        let hit = false;
-        for (;;) {
-          if (next >= patternLength) break;
-          let from = pattern.charCodeAt(next);
-          if (from === 92 && next + 1 < patternLength) {
-            next++;
-            from = pattern.charCodeAt(next);
-            if ((ignoreCase ? lower(from) : from) === target) hit = true;
-            next++;
-          } else if (from === 93) {
-            next++;
-            break;
-          } else if (next + 2 < patternLength && pattern.charCodeAt(next + 1) === 45) {
-            let to = pattern.charCodeAt(next + 2);
-            if (ignoreCase) {
-              from = lower(from);
-              to = lower(to);
-            }
-            if (from > to) [from, to] = [to, from];
-            if (target >= from && target <= to) hit = true;
-            next += 3;
-          } else {
-            if ((ignoreCase ? lower(from) : from) === target) hit = true;
-            next++;
-          }
-        }
-        matched = hit !== negate;
+        next = matchSet(pattern, p + 1, target, ignoreCase);
+        matched = next >= 0;
       } else {
         let literal = code;
         next = p + 1;

@@ -12,7 +12,7 @@ import {
 } from "./caller.ts";
 import { encodingOf } from "./_encoding.ts";
 import { type Db, KEY_OVERHEAD, sizeOfValue } from "../_db.ts";
-import { lfuDecay } from "../_access.ts";
+import { lfuDecay, lfuMinutes } from "../_access.ts";
 import { bigInteger, integer } from "./_args.ts";
 import { storeNothing } from "./_collections.ts";
 import { globMatch, isLiteral } from "../_glob.ts";
@@ -155,12 +155,21 @@ function scan(client: Caller, args: string[]): void {
   client.bulks(found);
 }
 
+/** The most expired keys that RANDOMKEY draws before it searches in order. */
+const MAX_DRAWS = 100;
+
 function randomkey(client: Caller): void {
   const { db } = client;
-  for (let tries = 0; db.size > 0; tries++) {
+  for (let draws = 0; draws < MAX_DRAWS && db.size > 0; draws++) {
     const key = db.dict.keys[db.dict.randomAt()]!;
-    if (tries > 100 && db.size === db.expires.size) return client.bulk(key);
     if (!db.expireIfNeeded(key)) return client.bulk(key);
+  }
+
+  // Draws alone might never end, since a replica or a paused server keeps its expired keys.
+  const start = db.dict.randomAt();
+  for (let step = 0; step < db.size; step++) {
+    const key = db.dict.keys[(start + step) % db.size]!;
+    if (!db.isExpired(key)) return client.bulk(key);
   }
   client.null();
 }
@@ -302,65 +311,87 @@ function dump(client: Caller, args: string[]): void {
   client.bulkBytes(dumpBytes(value));
 }
 
+/** The greatest double that a replica can read as an int64. */
+const LATEST_EXPIRY = 2 ** 63 - 1024;
+
+/** The two options of RESTORE that say how a key has been used. A command takes only one kind. */
+const USAGE_OPTIONS = {
+  idletime: { max: Infinity, error: "ERR Invalid IDLETIME value, must be >= 0" },
+  freq: { max: 255, error: "ERR Invalid FREQ value, must be >= 0 and <= 255" },
+};
+
+interface Usage {
+  kind: keyof typeof USAGE_OPTIONS;
+  amount: number;
+}
+
+function parseRestore(words: string[]): { flags: Set<string>; usage: Usage | undefined } {
+  const flags = new Set<string>();
+  let usage: Usage | undefined;
+
+  for (let at = 0; at < words.length; at++) {
+    const option = words[at]!.toLowerCase();
+    if (option === "replace" || option === "absttl") {
+      flags.add(option);
+      continue;
+    }
+
+    const text = words[++at];
+    if (option !== "idletime" && option !== "freq") throw SYNTAX_ERROR;
+    if (text === undefined || (usage !== undefined && usage.kind !== option)) throw SYNTAX_ERROR;
+    const { max, error } = USAGE_OPTIONS[option];
+    usage = { kind: option, amount: integer(text) };
+    if (usage.amount < 0 || usage.amount > max) throw new CommandError(error);
+  }
+  return { flags, usage };
+}
+
+/** Sets a key's access word, if the eviction policy keeps that kind of usage. */
+function setUsage({ db, engine }: Caller, key: string, { kind, amount }: Usage): void {
+  if (engine.access.lfu !== (kind === "freq")) return;
+  db.dict.meta![db.dict.find(key)] = kind === "freq"
+    ? lfuMinutes(engine.now) << 8 | amount
+    : Math.max(0, Math.floor(engine.now / 1000) - amount);
+}
+
 function restore(client: Caller, args: string[]): void {
   const { db, engine } = client;
-  const key = args[1]!;
-  let replace = false;
-  let absolute = false;
-  let idle = -1;
-  let frequency = -1;
-  for (let i = 4; i < args.length; i++) {
-    const option = args[i]!.toLowerCase();
-    const next = args[i + 1];
-    if (option === "replace") replace = true;
-    else if (option === "absttl") absolute = true;
-    else if (option === "idletime" && next !== undefined && frequency === -1) {
-      idle = integer(next);
-      if (idle < 0) throw new CommandError("ERR Invalid IDLETIME value, must be >= 0");
-      i++;
-    } else if (option === "freq" && next !== undefined && idle === -1) {
-      frequency = integer(next);
-      if (frequency < 0 || frequency > 255) {
-        throw new CommandError("ERR Invalid FREQ value, must be >= 0 and <= 255");
-      }
-      i++;
-    } else throw SYNTAX_ERROR;
-  }
-  if (!replace && db.peek(key) !== undefined) {
+  const [, key, ttlText, payload] = args as [string, string, string, string];
+  const options = args.slice(4);
+  const { flags, usage } = parseRestore(options);
+
+  const isTaken = db.peek(key) !== undefined;
+  if (isTaken && !flags.has("replace")) {
     throw new CommandError("BUSYKEY Target key name already exists.");
   }
-  const time = integer(args[2]!);
-  if (time < 0) throw new CommandError("ERR Invalid TTL value, must be >= 0");
-  const value = restoreValue(
-    args[3]!,
-    engine.maxPayloadVersion,
-  );
+  const ttlMs = integer(ttlText);
+  if (ttlMs < 0) throw new CommandError("ERR Invalid TTL value, must be >= 0");
+  const value = restoreValue(payload, engine.maxPayloadVersion);
   if (value === undefined) throw new CommandError("ERR DUMP payload version or checksum are wrong");
-  const old = replace ? db.peek(key) : undefined;
-  const existed = old !== undefined && db.remove(key);
-  const expiry = time === 0 ? 0 : absolute ? time : engine.now + time;
-  if (expiry > 0 && expiry <= engine.now && !engine.isReplaying) {
-    if (existed) {
+
+  const isRelative = ttlMs > 0 && !flags.has("absttl");
+  const expiresAt = isRelative ? Math.min(engine.now + ttlMs, LATEST_EXPIRY) : ttlMs;
+  const old = db.dict.get(key);
+  db.remove(key);
+
+  // A replayed command keeps its key: the log has the deletion, in its proper place.
+  if (ttlMs > 0 && expiresAt <= engine.now && !engine.isReplaying) {
+    if (isTaken) {
       db.touch(key);
       engine.running.rewritten = [[engine.effects.deletion, key]];
       engine.pubsub.notify("g", "del", key, db.index);
     }
     return client.ok();
   }
+
   db.put(key, value);
-  if (expiry > 0) {
-    db.setExpiry(key, expiry);
-    if (!absolute) {
-      engine.running.rewritten = [["RESTORE", key, String(expiry), ...args.slice(3), "ABSTTL"]];
-    }
+  if (ttlMs > 0) db.setExpiry(key, expiresAt);
+  if (usage !== undefined) setUsage(client, key, usage);
+  if (isRelative) {
+    const time = BigInt(expiresAt).toString();
+    engine.running.rewritten = [["RESTORE", key, time, payload, ...options, "ABSTTL"]];
   }
-  const at = db.dict.find(key);
-  if (idle >= 0 && !engine.access.lfu) {
-    db.dict.meta![at] = Math.max(0, Math.floor(engine.now / 1000) - idle);
-  }
-  if (frequency >= 0 && engine.access.lfu) {
-    db.dict.meta![at] = (db.dict.meta![at]! & ~0xff | frequency) >>> 0;
-  }
+
   db.touch(key);
   engine.pubsub.notify("g", "restore", key, db.index);
   db.noteOverwrite(key, old, value);

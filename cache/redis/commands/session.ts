@@ -1,4 +1,5 @@
 /** Commands on the connection: transactions, subscriptions, authentication, CLIENT. */
+import { getOrInsert } from "../../../_internal/get_or_insert.ts";
 import { listModules } from "../_modules.ts";
 import type { Client } from "../_client.ts";
 import { describe } from "../_client_info.ts";
@@ -6,7 +7,7 @@ import type { Command } from "../_command.ts";
 import { removeFrom } from "../_pubsub.ts";
 import { helpRow } from "./_help.ts";
 import { dbOf } from "./keys.ts";
-import { timeoutMs } from "./_args.ts";
+import { integer, timeoutMs } from "./_args.ts";
 import { globMatch } from "../_glob.ts";
 import { parseInteger } from "../data/numbers.ts";
 import { CommandError, SYNTAX_ERROR } from "../data/values.ts";
@@ -35,8 +36,9 @@ function exec(client: Caller): void {
     client.leaveTransaction();
     throw new CommandError("EXECABORT Transaction discarded because of previous errors.");
   }
-  for (const { db, key, expired } of client.watching) {
-    if (!expired && db.isExpired(key)) client.dirtyWatch = true;
+  for (const { db, key } of client.watching) {
+    const wasLive = db.watched.get(key)!.get(client);
+    if (wasLive && db.isExpired(key)) client.dirtyWatch = true;
   }
   if (client.dirtyWatch) {
     client.leaveTransaction();
@@ -79,11 +81,9 @@ function watch(client: Caller, args: string[]): void {
     for (const key of args.slice(1)) {
       let watchers = db.watched.get(key);
       if (watchers?.has(client)) continue;
-      const expired = db.isExpired(key);
-      if (expired) client.staleWatches++;
-      client.watching.push({ db, key, expired });
-      if (watchers === undefined) db.watched.set(key, watchers = new Set<Client>());
-      watchers.add(client);
+      client.watching.push({ db, key });
+      if (watchers === undefined) db.watched.set(key, watchers = new Map<Client, boolean>());
+      watchers.set(client, db.isLive(key));
     }
   }
   client.ok();
@@ -387,96 +387,93 @@ function pause(client: Caller, args: string[]): void {
   client.ok();
 }
 
-function tracking(client: Caller, args: string[]): void {
-  const { engine } = client;
-  const mode = args[2]!.toLowerCase();
-  const prefixes: string[] = [];
-  let redirect = 0;
-  let bcast = false;
-  let optin = false;
-  let optout = false;
-  let noloop = false;
-  for (let i = 3; i < args.length; i++) {
-    const option = args[i]!.toLowerCase();
-    const next = args[i + 1];
-    if (option === "redirect" && next !== undefined) {
-      if (redirect !== 0) {
-        throw new CommandError("ERR A client can only redirect to a single other client");
-      }
-      const id = parseInteger(next);
-      if (id === undefined) throw new CommandError("ERR value is not an integer or out of range");
-      redirect = id;
-      if (!engine.clients.has(redirect)) {
-        throw new CommandError("ERR The client ID you want redirect to does not exist");
-      }
-      i++;
-    } else if (option === "bcast") bcast = true;
-    else if (option === "optin") optin = true;
-    else if (option === "optout") optout = true;
-    else if (option === "noloop") noloop = true;
-    else if (option === "prefix" && next !== undefined) {
-      prefixes.push(next);
-      i++;
-    } else throw SYNTAX_ERROR;
+const TRACKING_FLAGS = ["bcast", "optin", "optout", "noloop"] as const;
+
+/** The options of CLIENT TRACKING. */
+interface TrackingRequest {
+  flags: Record<typeof TRACKING_FLAGS[number], boolean>;
+  prefixes: string[];
+  /** The ID of the client that gets the messages. */
+  redirect?: number;
+}
+
+function parseTracking({ engine }: Caller, words: string[]): TrackingRequest {
+  const flags = { bcast: false, optin: false, optout: false, noloop: false };
+  const request: TrackingRequest = { flags, prefixes: [] };
+
+  for (let at = 0; at < words.length; at++) {
+    const option = words[at]!.toLowerCase();
+    const flag = TRACKING_FLAGS.find((name) => name === option);
+    if (flag !== undefined) {
+      flags[flag] = true;
+      continue;
+    }
+
+    const value = words[++at];
+    if (value === undefined || (option !== "prefix" && option !== "redirect")) throw SYNTAX_ERROR;
+    if (option === "prefix") request.prefixes.push(value);
+    else if (request.redirect !== undefined) {
+      throw new CommandError("ERR A client can only redirect to a single other client");
+    } else if (engine.clients.has(integer(value))) request.redirect = integer(value);
+    else throw new CommandError("ERR The client ID you want redirect to does not exist");
   }
-  const state = client.tracking;
-  if (mode === "off") {
+  return request;
+}
+
+/** Refuses modes that contradict each other or those in force. The first rule broken is reported. */
+function checkTrackingModes(current: Caller["tracking"], request: TrackingRequest): void {
+  const { bcast, optin, optout } = request.flags;
+  const cannotSwitch = (mode: string) =>
+    `You can't switch ${mode} before disabling tracking for this client, and then re-enabling it ` +
+    "with a different mode.";
+  const rules: [isBroken: boolean, message: string][] = [
+    [request.prefixes.length > 0 && !bcast, "PREFIX option requires BCAST mode to be enabled"],
+    [current.on && current.bcast !== bcast, cannotSwitch("BCAST mode on/off")],
+    [bcast && (optin || optout), "OPTIN and OPTOUT are not compatible with BCAST"],
+    [optin && optout, "You can't specify both OPTIN mode and OPTOUT mode"],
+    [optin ? current.optout : optout && current.optin, cannotSwitch("OPTIN/OPTOUT mode")],
+  ];
+
+  const broken = rules.find(([isBroken]) => isBroken);
+  if (broken !== undefined) throw new CommandError(`ERR ${broken[1]}`);
+}
+
+/** Refuses prefixes under which a client would hear twice of one key. */
+function checkPrefixes(existing: readonly string[], added: readonly string[]): void {
+  for (const [index, prefix] of added.entries()) {
+    const others = [...existing, ...added.slice(index + 1)];
+    const at = others.findIndex((other) => other.startsWith(prefix) || prefix.startsWith(other));
+    if (at < 0) continue;
+
+    const kind = at < existing.length ? "an existing" : "another provided";
+    throw new CommandError(
+      `ERR Prefix '${prefix}' overlaps with ${kind} prefix '${others[at]}'. ` +
+        "Keep only the shorter one.",
+    );
+  }
+}
+
+function tracking(client: Caller, args: string[]): void {
+  const { engine, tracking: state } = client;
+  const request = parseTracking(client, args.slice(3));
+  if (!onOff(args[2]!)) {
     engine.tracking.disable(client);
     return client.ok();
   }
-  if (mode !== "on") throw SYNTAX_ERROR;
-  if (!bcast && prefixes.length > 0) {
-    throw new CommandError("ERR PREFIX option requires BCAST mode to be enabled");
-  }
-  if (state.on && state.bcast !== bcast) {
-    throw new CommandError(
-      "ERR You can't switch BCAST mode on/off before disabling tracking for this client, and then re-enabling it with a different mode.",
-    );
-  }
-  if (bcast && (optin || optout)) {
-    throw new CommandError("ERR OPTIN and OPTOUT are not compatible with BCAST");
-  }
-  if (optin && optout) {
-    throw new CommandError("ERR You can't specify both OPTIN mode and OPTOUT mode");
-  }
-  if (state.on && ((optin && state.optout) || (optout && state.optin))) {
-    throw new CommandError(
-      "ERR You can't switch OPTIN/OPTOUT mode before disabling tracking for this client, and then re-enabling it with a different mode.",
-    );
-  }
-  if (bcast) {
-    const wanted = prefixes.length === 0 ? [""] : prefixes;
-    const all = [...state.prefixes];
-    for (const prefix of wanted) {
-      for (const other of all) {
-        if (other === prefix && state.prefixes.includes(other)) continue;
-        if (other.startsWith(prefix) || prefix.startsWith(other)) {
-          const known = state.prefixes.includes(other);
-          throw new CommandError(
-            known
-              ? `ERR Prefix '${prefix}' overlaps with an existing prefix '${other}'. Keep only ` +
-                "the shorter one."
-              : `ERR Prefix '${other}' overlaps with another provided prefix '${prefix}'. Keep ` +
-                "only the shorter one.",
-          );
-        }
-      }
-      all.push(prefix);
-    }
-    for (const prefix of wanted) {
-      if (!state.prefixes.includes(prefix)) state.prefixes.push(prefix);
-      let clients = engine.tracking.prefixes.get(prefix);
-      if (clients === undefined) engine.tracking.prefixes.set(prefix, clients = new Set<Client>());
-      clients.add(client);
-    }
-  }
-  engine.tracking.enable(client);
-  state.bcast = bcast;
-  state.optin = optin;
-  state.optout = optout;
-  state.noloop = noloop;
-  state.redirect = redirect;
+  checkTrackingModes(state, request);
+  checkPrefixes(state.prefixes, request.prefixes);
+
+  Object.assign(state, request.flags);
+  state.redirect = request.redirect ?? 0;
   state.redirectBroken = false;
+  engine.tracking.enable(client);
+
+  // Without a prefix, a broadcast covers every key.
+  if (state.bcast && request.prefixes.length === 0) request.prefixes.push("");
+  state.prefixes = [...new Set([...state.prefixes, ...request.prefixes])].sort();
+  for (const prefix of request.prefixes) {
+    getOrInsert(engine.tracking.prefixes, prefix, () => new Set<Client>()).add(client);
+  }
   client.ok();
 }
 

@@ -27,7 +27,7 @@ import {
   SEQUENCE_MASK,
   tryParseId,
 } from "../data/stream_id.ts";
-import { CommandError, StreamValue, SYNTAX_ERROR } from "../data/values.ts";
+import { CommandError, NO_SUCH_KEY, StreamValue, SYNTAX_ERROR } from "../data/values.ts";
 
 const MAX_ID = 2n ** 128n - 1n;
 const NO_KEY = new CommandError(
@@ -332,68 +332,77 @@ function xtrim(client: Caller, args: string[]): void {
   client.int(count);
 }
 
+function belowError(subject: string, limit: string): CommandError {
+  return new CommandError(`ERR The ${subject} specified in XSETID is smaller than ${limit}`);
+}
+
+/** The fields of a stream that XSETID sets. */
+type Counters = Pick<StreamValue, "lastId"> & Partial<Pick<StreamValue, "added" | "maxDeletedId">>;
+
+function parseCounters(args: string[]): Counters {
+  const counters: Counters = { lastId: parseId(args[2]!, 0n) };
+  for (let at = 3; at < args.length; at += 2) {
+    const text = args[at + 1];
+    if (text === undefined) throw SYNTAX_ERROR;
+
+    const option = args[at]!.toLowerCase();
+    if (option === "entriesadded") counters.added = integer(text);
+    else if (option === "maxdeletedid") counters.maxDeletedId = parseId(text, 0n);
+    else throw SYNTAX_ERROR;
+
+    const { lastId, added = 0, maxDeletedId = 0n } = counters;
+    if (added < 0) throw new CommandError("ERR entries_added must be positive");
+    if (lastId < maxDeletedId) throw belowError("ID", "the provided max_deleted_entry_id");
+  }
+  return counters;
+}
+
 function xsetid(client: Caller, args: string[]): void {
   const { db, engine } = client;
-  const id = parseId(args[2]!, 0n);
-  let added = -1;
-  let maxDeleted: bigint | undefined;
-  for (let i = 3; i < args.length; i += 2) {
-    const option = args[i]!.toLowerCase();
-    if (args[i + 1] === undefined) throw SYNTAX_ERROR;
-    if (option === "entriesadded") {
-      added = integer(args[i + 1]!);
-      if (added < 0) throw new CommandError("ERR entries_added must be positive");
-    } else if (option === "maxdeletedid") {
-      maxDeleted = parseId(args[i + 1]!, 0n);
-      if (id < maxDeleted) {
-        throw new CommandError(
-          "ERR The ID specified in XSETID is smaller than the provided max_deleted_entry_id",
-        );
-      }
-    } else throw SYNTAX_ERROR;
-  }
-  const stream = db.writeStream(args[1]!);
-  if (stream === undefined) throw new CommandError("ERR no such key");
-  if (id < stream.maxDeletedId) {
-    throw new CommandError(
-      "ERR The ID specified in XSETID is smaller than current max_deleted_entry_id",
-    );
-  }
-  if (stream.entries.size > 0) {
-    if (id < stream.entries.last()!) {
-      throw new CommandError(
-        "ERR The ID specified in XSETID is smaller than the target stream top item",
-      );
-    }
-    if (added !== -1 && added < stream.entries.size) {
-      throw new CommandError(
-        "ERR The entries_added specified in XSETID is smaller than the target stream length",
-      );
-    }
-  }
-  stream.lastId = id;
-  if (added !== -1) stream.added = added;
-  if (maxDeleted !== undefined && maxDeleted !== 0n) stream.maxDeletedId = maxDeleted;
-  db.touch(args[1]!, stream);
-  engine.pubsub.notify("t", "xsetid", args[1]!, db.index);
+  const key = args[1]!;
+  const counters = parseCounters(args);
+  const stream = db.writeStream(key);
+  if (stream === undefined) throw NO_SUCH_KEY;
+
+  // The counters must not contradict what the stream holds or has held.
+  const { entries } = stream;
+  const { lastId, added = entries.size } = counters;
+  if (lastId < stream.maxDeletedId) throw belowError("ID", "current max_deleted_entry_id");
+  if (lastId < (entries.last() ?? 0n)) throw belowError("ID", "the target stream top item");
+  if (added < entries.size) throw belowError("entries_added", "the target stream length");
+
+  // A MAXDELETEDID of 0-0 changes nothing.
+  if (counters.maxDeletedId === 0n) delete counters.maxDeletedId;
+  Object.assign(stream, counters);
+  db.touch(key, stream);
+  engine.pubsub.notify("t", "xsetid", key, db.index);
   client.ok();
 }
 
-/** Whether entries were deleted after an id, so that counting forward is not possible. */
-function hasTombstones(stream: StreamValue, after: bigint): boolean {
-  return stream.entries.size > 0 && stream.maxDeletedId !== 0n && stream.maxDeletedId >= after;
+/** Whether a deletion may have left a gap from an id on, so that counting forward is not possible. */
+function hasTombstones({ entries, maxDeletedId }: StreamValue, from: bigint): boolean {
+  return entries.size > 0 && maxDeletedId > 0n && maxDeletedId >= from;
 }
 
+/** The number of entries that a group has yet to be given, if the counters can tell it. */
 function lagOf({ engine }: Caller, stream: StreamValue, group: Group): number | undefined {
-  if (stream.added === 0) return 0;
-  // Later versions leave out the entries that were trimmed before the group could read them.
-  const first = stream.entries.first() ?? MAX_ID;
-  if (engine.has("7.4") && group.lastId < first && stream.maxDeletedId < first) {
-    return stream.entries.size;
-  }
-  if (group.read !== -1 && !hasTombstones(stream, group.lastId)) return stream.added - group.read;
-  const counter = counterAt(stream, group.lastId);
-  return counter === -1 ? undefined : stream.added - counter;
+  const { added, entries } = stream;
+
+  // Since 7.4 trimmed entries do not count: a group behind all that are left has just those to read.
+  const start = entries.first() ?? MAX_ID + 1n;
+  const isBehindAll = group.lastId < start && !hasTombstones(stream, start);
+  if (added === 0) return 0;
+  if (isBehindAll && engine.config.version.has("7.4")) return entries.size;
+
+  const read = isCounting(stream, group, group.lastId)
+    ? group.read
+    : counterAt(stream, group.lastId);
+  return read === -1 ? undefined : added - read;
+}
+
+/** Whether a group's counter of entries read is known, and holds from an id on. */
+function isCounting(stream: StreamValue, group: Group, from: bigint): boolean {
+  return group.read !== -1 && !hasTombstones(stream, from);
 }
 
 /** Groups or consumers in the order in which Redis lists them. */
@@ -502,8 +511,7 @@ function entriesAfter(stream: StreamValue, id: bigint, count: number): [bigint, 
 
 /** Moves a group to the next entry. Its counter goes on by one unless deletions make that unsafe. */
 function advanceGroup({ stream, group }: Seat, id: bigint): void {
-  const canCount = group.read !== -1 && !hasTombstones(stream, id);
-  group.read = canCount ? group.read + 1 : counterAt(stream, id);
+  group.read = isCounting(stream, group, id) ? group.read + 1 : counterAt(stream, id);
   group.lastId = id;
 }
 
