@@ -70,7 +70,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,
-    ".q,quiet progress all-progress .all-progress-implied .no-reuse-delta .no-reuse-object window= depth= .window-memory= delta-base-offset .threads= revs unpacked all ^reflog ^indexed-objects stdout &include-tag thin .shallow local incremental honor-pack-keep .keep-true-parents compression= index-version= filter= &missing= .sparse non-empty max-pack-size= .use-bitmap-index &write-bitmap-index .name-hash-version= stdin-packs ^cruft",
+    ".q,quiet progress all-progress .all-progress-implied no-reuse-delta no-reuse-object window= depth= .window-memory= delta-base-offset .threads= revs unpacked all ^reflog ^indexed-objects stdout &include-tag thin .shallow local incremental honor-pack-keep .keep-true-parents compression= index-version= filter= &missing= .sparse non-empty max-pack-size= .use-bitmap-index &write-bitmap-index .name-hash-version= stdin-packs ^cruft",
     "git pack-objects [options] (--stdout | PREFIX) < OBJECTS",
   );
   const { repo } = cli;
@@ -141,8 +141,8 @@ export function run(cli: Cli, args: ByteString[]): number {
     compression: o.given("compression")
       ? Number(o.text("compression"))
       : cli.config.int("pack.compression") ?? cli.config.int("core.compression") ?? -1,
-    reuseDeltas: !o.negated("reuse-delta"),
-    reuseObjects: !o.negated("reuse-object"),
+    reuseDeltas: !o.flag("no-reuse-delta") && !o.flag("no-reuse-object"),
+    reuseObjects: !o.flag("no-reuse-object"),
     ...(boundary.length > 0 ? { boundary } : {}),
   };
   const report = (written: PackSummary): void => {
