@@ -12,7 +12,8 @@ import { peelTo, readTree } from "../objects/object_store.ts";
 import type { ObjectStream } from "../objects/object_stream.ts";
 import { isObjectType, isTreeMode, parseTree, type TreeEntry } from "../objects/objects.ts";
 import { quotePath } from "../quote.ts";
-import { AmbiguousIdError, resolveRevision } from "../revision.ts";
+import { AmbiguousIdError, findInTree, resolveRevision } from "../revision.ts";
+import { diffDrivers } from "../verbs/_diff_drivers.ts";
 import { die, Exit } from "../verbs/context.ts";
 import { smudgeContent } from "../worktree_content.ts";
 import type { Cli } from "./_cli.ts";
@@ -74,7 +75,7 @@ export function run(cli: Cli, args: ByteString[]): number | Promise<number> {
       nul: o.flag("z"),
       buffer: o.flag("buffer"),
       follow: o.flag("follow-symlinks"),
-      filters: mode === "filters",
+      convert: conversion ? converter(cli, mode) : undefined,
     });
   }
   if (o.flag("follow-symlinks")) bad("--follow-symlinks works only in a batch");
@@ -151,11 +152,8 @@ export function run(cli: Cli, args: ByteString[]): number | Promise<number> {
     if (!name.includes(":") && !o.given("path")) {
       die(`'${name}' has no path; write REVISION:PATH, or pass --path`);
     }
-    if (mode === "filters" && object.type === "blob") {
-      cli.out(smudge(cli, path, object.data));
-      return 0;
-    }
-    cli.out(object.data);
+    const isFile = object.type === "blob" && !namesSymbolicLink(cli, name);
+    cli.out(isFile ? converter(cli, mode)(path, id, object.data) : object.data);
     return 0;
   }
   if (!isObjectType(want!)) die(`The type must be blob, tree, commit or tag, not '${want}'`);
@@ -185,8 +183,25 @@ async function copyOut(cli: Cli, stream: ObjectStream): Promise<number> {
   return 0;
 }
 
-function smudge(cli: Cli, path: ByteString, data: Uint8Array): Uint8Array {
-  return smudgeContent(cli.repo, path, data);
+type Converter = (path: ByteString, id: ObjectId, data: Uint8Array) => Uint8Array;
+
+/** What `--filters` or `--textconv` does to a file's content. */
+function converter(cli: Cli, mode: "filters" | "textconv"): Converter {
+  if (mode === "filters") return (path, _id, data) => smudgeContent(cli.repo, path, data);
+
+  const driverOf = diffDrivers(cli, { external: false });
+  return (path, id, data) =>
+    driverOf(path)?.textconv?.({ path, id, idKnown: true, mode: 0o100644 }, data) ?? data;
+}
+
+/** Whether `:PATH` or `REVISION:PATH` names a symbolic link. */
+function namesSymbolicLink(cli: Cli, name: ByteString): boolean {
+  if (!name.includes(":")) return false;
+  if (name.startsWith(":")) return cli.repo.readIndex().get(name.slice(1), 0)?.mode === 0o120000;
+
+  const cut = Math.max(name.indexOf(":"), name.lastIndexOf("/")) + 1;
+  const folder = cli.tryRevision(name.slice(0, cut));
+  return folder !== undefined && findInTree(cli.repo, folder, name.slice(cut))?.mode === 0o120000;
 }
 
 function batchObjects(
@@ -198,7 +213,7 @@ function batchObjects(
     nul: boolean;
     buffer: boolean;
     follow: boolean;
-    filters: boolean;
+    convert: Converter | undefined;
   },
 ): number {
   const format = typeof formatValue === "string"
@@ -241,7 +256,7 @@ function batchObjects(
     }
     let data = objects.read(id)?.data;
     if (data === undefined) die(`Object ${id} was removed while it was being read`);
-    if (settings.filters && info.type === "blob" && rest !== "") data = smudge(cli, rest, data);
+    if (info.type === "blob" && rest !== "") data = settings.convert?.(rest, id, data) ?? data;
     cli.out(`${expand(id, info.type, data.length, rest)}\n`);
     cli.out(data);
     cli.out("\n");
@@ -256,7 +271,7 @@ function batchObjects(
   const single = (line: ByteString, contents: boolean): void => {
     let name = line;
     let rest = "";
-    if (split || settings.filters) {
+    if (split || settings.convert !== undefined) {
       const space = line.search(/[ \t]/);
       if (space >= 0) {
         name = line.slice(0, space);

@@ -289,3 +289,22 @@ compare("blame follows lines that were moved or copied", [
   "blame -C new",
   "blame -C -C new",
 ]);
+
+compare("`cat-file --textconv` converts files, but not symbolic links", [
+  "sh git init -q; mkdir d; echo text >a.up; echo more >d/b.up; ln -s a.up d/link.up; git add .",
+  "sh git commit -qm files; echo '*.up diff=up' >.gitattributes",
+  "config diff.up.textconv 'tr a-z A-Z <'",
+  "cat-file --textconv HEAD:a.up",
+  "cat-file --textconv :d/b.up",
+  "cat-file --textconv --path=other.txt HEAD:a.up",
+  "cat-file --textconv HEAD:d/link.up",
+  "cat-file --textconv :d/link.up",
+  "cat-file --textconv --batch=%(objectname) <<< HEAD:a.up x.up\n",
+]);
+
+compare("`cherry` takes a missing newline at the end of a file for white space", [
+  "sh git init -q; echo one >f; git add f; git commit -qm one; git branch other",
+  "sh printf two >f; git commit -qam bare; git checkout -q other; echo 't w o' >f",
+  "sh git commit -qam spaced",
+  "cherry @{-1}",
+]);

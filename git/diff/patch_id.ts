@@ -40,6 +40,8 @@ function stableBytes(patch: ByteString): Uint8Array {
       continue;
     }
     if (line.startsWith("index ") && patch.includes("\n@@ ")) continue;
+    // The note on a missing newline is about white space too.
+    if (line.startsWith("\\ ")) continue;
     out += line.replace(/[ \t\r\f\v]+/g, "");
   }
   return encoder.encode(out);
