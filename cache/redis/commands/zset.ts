@@ -104,13 +104,16 @@ const EXCLUSIVE_OPTIONS = [
   ],
 ] as const;
 
-/** Reads a score. A number that a double can hold only as infinity or as zero is refused. */
-function scoreOf(text: string): number {
+/**
+ * Reads a score. A number that a double can hold only as infinity or as zero is refused, except in an
+ * append-only file, since earlier versions wrote such numbers there.
+ */
+function scoreOf(client: Caller, text: string): number {
   const score = double(text);
   const isOutOfRange = score === 0
     ? /^[^e]*[1-9]/i.test(text)
     : !Number.isFinite(score) && /\d/.test(text);
-  if (isOutOfRange) throw NOT_FLOAT;
+  if (isOutOfRange && !client.engine.loading) throw NOT_FLOAT;
   return score;
 }
 
@@ -164,14 +167,14 @@ function increment(client: Caller, key: string, by: number, member: string, opti
 }
 
 function zincrby(client: Caller, args: string[]): void {
-  increment(client, args[1]!, scoreOf(args[2]!), args[3]!, 0);
+  increment(client, args[1]!, scoreOf(client, args[2]!), args[3]!, 0);
 }
 
 /** Sets the scores of the pairs from `args[first]` on. */
 function addPairs(client: Caller, args: string[], first: number, options: number): void {
   // One bad score refuses the whole command, so all are read before the first change.
   const scores: number[] = [];
-  for (let at = first; at < args.length; at += 2) scores.push(scoreOf(args[at]!));
+  for (let at = first; at < args.length; at += 2) scores.push(scoreOf(client, args[at]!));
 
   const key = args[1]!;
   const existing = client.db.writeZSet(key);
@@ -214,7 +217,7 @@ function zadd(client: Caller, args: string[]): void {
 
   if ((options & INCR) === 0) return addPairs(client, args, first, options);
   if (pairs > 1) throw new CommandError("ERR INCR option supports a single increment-element pair");
-  increment(client, args[1]!, scoreOf(args[first]!), args[first + 1]!, options);
+  increment(client, args[1]!, scoreOf(client, args[first]!), args[first + 1]!, options);
 }
 
 function afterRemoval(client: Caller, key: string, zset: ZSetValue, event: string): void {
