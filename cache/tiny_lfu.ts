@@ -38,7 +38,7 @@ class TinyLfuPolicy<K> implements EvictionPolicy<K> {
   #requests = 0;
   #lastHitRate = 0;
   /** The climber's next change of the window's share of the cache. */
-  #step = MAX_STEP_SHARE;
+  #step = MIN_STEP_SHARE;
 
   constructor(limit: number) {
     this.#limit = limit;

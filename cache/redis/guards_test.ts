@@ -40,7 +40,7 @@ Deno.test("`RedisServer` with a password ends such a connection too", async () =
   assertEquals(await exchange(server, "POST / HTTP/1.1\r\nAUTH p\r\nPING\r\n"), "");
 });
 
-const LOCAL_HINT = 'option is set to "local", you can run it from a local connection';
+const LOCAL_HINT = 'to "local" for clients on this machine';
 
 Deno.test("`CONFIG SET` of `dir` and `dbfilename`, `DEBUG` and `MODULE LOAD` are refused by default", async () => {
   await using server = await RedisServer.start({ port: 0 });

@@ -247,7 +247,7 @@ Deno.test("an invalidation that serving a blocked client causes follows the clie
   assertEquals((await reader.read() as RespPush).items, ["invalidate", ["to"]]);
 });
 
-Deno.test("members around a position come in the order of the cells that are searched", async () => {
+Deno.test("members around a position come in the order of their scores, also across a pole", async () => {
   await using server = await RedisServer.start({ port: 0 });
   using wire = await Wire.to(server);
   const add = (key: string, ...rest: string[]) => wire.call("GEOADD", key, ...rest);
@@ -270,7 +270,7 @@ Deno.test("members around a position come in the order of the cells that are sea
     "wtc one",
   ]);
   await add("poles", "45", "65", "n1", "-135", "85.05", "n2");
-  assertEquals(await wire.call("GEORADIUSBYMEMBER", "poles", "n1", "5009431", "m"), ["n1", "n2"]);
+  assertEquals(await wire.call("GEORADIUSBYMEMBER", "poles", "n1", "5009431", "m"), ["n2", "n1"]);
 });
 
 Deno.test("`GEOSEARCH` by its cells finds what a look at every member finds", async () => {

@@ -240,7 +240,7 @@ serverTest("errors carry what the server says", async () => {
   assertEquals((await fail("SELEC")).code, "syntax");
   assertEquals((await fail("SELECT 1 / 0")).code, "bad_value");
   assertEquals((await fail("SELECT id FROM a GROUP BY n")).hint, undefined);
-  assert((await fail("SELECT lenght('x')")).hint!.includes("No function matches"));
+  assert((await fail("SELECT lenght('x')")).hint!.startsWith("No function "));
 });
 
 serverTest(

@@ -63,7 +63,7 @@ function nodeCalled(me: string) {
     timeoutMs: TIMEOUT_MS,
     offset: 0,
     isFollowing: false,
-    log: (_, message) => void (/empty primary/.test(message) && events.push("empty")),
+    log: (_, message) => void (/took the last slot/.test(message) && events.push("empty")),
     save: () => true,
     replicate: (primary) => void events.push(`replicate ${nameOf(primary)}`),
     announce: (nodes) => void events.push(`announce ${nodes!.map(nameOf).join("")}`),
