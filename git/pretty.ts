@@ -362,34 +362,31 @@ const MAX_PADDING = 16 * 1024;
 const ESCAPES = /\x1b\[[\d;]*m/g;
 // deno-lint-ignore no-control-regex
 const TRAILING_BLANKS = /(?: |\x1b\[[\d;]*m)*$/;
-/** The text that a modifier after `%` puts before an expansion that is not empty. */
-const LEADS: Readonly<Record<string, string>> = { "": "", "-": "", "+": "\n", " ": " " };
+/** A colour, a character of UTF-8, or a stray byte. */
+// deno-lint-ignore no-control-regex
+const GLYPHS = /\x1b\[[\d;]*m|[\xc2-\xf4][\x80-\xbf]+|[^]/g;
+const ELLIPSIS = "..";
 
 /** Columns of a byte string without its colours. */
 function columnsOf(text: ByteString): number {
   return displayWidth(decodeText(text.replace(ESCAPES, "")));
 }
 
-/** Puts `..` in place of the columns from `from` on, `count` of them; colours stay. */
-function cutColumns(text: ByteString, from: number, count: number): ByteString {
-  let out = "", column = 0, dots = "..";
-  const take = (part: string): void => {
-    for (const c of decodeText(part)) {
-      if (column >= from && column < from + count) {
-        out += dots;
-        dots = "";
-      } else out += encodeText(c);
-      column += displayWidth(c);
-    }
-  };
-  let at = 0;
-  for (const match of text.matchAll(ESCAPES)) {
-    take(text.slice(at, match.index));
-    out += match[0];
-    at = match.index + match[0].length;
+/** Shortens a text to its first `head` and last `tail` columns around `..`; colours stay. */
+function elide(text: ByteString, head: number, tail: number): ByteString {
+  const tailStart = columnsOf(text) - tail;
+  const parts = { head: "", gap: "", tail: "" };
+  let part: keyof typeof parts = "head";
+  let column = 0;
+
+  for (const glyph of text.match(GLYPHS) ?? []) {
+    // An accent has no width, and shares the fate of its letter.
+    const width = columnsOf(glyph);
+    if (width > 0 && column + width > head) part = column < tailStart ? "gap" : "tail";
+    if (part !== "gap" || glyph.startsWith("\x1b")) parts[part] += glyph;
+    column += width;
   }
-  take(text.slice(at));
-  return out;
+  return parts.head + ELLIPSIS + parts.gap + parts.tail;
 }
 
 /** The arguments of `%w()`: a width, or 0 for none, and the indentation of lines. */
@@ -427,34 +424,111 @@ function wrapText(text: ByteString, { width, first, others }: Wrapping): ByteStr
   return lines.join("\n");
 }
 
-/** Pads or cuts a text to a number of columns. */
-function fitted(text: ByteString, width: number, { side, truncate }: Padding): ByteString {
-  const spare = width - columnsOf(text);
-  if (spare >= 0) {
-    const left = side === "right" ? 0 : side === "both" ? Math.floor(spare / 2) : spare;
-    return " ".repeat(left) + text + " ".repeat(spare - left);
+/** The share of the blanks that goes to the left of a text, for each padding directive. */
+const BLANKS_ON_LEFT = { "<": 0, "><": 0.5, ">": 1, ">>": 1 };
+/** The share of the remaining columns that goes before the `..`, for each kind of truncation. */
+const KEPT_ON_LEFT = { trunc: 1, mtrunc: 0.5, ltrunc: 0 };
+
+/** The room that a padding directive gives to a placeholder. */
+interface Cell {
+  readonly alignment: keyof typeof BLANKS_ON_LEFT;
+  /** The cell's width, or with `isPosition` the column where it ends. */
+  readonly columns: number;
+  readonly isPosition: boolean;
+  readonly truncation: keyof typeof KEPT_ON_LEFT | undefined;
+}
+
+/** Pads a text to a width, or cuts it if the cell allows that. */
+function fit(text: ByteString, width: number, { alignment, truncation }: Cell): ByteString {
+  if (truncation !== undefined && columnsOf(text) > width) {
+    const kept = Math.max(0, width - ELLIPSIS.length);
+    const head = Math.floor(kept * KEPT_ON_LEFT[truncation]);
+    text = elide(text, head, kept - head);
   }
-  if (truncate === "") return text;
 
-  const kept = Math.max(0, width - "..".length);
-  const keptBefore = { trunc: kept, mtrunc: Math.floor(kept / 2), ltrunc: 0 }[truncate];
-  return cutColumns(text, keptBefore, width - spare - kept);
+  const blanks = Math.max(0, width - columnsOf(text));
+  const left = Math.floor(blanks * BLANKS_ON_LEFT[alignment]);
+  return " ".repeat(left) + text + " ".repeat(blanks - left);
 }
 
-/** How the next item of a format is padded. */
-interface Padding {
-  side: "right" | "left" | "both" | "steal";
-  /** Columns; up to a column of the line when `toColumn`. */
-  width: number;
-  toColumn: boolean;
-  truncate: "" | "trunc" | "ltrunc" | "mtrunc";
+/** A placeholder or a colour: its name without the `%`, and the `+`, `-` or blank before that. */
+interface Placeholder {
+  readonly kind: "field" | "color";
+  readonly name: ByteString;
+  readonly modifier: string;
 }
 
-/** An item of a format: what it comes to, and how much of the format it took. */
-interface Item {
-  text: ByteString;
-  length: number;
+/** A part of a parsed format. */
+type Piece =
+  | Placeholder
+  | { readonly kind: "text"; readonly text: ByteString }
+  | { readonly kind: "wrap"; readonly wrapping: Wrapping }
+  | { readonly kind: "cell"; readonly cell: Cell; colors: Placeholder[]; field: Placeholder };
+
+/** The syntax of a format (git-log, "Pretty formats"). The last choice takes all other text. */
+const TOKENS = new RegExp(
+  [
+    /%w\((?<wrap> *\d*(?:, *\d*){0,2})\)/,
+    /%(?<align><|>[<>]?)(?<bar>\|)?\( *(?<columns>-?\d+)(?:,(?<truncation>[lm]?trunc))?\)/,
+    /%(?<colorModifier>[-+ ]?)(?<color>C(?:red|green|blue|reset|\([^)]*\)))/,
+    /%(?<modifier>[-+ ]?)(?<field>\((?:trailers|describe)(?::[^)]*)?\)|x[\da-fA-F]{2}|[acgG][A-Za-z?]|[A-Za-z])/,
+    /%%|%?[^%]*/,
+  ].map(({ source }) => source).join("|"),
+  "g",
+);
+
+type TokenParts = Partial<Record<string, string>>;
+
+function wrappingOf({ wrap }: TokenParts): Wrapping | undefined {
+  if (wrap === undefined) return undefined;
+  const [width = 0, first = 0, others = 0] = wrap.split(",").map(Number);
+  return Math.max(width, first, others) > MAX_PADDING ? undefined : { width, first, others };
 }
+
+function cellOf(parts: TokenParts, terminalColumns: number): Cell | undefined {
+  if (parts.align === undefined) return undefined;
+  const isPosition = parts.bar !== undefined;
+  const given = Number(parts.columns);
+  const columns = isPosition && given < 0 ? terminalColumns + given : given;
+  if (columns <= 0 || columns > MAX_PADDING) return undefined;
+
+  const alignment = parts.align as Cell["alignment"];
+  return { alignment, columns, isPosition, truncation: parts.truncation as Cell["truncation"] };
+}
+
+/** Splits a format into pieces. Directives that are unknown or out of range become text. */
+function parseFormat(format: ByteString, terminalColumns: number): Piece[] {
+  const pieces: Piece[] = [];
+  let waiting: { cell: Cell; from: number } | undefined;
+
+  for (const token of format.matchAll(TOKENS)) {
+    const parts: TokenParts = token.groups!;
+    const wrapping = wrappingOf(parts);
+    const cell = cellOf(parts, terminalColumns);
+
+    if (cell !== undefined) waiting = { cell, from: pieces.length };
+    else if (wrapping !== undefined) pieces.push({ kind: "wrap", wrapping });
+    else if (parts.color !== undefined) {
+      pieces.push({ kind: "color", name: parts.color, modifier: parts.colorModifier! });
+    } else if (parts.field === undefined) {
+      pieces.push({ kind: "text", text: token[0] === "%%" ? "%" : token[0] });
+    } else {
+      const field: Placeholder = { kind: "field", name: parts.field, modifier: parts.modifier! };
+      if (waiting === undefined) pieces.push(field);
+      else {
+        // The colours right before the field go into its cell, so that they spare the blanks.
+        const firstColor = pieces.findLastIndex(({ kind }) => kind !== "color") + 1;
+        const colors = pieces.splice(Math.max(firstColor, waiting.from)) as Placeholder[];
+        pieces.push({ kind: "cell", cell: waiting.cell, colors, field });
+      }
+      waiting = undefined;
+    }
+  }
+  return pieces;
+}
+
+/** A log expands one format for all its commits, so the last one is kept. */
+let lastParsed: { format: ByteString; columns: number; pieces: Piece[] } | undefined;
 
 /** Expands a format string. Throws `GitError` ("invalid") for a colour that is none. */
 export function expandFormat(
@@ -463,19 +537,99 @@ export function expandFormat(
   commit: Commit,
   context: PrettyContext,
 ): ByteString {
-  return new FormatExpander(id, commit, context).expand(format);
+  const columns = context.columns ?? 80;
+  if (lastParsed?.format !== format || lastParsed.columns !== columns) {
+    lastParsed = { format, columns, pieces: parseFormat(format, columns) };
+  }
+
+  const values = new PlaceholderValues(id, commit, context);
+  const page = new Page(context.graphWidth ?? 0);
+  const valueOf = ({ kind, name, modifier }: Placeholder): ByteString =>
+    kind === "color"
+      ? values.color(name, page.isEmpty)
+      : values.field(name) ?? `%${modifier}${name}`;
+
+  for (const piece of lastParsed.pieces) {
+    if (piece.kind === "text") page.add(piece.text);
+    else if (piece.kind === "wrap") page.wrapFromHere(piece.wrapping);
+    else if (piece.kind === "cell") {
+      const text = [...piece.colors, piece.field].map(valueOf).join("");
+      page.add(page.fitted(text, piece.cell), piece.field.modifier);
+    } else page.add(valueOf(piece), piece.modifier);
+  }
+  return page.finish();
 }
 
-class FormatExpander {
+/** The text of one expansion, and its layout. */
+class Page {
+  /** Columns to the left of every line. */
+  readonly #margin: number;
+  #text: ByteString = "";
+  /** The wrapping that is in force, and the offset in the text where it began. */
+  #section: { wrapping: Wrapping; start: number } | undefined;
+
+  constructor(margin: number) {
+    this.#margin = margin;
+  }
+
+  get isEmpty(): boolean {
+    return this.#text === "";
+  }
+
+  add(text: ByteString, modifier = ""): void {
+    if (text !== "") {
+      const lead = modifier === "+" ? "\n" : modifier === " " ? " " : "";
+      this.#text += lead + text;
+    } else if (modifier === "-") this.#trimTo(this.#text.replace(/\n+$/, ""));
+  }
+
+  /** Lays a text out in a cell that begins here. A `%>>` cell grows into the blanks before it. */
+  fitted(text: ByteString, cell: Cell): ByteString {
+    const width = cell.isPosition ? cell.columns - this.#column() : cell.columns;
+    const gained = cell.alignment === ">>" ? this.#removeBlanks(columnsOf(text) - width) : 0;
+    return fit(text, width + gained, cell);
+  }
+
+  wrapFromHere(wrapping: Wrapping): void {
+    this.#text = this.finish();
+    this.#section = { wrapping, start: this.#text.length };
+  }
+
+  finish(): ByteString {
+    if (this.#section === undefined) return this.#text;
+    const { wrapping, start } = this.#section;
+    return this.#text.slice(0, start) + wrapText(this.#text.slice(start), wrapping);
+  }
+
+  #column(): number {
+    return this.#margin + columnsOf(this.#text.slice(this.#text.lastIndexOf("\n") + 1));
+  }
+
+  /** Removes up to `wanted` blanks from the end, but no colours. Returns how many it removed. */
+  #removeBlanks(wanted: number): number {
+    const start = this.#text.search(TRAILING_BLANKS);
+    const betweenBlanks = this.#text.slice(start).split(" ");
+    const count = Math.max(0, Math.min(wanted, betweenBlanks.length - 1));
+    const closedUp = betweenBlanks.splice(-count - 1).join("");
+    this.#trimTo(this.#text.slice(0, start) + [...betweenBlanks, closedUp].join(" "));
+    return count;
+  }
+
+  #trimTo(text: ByteString): void {
+    this.#text = text;
+    if (this.#section !== undefined) {
+      this.#section.start = Math.min(this.#section.start, text.length);
+    }
+  }
+}
+
+/** The values of placeholders for one commit. Ask in the format's order, since colours last. */
+class PlaceholderValues {
   readonly #id: ObjectId;
   readonly #commit: Commit;
   readonly #context: PrettyContext;
-  #out: ByteString = "";
   /** `%C(auto)` is in force. */
   #auto = false;
-  #padding: Padding | undefined;
-  /** Each `%w()`, with the place in the output where it takes effect. */
-  readonly #wrappings: (Wrapping & { start: number })[] = [];
 
   constructor(id: ObjectId, commit: Commit, context: PrettyContext) {
     this.#id = id;
@@ -483,221 +637,97 @@ class FormatExpander {
     this.#context = context;
   }
 
-  expand(format: ByteString): ByteString {
-    for (let at = 0; at < format.length;) {
-      const percentAt = format.indexOf("%", at);
-      if (percentAt < 0) {
-        this.#out += format.slice(at);
-        break;
-      }
-      this.#out += format.slice(at, percentAt);
-      at = percentAt + 1;
-      if (format[at] === "%") {
-        this.#out += "%";
-        at++;
-        continue;
-      }
-      const used = this.#item(format.slice(at));
-      if (used === 0) this.#out += "%";
-      at += used;
-    }
+  /** Returns the escape sequence of `Cred` or `C(…)`. At the start there is no colour to end. */
+  color(name: ByteString, isAtStart: boolean): ByteString {
+    const description = name.replace(/^C\(?|\)$/g, "");
+    const isOn = this.#context.color ?? false;
+    this.#auto = isOn && description === "auto";
 
-    const wrappings = this.#wrappings;
-    return this.#out.slice(0, wrappings[0]?.start) +
-      wrappings.map((wrapping, index) =>
-        wrapText(this.#out.slice(wrapping.start, wrappings[index + 1]?.start), wrapping)
-      ).join("");
+    if (!isOn && !description.startsWith("always,")) return "";
+    if (this.#auto) return isAtStart ? "" : COLOR_RESET;
+    return colorSequence(description.replace(/^(auto|always),/, ""));
   }
 
-  /** Handles what follows a `%`; returns how much that was, 0 for nothing known. */
-  #item(rest: ByteString): number {
-    const modifier = /^[-+ ](?!w)/.exec(rest)?.[0] ?? "";
-    const padding = this.#padding;
-    this.#padding = undefined;
-    const item = this.#field(rest.slice(modifier.length), padding !== undefined);
-
-    let text = item?.text ?? "";
-    if (padding !== undefined) text = fitted(text, this.#makeRoom(text, padding), padding);
-    if (text === "" && modifier === "-") this.#out = this.#out.replace(/(?<!\n)\n+$/, "");
-    this.#out += text === "" ? "" : LEADS[modifier] + text;
-    return modifier.length + (item?.length ?? 0);
-  }
-
-  /** Expands a placeholder. With `isPadded`, colours are one field with the placeholder after them. */
-  #field(rest: ByteString, isPadded: boolean): Item | undefined {
-    let field = this.#one(rest, !isPadded && this.#out !== "");
-    for (let last = 0; field && isPadded && rest[last] === "C" && rest[field.length] === "%";) {
-      last = field.length + 1;
-      const next = this.#one(rest.slice(last), field.text !== "");
-      if (next === undefined) break;
-      field = { text: field.text + next.text, length: last + next.length };
-    }
-    return field;
-  }
-
-  /** Returns the columns of a padded field. For `%>>`, it takes blanks from before it as needed. */
-  #makeRoom(text: ByteString, { width, toColumn, side }: Padding): number {
-    const lineStart = this.#out.lastIndexOf("\n") + 1;
-    const line = this.#out.slice(lineStart);
-    const room = toColumn ? width - columnsOf(line) - (this.#context.graphWidth ?? 0) : width;
-    if (side !== "steal") return room;
-
-    const tail = TRAILING_BLANKS.exec(line)![0];
-    const wanted = Math.max(0, columnsOf(text) - room);
-    let taken = 0;
-    const left = tail.replaceAll(" ", (blank) => ++taken <= wanted ? "" : blank);
-    this.#out = this.#out.slice(0, this.#out.length - tail.length) + left;
-    return room + Math.min(taken, wanted);
-  }
-
-  /** One item; `undefined` when it is not known. `behind`: something was written before it. */
-  #one(rest: ByteString, behind: boolean): Item | undefined {
-    const context = this.#context, commit = this.#commit;
-    const item = (text: ByteString, length = 1): Item => ({ text, length });
-    const colored = (text: ByteString): ByteString =>
-      this.#auto && context.autoColor !== undefined
-        ? context.autoColor("commit") + text + context.autoColor("reset")
-        : text;
+  /** Returns the text of a placeholder, or `undefined` if it is unknown. */
+  field(name: ByteString): ByteString | undefined {
+    const [id, commit, context] = [this.#id, this.#commit, this.#context];
     const parents = context.parents ?? commit.parents;
-    switch (rest[0]) {
-      case "C":
-        return this.#color(rest, behind);
+    const detail = name.slice(1);
+
+    switch (name[0]) {
       case "n":
-        return item("\n");
-      case "x": {
-        const hex = /^x([0-9a-fA-F]{2})/.exec(rest);
-        return hex === null ? undefined : item(String.fromCharCode(parseInt(hex[1]!, 16)), 3);
-      }
-      case "w": {
-        const wrap = /^w\((?:(\d+)(?:,(\d+)(?:,(\d+))?)?)?\)/.exec(rest);
-        if (wrap === null) return undefined;
-        const [width, first, others] = [1, 2, 3].map((i) => Number(wrap[i] ?? 0));
-        if (width! > MAX_PADDING || first! > MAX_PADDING || others! > MAX_PADDING) {
-          return undefined;
-        }
-        this.#wrappings.push({
-          width: width!,
-          first: first!,
-          others: others!,
-          start: this.#out.length,
-        });
-        return item("", wrap[0].length);
-      }
-      case "<":
-      case ">":
-        return this.#startPadding(rest);
+        return "\n";
+      case "x":
+        return detail === "" ? undefined : String.fromCharCode(parseInt(detail, 16));
       case "H":
-        return item(colored(this.#id));
+        return this.#paintedId(id);
       case "h":
-        return item(colored(context.abbrev(this.#id)));
+        return this.#paintedId(context.abbrev(id));
       case "T":
-        return item(commit.tree);
+        return commit.tree;
       case "t":
-        return item(context.abbrev(commit.tree));
+        return context.abbrev(commit.tree);
       case "P":
-        return item(parents.join(" "));
+        return parents.join(" ");
       case "p":
-        return item(parents.map((parent) => context.abbrev(parent)).join(" "));
+        return parents.map((parent) => context.abbrev(parent)).join(" ");
       case "m":
-        return item(context.mark ?? ">");
+        return context.mark ?? ">";
       case "s":
-        return item(subjectOf(commit.message));
+        return subjectOf(commit.message);
       case "f":
-        return item(sanitizedSubject(commit.message));
+        return sanitizedSubject(commit.message);
       case "b":
-        return item(bodyOf(commit.message));
+        return bodyOf(commit.message);
       case "B":
-        return item(commit.message);
+        return commit.message;
       case "e":
-        return item(commit.extra.find(([key]) => key === "encoding")?.[1] ?? "");
+        return commit.extra.find(([key]) => key === "encoding")?.[1] ?? "";
       case "d":
-        return item(context.decorate?.(this.#id, "wrapped", this.#auto) ?? "");
+        return context.decorate?.(id, "wrapped", this.#auto) ?? "";
       case "D":
-        return item(context.decorate?.(this.#id, "bare", this.#auto) ?? "");
+        return context.decorate?.(id, "bare", this.#auto) ?? "";
       case "N":
-        return context.notes === undefined ? undefined : item(context.notes);
+        return context.notes;
       case "S":
-        return context.source === undefined ? undefined : item(context.source);
+        return context.source;
       case "a":
-      case "c": {
-        const line = rest[0] === "a" ? commit.author : commit.committer;
-        const text = rest[1] === undefined ? undefined : this.#person(line, rest[1]);
-        return text === undefined ? undefined : item(text, 2);
-      }
-      case "g": {
-        const { reflog } = context;
-        const c = rest[1] ?? "";
-        if (c === "D") return item(reflog?.selector ?? "", 2);
-        if (c === "d") return item(reflog?.short ?? "", 2);
-        if (c === "s") return item(reflog?.message ?? "", 2);
-        if (c === "" || !"nNeE".includes(c)) return undefined;
-        return item(reflog === undefined ? "" : this.#person(reflog.who, c) ?? "", 2);
-      }
+        return this.#person(commit.author, detail);
+      case "c":
+        return this.#person(commit.committer, detail);
+      case "g":
+        return this.#reflog(detail);
       case "G":
-        return /^G[?GSKFPT]/.test(rest) ? item(context.signature?.(rest[1]!) ?? "", 2) : undefined;
-      case "(": {
-        const trailers = /^\(trailers(?::([^)]*))?\)/.exec(rest);
-        if (trailers !== null) {
-          const text = formatTrailers(commit.message, trailers[1] ?? "");
-          return text === undefined ? undefined : item(text, trailers[0].length);
-        }
-        const describe = /^\(describe(?::([^)]*))?\)/.exec(rest);
-        if (describe === null || context.describe === undefined) return undefined;
-        const args = describeArguments(describe[1] ?? "");
-        return args === undefined
-          ? undefined
-          : item(context.describe(this.#id, args), describe[0].length);
-      }
+        return /[?GSKFPT]/.test(detail) ? context.signature?.(detail) ?? "" : undefined;
+      case "(":
+        return this.#withOptions(detail.slice(0, -1));
       default:
         return undefined;
     }
   }
 
-  #color(rest: ByteString, behind: boolean): Item | undefined {
-    const on = this.#context.color ?? false;
-    if (rest.startsWith("C(auto)")) {
-      this.#auto = on;
-      return { text: on && behind ? COLOR_RESET : "", length: 7 };
-    }
-    const named = /^C\(([^)]*)\)/.exec(rest);
-    if (named !== null) {
-      const description = named[1]!.replace(/^(auto|always),/, "");
-      const wanted = on || named[1]!.startsWith("always,");
-      this.#auto = false;
-      return { text: wanted ? colorSequence(description) : "", length: named[0].length };
-    }
-    for (const word of ["red", "green", "blue", "reset"]) {
-      if (!rest.startsWith(`C${word}`)) continue;
-      this.#auto = false;
-      const text = word === "reset" ? COLOR_RESET : colorSequence(word);
-      return { text: on ? text : "", length: word.length + 1 };
-    }
-    return undefined;
+  #paintedId(id: string): ByteString {
+    const { autoColor } = this.#context;
+    if (!this.#auto || autoColor === undefined) return id;
+    return autoColor("commit") + id + autoColor("reset");
   }
 
-  #startPadding(rest: ByteString): Item | undefined {
-    const match = /^(<|>>|><|>)(\|?)\((-?\d+)\s*(?:,\s*(trunc|ltrunc|mtrunc))?\)/.exec(rest);
-    if (match === null) return undefined;
-    const toColumn = match[2] === "|";
-    let width = Number(match[3]);
-    if (width === 0 || Math.abs(width) > MAX_PADDING) return undefined;
-    if (width < 0) {
-      if (toColumn) width += this.#context.columns ?? 80;
-      if (width < 0) return undefined;
-    }
-    this.#padding = {
-      side: match[1] === "<"
-        ? "right"
-        : match[1] === ">"
-        ? "left"
-        : match[1] === ">>"
-        ? "steal"
-        : "both",
-      width,
-      toColumn,
-      truncate: (match[4] ?? "") as Padding["truncate"],
-    };
-    return { text: "", length: match[0].length };
+  #reflog(letter: string): ByteString | undefined {
+    const { reflog } = this.#context;
+    if (letter === "D") return reflog?.selector ?? "";
+    if (letter === "d") return reflog?.short ?? "";
+    if (letter === "s") return reflog?.message ?? "";
+    if (!/[nNeE]/.test(letter)) return undefined;
+    return reflog === undefined ? "" : this.#person(reflog.who, letter);
+  }
+
+  /** Expands `trailers:OPTIONS` or `describe:OPTIONS`. */
+  #withOptions(text: ByteString): ByteString | undefined {
+    const options = text.replace(/^\w+:?/, "");
+    if (text.startsWith("trailers")) return formatTrailers(this.#commit.message, options);
+
+    const args = describeArguments(options);
+    return args && this.#context.describe?.(this.#id, args);
   }
 
   #person(line: ByteString, c: string): ByteString | undefined {

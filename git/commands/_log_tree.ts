@@ -226,33 +226,33 @@ export class LogTree {
     reflog: PrettyContext["reflog"],
     comparison: Comparison | undefined,
   ): void {
-    const margin = this.#margin;
+    const [margin, delimiter] = [this.#margin, this.#delimiter];
+    const from = comparison === "combined" ? undefined : comparison?.from;
     if (!this.#options.verbose) {
       margin.writeEntry(this.#sideMark(commit.id) + this.#ids(commit) + this.#refs(commit.id));
-      margin.writeDelimiter(this.#delimiter);
+      margin.writeDelimiter(delimiter);
       return;
     }
 
     const context = this.#context(commit, reflog);
-    const from = comparison === "combined" ? undefined : comparison?.from;
-    if (this.shownOne && !this.#terminator) margin.writeDelimiter(this.#delimiter);
-    this.shownOne = true;
-    margin.writeEntry(this.#heading(commit, reflog, from) + this.#message(commit.id, context));
-    if (this.#emptyFormat) return;
+    const text = this.#heading(commit, reflog, from) + this.#message(commit.id, context);
+    const hasDiff = comparison !== undefined && this.#diff.anyOutput;
 
-    if (this.#terminator) margin.writeDelimiter(this.#delimiter);
-    if (comparison !== undefined && this.#diff.anyOutput) {
-      margin.write(this.#gapBefore(comparison, context));
-    }
+    if (this.shownOne && !this.#terminator) margin.writeDelimiter(delimiter);
+    margin.writeEntry(text);
+    if (this.#terminator && !this.#emptyFormat) margin.writeDelimiter(delimiter);
+    if (hasDiff) margin.write(this.#gapBefore(comparison, context));
+    this.shownOne = true;
   }
 
   /** Returns the line between a message and its diff. `git am` ends a message at the first `---`. */
-  #gapBefore(comparison: Comparison, { notes }: PrettyContext): ByteString {
+  #gapBefore(comparison: Comparison, { notes, mail }: PrettyContext): ByteString {
+    if (this.#emptyFormat) return "";
     if (comparison === "combined") return this.#delimiter;
     if (this.#style === "oneline") return "";
 
-    const hasDashes = isMailStyle(this.#style) && notes !== "";
-    return this.#diff.wantsStat && this.#diff.wantsPatch && !hasDashes ? "---\n" : "\n";
+    const isMessageEnded = mail !== undefined && Boolean(notes);
+    return this.#diff.wantsStat && this.#diff.wantsPatch && !isMessageEnded ? "---\n" : "\n";
   }
 
   #writeCombined({ id, parents }: WalkedCommit): void {
@@ -318,15 +318,11 @@ export class LogTree {
     from: ObjectId | undefined,
   ): ByteString {
     if (this.#userFormat) return "";
-    const { mail } = this.#options;
-    if (isMailStyle(this.#style)) {
-      const id = mail?.zeroCommit ? this.#cli.repo.algorithm.zero : commit.id;
-      return `From ${id} Mon Sep 17 00:00:00 2001\n${mail ? threadHeaders(mail) : ""}`;
-    }
+    if (isMailStyle(this.#style)) return envelope(commit.id, this.#options.mail);
 
-    const isOneline = this.#style === "oneline";
+    const isOneLine = this.#style === "oneline";
     const words = [
-      isOneline ? "" : "commit",
+      isOneLine ? "" : "commit",
       this.#sideMark(commit.id),
       this.#ids(commit),
       from === undefined ? "" : `(from ${this.#name(from)})`,
@@ -334,28 +330,51 @@ export class LogTree {
     const title = this.#colors.diff("commit") + words.join(" ") + this.#colors.reset +
       this.#refs(commit.id);
 
-    if (isOneline) return `${title} `;
-    if (reflog === undefined) return `${title}\n`;
-    return `${title}\nReflog: ${reflog.selector} (${reflog.who})\nReflog message: ${reflog.message}\n`;
+    if (reflog === undefined) return title + (isOneLine ? " " : "\n");
+    const { selector, who, message } = reflog;
+    return isOneLine
+      ? `${title} ${selector}: `
+      : `${title}\nReflog: ${selector} (${who})\nReflog message: ${message}\n`;
   }
 
   /** Returns the message in its style, between the verdict on its signature and its notes. */
   #message(id: ObjectId, context: PrettyContext): ByteString {
-    const { style, reflog, notes = "" } = context;
-    if (style === "oneline" && reflog !== undefined) return `${reflog.selector}: ${reflog.message}`;
+    const { showSignature, logSize } = this.#settings;
+    const verdict = showSignature ? this.#verdict(id) : "";
 
-    const { encoding: wanted, showSignature, logSize } = this.#settings;
-    const encoding = outputEncoding(this.#cli, wanted);
-    const stored = readCommit(this.#cli.repo.objects, id);
-    const commit = reencodeCommit(stored, encoding, style === "raw");
-    let text = formatMessage(id, commit, commit === stored ? context : { ...context, encoding });
+    // In a list of one line each, a reflog entry's message stands for the commit's.
+    if (this.#style === "oneline" && context.reflog !== undefined) {
+      return verdict + context.reflog.message;
+    }
 
-    const signoff = this.#options.mail?.signoff;
-    if (signoff !== undefined) text = appendTrailer(text, `Signed-off-by: ${signoff}`);
-    if (notes !== "" && !this.#userFormat) text += isMailStyle(style) ? `---\n${notes}` : notes;
-
-    const verdict = showSignature ? verifyObject(this.#cli, id).output : "";
+    const text = this.#styled(id, context) + this.#appendedNotes(context);
     return verdict + (logSize ? `log size ${text.length}\n` : "") + text;
+  }
+
+  /** Returns what the signing program says of a commit, coloured by the outcome. */
+  #verdict(id: ObjectId): ByteString {
+    const { output, result } = verifyObject(this.#cli, id);
+    const color = this.#colors.diff(result === "G" || result === "U" ? "frag" : "whitespace");
+    return output.replace(/[^\n]+/g, (line) => color + line + this.#colors.reset);
+  }
+
+  /** Returns a commit's headers and message in the output's encoding. */
+  #styled(id: ObjectId, context: PrettyContext): ByteString {
+    const encoding = outputEncoding(this.#cli, this.#settings.encoding);
+    const stored = readCommit(this.#cli.repo.objects, id);
+    let commit = reencodeCommit(stored, encoding, this.#style === "raw");
+
+    const signer = this.#options.mail?.signoff;
+    if (signer !== undefined) {
+      commit = { ...commit, message: appendTrailer(commit.message, `Signed-off-by: ${signer}`) };
+    }
+    return formatMessage(id, commit, { ...context, encoding: encoding || undefined });
+  }
+
+  /** In a mail, notes go below a `---`, which keeps them out of the commit that `git am` makes. */
+  #appendedNotes({ notes, mail }: PrettyContext): ByteString {
+    if (!notes || this.#userFormat) return "";
+    return mail === undefined ? notes : `---\n${notes}`;
   }
 
   #context(commit: WalkedCommit, reflog: PrettyContext["reflog"]): PrettyContext {
@@ -421,6 +440,12 @@ export class LogTree {
     }
     return out;
   }
+}
+
+/** Returns the start of a mail. Its date is fixed, so that programs can recognise a patch. */
+function envelope(id: ObjectId, mail: MailSettings | undefined): ByteString {
+  const sender = mail?.zeroCommit ? "0".repeat(id.length) : id;
+  return `From ${sender} Mon Sep 17 00:00:00 2001\n${mail ? threadHeaders(mail) : ""}`;
 }
 
 /** Returns the headers of a mail with parts, and the start of the part with the message. */
