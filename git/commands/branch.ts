@@ -12,7 +12,7 @@ import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { readCommit } from "../objects/object_store.ts";
 import { displayWidth, subjectOf } from "../pretty.ts";
 import { shortenRef } from "../ref_filter.ts";
-import { interpretBranchName, trackingRef } from "../revision.ts";
+import { currentBranch, interpretBranchName, trackingRef } from "../revision.ts";
 import { columnLayout } from "../verbs/_column_layout.ts";
 import {
   branchStart,
@@ -24,7 +24,7 @@ import {
 import { cleanupMessage } from "../verbs/_message.ts";
 import { aheadBehind } from "../verbs/_status_text.ts";
 import { deleteBranches, renameBranch } from "../verbs/branch.ts";
-import { die } from "../verbs/context.ts";
+import { die, Exit } from "../verbs/context.ts";
 import { wildmatch } from "../wildmatch.ts";
 import { listWorktrees } from "../worktree_list.ts";
 import type { Cli } from "./_cli.ts";
@@ -38,6 +38,16 @@ const USAGE = "git branch [options] [--list PATTERN...]\n" +
   "       git branch (-m | -M | -c | -C) [OLD] NEW\n" +
   "       git branch (-d | -D) [-r] NAME...\n" +
   "       git branch (-u UPSTREAM | --unset-upstream | --edit-description) [NAME]";
+
+const SPEC = "v,verbose+ q,quiet t,track? u,set-upstream-to= unset-upstream r,remotes abbrev? " +
+  "a,all d,delete D m,move M c,copy C l,list show-current create-reflog edit-description " +
+  `f,force column? ^recurse-submodules ${FILTER_SPEC}`;
+
+const FILTERS = ["merged", "no-merged", "contains", "no-contains", "points-at"];
+
+function hasFilter(o: Options): boolean {
+  return o.order.some(([key]) => FILTERS.includes(key));
+}
 
 function editDescription(cli: Cli, name: ByteString): void {
   const { repo } = cli;
@@ -133,12 +143,9 @@ function listBranches(cli: Cli, o: Options): void {
   }
   const detached = head === undefined && headId !== undefined && !remote;
   const label = detached ? detachedName(cli, headId) : "";
-  const filtering = o.order.some(([key]) =>
-    ["merged", "no-merged", "contains", "no-contains", "points-at"].includes(key)
-  );
   const showDetached = detached &&
     (o.rest.length === 0 || o.rest.some((pattern) => wildmatch(pattern, label))) &&
-    (!filtering || filterRows(cli, [{ name: "HEAD", id: headId }], o).length > 0);
+    (!hasFilter(o) || filterRows(cli, [{ name: "HEAD", id: headId }], o).length > 0);
   const format = o.text("format");
   if (format !== undefined) {
     const all = showDetached ? [{ name: label, id: headId }, ...rows] : rows;
@@ -227,134 +234,124 @@ function listBranches(cli: Cli, o: Options): void {
   printColumns(cli, lines, columns);
 }
 
-/** `git branch` */
-export function run(cli: Cli, args: ByteString[]): number {
-  const o = parseOptions(
-    cli,
-    args,
-    `v,verbose+ q,quiet t,track? u,set-upstream-to= unset-upstream r,remotes abbrev? a,all d,delete D m,move M c,copy C l,list show-current create-reflog edit-description f,force column? ^recurse-submodules color? ${
-      FILTER_SPEC.split(/\s+/).filter((word) => !word.startsWith("color")).join(" ")
-    }`,
-    USAGE,
-  );
-  const { repo } = cli;
-  rebaseSetting(repo.config);
-  let track = configuredTrack(repo.config);
-  track = trackOption(o, track);
-  const head = repo.headBranch();
-  const current = head?.startsWith("refs/heads/") ? head.slice(11) : undefined;
-  const expand = (name: ByteString): ByteString => interpretBranchName(repo, name);
-  const filtering = o.order.some(([key]) =>
-    ["merged", "no-merged", "contains", "no-contains", "points-at"].includes(key)
-  );
-  const deleting = o.flag("delete") || o.flag("D");
-  const moving = o.flag("move") || o.flag("M"), copying = o.flag("copy") || o.flag("C");
-  const other = [
-    deleting,
-    moving,
-    copying,
-    o.given("set-upstream-to"),
-    o.flag("unset-upstream"),
-    o.flag("show-current"),
-    o.flag("edit-description"),
-  ].filter((one) => one).length;
-  const list = o.flag("list") || filtering || (other === 0 && o.rest.length === 0);
-  if (other + (list ? 1 : 0) > 1) throw usageError("", USAGE);
-  if (deleting) {
-    if (o.rest.length === 0) die("Name a branch");
-    if (o.flag("all")) die("Cannot combine -d with -a; use -r for remote-tracking branches");
-    return deleteBranches(cli, o.rest, {
-      force: o.flag("D") || o.flag("force"),
-      remote: o.flag("remotes"),
-      quiet: o.flag("quiet"),
-    });
-  }
-  if (o.flag("show-current")) {
-    if (current !== undefined) cli.out(`${current}\n`);
-    return 0;
-  }
-  if (list) {
-    listBranches(cli, o);
-    return 0;
-  }
-  if (o.flag("edit-description")) {
-    if (o.rest.length > 1) die("--edit-description takes one branch at most");
-    const name = o.rest[0] === undefined
-      ? current ?? die("HEAD is detached; name the branch to describe")
-      : expand(o.rest[0]);
-    if (!repo.refs.exists(`refs/heads/${name}`)) {
-      return cli.error(
-        o.rest.length === 0 || name === current
-          ? `The branch '${name}' needs a commit first`
-          : `There is no branch '${name}'`,
-      );
-    }
-    editDescription(cli, name);
-    return 0;
-  }
-  if (moving || copying) {
-    if (o.rest.length === 0) die("Name a branch");
-    if (o.rest.length > 2) {
-      die(
-        copying
-          ? "Copying takes two names at most: the old and the new"
-          : "Renaming takes two names at most: the old and the new",
-      );
-    }
-    const from = o.rest.length === 2 ? expand(o.rest[0]!) : current ??
-      die(`HEAD is detached; name the branch to ${copying ? "copy" : "rename"}`);
-    const force = o.flag("M") || o.flag("C") || o.flag("force");
-    renameBranch(cli, from, expand(o.rest.at(-1)!), copying, force);
-    return 0;
-  }
-  const named = (): ByteString => {
-    if (o.rest.length > 1) die("Name one branch at most");
-    return o.rest[0] === undefined || expand(o.rest[0]) === "HEAD"
-      ? current ??
-        die(
-          o.given("set-upstream-to")
-            ? `HEAD is detached; name the branch that is to follow ${o.text("set-upstream-to")}`
-            : "HEAD is detached; name the branch whose upstream is to be removed",
-        )
-      : expand(o.rest[0]);
-  };
-  if (o.given("set-upstream-to")) {
-    const name = named();
-    if (!repo.refs.exists(`refs/heads/${name}`)) {
-      die(
-        o.rest.length === 0 || name === current
-          ? `The branch '${name}' needs a commit first`
-          : `There is no branch '${name}'`,
-      );
-    }
-    const { ref } = branchStart(cli, o.text("set-upstream-to")!, "override");
-    setupBranchTracking(cli, name, ref!, "override", o.flag("quiet"));
-    return 0;
-  }
-  if (o.flag("unset-upstream")) {
-    const name = named();
-    if (!repo.config.has(`branch.${name}.merge`)) {
-      die(`The branch '${name}' has no upstream`);
-    }
-    const file = `${repo.paths.commonDir}/config`;
-    updateConfigFile(file, (text) => {
-      const all = { all: true };
-      text = editConfig(text, `file ${file}`, `branch.${name}.remote`, undefined, all).text;
-      return editConfig(text, `file ${file}`, `branch.${name}.merge`, undefined, all).text;
-    });
-    return 0;
-  }
-  if (o.flag("all") || o.flag("remotes")) {
-    die(
-      "-a and -r only list branches; add --list to filter them by a pattern",
-    );
-  }
+/** Returns the branch that was named, or else the current one. */
+function namedOrCurrent(cli: Cli, typed: ByteString | undefined, purpose: string): ByteString {
+  if (typed !== undefined && typed !== "HEAD") return interpretBranchName(cli.repo, typed);
+  return currentBranch(cli.repo) ?? die(`HEAD is detached; name the branch ${purpose}`);
+}
+
+/** Returns why a branch cannot be configured, or `undefined` if it can. */
+function absenceOf({ repo }: Cli, name: ByteString): ByteString | undefined {
+  const ref = `refs/heads/${name}`;
+  if (repo.refs.exists(ref)) return undefined;
+  return listWorktrees(repo).some(({ branch }) => branch === ref)
+    ? `The branch '${name}' needs a commit first`
+    : `There is no branch '${name}'`;
+}
+
+function create(cli: Cli, o: Options): void {
   if (o.rest.length > 2) throw usageError("", USAGE);
-  createBranch(cli, expand(o.rest[0]!), o.rest[1] ?? current ?? "HEAD", {
+  if (o.flag("all") || o.flag("remotes")) {
+    die("-a and -r only list branches; add --list to filter them by a pattern");
+  }
+
+  const [name, start = currentBranch(cli.repo) ?? "HEAD"] = o.rest;
+  createBranch(cli, interpretBranchName(cli.repo, name!), start, {
     force: o.flag("force"),
     reflog: o.flag("create-reflog"),
     quiet: o.flag("quiet"),
-    track,
+    track: trackOption(o, configuredTrack(cli.config)),
   });
-  return 0;
+}
+
+function remove(cli: Cli, o: Options): number {
+  if (o.flag("all")) die("Cannot combine -d with -a; use -r for remote-tracking branches");
+  return deleteBranches(cli, o.rest, {
+    force: o.flag("force") || o.flag("D"),
+    remote: o.flag("remotes"),
+    quiet: o.flag("quiet"),
+  });
+}
+
+function moveOrCopy(cli: Cli, o: Options): void {
+  const isCopy = o.flag("copy") || o.flag("C");
+  const from = namedOrCurrent(cli, o.rest.at(-2), isCopy ? "to copy" : "to rename");
+  const to = interpretBranchName(cli.repo, o.rest.at(-1)!);
+  renameBranch(cli, from, to, isCopy, o.flag("force") || o.flag("M") || o.flag("C"));
+}
+
+function showCurrent(cli: Cli): void {
+  const name = currentBranch(cli.repo);
+  if (name !== undefined) cli.out(`${name}\n`);
+}
+
+function describe(cli: Cli, o: Options): void {
+  const name = namedOrCurrent(cli, o.rest[0], "to describe");
+  const absence = absenceOf(cli, name);
+  if (absence !== undefined) throw new Exit(1, `error: ${absence}\n`);
+  editDescription(cli, name);
+}
+
+function setUpstream(cli: Cli, o: Options): void {
+  const upstream = o.text("set-upstream-to")!;
+  const name = namedOrCurrent(cli, o.rest[0], `that is to follow ${upstream}`);
+  const absence = absenceOf(cli, name);
+  if (absence !== undefined) die(absence);
+
+  const { ref } = branchStart(cli, upstream, "override");
+  setupBranchTracking(cli, name, ref!, "override", o.flag("quiet"));
+}
+
+function unsetUpstream(cli: Cli, o: Options): void {
+  const name = namedOrCurrent(cli, o.rest[0], "whose upstream is to be removed");
+  const keys = [`branch.${name}.remote`, `branch.${name}.merge`];
+  if (!keys.every((key) => cli.config.has(key))) die(`The branch '${name}' has no upstream`);
+
+  const file = `${cli.repo.paths.commonDir}/config`;
+  const without = (config: ByteString, key: ByteString) =>
+    editConfig(config, `file ${file}`, key, undefined, { all: true }).text;
+  updateConfigFile(file, (config) => keys.reduce(without, config));
+}
+
+/** One of the things that `git branch` does. */
+interface Action {
+  /** Any of these options selects it. */
+  readonly options: readonly string[];
+  /** The least and the most arguments that it takes. Default: any number. */
+  readonly names?: readonly [least: number, most: number];
+  /** Returns the exit code, or nothing for success. */
+  readonly perform: (cli: Cli, o: Options) => number | void;
+}
+
+const LIST: Action = { options: ["list", ...FILTERS], perform: listBranches };
+const CREATE: Action = { options: [], perform: create };
+const ACTIONS: readonly Action[] = [
+  LIST,
+  { options: ["show-current"], perform: showCurrent },
+  { options: ["delete", "D"], names: [1, Infinity], perform: remove },
+  { options: ["move", "M"], names: [1, 2], perform: moveOrCopy },
+  { options: ["copy", "C"], names: [1, 2], perform: moveOrCopy },
+  { options: ["set-upstream-to"], names: [0, 1], perform: setUpstream },
+  { options: ["unset-upstream"], names: [0, 1], perform: unsetUpstream },
+  { options: ["edit-description"], names: [0, 1], perform: describe },
+];
+
+/** `git branch` */
+export function run(cli: Cli, args: ByteString[]): number {
+  const o = parseOptions(cli, args, SPEC, USAGE);
+  // A wrong setting must stop the command before it has changed anything.
+  rebaseSetting(cli.config);
+
+  const chosen = ACTIONS.filter(({ options }) =>
+    options.some((key) => o.given(key) && !o.negated(key))
+  );
+  if (chosen.length > 1) throw usageError("", USAGE);
+  const action = chosen[0] ?? (o.rest.length === 0 ? LIST : CREATE);
+
+  const [least, most] = action.names ?? [0, Infinity];
+  if (o.rest.length < least) die("Name a branch");
+  if (o.rest.length > most) {
+    die(most === 1 ? "Name one branch at most" : "Name two branches at most: the old and the new");
+  }
+  return action.perform(cli, o) ?? 0;
 }

@@ -9,7 +9,8 @@ import { GitError } from "../errors.ts";
 import { LockFile } from "../lock_file.ts";
 import { commitLinks } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
-import { peelTo, readCommit } from "../objects/object_store.ts";
+import { peelTo, readCommit, readTag } from "../objects/object_store.ts";
+import { parseSignature } from "../objects/objects.ts";
 import { writePack } from "../objects/pack_writer.ts";
 import { subjectOf } from "../pretty.ts";
 import { REF_RULES } from "../refspec.ts";
@@ -37,6 +38,39 @@ function fullRef(cli: Cli, name: ByteString): ByteString | undefined {
     if (resolved?.id !== undefined) return resolved.symbolic ? full : resolved.target;
   }
   return undefined;
+}
+
+interface NamedObject {
+  id: ObjectId;
+  name: ByteString;
+}
+
+/** Chooses the refs that a bundle of the commits in `range` offers, among the named objects. */
+function headerRefs(
+  cli: Cli,
+  named: readonly NamedObject[],
+  range: ReadonlySet<ObjectId>,
+  { since = -Infinity, until = Infinity }: Partial<RevListOptions>,
+): NamedObject[] {
+  const store = cli.repo.objects;
+  const byFullName = new Map(named.map((object) => [fullRef(cli, object.name), object]));
+  byFullName.delete(undefined);
+
+  const isOffered = ({ id, name }: NamedObject): boolean => {
+    const type = store.describe(id)?.type;
+    if (type === "tag") {
+      // A tag is news in itself, even to a receiver that has its commit.
+      const { tagger } = readTag(store, id);
+      const { time } = parseSignature(tagger);
+      return tagger === "" || (time >= since && time <= until);
+    }
+    if (type !== "commit" || range.has(id)) return true;
+    cli.warn(`Leaving out '${name}', whose commit is outside the given range`);
+    return false;
+  };
+  return [...byFullName]
+    .filter(([, object]) => isOffered(object))
+    .map(([name, { id }]) => ({ id, name: name! }));
 }
 
 function create(cli: Cli, args: ByteString[]): number {
@@ -76,7 +110,7 @@ function create(cli: Cli, args: ByteString[]): number {
     }
   }
   const commits: ObjectId[] = [];
-  const others: { id: ObjectId; name: ByteString }[] = [];
+  const others: NamedObject[] = [];
   const filter = filterText === undefined ? undefined : parseFilter(filterText);
   if (filterText !== undefined && filter === undefined) {
     die(`Unknown object filter '${filterText}'`);
@@ -98,27 +132,7 @@ function create(cli: Cli, args: ByteString[]): number {
   for (const id of shown) {
     for (const parent of commitLinks(store, id).parents) if (!shown.has(parent)) edge.add(parent);
   }
-  const refs: { id: ObjectId; name: ByteString }[] = [];
-  const objects: { id: ObjectId; name?: ByteString }[] = [];
-  for (const { name, id, negative } of revs.names) {
-    if (negative) continue;
-    const full = fullRef(cli, name);
-    if (full === undefined) continue;
-    const own = repo.refs.id(full);
-    const type = store.describe(id)?.type;
-    if (type === "tag" && (walk.since !== undefined || walk.until !== undefined)) {
-      const commit = peelTo(store, id, "commit");
-      if (commit !== undefined && !shown.has(commit)) continue;
-    }
-    if (type === "commit" && !shown.has(id)) {
-      cli.warn(`Leaving out '${name}', whose commit is outside the given range`);
-      continue;
-    }
-    if (own !== id && peelTo(store, own!, "commit") !== id) continue;
-    if (refs.some((ref) => ref.name === full)) continue;
-    refs.push({ id: own!, name: full });
-    objects.push({ id: own! });
-  }
+  const refs = headerRefs(cli, revs.include, shown, walk);
   if (refs.length === 0) die("The bundle would be empty; name a ref with commits in the range");
   const version = o.text("version") === undefined
     ? (repo.algorithm.name === "sha1" && filter === undefined ? 2 : 3)
@@ -143,7 +157,7 @@ function create(cli: Cli, args: ByteString[]): number {
   const sent: ObjectId[] = [];
   for (
     const object of walkObjects(store, {
-      include: [...objects, ...[...shown].map((id) => ({ id })), ...others],
+      include: [...refs.map(({ id }) => ({ id })), ...[...shown].map((id) => ({ id })), ...others],
       exclude: [...exclude, ...edge],
       filter,
     })

@@ -17,7 +17,13 @@ import { diffDrivers } from "../verbs/_diff_drivers.ts";
 import { die, Exit } from "../verbs/context.ts";
 import { smudgeContent } from "../worktree_content.ts";
 import type { Cli } from "./_cli.ts";
-import { parseOptions, usageError } from "./_options.ts";
+import {
+  optionName,
+  type Options,
+  parseOptions,
+  refuseSeveralModes,
+  usageError,
+} from "./_options.ts";
 
 /** Writes an object the way `cat-file -p` does. */
 export function prettyPrint(cli: Cli, id: ObjectId, type: ObjectType, data: Uint8Array): void {
@@ -44,6 +50,49 @@ const CAT_FILE_USAGE = "git cat-file (-p | -t | -s | -e | TYPE) OBJECT\n" +
   "       git cat-file (--textconv | --filters) (REVISION:PATH | --path=PATH BLOB)\n" +
   "       git cat-file [options] (--batch | --batch-check | --batch-command)";
 
+const QUERIES = ["e", "p", "t", "s"];
+const CONVERSIONS = ["textconv", "filters"];
+const BATCHES = ["batch", "batch-check", "batch-command"];
+
+/** Options that belong to some forms of the command, each with the options that select those. */
+const COMPANIONS: Readonly<Record<string, readonly string[]>> = {
+  "allow-unknown-type": ["t", "s", ...BATCHES],
+  "path": CONVERSIONS,
+  "buffer": BATCHES,
+  "batch-all-objects": BATCHES,
+  "follow-symlinks": BATCHES,
+  "z": BATCHES,
+};
+
+/** Finds the form of the synopsis that a command line has. Exits with 129 if it has none. */
+function formOf(o: Options): { mode: string | undefined; batch: string | undefined } {
+  const misuse = (text: ByteString) => usageError(`fatal: ${text}`, CAT_FILE_USAGE);
+  const isOn = (key: string) => o.given(key) && !o.negated(key);
+  refuseSeveralModes(o, ...QUERIES, ...CONVERSIONS);
+  const mode = [...QUERIES, ...CONVERSIONS].find(isOn);
+  const [batch, ...moreBatches] = BATCHES.filter(isOn);
+
+  for (const [key, forms] of Object.entries(COMPANIONS)) {
+    if (!isOn(key) || forms.some(isOn)) continue;
+    throw misuse(`${optionName(key)} needs one of ${forms.map(optionName).join(", ")}`);
+  }
+
+  if (batch === undefined) {
+    const operands = mode === undefined ? ["a type", "an object"] : ["one object"];
+    if (o.rest.length !== operands.length) throw misuse(`Name ${operands.join(" and ")}`);
+    return { mode, batch };
+  }
+
+  const stranger = [...QUERIES, "path", ...moreBatches].find(isOn);
+  if (stranger !== undefined) {
+    throw misuse(`Cannot combine --${batch} with ${optionName(stranger)}`);
+  }
+  if (o.rest.length > 0) {
+    throw misuse("A batch reads its objects from standard input, not from arguments");
+  }
+  return { mode, batch };
+}
+
 /** `git cat-file` */
 export function run(cli: Cli, args: ByteString[]): number | Promise<number> {
   const o = parseOptions(
@@ -52,25 +101,9 @@ export function run(cli: Cli, args: ByteString[]): number | Promise<number> {
     "!e !p !t !s allow-unknown-type !textconv !filters path= buffer !batch? !batch-check? !batch-command? batch-all-objects .unordered follow-symlinks &use-mailmap,mailmap z",
     CAT_FILE_USAGE,
   );
-  const modes = ["e", "p", "t", "s", "textconv", "filters"].filter((name) => o.flag(name));
-  if (o.flag("batch-all-objects") && modes.length > 0) modes.push("batch-all-objects");
-  const batches = ["batch", "batch-check", "batch-command"].filter((name) => o.given(name));
-  const bad = (text: string): never => {
-    throw usageError(`fatal: ${text}\n`, CAT_FILE_USAGE);
-  };
-  if (modes.length > 1) {
-    const shown = (name: string): string => name.length === 1 ? `-${name}` : `--${name}`;
-    throw new Exit(129, `error: Cannot combine ${shown(modes[1]!)} with ${shown(modes[0]!)}\n`);
-  }
-  if (batches.length > 1) bad("Choose only one of --batch, --batch-check and --batch-command");
-  const batch = batches[0];
-  const mode = modes[0];
-  const conversion = mode === "textconv" || mode === "filters";
+  const { mode, batch } = formOf(o);
   if (batch !== undefined) {
-    if (mode !== undefined && !conversion) bad(`Cannot use -${mode} in a batch`);
-    if (o.rest.length > 0) bad("A batch reads its objects from standard input, not from arguments");
-    if (o.given("path")) bad("Cannot use --path in a batch");
-    return batchObjects(cli, o.values.get(batch), batch, {
+    return batchObjects(cli, o.optional(batch), batch, {
       all: o.flag("batch-all-objects"),
       nul: o.flag("z"),
       buffer: o.flag("buffer"),
@@ -78,34 +111,13 @@ export function run(cli: Cli, args: ByteString[]): number | Promise<number> {
       convert: conversion ? converter(cli, mode) : undefined,
     });
   }
-  if (o.flag("follow-symlinks")) bad("--follow-symlinks works only in a batch");
-  if (o.flag("buffer")) bad("--buffer works only in a batch");
-  if (o.flag("batch-all-objects")) bad("--batch-all-objects works only in a batch");
-  if (o.flag("z")) bad("-z works only in a batch");
-  if (o.given("path") && !conversion) {
-    bad("--path works only with --textconv or --filters");
-  }
-  let want: ByteString | undefined;
-  let name: ByteString;
-  if (mode === undefined) {
-    if (o.rest.length === 0) throw usageError("", CAT_FILE_USAGE);
-    if (o.rest.length !== 2) {
-      bad("Expected a type and an object, but the number of arguments is " + o.rest.length);
-    }
-    [want, name] = o.rest as [string, string];
-  } else {
-    if (o.rest.length === 0) {
-      bad(conversion ? `Name the object for --${mode}` : `Name the object for -${mode}`);
-    }
-    if (o.rest.length > 1) bad("There are more arguments than this command takes");
-    name = o.rest[0]!;
-  }
+
+  const name = o.rest.at(-1)!;
+  const want = o.rest.at(-2);
+  const conversion = CONVERSIONS.includes(mode ?? "");
   const { repo } = cli;
   const { objects } = repo;
   const unknown = o.flag("allow-unknown-type");
-  if (unknown && mode !== "t" && mode !== "s") {
-    die("--allow-unknown-type works only with -t or -s");
-  }
   if (want !== undefined && !isObjectType(want)) {
     die(`The type must be blob, tree, commit or tag, not '${want}'`);
   }

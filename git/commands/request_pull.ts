@@ -15,6 +15,8 @@ import type { Cli } from "./_cli.ts";
 import { parseOptions } from "./_options.ts";
 
 const RULE = `${"-".repeat(64)}\n`;
+/** Ends the name under which `ls-remote` lists the object that a tag leads to. */
+const PEELED = "^{}";
 
 /** Looks in the output of `ls-remote` for a ref that ends in `short` and leads to `commit`. */
 function findPublished(
@@ -22,18 +24,20 @@ function findPublished(
   short: ByteString,
   commit: ObjectId,
 ): { name: ByteString; id: ObjectId } | undefined {
-  let found: { name: ByteString; id: ObjectId } | undefined;
-  // The line of a tag's commit follows the one with the id of the tag itself.
-  let refId = commit;
-  for (const line of listing.split("\n")) {
-    const [id = "", shown = ""] = line.split("\t");
-    const name = shown.replace(/\^\{\}$/, "");
-    if (id === short) return { name: id, id };
-    if (!`/${name}`.endsWith(`/${short}`)) continue;
-    if (name === shown) refId = id;
-    if (id === commit) found = { name, id: refId };
-  }
-  return found;
+  const advertised = new Map<ByteString, ObjectId>();
+  for (const [, id, name] of listing.matchAll(/^(\w+)\t(.+)$/gm)) advertised.set(name!, id!);
+
+  const leadingThere = [...advertised]
+    .map(([name, id]) => ({ name, id }))
+    .filter(({ name }) => !name.endsWith(PEELED))
+    .filter(({ name, id }) => (advertised.get(name + PEELED) ?? id) === commit);
+  const named = leadingThere.find(({ name }) => `/${name}`.endsWith(`/${short}`));
+  if (named !== undefined) return named;
+
+  // An id can be fetched like a ref if the remote advertises it.
+  const isAdvertised = short === commit && leadingThere.length > 0 ||
+    leadingThere.some(({ id }) => id === short);
+  return isAdvertised ? { name: short, id: short } : undefined;
 }
 
 /** `git request-pull` */
