@@ -43,6 +43,12 @@ export interface Match {
 }
 
 const DEFAULT_LIMIT = 1000;
+
+/**
+ * Files of the same name that are this alike are paired without a look at any other file, which
+ * could hardly be a better match. Less similar ones compete with the rest.
+ */
+const NAMESAKE_SCORE = MAX_SCORE * 0.8;
 /** How many origins are remembered for a file, in case better matches take the first ones. */
 const MAX_PROPOSALS = 10;
 
@@ -114,9 +120,8 @@ export function findOrigins(
     targets.filter((pair) => isFileMode(pair.new.mode) && !matching.matches.has(pair));
 
   if (!options.copies && !pairs.some((pair) => pair.broken)) {
+    const threshold = Math.max(minimum, NAMESAKE_SCORE);
     for (const [source, target] of namesakes(openSources(), openTargets())) {
-      // No other file gets its chance against these, so they must be more alike than usual.
-      const threshold = (minimum + MAX_SCORE) / 2;
       if (matters(source.old.path)) matching.matchSimilar([source], [target], threshold);
     }
   }
