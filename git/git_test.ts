@@ -1,6 +1,7 @@
-import { assertEquals, assertRejects } from "@std/assert";
+import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { temporaryDirectory } from "./_files.ts";
 import { ENV } from "./_test_support.ts";
+import { runCommand } from "./commands/main.ts";
 import { GitError } from "./errors.ts";
 import { Git } from "./git.ts";
 import { commit } from "./porcelain.ts";
@@ -249,4 +250,37 @@ Deno.test("`Git` keeps bytes whole, and refuses arguments of the wrong kind", as
       () => git.commit("x", { author: { name: "A" } as never }),
     ]
   ) assertEquals(await reasonOf(call()), ["usage", undefined]);
+});
+
+Deno.test("Commands report a conflict in the line that programs match", async () => {
+  using root = temporaryDirectory();
+  const git = await started(root.path);
+  const run = (...args: string[]) => runCommand(args, { ...options, cwd: root.path });
+  await save(git, "a.txt", "base");
+  await run("checkout", "-b", "side");
+  await save(git, "a.txt", "theirs");
+  await run("checkout", "main");
+  await save(git, "a.txt", "ours");
+
+  for (const command of ["merge", "cherry-pick", "rebase"]) {
+    const { code, out } = await run(command, "side");
+    assertEquals(code, 1, command);
+    assertMatch(out, /^CONFLICT \(content\): Merge conflict in a\.txt$/m, command);
+    await run(command, "--abort");
+  }
+});
+
+Deno.test("`git pack-objects --no-reuse-delta` copies no delta", async () => {
+  using root = temporaryDirectory();
+  const git = await started(root.path);
+  const run = (...args: string[]) =>
+    runCommand(args, { ...options, cwd: root.path, input: new Uint8Array(0) });
+  const text = Array.from({ length: 200 }, (_, line) => `${line}\n`).join("");
+  await save(git, "a.txt", text);
+  await save(git, "a.txt", `${text}end\n`);
+  await run("repack", "-a", "-d");
+
+  const pack = ["pack-objects", "--all", "--stdout", "--progress"];
+  assertMatch((await run(...pack)).err, /reused \d+ \(delta [1-9]/);
+  assertMatch((await run(...pack, "--no-reuse-delta")).err, /reused \d+ \(delta 0\)/);
 });

@@ -14,7 +14,7 @@ import { isObjectType, isTreeMode, parseTree, type TreeEntry } from "../objects/
 import { quotePath } from "../quote.ts";
 import { AmbiguousIdError, findInTree, resolveRevision } from "../revision.ts";
 import { diffDrivers } from "../verbs/_diff_drivers.ts";
-import { die, Exit } from "../verbs/context.ts";
+import { die } from "../verbs/context.ts";
 import { smudgeContent } from "../worktree_content.ts";
 import type { Cli } from "./_cli.ts";
 import {
