@@ -5,10 +5,10 @@
  */
 import { currentBranch } from "../revision.ts";
 import type { ByteString } from "../_bytes.ts";
-import { unlessFailing } from "../errors.ts";
 import { isAncestor, isFastForward } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo } from "../objects/object_store.ts";
+import { isRefName } from "../refs/ref_name.ts";
 import { isLeftOut, mapRef, matchAbbreviated, parseRefspec, type Refspec } from "../refspec.ts";
 import type { RemoteRef } from "../transport/fetch_pack.ts";
 import type { Remote } from "../transport/remote.ts";
@@ -73,6 +73,12 @@ function isOneLevel(name: ByteString): boolean {
   return !/^refs\/.*\//.test(name);
 }
 
+/** The ref that the source of an update is or points to; `undefined` for any other revision. */
+export function sourceRefName({ repo }: Context, source: ByteString): ByteString | undefined {
+  const isRef = source === "HEAD" || (source.startsWith("refs/") && isRefName(source));
+  return isRef ? repo.refs.resolve(source)?.target : undefined;
+}
+
 /** Pairs local refs with those of the remote, by refspecs. */
 export class Matcher {
   readonly refs = new Map<ByteString, PushRef>();
@@ -124,66 +130,65 @@ export class Matcher {
     return true;
   }
 
-  /** A refspec without a pattern. */
-  explicit(refspec: Refspec): void {
-    const source = this.#source(refspec.source);
-    if (typeof source === "string") return void this.errors.push(source);
+  /** Adds the update of a refspec without a pattern, or notes in `errors` why there is none. */
+  explicit({ source: from, destination, force }: Refspec): void {
+    const source = from === "" ? undefined : this.#findSource(from);
+    if (from !== "" && source === undefined) return;
 
-    const destination = this.#destination(refspec.destination ?? this.#ownName(source), source);
-    if (typeof destination === "string") return void this.errors.push(destination);
+    const name = this.#findTarget(destination ?? this.#defaultTarget(source!), source);
+    if (name === undefined) return;
 
-    // Naming the same update twice is harmless.
-    if (destination.matched && destination.source === (source.name || undefined)) {
-      destination.force ||= refspec.force;
-    } else this.#assign(destination, source.name || undefined, source.id, refspec.force);
+    const ref = this.refs.get(name) ?? this.#add(name, this.#oneLevelIds.get(name) ?? this.#zero);
+    const isRepeat = ref.matched && ref.source === source?.name;
+    if (isRepeat) ref.force ||= force;
+    else this.#assign(ref, source?.name, source?.id ?? this.#zero, force);
   }
 
-  /** The left side of a refspec as a ref, or an error message. An empty side has the zero id. */
-  #source(text: ByteString): LocalRef | ByteString {
-    if (text === "") return { name: "", id: this.#zero };
+  #fail(message: ByteString): undefined {
+    this.errors.push(message);
+  }
 
+  /** The local ref of a name, or else the object of a revision. */
+  #findSource(text: ByteString): LocalRef | undefined {
     const [ref, rival] = refsNamed(text, this.#local);
     if (rival !== undefined) {
-      return `Cannot push ${text}: several local refs have that name; write it in full`;
+      return this.#fail(`Cannot push ${text}: several local refs have that name; write it in full`);
     }
+
     const id = ref?.id ?? this.#context.tryRevision(text);
-    if (id === undefined) return `Cannot push ${text}: there is no such local ref`;
-    return ref ?? { name: text, id };
+    if (id === undefined) return this.#fail(`Cannot push ${text}: there is no such local ref`);
+    return { name: ref?.name ?? text, id };
   }
 
-  /** The destination of a refspec that has none: the ref that the source is, or points to. */
-  #ownName({ name }: LocalRef): ByteString {
-    const ref = unlessFailing(() => this.#context.repo.refs.resolve(name));
-    if (ref === undefined || (ref.symbolic && !ref.target.startsWith("refs/heads/"))) {
-      die(`Cannot push ${name} without a destination: it is not a branch`);
-    }
-    return ref.target;
+  /** The destination of a refspec that has none: the source itself, or the branch it points to. */
+  #defaultTarget({ name }: LocalRef): ByteString {
+    const target = sourceRefName(this.#context, name);
+    if (target === name || target?.startsWith("refs/heads/")) return target;
+    return die(`Cannot push ${name} without a destination: it is not a branch`);
   }
 
-  /** The remote's ref that the right side of a refspec means, or an error message. */
-  #destination(text: ByteString, source: LocalRef): PushRef | ByteString {
+  /** The full name of a destination. There is no `source` for a deletion. */
+  #findTarget(text: ByteString, source: LocalRef | undefined): ByteString | undefined {
     const [ref, rival] = refsNamed(text, this.refs.values());
     if (rival !== undefined) {
-      return `Cannot push to ${text}: several remote refs have that name; write it in full`;
+      return this.#fail(
+        `Cannot push to ${text}: several remote refs have that name; write it in full`,
+      );
     }
-    if (ref !== undefined) return ref;
-    if (text.startsWith("refs/")) return this.#add(text, this.#oneLevelIds.get(text) ?? this.#zero);
-
-    if (source.name === "") return `Cannot delete '${text}': the remote has no such ref`;
-    const name = unlessFailing(() => this.#guess(source, text));
-    if (name !== undefined) return this.#add(name, this.#zero);
-    if (source.name === "HEAD" && text === "HEAD") {
-      return "HEAD is detached; name the destination in full, as in HEAD:refs/heads/<branch>";
+    if (ref !== undefined || text.startsWith("refs/")) return ref?.name ?? text;
+    if (source === undefined) {
+      return this.#fail(`Cannot delete '${text}': the remote has no such ref`);
     }
-    return `Cannot tell whether '${text}' is to be a branch or a tag: the remote lacks it, and ` +
-      `'${source.name}' is neither\nWrite the destination in full, as in refs/heads/${text}.`;
-  }
 
-  #guess(source: LocalRef, target: ByteString): ByteString | undefined {
-    const full = this.#context.repo.refs.resolve(source.name)?.target ?? source.name;
-    if (full.startsWith("refs/heads/")) return `refs/heads/${target}`;
-    if (full.startsWith("refs/tags/")) return `refs/tags/${target}`;
-    return undefined;
+    const full = sourceRefName(this.#context, source.name);
+    const kind = ["refs/heads/", "refs/tags/"].find((prefix) => full?.startsWith(prefix));
+    if (kind !== undefined) return kind + text;
+    return this.#fail(
+      source.name === "HEAD"
+        ? "HEAD is detached; name the destination in full, as in HEAD:refs/heads/<branch>"
+        : `Cannot tell whether '${text}' is to be a branch or a tag: the remote lacks it, and ` +
+          `'${source.name}' is neither\nWrite the destination in full, as in refs/heads/${text}.`,
+    );
   }
 
   /** Refspecs with patterns, and `:`. */

@@ -107,18 +107,16 @@ function populatedSubmodules({ repo }: Context): Submodule[] {
   );
 }
 
-/** The options that a fetch passes on to the fetches that it starts, in Git's order, since reflogs quote them. */
+/** The options that a fetch passes on to the fetches that it starts. */
 export function forwardedFetchArguments(options: FetchOptions): ByteString[] {
-  const { dryRun, prune, pruneTags, updateHeadOk, force, keep, recurseSubmodules, tags } = options;
-  const ifOn = (flags: Parameters<typeof asArguments>[0]) =>
-    asArguments(flags).filter((word) => !word.startsWith("--no-"));
-  const verbosity = Math.max(0, Math.min(options.verbose ?? 0, 2));
+  const { prune, pruneTags, tags, recurseSubmodules, verbose = 0, quiet } = options;
+  const switches = ["dryRun", "force", "keep", "updateHeadOk"] as const;
+
   return [
-    ...ifOn({ dryRun }),
-    ...asArguments({ prune, pruneTags }),
-    ...ifOn({ updateHeadOk, force, keep, recurseSubmodules }),
-    ...asArguments({ tags }),
-    ...(options.quiet ? ["-q"] : Array<string>(verbosity).fill("-v")),
+    ...switches.flatMap((name) => options[name] ? asArguments({ [name]: true }) : []),
+    // Turning one of these off matters too, since it overrules a setting.
+    ...asArguments({ prune, pruneTags, tags, recurseSubmodules }),
+    ...quiet ? ["-q"] : Array<ByteString>(verbose).fill("-v"),
   ];
 }
 

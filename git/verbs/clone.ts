@@ -13,23 +13,32 @@ import {
   makeDirectories,
   nativePath,
   readTextIfAny,
+  removeFile,
+  removeTree,
   stat,
 } from "../_files.ts";
 import { currentProcess } from "../_process.ts";
 import { canonicalKey, type Config, editConfig, updateConfigFile } from "../config.ts";
 import { approximateDate } from "../date.ts";
+import { GitError } from "../errors.ts";
 import { hashAlgorithm, type ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo } from "../objects/object_store.ts";
 import { isRefName } from "../refs/ref_name.ts";
 import type { RefUpdate } from "../refs/ref_store.ts";
-import { REF_RULES } from "../refspec.ts";
+import { parseRefspec, prettyRef, refPrefixes } from "../refspec.ts";
 import { initRepository, LOCAL_VARIABLES, type Repository } from "../repository.ts";
 import { loadConfig } from "../config_files.ts";
 import { isBundle } from "../transport/bundle.ts";
-import { FetchSession, isConnected, type RemoteRef } from "../transport/fetch_pack.ts";
+import {
+  FetchSession,
+  INFINITE_DEPTH,
+  isConnected,
+  type RemoteRef,
+} from "../transport/fetch_pack.ts";
 import { anonymousUrl, rewriteUrl } from "../transport/remote.ts";
 import { findServedRepository } from "../transport/transport.ts";
 import { populateWorktree } from "../worktree.ts";
+import { type ClonePlan, type CloneShape, planClone } from "./_clone_plan.ts";
 import { connect, type Exchange, protocolVersion, remoteMessages } from "./_connect.ts";
 import { installTracking } from "./_create_branch.ts";
 import { registerPartialClone } from "./fetching/_download.ts";
@@ -82,14 +91,12 @@ export interface CloneRequest extends Exchange {
 
 /** The directory that a clone of an address gets. */
 export function cloneDirectory(url: ByteString, bare: boolean): ByteString {
-  // A password must never end up in the name of a folder.
-  const address = trimSpace(url).replace(/^.*?:\/\//, "").replace(/^[^/]*@/, "");
-  const parts = address.split("/").filter((part) => part !== "");
-  if (parts.at(-1) === ".git") parts.pop();
+  const address = trimSpace(url).replace(/^[^/]*:\/\//, "").replace(/^[^/]*@/, "");
+  const path = address.replace(/[ /]*(\/\.git\/*)?$/, "");
+  // An address without a path is named after its host.
+  const names = path.replace(/^([^/]*):\d*$/, "$1").split(/[/:]/);
 
-  // With a host alone, the part behind its colon can be a port.
-  const last = parts.length === 1 ? parts[0]!.replace(/:\d*$/, "") : parts.at(-1) ?? "";
-  const stem = last.slice(last.lastIndexOf(":") + 1).replace(/\.(git|bundle)$/, "");
+  const stem = names.at(-1)!.replace(/\.(git|bundle)$/, "");
   // deno-lint-ignore no-control-regex
   const name = trimSpace(stem.replace(/[\x00-\x20]+/g, " "));
   if (name === "") die("Cannot derive a folder's name from this address; give one after it");
@@ -107,121 +114,200 @@ function outsideConfig(
   });
 }
 
-interface Wanted {
-  readonly name: ByteString;
-  readonly id: ObjectId;
-  readonly peer: ByteString | undefined;
+/** The repository that is cloned. */
+interface Source {
+  /** The address to record. */
+  readonly url: ByteString;
+  /** Its Git directory, if the objects are taken from there instead of being fetched. */
+  readonly folder: ByteString | undefined;
+  /** Set if it is known to be shallow before it is asked. */
+  readonly isShallow?: boolean;
 }
 
-/** Copies a repository without checking out, and makes it that of the context. A failure leaves nothing behind. */
+/** The absolute paths of a new clone. */
+interface Destination {
+  /** The folder that was named. */
+  readonly folder: ByteString;
+  /** A working tree elsewhere, which makes `folder` the Git directory. */
+  readonly workTree: ByteString | undefined;
+  readonly separateGitDir: ByteString | undefined;
+}
+
+/** A clone whose options have been checked. */
+interface CloneJob {
+  readonly options: CloneRequest;
+  /** The settings of `--config`. */
+  readonly settings: [ByteString, ByteString | undefined][];
+  /** The user's settings, together with those of `--config`. */
+  readonly config: Config;
+  readonly shape: CloneShape;
+  readonly source: Source;
+  readonly destination: Destination;
+}
+
+/**
+ * Copies a repository without checking out, and makes it that of the context. A failure leaves
+ * nothing behind. `populated` says whether any history came.
+ */
 export async function copyRepository(
   context: Context,
   name: ByteString,
   into: ByteString | undefined,
   options: CloneRequest,
 ): Promise<{ origin: ByteString; populated: boolean }> {
-  const bare = options.bare || options.mirror === true;
-  if (bare && options.separateGitDir !== undefined) {
-    die("Cannot combine --bare with --separate-git-dir");
-  }
-  const depthText = options.depth;
-  const settings = (options.config ?? []).map((text): [ByteString, ByteString | undefined] => {
-    const equals = text.indexOf("=");
-    const key = equals < 0 ? text : text.slice(0, equals);
-    try {
-      return [canonicalKey(key), equals < 0 ? "true" : text.slice(equals + 1)];
-    } catch {
-      die("Cannot store the settings of --config");
-    }
-  });
-  for (const pathspec of options.submodules ?? []) settings.push(["submodule.active", pathspec]);
-  const outside = outsideConfig(context, settings);
-  reportUnreadSettings(context, "clone", outside);
-  let url = name;
-  const path = localPath(name);
-  const bundle = path === undefined && !name.startsWith("-") && stat(name)?.isFile &&
-    isBundle(name);
-  if (path !== undefined || bundle) {
-    // Kept as it was typed: `.` stays at its end.
-    url = isAbsolute(name) ? name : `${encodeText(currentProcess().cwd())}/${name}`;
-  } else if (rewriteUrl(outside, name) === undefined && !name.includes(":")) {
-    refuse("not_found", `Cannot find a repository at '${name}'`);
-  }
-  if (depthText !== undefined && !(/^\d+$/.test(depthText) && Number(depthText) > 0)) {
-    die(`--depth must be a number above zero, not '${depthText}'`);
-  }
-  const directory = (into ?? cloneDirectory(name, bare)).replace(/(.)\/+$/, "$1");
-  const existed = lstat(directory) !== undefined;
-  if (existed && (!isDirectory(directory) || listDirectory(directory).length > 0)) {
-    refuse(
-      "exists",
-      `Cannot clone into '${directory}': it already exists and is not empty`,
-    );
-  }
-  const separate = options.separateGitDir;
-  if (
-    separate !== undefined && stat(separate) !== undefined && listDirectory(separate).length > 0
-  ) {
-    die(`Cannot put the repository at '${separate}': it already exists and is not empty`);
-  }
-  const workTreeEnv = bare ? undefined : options.workTree;
-  if (workTreeEnv !== undefined && stat(workTreeEnv) !== undefined) {
-    die(`Cannot put the working tree at '${workTreeEnv}': it already exists`);
-  }
+  const settings = (options.config ?? []).map(parseSetting);
+  const config = outsideConfig(context, settings);
+  reportUnreadSettings(context, "clone", config);
 
-  const origin = options.origin ?? outside.get("clone.defaultremotename") ?? "origin";
-  if (!isRefName(`refs/remotes/${origin}/test`)) {
-    die(`'${origin}' is not allowed as the name of a remote`);
-  }
-  const quiet = options.quiet === true;
-  if (!quiet) {
-    context.err(
-      bare
-        ? `Cloning into bare repository '${directory}'...\n`
-        : `Cloning into '${directory}'...\n`,
-    );
-  }
-  const target = absolutePath(directory);
-  let populated: boolean;
-  const made: ByteString[] = [];
+  const shape = readShape(context, config, options);
+  const source = locateSource(context, config, name, options);
+  const bare = shape.kind !== "normal";
+  const directory = into ?? cloneDirectory(name, bare);
+  const destination = checkDestination(directory, bare, options);
+  const job = { options, settings, config, shape, source, destination };
+
+  const undo = rememberVacancy(destination);
   try {
-    if (!existed) made.push(target);
-    if (workTreeEnv !== undefined) made.push(absolutePath(workTreeEnv));
-    if (separate !== undefined && stat(separate) === undefined) made.push(absolutePath(separate));
-    try {
-      makeDirectories(target);
-    } catch (error) {
-      die(`Cannot create the folder '${directory}': ${(error as Error).message}`);
+    createFolder(directory);
+    if (!options.quiet) {
+      context.err(`Cloning into ${bare ? "bare repository " : ""}'${directory}'...\n`);
     }
-    const fetchUrl = rewriteUrl(outside, url) ?? url;
-    populated = await cloneInto(context, {
-      options,
-      bare,
-      origin,
-      url,
-      fetchUrl,
-      settings,
-      outside,
-      target,
-      workTree: workTreeEnv === undefined ? undefined : absolutePath(workTreeEnv),
-      local: localPath(fetchUrl),
-      quiet,
-    });
+    if (source.isShallow) refuseShallow(config, options);
+    const populated = await withSession(context, job, (session) => build(context, job, session));
+    if (options.dissociate) await dissociate(context);
+    context.reopen();
+    return { origin: shape.origin, populated };
   } catch (error) {
     context.repositoryIfAny()?.close();
-    for (const one of made) {
-      try {
-        Deno.removeSync(nativePath(one), { recursive: true });
-      } catch { /* It was never made. */ }
-    }
-    if (existed) {
-      for (const entry of listDirectory(target)) {
-        Deno.removeSync(nativePath(`${target}/${entry.name}`), { recursive: true });
-      }
-    }
+    undo();
     throw error;
   }
-  return { origin, populated };
+}
+
+/** Splits `key=value`. A key alone has no value. */
+function parseSetting(text: ByteString): [ByteString, ByteString | undefined] {
+  const [key, ...rest] = text.split("=");
+  try {
+    canonicalKey(key!);
+  } catch (error) {
+    if (!(error instanceof GitError)) throw error;
+    throw new Exit(128, `error: ${error.message}\nfatal: Cannot store the settings of --config\n`);
+  }
+  return [key!, rest.length === 0 ? undefined : rest.join("=")];
+}
+
+/** The options that cut the history short, by their names on the command line. */
+function historyLimits({ depth, shallowSince, shallowExclude }: CloneRequest): string[] {
+  const limits = { depth, "shallow-since": shallowSince, "shallow-exclude": shallowExclude?.[0] };
+  return Object.entries(limits).flatMap(([name, value]) => value === undefined ? [] : name);
+}
+
+function readShape(context: Context, config: Config, options: CloneRequest): CloneShape {
+  const { depth } = options;
+  if (depth !== undefined && !/^0*[1-9]\d*$/.test(depth)) {
+    die(`--depth must be a number above zero, not '${depth}'`);
+  }
+
+  const origin = options.origin ?? config.get("clone.defaultremotename") ?? "origin";
+  if (!isRefName(`refs/remotes/${origin}/HEAD`)) {
+    die(`'${origin}' is not allowed as the name of a remote`);
+  }
+
+  return {
+    kind: options.mirror ? "mirror" : options.bare ? "bare" : "normal",
+    origin,
+    branch: options.branch,
+    fallbackBranch: `refs/heads/${defaultBranchOf(context, config) ?? "master"}`,
+    singleBranch: options.singleBranch ?? historyLimits(options).length > 0,
+    tags: options.tags !== false,
+    refspecs: config.all(`remote.${origin}.fetch`).map((text) => parseRefspec(text, "fetch")),
+  };
+}
+
+function refuseShallow(config: Config, { rejectShallow }: CloneRequest): void {
+  if (rejectShallow ?? config.bool("clone.rejectshallow")) {
+    die("Cannot clone a shallow repository with --reject-shallow");
+  }
+}
+
+function locateSource(
+  context: Context,
+  config: Config,
+  name: ByteString,
+  options: CloneRequest,
+): Source {
+  const gitDir = localPath(name);
+  const path = gitDir !== undefined ? name : [name, `${name}.bundle`].find(isBundle);
+  if (path === undefined && !name.includes(":") && rewriteUrl(config, name) === undefined) {
+    refuse("not_found", `Cannot find a repository at '${name}'`);
+  }
+  const isRelative = path !== undefined && !isAbsolute(path);
+  const url = isRelative ? `${encodeText(currentProcess().cwd())}/${path}` : path ?? name;
+
+  if (gitDir === undefined || options.local === false) {
+    if (options.local) context.warn("--local has no effect on this kind of source");
+    return { url, folder: undefined };
+  }
+
+  const folder = commonOf(localPath(url) ?? gitDir);
+  if (stat(`${folder}/shallow`) === undefined) return { url, folder };
+
+  if (options.local) {
+    context.warn("Fetching instead of copying files, because the source is shallow");
+  }
+  return { url, folder: undefined, isShallow: true };
+}
+
+function isOccupied(path: ByteString): boolean {
+  return lstat(path) !== undefined && !(isDirectory(path) && listDirectory(path).length === 0);
+}
+
+function checkDestination(
+  directory: ByteString,
+  bare: boolean,
+  options: CloneRequest,
+): Destination {
+  const { separateGitDir } = options;
+  const workTree = bare ? undefined : options.workTree;
+  if (bare && separateGitDir !== undefined) die("Cannot combine --bare with --separate-git-dir");
+
+  const folder = absolutePath(directory);
+  if (isOccupied(folder)) {
+    refuse("exists", `Cannot clone into '${directory}': it already exists and is not empty`);
+  }
+  if (separateGitDir !== undefined && isOccupied(separateGitDir)) {
+    die(`Cannot put the repository at '${separateGitDir}': it already exists and is not empty`);
+  }
+  if (workTree !== undefined && lstat(workTree) !== undefined) {
+    die(`Cannot put the working tree at '${workTree}': it already exists`);
+  }
+
+  return {
+    folder,
+    workTree: workTree && absolutePath(workTree),
+    separateGitDir: separateGitDir && absolutePath(separateGitDir),
+  };
+}
+
+/** Returns a function that makes each path of a destination missing or empty again, as it is now. */
+function rememberVacancy({ folder, workTree, separateGitDir }: Destination): () => void {
+  const paths = [folder, workTree, separateGitDir].filter((path) => path !== undefined);
+  const existing = new Set(paths.filter(isDirectory));
+
+  return () => {
+    for (const path of paths.filter(isDirectory)) {
+      if (!existing.has(path)) removeTree(path);
+      else for (const { name } of listDirectory(path)) removeTree(`${path}/${name}`);
+    }
+  };
+}
+
+function createFolder(directory: ByteString): void {
+  try {
+    makeDirectories(directory);
+  } catch (error) {
+    die(`Cannot create the folder '${directory}': ${(error as Error).message}`);
+  }
 }
 
 /** Clones an address, by default into a directory of its name; returns the exit code. */
@@ -260,20 +346,6 @@ function localPath(name: ByteString): ByteString | undefined {
   return findServedRepository(isAbsolute(name) ? name : absolutePath(name));
 }
 
-interface CloneRun {
-  options: CloneRequest;
-  bare: boolean;
-  origin: ByteString;
-  url: ByteString;
-  fetchUrl: ByteString;
-  settings: [ByteString, ByteString | undefined][];
-  outside: Config;
-  target: ByteString;
-  workTree: ByteString | undefined;
-  local: ByteString | undefined;
-  quiet: boolean;
-}
-
 function settingsWriter(
   context: Context,
 ): (key: ByteString, value: ByteString, add?: boolean) => void {
@@ -285,292 +357,190 @@ function settingsWriter(
     );
 }
 
-/** Which refs a clone takes, and that those below `prefix` go below `top`. */
-interface RefScope {
-  mirror: boolean;
-  single: boolean;
-  noTags: boolean;
-  prefix: ByteString;
-  top: ByteString;
-  wantedBranch: ByteString | undefined;
-}
-
-/** Decides which refs come and what `HEAD` will be, and records the refspec. */
-function chooseRefs(
+/** Connects to the source for the length of one call. */
+async function withSession<T>(
   context: Context,
-  { bare, origin, outside }: CloneRun,
-  scope: RefScope,
-  refs: readonly RemoteRef[],
-) {
-  const { mirror, single, noTags, prefix, top, wantedBranch } = scope;
-  const put = settingsWriter(context);
-  const heads = refs.filter((ref) => ref.id !== undefined);
-  const head = heads.find((ref) => ref.name === "HEAD");
-  const headTarget = guessHead(head, heads);
-  const branchRef = wantedBranch === undefined
-    ? undefined
-    : heads.find((ref) => ref.name === `refs/heads/${wantedBranch}`) ??
-      heads.find((ref) => ref.name === `refs/tags/${wantedBranch}`);
-  const wanted: Wanted[] = [];
-  const take = (ref: RemoteRef): void => {
-    if (!ref.name.startsWith(prefix) || !isRefName(ref.name)) return;
-    wanted.push({ name: ref.name, id: ref.id!, peer: top + ref.name.slice(prefix.length) });
-  };
-  const takeTag = (ref: RemoteRef): void => {
-    if (!ref.name.startsWith("refs/tags/") || !isRefName(ref.name)) return;
-    if (mirror) return;
-    wanted.push({ name: ref.name, id: ref.id!, peer: ref.name });
-  };
-  if (single) {
-    const chosen = wantedBranch === undefined ? headTarget : branchRef;
-    if (chosen === undefined && wantedBranch !== undefined) {
-      context.warn(`The remote has no branch '${wantedBranch}'`);
-    }
-    if (wantedBranch === undefined && head?.id !== undefined) {
-      wanted.push({ name: "HEAD", id: head.id, peer: undefined });
-    }
-    if (chosen !== undefined) {
-      take(chosen);
-      takeTag(chosen);
-    }
-  } else {
-    if (head?.id !== undefined) wanted.push({ name: "HEAD", id: head.id, peer: undefined });
-    for (const ref of heads) take(ref);
-    if (!mirror && !noTags) { for (const ref of heads) takeTag(ref); }
-  }
-  const empty = wanted.length === 0;
-  let ours: RemoteRef | undefined;
-  let unborn: ByteString | undefined;
-
-  if (wantedBranch !== undefined) {
-    ours = branchRef;
-    if (ours === undefined) {
-      refuse("not_found", `Cannot clone '${wantedBranch}': ${origin} has no such branch or tag`);
-    }
-  } else if (headTarget !== undefined) ours = headTarget;
-  else if (head === undefined) {
-    if (empty) {
-      context.warn("The repository has no commits yet, so the clone is empty");
-    }
-    const told = refs.find((ref) => ref.name === "HEAD" && ref.id === undefined)?.symbolic;
-    unborn = told?.startsWith("refs/heads/")
-      ? told
-      : `refs/heads/${defaultBranchOf(context, outside) ?? "master"}`;
-    ours = heads.find((ref) => ref.name === unborn);
-  }
-  if (mirror || !bare) {
-    let spec: ByteString | undefined = `+${prefix}*:${top}*`;
-    if (single && !mirror) {
-      if (wantedBranch !== undefined) {
-        spec = ours!.name.startsWith("refs/tags/")
-          ? `+${ours!.name}:${ours!.name}`
-          : `+${ours!.name}:${top}${wantedBranch}`;
-      } else if (headTarget !== undefined) {
-        spec = `+${headTarget.name}:${top}${headTarget.name.slice(11)}`;
-      } else spec = undefined;
-    }
-    if (spec !== undefined) {
-      put(`remote.${origin}.fetch`, spec, true);
-      if (mirror) put(`remote.${origin}.mirror`, "true");
-    }
-  }
-  return { heads, head, headTarget, wanted, empty, ours, unborn };
-}
-
-function storeRefs(
-  context: Context,
-  clone: CloneRun,
-  { single, noTags, top }: RefScope,
-  chosen: ReturnType<typeof chooseRefs>,
-): void {
-  const { heads, head, headTarget, wanted, ours, unborn } = chosen;
-  const { bare, origin } = clone;
-  const { repo } = context;
-  const message = `clone: from ${anonymousUrl(clone.url)}`;
-  const updates: RefUpdate[] = wanted.filter((one) => one.peer !== undefined).map((one) => ({
-    name: one.peer!,
-    newId: one.id,
-    message,
-    skipReflog: !one.peer!.startsWith("refs/heads/") && !one.peer!.startsWith("refs/remotes/"),
-  }));
-  writeClonedRefs(repo, updates);
-  if (single && !noTags) {
-    const followed = heads.filter(({ name, id }) =>
-      name.startsWith("refs/tags/") && isRefName(name) && repo.objects.hasLocally(id!)
-    );
-    repo.refs.transaction(followed.map(({ name, id }) => ({ name, newId: id, message })));
-  }
-  if (headTarget !== undefined && !bare) {
-    const peer = wanted.find((one) => one.name === headTarget.name)?.peer;
-    if (peer !== undefined) repo.refs.setSymbolic(`${top}HEAD`, peer, message);
-  }
-  const upstream = (branch: ByteString, merge: ByteString): void =>
-    installTracking(context, branch, origin, [merge], true);
-  if (ours?.name.startsWith("refs/heads/")) {
-    repo.refs.setSymbolic("HEAD", ours.name);
-    if (!bare) {
-      repo.refs.update({ name: "HEAD", newId: ours.id!, message });
-      upstream(ours.name.slice(11), ours.name);
-    }
-  } else if (ours !== undefined) {
-    const commit = peelTo(repo.objects, ours.id!, "commit");
-    repo.refs.update({ name: "HEAD", newId: commit!, noDeref: true, message });
-  } else if (head?.id !== undefined) {
-    repo.refs.update({ name: "HEAD", newId: head.id, noDeref: true, message });
-  } else if (unborn !== undefined) {
-    repo.refs.setSymbolic("HEAD", unborn);
-    if (!bare) upstream(unborn.slice(11), unborn);
-  }
-}
-
-/** Makes the repository and fetches; returns whether anything came. */
-async function cloneInto(context: Context, clone: CloneRun): Promise<boolean> {
-  const { options, bare, origin, outside, quiet } = clone;
-  const mirror = options.mirror === true;
-  let isLocal = clone.local !== undefined && options.local !== false;
-  if (isLocal) {
-    const ignored = {
-      "depth": options.depth,
-      "shallow-since": options.shallowSince,
-      "shallow-exclude": options.shallowExclude?.[0],
-      "filter": options.filter,
-    };
-    for (const [option, value] of Object.entries(ignored)) {
-      if (value !== undefined) {
-        context.warn(`--${option} has no effect when a folder is copied; give it as a file:// URL`);
-      }
-    }
-    if (stat(`${clone.local}/shallow`) !== undefined) {
-      if ((options.rejectShallow ?? outside.bool("clone.rejectshallow"))) {
-        die("Cannot clone a shallow repository with --reject-shallow");
-      }
-      if (options.local) {
-        context.warn("Fetching instead of copying files, because the source is shallow");
-      }
-      isLocal = false;
-    }
-  }
-  if (options.local && !isLocal) context.warn("--local has no effect on this kind of source");
-  const deepenable = !isLocal;
-  const depth = deepenable && options.depth !== undefined ? Number(options.depth) : undefined;
-  const sinceText = deepenable ? options.shallowSince : undefined;
-  const not = deepenable ? options.shallowExclude ?? [] : [];
-  const deepen = depth !== undefined || sinceText !== undefined || not.length > 0;
-  const filter = deepenable ? options.filter : undefined;
-  // A local clone ignores the depth, but still takes one branch because of it.
-  const limited = options.depth !== undefined || options.shallowSince !== undefined ||
-    (options.shallowExclude ?? []).length > 0;
-  const single = options.singleBranch ?? limited;
-  const noTags = options.tags === false;
-  const transport = connect(context, clone.local ?? clone.fetchUrl, {
+  { options, config, source }: CloneJob,
+  use: (session: FetchSession) => Promise<T>,
+): Promise<T> {
+  const transport = connect(context, rewriteUrl(config, source.url) ?? source.url, {
     command: "clone",
-    program: options.uploadPack,
-    config: outside,
+    config,
     open: options.open,
+    program: options.uploadPack,
   });
-  const messages = remoteMessages(context);
   try {
     const session = await FetchSession.open(transport, {
-      version: protocolVersion(context, outside),
+      version: protocolVersion(context, config),
       serverOptions: options.serverOption ?? [],
     });
-    const prefix = mirror ? "refs/" : "refs/heads/";
-    const top = mirror ? "refs/" : bare ? "refs/heads/" : `refs/remotes/${origin}/`;
-    const wantedBranch = options.branch;
-    const prefixes = ["HEAD", prefix];
-    if (wantedBranch !== undefined) {
-      for (const rule of REF_RULES) prefixes.push(rule(wantedBranch));
-    }
-    if (!noTags) prefixes.push("refs/tags/");
-    const refs = await session.listRefs(prefixes);
-    const algorithm = hashAlgorithm(session.objectFormat);
-    if (algorithm === undefined) {
-      refuse("protocol", `The remote's hash '${session.objectFormat}' is unknown`);
-    }
-    const template = templateOf(context, options.template, outside);
-    const { repository } = initRepository(clone.target, {
-      environment: withoutRepository(context),
-      overrides: context.global.overrides,
-      fsync: options.fsync ?? true,
-      bare,
-      initialBranch: defaultBranchOf(context, outside),
-      ...(algorithm.name === "sha1" ? {} : { algorithm }),
-      template,
-      ...(options.separateGitDir === undefined
-        ? {}
-        : { separateGitDir: absolutePath(options.separateGitDir!) }),
-      ...(clone.workTree === undefined ? {} : { workTree: clone.workTree, gitDir: clone.target }),
-    });
-    context.adopt(repository);
-    const put = settingsWriter(context);
-    for (const [key, value] of clone.settings) put(key, value ?? "true", true);
-    if (bare) put("core.bare", "true");
-    put(`remote.${origin}.url`, clone.url);
-    if (noTags) put(`remote.${origin}.tagOpt`, "--no-tags");
-    addReferences(context, repository, options.reference ?? [], options.referenceIfAble ?? []);
-    if (options.sparse && !await succeeds(context, ["sparse-checkout", "set"])) {
-      throw new Exit(1, "error: Cannot make the checkout sparse\n");
-    }
-    const repo = context.reopen();
-
-    const scope = { mirror, single, noTags, prefix, top, wantedBranch };
-    const chosen = chooseRefs(context, clone, scope, refs);
-    if (algorithm.name !== "sha1") restateObjectFormat(repo);
-    const { wanted, empty } = chosen;
-    if (filter !== undefined) registerPartialClone(context, origin, filter);
-    if (isLocal) {
-      if (options.shared) {
-        appendAlternate(repo, `${commonOf(clone.local!)}/objects`);
-      } else {
-        copyObjects(
-          `${commonOf(clone.local!)}/objects`,
-          repo.objects.directory,
-          !options.noHardlinks,
-        );
-        if (!quiet) context.err("done.\n");
-      }
-      repo.objects.refresh();
-    } else if (!empty) {
-      await session.fetch(repo, {
-        wants: wanted.map((one) => one.id),
-        cloning: true,
-        depth,
-        since: sinceText === undefined ? undefined : approximateDate(sinceText),
-        not,
-        filter,
-        includeTags: single && !noTags,
-        remoteRefs: refs,
-        strict: outside.bool("fetch.fsckobjects") ?? outside.bool("transfer.fsckobjects") ?? false,
-        quiet: quiet || !(options.progress || currentProcess().isTerminal("stderr")),
-        remoteMessage: messages.write,
-        ...options.transfer,
-      });
-      messages.end();
-      const shallow = readTextIfAny(`${repo.paths.commonDir}/shallow`);
-      if (
-        shallow !== undefined && !deepen &&
-        (options.rejectShallow ?? outside.bool("clone.rejectshallow"))
-      ) {
-        die("Cannot clone a shallow repository with --reject-shallow");
-      }
-      if (!isConnected(repo, wanted.map((one) => one.id), { promised: filter !== undefined })) {
-        refuse("protocol", "The remote's history is incomplete");
-      }
-    }
+    const result = await use(session);
     await session.close();
-    storeRefs(context, clone, scope, chosen);
-    if (options.dissociate && stat(`${repo.objects.directory}/info/alternates`) !== undefined) {
-      await mustRun(context, ["repack", "-a", "-d", "-q"]);
-      Deno.removeSync(nativePath(`${repo.objects.directory}/info/alternates`));
-      repo.objects.refresh();
-    }
-    context.reopen();
-    return !empty;
+    return result;
   } catch (error) {
-    messages.end();
     await transport.close();
     throw error;
   }
+}
+
+/** Plans the clone and carries the plan out. Returns whether any history came. */
+async function build(context: Context, job: CloneJob, session: FetchSession): Promise<boolean> {
+  const { shape, source, options } = job;
+  const prefixes = shape.kind === "mirror" ? ["refs/"] : ["refs/heads/", "refs/tags/"];
+  const plan = planClone(
+    shape,
+    await session.listRefs(["HEAD", ...prefixes, ...refPrefixes(shape.refspecs, "fetch")]),
+  );
+  const tips = [...new Set([...plan.refs.values(), plan.start.id ?? []].flat())];
+  if (tips.length === 0) context.warn("The repository has no commits yet, so the clone is empty");
+
+  createRepository(context, job, session.objectFormat);
+  writeSettings(context, job, plan);
+  addReferences(context, context.repo, options.reference ?? [], options.referenceIfAble ?? []);
+  context.reopen();
+
+  if (source.folder !== undefined) takeObjects(context, source.folder, options);
+  else if (tips.length > 0) await fetchObjects(context, job, session, tips);
+
+  if (options.sparse && !await succeeds(context, ["sparse-checkout", "set"])) {
+    throw new Exit(1, "error: Cannot make the checkout sparse\n");
+  }
+
+  const repo = context.reopen();
+  const tags = [...plan.incidentalTags].filter(([, id]) => repo.objects.hasLocally(id));
+  // A folder's history is trusted to be whole, which keeps a local clone from reading all of it.
+  const promised = source.folder !== undefined || options.filter !== undefined;
+  if (!isConnected(repo, [...tips, ...tags.map(([, id]) => id)], { promised })) {
+    refuse("protocol", "The remote's history is incomplete");
+  }
+
+  const message = `clone: from ${anonymousUrl(source.url)}`;
+  writeClonedRefs(repo, [...plan.refs].map(([name, newId]) => ({ name, newId })));
+  for (const [name, newId] of tags) {
+    if (!plan.refs.has(name)) repo.refs.update({ name, newId, skipReflog: true });
+  }
+  if (plan.remoteHead !== undefined) {
+    repo.refs.setSymbolic(`refs/remotes/${shape.origin}/HEAD`, plan.remoteHead, message);
+  }
+  placeHead(context, shape, plan.start, message);
+  return tips.length > 0;
+}
+
+/** Makes an empty repository, and gives it to the context. */
+function createRepository(context: Context, job: CloneJob, hashName: string): void {
+  const { options, config, shape, destination: { folder, workTree, separateGitDir } } = job;
+  const algorithm = hashAlgorithm(hashName) ??
+    refuse("protocol", `The remote's hash '${hashName}' is unknown`);
+
+  const { repository } = initRepository(workTree ?? folder, {
+    algorithm,
+    bare: shape.kind !== "normal",
+    environment: withoutRepository(context),
+    fsync: options.fsync ?? context.env.get("GIT_TEST_FSYNC") !== "0",
+    gitDir: workTree && folder,
+    overrides: context.global.overrides,
+    separateGitDir,
+    template: templateOf(context, options.template, config),
+    workTree,
+  });
+  context.adopt(repository);
+}
+
+function writeSettings(context: Context, job: CloneJob, { refspec }: ClonePlan): void {
+  const { options, shape, source } = job;
+  const write = settingsWriter(context);
+  for (const [key, value] of job.settings) write(key, value ?? "true", true);
+  for (const pathspec of options.submodules ?? []) write("submodule.active", pathspec, true);
+
+  const remote = {
+    url: source.url,
+    tagOpt: shape.tags ? undefined : "--no-tags",
+    fetch: refspec,
+    mirror: shape.kind === "mirror" ? "true" : undefined,
+  };
+  for (const [key, value] of Object.entries(remote)) {
+    if (value !== undefined) write(`remote.${shape.origin}.${key}`, value, key === "fetch");
+  }
+
+  if (options.filter !== undefined) registerPartialClone(context, shape.origin, options.filter);
+  if (context.repo.algorithm.name !== "sha1") restateObjectFormat(context.repo);
+}
+
+/** Shares, links or copies the objects of a repository on this machine. */
+function takeObjects(context: Context, gitDir: ByteString, options: CloneRequest): void {
+  const ignored = [...historyLimits(options), ...options.filter === undefined ? [] : ["filter"]];
+  for (const option of ignored) {
+    context.warn(`--${option} has no effect when a folder is copied; give it as a file:// URL`);
+  }
+
+  const objects = `${gitDir}/objects`;
+  if (options.shared) appendAlternate(context.repo, objects);
+  else copyObjects(objects, context.repo.objects.directory, !options.noHardlinks);
+  if (!options.quiet) context.err("done.\n");
+}
+
+async function fetchObjects(
+  context: Context,
+  { options, config, shape }: CloneJob,
+  session: FetchSession,
+  tips: readonly ObjectId[],
+): Promise<void> {
+  const { repo } = context;
+  const { depth, shallowSince } = options;
+  // The tips that `--reference` provides need not come, unless the remote must say where to cut.
+  const isWhole = historyLimits(options).length === 0;
+  const wants = tips.filter((id) => !(isWhole && repo.objects.hasLocally(id)));
+  if (wants.length === 0) return;
+
+  const showsProgress = options.progress ??
+    (!options.quiet && currentProcess().isTerminal("stderr"));
+  const messages = remoteMessages(context);
+  const { offeredRoots } = await session.fetch(repo, {
+    wants,
+    cloning: true,
+    depth: depth === undefined ? undefined : Math.min(Number(depth), INFINITE_DEPTH),
+    since: shallowSince === undefined ? undefined : approximateDate(shallowSince),
+    not: options.shallowExclude ?? [],
+    filter: options.filter,
+    includeTags: shape.tags,
+    strict: config.bool("fetch.fsckobjects") ?? config.bool("transfer.fsckobjects") ?? false,
+    quiet: !showsProgress,
+    remoteMessage: messages.write,
+    ...options.transfer,
+  }).finally(messages.end);
+
+  if (offeredRoots.length + session.remoteShallow.length > 0) refuseShallow(config, options);
+}
+
+/** Puts `HEAD` on a branch named like the remote's, or detaches it if `start` is not a branch. */
+function placeHead(
+  context: Context,
+  { kind, origin }: CloneShape,
+  { name, id }: RemoteRef,
+  message: ByteString,
+): void {
+  const { refs, objects } = context.repo;
+  if (!name.startsWith("refs/heads/")) {
+    const newId = peelTo(objects, id!, "commit") ??
+      die(`Cannot check out '${prettyRef(name)}': it is not a commit`);
+    refs.update({ name: "HEAD", newId, noDeref: true, message });
+    return;
+  }
+
+  refs.setSymbolic("HEAD", name);
+  if (kind !== "normal") return;
+
+  if (id !== undefined) refs.update({ name: "HEAD", newId: id, message });
+  installTracking(context, prettyRef(name), origin, [name], true);
+}
+
+/** Copies the objects that are borrowed from other repositories, and stops borrowing. */
+async function dissociate(context: Context): Promise<void> {
+  const alternates = `${context.repo.objects.directory}/info/alternates`;
+  if (stat(alternates) === undefined) return;
+
+  await mustRun(context, ["repack", "-a", "-d", "-q"]);
+  removeFile(alternates);
 }
 
 /** Moves the setting of the hash behind those of the remote, where Git writes it once it knows it. */
@@ -603,18 +573,6 @@ function writeClonedRefs(repo: Repository, updates: RefUpdate[]): void {
     for (const update of updates) map.set(update.name, { id: update.newId! });
     return true;
   });
-}
-
-function guessHead(
-  head: RemoteRef | undefined,
-  refs: readonly RemoteRef[],
-): RemoteRef | undefined {
-  if (head === undefined) return undefined;
-  if (head.symbolic !== undefined) return refs.find((ref) => ref.name === head.symbolic);
-  // An old server does not tell: a branch at the same commit stands in.
-  const same = refs.filter((ref) => ref.name.startsWith("refs/heads/") && ref.id === head.id);
-  return same.find((ref) => ref.name === "refs/heads/master") ??
-    same.find((ref) => ref.name === "refs/heads/main") ?? same[0];
 }
 
 function appendAlternate(repo: Repository, directory: ByteString): void {

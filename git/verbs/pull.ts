@@ -14,6 +14,7 @@ import { fetchedHeads } from "./merging/_merge_message.ts";
 import { followSubmodules, refuseRebasedSubmodules } from "./_recurse.ts";
 import { isAncestor } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
+import { peelTo } from "../objects/object_store.ts";
 import { parseRefspec } from "../refspec.ts";
 import type { Repository } from "../repository.ts";
 import { trackingName } from "./_push_plan.ts";
@@ -80,34 +81,46 @@ export interface PullOptions {
   action?: ByteString;
 }
 
-/** Starts the current branch at what was fetched; `count` is the number of heads to merge. */
-function pullIntoUnborn(context: Context, count: number, merge: MergeRevisionsOptions): number {
-  const { repo } = context;
-  if (count > 1) die("A branch without commits can take only one other branch");
-  // The fetch itself may have created the branch.
-  const current = repo.head();
-  try {
-    if (current !== undefined) {
-      repo.updateIndex((index) => switchTree(repo, index, undefined, context.treeOf(current)));
-    }
-    return mergeRevisions(context, ["FETCH_HEAD"], {
-      fastForward: "allow",
-      quiet: merge.quiet,
-      verifySignatures: merge.verifySignatures,
-    });
-  } catch (error) {
-    const cause = error instanceof Exit ? error.cause : error;
-    throw cause instanceof SwitchError ? new Exit(1, switchMessage(cause, "merge"), cause) : error;
-  }
-}
-
-/** How the fetched commits are to join the branch. What nobody has chosen is `undefined`. */
+/** The choices of the options and the settings. One that nobody has made is `undefined`. */
 interface Method {
   readonly rebase: RebaseMode | undefined;
   readonly fastForward: FastForward | undefined;
   readonly rebases: boolean;
   readonly autostash: boolean | undefined;
 }
+
+/** The position of the current branch relative to the fetched commits. */
+type Standing = "unborn" | "behind" | "ahead" | "diverged";
+
+/** The facts that decide whether the fetched commits may join the branch. */
+interface Situation extends Method {
+  readonly standing: Standing;
+  readonly several: boolean;
+}
+
+const REFUSALS: readonly { when(situation: Situation): boolean; message: ByteString }[] = [
+  {
+    when: ({ several, standing }) => several && standing === "unborn",
+    message: "A branch without commits can take only one other branch",
+  },
+  {
+    when: ({ several, rebases }) => several && rebases,
+    message: "Cannot rebase onto multiple branches; name one",
+  },
+  {
+    when: ({ several, fastForward }) => several && fastForward === "only",
+    message: "Cannot fast-forward: more than one branch was fetched",
+  },
+  {
+    when: ({ standing, fastForward }) => standing === "diverged" && fastForward === "only",
+    message: "Cannot fast-forward: the branches have diverged; merge or rebase instead",
+  },
+];
+
+const CHOOSE_A_METHOD =
+  "hint: Pass --no-rebase to merge, --rebase to rebase, or --ff-only to refuse.\n" +
+  "hint: To choose once for all pulls, set pull.rebase to false or true, or pull.ff to only.\n" +
+  "fatal: Both this branch and its upstream have new commits; choose how to combine them\n";
 
 function configuredRebase({ repo, config }: Context): RebaseMode | undefined {
   const branch = currentBranch(repo);
@@ -122,31 +135,75 @@ function configuredFastForward({ config }: Context): FastForward | undefined {
   return config.bool("pull.ff") ? "allow" : "no";
 }
 
-function readMethod(context: Context, { rebase: option, merge = {} }: PullOptions): Method {
-  const isGiven = option !== undefined;
-  const rebase = isGiven ? rebaseMode(String(option), "--rebase") : configuredRebase(context);
+function methodOf(context: Context, options: PullOptions): Method {
+  const { merge = {}, mergeByDefault } = options;
+  const asked = options.rebase === undefined
+    ? undefined
+    : rebaseMode(String(options.rebase), "--rebase");
+  const rebase = asked ?? configuredRebase(context) ?? (mergeByDefault ? "false" : undefined);
   const rebases = rebase !== undefined && rebase !== "false";
 
-  // `--rebase` and `--no-rebase` say how to join diverged branches, which pull.ff=only would forbid.
+  // Asking for a merge or a rebase would be pointless if `pull.ff=only` then forbade it.
   const setting = configuredFastForward(context);
-  const fastForward = merge.fastForward ?? (isGiven && setting === "only" ? "allow" : setting);
-  const autostash = merge.autostash ??
-    (rebases ? context.config.bool("rebase.autostash", false) : undefined);
-  return { rebase, fastForward, rebases, autostash };
+  const isOverruled = setting === "only" && asked !== undefined;
+
+  return {
+    rebase,
+    rebases,
+    fastForward: merge.fastForward ?? (isOverruled ? "allow" : setting),
+    autostash: merge.autostash ?? (rebases ? context.config.bool("rebase.autostash") : undefined),
+  };
 }
 
-/** Fails before the fetch if the working tree is in no state to take its result. */
-function requireReady(context: Context, { rebases, autostash }: Method): void {
+/** Fails if the working tree is in no state to take the result of a pull. */
+function checkWorktree(context: Context, method: Method): void {
+  const { repo } = context;
   refuseConflicts(context, "Pulling");
   if (exists(context.gitPath("MERGE_HEAD"))) {
     refuse("conflict", "An earlier merge is unfinished; commit or abort it first");
   }
-  if (!rebases) return;
+  if (!method.rebases) return;
 
-  if (context.repo.head() === undefined && context.repo.readIndex().entries.length > 0) {
+  if (repo.head() !== undefined) {
+    if (!method.autostash) requireClean(context, "pull with rebase", 128);
+  } else if (repo.readIndex().entries.length > 0) {
     die("Cannot pull into a branch without commits while files are staged");
   }
-  if (!autostash) requireClean(context, "pull with rebase", 128);
+}
+
+/** Updates the index and the files after a refspec has moved the current branch. */
+function catchUpFiles(context: Context, from: ObjectId | undefined, to: ObjectId): void {
+  const { repo } = context;
+  if (from !== undefined) {
+    context.warn(`The fetch moved the current branch from ${from}, so the files are updated too`);
+  }
+
+  try {
+    repo.updateIndex((index) => switchTree(repo, index, context.treeOf(from), context.treeOf(to)));
+  } catch (error) {
+    if (!(error instanceof SwitchError)) throw error;
+    context.err(switchMessage(error, "merge"));
+    die(
+      "The branch has moved, but your changes keep its files from following\n" +
+        `See what you changed with 'git diff ${from ?? to}', save it, and run 'git reset --hard'.`,
+    );
+  }
+}
+
+function standingOf({ objects }: Repository, tips: readonly ObjectId[], head?: ObjectId): Standing {
+  if (head === undefined) return "unborn";
+  if (tips.length === 1 && isAncestor(objects, head, tips[0]!)) return "behind";
+  return tips.every((tip) => isAncestor(objects, tip, head)) ? "ahead" : "diverged";
+}
+
+function checkSituation(situation: Situation): void {
+  const refusal = REFUSALS.find(({ when }) => when(situation));
+  if (refusal !== undefined) die(refusal.message);
+
+  const { standing, rebase, fastForward } = situation;
+  if (standing === "diverged" && rebase === undefined && fastForward === undefined) {
+    throw new Exit(128, CHOOSE_A_METHOD);
+  }
 }
 
 /** The commit at which the branch left what is pulled, by the remote-tracking ref's reflog. */
@@ -165,61 +222,6 @@ function forkOf(
     tracking = trackingName(readRemote(repo, remote!), `refs/heads/${source}`);
   } else if (pullsFromUpstream(repo, branch, remote)) tracking = trackingRef(repo, branch);
   return tracking === undefined ? undefined : forkPoint(context, tracking, head);
-}
-
-/** Brings index and files along when a refspec has had the current branch as its destination. */
-function followBranch(context: Context, before: ObjectId): void {
-  const { repo } = context;
-  const after = repo.head();
-  if (after === undefined || after === before) return;
-
-  context.warn(`The fetch moved the current branch from ${before}, so the files are updated too`);
-  const [from, to] = [context.treeOf(before), context.treeOf(after)];
-  try {
-    repo.updateIndex((index) => switchTree(repo, index, from, to));
-  } catch (error) {
-    if (!(error instanceof SwitchError)) throw error;
-    context.err(switchMessage(error, "merge"));
-    die(
-      "The branch has moved, but your changes keep its files from following\n" +
-        `See what you changed with 'git diff ${before}', save it, and run 'git reset --hard'.`,
-    );
-  }
-}
-
-/** Chooses how to join some commits to `HEAD`. Fails if the method allows no way. */
-function chooseStep(
-  { repo }: Context,
-  tips: readonly ObjectId[],
-  method: Method,
-  mergeByDefault: boolean,
-): "merge" | "fast-forward" | "rebase" {
-  const head = repo.head()!;
-  const isBehind = tips.length === 1 && isAncestor(repo.objects, head, tips[0]!);
-  const hasDiverged = !isBehind && !tips.every((tip) => isAncestor(repo.objects, tip, head));
-
-  if (method.rebases && tips.length > 1) die("Cannot rebase onto multiple branches; name one");
-  if (method.fastForward === "only") {
-    if (tips.length > 1) die("Cannot fast-forward: more than one branch was fetched");
-    if (hasDiverged) {
-      refuse(
-        "conflict",
-        "Cannot fast-forward: the branches have diverged; merge or rebase instead",
-      );
-    }
-  }
-  if (method.rebases) return isBehind ? "fast-forward" : "rebase";
-
-  if (hasDiverged && !(method.rebase ?? method.fastForward ?? mergeByDefault)) {
-    throw new Exit(
-      128,
-      "hint: Pass --no-rebase to merge, --rebase to rebase, or --ff-only to refuse.\n" +
-        "hint: To choose once for all pulls, set pull.rebase to false or true, or pull.ff to " +
-        "only.\n" +
-        "fatal: Both this branch and its upstream have new commits; choose how to combine them\n",
-    );
-  }
-  return "merge";
 }
 
 function rebaseOnto(
@@ -243,34 +245,25 @@ function rebaseOnto(
   });
 }
 
-/** Joins the fetched commits to a branch that has commits. `fork` is where its own begin. */
-async function integrate(
+/** Merges or rebases; returns the exit code. `fork` is where the branch's own commits begin. */
+function join(
   context: Context,
-  tips: readonly ObjectId[],
+  situation: Situation,
+  tip: ObjectId,
   fork: ObjectId | undefined,
-  method: Method,
   options: PullOptions,
-): Promise<number> {
+): number {
   const { repo } = context;
-  const recursion = options.fetch?.recurseSubmodules;
-  const step = chooseStep(context, tips, method, options.mergeByDefault === true);
-
-  let code: number;
-  if (step === "rebase") {
-    // The fork point matters only if the upstream has dropped it, by rewriting its history.
-    const onto = tips[0]!;
-    const upstream = fork === undefined || isAncestor(repo.objects, fork, onto) ? onto : fork;
-    refuseRebasedSubmodules(context, recursion, upstream, repo.head()!);
-    code = rebaseOnto(context, onto, upstream, method, options);
-  } else {
-    code = mergeRevisions(context, ["FETCH_HEAD"], {
-      ...options.merge,
-      autostash: method.autostash,
-      fastForward: step === "fast-forward" ? "only" : method.fastForward,
-    });
+  const { standing, rebases, autostash } = situation;
+  if (!rebases || standing === "unborn" || standing === "behind") {
+    const fastForward = rebases ? "only" : situation.fastForward;
+    return mergeRevisions(context, ["FETCH_HEAD"], { ...options.merge, autostash, fastForward });
   }
-  if (code !== 0) return code;
-  return await followSubmodules(context, recursion, method.rebases ? "--rebase" : "--checkout");
+
+  // The fork point matters only if the upstream has been rewritten and no longer contains it.
+  const upstream = fork === undefined || isAncestor(repo.objects, fork, tip) ? tip : fork;
+  refuseRebasedSubmodules(context, options.fetch?.recurseSubmodules, upstream, repo.head()!);
+  return rebaseOnto(context, tip, upstream, situation, options);
 }
 
 /** Names the pull in the reflog entries of the fetch, merge or rebase, unless a caller is named. */
@@ -288,27 +281,41 @@ export async function pull(
   names: readonly ByteString[],
   options: PullOptions,
 ): Promise<number> {
+  const { fetch = {}, action = "pull" } = options;
   context.needWorkTree();
-  const method = readMethod(context, options);
-  requireReady(context, method);
-  using _action = nameReflogAction(options.action ?? "pull");
+  const method = methodOf(context, options);
+  checkWorktree(context, method);
 
-  // The fetch moves the remote-tracking ref, whose old value may not be in any reflog.
+  using _action = nameReflogAction(action);
   const before = context.repo.head();
-  const fork = before && method.rebases ? forkOf(context, names, before) : undefined;
-  const fetched = await fetchRefs(context, names, { ...options.fetch, updateHeadOk: true })
-    .catch((error) => Promise.reject(withExitCode(error, 1)));
-  if (fetched !== 0) return 1;
-  if (options.fetch?.dryRun) return 0;
-  if (before !== undefined) followBranch(context, before);
+  const fork = method.rebases && before !== undefined ? forkOf(context, names, before) : undefined;
+  try {
+    if (await fetchRefs(context, names, { ...fetch, updateHeadOk: true }) !== 0) return 1;
+  } catch (error) {
+    throw withExitCode(error, 1);
+  }
+  if (fetch.dryRun) return 0;
 
-  const tips = fetchedHeads(context).map(({ id }) => id);
+  const head = context.repo.head();
+  if (head !== undefined && head !== before) catchUpFiles(context, before, head);
+
+  const tips = fetchedHeads(context).map(({ id }) =>
+    peelTo(context.repo.objects, id, "commit") ?? id
+  );
   if (tips.length === 0) throw new Exit(1, `${whyNothingFetched(context, names)}\n`);
+
+  const standing = standingOf(context.repo, tips, head);
+  const situation = { ...method, standing, several: tips.length > 1 };
+  checkSituation(situation);
+
   await prefetchChanges(context, tips);
   const remote = names[0] ?? defaultRemoteName(context.repo);
   for (const tip of tips) await prefetchLfs(context, remote, tip);
 
-  return before === undefined
-    ? pullIntoUnborn(context, tips.length, options.merge ?? {})
-    : await integrate(context, tips, fork, method, options);
+  return join(context, situation, tips[0]!, fork, options) ||
+    await followSubmodules(
+      context,
+      fetch.recurseSubmodules,
+      method.rebases ? "--rebase" : "--checkout",
+    );
 }

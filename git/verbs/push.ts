@@ -33,6 +33,7 @@ import {
   missingTags,
   pruneRemote,
   type PushRef,
+  sourceRefName,
   trackingName,
 } from "./_push_plan.ts";
 import { advise, statusLine } from "./_push_report.ts";
@@ -105,73 +106,88 @@ export async function pushRefs(
   names: readonly ByteString[],
   options: PushRequest,
 ): Promise<number> {
-  const { repo } = context;
-  if (options.delete && (options.all || options.mirror || options.tags)) {
-    die("Cannot combine --delete with --all".replace(
-      "'--all'",
-      options.all ? "'--all'" : options.mirror ? "'--mirror'" : "'--tags'",
-    ));
+  const { repo, config } = context;
+  const [named = options.repo, ...words] = names;
+  const remote = pushRemote(repo, named);
+  refuseContradictions(remote, words, options);
+
+  const pushOptions = options.pushOption?.length
+    ? options.pushOption
+    : config.all("push.pushoption");
+  if (pushOptions.some((text) => text.includes("\n"))) die("A push option must fit on one line");
+
+  const request = { ...options, mirror: options.mirror || remote.mirror };
+  const texts = [
+    ...expandWords(context, remote, words, options.delete === true),
+    ...WILDCARDS.filter(({ option }) => request[option]).map(({ refspec }) => refspec),
+  ];
+  if (texts.length === 0 && remote.push.length > 0) {
+    return await pushRefspecs(context, remote, [...remote.push], request);
   }
-  const [first, ...rest] = names;
-  if (options.delete && rest.length === 0) die("Name the refs to delete");
-  const name = first ?? options.repo ?? defaultPushRemoteName(repo);
-  const remote = readRemote(repo, name);
-  if (first === undefined && options.repo === undefined && !remote.configured) {
-    const known = repo.config.subsections("remote").length > 0 || name !== "origin";
-    if (!known || !remote.configured) {
-      if (name === "origin" || name === "") {
-        die(
-          "There is no remote to push to\n" +
-            "Give a URL, or record one first: git remote add origin URL\n",
-        );
-      }
-    }
+  if (texts.length === 0) {
+    const byDefault = defaultRefspecs(context, remote, defaultRemoteName(repo));
+    texts.push(...byDefault.refspecs);
+    request.setUpstream ||= byDefault.setUpstream;
   }
-  if (name === "") die("The name of the remote is empty");
-  const mirror = options.mirror || (remote.mirror && rest.length === 0 && !options.all);
-  if (options.all) {
-    if (options.tags) die("Cannot combine --all with --tags");
-    if (rest.length > 0) die("Cannot combine --all with refspecs");
+
+  const refspecs = texts.map((text) => parseRefspec(text, "push"));
+  return await pushRefspecs(context, remote, refspecs, request);
+}
+
+/** The options that stand for a refspec. */
+const WILDCARDS = [
+  { option: "all", refspec: "refs/heads/*" },
+  { option: "mirror", refspec: "refs/*" },
+  { option: "tags", refspec: "refs/tags/*" },
+] as const;
+
+function pushRemote(repo: Repository, named: ByteString | undefined): Remote {
+  if (named === "") die("The name of the remote is empty");
+
+  const remote = readRemote(repo, named ?? defaultPushRemoteName(repo));
+  // Any other unknown name comes from the user, and may be a path.
+  if (named === undefined && remote.name === "origin" && !remote.configured) {
+    die(
+      "There is no remote to push to\nGive a URL, or record one first: git remote add origin URL\n",
+    );
   }
-  if (options.mirror) {
-    if (options.tags) die("Cannot combine --mirror with --tags");
-    if (rest.length > 0) die("Cannot combine --mirror with refspecs");
+  return remote;
+}
+
+/** Of the ways to choose refs, only refspecs combine with another: `--tags` or `--delete`. */
+function refuseContradictions(
+  remote: Remote,
+  words: readonly ByteString[],
+  options: PushRequest,
+): void {
+  const given = (["delete", "all", "mirror", "tags"] as const)
+    .filter((option) => options[option]).map((option) => `--${option}`);
+  if (remote.mirror && !options.mirror) given.push(`remote.${remote.name}.mirror`);
+  if (words.length > 0 && !options.tags && !options.delete) given.push("refspecs");
+
+  if (given.length > 1) die(`Cannot combine ${given[0]} with ${given[1]}`);
+  if (options.delete && words.length === 0) die("Name the refs to delete");
+}
+
+/** Turns the arguments after the remote into refspecs. */
+function* expandWords(
+  context: Context,
+  remote: Remote,
+  words: readonly ByteString[],
+  deletes: boolean,
+): Generator<ByteString> {
+  const local = words.length > 0 && !deletes ? localRefs(context.repo) : [];
+  const rest = words.values();
+
+  for (const word of rest) {
+    if (word === "tag") {
+      const name = rest.next().value ?? die("The word 'tag' must be followed by the name of a tag");
+      yield `${deletes ? "" : `refs/tags/${name}`}:refs/tags/${name}`;
+    } else if (deletes) {
+      if (word === "" || word.includes(":")) die("--delete takes names of refs, without a colon");
+      yield `:${word}`;
+    } else yield /^\^|:/.test(word) ? word : mapped(context, remote, local, word);
   }
-  if (options.all && options.mirror) {
-    die("Cannot combine --all with --mirror");
-  }
-  if ((options.pushOption ?? []).some((option) => option.includes("\n"))) {
-    die("A push option must fit on one line");
-  }
-  const local = localRefs(repo);
-  const texts: ByteString[] = [];
-  let setUpstream = options.setUpstream === true;
-  if (options.tags) texts.push("refs/tags/*");
-  for (let i = 0; i < rest.length; i++) {
-    const text = rest[i]!;
-    if (text === "tag") {
-      const tag = rest[++i];
-      if (tag === undefined) die("The word 'tag' must be followed by the name of a tag");
-      texts.push(options.delete ? `:refs/tags/${tag}` : `refs/tags/${tag}:refs/tags/${tag}`);
-    } else if (options.delete) {
-      if (text.includes(":") || text === "") die("--delete takes names of refs, without a colon");
-      texts.push(`:${text}`);
-    } else if (!text.includes(":") && !text.startsWith("^")) {
-      texts.push(mapped(context, remote, local, text));
-    } else texts.push(text);
-  }
-  if (texts.length === 0 && !options.all && !mirror) {
-    if (remote.push.length === 0) {
-      const chosen = defaultRefspecs(context, remote, defaultRemoteName(repo));
-      texts.push(...chosen.refspecs);
-      setUpstream ||= chosen.setUpstream;
-    }
-  }
-  let refspecs = texts.map((text) => parseRefspec(text, "push"));
-  if (refspecs.length === 0 && !options.all && !mirror) refspecs = [...remote.push];
-  if (options.all) refspecs = [parseRefspec("refs/heads/*", "push")];
-  if (mirror) refspecs = [parseRefspec("refs/*", "push")];
-  return await pushRefspecs(context, remote, refspecs, { ...options, mirror, setUpstream });
 }
 
 function localRefs(repository: Repository): LocalRef[] {
@@ -318,8 +334,7 @@ async function pushTo(context: Context, push: PushRun): Promise<number> {
       await session.close();
       return failed();
     }
-    const rejected = (ref: PushRef): boolean => ref.status !== "ok" && ref.status !== "uptodate";
-    if (options.atomic && chosen.some(rejected)) {
+    if (options.atomic && chosen.some(isRejected)) {
       for (const ref of chosen) if (ref.status === "ok") ref.status = "atomic";
     }
     let sending = chosen.filter((ref) => ref.status === "ok");
@@ -364,8 +379,9 @@ async function pushTo(context: Context, push: PushRun): Promise<number> {
       }
     }
     await session.close();
-    finishPush(context, push, chosen, shownUrl);
-    const bad = chosen.some(rejected);
+    reportRefs(context, options, chosen, shownUrl);
+    if (push.setUpstream) recordUpstreams(context, push, chosen);
+    const bad = chosen.some(isRejected);
     if (!options.dryRun) updateTracking(context, remote, chosen);
     if (porcelain) context.out("Done\n");
     else if (!quiet && !bad && sending.length === 0) context.err("Everything up-to-date\n");
@@ -383,54 +399,46 @@ async function pushTo(context: Context, push: PushRun): Promise<number> {
   }
 }
 
-function finishPush(
+/** Prints a line for each ref, with the failures last, where they are seen. */
+function reportRefs(
   context: Context,
-  push: PushRun,
+  { porcelain = false, quiet, verbose }: PushRequest,
   refs: readonly PushRef[],
   url: ByteString,
 ): void {
-  const { options, remote } = push;
-  const porcelain = options.porcelain === true;
-  const verbose = (options.verbose ?? 0) > 0;
-  let shown = false;
-  const show = (ref: PushRef): void => {
-    const line = statusLine(context, ref, porcelain);
-    const head = shown ? "" : `To ${url}\n`;
-    shown = true;
-    if (porcelain) context.out(head + line);
-    else context.err(head + line);
-  };
-  const quiet = options.quiet === true;
-  if (verbose || porcelain) {
-    for (const ref of refs) if (ref.status === "uptodate") show(ref);
-  }
-  for (const ref of refs) if (ref.status === "ok" && (!quiet || porcelain)) show(ref);
-  for (const ref of refs) if (ref.status !== "ok" && ref.status !== "uptodate") show(ref);
-  if (push.setUpstream) {
-    const zero = context.repo.algorithm.zero;
-    for (const ref of refs) {
-      if ((ref.status !== "ok" && ref.status !== "uptodate") || ref.newId === zero) continue;
-      if (ref.source === undefined) continue;
-      const source = context.repo.refs.resolve(ref.source)?.target ?? ref.source;
-      if (!source.startsWith("refs/heads/") || !ref.name.startsWith("refs/heads/")) continue;
-      const branch = source.slice(11);
-      if (options.dryRun) {
-        if (!quiet) {
-          context.out(
-            `The branch '${branch}' would track '${ref.name.slice(11)}' of '${remote.name}'\n`,
-          );
-        }
-        continue;
-      }
-      installTracking(context, branch, remote.name, [ref.name], true);
-      if (!quiet) {
-        const tracking = trackingName(remote, ref.name);
-        context.out(
-          `branch '${branch}' set up to track '${
-            tracking === undefined ? ref.name : prettyRef(tracking)
-          }'.\n`,
-        );
-      }
+  const shown = [
+    ...porcelain || (verbose && !quiet) ? refs.filter(({ status }) => status === "uptodate") : [],
+    ...porcelain || !quiet ? refs.filter(({ status }) => status === "ok") : [],
+    ...refs.filter(isRejected),
+  ];
+  if (shown.length === 0) return;
+
+  const text = `To ${url}\n${shown.map((ref) => statusLine(context, ref, porcelain)).join("")}`;
+  if (porcelain) context.out(text);
+  else context.err(text);
+}
+
+function isRejected({ status }: PushRef): boolean {
+  return status !== "ok" && status !== "uptodate";
+}
+
+/** Makes each local branch track the remote's branch that now has its commit. */
+function recordUpstreams(
+  context: Context,
+  { remote, options: { dryRun, quiet = false } }: PushRun,
+  refs: readonly PushRef[],
+): void {
+  for (const ref of refs) {
+    if (isRejected(ref) || ref.source === undefined) continue;
+    const from = sourceRefName(context, ref.source);
+    if (!from?.startsWith("refs/heads/") || !ref.name.startsWith("refs/heads/")) continue;
+
+    const branch = prettyRef(from);
+    if (!dryRun) installTracking(context, branch, remote.name, [ref.name], quiet);
+    else if (!quiet) {
+      context.out(
+        `The branch '${branch}' would track '${prettyRef(ref.name)}' of '${remote.name}'\n`,
+      );
     }
   }
 }

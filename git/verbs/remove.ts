@@ -4,7 +4,7 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import { isDirectory, listDirectory, lstat } from "../_files.ts";
+import { isDirectory, listDirectory } from "../_files.ts";
 import { type Context, die, Exit } from "./context.ts";
 import { headTree } from "./_head_tree.ts";
 import { reportOutsideSparse, sparseLimit } from "./_stage.ts";
@@ -27,12 +27,15 @@ export interface RemoveOptions {
   sparse?: boolean | undefined;
 }
 
-/** Our side of a conflicted submodule, if its worktree has anything to lose. */
-function ourSubmodule(repo: Repository, index: GitIndex, path: ByteString): IndexEntry | undefined {
-  const ours = index.get(path, 2), full = repo.worktreePath(path);
-  return ours?.mode === MODE_GITLINK && isDirectory(full) && listDirectory(full).length > 0
-    ? ours
-    : undefined;
+const OUR_STAGE = 2;
+
+/** The entry that a path's file is measured against. In a conflict only a submodule has one. */
+function guardedEntry(repo: Repository, index: GitIndex, path: ByteString): IndexEntry | undefined {
+  const ours = index.get(path, OUR_STAGE);
+  if (ours?.mode !== MODE_GITLINK) return index.get(path);
+
+  const folder = repo.worktreePath(path);
+  return isDirectory(folder) && listDirectory(folder).length > 0 ? ours : undefined;
 }
 
 /** An index with one entry, which is not in conflict there. */
@@ -72,41 +75,42 @@ function lossesOf(
   index: GitIndex,
   paths: readonly ByteString[],
   cached: boolean,
-): [ByteString, Loss][] {
+): Record<Loss, ByteString[]> {
   const { repo } = context;
   const committed = flattenTree(repo, headTree(context));
-  const comparer = new WorktreeComparer(repo, index);
+  const files = new WorktreeComparer(repo, index);
+  const losses: Record<Loss, ByteString[]> = { both: [], staged: [], unstaged: [] };
 
-  return paths.flatMap((path): [ByteString, Loss][] => {
-    const entry = index.get(path) ?? ourSubmodule(repo, index, path);
-    const file = lstat(repo.worktreePath(path));
-    if (entry === undefined || file === undefined) return [];
+  for (const path of paths) {
+    const entry = guardedEntry(repo, index, path);
+    const info = files.info(path);
+    if (entry === undefined || info === undefined || (cached && entry.intentToAdd)) continue;
     const isSubmodule = isGitlinkMode(entry.mode);
-    if (file.isDirectory && !isSubmodule) return [];
+    if (info.isDirectory && !isSubmodule) continue;
 
     const inHead = committed.get(path);
     const isStaged = inHead?.id !== entry.id || inHead.mode !== entry.mode;
-    const isUnstaged = isSubmodule
+    const isEdited = isSubmodule && info.isDirectory
       ? submoduleHasChanges(repo, indexOf(repo, entry), path)
-      : comparer.state(entry, true) !== "clean";
+      : files.state(entry) !== "clean";
 
-    if (cached) return isStaged && isUnstaged && !entry.intentToAdd ? [[path, "both"]] : [];
-    if (isStaged) return [[path, isUnstaged ? "both" : "staged"]];
-    return isUnstaged ? [[path, "unstaged"]] : [];
-  });
+    if (isStaged && isEdited) losses.both.push(path);
+    else if (!cached && (isStaged || isEdited)) losses[isStaged ? "staged" : "unstaged"].push(path);
+  }
+  return losses;
 }
 
-function refuseLosses(context: Context, losses: readonly [ByteString, Loss][]): void {
-  if (losses.length === 0) return;
+function refuseLosses(context: Context, losses: Record<Loss, ByteString[]>): void {
+  let report = "";
+  for (const [kind, { one, many, hint }] of Object.entries(LOSSES)) {
+    const paths = losses[kind as Loss];
+    if (paths.length === 0) continue;
 
-  const advises = context.config.bool("advice.rmhints", true);
-  const reports = Object.entries(LOSSES).map(([kind, { one, many, hint }]) => {
-    const paths = losses.filter(([, loss]) => loss === kind).map(([path]) => `    ${path}\n`);
-    if (paths.length === 0) return "";
-    const advice = advises ? `${hint}\n` : "";
-    return `error: ${paths.length === 1 ? one : many}\n${paths.join("")}${advice}`;
-  });
-  throw new Exit(1, reports.join(""));
+    report += `error: ${paths.length === 1 ? one : many}\n`;
+    report += paths.map((path) => `    ${path}\n`).join("");
+    if (context.config.bool("advice.rmhints", true)) report += `${hint}\n`;
+  }
+  if (report !== "") throw new Exit(1, report);
 }
 
 /** The paths to remove, and the pathspecs that match only outside the sparse checkout. */

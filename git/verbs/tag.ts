@@ -4,7 +4,7 @@
  * @module
  */
 import { type ByteString, fromByteString, toByteString } from "../_bytes.ts";
-import { nativePath, readFileIfAny, writeFile } from "../_files.ts";
+import { readTextIfAny, removeFile, writeFile } from "../_files.ts";
 import { deleteRef } from "./branch.ts";
 import { type Context, die, Exit } from "./context.ts";
 import { cleanupMessage, commentCharacter } from "./_message.ts";
@@ -66,129 +66,131 @@ export function makeTag(
   options: TagOptions,
 ): number {
   const { repo } = context;
-  const messages = options.message ?? [];
-  const file = options.file;
-  if (messages.length > 0 && file !== undefined) {
-    die("Cannot combine -F with -m");
-  }
-  let given: ByteString | undefined;
-  if (messages.length > 0) given = messages.join("\n\n");
-  else if (file !== undefined) {
-    given = toByteString(
-      file === "-" ? context.readStdin() : readFileIfAny(context.fileArgument(file)) ??
-        die(`Cannot read '${file}': the file is missing`),
-    );
-  }
+  const style = styleOf(context, options);
+  const id = context.tryRevision(target) ?? die(`Cannot find an object named '${target}'`);
 
-  const id = context.tryRevision(target);
-  if (id === undefined) die(`Cannot find an object named '${target}'`);
-  if (name.startsWith("-") || name === "HEAD" || !isRefName(`refs/tags/${name}`)) {
+  const ref = `refs/tags/${name}`;
+  if (name.startsWith("-") || name === "HEAD" || !isRefName(ref)) {
     die(`'${name}' is not allowed as the name of a tag`);
   }
-  const full = `refs/tags/${name}`;
-  const before = repo.refs.id(full);
-  if (before !== undefined && !options.force) {
+  const replaced = repo.refs.id(ref);
+  if (replaced !== undefined && !options.force) {
     die(`The tag '${name}' already exists; pass -f to move it`);
   }
-  const cleanup = options.cleanup ?? "strip";
-  if (!/^(strip|verbatim|whitespace)$/.test(cleanup)) {
-    die(
-      "The cleanup mode must be strip, whitespace, verbatim, scissors or default, not " +
-        `'${cleanup}'`,
-    );
-  }
-  const message = reflogMessage(context, id);
-  let newId = id;
-  const { config } = context;
-  const key = options.localUser;
-  const signs = options.sign ?? (key !== undefined || config.bool("tag.gpgsign", false));
-  if (signs || options.annotate || given !== undefined) {
-    const signing = signs ||
-      (options.sign !== false && !options.annotate && config.bool("tag.forcesignannotated", false));
-    newId = writeTag(context, options, { key, name, target, id, given, before, cleanup, signing });
-  }
+
+  const newId = style === undefined ? id : annotate(context, { name, target, id, replaced }, style);
   repo.refs.update({
-    name: full,
+    name: ref,
     newId,
-    oldId: before ?? repo.algorithm.zero,
+    oldId: replaced ?? repo.algorithm.zero,
+    message: reflogMessage(context, id),
     createReflog: options.createReflog === true,
-    message,
   });
-  if (before !== undefined && before !== newId) {
-    context.out(`Updated tag '${name}' (was ${context.abbrev(before)})\n`);
+
+  if (replaced !== undefined && replaced !== newId) {
+    context.out(`Updated tag '${name}' (was ${context.abbrev(replaced)})\n`);
   }
   return 0;
 }
 
-function writeTag(
-  context: Context,
-  options: TagOptions,
-  request: {
-    name: ByteString;
-    target: ByteString;
-    id: ObjectId;
-    given: ByteString | undefined;
-    before: ObjectId | undefined;
-    cleanup: string;
-    signing: boolean;
-    key: ByteString | undefined;
-  },
-): ObjectId {
-  const { repo } = context;
-  const { name, target, id, given, before, cleanup, signing, key } = request;
-  const type = repo.objects.describe(id)?.type;
+/** The tag that is being made. */
+interface NewTag {
+  readonly name: ByteString;
+  /** The tagged object, as the user named it. */
+  readonly target: ByteString;
+  readonly id: ObjectId;
+  /** The value of the tag until now. */
+  readonly replaced: ObjectId | undefined;
+}
+
+/** The way in which an annotated tag gets its message and its signature. */
+interface Style {
+  /** The text of `-m` or `-F`. */
+  readonly given: ByteString | undefined;
+  readonly edits: boolean;
+  readonly cleanup: ByteString;
+  readonly signs: boolean;
+  readonly key: ByteString | undefined;
+}
+
+const CLEANUP_MODES = ["strip", "whitespace", "verbatim"];
+
+/** Reads the options and the settings. Returns `undefined` for a lightweight tag. */
+function styleOf(context: Context, options: TagOptions): Style | undefined {
+  const { config } = context;
+  const { message = [], file, cleanup = "strip", localUser: key } = options;
+  if (message.length > 0 && file !== undefined) die("Cannot combine -F with -m");
+  if (!CLEANUP_MODES.includes(cleanup)) {
+    die(`The cleanup mode must be strip, whitespace or verbatim, not '${cleanup}'`);
+  }
+
+  const paragraphs = file === undefined ? message : [context.readArgument(file)];
+  const given = paragraphs.length > 0 ? paragraphs.join("\n\n") : undefined;
+  // `tag.forceSignAnnotated` yields to an explicit `--annotate`; `tag.gpgSign` does not.
+  const isImplied = given !== undefined && !options.annotate;
+  const signs = key !== undefined || (options.sign ?? config.bool("tag.gpgsign") ?? false) ||
+    (isImplied && config.bool("tag.forcesignannotated") === true);
+
+  if (!signs && !options.annotate && given === undefined) return undefined;
+  return { given, edits: given === undefined || options.edit === true, cleanup, signs, key };
+}
+
+/** Stores a tag object, and returns its id. */
+function annotate(context: Context, tag: NewTag, style: Style): ObjectId {
+  const { objects } = context.repo;
+  const type = objects.describe(tag.id)?.type;
   if (type === undefined || !isObjectType(type)) die("Cannot tag an object of an unknown type");
-  if (type === "tag" && context.config.bool("advice.nestedtag", true)) {
-    context.err(
-      "hint: The new tag points to another tag. To point it to that tag's object instead:\n" +
-        `hint: git tag -f ${name} ${target}^{}\n` +
-        "hint: Set advice.nestedTag to false to hide this hint.\n",
+  if (type === "tag") {
+    context.advise(
+      "nestedTag",
+      "The new tag points to another tag. To point it to that tag's object instead:\n" +
+        `git tag -f ${tag.name} ${tag.target}^{}\n` +
+        "Set advice.nestedTag to false to hide this hint.",
     );
   }
+
   const tagger = context.ident("committer");
-  const comment = commentCharacter(context, given ?? "");
-  let message = given ?? "";
-  const editing = given === undefined || options.edit === true;
-  const path = `${repo.paths.gitDir}/TAG_EDITMSG`;
-  if (editing) {
-    const kept = cleanup === "strip"
-      ? `Lines that begin with '${comment}' are left out.`
-      : `Lines that begin with '${comment}' stay in the message, so delete these.`;
-    const template =
-      `\n${comment}\n${comment} Describe the tag ${name} above.\n${comment} ${kept}\n`;
-    writeFile(
-      path,
-      given ??
-        (before === undefined ? template : tagBody(context, before)),
-    );
-    try {
-      context.edit(path);
-    } catch (error) {
-      if (!(error instanceof Exit)) throw error;
-      throw new Exit(1, `${error.text}To commit without an editor, pass -m MESSAGE or -F FILE.\n`);
-    }
-    message = toByteString(readFileIfAny(path)!);
+  const draft = style.edits ? context.gitPath("TAG_EDITMSG") : undefined;
+  const text = draft === undefined ? style.given! : editMessage(context, draft, tag, style);
+  const message = cleanupMessage(text, style.cleanup, commentCharacter(context));
+  if (message === "" && style.given === undefined) {
+    die("No tag was made, because the message is empty");
   }
-  message = cleanupMessage(message, cleanup, comment);
-  if (given === undefined && message === "") die("No tag was made, because the message is empty");
-  // A signature is found only at the start of a line.
-  if (signing && /[^\n]$/.test(message)) message += "\n";
-  let data = formatTag({ object: id, type, tag: name, tagger, message });
-  if (signing) {
-    try {
-      data = fromByteString(toByteString(data) + signText(context, toByteString(data), key));
-    } catch (error) {
-      if (!(error instanceof Exit)) throw error;
-      throw new Exit(
-        128,
-        `${error.text}error: No tag was made\n` +
-          `${editing ? `Your message is saved in ${path}\n` : ""}`,
-      );
-    }
+
+  const unsigned = formatTag({ object: tag.id, type, tag: tag.name, tagger, message });
+  const id = objects.write("tag", style.signs ? signed(context, unsigned, style, draft) : unsigned);
+  if (draft !== undefined) removeFile(draft);
+  return id;
+}
+
+/** Lets the user write the message in the file `draft`, and returns it uncleaned. */
+function editMessage(context: Context, draft: ByteString, tag: NewTag, style: Style): ByteString {
+  const comment = commentCharacter(context);
+  const fate = style.cleanup === "strip" ? "are left out" : "stay in the message, so delete these";
+  const instructions = `\n${comment}\n${comment} Describe the tag ${tag.name} above.\n` +
+    `${comment} Lines that begin with '${comment}' ${fate}.\n`;
+  const earlier = tag.replaced === undefined ? undefined : tagBody(context, tag.replaced);
+  writeFile(draft, style.given ?? earlier ?? instructions);
+
+  try {
+    context.edit(draft);
+  } catch (error) {
+    if (!(error instanceof Exit)) throw error;
+    throw new Exit(1, `${error.text}To tag without an editor, pass -m MESSAGE or -F FILE.\n`);
   }
-  const written = repo.objects.write("tag", data);
-  if (editing) Deno.removeSync(nativePath(path));
-  return written;
+  return readTextIfAny(draft) ?? "";
+}
+
+/** Appends a signature. A failure says where the edited message can be found. */
+function signed(context: Context, tag: Uint8Array, { key }: Style, draft?: ByteString): Uint8Array {
+  const text = toByteString(tag);
+  try {
+    return fromByteString(text + signText(context, text, key));
+  } catch (error) {
+    if (!(error instanceof Exit)) throw error;
+    const rescue = draft === undefined ? "" : `Your message is kept in ${draft}\n`;
+    throw new Exit(128, `${error.text}error: No tag was made\n${rescue}`);
+  }
 }
 
 /** The message of an annotated tag without its signature; "" for anything else. */

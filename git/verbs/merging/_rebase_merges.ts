@@ -59,27 +59,43 @@ function mergedBranchName(subject: ByteString): ByteString {
 
 /** Commits that follow each other as first parents, oldest first. */
 interface Run {
-  readonly commits: readonly ObjectId[];
+  readonly commits: ObjectId[];
   /** The first parent of the oldest; `undefined` for a root. */
   readonly base: ObjectId | undefined;
 }
 
-/** Cuts a range into runs that end at some tips. A shared commit goes to the earliest tip. */
-function cutIntoRuns(
-  { repo }: Context,
-  range: readonly ObjectId[],
-  tips: readonly ObjectId[],
-): Run[] {
-  const unclaimed = new Set(range);
-  return tips.map((tip): Run => {
-    const commits: ObjectId[] = [];
-    let base: ObjectId | undefined = tip;
-    while (base !== undefined && unclaimed.delete(base)) {
-      commits.push(base);
-      base = commitLinks(repo.objects, base).parents[0];
-    }
-    return { commits: commits.reverse(), base };
-  }).filter(({ commits }) => commits.length > 0);
+/** The parents of each commit in a range. */
+type Graph = ReadonlyMap<ObjectId, readonly ObjectId[]>;
+
+/**
+ * Lists a range depth first, each commit after its parents. First parents are visited last, so that
+ * a merge tends to follow its first parent directly and needs no `reset`.
+ */
+function replayOrder(graph: Graph, tip: ObjectId | undefined): Set<ObjectId> {
+  const listed = new Set<ObjectId>();
+  const path = tip === undefined ? [] : [tip];
+
+  while (path.length > 0) {
+    const [first, ...merged] = graph.get(path.at(-1)!)!;
+    const next = [...merged, first].find((id) =>
+      id !== undefined && graph.has(id) && !listed.has(id)
+    );
+    if (next === undefined) listed.add(path.pop()!);
+    else path.push(next);
+  }
+  return listed;
+}
+
+/** Starts a new run wherever a commit does not build on the one before it. */
+function splitAtJumps(graph: Graph, order: Iterable<ObjectId>): Run[] {
+  const runs: Run[] = [];
+  for (const id of order) {
+    const [base] = graph.get(id)!;
+    const current = runs.at(-1)?.commits;
+    if (current !== undefined && current.at(-1) === base) current.push(id);
+    else runs.push({ base, commits: [id] });
+  }
+  return runs;
 }
 
 /**
@@ -95,41 +111,43 @@ export function arrangeBranches(
   moving: Moving,
 ): Step[] {
   const { objects } = context.repo;
-  const inRange = new Set(range);
+  const subject = (id: ObjectId) => subjectOf(readCommit(objects, id).message);
+  const graph: Graph = new Map(range.map((id) => [id, commitLinks(objects, id).parents]));
+  const runs = splitAtJumps(graph, replayOrder(graph, range.at(-1)));
+
+  // Merged commits are named first, because the name of a branch says more than "branch-point".
   const labels = new Labels(context, moving.bases);
-
-  // Every commit that a later step refers to needs a label: the merged tips and the runs' bases.
-  const tips: ObjectId[] = [];
-  const stepOf = new Map<ObjectId, Step>();
-  for (const step of steps) {
-    const names = commitLinks(objects, step.id!).parents.slice(1).map((parent) => {
-      if (!inRange.has(parent)) return labels.get(parent) ?? context.abbrev(parent);
-      tips.push(parent);
-      return labels.assign(parent, mergedBranchName(step.text));
-    });
-    const text = names.length === 0 ? step.text : `${names.join(" ")} # ${step.text}`;
-    stepOf.set(step.id!, { ...step, text });
+  for (const [id, [, ...merged]] of graph) {
+    for (const parent of merged) {
+      if (graph.has(parent)) labels.assign(parent, mergedBranchName(subject(id)));
+    }
   }
-  const runs = cutIntoRuns(context, range, [...tips, ...range.slice(-1)]);
   for (const { base } of runs) {
-    if (base !== undefined && inRange.has(base)) labels.assign(base, "branch-point");
+    if (base !== undefined && graph.has(base)) labels.assign(base, "branch-point");
   }
 
-  const resetTarget = (base: ObjectId | undefined): ByteString => {
+  const nameOf = (id: ObjectId) => labels.get(id) ?? context.abbrev(id);
+  const startOf = (base: ObjectId | undefined): ByteString => {
     if (base === undefined) return moving.roots ? "onto" : "[new root]";
-    const name = labels.get(base) ?? (moving.cousins ? "onto" : context.abbrev(base));
-    return name === "onto" ? name : `${name} # ${subjectOf(readCommit(objects, base).message)}`;
+    const moves = moving.bases.includes(base) || (moving.cousins && !graph.has(base));
+    return moves ? "onto" : `${nameOf(base)} # ${subject(base)}`;
   };
 
+  const stepOf = new Map(steps.map((step) => [step.id, step]));
   const todo: Step[] = [{ verb: "label", text: "onto" }];
-  for (const { commits, base } of runs) {
+  for (const { base, commits } of runs) {
     const branch = labels.get(commits.at(-1)!);
     const heading = branch === undefined ? "" : `# Branch ${branch}\n`;
-    todo.push({ verb: "reset", text: resetTarget(base), heading });
+    todo.push({ verb: "reset", text: startOf(base), heading });
 
     for (const id of commits) {
-      const [step, label] = [stepOf.get(id), labels.get(id)];
-      if (step !== undefined) todo.push(step);
+      const step = stepOf.get(id);
+      if (step?.verb === "merge") {
+        const merged = graph.get(id)!.slice(1).map(nameOf);
+        todo.push({ ...step, text: `${merged.join(" ")} # ${step.text}` });
+      } else if (step !== undefined) todo.push(step);
+
+      const label = labels.get(id);
       if (label !== undefined) todo.push({ verb: "label", text: label });
     }
   }
