@@ -98,15 +98,16 @@ const CHUNK_SIZE = 65536;
 const NOTHING = new Uint8Array(0);
 /** How long the search goes on before it lets others work (milliseconds). */
 const SLICE_MS = 20;
-
-const SMALLEST_DELTA_TARGET = 50;
 /** New deltas that are kept until they are written (bytes). */
 const WAITING_LIMIT = 256 * 1024 * 1024;
 const DEFAULT_WINDOW_BYTES = 256 * 1024 * 1024;
 const NO_BASE = -1;
 const EXTERNAL_BASE = -2;
 
-/** A delta is worth reading through its base if it has at most this share of the object's size. */
+/**
+ * The most that a delta may cost, as a share of the object's size. Measured on 3,719 versions of
+ * trees and files of Flask: 0.4 gives 504 kB, 0.6 gives 495 kB, and 0.8 gives 504 kB.
+ */
 const MAX_DELTA_SHARE = 0.6;
 
 /** Numbers paths so that files of one name are neighbours, wherever they were moved to. */
@@ -407,99 +408,108 @@ class FoundDeltas {
   }
 }
 
-/** An object in the window. Its content is read, and indexed, when it is first needed. */
-interface WindowSlot {
+/** An object in the search. Its content is read, and indexed, only when a comparison needs it. */
+class Version {
   readonly number: number;
-  data?: Uint8Array | undefined;
-  index?: DeltaIndex;
-}
-
-/** The recent objects of the search, which serve as bases for the next. */
-class DeltaWindow {
   readonly #store: ObjectStore;
-  readonly #plan: PackPlan;
-  readonly #options: PackWriterOptions;
-  /** The most recently useful first. */
-  #slots: WindowSlot[] = [];
+  readonly #id: ObjectId;
+  #data: Uint8Array | undefined;
+  #index: DeltaIndex | undefined;
 
-  constructor(store: ObjectStore, plan: PackPlan, options: PackWriterOptions) {
+  constructor(store: ObjectStore, plan: PackPlan, number: number) {
+    this.number = number;
     this.#store = store;
-    this.#plan = plan;
-    this.#options = options;
+    this.#id = plan.ids[number]!;
   }
 
-  /** Puts objects at the front, and drops from the back what exceeds the limits. */
-  promote(...slots: WindowSlot[]): void {
-    const { window = 10, windowMemory } = this.#options;
-    const ordered = [...slots, ...this.#slots.filter((slot) => !slots.includes(slot))];
-
-    let bytesLeft = windowMemory || DEFAULT_WINDOW_BYTES;
-    this.#slots = ordered.filter((slot, rank) => {
-      // Its index takes about as much again.
-      bytesLeft -= 2 * this.#plan.sizes[slot.number]!;
-      return rank === 0 || (rank < window && bytesLeft >= 0);
-    });
+  get data(): Uint8Array {
+    this.#data ??= this.#store.read(this.#id)?.data;
+    if (this.#data !== undefined) return this.#data;
+    throw new GitError("not_found", `Cannot pack ${this.#id}: the object is missing or damaged`);
   }
 
-  /** Finds the cheapest delta to `target`. */
-  bestDelta(target: WindowSlot): { base: WindowSlot; delta: Uint8Array } | undefined {
-    const { sizes, depths, heights } = this.#plan;
-    const size = sizes[target.number]!;
-    const levels = (this.#options.depth ?? 50) - heights[target.number]!;
-    if (levels <= 0) return undefined;
-
-    let best: { base: WindowSlot; delta: Uint8Array } | undefined;
-    let bestCost = size * MAX_DELTA_SHARE - this.#store.algorithm.rawSize;
-    for (const base of this.#slots) {
-      if (!this.#isWorthTrying(base.number, target.number)) continue;
-
-      // A deep base uses up the chain, after which some object has to be stored whole. So the
-      // cost of a delta is its size, over the share of the chain that is left.
-      const shareLeft = 1 - depths[base.number]! / levels;
-      const maxSize = Math.ceil(bestCost * shareLeft) - 1;
-      if (shareLeft <= 0 || maxSize <= Math.max(0, size - sizes[base.number]!)) continue;
-
-      base.index ??= new DeltaIndex(this.#read(base));
-      const delta = base.index.make(this.#read(target), maxSize);
-      if (delta === undefined) continue;
-      best = { base, delta };
-      bestCost = delta.length / shareLeft;
-    }
-    return best;
+  get index(): DeltaIndex {
+    return this.#index ??= new DeltaIndex(this.data);
   }
 
-  #isWorthTrying(base: number, target: number): boolean {
-    const { types, packs, isStoredWhole, count } = this.#plan;
-    if (types[base] !== types[target]) return false;
-
-    // Whoever wrote a pack has already found no base in it for an object that it has whole.
-    return this.#options.reuseDeltas === false || isStoredWhole[target] === 0 || base >= count ||
-      packs[base] !== packs[target];
-  }
-
-  #read(slot: WindowSlot): Uint8Array {
-    const id = this.#plan.ids[slot.number]!;
-    slot.data ??= this.#store.read(id)?.data;
-    if (slot.data === undefined) throw new GitError("not_found", `unable to read ${id}`);
-    return slot.data;
+  /** The memory that it holds. An index is about as large as the content. */
+  get heldBytes(): number {
+    return (this.#data?.length ?? 0) * (this.#index === undefined ? 1 : 2);
   }
 }
 
 /**
- * Returns the objects that take part in the search, so that likely bases come shortly before their
- * targets. Larger versions go first, since a delta that only removes is the smallest.
+ * Lines the objects up for the search: one queue for each type, in which the versions of a path
+ * are neighbours. The receiver's versions lead, since they can only be bases. Then the larger
+ * ones come first, since a delta that only removes is the smallest.
  */
-function searchOrder(store: ObjectStore, plan: PackPlan, options: PackWriterOptions): number[] {
-  const { types, names, sizes, count } = plan;
-  const largest = options.bigFileThreshold ?? bigFileThreshold(store);
-  const numbers = [...sizes.keys()].filter((i) =>
-    plan.isCopiedDelta[i] === 0 && sizes[i]! >= SMALLEST_DELTA_TARGET && sizes[i]! <= largest
-  );
+function searchQueues(plan: PackPlan, largestBytes: number, trustsPacks: boolean): number[][] {
+  const { names, sizes, types, count } = plan;
+  const families = new Map<number, number[]>();
+  for (let number = 0; number < plan.total; number++) {
+    if (plan.isCopiedDelta[number] || sizes[number]! > largestBytes) continue;
+    const key = types[number]! * plan.total + names[number]!;
+    if (families.has(key)) families.get(key)!.push(number);
+    else families.set(key, [number]);
+  }
 
-  const isSent = (i: number): number => i < count ? 1 : 0;
-  return numbers.sort((a, b) =>
-    types[a]! - types[b]! || names[a]! - names[b]! || isSent(a) - isSent(b) || sizes[b]! - sizes[a]!
-  );
+  const queues = new Map<number, number[][]>();
+  for (const [, family] of [...families].sort(([a], [b]) => a - b)) {
+    // Whoever wrote a pack has compared these already, and left them whole.
+    const first = family[0]!;
+    const isSettled = (number: number) =>
+      number < count && plan.isStoredWhole[number] && plan.packs[number] === plan.packs[first];
+    if (trustsPacks && family.every(isSettled)) continue;
+
+    family.sort((a, b) => Number(a < count) - Number(b < count) || sizes[b]! - sizes[a]!);
+    if (!queues.has(types[first]!)) queues.set(types[first]!, []);
+    queues.get(types[first]!)!.push(family);
+  }
+  return [...queues.values()].map((queue) => queue.flat());
+}
+
+/**
+ * Returns the cheapest delta from one of `bases` to `target`, if any beats the whole object. A
+ * delta costs its length and a toll for the depth of its base. The toll reaches the whole budget
+ * at `maxDepth`, so a chain ends with a whole object before it clogs the window with deep bases.
+ * In the measurement of `MAX_DELTA_SHARE`, no toll gives 1,183 kB and a linear one 507 kB.
+ */
+function cheapestDelta(
+  plan: PackPlan,
+  target: Version,
+  bases: readonly Version[],
+  maxDepth: number,
+): { base: number; delta: Uint8Array } | undefined {
+  const size = plan.sizes[target.number]!;
+  // The copied deltas that build on the target move down with it.
+  const deepestBase = maxDepth - plan.heights[target.number]! - 1;
+  const budget = size * MAX_DELTA_SHARE;
+  let best: { base: number; delta: Uint8Array } | undefined;
+  let lowestCost = budget;
+
+  for (const base of bases) {
+    const depth = plan.depths[base.number]!;
+    const toll = budget * (depth / maxDepth) ** 2;
+    const longest = Math.ceil(lowestCost - toll) - 1;
+    const growth = size - plan.sizes[base.number]!;
+    if (depth > deepestBase || longest <= Math.max(0, growth)) continue;
+
+    const delta = base.index.make(target.data, longest);
+    if (delta === undefined) continue;
+    best = { base: base.number, delta };
+    lowestCost = delta.length + toll;
+  }
+  return best;
+}
+
+/** Drops the oldest versions that exceed the limits of a window. The newest always stays. */
+function trimWindow(window: Version[], places: number, memoryBytes: number): void {
+  let held = 0;
+  const excess = window.findIndex((version, place) => {
+    held += version.heldBytes;
+    return place >= places || (place > 0 && held > memoryBytes);
+  });
+  if (excess >= 0) window.length = excess;
 }
 
 /** Looks for deltas; yields now and then so that others can work. */
@@ -509,33 +519,39 @@ function* findDeltas(
   found: FoundDeltas,
   options: PackWriterOptions,
 ): Generator<Uint8Array, void> {
-  const maxDepth = options.depth ?? 50;
-  if (options.window === 0 || maxDepth === 0) return;
-  const order = searchOrder(store, plan, options);
-  const window = new DeltaWindow(store, plan, options);
+  const { window: places = 10, depth: maxDepth = 50, compression = -1 } = options;
+  if (places <= 0 || maxDepth <= 0) return;
+  const largestBytes = options.bigFileThreshold ?? bigFileThreshold(store);
+  const queues = searchQueues(plan, largestBytes, options.reuseDeltas !== false);
+  const total = queues.flat().filter((number) => number < plan.count).length;
+  let done = 0;
+  let pause = systemClock.monotonic() + SLICE_MS;
 
-  let pause = 0;
-  for (const [done, number] of order.entries()) {
-    if (systemClock.monotonic() > pause) {
+  for (const queue of queues) {
+    // A base always comes earlier in its queue, so its depth is final and no cycle can form.
+    const window: Version[] = [];
+    for (const number of queue) {
       options.signal?.throwIfAborted();
-      options.progress?.(done, order.length, "compress");
-      if (done > 0) yield NOTHING;
-      pause = systemClock.monotonic() + SLICE_MS;
-    }
+      const version = new Version(store, plan, number);
+      if (number < plan.count) {
+        const best = cheapestDelta(plan, version, window, maxDepth);
+        if (best !== undefined) {
+          plan.bases[number] = best.base;
+          plan.depths[number] = plan.depths[best.base]! + 1;
+          found.add(number, best.delta, compression);
+        }
+        options.progress?.(++done, total, "compress");
+      }
 
-    const target = { number };
-    const best = number < plan.count ? window.bestDelta(target) : undefined;
-    if (best === undefined) {
-      window.promote(target);
-      continue;
-    }
+      if (plan.depths[number]! < maxDepth) window.unshift(version);
+      trimWindow(window, places, options.windowMemory || DEFAULT_WINDOW_BYTES);
 
-    plan.bases[number] = best.base.number;
-    plan.depths[number] = plan.depths[best.base.number]! + 1;
-    found.add(number, best.delta, options.compression ?? -1);
-    if (plan.depths[number]! < maxDepth) window.promote(target, best.base);
+      if (systemClock.monotonic() > pause) {
+        yield NOTHING;
+        pause = systemClock.monotonic() + SLICE_MS;
+      }
+    }
   }
-  if (order.length > 0) options.progress?.(order.length, order.length, "compress");
 }
 
 /** Everything that is written goes through here: chunks, offset, checksum. */
