@@ -102,6 +102,7 @@ export function run(cli: Cli, args: ByteString[]): number | Promise<number> {
     CAT_FILE_USAGE,
   );
   const { mode, batch } = formOf(o);
+  const conversion = CONVERSIONS.includes(mode ?? "");
   if (batch !== undefined) {
     return batchObjects(cli, o.optional(batch), batch, {
       all: o.flag("batch-all-objects"),
@@ -114,7 +115,6 @@ export function run(cli: Cli, args: ByteString[]): number | Promise<number> {
 
   const name = o.rest.at(-1)!;
   const want = o.rest.at(-2);
-  const conversion = CONVERSIONS.includes(mode ?? "");
   const { repo } = cli;
   const { objects } = repo;
   const unknown = o.flag("allow-unknown-type");
