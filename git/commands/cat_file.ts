@@ -198,7 +198,7 @@ async function copyOut(cli: Cli, stream: ObjectStream): Promise<number> {
 type Converter = (path: ByteString, id: ObjectId, data: Uint8Array) => Uint8Array;
 
 /** What `--filters` or `--textconv` does to a file's content. */
-function converter(cli: Cli, mode: "filters" | "textconv"): Converter {
+function converter(cli: Cli, mode: string | undefined): Converter {
   if (mode === "filters") return (path, _id, data) => smudgeContent(cli.repo, path, data);
 
   const driverOf = diffDrivers(cli, { external: false });
