@@ -4,21 +4,18 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import { removeFile } from "../_files.ts";
-import { editConfig, renameSection, updateConfigFile } from "../config.ts";
-import { isAncestor } from "../merge_base.ts";
 import { PosixRegex } from "../posix_regex.ts";
 import { isRefName } from "../refs/ref_name.ts";
-import type { RefUpdate } from "../refs/ref_store.ts";
-import { isLeftOut, mapRef, matchPattern, type Refspec, unmapRef } from "../refspec.ts";
-import { FetchSession, type RemoteRef } from "../transport/fetch_pack.ts";
+import { prettyRef } from "../refspec.ts";
 import { readRemote, type Remote, remoteNames } from "../transport/remote.ts";
-import { connect, protocolVersion } from "../verbs/_connect.ts";
-import { staleRefs } from "../verbs/fetching/_ref_changes.ts";
 import { die, Exit, withExitCode } from "../verbs/context.ts";
 import type { Cli } from "./_cli.ts";
-import { parseOptions, usageError } from "./_options.ts";
+import { type Options, parseOptions, usageError } from "./_options.ts";
 import { run as fetchCommand } from "./fetch.ts";
+import { appending, applyEdits } from "./remote/_edits.ts";
+import { erasing, footprintOf, renaming } from "./remote/_footprint.ts";
+import { describeRemote } from "./remote/_report.ts";
+import { surveyRemote } from "./remote/_survey.ts";
 
 const USAGE = "git remote [-v]\n" +
   "       git remote add [options] NAME URL\n" +
@@ -29,770 +26,289 @@ const USAGE = "git remote [-v]\n" +
   "       git remote set-branches [--add] NAME BRANCH...\n" +
   "       git remote update [--prune] [NAME...]";
 
-interface RemoteState {
-  remote: Remote;
-  refs: readonly RemoteRef[];
-  heads: ByteString[];
-  tracked: ByteString[];
-  fresh: ByteString[];
-  skipped: ByteString[];
-  stale: { name: ByteString; ref: ByteString }[];
+interface Subcommand {
+  /** In the notation of `parseOptions()`. */
+  options: string;
+  /** The fewest and the most operands. */
+  operands: readonly [number, number];
+  /** Fails by throwing. `verbose` is the option before the subcommand's name. */
+  run(cli: Cli, options: Options, verbose: boolean): void | Promise<void>;
 }
 
-class RemoteCommand {
-  readonly cli: Cli;
-  readonly file: ByteString;
+/** The directions in which each form of `--mirror` mirrors. */
+const MIRROR_MODES = new Map<ByteString | boolean, { fetch: boolean; push: boolean }>([
+  [false, { fetch: false, push: false }],
+  [true, { fetch: true, push: true }],
+  ["fetch", { fetch: true, push: false }],
+  ["push", { fetch: false, push: true }],
+]);
 
-  constructor(cli: Cli) {
-    this.cli = cli;
-    this.file = `${cli.repo.paths.commonDir}/config`;
+function failure(code: number, text: ByteString): Exit {
+  return new Exit(code, `error: ${text}\n`);
+}
+
+function known(cli: Cli, name: ByteString): Remote {
+  const remote = readRemote(cli.repo, name);
+  if (!remote.configured) throw failure(2, `There is no remote '${name}'`);
+  return remote;
+}
+
+function requireFreeName(cli: Cli, name: ByteString): void {
+  if (!isRefName(`refs/remotes/${name}/HEAD`)) {
+    die(`'${name}' is not allowed as the name of a remote`);
   }
-
-  put(key: ByteString, value: ByteString | undefined, add = false): void {
-    updateConfigFile(
-      this.file,
-      (text) =>
-        editConfig(text, `file ${this.file}`, key, value, add ? { add } : { all: true }).text,
-    );
-  }
-
-  known(name: ByteString): Remote {
-    const remote = readRemote(this.cli.repo, name);
-    if (!remote.configured) throw new Exit(2, `error: There is no remote '${name}'\n`);
-    return remote;
-  }
-
-  /** The same, in the words of the commands that change addresses. */
-  knownForUrl(name: ByteString): Remote {
-    const remote = readRemote(this.cli.repo, name);
-    if (!remote.configured) throw new Exit(2, `error: There is no remote '${name}'\n`);
-    return remote;
-  }
-
-  list(verbose: boolean): number {
-    const { cli } = this;
-    for (const name of remoteNames(cli.repo)) {
-      if (!verbose) {
-        cli.out(`${name}\n`);
-        continue;
-      }
-      const remote = readRemote(cli.repo, name);
-      const filter = remote.promisor && remote.filter !== undefined ? ` [${remote.filter}]` : "";
-      cli.out(`${name}\t${remote.urls[0] ?? ""} (fetch)${filter}\n`);
-      for (const url of remote.pushUrls) cli.out(`${name}\t${url} (push)\n`);
-    }
-    return 0;
-  }
-
-  async add(args: ByteString[]): Promise<number> {
-    const { cli } = this;
-    const o = parseOptions(cli, args, "f,fetch tags t,track* m,master= mirror?", USAGE);
-    const [name, url] = o.rest;
-    if (name === undefined || url === undefined || o.rest.length !== 2) {
-      throw usageError("", USAGE);
-    }
-    const word = o.text("mirror");
-    const mirrored = o.given("mirror") && !o.negated("mirror");
-    if (word !== undefined && word !== "fetch" && word !== "push") {
-      throw new Exit(129, `error: --mirror takes fetch or push, not '${word}'\n`);
-    }
-    if (mirrored && word === undefined) {
-      cli.warn(
-        "A plain --mirror overwrites refs in both directions; choose --mirror=fetch or " +
-          "--mirror=push",
-      );
-    }
-    const mirrorFetch = mirrored && word !== "push", mirrorPush = mirrored && word !== "fetch";
-    if (mirrored && o.text("master") !== undefined) {
-      die("Cannot combine -m with --mirror");
-    }
-    if (mirrored && !mirrorFetch && o.list("track").length > 0) {
-      die("Cannot combine -t with a mirror for pushing");
-    }
-    if (readRemote(cli.repo, name).configured) {
-      throw new Exit(3, `error: The remote '${name}' already exists\n`);
-    }
-    if (!isRefName(`refs/remotes/${name}/test`)) {
-      die(`'${name}' is not allowed as the name of a remote`);
-    }
-    this.put(`remote.${name}.url`, url);
-    if (!mirrored || mirrorFetch) {
-      const branches = o.list("track").length > 0 ? o.list("track") : ["*"];
-      for (const branch of branches) {
-        this.put(
-          `remote.${name}.fetch`,
-          mirrorFetch
-            ? (branch === "*" ? "+refs/*:refs/*" : `+refs/${branch}:refs/${branch}`)
-            : `+refs/heads/${branch}:refs/remotes/${name}/${branch}`,
-          true,
-        );
-      }
-    }
-    if (mirrorPush) this.put(`remote.${name}.mirror`, "true");
-    if (o.negated("tags")) this.put(`remote.${name}.tagOpt`, "--no-tags");
-    else if (o.flag("tags")) this.put(`remote.${name}.tagOpt`, "--tags");
-    if (o.flag("fetch")) {
-      cli.reopen();
-      cli.out(`Updating ${name}\n`);
-      cli.flush();
-      if (await fetchCommand(cli, [name]) !== 0) {
-        cli.err(`error: Cannot fetch from ${name}\n`);
-        return 1;
-      }
-    }
-    const master = o.text("master");
-    if (master !== undefined) {
-      cli.repo.refs.setSymbolic(
-        `refs/remotes/${name}/HEAD`,
-        `refs/remotes/${name}/${master}`,
-        "remote add",
-      );
-    }
-    return 0;
-  }
-
-  remove(args: ByteString[]): number {
-    const { cli } = this;
-    if (args.length !== 1) throw usageError("", USAGE);
-    const name = args[0]!;
-    const remote = this.known(name);
-    const { repo } = cli;
-    for (const branch of repo.config.subsections("branch")) {
-      if (repo.config.entry(`branch.${branch}.remote`)?.value === name) {
-        this.put(`branch.${branch}.remote`, undefined);
-        this.put(`branch.${branch}.merge`, undefined);
-      }
-      if (repo.config.entry(`branch.${branch}.pushremote`)?.value === name) {
-        this.put(`branch.${branch}.pushremote`, undefined);
-      }
-    }
-    const others = remoteNames(repo).filter((other) => other !== name).map((other) =>
-      readRemote(repo, other)
-    );
-    const updates: RefUpdate[] = [];
-    const left: ByteString[] = [];
-    for (const ref of repo.refs.list()) {
-      const own = remote.fetch.some((refspec) => unmapRef(refspec, ref.name) !== undefined) ||
-        ref.name === `refs/remotes/${name}/HEAD`;
-      if (!own) continue;
-      // Another remote that writes the same ref keeps it.
-      if (
-        others.some((other) => other.fetch.some((one) => unmapRef(one, ref.name) !== undefined))
-      ) {
-        continue;
-      }
-      if (!ref.name.startsWith("refs/remotes/")) {
-        if (ref.name.startsWith("refs/heads/")) left.push(ref.name.slice(11));
-        continue;
-      }
-      updates.push({
-        name: ref.name,
-        newId: repo.algorithm.zero,
-        noDeref: true,
-        message: "remote: remove",
-      });
-    }
-    // A symbolic ref goes before what it names.
-    updates.sort((a, b) => Number(b.name.endsWith("/HEAD")) - Number(a.name.endsWith("/HEAD")));
-    for (const update of updates) repo.refs.update(update);
-    if (left.length > 0) {
-      cli.err(
-        left.length === 1
-          ? "Keeping a branch that is not below refs/remotes/. This deletes it:\n"
-          : "Keeping the branches that are not below refs/remotes/. This deletes them:\n",
-      );
-      for (const branch of left) cli.err(`  git branch -d ${branch}\n`);
-    }
-    updateConfigFile(
-      this.file,
-      (text) => renameSection(text, `file ${this.file}`, `remote.${name}`, undefined),
-    );
-    removeFile(`${repo.paths.commonDir}/remotes/${name}`);
-    removeFile(`${repo.paths.commonDir}/branches/${name}`);
-    if (repo.config.get("remote.pushdefault") === name) this.put("remote.pushdefault", undefined);
-    return 0;
-  }
-
-  rename(args: ByteString[]): number {
-    const { cli } = this;
-    const { repo } = cli;
-    const o = parseOptions(cli, args, "progress", USAGE);
-    const [from, to] = o.rest;
-    if (from === undefined || to === undefined || o.rest.length !== 2) throw usageError("", USAGE);
-    const remote = this.known(from);
-    const raw = repo.config.all(`remote.${from}.fetch`);
-    if (readRemote(repo, to).configured && from !== to) {
-      throw new Exit(3, `error: The remote '${to}' already exists\n`);
-    }
-    if (!isRefName(`refs/remotes/${to}/test`)) {
-      die(`'${to}' is not allowed as the name of a remote`);
-    }
-    const old = raw.length === 0 && remote.urls.length > 0 &&
-      !repo.config.subsections("remote").includes(from);
-    if (old) {
-      this.put(`remote.${to}.url`, remote.urls[0]);
-      for (const one of remote.push) {
-        this.put(`remote.${to}.push`, `${one.source}:${one.destination ?? ""}`, true);
-      }
-      for (const one of remote.fetch) {
-        this.put(`remote.${to}.fetch`, `${one.source}:${one.destination ?? ""}`, true);
-      }
-      removeFile(`${repo.paths.commonDir}/remotes/${from}`);
-      removeFile(`${repo.paths.commonDir}/branches/${from}`);
-      return 0;
-    }
-    updateConfigFile(
-      this.file,
-      (text) => renameSection(text, `file ${this.file}`, `remote.${from}`, `remote.${to}`),
-    );
-    let changed = false;
-    if (raw.length > 0) {
-      this.put(`remote.${to}.fetch`, undefined);
-      for (const spec of raw) {
-        const context = `:refs/remotes/${from}/`;
-        const at = spec.indexOf(context);
-        if (at < 0) {
-          cli.warn(
-            `Keeping this custom refspec, which you may have to adapt:\n\t${spec}`,
-          );
-        } else changed = true;
-        this.put(
-          `remote.${to}.fetch`,
-          at < 0
-            ? spec
-            : `${spec.slice(0, at)}:refs/remotes/${to}/${spec.slice(at + context.length)}`,
-          true,
-        );
-      }
-    }
-    for (const branch of repo.config.subsections("branch")) {
-      for (const key of ["remote", "pushRemote"]) {
-        if (repo.config.entry(`branch.${branch}.${key.toLowerCase()}`)?.value === from) {
-          this.put(`branch.${branch}.${key}`, to);
-        }
-      }
-    }
-    if (repo.config.get("remote.pushdefault") === from) this.put("remote.pushDefault", to);
-    if (!changed) return 0;
-    const prefix = `refs/remotes/${from}/`;
-    const refs = repo.refs.list(prefix);
-    const links = refs.filter((ref) => ref.symbolic !== undefined);
-    const targets = links.map((ref) => {
-      const value = repo.refs.read(ref.name);
-      return { name: ref.name, target: value?.kind === "symbolic" ? value.target : "" };
-    });
-    for (const link of links) {
-      repo.refs.update({ name: link.name, newId: repo.algorithm.zero, noDeref: true });
-    }
-    for (const ref of refs) {
-      if (ref.symbolic !== undefined) continue;
-      const target = `refs/remotes/${to}/${ref.name.slice(prefix.length)}`;
-      renameRef(cli, ref.name, ref.id, target);
-    }
-    for (const { name, target } of targets) {
-      const renamed = `refs/remotes/${to}/${name.slice(prefix.length)}`;
-      const goal = target.startsWith(prefix)
-        ? `refs/remotes/${to}/${target.slice(prefix.length)}`
-        : target;
-      repo.refs.setSymbolic(renamed, goal, `remote: renamed ${name} to ${renamed}`);
-    }
-    return 0;
-  }
-
-  setBranches(args: ByteString[]): number {
-    const o = parseOptions(this.cli, args, "add", USAGE);
-    const [name, ...branches] = o.rest;
-    if (name === undefined) throw usageError("error: Name a remote", USAGE);
-    const remote = this.knownForUrl(name);
-    if (!o.flag("add")) this.put(`remote.${name}.fetch`, undefined);
-    for (const branch of branches) {
-      this.put(
-        `remote.${name}.fetch`,
-        remote.mirror
-          ? `+refs/${branch}:refs/${branch}`
-          : `+refs/heads/${branch}:refs/remotes/${name}/${branch}`,
-        true,
-      );
-    }
-    return 0;
-  }
-
-  getUrl(args: ByteString[]): number {
-    const { cli } = this;
-    const o = parseOptions(cli, args, "push all", USAGE);
-    if (o.rest.length !== 1) throw usageError("", USAGE);
-    const remote = this.knownForUrl(o.rest[0]!);
-    const urls = o.flag("push") ? remote.pushUrls : remote.urls;
-    for (const url of o.flag("all") ? urls : urls.slice(0, 1)) cli.out(`${url}\n`);
-    return 0;
-  }
-
-  setUrl(args: ByteString[]): number {
-    const { cli } = this;
-    const o = parseOptions(cli, args, "push add delete", USAGE);
-    if (o.flag("add") && o.flag("delete")) die("Cannot combine --add with --delete");
-    const [name, url, oldText] = o.rest;
-    const changes = o.flag("add") || o.flag("delete");
-    if (
-      name === undefined || url === undefined || o.rest.length > 3 ||
-      (changes && oldText !== undefined)
-    ) throw usageError("", USAGE);
-    this.knownForUrl(name);
-    const key = `remote.${name}.${o.flag("push") ? "pushurl" : "url"}`;
-    const old = o.flag("delete") ? url : oldText;
-    if (o.flag("add")) {
-      this.put(key, url, true);
-      return 0;
-    }
-    if (old === undefined) {
-      const all = cli.config.all(key);
-      if (all.length > 1) {
-        cli.warn(`The key ${key} is set more than once`);
-        die(`Cannot replace ${key} by '${url}'; name the URL to replace`);
-      }
-      this.put(key, url);
-      return 0;
-    }
-    let pattern: PosixRegex;
-    try {
-      pattern = new PosixRegex(old, { extended: true });
-    } catch {
-      die(`'${old}' is not a regular expression`);
-    }
-    const urls = cli.config.all(key);
-    const matches = urls.filter((one) => pattern.test(one));
-    if (!o.flag("delete") && matches.length === 0) die(`No URL of the remote matches '${old}'`);
-    if (o.flag("delete") && matches.length === urls.length && !o.flag("push")) {
-      die("Cannot delete every URL: the remote needs one to fetch from");
-    }
-    if (!o.flag("delete") && matches.length > 1) {
-      cli.warn(`The key ${key} is set more than once`);
-      die(`Cannot replace ${key} by '${url}'; name the URL to replace`);
-    }
-    const edit = { all: true, matches: (one: ByteString) => pattern.test(one) };
-    const value = o.flag("delete") ? undefined : url;
-    updateConfigFile(
-      this.file,
-      (text) => editConfig(text, `file ${this.file}`, key, value, edit).text,
-    );
-    return 0;
-  }
-
-  async query(name: ByteString, ask: boolean): Promise<RemoteState> {
-    const { cli } = this;
-    const { repo } = cli;
-    const remote = readRemote(repo, name);
-    const state: RemoteState = {
-      remote,
-      refs: [],
-      heads: [],
-      tracked: [],
-      fresh: [],
-      skipped: [],
-      stale: [],
-    };
-    const short = (ref: ByteString): ByteString => ref.replace(/^refs\/heads\//, "");
-    if (!ask) {
-      for (const ref of repo.refs.list()) {
-        if (ref.symbolic !== undefined) continue;
-        for (const refspec of remote.fetch) {
-          const source = unmapRef(refspec, ref.name);
-          if (source === undefined) continue;
-          state.tracked.push(short(source));
-          break;
-        }
-      }
-      return state;
-    }
-    const transport = connect(cli, remote.urls[0] ?? name, { program: remote.uploadPack });
-    try {
-      const session = await FetchSession.open(transport, { version: protocolVersion(cli) });
-      state.refs = (await session.listRefs()).filter((ref) => ref.id !== undefined);
-      await session.close();
-    } catch (error) {
-      await transport.close();
-      throw error;
-    }
-    const present = new Set<ByteString>();
-    for (const ref of state.refs) {
-      for (const refspec of remote.fetch) {
-        const mapped = mapRef(refspec, ref.name);
-        if (refspec.negative) continue;
-        const fits = refspec.pattern
-          ? matchPattern(refspec.source, ref.name) !== undefined
-          : refspec.source === ref.name || `refs/heads/${refspec.source}` === ref.name;
-        if (!fits || isLeftOut(remote.fetch, ref.name)) {
-          if (fits && ref.name.startsWith("refs/heads/")) state.skipped.push(short(ref.name));
-          continue;
-        }
-        present.add(ref.name);
-        if (mapped === undefined || !repo.refs.exists(mapped)) {
-          if (mapped !== undefined) state.fresh.push(short(ref.name));
-        } else state.tracked.push(short(ref.name));
-        break;
-      }
-    }
-    for (const ref of staleRefs(cli, remote.fetch, present)) {
-      const source = remote.fetch.map((one: Refspec) => unmapRef(one, ref)).find((one) =>
-        one !== undefined
-      );
-      state.stale.push({ name: short(source ?? ref), ref });
-    }
-    const head = state.refs.find((ref) => ref.name === "HEAD");
-    if (head?.symbolic !== undefined) state.heads = [short(head.symbolic)];
-    else if (head !== undefined) {
-      state.heads = state.refs.filter((ref) =>
-        ref.name.startsWith("refs/heads/") && ref.id === head.id
-      ).map((ref) => short(ref.name));
-    }
-    return state;
-  }
-
-  async setHead(args: ByteString[]): Promise<number> {
-    const { cli } = this;
-    const { refs, algorithm } = cli.repo;
-    const o = parseOptions(cli, args, "a,auto d,delete", USAGE);
-    const [name, branch] = o.rest;
-    const auto = o.flag("auto"), remove = o.flag("delete");
-    if (name === undefined) throw usageError("", USAGE);
-    const ref = `refs/remotes/${name}/HEAD`;
-    let target: ByteString | undefined;
-    if (!auto && !remove && o.rest.length === 2) target = branch;
-    else if (auto && !remove && o.rest.length === 1) {
-      const state = await this.query(name, true);
-      if (state.heads.length === 0) {
-        return cli.error("Cannot tell which branch is the remote's default; name it");
-      }
-      if (state.heads.length > 1) {
-        cli.err(
-          "error: Several branches could be the remote's default. Run one of these:\n" +
-            `${state.heads.map((head) => `  git remote set-head ${name} ${head}\n`).join("")}`,
-        );
-        return 1;
-      }
-      target = state.heads[0];
-    } else if (remove && !auto && o.rest.length === 1) {
-      refs.update({ name: ref, newId: algorithm.zero, noDeref: true });
-      return 0;
-    } else throw usageError("", USAGE);
-    const full = `refs/remotes/${name}/${target}`;
-    if (!refs.exists(full)) return cli.error(`There is no ref '${full}'; fetch it first`);
-    refs.setSymbolic(ref, full, "remote set-head");
-    if (auto) cli.out(`${name}/HEAD set to ${target}\n`);
-    return 0;
-  }
-
-  async prune(args: ByteString[]): Promise<number> {
-    const { cli } = this;
-    const { repo } = cli;
-    const o = parseOptions(cli, args, "n,dry-run", USAGE);
-    if (o.rest.length === 0) throw usageError("", USAGE);
-    for (const name of o.rest) {
-      const state = await this.query(name, true);
-      if (state.stale.length === 0) continue;
-      cli.out(`Pruning ${name}\nURL: ${state.remote.urls[0] ?? "(no URL)"}\n`);
-      const gone = new Set(state.stale.map((one) => one.ref));
-      if (!o.flag("dry-run")) {
-        repo.refs.transaction(
-          [...gone].sort().map((ref) => ({
-            name: ref,
-            newId: repo.algorithm.zero,
-            noDeref: true,
-            message: "remote: prune",
-          })),
-        );
-      }
-      for (const { ref } of state.stale) {
-        cli.out(
-          ` * [${o.flag("dry-run") ? "would prune" : "pruned"}] ${
-            ref.replace(/^refs\/remotes\//, "")
-          }\n`,
-        );
-      }
-      for (const name of danglingLinks(cli, gone)) {
-        cli.out(` ${name} ${o.flag("dry-run") ? "will become" : "has become"} dangling!\n`);
-      }
-    }
-    return 0;
-  }
-
-  async update(args: ByteString[], verbose: boolean): Promise<number> {
-    const { cli } = this;
-    const o = parseOptions(cli, args, "p,prune v,verbose", USAGE);
-    const options = [
-      ...(o.given("prune") ? [o.flag("prune") ? "--prune" : "--no-prune"] : []),
-      ...(verbose || o.flag("verbose") ? ["-v"] : []),
-    ];
-    const names = o.rest.length > 0 ? o.rest : ["default"];
-    const isAll = names.at(-1) === "default" && cli.config.all("remotes.default").length === 0;
-    try {
-      return await fetchCommand(cli, [
-        ...options,
-        "--multiple",
-        ...(isAll ? ["--all"] : names),
-      ]);
-    } catch (error) {
-      throw withExitCode(error, 1);
-    }
-  }
-
-  async show(args: ByteString[], verbose: boolean): Promise<number> {
-    const { cli } = this;
-    const o = parseOptions(cli, args, "n", USAGE);
-    if (o.rest.length === 0) return this.list(verbose);
-    const ask = !o.flag("n");
-    for (const name of o.rest) {
-      const state = await this.query(name, ask);
-      const { remote } = state;
-      cli.out(`* remote ${name}\n  Fetch URL: ${remote.urls[0] ?? "(no URL)"}\n`);
-      for (const url of remote.pushUrls.length > 0 ? remote.pushUrls : ["(no URL)"]) {
-        cli.out(`  Push  URL: ${url}\n`);
-      }
-      if (!ask) cli.out("  HEAD branch: (not queried)\n");
-      else if (state.heads.length === 0) cli.out("  HEAD branch: (unknown)\n");
-      else if (state.heads.length === 1) cli.out(`  HEAD branch: ${state.heads[0]}\n`);
-      else {
-        cli.out(
-          "  HEAD branch: one of these\n" +
-            state.heads.map((head) => `    ${head}\n`).join(""),
-        );
-      }
-      const stale = state.stale.map((one) => one.name);
-      const all = [...new Set([...state.fresh, ...state.skipped, ...state.tracked, ...stale])]
-        .sort();
-      if (all.length > 0) {
-        cli.out(
-          `  Remote branch${all.length === 1 ? "" : "es"}:${
-            ask ? "" : " (the remote was not asked)"
-          }\n`,
-        );
-      }
-      const wide = Math.max(0, ...all.map((branch) => branch.length));
-      for (const branch of all) {
-        if (!ask) {
-          cli.out(`    ${branch}\n`);
-          continue;
-        }
-        const word = state.fresh.includes(branch)
-          ? ` new (not yet fetched into remotes/${remote.name})`
-          : state.tracked.includes(branch)
-          ? " tracked"
-          : state.skipped.includes(branch)
-          ? " skipped"
-          : " stale (gone from the remote)";
-        cli.out(`    ${branch.padEnd(wide)}${word}\n`);
-      }
-      this.#showPull(name);
-      if (remote.mirror) cli.out("  A push mirrors all refs.\n");
-      this.#showPush(state, ask);
-    }
-    return 0;
-  }
-
-  #showPull(name: ByteString): void {
-    const { cli } = this;
-    const { config } = cli.repo;
-    const rows = config.subsections("branch").filter((branch) =>
-      config.entry(`branch.${branch}.remote`)?.value === name &&
-      config.all(`branch.${branch}.merge`).length > 0
-    ).sort().map((branch) => {
-      const value = config.entry(`branch.${branch}.rebase`);
-      const word = value === undefined ? "false" : (value.value ?? "true").toLowerCase();
-      return {
-        branch,
-        merges: config.all(`branch.${branch}.merge`).map((merge) =>
-          merge.replace(/^refs\/heads\//, "")
-        ),
-        rebase: /^(?:false|no|off|0)$/.test(word) ? "" : word,
-      };
-    });
-    if (rows.length === 0) return;
-    cli.out(
-      rows.length === 1
-        ? "  The branch that pulls from here:\n"
-        : "  The branches that pull from here:\n",
-    );
-    const wide = Math.max(...rows.map((row) => row.branch.length));
-    const anyRebase = rows.some((row) => row.rebase !== "");
-    for (const { branch, merges, rebase } of rows) {
-      if (rebase !== "") {
-        if (merges.length > 1) {
-          cli.err(`error: The branch ${branch} is set to rebase, but has several upstreams\n`);
-          continue;
-        }
-        const how = /^(?:i|interactive)$/.test(rebase)
-          ? "rebases interactively onto remote"
-          : /^(?:m|merges)$/.test(rebase)
-          ? "rebases interactively (with merges) onto remote"
-          : "rebases onto remote";
-        cli.out(`    ${branch.padEnd(wide)} ${how} ${merges[0]}\n`);
-        continue;
-      }
-      cli.out(
-        `    ${branch.padEnd(wide)} ${anyRebase ? " " : ""}merges with remote ${merges[0]}\n`,
-      );
-      for (const merge of merges.slice(1)) {
-        cli.out(`${" ".repeat(wide + 4 + (anyRebase ? 1 : 0))}    and with remote ${merge}\n`);
-      }
-    }
-  }
-
-  #showPush(state: RemoteState, ask: boolean): void {
-    const { cli } = this;
-    const { repo } = cli;
-    const { remote } = state;
-    if (remote.mirror) return;
-    interface Row {
-      source: ByteString;
-      target: ByteString;
-      forced: boolean;
-      status: string | undefined;
-    }
-    const rows: Row[] = [];
-    const short = (ref: ByteString): ByteString => ref.replace(/^refs\/heads\//, "");
-    if (!ask) {
-      if (remote.push.length === 0) {
-        rows.push({ source: "(matching)", target: "(matching)", forced: false, status: undefined });
-      }
-      for (const one of remote.push) {
-        const source = one.matching ? "(matching)" : one.source === "" ? "(delete)" : one.source;
-        rows.push({
-          source,
-          target: one.destination ?? source,
-          forced: one.force,
-          status: undefined,
-        });
-      }
-    } else {
-      const there = new Map(state.refs.map((ref) => [ref.name, ref.id!]));
-      const push = (from: ByteString | undefined, to: ByteString, forced: boolean): void => {
-        const oldId = there.get(to);
-        const newId = from === undefined ? undefined : repo.refs.id(from);
-        const status = from === undefined
-          ? "delete"
-          : oldId === newId
-          ? "up to date"
-          : oldId === undefined
-          ? "create"
-          : repo.objects.has(oldId) && newId !== undefined &&
-              isAncestor(repo.objects, oldId, newId)
-          ? "fast-forwardable"
-          : "local out of date";
-        rows.push({
-          source: from === undefined ? "(none)" : short(from),
-          target: short(to),
-          forced,
-          status,
-        });
-      };
-      const matching = remote.push.length === 0 || remote.push.some((one) => one.matching);
-      for (const ref of repo.refs.list("refs/heads/")) {
-        let done = false;
-        for (const refspec of remote.push) {
-          if (refspec.matching) continue;
-          const plain = refspec.pattern ? refspec : {
-            ...refspec,
-            source: refspec.source.startsWith("refs/")
-              ? refspec.source
-              : `refs/heads/${refspec.source}`,
-            destination: refspec.destination ?? `refs/heads/${refspec.source}`,
-          };
-          const to = mapRef(plain, ref.name);
-          if (to === undefined) continue;
-          push(ref.name, to.startsWith("refs/") ? to : `refs/heads/${to}`, refspec.force);
-          done = true;
-        }
-        if (!done && matching && there.has(ref.name)) push(ref.name, ref.name, false);
-      }
-      for (const refspec of remote.push) {
-        if (refspec.source === "" && !refspec.matching && refspec.destination !== undefined) {
-          push(undefined, refspec.destination, refspec.force);
-        }
-      }
-    }
-    if (rows.length === 0) return;
-    rows.sort((a, b) =>
-      a.source !== b.source
-        ? (a.source < b.source ? -1 : 1)
-        : a.target < b.target
-        ? -1
-        : a.target > b.target
-        ? 1
-        : 0
-    );
-    cli.out(
-      `  A push sends the ref${rows.length === 1 ? "" : "s"} ` +
-        `below${ask ? "" : " (the remote was not asked)"}:\n`,
-    );
-    const wide = Math.max(...rows.map((row) => row.source.length));
-    const wider = Math.max(...rows.map((row) => row.target.length));
-    for (const { source, target, forced, status } of rows) {
-      const verb = forced ? "forces to" : "pushes to";
-      cli.out(
-        status === undefined
-          ? `    ${source.padEnd(wide)} ${verb} ${target}\n`
-          : `    ${source.padEnd(wide)} ${verb} ${target.padEnd(wider)} (${status})\n`,
-      );
-    }
+  if (readRemote(cli.repo, name).configured) {
+    throw failure(3, `The remote '${name}' already exists`);
   }
 }
 
-function renameRef(cli: Cli, from: ByteString, id: ByteString, to: ByteString): void {
-  const { refs, algorithm } = cli.repo;
-  const history = refs.readLog(from);
-  refs.update({ name: from, newId: algorithm.zero, noDeref: true });
-  refs.update({ name: to, newId: id, noDeref: true, skipReflog: true });
-  if (history === undefined) return;
-  refs.createLog(to);
-  refs.writeLog(to, history);
-  refs.appendLog(to, id, id, `remote: renamed ${from} to ${to}`, true);
+function trackingRefspecs(name: ByteString, branches: ByteString[], isMirror: boolean) {
+  return branches.map((branch) =>
+    isMirror
+      ? `+refs/${branch}:refs/${branch}`
+      : `+refs/heads/${branch}:refs/remotes/${name}/${branch}`
+  );
 }
 
-function danglingLinks(cli: Cli, gone: ReadonlySet<ByteString>): ByteString[] {
-  const { refs } = cli.repo;
-  return refs.list().map((ref) => ref.name).filter((name) => {
-    const value = refs.read(name);
-    return value?.kind === "symbolic" && gone.has(value.target);
+function headLink(name: ByteString, branch: ByteString, message: ByteString) {
+  return { name: `refs/remotes/${name}/HEAD`, target: `refs/remotes/${name}/${branch}`, message };
+}
+
+/** Runs `git fetch`. Any failure of it has the exit code 1. */
+async function fetchWith(cli: Cli, args: ByteString[]): Promise<void> {
+  const code = await fetchCommand(cli, args).catch((error) => {
+    throw withExitCode(error, 1);
   });
+  if (code !== 0) throw new Exit(1);
 }
+
+function list(cli: Cli, verbose: boolean): void {
+  for (const name of remoteNames(cli.repo)) {
+    if (!verbose) {
+      cli.out(`${name}\n`);
+      continue;
+    }
+    const remote = readRemote(cli.repo, name);
+    const filter = remote.promisor && remote.filter !== undefined ? ` [${remote.filter}]` : "";
+    cli.out(`${name}\t${remote.urls[0] ?? ""} (fetch)${filter}\n`);
+    for (const url of remote.pushUrls) cli.out(`${name}\t${url} (push)\n`);
+  }
+}
+
+/** The variables of a new remote's section, with their values. */
+function newSection(cli: Cli, o: Options): Record<string, ByteString[]> {
+  const [name, url] = o.rest as [ByteString, ByteString];
+  const mode = o.optional("mirror") ?? false;
+  const mirror = MIRROR_MODES.get(mode);
+  if (mirror === undefined) throw failure(129, `--mirror takes fetch or push, not '${mode}'`);
+  if (mode === true) {
+    cli.warn(
+      "A plain --mirror overwrites refs in both directions; choose --mirror=fetch or --mirror=push",
+    );
+  }
+
+  const tracked = o.list("track");
+  const fetches = mirror.fetch || !mirror.push;
+  if (!fetches && tracked.length > 0) die("Cannot combine -t with a mirror for pushing");
+  if (mode !== false && o.text("master") !== undefined) die("Cannot combine -m with --mirror");
+
+  return {
+    url: [url],
+    fetch: fetches
+      ? trackingRefspecs(name, tracked.length > 0 ? tracked : ["*"], mirror.fetch)
+      : [],
+    mirror: mirror.push ? ["true"] : [],
+    tagOpt: o.toggle("tags") === undefined ? [] : [o.flag("tags") ? "--tags" : "--no-tags"],
+  };
+}
+
+async function add(cli: Cli, o: Options): Promise<void> {
+  const name = o.rest[0]!;
+  const settings = Object.entries(newSection(cli, o))
+    .flatMap(([variable, values]) => appending(`remote.${name}.${variable}`, values));
+  requireFreeName(cli, name);
+  applyEdits(cli, { settings });
+
+  if (o.flag("fetch")) {
+    cli.out(`Updating ${name}\n`);
+    await fetchWith(cli, [name]);
+  }
+  const branch = o.text("master");
+  if (branch !== undefined) applyEdits(cli, { links: [headLink(name, branch, "remote add")] });
+}
+
+function remove(cli: Cli, { rest: [name] }: Options): void {
+  applyEdits(cli, erasing(cli, footprintOf(cli, known(cli, name!))));
+}
+
+function rename(cli: Cli, { rest: [from, to] }: Options): void {
+  const footprint = footprintOf(cli, known(cli, from!));
+  // Renaming a remote to its own name is the documented way to convert a legacy file.
+  const isConversion = from === to && footprint.legacyFiles.length > 0;
+  if (!isConversion) requireFreeName(cli, to!);
+  applyEdits(cli, renaming(cli, footprint, to!));
+}
+
+function setBranches(cli: Cli, o: Options): void {
+  const { name, mirror } = known(cli, o.rest[0]!);
+  const key = `remote.${name}.fetch`;
+  const added = appending(key, trackingRefspecs(name, o.rest.slice(1), mirror));
+  applyEdits(cli, { settings: o.flag("add") ? added : [{ key }, ...added] });
+}
+
+function getUrl(cli: Cli, o: Options): void {
+  const remote = known(cli, o.rest[0]!);
+  const urls = o.flag("push") ? remote.pushUrls : remote.urls;
+  for (const url of o.flag("all") ? urls : urls.slice(0, 1)) cli.out(`${url}\n`);
+}
+
+/** The URLs that a regular expression matches. Fails if there is none. */
+function selectUrls(urls: ByteString[], pattern: ByteString): ByteString[] {
+  let expression: PosixRegex;
+  try {
+    expression = new PosixRegex(pattern, { extended: true });
+  } catch {
+    die(`'${pattern}' is not a regular expression`);
+  }
+  const selected = urls.filter((url) => expression.test(url));
+  return selected.length > 0 ? selected : die(`No URL of the remote matches '${pattern}'`);
+}
+
+function setUrl(cli: Cli, o: Options): void {
+  const [name, operand, pattern] = o.rest as [ByteString, ByteString, ByteString?];
+  const modes = ["add", "delete"].filter((mode) => o.flag(mode));
+  if (modes.length > 1) die("Cannot combine --add with --delete");
+  if (modes.length > 0 && pattern !== undefined) throw usageError("", USAGE);
+  const key = `remote.${known(cli, name).name}.${o.flag("push") ? "pushurl" : "url"}`;
+  const urls = cli.config.all(key);
+
+  switch (modes[0]) {
+    case "add":
+      return applyEdits(cli, { settings: [{ key, append: operand }] });
+    case "delete": {
+      const unwanted = selectUrls(urls, operand);
+      if (unwanted.length === urls.length && !o.flag("push")) {
+        die("Cannot delete every URL: the remote needs one to fetch from");
+      }
+      return applyEdits(cli, { settings: unwanted.map((only) => ({ key, only })) });
+    }
+    default: {
+      const [only, ...others] = pattern === undefined ? urls : selectUrls(urls, pattern);
+      if (others.length > 0) die(`Cannot replace ${key} by '${operand}'; name the URL to replace`);
+      const edit = only === undefined ? { key, append: operand } : { key, only, to: operand };
+      return applyEdits(cli, { settings: [edit] });
+    }
+  }
+}
+
+async function askDefaultBranch(cli: Cli, name: ByteString): Promise<ByteString> {
+  const { defaults } = await surveyRemote(cli, readRemote(cli.repo, name));
+  if (defaults.length === 1) return defaults[0]!;
+
+  const commands = defaults.map((branch) => `\n  git remote set-head ${name} ${branch}`);
+  throw failure(
+    1,
+    commands.length === 0
+      ? "Cannot tell which branch is the remote's default; name it"
+      : `Several branches could be the remote's default. Run one of these:${commands.join("")}`,
+  );
+}
+
+async function setHead(cli: Cli, o: Options): Promise<void> {
+  const [name, given] = o.rest as [ByteString, ByteString?];
+  const choices = [given !== undefined, o.flag("auto"), o.flag("delete")];
+  if (choices.filter(Boolean).length !== 1) throw usageError("", USAGE);
+  if (o.flag("delete")) {
+    return applyEdits(cli, { deletions: [{ name: `refs/remotes/${name}/HEAD` }] });
+  }
+
+  const branch = given ?? await askDefaultBranch(cli, name);
+  const link = headLink(name, branch, "remote set-head");
+  if (!isRefName(link.target) || !cli.repo.refs.exists(link.target)) {
+    throw failure(1, `There is no ref '${link.target}'; fetch it first`);
+  }
+  applyEdits(cli, { links: [link] });
+  if (given === undefined) cli.out(`${name}/HEAD set to ${branch}\n`);
+}
+
+async function show(cli: Cli, o: Options, verbose: boolean): Promise<void> {
+  if (o.rest.length === 0) return list(cli, verbose);
+  for (const name of o.rest) {
+    const remote = readRemote(cli.repo, name);
+    const survey = o.flag("n") ? undefined : await surveyRemote(cli, remote);
+    cli.out(describeRemote(cli, remote, survey));
+  }
+}
+
+async function prune(cli: Cli, o: Options): Promise<void> {
+  const isDryRun = o.flag("dry-run");
+  const [label, tense] = isDryRun ? ["would prune", "will become"] : ["pruned", "has become"];
+  for (const name of o.rest) {
+    const remote = readRemote(cli.repo, name);
+    const { stale } = await surveyRemote(cli, remote);
+    if (stale.length === 0) continue;
+
+    const orphans = cli.repo.refs.list().filter((ref) =>
+      ref.symbolic && stale.includes(ref.symbolic)
+    );
+    const report = [
+      `Pruning ${name}`,
+      `URL: ${remote.urls[0] ?? "(no URL)"}`,
+      ...stale.map((ref) => ` * [${label}] ${prettyRef(ref)}`),
+      ...orphans.map((ref) => ` ${ref.name} ${tense} dangling!`),
+    ];
+    const deletions = stale.map((ref) => ({ name: ref, message: "remote: prune" }));
+    if (!isDryRun) applyEdits(cli, { deletions });
+    cli.out(`${report.join("\n")}\n`);
+  }
+}
+
+function update(cli: Cli, o: Options, verbose: boolean): Promise<void> {
+  // The group "default" stands for all remotes until the user defines it.
+  const groups = (o.rest.length > 0 ? o.rest : ["default"])
+    .map((group) => group === "default" && !cli.config.has("remotes.default") ? "--all" : group);
+
+  // Reflogs record these arguments.
+  const pruning = o.toggle("prune") === undefined
+    ? []
+    : [o.flag("prune") ? "--prune" : "--no-prune"];
+  const verbosity = verbose || o.flag("verbose") ? ["-v"] : [];
+  return fetchWith(cli, [...pruning, ...verbosity, "--multiple", ...groups]);
+}
+
+const SUBCOMMANDS = new Map<ByteString, Subcommand>([
+  ["add", { options: "f,fetch tags t,track* m,master= mirror?", operands: [2, 2], run: add }],
+  ["get-url", { options: "push all", operands: [1, 1], run: getUrl }],
+  ["prune", { options: "n,dry-run", operands: [1, Infinity], run: prune }],
+  ["remove", { options: "", operands: [1, 1], run: remove }],
+  ["rename", { options: "progress", operands: [2, 2], run: rename }],
+  ["set-branches", { options: "add", operands: [1, Infinity], run: setBranches }],
+  ["set-head", { options: "a,auto d,delete", operands: [1, 2], run: setHead }],
+  ["set-url", { options: "push add delete", operands: [2, 3], run: setUrl }],
+  ["show", { options: "n", operands: [0, Infinity], run: show }],
+  ["update", { options: "p,prune v,verbose", operands: [0, Infinity], run: update }],
+]);
 
 /** `git remote` */
 export async function run(cli: Cli, args: ByteString[]): Promise<number> {
-  const command = new RemoteCommand(cli);
   const verbose = args[0] === "-v" || args[0] === "--verbose";
   if (args[0] === "-h") {
     cli.out(`usage: ${USAGE}\n`);
     throw new Exit(129);
   }
-  const [word, ...rest] = verbose ? args.slice(1) : args;
-  switch (word) {
-    case undefined:
-      return command.list(verbose);
-    case "add":
-      return await command.add(rest);
-    case "rename":
-      return command.rename(rest);
-    case "rm":
-    case "remove":
-      return command.remove(rest);
-    case "set-head":
-      return await command.setHead(rest);
-    case "set-branches":
-      return command.setBranches(rest);
-    case "get-url":
-      return command.getUrl(rest);
-    case "set-url":
-      return command.setUrl(rest);
-    case "show":
-      return await command.show(rest, verbose);
-    case "prune":
-      return await command.prune(rest);
-    case "update":
-      return await command.update(rest, verbose);
-    default:
-      if (word.startsWith("-")) {
-        throw usageError(`error: Unknown option --${word.replace(/^-+/, "")}`, USAGE);
-      }
-      throw new Exit(129, `error: There is no subcommand '${word}'\nusage: ${USAGE}\n`);
+
+  const [word = "show", ...rest] = verbose ? args.slice(1) : args;
+  if (word.startsWith("-")) {
+    throw usageError(`error: Unknown option --${word.replace(/^-+/, "")}`, USAGE);
   }
+  const subcommand = SUBCOMMANDS.get(word === "rm" ? "remove" : word);
+  if (subcommand === undefined) {
+    throw failure(129, `There is no subcommand '${word}'\nusage: ${USAGE}`);
+  }
+
+  const options = parseOptions(cli, rest, subcommand.options, USAGE);
+  const [fewest, most] = subcommand.operands;
+  if (options.rest.length < fewest || options.rest.length > most) throw usageError("", USAGE);
+  await subcommand.run(cli, options, verbose);
+  return 0;
 }
