@@ -7,7 +7,10 @@ import { utf8 } from "../data/values.ts";
 import type { Config } from "../_config.ts";
 import type { Stats } from "../_stats.ts";
 
-/** An event is counted in an equal one among this many newest, if that is at most this old. */
+/**
+ * An event is counted in an equal one among this many newest, if that is at most this old. Both
+ * numbers are Redis', since they decide the counts that ACL LOG shows.
+ */
 const GROUP_ENTRIES = 10;
 const GROUP_MS = 60_000;
 /** Bytes that are kept of a text that a client has chosen. */

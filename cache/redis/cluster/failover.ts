@@ -6,6 +6,8 @@ import type { ClusterContext } from "./context.ts";
 import type { ClusterNode } from "./node.ts";
 import type { Header } from "./packet.ts";
 
+// These delays are those of the Redis cluster specification, "Replica election and promotion".
+
 /** The time for the news of a failure to reach the voters; up to as much again is added at random. */
 const SPREAD_MS = 500;
 /** The head start of a replica over the next in rank. */

@@ -171,29 +171,19 @@ export const MAX_RANDOM = 2 ** 27;
 
 /** `count` distinct positions, or `-count` that may repeat, of `size`. */
 export function randomPositions(size: number, count: number): number[] {
-  const positions: number[] = [];
-  if (count < 0) {
-    for (let i = 0; i < -count; i++) positions.push(Math.floor(Math.random() * size));
-    return positions;
-  }
-  if (count >= size) {
-    for (let i = 0; i < size; i++) positions.push(i);
-    return positions;
-  }
-  if (count * 3 > size) {
-    for (let i = 0; i < size; i++) positions.push(i);
-    for (let i = 0; i < count; i++) {
-      const other = i + Math.floor(Math.random() * (size - i));
-      const held = positions[i]!;
-      positions[i] = positions[other]!;
-      positions[other] = held;
-    }
-    positions.length = count;
-    return positions;
-  }
-  const chosen = new Set<number>();
-  while (chosen.size < count) chosen.add(Math.floor(Math.random() * size));
-  return [...chosen];
+  const below = (limit: number) => Math.floor(Math.random() * limit);
+  if (count < 0) return Array.from({ length: -count }, () => below(size));
+  if (count >= size) return Array.from({ length: size }, (_, position) => position);
+
+  // The first steps of a Fisher-Yates shuffle. Only the displaced positions are stored, so the cost
+  // depends on the count and not on the size.
+  const displaced = new Map<number, number>();
+  return Array.from({ length: count }, (_, step) => {
+    const slot = step + below(size - step);
+    const drawn = displaced.get(slot) ?? slot;
+    displaced.set(slot, displaced.get(step) ?? step);
+    return drawn;
+  });
 }
 
 function hscan(client: Caller, args: string[]): void {

@@ -384,7 +384,10 @@ function hasTombstones({ entries, maxDeletedId }: StreamValue, from: bigint): bo
   return entries.size > 0 && maxDeletedId > 0n && maxDeletedId >= from;
 }
 
-/** The number of entries that a group has yet to be given, if the counters can tell it. */
+/**
+ * The number of entries that a group has yet to be given, if the counters can tell it. The rule is
+ * Redis': see "Consumer group lag" in its page on XINFO GROUPS.
+ */
 function lagOf({ engine }: Caller, stream: StreamValue, group: Group): number | undefined {
   const { added, entries } = stream;
 

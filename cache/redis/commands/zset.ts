@@ -280,72 +280,96 @@ function rangeFinder(
   return (zset) => spanByLex(zset, min, max);
 }
 
-/** ZRANGE and its relatives; `storeTo` writes the result instead of replying it. */
-function zrangeGeneric(
+/** The clauses of a command of the ZRANGE family. */
+interface RangeQuery {
+  by?: "rank" | "score" | "lex";
+  reverse?: boolean;
+  withScores?: boolean;
+  /** A negative count means all. */
+  limit?: { offset: number; count: number };
+}
+
+/** The keywords that take no value, and the clause that each stands for. */
+const RANGE_KEYWORDS = new Map<string, RangeQuery>([
+  ["byscore", { by: "score" }],
+  ["bylex", { by: "lex" }],
+  ["rev", { reverse: true }],
+  ["withscores", { withScores: true }],
+]);
+
+const LIMIT_WITH_RANKS = new CommandError(
+  "ERR syntax error, LIMIT is only supported in combination with either BYSCORE or BYLEX",
+);
+const SCORES_WITH_LEX = new CommandError(
+  "ERR syntax error, WITHSCORES not supported in combination with BYLEX",
+);
+
+/** Adds the clauses in `words` to those that the command's name implies, which cannot be restated. */
+function readRangeQuery(words: string[], implied: RangeQuery): RangeQuery {
+  const query = { ...implied };
+  for (let at = 0; at < words.length; at++) {
+    const word = words[at]!.toLowerCase();
+    if (word === "limit" && at + 2 < words.length) {
+      query.limit = { offset: integer(words[at + 1]!), count: integer(words[at + 2]!) };
+      at += 2;
+      continue;
+    }
+
+    const clause = RANGE_KEYWORDS.get(word);
+    const settled = clause?.withScores ? implied : query;
+    if (!clause || Object.keys(clause).some((field) => field in settled)) throw SYNTAX_ERROR;
+    Object.assign(query, clause);
+  }
+  return query;
+}
+
+/** The members and scores that a query selects, in the order of the reply. */
+function selectRange(
   client: Caller,
-  args: string[],
-  at: number,
-  preset: { by: "rank" | "score" | "lex"; reverse: boolean } | undefined,
-  storeTo: string | undefined,
-): void {
-  const { db } = client;
-  const key = args[at]!;
-  let by = preset?.by ?? "rank";
-  let reverse = preset?.reverse ?? false;
-  let withScores = false;
-  let offset = 0;
-  let limit = -1;
-  let limited = false;
-  for (let i = at + 3; i < args.length; i++) {
-    const option = args[i]!.toLowerCase();
-    if (option === "withscores" && storeTo === undefined) withScores = true;
-    else if (option === "limit" && i + 2 < args.length) {
-      offset = integer(args[i + 1]!);
-      limit = integer(args[i + 2]!);
-      limited = true;
-      i += 2;
-    } else if (preset === undefined && option === "byscore") by = "score";
-    else if (preset === undefined && option === "bylex") by = "lex";
-    else if (preset === undefined && option === "rev") reverse = true;
-    else throw SYNTAX_ERROR;
-  }
-  if (limited && limit !== -1 && by === "rank") {
-    throw new CommandError(
-      "ERR syntax error, LIMIT is only supported in combination with either BYSCORE or BYLEX",
-    );
-  }
-  if (withScores && by === "lex") {
-    throw new CommandError("ERR syntax error, WITHSCORES not supported in combination with BYLEX");
-  }
-  const [low, high] = reverse && by !== "rank"
-    ? [args[at + 2]!, args[at + 1]!]
-    : [args[at + 1]!, args[at + 2]!];
-  const find = rangeFinder(by, low, high);
-  const zset = db.readZSet(key);
+  [key, start, stop]: string[],
+  { by = "rank", reverse = false, withScores, limit }: RangeQuery,
+): { members: string[]; scores: number[] } {
+  const isRanked = by === "rank";
+  if (isRanked && limit !== undefined && limit.count !== -1) throw LIMIT_WITH_RANKS;
+  if (by === "lex" && withScores) throw SCORES_WITH_LEX;
+
+  // Ranks count in the direction of the reply. Other bounds find ascending ranks, to be mirrored.
+  const isMirrored = reverse && !isRanked;
+  const find = isMirrored ? rangeFinder(by, stop!, start!) : rangeFinder(by, start!, stop!);
+  const { offset, count } = limit !== undefined && !isRanked ? limit : { offset: 0, count: -1 };
+  const zset = client.db.readZSet(key!);
   const members: string[] = [];
   const scores: number[] = [];
-  if (zset !== undefined && offset >= 0) {
-    const span = find(zset);
-    let first = span.first;
-    let last = span.last;
-    if (by !== "rank" && reverse) {
-      first = zset.size - 1 - span.last;
-      last = zset.size - 1 - span.first;
-    }
-    first += offset;
-    if (limit >= 0) last = Math.min(last, first + limit - 1);
-    zset.order.forRange(first, last, reverse, (member, score) => {
-      members.push(member);
-      scores.push(score);
-    });
+  if (zset === undefined || offset < 0) return { members, scores };
+
+  const span = find(zset);
+  const first = (isMirrored ? zset.size - 1 - span.last : span.first) + offset;
+  const length = Math.min(span.last - span.first + 1 - offset, count < 0 ? Infinity : count);
+  if (length <= 0) return { members, scores };
+
+  zset.order.forRange(first, first + length - 1, reverse, (member, score) => {
+    members.push(member);
+    scores.push(score);
+  });
+  return { members, scores };
+}
+
+/** ZRANGE, and the older commands whose names imply some of its clauses. */
+function zrange(client: Caller, args: string[], implied: RangeQuery): void {
+  const query = readRangeQuery(args.slice(4), implied);
+  const { members, scores } = selectRange(client, args.slice(1, 4), query);
+  replyPairs(client, members, scores, query.withScores ?? false);
+}
+
+function zrangestore(client: Caller, args: string[]): void {
+  const query = readRangeQuery(args.slice(5), { withScores: false });
+  const { members, scores } = selectRange(client, args.slice(2, 5), query);
+
+  const result = new ZSetValue();
+  for (const [index, member] of members.entries()) {
+    setScore(client, result, result.find(member), member, scores[index]!);
   }
-  if (storeTo !== undefined) {
-    const result = new ZSetValue(members.length);
-    members.forEach((member, i) => result.set(member, scores[i]!));
-    storeResult(client, storeTo, result, "zrangestore");
-    return;
-  }
-  replyPairs(client, members, scores, withScores);
+  storeResult(client, args[1]!, result, "zrangestore");
 }
 
 function replyPairs(
@@ -666,7 +690,7 @@ export const ZSET_COMMANDS: readonly CommandRow[] = [
     -4,
     "r",
     ONE_KEY,
-    (c, a) => zrangeGeneric(c, a, 1, undefined, undefined),
+    (c, a) => zrange(c, a, {}),
     "Members by rank, score or name",
   ],
   [
@@ -674,7 +698,7 @@ export const ZSET_COMMANDS: readonly CommandRow[] = [
     -5,
     "wm",
     TWO_KEYS,
-    (c, a) => zrangeGeneric(c, a, 2, undefined, a[1]!),
+    zrangestore,
     "Stores members by rank, score or name",
   ],
   [
@@ -682,7 +706,7 @@ export const ZSET_COMMANDS: readonly CommandRow[] = [
     -4,
     "r",
     ONE_KEY,
-    (c, a) => zrangeGeneric(c, a, 1, { by: "rank", reverse: true }, undefined),
+    (c, a) => zrange(c, a, { by: "rank", reverse: true }),
     "Members by rank, downward",
   ],
   [
@@ -690,7 +714,7 @@ export const ZSET_COMMANDS: readonly CommandRow[] = [
     -4,
     "r",
     ONE_KEY,
-    (c, a) => zrangeGeneric(c, a, 1, { by: "score", reverse: false }, undefined),
+    (c, a) => zrange(c, a, { by: "score", reverse: false }),
     "Members by score",
   ],
   [
@@ -698,7 +722,7 @@ export const ZSET_COMMANDS: readonly CommandRow[] = [
     -4,
     "r",
     ONE_KEY,
-    (c, a) => zrangeGeneric(c, a, 1, { by: "score", reverse: true }, undefined),
+    (c, a) => zrange(c, a, { by: "score", reverse: true }),
     "Members by score, downward",
   ],
   [
@@ -706,7 +730,7 @@ export const ZSET_COMMANDS: readonly CommandRow[] = [
     -4,
     "r",
     ONE_KEY,
-    (c, a) => zrangeGeneric(c, a, 1, { by: "lex", reverse: false }, undefined),
+    (c, a) => zrange(c, a, { by: "lex", reverse: false }),
     "Members by name",
   ],
   [
@@ -714,7 +738,7 @@ export const ZSET_COMMANDS: readonly CommandRow[] = [
     -4,
     "r",
     ONE_KEY,
-    (c, a) => zrangeGeneric(c, a, 1, { by: "lex", reverse: true }, undefined),
+    (c, a) => zrange(c, a, { by: "lex", reverse: true }),
     "Members by name, downward",
   ],
   ["zcount", 4, "rF", ONE_KEY, (c, a) => zcount(c, a, "score"), "Number of members by score"],

@@ -1,21 +1,12 @@
 /** Libraries of functions: loaded once, called by name, kept in snapshots and the append-only file. */
-import {
-  LuaError,
-  type LuaFunction,
-  LuaLimitError,
-  LuaTable,
-  raiseLuaError,
-} from "../../../parser/lua/mod.ts";
+import { LuaError, type LuaFunction, LuaLimitError, LuaTable } from "../../../parser/lua/mod.ts";
 import { globMatch } from "../_glob.ts";
 import { tableOf } from "./lua_client.ts";
-import { FLAG_NAMES, flagsOf, type ScriptFlags } from "./script_flags.ts";
+import { readMetadata, readRegistration, refuse } from "./function_declarations.ts";
+import { flagsOf, type ScriptFlags } from "./script_flags.ts";
 import { protect, Scripting, type ScriptingHost } from "./scripting.ts";
 import { CommandError } from "../data/values.ts";
 
-/** Names of libraries and functions. */
-const NAME = /^[A-Za-z0-9_]+$/;
-const BAD_NAME =
-  "Library names can only contain letters, numbers, or underscores(_) and must be at least one character long";
 /** How long a library may take to load. */
 const LOAD_MS = 500;
 
@@ -34,10 +25,6 @@ export interface Library {
   name: string;
   source: string;
   functions: Map<string, RedisFunction>;
-}
-
-function refuse(text: string): never {
-  raiseLuaError(tableOf("err", `ERR ${text}`));
 }
 
 /** The libraries of a server. */
@@ -150,7 +137,7 @@ export class Functions {
       throw new CommandError(
         error.code === "syntax"
           ? `ERR Error compiling function: ${text}`
-          : `ERR Error registering functions: ${text}`,
+          : `ERR Error registering functions: ERR ${text}`,
       );
     } finally {
       this.#loading = undefined;
@@ -175,21 +162,15 @@ export class Functions {
   }
 
   /** `redis.register_function`, by the name under which it was called. */
-  #register(args: unknown[], api: string): unknown {
-    const library = this.#loading;
-    if (args.length < 1 || args.length > 2) {
-      refuse(`wrong number of arguments to ${api}`);
-    }
-    if (library === undefined) {
-      refuse(`${api} can only be called on FUNCTION LOAD command`);
-    }
-    const given = args.length === 1 ? namedArguments(args[0], api) : plainArguments(args, api);
-    const { name, main, description, flagNames } = given;
-    if (!NAME.test(name)) refuse(BAD_NAME);
-    if (library.functions.has(name)) refuse("Function already exists in the library");
-    const flags = flagsOf(flagNames);
-    library.functions.set(name, { name, description, flagNames, flags, main, library });
-    return [];
+  #register(args: unknown[], api: string): undefined {
+    const library = this.#loading ?? refuse(`${api} can only be called on FUNCTION LOAD command`);
+    const declared = readRegistration(args, api);
+    if (library.functions.has(declared.name)) refuse("Function already exists in the library");
+    library.functions.set(declared.name, {
+      ...declared,
+      flags: flagsOf(declared.flagNames),
+      library,
+    });
   }
 
   /** Removes a library; false when there is none. */
@@ -228,94 +209,4 @@ export class Functions {
       );
     }
   }
-}
-
-interface Registration {
-  name: string;
-  main: LuaFunction;
-  description: string | undefined;
-  flagNames: string[];
-}
-
-function plainArguments([name, main]: unknown[], api: string): Registration {
-  if (typeof name !== "string") {
-    refuse(`first argument to ${api} must be a string`);
-  }
-  if (typeof main !== "function") {
-    refuse(`second argument to ${api} must be a function`);
-  }
-  return { name, main: main as LuaFunction, description: undefined, flagNames: [] };
-}
-
-function namedArguments(table: unknown, api: string): Registration {
-  if (!(table instanceof LuaTable)) {
-    refuse(
-      `calling ${api} with a single argument is only applicable to Lua table (representing named arguments).`,
-    );
-  }
-  let name: string | undefined;
-  let main: LuaFunction | undefined;
-  let description: string | undefined;
-  let flagNames: string[] = [];
-  for (const [key, value] of table) {
-    if (typeof key !== "string") {
-      refuse(`named argument key given to ${api} is not a string`);
-    }
-    switch (key) {
-      case "function_name":
-      case "description":
-        if (typeof value !== "string") {
-          refuse(`${key} argument given to ${api} must be a string`);
-        }
-        if (key === "description") description = value;
-        else name = value;
-        break;
-      case "callback":
-        if (typeof value !== "function") {
-          refuse(`callback argument given to ${api} must be a function`);
-        }
-        main = value as LuaFunction;
-        break;
-      case "flags": {
-        if (!(value instanceof LuaTable)) {
-          refuse(
-            `flags argument to ${api} must be a table representing function flags`,
-          );
-        }
-        const names = value.toArray();
-        if (!names.every((flag) => FLAG_NAMES.includes(flag as string))) {
-          refuse("unknown flag given");
-        }
-        flagNames = names as string[];
-        break;
-      }
-      default:
-        refuse(`unknown argument given to ${api}`);
-    }
-  }
-  if (name === undefined) refuse(`${api} must get a function name argument`);
-  if (main === undefined) refuse(`${api} must get a callback argument`);
-  return { name, main, description, flagNames };
-}
-
-/** The name of a library and its program, from its first line. @throws the reply. */
-function readMetadata(source: string): { name: string; body: string } {
-  const end = source.indexOf("\n");
-  if (!source.startsWith("#!")) throw new CommandError("ERR Missing library metadata");
-  if (end < 0) throw new CommandError("ERR Invalid library metadata");
-  const [engine, ...options] = source.slice(2, end).trimEnd().split(/\s+/) as [string, ...string[]];
-  let name: string | undefined;
-  for (const option of options) {
-    if (!/^name=/i.test(option)) {
-      throw new CommandError(`ERR Invalid metadata value given: ${option}`);
-    }
-    if (name !== undefined) {
-      throw new CommandError("ERR Invalid metadata value, name argument was given multiple times");
-    }
-    name = option.slice("name=".length).replace(/^(["'])(.*)\1$/, "$2");
-  }
-  if (name === undefined) throw new CommandError("ERR Library name was not given");
-  if (!NAME.test(name)) throw new CommandError(`ERR ${BAD_NAME}`);
-  if (engine.toLowerCase() !== "lua") throw new CommandError(`ERR Engine '${engine}' not found`);
-  return { name, body: source.slice(end) };
 }
