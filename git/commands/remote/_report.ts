@@ -1,5 +1,5 @@
 /** The text of `git remote show`: the addresses of a remote, then a few tables. */
-import type { ByteString } from "../../_bytes.ts";
+import { type ByteString, compareByteStrings } from "../../_bytes.ts";
 import { parseBool } from "../../config.ts";
 import { isFastForward } from "../../merge_base.ts";
 import {
@@ -36,8 +36,7 @@ function shortBranch(name: ByteString): ByteString {
 }
 
 function compareRows(left: Row, right: Row): number {
-  const [first, second] = [left.join("\0"), right.join("\0")];
-  return first < second ? -1 : Number(first > second);
+  return compareByteStrings(left.join("\0"), right.join("\0"));
 }
 
 /** Lays out sorted rows below a heading. A table without rows is left out. */
@@ -47,6 +46,7 @@ function table(heading: ByteString, rows: readonly Row[]): ByteString {
     rows.reduce((width, row) => Math.max(width, row[column]!.length), 0)
   );
   const lines = rows.toSorted(compareRows).map((row) =>
+    // floor-ignore: formatTable() escapes bytes of ref names, and sets columns two spaces apart
     row.map((cell, column) => column === row.length - 1 ? cell : cell.padEnd(widths[column]!))
   );
   return `  ${heading}:\n${lines.map((cells) => `    ${cells.join(" ")}\n`).join("")}`;
