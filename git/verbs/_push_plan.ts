@@ -79,6 +79,41 @@ export function sourceRefName({ repo }: Context, source: ByteString): ByteString
   return isRef ? repo.refs.resolve(source)?.target : undefined;
 }
 
+/** One way to read a refspec without a pattern. */
+interface Reading {
+  /** `undefined` for a deletion. */
+  readonly source: LocalRef | undefined;
+  /** The full name on the remote. */
+  readonly target: ByteString;
+}
+
+/** The namespaces in which a short destination can be created. */
+const KINDS = ["refs/heads/", "refs/tags/"];
+
+/** Explains why a refspec whose source has these meanings has no reading, or several. */
+function whyUnclear(
+  { source, destination }: Refspec,
+  sources: readonly (LocalRef | undefined)[],
+  readings: readonly Reading[],
+): ByteString {
+  if (sources.length !== 1) {
+    return sources.length === 0
+      ? `Cannot push ${source}: there is no such local ref`
+      : `Cannot push ${source}: several local refs have that name; write it in full`;
+  }
+  if (readings.length > 1) {
+    return `Cannot push to ${destination}: several remote refs have that name; write it in full`;
+  }
+  if (source === "") return `Cannot delete '${destination}': the remote has no such ref`;
+  if (destination !== undefined) {
+    return `Cannot tell whether '${destination}' is to be a branch or a tag: the remote lacks it, ` +
+      `and '${source}' is neither\nWrite the destination in full, as in refs/heads/${destination}.`;
+  }
+  return source === "HEAD"
+    ? "HEAD is detached; name the destination in full, as in HEAD:refs/heads/<branch>"
+    : die(`Cannot push ${source} without a destination: it is not a branch`);
+}
+
 /** Pairs local refs with those of the remote, by refspecs. */
 export class Matcher {
   readonly refs = new Map<ByteString, PushRef>();
@@ -131,64 +166,43 @@ export class Matcher {
   }
 
   /** Adds the update of a refspec without a pattern, or notes in `errors` why there is none. */
-  explicit({ source: from, destination, force }: Refspec): void {
-    const source = from === "" ? undefined : this.#findSource(from);
-    if (from !== "" && source === undefined) return;
-
-    const name = this.#findTarget(destination ?? this.#defaultTarget(source!), source);
-    if (name === undefined) return;
-
-    const ref = this.refs.get(name) ?? this.#add(name, this.#oneLevelIds.get(name) ?? this.#zero);
-    const isRepeat = ref.matched && ref.source === source?.name;
-    if (isRepeat) ref.force ||= force;
-    else this.#assign(ref, source?.name, source?.id ?? this.#zero, force);
-  }
-
-  #fail(message: ByteString): undefined {
-    this.errors.push(message);
-  }
-
-  /** The local ref of a name, or else the object of a revision. */
-  #findSource(text: ByteString): LocalRef | undefined {
-    const [ref, rival] = refsNamed(text, this.#local);
-    if (rival !== undefined) {
-      return this.#fail(`Cannot push ${text}: several local refs have that name; write it in full`);
-    }
-
-    const id = ref?.id ?? this.#context.tryRevision(text);
-    if (id === undefined) return this.#fail(`Cannot push ${text}: there is no such local ref`);
-    return { name: ref?.name ?? text, id };
-  }
-
-  /** The destination of a refspec that has none: the source itself, or the branch it points to. */
-  #defaultTarget({ name }: LocalRef): ByteString {
-    const target = sourceRefName(this.#context, name);
-    if (target === name || target?.startsWith("refs/heads/")) return target;
-    return die(`Cannot push ${name} without a destination: it is not a branch`);
-  }
-
-  /** The full name of a destination. There is no `source` for a deletion. */
-  #findTarget(text: ByteString, source: LocalRef | undefined): ByteString | undefined {
-    const [ref, rival] = refsNamed(text, this.refs.values());
-    if (rival !== undefined) {
-      return this.#fail(
-        `Cannot push to ${text}: several remote refs have that name; write it in full`,
-      );
-    }
-    if (ref !== undefined || text.startsWith("refs/")) return ref?.name ?? text;
-    if (source === undefined) {
-      return this.#fail(`Cannot delete '${text}': the remote has no such ref`);
-    }
-
-    const full = sourceRefName(this.#context, source.name);
-    const kind = ["refs/heads/", "refs/tags/"].find((prefix) => full?.startsWith(prefix));
-    if (kind !== undefined) return kind + text;
-    return this.#fail(
-      source.name === "HEAD"
-        ? "HEAD is detached; name the destination in full, as in HEAD:refs/heads/<branch>"
-        : `Cannot tell whether '${text}' is to be a branch or a tag: the remote lacks it, and ` +
-          `'${source.name}' is neither\nWrite the destination in full, as in refs/heads/${text}.`,
+  explicit(refspec: Refspec): void {
+    const sources = refspec.source === "" ? [undefined] : this.#meaningsOf(refspec.source);
+    const readings = sources.flatMap((source): Reading[] =>
+      this.#targetsOf(source, refspec.destination).map((target) => ({ source, target }))
     );
+
+    if (sources.length === 1 && readings.length === 1) this.#adopt(readings[0]!, refspec.force);
+    else this.errors.push(whyUnclear(refspec, sources, readings));
+  }
+
+  /** Everything that a source can stand for. The names of refs hide other revisions. */
+  #meaningsOf(name: ByteString): LocalRef[] {
+    const refs = refsNamed(name, this.#local);
+    const id = refs.length === 0 ? this.#context.tryRevision(name) : undefined;
+    return id === undefined ? refs : [{ name, id }];
+  }
+
+  /** The full names of all refs on the remote that a source could be meant for. */
+  #targetsOf(source: LocalRef | undefined, destination: ByteString | undefined): ByteString[] {
+    const ref = source && sourceRefName(this.#context, source.name);
+    if (destination === undefined) {
+      const isDirect = ref === source?.name;
+      return ref?.startsWith(isDirect ? "refs/" : "refs/heads/") ? [ref] : [];
+    }
+    if (destination.startsWith("refs/")) return [destination];
+
+    const existing = refsNamed(destination, this.refs.values()).map(({ name }) => name);
+    const fresh = KINDS.filter((kind) => ref?.startsWith(kind)).map((kind) => kind + destination);
+    return existing.length > 0 ? existing : fresh;
+  }
+
+  #adopt({ source, target }: Reading, force: boolean): void {
+    const ref = this.refs.get(target) ??
+      this.#add(target, this.#oneLevelIds.get(target) ?? this.#zero);
+    const isRepeated = ref.matched && ref.source === source?.name;
+    if (isRepeated) ref.force ||= force;
+    else this.#assign(ref, source?.name, source?.id ?? this.#zero, force);
   }
 
   /** Refspecs with patterns, and `:`. */

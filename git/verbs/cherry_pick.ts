@@ -4,7 +4,7 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import { nativePath, readTextIfAny, removeFile, stat, writeFile } from "../_files.ts";
+import { makeDirectories, readTextIfAny, removeFile, stat, writeFile } from "../_files.ts";
 import { currentProcess } from "../_process.ts";
 import { applyMerge, showMerge } from "./merging/_apply_merge.ts";
 import { printCommitSummary } from "./_commit_summary.ts";
@@ -67,6 +67,72 @@ const SWITCHES = [
   ["commit-use-reference", "reference"],
 ] as const;
 
+/** The file that names the commit at which an action has stopped. */
+const MARKERS = { "cherry-pick": "CHERRY_PICK_HEAD", revert: "REVERT_HEAD" } as const;
+
+/**
+ * The state of an operation, as its files show it.
+ *
+ * | phase     | sequence | marker | HEAD since the stop |
+ * | --------- | -------- | ------ | ------------------- |
+ * | idle      | no       | no     |                     |
+ * | lone      | no       | yes    |                     |
+ * | stopped   | yes      | yes    | unchanged           |
+ * | strayed   | yes      | yes    | moved               |
+ * | paused    | yes      | no     | unchanged           |
+ * | committed | yes      | no     | moved               |
+ */
+type Phase = "idle" | "lone" | "stopped" | "strayed" | "paused" | "committed";
+
+/** The options that take up a stopped operation. */
+type Resumption = "continue" | "skip" | "abort";
+
+/** The effects that requests are made of; {@linkcode Picker.resume} defines them. */
+type Effect = "commit" | "drop" | "advance" | "rewind" | "warn" | "forget";
+
+/** The effects of each request in each phase. A request without an entry is refused. */
+const TRANSITIONS: Record<Phase, Partial<Record<Resumption, readonly Effect[]>>> = {
+  idle: {},
+  lone: { continue: ["commit"], skip: ["drop"], abort: ["rewind"] },
+  stopped: {
+    continue: ["commit", "advance"],
+    skip: ["drop", "advance"],
+    abort: ["rewind", "forget"],
+  },
+  strayed: {
+    continue: ["commit", "advance"],
+    skip: ["drop", "advance"],
+    abort: ["warn", "forget"],
+  },
+  paused: { continue: ["advance"], skip: ["drop", "advance"], abort: ["rewind", "forget"] },
+  committed: { continue: ["advance"], abort: ["warn", "forget"] },
+};
+
+/** One end of a change, with its name in conflict markers. */
+interface End {
+  readonly tree: ObjectId;
+  readonly label: ByteString;
+}
+
+/** The difference that a commit stands for. A revert is the same change with its ends swapped. */
+interface Change {
+  readonly id: ObjectId;
+  readonly parent: ObjectId | undefined;
+  readonly from: End;
+  readonly to: End;
+}
+
+/** The reasons why an applied change does not become a commit at once. */
+type Halt = "conflict" | "uncommittedConflict" | "uncommitted" | "empty";
+
+/** The actions that leave their marker at each halt. `git commit` and `git status` read it. */
+const MARKED_AT: Record<Halt, readonly PickAction[]> = {
+  conflict: ["cherry-pick", "revert"],
+  uncommittedConflict: ["revert"],
+  uncommitted: ["revert"],
+  empty: ["cherry-pick"],
+};
+
 /** One run of picks or reverts. */
 class Picker {
   readonly context: Context;
@@ -104,32 +170,40 @@ class Picker {
     return stat(`${this.#directory}/todo`) !== undefined;
   }
 
-  /** Whether one commit waits to be finished. */
-  get stopped(): boolean {
-    return this.#state("CHERRY_PICK_HEAD") !== undefined ||
-      this.#state("REVERT_HEAD") !== undefined;
+  #hasMarker(action: PickAction): boolean {
+    return this.#state(MARKERS[action]) !== undefined;
+  }
+
+  get #phase(): Phase {
+    const isMarked = this.#hasMarker("cherry-pick") || this.#hasMarker("revert");
+    if (!this.inSequence) return isMarked ? "lone" : "idle";
+
+    const headAtStop = this.#state("sequencer/abort-safety")?.trim();
+    if (headAtStop === (this.context.repo.head() ?? "")) return isMarked ? "stopped" : "paused";
+    return isMarked ? "strayed" : "committed";
   }
 
   /** Starts with the commits given, in that order. */
   start(commits: readonly ObjectId[], single: boolean): number {
-    const { context } = this;
+    const { repo } = this.context;
+    if (this.action === "revert" && repo.head() === undefined) {
+      this.fail("Cannot revert on a branch without commits\nhint: Switch to another branch first.");
+    }
     if (single) return this.#pickAndRemember(commits[0]!);
-    const last = this.#lastAction();
-    if (last !== undefined) {
-      const skip = this.stopped ? "--skip | " : "";
+
+    const open = this.#lastAction();
+    if (open !== undefined) {
+      const requests = Object.keys(TRANSITIONS[this.#phase]).map((request) => `--${request}`);
       this.fail(
-        `An earlier ${last} is unfinished\n` +
-          `hint: End it first: git ${last} (--continue | ${skip}--abort | --quit)`,
+        `An earlier ${open} is unfinished\n` +
+          `hint: End it first: git ${open} (${requests.join(" | ")} | --quit)`,
       );
     }
-    const head = context.repo.head();
-    if (head === undefined && this.action === "revert") {
-      this.fail("Cannot revert on a branch without commits");
-    }
-    Deno.mkdirSync(nativePath(this.#directory), { recursive: true });
-    this.#write("sequencer/head", `${head ?? context.repo.algorithm.zero}\n`);
+
+    makeDirectories(this.#directory);
     this.#saveOptions();
     this.#rememberHead();
+    this.#write("sequencer/head", `${repo.head() ?? repo.algorithm.zero}\n`);
     return this.#run(commits);
   }
 
@@ -155,7 +229,7 @@ class Picker {
   }
 
   /** Takes up the settings that the sequence was started with. */
-  loadOptions(): void {
+  #loadOptions(): void {
     const { settings } = this;
     for (const line of (this.#state("sequencer/opts") ?? "").split("\n")) {
       const match = /^\t([a-z-]+) = (.*)$/.exec(line);
@@ -200,16 +274,27 @@ class Picker {
     return 0;
   }
 
-  #parents(id: ObjectId, parents: readonly ObjectId[]): ObjectId | undefined {
-    const { mainline } = this.settings;
-    if (parents.length > 1) {
-      if (mainline === 0) {
-        this.fail(`Commit ${id} is a merge; choose the parent to compare it with, as in -m 1`);
-      }
-      return parents[mainline - 1] ?? this.fail(`Commit ${id} has fewer than ${mainline} parents`);
+  #changeOf(id: ObjectId): Change {
+    const { context, settings: { mainline } } = this;
+    const { parents, tree, message } = readCommit(context.repo.objects, id);
+    const allowed = parents.length > 1 ? parents.map((_, at) => at + 1) : [0, 1];
+    if (!allowed.includes(mainline)) {
+      this.fail(
+        mainline === 0
+          ? `Commit ${id} is a merge; choose the parent to compare it with, as in -m 1`
+          : `Commit ${id} has fewer than ${mainline} parents`,
+      );
     }
-    if (mainline > 1) this.fail(`Commit ${id} has fewer than ${mainline} parents`);
-    return parents[0];
+
+    const parent = parents[Math.max(mainline - 1, 0)];
+    const after = { tree, label: `${context.abbrev(id)} (${firstLineOf(message)})` };
+    const before = {
+      tree: context.treeOf(parent),
+      label: parent === undefined ? "(empty tree)" : `parent of ${after.label}`,
+    };
+    return this.action === "revert"
+      ? { id, parent, from: after, to: before }
+      : { id, parent, from: before, to: after };
   }
 
   #message(id: ObjectId, parent: ObjectId | undefined): ByteString {
@@ -258,72 +343,76 @@ class Picker {
 
   /** Takes one commit over; not 0 when it stops. */
   #pick(id: ObjectId): number {
-    const { context, settings, action } = this;
-    const { repo } = context;
-    const store = repo.objects;
-    const revert = action === "revert";
-    const picked = readCommit(store, id);
-    const head = repo.head();
-    const headTree = head === undefined ? repo.algorithm.emptyTree : commitLinks(store, head).tree;
-    const index = repo.readIndex();
-    let current = headTree;
-    if (settings.noCommit) {
-      if (index.unmerged) this.fail("The index has conflicts; resolve them first");
-      current = writeIndexTree(repo, index);
-    } else if (this.#dirty(index, headTree)) this.#refuseDirty();
-    const parent = this.#parents(id, picked.parents);
-    if (settings.allowFastForward && parent === head) {
-      this.#fastForward(index, id, headTree);
+    const { context, settings } = this;
+    const change = this.#changeOf(id);
+    const head = context.repo.head();
+    const index = context.repo.readIndex();
+    const onto = this.#startingTree(index);
+    if (settings.allowFastForward && change.parent === head) {
+      this.#fastForward(index, id, onto);
       return 0;
     }
-    const parentTree = parent === undefined
-      ? repo.algorithm.emptyTree
-      : commitLinks(store, parent).tree;
-    const label = `${context.abbrev(id)} (${firstLineOf(picked.message)})`;
-    const parentLabel = parent === undefined ? "(empty tree)" : `parent of ${label}`;
-    const shared = mergeSettings(context, settings.strategyOptions);
-    const result = settings.strategy === "ours"
-      ? mergeTrees(store, current, current, current)
-      : revert
-      ? mergeTrees(store, picked.tree, current, parentTree, {
-        ...shared,
-        ours: "HEAD",
-        base: label,
-        theirs: parentLabel,
-      })
-      : mergeTrees(store, parentTree, current, picked.tree, {
-        ...shared,
-        ours: "HEAD",
-        base: parentLabel,
-        theirs: label,
-      });
-    this.#apply(index, current, result);
+
+    const result = this.#merge(change, onto);
+    this.#apply(index, onto, result);
     showMerge(context, result);
-    let message = this.#message(id, parent);
-    if (settings.signoff) message = addSignoff(context, message);
-    const stateFile = revert ? "REVERT_HEAD" : "CHERRY_PICK_HEAD";
-    if (!result.clean) {
-      this.#write("MERGE_MSG", message + conflictNote(context, result, settings.cleanup));
-      if (!settings.noCommit || revert) this.#write(stateFile, `${id}\n`);
-      context.err(
-        `error: Cannot ${revert ? "revert" : "apply"} ${context.abbrev(id)} ` +
-          `${firstLineOf(picked.message)}\n${this.#advice()}`,
-      );
-      rerere(context, settings.stagesResolutions);
-      return 1;
+
+    const text = this.#message(id, change.parent);
+    const message = settings.signoff ? addSignoff(context, text) : text;
+    const halt = this.#haltOf(change, onto, result);
+    return halt === undefined
+      ? this.#commit(id, message, result.tree, head, onto)
+      : this.#handOver(halt, id, message, result);
+  }
+
+  /** The tree that a change is applied to. Only `--no-commit` builds on staged changes. */
+  #startingTree(index: GitIndex): ObjectId {
+    if (!this.settings.noCommit) return this.#cleanTree(index);
+    if (index.entries.some(({ stage }) => stage > 0)) {
+      this.fail("The index has conflicts; resolve them first");
     }
-    if (settings.noCommit) {
-      this.#write("MERGE_MSG", message);
-      if (revert) this.#write(stateFile, `${id}\n`);
-      return 0;
-    }
-    if (result.tree === headTree && !this.#mayBeEmpty(parentTree === picked.tree)) {
-      this.#write("MERGE_MSG", message);
-      if (!revert) this.#write(stateFile, `${id}\n`);
-      // `commit` says that nothing would change.
-      return makeCommit(context, { edit: false, noVerify: true, cleanup: "verbatim" });
-    }
-    return this.#commit(id, message, result.tree, head, headTree);
+    return writeIndexTree(this.context.repo, index);
+  }
+
+  /** The tree of `HEAD`; fails unless the index has the same. */
+  #cleanTree(index: GitIndex): ObjectId {
+    const tree = this.context.treeOf(this.context.repo.head());
+    return this.#dirty(index, tree) ? this.#refuseDirty() : tree;
+  }
+
+  #merge({ from, to }: Change, onto: ObjectId): MergeTreesResult {
+    const { context, settings } = this;
+    const theirs = settings.strategy === "ours" ? from : to;
+    return mergeTrees(context.repo.objects, from.tree, onto, theirs.tree, {
+      base: from.label,
+      ours: "HEAD",
+      theirs: to.label,
+      ...mergeSettings(context, settings.strategyOptions),
+    });
+  }
+
+  #haltOf({ from, to }: Change, onto: ObjectId, result: MergeTreesResult): Halt | undefined {
+    if (this.settings.noCommit) return result.clean ? "uncommitted" : "uncommittedConflict";
+    if (!result.clean) return "conflict";
+    return result.tree === onto && !this.#mayBeEmpty(from.tree === to.tree) ? "empty" : undefined;
+  }
+
+  /** Leaves an applied change for the user to commit; returns the exit code. */
+  #handOver(halt: Halt, id: ObjectId, message: ByteString, result: MergeTreesResult): number {
+    const { context, settings, action } = this;
+    const note = result.clean ? "" : conflictNote(context, result, settings.cleanup);
+    this.#write("MERGE_MSG", message + note);
+    if (MARKED_AT[halt].includes(action)) this.#write(MARKERS[action], `${id}\n`);
+
+    if (halt === "uncommitted") return 0;
+    // The commit is refused, with the status and the user's choices.
+    if (halt === "empty") return makeCommit(context, { edit: false });
+
+    const subject = firstLineOf(readCommit(context.repo.objects, id).message);
+    const verb = action === "revert" ? "revert" : "apply";
+    context.err(`error: Cannot ${verb} ${context.abbrev(id)} ${subject}\n${this.#advice()}`);
+    rerere(context, settings.stagesResolutions);
+    return 1;
   }
 
   #mayBeEmpty(originally: boolean): boolean {
@@ -438,34 +527,60 @@ class Picker {
     return 0;
   }
 
-  /** Commits what was resolved by hand. */
-  #finishOne(): number {
-    const { edit } = this.settings;
-    if (!this.stopped) this.fail("Neither a cherry-pick nor a revert is unfinished");
-    return makeCommit(
-      this.context,
-      edit === true || (edit === undefined && currentProcess().isTerminal("stdin"))
-        ? {}
-        : { edit: false, cleanup: "strip" },
+  /** Takes up a stopped operation; returns the exit code. */
+  resume(request: Resumption): number {
+    const { context } = this;
+    const effects = this.#effectsOf(request);
+    // Read beforehand: a faulty list changes nothing, and ending the last step deletes the files.
+    const remaining = effects.includes("advance") ? this.#todo().slice(1) : [];
+    this.#loadOptions();
+
+    const perform: Record<Effect, () => number | void> = {
+      commit: () => this.#commitResolution(),
+      drop: () => resetTo(context, "merge", context.repo.head()),
+      advance: () => {
+        this.#cleanTree(context.repo.readIndex());
+        return this.#run(remaining);
+      },
+      rewind: () => resetTo(context, "merge", this.#origin()),
+      warn: () =>
+        context.warn("Leaving HEAD where it is, because it has moved since the operation stopped"),
+      forget: () => removeSequence(context),
+    };
+    for (const effect of effects) {
+      const code = perform[effect]();
+      if (code) return code;
+    }
+    return 0;
+  }
+
+  /** Looks a request up in {@linkcode TRANSITIONS}, or fails with the reason for its refusal. */
+  #effectsOf(request: Resumption): readonly Effect[] {
+    const { action } = this;
+    const phase = this.#phase;
+    if (phase === "idle") this.fail("Neither a cherry-pick nor a revert is unfinished");
+
+    const isOwn = this.#hasMarker(action) || this.#lastAction() === action;
+    if (request === "skip" && !isOwn) this.fail(`There is no unfinished ${action}`);
+
+    return TRANSITIONS[phase][request] ?? this.fail(
+      "No commit is waiting to be skipped\n" +
+        `hint: If you have committed it yourself, run: git ${action} --continue`,
     );
   }
 
-  continue(): number {
-    const { context } = this;
-    const { repo } = context;
-    if (!this.inSequence) return this.#finishOne();
-    this.loadOptions();
-    const rest = this.#todo();
-    if (this.stopped) {
-      const code = this.#finishOne();
-      if (code !== 0) return code;
-    }
-    const head = repo.head();
-    const headTree = head === undefined
-      ? repo.algorithm.emptyTree
-      : commitLinks(repo.objects, head).tree;
-    if (this.#dirty(repo.readIndex(), headTree)) this.#refuseDirty();
-    return this.#run(rest.slice(1));
+  #commitResolution(): number {
+    const edit = this.settings.edit ?? currentProcess().isTerminal("stdin");
+    // The draft lists the conflicts in comments, which by default only an editing session strips.
+    return makeCommit(this.context, { edit, cleanup: edit ? undefined : "strip" });
+  }
+
+  /** The commit at which the operation began. */
+  #origin(): ObjectId {
+    const { repo } = this.context;
+    const id = this.inSequence ? this.#state("sequencer/head")?.trim() : repo.head();
+    if (!id || id === repo.algorithm.zero) this.fail("Cannot go back: the branch had no commit");
+    return id;
   }
 
   #todo(): ObjectId[] {
@@ -489,52 +604,6 @@ class Picker {
     }
     if (out.length === 0) this.fail("The list of commits to pick is empty");
     return out;
-  }
-
-  skip(): number {
-    const { context, action } = this;
-    const own = action === "revert" ? "REVERT_HEAD" : "CHERRY_PICK_HEAD";
-    if (this.#state(own) === undefined) {
-      if (this.#lastAction() !== action) this.fail(`There is no unfinished ${action}`);
-      if (!this.#headUnmoved()) {
-        this.fail(
-          "No commit is waiting to be skipped\n" +
-            `hint: If you have committed it yourself, run: git ${action} --continue`,
-        );
-      }
-    }
-    resetTo(context, "merge", context.repo.head() ?? this.fail("HEAD points to no commit"));
-    return this.inSequence ? this.continue() : 0;
-  }
-
-  #headUnmoved(): boolean {
-    const expected = this.#state("sequencer/abort-safety");
-    return expected !== undefined &&
-      expected.replace(/\n$/, "") === (this.context.repo.head() ?? "");
-  }
-
-  abort(): number {
-    const { context } = this;
-    const saved = this.#state("sequencer/head")?.replace(/\n[^]*$/, "");
-    if (saved === undefined) {
-      if (!this.stopped) this.fail("Neither a cherry-pick nor a revert is unfinished");
-      if (context.repo.head() === undefined) this.fail("Cannot go back: the branch had no commit");
-      resetTo(context, "merge", context.repo.head());
-      return 0;
-    }
-    if (saved === context.repo.algorithm.zero) {
-      this.fail("Cannot go back: the branch had no commit");
-    }
-    if (!this.#headUnmoved()) {
-      context.err(
-        "warning: Leaving HEAD where it is, because it has moved since the operation " +
-          "stopped\n",
-      );
-    } else {
-      resetTo(context, "merge", saved);
-    }
-    removeSequence(context);
-    return 0;
   }
 }
 
@@ -581,7 +650,7 @@ export function resumePick(
   step: "continue" | "skip" | "abort" | "quit",
   options: PickOptions = {},
 ): number {
-  if (step !== "quit") return new Picker(context, action, options)[step]();
+  if (step !== "quit") return new Picker(context, action, options).resume(step);
   removeSequence(context);
   removeBranchState(context);
   finishAutostash(context, false);

@@ -170,24 +170,38 @@ function refuseContradictions(
 }
 
 /** Turns the arguments after the remote into refspecs. */
-function* expandWords(
+function expandWords(
   context: Context,
   remote: Remote,
   words: readonly ByteString[],
   deletes: boolean,
-): Generator<ByteString> {
-  const local = words.length > 0 && !deletes ? localRefs(context.repo) : [];
-  const rest = words.values();
-
-  for (const word of rest) {
-    if (word === "tag") {
-      const name = rest.next().value ?? die("The word 'tag' must be followed by the name of a tag");
-      yield `${deletes ? "" : `refs/tags/${name}`}:refs/tags/${name}`;
-    } else if (deletes) {
-      if (word === "" || word.includes(":")) die("--delete takes names of refs, without a colon");
-      yield `:${word}`;
-    } else yield /^\^|:/.test(word) ? word : mapped(context, remote, local, word);
+): ByteString[] {
+  const names = joinTagWords(words, (tag) => deletes ? tag : `${tag}:${tag}`);
+  if (deletes) {
+    const areNames = names.every((name) => /^[^:]+$/.test(name));
+    if (!areNames) die("--delete takes names of refs, without a colon");
+    return names.map((name) => `:${name}`);
   }
+
+  const local = names.length === 0 ? [] : localRefs(context.repo);
+  return names.map((name) => name.includes(":") ? name : mapped(context, remote, local, name));
+}
+
+/** Replaces each pair `tag NAME` by one word, which `spell` makes from the tag's full name. */
+function joinTagWords(
+  words: readonly ByteString[],
+  spell: (tag: ByteString) => ByteString,
+): ByteString[] {
+  const names: ByteString[] = [];
+  let awaitsName = false;
+  for (const word of words) {
+    if (awaitsName) names.push(spell(`refs/tags/${word}`));
+    else if (word !== "tag") names.push(word);
+    awaitsName = !awaitsName && word === "tag";
+  }
+
+  if (awaitsName) die("The word 'tag' must be followed by the name of a tag");
+  return names;
 }
 
 function localRefs(repository: Repository): LocalRef[] {
@@ -428,16 +442,18 @@ function recordUpstreams(
   { remote, options: { dryRun, quiet = false } }: PushRun,
   refs: readonly PushRef[],
 ): void {
-  for (const ref of refs) {
-    if (isRejected(ref) || ref.source === undefined) continue;
-    const from = sourceRefName(context, ref.source);
-    if (!from?.startsWith("refs/heads/") || !ref.name.startsWith("refs/heads/")) continue;
+  const isBranch = (name: ByteString) => name.startsWith("refs/heads/");
+  const links = refs
+    .filter((ref) => !isRejected(ref))
+    .map(({ source = "", name }) => [sourceRefName(context, source) ?? "", name] as const)
+    .filter((ends) => ends.every(isBranch));
 
-    const branch = prettyRef(from);
-    if (!dryRun) installTracking(context, branch, remote.name, [ref.name], quiet);
+  for (const [local, upstream] of links) {
+    const branch = prettyRef(local);
+    if (!dryRun) installTracking(context, branch, remote.name, [upstream], quiet);
     else if (!quiet) {
       context.out(
-        `The branch '${branch}' would track '${prettyRef(ref.name)}' of '${remote.name}'\n`,
+        `The branch '${branch}' would track '${prettyRef(upstream)}' of '${remote.name}'\n`,
       );
     }
   }

@@ -4,11 +4,10 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import { isDirectory, listDirectory } from "../_files.ts";
 import { type Context, die, Exit } from "./context.ts";
 import { headTree } from "./_head_tree.ts";
 import { reportOutsideSparse, sparseLimit } from "./_stage.ts";
-import { isGitlinkMode, MODE_GITLINK } from "../objects/objects.ts";
+import { isGitlinkMode } from "../objects/objects.ts";
 import { flattenTree, WorktreeComparer } from "../status.ts";
 import { refuseUnstagedSubmodules, removeSubmodule, submoduleHasChanges } from "../submodules.ts";
 import { removeWorktreeFile } from "../worktree.ts";
@@ -28,22 +27,6 @@ export interface RemoveOptions {
 }
 
 const OUR_STAGE = 2;
-
-/** The entry that a path's file is measured against. In a conflict only a submodule has one. */
-function guardedEntry(repo: Repository, index: GitIndex, path: ByteString): IndexEntry | undefined {
-  const ours = index.get(path, OUR_STAGE);
-  if (ours?.mode !== MODE_GITLINK) return index.get(path);
-
-  const folder = repo.worktreePath(path);
-  return isDirectory(folder) && listDirectory(folder).length > 0 ? ours : undefined;
-}
-
-/** An index with one entry, which is not in conflict there. */
-function indexOf(repo: Repository, { path, mode, id }: IndexEntry): GitIndex {
-  const index = new GitIndex(repo.algorithm);
-  index.add(makeEntry(path, mode, id));
-  return index;
-}
 
 /** Where the changes of a file are that its removal would lose. */
 type Loss = "both" | "staged" | "unstaged";
@@ -66,51 +49,72 @@ const LOSSES: Record<Loss, { one: string; many: string; hint: string }> = {
   },
 };
 
-/**
- * Finds what git-rm protects: a file must be the same in `HEAD`, index and worktree. With `cached`
- * it is enough that the staged content survives in one of the other two.
- */
+/** The places besides the index that hold the staged version of a path. */
+type Copies = "head+file" | "head" | "file" | "";
+
+/** The loss that each kind of removal would cause, by the copies of the staged version. */
+const LOSS_BY_COPIES: Record<Copies, { cached?: Loss; full?: Loss }> = {
+  "head+file": {},
+  "head": { full: "unstaged" },
+  "file": { full: "staged" },
+  "": { full: "both", cached: "both" },
+};
+
+/** Whether the worktree has exactly what an entry records. */
+function isInWorktree(repo: Repository, files: WorktreeComparer, entry: IndexEntry): boolean {
+  if (!isGitlinkMode(entry.mode)) return !entry.intentToAdd && !files.hasChanges(entry);
+
+  // The comparison needs an index in which the submodule is not in conflict.
+  const resolved = new GitIndex(repo.algorithm);
+  resolved.add(makeEntry(entry.path, entry.mode, entry.id));
+  return !submoduleHasChanges(repo, resolved, entry.path);
+}
+
+/** The loss that removing each path would cause. Paths that can safely go are left out. */
 function lossesOf(
   context: Context,
   index: GitIndex,
   paths: readonly ByteString[],
-  cached: boolean,
-): Record<Loss, ByteString[]> {
+  removal: "cached" | "full",
+): { path: ByteString; loss: Loss }[] {
   const { repo } = context;
+  const chosen = new Set(paths);
   const committed = flattenTree(repo, headTree(context));
   const files = new WorktreeComparer(repo, index);
-  const losses: Record<Loss, ByteString[]> = { both: [], staged: [], unstaged: [] };
 
-  for (const path of paths) {
-    const entry = guardedEntry(repo, index, path);
+  const isProtected = ({ path, mode, stage, intentToAdd }: IndexEntry): boolean => {
+    if (!chosen.has(path) || (intentToAdd && removal === "cached")) return false;
     const info = files.info(path);
-    if (entry === undefined || info === undefined || (cached && entry.intentToAdd)) continue;
-    const isSubmodule = isGitlinkMode(entry.mode);
-    if (info.isDirectory && !isSubmodule) continue;
+    return isGitlinkMode(mode)
+      ? info !== undefined && (stage === 0 || stage === OUR_STAGE)
+      : info?.isDirectory === false && stage === 0;
+  };
+  const copiesOf = (entry: IndexEntry): Copies => {
+    const { id, mode } = committed.get(entry.path) ?? {};
+    // A side of a conflict comes from a commit, so it is never the only copy.
+    const isCommitted = entry.stage > 0 || (id === entry.id && mode === entry.mode);
+    if (isInWorktree(repo, files, entry)) return isCommitted ? "head+file" : "file";
+    return isCommitted ? "head" : "";
+  };
 
-    const inHead = committed.get(path);
-    const isStaged = inHead?.id !== entry.id || inHead.mode !== entry.mode;
-    const isEdited = isSubmodule && info.isDirectory
-      ? submoduleHasChanges(repo, indexOf(repo, entry), path)
-      : files.state(entry) !== "clean";
-
-    if (isStaged && isEdited) losses.both.push(path);
-    else if (!cached && (isStaged || isEdited)) losses[isStaged ? "staged" : "unstaged"].push(path);
-  }
-  return losses;
+  return index.entries.filter(isProtected).flatMap((entry) => {
+    const loss = LOSS_BY_COPIES[copiesOf(entry)][removal];
+    return loss === undefined ? [] : [{ path: entry.path, loss }];
+  });
 }
 
-function refuseLosses(context: Context, losses: Record<Loss, ByteString[]>): void {
-  let report = "";
-  for (const [kind, { one, many, hint }] of Object.entries(LOSSES)) {
-    const paths = losses[kind as Loss];
-    if (paths.length === 0) continue;
+/** Fails if there are losses, with a paragraph for each kind. */
+function refuseLosses(context: Context, losses: readonly { path: ByteString; loss: Loss }[]): void {
+  if (losses.length === 0) return;
 
-    report += `error: ${paths.length === 1 ? one : many}\n`;
-    report += paths.map((path) => `    ${path}\n`).join("");
-    if (context.config.bool("advice.rmhints", true)) report += `${hint}\n`;
-  }
-  if (report !== "") throw new Exit(1, report);
+  const showsHints = context.config.bool("advice.rmhints", true);
+  const paragraphs = Object.entries(LOSSES).map(([kind, { one, many, hint }]) => {
+    const lines = losses.filter(({ loss }) => loss === kind).map(({ path }) => `    ${path}\n`);
+    if (lines.length === 0) return "";
+    const heading = lines.length === 1 ? one : many;
+    return `error: ${heading}\n${lines.join("")}${showsHints ? `${hint}\n` : ""}`;
+  });
+  throw new Exit(1, paragraphs.join(""));
 }
 
 /** The paths to remove, and the pathspecs that match only outside the sparse checkout. */
@@ -163,7 +167,9 @@ export function remove(
     index.entries.filter(({ mode }) => isGitlinkMode(mode)).map(({ path }) => path),
   );
   if (chosen.some((path) => submodules.has(path))) refuseUnstagedSubmodules(repo, index);
-  if (!options.force) refuseLosses(context, lossesOf(context, index, chosen, cached));
+  if (!options.force) {
+    refuseLosses(context, lossesOf(context, index, chosen, cached ? "cached" : "full"));
+  }
 
   if (!options.quiet) context.out(chosen.map((path) => `rm '${path}'\n`).join(""));
   if (options.dryRun) return code;

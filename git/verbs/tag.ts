@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { type ByteString, fromByteString, toByteString } from "../_bytes.ts";
+import { type ByteString, toByteString } from "../_bytes.ts";
 import { readTextIfAny, removeFile, writeFile } from "../_files.ts";
 import { deleteRef } from "./branch.ts";
 import { type Context, die, Exit } from "./context.ts";
@@ -12,7 +12,7 @@ import { signText } from "./_signing.ts";
 import { formatDate } from "../date.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { readCommit } from "../objects/object_store.ts";
-import { formatTag, isObjectType, parseSignature } from "../objects/objects.ts";
+import { formatTag, isObjectType, parseSignature, type Tag } from "../objects/objects.ts";
 import { subjectOf } from "../pretty.ts";
 import { isRefName } from "../refs/ref_name.ts";
 
@@ -135,11 +135,95 @@ function styleOf(context: Context, options: TagOptions): Style | undefined {
   return { given, edits: given === undefined || options.edit === true, cleanup, signs, key };
 }
 
+/** An annotated tag in the making. Its edited message stays in a file until the tag is stored. */
+class TagDraft {
+  readonly #context: Context;
+  readonly #tag: NewTag;
+  readonly #style: Style;
+  readonly #path: ByteString;
+
+  constructor(context: Context, tag: NewTag, style: Style) {
+    this.#context = context;
+    this.#tag = tag;
+    this.#style = style;
+    this.#path = context.gitPath("TAG_EDITMSG");
+  }
+
+  /** The text that the message starts out as. */
+  #proposal(): ByteString {
+    const { given, cleanup } = this.#style;
+    const { name, replaced } = this.#tag;
+    if (given !== undefined) return given;
+
+    const comment = commentCharacter(this.#context);
+    const fate = cleanup === "strip" ? "are left out" : "stay in the message, so delete these";
+    const instructions = `\n${comment}\n${comment} Describe the tag ${name} above.\n` +
+      `${comment} Lines that begin with '${comment}' ${fate}.\n`;
+    return (replaced && tagBody(this.#context, replaced)) || instructions;
+  }
+
+  #edited(text: ByteString): ByteString {
+    writeFile(this.#path, text);
+    explainFailure(
+      () => this.#context.edit(this.#path),
+      1,
+      "To tag without an editor, pass -m MESSAGE or -F FILE.\n",
+    );
+    return readTextIfAny(this.#path) ?? "";
+  }
+
+  /** Obtains the final message, from the editor if need be. */
+  compose(): ByteString {
+    const { given, edits, cleanup } = this.#style;
+    const text = edits ? this.#edited(this.#proposal()) : this.#proposal();
+    const message = cleanupMessage(text, cleanup, commentCharacter(this.#context));
+    return message === "" && given === undefined
+      ? die("No tag was made, because the message is empty")
+      : message;
+  }
+
+  /** Stores the tag object with a message and any signature, and ends the draft. */
+  store(type: Tag["type"], message: ByteString): ObjectId {
+    const context = this.#context;
+    const { signs, key, edits } = this.#style;
+    const header = {
+      object: this.#tag.id,
+      type,
+      tag: this.#tag.name,
+      tagger: context.ident("committer"),
+    };
+
+    const signature = !signs ? "" : explainFailure(
+      () => signText(context, toByteString(formatTag({ ...header, message })), key),
+      128,
+      `error: No tag was made\n${edits ? `Your message is kept in ${this.#path}\n` : ""}`,
+    );
+    const id = context.repo.objects.write(
+      "tag",
+      formatTag({ ...header, message: message + signature }),
+    );
+    removeFile(this.#path);
+    return id;
+  }
+}
+
+/** Runs a step that relies on another program; its failure gets an exit code and an explanation. */
+function explainFailure<T>(step: () => T, code: number, explanation: ByteString): T {
+  try {
+    return step();
+  } catch (error) {
+    throw error instanceof Exit ? new Exit(code, error.text + explanation) : error;
+  }
+}
+
 /** Stores a tag object, and returns its id. */
 function annotate(context: Context, tag: NewTag, style: Style): ObjectId {
-  const { objects } = context.repo;
-  const type = objects.describe(tag.id)?.type;
-  if (type === undefined || !isObjectType(type)) die("Cannot tag an object of an unknown type");
+  const type = context.repo.objects.describe(tag.id)?.type ?? "";
+  if (!isObjectType(type)) die("Cannot tag an object of an unknown type");
+
+  const draft = new TagDraft(context, tag, style);
+  const id = draft.store(type, draft.compose());
+
   if (type === "tag") {
     context.advise(
       "nestedTag",
@@ -148,49 +232,7 @@ function annotate(context: Context, tag: NewTag, style: Style): ObjectId {
         "Set advice.nestedTag to false to hide this hint.",
     );
   }
-
-  const tagger = context.ident("committer");
-  const draft = style.edits ? context.gitPath("TAG_EDITMSG") : undefined;
-  const text = draft === undefined ? style.given! : editMessage(context, draft, tag, style);
-  const message = cleanupMessage(text, style.cleanup, commentCharacter(context));
-  if (message === "" && style.given === undefined) {
-    die("No tag was made, because the message is empty");
-  }
-
-  const unsigned = formatTag({ object: tag.id, type, tag: tag.name, tagger, message });
-  const id = objects.write("tag", style.signs ? signed(context, unsigned, style, draft) : unsigned);
-  if (draft !== undefined) removeFile(draft);
   return id;
-}
-
-/** Lets the user write the message in the file `draft`, and returns it uncleaned. */
-function editMessage(context: Context, draft: ByteString, tag: NewTag, style: Style): ByteString {
-  const comment = commentCharacter(context);
-  const fate = style.cleanup === "strip" ? "are left out" : "stay in the message, so delete these";
-  const instructions = `\n${comment}\n${comment} Describe the tag ${tag.name} above.\n` +
-    `${comment} Lines that begin with '${comment}' ${fate}.\n`;
-  const earlier = tag.replaced === undefined ? undefined : tagBody(context, tag.replaced);
-  writeFile(draft, style.given ?? earlier ?? instructions);
-
-  try {
-    context.edit(draft);
-  } catch (error) {
-    if (!(error instanceof Exit)) throw error;
-    throw new Exit(1, `${error.text}To tag without an editor, pass -m MESSAGE or -F FILE.\n`);
-  }
-  return readTextIfAny(draft) ?? "";
-}
-
-/** Appends a signature. A failure says where the edited message can be found. */
-function signed(context: Context, tag: Uint8Array, { key }: Style, draft?: ByteString): Uint8Array {
-  const text = toByteString(tag);
-  try {
-    return fromByteString(text + signText(context, text, key));
-  } catch (error) {
-    if (!(error instanceof Exit)) throw error;
-    const rescue = draft === undefined ? "" : `Your message is kept in ${draft}\n`;
-    throw new Exit(128, `${error.text}error: No tag was made\n${rescue}`);
-  }
 }
 
 /** The message of an annotated tag without its signature; "" for anything else. */
