@@ -62,6 +62,7 @@ class Terminal implements AsyncDisposable {
     return new Deno.Command("sh", {
       args,
       cwd: this.#folder,
+      env: { GROUNDWORK_HOME: `${this.#folder}/.home` },
       stdin: "null",
       stdout: "piped",
       signal: AbortSignal.timeout(HANG_MS),

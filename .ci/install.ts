@@ -3,6 +3,7 @@
  * git URL, as a clone that Deno imports, and from a stand-in for JSR. Runs an example a module on Deno and
  * on Node.js, and the stack with all its pages. With `--jsr` it installs only from that stand-in.
  * With `--all` it only tries the tarball with every package manager on every runtime, and prints a table.
+ * With `--first-use` it only takes a new user's first steps, which work on every system.
  * `--tarball=FILE` names a tarball that has been packed already.
  */
 import { assertRejects, assertStringIncludes } from "@std/assert";
@@ -19,6 +20,7 @@ import {
   run,
   withStack,
 } from "./_installed.ts";
+import { checkWithoutDocker } from "./_installed_without_docker.ts";
 import { checkMatrix } from "./_installed_matrix.ts";
 import { checkOnNode, checkWithNodeAlone } from "./_installed_on_node.ts";
 import { fromJsr } from "./_installed_from_jsr.ts";
@@ -105,14 +107,20 @@ async function fromClone(folder: string): Promise<void> {
 
 type Step = [name: string, run: (folder: string) => Promise<void>];
 
+const FIRST_USE: Step = [
+  "first use, also where Docker cannot run",
+  async (folder) => await checkWithoutDocker(folder, await findTarball()),
+];
 const FROM_JSR: Step = ["from JSR's stand-in", fromJsr];
 const BY_OTHERS: Step = ["by other package managers", byOtherManagers];
 
 function chooseSteps(): Step[] {
   if (Deno.args.includes("--jsr")) return [FROM_JSR];
+  if (Deno.args.includes("--first-use")) return [FIRST_USE];
   if (Deno.args.includes("--all")) return [BY_OTHERS];
   return [
     ["from the tarball", fromTarball],
+    FIRST_USE,
     BY_OTHERS,
     ["from a git URL", fromGit],
     ["from a git URL without scripts", fromGitWithoutScripts],

@@ -41,6 +41,9 @@ const LIFECYCLE = new URL("./compose/lifecycle.ts", import.meta.url);
 const PROGRAMS = new URL("./compose/programs.ts", import.meta.url);
 const PROJECT_STACK = new URL("./host/project_stack.ts", import.meta.url);
 const FOLDERS = new URL("./compose/folders.ts", import.meta.url);
+const INVENTORY = new URL("./compose/inventory.ts", import.meta.url);
+const MOVE_DATA = new URL("./compose/move_data.ts", import.meta.url);
+const LASTING_DOCKER = new URL("./compose/lasting_docker.ts", import.meta.url);
 const WITHOUT_TLS = "put a proxy in front for TLS, and name it with --public-url";
 
 const listOf = (isDemo: boolean): string =>
@@ -64,6 +67,7 @@ const STACK_OPTIONS = { ...DATA_OPTION, ...PROJECT_OPTIONS, "--profile <name>...
 const { "-f, --file <file>...": FILE_HELP, ...OPTIONS_WITHOUT_FILE } = STACK_OPTIONS;
 
 const lifecycle = (): Promise<typeof import("./compose/lifecycle.ts")> => import(LIFECYCLE.href);
+const inventory = (): Promise<typeof import("./compose/inventory.ts")> => import(INVENTORY.href);
 const operate = () => import("./stack/_operate_commands.ts");
 
 /** Returns the folder of the stack that a command means. */
@@ -174,6 +178,35 @@ const SNAPSHOT: Group<void> = {
   },
 };
 
+const VOLUME: Group<void> = {
+  summary: "List and delete the data of Compose projects.",
+  commands: {
+    ls: command({
+      summary: "List the volumes of all projects, and the data that is kept for mounted folders.",
+      options: { "-q, --quiet": "Print only their names.", "--json": "Print JSON." },
+      examples: ["--json"],
+      run: async ({ flags }) =>
+        (await inventory()).listVolumes(flags.quiet ? "names" : flags.json ? "json" : "table"),
+    }),
+    rm: command({
+      summary: "Delete volumes that no container uses.",
+      usage: "NAME...",
+      words: [1, Infinity],
+      examples: ["shop_data"],
+      run: async ({ words }) => (await inventory()).removeVolumes(words),
+    }),
+    move: command({
+      summary: "Move the data in this checkout's .groundwork to your data folder.",
+      options: PROJECT_OPTIONS,
+      examples: [""],
+      async run(given) {
+        const { moveData }: typeof import("./compose/move_data.ts") = await import(MOVE_DATA.href);
+        await moveData({ options: readProjectOptions(given), isShort: true });
+      },
+    }),
+  },
+};
+
 /**
  * The commands of the stack. Each loads its code when it runs: `status` needs no services.
  *
@@ -201,7 +234,7 @@ Permissions: --allow-net --allow-read --allow-write (-A for all services)`,
         `It knows the images of PostgreSQL, Redis, Kafka, RabbitMQ, Elasticsearch, etcd, Prometheus and
 Loki, and names the services that it skips. Services that run and have not changed are left alone.
 Servers listen on the loopback address, at the ports that the file publishes. Data is kept in
-.groundwork beside the file.`,
+your data folder under the project's name; GROUNDWORK_HOME moves that folder.`,
       examples: ["--detach", "-f docker-compose.dev.yml db redis"],
       async run(given) {
         const { password, "password-file": passwordFile } = given.text;
@@ -262,10 +295,18 @@ Servers listen on the loopback address, at the ports that the file publishes. Da
     }),
     env: command({
       summary: "Print the variables that lead to the services of up, such as DATABASE_URL.",
-      options: { ...STACK_OPTIONS, "--json": "Print JSON." },
+      options: {
+        ...STACK_OPTIONS,
+        "--docker": "Print instead a PATH whose docker and docker compose use those services.",
+        "--json": "Print JSON.",
+      },
       details: 'A shell takes them with: eval "$(groundwork env)"',
-      examples: ["--json"],
+      examples: ["--json", "--docker"],
       async run(given) {
+        if (given.flags.docker) {
+          const { printDockerPath } = await import(LASTING_DOCKER.href);
+          return printDockerPath(await shortForm(given), given.flags.json);
+        }
         const folder = await folderOf(given.text.data, readProjectOptions(given));
         return (await operate()).env(folder, given.flags.json);
       },
@@ -339,6 +380,7 @@ Servers listen on the loopback address, at the ports that the file publishes. Da
       },
     }),
     snapshot: SNAPSHOT,
+    volume: VOLUME,
     backup: command({
       summary: "Copy the services' data into a tar archive, while the stack runs or not.",
       usage: "FILE",

@@ -36,4 +36,5 @@ jobs:
       - uses: actions/setup-node@v4
         with:
           node-version: 22
+      - run: npx -y deno@2.9.6 task install-check --first-use
       - run: npx -y deno@2.9.6 task test

@@ -62,6 +62,7 @@ export function fixedEnvironment(home: string): Variables {
     ...Object.fromEntries(kept),
     [FIXED_HOME]: home,
     HOME: home,
+    GROUNDWORK_HOME: join(home, "groundwork"),
     ...Deno.build.os === "windows" && { USERPROFILE: home },
     DENO_DIR: denoFolder(outer),
     DENO_NO_UPDATE_CHECK: "1",

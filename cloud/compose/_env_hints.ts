@@ -1,5 +1,6 @@
 /** Finds the variables of a project's application that name a service, as only a container can. */
 import { HOSTNAME } from "../host/container_spec.ts";
+import { LOCAL_NAMES } from "../host/surroundings.ts";
 import { leniently } from "./compose_error.ts";
 import type { Files } from "./files.ts";
 import type { Server } from "./planned.ts";
@@ -19,6 +20,8 @@ function hintFor(name: string, value: string, servers: readonly Server[]): strin
   for (const item of value.split(",")) {
     const { scheme, host, port } = ADDRESS.exec(item.trim())?.groups ?? {};
     const server = servers.find(({ hostnames }) => hostnames.includes(host ?? ""));
+    // A container may be named localhost, which on this machine is the right address.
+    if (LOCAL_NAMES.test(host ?? "")) continue;
     if (server === undefined || !(scheme ?? port ?? ADDRESS_NAME.test(name))) continue;
 
     const outer = server.published.find(({ target }) => target === Number(port))?.port ??

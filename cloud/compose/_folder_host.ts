@@ -1,8 +1,10 @@
-/** The host on a project's folder in `.groundwork`: the one that runs there, or a new one. */
+/** The host on a project's folder: the one that runs there, or a new one. */
 import { existsSync } from "node:fs";
-import { dirname, relative } from "node:path";
+import { dirname, join, relative } from "node:path";
 import { commandLine } from "../../_internal/cli/command_name.ts";
 import { sleep, systemClock } from "../../_internal/time.ts";
+import type { EngineAddress } from "../host/container_spec.ts";
+import { SHARED_FOLDER } from "../host/data_store.ts";
 import { connectToHost, type ProjectClient } from "../host/project_channel.ts";
 import { detach } from "../stack/_detach.ts";
 import { stopRunning } from "../stack/_operate_commands.ts";
@@ -13,12 +15,12 @@ import {
   isOtherBuild,
   warnOfOtherBuild,
 } from "../stack/other_build.ts";
-import { makeIgnoredFolder } from "../stack/_stack_folder.ts";
 import { commandFor } from "./folders.ts";
 import { interruptible, type Need, type Target, type Work } from "./_session.ts";
+import { prepareStore } from "./store.ts";
 
 /** URLs, since Deno reads all that a literal `import()` leads to before the program starts. */
-const HOST = new URL("../host/host.ts", import.meta.url);
+const FOLDER_SERVERS = new URL("../host/folder_servers.ts", import.meta.url);
 const PROJECTS = new URL("../host/projects.ts", import.meta.url);
 const PROJECT_STACK = new URL("../host/project_stack.ts", import.meta.url);
 
@@ -40,7 +42,9 @@ function checkSharing(
         `follows it, and "${commandFor("down", options)}" stops it.`,
     );
   }
-  if (first === project.paths[0]) return;
+  // A file in another folder is that of another checkout.
+  const isSibling = dirname(first) === dirname(project.paths[0]!) && !project.file.isLiteral;
+  if (first === project.paths[0] || !isSibling) return;
   const stop = commandFor("stop", { ...options, files: [relative(".", first)] });
   throw new Error(
     `The project ${project.name} runs from ${relative(".", first)}; stop it with ` +
@@ -81,10 +85,17 @@ async function workWith(
 
 /** Works on the containers of a project in which nothing runs. */
 async function workAtRest(folder: string, work: Work): Promise<number> {
-  const { Host }: typeof import("../host/host.ts") = await import(HOST.href);
+  const { openFolderHost }: typeof import("../host/folder_servers.ts") = await import(
+    FOLDER_SERVERS.href
+  );
   const { Projects }: typeof import("../host/projects.ts") = await import(PROJECTS.href);
-  await using host = await Host.open({ dataDir: folder, isTemporary: false });
+  await using host = await openFolderHost({ dataDir: folder, isTemporary: false });
   return await interruptible(new Projects(host), work);
+}
+
+/** Whether a command that changes a project at rest has anything to write, or to lock. */
+function hasData({ folder }: Target): boolean {
+  return existsSync(folder) || existsSync(join(dirname(folder), SHARED_FOLDER));
 }
 
 /** Returns undefined if the state of the folder has changed, or must change first. */
@@ -105,10 +116,10 @@ async function tryWork(target: Target, need: Need, work: Work): Promise<number |
     return client && await workWith(client, folder, running, work);
   }
 
-  if (need === "look" || need === "change" && !existsSync(dirname(folder))) {
+  if (need === "look" || need === "change" && !hasData(target)) {
     return await workAtRest(folder, work);
   }
-  makeIgnoredFolder(dirname(folder));
+  prepareStore(target);
   if (need === "background") return await detach(["host", folder]) || undefined;
   if (need === "foreground") {
     return (await import(PROJECT_STACK.href)).runProjectStack(folder, work);
@@ -117,13 +128,39 @@ async function tryWork(target: Target, need: Need, work: Work): Promise<number |
   return lock && await workAtRest(folder, work);
 }
 
-/** Runs a command's work on the host of a project's folder, and returns its exit code. */
-export async function withFolderHost(target: Target, need: Need, work: Work): Promise<number> {
+/** Runs a `docker` command on the Engine API of a project's host, which it starts if none runs. */
+export function withEngine(
+  folder: string,
+  run: (address: EngineAddress) => Promise<number>,
+): Promise<number> {
+  return untilSettled(folder, async () => {
+    const running = findRunning(folder);
+    if (running === undefined) return await detach(["host", folder]) || undefined;
+    if (running === "starting") return undefined;
+    if (isOtherBuild(running)) {
+      throw new Error(`${describeOtherBuild(running)}; "docker compose up --detach" restarts them`);
+    }
+
+    const client = await connectToHost(running.compose!.host!);
+    const caller = { tell() {}, signal: new AbortController().signal };
+    return await client?.operations.engine({}, caller).then(run).finally(() => client.release());
+  });
+}
+
+async function untilSettled(
+  folder: string,
+  attempt: () => Promise<number | undefined>,
+): Promise<number> {
   const deadlineMs = systemClock.monotonic() + MAX_WAIT_MS;
   while (systemClock.monotonic() < deadlineMs) {
-    const exitCode = await tryWork(target, need, work);
+    const exitCode = await attempt();
     if (exitCode !== undefined) return exitCode;
     await sleep(POLL_MS);
   }
-  throw new Error(`The stack on ${target.folder} is still starting or stopping; try again`);
+  throw new Error(`The stack on ${folder} is still starting or stopping; try again`);
+}
+
+/** Runs a command's work on the host of a project's folder, and returns its exit code. */
+export function withFolderHost(target: Target, need: Need, work: Work): Promise<number> {
+  return untilSettled(target.folder, () => tryWork(target, need, work));
 }

@@ -42,8 +42,13 @@ export function recognize(service: Field, known: readonly KnownImage[]): KnownIm
     : known.find(({ image }) => image.names.test(repository));
 }
 
-/** Whether a server here stands in for an image, such as `docker.io/library/postgres:16`. */
-export async function knowsImage(reference: string): Promise<boolean> {
+/** Returns the entry of an image such as `docker.io/library/postgres:16`. */
+export async function findImage(reference: string): Promise<KnownImage | undefined> {
   const { repository } = parseReference(reference);
-  return (await loadImages()).some(({ image }) => image.names.test(repository));
+  return (await loadImages()).find(({ image }) => image.names.test(repository));
+}
+
+/** Whether a server here stands in for an image. */
+export async function knowsImage(reference: string): Promise<boolean> {
+  return await findImage(reference) !== undefined;
 }

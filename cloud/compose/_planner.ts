@@ -3,15 +3,16 @@ import { join, posix } from "node:path";
 import { defined } from "../../_internal/defined.ts";
 import { clusterOf, type NamedNode } from "../host/clusters.ts";
 import { HOSTNAME } from "../host/container_spec.ts";
-import { portsOf } from "../stack/defined_service.ts";
 import { readCommon } from "./_common.ts";
 import { forgive, leniently } from "./compose_error.ts";
 import { Container, type Reading } from "./container.ts";
 import type { Field } from "./field.ts";
 import { type Directory, hostnamesOf, resolveLinks } from "./_hostnames.ts";
-import { type KnownImage, parseReference, recognize, repositoryOf } from "./_images.ts";
+import { describeServer, storageIn } from "./image_server.ts";
+import { type KnownImage, recognize, repositoryOf } from "./_images.ts";
 import type { Job, Server, ServiceStorage } from "./planned.ts";
 import { releasedStorageOf } from "./released_storage.ts";
+import { inputOf } from "./service_input.ts";
 import { checkKeys, scaleOf } from "./_service_keys.ts";
 
 /** The fate of a service. */
@@ -43,7 +44,7 @@ const PLAIN_IMAGE = /^(?:alpine|busybox|bash|debian|ubuntu)$/;
 /** Returns a server's ports in the container and on this machine, and names those that nothing serves. */
 function readPorts({ service, known, container, reading }: Node) {
   const { port: target, otherPorts: others = {}, twinPorts = [] } = reading;
-  const mainName = known.image.protocol?.name ?? portsOf(known.definition)[0]!.name;
+  const outline = describeServer(known, reading);
   const isOnHost = service.get("network_mode").optional((one) => one.text()) === "host";
   const mapping = container.ports.findLast((one) =>
     one.target === target && one.protocol === "tcp"
@@ -62,8 +63,9 @@ function readPorts({ service, known, container, reading }: Node) {
     target,
     port: isOnHost ? target : mapping && (mapping.published ?? 0),
     otherPorts,
-    targets: { [mainName]: target, ...others },
-    moreTargets: Object.fromEntries(twinPorts.map((port) => [port, mainName])),
+    targets: outline.targets,
+    moreTargets: outline.moreTargets,
+    outline,
   };
 }
 
@@ -117,12 +119,11 @@ export class Planner {
     return this.#storageOf(service, known);
   }
 
-  #storageOf(service: Field, { definition, image }: KnownImage): ServiceStorage {
-    const container = this.#containerOf(service);
-    const [path, ...others] = image.dataPaths(container).map((path) => container.resolve(path));
+  #storageOf(service: Field, known: KnownImage): ServiceStorage {
+    const { definition, image } = known;
     const kind = image.protocol?.name ?? definition.name;
     return {
-      storage: container.mounts.storageAt(path!, others),
+      storage: storageIn(this.#containerOf(service), known),
       releasedStorage: releasedStorageOf(service, this.#file, kind),
       kind: definition.name,
     };
@@ -130,10 +131,8 @@ export class Planner {
 
   #containerOf(service: Field): Container {
     const container = this.#containers.get(service) ?? new Container(
-      service,
-      this.#file,
+      inputOf(service, this.#file),
       recognize(service, this.#known)?.image,
-      parseReference(service.get("image").strict().text()),
       join(this.#scratch, service.key),
     );
     this.#containers.set(service, container);
@@ -199,10 +198,7 @@ export class Planner {
     const dialled = first === node ? reading.links ?? [] : [];
     const directory = dialled.length > 0 ? this.#directory() : new Map();
     const { links, addresses } = resolveLinks(dialled, reading.port, directory);
-    // Outside a file, the other nodes are known only by their names.
-    const servingNodes = this.#file.isLiteral
-      ? new Set(node.peers).size
-      : cluster.filter(({ isCoordinator }) => !isCoordinator).length;
+    const servingNodes = cluster.filter(({ isCoordinator }) => !isCoordinator).length;
     const settings = defined({
       ...first.reading.settings,
       ...servingNodes > 1 && image.clusterSettings?.(servingNodes),
@@ -220,7 +216,6 @@ export class Planner {
       dependsOn: common.dependsOn.filter(({ name }) => !isFurther(name)),
       ...readPorts(node),
       ...first !== node && { joins: first.service.key },
-      ...node.peers && { node: { peers: node.peers, isCoordinator: node.isCoordinator ?? false } },
       definition,
       image,
       settings,

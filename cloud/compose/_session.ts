@@ -1,19 +1,28 @@
 /** Finds or starts the host of a project for the time of one command. */
-import { basename, join } from "node:path";
+import { join } from "node:path";
 import process from "node:process";
 import { withStopSignal } from "../../_internal/platform.ts";
-import { connectToHost, HOST_VARIABLE, type HostAddress } from "../host/project_channel.ts";
+import {
+  connectToHost,
+  HOST_VARIABLE,
+  type HostAddress,
+  parseTemporaryHost,
+} from "../host/project_channel.ts";
 import type {
   Caller,
   ProjectEvent,
   ProjectOperations,
   ServiceFailure,
+  Storages,
 } from "../host/project_operations.ts";
+import { readRecords } from "../host/_records.ts";
+import { ComposeError } from "./compose_error.ts";
 import { type Behaviour, type BehaviourFlags, readBehaviour } from "./compose_variables.ts";
-import { folderOf, openProject } from "./folders.ts";
+import { findProjectFolder, nameOf, openProject } from "./folders.ts";
 import type { ProjectArguments } from "./options.ts";
-import type { Project } from "./project.ts";
+import { type Project, projectOf } from "./project.ts";
 import { ServiceGraph } from "./service_graph.ts";
+import { place, type Placement } from "./store.ts";
 
 /** A URL, since Deno reads all that a literal `import()` leads to before the program starts. */
 const FOLDER_HOST = new URL("./_folder_host.ts", import.meta.url);
@@ -27,14 +36,14 @@ export interface Invocation {
 }
 
 /** The project of a command. */
-export interface Target extends Invocation {
+export interface Target extends Invocation, Placement {
   readonly project: Project;
   readonly graph: ServiceGraph;
   readonly behaviour: Behaviour;
   /** The project's name, with only the characters that Compose keeps. */
   readonly name: string;
-  /** The folder of its stack. */
-  readonly folder: string;
+  /** Where its containers have their data, if its files are gone. */
+  readonly storages?: Storages;
   /** Whether the command is an `up`. */
   readonly createsContainers?: boolean;
   /** The host of `run --docker`, if the command runs under that. */
@@ -47,18 +56,50 @@ export type Need = "look" | "change" | "background" | "foreground";
 /** The work of a command. `signal` is aborted when the user or the host ends it. */
 export type Work = (operations: ProjectOperations, signal: AbortSignal) => Promise<number>;
 
-/** Reads the project that a command means. */
-export function openTarget(invocation: Invocation): Target {
-  const project = openProject(invocation.options);
-  const folder = folderOf(project);
-  const name = basename(folder);
+/** As in Compose, a project whose files are gone can still be named. Its containers then stand for the file. */
+function recallProject(
+  { options }: Invocation,
+): Pick<Target, "project" | "folder" | "storages"> | undefined {
+  if (options.name === undefined || options.files !== undefined) return undefined;
+  const folder = findProjectFolder(options);
+  const specs = (folder === undefined ? [] : readRecords(folder))
+    .map(({ spec }) => spec).filter(({ project }) => project !== undefined);
+  if (specs.length === 0) return undefined;
+
+  const services = Object.fromEntries(specs.map(({ service, image }) => [service, { image }]));
+  const servers = specs.flatMap(({ service, server }) =>
+    server ? [[service!, server] as const] : []
+  );
+  return {
+    project: projectOf({ name: options.name, services }, "."),
+    folder: folder!,
+    storages: Object.fromEntries(servers),
+  };
+}
+
+/** Reads the project that a command means. `up` needs its files, and no other command does. */
+export function openTarget(invocation: Invocation, needsFiles = false): Target {
+  const variable = invocation.isShort ? undefined : process.env[HOST_VARIABLE];
+  let found: Pick<Target, "project"> & Partial<Target>;
+  try {
+    found = { project: openProject(invocation.options) };
+  } catch (error) {
+    const isMissing = error instanceof ComposeError && error.code === "not_found";
+    const recalled = isMissing && !needsFiles && !variable ? recallProject(invocation) : undefined;
+    if (recalled === undefined) throw error;
+    found = recalled;
+  }
+
+  const { project } = found;
+  const name = nameOf(project);
   const graph = new ServiceGraph(project, invocation.options.profiles);
   const behaviour = readBehaviour(project.file.scope, invocation.flags);
-  const target = { ...invocation, project, graph, behaviour, name, folder };
+  const target = { ...invocation, ...found, graph, behaviour, name };
+  if (!variable) {
+    return { ...found.folder ? { folder: found.folder } : place(name, project.paths), ...target };
+  }
 
-  const variable = invocation.isShort ? undefined : process.env[HOST_VARIABLE];
-  if (!variable) return target;
-  const { folder: root, ...temporaryHost }: HostAddress & { folder: string } = JSON.parse(variable);
+  const { folder: root, ...temporaryHost } = parseTemporaryHost(variable);
   return { ...target, folder: join(root, name), temporaryHost };
 }
 

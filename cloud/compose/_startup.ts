@@ -2,7 +2,7 @@
 import { posix } from "node:path";
 import type { Call } from "../exec/dry_run.ts";
 import type { Container, Image } from "./container.ts";
-import type { Field } from "./field.ts";
+import type { Place } from "./container_input.ts";
 
 type Env = Readonly<Record<string, string>>;
 
@@ -59,9 +59,9 @@ function unwrap(words: readonly string[], env: Env): { words: string[]; env: Env
 class StartupReader {
   readonly #container: Container;
   readonly #image: Image;
-  readonly #field: Field;
+  readonly #field: Place;
 
-  constructor(container: Container, image: Image, field: Field) {
+  constructor(container: Container, image: Image, field: Place) {
     this.#container = container;
     this.#image = image;
     this.#field = field;
@@ -164,7 +164,7 @@ class StartupReader {
 export function readStartup(
   container: Container,
   image: Image,
-  field: Field,
+  field: Place,
 ): Promise<Startup | undefined> {
   const { command } = container;
   if (command.some((word) => /\u00a0-/.test(word))) {

@@ -14,6 +14,7 @@ import type {
 } from "../host/project_operations.ts";
 import { OWN_BUILD } from "../stack/other_build.ts";
 import { FolderLock, type RunningInfo } from "../stack/_running.ts";
+import { override } from "../testing/_projects.ts";
 import { folderWith } from "../testing/_test_folder.ts";
 import { runProgram } from "./cli.ts";
 
@@ -66,9 +67,11 @@ export function enterFolder(files: Record<string, string>): Disposable & { path:
   const before = Deno.cwd();
   const folder = folderWith(files);
   Deno.chdir(folder.path);
+  const restore = override(process.env, { GROUNDWORK_HOME: join(Deno.cwd(), ".home") });
   return {
     path: Deno.cwd(),
     [Symbol.dispose]() {
+      restore();
       Deno.chdir(before);
       folder[Symbol.dispose]();
     },
@@ -137,6 +140,8 @@ export class FakeHost {
       const { spec } = this.views.get(service)!;
       return Promise.resolve({ ...spec, self: { hostnames: [], ports: [] }, peers: [] });
     },
+    engine: () => Promise.resolve({ path: "fake" }),
+    fork: ({ service }) => Promise.resolve(this.views.get(service)!),
     peers: () => Promise.resolve([]),
     console: ({ isWanted }) => Promise.resolve(isWanted ? "fake://console" : undefined),
   };

@@ -2,6 +2,7 @@
 import { assert } from "@std/assert";
 import { basename, dirname, join } from "@std/path";
 import { readdirSync } from "node:fs";
+import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { findProgram } from "../../_internal/testing/programs.ts";
 import { RedisClient } from "../../cache/redis_client/mod.ts";
 import { open, sql } from "../../orm/mod.ts";
@@ -20,6 +21,8 @@ const ENTRY = new URL("../groundwork.ts", import.meta.url).href;
 /** A project's folder. Its disposal stops the stacks that are left running in it. */
 export interface TestProject extends AsyncDisposable {
   readonly path: string;
+  /** The folder that stands for the user's folder of projects. */
+  readonly store: string;
   /** Runs `groundwork` with these words, in the project's folder or one below it. */
   gw(words: string | readonly string[], below?: string): ReturnType<typeof run>;
   /** Like `gw()`, for a command that must succeed. Returns its standard output. */
@@ -30,10 +33,13 @@ export interface TestProject extends AsyncDisposable {
 
 export function projectWith(files: Record<string, string | Uint8Array>): TestProject {
   const folder = folderWith(files);
+  const home = temporaryFolder();
+  const env = { GROUNDWORK_HOME: home.path };
   const gw: TestProject["gw"] = (words, below = "") =>
-    run(typeof words === "string" ? words.split(" ") : words, {}, ENTRY, join(folder.path, below));
+    run(typeof words === "string" ? words.split(" ") : words, env, ENTRY, join(folder.path, below));
   return {
     path: folder.path,
+    store: join(home.path, "projects"),
     gw,
     async ok(words, below) {
       const { code, stdout, stderr } = await gw(words, below);
@@ -44,19 +50,22 @@ export function projectWith(files: Record<string, string | Uint8Array>): TestPro
       new Deno.Command(Deno.execPath(), {
         args: commandLine(words.split(" "), ENTRY),
         cwd: folder.path,
-        env: { NO_COLOR: "1" },
+        env: { NO_COLOR: "1", ...env },
         stdin: "piped",
         stdout: "piped",
         stderr: "piped",
       }).spawn(),
     async [Symbol.asyncDispose]() {
-      const names = readdirSync(folder.path, { recursive: true }) as string[];
-      for (const name of names.filter((name) => basename(name) === LOCK_FILE)) {
-        const dataDir = join(folder.path, dirname(name));
+      const paths = [folder.path, home.path].flatMap((root) =>
+        (readdirSync(root, { recursive: true }) as string[]).map((name) => join(root, name))
+      );
+      for (const path of paths.filter((path) => basename(path) === LOCK_FILE)) {
+        const dataDir = dirname(path);
         const running = findRunning(dataDir);
         if (typeof running === "object") await stopRunning(dataDir, running);
       }
       folder[Symbol.dispose]();
+      home[Symbol.dispose]();
     },
   };
 }

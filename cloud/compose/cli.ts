@@ -35,6 +35,7 @@ import type { Invocation } from "./_session.ts";
 const UP = new URL("./up.ts", import.meta.url);
 const LIFECYCLE = new URL("./lifecycle.ts", import.meta.url);
 const PROGRAMS = new URL("./programs.ts", import.meta.url);
+const INVENTORY = new URL("./inventory.ts", import.meta.url);
 const SHOW = new URL("./show.ts", import.meta.url);
 
 const starting = (): Promise<typeof import("./up.ts")> => import(UP.href);
@@ -267,6 +268,29 @@ export const COMMANDS: Group<Invocation> = {
           states: states.length > 0 || flags.all ? states : ["running"],
           format: flags.quiet ? "ids" : flags.services ? "services" : format,
         });
+      },
+    }),
+    fork: command({
+      summary:
+        "Start a copy of a server with its data, and print its URL. Compose has no such command.",
+      usage: "SERVICE NAME",
+      words: [2, 2],
+      examples: ["db db-copy"],
+      run: async ({ words: [service, name] }, invocation: Invocation) =>
+        (await lifecycle()).fork(invocation, service!, name!),
+    }),
+    ls: command({
+      summary: "List the projects that run, with the size of their data.",
+      options: {
+        "-a, --all": "Also list those that are stopped or down.",
+        "-q, --quiet": "Print only their names.",
+        "--format <format>": "table or json. [default: table]",
+      },
+      examples: ["--all"],
+      async run({ flags, text }) {
+        const format = readChoice("format", text.format, ["table", "json"]) ?? "table";
+        const { listProjects }: typeof import("./inventory.ts") = await import(INVENTORY.href);
+        listProjects(flags.all, flags.quiet ? "names" : format);
       },
     }),
     logs: command({

@@ -101,7 +101,7 @@ services:
   assertEquals(await project.ok("compose config --services"), "a\nb\nweb\n");
 
   await project.ok("compose --profile more down");
-  assertEquals(findRunning(join(project.path, ".groundwork/shop")), undefined);
+  assertEquals(findRunning(join(project.store, "shop")), undefined);
   assertEquals(await statesOf(project), "");
 });
 
@@ -202,7 +202,7 @@ Deno.test("commands at the same time share one stack, whose data survives `kill 
   assertStringIncludes(outputs[0]!, 'down --file dev.yaml" stops everything');
   await countVisit(urlsIn(outputs[0]!).a!);
 
-  const folder = join(project.path, ".groundwork/shop");
+  const folder = join(project.store, "shop");
   Deno.kill((findRunning(folder) as RunningInfo).pid, "SIGKILL");
   await until("the end", () => findRunning(folder) === undefined);
   await project.ok("compose -f dev.yaml start");

@@ -1,4 +1,4 @@
-/** A service of a Compose file as its image's entry point would see it. */
+/** A container as its image's entry point would see it. */
 import { readFileSync } from "node:fs";
 import { posix } from "node:path";
 import { decodeText } from "../../_internal/text_file.ts";
@@ -6,12 +6,11 @@ import { findVersion, nearestVersion, type Versions } from "../../_internal/vers
 import type { Filesystem } from "../exec/guest.ts";
 import type { Settings } from "../stack/definition.ts";
 import { leniently } from "./compose_error.ts";
-import type { Field } from "./field.ts";
+import type { ContainerInput, Place, Variable } from "./container_input.ts";
 import { isFolder } from "./files.ts";
 import { Mounts } from "./mounts.ts";
-import { unreadKeys } from "./_service_keys.ts";
 import { readStartup, type Startup } from "./_startup.ts";
-import { type Pair, type PortMapping, readCommand, readEnvironment, readPort } from "./values.ts";
+import type { PortMapping } from "./values.ts";
 
 /** A port of another service, as a container dials it. */
 export interface Link {
@@ -73,33 +72,27 @@ export class Container {
   readonly tag: string;
   readonly ports: readonly PortMapping[];
   readonly mounts: Mounts;
-  readonly #service: Field;
+  readonly #input: ContainerInput;
   /** Sentences about differences that its user should know of. */
   readonly notes: Set<string> = new Set();
   readonly #image: Image | undefined;
-  readonly #variables: Map<string, Pair>;
-  readonly #used = new Set<Pair>();
+  readonly #variables: Map<string, Variable>;
+  readonly #used = new Set<Variable>();
   readonly #ignored = new Set<string>();
   #startup: Startup | undefined;
   /** The folder in which a script starts the server, if that is not the container's. */
   #movedTo: string | undefined;
 
   /** @param scratch A folder for files whose text is in the Compose file. */
-  constructor(
-    service: Field,
-    file: Field,
-    image: Image | undefined,
-    { repository, tag }: { repository: string; tag: string },
-    scratch: string,
-  ) {
-    this.name = service.key;
-    this.repository = repository;
-    this.tag = tag;
-    this.ports = service.get("ports").strict().items().flatMap(readPort);
-    this.#service = service;
+  constructor(input: ContainerInput, image: Image | undefined, scratch: string) {
+    this.name = input.name;
+    this.repository = input.reference.repository;
+    this.tag = input.reference.tag;
+    this.ports = input.ports;
+    this.#input = input;
     this.#image = image;
-    this.#variables = new Map(readEnvironment(service).map((pair) => [pair.name, pair]));
-    this.mounts = new Mounts(service, file, scratch);
+    this.#variables = new Map(input.variables.map((variable) => [variable.name, variable]));
+    this.mounts = new Mounts(input, scratch);
   }
 
   /** Returns the first of some variables that is not empty, or the text of the file in its `NAME_FILE`. */
@@ -181,7 +174,7 @@ export class Container {
 
   /** Returns a path of the container in full. `folder` is the image's working directory. */
   resolve(path: string, folder = this.#image?.workingDir ?? "/"): string {
-    const given = this.#movedTo ?? this.#service.get("working_dir").optional((one) => one.text());
+    const given = this.#movedTo ?? this.#input.workingDir();
     return posix.resolve("/", given || folder, path);
   }
 
@@ -194,14 +187,14 @@ export class Container {
   read(target: string): string {
     const path = this.mounted(target) ?? this.fail(`nothing is mounted at ${target}`);
     if (isFolder(path)) this.fail(`${target} is a folder, not a file`);
-    return this.#service.blame(() => decodeText(readFileSync(path), target).text);
+    return this.#input.place.blame(() => decodeText(readFileSync(path), target).text);
   }
 
   /** Stops the start for a setting that clients would notice, and that has no equivalent here. */
   refuse(what: string, ...names: string[]): never {
     const pair = names.map((name) => this.#variables.get(name)).find(Boolean);
     const advice = "leave it out, or run this service with Docker";
-    return (pair?.field ?? this.#service).fail(
+    return (pair?.field ?? this.#input.place).fail(
       `${what} is not supported; ${advice}`,
       "unsupported",
     );
@@ -209,13 +202,12 @@ export class Container {
 
   /** The words of `entrypoint` and `command`. */
   get command(): string[] {
-    const read = (key: string) => this.#service.get(key).strict().optional(readCommand) ?? [];
-    return [...read("entrypoint"), ...read("command")];
+    return this.#input.command();
   }
 
   /** The key that says what it runs. */
-  get commandField(): Field {
-    return this.#service.get(this.#service.get("command").isSet ? "command" : "entrypoint");
+  get commandField(): Place {
+    return this.#input.commandPlace;
   }
 
   /**
@@ -276,7 +268,7 @@ export class Container {
   /** Throws an error with the place of the first of these variables that is set, or else of the service. */
   fail(reason: string, ...names: string[]): never {
     const pair = names.map((name) => this.#variables.get(name)).find(Boolean);
-    return (pair?.field ?? this.#service).fail(reason);
+    return (pair?.field ?? this.#input.place).fail(reason);
   }
 
   /** Returns the keys, variables, mounts and flags that have had no effect. */
@@ -287,7 +279,7 @@ export class Container {
       ...this.#ignored,
       ...variables.map(({ name }) => name),
       ...this.mounts.unused().map((target) => `the mount at ${target}`),
-      ...unreadKeys(this.#service),
+      ...this.#input.unread(),
     ];
   }
 }

@@ -1,6 +1,6 @@
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { dirname, join } from "@std/path";
-import { existsSync, mkdirSync, readdirSync, renameSync, rmSync } from "node:fs";
+import { cpSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync } from "node:fs";
 import { Random } from "../../_internal/random.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { countVisit, projectWith, type TestProject, urlsIn } from "./_test_project.ts";
@@ -85,6 +85,14 @@ class Model {
     }
   }
 
+  /** Forgets the mounted folders inside the checkout, which `git clean` deletes. */
+  clean(): void {
+    for (const service of this.#services.filter(({ place }) => place === "bind")) {
+      const isOutside = JSON.stringify(service.keys).includes('"../');
+      if (!isOutside) this.#visits.delete(this.#keyOf(service));
+    }
+  }
+
   visit(service: Drawn): number {
     const count = (this.#visits.get(this.#keyOf(service)) ?? 0) + 1;
     this.#visits.set(this.#keyOf(service), count);
@@ -108,7 +116,7 @@ async function checkSequence(seed: number): Promise<void> {
   const model = new Model(services);
   let parent = "a";
 
-  const steps = ["stop", "down", "down -v", "rename", "move"];
+  const steps = ["stop", "down", "down -v", "rename", "move", "git clean", "worktree"];
   const sequence = IS_SOAK
     ? Array.from({ length: 10 }, () => random.pick(steps))
     : random.shuffled(steps);
@@ -134,6 +142,21 @@ async function checkSequence(seed: number): Promise<void> {
       renameSync(join(project.path, parent), join(project.path, `b${index}`));
       parent = `b${index}`;
     }
+    if (step === "git clean") {
+      const untracked = readdirSync(join(project.path, folder))
+        .filter((name) => name !== "compose.yaml" && name !== "dumps");
+      for (const name of untracked) rmSync(join(project.path, folder, name), { recursive: true });
+      model.clean();
+    }
+    // Another checkout has the project's volumes, and mounted folders of its own.
+    if (step === "worktree") {
+      parent = `w${index}`;
+      for (const name of ["compose.yaml", "dumps"]) {
+        const copy = join(project.path, parent, model.project, name);
+        cpSync(join(project.path, folder, name), copy, { recursive: true });
+      }
+      model.forget("bind");
+    }
   }
   assert(existsSync(join(project.path, parent, model.project, "dumps/keep.sql")));
 }
@@ -142,7 +165,7 @@ function isHeld(sequence: string[], index: number): boolean {
   return sequence.slice(0, index).includes("rename");
 }
 
-Deno.test("data survives `stop`, `down`, `down -v` and a moved folder as it does under Compose", async () => {
+Deno.test("data survives `stop`, `down`, `down -v`, moves, `git clean` and worktrees as it does under Compose", async () => {
   for (let seed = 1; seed <= (IS_SOAK ? 20 : 1); seed++) await checkSequence(seed);
 });
 

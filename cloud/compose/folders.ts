@@ -1,15 +1,19 @@
-/** Where a project's stack is: in `.groundwork/PROJECT` beside its Compose file. */
-import { existsSync, readdirSync } from "node:fs";
+/** Finds the project, and the folder of the stack, that a command means. */
+import { existsSync } from "node:fs";
 import process from "node:process";
-import { basename, dirname, join, relative } from "node:path";
+import { basename, dirname, join, relative, resolve } from "node:path";
 import { UsageError } from "../../_internal/cli/command_line.ts";
 import { commandLine } from "../../_internal/cli/command_name.ts";
+import { projectsIn, readOrigin } from "../host/project_index.ts";
 import { shellWord } from "../stack/program.ts";
 import { findRunning } from "../stack/_running.ts";
 import { defaultDataDir, findUpwards, LOCK_FILE, PROJECTS_FOLDER } from "../stack/_stack_folder.ts";
-import { ComposeError } from "./compose_error.ts";
+import { userProjectsFolder } from "../stack/user_folder.ts";
+import { ComposeError, leniently } from "./compose_error.ts";
+import { isInside } from "./files.ts";
 import type { ProjectArguments } from "./options.ts";
 import { plainName, type Project, readProject, servicesOf } from "./project.ts";
+import { place } from "./store.ts";
 
 const warned = new Set<string>();
 
@@ -23,10 +27,14 @@ export function openProject(options: ProjectArguments): Project {
   return readProject({ ...options, env: process.env, warn });
 }
 
+/** Returns a project's name with only the characters that Compose keeps. */
+export function nameOf({ name }: Project): string {
+  return plainName(name) || "default";
+}
+
 /** Returns the folder of a project's stack. */
-export function folderOf({ name, paths }: Project): string {
-  const plain = plainName(name) || "default";
-  return relative(".", join(dirname(paths[0]!), PROJECTS_FOLDER, plain));
+export function folderOf(project: Project): string {
+  return place(nameOf(project), project.paths).folder;
 }
 
 /** Returns the options that name the same project. */
@@ -44,12 +52,21 @@ export function commandFor(word: string, options: ProjectArguments): string {
   return commandLine([word, ...wordsFor(options)].map(shellWord).join(" "));
 }
 
-/** Without `--file`, a stack that runs tells which files it is of. */
+/** Returns the folder of the file that Compose would choose, if there is one. */
+function ownFolderOf(options: ProjectArguments): string | undefined {
+  const project = leniently(() => openProject(options));
+  return project && dirname(project.paths[0]!);
+}
+
+/** Without `--file`, a stack that runs tells which files it is of, unless those are of another checkout. */
 export function withRunningFiles(options: ProjectArguments): ProjectArguments {
   const folder = options.files ? undefined : findProjectFolder(options);
   const running = folder && findRunning(folder);
   const paths = typeof running === "object" ? running.compose!.paths : [];
-  if (paths.length === 0) return options;
+  if (paths.length === 0 || !paths.every((path) => existsSync(path))) return options;
+
+  const own = ownFolderOf(options);
+  if (own !== undefined && own !== dirname(paths[0]!)) return options;
   return { ...options, files: paths.map((path) => relative(".", path)), name: basename(folder!) };
 }
 
@@ -67,6 +84,18 @@ function hasRun(folder: string): boolean {
   return existsSync(join(folder, LOCK_FILE));
 }
 
+/** Returns the projects of this name, or else those that have been started in this folder or above it. */
+function projectsHere(name: string | undefined): string[] {
+  const isWanted = (folder: string) => name === undefined || basename(folder) === name;
+  const store = findUpwards([PROJECTS_FOLDER]);
+  const local = store === undefined ? [] : projectsIn(store).filter(isWanted);
+  if (local.some(hasRun)) return local;
+
+  const isHere = (folder: string) =>
+    readOrigin(folder).folders.some((origin) => isInside(origin, resolve(".")));
+  return projectsIn(userProjectsFolder()).filter(name === undefined ? isHere : isWanted);
+}
+
 /** Returns the folder of the project that Compose would choose, or else of one that has run with `--file`. */
 export function findProjectFolder(options: ProjectArguments): string | undefined {
   try {
@@ -75,16 +104,13 @@ export function findProjectFolder(options: ProjectArguments): string | undefined
     // A stack must be found also while its file has a mistake.
     if (!(error instanceof ComposeError) || options.files !== undefined) throw error;
   }
-  const parent = findUpwards([PROJECTS_FOLDER]);
-  if (parent === undefined) return undefined;
-  const folders = readdirSync(parent).filter((name) =>
-    name === (options.name ?? name) && !name.startsWith("_")
-  )
-    .map((name) => join(parent, name)).filter(hasRun);
+  const folders = projectsHere(options.name).filter(hasRun);
   const running = folders.filter((folder) => findRunning(folder) !== undefined);
   if (running.length < 2) return running[0] ?? folders[0];
   throw new UsageError(
-    `Several projects run (${running.join(", ")}): name one with --project-name.`,
+    `Several projects run (${
+      running.map((folder) => basename(folder)).join(", ")
+    }): name one with --project-name.`,
   );
 }
 

@@ -5,7 +5,8 @@ import { existsSync } from "node:fs";
 import process from "node:process";
 import { commandLine } from "../../_internal/cli/command_name.ts";
 import { serve } from "../../web/server/mod.ts";
-import { HOST_VARIABLE } from "../host/project_channel.ts";
+import { userProjectsFolder } from "../stack/user_folder.ts";
+import { formatTemporaryHost, HOST_VARIABLE } from "../host/project_channel.ts";
 import { ComposeError } from "./compose_error.ts";
 import {
   commandFor,
@@ -43,16 +44,22 @@ Deno.test("`commandFor()` repeats the options that name the project", () => {
   );
 });
 
-Deno.test("a project's stack is beside its file, under the plain form of its name", () => {
-  using _ = enterFolder({ "compose.yaml": `name: My.Shop\n${REDIS}`, "sub/other.yaml": REDIS });
-  assertEquals(findProjectFolder({}), stackOf("myshop"));
-  assertEquals(findProjectFolder({ name: "..." }), stackOf("default"));
+Deno.test("a project's stack is in the user's folder under its plain name, unless it has a `.groundwork`", () => {
+  using _ = enterFolder({
+    "compose.yaml": `name: My.Shop\n${REDIS}`,
+    ".groundwork/_data/of_start": "",
+    "sub/other.yaml": REDIS,
+    "sub/.groundwork/sub/stack.lock": "",
+  });
+  const usersOf = (project) => join(userProjectsFolder(), project);
+  assertEquals(findProjectFolder({}), usersOf("myshop"));
+  assertEquals(findProjectFolder({ name: "..." }), usersOf("default"));
   assertEquals(findStackFolder({ files: ["sub/other.yaml"] }), join("sub", stackOf("sub")));
   assertThrows(() => findProjectFolder({ files: ["none.yaml"] }), ComposeError, "none.yaml");
   assertEquals([hasService("db"), hasService("app")], [true, false]);
 
   Deno.chdir("sub");
-  assertEquals(findProjectFolder({}), join("..", stackOf("myshop")));
+  assertEquals(findProjectFolder({}), usersOf("myshop"));
 });
 
 Deno.test("without a usable file, a command means the project that runs or has run", async () => {
@@ -94,11 +101,12 @@ Deno.test("where nothing runs, only a command that creates something leaves a fo
   for (const words of ["ps -q", "stop", "down"]) {
     assertEquals(await compose(words), { code: 0, stdout: "", stderr: "" });
   }
-  assertEquals(existsSync(".groundwork"), false);
+  const folder = join(userProjectsFolder(), "shop");
+  assertEquals(existsSync(folder), false);
 
   assertEquals((await compose("create")).code, 0);
   // Only a stack in the background writes a log.
-  const has = (name) => existsSync(join(stackOf("shop"), name));
+  const has = (name) => existsSync(join(folder, name));
   assertEquals([has("stack.lock"), has("stack.log")], [true, false]);
   assertEquals((await compose("ps --all --format {{.State}}")).stdout, "created");
 });
@@ -155,7 +163,7 @@ Deno.test("under `run --docker`, `compose` uses the temporary host and the short
   using folder = enterFolder({ "compose.yaml": `name: shop\n${REDIS}` });
   const host = new FakeHost();
   const server = await host.serve();
-  process.env[HOST_VARIABLE] = JSON.stringify({ ...server.address, folder: folder.path });
+  process.env[HOST_VARIABLE] = formatTemporaryHost({ ...server.address, folder: folder.path });
   try {
     await compose("up -d");
     assertEquals([[...host.views.keys()], existsSync(".groundwork")], [["db"], false]);

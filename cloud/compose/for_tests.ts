@@ -3,9 +3,10 @@ import { rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import process from "node:process";
+import type { ContainerSpec } from "../host/container_spec.ts";
 import { variableNames } from "../host/variables.ts";
 import type { Settings } from "../stack/definition.ts";
-import { describeOmissions, type Plan, readPlan } from "./plan.ts";
+import { describeOmissions, type Job, type Plan, readPlan, type Server } from "./plan.ts";
 import { readProject } from "./project.ts";
 import type { ComposeSelection } from "./selection.ts";
 import { specOf } from "./spec.ts";
@@ -16,6 +17,7 @@ export interface TestServer {
   readonly kind: string;
   /** Its name in the file. */
   readonly service: string;
+  readonly spec: ContainerSpec;
   readonly settings: Settings;
   /** The names under which its variables are offered, each with the variable's own name. */
   readonly variables: Record<string, string>;
@@ -26,6 +28,8 @@ export interface TestServer {
 /** Its disposal deletes the files whose text is in the Compose file. Servers read them as they start. */
 export interface TestPlan extends Disposable {
   readonly servers: readonly TestServer[];
+  /** The set-up containers, and the further nodes of clusters. */
+  readonly others: readonly ContainerSpec[];
   /** The lines that name what is skipped and what has no effect. */
   readonly omissions: readonly string[];
 }
@@ -57,7 +61,15 @@ export async function readTestPlan(selection: ComposeSelection): Promise<TestPla
     throw error;
   });
 
-  const specs = plan.servers.map((server) => ({ ...specOf(server), service: server.name }));
+  const inMemory = (service: Server | Job): ContainerSpec => {
+    const { healthcheck: _, server, ...spec } = specOf(service, {
+      project: "test",
+      services: [],
+      reservedPorts: [],
+    });
+    return { ...spec, published: [], ...server && { server: { ...server, isInMemory: true } } };
+  };
+  const specs = plan.servers.map(inMemory);
   const servers = plan.servers.filter(({ joins }) => !joins).map((server): TestServer => {
     const { definition, settings, name, field } = server;
     const taken = Object.entries(settings).filter(([key]) => definition.settings?.[key]?.flag);
@@ -65,12 +77,12 @@ export async function readTestPlan(selection: ComposeSelection): Promise<TestPla
     return {
       kind: definition.name,
       service: name,
+      spec: nodes.find((node) => node.service === name)!,
       settings: Object.fromEntries(taken),
       variables: Object.assign({}, ...nodes.map((node) => variableNames(node, specs))),
       place: () => field.place(),
     };
   });
-  const jobs = plan.jobs.map(({ name }) => `${name} (runs a command of its own)`);
-  const omissions = describeOmissions({ ...plan, skipped: [...plan.skipped, ...jobs] }, true);
-  return { servers, omissions, [Symbol.dispose]: close };
+  const others = [...specs.filter(({ server }) => server!.joins), ...plan.jobs.map(inMemory)];
+  return { servers, others, omissions: describeOmissions(plan, true), [Symbol.dispose]: close };
 }

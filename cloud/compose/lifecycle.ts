@@ -6,8 +6,8 @@ import { type DOWN_OPTIONS, readTimeoutMs } from "./options.ts";
 import { findObstacle, knowsImage, readStorages } from "./plan.ts";
 import { callerOf, type Invocation, openTarget, type Target, withHost } from "./_session.ts";
 
-async function storagesOf({ project }: Target): Promise<Storages> {
-  return Object.fromEntries(await readStorages(project));
+async function storagesOf({ project, storages }: Target): Promise<Storages> {
+  return storages ?? Object.fromEntries(await readStorages(project));
 }
 
 /** Whether a service's image is one that a server here stands in for. */
@@ -115,6 +115,18 @@ export async function restart(
     if (!isShort) return 0;
     if (restarted.length === 0) throw new Error("There is nothing to restart; start it with up");
     console.log(`Restarted ${restarted.sort().join(", ")}.`);
+    return 0;
+  });
+}
+
+/** Runs `fork`. */
+export function fork(invocation: Invocation, service: string, name: string): Promise<number> {
+  const target = openTarget(invocation);
+  target.graph.fieldOf(service);
+  return withHost(target, "look", async (operations, signal) => {
+    const request = { project: target.name, service, name };
+    const { endpoints } = await operations.fork(request, callerOf(target, signal));
+    console.log(endpoints[0]!.url);
     return 0;
   });
 }

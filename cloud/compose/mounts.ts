@@ -1,116 +1,11 @@
 /** The file system of a container, as far as its volumes, configs and secrets make it. */
 import { Buffer } from "node:buffer";
 import { existsSync, mkdirSync, readdirSync, readFileSync, statSync } from "node:fs";
-import { dirname, extname, isAbsolute, join, posix, relative, sep } from "node:path";
+import { dirname, extname, join, posix, relative } from "node:path";
 import { replaceSharedContents } from "../../_internal/disk/replace_contents.ts";
 import type { Mount, Storage } from "../host/container_spec.ts";
-import type { Field } from "./field.ts";
-import { isFolder, isInside } from "./files.ts";
-import { withBases } from "./project.ts";
-import { declared, hostPath, readMount } from "./values.ts";
-
-/** A volume, a config or a secret. */
-interface Mounted {
-  readonly field: Field;
-  readonly target: string;
-  /** Its path on this machine. */
-  readonly path?: string;
-  /** Its text, if the file has that in place of a path. */
-  readonly content?: () => string;
-  readonly storage?: Storage;
-  readonly isReadOnly?: boolean;
-}
-
-/** The longest chain of `volumes_from`. */
-const MAX_DEPTH = 16;
-
-/**
- * Returns a path from the project's folder, so that it holds when the project moves. One outside the folder
- * stays absolute, unless the file has `written` it as a relative one.
- */
-export function projectPath(file: Field, path: string, written = path): string {
-  const { folder } = file.files;
-  const isRelative = isInside(folder, path) || !isAbsolute(written) && !written.startsWith("~");
-  return isRelative ? relative(folder, path).replaceAll(sep, "/") || "." : path;
-}
-
-/** Returns the name of an entry of the file's `volumes`, and who owns it. */
-export function readVolume(volume: Field): Pick<Storage, "name" | "isGlobal" | "isExternal"> {
-  const external = volume.get("external");
-  const isExternal = external.isMapping || external.isSet && external.boolean();
-  const name = [volume.get("name"), external.get("name")].find(({ isSet }) => isSet)?.text();
-  if (isExternal) return { name: name ?? volume.key, isGlobal: true, isExternal };
-  return name === undefined ? { name: volume.key } : { name, isGlobal: true };
-}
-
-function readItem(field: Field, service: Field, file: Field): Mounted {
-  const mount = readMount(field);
-  const target = posix.resolve("/", mount.target);
-  const bind = (written: string, path: string, subpath: string): Storage => {
-    return { type: "bind", name: projectPath(file, path, written), subpath, path };
-  };
-
-  if (!mount.source) {
-    const type = mount.type === "tmpfs" ? "tmpfs" : "anonymous";
-    return { field, target, storage: { type, name: service.key, subpath: "" } };
-  }
-  if (mount.type === "bind") {
-    const path = hostPath(field, mount.source);
-    const isReadOnly = mount.mode.split(",").includes("ro");
-    return { field, target, path, isReadOnly, storage: bind(mount.source, path, "") };
-  }
-  if (mount.type !== "volume") return { field, target };
-
-  const volume = declared(file.get("volumes"), mount.source, field);
-  const subpath = field.get("volume").get("subpath").optional((one) => one.text()) ?? "";
-  const option = (name: string) => volume.get("driver_opts").get(name).optional((it) => it.text());
-  const device = option("device");
-  if (option("type") === "tmpfs") {
-    return { field, target, storage: { type: "tmpfs", name: service.key, subpath } };
-  }
-  // Such a volume is a name for a folder, whose files outlive it.
-  if (device !== undefined && /\br?bind\b/.test(option("o") ?? "")) {
-    const path = hostPath(volume, device);
-    return { field, target, path: join(path, subpath), storage: bind(device, path, subpath) };
-  }
-  return { field, target, storage: { type: "volume", ...readVolume(volume), subpath } };
-}
-
-function readVolumes(service: Field, file: Field, depth = 0): Mounted[] {
-  const services = file.get("services");
-  const inherited = service.get("volumes_from").items().flatMap((field) => {
-    const [name = ""] = field.text().split(":");
-    if (name === "container") field.fail("the volumes of a container are not here", "unsupported");
-    if (depth > MAX_DEPTH) field.fail("the services take each other's volumes in a circle");
-    return readVolumes(withBases(declared(services, name, field), services), file, depth + 1);
-  });
-  const own = service.get("volumes").items().map((field) => readItem(field, service, file));
-  const inMemory = service.get("tmpfs").oneOrMore().map((field): Mounted => ({
-    field,
-    target: posix.resolve("/", field.text().split(":")[0]!),
-    storage: { type: "tmpfs", name: service.key, subpath: "" },
-  }));
-  return [...inherited, ...own, ...inMemory];
-}
-
-/** Returns a service's `configs` or `secrets`, which are in `folder` unless they say where. */
-function readFiles(list: Field, file: Field, folder: string): Mounted[] {
-  return list.items().map((field) => {
-    const source = (field.isMapping ? field.get("source") : field).text();
-    const name = field.get("target").optional((one) => one.text()) ?? source;
-    const target = posix.resolve(folder, name);
-    const origin = declared(file.get(list.key), source, field);
-    const path = origin.get("file").optional((one) => hostPath(one, one.text()));
-    if (path !== undefined) return { field, target, path, isReadOnly: true };
-
-    const content = (): string => {
-      const variable = origin.get("environment");
-      if (!variable.isSet) return origin.get("content").text();
-      return variable.scope.get(variable.text()) ?? variable.fail(`${variable.text()} is not set`);
-    };
-    return { field, target, content, isReadOnly: true };
-  });
-}
+import type { ContainerInput, Mounted } from "./container_input.ts";
+import { isFolder } from "./files.ts";
 
 function contains(folder: string, path: string): boolean {
   return folder === "/" || `${path}/`.startsWith(`${folder}/`);
@@ -121,20 +16,15 @@ export class Mounts {
   /** The deepest first, since it hides what the others have at its place. */
   #all: readonly Mounted[];
   readonly #used = new Set<Mounted>();
-  readonly #service: Field;
+  readonly #input: ContainerInput;
   readonly #scratch: string;
 
   /** @param scratch A folder for files whose text is in the Compose file. */
-  constructor(service: Field, file: Field, scratch: string) {
-    const all = [
-      ...readVolumes(service, file),
-      ...readFiles(service.get("configs"), file, "/"),
-      ...readFiles(service.get("secrets"), file, "/run/secrets"),
-    ];
+  constructor(input: ContainerInput, scratch: string) {
     // Of two at one place, the later file's counts.
-    const byTarget = new Map(all.map((mount) => [mount.target, mount]));
+    const byTarget = new Map(input.mounts.map((mount) => [mount.target, mount]));
     this.#all = [...byTarget.values()].sort((a, b) => b.target.length - a.target.length);
-    this.#service = service;
+    this.#input = input;
     this.#scratch = scratch;
   }
 
@@ -156,7 +46,7 @@ export class Mounts {
     });
     const lasting = [real, ...possible].find((one) => /volume|bind/.test(one?.storage.type ?? ""));
     const chosen = real?.storage.type === "tmpfs" ? real : lasting ?? real;
-    if (chosen === undefined) return { type: "anonymous", name: this.#service.key, subpath: "" };
+    if (chosen === undefined) return { type: "anonymous", name: this.#input.name, subpath: "" };
     this.#used.add(chosen.mount);
     return chosen.storage;
   }
@@ -232,7 +122,7 @@ export class Mounts {
 
   /** Adds a file that the container's command writes before it starts the server. */
   add(target: string, text: string): void {
-    const mount = { field: this.#service, target, content: () => text };
+    const mount = { field: this.#input.place, target, content: () => text };
     const others = this.#all.filter((other) => other.target !== target);
     this.#all = [...others, mount].sort((a, b) => b.target.length - a.target.length);
   }

@@ -69,7 +69,7 @@ export async function readPlan(project: Project, options: PlanOptions): Promise<
     skipped,
     obstacles: new Map(skips.map(([name, { obstacle }]) => [name, obstacle!])),
     foreign: skips.filter(([, { isForeign }]) => isForeign).map(([name]) => name),
-    notes: file.isLiteral ? [] : envHints(file.files, servers),
+    notes: envHints(file.files, servers),
   };
   for (const { field } of [...servers, ...jobs]) refuseIncomplete(field, plan);
   if (!options.mayBeSkipped) refuseSkipped(named, plan);

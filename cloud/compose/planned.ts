@@ -1,5 +1,5 @@
 /** What the reader makes of a project's services. */
-import type { ClusterNode, Healthcheck, Mount, Storage } from "../host/container_spec.ts";
+import type { Healthcheck, Mount, ServerSpec, Storage } from "../host/container_spec.ts";
 import type { ServiceDefinition, Settings } from "../stack/definition.ts";
 import type { Image, Link } from "./container.ts";
 import type { Field } from "./field.ts";
@@ -53,7 +53,7 @@ export interface Server extends Common {
   readonly links: readonly Link[];
   /** The server whose cluster it is a further node of, and which serves its ports. */
   readonly joins?: string;
-  readonly node?: ClusterNode;
+  readonly outline: Omit<ServerSpec, "settings" | "storage" | "links">;
   /** Its keys, variables, mounts and flags that are harmless and have no effect. */
   readonly unused: readonly string[];
   /** Sentences about differences that its user should know of. */

@@ -5,6 +5,8 @@ import { UsageError } from "../../_internal/cli/command_line.ts";
 import type { Given } from "../../_internal/cli/commands.ts";
 import { defined } from "../../_internal/defined.ts";
 import { execute } from "../exec/execute.ts";
+import { adviseLastingHost } from "../host/_port_holders.ts";
+import { runningProjects } from "../host/project_index.ts";
 import { guestOf, type Surroundings } from "../host/surroundings.ts";
 import { runsHere } from "./lifecycle.ts";
 import type { EXEC_OPTIONS } from "./options.ts";
@@ -99,7 +101,15 @@ export async function exec(invocation: Invocation, given: ExecGiven): Promise<nu
   let surroundings: Surroundings | undefined;
   await withHost(target, "look", async (operations, signal) => {
     const request = { project: target.name, service };
-    surroundings = await operations.surroundings(request, callerOf(target, signal));
+    surroundings = await operations.surroundings(request, callerOf(target, signal)).catch(
+      (cause) => {
+        const runsOutside = target.temporaryHost &&
+          runningProjects().some(({ name }) => name === target.name);
+        throw runsOutside
+          ? new Error(`${cause.message}: ${adviseLastingHost()}`, { cause })
+          : cause;
+      },
+    );
     return 0;
   });
   return await runProgram(argv, surroundings!, given);

@@ -2,7 +2,7 @@
 import { createHash } from "node:crypto";
 import { defined } from "../../_internal/defined.ts";
 import type { Field } from "./field.ts";
-import { projectPath, readVolume } from "./mounts.ts";
+import { projectPath, readVolume } from "./service_input.ts";
 import { plainName, type Project, servicesOf } from "./project.ts";
 import {
   hostPath,

@@ -15,24 +15,15 @@ export interface Membership {
 }
 
 function serverSpecOf(server: Server, reservedPorts: readonly number[]): ServerSpec {
-  const { definition, image, settings, storage, releasedStorage, targets, moreTargets } = server;
+  const { outline, settings, storage, releasedStorage, links, joins } = server;
   return {
-    kind: definition.name,
+    ...outline,
     settings,
     storage,
     releasedStorage,
-    targets,
-    moreTargets,
-    mainPort: Object.keys(targets).find((name) => targets[name] === server.target)!,
-    isLight: Boolean(image.isLight),
-    links: server.links,
+    links,
     reservedPorts,
-    ...defined({
-      variables: image.protocol?.variables.source,
-      joins: server.joins,
-      node: server.node,
-      firstStartSettings: image.firstStartSettings,
-    }),
+    ...defined({ joins }),
   };
 }
 

@@ -101,7 +101,7 @@ Deno.test("what an init script writes to postgresql.conf takes effect, and stays
 Deno.test("a command notices a stack of another build, and `up` replaces it", async () => {
   await using project = projectWith({ "compose.yaml": `name: shop\n${postgres("db", ON_16)}` });
   await countVisit(await urlAfterUp(project));
-  const path = join(project.path, ".groundwork", "shop", "stack.json");
+  const path = join(project.store, "shop", "stack.json");
   assert(existsSync(path));
   const { build: _, ...released } = JSON.parse(readFileSync(path, "utf8"));
   writeFileSync(path, JSON.stringify(released));

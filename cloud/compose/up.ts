@@ -1,5 +1,5 @@
 /** `up`: gives each wanted service a container that matches the file, and starts it. */
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import { readNumber, UsageError } from "../../_internal/cli/command_line.ts";
 import type { Given } from "../../_internal/cli/commands.ts";
 import { formatTable } from "../../_internal/cli/table.ts";
@@ -11,8 +11,8 @@ import type {
   ProjectOperations,
   UpRequest,
 } from "../host/project_operations.ts";
+import { noteOrigin } from "../host/project_index.ts";
 import { shellWord } from "../stack/program.ts";
-import { makeIgnoredFolder, PROJECTS_FOLDER } from "../stack/_stack_folder.ts";
 import { ComposeError } from "./compose_error.ts";
 import { commandFor, wordsFor } from "./folders.ts";
 import { removeOrphans } from "./lifecycle.ts";
@@ -21,6 +21,7 @@ import { describeOmissions, type Plan, type PlanOptions, readPlan } from "./plan
 import { callerOf, type Invocation, openTarget, type Target, withHost } from "./_session.ts";
 import { linePrinter } from "./show.ts";
 import { specOf } from "./spec.ts";
+import { prepareStore } from "./store.ts";
 import { readPort } from "./values.ts";
 
 type UpGiven = Given<typeof UP_OPTIONS>;
@@ -69,7 +70,7 @@ export async function planServices(
   options: Pick<PlanOptions, "services" | "withoutDependencies" | "allowShell" | "mayBeSkipped">,
 ): Promise<{ plan: Plan; specs: ContainerSpec[] }> {
   const { project, graph, name, folder } = target;
-  makeIgnoredFolder(dirname(folder));
+  prepareStore(target);
   const scratch = join(folder, "files");
   const plan = await readPlan(project, {
     ...target.options,
@@ -189,7 +190,7 @@ function report(
       : [],
     ...storage.type === "bind"
       ? [
-        `${name} keeps the data of ${storage.name} in ${PROJECTS_FOLDER}, and reads none from there`,
+        `${name} neither reads nor writes ${storage.name}: its data is kept apart, as long as that folder`,
       ]
       : [],
   ]);
@@ -259,7 +260,7 @@ export async function up(
 ): Promise<number> {
   const { words, flags } = given;
   const waitSeconds = readNumber("wait-timeout", given.text["wait-timeout"]) || Infinity;
-  const target = { ...openTarget(invocation), createsContainers: true };
+  const target = { ...openTarget(invocation, true), createsContainers: true };
   const { name: project, folder, options, isShort, behaviour } = target;
   const removesOrphans = flags["remove-orphans"] || behaviour.removesOrphans;
   if (removesOrphans && behaviour.ignoresOrphans) {
@@ -275,6 +276,14 @@ export async function up(
   const isDetached = flags.detach || flags.wait || flags["no-start"];
   if (!isShort) describeOmissions(plan, flags.verbose).forEach((line) => console.error(line));
   checkExit(given, plan);
+
+  if (target.temporaryHost === undefined) {
+    for (const other of noteOrigin(folder, target.project.paths)) {
+      console.error(
+        `The project ${project} has also been started from ${other}, and shares its data`,
+      );
+    }
+  }
 
   const startNeed = isDetached ? "background" : "foreground";
   const need = request.starts ? startNeed : "change";

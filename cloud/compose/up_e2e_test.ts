@@ -90,7 +90,7 @@ test("`up --detach` starts a file's services, and the other commands find them f
     /^Stopped. Deleted the data of db, jobs. Deleted the volume \S+_data.\n$/,
   );
   assertEquals(readdirSync(join(project.path, "redis-data")), ["dump.rdb"]);
-  assertEquals(Deno.readTextFileSync(join(project.path, ".groundwork/.gitignore")), "*\n");
+  assert(!existsSync(join(project.path, ".groundwork")));
 });
 
 test("`up --detach` adds services and the console to a running project, and `down` needs no `-f`", async () => {
@@ -157,7 +157,7 @@ test("`up` names the file and line of a mistake, and leaves nothing behind", asy
     const { code, stdout, stderr } = await project.gw("up -d");
     assertEquals([code, stdout], [1, ""], stderr);
     assertMatch(stderr, message);
-    assert(!existsSync(join(project.path, ".groundwork/shop/volumes/data/_/sql")));
+    assert(!existsSync(join(project.store, "shop/volumes/data/_/sql")));
     Deno.listen({ hostname: "127.0.0.1", port }).close();
   }
 });

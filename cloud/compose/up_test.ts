@@ -171,7 +171,7 @@ Deno.test("`groundwork up` prints the addresses, and what their user should know
 kept  redis:7  fake://40000
 skipped app (built from this project)
 kept publishes no port, so it has the first free one
-kept keeps the data of data in .groundwork, and reads none from there
+kept neither reads nor writes data: its data is kept apart, as long as that folder
 Data is kept in ${folder}. "${commandLine("down")}" stops everything.`,
   });
   assertObjectMatch(host.take("up"), { recreatesFor: "files", checksHealth: false });

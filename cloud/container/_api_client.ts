@@ -1,4 +1,4 @@
-/** A client of the Engine API on a Unix socket. */
+/** A client of the Engine API on a Unix socket, a named pipe, or a port with TLS. */
 import { messageOf } from "../../_internal/message_of.ts";
 import {
   HttpClient,
@@ -42,15 +42,28 @@ export function errorOf(text: string): ContainerError {
   return new ContainerError(code, message);
 }
 
+/** A port of 127.0.0.1 that asks its clients for a certificate. The texts are in PEM form. */
+export interface TlsEngine {
+  readonly port: number;
+  readonly tls: { caCerts: string[]; cert: string; key: string };
+}
+
 export class ApiClient implements AsyncDisposable {
   /** Containers that are created with this as their `owner` end with this client. */
   readonly owner: string | undefined = undefined;
   /** Whether the engine's terminals echo and edit input, so that the user's must not. */
   readonly hasTerminals: boolean = false;
   readonly #http: HttpClient;
+  readonly #origin: string;
 
-  constructor(socketPath: string) {
-    this.#http = new HttpClient({ socketPath, limits: LIMITS });
+  /** @param engine The path of a socket or a pipe, or a port. */
+  constructor(engine: string | TlsEngine) {
+    const isPath = typeof engine === "string";
+    this.#origin = isPath ? "http://engine" : `https://127.0.0.1:${engine.port}`;
+    this.#http = new HttpClient({
+      ...isPath ? { socketPath: engine } : { tls: engine.tls },
+      limits: LIMITS,
+    });
   }
 
   async request(
@@ -58,7 +71,7 @@ export class ApiClient implements AsyncDisposable {
     path: string,
     { query, json, ...init }: CallOptions = {},
   ): Promise<HttpClientResponse> {
-    const response = await this.#http.request(`http://engine${withQuery(path, query)}`, {
+    const response = await this.#http.request(this.#origin + withQuery(path, query), {
       method,
       ...json !== undefined && { body: JSON.stringify(json) },
       ...init,

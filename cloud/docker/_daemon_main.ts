@@ -3,14 +3,13 @@
  * serves until its standard input ends, which that does however its parent ends. It then deletes all that it
  * has made. The input's last line may be the ID of a process that is to end with it.
  */
-import { Buffer } from "node:buffer";
-import { mkdtempSync, rmSync, writeSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { rmSync, writeSync } from "node:fs";
 import { skipSyncs } from "../../_internal/disk/throwaway.ts";
 import process from "node:process";
 import { messageOf } from "../../_internal/message_of.ts";
+import { endProgram } from "../../_internal/spawn_program.ts";
 import { deadline } from "../../_internal/time.ts";
+import { makeSocketFolder } from "./serve_api.ts";
 import { type DockerAddress, serveDocker } from "./_serve_docker.ts";
 
 /** The daemon's message to its parent. */
@@ -18,8 +17,6 @@ export interface Greeting extends DockerAddress {
   readonly folder: string;
 }
 
-/** The path of a Unix socket has room for about 100 bytes. */
-const MAX_TEMPORARY_PATH_BYTES = 64;
 /** The data is thrown away, so nothing is lost if a server is cut off. */
 const CLOSE_MS = 2_000;
 const STDOUT = 1;
@@ -37,7 +34,7 @@ function warn(line: string): void {
 async function followParent(): Promise<void> {
   const text = await new Response(Deno.stdin.readable).text();
   const pid = Number(text.trim().split("\n").at(-1));
-  if (pid > 0) process.kill(pid, "SIGTERM");
+  if (pid > 0) endProgram(pid);
 }
 
 function untilEnd(): Promise<void> {
@@ -55,8 +52,7 @@ async function main(): Promise<void> {
   const ended = untilEnd();
   skipSyncs();
 
-  const parent = Buffer.byteLength(tmpdir()) > MAX_TEMPORARY_PATH_BYTES ? "/tmp" : tmpdir();
-  const folder = mkdtempSync(join(parent, "groundwork-docker-"));
+  const folder = makeSocketFolder();
   try {
     const docker = await serveDocker(folder, warn);
     const greeting: Greeting = { folder, programs: docker.programs, env: docker.env };

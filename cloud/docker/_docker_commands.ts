@@ -15,6 +15,7 @@ import {
   inspector,
   NETWORK_COMMANDS,
   pruner,
+  type TlsEngine,
   VOLUME_COMMANDS,
 } from "../container/commands/internal.ts";
 import { readTree, writeTree } from "./_local_files.ts";
@@ -85,6 +86,17 @@ const CONTAINERS: Commands = {
     read: (path) => readTree(path),
     write: (folder, entries) => writeTree(entries, (name) => join(folder, name)),
   }),
+  fork: {
+    summary:
+      "Start a copy of a server with its data, on free ports, and print its ID. Docker has no such command.",
+    usage: "CONTAINER NAME",
+    examples: ["db db-copy"],
+    async run(client, flags) {
+      const [container, name] = flags.expect(2);
+      const path = `/containers/${encodeURIComponent(container!)}/fork`;
+      console.log((await client.call<Described>("POST", path, { query: { name } }))["Id"]);
+    },
+  },
   rename: {
     summary: "Give a container another name.",
     usage: "CONTAINER NAME",
@@ -100,10 +112,10 @@ const CONTAINERS: Commands = {
 /** The line of `docker --version`. */
 export const VERSION_LINE = `Docker version ${DOCKER_VERSION}, build groundwork-${VERSION}`;
 
-/** Returns the table of the commands. They use this socket, whatever the environment says. */
-export function dockerCommands(socketPath: string): Group<void> {
+/** Returns the table of the commands. They use this engine, whatever the environment says. */
+export function dockerCommands(engine: string | TlsEngine): Group<void> {
   const entries = (commands: Commands) =>
-    commandEntries(commands, {}, () => Promise.resolve(new ApiClient(socketPath)));
+    commandEntries(commands, {}, () => Promise.resolve(new ApiClient(engine)));
   const group = (summary: string, commands: Commands): Group<void> => ({
     summary,
     commands: entries({ ...commands, ...commands["ls"] && renamed(commands, { list: "ls" }) }),

@@ -1,10 +1,16 @@
-/** The program behind `docker` and `docker-compose`. Its first argument is the socket of the daemon. */
+/** The program behind `docker` and `docker-compose`. Its first argument names the host. */
+import { Buffer } from "node:buffer";
+import { runCommand } from "../../_internal/cli/command_line.ts";
 import { setProgramName } from "../../_internal/cli/command_name.ts";
 import { runCommands } from "../../_internal/cli/run_commands.ts";
 import { runAsProgram } from "../../_internal/node/run_as_program.ts";
+import type { EngineAddress } from "../host/container_spec.ts";
+import { dockerHostOf, engineOf } from "./_address.ts";
+import type { ProgramsHost } from "./programs.ts";
 
 /** URLs, so that each command loads only its own code. */
 const COMPOSE = new URL("../compose/cli.ts", import.meta.url);
+const FOLDER_HOST = new URL("../compose/_folder_host.ts", import.meta.url);
 const COMMANDS = new URL("./_docker_commands.ts", import.meta.url);
 /** Docker's options before the command. They only tune its client, or choose the daemon. */
 const GLOBAL_OPTION =
@@ -21,10 +27,12 @@ function takeOptions(args: string[]): string | undefined {
   return daemon;
 }
 
-async function main([socketPath, ...args]: string[]): Promise<number> {
+async function main([hostText = "", ...args]: string[]): Promise<number> {
   setProgramName("docker");
+  const host: ProgramsHost = JSON.parse(Buffer.from(hostText, "hex").toString());
+  const ownDaemon = "projectFolder" in host ? undefined : dockerHostOf(host);
   const daemon = takeOptions(args);
-  if (daemon !== undefined && daemon !== "default" && daemon !== `unix://${socketPath}`) {
+  if (daemon !== undefined && daemon !== "default" && daemon !== ownDaemon) {
     console.error(`Cannot use ${daemon}: this docker is groundwork's, and uses only its servers`);
     return 1;
   }
@@ -37,11 +45,18 @@ async function main([socketPath, ...args]: string[]): Promise<number> {
   const { dockerCommands, VERSION_LINE }: typeof import("./_docker_commands.ts") = await import(
     COMMANDS.href
   );
-  if (args[0] !== "--version" && args[0] !== "-v") {
-    return await runCommands(dockerCommands(socketPath!), args, undefined);
+  if (args[0] === "--version" || args[0] === "-v") {
+    console.log(VERSION_LINE);
+    return 0;
   }
-  console.log(VERSION_LINE);
-  return 0;
+
+  const run = (address: EngineAddress) =>
+    runCommands(dockerCommands(engineOf(address)), args, undefined);
+  if (!("projectFolder" in host)) return await run(host);
+  const { withEngine }: typeof import("../compose/_folder_host.ts") = await import(
+    FOLDER_HOST.href
+  );
+  return await runCommand(() => withEngine(host.projectFolder, run));
 }
 
 runAsProgram(() => main([...Deno.args]));

@@ -1,9 +1,11 @@
-/** Turns a request of the Engine API into a host's spec, by way of a Compose file with one service. */
+/** Turns a request of the Engine API into a host's spec. */
 import { defined } from "../../_internal/defined.ts";
-import { ComposeError } from "../compose/compose_error.ts";
-import { readPlan } from "../compose/plan.ts";
-import { projectOf } from "../compose/project.ts";
-import { specOf } from "../compose/spec.ts";
+import { messageOf } from "../../_internal/message_of.ts";
+import { Container } from "../compose/container.ts";
+import type { ContainerInput, Mounted, Place } from "../compose/container_input.ts";
+import { resolveLinks } from "../compose/_hostnames.ts";
+import { describeServer, storageIn } from "../compose/image_server.ts";
+import { findImage, parseReference } from "../compose/_images.ts";
 import {
   commandOf,
   type Config,
@@ -12,7 +14,7 @@ import {
   type MountPoint,
   splitPair,
 } from "../container/api/internal.ts";
-import type { ContainerSpec, Healthcheck, PublishedPort } from "../host/container_spec.ts";
+import type { ContainerSpec, Healthcheck, PublishedPort, Storage } from "../host/container_spec.ts";
 
 const NANOSECONDS_PER_MS = 1e6;
 const DEFAULT_INTERVAL_MS = 30_000;
@@ -109,7 +111,10 @@ export function lineBeforeScript(config: Config): string | undefined {
 }
 
 /** The script would have added the listener for this machine: the first that is published. */
-function withHostListener(env: Record<string, string>, ports: PublishedPort[]): object {
+function withHostListener(
+  env: Record<string, string>,
+  ports: PublishedPort[],
+): Record<string, string> {
   const listeners = [
     ...env["KAFKA_LISTENERS"]?.matchAll(/(?<name>\w+):\/\/[^,]*:(?<port>\d+)/g) ?? [],
   ];
@@ -121,44 +126,61 @@ function withHostListener(env: Record<string, string>, ports: PublishedPort[]): 
   return { ...env, KAFKA_ADVERTISED_LISTENERS: [`${name}://localhost:${port}`, ...others].join() };
 }
 
-function volumeOf({ Type, Name, Source, Destination }: MountPoint): object {
-  return defined({ type: Type, source: Type === "bind" ? Source : Name, target: Destination });
+/** A request has no file and line, so its errors name its image. */
+function placeOf({ Config }: Request): Place {
+  const fail = (reason: string): never => {
+    throw new ContainerError("invalid", `Cannot start ${Config.Image}: ${reason}`);
+  };
+  return {
+    fail,
+    blame(step) {
+      try {
+        return step();
+      } catch (error) {
+        return fail(messageOf(error));
+      }
+    },
+  };
 }
 
-function documentOf(request: Request, copies: ContainerSpec["mounts"]): object {
-  const { Name, Config, HostConfig, Mounts } = request;
-  const ports = publishedOf(request);
-  const env = variablesOf(Config.Env);
-  const start = lineBeforeScript(Config) === undefined
-    ? {
-      environment: env,
-      entrypoint: Config.Entrypoint ?? undefined,
-      command: Config.Cmd ?? undefined,
-    }
-    : { environment: withHostListener(env, ports) };
-
-  const service = defined({
-    image: Config.Image,
-    ...start,
-    working_dir: Config.WorkingDir || undefined,
-    hostname: Config.Hostname,
-    network_mode: HostConfig.NetworkMode === "host" ? "host" : undefined,
-    ports: ports.map(({ target, port }) => port === 0 ? `${target}` : `${port}:${target}`),
-    volumes: [
-      ...Mounts.map(volumeOf),
-      ...copies.map(({ target, path }) => ({ type: "bind", source: path, target })),
-    ],
-  });
-  const volumes = Mounts.flatMap(({ Name }) => Name === undefined ? [] : [[Name, { name: Name }]]);
-  return { services: { [Name]: service }, volumes: Object.fromEntries(volumes) };
+function storageOf({ Type, Name, Source }: MountPoint, container: string): Storage {
+  if (Type === "bind") return { type: "bind", name: Source, subpath: "", path: Source };
+  if (Name !== undefined) return { type: "volume", name: Name, subpath: "", isGlobal: true };
+  return { type: Type === "tmpfs" ? "tmpfs" : "anonymous", name: container, subpath: "" };
 }
 
-/** The reader names a place in a file that the user has never seen. */
-function explain(error: unknown, { Name, Config }: Request): unknown {
-  if (!(error instanceof ComposeError)) return error;
-  const [, reason = error.message] = error.message.split(`services.${Name}`, 2);
-  const message = `Cannot start ${Config.Image}: ${reason.replace(/^[.:] ?/, "")}`;
-  return new ContainerError("invalid", message, { cause: error });
+function inputOf(request: Request, copies: ContainerSpec["mounts"]): ContainerInput {
+  const { Name, Config, Mounts } = request;
+  const place = placeOf(request);
+  const published = publishedOf(request);
+  const waitsForScript = lineBeforeScript(Config) !== undefined;
+  const given = variablesOf(Config.Env);
+  const env = waitsForScript ? withHostListener(given, published) : given;
+
+  const mounts = Mounts.map((mount): Mounted => ({
+    field: place,
+    target: mount.Destination,
+    storage: storageOf(mount, Name),
+    ...mount.Type === "bind" && { path: mount.Source, isReadOnly: !mount.RW },
+  }));
+  return {
+    name: Name,
+    place,
+    reference: parseReference(Config.Image),
+    ports: published.map(({ target, port }) => (
+      { target, published: port || undefined, hostname: undefined, protocol: "tcp" }
+    )),
+    variables: Object.entries(env).map(([name, value]) => ({
+      name,
+      field: place,
+      read: () => value,
+    })),
+    mounts: [...mounts, ...copies.map((copy) => ({ ...copy, field: place }))],
+    command: () => waitsForScript ? [] : commandOf(Config),
+    commandPlace: place,
+    workingDir: () => Config.WorkingDir || undefined,
+    unread: () => [],
+  };
 }
 
 /**
@@ -173,16 +195,27 @@ export async function readSpec(
   copies: ContainerSpec["mounts"],
   scratch: string,
 ): Promise<{ spec: ContainerSpec; notes: readonly string[] }> {
-  const project = projectOf(documentOf(request, copies), scratch);
-  const { servers: [planned] } = await readPlan(project, { scratch, mayBeSkipped: true })
-    .catch((error) => Promise.reject(explain(error, request)));
   const plain = plainSpecOf(request);
-  if (planned === undefined) return { spec: plain, notes: [] };
+  const known = (await findImage(request.Config.Image))!;
+  const container = new Container(inputOf(request, copies), known.image, scratch);
+  const reading = await container.findServer() ? known.image.read(container) : undefined;
+  if (reading === undefined || reading.reasonToSkip) return { spec: plain, notes: [] };
 
-  const { command: _, ...common } = plain;
-  const { server, published: onHost } = specOf(planned);
+  const outline = describeServer(known, reading);
+  const { links, addresses } = resolveLinks(reading.links ?? [], reading.port, new Map());
+  // The other nodes of its cluster are known only by their names.
+  const nodes = new Set(reading.peers).size;
+  const settings = defined({
+    ...reading.settings,
+    ...nodes > 1 && known.image.clusterSettings?.(nodes),
+    ...Object.keys(addresses).length > 0 && { addresses },
+  });
+
+  const targets = Object.values(outline.targets);
   const published = request.HostConfig.NetworkMode === "host"
-    ? onHost
-    : publishedOf(request, Object.values(server!.targets));
-  return { spec: { ...common, server: server!, published }, notes: planned.notes };
+    ? targets.map((target) => ({ target, port: target }))
+    : publishedOf(request, targets);
+  const { command: _, ...common } = plain;
+  const server = { ...outline, settings, links, storage: storageIn(container, known) };
+  return { spec: { ...common, server, published }, notes: [...container.notes] };
 }

@@ -1,17 +1,10 @@
 /** A temporary host with all that stands in for Docker: the Engine API, `docker` and `docker-compose`. */
-import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { serve } from "../../web/server/mod.ts";
-import { API_LIMITS } from "../container/api/internal.ts";
-import { HOSTNAME } from "../host/container_spec.ts";
-import { Host } from "../host/host.ts";
+import { openFolderHost } from "../host/folder_servers.ts";
 import { serveProjects } from "../host/serve_projects.ts";
-import { shellWord } from "../stack/program.ts";
-import { commandOf } from "./_launch.ts";
-import { serverApi } from "./_server_api.ts";
-import { ServerEngine } from "./_server_engine.ts";
-
-const DOCKER_MAIN = new URL("./_docker_main.ts", import.meta.url);
+import { variablesOf } from "./_address.ts";
+import { writePrograms } from "./programs.ts";
+import { serveApi } from "./serve_api.ts";
 
 /** How clients find a daemon. */
 export interface DockerAddress {
@@ -21,66 +14,29 @@ export interface DockerAddress {
   readonly env: Readonly<Record<string, string>>;
 }
 
-/** A daemon in this process. */
-export interface ServedDocker extends DockerAddress, AsyncDisposable {
-  readonly socketPath: string;
-}
-
-function variablesOf(socketPath: string): Record<string, string> {
-  return {
-    DOCKER_HOST: `unix://${socketPath}`,
-    // These would outrank that, or ask for TLS.
-    DOCKER_CONTEXT: "",
-    DOCKER_TLS_VERIFY: "",
-    DOCKER_CERT_PATH: "",
-    // Inside a container, Testcontainers would look for the ports elsewhere.
-    TESTCONTAINERS_HOST_OVERRIDE: HOSTNAME,
-    TESTCONTAINERS_CONNECTION_MODE: "docker_host",
-    TESTCONTAINERS_DOCKER_SOCKET_OVERRIDE: socketPath,
-  };
-}
-
-/** The scripts carry their variables, since a test may run them with an environment of its own. */
-function writePrograms(folder: string, socketPath: string, env: Record<string, string>): void {
-  // A test runner's options would load its transpiler and its debugger.
-  const exports = Object.entries({ ...env, NODE_OPTIONS: "" })
-    .map(([name, value]) => `export ${name}=${shellWord(value)}\n`).join("");
-  const docker = [...commandOf(DOCKER_MAIN), socketPath].map(shellWord).join(" ");
-
-  mkdirSync(folder);
-  for (const [name, command] of [["docker", docker], ["docker-compose", `${docker} compose`]]) {
-    writeFileSync(join(folder, name!), `#!/bin/sh\n${exports}exec ${command} "$@"\n`, {
-      mode: 0o700,
-    });
-  }
-}
-
 /**
- * Starts a daemon whose socket, programs and data are in a private folder, which the caller deletes.
+ * Starts a daemon in this process. Its socket, programs and data are in a private folder, which the caller deletes.
  *
  * @param warn Takes lines for the user, such as the name of an image that we lack.
  */
 export async function serveDocker(
   folder: string,
   warn: (line: string) => void,
-): Promise<ServedDocker> {
+): Promise<DockerAddress & AsyncDisposable> {
   await using resources = new AsyncDisposableStack();
-  const host = resources.use(await Host.open({ dataDir: join(folder, "data"), isTemporary: true }));
-  const [, handler] = serverApi(new ServerEngine(host, warn), warn);
+  const host = resources.use(
+    await openFolderHost({ dataDir: join(folder, "data"), isTemporary: true }),
+  );
   const projects = await serveProjects(host);
   resources.defer(() => projects.close());
-
-  const socketPath = join(folder, "docker.sock");
-  // Its clients may follow logs and events for ever.
-  resources.use(serve({ path: socketPath, limits: API_LIMITS, shutdownTimeoutMs: 0 }, handler));
+  const { address } = resources.use(await serveApi(host, folder, warn));
 
   const programs = join(folder, "bin");
-  writePrograms(programs, socketPath, projects.env);
+  writePrograms(programs, address, projects.env);
   const held = resources.move();
   return {
-    socketPath,
     programs,
-    env: { ...projects.env, ...variablesOf(socketPath) },
+    env: { ...projects.env, ...variablesOf(address) },
     [Symbol.asyncDispose]: () => held.disposeAsync(),
   };
 }

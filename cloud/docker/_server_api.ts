@@ -119,5 +119,9 @@ export function serverApi(engine: ServerEngine, warn: (line: string) => void): A
     const { hosted } = await engine.create(await bodyOf<CreateRequest>(c), queryOf(c).name);
     return json({ Id: hosted.id, Warnings: [] }, 201);
   });
+  app.post("/containers/:id/fork", async (c) => {
+    const fork = await engine.fork(c.param("id"), queryOf(c).name ?? "");
+    return json({ Id: fork.id }, 201);
+  });
   return [app, handler];
 }

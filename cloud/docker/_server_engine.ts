@@ -1,4 +1,5 @@
 import { posix } from "node:path";
+import { messageOf } from "../../_internal/message_of.ts";
 import {
   type ApiEngine,
   checkHostConfig,
@@ -47,10 +48,14 @@ export class ServerEngine implements ApiEngine {
   /** @param warn Takes lines for the user. */
   constructor(host: Host, warn: (line: string) => void) {
     this.images = new Images(warn);
-    this.volumes = new Volumes(host.data, this.events);
+    this.volumes = new Volumes(host.folders.data, this.events);
     this.#host = host;
     this.#warn = warn;
     host.follow((hosted, action) => this.#follow(hosted, action));
+    for (const hosted of host.containers()) {
+      this.#adopt(hosted);
+      this.volumes.noteUse(hosted.spec);
+    }
   }
 
   records(): ContainerRecord[] {
@@ -101,6 +106,14 @@ export class ServerEngine implements ApiEngine {
     const hosted = this.#host.create(spec, image.isReaper ? reaper : undefined);
     Config.Hostname ||= hosted.id.slice(0, SHORT_ID_LENGTH);
     return this.#admit(hosted, request, !image.isReaper);
+  }
+
+  /** Starts a copy of a container's server. */
+  async fork(original: string, name: string): Promise<HostedContainer> {
+    const { hosted } = this.get(original);
+    return await this.#host.fork(hosted, checkName(name, this.records())).catch((cause) => {
+      throw new ContainerError("conflict", messageOf(cause), { cause });
+    });
   }
 
   connect(
@@ -196,12 +209,13 @@ export class ServerEngine implements ApiEngine {
     return container;
   }
 
-  /** Takes in a container that Compose has made, with its project's network. */
-  #adopt(hosted: HostedContainer, project: string): void {
+  /** Takes in a container that Compose or an earlier process has made. One of a project is in its network. */
+  #adopt(hosted: HostedContainer): void {
     const { spec } = hosted;
-    const Name = `${project}_default`;
-    const network = this.networks.find(Name) ??
-      this.networks.create({ Name, Labels: { "com.docker.compose.project": project } });
+    const { project } = spec;
+    const Name = project === undefined ? spec.networks?.[0] ?? "bridge" : `${project}_default`;
+    const Labels = project === undefined ? {} : { "com.docker.compose.project": project };
+    const network = this.networks.find(Name) ?? this.networks.create({ Name, Labels });
 
     const request = requestOf(spec, dataVolumeOf(spec));
     request.Config.Hostname = hosted.id.slice(0, SHORT_ID_LENGTH);
@@ -211,8 +225,8 @@ export class ServerEngine implements ApiEngine {
   }
 
   #follow(hosted: HostedContainer, action: ContainerAction): void {
-    const { project } = hosted.spec;
-    if (action === "create" && project !== undefined) this.#adopt(hosted, project);
+    const { project, forkOf } = hosted.spec;
+    if (action === "create" && (project ?? forkOf) !== undefined) this.#adopt(hosted);
     if (action === "start") this.volumes.noteUse(hosted.spec);
     const container = this.containers.get(hosted.id);
     if (action === "destroy") this.containers.delete(hosted.id);

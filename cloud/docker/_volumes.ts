@@ -1,4 +1,4 @@
-import { existsSync } from "node:fs";
+import { rmSync } from "node:fs";
 import {
   ANONYMOUS,
   type ApiVolumes,
@@ -11,14 +11,8 @@ import {
   type Volume,
 } from "../container/api/internal.ts";
 import { type ContainerSpec, volumeNameOf } from "../host/container_spec.ts";
-import type { DataStore } from "../host/data_store.ts";
+import type { DataStore, StoredVolume } from "../host/data_store.ts";
 import { sizeOfTree } from "./_local_files.ts";
-
-interface Kept {
-  readonly volume: Volume;
-  /** The latest container whose server has had its data there. */
-  user?: ContainerSpec;
-}
 
 /** Returns Docker's name of the volume that has the data of a container's server, if one has. */
 export function dataVolumeOf({ server, project }: ContainerSpec): string | undefined {
@@ -29,7 +23,9 @@ export function dataVolumeOf({ server, project }: ContainerSpec): string | undef
 export class Volumes implements ApiVolumes {
   readonly #data: DataStore;
   readonly #events: Events;
-  readonly #kept = new Map<string, Kept>();
+  readonly #kept = new Map<string, Volume>();
+  /** The names of those that had data at the last look. */
+  #stored: readonly string[] = [];
 
   constructor(data: DataStore, events: Events) {
     this.#data = data;
@@ -38,10 +34,13 @@ export class Volumes implements ApiVolumes {
 
   list(): Volume[] {
     // `compose down --volumes` deletes the data without asking here.
-    for (const [name, { user }] of this.#kept) {
-      if (user?.project !== undefined && !existsSync(this.#folderOf(user))) this.#kept.delete(name);
-    }
-    return [...this.#kept.values()].map(({ volume }) => volume);
+    const stored = this.#data.listVolumes().filter(({ isBind }) => !isBind).map(({ name }) => name);
+    for (const name of this.#stored) if (!stored.includes(name)) this.#kept.delete(name);
+    this.#stored = stored;
+
+    // A lasting host has volumes from before its start.
+    for (const name of stored) this.create(name);
+    return [...this.#kept.values()];
   }
 
   get(name: string): Volume {
@@ -53,7 +52,7 @@ export class Volumes implements ApiVolumes {
   create(given: string | undefined, labels: Record<string, string> = {}): Volume {
     const Name = checkVolumeName(given || randomId());
     const known = this.#kept.get(Name);
-    if (known !== undefined) return known.volume;
+    if (known !== undefined) return known;
 
     checkLabels(labels);
     const volume: Volume = {
@@ -65,7 +64,7 @@ export class Volumes implements ApiVolumes {
       Scope: "local",
       Options: null,
     };
-    this.#kept.set(Name, { volume });
+    this.#kept.set(Name, volume);
     this.#events.emit("volume", "create", Name, { driver: "local" });
     return volume;
   }
@@ -75,23 +74,28 @@ export class Volumes implements ApiVolumes {
     const name = dataVolumeOf(spec);
     if (name === undefined) return;
     this.create(name, spec.project ? { "com.docker.compose.project": spec.project } : {});
-    this.#kept.get(name)!.user = spec;
+    this.#stored = [...this.#stored, name];
   }
 
+  /** @throws {ContainerError} If a container of any project of the store has its data there. */
   remove({ Name }: Volume): void {
-    const user = this.#kept.get(Name)?.user;
-    if (user !== undefined) this.#data.removeVolumeOf(user, user.server!);
-    this.#data.removeVolume(Name);
+    const stored = this.#find(Name);
+    const user = stored && this.#data.findUserOf(stored);
+    if (user !== undefined) {
+      throw new ContainerError("conflict", `remove ${Name}: volume is in use by ${user}`);
+    }
+
+    if (stored !== undefined) rmSync(stored.folder, { recursive: true, force: true });
     this.#kept.delete(Name);
     this.#events.emit("volume", "destroy", Name, { driver: "local" });
   }
 
   sizeOf({ Name }: Volume): number {
-    const user = this.#kept.get(Name)?.user;
-    return user === undefined ? 0 : sizeOfTree(this.#folderOf(user));
+    const stored = this.#find(Name);
+    return stored === undefined ? 0 : sizeOfTree(stored.folder);
   }
 
-  #folderOf(user: ContainerSpec): string {
-    return this.#data.folderOf(user, user.server!);
+  #find(name: string): StoredVolume | undefined {
+    return this.#data.listVolumes().find((volume) => !volume.isBind && volume.name === name);
   }
 }

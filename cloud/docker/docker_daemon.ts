@@ -8,7 +8,6 @@ import type { Socket } from "node:net";
 import { delimiter } from "node:path";
 import process from "node:process";
 import type { Readable, Writable } from "node:stream";
-import { isWindows } from "../../_internal/platform.ts";
 import type { Greeting } from "./_daemon_main.ts";
 import { commandOf } from "./_launch.ts";
 import { refuseOldTestcontainers, refuseOtherHost } from "./_other_clients.ts";
@@ -50,17 +49,15 @@ export class DockerDaemon implements AsyncDisposable {
     child.unref();
   }
 
-  /** @throws {Error} On Windows, or if Testcontainers is set to use another daemon. */
+  /** @throws {Error} If Testcontainers would use another daemon. */
   static async start(): Promise<DockerDaemon> {
-    if (isWindows()) {
-      throw new Error("Cannot stand in for Docker on Windows: it needs a Unix socket; use WSL");
-    }
     refuseOtherHost();
     refuseOldTestcontainers(".");
 
     const [program, ...args] = commandOf(DAEMON_MAIN);
     const child = spawn(program, args, {
       detached: true,
+      windowsHide: true,
       stdio: ["pipe", "pipe", "inherit"],
       // A test runner's options would load its transpiler and its debugger.
       env: { ...process.env, NODE_OPTIONS: "" },

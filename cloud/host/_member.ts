@@ -190,6 +190,12 @@ export class Member implements Service {
     await this.#inner.check?.();
   }
 
+  /** Writes its data of this moment into an empty folder, while it goes on. */
+  async copyTo(folder: string): Promise<void> {
+    if (this.#inner.backup === undefined) throw new Error(`${this.title} cannot be copied`);
+    await this.#inner.backup(folder);
+  }
+
   snapshot(request: SnapshotRequest): Promise<SnapshotReply> {
     return requestSnapshot(this.#inner, request);
   }

@@ -86,7 +86,7 @@ export class ProjectConsole {
     return this.#mutex.run(async () => {
       if (!this.#isWanted) return;
       const members = this.#servers().map((container) => this.#serviceOf(container));
-      if (this.#servers().some((container) => this.#host.memberOf(container)?.hasLogin)) {
+      if (this.#servers().some((container) => this.#host.folders.memberOf(container)?.hasLogin)) {
         this.#password ??= crypto.getRandomValues(new Uint8Array(PASSWORD_BYTES)).toHex();
       }
 
@@ -95,7 +95,7 @@ export class ProjectConsole {
         members.every((member) => old.members.includes(member));
       if (hasSameMembers && old.password === this.#password) return;
       this.#running = undefined;
-      if (old !== undefined) await this.#host.stack.remove(old.service, 0);
+      if (old !== undefined) await this.#host.folders.stack.remove(old.service, 0);
       await this.#start(members, this.#password);
     });
   }
@@ -103,14 +103,14 @@ export class ProjectConsole {
   /** Returns the containers that have a server, in the order of the file. */
   #servers(): HostedContainer[] {
     return this.#host.containers().filter(({ spec }) =>
-      spec.server && spec.server.joins === undefined
+      spec.compose && spec.server && spec.server.joins === undefined
     )
       .sort((a, b) => a.spec.compose!.position - b.spec.compose!.position);
   }
 
   #serviceOf(container: HostedContainer): Service {
     if (!this.#stopped.has(container)) this.#stopped.set(container, stoppedService(container));
-    return this.#host.memberOf(container) ?? this.#stopped.get(container)!;
+    return this.#host.folders.memberOf(container) ?? this.#stopped.get(container)!;
   }
 
   /** The first server of a kind has its usual path, and each further one that path with its name. */
@@ -122,7 +122,10 @@ export class ProjectConsole {
         let suffix = suffixes.size === 0 ? "" : `-${name.toLowerCase().replace(/[^a-z0-9]/g, "-")}`;
         if (suffixes.has(suffix)) suffix += `-${suffixes.size}`;
         suffixes.add(suffix);
-        this.#host.memberOf(container)?.offerPage(alike.length > 1 ? name : undefined, suffix);
+        this.#host.folders.memberOf(container)?.offerPage(
+          alike.length > 1 ? name : undefined,
+          suffix,
+        );
       }
     }
   }
@@ -131,7 +134,7 @@ export class ProjectConsole {
     this.#offerPages();
     const service = await loadService(CONSOLE, {}, false);
     const access = new Access(password === undefined ? {} : { password });
-    await this.#host.stack.add(service, {
+    await this.#host.folders.stack.add(service, {
       access,
       control: this.#control,
       services: [...members, service],

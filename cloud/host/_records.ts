@@ -1,11 +1,12 @@
 /**
  * `containers.json` in a project's folder: `{ "version": 2, "folder": PATH, "containers":
- * [ContainerRecord, …] }`. PATH is where the project's files were when it was written. The version is that of the whole folder; version 1 has no such file. Specs hold passwords, so it is private.
+ * [ContainerRecord, …] }`. PATH is where the project's files were when it was written; the user's data folder has none. The version is that of the whole folder; version 1 has no such file. Specs hold passwords, so it is private.
  */
 import { existsSync, readFileSync } from "node:fs";
-import { isAbsolute, join, relative, resolve } from "node:path";
+import { basename, dirname, isAbsolute, join, relative, resolve } from "node:path";
 import { replaceContents } from "../../_internal/disk/replace_contents.ts";
 import { tryParseJson } from "../../_internal/is_json.ts";
+import { PROJECTS_FOLDER } from "../stack/_stack_folder.ts";
 import type { ContainerRecord } from "./hosted_container.ts";
 
 const RECORDS_FILE = "containers.json";
@@ -13,7 +14,7 @@ const VERSION = 2;
 
 interface Saved {
   readonly version: number;
-  readonly folder: string;
+  readonly folder?: string;
   readonly containers: ContainerRecord[];
 }
 
@@ -26,7 +27,7 @@ function projectFolderOf(dataDir: string): string {
 
 /** Returns records whose paths have followed a project that was moved or copied. */
 function relocate({ folder, containers }: Saved, newFolder: string): ContainerRecord[] {
-  if (folder === newFolder) return containers;
+  if (folder === newFolder || folder === undefined) return containers;
   return JSON.parse(JSON.stringify(containers), (key, value) => {
     if (typeof value !== "string" || !PATH_KEYS.test(key) || !isAbsolute(value)) return value;
     const fromProject = relative(folder, value);
@@ -55,6 +56,11 @@ export function readRecords(dataDir: string): ContainerRecord[] {
 }
 
 export function writeRecords(dataDir: string, containers: readonly ContainerRecord[]): void {
-  const saved = { version: VERSION, folder: projectFolderOf(dataDir), containers };
+  const isInCheckout = basename(dirname(resolve(dataDir))) === PROJECTS_FOLDER;
+  const saved = {
+    version: VERSION,
+    ...isInCheckout && { folder: projectFolderOf(dataDir) },
+    containers,
+  };
   replaceContents(join(dataDir, RECORDS_FILE), JSON.stringify(saved));
 }

@@ -1,4 +1,4 @@
-/** The description of a container that a host runs. All of it is JSON: it is sent to hosts, and kept. */
+/** The description of a container that a host runs. It is JSON, since it is sent to hosts and kept. */
 import type { ServiceDefinition, Settings } from "../stack/definition.ts";
 
 /** Docker would open a published port to the network, which a developer's database seldom wants. */
@@ -37,6 +37,8 @@ export interface ClusterNode {
 
 /** One of our servers, in the place of an image's. */
 export interface ServerSpec extends ServerData {
+  /** Whether its data is in memory, whatever its storage says. Its settings may then hold functions. */
+  readonly isInMemory?: boolean;
   /** Without those of its ports. */
   readonly settings: Settings;
   /** The port in the container for each of the definition's ports that the image serves. */
@@ -66,6 +68,11 @@ export interface PublishedPort {
   readonly target: number;
   readonly port: number;
 }
+
+/** Where a host serves Docker's Engine API: a socket or a pipe, or a port with the folder of its clients' certificates. */
+export type EngineAddress =
+  | { readonly path: string }
+  | { readonly port: number; readonly certificates: string };
 
 /** A file or a folder of a container that is on this machine. */
 export interface Mount {
@@ -121,6 +128,8 @@ export interface ContainerSpec {
   readonly published: readonly PublishedPort[];
   readonly healthcheck?: Healthcheck;
   readonly compose?: ComposeOrigin;
+  /** The ID of the container that it is a copy of. */
+  readonly forkOf?: string;
   readonly server?: ServerSpec;
   readonly command?: readonly string[];
 }

@@ -4,31 +4,45 @@
  *
  * - `PROJECT/volumes/NAME`: a volume of the project, until `down --volumes`;
  * - `PROJECT/containers/NAME`: no mount, an anonymous volume or a tmpfs, until the container is removed;
+ * - `PROJECT/standalone/NAME`: the same for a container of `docker run` on the project's host;
  * - `_shared/volumes/NAME`: a volume with a name of its own, which outlives a project's name;
  * - `_shared/binds/PATH`: a mounted folder. Its file `mounted` says that the folder has existed.
  *
  * Each of them has a folder `_SUBPATH` for each data path below the mount, and that has the service's own
  * folder, such as `sql`. No project's name begins with `_`.
  *
+ * Version 3 is the same below the user's data folder, but for the mounted folders of `_bind_places.ts`.
+ *
  * Version 1 has `PROJECT/TYPE/NAME/sql`, where TYPE is `volume`, `bind`, `container` or `tmpfs`. Such a
  * folder is moved when its service is first used.
  */
 import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { createHash } from "node:crypto";
-import { dirname, join, posix, relative } from "node:path";
+import { basename, dirname, join, posix, relative, resolve } from "node:path";
 import { makePrivateFolder } from "../../_internal/disk/private_files.ts";
 import { syncFolder } from "../../_internal/platform.ts";
 import { serviceNamed } from "../services/catalog.ts";
 import { idOf } from "../stack/defined_service.ts";
 import { findRunning } from "../stack/_running.ts";
+import { userProjectsFolder } from "../stack/user_folder.ts";
 import type { ContainerSpec, ServerData, Storage } from "./container_spec.ts";
+import { bindNameOf, findMoved, markerOf, MOUNTED_FILE, readMarker } from "./_bind_places.ts";
+import { projectsIn, readOrigin } from "./project_index.ts";
 import { readRecords } from "./_records.ts";
 
 /** The container that some data is of. */
 export type Owner = Pick<ContainerSpec, "name" | "project" | "service">;
 
-const SHARED_FOLDER = "_shared";
-const MOUNTED_FILE = "mounted";
+/** A volume, or the data that stands for a mounted folder. */
+export interface StoredVolume {
+  /** The name that Docker has for it, or the folder's path. */
+  readonly name: string;
+  readonly folder: string;
+  readonly project?: string;
+  readonly isBind?: boolean;
+}
+
+export const SHARED_FOLDER = "_shared";
 const SET_ASIDE_FOLDER = "deleted";
 /** From version 18 on, PostgreSQL's image has its data here, and refuses a mount with an earlier one's. */
 const VERSIONED_DATA_PATH = /^\d+\/docker$/;
@@ -38,6 +52,19 @@ const MAX_NAME_LENGTH = 200;
 
 function encode(text: string): string {
   return encodeURIComponent(text).replace(/^\.|^$/, "_$&");
+}
+
+function decode(name: string): string {
+  return decodeURIComponent(name.replace(/^_(?=\.|$)/, ""));
+}
+
+/** One project's damaged records must not stop the commands of all others. */
+function readSpecs(projectFolder: string): ContainerSpec[] {
+  try {
+    return readRecords(projectFolder).map(({ spec }) => spec);
+  } catch {
+    return [];
+  }
 }
 
 /** Returns a text as the name of a file, on every system. */
@@ -66,11 +93,44 @@ function isMounted(type: string): boolean {
 
 /** Keeps the data of all projects below one folder. Its callers see to it that no server uses what it deletes. */
 export class DataStore {
-  /** The folder `.groundwork`, or that of a temporary host. */
+  /** The user's folder of projects, a `.groundwork`, or the folder of a temporary host. */
   readonly root: string;
+  /** Whether it has the projects of all checkouts. */
+  readonly #isUsers: boolean;
+  readonly #hostProject: string | undefined;
 
-  constructor(root: string) {
+  /** @param hostProject The project whose folder has the data of containers that belong to none. */
+  constructor(root: string, hostProject?: string) {
     this.root = root;
+    this.#isUsers = resolve(root) === userProjectsFolder();
+    this.#hostProject = hostProject;
+  }
+
+  /** Returns all volumes, and the data that stands for mounted folders. */
+  listVolumes(): StoredVolume[] {
+    const inside = (...parts: string[]) => {
+      const parent = join(...parts);
+      return (existsSync(parent) ? readdirSync(parent) : []).sort()
+        .map((entry) => ({ name: decode(entry), folder: join(parent, entry) }));
+    };
+    const ofProjects = projectsIn(this.root).flatMap((folder) => {
+      const project = basename(folder);
+      return inside(folder, "volumes")
+        .map((volume) => ({ ...volume, name: `${project}_${volume.name}`, project }));
+    });
+    const binds = inside(this.root, SHARED_FOLDER, "binds")
+      .map(({ name, folder }) => ({
+        name: this.#isUsers && readMarker(folder)?.path || name,
+        folder,
+        isBind: true,
+      }));
+    return [...ofProjects, ...inside(this.root, SHARED_FOLDER, "volumes"), ...binds];
+  }
+
+  /** Returns the name of a container of any project that has its data in a volume. */
+  findUserOf({ folder }: StoredVolume): string | undefined {
+    return projectsIn(this.root).flatMap(readSpecs)
+      .find((spec) => spec.server && this.#placeOf(spec, spec.server.storage) === folder)?.name;
   }
 
   /** Returns the folder in which a server makes its own. */
@@ -95,9 +155,10 @@ export class DataStore {
     return folder;
   }
 
-  /** Moves a server's data from where version 1 has it, unless its new place has data too. */
+  /** Moves a server's data from where version 1 or its folder's earlier path has it, unless its new place has data too. */
   upgrade(owner: Owner, data: ServerData): void {
     const { storage, releasedStorage: released } = data;
+    if (this.#isUsers && storage.type === "bind") this.#followMove(owner, storage);
     if (released === undefined || this.#keptInPlace(owner, data) !== undefined) return;
     const target = this.#serverFolder(owner, data);
     if (existsSync(target)) return;
@@ -105,7 +166,8 @@ export class DataStore {
     // A mounted folder moves with its project, whose name then changes.
     const isShared = storage.type === "bind" && released.type === "bind" ||
       storage.isGlobal && released.type === "volume";
-    const projects = [owner.project ?? "", ...isShared ? this.#restingProjects(owner) : []];
+    const others = isShared && !this.#isUsers ? this.#restingProjects(owner) : [];
+    const projects = [owner.project ?? "", ...others];
     const source = projects
       .map((project) => join(this.#releasedPlace(project, released), serverId(data)))
       .find((folder) => existsSync(folder));
@@ -131,7 +193,7 @@ export class DataStore {
   ): string | undefined {
     if (storage.type !== "volume" || storage.isExternal) return undefined;
     const ofOthers = this.#otherProjects(owner)
-      .flatMap((project) => readRecords(join(this.root, project))).map(({ spec }) => spec);
+      .flatMap((project) => readSpecs(join(this.root, project)));
     const place = this.#placeOf(owner, storage);
     return [...specs, ...ofOthers]
       .find((spec) => spec.server && this.#placeOf(spec, spec.server.storage) === place)?.name;
@@ -146,21 +208,26 @@ export class DataStore {
       remove(this.#placeOf(owner, storage));
   }
 
-  /** Deletes a volume that has a name of its own. Returns whether it had data. */
-  removeVolume(name: string): boolean {
-    return remove(join(this.root, SHARED_FOLDER, "volumes", fileName(name)));
-  }
-
   #serverFolder(owner: Owner, data: ServerData): string {
     return join(this.folderOf(owner, data), serverId(data));
   }
 
   #containerPlace({ name, project, service }: Owner): string {
-    return join(this.root, project ?? SHARED_FOLDER, "containers", fileName(service ?? name));
+    if (project !== undefined) {
+      return join(this.root, project, "containers", fileName(service ?? name));
+    }
+    return join(this.root, this.#hostProject ?? SHARED_FOLDER, "standalone", fileName(name));
   }
 
-  #placeOf(owner: Owner, { type, name, isGlobal }: Storage): string {
-    if (type === "bind") return join(this.root, SHARED_FOLDER, "binds", fileName(name));
+  #placeOf(owner: Owner, { type, name, path, isGlobal }: Storage): string {
+    if (type === "bind") {
+      return join(
+        this.root,
+        SHARED_FOLDER,
+        "binds",
+        this.#isUsers ? bindNameOf(path!) : fileName(name),
+      );
+    }
     if (type !== "volume") return this.#containerPlace(owner);
     const project = isGlobal ? undefined : owner.project;
     return join(this.root, project ?? SHARED_FOLDER, "volumes", fileName(name));
@@ -184,12 +251,9 @@ export class DataStore {
   }
 
   #otherProjects({ project }: Owner): string[] {
-    if (!existsSync(this.root)) return [];
-    return readdirSync(this.root, { withFileTypes: true })
-      .filter((entry) =>
-        entry.isDirectory() && entry.name !== project && !entry.name.startsWith("_")
-      )
-      .map(({ name }) => name);
+    return projectsIn(this.root).map((folder) => basename(folder)).filter((name) =>
+      name !== project
+    );
   }
 
   /** Returns the other projects of this folder that do not run. */
@@ -199,17 +263,25 @@ export class DataStore {
     );
   }
 
+  #followMove(owner: Owner, storage: Storage): void {
+    const place = this.#placeOf(owner, storage);
+    if (existsSync(place)) return;
+    const aside = join(this.root, SHARED_FOLDER, SET_ASIDE_FOLDER);
+    const earlier = findMoved(storage.path!, [dirname(place), aside]);
+    if (earlier !== undefined) move(earlier, place);
+  }
+
   /** People reset a database by deleting its mounted folder. Its data is set aside, in case they did not mean to. */
   #followBind(owner: Owner, storage: Storage, say: (line: string) => void): void {
     const place = this.#placeOf(owner, storage);
     const marker = join(place, MOUNTED_FILE);
     if (existsSync(marker) && !existsSync(storage.path!)) {
-      const aside = join(this.root, SHARED_FOLDER, SET_ASIDE_FOLDER, fileName(storage.name));
+      const aside = join(this.root, SHARED_FOLDER, SET_ASIDE_FOLDER, basename(place));
       remove(aside);
       move(place, aside);
       say(
         `${owner.service ?? owner.name} starts empty, since ${storage.name} was deleted; ` +
-          `its earlier data is in ${relative(dirname(this.root), aside)}`,
+          `its earlier data is in ${this.#isUsers ? aside : relative(dirname(this.root), aside)}`,
       );
     }
 
@@ -220,7 +292,7 @@ export class DataStore {
       return;
     }
     makePrivateFolder(place);
-    writeFileSync(marker, "");
+    writeFileSync(marker, markerOf(storage.path!));
   }
 
   /** A new mount point or data path leaves the earlier data in the mount, where the server does not look. */
@@ -252,7 +324,12 @@ export class DataStore {
       released?.type === "volume" &&
         existsSync(join(this.#releasedPlace(project, released), serverId(data)));
 
-    for (const project of this.#restingProjects(owner).filter(hasData)) {
+    // Of all the user's projects, only one whose checkout is gone can be an earlier name of this one.
+    const isGone = (project: string): boolean =>
+      !this.#isUsers ||
+      readOrigin(join(this.root, project)).folders.every((folder) => !existsSync(folder));
+
+    for (const project of this.#restingProjects(owner).filter(hasData).filter(isGone)) {
       say(
         `${owner.service} starts empty: its volume ${storage.name} has data under the project name ` +
           `${project}. To use that data, add --project-name ${project}`,

@@ -1,20 +1,14 @@
 /**
- * The one model behind `up`, the `docker` command and the Engine API: a set of containers, each with a life
- * of its own. A container runs one of our servers as a member of the host's stack, or a set-up command.
+ * The one model behind `up`, `compose`, `docker`, the Engine API, `run` and `globalSetup()`: a set of containers,
+ * each with a life of its own. A container runs one of our servers, or a set-up command.
  */
-import { existsSync, rmSync } from "node:fs";
-import { dirname, join, resolve } from "node:path";
+import { rmSync } from "node:fs";
+import { join } from "node:path";
 import { messageOf } from "../../_internal/message_of.ts";
 import { preciseNow } from "../../_internal/time.ts";
-import { serviceNamed } from "../services/catalog.ts";
-import { idOf } from "../stack/defined_service.ts";
-import type { Settings } from "../stack/definition.ts";
-import { Stack } from "../stack/stack.ts";
 import { nodesWith } from "./clusters.ts";
-import { type ContainerSpec, HOSTNAME, type ServerSpec } from "./container_spec.ts";
-import { DataStore } from "./data_store.ts";
-import { settle } from "./_first_start_settings.ts";
-import { Forwarder } from "./_forwarder.ts";
+import type { ContainerSpec, ServerSpec } from "./container_spec.ts";
+import type { FolderServers } from "./folder_servers.ts";
 import { HostError } from "./host_error.ts";
 import {
   type ContainerAction,
@@ -23,57 +17,49 @@ import {
   type Run,
   type Workload,
 } from "./hosted_container.ts";
-import { Member } from "./_member.ts";
-import { readyLinesOf } from "./_ready_lines.ts";
-import { readRecords, writeRecords } from "./_records.ts";
 import { loadPrograms } from "./programs.ts";
-import { LOCAL_NAMES, type Peer } from "./surroundings.ts";
+import { readyLinesOf } from "./_ready_lines.ts";
+import type { Peer } from "./surroundings.ts";
 
-/** Options of {@linkcode Host.open}. */
-export interface HostOptions {
-  /** A project's folder in `.groundwork`, whose lock the caller holds; or the folder of a temporary host. */
-  readonly dataDir: string;
-  /** Whether it ends with a command. It then has containers of any project, and the caller deletes its folder. */
-  readonly isTemporary: boolean;
-  /** The running stack that servers join. By default it has one of its own, which logs nothing. */
-  readonly stack?: Stack;
+/** Runs the servers whose data is in one kind of place. */
+export interface Servers {
+  run(container: HostedContainer, say: (line: string) => void): Promise<Run>;
+  /** Has the first start of `copy` find the data that `original`, which runs, has now. */
+  copy(original: HostedContainer, copy: HostedContainer): Promise<void>;
 }
 
-const MAX_SHARING_SERVERS = 2;
-const FILES_FOLDER = "files";
+/** Options of a {@linkcode Host}. It takes its servers as arguments, so that a test run loads only what it uses. */
+export interface HostOptions {
+  /** The folder for the files that containers have in no mount. It is made when one needs it. */
+  readonly filesFolder: string;
+  /** The containers that it had before, all stopped. */
+  readonly records?: readonly ContainerRecord[];
+  readonly inMemory?: Servers;
+  readonly inFolders?: (host: Host) => FolderServers;
+}
+
 /** The exit code of a process that SIGTERM has ended. */
 const TERMINATED = 143;
 
 /** Runs containers. */
 export class Host implements AsyncDisposable {
-  readonly data: DataStore;
-  readonly stack: Stack;
   readonly #options: HostOptions;
+  readonly #folders: FolderServers | undefined;
   readonly #containers = new Set<HostedContainer>();
-  readonly #members = new Map<HostedContainer, Member>();
   readonly #firstNodes = new WeakMap<HostedContainer, HostedContainer>();
   readonly #followers = new Set<(container: HostedContainer, action: ContainerAction) => void>();
-  /** The ports by which servers reach each other, by project, name and port. They last as long as the host. */
-  readonly #links = new Map<string, Promise<Forwarder>>();
   #isClosed = false;
 
-  private constructor(options: HostOptions, stack: Stack) {
-    const dataDir = resolve(options.dataDir);
-    this.data = new DataStore(options.isTemporary ? dataDir : dirname(dataDir));
-    this.stack = stack;
-    this.#options = { ...options, dataDir };
+  constructor(options: HostOptions) {
+    this.#options = options;
+    this.#folders = options.inFolders?.(this);
+    for (const record of options.records ?? []) this.#admit(record);
   }
 
-  /** Opens a host. The containers that its folder has are stopped. */
-  static async open(options: HostOptions): Promise<Host> {
-    const { dataDir, isTemporary } = options;
-    const records = isTemporary ? [] : readRecords(dataDir);
-    const stack = options.stack ?? new Stack([], { hostname: HOSTNAME, dataDir, log: () => {} });
-    await stack.start();
-
-    const host = new Host(options, stack);
-    for (const record of records) host.#admit(record);
-    return host;
+  /** The servers whose data is in folders. */
+  get folders(): FolderServers {
+    if (this.#folders === undefined) throw new HostError("conflict", "This host keeps no folders");
+    return this.#folders;
   }
 
   /** Whether no container runs, starts or stops. */
@@ -94,14 +80,9 @@ export class Host implements AsyncDisposable {
     return named ?? (byId.length === 1 ? byId[0] : undefined);
   }
 
-  /** Returns the server of a container, while it runs. */
-  memberOf(container: HostedContainer): Member | undefined {
-    return this.#members.get(container);
-  }
-
   /** Returns the folder of the files that a container has in no mount, such as those of `/tmp`. */
   filesOf({ id }: HostedContainer): string {
-    return join(this.#options.dataDir, FILES_FOLDER, id);
+    return join(this.#options.filesFolder, id);
   }
 
   /**
@@ -123,6 +104,41 @@ export class Host implements AsyncDisposable {
     return container;
   }
 
+  /**
+   * Starts a copy of a running server, with the data that it has now and on free ports. The copy belongs to no
+   * project, has no volume, and is removed with its original.
+   *
+   * @throws {HostError} If the name is in use, or no server of its own runs in the container.
+   */
+  async fork(original: HostedContainer, name: string): Promise<HostedContainer> {
+    const { project: _project, service: _service, compose: _compose, server, ...spec } =
+      original.spec;
+    const isJoined = server?.joins !== undefined ||
+      (this.#firstNodes.get(original) ?? original) !== original;
+    if (server === undefined || isJoined || original.state !== "running") {
+      throw new HostError("conflict", `Cannot fork ${spec.name}: no server of its own runs in it`);
+    }
+
+    const { node: _node, releasedStorage: _released, ...own } = server;
+    const copy = this.create({
+      ...spec,
+      name,
+      forkOf: original.id,
+      labels: {},
+      hostnames: [],
+      published: Object.values(server.targets).map((target) => ({ target, port: 0 })),
+      server: { ...own, storage: { type: "anonymous", name, subpath: "" } },
+    });
+    try {
+      await this.#serversOf(server).copy(original, copy);
+      await copy.start();
+      return copy;
+    } catch (error) {
+      await copy.remove({ isForced: true });
+      throw error;
+    }
+  }
+
   /** Tells a function of each change to a container, until the result is disposed of. */
   follow(follower: (container: HostedContainer, action: ContainerAction) => void): Disposable {
     this.#followers.add(follower);
@@ -132,11 +148,9 @@ export class Host implements AsyncDisposable {
   /** Stops all containers. */
   async close(): Promise<void> {
     this.#isClosed = true;
-    const timeoutMs = this.#options.isTemporary ? 0 : undefined;
+    const timeoutMs = this.#folders?.isTemporary === false ? undefined : 0;
     await Promise.all(this.containers().map((container) => container.stop(timeoutMs)));
-    for (const link of this.#links.values()) await (await link).close();
-    this.#links.clear();
-    if (this.#options.stack === undefined) await this.stack.stop();
+    await this.#folders?.close();
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -151,9 +165,13 @@ export class Host implements AsyncDisposable {
       },
       peersOf: (spec) => this.peersOf(spec),
       filesOf: (container) => this.filesOf(container),
+      describePortHolder: (spec) => this.#folders?.describePortHolder(spec),
       notify: (container, action) => this.#notify(container, action),
-      forget: (container, keepsData) => {
-        if (!keepsData) this.data.removeContainer(container.spec);
+      forget: async (container, keepsData) => {
+        const forks = this.containers().filter(({ spec }) => spec.forkOf === container.id);
+        for (const fork of forks) await fork.remove({ isForced: true });
+
+        if (!keepsData) this.#folders?.data.removeContainer(container.spec);
         rmSync(this.filesOf(container), { recursive: true, force: true });
         this.#containers.delete(container);
         this.#notify(container, "destroy");
@@ -164,9 +182,8 @@ export class Host implements AsyncDisposable {
   }
 
   #notify(container: HostedContainer, action: ContainerAction): void {
-    const { dataDir, isTemporary } = this.#options;
     try {
-      if (!isTemporary) writeRecords(dataDir, this.containers().map(({ record }) => record));
+      this.#folders?.save(this.containers().map(({ record }) => record));
     } catch (error) {
       // A server must be able to stop on a full disk, and after its folder was deleted.
       if (action !== "die") container.log.writeLine(messageOf(error), "stderr");
@@ -195,10 +212,16 @@ export class Host implements AsyncDisposable {
     if (server === undefined) return await runCommand(container);
     const isFirst = server.joins === undefined &&
       this.#chooseFirstNode(container, say) === container;
-    if (isFirst) return await this.#runServer(container, server, say);
+    if (isFirst) return await this.#serversOf(server).run(container, say);
 
     await this.#firstNodes.get(container)?.settled();
     return this.#join(container, server);
+  }
+
+  #serversOf({ isInMemory }: ServerSpec): Servers {
+    const servers = isInMemory ? this.#options.inMemory : this.#folders;
+    if (servers === undefined) throw new HostError("conflict", "This host runs no such server");
+    return servers;
   }
 
   /**
@@ -223,77 +246,6 @@ export class Host implements AsyncDisposable {
     return first;
   }
 
-  async #runServer(
-    container: HostedContainer,
-    server: ServerSpec,
-    say: (line: string) => void,
-  ): Promise<Run> {
-    const { spec, log } = container;
-    const { isTemporary } = this.#options;
-    const definition = serviceNamed(server.kind);
-    const folder = this.data.prepare(spec, server, say);
-    const serverFolder = join(folder, idOf(definition));
-    const isFirstStart = !existsSync(serverFolder);
-    const { settings, kept, save } = settle(server, serverFolder);
-    if (kept.length > 0) {
-      const names = new Intl.ListFormat("en-GB").format(kept);
-      say(
-        `${spec.service ?? spec.name} keeps the ${names} of its first start: as in the image, ` +
-          "new values count only for empty data",
-      );
-    }
-    const secret = definition.settings?.["localSecret"] && crypto.randomUUID();
-
-    const member = await Member.load({
-      name: isTemporary ? spec.name : spec.service ?? spec.name,
-      server: { ...server, settings },
-      published: spec.published,
-      settings: { ...secret && { localSecret: secret }, ...await this.#addressesFor(spec, server) },
-      folder,
-      hasThread: !server.isLight && this.#hasCompany(container),
-      keepsPort: !isTemporary,
-      record: ({ message, status }) => status === undefined && log.writeLine(message),
-    });
-    // A first start saves first, so that no crash leaves its data with the login of earlier data.
-    if (isFirstStart) save();
-    await this.stack.add(member);
-    if (!isFirstStart) save();
-    this.#members.set(container, member);
-    for (const line of readyLinesOf(server, isFirstStart)) log.writeLine(line);
-
-    return {
-      ports: member.ports,
-      ...secret && { secret },
-      stop: async (timeoutMs) => {
-        await this.stack.remove(member, timeoutMs);
-        this.#members.delete(container);
-        return 0;
-      },
-    };
-  }
-
-  /** A server that is alone saves a thread's memory, and starts faster the second time. */
-  #hasCompany(container: HostedContainer): boolean {
-    if (container.spec.project === undefined) return this.#isCrowded();
-    const hasConsole = this.stack.services.some((service) => !(service instanceof Member));
-    return hasConsole ||
-      this.containers().some((other) =>
-        other !== container && other.spec.server !== undefined &&
-        (other.isActive || other.spec.project !== undefined)
-      );
-  }
-
-  /**
-   * Tests start and stop containers all the time, and a thread would load its server anew. So they share this
-   * one, until so many run side by side that more cores are worth that.
-   */
-  #isCrowded(): boolean {
-    const heavy = this.containers().filter(({ spec, isActive }) =>
-      isActive && spec.server?.isLight === false
-    );
-    return heavy.length > MAX_SHARING_SERVERS;
-  }
-
   /** A further node of a cluster has no server of its own: its ports lead to that of the first node. */
   #join(container: HostedContainer, server: ServerSpec): Run {
     const { spec, log } = container;
@@ -311,24 +263,6 @@ export class Host implements AsyncDisposable {
       },
       stop: () => Promise.resolve(0),
     };
-  }
-
-  /** Returns the setting that tells a server where the containers are that it names. */
-  async #addressesFor(spec: ContainerSpec, { links, settings }: ServerSpec): Promise<Settings> {
-    if (links.length === 0) return {};
-    const addresses = { ...settings["addresses"] as Record<string, string> | undefined };
-    for (const { host, port } of links) {
-      const name = (LOCAL_NAMES.test(host) ? spec.name : host).toLowerCase();
-      const key = `${spec.project} ${spec.networks} ${name}:${port}`;
-      const findTarget = () =>
-        this.peersOf(spec).find(({ hostnames }) => hostnames.includes(name))
-          ?.ports.find(({ target }) => target === port)?.port;
-      if (!this.#links.has(key)) {
-        this.#links.set(key, Forwarder.start({ hostname: HOSTNAME, port: 0 }, findTarget));
-      }
-      addresses[`${host}:${port}`] = `${HOSTNAME}:${(await this.#links.get(key)!).port}`;
-    }
-    return { addresses };
   }
 }
 

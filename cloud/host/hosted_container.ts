@@ -1,5 +1,6 @@
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
+import { messageOf } from "../../_internal/message_of.ts";
 import { Mutex } from "../../_internal/sync/mutex.ts";
 import { preciseNow } from "../../_internal/time.ts";
 import type { Guest } from "../exec/guest.ts";
@@ -47,9 +48,11 @@ export interface ContainerHome {
   peersOf(spec: ContainerSpec): Peer[];
   /** Returns the folder of the files that a container has in no mount. */
   filesOf(container: HostedContainer): string;
+  /** Returns sentences about another host that has one of a container's ports. */
+  describePortHolder(spec: ContainerSpec): string | undefined;
   notify(container: HostedContainer, action: ContainerAction): void;
   /** Forgets a container, and deletes the data that it has in no mount if it is told to. */
-  forget(container: HostedContainer, keepsData: boolean): void;
+  forget(container: HostedContainer, keepsData: boolean): Promise<void>;
 }
 
 /** The exit code of a process that SIGKILL has ended. */
@@ -167,7 +170,10 @@ export class HostedContainer {
    * @throws {Error} If it cannot start. It then holds nothing.
    */
   start(say: (line: string) => void = (line) => this.log.writeLine(line)): Promise<boolean> {
-    return this.#mutex.run(() => this.#start(say));
+    return this.#mutex.run(() => this.#start(say)).catch((cause) => {
+      const holder = this.#home.describePortHolder(this.spec);
+      throw holder === undefined ? cause : new Error(`${messageOf(cause)}. ${holder}`, { cause });
+    });
   }
 
   /** Stops it if it runs. Its data stays. */
@@ -203,7 +209,7 @@ export class HostedContainer {
       await this.#stop(0, KILLED);
       this.#isRemoved = true;
       this.#nextExit.resolve(this.record.exitCode);
-      this.#home.forget(this, keepsData);
+      await this.#home.forget(this, keepsData);
     });
   }
 

@@ -26,8 +26,23 @@ export interface HostAddress {
   readonly token: string;
 }
 
-/** The variable that leads Compose's commands to a temporary host: its address and `folder`, as JSON. */
+/** The variable that leads Compose's commands to a temporary host. */
 export const HOST_VARIABLE = "GROUNDWORK_HOST";
+
+/** A temporary host, with the folder of its data. */
+export interface TemporaryHost extends HostAddress {
+  readonly folder: string;
+}
+
+/** Returns the variable's value. It has no quotes, which a batch file could not set. */
+export function formatTemporaryHost({ port, token, folder }: TemporaryHost): string {
+  return `${port} ${token} ${folder}`;
+}
+
+export function parseTemporaryHost(text: string): TemporaryHost {
+  const [port, token = "", ...folder] = text.split(" ");
+  return { port: Number(port), token, folder: folder.join(" ") };
+}
 
 type Method = keyof ProjectOperations;
 
@@ -50,6 +65,8 @@ const METHODS: readonly Method[] = [
   "surroundings",
   "peers",
   "console",
+  "engine",
+  "fork",
 ];
 const READ_BYTES = 16_384;
 const MAX_MESSAGE_BYTES = 16_777_216;

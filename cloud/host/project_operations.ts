@@ -1,5 +1,5 @@
 /** The operations that Compose's commands ask of a host. Requests, events and results are JSON, since it may be another process. */
-import type { ContainerSpec, PublishedPort, ServerData } from "./container_spec.ts";
+import type { ContainerSpec, EngineAddress, PublishedPort, ServerData } from "./container_spec.ts";
 import type { ContainerRecord } from "./hosted_container.ts";
 import type { Peer, Surroundings } from "./surroundings.ts";
 
@@ -112,6 +112,13 @@ export interface ProjectOperations {
   ): Promise<Surroundings>;
   /** Returns the containers that a new one of the project could reach. */
   peers(request: { project: string }, caller: Caller): Promise<Peer[]>;
+  /** Serves Docker's Engine API from now on, and returns its address. */
+  engine(request: object, caller: Caller): Promise<EngineAddress>;
+  /** Starts a copy of a service's server under another name, and returns it. It goes when its original is removed. */
+  fork(
+    request: { project: string; service: string; name: string },
+    caller: Caller,
+  ): Promise<ContainerView>;
   /** Starts the console if `isWanted`, and returns its URL with the login if it runs. */
   console(
     request: { isWanted: boolean; password?: string | undefined },

@@ -1,20 +1,27 @@
-/** The process that runs the containers of a project, on its folder in `.groundwork`. */
+/** The process that runs the containers of a project, on its folder. */
+import { rmSync } from "node:fs";
 import { basename } from "node:path";
 import { messageOf } from "../../_internal/message_of.ts";
 import { systemClock } from "../../_internal/time.ts";
+import type { ServedApi } from "../docker/serve_api.ts";
 import { isDetached, releaseFreeMemory } from "../stack/_detach.ts";
 import type { ResetReport } from "../stack/_running.ts";
 import { type RunningStack, runStack, type Tenant } from "../stack/run_stack.ts";
 import { type ContainerSpec, HOSTNAME } from "./container_spec.ts";
-import { Host } from "./host.ts";
+import { openFolderHost } from "./folder_servers.ts";
+import type { Host } from "./host.ts";
 import { ProjectServer } from "./project_channel.ts";
 import { ProjectConsole } from "./_project_console.ts";
+import { readOrigin } from "./project_index.ts";
 import type { ProjectOperations } from "./project_operations.ts";
 import { Projects } from "./projects.ts";
 import { variablesOf } from "./variables.ts";
 
 /** A command that runs in the stack's own process, which ends with it. The signal asks it to end. */
 export type Attendant = (operations: ProjectOperations, signal: AbortSignal) => Promise<number>;
+
+/** A URL, since few projects need the Engine API. */
+const SERVE_API = new URL("../docker/serve_api.ts", import.meta.url);
 
 /** How long a stack in the background waits for the command that has started it. */
 const FIRST_CLIENT_MS = 10_000;
@@ -28,13 +35,15 @@ class ProjectTenant implements Tenant {
   readonly #console: ProjectConsole;
   readonly #operations: Projects;
   #server: ProjectServer | undefined;
-  #paths: readonly string[] = [];
+  #api: Promise<ServedApi> | undefined;
+  #paths: readonly string[];
   #isEnding = false;
 
-  constructor(running: RunningStack, host: Host, project: string, attend: Attendant | undefined) {
+  constructor(running: RunningStack, host: Host, folder: string, attend: Attendant | undefined) {
     this.#running = running;
     this.#host = host;
-    this.#project = project;
+    this.#project = basename(folder);
+    this.#paths = readOrigin(folder).paths;
     this.#attend = attend;
     this.#console = new ProjectConsole(host, (service, action) => {
       const project = this.#specs().find((spec) => spec.service === service)!.project!;
@@ -49,6 +58,7 @@ class ProjectTenant implements Tenant {
         this.#publish();
         return this.#console.loginUrl;
       },
+      engine: async () => (await (this.#api ??= this.#serveApi())).address,
       afterChange: async (paths) => {
         this.#paths = paths ?? this.#paths;
         if (this.#isEnding) return;
@@ -97,11 +107,28 @@ class ProjectTenant implements Tenant {
 
   async close(): Promise<void> {
     this.#isEnding = true;
+    await (await this.#api?.catch(() => undefined))?.[Symbol.asyncDispose]();
     await Promise.all([this.#server?.close(), this.#host.close()]);
   }
 
+  async #serveApi(): Promise<ServedApi> {
+    const { makeSocketFolder, serveApi }: typeof import("../docker/serve_api.ts") = await import(
+      SERVE_API.href
+    );
+    const folder = makeSocketFolder();
+    const api = await serveApi(this.#host, folder, (line) => this.tell(line));
+    this.#host.follow(() => this.#publish());
+    return {
+      address: api.address,
+      async [Symbol.asyncDispose](): Promise<void> {
+        await api[Symbol.asyncDispose]();
+        rmSync(folder, { recursive: true, force: true });
+      },
+    };
+  }
+
   #specs(): ContainerSpec[] {
-    return this.#host.containers().map(({ spec }) => spec)
+    return this.#host.containers().map(({ spec }) => spec).filter(({ compose }) => compose)
       .sort((a, b) => a.compose!.position - b.compose!.position);
   }
 
@@ -121,7 +148,7 @@ class ProjectTenant implements Tenant {
       if (server === undefined || server.joins !== undefined) continue;
       const container = this.#host.find(name)!;
       const port = container.findPort(server.targets[server.mainPort]!);
-      const member = this.#host.memberOf(container);
+      const member = this.#host.folders.memberOf(container);
       if (port !== undefined && member) ports.set({ ...spec, server: member.server }, port);
     }
 
@@ -131,6 +158,7 @@ class ProjectTenant implements Tenant {
       compose: {
         paths: this.#paths,
         services: this.#specs().map(({ service }) => service!),
+        ports: this.#host.containers().flatMap(({ ports }) => ports.map(({ port }) => port)),
         env: variablesOf(ports),
         host: this.#server!.address,
       },
@@ -146,7 +174,11 @@ export function runProjectStack(folder: string, attend?: Attendant): Promise<num
   // Two commands may each start a stack in the background. Both then use the one that has won.
   const options = { hostname: HOSTNAME, dataDir: folder, mayBeTaken: isDetached() };
   return runStack([], options, async (running) => {
-    const host = await Host.open({ dataDir: folder, isTemporary: false, stack: running.stack });
-    return new ProjectTenant(running, host, basename(folder), attend);
+    const host = await openFolderHost({
+      dataDir: folder,
+      isTemporary: false,
+      stack: running.stack,
+    });
+    return new ProjectTenant(running, host, folder, attend);
   });
 }

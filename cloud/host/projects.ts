@@ -1,7 +1,12 @@
 /** Compose's operations on the containers of a host. */
 import { Mutex } from "../../_internal/sync/mutex.ts";
 import { serviceNamed } from "../services/catalog.ts";
-import { type ContainerSpec, describeAddress, volumeNameOf } from "./container_spec.ts";
+import {
+  type ContainerSpec,
+  describeAddress,
+  type EngineAddress,
+  volumeNameOf,
+} from "./container_spec.ts";
 import type { Owner } from "./data_store.ts";
 import type { Host } from "./host.ts";
 import { HostError } from "./host_error.ts";
@@ -24,6 +29,7 @@ import type { Peer, Surroundings } from "./surroundings.ts";
 /** The parts of the operations that the process around a host supplies. */
 export interface ProjectHooks {
   readonly console?: ProjectOperations["console"];
+  engine?(): Promise<EngineAddress>;
   /** Is called before an operation that has changed containers returns. `up` names the project's files. */
   afterChange?(paths: readonly string[] | undefined): Promise<void>;
 }
@@ -40,7 +46,9 @@ function outlineOf({ server }: ContainerSpec): string {
 function mustRecreate(old: ContainerSpec, spec: ContainerSpec, request: UpRequest): boolean {
   if (request.forced.includes(spec.service!)) return true;
   if (request.recreatesFor === "nothing") return false;
+  // Each checkout of a project has its own mounted folders.
   return old.compose?.digest !== spec.compose?.digest ||
+    old.server?.storage.path !== spec.server?.storage.path ||
     request.recreatesFor === "files" && outlineOf(old) !== outlineOf(spec);
 }
 
@@ -63,13 +71,7 @@ export class Projects implements ProjectOperations {
   }
 
   list({ project }: { project: string }): Promise<ContainerView[]> {
-    return Promise.resolve(
-      this.#containersOf(project).map((container) => {
-        const { record, state, ports } = container;
-        const health = state === "running" ? container.health?.status : undefined;
-        return { ...record, state, health, ports, endpoints: this.#endpointsOf(container) };
-      }),
-    );
+    return Promise.resolve(this.#containersOf(project).map((container) => this.#viewOf(container)));
   }
 
   up(request: UpRequest, caller: Caller): Promise<void> {
@@ -113,7 +115,7 @@ export class Projects implements ProjectOperations {
 
   remove(request: RemoveRequest, caller: Caller): Promise<string[]> {
     const { project, services, stopped, storages, volumesOf } = request;
-    const { data } = this.#host;
+    const { data } = this.#host.folders;
     const deleteData = async (): Promise<string[]> => {
       const deleted = new Set<string>();
       // What an earlier version has stored must be in its new place before anything is deleted.
@@ -155,7 +157,7 @@ export class Projects implements ProjectOperations {
   }
 
   reset({ project, services, storages }: Selection & { storages: Storages }): Promise<string[]> {
-    const { data } = this.#host;
+    const { data } = this.#host.folders;
     return this.#change(async () => {
       const done: string[] = [];
       for (const service of services) {
@@ -228,10 +230,31 @@ export class Projects implements ProjectOperations {
     return await this.#hooks.console?.(request, caller);
   }
 
+  async engine(): Promise<EngineAddress> {
+    if (this.#hooks.engine === undefined) throw new Error("This host offers no further Engine API");
+    return await this.#hooks.engine();
+  }
+
+  fork(
+    { project, service, name }: { project: string; service: string; name: string },
+  ): Promise<ContainerView> {
+    const [original] = this.#select({ project, services: [service] });
+    if (original === undefined) {
+      return Promise.reject(new HostError("conflict", `service "${service}" is not running`));
+    }
+    return this.#change(async () => this.#viewOf(await this.#host.fork(original, name)));
+  }
+
+  #viewOf(container: HostedContainer): ContainerView {
+    const { record, state, ports } = container;
+    const health = state === "running" ? container.health?.status : undefined;
+    return { ...record, state, health, ports, endpoints: this.#endpointsOf(container) };
+  }
+
   #endpointsOf(container: HostedContainer): ContainerView["endpoints"] {
     const { server } = container.spec;
     if (server?.joins === undefined) {
-      const endpoints = this.#host.memberOf(container)?.endpoints ?? [];
+      const endpoints = this.#host.folders.memberOf(container)?.endpoints ?? [];
       return endpoints.map(({ label, url, loginUrl = url }) => ({ label, url: loginUrl }));
     }
 

@@ -1,5 +1,5 @@
 import type { Host } from "./host.ts";
-import { HOST_VARIABLE, ProjectServer } from "./project_channel.ts";
+import { formatTemporaryHost, HOST_VARIABLE, ProjectServer } from "./project_channel.ts";
 import { Projects } from "./projects.ts";
 
 /** A temporary host's offer to Compose's commands. */
@@ -13,7 +13,9 @@ export interface ServedProjects {
 export async function serveProjects(host: Host): Promise<ServedProjects> {
   const server = await ProjectServer.start(new Projects(host));
   return {
-    env: { [HOST_VARIABLE]: JSON.stringify({ ...server.address, folder: host.data.root }) },
+    env: {
+      [HOST_VARIABLE]: formatTemporaryHost({ ...server.address, folder: host.folders.data.root }),
+    },
     close: () => server.close(),
   };
 }

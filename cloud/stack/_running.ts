@@ -44,6 +44,8 @@ export interface RunningInfo {
 export interface ComposeInfo {
   readonly paths: readonly string[];
   readonly services: readonly string[];
+  /** The ports that its containers hold on this machine. */
+  readonly ports?: readonly number[];
   /** The variables for clients. */
   readonly env: Readonly<Record<string, string>>;
   /** Where it takes Compose's commands. The stacks of version 0.1.0 take none. */

@@ -3,14 +3,15 @@ import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { basename, dirname, join, relative, resolve } from "node:path";
 import { makePrivateFolder } from "../../_internal/disk/private_files.ts";
 import { replaceSharedContents } from "../../_internal/disk/replace_contents.ts";
+import { userProjectsFolder } from "./user_folder.ts";
 
-/** The folder beside a Compose file that has one for each project's stack. */
+/** The folder beside a Compose file that stands in for the user's data folder. */
 export const PROJECTS_FOLDER = ".groundwork";
 export const LOCK_FILE = "stack.lock";
 export const LOG_FILE = "stack.log";
 const DATA_FOLDER = "data";
 /** The folder of `start` where `data` is somebody else's. No project's name begins with `_`. */
-const SPARE_DATA_FOLDER = "_data";
+export const SPARE_DATA_FOLDER = "_data";
 const IGNORE_FILE = ".gitignore";
 const IGNORE_ALL = "*\n";
 const CONFIG_FILES = ["groundwork.yaml", "groundwork.yml"];
@@ -36,6 +37,7 @@ export function hasIgnoreFile(folder: string): boolean {
 /** Whether a stack's folder is that of a Compose project. */
 export function isProjectFolder(dataDir: string): boolean {
   const path = resolve(dataDir);
+  if (dirname(path) === userProjectsFolder()) return true;
   return basename(dirname(path)) === PROJECTS_FOLDER && basename(path) !== SPARE_DATA_FOLDER;
 }
 

@@ -1,7 +1,8 @@
 /** The servers that a test run asks for: by name, or through a Compose file. */
 import type { TestPlan, TestServer } from "../compose/for_tests.ts";
 import type { ComposeSelection } from "../compose/selection.ts";
-import type { ServiceDefinition } from "../stack/definition.ts";
+import type { ContainerSpec } from "../host/container_spec.ts";
+import type { ServiceDefinition, Settings } from "../stack/definition.ts";
 import { testableNamed } from "./start.ts";
 
 /** A URL, so that a run without a Compose file loads no YAML parser. */
@@ -39,4 +40,33 @@ export function listWanted(
     wanted.set(key, { ...first, key, definition, options: { ...first?.options, ...own } });
   }
   return [...wanted.values()];
+}
+
+/** Returns the container of a service. One that no file describes has the usual port under the service's name. */
+export function specOfWanted({ key, definition, options, server }: Wanted): ContainerSpec {
+  const settings = options as Settings;
+  if (server !== undefined) return { ...server.spec, server: { ...server.spec.server!, settings } };
+
+  const { name: kind, ports } = definition;
+  return {
+    name: key,
+    service: key,
+    image: kind,
+    labels: {},
+    env: {},
+    hostnames: [],
+    mounts: [],
+    published: [],
+    server: {
+      kind,
+      isInMemory: true,
+      settings,
+      storage: { type: "tmpfs", name: key, subpath: "" },
+      targets: { [kind]: ports?.[0]?.default ?? 0 },
+      moreTargets: {},
+      mainPort: kind,
+      isLight: false,
+      links: [],
+    },
+  };
 }

@@ -5,19 +5,14 @@ import { formatTerms } from "../../_internal/cli/help.ts";
 import { runCommands } from "../../_internal/cli/run_commands.ts";
 import type { TestPlan } from "../compose/for_tests.ts";
 import { PROJECT_OPTIONS, readProjectOptions } from "../compose/options.ts";
-import type { DockerDaemon } from "../docker/docker_daemon.ts";
 import { wordsOf } from "../services/catalog.ts";
 import type { ServiceDefinition } from "../stack/definition.ts";
-import { CRASH_MESSAGE, startDocker } from "./_docker.ts";
+import { runChild } from "./_child.ts";
+import { startDocker } from "./_docker.ts";
 import { readServiceFlags, SERVICE_OPTIONS } from "./_flags.ts";
-import { startShared } from "./_shared.ts";
 import { testableNamed, testableServices } from "./start.ts";
+import { startShared } from "./_shared_host.ts";
 import { listWanted, readCompose } from "./_wanted.ts";
-
-const IS_WINDOWS = Deno.build.os === "windows";
-const SIGNALS: readonly Deno.Signal[] = IS_WINDOWS
-  ? ["SIGINT"]
-  : ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT"];
 
 function variablesOf({ name, testing }: ServiceDefinition): [name: string, variables: string] {
   const { env } = testing!.describe({ hostname: "", port: 0, address: "", settings: {} });
@@ -30,43 +25,6 @@ function readService(word: string): ServiceDefinition {
   } catch (error) {
     const { message } = error as Error;
     throw new UsageError(message.endsWith("?") ? message : `${message} The command follows "--".`);
-  }
-}
-
-/** Runs a command, passes signals on to it, and returns its exit code as a shell would. */
-async function runChild(
-  [program, ...args]: string[],
-  env: Record<string, string>,
-  docker: DockerDaemon | undefined,
-): Promise<number> {
-  let child: Deno.ChildProcess | undefined;
-  const listeners = SIGNALS.map((name) => [name, () => passOn(name, child)] as const);
-  // The listeners come first, or a signal right after the start would leave the command behind.
-  for (const [name, listener] of listeners) Deno.addSignalListener(name, listener);
-  try {
-    child = new Deno.Command(program!, { args, env: { ...env, ...docker?.env } }).spawn();
-    using _guard = docker?.guard(child.pid);
-    docker?.crashed.then(() => {
-      console.error(CRASH_MESSAGE);
-      passOn("SIGTERM", child);
-    });
-    return (await child.status).code;
-  } catch (error) {
-    const isMissing = error instanceof Deno.errors.NotFound;
-    const reason = isMissing ? "command not found" : (error as Error).message;
-    console.error(`Cannot run ${program}: ${reason}`);
-    return isMissing ? 127 : 126;
-  } finally {
-    for (const [name, listener] of listeners) Deno.removeSignalListener(name, listener);
-  }
-}
-
-function passOn(signal: Deno.Signal, child: Deno.ChildProcess | undefined): void {
-  try {
-    // On Windows the console tells the child itself, and `kill()` would end it at once.
-    if (!IS_WINDOWS) child?.kill(signal);
-  } catch {
-    // It has just ended.
   }
 }
 
@@ -90,7 +48,7 @@ async function run(given: Given): Promise<number> {
   if (!child[0]) throw new UsageError('A command is missing after "--".');
   for (const line of plan?.omissions ?? []) console.error(line);
   await using docker = needsDocker ? await startDocker() : undefined;
-  const services = await startShared(listWanted(settings, plan?.servers));
+  const services = await startShared(listWanted(settings, plan?.servers), plan?.others);
   try {
     return await runChild(child, services.env, docker);
   } finally {

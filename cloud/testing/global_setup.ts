@@ -5,7 +5,7 @@ import type { ServiceDefinition, Settings } from "../stack/definition.ts";
 import { useDocker } from "./_docker.ts";
 import { Handle } from "./_handle.ts";
 import { projectOf, publish, refuseOverlap } from "./_projects.ts";
-import { notStartedError, readShared, startShared } from "./_shared.ts";
+import { notStartedError, readShared } from "./_shared.ts";
 import {
   type BrokerOptions,
   type ConfigOptions,
@@ -15,6 +15,7 @@ import {
   type RedisOptions,
   testableNamed,
 } from "./start.ts";
+import { startShared } from "./_shared_host.ts";
 import type { ServiceName, TestService } from "./test_service.ts";
 import { listWanted, readCompose } from "./_wanted.ts";
 import { followFiles, isWatching } from "./_watch_mode.ts";
@@ -122,10 +123,12 @@ export function globalSetup(options: GlobalSetupOptions): () => Promise<() => Pr
     for (const line of plan?.omissions ?? []) console.warn(line);
 
     const releaseDocker = options.docker ? await useDocker() : undefined;
-    const { servers, restart, stop } = await startShared(wanted).catch(async (error) => {
-      await releaseDocker?.();
-      throw error;
-    });
+    const { servers, restart, stop } = await startShared(wanted, plan?.others).catch(
+      async (error) => {
+        await releaseDocker?.();
+        throw error;
+      },
+    );
     const withdraw = publish(project, servers);
 
     // A restart reads the plan's files again.

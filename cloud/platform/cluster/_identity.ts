@@ -7,7 +7,7 @@ import type { Log } from "../../../_internal/log.ts";
 import { timeoutSignal } from "../../../_internal/time.ts";
 import type { EtcdClient } from "../../../raft/etcd/client.ts";
 import { PlatformError } from "../platform_error.ts";
-import { createAuthority } from "./_certificates.ts";
+import { createAuthority } from "../../../_internal/net/private_authority.ts";
 import { callNode, connectNode, DEFAULT_PORT, fetchAuthority } from "./_dial.ts";
 import type { ClusterKeys, ExternalEtcd, NodeFile } from "./_folder.ts";
 import { lastingPort, onLastingPort, probePort } from "./_lasting_ports.ts";

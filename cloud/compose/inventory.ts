@@ -1,0 +1,103 @@
+/** `compose ls` and `volume`: what the stores hold, whichever project it is of. */
+import { existsSync, readdirSync, rmSync, statSync } from "node:fs";
+import { basename, join } from "node:path";
+import { format as formatBytes } from "@std/fmt/bytes";
+import { commandLine } from "../../_internal/cli/command_name.ts";
+import { formatTable } from "../../_internal/cli/table.ts";
+import { DataStore } from "../host/data_store.ts";
+import { projectsIn, readOrigin, visibleStores } from "../host/project_index.ts";
+import { readRecords } from "../host/_records.ts";
+import { findRunning } from "../stack/_running.ts";
+
+/** How a list is printed. */
+export type ListFormat = "table" | "json" | "names";
+
+/** A server may delete a file while its folder is measured. */
+export function sizeOf(path: string): number {
+  const stats = statSync(path, { throwIfNoEntry: false });
+  if (!stats?.isDirectory()) return stats?.size ?? 0;
+  const names = existsSync(path) ? readdirSync(path) : [];
+  return names.reduce((sum, name) => sum + sizeOf(join(path, name)), 0);
+}
+
+function print(
+  items: readonly Record<string, string | number>[],
+  head: string[],
+  format: ListFormat,
+): void {
+  if (format === "json") return console.log(JSON.stringify(items));
+  if (format === "names") return items.forEach((item) => console.log(item["Name"]));
+
+  const rows = items.map((item) =>
+    Object.values(item).map((value) =>
+      typeof value === "number"
+        ? formatBytes(value, { binary: true, maximumFractionDigits: 1 })
+        : value
+    )
+  );
+  console.log(formatTable([head, ...rows], [head.indexOf("SIZE")]));
+}
+
+/** Returns a project's state as Compose writes it: `running(2), exited(1)`. */
+function statusOf(folder: string): string {
+  const isUp = findRunning(folder) !== undefined;
+  const states = readRecords(folder).map(({ startedMs, finishedMs = 0 }) => {
+    if (startedMs === undefined) return "created";
+    return isUp && startedMs > finishedMs ? "running" : "exited";
+  });
+  const counts = [...Map.groupBy(states.sort(), (state) => state)];
+  return counts.map(([state, { length }]) => `${state}(${length})`).join(", ") || "down";
+}
+
+/** Prints the projects that run, or all that have a folder. */
+export function listProjects(showsAll: boolean, format: ListFormat): void {
+  const folders = visibleStores().flatMap(projectsIn)
+    .filter((folder) => showsAll || findRunning(folder) !== undefined);
+  const items = folders.map((folder) => ({
+    Name: basename(folder),
+    Status: statusOf(folder),
+    SizeBytes: sizeOf(folder),
+    ConfigFiles: readOrigin(folder).paths.join(),
+  }));
+  print(items, ["NAME", "STATUS", "SIZE", "CONFIG FILES"], format);
+}
+
+function allVolumes() {
+  return visibleStores().map((root) => new DataStore(root))
+    .flatMap((store) => store.listVolumes().map((volume) => ({ store, volume })));
+}
+
+export function listVolumes(format: ListFormat): void {
+  const items = allVolumes().map(({ store, volume }) => ({
+    Name: volume.name,
+    SizeBytes: sizeOf(volume.folder),
+    UsedBy: store.findUserOf(volume) ?? "",
+  }));
+  print(items, ["NAME", "SIZE", "USED BY"], format);
+}
+
+/** Deletes none unless all can go. */
+export function removeVolumes(names: readonly string[]): void {
+  const all = allVolumes();
+  const chosen = names.map((name) => {
+    const [found, other] = all.filter(({ volume }) => volume.name === name);
+    if (found === undefined) {
+      throw new Error(`There is no volume ${name}; "${commandLine("volume ls")}" lists them`);
+    }
+    if (other !== undefined) {
+      throw new Error(
+        `Two volumes are named ${name}: ${found.volume.folder} and ${other.volume.folder}`,
+      );
+    }
+    const user = found.store.findUserOf(found.volume);
+    if (user !== undefined) {
+      throw new Error(`Cannot delete ${name}: ${user} uses it; run down first`);
+    }
+    return found.volume;
+  });
+
+  for (const { name, folder } of chosen) {
+    rmSync(folder, { recursive: true, force: true });
+    console.log(`Deleted the volume ${name}.`);
+  }
+}

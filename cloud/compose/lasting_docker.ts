@@ -1,0 +1,24 @@
+/** `env --docker`: our `docker` for a shell, on the lasting host of a project. */
+import { delimiter, join, resolve } from "node:path";
+import process from "node:process";
+import { writePrograms } from "../docker/programs.ts";
+import { shellWord } from "../stack/program.ts";
+import { HOME_VARIABLE } from "../stack/user_folder.ts";
+import { type Invocation, openTarget } from "./_session.ts";
+import { prepareStore } from "./store.ts";
+
+/** Writes the programs, and prints the `PATH` that has them first. */
+export function printDockerPath(invocation: Invocation, isJson: boolean): void {
+  const target = openTarget(invocation);
+  prepareStore(target);
+
+  const projectFolder = resolve(target.folder);
+  const programs = join(projectFolder, "bin");
+  const home = process.env[HOME_VARIABLE];
+  writePrograms(programs, { projectFolder }, home ? { [HOME_VARIABLE]: resolve(home) } : {});
+
+  const PATH = [programs, process.env["PATH"] ?? []].flat().join(delimiter);
+  console.log(
+    isJson ? JSON.stringify({ PATH }, null, 2) : `export PATH=${shellWord(programs)}:"$PATH"`,
+  );
+}

@@ -1,0 +1,184 @@
+/** The servers of a host whose data is in folders. Each is a member of a stack, which supervises it. */
+import { existsSync } from "node:fs";
+import { basename, dirname, join, resolve } from "node:path";
+import { makePrivateFolder } from "../../_internal/disk/private_files.ts";
+import { serviceNamed } from "../services/catalog.ts";
+import { idOf } from "../stack/defined_service.ts";
+import type { Settings } from "../stack/definition.ts";
+import { Stack } from "../stack/stack.ts";
+import { type ContainerSpec, HOSTNAME, type ServerSpec } from "./container_spec.ts";
+import { DataStore } from "./data_store.ts";
+import { settle } from "./_first_start_settings.ts";
+import { Forwarder } from "./_forwarder.ts";
+import { Host, type Servers } from "./host.ts";
+import type { ContainerRecord, HostedContainer, Run } from "./hosted_container.ts";
+import { Member } from "./_member.ts";
+import { describePortHolder } from "./_port_holders.ts";
+import { readyLinesOf } from "./_ready_lines.ts";
+import { readRecords, writeRecords } from "./_records.ts";
+import { LOCAL_NAMES } from "./surroundings.ts";
+
+/** Options of {@linkcode openFolderHost}. */
+export interface FolderOptions {
+  /** A project's folder, whose lock the caller holds; or the folder of a temporary host. */
+  readonly dataDir: string;
+  /** Whether it ends with a command. It then has containers of any project, and the caller deletes its folder. */
+  readonly isTemporary: boolean;
+  /** The running stack that servers join. By default it has one of its own, which logs nothing. */
+  readonly stack?: Stack;
+}
+
+const MAX_SHARING_SERVERS = 2;
+const FILES_FOLDER = "files";
+
+/** Opens a host on a folder. The containers that the folder has are stopped. */
+export async function openFolderHost(given: FolderOptions): Promise<Host> {
+  const dataDir = resolve(given.dataDir);
+  const records = given.isTemporary ? [] : readRecords(dataDir);
+  const stack = given.stack ?? new Stack([], { hostname: HOSTNAME, dataDir, log: () => {} });
+  await stack.start();
+
+  return new Host({
+    filesFolder: join(dataDir, FILES_FOLDER),
+    records,
+    inFolders: (host) => new FolderServers(host, stack, { ...given, dataDir }),
+  });
+}
+
+export class FolderServers implements Servers {
+  readonly data: DataStore;
+  readonly stack: Stack;
+  readonly isTemporary: boolean;
+  readonly #host: Host;
+  readonly #options: FolderOptions;
+  readonly #members = new Map<HostedContainer, Member>();
+  /** The ports by which servers reach each other, by project, name and port. They last as long as the host. */
+  readonly #links = new Map<string, Promise<Forwarder>>();
+
+  constructor(host: Host, stack: Stack, options: FolderOptions) {
+    const { dataDir, isTemporary } = options;
+    this.data = isTemporary
+      ? new DataStore(dataDir)
+      : new DataStore(dirname(dataDir), basename(dataDir));
+    this.stack = stack;
+    this.isTemporary = isTemporary;
+    this.#host = host;
+    this.#options = options;
+  }
+
+  /** Returns the server of a container, while it runs. */
+  memberOf(container: HostedContainer): Member | undefined {
+    return this.#members.get(container);
+  }
+
+  /** Keeps the host's containers for its next start. */
+  save(records: readonly ContainerRecord[]): void {
+    if (!this.isTemporary) writeRecords(this.#options.dataDir, records);
+  }
+
+  describePortHolder(spec: ContainerSpec): string | undefined {
+    return describePortHolder(spec, this.isTemporary);
+  }
+
+  /** Is called once all servers have stopped. */
+  async close(): Promise<void> {
+    for (const link of this.#links.values()) await (await link).close();
+    this.#links.clear();
+    if (this.#options.stack === undefined) await this.stack.stop();
+  }
+
+  async run(container: HostedContainer, say: (line: string) => void): Promise<Run> {
+    const { spec, log } = container;
+    const server = spec.server!;
+    const definition = serviceNamed(server.kind);
+    const folder = this.data.prepare(spec, server, say);
+    const serverFolder = join(folder, idOf(definition));
+    const isFirstStart = !existsSync(serverFolder);
+    const { settings, kept, save } = settle(server, serverFolder);
+    if (kept.length > 0) {
+      const names = new Intl.ListFormat("en-GB").format(kept);
+      say(
+        `${spec.service ?? spec.name} keeps the ${names} of its first start: as in the image, ` +
+          "new values count only for empty data",
+      );
+    }
+    const secret = definition.settings?.["localSecret"] && crypto.randomUUID();
+
+    const member = await Member.load({
+      name: this.isTemporary ? spec.name : spec.service ?? spec.name,
+      server: { ...server, settings },
+      published: spec.published,
+      settings: { ...secret && { localSecret: secret }, ...await this.#addressesFor(spec, server) },
+      folder,
+      hasThread: !server.isLight && this.#hasCompany(container),
+      keepsPort: !this.isTemporary && spec.project !== undefined,
+      record: ({ message, status }) => status === undefined && log.writeLine(message),
+    });
+    // A first start saves first, so that no crash leaves its data with the login of earlier data.
+    if (isFirstStart) save();
+    await this.stack.add(member);
+    if (!isFirstStart) save();
+    this.#members.set(container, member);
+    for (const line of readyLinesOf(server, isFirstStart)) log.writeLine(line);
+
+    return {
+      ports: member.ports,
+      ...secret && { secret },
+      stop: async (timeoutMs) => {
+        await this.stack.remove(member, timeoutMs);
+        this.#members.delete(container);
+        return 0;
+      },
+    };
+  }
+
+  async copy(original: HostedContainer, { spec }: HostedContainer): Promise<void> {
+    const member = this.#members.get(original)!;
+    const folder = this.data.prepare(spec, spec.server!, () => {});
+    const serverFolder = join(folder, idOf(serviceNamed(spec.server!.kind)));
+    // The copy has the login that the original has kept.
+    settle(member.server, serverFolder).save();
+    makePrivateFolder(serverFolder);
+    await member.copyTo(serverFolder);
+  }
+
+  /** A server that is alone saves a thread's memory, and starts faster the second time. */
+  #hasCompany(container: HostedContainer): boolean {
+    if (container.spec.project === undefined) return this.#isCrowded();
+    const hasConsole = this.stack.services.some((service) => !(service instanceof Member));
+    return hasConsole ||
+      this.#host.containers().some((other) =>
+        other !== container && other.spec.server !== undefined &&
+        (other.isActive || other.spec.project !== undefined)
+      );
+  }
+
+  /**
+   * Tests start and stop containers all the time, and a thread would load its server anew. So they share this
+   * one, until so many run side by side that more cores are worth that.
+   */
+  #isCrowded(): boolean {
+    const heavy = this.#host.containers().filter(({ spec, isActive }) =>
+      isActive && spec.server?.isLight === false
+    );
+    return heavy.length > MAX_SHARING_SERVERS;
+  }
+
+  /** Returns the setting that tells a server where the containers are that it names. */
+  async #addressesFor(spec: ContainerSpec, { links, settings }: ServerSpec): Promise<Settings> {
+    if (links.length === 0) return {};
+    const addresses = { ...settings["addresses"] as Record<string, string> | undefined };
+    for (const { host, port } of links) {
+      const name = (LOCAL_NAMES.test(host) ? spec.name : host).toLowerCase();
+      const key = `${spec.project} ${spec.networks} ${name}:${port}`;
+      const findTarget = () =>
+        this.#host.peersOf(spec).find(({ hostnames }) => hostnames.includes(name))
+          ?.ports.find(({ target }) => target === port)?.port;
+      if (!this.#links.has(key)) {
+        this.#links.set(key, Forwarder.start({ hostname: HOSTNAME, port: 0 }, findTarget));
+      }
+      addresses[`${host}:${port}`] = `${HOSTNAME}:${(await this.#links.get(key)!).port}`;
+    }
+    return { addresses };
+  }
+}

@@ -1,0 +1,42 @@
+/** The servers of a host whose data is in memory. Each has a thread, which it shares with its forks. */
+import type { ServerSpec } from "../host/container_spec.ts";
+import type { Servers } from "../host/host.ts";
+import type { HostedContainer, Run } from "../host/hosted_container.ts";
+import { readyLinesOf } from "../host/_ready_lines.ts";
+import type { Descriptor } from "./control.ts";
+import { Handle } from "./_handle.ts";
+import { startService, testableNamed } from "./start.ts";
+
+export class MemoryServers implements Servers {
+  /** The latest server of each container, also after its end. */
+  readonly #servers = new WeakMap<HostedContainer, Descriptor>();
+  readonly #forks = new WeakMap<HostedContainer, Handle>();
+
+  /** Returns how a container's server is reached and controlled. It stays the same through restarts. */
+  descriptorOf(container: HostedContainer): Descriptor {
+    return this.#servers.get(container)!;
+  }
+
+  async run(container: HostedContainer): Promise<Run> {
+    const server = container.spec.server!;
+    const handle = this.#forks.get(container) ?? await this.#start(container, server);
+    this.#forks.delete(container);
+    this.#servers.set(container, Handle.descriptorOf(handle));
+    for (const line of readyLinesOf(server, false)) container.log.writeLine(line);
+
+    // One port speaks all of a server's protocols.
+    const targets = [server.targets[server.mainPort]!, ...Object.values(server.targets)];
+    return {
+      ports: new Map(targets.map((target) => [target, handle.port])),
+      stop: () => handle.stop().then(() => 0),
+    };
+  }
+
+  async copy(original: HostedContainer, copy: HostedContainer): Promise<void> {
+    this.#forks.set(copy, await new Handle(this.descriptorOf(original)).fork() as Handle);
+  }
+
+  #start(container: HostedContainer, { kind, settings }: ServerSpec): Promise<Handle> {
+    return startService(testableNamed(kind), settings, kind, this.#servers.get(container));
+  }
+}
