@@ -205,6 +205,7 @@ volumes: { data: }`,
 
 Deno.test("`up` and `down` keep the data in a folder of version 1, wherever that has put it", async () => {
   await using project = projectWith({
+    ".groundwork/_shared/binds/.keep": "",
     "compose.yaml": `name: shop
 services:
   volume: { image: redis, volumes: ["data:/data"] }

@@ -4,6 +4,7 @@ import {
   cpSync,
   existsSync,
   fsyncSync,
+  mkdtempSync,
   openSync,
   readdirSync,
   renameSync,
@@ -121,9 +122,8 @@ export async function moveData(invocation: Invocation): Promise<void> {
   }
 
   noteOrigin(join(userProjectsFolder(), name), project.paths);
-  // Names that begin with a dot are no projects, so the next command looks in the user's folder.
-  const kept = join(store, `.moved-${Date.now()}`);
-  makePrivateFolder(kept);
+  // Names that begin with a dot are not projects, so the next command looks in the user's folder.
+  const kept = mkdtempSync(join(store, ".moved-"));
   for (const entry of readdirSync(store).filter((entry) => !/^(?:\.|_data$)/.test(entry))) {
     renameSync(join(store, entry), join(kept, entry));
   }
