@@ -69,6 +69,8 @@ export class MultiRaft {
   readonly #host: GroupHost;
   readonly #timer: Timer;
   readonly #groups = new Map<number, Group>();
+  /** For each group, the last member that has left, while its tombstone is not written yet. */
+  readonly #retiring = new Map<number, number>();
   readonly #awake = new Set<Group>();
   readonly #outgoing: OpenSnapshots;
   /** The groups whose snapshots are on their way here. */
@@ -150,7 +152,7 @@ export class MultiRaft {
   #memberFor({ id, members, applied }: GroupState): number {
     const member = memberOn(members, this.#peers.store);
     const log = this.#log.groups.get(id);
-    if (member <= (this.#log.tombstones.get(id) ?? 0)) return 0;
+    if (this.#hasLeft(id, member)) return 0;
     if (log === undefined || log.member < member) return member;
     return log.member === member && log.baseIndex <= applied.index ? member : 0;
   }
@@ -196,6 +198,27 @@ export class MultiRaft {
     if (this.#isClosed) return;
     this.#log.bury(id, member);
     this.#flushSoon();
+  }
+
+  /**
+   * Like {@linkcode destroy}, but keeps the log until all that was applied is durable. An entry may
+   * have changed other groups, as a split does, and after a crash only the log could do that again.
+   */
+  retire(id: number, member: number = ALL_MEMBERS): void {
+    this.stop(id);
+    if (this.#isClosed) return;
+    this.#retiring.set(id, Math.max(member, this.#retiring.get(id) ?? 0));
+
+    this.#application.sync().then(() =>
+      this.#guard(() => {
+        if (this.#retiring.get(id) === member) this.#retiring.delete(id);
+        this.#log.bury(id, member);
+        this.#flushSoon();
+      }), (error) => this.#fail(error));
+  }
+
+  #hasLeft(id: number, member: number): boolean {
+    return member <= Math.max(this.#log.tombstones.get(id) ?? 0, this.#retiring.get(id) ?? 0);
   }
 
   /** Answers another store's call with `SNAPSHOT_METHOD`. */
@@ -315,13 +338,13 @@ export class MultiRaft {
     let group = this.#groups.get(id);
     // A message for a later member on this store proves that the present one was removed.
     if (group !== undefined && (group.member < to || group.member === to && notice === GONE)) {
-      this.destroy(id, group.member);
+      this.retire(id, group.member);
       this.#application.removed(id);
       group = undefined;
     }
     if (group === undefined) {
-      const isBuried = to <= (this.#log.tombstones.get(id) ?? 0);
-      if (!isBuried && notice !== GONE && notice !== WAKE) this.#fetch(id, storeOf(from));
+      const isWanted = !this.#hasLeft(id, to) && notice !== GONE && notice !== WAKE;
+      if (isWanted) this.#fetch(id, storeOf(from));
     } else if (group.member !== to) return;
     else if (message.type !== "MsgSnap") group.receive(envelope);
     else if (message.index > group.appliedIndex) this.#fetch(id, storeOf(from));

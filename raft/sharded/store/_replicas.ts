@@ -157,9 +157,7 @@ export class Replicas implements Application, RegionHome {
 
   absorbed(region: Region): void {
     this.regions.delete(region);
-    this.raft.stop(region.id);
-    // After a crash before that, the merge is applied again and needs its source.
-    this.rows.sync().then(() => this.raft.destroy(region.id), (error) => this.fail(error));
+    this.raft.retire(region.id);
   }
 
   evict(region: Region): Promise<void> {
@@ -191,7 +189,7 @@ export class Replicas implements Application, RegionHome {
     const region = this.regions.get(id);
     if (this.raft.groups.get(id)?.member !== member) return;
     if (region !== undefined && this.#isAwaited(region)) return;
-    this.raft.destroy(id, wasMerged ? undefined : member);
+    this.raft.retire(id, wasMerged ? undefined : member);
     this.removed(id);
   }
 
@@ -223,7 +221,7 @@ export class Replicas implements Application, RegionHome {
     await this.#reserve(span, async () => {
       await Promise.all(
         this.regions.overlapping(span).map((other) => {
-          if (other.id !== state.id) this.raft.destroy(other.id);
+          if (other.id !== state.id) this.raft.retire(other.id);
           return this.evict(other);
         }),
       );

@@ -55,7 +55,7 @@ function keysIn(rows: RowStore): string[] {
 }
 
 /** Its disk is full below 1,000 free bytes. */
-function storeOn(rows: RowStore, duty?: Duty) {
+function storeOn(rows: RowStore, duty?: Duty, fileSystem = new MemoryFileSystem()) {
   const runtime = new ManualRuntime();
   const network = { dial: () => Promise.reject(new Error("No network")) } as Network;
   const peers = new Peers({
@@ -76,7 +76,7 @@ function storeOn(rows: RowStore, duty?: Duty) {
   const disk = { freeBytes: Infinity };
   const store = new RunningStore({
     ...{ rows, peers, runtime, duty, commands: LISTS, place: PLACES[0]!, logPath: "/log" },
-    fileSystem: new MemoryFileSystem(),
+    fileSystem,
     router: router as unknown as Router,
     settings: storeSettings({ reserveBytes: 1_000 }),
     log: ({ message }) => void logged.push(message),
@@ -167,6 +167,25 @@ Deno.test("Replicas deletes a doubted replica, unless it is a later member or a 
       left === "2" ? "a" : "az",
     ]);
   }
+});
+
+Deno.test("a removed replica keeps its log until its rows are durable, since it may have split", async () => {
+  const regions = [descriptorOf(2, "-f"), descriptorOf(3, "f-")];
+  const rows = await rowsWith(regions, "az");
+  const synced = Promise.withResolvers<void>();
+  const files = new MemoryFileSystem();
+  await using store = storeOn({ ...rows, sync: () => synced.promise }, undefined, files);
+  const afterPowerCut = async () => {
+    await turn();
+    await using next = storeOn(await rowsWith(regions, "az"), undefined, files.crash(() => 1));
+    return next.ids();
+  };
+
+  store.replicas.settle({ id: 3, member: MEMBERS.voters[0]!, start: "f", version: 2 }, false);
+  const before = await afterPowerCut();
+  synced.resolve();
+
+  assertEquals([before, await afterPowerCut()], ["2,3", "2"]);
 });
 
 Deno.test("Replicas replaces what a snapshot covers, and leaves no row of one that breaks off", async () => {
