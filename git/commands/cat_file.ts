@@ -336,11 +336,7 @@ function batchObjects(
       cli.flush();
     }
   }
-  if (cli.env.get("GIT_TEST_CAT_FILE_NO_FLUSH_ON_EXIT") === undefined) {
-    for (const action of queue) {
-      action();
-    }
-  }
+  for (const action of queue) action();
   return 0;
 }
 

@@ -416,30 +416,34 @@ export function defaultRefspecs(context: Context, remote: Remote, fetchName: Byt
   }
 }
 
-/** A plain name on the command line, through the refspecs of the remote. */
+/** Returns the refspec, if any, by which `push.default=upstream` sends a branch to its upstream. */
+function upstreamRefspecs({ config }: Context, remote: Remote, ref: ByteString): Refspec[] {
+  const isWanted = ["upstream", "tracking"].includes(config.get("push.default") ?? "");
+  const section = ref.replace(/^refs\/heads\//, "branch.");
+  if (!isWanted || section === ref || config.get(`${section}.remote`) !== remote.name) return [];
+
+  const upstreams = config.all(`${section}.merge`);
+  return upstreams.length === 1 ? [parseRefspec(`${ref}:${upstreams[0]}`, "push")] : [];
+}
+
+/** Completes an argument without a colon, if the settings name a destination for the ref that it means. */
 export function mapped(
   context: Context,
   remote: Remote,
   local: readonly LocalRef[],
   text: ByteString,
 ): ByteString {
-  const force = text.startsWith("+") ? "+" : "";
-  const name = text.slice(force.length);
-  const [match, rival] = refsNamed(name, local);
-  if (match === undefined || rival !== undefined) return text;
-  for (const refspec of remote.push) {
-    const to = mapRef(refspec, match.name);
-    if (to !== undefined) return `${force || (refspec.force ? "+" : "")}${name}:${to}`;
-  }
-  const mode = context.config.get("push.default");
-  if ((mode === "upstream" || mode === "tracking") && match.name.startsWith("refs/heads/")) {
-    const branch = match.name.slice(11);
-    const merges = context.config.all(`branch.${branch}.merge`);
-    if (
-      merges.length === 1 && context.config.entry(`branch.${branch}.remote`)?.value === remote.name
-    ) return `${force}${name}:${merges[0]}`;
-  }
-  return text;
+  const short = text.replace(/^\+/, "");
+  const completions = local.filter(({ name }) => matchAbbreviated(short, name) > 0).map((
+    { name },
+  ) =>
+    [...remote.push, ...upstreamRefspecs(context, remote, name)].flatMap((refspec) => {
+      const destination = mapRef(refspec, name);
+      const sign = refspec.force || short !== text ? "+" : "";
+      return destination === undefined ? [] : [`${sign}${name}:${destination}`];
+    })
+  );
+  return (completions.length === 1 ? completions[0]![0] : undefined) ?? text;
 }
 
 /** Gives a plain `HEAD` the current branch as its destination. */
