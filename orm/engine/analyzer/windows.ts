@@ -106,7 +106,7 @@ function rangeBound(scope: Scope, side: number, given: Expr, key: SortKey): Wind
   if (!typed) {
     throw new SqlError("0A000", `${refusal} and offset type ${given.type.sqlName}`, {
       position: given.pos,
-      hint: "Cast the offset value to an appropriate type.",
+      hint: "Cast the offset to a type that can be added to the column.",
     });
   }
   const direction = key.descending ? -1 : 1;
