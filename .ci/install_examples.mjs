@@ -197,10 +197,10 @@ const examples = {
     }
   },
   async "testing, in Docker's place"() {
+    // A simulated Windows has no named pipes. `first_use.mjs` covers Windows' own Node.js.
+    if ((globalThis.Deno?.build.os ?? process.platform).startsWith("win")) return;
+
     const setUp = (await load("testing")).globalSetup({ docker: true });
-    if ((globalThis.Deno?.build.os ?? process.platform).startsWith("win")) {
-      return await assert.rejects(setUp(), /on Windows/);
-    }
     const { execSync } = await import("node:child_process");
     const tearDown = await setUp();
     const sh = (script, input) => execSync(script, { input, encoding: "utf8", stdio: "pipe" });
