@@ -19,7 +19,7 @@ async function startCluster() {
     leader() {
       const { replication } = [...members.values()][0]!;
       // A follower has the log only once it has applied the first message.
-      const log = replication.store.names().find((name) => name.startsWith("amqp:queue"));
+      const log = replication.store.names().find((name) => /^amqp:queue:(?!delayed$)/.test(name));
       return (log === undefined ? undefined : replication.leader(log))!;
     },
     async start(id: number) {
