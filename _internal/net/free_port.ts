@@ -28,18 +28,20 @@ export interface FreePortOptions {
   isTaken?: ((error: unknown) => boolean) | undefined;
   /** Called with a taken port before the next one is tried. */
   onTaken?: ((port: number) => void) | undefined;
+  /** A port on which the caller itself may be listening, until `start` takes it over. */
+  held?: number | undefined;
 }
 
 /** Starts a server on `first` or the next free port. If all are taken, it throws the last error. */
 export async function startOnFreePort<Server>(
   first: number,
   start: (port: number) => Server | Promise<Server>,
-  { tries = MAX_PORTS_TRIED, isTaken = isPortTaken, onTaken }: FreePortOptions = {},
+  { tries = MAX_PORTS_TRIED, isTaken = isPortTaken, onTaken, held }: FreePortOptions = {},
 ): Promise<Server> {
   const last = Math.min(first + tries - 1, 65_535);
   for (let port = first;; port++) {
     try {
-      await refuseShadowing("127.0.0.1", port);
+      if (port !== held) await refuseShadowing("127.0.0.1", port);
       return await start(port);
     } catch (error) {
       if (port >= last || !isTaken(error)) throw error;

@@ -86,6 +86,7 @@ export class PortMemory {
           tries: mayMove ? undefined : 1,
           isTaken,
           onTaken: (taken) => port = taken + 1,
+          held: this.#current.get(name),
         });
         if (port !== first) this.#log(`Port ${first} is taken: ${displayName} is on port ${port}`);
         this.#current.set(name, portOf(server));
