@@ -5,6 +5,7 @@
  */
 import { type ByteString, decodeText } from "../_bytes.ts";
 import { exists } from "../_files.ts";
+import type { GitError } from "../errors.ts";
 import { currentProcess } from "../_process.ts";
 import { requireClean } from "./_stash_commit.ts";
 import { type Context, die, Exit, refuse, withExitCode } from "./context.ts";
@@ -245,6 +246,16 @@ function rebaseOnto(
   });
 }
 
+/** Gives a branch its first commit. Files in the way fail a pull with 1, but a merge with 128. */
+function startBranch(context: Context, options: PullOptions): number {
+  const merge = { ...options.merge, autostash: false, fastForward: "only" } as const;
+  try {
+    return Math.min(1, mergeRevisions(context, ["FETCH_HEAD"], merge));
+  } catch (error) {
+    throw error instanceof Exit ? new Exit(1, error.text, error.cause as GitError) : error;
+  }
+}
+
 /** Merges or rebases; returns the exit code. `fork` is where the branch's own commits begin. */
 function join(
   context: Context,
@@ -255,7 +266,8 @@ function join(
 ): number {
   const { repo } = context;
   const { standing, rebases, autostash } = situation;
-  if (!rebases || standing === "unborn" || standing === "behind") {
+  if (standing === "unborn") return startBranch(context, options);
+  if (!rebases || standing === "behind") {
     const fastForward = rebases ? "only" : situation.fastForward;
     return mergeRevisions(context, ["FETCH_HEAD"], { ...options.merge, autostash, fastForward });
   }
