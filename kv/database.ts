@@ -301,7 +301,7 @@ export class Database implements AsyncDisposable {
   readonly #transactions: TransactionManager;
   readonly #outerWrites: OuterWrites;
 
-  private constructor(engine: Engine, isStrict: boolean) {
+  private constructor(engine: Engine, isStrict = false) {
     const { clock } = engine.options;
     this.#engine = engine;
     this.#outerWrites = new OuterWrites(isStrict);
@@ -331,7 +331,7 @@ export class Database implements AsyncDisposable {
         options.readOnly
           ? openToRead(path, fs, settings, (state) => comparatorOf(options, state))
           : openToWrite(path, fs, settings, options),
-        options.strictTransactions ?? false,
+        options.strictTransactions,
       );
     } catch (error) {
       throw withAdvice(error, path, options.ttl);
