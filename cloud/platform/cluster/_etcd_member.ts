@@ -65,7 +65,7 @@ function start({ folder, file, tls, log }: EtcdHome, who: EtcdServerOptions): Pr
     limits: { maxTxnOperations: 2_048, maxRequestBytes: 8 * 2 ** 20 },
     log(entry) {
       const isRoutine = entry.level === "debug" ||
-        entry.level === "info" && !/leader/.test(entry.message);
+        entry.level === "info" && !/leader|leads,|follows /.test(entry.message);
       if (!isRoutine) log(entry);
     },
   });
