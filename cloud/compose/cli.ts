@@ -285,12 +285,13 @@ export const COMMANDS: Group<Invocation> = {
         "-a, --all": "Also list those that are stopped or down.",
         "-q, --quiet": "Print only their names.",
         "--format <format>": "table or json. [default: table]",
+        "--json": "Print JSON, as --format json does.",
       },
       examples: ["--all"],
       async run({ flags, text }) {
         const format = readChoice("format", text.format, ["table", "json"]) ?? "table";
         const { listProjects }: typeof import("./inventory.ts") = await import(INVENTORY.href);
-        listProjects(flags.all, flags.quiet ? "names" : format);
+        listProjects(flags.all, flags.quiet ? "names" : flags.json ? "json" : format);
       },
     }),
     logs: command({

@@ -239,6 +239,7 @@ test("`logs -f` follows one service", async () => {
   await using follower = new Deno.Command(Deno.execPath(), {
     args: commandLine(["logs", "-f", "b"]),
     cwd: project.path,
+    env: { GROUNDWORK_HOME: join(project.store, "..") },
     stdout: "piped",
   }).spawn();
   let text = "";
