@@ -216,8 +216,9 @@ Deno.test("the console of `up` has a password if a service has one, or if it is 
   db: { image: postgres, environment: [POSTGRES_PASSWORD=pw] }`,
   });
   const statusOf = async (url: string | URL): Promise<number> => {
-    const response = await fetch(url);
-    await response.body?.cancel();
+    // A console that is being replaced still answers for a moment on the connections that it has.
+    const response = await fetch(url, { headers: { connection: "close" } });
+    await response.arrayBuffer();
     return response.status;
   };
   const plain = urlsIn(await project.ok("up -d --console open")).console!;
