@@ -302,7 +302,11 @@ function tableFunction(
   return { call, type: resolved.site.result, output: resolved.fn.columns?.[0]?.name };
 }
 
-export function functionsPlan(input: Plan, calls: SetCall[], ordinality: Slot): Plan {
+export function functionsPlan(
+  input: Plan,
+  calls: SetCall[],
+  ordinality: Slot,
+): Of<Plan, "functions"> {
   return {
     kind: "functions",
     inputs: [input],

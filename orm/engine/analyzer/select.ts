@@ -134,11 +134,12 @@ export function expandSets(scope: Scope, input: Plan, calls: SetCall[]): Plan {
   const later = calls.filter(({ args }) =>
     args.flatMap(freeSlots).some((slot) => pending.includes(slot))
   );
-  return expandSets(
-    scope,
-    functionsPlan(input, calls.filter((one) => !later.includes(one)), scope.newSlot(t.int8)),
-    later,
+  const plan = functionsPlan(
+    input,
+    calls.filter((one) => !later.includes(one)),
+    scope.newSlot(t.int8),
   );
+  return expandSets(scope, { ...plan, inSelectList: true }, later);
 }
 
 /** Removes the calls that `exprs` need from the list. */

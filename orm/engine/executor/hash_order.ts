@@ -1,18 +1,22 @@
 // The orders in which the hash tables of PostgreSQL give up their rows. The way to combine
 // hashes, the sizes and the fill factor are those of its execGrouping.c and simplehash.h.
-import { hashOf } from "../functions/hash.ts";
+import type { CatalogContext } from "../catalog/context.ts";
 import { isRow, type Row, type RowStream } from "../plan/rows.ts";
-import type { CallContext, Type } from "../types/mod.ts";
+import type { Type } from "../types/mod.ts";
+import { findHash } from "./partition_hash.ts";
 
 type Keys = readonly { type: Type }[];
 
 const FILL_FACTOR = 0.9;
 /** More groups than this are left in the order in which they were found. */
 const MAX_GROUPS = 10_000;
+/** About as many as fill half of the default `work_mem`. No table starts larger. */
+const MAX_EXPECTED_GROUPS = 47_000;
 
 /** Returns PostgreSQL's hash of the first values of a row, if it is known for all their types. */
-export function rowHash(context: CallContext, keys: Keys): ((row: Row) => number) | undefined {
-  const hashes = keys.map(({ type }) => hashOf(context, type));
+export function rowHash(context: CatalogContext, keys: Keys): ((row: Row) => number) | undefined {
+  // The hash of an enum's label depends on an OID, which we cannot know.
+  const hashes = keys.map(({ type }) => type.labels ? undefined : findHash(context, type));
   if (hashes.includes(undefined)) return undefined;
   return (row) =>
     hashes.reduce((sum, hash, i) => {
@@ -36,10 +40,11 @@ function scrambled(hash: number): number {
 
 /** The table of a grouping uses Robin Hood hashing, and is read backwards from its first free place. */
 function inTableOrder(rows: Row[], hash: (row: Row) => number, expected: number): Row[] {
-  const size = 2 **
-    Math.ceil(
-      Math.log2(Math.max(2, Math.floor(expected / FILL_FACTOR), rows.length / FILL_FACTOR)),
-    );
+  // A full table grows at the next row, even at one of a known group. There was probably
+  // such a row, unless each expected row made a group.
+  const count = rows.length === expected ? rows.length : rows.length + 1;
+  const planned = Math.floor(Math.min(expected, MAX_EXPECTED_GROUPS) / FILL_FACTOR);
+  const size = 2 ** Math.ceil(Math.log2(Math.max(2, planned, count / FILL_FACTOR)));
   const places = new Array<{ row: Row; home: number } | undefined>(size);
   const distance = (home: number, at: number) => at - home & size - 1;
   for (const row of rows) {
@@ -61,7 +66,7 @@ function inTableOrder(rows: Row[], hash: (row: Row) => number, expected: number)
 
 /** The groups of a stream, which start with their keys, as a table for `expected` groups would list them. */
 export function* inGroupOrder(
-  context: CallContext,
+  context: CatalogContext,
   keys: Keys,
   expected: number,
   source: RowStream,

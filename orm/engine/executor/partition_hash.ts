@@ -18,6 +18,11 @@ function hashInteger(value: number, seed: bigint): bigint {
   return hashBytes64(integerBytes(value), seed);
 }
 
+function hashJsonBoolean(value: boolean, seed: bigint): bigint {
+  if (seed !== 0n) return hashInteger(Number(value), seed);
+  return value ? 2n : 4n;
+}
+
 /** Rotates each half by one bit. */
 function rotated(hash: bigint): bigint {
   return hash << 1n & 0xfffffffefffffffen | hash >> 31n & 0x100000001n;
@@ -35,7 +40,7 @@ function jsonHash(backend: CatalogContext): Hash {
     if (Array.isArray(json)) return addAll(json, JSON_ARRAY_MARK);
     if (json instanceof Map) return addAll([...json].flat(), JSON_OBJECT_MARK);
     if (json === JSON_NULL) return rotated(hash) ^ seed + 1n;
-    if (typeof json === "boolean") return rotated(hash) ^ hashInteger(Number(json), seed);
+    if (typeof json === "boolean") return rotated(hash) ^ hashJsonBoolean(json, seed);
     return rotated(hash) ^ (typeof json === "string" ? ofText! : ofNumber!)(json, seed);
   };
   return (value, seed) => {
@@ -66,7 +71,8 @@ function enumHash({ catalog }: CatalogContext, type: t.Type): Hash {
     hashInteger(places[definition.labels.indexOf(label as string)]?.serial ?? 0, seed);
 }
 
-function findHash(backend: CatalogContext, declared: t.Type): Hash | undefined {
+/** The hash function of a scalar type or of a container, if it has one. */
+export function findHash(backend: CatalogContext, declared: t.Type): Hash | undefined {
   const type = baseOf(declared);
   if (type.labels) return enumHash(backend, type);
   if (type.oid === t.jsonb.oid) return jsonHash(backend);

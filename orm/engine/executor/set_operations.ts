@@ -7,6 +7,7 @@ import { int4 } from "../types/mod.ts";
 import { concatenated, followedBy } from "./combinators.ts";
 import type { Compiler, Operator } from "./compiler.ts";
 import { distinctRows, GroupTable, type Reducer } from "./grouping.ts";
+import { inGroupOrder } from "./hash_order.ts";
 import { KeyTable } from "./key_table.ts";
 import { isRow, type RowStream } from "../plan/rows.ts";
 import { Spool } from "./spool.ts";
@@ -41,6 +42,10 @@ function countingSides(keys: Expr[]): Reducer {
   };
 }
 
+function* ofFirstOperand(groups: RowStream): RowStream {
+  for (const item of groups) if (!isRow(item) || item.at(-2) !== 0) yield item;
+}
+
 function* combineCounts(workspace: Workspace, plan: SetOperation, source: RowStream): RowStream {
   const { scheduler } = workspace.backend;
   const table = new GroupTable(workspace, countingSides(plan.columns[0]!));
@@ -48,7 +53,12 @@ function* combineCounts(workspace: Workspace, plan: SetOperation, source: RowStr
     if (!isRow(item)) yield item;
     else if (table.reduce(item)) yield* table.overflow!.flush();
   }
-  for (const item of chain(table.groups, table.spilledGroups())) {
+
+  const groups = ofFirstOperand(chain(table.groups, table.spilledGroups()));
+  const ordered = plan.expectedGroups
+    ? inGroupOrder(workspace.backend, plan.columns[0]!, plan.expectedGroups, groups)
+    : groups;
+  for (const item of ordered) {
     if (!isRow(item)) {
       yield item;
       continue;

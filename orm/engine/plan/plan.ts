@@ -150,7 +150,7 @@ export type Plan =
     | { kind: "scan"; table: Table; order?: ScanOrder | undefined } & ScanPath
     | { kind: "values"; rows: Expr[][] }
     // The first slot is the ordinality.
-    | { kind: "functions"; calls: SetCall[] }
+    | { kind: "functions"; calls: SetCall[]; inSelectList?: boolean }
     | { kind: "filter"; conditions: Expr[] }
     | { kind: "project"; exprs: Expr[] }
     // Opens its second input for each row of the first.
@@ -180,7 +180,7 @@ export type Plan =
     | { kind: "limit"; count: Expr; offset: Expr; ties: SortKey[] | undefined }
     | { kind: "lock"; table: Table; tuple: Expr; locking: Locking; recheck?: Recheck | undefined }
     | { kind: "union" | "intersect" | "except"; all: boolean; columns: Expr[][] }
-      & Optional<{ partitions: Partitions }>
+      & Optional<{ partitions: Partitions; expectedGroups: number }>
     // The last slot holds the working table.
     | { kind: "recursive"; all: boolean; columns: Expr[][] }
     // The inputs are the body and the common table, whose rows the slot holds.

@@ -220,6 +220,7 @@ export class Optimizer {
     const [volatile, conditions] = partition(all, isVolatile);
     const outputs = outputsOf(plan);
     const mayHash = plan.kind !== "join" && conditions.some((one) => !readsOnly(one, outputs)) &&
+      !this.#isSmallLookup(plan, conditions.filter((one) => !readsOnly(one, outputs))) &&
       this.enabled("decorrelation") && this.enabled("hashjoin") && !isVolatile(plan);
     const access = mayHash && Access.of(this, plan, conditions);
     return filter(
@@ -228,6 +229,12 @@ export class Optimizer {
         : this.#plan(plan, conditions),
       volatile,
     );
+  }
+
+  /** Whether an index of a small table finds the rows, whose order is then PostgreSQL's. */
+  #isSmallLookup(plan: Plan, conditions: Expr[]): boolean {
+    return plan.kind === "scan" && this.followsPostgres && this.estimates.isSmall(plan.table) &&
+      lookupCost(this, plan, conditions) < Infinity;
   }
 
   /** The inner side of a nested loop. */

@@ -9,6 +9,8 @@ export const ROW_COST = 0.01;
 export const OPERATOR_COST = 0.0025;
 /** Costs within this factor count as equal. */
 const FUZZ = 1.01;
+/** Between those, any difference decides that is more than an error of rounding. */
+const ROUNDING = 1 + 1e-10;
 
 export interface Candidate {
   /** The cost until the first row. */
@@ -17,6 +19,8 @@ export interface Candidate {
   rows: number;
   /** The keys by which PostgreSQL knows the rows to be sorted. */
   order: readonly SortKey[];
+  /** The part of `startup` that a second run saves. */
+  setup?: number;
   /** A plan of the engine that gives the rows in the same order. */
   build(): Plan;
 }
@@ -25,8 +29,13 @@ export function wholeRows(rows: number): number {
   return Math.max(1, Math.round(rows));
 }
 
+function isCheaper(a: Candidate, b: Candidate): boolean {
+  if (a.total > b.total * ROUNDING) return false;
+  return b.total > a.total * ROUNDING || b.startup > a.startup * ROUNDING;
+}
+
 export function cheapest(candidates: readonly Candidate[]): Candidate {
-  return candidates.reduce((best, one) => one.total < best.total ? one : best);
+  return candidates.reduce((best, one) => isCheaper(one, best) ? one : best);
 }
 
 /** Expressions that have the same value. */
@@ -157,6 +166,6 @@ export class Search {
     if (b.total > a.total * FUZZ) return !startsLater || this.limit === undefined;
     if (startsLater) return false;
     return b.startup > a.startup * FUZZ || !this.values.satisfies(b.order, a.order) ||
-      a.total <= b.total * (1 + 1e-10);
+      !isCheaper(b, a);
   }
 }

@@ -4,15 +4,18 @@ import type { Column, Table } from "../../catalog/objects.ts";
 import { baseType, comparisons, type Expr, sameExpr, withoutRelabeling } from "../../plan/expr.ts";
 import { freeSlots } from "../../plan/plan.ts";
 import * as t from "../../types/mod.ts";
+import { partition } from "../conditions.ts";
 import { wholeRows } from "./candidates.ts";
 
 export const TABLE_PAGES = 10;
-export const DEFAULT_DISTINCT = 200;
+const DEFAULT_DISTINCT = 200;
 const PAGE_BYTES = 8168;
 const ROW_OVERHEAD_BYTES = 28;
 const USUAL_WIDTH_BYTES = 32;
 /** The share of rows for a test that few pass, such as IS NULL or BETWEEN. */
 const RARE = 0.005;
+/** The share for a bound on one side. */
+const OPEN_RANGE = 1 / 3;
 /** The guess for the length of a list that is a parameter. */
 const LIST_LENGTH = 3;
 
@@ -44,7 +47,7 @@ export function operatorCount(conditions: readonly Expr[]): number {
     const expr = withoutRelabeling(given);
     if (expr.kind !== "call") return sum + operatorCount(expr.args);
     if (/ A(?:NY|LL)$/.test(expr.id)) return sum + Math.min(listLength(expr.args[1]!) / 2, 4);
-    return sum + Number(!/^(?:IS |not$|default )/.test(expr.id)) + operatorCount(expr.args);
+    return sum + Number(!/^(?:IS |not$|array$|default )/.test(expr.id)) + operatorCount(expr.args);
   }, 0);
 }
 
@@ -70,21 +73,39 @@ function shareOfValues(shares: Record<string, number>, wanted: Expr): number {
   return Object.values(shares).reduce((sum, share) => sum + share * (1 - (1 - share) ** count), 0);
 }
 
+/** A table, a function or a subquery. */
+export interface Source {
+  readonly rows: number;
+  /** The share of its rows that meet its own conditions. */
+  readonly share: number;
+}
+
 export interface ColumnFacts {
-  /** The assumed rows of its table. */
-  rows: number;
+  source: Source;
   isUnique: boolean;
   /** Whether it is a foreign key on its own. */
   isReference: boolean;
+  /** The operators that compute it, for a function in the select list. */
+  operators?: number;
   /** From statistics, which only catalogs have: the number of values, or the share of each. */
   distinct?: number | undefined;
   shares?: Record<string, number> | undefined;
+}
+
+function distinctIn({ distinct, isUnique, source }: ColumnFacts): number {
+  return distinct ?? (isUnique ? source.rows : Math.min(source.rows, DEFAULT_DISTINCT));
 }
 
 /** Shares of rows, from nothing but the types of columns and their keys. */
 export class Guesses {
   /** The columns by slot. */
   readonly columns = new Map<number, ColumnFacts>();
+
+  /** Notes the columns of something that has no statistics, only a number of rows. */
+  addSource(slots: readonly number[], rows: number, known: Partial<ColumnFacts> = {}): void {
+    const facts = { source: { rows, share: 1 }, isUnique: false, isReference: false, ...known };
+    for (const slot of slots) this.columns.set(slot, facts);
+  }
 
   columnOf(expr: Expr): ColumnFacts | undefined {
     const bare = withoutRelabeling(expr);
@@ -94,8 +115,12 @@ export class Guesses {
   distinct(expr: Expr): number {
     const column = this.columnOf(expr);
     if (baseType(expr.type) === t.bool) return 2;
-    if (column?.distinct) return column.distinct;
-    return column?.isUnique ? column.rows : Math.min(column?.rows ?? Infinity, DEFAULT_DISTINCT);
+    return column ? distinctIn(column) : DEFAULT_DISTINCT;
+  }
+
+  /** Whether the number of an expression's values is only the default, with nothing to derive it from. */
+  isUnknown(expr: Expr): boolean {
+    return this.distinct(expr) === DEFAULT_DISTINCT && !this.columnOf(expr)?.isUnique;
   }
 
   /** The share of rows that meet all conditions. */
@@ -105,17 +130,55 @@ export class Guesses {
     const bounds = conditions.map((one) =>
       comparisons(one).find(({ left }) => this.columnOf(left))
     );
-    const isOpposite = (i: number, j: number) => {
-      const directions = `${bounds[i]?.operator[0]}${bounds[j]?.operator[0]}`;
-      return (directions === "<>" || directions === "><") &&
-        sameExpr(bounds[i]!.left, bounds[j]!.left);
-    };
+    const directionOf = (i: number) => bounds[i]?.operator.match(/^([<>])=?$/)?.[1];
+    const earlierBounds = (i: number) =>
+      bounds.slice(0, i).flatMap((bound, j) =>
+        directionOf(i) && directionOf(j) && sameExpr(bounds[i]!.left, bound!.left)
+          ? directionOf(j)
+          : []
+      );
     return conditions.reduce((product, one, i) => {
       // A condition without columns, such as a query builder's `1 = $1`, keeps all rows or needs no plan.
       if (freeSlots(one).length === 0) return product;
-      const partner = conditions.findIndex((_, j) => isOpposite(i, j));
-      return product * (partner < 0 ? this.#shareOf(one) : partner < i ? RARE : 1);
+
+      // A column's bounds on one side count once, and those on both sides make a narrow range.
+      const earlier = earlierBounds(i);
+      if (earlier.length === 0) return product * this.#shareOf(one);
+      return earlier.includes(directionOf(i)) ? product : product * RARE / OPEN_RANGE;
     }, 1);
+  }
+
+  /** The rows of the table that an equality refers to, if it follows a foreign key. */
+  referredRows(condition: Expr): number | undefined {
+    if (condition.kind !== "call" || condition.id !== "=") return undefined;
+    const facts = condition.args.map((arg) => this.columnOf(arg));
+    return facts.find((column, i) => column?.isUnique && facts[1 - i]?.isReference)?.source.rows;
+  }
+
+  /** The share of a table's rows that one outer row finds, for which its columns are unknown constants. */
+  lookupShare(conditions: readonly Expr[], slots: readonly number[]): number {
+    if (conditions.length === 0) return 1;
+
+    const alone = new Guesses();
+    for (const slot of slots) alone.columns.set(slot, this.columns.get(slot)!);
+    return alone.share(conditions);
+  }
+
+  /** The number of groups that keys form among some rows. */
+  groupCount(keys: readonly Expr[], rows: number): number {
+    const [flags, exprs] = partition([...keys], ({ type }) => type === t.bool);
+    const columns = [...new Set(exprs.flatMap(freeSlots))].flatMap((slot) =>
+      this.columns.get(slot) ?? []
+    );
+
+    let count = 2 ** flags.length;
+    for (const [source, own] of Map.groupBy(columns, ({ source }) => source)) {
+      const counts = own.map(distinctIn);
+      const most = own.length > 1 ? Math.max(source.rows / 10, ...counts) : source.rows;
+      const distinct = Math.min(most, counts.reduce((a, b) => a * b));
+      count *= wholeRows(distinct * (1 - (1 - source.share) ** (source.rows / distinct)));
+    }
+    return wholeRows(Math.min(rows, count));
   }
 
   /** The share of rows in which a column with statistics is true, or has one of some values. */
@@ -144,9 +207,6 @@ export class Guesses {
 
     const equal = () => {
       const columns = condition.args.filter((arg) => this.columnOf(arg));
-      const facts = columns.map((arg) => this.columnOf(arg)!);
-      const target = facts.find(({ isUnique }, i) => isUnique && facts[1 - i]?.isReference);
-      if (target) return 1 / target.rows;
       return 1 / Math.max(...(columns[0] ? columns : [left]).map((arg) => this.distinct(arg)));
     };
     switch (condition.id) {
@@ -168,7 +228,11 @@ export class Guesses {
       case "~~*":
         return patternShare(right);
       default:
-        return /^IS /.test(condition.id) ? 0.5 : /^(?:@>|<@|&&)$/.test(condition.id) ? 0.01 : 1 / 3;
+        return /^IS /.test(condition.id)
+          ? 0.5
+          : /^(?:@>|<@|&&)$/.test(condition.id)
+          ? 0.01
+          : OPEN_RANGE;
     }
   }
 }

@@ -4,8 +4,7 @@ import { filter, join, materialize, outputsOf, type Plan, type SortKey } from ".
 import { hashKeys } from "../conditions.ts";
 import { ascending } from "../ordering.ts";
 import { type Candidate, OPERATOR_COST, ROW_COST, type Search, wholeRows } from "./candidates.ts";
-import { DEFAULT_DISTINCT, type Guesses, operatorCount } from "./guesses.ts";
-import type { ScanCandidate } from "./scans.ts";
+import { type Guesses, operatorCount } from "./guesses.ts";
 
 const MIN_BUCKETS = 1024;
 
@@ -31,7 +30,12 @@ function runCost({ startup, total }: Candidate): number {
 }
 
 /** The matches of each outer row come in the order of `inner`, or from a table with `buckets` in the opposite one. */
-function lookUp({ type, conditions }: Pairing, outer: Plan, inner: Plan, buckets?: number): Plan {
+export function lookUp(
+  { type, conditions }: Pick<Pairing, "type" | "conditions">,
+  outer: Plan,
+  inner: Plan,
+  buckets?: number,
+): Plan {
   const { keys, probes, rest } = hashKeys(conditions, outputsOf(inner));
   if (type === "right" || type === "full") {
     const sides = { inputs: [outer, inner], slots: [], keys, probes, conditions: rest };
@@ -40,35 +44,63 @@ function lookUp({ type, conditions }: Pairing, outer: Plan, inner: Plan, buckets
   return join(type, outer, filter({ ...materialize(inner), keys, probes, buckets }, rest));
 }
 
-/** With `indexed`, the inner side finds its matches through an index. */
+/** How a nested loop gets the matches of an outer row. */
+export type InnerAccess =
+  /** It reads the inner side again, or a stored copy of its rows. */
+  | "plain"
+  | "stored"
+  /** The inner side finds them itself. A cache may answer all but the share `misses` of its runs. */
+  | { isIndexed: boolean; misses?: number };
+
+/** The costs of the inner side's runs: before the first row and after it, for the first run and for each other. */
+function costsOfRuns(
+  inner: Candidate,
+  how: InnerAccess,
+): Record<"first" | "again", [number, number]> {
+  const run = runCost(inner);
+  if (how === "stored") {
+    const reading = OPERATOR_COST * inner.rows;
+    return { first: [inner.startup, run + 2 * reading], again: [0, reading] };
+  }
+  if (how === "plain" || how.misses === undefined) {
+    return { first: [inner.startup, run], again: [inner.startup - (inner.setup ?? 0), run] };
+  }
+  return {
+    first: [inner.startup + ROW_COST, run],
+    again: [
+      inner.startup * how.misses + ROW_COST,
+      run * how.misses + OPERATOR_COST * (1 + inner.rows),
+    ],
+  };
+}
+
 export function nestedLoop(
   pairing: Pairing,
   outer: Candidate,
   inner: Candidate,
-  how: "plain" | "stored" | { indexed: Expr[] },
+  how: InnerAccess,
 ): Candidate {
-  const first = runCost(inner) + (how === "stored" ? 2 * OPERATOR_COST * inner.rows : 0);
-  const again = how === "stored" ? OPERATOR_COST * inner.rows : first;
-  const restarts = how === "stored" ? 0 : (outer.rows - 1) * inner.startup;
-  const isIndexed = typeof how === "object";
+  const { first, again } = costsOfRuns(inner, how);
+  const isLookup = typeof how === "object";
 
-  let [innerCost, pairs] = [first + (outer.rows - 1) * again, outer.rows * inner.rows];
-  if (pairing.isUnique && isIndexed && pairing.rest.length === 0) {
-    [innerCost, pairs] = [outer.rows * again / inner.rows, 0];
+  let innerCost = first[1] + (outer.rows - 1) * again[1];
+  let pairs = outer.rows * inner.rows;
+  if (pairing.isUnique && isLookup && how.isIndexed && pairing.rest.length === 0) {
+    innerCost = outer.rows * again[1] / inner.rows;
+    pairs = 0;
   }
-  const tests = isIndexed ? 0 : pairing.keys.length + operatorCount(pairing.rest);
-  const startup = outer.startup + inner.startup;
+  const tests = isLookup ? 0 : pairing.keys.length + operatorCount(pairing.rest);
+  const startup = outer.startup + first[0];
   return {
     startup,
-    total: startup + runCost(outer) + restarts + innerCost +
+    total: startup + runCost(outer) + (outer.rows - 1) * again[0] + innerCost +
       pairs * (ROW_COST + OPERATOR_COST * tests),
     rows: pairing.rows,
     order: outer.order,
-    build() {
-      if (!isIndexed) return lookUp(pairing, outer.build(), inner.build());
-      const type = pairing.type === "left" ? "left" : "inner";
-      return join(type, outer.build(), (inner as ScanCandidate).buildFor(how.indexed));
-    },
+    build: () =>
+      isLookup
+        ? join(pairing.type === "left" ? "left" : "inner", outer.build(), inner.build())
+        : lookUp(pairing, outer.build(), inner.build()),
   };
 }
 
@@ -77,15 +109,14 @@ export function hashJoin(
   pairing: Pairing,
   outer: Candidate,
   inner: Candidate,
-  innerShare: number,
 ): Candidate {
   const { keys, share } = pairing;
   const keyCost = OPERATOR_COST * keys.length;
   const buckets = Math.max(MIN_BUCKETS, 2 ** Math.ceil(Math.log2(inner.rows)));
   const bucketShare = Math.min(...keys.map((key) => {
-    const distinct = guesses.distinct(key);
-    const isGuess = distinct === DEFAULT_DISTINCT && !guesses.columnOf(key)?.isUnique;
-    return isGuess ? 0.1 : 1 / Math.min(buckets, wholeRows(distinct * innerShare));
+    if (guesses.isUnknown(key)) return 0.1;
+    const distinct = guesses.distinct(key) * (guesses.columnOf(key)?.source.share ?? 1);
+    return 1 / Math.min(buckets, wholeRows(distinct));
   }));
 
   const matched = Math.round(outer.rows * share);
@@ -102,6 +133,7 @@ export function hashJoin(
       pairs * (ROW_COST + OPERATOR_COST * operatorCount(pairing.rest)),
     rows: pairing.rows,
     order: [],
+    setup: startup,
     // A bucket is a list that grows at its head.
     build: () => lookUp(pairing, outer.build(), inner.build(), buckets),
   };

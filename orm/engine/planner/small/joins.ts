@@ -1,12 +1,12 @@
 // The join orders that PostgreSQL would consider: all pairs of disjoint sets of tables, smallest sets first.
 import { getOrInsert } from "../../../../_internal/get_or_insert.ts";
 import { comparisons, type Expr } from "../../plan/expr.ts";
-import { freeSlots, outputsOf, type Plan, type SortKey } from "../../plan/plan.ts";
+import { freeSlots, outputsOf, type Plan, type SlotUsage, type SortKey } from "../../plan/plan.ts";
 import { hashKeys, partition, rejectsNulls } from "../conditions.ts";
 import { type Candidate, cheapest, type Search, wholeRows } from "./candidates.ts";
 import type { Guesses } from "./guesses.ts";
 import { hashJoin, mergeJoin, mergeOrder, nestedLoop, type Pairing } from "./join_methods.ts";
-import type { ScanCandidate, SmallTable } from "./scans.ts";
+import type { SmallTable } from "./scans.ts";
 
 /** The search takes time that is exponential in this. */
 const MAX_TABLES = 6;
@@ -15,9 +15,25 @@ const MAX_TABLES = 6;
 export interface JoinContext {
   readonly search: Search;
   readonly guesses: Guesses;
+  /** The whole plan that is modeled, and the slots that it reads. */
+  readonly query: Plan;
+  readonly usage: SlotUsage;
   tableOf(plan: Plan): SmallTable | undefined;
-  candidatesOf(plan: Plan, conditions: Expr[]): Candidate[] | undefined;
+  candidatesOf(
+    plan: Plan,
+    conditions: Expr[],
+    wanted?: readonly SortKey[],
+  ): Candidate[] | undefined;
   filter(plan: Plan, conditions: Expr[]): Plan;
+}
+
+/** The rows of a candidate that meet conditions which cannot go further down. */
+export function restricted(context: JoinContext, input: Candidate, conditions: Expr[]): Candidate {
+  return {
+    ...input,
+    rows: wholeRows(input.rows * context.guesses.share(conditions)),
+    build: () => context.filter(input.build(), conditions),
+  };
 }
 
 /** Sets of tables are bit masks. */
@@ -44,6 +60,16 @@ interface Relation {
   slots: number[];
   rows: number;
   candidates: Candidate[];
+  /** The pairs of sets from which it can be joined. */
+  splits: Split[];
+}
+
+interface Split {
+  sides: [Relation, Relation];
+  outerJoin: OuterJoin | null;
+  /** The conditions of the join, and those that are tested on its result. */
+  conditions: Expr[];
+  after: Expr[];
 }
 
 /** A condition that relates tables, with the tables whose columns it reads. */
@@ -59,20 +85,6 @@ interface MergeKey {
 }
 
 const contains = (set: number, subset: number) => (set & subset) === subset;
-
-/**
- * For each way to split a set, the part that is joined to the rest. Of equal costs the first wins, so they are in
- * PostgreSQL's order: single tables, from the last in FROM, and then larger parts.
- */
-function lastParts(set: number): number[] {
-  const isSingle = (tables: number) => (tables & tables - 1) === 0;
-  const parts: number[] = [];
-  for (let part = (set - 1) & set; part > 0; part = (part - 1) & set) {
-    const rest = set ^ part;
-    if (isSingle(part) === isSingle(rest) ? part > rest : isSingle(part)) parts.push(part);
-  }
-  return partition(parts, isSingle).flat();
-}
 
 /** Whether a condition cannot hold if all of `slots` are NULL. */
 function failsOnNulls(condition: Expr, slots: readonly number[]): boolean {
@@ -99,7 +111,7 @@ export class JoinSearch {
   #links: Link[] = [];
   #mergeKeys: MergeKey[] = [];
   /** The lookups of each table, by the links that they serve and their number of runs. */
-  readonly #knownLookups = new Map<string, ScanCandidate[]>();
+  readonly #knownLookups = new Map<string, Candidate[]>();
 
   constructor(readonly context: JoinContext, readonly wanted: readonly SortKey[]) {}
 
@@ -112,13 +124,28 @@ export class JoinSearch {
     this.#noteLinks();
     if (!this.#leaves.every((_, i) => this.#addLeaf(i))) return undefined;
 
-    for (let set = 3; set <= all; set++) {
-      for (const part of lastParts(set)) {
-        const [a, b] = [this.#relations.get(set ^ part), this.#relations.get(part)];
-        if (a && b) this.#addJoin(a, b);
+    // Of equal costs the first wins, so the sets of each size are made in PostgreSQL's order.
+    const bySize = [[], [...this.#relations.values()]];
+    for (let size = 2; size <= this.#leaves.length; size++) {
+      const known = this.#relations.size;
+      for (let part = 1; 2 * part <= size; part++) {
+        // One more table goes to each of the largest sets; other pairs start from the smaller set.
+        const [firsts, seconds] = part === 1
+          ? [bySize[size - 1]!, bySize[1]!]
+          : [bySize[part]!, bySize[size - part]!];
+        this.#addJoins(firsts, seconds);
       }
+      bySize.push([...this.#relations.values()].slice(known));
     }
     return this.#relations.get(all)?.candidates;
+  }
+
+  #addJoins(firsts: Relation[], seconds: Relation[]): void {
+    for (const [at, a] of firsts.entries()) {
+      for (const b of seconds.slice(firsts === seconds ? at + 1 : 0)) {
+        if (!(a.tables & b.tables)) this.#addJoin(a, b);
+      }
+    }
   }
 
   #tablesOf(node: Expr | Plan): number {
@@ -276,6 +303,7 @@ export class JoinSearch {
         slots: outputsOf(plan),
         rows: candidates[0]!.rows,
         candidates,
+        splits: [],
       });
     }
     return candidates !== undefined;
@@ -301,7 +329,6 @@ export class JoinSearch {
   }
 
   #addJoin(a: Relation, b: Relation): void {
-    const { search, guesses } = this.context;
     const tables = a.tables | b.tables;
     const outerJoin = this.#kindOf(a.tables, b.tables);
     if (outerJoin === undefined) return;
@@ -312,46 +339,88 @@ export class JoinSearch {
       if (contains(tables, needs) && !isTested) due.push(expr);
     }
     const conditions = outerJoin ? outerJoin.conditions : due;
-    const after = outerJoin ? due : [];
     const isProduct = conditions.length === 0 && !outerJoin && !((a.lateral | b.lateral) & tables);
     if (isProduct && this.#isLinked(a.tables) && this.#isLinked(b.tables)) return;
 
-    const isImplied = (one: Expr) =>
-      comparisons(one).some(({ operator, left }) =>
-        operator === "=" && search.values.classOf(left).constant
-      );
-    const modeled = conditions.filter((one) => !isImplied(one));
-    const share = guesses.share(modeled);
-    const kept = outerJoin
-      ? [a, b].filter((side) => outerJoin.type === "full" || !(side.tables & outerJoin.right))
-      : [];
-    const joined = Math.max(a.rows * b.rows * share, ...kept.map(({ rows }) => rows));
+    const split: Split = {
+      sides: outerJoin && a.tables & outerJoin.right ? [b, a] : [a, b],
+      outerJoin,
+      conditions,
+      after: outerJoin ? due : [],
+    };
     const relation = this.#relations.get(tables) ??
       {
         tables,
         lateral: (a.lateral | b.lateral) & ~tables,
         slots: [...a.slots, ...b.slots],
-        rows: wholeRows(joined * guesses.share(after)),
+        rows: this.#rowsOf(split),
         candidates: [],
+        splits: [],
       };
 
+    const found = this.#candidatesOf(split, relation.rows);
+    relation.splits.push(split);
+    relation.candidates = this.context.search.prune(relation.candidates.concat(found));
+    if (relation.candidates.length > 0) this.#relations.set(tables, relation);
+  }
+
+  /** Whether both sides of an equality are known to equal a constant. */
+  #isImplied(condition: Expr): boolean {
+    return comparisons(condition).some(({ operator, left }) =>
+      operator === "=" && this.context.search.values.classOf(left).constant
+    );
+  }
+
+  /** The conditions that PostgreSQL tests. Before version 16, an outer join keeps the implied ones. */
+  #testedOf({ outerJoin, conditions }: Split): Expr[] {
+    const keepsAll = outerJoin && this.context.search.planner.backend.version < 16;
+    return keepsAll ? conditions : conditions.filter((one) => !this.#isImplied(one));
+  }
+
+  #rowsOf(split: Split): number {
+    const { guesses } = this.context;
+    const { sides: [a, b], outerJoin, after } = split;
+
+    // A foreign key tells the size of a join, unless another outer join may make its columns NULL.
+    const nullable = this.#outerJoins.reduce(
+      (set, other) => other === outerJoin ? set : set | other.right,
+      0,
+    );
+    let share = 1;
+    const others: Expr[] = [];
+    for (const condition of this.#testedOf(split)) {
+      const isDelayed = outerJoin && this.#tablesOf(condition) & nullable;
+      const referred = isDelayed ? undefined : guesses.referredRows(condition);
+      if (referred) share /= referred;
+      else if (!this.#isImplied(condition)) others.push(condition);
+    }
+
+    const matched = a.rows * b.rows * share * guesses.share(others);
+    const kept = outerJoin ? Math.max(a.rows, outerJoin.type === "full" ? b.rows : 0) : 0;
+    return wholeRows(Math.max(matched, kept) * guesses.share(after));
+  }
+
+  /** The ways to join two sets. The set `bound` is already restricted to the matches of an outer row. */
+  #candidatesOf(split: Split, rows: number, bound?: Relation): Candidate[] {
+    const { sides: [a, b], outerJoin, conditions, after } = split;
+    const tested = this.#testedOf(split);
+    const share = this.context.guesses.share(tested.filter((one) => !this.#isImplied(one)));
+
     const methodsFrom = (outer: Relation, inner: Relation): Candidate[] => {
-      const { keys, probes, rest } = hashKeys(modeled, inner.slots);
+      const { keys, probes, rest } = hashKeys(tested, inner.slots);
       const type = joinTypeOf(outerJoin, inner);
       const isUnique = this.#tableIn(inner)?.isKey(keys) ?? false;
-      const { rows } = relation;
       const pairing = { type, conditions, keys, probes, rest, share, rows, isUnique };
-      return this.#methods(pairing, outer, inner);
+      return this.#methods(pairing, outer, inner, inner === bound);
     };
-    const found = methodsFrom(a, b).concat(methodsFrom(b, a)).map((one): Candidate => ({
+    return methodsFrom(a, b).concat(methodsFrom(b, a)).map((one): Candidate => ({
       startup: one.startup,
       total: one.total,
+      setup: one.setup ?? 0,
       rows: one.rows,
-      order: this.#isUseful(one.order, tables) ? one.order : [],
+      order: this.#isUseful(one.order, a.tables | b.tables) ? one.order : [],
       build: () => this.context.filter(one.build(), after),
     }));
-    relation.candidates = search.prune(relation.candidates.concat(found));
-    if (relation.candidates.length > 0) this.#relations.set(tables, relation);
   }
 
   #tableIn({ tables }: Relation): SmallTable | undefined {
@@ -359,7 +428,7 @@ export class JoinSearch {
     return leaf && this.context.tableOf(leaf);
   }
 
-  #methods(pairing: Pairing, outer: Relation, inner: Relation): Candidate[] {
+  #methods(pairing: Pairing, outer: Relation, inner: Relation, isBound: boolean): Candidate[] {
     const { search, guesses } = this.context;
     const [bestOuter, bestInner] = [cheapest(outer.candidates), cheapest(inner.candidates)];
     const hasKeys = pairing.keys.length > 0;
@@ -371,18 +440,25 @@ export class JoinSearch {
         : [];
     }
 
-    const lookups = mayLoop && hasKeys ? this.#lookups(pairing, inner) : [];
-    const indexed = [...this.#local[Math.log2(inner.tables)]?.tested ?? [], ...pairing.conditions];
+    const mayMerge = hasKeys && !pairing.keys.some((key) => search.values.classOf(key).constant);
+    const lookups = mayLoop && mayMerge && !isBound ? this.#lookups(pairing, inner) : [];
+    const isIndexed = this.#tableIn(inner) !== undefined;
+    const misses = lookups.length > 0 ? this.#cacheMisses(pairing, outer) : 1;
 
-    const found = hasKeys ? [mergeJoin(search, pairing, bestOuter, bestInner)] : [];
+    const found = mayMerge ? [mergeJoin(search, pairing, bestOuter, bestInner)] : [];
     for (const one of outer.candidates) {
       if (mayLoop) {
         found.push(nestedLoop(pairing, one, bestInner, "plain"));
-        found.push(...lookups.map((lookup) => nestedLoop(pairing, one, lookup, { indexed })));
+        for (const lookup of lookups) {
+          found.push(nestedLoop(pairing, one, lookup, { isIndexed }));
+          if (isIndexed && misses < 1) {
+            found.push(nestedLoop(pairing, one, lookup, { isIndexed: false, misses }));
+          }
+        }
         found.push(nestedLoop(pairing, one, bestInner, "stored"));
       }
       const [like] = search.values.essential(one.order);
-      if (!hasKeys || !search.values.satisfies(one.order, mergeOrder(pairing.probes, like))) {
+      if (!mayMerge || !search.values.satisfies(one.order, mergeOrder(pairing.probes, like))) {
         continue;
       }
       const inners = inner.candidates.filter(({ order }) =>
@@ -394,22 +470,28 @@ export class JoinSearch {
     }
 
     if (!hasKeys) return found;
-    const table = guesses.columnOf(pairing.keys[0]!);
-    const innerShare = this.#tableIn(inner) && table ? inner.rows / table.rows : 1;
     const quickest = outer.candidates.reduce((best, one) =>
       one.startup < best.startup ? one : best
     );
     return found.concat(
-      [...new Set([quickest, bestOuter])].map((one) =>
-        hashJoin(guesses, pairing, one, bestInner, innerShare)
-      ),
+      [...new Set([quickest, bestOuter])].map((one) => hashJoin(guesses, pairing, one, bestInner)),
     );
   }
 
-  /** The scans of a table that find the matches of one outer row through an index. */
-  #lookups(pairing: Pairing, inner: Relation): ScanCandidate[] {
-    const table = this.#tableIn(inner);
-    if (!table) return [];
+  /** The share of outer rows whose keys no earlier row had. */
+  #cacheMisses({ probes }: Pairing, outer: Relation): number {
+    const { guesses } = this.context;
+    if (probes.some((probe) => guesses.isUnknown(probe))) return 1;
+    return guesses.groupCount(probes, outer.rows) / outer.rows;
+  }
+
+  /** The ways to find the matches of one outer row, starting from an index. */
+  #lookups(pairing: Pairing, inner: Relation): Candidate[] {
+    const read = pairing.conditions.reduce((set, one) => set | this.#tablesOf(one), 0);
+    const start = this.#relations.get(read & inner.tables);
+    const table = start && this.#tableIn(start);
+    if (!table || (start !== inner && pairing.type !== "left")) return [];
+
     const sources = pairing.probes.map((probe) =>
       this.#relations.get(this.#tablesOf(probe))?.rows ?? 1
     );
@@ -419,8 +501,29 @@ export class JoinSearch {
     );
 
     return getOrInsert(this.#knownLookups, `${inner.tables} ${loops} ${links}`, () => {
-      const conditions = [...this.#local[Math.log2(inner.tables)]!.all, ...pairing.conditions];
-      return table.candidates(conditions, undefined, loops, pairing.conditions);
+      if (start !== inner) return this.#joinedLookups(pairing, inner, start);
+
+      const { tested, all } = this.#local[Math.log2(inner.tables)]!;
+      const { conditions } = pairing;
+      return table.candidates([...all, ...conditions], undefined, loops, conditions)
+        .map((one) => ({ ...one, build: () => one.buildFor([...tested, ...conditions]) }));
     });
+  }
+
+  /** Like `#lookups()` for several tables: the others are joined to what is found in `start`. */
+  #joinedLookups(pairing: Pairing, inner: Relation, start: Relation): Candidate[] {
+    const found = inner.splits.flatMap((split) => {
+      const side = split.sides.find(({ tables }) => tables & start.tables)!;
+      const isPreserved = !split.outerJoin ||
+        (split.outerJoin.type === "left" && side === split.sides[0]);
+      const candidates = isPreserved ? this.#lookups(pairing, side) : [];
+      if (candidates.length === 0) return [];
+
+      const bound = { ...side, candidates, rows: candidates[0]!.rows };
+      const [a, b] = split.sides;
+      const restricted: Split = { ...split, sides: a === side ? [bound, b] : [a, bound] };
+      return this.#candidatesOf(restricted, Math.min(inner.rows, this.#rowsOf(restricted)), bound);
+    });
+    return this.context.search.prune(found);
   }
 }

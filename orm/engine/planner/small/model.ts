@@ -7,15 +7,15 @@ import { inDefaultOrder, withoutDefaultOrder } from "../../analyzer/collations.t
 import { type Expr, hasSubquery, sameExpr } from "../../plan/expr.ts";
 import {
   filter,
-  freeSlots,
   groupingKeys,
   isCorrelated,
+  isPartitionScan,
   isVolatile,
   type Plan,
+  SlotUsage,
   type SortKey,
 } from "../../plan/plan.ts";
 import type { Of } from "../../syntax/ast.ts";
-import { bool } from "../../types/mod.ts";
 import { partition } from "../conditions.ts";
 import { isConstant, tryEvaluate } from "../folding.ts";
 import { bestPath, findsOneRow } from "../indexes.ts";
@@ -31,12 +31,18 @@ import {
   Search,
   wholeRows,
 } from "./candidates.ts";
-import { DEFAULT_DISTINCT, Guesses } from "./guesses.ts";
+import { expanded } from "./functions.ts";
+import { Guesses, operatorCount } from "./guesses.ts";
+import { withoutIdleJoins } from "./idle_joins.ts";
+import { lookUp } from "./join_methods.ts";
 import { type JoinContext, JoinSearch } from "./joins.ts";
 import { SmallTable } from "./scans.ts";
+import { combined, isSetOperation } from "./set_operations.ts";
 
 /** The guess for a LIMIT that is a parameter. */
 const USUAL_LIMIT = 10;
+/** PostgreSQL allows 8 kB for each list of an aggregate, and more would not fit its hash table's memory. */
+const MAX_HASHED_LISTS = 1000;
 
 type Node<Kind extends Plan["kind"]> = Of<Plan, Kind>;
 
@@ -44,13 +50,33 @@ export function leavesOf(plan: Plan): Plan[] {
   return plan.inputs[0] ? plan.inputs.flatMap(leavesOf) : [plan];
 }
 
-/** Whether a plan reads small tables, and nothing else. */
-function readsSmallTables(planner: Optimizer, plan: Plan): boolean {
-  const sources = leavesOf(plan).filter((leaf) =>
-    leaf.kind !== "values" || leaf.rows.length > MAX_SMALL_ROWS
+function readsNoTable(plan: Plan): boolean {
+  return leavesOf(plan).every(({ kind }) => kind === "values");
+}
+
+/** Whether a plan reads nothing but small tables, short lists and functions. */
+function readsLittle(planner: Optimizer, plan: Plan): boolean {
+  return leavesOf(plan).every((leaf) =>
+    leaf.kind === "scan"
+      ? planner.estimates.isSmall(leaf.table)
+      : leaf.kind === "values" && leaf.rows.length <= MAX_SMALL_ROWS
   );
-  return sources.length > 0 &&
-    sources.every((leaf) => leaf.kind === "scan" && planner.estimates.isSmall(leaf.table));
+}
+
+function hasNode(plan: Plan, test: (node: Plan) => boolean): boolean {
+  return test(plan) || plan.inputs.some((input) => hasNode(input, test));
+}
+
+/** Whether a node finds equal rows, by sorting or by hashing. */
+function findsGroups(node: Plan): boolean {
+  if (node.kind === "aggregate") return node.keys.length > 0;
+  return node.kind === "distinct" || (isSetOperation(node) && !(node.kind === "union" && node.all));
+}
+
+/** Functions and lists give their rows in the same order under any plan, until these are grouped. */
+function hasChoices(plan: Plan): boolean {
+  const isComputed = readsNoTable(plan) || hasNode(plan, ({ kind }) => kind === "functions");
+  return isComputed ? hasNode(plan, findsGroups) : !isLookup(plan);
 }
 
 /** Whether it only reads one table, so that the order of that scan is all there is to choose. */
@@ -77,8 +103,14 @@ export class Model implements JoinContext {
   readonly guesses = new Guesses();
   readonly #tables = new Map<Plan, SmallTable>();
 
-  constructor(readonly planner: Optimizer) {
+  #usage: SlotUsage | undefined;
+
+  constructor(readonly planner: Optimizer, readonly query: Plan) {
     this.search = new Search(planner);
+  }
+
+  get usage(): SlotUsage {
+    return this.#usage ??= new SlotUsage().add(this.query);
   }
 
   tableOf(plan: Plan): SmallTable | undefined {
@@ -103,13 +135,11 @@ export class Model implements JoinContext {
       return this.#joined(plan, conditions, wanted);
     }
 
+    if (plan.kind === "functions") return expanded(this, plan, conditions);
+    if (isSetOperation(plan)) return combined(this, plan, conditions);
+
     const { kept, pushed: [pushed = []] } = pushThrough(plan, conditions);
     return under(this.#node(plan, pushed, wanted), (input) => this.filter(input, kept));
-  }
-
-  /** Whether the search for a join order can place an operand. */
-  protected isJoinable(plan: Plan): boolean {
-    return !isCorrelated(plan);
   }
 
   #joined(plan: Plan, conditions: Expr[], wanted: readonly SortKey[]): Candidate[] | undefined {
@@ -126,17 +156,26 @@ export class Model implements JoinContext {
 
     const isPlain = (node: Plan): boolean => {
       if (node.kind !== "join" && node.kind !== "fullJoin" && node.kind !== "filter") {
-        return this.isJoinable(node);
+        // A function may take its arguments from the tables before it.
+        return !isCorrelated(node) || readsNoTable(node);
       }
       return !node.conditions.some(isVolatile) && node.inputs.every(isPlain);
     };
-    return isPlain(plan) ? new JoinSearch(this, wanted).candidates(plan, conditions) : undefined;
+    if (!isPlain(plan)) return undefined;
+
+    // The idle joins still run, last, which keeps the order.
+    const { rest, idle } = withoutIdleJoins(this, plan);
+    const addIdle = (outer: Plan, { inputs: [, table], conditions }: Node<"join">) =>
+      lookUp({ type: "left", conditions }, outer, table!);
+    const found = new JoinSearch(this, wanted).candidates(rest, conditions);
+    return under(found, (input) => idle.reduceRight(addIdle, input));
   }
 
   #node(plan: Plan, pushed: Expr[], wanted: readonly SortKey[]): Candidate[] | undefined {
     const input = plan.inputs[0]!;
     switch (plan.kind) {
       case "values":
+        this.guesses.addSource(plan.slots, plan.rows.length, { isUnique: true });
         return [{
           startup: 0,
           total: ROW_COST * plan.rows.length,
@@ -182,23 +221,9 @@ export class Model implements JoinContext {
     return limited && this.search.prune(limited);
   }
 
-  #groupCount(keys: readonly Expr[], rows: number): number {
-    const [flags, exprs] = partition(
-      keys.map((key) => this.search.values.resolve(key)),
-      ({ type }) => type === bool,
-    );
-    let count = 2 ** flags.length;
-    for (const table of this.#tables.values()) {
-      const own = exprs.filter((expr) =>
-        freeSlots(expr).some((slot) => table.scan.slots.includes(slot))
-      );
-      if (own.length === 0) continue;
-      const counts = own.map((expr) => this.guesses.distinct(expr));
-      const most = own.length > 1 ? Math.max(table.rows / 10, ...counts) : table.rows;
-      const distinct = Math.min(most, counts.reduce((a, b) => a * b));
-      count *= wholeRows(distinct * (1 - (1 - table.share) ** (table.rows / distinct)));
-    }
-    return wholeRows(Math.min(rows, this.#tables.size > 0 ? count : DEFAULT_DISTINCT));
+  #groupCount(keys: readonly SortKey[], input: Candidate): number {
+    const exprs = keys.map(({ expr }) => this.search.values.resolve(expr));
+    return this.guesses.groupCount(exprs, input.rows);
   }
 
   /** The keys of a grouping, with those of a wanted order first. */
@@ -227,7 +252,7 @@ export class Model implements JoinContext {
     hashed?: (input: Plan, groups: number) => Plan,
   ): Candidate[] {
     const best = cheapest(inputs);
-    const rows = this.#groupCount(order.map(({ expr }) => expr), best.rows);
+    const rows = this.#groupCount(order, best);
     const work = OPERATOR_COST * (order.length + callCount) * best.rows;
     const found = this.search.allSorted(inputs, order).map((one): Candidate => ({
       ...one,
@@ -236,11 +261,16 @@ export class Model implements JoinContext {
       build: () => sorted(one.build()),
     }));
     const startup = best.total + work;
+    // Only a hash table computes its output anew.
+    const keys = order.map(({ expr }) => this.search.values.resolve(expr));
+    const operators = keys.reduce(
+      (sum, key) => sum + (this.guesses.columnOf(key)?.operators ?? 0),
+      operatorCount(keys),
+    );
+    const total = startup + (ROW_COST + OPERATOR_COST * operators) * rows;
     const build = () => hashed!(best.build(), rows);
     return this.search.prune(
-      hashed
-        ? [...found, { startup, total: startup + ROW_COST * rows, rows, order: [], build }]
-        : found,
+      hashed ? [...found, { startup, total, rows, order: [], build }] : found,
     );
   }
 
@@ -264,7 +294,9 @@ export class Model implements JoinContext {
       return inputs && under([{ ...cheapest(inputs), rows: 1 }], over);
     }
 
-    const mayHash = plan.calls.every((call) => !call.distinct && call.order.length === 0);
+    const lists = plan.calls.filter(({ name }) => name.endsWith("_agg")).length;
+    const mayHash = plan.calls.every((call) => !call.distinct && call.order.length === 0) &&
+      lists * this.#groupCount(order, cheapest(inputs)) <= MAX_HASHED_LISTS;
     const hashed = (input: Plan, expectedGroups: number) => ({ ...over(input), expectedGroups });
     return this.#groups(inputs, order, plan.calls.length, over, mayHash ? hashed : undefined);
   }
@@ -299,11 +331,11 @@ export class Model implements JoinContext {
 
 /** A plan that gives its rows in PostgreSQL's order, if the query is over small tables and of a known form. */
 export function planAsPostgres(planner: Optimizer, plan: Plan): Plan | undefined {
-  if (!planner.followsPostgres || !readsSmallTables(planner, plan) || isCorrelated(plan)) {
-    return undefined;
-  }
-  if (isLookup(plan)) return undefined;
-  const model = new Model(planner);
+  const isModeled = planner.followsPostgres && readsLittle(planner, plan) && hasChoices(plan) &&
+    (readsNoTable(plan) || !isCorrelated(plan)) && !hasNode(plan, isPartitionScan);
+  if (!isModeled) return undefined;
+
+  const model = new Model(planner, plan);
   const candidates = model.candidatesOf(plan, []);
   return candidates && cheapest(candidates).build();
 }
@@ -320,5 +352,5 @@ export function scanAsPostgres(
     return undefined;
   }
   if (findsOneRow(bestPath(planner, scan, conditions))) return undefined;
-  return cheapest(new Model(planner).tableOf(scan)!.candidates(conditions)).build();
+  return cheapest(new Model(planner, scan).tableOf(scan)!.candidates(conditions)).build();
 }

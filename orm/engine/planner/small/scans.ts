@@ -83,7 +83,7 @@ export class SmallTable {
       const isUnique = unique.some((key) => key.kind === "slot" && key.slot === slot);
       const name = scan.table.columns[column]?.name ?? "";
       guesses.columns.set(slot, {
-        rows: this.rows,
+        source: this,
         isUnique,
         isReference: references.includes(column),
         distinct: facts?.distinct?.[name],
@@ -109,7 +109,9 @@ export class SmallTable {
     loops = 1,
     links?: Expr[],
   ): ScanCandidate[] {
-    const rows = wholeRows(this.rows * this.guesses.share(conditions));
+    const rowsWith = (some: Expr[]) =>
+      wholeRows(this.rows * this.guesses.lookupShare(some, this.scan.slots));
+    const rows = rowsWith(conditions);
     if (!links) this.share = rows / this.rows;
     const rowCost = ROW_COST + OPERATOR_COST * operatorCount(conditions);
     const candidate = (
@@ -140,7 +142,7 @@ export class SmallTable {
       if (!isMatched && !stored?.where && orders.every((order) => order.length === 0)) continue;
 
       const indexed = [...new Set(use.matched.flat().map(({ condition }) => condition))];
-      const fetched = wholeRows(this.rows * this.guesses.share(indexed));
+      const fetched = rowsWith(indexed);
       const [startup, indexCost] = this.#indexCosts(use);
 
       const heapCost = pagesFetched(fetched * loops, this.#pages) * RANDOM_PAGE_COST / loops +
@@ -163,7 +165,7 @@ export class SmallTable {
     for (const condition of conditions) {
       const indexCost = this.#disjunctionCost(condition, loops);
       if (indexCost === Infinity) continue;
-      const fetched = wholeRows(this.rows * this.guesses.share([condition]));
+      const fetched = rowsWith([condition]);
       bitmaps.push(
         candidate(this.#bitmapCosts(indexCost, fetched, rowCost, loops), { by: "root" }, [
           condition,
@@ -226,7 +228,10 @@ export class SmallTable {
       ? 1
       : lists.reduce((product, { right }) => product * listLength(right), 1);
 
-    const share = this.guesses.share(bounding.map(({ condition }) => condition));
+    const share = this.guesses.lookupShare(
+      bounding.map(({ condition }) => condition),
+      this.scan.slots,
+    );
     const isSingle = index.isUnique && open < 0 && lists.length === 0;
     const entries = isSingle ? 1 : wholeRows(share * this.rows / descents);
     const pagesEach = Math.ceil(entries * index.pages / this.rows);
