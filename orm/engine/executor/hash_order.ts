@@ -10,8 +10,11 @@ type Keys = readonly { type: Type }[];
 const FILL_FACTOR = 0.9;
 /** More groups than this are left in the order in which they were found. */
 const MAX_GROUPS = 10_000;
-/** About as many as fill half of the default `work_mem`. No table starts larger. */
-const MAX_EXPECTED_GROUPS = 47_000;
+
+/** About as many groups as fill half of a table's default memory. No table starts larger. */
+function maxExpectedGroups({ version }: CatalogContext): number {
+  return version >= 18 ? 75_000 : 47_000;
+}
 
 /** Returns PostgreSQL's hash of the first values of a row, if it is known for all their types. */
 export function rowHash(context: CatalogContext, keys: Keys): ((row: Row) => number) | undefined {
@@ -43,7 +46,7 @@ function inTableOrder(rows: Row[], hash: (row: Row) => number, expected: number)
   // A full table grows at the next row, even at one of a known group. There was probably
   // such a row, unless each expected row made a group.
   const count = rows.length === expected ? rows.length : rows.length + 1;
-  const planned = Math.floor(Math.min(expected, MAX_EXPECTED_GROUPS) / FILL_FACTOR);
+  const planned = Math.floor(expected / FILL_FACTOR);
   const size = 2 ** Math.ceil(Math.log2(Math.max(2, planned, count / FILL_FACTOR)));
   const places = new Array<{ row: Row; home: number } | undefined>(size);
   const distance = (home: number, at: number) => at - home & size - 1;
@@ -79,5 +82,5 @@ export function* inGroupOrder(
     if (isRow(item) && rows.length < MAX_GROUPS) rows.push(item);
     else yield item;
   }
-  yield* inTableOrder(rows, hash, expected);
+  yield* inTableOrder(rows, hash, Math.min(expected, maxExpectedGroups(context)));
 }

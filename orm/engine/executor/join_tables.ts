@@ -1,7 +1,7 @@
 // The inner sides of hash joins and merge joins. Their rows start with the keys.
+import type { CatalogContext } from "../catalog/context.ts";
 import type { Expr } from "../plan/expr.ts";
 import type { Task } from "../state/wait.ts";
-import type { CallContext } from "../types/type.ts";
 import { inChainOrder, rowHash } from "./hash_order.ts";
 import { KEY_BYTES, KeyTable } from "./key_table.ts";
 import { ascendingOrder, hasNull, isRow, nextRow, type Row, type RowStream } from "../plan/rows.ts";
@@ -51,7 +51,7 @@ export class HashTable extends KeyTable {
   }
 
   /** The indexes of the rows that have no mark, last first. */
-  unmatched(context: CallContext, marks: Uint8Array): number[] {
+  unmatched(context: CatalogContext, marks: Uint8Array): number[] {
     const indexes: number[] = [];
     for (let index = 0; index < marks.length; index++) if (marks[index] === 0) indexes.push(index);
     const hash = this.buckets > 0 && rowHash(context, this.keyExprs);
