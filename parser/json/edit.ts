@@ -70,8 +70,9 @@ interface Route {
  * notation. It needs little memory besides the text; the time grows with the text.
  *
  * @param text The text. One without a value, such as an empty file, gets one.
- * @param path A JSON Pointer, or the keys and indices on the way. The last step may be a new key, the index after the last item or `-`
- * for that; missing objects along the path are created.
+ * @param path A JSON Pointer, or the keys and indices on the way. The last step may be a new key, or
+ * the index after the last item, for which `-` and `-1` stand. A value that is missing on the way is
+ * created: an array if the next step is `-` or the number 0 or -1, and otherwise an object.
  * @param value The new value; undefined removes the member (all of a repeated key) or item, with its comma and the comment
  * that ends its line.
  * @returns The changed text.
@@ -99,7 +100,7 @@ export function edit(
 ): string {
   options = checkOptions("edit()", options, EDIT, POLICY);
   if (text.startsWith("\ufeff")) return `\ufeff${edit(text.slice(1), path, value, options)}`;
-  return new Editor(text, pointerOf(path), options).change(value);
+  return new Editor(text, path, options).change(value);
 }
 
 /**
@@ -136,11 +137,18 @@ export function locate(
 ): { start: number; end: number } | undefined {
   options = checkOptions("locate()", options, EDIT, POLICY);
   const mark = text.startsWith("\ufeff") ? 1 : 0;
-  const span = new Editor(text.slice(mark), pointerOf(path), options).span();
+  const span = new Editor(text.slice(mark), path, options).span();
   return span && { start: span.start + mark, end: span.end + mark };
 }
 
-function pointerOf(path: string | JsonPointer | readonly (string | number)[]): JsonPointer {
+type Step = string | number;
+type Path = Edit["path"];
+
+function appends(step: Step): boolean {
+  return step === "-" || step === -1;
+}
+
+function pointerOf(path: Path): JsonPointer {
   if (typeof path === "string") return new JsonPointer(path);
   return path instanceof JsonPointer ? path : JsonPointer.from(path);
 }
@@ -148,14 +156,17 @@ function pointerOf(path: string | JsonPointer | readonly (string | number)[]): J
 class Editor {
   readonly #text: string;
   readonly #pointer: JsonPointer;
+  /** The tokens of the pointer, with numbers where the caller gave them. */
+  readonly #steps: readonly Step[];
   readonly #options: EditOptions;
   readonly #dialect: JsonDialect;
   readonly #unit: string;
   readonly #newLine: string;
 
-  constructor(text: string, pointer: JsonPointer, options: EditOptions) {
+  constructor(text: string, path: Path, options: EditOptions) {
     this.#text = text;
-    this.#pointer = pointer;
+    this.#pointer = pointerOf(path);
+    this.#steps = Array.isArray(path) ? path : this.#pointer.tokens;
     this.#options = options;
     this.#dialect = options.dialect ?? "jsonc";
     const { indent } = options;
@@ -181,7 +192,7 @@ class Editor {
     if (root === undefined) {
       if (value === undefined) throw this.#notFound();
       const gap = this.#text === "" || this.#text.endsWith("\n") ? "" : this.#newLine;
-      return `${this.#text}${gap}${this.#write(wrap(value, tokens), "")}${this.#newLine}`;
+      return `${this.#text}${gap}${this.#write(wrap(value, this.#steps), "")}${this.#newLine}`;
     }
     let found: Member | undefined;
     for (let step = 0; step < tokens.length; step++) {
@@ -191,10 +202,12 @@ class Editor {
       if (found !== undefined) continue;
       if (value === undefined) throw this.#notFound();
       const name = tokens[step]!;
-      if (!container.isObject && name !== "-" && indexOf(name) !== container.count) {
+      if (
+        !container.isObject && !appends(this.#steps[step]!) && indexOf(name) !== container.count
+      ) {
         throw this.#notFound();
       }
-      const made = wrap(value, tokens.slice(step + 1));
+      const made = wrap(value, this.#steps.slice(step + 1));
       return this.#append(container, container.isObject ? name : null, made);
     }
     const container = containers[tokens.length - 1];
@@ -428,9 +441,12 @@ function addMember(
   return isFound;
 }
 
-/** The value inside the objects that are missing on the way to it. */
-function wrap(value: unknown, names: readonly string[]): unknown {
-  return names.reduceRight((inner, name) => ({ [name]: inner }), value);
+/** The value inside the objects and arrays that are missing on the way to it. */
+function wrap(value: unknown, steps: readonly Step[]): unknown {
+  return steps.reduceRight(
+    (inner, step) => step === 0 || appends(step) ? [inner] : { [step]: inner },
+    value,
+  );
 }
 
 /** The white space that the line of `offset` starts with. */

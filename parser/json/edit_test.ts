@@ -215,3 +215,15 @@ Deno.test("`JsonDocument` throws only its error for malformed texts", () => {
   const deep = new JsonDocument("[".repeat(levels) + "]".repeat(levels));
   assertEquals(deep.length("/0"), 1);
 });
+
+Deno.test("`edit()` makes an array for a first or an appended item", () => {
+  for (const path of [["hosts", 0], ["hosts", -1], ["hosts", "-"], "/hosts/-"]) {
+    assertEquals(edit("{}", path, "a"), '{"hosts": ["a"]}');
+  }
+  assertEquals(edit("", [0, "ports", 0], 80), '[{"ports":[80]}]\n');
+  assertEquals(edit('{"hosts": ["a"]}', ["hosts", -1], "b"), '{"hosts": ["a", "b"]}');
+
+  assertEquals(edit("{}", "/hosts/0", "a"), '{"hosts": {"0":"a"}}');
+  assertEquals(edit("{}", ["ports", 80], "a"), '{"ports": {"80":"a"}}');
+  assertEquals(edit('{"-1": 1}', [-1], 2), '{"-1": 2}');
+});
