@@ -27,6 +27,7 @@ export const LIST: CustomRule = {
 export const ROUTER_RULES = {
   trailingSlash: oneOf("strict", "redirect", "ignore"),
   matcher: oneOf("auto", "compiled", "tree"),
+  literalColons: "boolean" as const,
 };
 
 /** For limits: an unknown name is a `TypeError`, and a wrong value a `RangeError`. */

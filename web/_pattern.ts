@@ -132,6 +132,17 @@ function isPrefixed(segment: string): boolean {
   return /^[^:{}]+:[A-Za-z_][A-Za-z0-9_]*(?:\{.*\})?\??$/s.test(segment);
 }
 
+/** Escapes each colon that would start a parameter right after a letter or a digit. */
+export function withLiteralColons(pattern: string): string {
+  if (!pattern.startsWith("/")) return pattern;
+  const segments = splitPattern(pattern).map((segment) =>
+    isPrefixed(segment) && /^[^:]*[\p{L}\p{N}]:\w+$/u.test(segment)
+      ? segment.replace(":", "%3A")
+      : segment
+  );
+  return `/${segments.join("/")}`;
+}
+
 function checkName(pattern: string, name: string, grammar: RegExp): void {
   if (grammar.test(name) && name !== "__proto__") return;
   const advice = name.includes(".") ? "; to match an ending, write :file{.+\\.png}" : "";

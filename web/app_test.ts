@@ -623,3 +623,14 @@ Deno.test("`Context.sse()` reads the last id as the text that it was", async () 
   const response = await app.request("/", { headers: { "last-event-id": sent } });
   assertEquals(await response.text(), "data: ä-€\n\n");
 });
+
+Deno.test("with `literalColons`, a colon after a word is text", async () => {
+  const app = new App({ literalColons: true })
+    .get("/jobs:purge", (c) => c.text("purged"))
+    .get("/@:user/:time{\\d\\d:\\d\\d}", (c) => c.json(c.req.param()));
+
+  assertEquals(await (await app.request("/jobs:purge")).text(), "purged");
+  assertEquals((await app.request("/jobs-archive")).status, 404);
+  assertEquals((await app.request("/jobs1")).status, 404);
+  assertEquals(await (await app.request("/@ada/12:30")).json(), { user: "ada", time: "12:30" });
+});

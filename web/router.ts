@@ -7,6 +7,7 @@ import {
   type PatternSegment,
   RoutePatternError,
   shapeOf,
+  withLiteralColons,
 } from "./_pattern.ts";
 import {
   createNode,
@@ -41,6 +42,13 @@ export interface RouterOptions {
    * @default {"auto"}
    */
   matcher?: "auto" | "compiled" | "tree";
+  /**
+   * Whether a colon after a letter or a digit is text, as in Hono. `/jobs:purge` then matches only
+   * itself, and not also `/jobs-archive`. In a single pattern, `%3A` has the same effect.
+   *
+   * @default {false}
+   */
+  literalColons?: boolean;
 }
 
 interface Registration<T> {
@@ -99,6 +107,7 @@ const METHOD = /^[!#$%&'*+\-.^_`|~0-9A-Za-z]{1,32}$/;
 export class Router<T> {
   readonly #trailingSlash: "strict" | "redirect" | "ignore";
   readonly #strategy: "auto" | "compiled" | "tree";
+  readonly #literalColons: boolean;
   readonly #registrations: Registration<T>[] = [];
   /** The pattern that owns each shape of each method. */
   readonly #shapes = new Map<string, string>();
@@ -112,6 +121,7 @@ export class Router<T> {
     options = checkOptions("Router", options, ROUTER_RULES);
     this.#trailingSlash = options.trailingSlash ?? "strict";
     this.#strategy = options.matcher ?? "auto";
+    this.#literalColons = options.literalColons ?? false;
   }
 
   /** The routes in the order of registration. */
@@ -131,6 +141,7 @@ export class Router<T> {
     if (!METHOD.test(method)) {
       throw new TypeError(`Cannot add a route: "${method}" is not an HTTP method`);
     }
+    if (this.#literalColons) pattern = withLiteralColons(pattern);
     const parsed = parsePattern(pattern);
     const forms = this.#trailingSlash === "ignore"
       ? parsed.forms.map(withoutTrailingSlash)
