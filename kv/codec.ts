@@ -352,6 +352,11 @@ function decodeTuple(bytes: Uint8Array): TupleElement[] {
   return root;
 }
 
+/** Whether it is a `Deno.KvU64`. As a bigint, its value still works with `sum()`. */
+function isDenoCounter(value: unknown): value is { value: bigint } {
+  return (value as { [Symbol.toStringTag]?: string } | null)?.[Symbol.toStringTag] === "Deno.KvU64";
+}
+
 /** Objects that `structuredClone` copies whole. */
 function isCloned(value: object): boolean {
   return value instanceof Map || value instanceof Set || value instanceof ArrayBuffer ||
@@ -497,7 +502,7 @@ export const codecs: { readonly [Name in keyof CodecTypes]: Codec<CodecTypes[Nam
     encode(value) {
       let bytes: Uint8Array;
       try {
-        bytes = serialize(value);
+        bytes = serialize(isDenoCounter(value) ? value.value : value);
       } catch (error) {
         throw new EncodingError("structured", (error as Error).message, { cause: error });
       }

@@ -280,3 +280,14 @@ Deno.test("`codecOf()` takes a name or a codec, and names those that there are",
   assertEquals(codecOf(codecs.json), codecs.json);
   assertThrows(() => codecOf("toString" as "utf8"), EncodingError, "bytes, utf8");
 });
+
+Deno.test("`structured` stores a counter of Deno KV as a bigint", () => {
+  // The class itself needs an unstable flag.
+  class KvU64 {
+    value = 41n;
+    get [Symbol.toStringTag]() {
+      return "Deno.KvU64";
+    }
+  }
+  assertEquals(codecs.structured.decode(codecs.structured.encode(new KvU64())), 41n);
+});
