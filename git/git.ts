@@ -18,6 +18,7 @@ import { type ProcessOptions, withProcess } from "./_process.ts";
 import { environmentWith } from "./_program.ts";
 import { runCommand } from "./commands/main.ts";
 import { canonicalKey } from "./config.ts";
+import { localZone } from "./date.ts";
 import { reencodeCommit } from "./encoding.ts";
 import { GitError, type GitErrorReason } from "./errors.ts";
 import { unmergedPaths } from "./index_file.ts";
@@ -205,6 +206,13 @@ function nameOf(text: string): ByteString {
     throw new GitError("invalid", `'${text}' is not a valid name`);
   }
   return encodeText(text);
+}
+
+/** A moment in the form of a signature, in the local time zone. */
+function dateOf(date: Date): ByteString {
+  const seconds = date instanceof Date ? Math.floor(date.getTime() / 1000) : NaN;
+  if (!(seconds >= 0)) throw new GitError("usage", "expected a valid Date since 1970 as the date");
+  return `@${seconds} ${localZone(seconds)}`;
 }
 
 function idOf(context: Context, revision: string): ObjectId {
@@ -499,7 +507,11 @@ export class Git {
     );
   }
 
-  /** Commits the index, or with `all` every tracked change. `author` is `Name <mail>`. */
+  /**
+   * Commits the index, or with `all` every tracked change. With `paths` it commits only those
+   * tracked or staged files, as they are in the worktree, and leaves the rest staged: use that when
+   * several callers share a worktree. `author` is `Name <mail>`, and `date` is the author's date.
+   */
   commit(
     message: string,
     options: {
@@ -507,25 +519,30 @@ export class Git {
       amend?: boolean;
       allowEmpty?: boolean;
       author?: string;
+      date?: Date;
+      paths?: readonly string[];
       sign?: boolean;
     } = {},
   ): Promise<ObjectId> {
     return this.#call((context) => {
-      const { sign, ...rest } = checked("commit", options, {
+      const { sign, date, paths, ...rest } = checked("commit", options, {
         all: truthy,
         amend: truthy,
         allowEmpty: truthy,
         author: "string",
+        date: "object",
+        paths: "array",
         sign: truthy,
       });
       checkSettings(context, "commit");
       expectSuccess(
         makeCommit(context, {
           ...rest,
+          date: date && dateOf(date),
           gpgSign: sign,
           message: [encodeText(message)],
           quiet: true,
-        }),
+        }, paths && literal(paths)),
       );
       return idOf(context, "HEAD");
     });

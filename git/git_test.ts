@@ -284,3 +284,22 @@ Deno.test("`git pack-objects --no-reuse-delta` copies no delta", async () => {
   assertMatch((await run(...pack)).err, /reused \d+ \(delta [1-9]/);
   assertMatch((await run(...pack, "--no-reuse-delta")).err, /reused \d+ \(delta 0\)/);
 });
+
+Deno.test("`Git.commit()` with `paths` leaves the files of other callers staged", async () => {
+  using root = temporaryDirectory();
+  const git = await started(`${root.path}/shared`);
+  const date = new Date("2020-02-03T04:05:06Z");
+
+  const names = ["a", "b[1]", "c", "d", "ä"];
+  const ids = await Promise.all(names.map(async (name) => {
+    Deno.writeTextFileSync(`${git.directory}/${name}`, name);
+    await git.stage([name]);
+    return await git.commit(name, { paths: [name], date });
+  }));
+
+  assertEquals(new Set(ids).size, names.length);
+  await assertRejects(() => git.readTextFile(ids[0]!, names[1]!), GitError);
+  assertEquals((await git.log())[0]!.author.date, date);
+  await assertRejects(() => git.commit("none", { paths: [] }), GitError, "array of paths");
+  await assertRejects(() => git.commit("never", { date: new Date(NaN) }), GitError, "date");
+});
