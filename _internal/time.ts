@@ -121,6 +121,28 @@ export const systemClock: Clock = {
   every: (intervalMs, run) => new RuntimeTimer(realTimers(), intervalMs, run, true),
 };
 
+const LoadedDate = Date;
+const loadedPerformance = performance;
+/** How far fake dates have moved the caller's monotonic time beyond the real one. */
+let leadMs = 0;
+/** The last reading under a fake `Date`, while one is in place. */
+let faked: { epochMs: number; monotonicMs: number } | undefined;
+
+/** Some fake timers, such as `FakeTime`, replace only `Date`. Its steps forward then count. */
+function callerMonotonic(): number {
+  if (Date === LoadedDate || performance !== loadedPerformance) {
+    faked = undefined;
+    return performance.now() + leadMs;
+  }
+
+  faked ??= { epochMs: systemClock.now(), monotonicMs: performance.now() + leadMs };
+  const epochMs = Date.now();
+  faked.monotonicMs += Math.max(0, epochMs - faked.epochMs);
+  faked.epochMs = epochMs;
+  leadMs = Math.max(leadMs, faked.monotonicMs - performance.now());
+  return faked.monotonicMs;
+}
+
 /**
  * The time as the calling program sees it, fake timers included. It is for what belongs to the
  * application, such as the TTL of an in-process cache or the expiry of a token, and not for servers
@@ -128,7 +150,7 @@ export const systemClock: Clock = {
  */
 export const callerClock: Clock = {
   now: () => Date.now(),
-  monotonic: () => performance.now(),
+  monotonic: callerMonotonic,
   after: (delayMs, run) => new RuntimeTimer(globalThis, delayMs, run, false),
   every: (intervalMs, run) => new RuntimeTimer(globalThis, intervalMs, run, true),
 };

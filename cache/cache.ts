@@ -69,7 +69,7 @@ export interface CacheOptions<K, V> {
    */
   onEvict?: (key: K, value: V, reason: EvictionReason) => void;
   /**
-   * A monotonic clock in milliseconds.
+   * A monotonic clock in milliseconds. The default follows fake timers.
    *
    * @default {performance.now}
    */

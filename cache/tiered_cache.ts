@@ -2,7 +2,8 @@ import { checkOptions, numeric } from "../_internal/options.ts";
 import { callerClock } from "../_internal/time.ts";
 import type { Cache, Loader, LoadOptions, SetOptions } from "./cache.ts";
 import { redisStore, type RedisStoreClient } from "./redis_store.ts";
-import { Singleflight } from "./singleflight.ts";
+import { type Flight, Singleflight } from "./singleflight.ts";
+import { type CacheDatabase, databaseStore } from "./_database_store.ts";
 import { Deadlines } from "./_deadlines.ts";
 import { ENTRY_RULES } from "./_options.ts";
 
@@ -23,6 +24,16 @@ export interface CacheStore<K, V> {
   set(key: K, value: V, ttlMs?: number): unknown;
   /** Removes a value. */
   delete(key: K): unknown;
+}
+
+export type { CacheDatabase };
+
+function storeOf<K, V>(
+  given: CacheStore<K, V> | RedisStoreClient | CacheDatabase,
+): CacheStore<K, V> {
+  if ("namespace" in given && !("set" in given)) return databaseStore(given);
+  const isClient = !("delete" in given) && "command" in given;
+  return (isClient ? redisStore(given) : given) as CacheStore<K, V>;
 }
 
 /**
@@ -46,13 +57,35 @@ export class TieredCache<K, V> {
   readonly #deadlines: Deadlines<K>;
   /** Tells a load that its key was written meanwhile. */
   readonly #flights = new Singleflight<K, V>();
+  /** The same for the reads of `get()`, which must not stand in for a load. */
+  readonly #reads = new Singleflight<K, V | undefined>();
 
-  /** Puts a cache in front of a store. A Redis client stands for its `redisStore()`. */
-  constructor(local: Cache<K, V>, store: CacheStore<K, V> | RedisStoreClient) {
+  /**
+   * Puts a cache in front of a store. A Redis client stands for its `redisStore()`. A `kv` database
+   * keeps the values in its namespace `cache`, and must be opened with `ttl: true` for lifetimes.
+   */
+  constructor(local: Cache<K, V>, store: CacheStore<K, V> | RedisStoreClient | CacheDatabase) {
     this.#local = local;
     this.#deadlines = new Deadlines(local);
-    const isClient = !("delete" in store) && "command" in store;
-    this.#store = isClient ? redisStore(store) as CacheStore<K, V> : store as CacheStore<K, V>;
+    this.#store = storeOf(store);
+  }
+
+  /** The name by which `session()` of `web` knows to refuse it. */
+  get [Symbol.toStringTag](): string {
+    return "TieredCache";
+  }
+
+  /** Returns the value from the first tier that has it, or `undefined`. */
+  async get(key: K): Promise<V | undefined> {
+    this.#deadlines.enforce(key);
+    const copy = this.#local.get(key);
+    if (copy !== undefined) return copy;
+
+    return await this.#reads.run(key, async (flight) => {
+      const stored = await this.#read(key, flight);
+      if (stored !== undefined && !flight.forgotten) this.#local.set(key, stored);
+      return stored;
+    });
   }
 
   /**
@@ -63,16 +96,8 @@ export class TieredCache<K, V> {
     const { ttlMs, ...local } = checkOptions("getOrLoad()", options, RULES);
     const load: Loader<K, V> = (_, signal, previous) =>
       this.#flights.run(key, async (flight) => {
-        const askedMs = callerClock.now();
-        const [stored, remainingMs] = await Promise.all([
-          this.#store.get(key),
-          this.#store.remainingMs?.(key),
-        ]);
-        if (stored === null ? await this.#holdsNull(key) : stored !== undefined) {
-          const isNews = remainingMs !== undefined || !this.#deadlines.has(key);
-          if (isNews && !flight.forgotten) this.#deadlines.set(key, askedMs, remainingMs ?? ttlMs);
-          return stored as V;
-        }
+        const stored = await this.#read(key, flight, ttlMs);
+        if (stored !== undefined) return stored;
 
         const value = await loader(key, signal, previous);
         if (!flight.forgotten) await this.#put(key, value, ttlMs);
@@ -94,6 +119,20 @@ export class TieredCache<K, V> {
     return this.#write(key, () => this.#store.delete(key));
   }
 
+  /** Reads a value from the store, and notes when a local copy of it must end. */
+  async #read(key: K, flight: Flight, ttlMs?: number): Promise<V | undefined> {
+    const askedMs = callerClock.now();
+    const [stored, remainingMs] = await Promise.all([
+      this.#store.get(key),
+      this.#store.remainingMs?.(key),
+    ]);
+    if (stored === null ? !await this.#holdsNull(key) : stored === undefined) return undefined;
+
+    const isNews = remainingMs !== undefined || !this.#deadlines.has(key);
+    if (isNews && !flight.forgotten) this.#deadlines.set(key, askedMs, remainingMs ?? ttlMs);
+    return stored;
+  }
+
   #put(key: K, value: V, ttlMs: number | undefined): unknown {
     this.#deadlines.set(key, callerClock.now(), ttlMs);
     return this.#store.set(key, value, ttlMs);
@@ -111,6 +150,7 @@ export class TieredCache<K, V> {
       await write();
     } finally {
       this.#flights.forget(key);
+      this.#reads.forget(key);
       this.#local.delete(key);
     }
   }

@@ -2,6 +2,7 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { FakeTime } from "@std/testing/time";
 import { collectWarnings } from "../_internal/testing/warnings.ts";
+import { Database, MemoryFileSystem } from "../kv/mod.ts";
 import { LruCache, redisStore, TieredCache } from "./mod.ts";
 import { RedisServer } from "./redis/mod.ts";
 import { RedisClient } from "./redis_client/mod.ts";
@@ -57,7 +58,7 @@ Deno.test("`redisStore()` refuses a value that JSON would empty", () => {
 
 Deno.test("a local copy of `TieredCache` ends with the lifetime in the store", async () => {
   using time = new FakeTime();
-  const shared = new LruCache({ maxEntries: 9, now: () => Date.now() });
+  const shared = new LruCache({ maxEntries: 9 });
   const plain = {
     get: (key) => shared.get(key),
     set: (key, value, ttlMs) => shared.set(key, value, { ttlMs }),
@@ -99,4 +100,59 @@ Deno.test("`redisStore()` tells the rest of a lifetime, and does not change a `D
   const dated = redisStore(redis, { reviver: (key, text) => key === "at" ? new Date(text) : text });
   await dated.set("k", row);
   assertEquals([await dated.get("k"), warnings.messages.length], [row, 1]);
+});
+
+Deno.test("`TieredCache.get()` reads both tiers and loads nothing", async () => {
+  const store = new Map([["a", 1]]);
+  const cache = over(store);
+  assertEquals([await cache.get("a"), await cache.get("b")], [1, undefined]);
+
+  store.set("a", 2);
+  assertEquals(await cache.get("a"), 1);
+  const [missing, loaded] = await Promise.all([cache.get("b"), cache.getOrLoad("b", () => 3)]);
+  assertEquals([missing, loaded], [undefined, 3]);
+});
+
+Deno.test("`TieredCache.get()` keeps no copy of a value that was replaced meanwhile", async () => {
+  const store = new Map([["a", 1]]);
+  const written = Promise.withResolvers();
+  const cache = over({
+    get: (key) => Promise.all([store.get(key), written.promise]).then(([value]) => value),
+    set: (key, value) => store.set(key, value),
+    delete: (key) => store.delete(key),
+  });
+
+  const reading = cache.get("a");
+  await cache.set("a", 2);
+  written.resolve();
+  await reading;
+  assertEquals(await cache.get("a"), 2);
+});
+
+Deno.test("`TieredCache` takes a `kv` database as its store", async () => {
+  await using db = await Database.open("/db", { ttl: true, fileSystem: new MemoryFileSystem() });
+  using time = new FakeTime();
+  const row = { joined: new Date(0) };
+  await over(db).set(7, row, { ttlMs: 100 });
+  await over(db).set("7", null);
+
+  const other = over(db);
+  assertEquals([await other.get(7), await other.getOrLoad("7", () => 1)], [row, null]);
+  time.tick(101);
+  assertEquals(await other.get(7), undefined);
+});
+
+Deno.test("a cache follows `FakeTime`, also one that was made before it", () => {
+  const earlier = new LruCache({ maxEntries: 9, ttlMs: 60_000 });
+  earlier.set("a", 1);
+  using time = new FakeTime("2020-01-01");
+  const later = new LruCache({ maxEntries: 9, ttlMs: 100 });
+  later.set("a", 1);
+
+  time.tick(99);
+  assertEquals([earlier.get("a"), later.get("a")], [1, 1]);
+  time.tick(2);
+  assertEquals([earlier.get("a"), later.get("a")], [1, undefined]);
+  time.tick(60_000);
+  assertEquals(earlier.get("a"), undefined);
 });

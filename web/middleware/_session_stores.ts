@@ -51,7 +51,11 @@ export function openStore(given: Given): { store: SessionStore; isShared: boolea
   if (has<SessionCache>(given, "get", "set", "delete", "sweep") && "getOrLoad" in given) {
     return { store: inCache(given), isShared: false };
   }
-  if (has<SessionStore>(given, "get", "set", "delete")) return { store: given, isShared: true };
+  // A `TieredCache` does not count: its local copies would outlive a logout.
+  const isTiered = Reflect.get(given, Symbol.toStringTag) === "TieredCache";
+  if (has<SessionStore>(given, "get", "set", "delete") && !isTiered) {
+    return { store: given, isShared: true };
+  }
   if (has<SessionDatabase>(given, "namespace")) {
     return { store: inDatabase(given), isShared: false };
   }
