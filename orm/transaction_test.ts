@@ -76,3 +76,16 @@ serverTest(
     assertEquals((await assertRejects(() => lost, DatabaseError)).code, "connection");
   },
 );
+
+databaseTest("A transaction survives a caught error that a savepoint contains", async (db) => {
+  const keys = table("keys", { id: integer().primaryKey() });
+  await db.createTable(keys);
+
+  await db.transaction(async (tx) => {
+    await tx.insert(keys).values({ id: 1 });
+    const again = tx.transaction(async (inner) => await inner.insert(keys).values({ id: 1 }));
+    assertEquals((await assertRejects(() => again, DatabaseError)).code, "unique");
+    await tx.insert(keys).values({ id: 2 });
+  });
+  assertEquals(await db.select().from(keys).count(), 2);
+});
