@@ -1,8 +1,10 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
+import { connect } from "node:net";
 import { dial } from "../../_internal/net/dial.ts";
 import { writeAll } from "../../_internal/net/byte_stream.ts";
 import { deadline } from "../../_internal/time.ts";
 import { RedisClient } from "../../cache/redis_client/mod.ts";
+import { Peer } from "../../orm/engine/wire/_test_peer.ts";
 import { PostgresConnection } from "../../orm/postgres/mod.ts";
 import { EtcdClient } from "../../raft/etcd/client.ts";
 import { Handle } from "./_handle.ts";
@@ -69,6 +71,19 @@ Deno.test("startPostgres() refuses unknown names once it was given its own", asy
     outcomes.push(await runAs(db.url, user!, database!, "SELECT current_user"));
   }
   assertEquals(outcomes, ["app", "app", "3D000", "28P01"]);
+});
+
+Deno.test("startPostgres() cancels by the long key of protocol 3.2 after a reset", async () => {
+  await using db = await startPostgres({ version: 18 });
+  const socket = () => connect(Number(new URL(db.url).port), "127.0.0.1");
+  using peer = await Peer.start(socket(), 2);
+  await db.reset();
+
+  peer.send("Q", "DO $$ BEGIN RAISE NOTICE 'asleep'; PERFORM pg_sleep(3600); END $$\0");
+  await peer.until("N");
+  const key = peer.login.get("K")!;
+  await Peer.cancel(socket(), key);
+  assertEquals([key.length, (await peer.until("Z")).get("E")?.includes("C57014")], [4 + 32, true]);
 });
 
 Deno.test("startPostgres()", async (t) => {

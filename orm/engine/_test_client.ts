@@ -26,7 +26,7 @@ function message(type: string, ...parts: Buffer[]): Buffer {
 
 /**
  * Encodes a type and its fields: `"text"` ends in a zero byte, `'text'` and `x00ff` follow their length,
- * `1h` has 16 bits, `1` has 32, and any other word is its letters.
+ * `1h` has 16 bits, `1` has 32, and any other word is its letters. Between backticks, `\n` is a line feed.
  */
 function encodeMessage(text: string): Buffer {
   const [type, ...fields] = text.match(/"[^"]*"|'[^']*'|\S+/g)!;
@@ -34,6 +34,7 @@ function encodeMessage(text: string): Buffer {
   const parts = fields.map((field) => {
     if (field.startsWith('"')) return Buffer.from(`${field.slice(1, -1)}\0`);
     if (field.startsWith("'")) return sized(Buffer.from(field.slice(1, -1)));
+    if (field.startsWith("`")) return Buffer.from(field.slice(1, -1).replaceAll("\\n", "\n"));
     if (field.startsWith("x")) return sized(Buffer.from(field.slice(1), "hex"));
     if (/^-?\d/.test(field)) return integer(parseInt(field), field.endsWith("h") ? 2 : 4);
     return Buffer.from(field);

@@ -58,7 +58,8 @@ import { rowOf } from "./rows.ts";
 import { located, type NamedExpr, type Scope } from "./scope.ts";
 import { needsVersion } from "../versions.ts";
 
-const MAX_PARAMETERS = 65_535;
+/** Bind can give only 65,535, but PostgreSQL prepares a statement with more, and drivers test for that. */
+const MAX_PARAMETERS = 2 ** 20;
 const INTERNAL_OID = 2_281;
 
 function numberType(text: string): t.Type {

@@ -137,17 +137,15 @@ export const MISSING_NAMES = {
     pg_stat_get_db_checksum_last_failure pg_stat_get_db_conflict_bufferpin
     pg_stat_get_db_conflict_lock pg_stat_get_db_conflict_snapshot
     pg_stat_get_db_conflict_startup_deadlock pg_stat_get_db_conflict_tablespace
-    pg_stat_get_db_idle_in_transaction_time pg_stat_get_db_session_time pg_stat_get_db_sessions
+    pg_stat_get_db_idle_in_transaction_time pg_stat_get_db_session_time
     pg_stat_get_db_sessions_abandoned pg_stat_get_db_sessions_fatal pg_stat_get_db_sessions_killed
     pg_stat_get_function_calls pg_stat_get_function_self_time pg_stat_get_function_total_time
     pg_stat_get_progress_info pg_stat_get_recovery_prefetch pg_stat_get_replication_slot
     pg_stat_get_slru pg_stat_get_snapshot_timestamp pg_stat_get_subscription
     pg_stat_get_subscription_stats pg_stat_get_wal pg_stat_get_wal_receiver pg_stat_get_wal_senders
-    pg_stat_get_xact_blocks_fetched pg_stat_get_xact_blocks_hit pg_stat_get_xact_function_calls
+    pg_stat_get_xact_function_calls
     pg_stat_get_xact_function_self_time pg_stat_get_xact_function_total_time
-    pg_stat_get_xact_numscans pg_stat_get_xact_tuples_deleted pg_stat_get_xact_tuples_fetched
-    pg_stat_get_xact_tuples_hot_updated pg_stat_get_xact_tuples_inserted
-    pg_stat_get_xact_tuples_returned pg_stat_get_xact_tuples_updated pg_stat_have_stats
+    pg_stat_have_stats
     pg_stat_reset_shared pg_stat_reset_single_function_counters
     pg_stat_reset_slru pg_stat_reset_subscription_stats pg_stop_making_pinned_objects pg_switch_wal
     pg_wal_replay_pause pg_wal_replay_resume pg_walfile_name pg_walfile_name_offset

@@ -20,6 +20,7 @@ import {
 import { Effects } from "../executor/effects.ts";
 import { TableTriggers } from "../executor/triggers.ts";
 import { SqlError } from "../sql_error.ts";
+import { noteSize } from "../state/relation_activity.ts";
 import { heapOf } from "../storage/versions.ts";
 import type { Of } from "../syntax/ast.ts";
 import type { Definition, ObjectKind } from "../syntax/statement_ast.ts";
@@ -165,6 +166,7 @@ export function dropObjects(
       removeObject(backend, object);
       if (object.kind === "index") transaction.writes.clearIndex(oid);
       if (["table", "materialized view"].includes(object.kind)) transaction.writes.clear(oid);
+      if (backend.database.activity.has(oid)) transaction.countsOf(oid).isRedefined = true;
     }
   }
   const columns = doomed.map(({ part }) => part).filter(([, column, isDefault]) =>
@@ -230,9 +232,14 @@ export function drop(
   dropObjects(backend, roots, cascade);
 }
 
-function empty({ catalog, transaction }: CommandContext, table: Table): void {
+function empty(backend: CommandContext, table: Table): void {
+  const { catalog, transaction } = backend;
   transaction.writes.clear(table.oid);
-  for (const { oid } of catalog.children(table.oid, "index")) transaction.writes.clearIndex(oid);
+  noteSize(backend, table.oid, undefined);
+  for (const { oid } of catalog.children(table.oid, "index")) {
+    transaction.writes.clearIndex(oid);
+    noteSize(backend, oid, undefined);
+  }
 }
 
 /** Carries out the ON COMMIT clauses of the session's temporary tables. */

@@ -1,8 +1,12 @@
 import { findTable } from "../catalog/find_table.ts";
+import { attachedTree } from "../catalog/inheritance.ts";
 import { columnIndex } from "../catalog/names.ts";
-import { FIRST_USER_OID, isTable, type Table } from "../catalog/objects.ts";
-import { TableActivity } from "../state/database_state.ts";
+import { FIRST_USER_OID, type Index, isTable, type Table } from "../catalog/objects.ts";
+import { indexAccess } from "../executor/indexes.ts";
+import { RelationActivity } from "../state/relation_activity.ts";
+import type { Item } from "../storage/items.ts";
 import { TABLE_LOCKS } from "../storage/locks.ts";
+import { heapOf } from "../storage/versions.ts";
 import type { Of } from "../syntax/ast.ts";
 import type { Statement } from "../syntax/statement_ast.ts";
 import { saveObject } from "./catalog_changes.ts";
@@ -30,6 +34,42 @@ function removeDroppedValues(backend: CommandContext, { oid }: Table): void {
   backend.complete(rewriteRows(backend, oid, (row) => row));
 }
 
+/** The rows of a table without its partitions, or the entries of an index. */
+export function storedRowsOf(backend: CommandContext, relation: Table | Index): number {
+  const tree = relation.kind === "index" ? indexAccess(backend, relation) : heapOf(relation.oid);
+  return backend.transaction.latest<Item>(tree)?.size ?? 0;
+}
+
+/** Sets `reltuples` of a table and of its indexes. As in PostgreSQL, no rollback undoes that. */
+export function measureTable(backend: CommandContext, table: Table): void {
+  const { catalog, database } = backend;
+  const members = table.partitionKey ? attachedTree(catalog, table) : [table];
+  const rows = members.reduce((sum, member) => sum + storedRowsOf(backend, member), 0);
+  RelationActivity.of(database, table.oid).size = { rows };
+
+  for (const index of table.partitionKey ? [] : catalog.children(table.oid, "index")) {
+    // An index of terms has several entries for a row.
+    const indexed = index.where ? Math.min(rows, storedRowsOf(backend, index)) : rows;
+    RelationActivity.of(database, index.oid).size = { rows: indexed };
+  }
+}
+
+function countVacuum({ database, statementMicros }: CommandContext, { oid }: Table): void {
+  const { runs, counts } = RelationActivity.of(database, oid);
+  runs.VACUUM++;
+  counts.vacuums++;
+  counts.vacuumMicros = statementMicros;
+  counts.insertedSinceVacuum = 0;
+}
+
+function countAnalysis({ database, statementMicros }: CommandContext, { oid }: Table): void {
+  const { runs, counts } = RelationActivity.of(database, oid);
+  runs.ANALYZE++;
+  counts.analyses++;
+  counts.analyzeMicros = statementMicros;
+  counts.changedSinceAnalyze = 0;
+}
+
 /** ANALYZE and VACUUM take new statistics. Old row versions are freed as soon as no snapshot has them. */
 export function maintain(
   backend: CommandContext,
@@ -55,18 +95,20 @@ export function maintain(
       `skipping "${name}" --- cannot ${tag.toLowerCase()} non-tables or special system tables`;
     backend.notice("WARNING", "01000", message);
   }
-  for (const table of relations.filter(isTable)) {
+  const { catalog } = backend;
+  const withPartitions = relations.filter(isTable).flatMap((table) =>
+    table.partitionKey ? attachedTree(catalog, table) : table
+  );
+  for (const table of new Set(withPartitions)) {
     if (table.kind !== "view" && table.kind !== "composite" && table.oid >= FIRST_USER_OID) {
       const mode = full ? "access exclusive" : "share update exclusive";
       if (skipLocked && !backend.transaction.tryAcquire(-table.oid, TABLE_LOCKS[mode])) continue;
       backend.transaction.lockTable(table, mode);
-      const { runs, latestMicros } = TableActivity.of(backend.database, table.oid);
-      for (const command of analyzes && tag === "VACUUM" ? [tag, "ANALYZE" as const] : [tag]) {
-        runs[command]++;
-        latestMicros[command] = backend.statementMicros;
-      }
+      if (tag === "VACUUM") countVacuum(backend, table);
+      if (tag === "ANALYZE" || analyzes) countAnalysis(backend, table);
       clearFlags(backend, table, tag === "ANALYZE" || Boolean(analyzes));
       if (full) removeDroppedValues(backend, table);
+      if (!table.partitionKey || tag === "ANALYZE" || analyzes) measureTable(backend, table);
     }
     backend.database.statistics.analyze(backend, table);
   }

@@ -24,6 +24,7 @@ import { quoteLiteral } from "../functions/mod.ts";
 import { freeReferences } from "../plan/plan.ts";
 import type { Row } from "../plan/rows.ts";
 import { SqlError } from "../sql_error.ts";
+import { noteSize } from "../state/relation_activity.ts";
 import { missingValues } from "../state/missing_values.ts";
 import type { Task } from "../state/wait.ts";
 import { cellsOf, rowOfCells } from "../storage/lazy_row.ts";
@@ -81,6 +82,7 @@ export function* replaceRows(
 /** Replaces all rows without a change of layout, so that older snapshots can still be read. */
 export function* storeRows(backend: CommandContext, oid: number, rows: NewRows): Task {
   yield* rows.storeIn(oid);
+  noteSize(backend, oid, undefined);
   for (const index of backend.catalog.children(oid, "index")) {
     yield* indexAccess(backend, index).fill();
     yield* exclusionGuard(indexAccess(backend, index))?.validate() ?? [];

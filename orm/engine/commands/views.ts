@@ -236,6 +236,7 @@ export function* createTableAs(
     ? yield* storedRows(backend, scope.recording)
     : yield* resultOf(backend, new CompiledQuery(scope, relation), params);
   yield* replaceRows(backend, place.oid, rows);
+  backend.transaction.countsOf(place.oid).inserted += rows.count;
   if (backend.database.feed.isRecording) recordNewRows(backend, backend.catalog.get(place.oid));
   return node.withData ? { command: "SELECT", count: rows.count, rows: [] } : undefined;
 }
@@ -253,6 +254,7 @@ export function* refresh(
   try {
     const rows = withData ? yield* storedRows(backend, view.query!) : new NewRows(backend);
     yield* (concurrently ? storeRows : replaceRows)(backend, view.oid, rows);
+    backend.transaction.countsOf(view.oid).inserted += rows.count;
   } finally {
     leave();
   }

@@ -5,7 +5,6 @@ import { partitionPoint } from "../../../_internal/partition_point.ts";
 import { childrenOf, referencesInto } from "../catalog/inheritance.ts";
 import { isVolatile, type Plan } from "../plan/plan.ts";
 import type { Row } from "../plan/rows.ts";
-import { TableActivity } from "../state/database_state.ts";
 import { completeTuple } from "../state/missing_values.ts";
 import type { Task } from "../state/wait.ts";
 import { retain, type Tree } from "../storage/btree.ts";
@@ -112,6 +111,6 @@ export function* deleteInBulk(
   }
   transaction.writes.replace(heap, remainder);
   const count = rows!.size - (remainder?.size ?? 0);
-  TableActivity.of(backend.database, plan.table.oid).deleted += count;
+  transaction.countsOf(plan.table.oid).deleted += count;
   return count;
 }

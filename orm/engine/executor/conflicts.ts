@@ -25,6 +25,7 @@ function* findRival(
     if (!key || !index.mustBeUnique(key)) continue;
     yield* index.lockKey(key);
     const [rival] = index.lookUp(key);
+    index.countSearch(rival ? 1 : 0);
     if (!rival) continue;
     transaction.releaseLocks(lockCount);
     return rival;

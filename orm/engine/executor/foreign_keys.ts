@@ -374,8 +374,11 @@ export class ForeignKeyGuard {
     const index = this.#childIndex, positions: number[] = [];
     if (index && isUsable(index.index, backend)) {
       const entries = transaction.latest(index), pass = pager && new OrderedPass(pager.cache);
+      const counts = transaction.countsOf(index.index.oid);
       for (const key of keys) {
+        counts.scans++;
         for (let cursor = new Cursor(entries, index.probe(key)), entry; (entry = cursor.next());) {
+          counts.rowsFetched++;
           positions.push(entry.position);
           pass?.step();
           if (--scheduler.fuel < 0) yield* scheduler.pause();
@@ -413,7 +416,9 @@ export class ForeignKeyGuard {
     if (!this.#periods) {
       if (this.#parent.partitionKey) this.backend.transaction.lockTable(this.#parent, "row share");
       for (const index of this.#indexesFor(key)) {
-        if (yield* this.#lockParent(index, key)) return true;
+        const isFound = yield* this.#lockParent(index, key);
+        index.countSearch(isFound ? 1 : 0);
+        if (isFound) return true;
       }
       return false;
     }
@@ -527,8 +532,15 @@ export class ForeignKeyGuard {
 
   #children(key: Row): Tuple[] {
     this.backend.transaction.lockTable(this.#child, "row share");
-    if (this.#childIndex) return this.#childIndex.lookUp(key);
+    if (this.#childIndex) {
+      const children = this.#childIndex.lookUp(key);
+      this.#childIndex.countSearch(children.length);
+      return children;
+    }
+
     const heap = this.backend.transaction.latest(heapOf(this.#child.oid));
+    const counts = this.backend.transaction.countsOf(this.#child.oid);
+    counts.scans++;
     if (!heap) return [];
     const hash = rowHasher(this.#equalPart(this.#index.keys));
     const isHashed = !this.backend.database.pager || heap.size <= MAX_HASHED_ROWS;
@@ -536,6 +548,7 @@ export class ForeignKeyGuard {
     let positions = this.#hashed.get(heap);
     if (!positions) {
       positions = new Map();
+      counts.rowsRead += heap.size;
       for (const tuples of leavesOf(heap, { columns: this.key.columns })) {
         for (const tuple of tuples) {
           const { values } = completeTuple(this.backend, this.#child, tuple);

@@ -15,6 +15,7 @@ import { printExpr } from "../plan/print.ts";
 import { ascendingOrder, type Row, rowHasher } from "../plan/rows.ts";
 import { SqlError, type SqlErrorFields } from "../sql_error.ts";
 import { completeTuple } from "../state/missing_values.ts";
+import { noteSize } from "../state/relation_activity.ts";
 import type { Task } from "../state/wait.ts";
 import { Cursor, difference, find, fromSorted, type Probe, type Tree } from "../storage/btree.ts";
 import { type Terms, termsOf } from "../storage/index_terms.ts";
@@ -354,7 +355,28 @@ export class IndexAccess implements TreeHandle<IndexEntry> {
     check(found.length * SORTED_ENTRY_BYTES);
     const tree = yield* sorter?.finish() ?? this.#treeOf(found, order);
     transaction.writes.replace(this, tree, (tree?.size ?? 0) * ENTRY_BYTES);
+    if (!isLoading) this.#countBuild(heap?.size ?? 0, tree?.size ?? 0);
     return heap;
+  }
+
+  /** Building an index is a scan, which also measures the table, unless that is new and empty. */
+  #countBuild(rows: number, entries: number): void {
+    const { backend, index: { oid, parent } } = this;
+    const counts = backend.transaction.countsOf(parent);
+    counts.scans++;
+    counts.rowsRead += rows;
+
+    const isNew = rows === 0 && backend.database.activity.get(parent)?.size === undefined;
+    noteSize(backend, parent, isNew ? undefined : rows);
+    // An index of terms has several entries for a row.
+    noteSize(backend, oid, isNew ? undefined : Math.min(rows, entries));
+  }
+
+  /** Counts a search for the statistics views. A check of uniqueness is not one. */
+  countSearch(foundRows: number): void {
+    const counts = this.backend.transaction.countsOf(this.index.oid);
+    counts.scans++;
+    counts.rowsFetched += foundRows;
   }
 
   /** The columns of an index that has neither expressions nor a condition. */

@@ -71,6 +71,9 @@ function sameTypes(a: readonly ResultField[], b: readonly ResultField[]): boolea
     );
 }
 
+/** Learns the columns of a query that has its locks and has passed the checks of privileges. */
+export type StartListener = (fields: readonly ResultField[]) => void;
+
 /** A parsed statement with its cached plan. */
 export class Prepared {
   /** The text. This and the next three are what `pg_prepared_statements` shows. */
@@ -162,9 +165,12 @@ export class Prepared {
     this.#compiled?.checkConstants();
   }
 
-  /** A query that only reads may stop after `maxRows`, and then its result has `more`. */
-  execute(params: Row = [], maxRows = Infinity): Task<Result> {
-    const { statement, backend } = this, task = this.#run(params, maxRows);
+  /**
+   * A query that only reads may stop after `maxRows`, and then its result has `more`. One that changes no rows
+   * calls `started` before it computes the first, and again if it has to start anew.
+   */
+  execute(params: Row = [], maxRows = Infinity, started?: StartListener): Task<Result> {
+    const { statement, backend } = this, task = this.#run(params, maxRows, started);
     this.runs++;
     if (!backend.catalog.tracksStatements || !statement?.source || UNTRACKED.has(statement.kind)) {
       return task;
@@ -175,7 +181,7 @@ export class Prepared {
     return tracked(backend, fingerprints.get(statement)!, task);
   }
 
-  *#run(params: Row, maxRows: number): Task<Result> {
+  *#run(params: Row, maxRows: number, started?: StartListener): Task<Result> {
     const { statement } = this;
     const backend = sessionOf(this.backend);
     if (!statement) return { command: "", rows: [] };
@@ -188,6 +194,7 @@ export class Prepared {
         const fields = this.describe(), compiled = this.#compiled!;
         const values = this.#bound!.literals ?? params;
         const run = compiled.open(values);
+        if (started && fields && !compiled.changesRows) started(fields);
         const bulk = !fields && bulkDeletion(compiled);
         const count = bulk ? yield* deleteInBulk(compiled, bulk, values) : undefined;
         if (count !== undefined) return { command: "DELETE", count, rows: [] };

@@ -51,6 +51,7 @@ export class CompiledQuery {
   readonly compiler: Compiler;
   /** Whether it neither changes nor locks rows, and so may be left unfinished. */
   readonly isStreamable: boolean;
+  readonly changesRows: boolean;
   /** Whether it reads no rows, or one by a unique key, which is the best plan for any values and sizes. */
   readonly #isFixed: boolean;
   /** Whether the plan is as good for other values of its lifted literals as a plan for those values would be. */
@@ -66,6 +67,7 @@ export class CompiledQuery {
       origin: exprs[i]!.kind === "slot" ? exprs[i]!.origin : undefined,
     }));
     this.isStreamable = scope.analysis.locks.every(([, mode]) => mode === "access share");
+    this.changesRows = scope.analysis.locks.some(([, mode]) => mode === "row exclusive");
     const c = this.compiler = new Compiler(scope);
     c.counts = counted;
     this.plan = c.optimizer.optimize(plan);

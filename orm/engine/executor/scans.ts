@@ -5,6 +5,7 @@ import { freeSlots, type IndexRange, NULL_KEY, type Plan, type ScanOrder } from 
 import { type Row, rowComparator } from "../plan/rows.ts";
 import { SqlError } from "../sql_error.ts";
 import { completeTuple, missingValues } from "../state/missing_values.ts";
+import type { Counts } from "../state/relation_activity.ts";
 import { sessionOf } from "../state/running_session.ts";
 import type { Task } from "../state/wait.ts";
 import { type Batch, scanBatches } from "../storage/batches.ts";
@@ -53,6 +54,25 @@ class EntryRows implements Tuples {
   }
 }
 
+/** One search of an index, which the statistics views count with the entries that it gives. */
+class IndexSearch extends Cursor<IndexEntry> {
+  readonly #counts: Counts;
+
+  constructor(x: Execution, access: IndexAccess, probe: Probe<IndexEntry>, backward?: boolean) {
+    super(x.snapshot.tree(access), probe, backward);
+    const { transaction } = x.backend;
+    transaction.footprint?.read(access, probe);
+    this.#counts = transaction.countsOf(access.index.oid);
+    this.#counts.scans++;
+  }
+
+  override next(): IndexEntry | undefined {
+    const entry = super.next();
+    if (entry !== undefined) this.#counts.rowsFetched++;
+    return entry;
+  }
+}
+
 function boundedProbe(
   access: IndexAccess,
   prefix: Row,
@@ -74,7 +94,7 @@ function boundedProbe(
 }
 
 function rangeEntries(
-  { backend, snapshot }: Execution,
+  x: Execution,
   access: IndexAccess,
   prefix: Row,
   lower?: Value,
@@ -83,9 +103,7 @@ function rangeEntries(
 ): Entries {
   if (prefix.includes(null) || lower === null || upper === null) return new Cursor(undefined);
   if (prefix.includes(NULL_KEY)) prefix = prefix.map((value) => value === NULL_KEY ? null : value);
-  const probe = boundedProbe(access, prefix, lower, upper);
-  backend.transaction.footprint?.read(access, probe);
-  return new Cursor(snapshot.tree(access), probe, backward);
+  return new IndexSearch(x, access, boundedProbe(access, prefix, lower, upper), backward);
 }
 
 /** The rows that any of the sources has, in the order of the table. */
@@ -131,26 +149,31 @@ function termEntries(
   value: Value,
 ): Entries {
   if (value === null) return new Cursor(undefined);
-  const { footprint } = x.backend.transaction, tree = x.snapshot.tree(access);
+  const tree = x.snapshot.tree(access);
   let rarest: Probe<IndexEntry> | undefined, least = Infinity;
   for (const term of access.terms!(value)) {
     const probe = (entry: IndexEntry) => entry.rank - term, count = countOf(tree, probe);
     if (count < least) [rarest, least] = [probe, count];
   }
-  if (rarest) {
-    footprint?.read(access, rarest);
-    return new Cursor(tree, rarest);
-  }
-  return allEntries(x, access.index.parent);
+  return rarest ? new IndexSearch(x, access, rarest) : allEntries(x, access.index.parent);
+}
+
+/** Returns the counts to which the scan adds its rows. */
+function startSequentialScan({ backend: { transaction } }: Execution, table: number): Counts {
+  transaction.footprint?.read(heapOf(table));
+  const counts = transaction.countsOf(table);
+  counts.scans++;
+  return counts;
 }
 
 function allEntries(x: Execution, table: number): Entries {
-  const heap = heapOf(table);
-  const tuples = new Cursor(x.snapshot.tree(heap));
-  x.backend.transaction.footprint?.read(heap);
+  const tuples = new Cursor(x.snapshot.tree(heapOf(table)));
+  const counts = startSequentialScan(x, table);
+  counts.batchesRead++;
   return {
     next() {
       const tuple = tuples.next();
+      if (tuple) counts.rowsRead++;
       return tuple && { position: tuple.position, tuple };
     },
   };
@@ -222,9 +245,17 @@ function indexScan(c: Compiler, { table, slots, range, union, order }: Scan): Op
   };
 }
 
+/** Rows are counted by the batch, which keeps the loop over them as it is. */
 function batchesOf(x: Execution, heap: TreeHandle<Tuple>): () => Batch | undefined {
-  x.backend.transaction.footprint?.read(heap);
-  return scanBatches(x.snapshot.tree(heap));
+  const counts = startSequentialScan(x, heap.id);
+  const next = scanBatches(x.snapshot.tree(heap));
+  return () => {
+    const batch = next();
+    if (batch === undefined) return undefined;
+    counts.batchesRead++;
+    counts.rowsRead += batch.size;
+    return batch;
+  };
 }
 
 /** Code that takes a column from a batch, and code for its value in one row. */

@@ -7,7 +7,6 @@ import { referencesInto } from "../catalog/inheritance.ts";
 import { type Constraint, liveColumns, type Table } from "../catalog/objects.ts";
 import type { Row } from "../plan/rows.ts";
 import { SqlError, type SqlErrorFields } from "../sql_error.ts";
-import { TableActivity } from "../state/database_state.ts";
 import type { Task } from "../state/wait.ts";
 import { cellsOf, isLazyRow, rowOfCells } from "../storage/lazy_row.ts";
 import { heapOf, type TreeHandle, type Tuple } from "../storage/versions.ts";
@@ -297,17 +296,20 @@ export class TableWriter {
     if (!values) this.backend.memory.checkHeadroom(0);
     if (old) transaction.writes.remove(this.#heap, old);
     const like = old?.values ?? (effects.isDetached ? values : this.#lastInserted);
-    const root = old && values &&
-      (this.#keepsKeys(old, values) ? (old.stored ?? old).root : "here");
+    const keepsKeys = old && values && this.#keepsKeys(old, values);
+    const root = old && values && (keepsKeys ? (old.stored ?? old).root : "here");
     const tuple = values && transaction.addTuple(this.#heap, values, like, rowId, undefined, root);
     // Other databases share this writer, and must not get the pages of this one's values.
     if (!old) this.#lastInserted = isLazyRow(values!) ? undefined : values;
     const { database } = this.backend;
     if (database.feed.isRecording) this.backend.recordRow(this.table, old?.values, tuple?.values);
-    TableActivity.of(
-      database,
-      this.table.oid,
-    )[!old ? "inserted" : values ? "updated" : "deleted"]++;
+
+    const counts = transaction.countsOf(this.table.oid);
+    if (!old) counts.inserted++;
+    else if (!values) counts.deleted++;
+    else counts.updated++;
+    if (keepsKeys) counts.hotUpdated++;
+
     for (const index of this.indexes) yield* this.#reindex(effects, index, old, tuple);
     if (transaction.writes.runCount >= MAX_INDEX_RUNS) yield* transaction.updateIndexes();
     if (old && checksKeys) {

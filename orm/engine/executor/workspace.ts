@@ -40,11 +40,14 @@ export class Workspace {
   }
 
   writePage(rows: readonly Row[]): number {
+    const { counts } = this.backend.database;
+    if (this.#file === undefined) counts.temporaryFiles++;
     const file = this.#file ??= new SpillFile();
     const before = file.sizeBytes;
     const page = file.write(rows);
     const limit = sizeInBytes(this.backend.setting("temp_file_limit"));
     this.usage.diskBytes += file.sizeBytes - before;
+    counts.temporaryBytes += file.sizeBytes - before;
     if ((this.backend.memory.fileBytes += file.sizeBytes - before) <= limit) return page;
     throw new SqlError("53400", `temporary file size exceeds temp_file_limit (${limit / 1024}kB)`);
   }

@@ -46,6 +46,7 @@ import { CALLS_PER_SEGMENT, CallStack } from "../state/call_stack.ts";
 import type { Client, Notice } from "../state/client.ts";
 import { MemoryAccount } from "../state/memory.ts";
 import { missingValues } from "../state/missing_values.ts";
+import { addCounts } from "../state/relation_activity.ts";
 import { standInFor, switchSession } from "../state/running_session.ts";
 import { Scheduler } from "../state/scheduler.ts";
 import { Sequences } from "../state/sequences.ts";
@@ -487,7 +488,7 @@ export class Backend implements SystemContext {
     const isDefinition = this.transaction.writes.current.has(BY_OID.id);
     this.database.counts.commits++;
     if (isSealed) feed.announce();
-    this.#endTransaction();
+    this.#endTransaction(true);
     if (isDefinition) this.database.cluster.shareObjects(this.database);
   }
 
@@ -519,7 +520,7 @@ export class Backend implements SystemContext {
     if (this.#transaction?.isIdShown) this.database.cluster.aborted.add(this.#transaction.id);
     this.#transaction?.savepoints[0]?.rollback();
     if (this.#transaction) this.database.counts.rollbacks++;
-    this.#endTransaction();
+    this.#endTransaction(false);
   }
 
   /** Cancels the statement that is running. */
@@ -636,7 +637,9 @@ export class Backend implements SystemContext {
     this.#namesByKey.clear();
   }
 
-  #endTransaction(): void {
+  #endTransaction(isCommitted: boolean): void {
+    const counts = this.#transaction?.counts;
+    if (counts) addCounts(this.database, counts, isCommitted, this.statementMicros);
     if (this.cursors.size > 0) {
       this.cursors.forEach(({ traits }, name) => traits.hold || this.cursors.delete(name));
     }

@@ -89,6 +89,7 @@ export class Cluster {
     const database = new Database(this, { ...this.config, database: name });
     if (template) {
       database.startFrom(template);
+      if (template instanceof Database) database.inheritSizes(template);
       tidyCopy(database, false);
     }
     this.folder?.add(database);

@@ -5,14 +5,14 @@ import { PUBLIC } from "../catalog/objects.ts";
 import { PlanCache } from "../executor/plan_cache.ts";
 import { Statistics, type TableStatistics } from "../planner/statistics.ts";
 import { ChangeFeed } from "../state/change_feed.ts";
-import {
-  type Counter,
-  type DatabaseConfig,
-  type DatabaseState,
-  type ExportedSnapshot,
-  type PreparedTransaction,
-  TableActivity,
+import type {
+  Counter,
+  DatabaseConfig,
+  DatabaseState,
+  ExportedSnapshot,
+  PreparedTransaction,
 } from "../state/database_state.ts";
+import { DatabaseCounts, RelationActivity } from "../state/relation_activity.ts";
 import { StatementStatistics } from "../state/statement_statistics.ts";
 import { LockManager } from "../storage/locks.ts";
 import { SerializableTransactions } from "../storage/serializable.ts";
@@ -45,7 +45,7 @@ export type DatabaseImage =
 
 /** The same with what a fork needs beyond that to choose the plans that its origin would. */
 export interface ForkImage extends DatabaseImage {
-  readonly activity: ReadonlyMap<number, TableActivity>;
+  readonly activity: ReadonlyMap<number, RelationActivity>;
   readonly samples: ReadonlyMap<number, TableStatistics>;
 }
 
@@ -74,8 +74,8 @@ export class Database implements DatabaseState {
   readonly statistics = new Statistics();
   readonly preparedTransactions = new Map<string, PreparedTransaction>();
   readonly exportedSnapshots = new Map<string, ExportedSnapshot>();
-  readonly counts = { commits: 0, rollbacks: 0 };
-  activity = new Map<number, TableActivity>();
+  counts = new DatabaseCounts();
+  activity = new Map<number, RelationActivity>();
   readonly statements: StatementStatistics;
   readonly feed: ChangeFeed = new ChangeFeed(this);
   readonly backends = new Map<number, Backend>();
@@ -151,13 +151,20 @@ export class Database implements DatabaseState {
 
   forkImage(): ForkImage {
     const samples = this.statistics.samplesIn(this.committedCatalog());
-    return { ...this.image(), activity: TableActivity.copyAll(this.activity), samples };
+    return { ...this.image(), activity: RelationActivity.copyAll(this.activity), samples };
   }
 
   /** Takes over the statistics of the database whose committed state it has. */
   inheritStatistics({ activity, samples }: ForkImage): void {
-    this.activity = TableActivity.copyAll(activity);
+    this.activity = RelationActivity.copyAll(activity);
     this.statistics.inherit(this.committedCatalog(), samples);
+  }
+
+  /** The sizes in `pg_class` are copied with a template, though its counters are not. */
+  inheritSizes(template: Database): void {
+    for (const [oid, { size, everInserted }] of template.activity) {
+      Object.assign(RelationActivity.of(this, oid), { size, everInserted });
+    }
   }
 
   /** Takes over the committed state of another database. No row is copied. */

@@ -52,6 +52,7 @@ export function logIn(backend: Backend, name: string): void {
       ...role.settings[database.oid],
     }),
   );
+  backend.database.counts.sessions++;
   if (role.superuser) return;
   checkLimit(
     role,

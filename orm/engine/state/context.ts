@@ -18,6 +18,7 @@ export interface StateContext extends CatalogContext {
   readonly database: DatabaseState & {
     readonly backends: ReadonlyMap<number, StateContext>;
     readonly feed: ChangeFeed;
+    committedCatalog(): Catalog;
     readonly disk: {
       write(catalog: Catalog, writes: WriteSet): void;
       whenDurable(action: () => void): void;

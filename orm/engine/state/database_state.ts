@@ -4,6 +4,7 @@ import type { Pager } from "../storage/pager.ts";
 import type { SerializableTransactions } from "../storage/serializable.ts";
 import type { Forest, WriteSet } from "../storage/versions.ts";
 import type { ChangeRecorder } from "./change_log.ts";
+import type { DatabaseCounts, RelationActivity } from "./relation_activity.ts";
 import type { StatementStatistics } from "./statement_statistics.ts";
 
 /** The state of a sequence. */
@@ -44,31 +45,6 @@ export interface ExportedSnapshot {
   horizon: readonly number[];
 }
 
-/** As in PostgreSQL, rows count even if their transaction is rolled back. */
-export class TableActivity {
-  inserted = 0;
-  updated = 0;
-  deleted = 0;
-  readonly runs = { ANALYZE: 0, VACUUM: 0 };
-  readonly latestMicros: { ANALYZE?: number; VACUUM?: number } = {};
-
-  static of({ activity }: DatabaseState, table: number): TableActivity {
-    return activity.get(table) ?? activity.set(table, new TableActivity()).get(table)!;
-  }
-
-  /** Copies the activity of each table. */
-  static copyAll(activity: ReadonlyMap<number, TableActivity>): Map<number, TableActivity> {
-    const copies = new Map<number, TableActivity>();
-    for (const [table, { runs, latestMicros, ...counts }] of activity) {
-      const copy = Object.assign(new TableActivity(), counts);
-      Object.assign(copy.runs, runs);
-      Object.assign(copy.latestMicros, latestMicros);
-      copies.set(table, copy);
-    }
-    return copies;
-  }
-}
-
 /** The most rollbacks that are remembered. Transactions before those have no known status. */
 const MAX_REMEMBERED = 100_000;
 
@@ -102,10 +78,9 @@ export interface DatabaseState {
   readonly serializable: SerializableTransactions;
   readonly preparedTransactions: Map<string, PreparedTransaction>;
   readonly exportedSnapshots: Map<string, ExportedSnapshot>;
-  /** The transactions that have ended since the database was opened. */
-  readonly counts: { commits: number; rollbacks: number };
-  /** What has been done to each table since then, by OID. A fork starts with that of its origin. */
-  readonly activity: Map<number, TableActivity>;
+  counts: DatabaseCounts;
+  /** What has been done to each table and index, by OID. A fork starts with that of its origin. */
+  readonly activity: Map<number, RelationActivity>;
   readonly statements: StatementStatistics;
   newOid(): number;
   setCounter(id: number, counter: Counter): void;

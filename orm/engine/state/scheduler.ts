@@ -11,6 +11,9 @@ const SLICE_MS = 10;
 /** The units of work, roughly rows, between two looks at the clock. */
 const FUEL = 2048;
 
+/** PostgreSQL's names for waits other than those for a lock. */
+export type WaitEvent = "ClientRead" | "PgSleep";
+
 function canceled(reason: string, code = "57014"): SqlError {
   return new SqlError(code, `canceling statement due to ${reason}`);
 }
@@ -21,6 +24,8 @@ export class Scheduler {
   fuel = FUEL;
   /** Why the session has ended. */
   ended: SqlError | undefined;
+  /** What the statement is waiting for, while it is suspended. */
+  awaited: Lock | WaitEvent | undefined;
   #interruption: SqlError | undefined;
   /** The end of `statement_timeout` on the engine's monotonic clock. */
   #deadline = Infinity;
@@ -52,9 +57,16 @@ export class Scheduler {
     this.#deadline = Infinity;
   }
 
-  /** Lets the timeout of the last statement run on, as for a suspended portal, or ends that. */
+  /** Lets the timeout of the last step run on, as after Parse, Bind or a suspended portal, or ends that. */
   carryDeadline(isCarried: boolean): void {
     this.#carried = isCarried && this.#lastDeadline < Infinity ? this.#lastDeadline : undefined;
+  }
+
+  /** For a step that does no work, and so starts no statement. */
+  checkCarriedDeadline(): void {
+    if (this.#carried !== undefined && this.backend.clock.monotonic() >= this.#carried) {
+      throw canceled("statement timeout");
+    }
   }
 
   /** Makes the running statement fail at its next check. */
@@ -106,13 +118,13 @@ export class Scheduler {
     while (this.isDue()) yield this.turn();
   }
 
-  *wait<T>(promise: PromiseLike<T>): Task<T> {
+  *wait<T>(promise: PromiseLike<T>, event?: WaitEvent): Task<T> {
     const settled = Promise.allSettled([promise]);
     if (this.#synchronousCallers > 0) {
       throw unsupported("an asynchronous function or table in a constraint or a definition");
     }
     let outcome!: PromiseSettledResult<T>;
-    yield* this.#suspend((resume) => settled.then((all) => [outcome] = all).then(resume));
+    yield* this.#suspend(event, (resume) => settled.then((all) => [outcome] = all).then(resume));
     if (outcome.status === "rejected") throw outcome.reason;
     return outcome.value;
   }
@@ -120,7 +132,7 @@ export class Scheduler {
   *sleep(ms: number): Task {
     if (this.#synchronousCallers > 0) throw new Wait(ms);
     this.#announceWait();
-    yield* this.#suspend((resume) => this.#after(ms, resume));
+    yield* this.#suspend("PgSleep", (resume) => this.#after(ms, resume));
   }
 
   /** Waits for a lock, which the transaction then holds at least until the statement ends. */
@@ -128,11 +140,12 @@ export class Scheduler {
     if (this.#synchronousCallers > 0) throw new Wait(lock);
     const { backend, backend: { transaction, database: { locks } } } = this;
     const checkDeadlock = () => {
-      if (locks.isDeadlocked(lock)) this.interrupt(new SqlError("40P01", "deadlock detected"));
-      else locks.reorderQueues();
+      if (!locks.isDeadlocked(lock)) return locks.reorderQueues();
+      backend.database.counts.deadlocks++;
+      this.interrupt(new SqlError("40P01", "deadlock detected"));
     };
     this.#announceWait();
-    yield* this.#suspend((resume) => {
+    yield* this.#suspend(lock, (resume) => {
       if (locks.isUpgradeDeadlock(lock)) return checkDeadlock();
       this.#after(
         milliseconds(backend.setting("lock_timeout")) || Infinity,
@@ -155,13 +168,14 @@ export class Scheduler {
     if (ms < Infinity) this.#timers.push(this.backend.clock.after(Math.max(0, ms), action));
   }
 
-  *#suspend(start: (resume: () => void) => unknown): Task {
+  *#suspend(awaited: Lock | WaitEvent | undefined, start: (resume: () => void) => unknown): Task {
     const { backend } = this;
     this.check();
+    this.awaited = awaited;
     yield new Promise<void>((resolve) => {
       const resume = this.#wake = () => {
         if (this.#wake !== resume) return;
-        this.#wake = undefined;
+        this.#wake = this.awaited = undefined;
         for (const timer of this.#timers.splice(0)) timer.cancel();
         backend.database.locks.dequeue(backend.pid);
         resolve();

@@ -34,6 +34,7 @@ import type { Locking, RowLockMode, TableLockMode } from "../syntax/ast.ts";
 import type { SettingChanges } from "../syntax/statement_ast.ts";
 import type { ChangeRecorder } from "./change_log.ts";
 import type { StateContext } from "./context.ts";
+import { PendingCounts } from "./relation_activity.ts";
 import { type Task, Wait } from "./wait.ts";
 
 /** A check or a trigger that is put off until the commit. */
@@ -97,6 +98,7 @@ export class Transaction {
   #provisional: Set<Lock> | undefined;
   #openQueries: Set<{ close(): void }> | undefined;
   #undoActions: (() => unknown)[] | undefined;
+  #counts: Map<number, PendingCounts> | undefined;
 
   constructor(readonly backend: StateContext) {
     const { database, database: { pager } } = backend;
@@ -379,6 +381,18 @@ export class Transaction {
     return this.#openQueries ??= new Set();
   }
 
+  /** Its work on each table and index, by OID. */
+  get counts(): ReadonlyMap<number, PendingCounts> | undefined {
+    return this.#counts;
+  }
+
+  countsOf(oid: number): PendingCounts {
+    const all = this.#counts ??= new Map();
+    let counts = all.get(oid);
+    if (counts === undefined) all.set(oid, counts = new PendingCounts());
+    return counts;
+  }
+
   onRollback(undo: () => unknown): void {
     (this.#undoActions ??= []).push(undo);
   }
@@ -418,7 +432,7 @@ export class Transaction {
       notificationCount = this.notifications.length;
     return (keepLocks) => {
       this.writes.restore(writes);
-      this.#undoActions?.splice(undoCount).forEach((undo) => undo());
+      this.#undoActions?.splice(undoCount).reverse().forEach((undo) => undo());
       Object.assign(this, { deferrals, channels, deferred: deferred.slice(0, deferredCount) });
       this.notifications.length = notificationCount;
       settings.state = state;

@@ -60,13 +60,13 @@ Deno.test("The rows of system relations follow definitions, rows and extensions"
         (SELECT reltuples FROM pg_class WHERE oid = 't'::regclass),
         (SELECT count(*)::int FROM pg_type WHERE typname IN ('hstore', '_hstore', 'hstore', NULL))`,
     );
-  assertEquals(await state(), ["a", 0, 0]);
+  assertEquals(await state(), ["a", -1, 0]);
   await db.query("BEGIN; ALTER TABLE t ADD b int; CREATE EXTENSION hstore");
-  assertEquals(await state(), ["ab", 0, 2]);
-  await db.query("INSERT INTO t VALUES (1)");
+  assertEquals(await state(), ["ab", -1, 2]);
+  await db.query("INSERT INTO t VALUES (1); ANALYZE t");
   assertEquals(await state(), ["ab", 1, 2]);
   await db.query("ROLLBACK");
-  assertEquals(await state(), ["a", 0, 0]);
+  assertEquals(await state(), ["a", 1, 0]);
 });
 
 Deno.test("DROP finds the dependents that there are now, in each fork and after a rollback", async () => {

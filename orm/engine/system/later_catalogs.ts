@@ -1,5 +1,7 @@
 // How PostgreSQL 16, 17 and 18 have changed the catalogs of 15.
+import { sinceStart } from "./activity/counter_rows.ts";
 import type { SystemColumnType, SystemTable } from "./system_table.ts";
+import { waitEventRows } from "./activity/waits.ts";
 
 /** New columns of one type. They go to the end, unless they are first or follow a named column. */
 interface Addition {
@@ -188,7 +190,7 @@ export function columnsInVersion<Column extends { name: string }>(
   return columns;
 }
 
-/** The engine has no buffers, checkpoints or wait events to count. */
+/** The engine has no buffers or checkpoints to count. */
 export const LATER_VIEWS: Record<string, SystemTable> = {
   pg_stat_io: {
     since: 16,
@@ -226,8 +228,12 @@ export const LATER_VIEWS: Record<string, SystemTable> = {
       buffers_written: "int8",
       stats_reset: "timestamptz",
     },
-    rows:
-      () => [{ num_timed: 0, num_requested: 0, write_time: 0, sync_time: 0, buffers_written: 0 }],
+    hasCounters: true,
+    rows: sinceStart,
   },
-  pg_wait_events: { since: 17, columns: { type: "text", name: "text", description: "text" } },
+  pg_wait_events: {
+    since: 17,
+    columns: { type: "text", name: "text", description: "text" },
+    rows: waitEventRows,
+  },
 };

@@ -18,13 +18,12 @@ import { hasIndexMethod, INDEX_METHODS } from "../commands/constraints.ts";
 import { installedVersion } from "../commands/extensions.ts";
 import { defaultDefinition } from "../deparser/definitions.ts";
 import { int8Value } from "../state/sequences.ts";
-import { heapOf } from "../storage/versions.ts";
 import { SqlArray } from "../types/mod.ts";
 import { RANGE_FAMILIES } from "../types/range.ts";
 import { keyClass } from "./builtin_classes.ts";
 import { builtinRoutines } from "./builtin_entries.ts";
 import * as rows from "./catalog_rows.ts";
-import { pagesOf } from "./relation_pages.ts";
+import { measuredPages, measuredRows } from "./activity/relation_sizes.ts";
 import { definingOwner, dependencyRows, dependingOn } from "./dependency_rows.ts";
 import { derivedConstraints, keysIntoPartitions } from "./derived_constraints.ts";
 import { memberRows } from "./extension_members.ts";
@@ -115,12 +114,8 @@ export const CATALOGS: Record<string, SystemTable> = {
         const changed = rows.changedAclOf(backend, oid);
         return changed ? new SqlArray(changed) : kept;
       },
-      tuples: ({ transaction }, oid) => transaction.latest(heapOf(oid))?.size ?? 0,
-      // As in PostgreSQL, a table has pages here only after VACUUM or ANALYZE.
-      pages(backend, oid) {
-        const runs = backend.database.activity.get(oid)?.runs;
-        return runs?.ANALYZE || runs?.VACUUM ? pagesOf(backend, backend.catalog.get(oid)) : 0;
-      },
+      tuples: measuredRows,
+      pages: measuredPages,
     },
     listsBuiltins: true,
     rowsOf: (backend, one) =>

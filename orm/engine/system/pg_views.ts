@@ -27,6 +27,7 @@ import { classRow } from "./catalog_rows.ts";
 import type { SystemContext } from "./context.ts";
 import { sequenceRow } from "./pg_catalog.ts";
 import { partsOf, type SystemRow, type SystemTable, withName } from "./system_table.ts";
+import { waitColumns } from "./activity/waits.ts";
 
 const STATES = {
   idle: "idle",
@@ -71,7 +72,7 @@ function lockRows([{ pid, resource, mode }, granted]: [Lock, boolean]): SystemRo
 }
 
 export function activityRow({ rights, shared }: Names, one: SystemContext): SystemRow {
-  const { pid, query, settings: { loginRole }, database: { config, locks } } = one;
+  const { pid, query, settings: { loginRole }, database: { config } } = one;
   const identity = {
     pid,
     datid: shared.findDatabase(config.database)?.oid,
@@ -83,7 +84,6 @@ export function activityRow({ rights, shared }: Names, one: SystemContext): Syst
   if (
     ![loginRole, PREDEFINED_ROLES.pg_read_all_stats].some((role) => rights.hasPrivilegesOf(role))
   ) return { ...identity, query: "<insufficient privilege>" };
-  const event = one.client.isBehind?.() ? "ClientWrite" : one.isActive ? null : "ClientRead";
   return {
     ...identity,
     query,
@@ -96,8 +96,7 @@ export function activityRow({ rights, shared }: Names, one: SystemContext): Syst
       : null,
     xact_start: one.isActive || one.state !== "idle" ? one.transactionMicros + UNIX_EPOCH : null,
     client_addr: one.client.link && inet.parse(one.client.link.client.address, one),
-    wait_event_type: locks.blockersOf(pid).length > 0 ? "Lock" : event && "Client",
-    wait_event: event,
+    ...waitColumns(one),
     state: one.isActive ? "active" : STATES[one.state],
     backend_type: one.sender ? "walsender" : "client backend",
   };

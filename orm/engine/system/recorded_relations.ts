@@ -10,6 +10,7 @@ import { LATEST_VERSION } from "../versions.ts";
 import { addressOf, withAddress } from "./catalog_rows.ts";
 import { slotStatistics } from "./replication.ts";
 import type { SystemContext } from "./context.ts";
+import { sinceStart, storedTables, transactionRow } from "./activity/counter_rows.ts";
 import { DEPENDENCY_VIEWS } from "./information_dependencies.ts";
 import { located } from "./pg_views.ts";
 import { type SystemRow, type SystemTable, withName, withOid } from "./system_table.ts";
@@ -57,17 +58,24 @@ function sharedDependencies(backend: SystemContext, object: CatalogObject): Syst
   ];
 }
 
-/** A view with a row for each relation of a kind, whose counters the engine does not keep. */
-function uncounted(...kinds: ("table" | "materialized view" | "sequence")[]): SystemTable {
-  return {
-    keys: { relid: withOid, relname: withName },
-    rows: (backend, among) =>
-      kinds.flatMap((kind) => among.ofKind(kind)).map((one) => ({
-        ...located(backend, one, "rel"),
-        relid: one.oid,
-      })),
-  };
-}
+const RELATION_KEYS = { relid: withOid, relname: withName };
+
+const TRANSACTION_TABLES: SystemTable = {
+  keys: RELATION_KEYS,
+  hasCounters: true,
+  rows: (backend, among) => storedTables(among).map((table) => transactionRow(backend, table)),
+};
+
+/** Sequences are not kept in blocks. */
+const SEQUENCE_BLOCKS: SystemTable = {
+  keys: RELATION_KEYS,
+  hasCounters: true,
+  rows: (backend, among) =>
+    among.ofKind("sequence").map((sequence) => ({
+      ...located(backend, sequence, "rel"),
+      relid: sequence.oid,
+    })),
+};
 
 export const RECORDED_CATALOGS: Record<string, SystemTable> = {
   pg_shdepend: {
@@ -91,18 +99,18 @@ export const RECORDED_CATALOGS: Record<string, SystemTable> = {
   pg_stat_progress_basebackup: {},
   pg_stat_progress_cluster: {},
   pg_stat_progress_copy: {},
-  pg_stat_recovery_prefetch: { rows: () => [{}] },
+  pg_stat_recovery_prefetch: { hasCounters: true, rows: sinceStart },
   pg_stat_replication_slots: { rows: slotStatistics },
   pg_stat_slru: {},
   pg_stat_subscription_stats: {},
-  pg_stat_wal: { rows: () => [{}] },
-  pg_stat_xact_all_tables: uncounted("table", "materialized view"),
+  pg_stat_wal: { hasCounters: true, rows: sinceStart },
+  pg_stat_xact_all_tables: TRANSACTION_TABLES,
   pg_stat_xact_sys_tables: {},
   pg_stat_xact_user_functions: {},
-  pg_stat_xact_user_tables: uncounted("table", "materialized view"),
-  pg_statio_all_sequences: uncounted("sequence"),
+  pg_stat_xact_user_tables: TRANSACTION_TABLES,
+  pg_statio_all_sequences: SEQUENCE_BLOCKS,
   pg_statio_sys_sequences: {},
-  pg_statio_user_sequences: uncounted("sequence"),
+  pg_statio_user_sequences: SEQUENCE_BLOCKS,
   pg_stats_ext: {},
   pg_stats_ext_exprs: {},
 };

@@ -1,17 +1,22 @@
-// The functions behind the statistics views. Each gives one column of a view, so a counter that the
-// engine does not keep is NULL here too.
+// The functions behind the statistics views. Each gives one column of a view.
 import { type Library, VOLATILE } from "../functions/library.ts";
-import type { Value } from "../types/mod.ts";
+import { Counts, DatabaseCounts, RelationCounts } from "../state/relation_activity.ts";
 import { definer } from "./catalog_functions.ts";
 import type { SystemContext } from "./context.ts";
+import {
+  databaseRows,
+  indexColumns,
+  indexRow,
+  tableRow,
+  transactionRow,
+} from "./activity/counter_rows.ts";
 import { activityRow } from "./pg_views.ts";
-import { databaseRows, tableRow } from "./statistics_views.ts";
 import type { SystemRow } from "./system_table.ts";
 
 /** By the end of a function's name, the column that it gives and its type. */
 type Getters = Record<string, [column: string, type: string]>;
 
-const OF_TABLES: Getters = {
+const OF_WORK: Getters = {
   numscans: ["seq_scan", "int8"],
   tuples_returned: ["seq_tup_read", "int8"],
   tuples_fetched: ["idx_tup_fetch", "int8"],
@@ -19,12 +24,21 @@ const OF_TABLES: Getters = {
   tuples_updated: ["n_tup_upd", "int8"],
   tuples_deleted: ["n_tup_del", "int8"],
   tuples_hot_updated: ["n_tup_hot_upd", "int8"],
+  // Every block that is fetched is a hit.
+  blocks_fetched: ["heap_blks_hit", "int8"],
+  blocks_hit: ["heap_blks_hit", "int8"],
+};
+
+const OF_TRANSACTION: Getters = Object.fromEntries(
+  Object.entries(OF_WORK).map(([name, getter]) => [`xact_${name}`, getter]),
+);
+
+const OF_TABLES: Getters = {
+  ...OF_WORK,
   live_tuples: ["n_live_tup", "int8"],
   dead_tuples: ["n_dead_tup", "int8"],
   mod_since_analyze: ["n_mod_since_analyze", "int8"],
   ins_since_vacuum: ["n_ins_since_vacuum", "int8"],
-  blocks_fetched: ["heap_blks_read", "int8"],
-  blocks_hit: ["heap_blks_hit", "int8"],
   vacuum_count: ["vacuum_count", "int8"],
   analyze_count: ["analyze_count", "int8"],
   autovacuum_count: ["autovacuum_count", "int8"],
@@ -39,7 +53,7 @@ const OF_DATABASES: Getters = {
   db_numbackends: ["numbackends", "int4"],
   db_xact_commit: ["xact_commit", "int8"],
   db_xact_rollback: ["xact_rollback", "int8"],
-  db_blocks_fetched: ["blks_read", "int8"],
+  db_blocks_fetched: ["blks_hit", "int8"],
   db_blocks_hit: ["blks_hit", "int8"],
   db_tuples_returned: ["tup_returned", "int8"],
   db_tuples_fetched: ["tup_fetched", "int8"],
@@ -50,6 +64,7 @@ const OF_DATABASES: Getters = {
   db_temp_files: ["temp_files", "int8"],
   db_temp_bytes: ["temp_bytes", "int8"],
   db_deadlocks: ["deadlocks", "int8"],
+  db_sessions: ["sessions", "int8"],
   db_stat_reset_time: ["stats_reset", "timestamptz"],
 };
 
@@ -67,10 +82,30 @@ const OF_BACKENDS: Getters = {
   backend_wait_event_type: ["wait_event_type", "text"],
 };
 
+/** The functions also take an index, whose counters then stand in the columns of a table. */
+function asTableRow({ idx_scan, idx_tup_read, idx_tup_fetch, idx_blks_hit }: SystemRow): SystemRow {
+  return {
+    seq_scan: idx_scan,
+    seq_tup_read: idx_tup_read,
+    idx_tup_fetch,
+    heap_blks_hit: idx_blks_hit,
+  };
+}
+
 function findTableRow(backend: SystemContext, oid: number): SystemRow | undefined {
-  const table = backend.catalog.find(oid);
-  const isStored = table?.kind === "table" || table?.kind === "materialized view";
-  return isStored ? tableRow(backend, table) : undefined;
+  const object = backend.catalog.find(oid);
+  if (object?.kind === "index") return asTableRow(indexRow(backend, object));
+  const isStored = object?.kind === "table" || object?.kind === "materialized view";
+  return isStored ? tableRow(backend, object) : undefined;
+}
+
+function findTransactionRow(backend: SystemContext, oid: number): SystemRow | undefined {
+  const object = backend.catalog.find(oid);
+  if (object?.kind === "index") {
+    return asTableRow(indexColumns(backend.transaction.counts?.get(oid) ?? new Counts()));
+  }
+  const isStored = object?.kind === "table" || object?.kind === "materialized view";
+  return isStored ? transactionRow(backend, object) : undefined;
 }
 
 function findDatabaseRow(backend: SystemContext, oid: number): SystemRow | undefined {
@@ -86,6 +121,7 @@ function findBackendRow({ database, names }: SystemContext, id: number): SystemR
 function addGetters(library: Library): void {
   const groups = [
     [OF_TABLES, "oid", findTableRow],
+    [OF_TRANSACTION, "oid", findTransactionRow],
     [OF_DATABASES, "oid", findDatabaseRow],
     [OF_BACKENDS, "int4", findBackendRow],
   ] as const;
@@ -93,8 +129,7 @@ function addGetters(library: Library): void {
     for (const [name, [column, type]] of Object.entries(getters)) {
       const ofUnknown = keyType === "oid" && type !== "timestamptz" ? 0 : null;
       definer(library)(`pg_stat_get_${name}(${keyType}) -> ${type}`, (backend, key) => {
-        const row = findRow(backend, key);
-        return row ? row[column] as Value : ofUnknown;
+        return findRow(backend, key)?.[column] ?? ofUnknown;
       });
     }
   }
@@ -131,13 +166,14 @@ export function addStatisticsFunctions(library: Library): void {
 
   const define = definer(library, VOLATILE);
   define("pg_stat_clear_snapshot|pg_stat_force_next_flush() -> void", () => "");
-  define("pg_stat_reset() -> void", ({ database }) => {
-    database.activity.clear();
-    Object.assign(database.counts, { commits: 0, rollbacks: 0 });
+  define("pg_stat_reset() -> void", ({ database, statementMicros }) => {
+    for (const activity of database.activity.values()) activity.counts = new RelationCounts();
+    database.counts = Object.assign(new DatabaseCounts(), { resetMicros: statementMicros });
     return "";
   });
   define("pg_stat_reset_single_table_counters(oid) -> void", ({ database }, oid) => {
-    database.activity.delete(oid);
+    const activity = database.activity.get(oid);
+    if (activity) activity.counts = new RelationCounts();
     return "";
   });
 }

@@ -1,10 +1,16 @@
-// The views of PostgreSQL 15, section 28.2. Counters that the engine does not keep are NULL.
+// The views of PostgreSQL 15, section 28.2. `counter_rows.ts` has the rows of those with counters.
 import { liveColumns, type Table } from "../catalog/objects.ts";
-import { TableActivity } from "../state/database_state.ts";
 import { heapOf } from "../storage/versions.ts";
-import { UNIX_EPOCH } from "../types/calendar.ts";
 import type { Value } from "../types/mod.ts";
 import type { SystemContext } from "./context.ts";
+import {
+  databaseRows,
+  indexRow,
+  sinceStart,
+  storedIndexes,
+  storedTables,
+  tableRow,
+} from "./activity/counter_rows.ts";
 import { located } from "./pg_views.ts";
 import { REPLICATION_VIEWS } from "./replication.ts";
 import {
@@ -27,32 +33,6 @@ const INDEX_KEYS = {
   indexrelid: withOid,
   indexrelname: withName,
 };
-
-function storedTables(among: Candidates): Table[] {
-  return [...among.ofKind("table"), ...among.ofKind("materialized view")];
-}
-
-export function tableRow(backend: SystemContext, table: Table): SystemRow {
-  const { inserted, updated, deleted, runs, latestMicros } = TableActivity.of(
-    backend.database,
-    table.oid,
-  );
-  return {
-    ...located(backend, table, "rel"),
-    relid: table.oid,
-    n_tup_ins: inserted,
-    n_tup_upd: updated,
-    n_tup_del: deleted,
-    n_live_tup: backend.transaction.latest(heapOf(table.oid))?.size ?? 0,
-    n_dead_tup: 0,
-    last_vacuum: latestMicros.VACUUM && latestMicros.VACUUM + UNIX_EPOCH,
-    last_analyze: latestMicros.ANALYZE && latestMicros.ANALYZE + UNIX_EPOCH,
-    vacuum_count: runs.VACUUM,
-    analyze_count: runs.ANALYZE,
-    autovacuum_count: 0,
-    autoanalyze_count: 0,
-  };
-}
 
 function tableRows(backend: SystemContext, among: Candidates): SystemRow[] {
   return storedTables(among).map((table) => tableRow(backend, table));
@@ -109,23 +89,7 @@ function columnRows(backend: SystemContext, among: Candidates): SystemRow[] {
 }
 
 function indexRows(backend: SystemContext, among: Candidates): SystemRow[] {
-  return among.ofKind("index").map((index) => ({
-    ...located(backend, index, "indexrel"),
-    relid: index.parent,
-    indexrelid: index.oid,
-    relname: backend.catalog.get(index.parent).name,
-  }));
-}
-
-export function databaseRows({ names, database: { cluster } }: SystemContext): SystemRow[] {
-  return Array.from(cluster.databases, ([name, { counts }]) => ({
-    datid: names.shared.findDatabase(name)?.oid,
-    datname: name,
-    numbackends: cluster.backends().filter((one) => one.database.config.database === name).length,
-    xact_commit: counts.commits,
-    xact_rollback: counts.rollbacks,
-    conflicts: 0,
-  }));
+  return storedIndexes(backend, among).map((index) => indexRow(backend, index));
 }
 
 const TABLE: SystemColumns = { relid: "oid", schemaname: "name", relname: "name" };
@@ -140,8 +104,8 @@ const INDEX: SystemColumns = {
 /** The system's own relations are not stored, so `all` has the same rows as `user`. */
 function variants(pattern: string, table: SystemTable): Record<string, SystemTable> {
   return {
-    [pattern.replace("*", "user")]: table,
-    [pattern.replace("*", "all")]: table,
+    [pattern.replace("*", "user")]: { ...table, hasCounters: true },
+    [pattern.replace("*", "all")]: { ...table, hasCounters: true },
     [pattern.replace("*", "sys")]: { columns: table.columns! },
   };
 }
@@ -192,7 +156,9 @@ export const STATISTICS_VIEWS: Record<string, SystemTable> = {
       tidx_blks_hit: "int8",
     },
     keys: RELATION_KEYS,
-    rows: tableRows,
+    rows: (backend, among) =>
+      storedTables(among).filter((table) => !table.partitionKey)
+        .map((table) => tableRow(backend, table)),
   }),
   ...variants("pg_statio_*_indexes", {
     columns: { ...INDEX, idx_blks_read: "int8", idx_blks_hit: "int8" },
@@ -230,6 +196,7 @@ export const STATISTICS_VIEWS: Record<string, SystemTable> = {
       sessions_killed: "int8",
       stats_reset: "timestamptz",
     },
+    hasCounters: true,
     rows: databaseRows,
   },
   pg_stat_database_conflicts: {
@@ -242,6 +209,7 @@ export const STATISTICS_VIEWS: Record<string, SystemTable> = {
       confl_bufferpin: "int8",
       confl_deadlock: "int8",
     },
+    hasCounters: true,
     rows: ({ names }) =>
       names.shared.databases.map(({ oid, name }) => ({ datid: oid, datname: name })),
   },
@@ -255,7 +223,8 @@ export const STATISTICS_VIEWS: Record<string, SystemTable> = {
       last_failed_time: "timestamptz",
       stats_reset: "timestamptz",
     },
-    rows: () => [{ archived_count: 0, failed_count: 0 }],
+    hasCounters: true,
+    rows: sinceStart,
   },
   pg_stat_bgwriter: {
     columns: {
@@ -272,19 +241,8 @@ export const STATISTICS_VIEWS: Record<string, SystemTable> = {
       stats_reset: "timestamptz",
     },
     // The engine has neither a background writer nor shared buffers, so none of this has happened.
-    rows: ({ database }) => [{
-      checkpoints_timed: 0,
-      checkpoints_req: 0,
-      checkpoint_write_time: 0,
-      checkpoint_sync_time: 0,
-      buffers_checkpoint: 0,
-      buffers_clean: 0,
-      maxwritten_clean: 0,
-      buffers_backend: 0,
-      buffers_backend_fsync: 0,
-      buffers_alloc: 0,
-      stats_reset: database.cluster.startMicros + UNIX_EPOCH,
-    }],
+    hasCounters: true,
+    rows: sinceStart,
   },
   pg_stat_gssapi: {
     columns: { pid: "int4", gss_authenticated: "bool", principal: "text", encrypted: "bool" },

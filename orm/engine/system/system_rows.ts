@@ -157,8 +157,13 @@ class SystemRelation {
 
   #computed(backend: SystemContext, compute: () => SystemRow[] | undefined): Row[] {
     const isCatalog = this.table.kind === "table";
+    const { hasCounters } = this.definition;
     return (withQuoting(backend, compute) ?? []).map((row) =>
-      this.#columns.map(({ key, type }) => toValue(row[key], type, isCatalog))
+      this.#columns.map(({ key, type }) =>
+        hasCounters && row[key] === undefined && type.category === "N"
+          ? type.parse("0", backend)
+          : toValue(row[key], type, isCatalog)
+      )
     );
   }
 

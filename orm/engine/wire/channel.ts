@@ -74,6 +74,11 @@ export class Message {
     return this.bytes.readInt32BE(this.#take(4));
   }
 
+  /** The bytes that have not been read. */
+  rest(): Buffer {
+    return this.bytes.subarray(this.#take(this.end - this.#at), this.end);
+  }
+
   /** Bytes after their length, where -1 stands for NULL. */
   sized(): Buffer | null {
     const length = this.int32();

@@ -9,10 +9,11 @@ import { rootScope } from "../analyzer/stored.ts";
 import { inputsOf } from "../catalog/objects.ts";
 import { decodeValue } from "../commands/client_values.ts";
 import { copyTarget } from "../commands/copy/statements.ts";
-import { CopyData } from "../commands/copy/data.ts";
+import { CHUNK_BYTES, CopyData } from "../commands/copy/data.ts";
 import { findPrepared, storePrepared } from "../commands/prepared_statements.ts";
 import { OpenCursor } from "../executor/cursor.ts";
 import { Prepared } from "../executor/prepared.ts";
+import type { ResultField } from "../executor/result.ts";
 import type { Row } from "../plan/rows.ts";
 import type { EngineServerLimits } from "../server_limits.ts";
 import { Backend, toSqlError } from "../session/backend.ts";
@@ -249,8 +250,12 @@ export class Connection {
       case "P":
         return this.#parse(message.string(), message.string(), message.list(() => message.int32()));
       case "B":
-        return backend.execute(this.#bind(message));
+        return andThen(
+          backend.execute(this.#bind(message)),
+          () => backend.scheduler.carryDeadline(true),
+        );
       case "D":
+        backend.scheduler.checkCarriedDeadline();
         return this.#describe(message.character(), message.string());
       case "E": {
         const name = message.string(), maxRows = message.int32();
@@ -388,6 +393,7 @@ export class Connection {
     const parsing = backend.retrying(() => prepareText(backend, sql, types, name !== ""));
     return andThen(backend.execute(parsing), (prepared) => {
       storePrepared(backend, name, prepared);
+      backend.scheduler.carryDeadline(true);
       this.channel.send("1");
     });
   }
@@ -407,7 +413,8 @@ export class Connection {
     }
     backend.query = prepared.sql;
     yield* backend.retrying(() => {
-      const binary = binaryFlags(outputCodes, prepared.describe()?.length ?? outputCodes.length);
+      const isBinary = binaryFlags(inputCodes, values.length, "parameters");
+      const width = prepared.describe()?.length ?? outputCodes.length;
       const types = prepared.parameterTypes;
       if (values.length !== types.length) {
         throw new SqlError(
@@ -417,7 +424,8 @@ export class Connection {
         );
       }
       prepared.checkPlan();
-      const params = this.#decode(types, values, inputCodes);
+      const params = this.#decode(types, values, isBinary);
+      const binary = binaryFlags(outputCodes, width, "results");
       this.#openPortal(portal, new Portal(prepared, params, binary, name));
     });
     this.channel.send("2");
@@ -429,7 +437,7 @@ export class Connection {
     const oid = message.int32() >>> 0;
     const inputCodes = message.list(() => message.uint16());
     const values = message.list(() => message.sized());
-    const binary = binaryFlags([message.uint16()], 1);
+    const binary = binaryFlags([message.uint16()], 1, "results");
     const portal = yield* backend.retrying(() => {
       const prepared = this.#callOf(oid);
       const types = prepared.parameterTypes;
@@ -438,7 +446,8 @@ export class Connection {
           `function call message contains ${values.length} arguments but function requires ${types.length}`,
         );
       }
-      return new Portal(prepared, this.#decode(types, values, inputCodes));
+      const isBinary = binaryFlags(inputCodes, values.length, "arguments");
+      return new Portal(prepared, this.#decode(types, values, isBinary));
     });
     const { fields, rows: [row] } = yield* portal.refill(Infinity);
     yield* backend.finish();
@@ -465,9 +474,8 @@ export class Connection {
     return prepareText(backend, sql, types, false);
   }
 
-  #decode(types: Type[], values: (Buffer | null)[], codes: number[]): Row {
-    const flags = binaryFlags(codes, values.length);
-    return values.map((bytes, i) => decodeValue(this.backend, types[i]!, bytes, flags[i]));
+  #decode(types: Type[], values: (Buffer | null)[], isBinary: readonly boolean[]): Row {
+    return values.map((bytes, i) => decodeValue(this.backend, types[i]!, bytes, isBinary[i]));
   }
 
   /** A portal with a name is among the session's cursors. */
@@ -548,8 +556,7 @@ export class Connection {
     portal.prepared.describe();
     const { columns, format } = await backend.run(() => copyTarget(rootScope(backend), statement));
     this.#startCopy("G", columns.length, format.binary);
-    using data = new CopyData(backend);
-    await backend.execute(this.#receiveCopy(data));
+    using data: CopyData = new CopyData(backend, () => this.#receiveCopy(data));
     portal.params = [data];
     return await backend.execute(this.#run(portal, Infinity, simple));
   }
@@ -569,9 +576,17 @@ export class Connection {
     const { backend, channel } = this;
     if (portal.result) backend.checkInterrupt();
     if (simple && backend.inImplicitBlock) yield* backend.nextStatement();
-    const { fields, copy, rows, more } = portal.result ??= yield* portal.start(limit);
+
+    // Clients tell by the description which statement of a script an error belongs to.
+    let isDescribed = false;
+    const describe = simple && ((fields: readonly ResultField[]) => {
+      channel.out.encoding = backend.clientEncoding;
+      if (!isDescribed) sendDescription(channel, fields, portal.binary);
+      isDescribed = true;
+    });
+    const { fields, copy, rows, more } = portal.result ??= yield* portal.start(limit, describe);
     channel.out.encoding = backend.clientEncoding;
-    if (simple && fields) sendDescription(channel, fields, portal.binary);
+    if (fields) describe?.(fields);
     if (copy) this.#startCopy("H", copy.fields.length, copy.binary);
     if (copy?.binary) portal.binary = copy.fields.map(() => true);
     if (copy?.header) channel.send("d", (out) => out.text(copy.header!));
@@ -618,16 +633,18 @@ export class Connection {
     });
   }
 
-  *#receiveCopy(data: CopyData): Task {
-    for (;;) {
+  /** Adds the data that has arrived, and waits only if there is none. Returns whether it is complete. */
+  *#receiveCopy(data: CopyData): Task<boolean> {
+    for (let receivedBytes = 0; receivedBytes < CHUNK_BYTES;) {
       // The message stays in the channel until it is complete, so that a cancellation loses nothing.
       const more = this.channel.pending(this.options.limits.maxMessageBytes);
       if (more) {
-        yield* this.backend.wait(more);
+        if (receivedBytes > 0) break;
+        yield* this.backend.scheduler.wait(more, "ClientRead");
         continue;
       }
       const message = this.channel.take();
-      if (message.type === "c") return;
+      if (message.type === "c") return true;
       if (message.type === "f") {
         throw new SqlError("57014", `COPY from stdin failed: ${message.string()}`);
       }
@@ -636,7 +653,9 @@ export class Connection {
       }
       if (message.type === "d") {
         data.append(message.bytes, message.start, message.end - message.start);
+        receivedBytes += message.end - message.start;
       }
     }
+    return false;
   }
 }

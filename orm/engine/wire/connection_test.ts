@@ -1,7 +1,10 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { Buffer } from "node:buffer";
-import { frame, STARTUP } from "../_test_helpers.ts";
+import { turn } from "../../../_internal/event_loop.ts";
+import { ManualClock } from "../../../_internal/manual_clock.ts";
+import { frame, STARTUP, valuesOf } from "../_test_helpers.ts";
 import { Engine } from "../mod.ts";
+import { Peer } from "./_test_peer.ts";
 
 const query = (sql: string) => frame("Q", `${sql}\0`);
 const parse = (sql: string) => frame("P", `\0${sql}\0\0\0`);
@@ -97,4 +100,49 @@ Deno.test("idle_session_timeout also ends a session that has sent no statement",
   const socket = engine.socket();
   socket.write(frame("", "\0\x03\0\0user\0postgres\0idle_session_timeout\x001\0\0"));
   assertStringIncludes(Buffer.concat(await Array.fromAsync(socket)).toString("latin1"), "C57P05");
+});
+
+Deno.test("statement_timeout runs from Parse until Execute or Sync", async () => {
+  const clock = new ManualClock();
+  await using engine = await Engine.open(undefined, { clock });
+  using peer = await Peer.start(engine.socket());
+  peer.send("Q", "set statement_timeout = 100\0");
+  await peer.until("Z");
+  const describeAfter = async (pauseMs: number) => {
+    peer.send("P", "\0select 1\0\0\0");
+    peer.send("H");
+    await peer.until("1");
+    await clock.advance(pauseMs);
+    peer.send("D", "S\0");
+    peer.send("S");
+    return /\0C(\w+)/.exec((await peer.until("Z")).get("E") ?? "")?.[1];
+  };
+
+  assertEquals(await describeAfter(99), undefined);
+  assertEquals(await describeAfter(99), undefined);
+  assertEquals(await describeAfter(100), "57014");
+});
+
+Deno.test("COPY reads its data however the client splits it, and waits as ClientRead", async () => {
+  const binary = "PGCOPY\n\xff\r\n\0\0\0\0\0\0\0\0\x01x" +
+    "\0\x01\0\0\0\x04a\n\xc3\xa9\0\x01\xff\xff\xff\xff\xff\xff";
+  const inputs = { text: "a\\n\xc3\xa9\n\\N", csv: '"a\n\xc3\xa9"\r\n\r\n', binary };
+  await using engine = await Engine.open();
+  using peer = await Peer.start(engine.socket());
+  const waits = "select state, wait_event from pg_stat_activity where query like 'copy%'";
+
+  for (const [format, data] of Object.entries(inputs)) {
+    await engine.query(`create table in_${format} (s text)`);
+    peer.send("Q", `copy in_${format} from stdin (format ${format})\0`);
+    await peer.until("G");
+    for (const byte of data) {
+      peer.send("d", byte);
+      await turn();
+    }
+    while ((await valuesOf(engine, waits)).join() !== "active,ClientRead") await turn();
+
+    peer.send("c");
+    assertEquals((await peer.until("Z")).get("C"), "COPY 2\0");
+    assertEquals(await valuesOf(engine, `table in_${format}`), ["a\né", null]);
+  }
 });

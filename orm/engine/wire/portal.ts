@@ -1,4 +1,4 @@
-import type { Prepared } from "../executor/prepared.ts";
+import type { Prepared, StartListener } from "../executor/prepared.ts";
 import { BATCH_ROWS } from "../executor/query_run.ts";
 import type { Result } from "../executor/result.ts";
 import type { Row } from "../plan/rows.ts";
@@ -25,8 +25,8 @@ export class Portal {
   }
 
   /** The task that gives the `result`, with up to `maxRows` first rows. */
-  start(maxRows: number): Task<Result> {
-    return this.prepared.execute(this.params, Math.min(maxRows, BATCH_ROWS));
+  start(maxRows: number, started?: StartListener): Task<Result> {
+    return this.prepared.execute(this.params, Math.min(maxRows, BATCH_ROWS), started);
   }
 
   /** Computes up to `maxRows` further rows, if all earlier ones have been taken. */

@@ -11,11 +11,24 @@ import { type Channel, protocolViolation } from "./channel.ts";
 
 const ALL_TEXT: readonly boolean[] = [];
 
+const MISMATCHES = {
+  parameters: (codes: number, count: number) =>
+    `bind message has ${codes} parameter formats but ${count} parameters`,
+  results: (codes: number, count: number) =>
+    `bind message has ${codes} result formats but query has ${count} columns`,
+  arguments: (codes: number, count: number) =>
+    `function call message contains ${codes} argument formats but ${count} arguments`,
+};
+
 /** For each of `count` values, whether it is binary. No code means text, and one applies to all. */
-export function binaryFlags(codes: number[], count: number): readonly boolean[] {
+export function binaryFlags(
+  codes: number[],
+  count: number,
+  kind: keyof typeof MISMATCHES,
+): readonly boolean[] {
   if (codes.length === 0 || (codes.length === 1 && codes[0] === 0)) return ALL_TEXT;
   if (codes.length > 1 && codes.length !== count) {
-    throw protocolViolation(`bind message has ${codes.length} formats but ${count} values`);
+    throw protocolViolation(MISMATCHES[kind](codes.length, count));
   }
   const odd = codes.find((code) => code > 1);
   if (odd) throw new SqlError("22023", `unsupported format code: ${odd}`);

@@ -1,5 +1,6 @@
 // The start and the end of a connection (PostgreSQL 15, section 55.2).
-import { randomInt } from "node:crypto";
+import type { Buffer } from "node:buffer";
+import { randomBytes, timingSafeEqual } from "node:crypto";
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import type { TLSSocket } from "node:tls";
@@ -16,11 +17,16 @@ import { linkOf } from "./link.ts";
 import { ScramVerifier, sendAuthentication } from "./scram.ts";
 import { LocalSocket } from "./local_socket.ts";
 
-const PROTOCOL_3 = 3 << 16, CANCEL = 80877102, SSL = 80877103, GSS = 80877104;
+const PROTOCOL_3_0 = 3 << 16;
+/** PostgreSQL 18 has added it. Only its cancel key differs. */
+const PROTOCOL_3_2 = PROTOCOL_3_0 + 2;
+const SHORT_KEY_BYTES = 4;
+const LONG_KEY_BYTES = 32;
+const CANCEL = 80877102, SSL = 80877103, GSS = 80877104;
 /** The first four bytes of an HTTP request or a TLS handshake read as a far greater length. */
 const MAX_STARTUP_BYTES = 10_000;
 
-const cancelKeys = new WeakMap<Backend, number>();
+const cancelKeys = new WeakMap<Backend, Buffer>();
 
 const LOCAL: ConnectionOptions = { limits: DEFAULT_ENGINE_SERVER_LIMITS };
 
@@ -37,12 +43,19 @@ export interface Admission extends LoginPolicy, ConnectionOptions {
   failed(error: SqlError, login: Login | undefined): void;
 }
 
-function cancel(cluster: Cluster, pid: number, key: number): void {
-  cluster.backends().find((one) => one.pid === pid && cancelKeys.get(one) === key)?.cancel();
+function cancel(cluster: Cluster, pid: number, key: Buffer): void {
+  const target = cluster.backends().find((backend) => backend.pid === pid);
+  const expected = target && cancelKeys.get(target);
+  if (expected?.length === key.length && timingSafeEqual(expected, key)) target!.cancel();
 }
 
 /** A client that asks for a later minor version or for extensions is told to do without. */
-function readParameters(channel: Channel, version: number, message: Message): Map<string, string> {
+function readParameters(
+  channel: Channel,
+  version: number,
+  latest: number,
+  message: Message,
+): Map<string, string> {
   if (version >>> 16 !== 3) {
     throw unsupported(`frontend protocol ${version >>> 16}.${version & 0xffff}`);
   }
@@ -50,9 +63,9 @@ function readParameters(channel: Channel, version: number, message: Message): Ma
   for (let name; (name = message.string());) parameters.set(name, message.string());
   const extensions = [...parameters.keys()].filter((name) => name.startsWith("_pq_."));
   for (const name of extensions) parameters.delete(name);
-  if (version === PROTOCOL_3 && extensions.length === 0) return parameters;
+  if (version <= latest && extensions.length === 0) return parameters;
   channel.send("v", (out) => {
-    out.u32(PROTOCOL_3);
+    out.u32(Math.min(version, latest));
     out.u32(extensions.length);
     for (const name of extensions) out.cstring(name);
   });
@@ -96,8 +109,9 @@ class Startup {
   async connect(): Promise<Connection | undefined> {
     const [code, message] = await this.#negotiateEncryption();
     const { channel, cluster, admission } = this;
-    if (code === CANCEL) return void cancel(cluster, message.int32(), message.int32());
-    const parameters = readParameters(channel, code, message);
+    if (code === CANCEL) return void cancel(cluster, message.int32(), message.rest());
+    const latest = cluster.config.version >= 18 ? PROTOCOL_3_2 : PROTOCOL_3_0;
+    const parameters = readParameters(channel, code, latest, message);
     const user = parameters.get("user") ?? "";
     const name = parameters.get("database") || user;
     this.login = { user, database: name };
@@ -116,14 +130,20 @@ class Startup {
       settingsOf(parameters),
       admission ?? LOCAL,
     );
-    const [backend, key] = [this.backend = connection.backend, randomInt(2 ** 31)];
+    const backend = this.backend = connection.backend;
     if (admission?.addresses) backend.client.link = linkOf(channel.stream as TLSSocket);
     backend.client.offersTls = this.#tls !== undefined;
     logIn(backend, role);
     if (replication) connection.replication = new replication.ReplicationCommands(backend, channel);
     admission?.admit(backend);
+
+    const hasLongKey = Math.min(code, latest) >= PROTOCOL_3_2;
+    const key = randomBytes(hasLongKey ? LONG_KEY_BYTES : SHORT_KEY_BYTES);
     cancelKeys.set(backend, key);
-    channel.send("K", (out) => [backend.pid, key].forEach((number) => out.u32(number)));
+    channel.send("K", (out) => {
+      out.u32(backend.pid);
+      out.append(key);
+    });
     return connection;
   }
 

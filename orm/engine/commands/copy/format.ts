@@ -196,10 +196,17 @@ export class CopyFormat {
     ).join(this.#delimiter) + "\n";
   }
 
-  /** A field that asks for its column's default is `undefined`. All parts but the last must end in a line feed. */
-  *read(parts: Iterable<string>): Generator<(string | null | undefined)[]> {
+  /**
+   * A field that asks for its column's default is `undefined`. All parts but the last must end in a line feed. A
+   * part that has yet to arrive is `undefined`, and is passed on.
+   */
+  *read(parts: Iterable<string | undefined>): Generator<(string | null | undefined)[] | undefined> {
     let rest = "", triedLength = 0;
     for (const part of parts) {
+      if (part === undefined) {
+        yield;
+        continue;
+      }
       rest += part;
       // A long record with line feeds is not read again for each part.
       if (rest.length < 2 * triedLength || !rest.endsWith("\n")) continue;

@@ -7,7 +7,7 @@ import { columnDefault } from "../../analyzer/stored.ts";
 import { targetTable } from "../../analyzer/write_target.ts";
 import type { CatalogContext } from "../../catalog/context.ts";
 import { columnIndex } from "../../catalog/names.ts";
-import { liveColumns, type Table } from "../../catalog/objects.ts";
+import { type CatalogObject, isTable, liveColumns, type Table } from "../../catalog/objects.ts";
 import { permissionDenied } from "../../catalog/rights.ts";
 import { rowFunction } from "../../executor/compiler.ts";
 import { Effects } from "../../executor/effects.ts";
@@ -26,7 +26,7 @@ import { type Field, int2, int4, int8, type Value } from "../../types/mod.ts";
 import { decodeClientText, decodeValue } from "../client_values.ts";
 import type { CommandContext } from "../context.ts";
 import { readBinary } from "./binary.ts";
-import { CHUNK_BYTES, CopyData } from "./data.ts";
+import { CHUNK_BYTES, type Chunks, CopyData } from "./data.ts";
 import { CopyFormat } from "./format.ts";
 import { lazy } from "../../catalog/lazy.ts";
 
@@ -107,9 +107,13 @@ function* chunksOfFile(file: AllowedFile): Generator<Buffer> {
 }
 
 /** Decodes whole lines. No encoding has the byte of a line feed within a character. */
-function* linesOf(backend: CatalogContext, chunks: Iterable<Buffer>): Generator<string> {
+function* linesOf(backend: CatalogContext, chunks: Chunks): Generator<string | undefined> {
   let pending: Buffer[] = [];
   for (const chunk of chunks) {
+    if (chunk === undefined) {
+      yield;
+      continue;
+    }
     const end = chunk.lastIndexOf(LINE_FEED) + 1;
     if (end > 0) {
       yield decodeClientText(backend, Buffer.concat([...pending, chunk.subarray(0, end)]));
@@ -129,8 +133,8 @@ function excerpt(text: string): string {
 function readRecords(
   backend: CatalogContext,
   format: CopyFormat,
-  data: string | Iterable<Buffer>,
-): Iterable<(string | Uint8Array | null | undefined)[]> {
+  data: string | Chunks,
+): Iterable<(string | Uint8Array | null | undefined)[] | undefined> {
   if (format.binary) return readBinary(typeof data === "string" ? [Buffer.from(data)] : data);
   return format.read(typeof data === "string" ? [data] : linesOf(backend, data));
 }
@@ -194,7 +198,7 @@ class Rejections {
   }
 }
 
-/** `input` is all that the client sent for COPY FROM STDIN. */
+/** `input` is the client's data for COPY FROM STDIN. Rows are written as they arrive. */
 export function* copyFrom(
   scope: Scope<CommandContext>,
   statement: CopyFrom,
@@ -218,6 +222,7 @@ export function* copyFrom(
   effects.isDetached = !format.binary;
   const isWanted = rowFilter(scope, table, statement);
   let [line, count] = [0, 0];
+  let isReceiving = false;
   const ownDefaults = columns.map((i) =>
     lazy(() => {
       const { name, default: own, identity, type } = table.columns[i]!;
@@ -238,6 +243,12 @@ export function* copyFrom(
   yield* writer.triggers.beforeStatement("insert");
   try {
     for (const texts of readRecords(backend, format, data)) {
+      if (texts === undefined) {
+        isReceiving = true;
+        yield* (input as CopyData).receive();
+        isReceiving = false;
+        continue;
+      }
       if (++line === 1 && format.header) {
         format.checkHeader(texts);
         continue;
@@ -277,7 +288,9 @@ export function* copyFrom(
       if (row && (yield* writer.insert(effects, row))) count++;
     }
   } catch (error) {
-    if (error instanceof SqlError) {
+    if (error instanceof SqlError && isReceiving) {
+      error.fields.where ??= `COPY ${table.name}, line ${line + 1}`;
+    } else if (error instanceof SqlError) {
       // PostgreSQL checks keys for a batch of rows, when it no longer has their text.
       const hasText = !format.binary && line > 0 && !/^23(?:505|P01)/.test(error.code);
       const shown = hasText ? `: ${excerpt(format.latestRecord)}` : "";
@@ -285,10 +298,30 @@ export function* copyFrom(
     }
     throw error;
   }
+  if (input instanceof CopyData) yield* input.receiveRest();
   rejections.report();
   writer.triggers.afterStatement(effects, "insert");
   yield* effects.finish();
   return { command: "COPY", count, rows: [] };
+}
+
+/** Only a relation with rows of its own can be copied by name. */
+function refuseUncopyable(relation: CatalogObject, version: number): void {
+  const { kind, name } = relation;
+  if (kind === "sequence") throw new SqlError("42809", `cannot copy from sequence "${name}"`);
+  if (!isTable(relation)) return;
+  if (kind === "materialized view" && version >= 18) {
+    if (!relation.unpopulated) return;
+    throw new SqlError("0A000", `cannot copy from unpopulated materialized view "${name}"`, {
+      hint: "Fill it with REFRESH MATERIALIZED VIEW.",
+    });
+  }
+
+  const qualifier = relation.foreign ? "foreign " : relation.partitionKey ? "partitioned " : "";
+  if (kind === "composite" || (kind === "table" && qualifier === "")) return;
+  throw new SqlError("42809", `cannot copy from ${qualifier}${kind} "${name}"`, {
+    hint: "Copy a query instead: COPY (SELECT ...) TO.",
+  });
 }
 
 export function* copyTo(
@@ -296,9 +329,10 @@ export function* copyTo(
   { query, table: name, columns, options }: Of<Statement, "copyTo">,
 ): Task<Result> {
   const table = name && scope.relation(name);
+  if (table) refuseUncopyable(table, scope.backend.version);
   if (table?.kind === "table") {
     query = tableQuery(
-      { ...name!, only: !table.partitionKey },
+      { ...name!, only: true },
       copiedColumns(table, columns).map((i) => table.columns[i]!.name),
     );
   }
@@ -315,7 +349,8 @@ export function* copyTo(
     );
   const header = format.header ? format.write(names, []) : undefined;
   const more = compiled.open();
-  const rows = yield* more.fetch(compiled.isStreamable ? 1 : Infinity);
+  // The client learns that the COPY has started before a row can fail.
+  const rows = compiled.isStreamable ? [] : yield* more.fetch(Infinity);
   return {
     command: "COPY",
     count: rows.length,
