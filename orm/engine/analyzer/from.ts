@@ -66,7 +66,12 @@ function named(scope: Scope, plan: Plan, unaliased: RangeEntry, alias?: Alias): 
 }
 
 /** A scan of a table at or below `table`, and the columns and the tuple of `table` over its slots. */
-function memberScan(scope: Scope, table: Table, member: Table): { plan: Plan; columns: Expr[] } {
+function memberScan(
+  scope: Scope,
+  table: Table,
+  member: Table,
+  alias: string,
+): { plan: Plan; columns: Expr[] } {
   const [own, tuple] = [tableEntry(scope, member).slots, scope.newSlot(t.any)];
   const located = call(t.any, [tuple], {
     id: "home",
@@ -75,12 +80,12 @@ function memberScan(scope: Scope, table: Table, member: Table): { plan: Plan; co
     print: () => member.name,
   });
   return {
-    plan: { kind: "scan", table: member, inputs: [], slots: slotNumbers([...own, tuple]) },
+    plan: { kind: "scan", table: member, alias, inputs: [], slots: slotNumbers([...own, tuple]) },
     columns: [...columnMap(member, table).map((i) => own[i] ?? NULL), located],
   };
 }
 
-function partitionedScan(scope: Scope, table: Table, slots: number[]): Plan {
+function partitionedScan(scope: Scope, table: Table, slots: number[], alias: string): Plan {
   const partitions: Partitions = {
     table,
     members: [],
@@ -89,21 +94,22 @@ function partitionedScan(scope: Scope, table: Table, slots: number[]): Plan {
       scope.analysis.hasDetachingPartition = true;
       return scope.backend.seesPartition(partition);
     },
-    scanOf: (partition) => memberScan(scope, table, partition),
+    scanOf: (partition) => memberScan(scope, table, partition, alias),
   };
-  return { kind: "union", all: true, inputs: [], slots, columns: [], partitions };
+  return { kind: "union", all: true, alias, inputs: [], slots, columns: [], partitions };
 }
 
 /** Fills the slots of a scan of `table` from it and from the tables below it. */
-function hierarchyScan(scope: Scope, table: Table, slots: number[]): Plan {
-  if (table.partitionKey) return partitionedScan(scope, table, slots);
+function hierarchyScan(scope: Scope, table: Table, slots: number[], alias: string): Plan {
+  if (table.partitionKey) return partitionedScan(scope, table, slots, alias);
   const members = withDescendants(scope.backend.catalog, table);
-  if (members.length === 1) return { kind: "scan", table, inputs: [], slots };
+  if (members.length === 1) return { kind: "scan", table, alias, inputs: [], slots };
 
   for (const member of members) scope.analysis.locks.push([member, "access share"]);
-  const scans = members.map((member) => memberScan(scope, table, member));
+  const scans = members.map((member) => memberScan(scope, table, member, alias));
   const inputs = scans.map(({ plan }) => plan);
-  return { kind: "union", all: true, inputs, slots, columns: scans.map(({ columns }) => columns) };
+  const columns = scans.map(({ columns }) => columns);
+  return { kind: "union", all: true, alias, inputs, slots, columns };
 }
 
 /** The query of a FROM item, with the locking clause that applies to the item. */
@@ -206,8 +212,8 @@ export function scanTable(
   const presence = scope.newSlot(t.any);
   const numbers = slotNumbers([...slots, presence]);
   const plan: Plan = only
-    ? { kind: "scan", table, inputs: [], slots: numbers }
-    : hierarchyScan(scope, table, numbers);
+    ? { kind: "scan", table, alias: entry.name, inputs: [], slots: numbers }
+    : hierarchyScan(scope, table, numbers, entry.name!);
   return { ...named(scope, plan, { ...entry, presence }, alias), slots };
 }
 
@@ -231,10 +237,9 @@ function tableItem(scope: Scope, { name, alias }: Of<FromItem, "table">): Source
   if (common) {
     const { source, columns: defined } = common.commonTables!.get(name.name)!(scope, name.pos);
     const { plan: { slots }, columns } = project(scope, SINGLE_ROW, defined);
-    return derivedTable(scope, { plan: { kind: "cteScan", inputs: [], slots, source }, columns }, {
-      name: name.name,
-      computed: true,
-    }, alias);
+    const names = { name: name.name, alias: alias?.name ?? name.name };
+    const plan: Plan = { kind: "cteScan", ...names, inputs: [], slots, source };
+    return derivedTable(scope, { plan, columns }, { name: name.name, computed: true }, alias);
   }
   const found = scope.relation(name);
   const table = found.kind === "sequence" ? scope.backend.sequences.asTable(found) : found;
@@ -355,7 +360,8 @@ function functionsItem(scope: Scope, item: Of<FromItem, "functions">): Source {
     computed: true,
     scalar: outputs.length === 1 && !calls[0]!.expand,
   };
-  return named(scope, functionsPlan(SINGLE_ROW, calls, presence), entry, item.alias);
+  const plan = functionsPlan(SINGLE_ROW, calls, presence);
+  return named(scope, { ...plan, alias: item.alias?.name ?? entry.name }, entry, item.alias);
 }
 
 export function combineEntries(

@@ -313,6 +313,7 @@ function analyzeChange(scope: Scope, node: Modification): Change {
       finish({
         kind: "modify",
         table,
+        alias: node.alias ?? table.name,
         inputs: [rows],
         slots: slotNumbers(slots),
         merge: node.kind === "merge",

@@ -176,8 +176,12 @@ export function* explain(
   const executionMs = millisecondsSince(start);
 
   const isTimed = options.has("timing", analyzes);
-  const describer = new PlanDescriber(query.compiler, options.has("costs", true), isTimed, params);
-  const root = describer.describe(query.plan);
+  const root = new PlanDescriber(query.compiler, query.plan, params, {
+    withCosts: options.has("costs", true),
+    withTimes: isTimed,
+    isGeneric: options.has("generic_plan") ||
+      backend.setting("plan_cache_mode") === "force_generic_plan",
+  }).describe();
   if (options.has("verbose") && query.fields.length > 0) {
     root.Output = query.fields.map(({ name }) => name);
   }

@@ -1,6 +1,7 @@
 // The formats of EXPLAIN.
 import type { PlanNode } from "../executor/description.ts";
 import { escapeText } from "../functions/xml/nodes.ts";
+import { quoteIdentifier } from "../syntax/quote.ts";
 
 /** Times are in milliseconds, and the volume in kilobytes. */
 export interface Report {
@@ -34,10 +35,18 @@ function title(node: PlanNode): string {
   const name = join === "Inner"
     ? Operation ?? AGGREGATES[Strategy] ?? type
     : `${type.replace(" Join", "")} ${join} Join`;
-  const { "Parent Relationship": relationship, "Index Name": index, "Relation Name": table } = node;
-  return (relationship?.endsWith("Plan") ? `${relationship}: ` : "") + name +
-    (node["Scan Direction"] ? " Backward" : "") + (index ? ` using ${index}` : "") +
-    (table ? ` on ${table}` : "");
+  const { "Parent Relationship": relationship, "Index Name": index } = node;
+  const source = node["Relation Name"] ?? node["CTE Name"] ?? node["Function Name"];
+  const names = [...new Set([source, node.Alias])].flatMap((name) =>
+    name ? quoteIdentifier(name) : []
+  );
+  return [
+    relationship?.endsWith("Plan") && `${relationship}:`,
+    name,
+    node["Scan Direction"] === "Backward" && "Backward",
+    index && `using ${index.split(", ").map(quoteIdentifier).join(", ")}`,
+    names.length > 0 && `on ${names.join(" ")}`,
+  ].filter(Boolean).join(" ");
 }
 
 function figures(node: PlanNode, version: number): string {

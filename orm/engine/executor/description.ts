@@ -2,20 +2,22 @@
 import type { Compiler } from "./compiler.ts";
 import type { Of } from "../syntax/ast.ts";
 import { type Cost, costOf } from "../planner/costs.ts";
-import { type Expr, junction } from "../plan/expr.ts";
+import { type Expr, junction, sameExpr } from "../plan/expr.ts";
 import {
   expressionsOf,
+  freeSlots,
   isCorrelated,
   isPartitionScan,
-  outputsOf,
   type PartitionScan,
   pathConditions,
   type Plan,
+  slotsWithin,
   type SortKey,
 } from "../plan/plan.ts";
-import { printExpr, printQualified } from "../plan/print.ts";
 import type { Row } from "../plan/rows.ts";
 import { isComputable } from "../planner/folding.ts";
+import { usableIndexes } from "../planner/indexes.ts";
+import { PlanPrinter } from "../planner/plan_printer.ts";
 import { selectedAtStart } from "./partition_scan.ts";
 
 /** A node of `EXPLAIN (FORMAT JSON)`. Rows are those of one loop. */
@@ -27,10 +29,11 @@ export interface PlanNode {
   "Parent Relationship"?: string;
   "Parallel Aware"?: boolean;
   "Relation Name"?: string;
+  "CTE Name"?: string;
+  "Function Name"?: string;
   Alias?: string;
   "Index Name"?: string;
-  /** Present only where an index is read from its end. */
-  "Scan Direction"?: "Backward";
+  "Scan Direction"?: "Forward" | "Backward";
   /** With VERBOSE, the names of the columns of the result. Only the root has them. */
   Output?: string[];
   "Index Cond"?: string;
@@ -93,6 +96,13 @@ const NODE_TYPES: Record<Plan["kind"], string> = {
 const OPERATIONS = { insert: "Insert", update: "Update", delete: "Delete", nothing: "Merge" };
 const JOIN_TYPES = { inner: "Inner", left: "Left", semi: "Semi", anti: "Anti" };
 
+type Scan = Of<Plan, "scan">;
+type Join = Of<Plan, "join" | "mergeJoin" | "fullJoin">;
+
+function conjunction(texts: string[]): string {
+  return texts.length > 1 ? `(${texts.join(" AND ")})` : texts[0]!;
+}
+
 function subqueriesIn(expr: Expr): Of<Expr, "subquery">[] {
   return [...expr.kind === "subquery" ? [expr] : [], ...expr.args.flatMap(subqueriesIn)];
 }
@@ -121,86 +131,143 @@ function isBlocking({ "Node Type": type, Strategy }: PlanNode): boolean {
   return type === "Sort" || type === "Hash" || type === "Aggregate" && Strategy !== "Sorted";
 }
 
+/** The node whose rows a filter or a projection passes on. EXPLAIN shows them as a part of it. */
+function shownNodeOf(plan: Plan): Plan {
+  return plan.kind === "project" || plan.kind === "filter" ? shownNodeOf(plan.inputs[0]!) : plan;
+}
+
+/** The conditions of the filters between a plan and its shown node, innermost first. */
+function filtersOf(plan: Plan): Expr[] {
+  if (plan.kind === "project") return filtersOf(plan.inputs[0]!);
+  return plan.kind === "filter" ? [...filtersOf(plan.inputs[0]!), ...plan.conditions] : [];
+}
+
+/** The conditions of a join's second input that belong to the join, as PostgreSQL sees it. */
+function joinFiltersOf({ inputs: [outer, inner] }: Plan): Expr[] {
+  const stored = lookupOf(inner!);
+  if (stored) return stored.conditions;
+
+  // An index scan that depends on the outer row keeps them.
+  const outerSlots = slotsWithin(outer!);
+  const readsOuter = (expr: Expr) => freeSlots(expr).some((slot) => outerSlots.includes(slot));
+  const shown = shownNodeOf(inner!);
+  if (shown.kind === "scan" && pathConditions(shown)?.some(readsOuter)) return [];
+  return filtersOf(inner!).filter(readsOuter);
+}
+
+/** What the options of EXPLAIN say about the nodes. */
+export interface DescriptionOptions {
+  readonly withCosts: boolean;
+  readonly withTimes: boolean;
+  /** Whether parameters are shown as `$n`, and leave all partitions in the plan. */
+  readonly isGeneric: boolean;
+}
+
 export class PlanDescriber {
   readonly #costs = new Map<Plan, Cost>();
   readonly #described = new Set<Expr>();
+  readonly #printer: PlanPrinter;
 
   constructor(
     readonly compiler: Compiler,
-    readonly withCosts: boolean,
-    readonly withTimes = false,
-    readonly params: Row = [],
-  ) {}
-
-  /**
-   * Filters and projections are shown as part of the node below them. `isShownByJoin` is set for the nodes
-   * whose keys and conditions the join above them shows.
-   */
-  describe(plan: Plan, isShownByJoin = false): PlanNode {
-    if (isPartitionScan(plan)) return this.#partitions(plan);
-    const isFolded = plan.kind === "project" || plan.kind === "filter";
-    const hasLookup = plan.kind === "join" && lookupOf(plan.inputs[1]!) !== undefined;
-    const inputs = plan.inputs.map((input, i) =>
-      this.describe(input, isFolded ? isShownByJoin : hasLookup && i === 1)
-    );
-    const { Plans = [], ...node } = isFolded ? inputs[0]! : {
-      ...this.#common(plan),
-      ...!isShownByJoin && this.#keys(plan),
-      ...this.#specific(plan, inputs),
-      ...this.#joinConditions(plan),
-      Plans: inputs.map((input, i): PlanNode => ({
-        ...input,
-        "Parent Relationship": plan.kind === "union" ? "Member" : i === 0 ? "Outer" : "Inner",
-      })),
-    };
-    if (plan.kind === "filter" && plan.conditions.length > 0 && !isShownByJoin) {
-      const text = this.#printConditions(plan.conditions, node["Join Type"] ? [] : outputsOf(plan));
-      node.Filter = node.Filter === undefined ? text : `${node.Filter} AND ${text}`;
+    readonly root: Plan,
+    readonly params: Row,
+    readonly options: DescriptionOptions,
+  ) {
+    const nodes = new Set([root]);
+    const onlyPartitions = new Map<Plan, Plan>();
+    for (const node of nodes) {
+      const shown = isPartitionScan(node) ? this.#shownPartitions(node) : undefined;
+      if (shown?.isOnly) onlyPartitions.set(node, shownNodeOf(shown.inputs[0]!));
+      for (const input of shown?.inputs ?? node.inputs) nodes.add(input);
+      for (const subquery of expressionsOf(node).flatMap(subqueriesIn)) {
+        nodes.add(compiler.subqueries.get(subquery)?.plan ?? node);
+      }
     }
-    Plans.push(...expressionsOf(plan).flatMap(subqueriesIn).flatMap((one) => this.#subplan(one)));
+
+    const values = options.isGeneric ? undefined : params;
+    this.#printer = new PlanPrinter(compiler.backend, [...nodes], onlyPartitions, values);
+  }
+
+  /** `ofJoin` has the conditions that the join above shows; it also shows the keys of a hash table. */
+  describe(plan: Plan = this.root, ofJoin?: readonly Expr[]): PlanNode {
+    const shown = shownNodeOf(plan);
+    const filters = filtersOf(plan).filter((condition) => !ofJoin?.includes(condition));
+    const { Plans = [], ...node } = isPartitionScan(shown)
+      ? this.#partitions(shown, filters)
+      : this.#node(shown, filters, ofJoin !== undefined);
+
+    // The costs of the filters and projections build on that of the node.
+    const chain = [];
+    for (let part = plan; part !== shown; part = part.inputs[0]!) chain.unshift(part);
+    for (const part of chain) {
+      Object.assign(node, this.#estimated(part, node), this.#actual(part, node));
+      Plans.push(...this.#subplansOf(part));
+    }
+    return { ...node, ...Plans.length > 0 && { Plans } };
+  }
+
+  #node(plan: Plan, filters: Expr[], isJoined: boolean): PlanNode {
+    const inputs = plan.inputs.map((input, i): PlanNode => ({
+      ...this.describe(input, plan.kind === "join" && i === 1 ? joinFiltersOf(plan) : undefined),
+      "Parent Relationship": plan.kind === "union" ? "Member" : i === 0 ? "Outer" : "Inner",
+    }));
+    const node: PlanNode = {
+      ...this.#common(plan),
+      ...this.#relation(plan),
+      ...!(isJoined && plan.kind === "hash") && this.#keys(plan),
+      ...this.#specific(plan, inputs),
+      ...this.#conditions(plan, filters),
+    };
     return {
       ...node,
       ...this.#estimated(plan, node),
       ...this.#actual(plan, node),
-      ...Plans.length > 0 && { Plans },
+      Plans: [...inputs, ...this.#subplansOf(plan)],
     };
   }
 
   /** PostgreSQL plans for the values of parameters, unless it is told not to. It counts the rest as removed. */
-  #partitions(plan: PartitionScan): PlanNode {
-    const { members, order } = plan.partitions;
-    const isGeneric = this.compiler.backend.setting("plan_cache_mode") === "force_generic_plan";
-    const planned = isGeneric
+  #shownPartitions(plan: PartitionScan): { inputs: Plan[]; planned: number; isOnly: boolean } {
+    const { members } = plan.partitions;
+    const planned = this.options.isGeneric
       ? members
       : selectedAtStart(plan, this.params, (arg) => isComputable(arg, "param"));
     const selected = new Set(selectedAtStart(plan, this.params));
-    const inputs = plan.inputs.map((input) => this.describe(input))
-      .filter((_, i) => selected.has(members[i]!));
+    const inputs = plan.inputs.filter((_, i) => selected.has(members[i]!));
+    return { inputs, planned: planned.length, isOnly: planned.length === 1 && inputs.length === 1 };
+  }
+
+  #partitions(plan: PartitionScan, filters: Expr[]): PlanNode {
+    const { order } = plan.partitions;
+    const { inputs, planned, isOnly } = this.#shownPartitions(plan);
+    // Those that are not shown count towards the cost too.
+    const described = new Map(plan.inputs.map((input) => [input, this.describe(input)]));
+    const members = inputs.map((input) => described.get(input)!);
 
     const node: PlanNode = {
       ...this.#common(plan),
       ...order?.merges && { "Node Type": "Merge Append", "Sort Key": this.#sortKeys(order.keys) },
-      ...planned.length === 0 && { "Node Type": "Result", "One-Time Filter": "false" },
-      ...planned.length > inputs.length && { "Subplans Removed": planned.length - inputs.length },
+      ...planned === 0 && { "Node Type": "Result", "One-Time Filter": "false" },
+      ...planned > inputs.length && { "Subplans Removed": planned - inputs.length },
     };
     const figures = { ...this.#estimated(plan, node), ...this.#actual(plan, node) };
-    if (planned.length === 1 && inputs[0]) return inputs[0];
-    const Plans = inputs.map((input) => ({ ...input, "Parent Relationship": "Member" }));
-    return { ...node, ...figures, ...Plans.length > 0 && { Plans } };
+    const shown = isOnly ? members[0]! : {
+      ...node,
+      ...figures,
+      Plans: members.map((member) => ({ ...member, "Parent Relationship": "Member" })),
+    };
+    if (filters.length === 0) return shown;
+    const texts = [shown.Filter, this.#printer.expr(junction("and", filters))].filter(Boolean);
+    return { ...shown, Filter: conjunction(texts as string[]) };
   }
 
   #sortKeys(keys: SortKey[]): string[] {
-    return keys.map((key) => this.#print(key.expr) + (key.descending ? " DESC" : ""));
+    return keys.map((key) => this.#printer.sortKey(key));
   }
 
-  #print(expr: Expr): string {
-    return printExpr(expr, this.compiler.backend);
-  }
-
-  /** Columns other than the node's `own` are printed with the name of their relation. */
-  #printConditions(conditions: Expr[], own: number[]): string {
-    const isQualified = (slot: number) => !own.includes(slot);
-    return printQualified(junction("and", conditions), this.compiler.backend, isQualified);
+  #subplansOf(plan: Plan): PlanNode[] {
+    return expressionsOf(plan).flatMap(subqueriesIn).flatMap((expr) => this.#subplan(expr));
   }
 
   #subplan(expr: Expr): PlanNode[] {
@@ -218,43 +285,85 @@ export class PlanDescriber {
       "Node Type": NODE_TYPES[plan.kind],
       "Parallel Aware": false,
       ..."type" in plan && { "Join Type": JOIN_TYPES[plan.type] },
-      ..."table" in plan && { "Relation Name": plan.table.name, Alias: plan.table.name },
     };
+  }
+
+  #relation(plan: Plan): Partial<PlanNode> | undefined {
+    const Alias = this.#printer.aliasOf(plan);
+    if (Alias === undefined) return undefined;
+    switch (plan.kind) {
+      case "scan":
+      case "modify":
+        return { "Relation Name": plan.table.name, Alias };
+      case "cteScan":
+        return { "CTE Name": plan.name, Alias };
+      case "functions":
+        return { ...plan.calls.length === 1 && { "Function Name": plan.calls[0]!.name }, Alias };
+    }
   }
 
   #keys(plan: Plan): Partial<PlanNode> | undefined {
     if (!("keys" in plan) || plan.keys.length === 0) return undefined;
-    const print = (key: Expr) => this.#print(key);
+    const printer = this.#printer;
     switch (plan.kind) {
       case "sort":
         return { "Sort Key": this.#sortKeys(plan.keys) };
       case "aggregate":
       case "distinct":
-        return { "Group Key": plan.keys.map(print) };
+        return {
+          "Group Key": plan.keys.map((key) => plan.sorted ? printer.key(key) : printer.expr(key)),
+        };
       case "hash":
-        return { Key: plan.keys.map(print).join(", ") };
+        return { Key: plan.keys.map((key) => printer.expr(key)).join(", ") };
     }
   }
 
-  #joinConditions(plan: Plan): Partial<PlanNode> | undefined {
-    const match = plan.kind === "join"
-      ? lookupOf(plan.inputs[1]!)
-      : plan.kind === "mergeJoin" || plan.kind === "fullJoin"
-      ? plan
-      : undefined;
-    if (match === undefined) return undefined;
-
-    const { keys, probes, conditions } = match;
-    const print = (expr: Expr) => printQualified(expr, this.compiler.backend);
-    const equalities = keys.map((key, i) => `(${print(probes[i]!)} = ${print(key)})`);
-    const all = equalities.length > 1 ? `(${equalities.join(" AND ")})` : equalities[0];
+  #conditions(plan: Plan, filters: Expr[]): Partial<PlanNode> {
+    if (plan.kind === "join" || plan.kind === "mergeJoin" || plan.kind === "fullJoin") {
+      return this.#joinConditions(plan, filters);
+    }
+    const rest = plan.kind === "scan" ? this.#withoutIndexed(plan, filters) : filters;
+    if (rest.length === 0) return {};
+    const isScan = plan.kind === "scan" || plan.kind === "cteScan" || plan.kind === "functions";
     return {
-      ...all && { [plan.kind === "mergeJoin" ? "Merge Cond" : "Hash Cond"]: all },
-      ...conditions.length > 0 && { "Join Filter": this.#printConditions(conditions, []) },
+      Filter: isScan
+        ? this.#printer.scanConditions(rest, plan)
+        : this.#printer.expr(junction("and", rest)),
     };
   }
 
-  #indexUse(scan: Of<Plan, "scan">): Partial<PlanNode> | undefined {
+  #joinConditions(plan: Join, filters: Expr[]): Partial<PlanNode> {
+    const print = (expr: Expr) => this.#printer.expr(expr);
+    const { keys = [], probes = [] } = plan.kind === "join"
+      ? lookupOf(plan.inputs[1]!) ?? {}
+      : plan;
+    const equalities = keys.map((key, i) => `(${print(probes[i]!)} = ${print(key)})`);
+
+    // Only an outer join has a difference between its conditions and those on its result.
+    const isInner = plan.kind !== "fullJoin" && plan.type === "inner";
+    const matching = [
+      ...plan.conditions,
+      ...plan.kind === "join" ? joinFiltersOf(plan) : [],
+      ...isInner ? filters : [],
+    ];
+    return {
+      ...keys.length > 0 &&
+        { [plan.kind === "mergeJoin" ? "Merge Cond" : "Hash Cond"]: conjunction(equalities) },
+      ...matching.length > 0 && { "Join Filter": print(junction("and", matching)) },
+      ...!isInner && filters.length > 0 && { Filter: print(junction("and", filters)) },
+    };
+  }
+
+  /** The scan tests the conditions of its index again, but that says nothing new. */
+  #withoutIndexed(scan: Scan, filters: Expr[]): Expr[] {
+    const predicate = scan.range?.index.where &&
+      usableIndexes(this.compiler.optimizer, scan, filters)
+        .find(({ index }) => index.oid === scan.range!.index.oid)?.where;
+    const known = [...pathConditions(scan) ?? [], ...predicate || []];
+    return filters.filter((condition) => !known.some((other) => sameExpr(other, condition)));
+  }
+
+  #indexUse(scan: Scan): Partial<PlanNode> | undefined {
     const conditions = pathConditions(scan);
     const { table, range, union, lookup } = scan;
     const names = lookup
@@ -262,9 +371,9 @@ export class PlanDescriber {
       : (range ? [range] : union?.ranges ?? []).map(({ index }) => index.name);
     return conditions && {
       "Node Type": "Index Scan",
-      ...range?.backward && { "Scan Direction": "Backward" },
+      "Scan Direction": range?.backward ? "Backward" : "Forward",
       "Index Name": [...new Set(names)].join(", "),
-      ...conditions[0] && { "Index Cond": this.#printConditions(conditions, scan.slots) },
+      ...conditions[0] && { "Index Cond": this.#printer.indexConditions(conditions, scan) },
     };
   }
 
@@ -292,7 +401,7 @@ export class PlanDescriber {
   }
 
   #estimated(plan: Plan, node: PlanNode): Partial<PlanNode> {
-    if (!this.withCosts) return {};
+    if (!this.options.withCosts) return {};
     const { estimates } = this.compiler.optimizer;
     const cost = costOf(estimates, plan, plan.inputs.map((input) => this.#costs.get(input)!));
     const rows = Math.max(1, Math.round(estimates.rows(plan)));
@@ -322,7 +431,7 @@ export class PlanDescriber {
     if (!usage || !this.compiler.counts) return {};
     const ms = Number((usage.ms / (usage.loops || 1)).toFixed(3));
     return {
-      ...this.withTimes &&
+      ...this.options.withTimes &&
         { "Actual Startup Time": isBlocking(node) ? ms : 0, "Actual Total Time": ms },
       "Actual Rows": Math.round(usage.rows / (usage.loops || 1)),
       "Actual Loops": usage.loops,

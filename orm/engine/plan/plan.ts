@@ -144,7 +144,12 @@ export type JoinType = "inner" | "left" | "semi" | "anti";
 
 /** A node fills its `slots` for each row that it produces. */
 export type Plan =
-  & { inputs: Plan[]; slots: number[] }
+  & {
+    inputs: Plan[];
+    slots: number[];
+    /** For EXPLAIN, the name that the statement has for the relation that the node reads or changes. */
+    alias?: string | undefined;
+  }
   & (
     // One slot for each column, then one for the tuple.
     | { kind: "scan"; table: Table; order?: ScanOrder | undefined } & ScanPath
@@ -185,7 +190,7 @@ export type Plan =
     | { kind: "recursive"; all: boolean; columns: Expr[][] }
     // The inputs are the body and the common table, whose rows the slot holds.
     | { kind: "with"; columns: Expr[]; writes: boolean; mayInline?: boolean }
-    | { kind: "cteScan"; source: Slot }
+    | { kind: "cteScan"; name: string; source: Slot }
     // Its slots have the old row while the actions are evaluated, and then the row for RETURNING.
     | { kind: "modify"; table: Table; actions: Action[]; merge: boolean }
       & Optional<{ tuple: Expr; conflict: Conflict; recheck: Recheck; outcome: Outcome }>

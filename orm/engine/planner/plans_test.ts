@@ -30,9 +30,7 @@ function shapeOf(node: PlanNode): string {
   const name = node.Operation ?? node["Index Name"] ?? table ??
     node["Sort Method"] ?? node.Strategy ?? node["Node Type"];
   const join = node["Join Type"]?.replace("Inner", "") ?? "";
-  // An index's own conditions are tested again, which says nothing new.
-  const hasFilter = node.Filter !== undefined && node.Filter !== node["Index Cond"];
-  const filter = hasFilter || node["Join Filter"] !== undefined ? "?" : "";
+  const filter = node.Filter ?? node["Join Filter"] ? "?" : "";
   const inputs = node.Plans ? `(${node.Plans.map(shapeOf).join(", ")})` : "";
   return `${join} ${name}${filter}${inputs}`.trim();
 }

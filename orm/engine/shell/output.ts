@@ -73,7 +73,9 @@ function planLines(node: PlanNode): string[] {
     subject ? `${kind}: ${subject}` : kind,
     ...indent((node.Plans ?? []).flatMap(planLines)),
   ];
-  const filter = [node["Join Filter"], node.Filter].filter(Boolean).join(" AND ");
+  const filter = [node["Index Cond"], node["Join Filter"], node.Filter].filter(Boolean).join(
+    " AND ",
+  );
   return filter === ""
     ? lines
     : [`Filter: ${filter.replace(/^\(([^()]*)\)$/, "$1")}`, ...indent(lines)];
