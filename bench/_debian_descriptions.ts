@@ -3,6 +3,7 @@
  * apt's `Translation-en`, which `apt-get update -o Acquire::Languages=en` fetches; `DEBIAN_DESCRIPTIONS`
  * may name an unpacked copy. Each package's section comes from `apt-cache`.
  */
+import { randomIntegers } from "../_internal/testing/random.ts";
 
 export interface Description {
   id: string;
@@ -36,7 +37,7 @@ export function readDescriptions(): Description[] | undefined {
   const text = readTranslation();
   if (text === undefined) {
     console.error(
-      "The search benchmark is skipped: run `apt-get update -o Acquire::Languages=en` on Debian",
+      "Debian's descriptions are absent: run `apt-get update -o Acquire::Languages=en` on Debian",
     );
     return undefined;
   }
@@ -61,6 +62,23 @@ export function readDescriptions(): Description[] | undefined {
   }
   // Flat strings, as a program gets them from a file or a request.
   return JSON.parse(JSON.stringify([...all.values()]));
+}
+
+/** Makes up descriptions, in which a few words are frequent and most are rare. */
+export function generateDescriptions(count: number): Description[] {
+  const below = randomIntegers(1);
+  const letters = (length: number) =>
+    String.fromCharCode(...Array.from({ length }, () => 0x61 + below(26)));
+  const words = Array.from({ length: 20_000 }, () => letters(3 + below(7)));
+  const word = () => words[Math.floor(words.length ** (below(1e6) / 1e6))];
+  const text = (length: number) => Array.from({ length }, word).join(" ");
+
+  return Array.from({ length: count }, (_, index) => ({
+    id: `package-${index}`,
+    section: words[below(50)]!,
+    summary: text(7),
+    body: text(20 + below(80)),
+  }));
 }
 
 /** Seeded pairs of words of three letters or more, each from one description, as often as they occur there. */

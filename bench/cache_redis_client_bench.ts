@@ -5,6 +5,7 @@
  */
 import { Redis } from "npm:ioredis@6.0.0";
 import { createClient } from "npm:redis@6.3.1";
+import { STD_FLAGS } from "../_internal/testing/deno.ts";
 import { RedisClient } from "../cache/redis_client/mod.ts";
 
 const { port, stop } = await startServer();
@@ -154,7 +155,7 @@ async function startServer(): Promise<{ port: number; stop: () => void }> {
     if (!(error instanceof Deno.errors.NotFound)) throw error;
     const cli = new URL("../cache/cli.ts", import.meta.url).href;
     child = new Deno.Command(Deno.execPath(), {
-      args: ["run", "-A", cli, "redis", "--port", String(port)],
+      args: ["run", "-A", ...STD_FLAGS, cli, "redis", "--port", String(port)],
       ...quiet,
     }).spawn();
   }

@@ -4,8 +4,8 @@
  * process, without a start to pay for.
  *
  * `GROUNDWORK_GIT_REPOSITORY` names the repository: a bare one or a worktree's `.git`, complete, which
- * is only read. Without it nothing is registered. Worktrees of 3,000 and 100,000 files are made in a
- * temporary folder. The group "start" is what `status` takes in an empty repository: subtract it from
+ * is only read. Without it, a history of 2,000 commits is generated. Worktrees of 3,000 and 100,000 files
+ * are made in a temporary folder. The group "start" is what `status` takes in an empty repository: subtract it from
  * the others to see the work alone. `GROUNDWORK_GIT_BLAME` names the file that is blamed, the file
  * with the most commits of the last 500 if unset.
  *
@@ -17,13 +17,13 @@ import iso, { type HttpClient } from "npm:isomorphic-git@1.44.11";
 import { createGit, type FileSystem } from "npm:just-git@1.7.1";
 import fs from "node:fs";
 import { createGitHost } from "../git/transport/host.ts";
+import { STD_FLAGS } from "../_internal/testing/deno.ts";
+import { randomIntegers } from "../_internal/testing/random.ts";
 import { forgetGitRepository } from "../_internal/testing/environment.ts";
 
 forgetGitRepository();
 
-const repository = Deno.env.get("GROUNDWORK_GIT_REPOSITORY");
 const cli = new URL("../git/cli.ts", import.meta.url).pathname;
-const importMap = new URL("../.ci/std_npm.json", import.meta.url).pathname;
 
 type Tool = [command: string, ...before: string[]];
 const OURS: Tool = [
@@ -32,7 +32,7 @@ const OURS: Tool = [
   "-A",
   "--no-check",
   "--quiet",
-  ...(Deno.env.get("GROUNDWORK_NPM_STD") === "1" ? [`--import-map=${importMap}`] : []),
+  ...STD_FLAGS,
   cli,
 ];
 const GIT: Tool = ["git"];
@@ -52,7 +52,7 @@ async function run(tool: Tool, cwd: string, ...args: string[]): Promise<string> 
 }
 
 /** A worktree of folders of 100 files, committed. */
-async function makeWorktree(directory: string, folders: number): Promise<string> {
+async function makeWorktree(directory: string, folders: number): Promise<void> {
   for (let d = 0; d < folders; d++) {
     const folder = `${directory}/d${d >> 5}/f${d}`;
     await Deno.mkdir(folder, { recursive: true });
@@ -67,6 +67,29 @@ async function makeWorktree(directory: string, folders: number): Promise<string>
     directory,
     ...["-c", "user.name=A", "-c", "user.email=a@example.com", "commit", "-q", "-m", "all"],
   );
+}
+
+/** Makes a bare repository of 2,000 commits, each of which changes a line in one of 200 files. */
+async function makeHistory(directory: string): Promise<string> {
+  const below = randomIntegers(1);
+  const line = () => `const value${below(1e6)} = compute(${below(1e6)});\n`;
+  const files = Array.from({ length: 200 }, () => Array.from({ length: 80 }, line));
+  const data = (text: string) => `data ${text.length}\n${text}\n`;
+
+  const commits = Array.from({ length: 2_000 }, (_, number) => {
+    const index = below(files.length);
+    const lines = files[index]!;
+    lines[below(lines.length)] = line();
+    return `commit refs/heads/main\ncommitter A <a@example.com> ${1.7e9 + number} +0000\n` +
+      `${data(`Change ${number}`)}M 100644 inline d${index % 10}/f${index}.ts\n` +
+      data(lines.join(""));
+  });
+
+  await run(GIT, ".", "init", "-q", "--bare", "--initial-branch=main", directory);
+  const args = ["fast-import", "--quiet"];
+  const child = new Deno.Command("git", { args, cwd: directory, stdin: "piped" }).spawn();
+  await new Blob(commits).stream().pipeTo(child.stdin);
+  if (!(await child.status).success) throw new Error("Cannot generate a history");
   return directory;
 }
 
@@ -151,9 +174,10 @@ function register({ group, n, before, peers }: Workload): void {
   }
 }
 
-async function main(source: string): Promise<void> {
+async function main(): Promise<void> {
   const root = await Deno.makeTempDir({ prefix: "git_bench_" });
   addEventListener("unload", () => Deno.removeSync(root, { recursive: true }));
+  const source = Deno.env.get("GROUNDWORK_GIT_REPOSITORY") ?? await makeHistory(`${root}/made.git`);
   const empty = `${root}/empty`;
   await run(GIT, root, "init", "-q", empty);
   const bare = `${root}/copy.git`;
@@ -161,8 +185,6 @@ async function main(source: string): Promise<void> {
   await run(GIT, bare, "repack", "-a", "-d", "-q");
   const pack = Array.from(Deno.readDirSync(`${bare}/objects/pack`), ({ name }) => name)
     .find((name) => name.endsWith(".pack"))!;
-  const small = await makeWorktree(`${root}/small`, 30);
-  const large = await makeWorktree(`${root}/large`, 1000);
   const blamed = Deno.env.get("GROUNDWORK_GIT_BLAME") ?? await busiestFile(bare);
   const both = (cwd: string, ...args: string[]) => ({
     groundwork: () => run(OURS, cwd, ...args),
@@ -171,15 +193,18 @@ async function main(source: string): Promise<void> {
   const isoOf = (gitdir: string) => ({ fs, dir: gitdir, gitdir });
 
   register({ group: "start", n: 5, peers: both(empty, "status", "--porcelain") });
-  for (const [count, dir, n] of [["3,000", small, 5], ["100,000", large, 2]] as const) {
+  for (const [count, folders, n] of [["3,000", 30, 5], ["100,000", 1000, 2]] as const) {
+    const dir = `${root}/worktree_${folders}`;
+    let made: Promise<void> | undefined;
     register({
       group: `status of ${count} files`,
       n,
+      before: () => made ??= makeWorktree(dir, folders),
       peers: {
         ...both(dir, "status", "--porcelain"),
         "isomorphic-git": () => iso.statusMatrix({ fs, dir }),
         // One run takes it more than a minute on 100,000 files.
-        "just-git": dir === small ? () => justGit(dir, "git status --porcelain") : undefined,
+        "just-git": folders === 30 ? () => justGit(dir, "git status --porcelain") : undefined,
       },
     });
   }
@@ -300,4 +325,4 @@ async function busiestFile(repository: string): Promise<string> {
   return [...counts].sort((a, b) => b[1] - a[1])[0]![0];
 }
 
-if (repository !== undefined) await main(repository);
+await main();

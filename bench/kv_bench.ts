@@ -260,6 +260,9 @@ for (const open of opens) {
   }
 }
 
+/** The stores that are filled before their first workload, so that the earlier rows need not wait. */
+const empty = new Set(stores);
+
 function group(
   name: string,
   among: readonly Store[],
@@ -273,7 +276,12 @@ function group(
       group: name,
       baseline: store.name === "groundwork",
       ...(n === undefined ? {} : { n, warmup: Math.ceil(n / 10) }),
-      fn: async () => void await run(),
+      async fn(timer) {
+        if (empty.delete(store)) await fill(store);
+        timer.start();
+        await run();
+        timer.end();
+      },
     });
   }
 }
@@ -298,8 +306,8 @@ group("fillsync (256 durable writes at once)", fillers, (store) => {
   return () => store.writeSync(batch(() => Math.floor(next() * ENTRIES), 256));
 }, 20);
 
-// The rest works on a full store.
-for (const store of stores) {
+/** Fills a store for all the workloads that follow. */
+async function fill(store: Store): Promise<void> {
   const order = Uint32Array.from({ length: ENTRIES }, (_, i) => i);
   const next = random(4);
   for (let i = ENTRIES - 1; i > 0; i--) {

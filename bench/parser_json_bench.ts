@@ -1,8 +1,7 @@
 /**
  * Whole documents: `parse()` against the engine's own parser and npm parsers that do not call it. The
- * documents are those that simdjson measures itself with.
+ * documents are those that simdjson measures itself with, or generated ones where those are absent.
  */
-import { SUITES } from "../_internal/testing/suites.ts";
 import { parse, stringify } from "../parser/json/mod.ts";
 import { JSONParser as StreamParser } from "npm:@streamparser/json@0.0.22";
 import { parse as parseJsonc } from "npm:jsonc-parser@3.3.1";
@@ -11,6 +10,7 @@ import JsonBigint from "npm:json-bigint@1.0.0";
 import clarinet from "npm:clarinet@0.12.6";
 import json5 from "npm:json5@2.2.3";
 import JsonParse from "npm:jsonparse@1.3.1";
+import { jsonDocuments } from "./_json_documents.ts";
 
 /** Builds the value from the events of clarinet, which only tokenizes. */
 function parseClarinet(text: string): unknown {
@@ -65,8 +65,7 @@ function parseJsonparse(text: string): unknown {
   return result;
 }
 
-for (const name of ["twitter", "citm_catalog", "canada"]) {
-  const bytes = Deno.readFileSync(`${SUITES}/json/bench/${name}.json`);
+for (const [name, bytes] of jsonDocuments()) {
   const text = new TextDecoder().decode(bytes);
   const value = JSON.parse(text);
   const group = `json parse ${name}`;

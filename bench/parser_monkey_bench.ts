@@ -18,7 +18,7 @@ function check(result: unknown): void {
   if (result !== 9227465) throw new Error(`Cannot trust the run: fibonacci(35) gave ${result}`);
 }
 
-for (const engine of ["eval", "vm", "jit", "wasm", "auto"] as MonkeyEngine[]) {
+for (const engine of ["auto", "wasm", "jit", "vm", "eval"] as MonkeyEngine[]) {
   const group = `monkey: fibonacci(35) with ${engine}`;
   const monkey = new Monkey({ engine });
   monkey.run(`${PROGRAM} fibonacci(15)`);

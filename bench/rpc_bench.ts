@@ -8,6 +8,7 @@ import { initTRPC } from "npm:@trpc/server@11.25.2";
 import { fetchRequestHandler } from "npm:@trpc/server@11.25.2/adapters/fetch";
 import { createBirpc } from "npm:birpc@4.2.0";
 import { RpcSession, RpcTarget, type RpcTransport } from "npm:capnweb@0.12.0";
+import { STD_FLAGS } from "../_internal/testing/deno.ts";
 import { BalancedClient, type BalancedClientOptions, RpcClient, RpcServer } from "../rpc/mod.ts";
 import { bench, takeTurns } from "./_rpc_turns.ts";
 import { IS_WHOLE } from "./_only.ts";
@@ -142,7 +143,7 @@ async function serveAll(): Promise<void> {
 /** Starts the servers and adds the benchmarks. */
 async function addBenches(): Promise<void> {
   const server = new Deno.Command(Deno.execPath(), {
-    args: ["run", "-A", "--no-check", `--import-map=${importMap()}`, import.meta.url, "serve"],
+    args: ["run", "-A", "--no-check", ...STD_FLAGS, import.meta.url, "serve"],
     stdout: "piped",
   }).spawn();
   addEventListener("unload", () => server.kill("SIGKILL"));
@@ -247,10 +248,6 @@ async function measureHedging(): Promise<void> {
     peerValue: plainMs,
     ratio: plainMs / hedgedMs,
   }));
-}
-
-function importMap(): string {
-  return new URL("../.ci/std_npm.json", import.meta.url).pathname;
 }
 
 if (Deno.args[0] === "serve") await serveAll();

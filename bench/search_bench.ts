@@ -1,6 +1,7 @@
 /**
  * The search engine beside SQLite's FTS5, MiniSearch and Orama, on the descriptions of Debian's
- * packages. Times are the process's CPU time. Each engine indexes the summary and the body, keeps the
+ * packages, or on generated text where those are absent.
+ * Times are the process's CPU time. Each engine indexes the summary and the body, keeps the
  * documents, and returns the best ten by BM25 with their text. Queries differ from those of the warm-up.
  * `PEERS=fts5` leaves out the others. It prints one row of `deno task bench` for each figure and peer.
  */
@@ -9,7 +10,12 @@ import { DatabaseSync } from "node:sqlite";
 import { collectGarbage, heapUsedBytes } from "../_internal/memory.ts";
 import { temporaryFolder } from "../_internal/testing/folders.ts";
 import { type Query, SearchIndex } from "../kv/search/mod.ts";
-import { type Description, readDescriptions, wordPairs } from "./_debian_descriptions.ts";
+import {
+  type Description,
+  generateDescriptions,
+  readDescriptions,
+  wordPairs,
+} from "./_debian_descriptions.ts";
 
 type Pair = [string, string];
 /** Returns the number of hits or buckets. */
@@ -198,35 +204,35 @@ async function heapMegabytes(documents: Description[]): Promise<number> {
   return most / 1e6;
 }
 
-const documents = readDescriptions();
-if (documents !== undefined) {
-  const wanted = Deno.env.get("PEERS");
-  const own = await measure(groundwork, documents, 1_000);
-  for (
-    const [peer, start, count] of [["fts5", fts5, 300], ["minisearch", minisearch, 60], [
-      "orama",
-      orama,
-      30,
-    ]] as const
-  ) {
-    if (wanted !== undefined && !wanted.includes(peer)) continue;
-    for (const [name, [peerValue, unit]] of await measure(start, documents, count)) {
-      const [ours] = own.get(name)!;
-      console.log(
-        JSON.stringify({
-          group: `search ${name}`,
-          unit,
-          ours,
-          peer,
-          peerValue,
-          ratio: peerValue / ours,
-        }),
-      );
-    }
+const debian = readDescriptions();
+const documents = debian ?? generateDescriptions(5_000);
+const suffix = debian === undefined ? ", generated text" : "";
+const wanted = Deno.env.get("PEERS");
+const own = await measure(groundwork, documents, 1_000);
+for (
+  const [peer, start, count] of [["fts5", fts5, 300], ["minisearch", minisearch, 60], [
+    "orama",
+    orama,
+    30,
+  ]] as const
+) {
+  if (wanted !== undefined && !wanted.includes(peer)) continue;
+  for (const [name, [peerValue, unit]] of await measure(start, documents, count)) {
+    const [ours] = own.get(name)!;
+    console.log(
+      JSON.stringify({
+        group: `search ${name}${suffix}`,
+        unit,
+        ours,
+        peer,
+        peerValue,
+        ratio: peerValue / ours,
+      }),
+    );
   }
-  if (wanted === undefined) {
-    const ours = await heapMegabytes(documents);
-    const row = { group: "search heap, ten times the documents", unit: "MB", ours };
-    console.log(JSON.stringify({ ...row, peer: "the goal", peerValue: 64, ratio: 64 / ours }));
-  }
+}
+if (wanted === undefined) {
+  const ours = await heapMegabytes(documents);
+  const row = { group: `search heap, ten times the documents${suffix}`, unit: "MB", ours };
+  console.log(JSON.stringify({ ...row, peer: "the goal", peerValue: 64, ratio: 64 / ours }));
 }

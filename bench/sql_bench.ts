@@ -2,6 +2,7 @@
  * The SQL engine beside `node:sqlite`, PGlite, pg-mem, alasql and PostgreSQL, each in a process of its own.
  * `deno task script bench/sql_bench.ts [basics] [socket] [pgbench] [storage] [changes] [tpch] [PEER…]` runs only some of it.
  */
+import { findSuite } from "../_internal/testing/suites.ts";
 import { denoRun } from "../orm/testdata/deno_run.ts";
 import type { Figure } from "./sql/measure.ts";
 import { SYSTEMS } from "./sql/systems.ts";
@@ -67,6 +68,10 @@ for (const part of selected(["basics", "socket", "pgbench", "storage", "changes"
     for await (const { clients, times: [ours, theirs] } of socketReads()) {
       print(`point read over TCP, clients: ${clients}`, "ms", ours!, "PostgreSQL", theirs!);
     }
+    continue;
+  }
+  if (part === "tpch" && findSuite("sql/tpch") === undefined) {
+    console.error("Skipped: tpch needs the suite sql/tpch, which `deno task suites` fetches");
     continue;
   }
   const own = await measure("groundwork", part);

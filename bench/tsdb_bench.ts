@@ -170,17 +170,29 @@ const SUBJECTS: Record<string, Subject> = {
   },
 };
 
-async function measure(subject: Subject, bodies: Uint8Array<ArrayBuffer>[]) {
+/** Returns the figures of a server by their names, and reports each as soon as it is known. */
+async function measure(
+  subject: Subject,
+  bodies: Uint8Array<ArrayBuffer>[],
+  report: (name: string, value: number, unit: string) => void,
+): Promise<Map<string, number>> {
   using folder = temporaryFolder();
   await using server = await subject.start(folder.path);
-  const figures = new Map<string, [value: number, unit: string]>(), samples = 20 * HOSTS * SCRAPES;
+  const figures = new Map<string, number>(), samples = 20 * HOSTS * SCRAPES;
+  const record = (name: string, value: number, unit: string) => {
+    figures.set(name, value);
+    report(name, value, unit);
+  };
   const time = async (name: string, repetitions: number, run: () => Promise<void>) => {
     const before = cpuSeconds(server);
     for (let i = 0; i < repetitions; i++) await run();
-    figures.set(name, [(cpuSeconds(server) - before) / repetitions, "CPU s"]);
+    record(name, (cpuSeconds(server) - before) / repetitions, "CPU s");
   };
   await time("remote write", 1, async () => {
-    for (const body of bodies) await send(server, body);
+    const before = cpuSeconds(server), perHour = 3_600_000 / INTERVAL_MS;
+    for (const body of bodies.slice(0, perHour)) await send(server, body);
+    record("remote write, first hour", cpuSeconds(server) - before, "CPU s");
+    for (const body of bodies.slice(perHour)) await send(server, body);
     await subject.compact(server);
     await settle(server);
   });
@@ -194,20 +206,24 @@ async function measure(subject: Subject, bodies: Uint8Array<ArrayBuffer>[]) {
     await time(name, repetitions, run);
   }
   const [plain, packed] = await subject.sizes(server, folder.path);
-  figures.set("disk", [plain / samples, "B/sample"]);
-  return figures.set("disk, packed", [packed / samples, "B/sample"]);
+  record("disk", plain / samples, "B/sample");
+  record("disk, packed", packed / samples, "B/sample");
+  return figures;
 }
 
-const note = missing("prometheus", ...IS_WHOLE ? ["victoria-metrics"] : []);
-if (note !== "") console.error(`The time-series benchmark${note}`);
-else {
-  const bodies = makeBodies(), { groundwork, ...peers } = SUBJECTS;
-  const own = await measure(groundwork!, bodies);
-  for (const [peer, subject] of Object.entries(peers)) {
-    if (!IS_WHOLE && peer !== "prometheus") continue;
-    for (const [name, [peerValue, unit]] of await measure(subject, bodies)) {
-      const [ours] = own.get(name)!, ratio = peerValue / ours;
-      console.log(JSON.stringify({ group: `tsdb ${name}`, unit, ours, peer, peerValue, ratio }));
-    }
-  }
+const bodies = makeBodies(), { groundwork, ...peers } = SUBJECTS;
+const installed = Object.entries(peers).filter(([peer]) => {
+  if (!IS_WHOLE && peer !== "prometheus") return false;
+  if (missing(peer) !== "") console.error(`Left out: ${peer} is not installed`);
+  return missing(peer) === "";
+});
+const own = await measure(groundwork!, bodies, (name, ours, unit) => {
+  if (installed.length === 0) console.log(JSON.stringify({ group: `tsdb ${name}`, unit, ours }));
+  else console.error(`tsdb ${name}: ${ours.toPrecision(3)} ${unit}`);
+});
+for (const [peer, subject] of installed) {
+  await measure(subject, bodies, (name, peerValue, unit) => {
+    const ours = own.get(name)!, ratio = peerValue / ours;
+    console.log(JSON.stringify({ group: `tsdb ${name}`, unit, ours, peer, peerValue, ratio }));
+  });
 }

@@ -359,9 +359,12 @@ for (
         if (find(method, path) === undefined) throw new Error(`${name} has no ${method} ${path}`);
       }
       const fn = make(find);
+      // The loop has seen every router before the first is measured, so none is inlined into it.
+      for (let round = 0; round < 20; round++) fn();
       // The same for all: what is measured is not how soon the engine optimises.
-      for (let round = 0; round < 3_000 && !SLOW.includes(name); round++) fn();
-      Deno.bench({ name, group: `router: ${table}${kind}`, baseline: name === "groundwork", fn });
+      const warmup = SLOW.includes(name) ? 20 : 3_000;
+      const group = `router: ${table}${kind}`;
+      Deno.bench({ name, group, baseline: name === "groundwork", warmup, fn });
     }
   }
 }
