@@ -6,7 +6,7 @@
 import type { Lazy } from "../_internal/cli/commands.ts";
 import { encodeText } from "./_bytes.ts";
 import { declareCommandIsMain } from "./_process.ts";
-import { main } from "./commands/main.ts";
+import { explainDenials, main } from "./commands/main.ts";
 
 /**
  * The table of the commands, for help and completions. Git's own rules read the arguments.
@@ -21,6 +21,7 @@ export const COMMANDS: Lazy<void> = {
 
 /** Runs the command line as this process's program, and returns the exit code. */
 export async function runProgram(args: readonly string[]): Promise<number> {
+  explainDenials();
   return await main(args.map(encodeText));
 }
 

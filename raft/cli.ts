@@ -13,6 +13,7 @@ import {
   type Group,
   showOnly,
 } from "../_internal/cli/commands.ts";
+import { DENIAL } from "../_internal/cli/denials.ts";
 import { runCommands } from "../_internal/cli/run_commands.ts";
 import { readSecretFile, readServerFlags, serverFlags } from "../_internal/cli/server_options.ts";
 import { formatTable } from "../_internal/cli/table.ts";
@@ -122,7 +123,7 @@ class Invocation {
         await using client = await this.#connect([endpoint], timeoutMs);
         return await ask(client);
       } catch (error) {
-        if (!(error instanceof RaftError)) throw error;
+        if (!(error instanceof RaftError) || DENIAL.test(error.message)) throw error;
         const isSlow = error.code === "timeout" && timeoutMs < SLOW_NODE_MS;
         return isSlow ? await attempt(endpoint, SLOW_NODE_MS) : undefined;
       }

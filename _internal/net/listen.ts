@@ -12,6 +12,7 @@ import { type Clock, sleep, systemClock } from "../time.ts";
 import { outsideTrace } from "../trace/tracer.ts";
 import { CertificateWatch, type Warn } from "./_certificate_watch.ts";
 import { removeStaleSocket, removeStaleSocketSync } from "./_stale_socket.ts";
+import { authorityOf } from "./address.ts";
 import { bindNow } from "./bind_now.ts";
 import { closeStream, completeHandshake, type Connection, NodeStream } from "./byte_stream.ts";
 import { ListenError } from "./listen_error.ts";
@@ -377,6 +378,16 @@ function bindSockets(options: ListenOptions): ReturnType<typeof createServer> {
   return server;
 }
 
+/** Without the permission, Deno's `node:net` throws from a callback, which ends the process. */
+function requireNet(hostname: string, port: number): void {
+  if (Deno.permissions.querySync({ name: "net" }).state === "granted") return;
+  const host = authorityOf(hostname, port);
+  if (Deno.permissions.requestSync({ name: "net", host }).state === "granted") return;
+  throw new Deno.errors.NotCapable(
+    `Requires net access to "${host}", run again with the --allow-net flag`,
+  );
+}
+
 /**
  * Like {@linkcode listen}, with the sockets of `node:net`, which a `TlsAcceptor` can upgrade later.
  * A socket stays writable after the client has ended its half, unless `allowHalfOpen` is false.
@@ -392,6 +403,7 @@ export async function listenSockets(
   const server = createServer({ allowHalfOpen });
   const address = path === undefined ? { host, port, reusePort: !!options.reusePort } : { path };
   try {
+    if (path === undefined) requireNet(host, port);
     await once(outsideTrace(() => server.listen(address)), "listening");
   } catch (error) {
     throw failure(options, error);

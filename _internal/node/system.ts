@@ -77,6 +77,7 @@ export const removeSignalListener = (signal: NodeJS.Signals, listener: () => voi
 /** Node.js grants everything, as far as a program can ask. */
 export const permissions = {
   querySync: (): { state: "granted" } => ({ state: "granted" }),
+  requestSync: (): { state: "granted" } => ({ state: "granted" }),
   query: (): Promise<{ state: "granted" }> => Promise.resolve({ state: "granted" }),
 };
 

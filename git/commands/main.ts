@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { DENIAL, watchDenials } from "../../_internal/cli/denials.ts";
 import { closestName } from "../../_internal/did_you_mean.ts";
 import { messageOf } from "../../_internal/message_of.ts";
 import { type ByteString, decodeText, encodeText, joinLines, toByteString } from "../_bytes.ts";
@@ -30,6 +31,17 @@ const HELP = "usage: git [options] COMMAND [ARGUMENT...]\n\n" +
   "    --no-replace-objects       Ignore replacements\n" +
   "    -p, -P                     Use a pager, or none\n" +
   "    -v, --version              Print the version\n";
+
+/** Deno's message about the latest permission that it denied, once {@linkcode explainDenials} has run. */
+let denial: string | undefined;
+
+/**
+ * Makes a failure name the permission that the process lacked. Like Git, the commands take a file that
+ * they cannot reach for an absent one in many places, and so lose Deno's message.
+ */
+export function explainDenials(): void {
+  watchDenials((message) => denial = message);
+}
 
 /** Names of all commands. */
 export function commandNames(): string[] {
@@ -227,7 +239,8 @@ function report(cli: Cli | undefined, error: unknown): number {
     try {
       cli?.flush();
     } catch { /* The pipe is gone. */ }
-    printError(text);
+    const isExplained = denial === undefined || DENIAL.test(text);
+    printError(isExplained ? text : `${text.trimEnd()} (${encodeText(denial!)})\n`);
   };
   if (isBrokenPipe(error)) return 141;
   if (error instanceof Exit) {
@@ -257,7 +270,7 @@ function report(cli: Cli | undefined, error: unknown): number {
   const known = messageOf(error);
   if (
     error instanceof Deno.errors.PermissionDenied || error instanceof Deno.errors.NotFound ||
-    error instanceof Deno.errors.AlreadyExists
+    error instanceof Deno.errors.AlreadyExists || DENIAL.test(known)
   ) {
     say(`fatal: ${known}\n`);
     return 128;
