@@ -94,7 +94,8 @@ function importMapText(): string {
     `${config.name}${name.slice(1)}`,
     `.${path}`,
   ]);
-  return `${JSON.stringify({ imports: Object.fromEntries([...std, ...own]) }, null, 2)}\n`;
+  const imports = Object.fromEntries([...std, ...own]);
+  return `${JSON.stringify({ ...map, imports }, null, 2)}\n`;
 }
 
 /** Returns `package.json` with the exports of a build in `dist/`. */
@@ -216,7 +217,7 @@ export function writeModules(out: string, chunks: ReadonlyMap<string, Chunk>): v
   rmSync(out, { recursive: true, force: true });
   for (const [path, { code }] of chunks) writeFile(join(out, path), code);
   for (const path of listPublished()) {
-    if (!path.endsWith(".ts") && path.includes("/")) cpSync(join(ROOT, path), join(out, path));
+    if (!/\.(?:ts|md)$/.test(path) && path.includes("/")) cpSync(join(ROOT, path), join(out, path));
   }
   const license = Deno.readTextFileSync(join(ROOT, "LICENSE"));
   const notices = license.replace(/^Copyright .*$/m, STD_COPYRIGHTS.join("\n"));

@@ -11,6 +11,7 @@
 import { join, toFileUrl } from "@std/path";
 import { examplesOf } from "./_examples.ts";
 import { ROOT } from "./_project.ts";
+import { definitionOf } from "./_test_definition.ts";
 import { DEADLINES_MS, E2E_FILE, E2E_MARK, type Kind } from "./_test_kinds.ts";
 
 const [kind, scratch, ...files] = Deno.args as [Kind, string, ...string[]];
@@ -20,14 +21,6 @@ const LOCAL_SPECIFIER = /(?<=\bfrom "|\bimport[ (]")[@.][^"]*/g;
 
 function urlOf(file: string): string {
   return toFileUrl(join(ROOT, file)).href;
-}
-
-/** Joins the arguments of any overload of `Deno.test()`. */
-function definitionOf(args: unknown[]): Deno.TestDefinition {
-  const fn = args.find((argument) => typeof argument === "function");
-  const name = args.find((argument) => typeof argument === "string") ?? fn?.name;
-  const options = args.find((argument) => typeof argument === "object");
-  return { name, fn, ...options } as Deno.TestDefinition;
 }
 
 function isWanted(file: string, name: string): boolean {

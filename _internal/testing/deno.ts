@@ -2,7 +2,7 @@
 import { IS_SOAK } from "./settings.ts";
 
 /** The flags with which a child finds `@std` where this process does. */
-export const STD_FLAGS: readonly string[] = import.meta.resolve("@std/assert").startsWith("file:")
+export const STD_FLAGS: readonly string[] = import.meta.resolve("@std/path").startsWith("file:")
   ? [`--import-map=${import.meta.resolve("../../.ci/std_npm.json")}`]
   : [`--config=${import.meta.dirname}/../../deno.json`];
 

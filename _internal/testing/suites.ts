@@ -23,7 +23,9 @@ export function conformanceTest(
 ): void {
   const folder = join(SUITES, suite ?? "");
   let reason = "";
-  if (suite !== undefined && !existsSync(folder)) {
+  if (Deno.permissions.querySync({ name: "read" }).state !== "granted") {
+    reason = " (ignored: needs --allow-read)";
+  } else if (suite !== undefined && !existsSync(folder)) {
     reason = ` (ignored: the suite ${suite} is absent)`;
   } else if (program !== undefined && !isInstalled(program)) {
     reason = ` (ignored: ${program} is not installed)`;

@@ -33,7 +33,8 @@ async function runSuites(urls: string[]): Promise<void> {
   ];
   const imports = Object.fromEntries([
     ["@deno/kv", "npm:@deno/kv@0.14.0"],
-    ...["@std/assert", "@std/path"].map((name) => [name, import.meta.resolve(name)]),
+    ["@std/assert", import.meta.resolve("../../.ci/std/assert.ts")],
+    ["@std/path", import.meta.resolve("@std/path")],
     ...aliases.map((name) => [name, import.meta.resolve("./testdata/suite_imports.ts")]),
   ]);
   const map = join(folder.path, "imports.json");

@@ -143,7 +143,7 @@ folderTest("kill -9 loses no acknowledged commit and leaves no partial one (e2e)
     `create table transfers (id serial primary key);
     create table accounts as select generate_series(0, 9) id, 0 balance`,
   );
-  const importMap = import.meta.resolve("@std/assert").startsWith("file:")
+  const importMap = import.meta.resolve("@std/path").startsWith("file:")
     ? [`--import-map=${import.meta.resolve("../../../.ci/std_npm.json")}`]
     : [];
   for (let round = 0; round < (IS_SOAK ? 200 : 2); round++) {
