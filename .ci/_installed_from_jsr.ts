@@ -2,6 +2,7 @@
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { join, toFileUrl } from "@std/path";
 import { checkPages, checkWorkers, EXAMPLES, run, withStack } from "./_installed.ts";
+import { checkReadmes } from "./_installed_readmes.ts";
 import { readConfig, ROOT } from "./_project.ts";
 import { facadePackages, serveRegistry } from "./_registry.ts";
 import { jsrPackages } from "./jsr.ts";
@@ -195,4 +196,7 @@ export async function fromJsr(folder: string): Promise<void> {
   const std = Deno.args.filter((argument) => argument.startsWith("--import-map="));
   await checkReleasedPaths(project, std);
   console.log("ok     JSR: every path of @groundwork/std");
+  if (Deno.args.includes("--brief")) return console.log("skipped the READMEs of JSR: --brief");
+  await checkReadmes(folder, packages, project.env);
+  console.log("ok     JSR: each package's README, with the permissions that it names");
 }

@@ -1,8 +1,7 @@
-/** The files that exist only on JSR: entry points that re-export others, and each package's README. */
+/** The files that exist only on JSR: entry points that re-export others. */
 import { dirname, join } from "@std/path/posix";
 import ts from "npm:typescript@5.9.3";
 import { RUN_AS_MAIN } from "./_jsr_module.ts";
-import { SCOPE, STD, SUMMARIES } from "./_jsr_packages.ts";
 
 /** Parses the file at a path of the repository. */
 export type ReadModule = (path: string) => ts.SourceFile;
@@ -61,31 +60,4 @@ export function reExport(names: ReadonlyMap<string, boolean>, specifier: string)
 export function runAsMain(specifier: string): string {
   return `import { ${RUN_AS_MAIN} } from "${specifier}";\n\n` +
     `if (import.meta.main) await ${RUN_AS_MAIN}();\n`;
-}
-
-function withoutStars(doc: string): string {
-  return doc.replace(/^\/\*\*\s*|\s*\*\/\s*$/g, "").replaceAll(/^ ?\* ?/gm, "");
-}
-
-/** Returns the README of a module's package. `docs` has the comment of each public entry point. */
-export function readmeOf(name: string, docs: ReadonlyMap<string, string>): string {
-  const parts = [`# ${SCOPE}/${name}`, SUMMARIES[name]!];
-  if (docs.size === 0) return `${parts.join("\n\n")}\n`;
-
-  parts.push(`\`\`\`sh\ndeno add jsr:${SCOPE}/${name}\n\`\`\``);
-  const example = /^```ts.*?^```$/ms.exec(withoutStars(docs.get(".")!))?.[0];
-  if (example !== undefined) parts.push(example);
-
-  const entries = [...docs].sort().map(([entry, doc]) => {
-    const paragraph = withoutStars(doc).split(/\n\n|\n@/)[0]!.replaceAll("\n", " ");
-    const sentence = paragraph.split(/(?<=\.) (?=[A-Z`{])/)[0]!;
-    const plain = sentence.replaceAll(/\{@link(?:code)? ([^}]+)\}/g, "`$1`");
-    return `- \`${SCOPE}/${name}${entry.slice(1)}\`: ${plain}`;
-  });
-  parts.push(
-    entries.join("\n"),
-    "Paths that begin with `internal` serve groundwork's other packages, and any version may change " +
-      `them. [\`${SCOPE}/${STD}\`](https://jsr.io/${SCOPE}/${STD}) has all modules under one name.`,
-  );
-  return `${parts.join("\n\n")}\n`;
 }

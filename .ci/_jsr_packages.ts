@@ -6,25 +6,27 @@ export const INTERNAL = "internal";
 /** The package that re-exports all others under the paths of `deno.json`. */
 export const STD = "std";
 
-/** What each package is, for its README. A package imports only those before it. */
-export const SUMMARIES: Readonly<Record<string, string>> = {
-  [INTERNAL]: "What the packages of groundwork share. Do not import it: any version may change it.",
-  parser: "A toolkit for parsers, with JSON, regular expressions, Lua and Monkey built on it.",
-  web: "A web framework, with HTTP servers and clients, WebSockets and a reverse proxy.",
-  kv: "An embedded key-value store, and stores for search, metrics and logs.",
-  rpc: "Typed remote calls, gRPC, worker pools, and a broker for Kafka's and RabbitMQ's clients.",
-  raft: "The Raft consensus algorithm, an etcd server and a sharded store.",
-  cache: "In-memory and distributed caches, a Redis server and a Redis client.",
-  orm: "Typed models, queries and migrations, a PostgreSQL client and a PostgreSQL server.",
-  git: "Git repositories, commands and a Git host.",
-  cloud:
-    "Services for tests, Compose files without Docker, containers and the `groundwork` command.",
-};
+/** The modules that libraries import, each after those that it imports itself. */
+export const LIBRARIES: readonly string[] = [
+  "parser",
+  "web",
+  "kv",
+  "rpc",
+  "raft",
+  "cache",
+  "orm",
+  "git",
+];
+/** The packages that hold code. */
+export const MODULES: readonly string[] = [INTERNAL, ...LIBRARIES, "cloud"];
+/** The page of `@groundwork/std` on JSR. The repository's own README is written for npm. */
+export const STD_README = ".ci/jsr_readme.md";
 
 /** Entry points whose path in `deno.json` is not their module's name and their name there. */
 const RENAMED: Readonly<Record<string, string>> = {
   "./cli": "./cloud/cli",
   "./profile": "./cloud/profile",
+  "./profile/cli": "./cloud/profile/cli",
   "./raft/client": "./raft/etcd/client",
   "./raft/server": "./raft/etcd/server",
   "./testing": "./cloud/testing",
@@ -55,10 +57,11 @@ const DEPRECATED: ReadonlySet<string> = new Set([
 
 /**
  * For a library's file, the server that it imports only when a program asks for it. In the module's
- * package Deno downloads the server then; through `@groundwork/std`, together with the library.
+ * package Deno downloads the server then; through `@groundwork/std`, together with `library`.
  */
 export const ON_DEMAND: Readonly<Record<string, { server: string; library: string }>> = {
   "orm/_engine_driver.ts": { server: "orm/engine/mod.ts", library: "orm/mod.ts" },
+  "git/commands/serve.ts": { server: "web/server/mod.ts", library: "git/cli.ts" },
 };
 
 /** The stack runs this example as its gRPC service, so `cloud` has a private copy. */
@@ -66,6 +69,7 @@ const CHAT = "rpc/examples/chat/";
 
 /** Returns the package that exports a file. */
 export function ownerOf(path: string): string {
+  if (path.startsWith("docs/") || path === STD_README) return STD;
   if (!path.includes("/") || path.includes("/examples/") || DEPRECATED.has(path)) return STD;
   const folder = path.slice(0, path.indexOf("/"));
   return folder === "_internal" ? INTERNAL : folder;
@@ -75,13 +79,14 @@ export function ownerOf(path: string): string {
 export function pathIn(name: string, path: string): string | undefined {
   if (name === "cloud" && path.startsWith(CHAT)) return path.replace(CHAT, "services/grpc/_chat/");
   if (ownerOf(path) !== name) return undefined;
+  if (path === STD_README) return "README.md";
   return name === STD ? path : path.slice(path.indexOf("/") + 1);
 }
 
 /** Returns the public name in a module's package of an entry point of `deno.json`, if it has one. */
 export function publicEntry(entry: string): string | undefined {
-  // Command lines are run through `groundwork`.
-  if (entry.endsWith("/cli") && !Object.hasOwn(RENAMED, entry)) return undefined;
+  // The command line of `cloud` is `groundwork`, which includes the stack's.
+  if (entry === "./cloud/cli") return undefined;
   return (RENAMED[entry] ?? entry).replace(/^\.\/\w+/, ".").replaceAll("_", "-");
 }
 

@@ -2,10 +2,12 @@
 import { dirname, join, relative } from "@std/path/posix";
 import type ts from "npm:typescript@5.9.3";
 import { getOrInsert } from "../_internal/get_or_insert.ts";
-import { exportsOf, moduleDocOf, readmeOf, reExport, runAsMain } from "./_jsr_entries.ts";
+import { exportsOf, moduleDocOf, reExport, runAsMain } from "./_jsr_entries.ts";
 import { type Linker, parse, rewriteModule } from "./_jsr_module.ts";
 import {
   HELPERS,
+  INTERNAL,
+  MODULES,
   ON_DEMAND,
   ownerOf,
   pathIn,
@@ -13,8 +15,9 @@ import {
   publicEntry,
   SCOPE,
   STD,
-  SUMMARIES,
+  STD_README,
 } from "./_jsr_packages.ts";
+import { INTERNAL_README, listOfEntries, withAbsoluteLinks } from "./_jsr_readme.ts";
 import type { Config } from "./_project.ts";
 
 export interface Package {
@@ -30,6 +33,8 @@ const IN_EVERY_PACKAGE = ["LICENSE", "NOTICE"];
 const WITHOUT_HELPERS = "public.ts";
 /** A path of `@groundwork/std` that a comment names, in an example's import or as code. */
 const NAMED_PATH = /(?<=^ *\/?\*.*["`])@groundwork\/std(?<path>\/[\w/]+)(?=["`])/gm;
+/** Any path of `@groundwork/std`, as a README names it. */
+const ANY_PATH = /@groundwork\/std(?<path>\/[\w/]+)/g;
 
 class Workspace {
   readonly #config: Config;
@@ -47,7 +52,7 @@ class Workspace {
     this.#entries = new Map(
       Object.entries(config.exports).map(([entry, path]) => [join(path), entry]),
     );
-    for (const name of [...Object.keys(SUMMARIES), STD]) {
+    for (const name of [...MODULES, STD]) {
       const files = new Map(IN_EVERY_PACKAGE.map((path) => [path, sources.get(path)!]));
       const { version } = config;
       this.#packages.set(name, { name: `${SCOPE}/${name}`, version, exports: {}, files });
@@ -56,8 +61,9 @@ class Workspace {
 
   build(): Package[] {
     for (const name of this.#packages.keys()) this.#addSources(name);
-    for (const name of Object.keys(SUMMARIES)) this.#addPublicEntries(name);
+    for (const name of MODULES) this.#addPublicEntries(name);
     for (const [path, entry] of this.#entries) this.#addEntryOfStd(entry, path);
+    this.#packages.get(STD)!.files.set("README.md", this.#pageOf(STD_README));
     return [...this.#packages.values()];
   }
 
@@ -119,9 +125,9 @@ class Workspace {
     return `jsr:${name}@${version}${entry.slice(1)}`;
   }
 
-  /** Makes the comments in a text name the modules' packages. */
-  #withOwnNames(text: string): string {
-    return text.replaceAll(NAMED_PATH, (specifier, subpath) => {
+  /** Makes a text name the modules' packages; by default, in its comments. */
+  #withOwnNames(text: string, pattern = NAMED_PATH): string {
+    return text.replaceAll(pattern, (specifier, subpath) => {
       const path = join(this.#config.exports[`.${subpath}`] ?? "");
       const entry = this.#publicEntryOf(path);
       return entry === undefined ? specifier : `${SCOPE}/${ownerOf(path)}${entry.slice(1)}`;
@@ -144,7 +150,30 @@ class Workspace {
       }
       exports[entry] = `./${file}`;
     }
-    files.set("README.md", readmeOf(name, docs));
+    const readme = name === INTERNAL
+      ? INTERNAL_README
+      : this.#readmeOf(name) + listOfEntries(name, docs);
+    files.set("README.md", readme);
+  }
+
+  /** Returns a module's README. In the repository it uses `@groundwork/std`, so that its examples run. */
+  #readmeOf(name: string): string {
+    return this.#withOwnNames(this.#pageOf(`${name}/README.md`), ANY_PATH)
+      .replace(`deno add jsr:${SCOPE}/${STD}`, `deno add jsr:${SCOPE}/${name}`);
+  }
+
+  /** Returns a page whose links lead to JSR: to a package, to an entry point's symbols, or to a file. */
+  #pageOf(page: string): string {
+    return withAbsoluteLinks(page, this.#sources.get(page)!, (path) => {
+      if (!this.#sources.has(path)) throw new Error(`${page} links to the unpublished ${path}`);
+      const owner = ownerOf(path);
+      const home = `https://jsr.io/${SCOPE}/${owner}`;
+      if (path === `${owner}/README.md`) return home;
+
+      const entry = this.#publicEntryOf(path);
+      if (entry !== undefined) return `${home}/doc${entry.slice(1)}`;
+      return `${home}/${this.#config.version}/${pathIn(owner, path)}`;
+    });
   }
 
   #exportsWithoutHelpers(path: string): Map<string, boolean> {

@@ -5,16 +5,19 @@
 import { dirname, join } from "@std/path";
 import { rmSync } from "node:fs";
 import { readPublished } from "./_browser_files.ts";
-import { SCOPE } from "./_jsr_packages.ts";
+import { SCOPE, STD_README } from "./_jsr_packages.ts";
 import { divide, type Package } from "./_jsr_workspace.ts";
 import { measure } from "./_package_size.ts";
-import { listPublished, readConfig, ROOT } from "./_project.ts";
+import { listFiles, listPublished, readConfig, ROOT } from "./_project.ts";
 
 /** Half of JSR's limit on the sum of a package's files. */
 const MAX_BYTES = 10 * 1024 * 1024;
 
 export function jsrPackages(): Package[] {
-  const paths = listPublished().filter((path) => path !== "deno.json");
+  const code = listPublished().filter((path) => path !== "deno.json" && path !== "README.md");
+  // The READMEs link to the manual, which has no other address.
+  const manual = listFiles(join(ROOT, "docs")).filter((path) => path.endsWith(".md"));
+  const paths = [...code, ...manual, STD_README];
   const sources = new Map(paths.map((path) => [path, readPublished(path)]));
   return divide(readConfig(), sources);
 }

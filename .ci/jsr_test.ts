@@ -7,6 +7,7 @@ import { temporaryFolder } from "../_internal/testing/folders.ts";
 import { exportsOf } from "./_jsr_entries.ts";
 import { type Linker, parse, rewriteModule } from "./_jsr_module.ts";
 import { privateEntry, publicEntry } from "./_jsr_packages.ts";
+import { withAbsoluteLinks } from "./_jsr_readme.ts";
 import { listPublished, ROOT } from "./_project.ts";
 import { isStdBarrel, stdFileOf } from "./_std_files.ts";
 import { checkSize } from "./jsr.ts";
@@ -74,15 +75,24 @@ Deno.test("exportsOf() follows re-exports, and tells types from values", () => {
 
 Deno.test("an entry point has the name that `@std` would give it", () => {
   assertEquals(
-    ["./web", "./web/rate_limit", "./raft/server", "./testing", "./cli", "./kv/cli"].map(
-      publicEntry,
-    ),
-    [".", "./rate-limit", "./etcd/server", "./testing", "./cli", undefined],
+    ["./web", "./web/rate_limit", "./raft/server", "./testing", "./cli", "./kv/cli", "./cloud/cli"]
+      .map(
+        publicEntry,
+      ),
+    [".", "./rate-limit", "./etcd/server", "./testing", "./cli", "./cli", undefined],
   );
   assertEquals(
     ["_internal/net/free_port.ts", "kv/internal.ts", "kv/connect/internal.ts", "kv/cli.ts"]
       .map(privateEntry),
     ["./net/free-port", "./internal", "./internal/connect", "./internal/cli"],
+  );
+});
+
+Deno.test("withAbsoluteLinks() resolves relative links from the page's folder", () => {
+  const page = "[a](../docs/README.md#tools), [b](mod.ts), [c](#usage), [d](https://deno.com/)";
+  assertEquals(
+    withAbsoluteLinks("kv/README.md", page, (path) => `<${path}>`),
+    "[a](<docs/README.md>), [b](<kv/mod.ts>), [c](#usage), [d](https://deno.com/)",
   );
 });
 
