@@ -2,16 +2,19 @@
 import { backoffMs } from "../_internal/backoff.ts";
 import { systemClock } from "../_internal/time.ts";
 import { outsideTrace } from "../_internal/trace/tracer.ts";
-import type { RpcClient } from "../rpc/mod.ts";
+import type { StreamRpcClient } from "../rpc/core/internal.ts";
 
 const BACKOFF = { baseMs: 10, maxMs: 250, jitter: 0.5 };
 
 export interface PeerLinkHost {
   maxQueuedBytes: number;
   /** Opens a connection that the member has agreed to, and closes it after `use`. */
-  withClient(use: (client: RpcClient) => Promise<unknown>, signal: AbortSignal): Promise<void>;
+  withClient(
+    use: (client: StreamRpcClient) => Promise<unknown>,
+    signal: AbortSignal,
+  ): Promise<void>;
   /** Makes the call that carries the batches. It ends only with the connection. */
-  stream(client: RpcClient, batches: AsyncIterable<Uint8Array[]>): Promise<unknown>;
+  stream(client: StreamRpcClient, batches: AsyncIterable<Uint8Array[]>): Promise<unknown>;
   /** Frames may have been lost; those in `unsent` certainly were. */
   lost(unsent: readonly Uint8Array[]): void;
   /** Takes each new reason for which connecting fails. */
@@ -23,7 +26,7 @@ export class PeerLink {
   readonly #host: PeerLinkHost;
   readonly #closing = new AbortController();
   #running: Promise<void> | undefined;
-  #client: RpcClient | undefined;
+  #client: StreamRpcClient | undefined;
   #failure: string | undefined;
   #failedAttempts = 0;
   #nextAttempt = 0;
@@ -85,7 +88,7 @@ export class PeerLink {
     this.#host.lost(this.#take());
   }
 
-  async *#batches(client: RpcClient): AsyncGenerator<Uint8Array[]> {
+  async *#batches(client: StreamRpcClient): AsyncGenerator<Uint8Array[]> {
     while (this.#client === client) {
       if (this.#queue.length > 0) yield this.#take();
       else await new Promise<void>((resolve) => this.#wake = resolve);

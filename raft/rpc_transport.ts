@@ -8,7 +8,7 @@ import type { Address } from "../_internal/net/address.ts";
 import { dial } from "../_internal/net/dial.ts";
 import { checkOptions, numeric, type OptionRules } from "../_internal/options.ts";
 import { microtask } from "../_internal/time.ts";
-import { RpcClient, RpcServer, type RpcStream } from "../rpc/mod.ts";
+import { RpcServer, type RpcStream, StreamRpcClient } from "../rpc/core/internal.ts";
 import { PeerLink } from "./_peer_link.ts";
 import { parseAddress } from "./_address.ts";
 import { INT64, MEMBER_ID, POLICY, requiring } from "./_options.ts";
@@ -71,7 +71,28 @@ function placeOf(address: string): Address {
   return address.startsWith("unix:") ? { path: address.slice(5) } : parseAddress(address);
 }
 
-/** Connects members by `rpc`, over TCP, Unix sockets or any byte stream. Needs `--allow-net` for their addresses. */
+/**
+ * Connects members by `rpc`, over TCP, Unix sockets or any byte stream. Needs `--allow-net` for their addresses.
+ *
+ * @example
+ * ```ts
+ * import { RaftNode, RpcTransport } from "@groundwork/std/raft";
+ * import { assert } from "@std/assert";
+ *
+ * const transport = new RpcTransport({ id: 1n, clusterId: 7n, listen: "127.0.0.1:0" });
+ * await using _node = await RaftNode.start({
+ *   id: 1n,
+ *   members: new Map([[1n, ""]]),
+ *   transport,
+ *   stateMachine: {
+ *     apply: (entries) => entries.map(() => 0),
+ *     snapshot: () => new Uint8Array(),
+ *     restore() {},
+ *   },
+ * });
+ * assert(transport.port! > 0);
+ * ```
+ */
 export class RpcTransport implements Transport {
   readonly #options: RpcTransportOptions;
   readonly #limits: TransportLimits;
@@ -172,11 +193,11 @@ export class RpcTransport implements Transport {
   async #withClient(
     to: MemberId,
     address: string,
-    use: (client: RpcClient) => Promise<unknown>,
+    use: (client: StreamRpcClient) => Promise<unknown>,
     signal: AbortSignal,
   ): Promise<void> {
     const { connect = () => dial(placeOf(address)) } = this.#options;
-    await using client = await RpcClient.over(() => connect(address), {
+    await using client = await StreamRpcClient.over(() => connect(address), {
       connectTimeoutMs: CONNECT_TIMEOUT_MS,
       keepAliveMs: KEEP_ALIVE_MS,
       signal,
@@ -203,7 +224,7 @@ export class RpcTransport implements Transport {
   ): Promise<void> {
     const link = this.#links.get(to);
     if (link === undefined) throw new RaftError("unknown_peer", "its address is not known");
-    const send = (client: RpcClient) =>
+    const send = (client: StreamRpcClient) =>
       client.call("Raft.snapshot", [this.#routeTo(to), frame, chunks]);
     await this.#withClient(to, link.address, send, link.signal);
   }

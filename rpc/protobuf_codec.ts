@@ -1,6 +1,37 @@
 import { CodecError } from "./codec_error.ts";
 import type { CodecMessage, RpcCodec } from "./codec.ts";
-import type { MessageType, MethodType, ServiceType } from "./protobuf/mod.ts";
+
+// These name only what the codec needs, so that `rpc` does not download `rpc/protobuf` for its types.
+
+/** The part of a `MessageType` of `rpc/protobuf` that {@linkcode protobufCodec} uses. */
+export interface ProtobufMessageType {
+  /** Returns the bytes of a message. */
+  encode(message: object): Uint8Array<ArrayBuffer>;
+  /** Reads a message. */
+  decode(bytes: Uint8Array): unknown;
+}
+
+/** The part of a `MethodType` of `rpc/protobuf` that {@linkcode protobufCodec} uses. */
+export interface ProtobufMethodType {
+  /** The name in the `.proto` file. */
+  readonly name: string;
+  /** The name in camel case. */
+  readonly localName: string;
+  /** The type of a request. */
+  readonly input: ProtobufMessageType;
+  /** The type of a response. */
+  readonly output: ProtobufMessageType;
+}
+
+/** The part of a `ServiceType` of `rpc/protobuf` that {@linkcode protobufCodec} uses. */
+export interface ProtobufServiceType {
+  /** The name without the package. */
+  readonly name: string;
+  /** The name with the package. */
+  readonly fullName: string;
+  /** The methods. */
+  readonly methods: readonly ProtobufMethodType[];
+}
 
 /**
  * Protocol Buffers as codec: a method takes one message and returns one, or streams of them, as the service's `.proto` file says. Services
@@ -25,8 +56,8 @@ import type { MessageType, MethodType, ServiceType } from "./protobuf/mod.ts";
  * assertEquals(await client.call("Arith.add", [{ a: 2, b: 3 }]), { value: 5 });
  * ```
  */
-export function protobufCodec(...services: readonly ServiceType[]): RpcCodec {
-  const methods = new Map<string, MethodType>();
+export function protobufCodec(...services: readonly ProtobufServiceType[]): RpcCodec {
+  const methods = new Map<string, ProtobufMethodType>();
   for (const service of services) {
     for (const method of service.methods) {
       for (const name of [service.name, service.fullName]) {
@@ -35,7 +66,7 @@ export function protobufCodec(...services: readonly ServiceType[]): RpcCodec {
       }
     }
   }
-  const typeOf = ({ service, method, kind }: CodecMessage): MessageType => {
+  const typeOf = ({ service, method, kind }: CodecMessage): ProtobufMessageType => {
     const found = methods.get(`${service}.${method}`);
     if (found === undefined) {
       throw new CodecError("unsupported", `No .proto file describes ${service}.${method}`);

@@ -9,7 +9,7 @@ import { type Clock, systemClock, timeoutSignal } from "../_internal/time.ts";
 import { readTraceContext } from "../_internal/trace/trace_context.ts";
 import { activeSpan, inServerSpan, type Tracer } from "../_internal/trace/tracer.ts";
 import { App, type Context } from "../web/app.ts";
-import { bearerAuth, bodyLimit } from "../web/middleware/mod.ts";
+import { bearerAuth, bodyLimit } from "../web/middleware/internal.ts";
 import { type HttpServer, serve, type ServeOptions } from "../web/server/mod.ts";
 import { type Deadline, Deadlines } from "./_deadlines.ts";
 import { limitsOf, TRACER } from "./_options.ts";

@@ -1,5 +1,5 @@
 import { sleep } from "../_internal/time.ts";
-import type { WebSocketConnection } from "../web/websocket/mod.ts";
+import type { WebSocketConnection } from "../web/websocket/internal.ts";
 import type { RpcStream } from "./_channel.ts";
 
 /** Bytes that a WebSocket may hold before writing waits. */
@@ -113,7 +113,30 @@ export function fromMessagePort(port: MessagePort | Worker): RpcStream {
   return stream;
 }
 
-/** A stream over a WebSocket of `web`, or one of the platform that is open or opening. The socket belongs to the stream then. */
+/**
+ * A stream over a WebSocket of `web`, or one of the platform that is open or opening. The socket belongs to the stream then.
+ *
+ * @example
+ * ```ts
+ * import { fromWebSocket, RpcClient, RpcServer } from "@groundwork/std/rpc";
+ * import { connectWebSocket, serve, upgradeWebSocket } from "@groundwork/std/web";
+ * import { assertEquals } from "@std/assert";
+ *
+ * await using rpc = new RpcServer({
+ *   services: { Text: { upper: (text: string) => text.toUpperCase() } },
+ * });
+ * await using http = serve(
+ *   { port: 0 },
+ *   (request, info) =>
+ *     upgradeWebSocket(request, info, (socket) => rpc.serve(fromWebSocket(socket))),
+ * );
+ *
+ * await using client = await RpcClient.over(async () =>
+ *   fromWebSocket(await connectWebSocket(http.url))
+ * );
+ * assertEquals(await client.call("Text.upper", ["hi"]), "HI");
+ * ```
+ */
 export function fromWebSocket(socket: WebSocketConnection | WebSocket): RpcStream {
   if (!("receive" in socket)) return fromPlatformWebSocket(socket);
   let rest: Uint8Array = new Uint8Array(0);

@@ -5,12 +5,11 @@
 import { getOrInsert } from "../_internal/get_or_insert.ts";
 import { checkOptions } from "../_internal/options.ts";
 import { refuseMembers } from "../_internal/refuse_members.ts";
+import { CONTEXT } from "./_request_link.ts";
 import type { AppRequest, ParseBodyOptions, ParsedBody } from "./app_request.ts";
 import type { Context } from "./context.ts";
 import type { Params } from "./router.ts";
 import { LazyRequest } from "./server/_http1_request.ts";
-
-const CONTEXT = Symbol("context");
 
 type Linked = AppRequest & { [CONTEXT]: Context | undefined };
 
@@ -148,9 +147,4 @@ export function linkRequest(request: Request, context: Context): AppRequest {
   }
   linked[CONTEXT] = context;
   return linked;
-}
-
-/** Whether a request has passed through an `App`. */
-export function isLinked(request: Request): boolean {
-  return (request as Linked)[CONTEXT] !== undefined;
 }

@@ -9,10 +9,9 @@ import { runCommands } from "../../_internal/cli/run_commands.ts";
 import { readServerFlags, serverFlags } from "../../_internal/cli/server_options.ts";
 import { isPortTaken, startOnFreePort } from "../../_internal/net/free_port.ts";
 import { Secrets } from "../../_internal/net/secret.ts";
-import { SiteGuard } from "../../_internal/net/site_guard.ts";
+import { type Arrival, SiteGuard } from "../../_internal/net/site_guard.ts";
 import { decodeText as decodeFileText } from "../../_internal/text_file.ts";
 import { onStopSignal } from "../../_internal/platform.ts";
-import { type Handler, serve } from "../../web/server/mod.ts";
 import { type ByteString, decodeText, encodeText, fromByteString } from "../_bytes.ts";
 import { accessRules } from "../transport/access_rules.ts";
 import { createGitHost, type HostAccess } from "../transport/host.ts";
@@ -90,10 +89,13 @@ async function host({ text, flags }: Given<typeof OPTIONS>, cli: Cli): Promise<v
   });
   const guard = new SiteGuard({ hostname, hasSecret: password !== undefined });
   // Git is not a browser, and reaches the host under any name, also through a proxy.
-  const guarded: Handler = (request, info) => {
+  const guarded = (request: Request, info: Arrival) => {
     const isBrowser = request.headers.get("user-agent")?.startsWith("Mozilla/");
     return (isBrowser ? guard.refuse(request, info) : undefined) ?? handler(request);
   };
+
+  // Loaded here, so that the library, which can run every command, does not download an HTTP server.
+  const { serve } = await import("../../web/server/mod.ts");
   const server = await startOnFreePort(
     port ?? DEFAULT_PORT,
     (port) => serve({ ...common, port, hostname, limits: { bodyBytes: MAX_BODY_BYTES } }, guarded),

@@ -4,7 +4,7 @@
  * That function cannot be undone: if the handler then returns another response, Deno closes the whole
  * server. So inside an `App` the request is upgraded only when the 101 has passed all middleware.
  */
-import { isLinked } from "../_request_members.ts";
+import { isLinked } from "../_request_link.ts";
 import type { ConnectionInfo } from "../handler.ts";
 import { originOf } from "../server/_http1_request.ts";
 import { DenoSocket } from "./_deno_socket.ts";

@@ -50,7 +50,19 @@ export class Violation extends Error {
   }
 }
 
-/** A handshake that failed, or a connection that has ended. */
+/**
+ * A handshake that failed, or a connection that has ended.
+ *
+ * @example
+ * ```ts
+ * import { connectWebSocket, serve, WebSocketError } from "@groundwork/std/web";
+ * import { assertEquals, assertRejects } from "@std/assert";
+ *
+ * await using server = serve({ port: 0 }, () => new Response(null, { status: 403 }));
+ * const error = await assertRejects(() => connectWebSocket(server.url), WebSocketError);
+ * assertEquals([error.code, error.status], ["refused", 403]);
+ * ```
+ */
 export class WebSocketError extends Error {
   /** `WebSocketError`. */
   override readonly name = "WebSocketError";

@@ -52,12 +52,13 @@ interface Offer {
 }
 
 /**
- * Opens a WebSocket to a `ws:`, `wss:`, `http:` or `https:` URL: RFC 6455, section 4.1. See
- * {@linkcode upgradeWebSocket} for an example.
+ * Opens a WebSocket to a `ws:`, `wss:`, `http:` or `https:` URL: RFC 6455, section 4.1.
  *
  * @throws {WebSocketError} If the server refuses, or its response does not fit the request.
  * @throws {HttpClientError} If the server cannot be reached.
  * @throws {TypeError} If the URL or an option is invalid.
+ *
+ * @see {@linkcode upgradeWebSocket} for an example.
  */
 export async function connectWebSocket(
   url: string | URL,
