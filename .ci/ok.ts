@@ -34,6 +34,7 @@ const steps: [name: string, run: () => Promise<boolean>][] = [
   ["check", checkTypes],
   ["browser", () => deno(["check", "--quiet", "."], { cwd: `${ROOT}/${BROWSER_FOLDER}` })],
   ["doc", () => deno(["doc", "--lint", "--quiet", ...std, ...entries], { stdout: "null" })],
+  ["examples", () => deno(["run", "-A", ...std, ".ci/examples.ts", ...std])],
   ["exports", () => deno(["run", "-A", ...std, ".ci/pack.ts", "--check"])],
   ["layers", () => deno(["run", "-A", ...std, ".ci/layers.ts"])],
   ["floor", () => deno(["run", "-A", ...std, ".ci/floor.ts"])],

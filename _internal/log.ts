@@ -100,7 +100,18 @@ function toJsonValue(_name: string, value: unknown): unknown {
   return typeof value === "bigint" ? String(value) : value;
 }
 
-/** Writes an entry for people: the time, the message, and the details as `name=value`. */
+/**
+ * Writes an entry for people: the time, the message, and the details as `name=value`.
+ *
+ * @example
+ * ```ts
+ * import { formatTextLog } from "@groundwork/std/web";
+ * import { assertStringIncludes } from "@std/assert";
+ *
+ * const entry = { time: new Date(0), level: "info", message: "started", port: 80 } as const;
+ * assertStringIncludes(formatTextLog(entry), "port=80");
+ * ```
+ */
 export function formatTextLog(entry: LogEntry): string {
   const { time, level, message, error, ...details } = entry;
   const fields = Object.entries(details)
@@ -119,13 +130,13 @@ export function formatTextLog(entry: LogEntry): string {
  * reads the output, lines are dropped beyond 1 MiB, and their number is told later.
  *
  * @example
- * ```ts ignore
+ * ```ts
  * import { App, consoleLog, logger, serve } from "@groundwork/std/web";
  *
  * const log = consoleLog();
  * const app = new App({ log });
  * app.use(logger({ log }));
- * serve({ port: 8080, log }, app);
+ * await using _server = serve({ port: 0, log }, app);
  * ```
  */
 export function consoleLog(

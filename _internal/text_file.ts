@@ -12,7 +12,19 @@ export interface DecodedText extends TextForm {
   readonly text: string;
 }
 
-/** A file that is not text, or text in an encoding that nothing in it names. */
+/**
+ * A file that is not text, or text in an encoding that nothing in it names.
+ *
+ * @example
+ * ```ts
+ * import { decodeText, TextEncodingError } from "@groundwork/std/parser";
+ * import { assertEquals, assertThrows } from "@std/assert";
+ *
+ * const latin1 = Uint8Array.of(0x63, 0x61, 0x66, 0xe9);
+ * const error = assertThrows(() => decodeText(latin1), TextEncodingError);
+ * assertEquals(error.offset, 3);
+ * ```
+ */
 export class TextEncodingError extends Error {
   /** Always `"TextEncodingError"`. */
   override readonly name = "TextEncodingError";
@@ -71,7 +83,11 @@ export function decodeText(bytes: Uint8Array, name = "the text"): DecodedText {
   return { text, encoding: "utf-8", mark };
 }
 
-/** Writes a text as the file that it came from. @throws {TypeError} If it has half a surrogate pair. */
+/**
+ * Writes a text as the file that it came from. @throws {TypeError} If it has half a surrogate pair.
+ *
+ * @see {@linkcode decodeText} for an example.
+ */
 export function encodeText(text: string, form: TextForm): Uint8Array<ArrayBuffer> {
   if (!text.isWellFormed()) throw new TypeError("Cannot write the text: it has half a character");
   const marked = form.mark ? `\ufeff${text}` : text;
@@ -89,6 +105,15 @@ export function encodeText(text: string, form: TextForm): Uint8Array<ArrayBuffer
 /**
  * Lets a stream of UTF-8 through and turns one that begins with the byte order mark of UTF-16 into UTF-8, for parsers that
  * read bytes. Its readable side fails with a `TextEncodingError` where UTF-16 is damaged.
+ *
+ * @example
+ * ```ts
+ * import { Utf8Stream } from "@groundwork/std/parser";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const utf16 = new Response(Uint8Array.of(0xff, 0xfe, 0x41, 0x00)).body!;
+ * assertEquals(await new Response(utf16.pipeThrough(new Utf8Stream())).text(), "A");
+ * ```
  */
 export class Utf8Stream extends TransformStream<Uint8Array, Uint8Array> {
   /** Makes a stream. */

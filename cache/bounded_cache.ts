@@ -6,6 +6,26 @@ import { CacheEngine } from "./_cache_engine.ts";
  * A cache over any {@linkcode EvictionPolicy}. {@linkcode LruCache} and its siblings are this with a
  * policy chosen. Reads and writes are O(1) where the policy's operations are; an entry costs no
  * object of its own.
+ *
+ * @example
+ * ```ts
+ * import { BoundedCache, type EvictionPolicy } from "@groundwork/std/cache";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const order = new Set<number>();
+ * const newestFirst: EvictionPolicy<string> = {
+ *   resize() {},
+ *   hit() {},
+ *   insert: (slot) => order.add(slot),
+ *   remove: (slot) => order.delete(slot),
+ *   victim: () => [...order].at(-1)!,
+ *   slots: () => order,
+ * };
+ *
+ * const cache = new BoundedCache<string, number>(newestFirst, { maxEntries: 2 });
+ * for (const key of ["a", "b", "c"]) cache.set(key, 1);
+ * assertEquals([cache.size, cache.has("a")], [2, true]);
+ * ```
  */
 export class BoundedCache<K, V> implements Cache<K, V> {
   /** A plain property, since a `#private` one is slow to reach on objects of several classes. */

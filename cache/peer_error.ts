@@ -5,7 +5,23 @@
  */
 export type PeerErrorCode = "unreachable" | "unauthorized" | "protocol" | "load" | "limit";
 
-/** A peer of a distributed cache did not do what it was asked. */
+/**
+ * A peer of a distributed cache did not do what it was asked.
+ *
+ * @example
+ * ```ts
+ * import { Group, PeerError } from "@groundwork/std/cache";
+ * import { assertEquals, assertRejects } from "@std/assert";
+ *
+ * const files = new Group({
+ *   name: "files",
+ *   maxBytes: 1_000,
+ *   load: () => Promise.resolve(new Uint8Array()),
+ * });
+ * const error = await assertRejects(() => files.get("a".repeat(100_000)), PeerError);
+ * assertEquals(error.code, "limit");
+ * ```
+ */
 export class PeerError extends Error {
   /** `PeerError`. */
   override readonly name = "PeerError";

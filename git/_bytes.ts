@@ -31,14 +31,22 @@ function plainView({ buffer, byteOffset, length }: Uint8Array): Uint8Array {
   return new Uint8Array(buffer, byteOffset, length);
 }
 
-/** The bytes of `data` as a byte string. Throws `GitError` ("corrupt") when `data` ends before `end`. */
+/**
+ * The bytes of `data` as a byte string. Throws `GitError` ("corrupt") when `data` ends before `end`.
+ *
+ * @see {@linkcode encodeText} for an example.
+ */
 export function toByteString(data: Uint8Array, start = 0, end: number = data.length): ByteString {
   if (end > data.length) throw corrupt("data ends early");
   return bufferFor(end - start)?.prototype.latin1Slice.call(data, start, end) ??
     Reflect.apply(String.fromCharCode, undefined, data.subarray(start, end));
 }
 
-/** The bytes that a byte string stands for. */
+/**
+ * The bytes that a byte string stands for.
+ *
+ * @see {@linkcode encodeText} for an example.
+ */
 export function fromByteString(text: ByteString): Uint8Array {
   const buffer = bufferFor(text.length)?.from(text, "latin1");
   if (buffer !== undefined) return plainView(buffer);
@@ -50,12 +58,28 @@ export function fromByteString(text: ByteString): Uint8Array {
 // deno-lint-ignore no-control-regex
 const NON_ASCII = /[^\x00-\x7f]/;
 
-/** Encodes text as UTF-8 and returns the bytes as a byte string. */
+/**
+ * Encodes text as UTF-8 and returns the bytes as a byte string.
+ *
+ * @example
+ * ```ts
+ * import { decodeText, encodeText, fromByteString, toByteString } from "@groundwork/std/git";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const name = encodeText("é");
+ * assertEquals(fromByteString(name), Uint8Array.of(0xc3, 0xa9));
+ * assertEquals(decodeText(toByteString(Uint8Array.of(0xc3, 0xa9))), "é");
+ * ```
+ */
 export function encodeText(text: string): ByteString {
   return NON_ASCII.test(text) ? toByteString(encoder.encode(text)) : text;
 }
 
-/** Decodes a byte string as UTF-8; bytes that are not UTF-8 become U+FFFD. */
+/**
+ * Decodes a byte string as UTF-8; bytes that are not UTF-8 become U+FFFD.
+ *
+ * @see {@linkcode encodeText} for an example.
+ */
 export function decodeText(text: ByteString): string {
   return NON_ASCII.test(text) ? decoder.decode(fromByteString(text)) : text;
 }

@@ -143,7 +143,26 @@ function membersOf(entry: ArchiveEntry, umask: number): TarMember[] {
   return [...paxMembers("x", `${id}.paxheader`, overflow), [fields, pieces]];
 }
 
-/** Writes a tar archive piece by piece. */
+/**
+ * Writes a tar archive piece by piece.
+ *
+ * @example
+ * ```ts
+ * import {
+ *   fromByteString,
+ *   MODE_FILE,
+ *   toByteString,
+ *   writeTar,
+ *   writeZip,
+ * } from "@groundwork/std/git";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const entries = [{ path: "a.txt", mode: MODE_FILE, data: fromByteString("hello\n") }];
+ * const [tar] = writeTar(entries, { time: 1_700_000_000 });
+ * const [zip] = writeZip(entries, { time: 1_700_000_000 });
+ * assertEquals([toByteString(tar!, 0, 5), toByteString(zip!, 0, 2)], ["a.txt", "PK"]);
+ * ```
+ */
 export function* writeTar(
   entries: Iterable<ArchiveEntry>,
   { time, commit, umask = 0o002 }: ArchiveOptions,
@@ -185,7 +204,11 @@ function dosTime(time: number): [number, number] {
   ];
 }
 
-/** Writes a zip archive piece by piece. Entries of 4 GiB and more are not possible. */
+/**
+ * Writes a zip archive piece by piece. Entries of 4 GiB and more are not possible.
+ *
+ * @see {@linkcode writeTar} for an example.
+ */
 export function* writeZip(
   entries: Iterable<ArchiveEntry>,
   options: ArchiveOptions,

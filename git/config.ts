@@ -352,7 +352,18 @@ export function readConfigText(
   }
 }
 
-/** Settings from all files, later ones winning. */
+/**
+ * Settings from all files, later ones winning.
+ *
+ * @example
+ * ```ts
+ * import { Config } from "@groundwork/std/git";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const config = Config.parse("[core]\n\tbare = yes\n[user]\n\tname = Ada\n");
+ * assertEquals([config.bool("core.bare"), config.get("user.name")], [true, "Ada"]);
+ * ```
+ */
 export class Config {
   /** Every setting in the order read. */
   readonly entries: ConfigEntry[];

@@ -27,6 +27,14 @@ export type GitErrorReason = "authentication_failed" | "push_rejected" | "nothin
 /**
  * Every failure of the module: hostile or damaged data, names that do not resolve, locks that are
  * held, transactions that lost a race.
+ *
+ * @example
+ * ```ts
+ * import { GitError, parseCommit, SHA1 } from "@groundwork/std/git";
+ * import { assertEquals, assertThrows } from "@std/assert";
+ *
+ * assertEquals(assertThrows(() => parseCommit(new Uint8Array(), SHA1), GitError).code, "corrupt");
+ * ```
  */
 export class GitError extends CodedError {
   /** A stable word for programs. */

@@ -48,6 +48,8 @@ function exchangeOf(options: ExchangeOptions): Exchange {
  *
  * Throws `GitError`: "not_found" for an unknown remote, what {@linkcode openTransport} throws, and
  * "protocol", "refused" and "io" for what goes wrong on the way; and the reason of an aborted signal.
+ *
+ * @see {@linkcode pushBranches} for an example.
  */
 export async function fetchRemote(
   repository: Repository,
@@ -79,6 +81,31 @@ export async function fetchRemote(
  *
  * Throws as {@linkcode fetchRemote} does, and `GitError` ("not_found") for an unknown branch, ("refused")
  * for one that would lose history.
+ *
+ * @example
+ * ```ts
+ * import {
+ *   cloneRepository,
+ *   commit,
+ *   fetchRemote,
+ *   pushBranches,
+ *   Repository,
+ *   stage,
+ * } from "@groundwork/std/git";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const root = await Deno.makeTempDir();
+ * Repository.init(`${root}/origin`, { bare: true, initialBranch: "main" }).close();
+ * using ada = await cloneRepository(`${root}/origin`, `${root}/ada`);
+ * using bob = await cloneRepository(`${root}/origin`, `${root}/bob`);
+ *
+ * await Deno.writeTextFile(`${root}/ada/a.txt`, "hello\n");
+ * stage(ada, ["a.txt"]);
+ * const id = commit(ada, { message: "First", author: "Ada <ada@example.com> 0 +0000" });
+ * await pushBranches(ada, ["main"]);
+ * assertEquals(await fetchRemote(bob), [{ name: "refs/remotes/origin/main", id }]);
+ * await Deno.remove(root, { recursive: true });
+ * ```
  */
 export async function pushBranches(
   repository: Repository,

@@ -103,7 +103,24 @@ export function compareEntries(a: IndexEntry, b: IndexEntry): number {
 
 const MAX_CACHE_TREE_DEPTH = 2048;
 
-/** An index in memory. */
+/**
+ * An index in memory.
+ *
+ * @example
+ * ```ts
+ * import { formatIndex, GitIndex, parseIndex, Repository, SHA1, stage } from "@groundwork/std/git";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const root = await Deno.makeTempDir();
+ * using repository = Repository.init(root);
+ * await Deno.writeTextFile(`${root}/a.txt`, "hello\n");
+ * stage(repository, ["a.txt"]);
+ *
+ * const index: GitIndex = parseIndex(formatIndex(repository.readIndex()), SHA1);
+ * assertEquals(index.entries.map(({ path }) => path), ["a.txt"]);
+ * await Deno.remove(root, { recursive: true });
+ * ```
+ */
 export class GitIndex {
   /** The hash of its ids. */
   readonly algorithm: HashAlgorithm;
@@ -341,6 +358,8 @@ export function readIndex(path: ByteString, algorithm: HashAlgorithm): GitIndex 
  *
  * `shared` gives the file of the shared index by its hash, where the index is split; what is
  * written later is whole.
+ *
+ * @see {@linkcode GitIndex} for an example.
  */
 export function parseIndex(
   data: Uint8Array,
@@ -528,7 +547,11 @@ function parseResolveUndo(
   return out;
 }
 
-/** Serialises an index. */
+/**
+ * Serialises an index.
+ *
+ * @see {@linkcode GitIndex} for an example.
+ */
 export function formatIndex(index: GitIndex, skipHash = false): Uint8Array {
   const out = new ByteWriter(index.entries.length * 96 + 1024);
   const extended = index.entries.some((entry) => entry.skipWorktree || entry.intentToAdd);

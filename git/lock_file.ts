@@ -16,7 +16,23 @@ import {
 } from "./_files.ts";
 import { GitError } from "./errors.ts";
 
-/** A lock that is held. */
+/**
+ * A lock that is held.
+ *
+ * @example
+ * ```ts
+ * import { encodeText, LockFile } from "@groundwork/std/git";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const folder = await Deno.makeTempDir();
+ * using lock = LockFile.take(encodeText(`${folder}/HEAD`));
+ * lock.write("ref: refs/heads/main\n");
+ * lock.commit();
+ *
+ * assertEquals(await Deno.readTextFile(`${folder}/HEAD`), "ref: refs/heads/main\n");
+ * await Deno.remove(folder, { recursive: true });
+ * ```
+ */
 export class LockFile {
   /** The file that is locked. */
   readonly path: ByteString;

@@ -53,7 +53,11 @@ export interface LogEntry {
   readonly commit: Commit;
 }
 
-/** Like {@linkcode revList}, with the commits themselves. */
+/**
+ * Like {@linkcode revList}, with the commits themselves.
+ *
+ * @see {@linkcode walkCommits} for an example.
+ */
 export async function* log(
   store: ObjectStore,
   options: RevListOptions,

@@ -35,7 +35,22 @@ function parsePerson(
   };
 }
 
-/** A mapping of names and addresses. */
+/**
+ * A mapping of names and addresses.
+ *
+ * @example
+ * ```ts
+ * import { Mailmap } from "@groundwork/std/git";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const mailmap = new Mailmap();
+ * mailmap.add("Ada Lovelace <ada@example.com> <ada@old.example>\n");
+ * assertEquals(mailmap.lookup("ada", "ada@old.example"), {
+ *   name: "Ada Lovelace",
+ *   email: "ada@example.com",
+ * });
+ * ```
+ */
 export class Mailmap {
   readonly #entries = new Map<ByteString, Entry>();
 

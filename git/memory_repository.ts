@@ -24,7 +24,11 @@ import { ensureSafePath } from "./safe_path.ts";
 /** Symbolic refs are followed this deep. */
 const MAX_DEPTH = 5;
 
-/** Refs in memory. */
+/**
+ * Refs in memory.
+ *
+ * @see {@linkcode MemoryRepository} for an example.
+ */
 export class MemoryRefStore {
   readonly #refs = new Map<ByteString, { id: ObjectId } | { target: ByteString }>();
   readonly #zero: ObjectId;

@@ -280,7 +280,27 @@ function reachOfGroups(store: ObjectStore, groups: readonly (readonly ObjectId[]
 
 const BOTH_GROUPS = 0b11n;
 
-/** The best common ancestors of `one` and any of `others`, newest first. */
+/**
+ * The best common ancestors of `one` and any of `others`, newest first.
+ *
+ * @example
+ * ```ts
+ * import { isAncestor, MemoryRepository, mergeBases } from "@groundwork/std/git";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const repository = MemoryRepository.init();
+ * const save = (message: string) =>
+ *   repository.commit({ author: "Ada <ada@example.com> 0 +0000", message });
+ * const base = save("Base\n");
+ * repository.switchTo("side");
+ * const theirs = save("Theirs\n");
+ * repository.switchTo("master");
+ * const ours = save("Ours\n");
+ *
+ * assertEquals(mergeBases(repository.objects, ours, [theirs]), [base]);
+ * assertEquals(isAncestor(repository.objects, base, ours), true);
+ * ```
+ */
 export function mergeBases(
   store: ObjectStore,
   one: ObjectId,
@@ -302,7 +322,11 @@ export function removeRedundant(store: ObjectStore, commits: readonly ObjectId[]
   return distinct.filter((id, index) => reach.marksOf(id) === 1n << BigInt(index));
 }
 
-/** Whether `ancestor` can be reached from `commit` (or is it). */
+/**
+ * Whether `ancestor` can be reached from `commit` (or is it).
+ *
+ * @see {@linkcode mergeBases} for an example.
+ */
 export function isAncestor(store: ObjectStore, ancestor: ObjectId, commit: ObjectId): boolean {
   if (ancestor === commit) return true;
   return reachOfGroups(store, [[ancestor], [commit]]).marksOf(ancestor) === BOTH_GROUPS;

@@ -14,7 +14,11 @@ import { type ObjectStore, readTree } from "./objects/object_store.ts";
 /** Notes in one directory before it is cut up. */
 const FLAT_LIMIT = 256;
 
-/** The blob with the note of an object in a notes tree, or `undefined`. */
+/**
+ * The blob with the note of an object in a notes tree, or `undefined`.
+ *
+ * @see {@linkcode writeNotes} for an example.
+ */
 export function findNote(
   store: ObjectStore,
   tree: ObjectId | undefined,
@@ -35,7 +39,11 @@ export function findNote(
   return undefined;
 }
 
-/** All notes of a tree: object to blob. Entries that are not notes are left out. */
+/**
+ * All notes of a tree: object to blob. Entries that are not notes are left out.
+ *
+ * @see {@linkcode writeNotes} for an example.
+ */
 export function listNotes(store: ObjectStore, tree: ObjectId | undefined): Map<ObjectId, ObjectId> {
   const out = new Map<ObjectId, ObjectId>();
   const { hexSize } = store.algorithm;
@@ -53,7 +61,29 @@ export function listNotes(store: ObjectStore, tree: ObjectId | undefined): Map<O
   return new Map([...out].sort(([a], [b]) => (a < b ? -1 : 1)));
 }
 
-/** Writes a notes tree and returns its id. */
+/**
+ * Writes a notes tree and returns its id.
+ *
+ * @example
+ * ```ts
+ * import {
+ *   findNote,
+ *   fromByteString,
+ *   listNotes,
+ *   MemoryObjectStore,
+ *   writeNotes,
+ * } from "@groundwork/std/git";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const store = new MemoryObjectStore();
+ * const object = store.write("blob", fromByteString("hello\n"));
+ * const note = store.write("blob", fromByteString("Reviewed\n"));
+ *
+ * const tree = writeNotes(store, new Map([[object, note]]));
+ * assertEquals(findNote(store, tree, object), note);
+ * assertEquals(listNotes(store, tree).size, 1);
+ * ```
+ */
 export function writeNotes(store: ObjectStore, notes: ReadonlyMap<ObjectId, ObjectId>): ObjectId {
   const build = (list: [ByteString, ObjectId][]): ObjectId => {
     let entries: TreeEntry[];

@@ -37,7 +37,19 @@ export interface PathspecSettings {
   attributes?: (path: ByteString) => ReadonlyMap<ByteString, boolean | ByteString>;
 }
 
-/** A set of pathspecs. */
+/**
+ * A set of pathspecs.
+ *
+ * @example
+ * ```ts
+ * import { Pathspec } from "@groundwork/std/git";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const sources = new Pathspec(["src", ":!*_test.ts"]);
+ * assertEquals(sources.matches("src/app.ts"), true);
+ * assertEquals(sources.matches("src/app_test.ts"), false);
+ * ```
+ */
 export class Pathspec {
   /** The parsed pathspecs. */
   readonly items: readonly { readonly original: ByteString; readonly match: ByteString }[];

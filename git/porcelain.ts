@@ -78,6 +78,8 @@ function headTree(repository: Repository): ObjectId | undefined {
  * file, and reads those that may have changed.
  *
  * Throws `GitError` ("usage") for a bare repository, and the reason of an aborted signal.
+ *
+ * @see {@linkcode commit} for an example.
  */
 export function status(repository: Repository, options: StatusOptions = {}): StatusEntry[] {
   worktreeOf(repository);
@@ -135,6 +137,8 @@ function messageOf(text: string): ByteString {
  * Throws `GitError`: "not_found" when a path matches nothing, "unsafe" for what must not be tracked,
  * "locked" when another process writes the index; and the reason of an aborted signal, after which
  * the index is as it was.
+ *
+ * @see {@linkcode commit} for an example.
  */
 export function stage(
   repository: Repository,
@@ -238,6 +242,8 @@ export interface CheckoutOptions {
  * Throws `GitError`: "not_found" for an unknown name, "invalid" for a bad one, "exists" when the
  * branch to make is there; `SwitchError` ("conflict") when changes would be lost, before anything is
  * touched; and the reason of an aborted signal.
+ *
+ * @see {@linkcode commit} for an example.
  */
 export function checkout(
   repository: Repository,
@@ -280,6 +286,8 @@ export interface MergeOptions extends Omit<CommitOptions, "message" | "allowEmpt
  *
  * Throws `GitError`: "not_found" for an unknown name, "conflict" when `HEAD` has no commit, when the
  * histories have nothing in common, or (`SwitchError`) when changes in the worktree would be lost.
+ *
+ * @see {@linkcode commit} for an example.
  */
 export function merge(
   repository: Repository,

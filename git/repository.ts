@@ -50,7 +50,24 @@ export interface OpenOptions {
   fsync?: boolean;
 }
 
-/** An open repository. */
+/**
+ * An open repository.
+ *
+ * @example
+ * ```ts
+ * import { fromByteString, Repository, resolveRevision } from "@groundwork/std/git";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const root = await Deno.makeTempDir();
+ * using repository = Repository.init(root, { bare: true });
+ *
+ * const id = repository.objects.write("blob", fromByteString("hello\n"));
+ * assertEquals(repository.objects.packs(), []); // a new object is loose
+ * repository.refs.update({ name: "refs/tags/greeting", newId: id });
+ * assertEquals(resolveRevision(repository, "greeting"), id);
+ * await Deno.remove(root, { recursive: true });
+ * ```
+ */
 export class Repository {
   /** Where its parts are. */
   readonly paths: RepositoryPaths;

@@ -170,6 +170,33 @@ function visitOrder(
 /**
  * Walks commits. Without `exclude`, `order` and `reverse`, history is read only as far as commits
  * are taken.
+ *
+ * @example
+ * ```ts
+ * import {
+ *   fromByteString,
+ *   log,
+ *   MemoryRepository,
+ *   walkCommits,
+ *   walkObjects,
+ * } from "@groundwork/std/git";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const repository = MemoryRepository.init();
+ * repository.add("a.txt", fromByteString("hello\n"));
+ * const id = repository.commit({ author: "Ada <ada@example.com> 0 +0000", message: "First\n" });
+ *
+ * const { objects } = repository;
+ * assertEquals([...walkCommits(objects, { include: [id] })].map((walked) => walked.id), [id]);
+ * assertEquals([...walkObjects(objects, { include: [{ id }] })].map(({ type }) => type), [
+ *   "commit",
+ *   "tree",
+ *   "blob",
+ * ]);
+ * for await (const { commit } of log(objects, { include: [id] })) {
+ *   assertEquals(commit.message, "First\n");
+ * }
+ * ```
  */
 export function* walkCommits(store: ObjectStore, options: RevListOptions): Generator<WalkedCommit> {
   if (options.reverse) {
@@ -434,7 +461,11 @@ export class ObjectWalk {
   }
 }
 
-/** Walks commits and then every tree and blob they reach, as `rev-list --objects` does. */
+/**
+ * Walks commits and then every tree and blob they reach, as `rev-list --objects` does.
+ *
+ * @see {@linkcode walkCommits} for an example.
+ */
 export function* walkObjects(
   store: ObjectStore,
   options: ObjectWalkOptions,

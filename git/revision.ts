@@ -330,6 +330,8 @@ function splitSuffix(name: ByteString): { base: ByteString; suffix: ByteString }
  * The object a name means, or `undefined`.
  *
  * Throws `GitError`: "conflict" for an ambiguous prefix, "not_found" past the end of a reflog.
+ *
+ * @see {@linkcode Repository} for an example.
  */
 export function resolveRevision(
   repository: Repository,

@@ -278,7 +278,28 @@ export interface SwitchConflicts {
   removed: ByteString[];
 }
 
-/** Thrown by {@linkcode switchTree}. */
+/**
+ * Thrown by {@linkcode switchTree}.
+ *
+ * @example
+ * ```ts
+ * import { checkout, commit, Repository, stage, SwitchError } from "@groundwork/std/git";
+ * import { assertEquals, assertThrows } from "@std/assert";
+ *
+ * const root = await Deno.makeTempDir();
+ * using repository = Repository.init(root);
+ * const [first] = ["one", "two"].map((text) => {
+ *   Deno.writeTextFileSync(`${root}/a.txt`, text);
+ *   stage(repository, ["a.txt"]);
+ *   return commit(repository, { message: text, author: "Ada <ada@example.com> 0 +0000" });
+ * });
+ *
+ * Deno.writeTextFileSync(`${root}/a.txt`, "not committed");
+ * const error = assertThrows(() => checkout(repository, first!), SwitchError);
+ * assertEquals(error.conflicts.changed, ["a.txt"]);
+ * await Deno.remove(root, { recursive: true });
+ * ```
+ */
 export class SwitchError extends GitError {
   /** The paths that are in the way. */
   readonly conflicts: SwitchConflicts;

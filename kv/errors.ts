@@ -23,13 +23,30 @@ export type KvErrorCode =
  *
  * Errors of the operating system (a permission that is missing, a full disk while a checkpoint is
  * written) pass through as they are, except where they fail a write.
+ *
+ * @example
+ * ```ts
+ * import { Database, DatabaseClosedError, KvError, MemoryFileSystem } from "@groundwork/std/kv";
+ * import { assert, assertEquals, assertRejects } from "@std/assert";
+ *
+ * const db = await Database.open("/db", { fileSystem: new MemoryFileSystem() });
+ * await db.close();
+ *
+ * const error = await assertRejects(() => db.get(Uint8Array.of(1)), KvError);
+ * assert(error instanceof DatabaseClosedError);
+ * assertEquals(error.code, "KV_CLOSED");
+ * ```
  */
 export abstract class KvError extends CodedError {
   /** Names the kind of failure; programs switch on it. */
   abstract override readonly code: KvErrorCode;
 }
 
-/** A file of the database does not hold what its format demands. The data is never guessed. */
+/**
+ * A file of the database does not hold what its format demands. The data is never guessed.
+ *
+ * @see {@linkcode KvError} for an example.
+ */
 export class CorruptionError extends KvError {
   /** Always `"KV_CORRUPTION"`. */
   readonly code = "KV_CORRUPTION";
@@ -54,6 +71,8 @@ export class CorruptionError extends KvError {
 /**
  * The database is sound, but its program sorts keys in an order of its own: reading it here would
  * find wrong keys, and a repair would ruin it. Nothing was changed.
+ *
+ * @see {@linkcode KvError} for an example.
  */
 export class ComparatorError extends KvError {
   /** Always `"KV_COMPARATOR"`. */
@@ -76,7 +95,11 @@ export class ComparatorError extends KvError {
   }
 }
 
-/** Somebody else has the database open. */
+/**
+ * Somebody else has the database open.
+ *
+ * @see {@linkcode KvError} for an example.
+ */
 export class DatabaseLockedError extends KvError {
   /** Always `"KV_LOCKED"`. */
   readonly code = "KV_LOCKED";
@@ -96,7 +119,11 @@ export class DatabaseLockedError extends KvError {
   }
 }
 
-/** The database, iterator or transaction was closed before this call. */
+/**
+ * The database, iterator or transaction was closed before this call.
+ *
+ * @see {@linkcode KvError} for an example.
+ */
 export class DatabaseClosedError extends KvError {
   /** Always `"KV_CLOSED"`. */
   readonly code = "KV_CLOSED";
@@ -109,7 +136,11 @@ export class DatabaseClosedError extends KvError {
   }
 }
 
-/** There is no database at the path and none was to be created. */
+/**
+ * There is no database at the path and none was to be created.
+ *
+ * @see {@linkcode KvError} for an example.
+ */
 export class DatabaseNotFoundError extends KvError {
   /** Always `"KV_NOT_FOUND"`. */
   readonly code = "KV_NOT_FOUND";
@@ -125,7 +156,11 @@ export class DatabaseNotFoundError extends KvError {
   }
 }
 
-/** There is something at the path already and it was to be new. */
+/**
+ * There is something at the path already and it was to be new.
+ *
+ * @see {@linkcode KvError} for an example.
+ */
 export class DatabaseExistsError extends KvError {
   /** Always `"KV_EXISTS"`. */
   readonly code = "KV_EXISTS";
@@ -144,6 +179,8 @@ export class DatabaseExistsError extends KvError {
 /**
  * A write failed, as on a full disk, and was undone together with others that nobody had been told
  * were done. The database goes on: the next write is tried anew.
+ *
+ * @see {@linkcode KvError} for an example.
  */
 export class WriteError extends KvError {
   /** Always `"KV_WRITE"`. */
@@ -162,6 +199,8 @@ export class WriteError extends KvError {
  * accepts no more writes. Reads go on. What is
  * on disk is decided by opening it again: an fsync is never retried, because after a failed one
  * the operating system may report success for pages that it dropped.
+ *
+ * @see {@linkcode KvError} for an example.
  */
 export class ReadOnlyError extends KvError {
   /** Always `"KV_READ_ONLY"`. */
@@ -181,7 +220,11 @@ export class ReadOnlyError extends KvError {
   }
 }
 
-/** A key, value, batch or option is beyond its stated size. Nothing was written. */
+/**
+ * A key, value, batch or option is beyond its stated size. Nothing was written.
+ *
+ * @see {@linkcode KvError} for an example.
+ */
 export class LimitError extends KvError {
   /** Always `"KV_LIMIT"`. */
   readonly code = "KV_LIMIT";
@@ -203,7 +246,11 @@ export class LimitError extends KvError {
   }
 }
 
-/** The changes that were asked for are no longer in the log files. Start over from a full read. */
+/**
+ * The changes that were asked for are no longer in the log files. Start over from a full read.
+ *
+ * @see {@linkcode KvError} for an example.
+ */
 export class ChangesGoneError extends KvError {
   /** Always `"KV_CHANGES_GONE"`. */
   readonly code = "KV_CHANGES_GONE";
@@ -222,7 +269,11 @@ export class ChangesGoneError extends KvError {
   }
 }
 
-/** A sorted run is not in ascending order of key, or has a key twice. Nothing was written. */
+/**
+ * A sorted run is not in ascending order of key, or has a key twice. Nothing was written.
+ *
+ * @see {@linkcode KvError} for an example.
+ */
 export class OrderError extends KvError {
   /** Always `"KV_ORDER"`. */
   readonly code = "KV_ORDER";
@@ -238,7 +289,11 @@ export class OrderError extends KvError {
   }
 }
 
-/** Options that contradict each other or the database's own, or a use that the options forbid. */
+/**
+ * Options that contradict each other or the database's own, or a use that the options forbid.
+ *
+ * @see {@linkcode KvError} for an example.
+ */
 export class DatabaseOptionsError extends KvError {
   /** Always `"KV_OPTIONS"`. */
   readonly code = "KV_OPTIONS";
@@ -249,6 +304,8 @@ export class DatabaseOptionsError extends KvError {
 /**
  * Another transaction committed first. The transaction wrote nothing; run it again from its start,
  * which `Database.transaction()` does by itself as often as its `retries` say.
+ *
+ * @see {@linkcode KvError} for an example.
  */
 export class TransactionConflictError extends KvError {
   /** Always `"KV_CONFLICT"`. */
@@ -284,7 +341,11 @@ function showKey(key: Uint8Array): string {
   return `0x${Array.from(start, (byte) => byte.toString(16).padStart(2, "0")).join("")}${more}`;
 }
 
-/** A value that a codec has no bytes for, or bytes that it has no value for. */
+/**
+ * A value that a codec has no bytes for, or bytes that it has no value for.
+ *
+ * @see {@linkcode KvError} for an example.
+ */
 export class EncodingError extends KvError {
   /** Always `"KV_ENCODING"`. */
   readonly code = "KV_ENCODING";

@@ -206,6 +206,8 @@ async function* linesOf(source: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8
  * Writes the entries of JSON Lines into a database, in batches; the last is durable when it resolves.
  * Empty lines are passed over. Lines with `expires` want a database with `ttl`. A line that is malformed ends it with an `EncodingError` that names
  * the line; entries before it may have been written. Lines hold up to 400 MiB, else `LimitError`.
+ *
+ * @see {@linkcode exportJsonLines} for an example.
  */
 export async function importJsonLines(
   db: Database,

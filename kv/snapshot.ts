@@ -1,6 +1,22 @@
 /** A state of the database that reads can go back to. */
 
-/** A state of the database that reads can go back to until it is disposed. */
+/**
+ * A state of the database that reads can go back to until it is disposed.
+ *
+ * @example
+ * ```ts
+ * import { Database, MemoryFileSystem, Snapshot } from "@groundwork/std/kv";
+ * import { assertEquals } from "@std/assert";
+ *
+ * await using db = await Database.open("/db", { fileSystem: new MemoryFileSystem() });
+ * const key = Uint8Array.of(1);
+ * await db.put(key, Uint8Array.of(10));
+ *
+ * using snapshot: Snapshot = db.snapshot();
+ * await db.put(key, Uint8Array.of(20));
+ * assertEquals(await db.get(key, { snapshot }), Uint8Array.of(10));
+ * ```
+ */
 export class Snapshot implements Disposable {
   /** The sequence number of the last write that it sees. */
   readonly sequence: number;

@@ -69,6 +69,22 @@ export let hasWrites: (transaction: Transaction) => boolean;
  *
  * Iterators see the writes that came before they were made. Writes are bounded to 1 GiB with keys
  * and 64 bytes each, and single keys read to 2^20 where they are checked, else `LimitError`.
+ *
+ * @example
+ * ```ts
+ * import { Database, MemoryFileSystem, Transaction } from "@groundwork/std/kv";
+ * import { assertEquals } from "@std/assert";
+ *
+ * await using db = await Database.open("/db", { fileSystem: new MemoryFileSystem() });
+ * const stock = db.namespace("stock", { keyEncoding: "utf8", valueEncoding: "number" });
+ * await stock.put("apple", 3);
+ *
+ * await db.transaction(async (tx: Transaction) => {
+ *   const left = await tx.namespace(stock).get("apple") ?? 0;
+ *   await tx.namespace(stock).put("apple", left - 1);
+ * });
+ * assertEquals(await stock.get("apple"), 2);
+ * ```
  */
 export class Transaction {
   /** What it is kept apart from. */

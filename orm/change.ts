@@ -18,7 +18,11 @@ export type { Outcome };
 
 type Template = CompiledTemplate | CheckedTemplate;
 
-/** An insert, an update or a delete that was compiled once and runs often. No hooks run. */
+/**
+ * An insert, an update or a delete that was compiled once and runs often. No hooks run.
+ *
+ * @see {@linkcode placeholder} for an example.
+ */
 export class PreparedChange<Row> {
   readonly #executor: Executor;
   readonly #templates: readonly Template[];
@@ -91,6 +95,23 @@ export interface ChangeResult {
 /**
  * The base class of inserts, updates and deletes. Each runs when it is awaited, once however often
  * that happens, and at each call of `run()`, `find()` and `first()`.
+ *
+ * @example
+ * ```ts
+ * import { eq, integer, memory, table, text } from "@groundwork/std/orm";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const users = table("users", { id: integer().primaryKey(), name: text() });
+ * await using db = memory();
+ * await db.createTable(users);
+ *
+ * assertEquals(await db.insert(users).values({ name: "Ada" }).returning(), [{
+ *   id: 1,
+ *   name: "Ada",
+ * }]);
+ * assertEquals(await db.update(users).set({ name: "Grace" }).where(eq(users.id, 1)).run(), 1);
+ * assertEquals(await db.delete(users).all().run(), 1);
+ * ```
  */
 export abstract class Change<Row> implements PromiseLike<Outcome<Row>> {
   #outcome: Promise<Outcome<Row>> | undefined;
@@ -173,7 +194,11 @@ const NO_CHANGE: ChangeState = {
   sources: [],
 };
 
-/** The base class of updates and deletes, which selects the rows to change. Immutable. */
+/**
+ * The base class of updates and deletes, which selects the rows to change. Immutable.
+ *
+ * @see {@linkcode Change} for an example.
+ */
 export abstract class RowChange<Row> extends Change<Row> {
   readonly #executor: Executor;
   readonly #info: TableInfo;

@@ -69,6 +69,47 @@ export interface ColumnDefinition {
 /**
  * The declaration of a column, immutable: each method returns a new one. `T` is the type that a
  * select gives, `M` what an insert must say.
+ *
+ * @example
+ * ```ts
+ * import {
+ *   bigint,
+ *   blob,
+ *   boolean,
+ *   dynamic,
+ *   enumeration,
+ *   integer,
+ *   json,
+ *   memory,
+ *   numeric,
+ *   real,
+ *   table,
+ *   text,
+ *   uuid,
+ *   varchar,
+ * } from "@groundwork/std/orm";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const products = table("products", {
+ *   id: integer().primaryKey(),
+ *   key: uuid().defaultWith(() => crypto.randomUUID()),
+ *   name: text().notNull(),
+ *   code: varchar(8).unique(),
+ *   size: enumeration("small", "large"),
+ *   price: numeric(10, 2),
+ *   weight: real(),
+ *   views: bigint().default(0n),
+ *   isListed: boolean("is_listed").default(true),
+ *   photo: blob(),
+ *   tags: json<string[]>(),
+ *   extra: dynamic(),
+ * });
+ * await using db = memory();
+ * await db.createTable(products);
+ *
+ * const row = await db.insert(products).values({ name: "Tea", price: "4.5" }).returning().first();
+ * assertEquals([row?.price, row?.views, row?.isListed], ["4.50", 0n, true]);
+ * ```
  */
 export class ColumnBuilder<out T = unknown, out M extends InsertMode = InsertMode> {
   /** Never set: it carries the type only. */
@@ -225,7 +266,11 @@ function storedColumn(
   return columns.get(name);
 }
 
-/** A column of a table, an expression wherever one is expected. `N` is the table's name. */
+/**
+ * A column of a table, an expression wherever one is expected. `N` is the table's name.
+ *
+ * @see {@linkcode ColumnBuilder} for an example.
+ */
 export class Column<out T = unknown, out N extends string = string> extends Sql<T> {
   /** The table's name, or its alias. */
   readonly table: N;
@@ -257,17 +302,29 @@ function plainColumn<T>(kind: ValueKind, given: readonly unknown[]): ColumnBuild
   return new ColumnBuilder({ kind, ...readColumnArguments(kind, given).named });
 }
 
-/** A safe integer. As for the other types, the argument is its name in the database. */
+/**
+ * A safe integer. As for the other types, the argument is its name in the database.
+ *
+ * @see {@linkcode ColumnBuilder} for an example.
+ */
 export function integer(...given: [name?: string]): ColumnBuilder<number | null, "optional"> {
   return plainColumn("integer", given);
 }
 
-/** A 64-bit integer, read as `bigint`. */
+/**
+ * A 64-bit integer, read as `bigint`.
+ *
+ * @see {@linkcode ColumnBuilder} for an example.
+ */
 export function bigint(...given: [name?: string]): ColumnBuilder<bigint | null, "optional"> {
   return plainColumn("bigint", given);
 }
 
-/** A double. */
+/**
+ * A double.
+ *
+ * @see {@linkcode ColumnBuilder} for an example.
+ */
 export function real(...given: [name?: string]): ColumnBuilder<number | null, "optional"> {
   return plainColumn("real", given);
 }
@@ -281,6 +338,8 @@ export function real(...given: [name?: string]): ColumnBuilder<number | null, "o
  *
  * @throws {DatabaseError} With code `bad_query` unless `1 <= precision <= 1000` and
  * `0 <= scale <= precision`.
+ *
+ * @see {@linkcode ColumnBuilder} for an example.
  */
 export function numeric(
   ...given:
@@ -307,19 +366,31 @@ type Digits = Pick<ColumnDefinition, "precision" | "scale">;
 /** PostgreSQL's limit. */
 const MAX_PRECISION = 1_000;
 
-/** Text without NUL. */
+/**
+ * Text without NUL.
+ *
+ * @see {@linkcode ColumnBuilder} for an example.
+ */
 export function text(...given: [name?: string]): ColumnBuilder<string | null, "optional"> {
   return plainColumn("text", given);
 }
 
-/** One of a few texts; the table gets a check. */
+/**
+ * One of a few texts; the table gets a check.
+ *
+ * @see {@linkcode ColumnBuilder} for an example.
+ */
 export function enumeration<const V extends string>(
   ...values: readonly V[]
 ): ColumnBuilder<V | null, "optional"> {
   return new ColumnBuilder({ kind: "text", values });
 }
 
-/** True or false. */
+/**
+ * True or false.
+ *
+ * @see {@linkcode ColumnBuilder} for an example.
+ */
 export function boolean(...given: [name?: string]): ColumnBuilder<boolean | null, "optional"> {
   return plainColumn("boolean", given);
 }
@@ -336,7 +407,39 @@ export interface TimestampOptions {
 
 const TIMESTAMP_RULES = { format: oneOf("iso", "datetime", "milliseconds", "seconds") };
 
-/** A moment, to the millisecond, in UTC. See {@linkcode instant} for one to the microsecond. */
+/**
+ * A moment, to the millisecond, in UTC. See {@linkcode instant} for one to the microsecond.
+ *
+ * @example
+ * ```ts
+ * import {
+ *   date,
+ *   instant,
+ *   interval,
+ *   memory,
+ *   now,
+ *   table,
+ *   time,
+ *   timestamp,
+ * } from "@groundwork/std/orm";
+ * import { assert, assertEquals } from "@std/assert";
+ *
+ * const talks = table("talks", {
+ *   createdAt: timestamp().default(now()),
+ *   publishedAt: instant(),
+ *   day: date(),
+ *   start: time(),
+ *   length: interval(),
+ * });
+ * await using db = memory();
+ * await db.createTable(talks);
+ *
+ * const talk = { day: "2025-01-15", start: "10:00:00", length: "PT45M" };
+ * const row = await db.insert(talks).values(talk).returning().first();
+ * assert(row?.createdAt instanceof Date);
+ * assertEquals([row.day, row.start, row.length], ["2025-01-15", "10:00:00", "PT45M"]);
+ * ```
+ */
 export function timestamp(
   ...given: [options?: TimestampOptions] | [name: string, options?: TimestampOptions]
 ): ColumnBuilder<Date | null, "optional"> {
@@ -352,27 +455,45 @@ export function timestamp(
  * A moment to the microsecond, as text in ISO 8601 and UTC (`2025-01-15T10:00:00.123456Z`), which is
  * what PostgreSQL keeps: for paging by it, and for rows that are changed only if nobody else has. It
  * takes text with a zone, a `Date`, and `Temporal.Instant`.
+ *
+ * @see {@linkcode timestamp} for an example.
  */
 export function instant(...given: [name?: string]): ColumnBuilder<string | null, "optional"> {
   return plainColumn("instant", given);
 }
 
-/** A day, as text: `2025-01-15`. It takes `Temporal.PlainDate`, too. */
+/**
+ * A day, as text: `2025-01-15`. It takes `Temporal.PlainDate`, too.
+ *
+ * @see {@linkcode timestamp} for an example.
+ */
 export function date(...given: [name?: string]): ColumnBuilder<string | null, "optional"> {
   return plainColumn("date", given);
 }
 
-/** A time of day, as text: `10:00:00`, with up to six digits after the point. */
+/**
+ * A time of day, as text: `10:00:00`, with up to six digits after the point.
+ *
+ * @see {@linkcode timestamp} for an example.
+ */
 export function time(...given: [name?: string]): ColumnBuilder<string | null, "optional"> {
   return plainColumn("time", given);
 }
 
-/** A span of time, as text in ISO 8601: `P1DT2H`. It takes `Temporal.Duration`, too. */
+/**
+ * A span of time, as text in ISO 8601: `P1DT2H`. It takes `Temporal.Duration`, too.
+ *
+ * @see {@linkcode timestamp} for an example.
+ */
 export function interval(...given: [name?: string]): ColumnBuilder<string | null, "optional"> {
   return plainColumn("interval", given);
 }
 
-/** A UUID, as text in small letters. */
+/**
+ * A UUID, as text in small letters.
+ *
+ * @see {@linkcode ColumnBuilder} for an example.
+ */
 export function uuid(...given: [name?: string]): ColumnBuilder<string | null, "optional"> {
   return plainColumn("uuid", given);
 }
@@ -381,6 +502,8 @@ export function uuid(...given: [name?: string]): ColumnBuilder<string | null, "o
  * Text of so many characters at most; a longer one is refused with code `bad_value`.
  *
  * @throws {DatabaseError} With code `bad_query` unless it is a whole number from 1 to 10,485,760.
+ *
+ * @see {@linkcode ColumnBuilder} for an example.
  */
 export function varchar(
   ...given:
@@ -405,17 +528,29 @@ export function varchar(
 /** PostgreSQL's limit. */
 const MAX_LENGTH = 10_485_760;
 
-/** Bytes. */
+/**
+ * Bytes.
+ *
+ * @see {@linkcode ColumnBuilder} for an example.
+ */
 export function blob(...given: [name?: string]): ColumnBuilder<Uint8Array | null, "optional"> {
   return plainColumn("blob", given);
 }
 
-/** Anything that JSON can hold, of the type that the program says. It is not checked. */
+/**
+ * Anything that JSON can hold, of the type that the program says. It is not checked.
+ *
+ * @see {@linkcode ColumnBuilder} for an example.
+ */
 export function json<T>(...given: [name?: string]): ColumnBuilder<T | null, "optional"> {
   return plainColumn("json", given);
 }
 
-/** A column of SQLite's whose values differ in type. Integers are `bigint`, so each is written back as it was. */
+/**
+ * A column of SQLite's whose values differ in type. Integers are `bigint`, so each is written back as it was.
+ *
+ * @see {@linkcode ColumnBuilder} for an example.
+ */
 export function dynamic(
   ...given: [name?: string]
 ): ColumnBuilder<bigint | number | string | Uint8Array | null, "optional"> {

@@ -23,7 +23,19 @@ import { Transaction } from "./transaction.ts";
 const MAX_RETRIES = 100;
 const RETRY_BACKOFF = { baseMs: 1, maxMs: 1_000 };
 
-/** A database. */
+/**
+ * A database.
+ *
+ * @example
+ * ```ts
+ * import { Database, memory, sql } from "@groundwork/std/orm";
+ * import { assertEquals } from "@std/assert";
+ *
+ * await using db: Database = memory();
+ * await db.script("CREATE TABLE notes (body TEXT); INSERT INTO notes VALUES ('hello')");
+ * assertEquals(await db.query(sql`SELECT body FROM notes`), [{ body: "hello" }]);
+ * ```
+ */
 export class Database extends Session implements AsyncDisposable {
   readonly #driver: Driver;
   #transactions = 0;
@@ -178,6 +190,19 @@ export interface SqliteDatabaseOptions extends SqliteOptions, DatabaseOptions {
  *
  * @throws {DatabaseError} With code `connection` if it cannot be opened; with workers, at the first
  * statement.
+ *
+ * @example
+ * ```ts
+ * import { sql, sqlite } from "@groundwork/std/orm";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const folder = await Deno.makeTempDir();
+ * const db = sqlite(`${folder}/app.db`);
+ * assertEquals(await db.query(sql`SELECT 1 + 1 AS sum`), [{ sum: 2 }]);
+ *
+ * await db.close();
+ * await Deno.remove(folder, { recursive: true });
+ * ```
  */
 export function sqlite(path: string, options: SqliteDatabaseOptions = {}): Database {
   options = checkOptions("sqlite()", options, SQLITE_DATABASE_RULES, GUARDS_READ_ONLY);
@@ -189,7 +214,11 @@ export function sqlite(path: string, options: SqliteDatabaseOptions = {}): Datab
   return new Database(driver, pickOptions(options, DATABASE_RULES));
 }
 
-/** Opens a SQLite database in memory. */
+/**
+ * Opens a SQLite database in memory.
+ *
+ * @see {@linkcode Database} for an example.
+ */
 export function memory(options: SqliteDatabaseOptions = {}): Database {
   return sqlite(":memory:", options);
 }

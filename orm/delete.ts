@@ -9,6 +9,8 @@ import type { InferSelect, TableBase, TableInfo } from "./table.ts";
 /**
  * A delete. Immutable; it runs when it is awaited. It is refused without `where()` unless `all()` is
  * called.
+ *
+ * @see {@linkcode Change} for an example.
  */
 export class Delete<T extends TableBase, Row> extends RowChange<Row> {
   /** Programs call `db.delete()`. */

@@ -49,7 +49,23 @@ export interface DatabaseErrorDetails extends ErrorOptions {
   query?: string | undefined;
 }
 
-/** An operation on a database failed. */
+/**
+ * An operation on a database failed.
+ *
+ * @example
+ * ```ts
+ * import { DatabaseError, memory, table, text } from "@groundwork/std/orm";
+ * import { assertEquals, assertRejects } from "@std/assert";
+ *
+ * const users = table("users", { email: text().unique() });
+ * await using db = memory();
+ * await db.createTable(users);
+ *
+ * const add = () => db.insert(users).values({ email: "ada@example.com" }).run();
+ * await add();
+ * assertEquals((await assertRejects(add, DatabaseError)).code, "unique");
+ * ```
+ */
 export class DatabaseError extends CodedError {
   /** `DatabaseError`. */
   override readonly name = "DatabaseError";

@@ -23,7 +23,11 @@ import {
 /** A value, an expression, or a query of one column. */
 export type Operand<T> = T | Sql<T> | Sql<NonNullable<T>> | Sql<T | null> | SqlSource;
 
-/** An expression to sort by. */
+/**
+ * An expression to sort by.
+ *
+ * @see {@linkcode Select} for an example.
+ */
 export class Order {
   /** What to sort by. */
   readonly expression: Sql;
@@ -87,12 +91,20 @@ export function comparable(
 const isKeyed = (kind: ValueKind | undefined) =>
   kind === "numeric" || kind === "interval" || kind === "json";
 
-/** Sorts in ascending order. */
+/**
+ * Sorts in ascending order.
+ *
+ * @see {@linkcode Select} for an example.
+ */
 export function asc(expression: Sql): Order {
   return new Order(expression, "ASC");
 }
 
-/** Sorts in descending order. */
+/**
+ * Sorts in descending order.
+ *
+ * @see {@linkcode Select} for an example.
+ */
 export function desc(expression: Sql): Order {
   return new Order(expression, "DESC");
 }
@@ -144,32 +156,92 @@ function compare(left: Sql, operator: string, right: unknown): Sql<boolean> {
   return new Sql([...chunks, operator, ...operand(left, right).chunks], "boolean");
 }
 
-/** `left = right`. */
+/**
+ * `left = right`.
+ *
+ * @example
+ * ```ts
+ * import {
+ *   and,
+ *   between,
+ *   eq,
+ *   gt,
+ *   gte,
+ *   inArray,
+ *   integer,
+ *   isNotNull,
+ *   isNull,
+ *   lt,
+ *   lte,
+ *   memory,
+ *   ne,
+ *   not,
+ *   notInArray,
+ *   or,
+ *   Sql,
+ *   table,
+ * } from "@groundwork/std/orm";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const users = table("users", { age: integer() });
+ * await using db = memory();
+ * await db.createTable(users);
+ * await db.insert(users).values([{ age: 17 }, { age: 30 }, { age: null }]);
+ *
+ * const { age } = users;
+ * const matches = (condition: Sql) => db.select().from(users).where(condition).count();
+ * assertEquals(await matches(eq(age, 30)), 1);
+ * assertEquals(await matches(and(gte(age, 18), lte(age, 65), ne(age, 40))), 1);
+ * assertEquals(await matches(or(lt(age, 18), gt(age, 65), isNull(age))), 2);
+ * assertEquals(await matches(and(isNotNull(age), not(between(age, 18, 65)))), 1);
+ * assertEquals(await matches(and(inArray(age, [17, 30]), notInArray(age, [30]))), 1);
+ * ```
+ */
 export function eq<T>(left: Sql<T>, right: NoInfer<Operand<T>>): Sql<boolean> {
   refuseExtra("eq", arguments, 2);
   return compare(left, " = ", right);
 }
-/** `left <> right`. */
+/**
+ * `left <> right`.
+ *
+ * @see {@linkcode eq} for an example.
+ */
 export function ne<T>(left: Sql<T>, right: NoInfer<Operand<T>>): Sql<boolean> {
   refuseExtra("ne", arguments, 2);
   return compare(left, " <> ", right);
 }
-/** `left < right`. */
+/**
+ * `left < right`.
+ *
+ * @see {@linkcode eq} for an example.
+ */
 export function lt<T>(left: Sql<T>, right: NoInfer<Operand<T>>): Sql<boolean> {
   refuseExtra("lt", arguments, 2);
   return compare(left, " < ", right);
 }
-/** `left <= right`. */
+/**
+ * `left <= right`.
+ *
+ * @see {@linkcode eq} for an example.
+ */
 export function lte<T>(left: Sql<T>, right: NoInfer<Operand<T>>): Sql<boolean> {
   refuseExtra("lte", arguments, 2);
   return compare(left, " <= ", right);
 }
-/** `left > right`. */
+/**
+ * `left > right`.
+ *
+ * @see {@linkcode eq} for an example.
+ */
 export function gt<T>(left: Sql<T>, right: NoInfer<Operand<T>>): Sql<boolean> {
   refuseExtra("gt", arguments, 2);
   return compare(left, " > ", right);
 }
-/** `left >= right`. */
+/**
+ * `left >= right`.
+ *
+ * @see {@linkcode eq} for an example.
+ */
 export function gte<T>(left: Sql<T>, right: NoInfer<Operand<T>>): Sql<boolean> {
   refuseExtra("gte", arguments, 2);
   return compare(left, " >= ", right);
@@ -190,6 +262,8 @@ function combine(name: "and" | "or", conditions: readonly (Sql | undefined)[]): 
 /**
  * All of them; conditions that are `undefined` are left out. True where none is left: a select then
  * gives every row, and a change is refused.
+ *
+ * @see {@linkcode eq} for an example.
  */
 export function and(...conditions: (Sql | undefined)[]): Sql<boolean> {
   return combine("and", conditions);
@@ -197,11 +271,17 @@ export function and(...conditions: (Sql | undefined)[]): Sql<boolean> {
 /**
  * One of them; conditions that are `undefined` are left out. False where none is left: a select then
  * gives no row, and a change is refused.
+ *
+ * @see {@linkcode eq} for an example.
  */
 export function or(...conditions: (Sql | undefined)[]): Sql<boolean> {
   return combine("or", conditions);
 }
-/** Negates a condition. */
+/**
+ * Negates a condition.
+ *
+ * @see {@linkcode eq} for an example.
+ */
 export function not(condition: Sql): Sql<boolean> {
   refuseExtra("not", arguments, 1);
   const { chunks } = conditionOf(condition, "not()");
@@ -209,7 +289,11 @@ export function not(condition: Sql): Sql<boolean> {
   if (chunks.length === 1 && isNothing(only)) return nothing(!only.holds);
   return new Sql(["NOT (", ...negated(chunks), ")"], "boolean");
 }
-/** `left IN (…)`; false for an empty list. */
+/**
+ * `left IN (…)`; false for an empty list.
+ *
+ * @see {@linkcode eq} for an example.
+ */
 export function inArray<T>(
   left: Sql<T>,
   right: readonly NoInfer<NonNullable<T>>[] | SqlSource,
@@ -217,7 +301,11 @@ export function inArray<T>(
   refuseExtra("inArray", arguments, 2);
   return membership(left, "IN", "1 = 0", right);
 }
-/** `left NOT IN (…)`; true for an empty list. */
+/**
+ * `left NOT IN (…)`; true for an empty list.
+ *
+ * @see {@linkcode eq} for an example.
+ */
 export function notInArray<T>(
   left: Sql<T>,
   right: readonly NoInfer<NonNullable<T>>[] | SqlSource,
@@ -252,12 +340,45 @@ const MAX_SEPARATE = 8;
 /**
  * Whether text fits a pattern of `%` and `_`; a backslash makes them plain ({@linkcode escapeLike}).
  * Case matters, on every database.
+ *
+ * @example
+ * ```ts
+ * import {
+ *   eq,
+ *   escapeLike,
+ *   ilike,
+ *   like,
+ *   lower,
+ *   memory,
+ *   Sql,
+ *   table,
+ *   text,
+ *   upper,
+ * } from "@groundwork/std/orm";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const offers = table("offers", { title: text().notNull() });
+ * await using db = memory();
+ * await db.createTable(offers);
+ * await db.insert(offers).values([{ title: "Tea, 50% off" }, { title: "500 teas" }]);
+ *
+ * const { title } = offers;
+ * const matches = (condition: Sql) => db.select().from(offers).where(condition).count();
+ * assertEquals(await matches(like(title, `%${escapeLike("50%")}%`)), 1);
+ * assertEquals(await matches(ilike(title, "%TEA%")), 2);
+ * assertEquals(await matches(like(lower(title), "tea%")), 1);
+ * assertEquals(await matches(eq(upper(title), "500 TEAS")), 1);
+ * ```
  */
 export function like(left: Sql<string> | Sql<string | null>, pattern: string | Sql): Sql<boolean> {
   refuseExtra("like", arguments, 2);
   return likeness(left, pattern, false);
 }
-/** Case-insensitive {@linkcode like}. It covers the same letters as {@linkcode lower}. */
+/**
+ * Case-insensitive {@linkcode like}. It covers the same letters as {@linkcode lower}.
+ *
+ * @see {@linkcode like} for an example.
+ */
 export function ilike(
   left: Sql<string> | Sql<string | null>,
   pattern: string | Sql,
@@ -273,11 +394,19 @@ function likeness(left: Sql, pattern: string | Sql, insensitive: boolean): Sql<b
   const chunks = [part(0), ...left.chunks, part(1), ...value(pattern, "text").chunks, part(2)];
   return new Sql(chunks, "boolean");
 }
-/** Takes the meaning of `%`, `_` and the backslash from a text, to use it within a pattern. */
+/**
+ * Takes the meaning of `%`, `_` and the backslash from a text, to use it within a pattern.
+ *
+ * @see {@linkcode like} for an example.
+ */
 export function escapeLike(content: string): string {
   return content.replaceAll(/[\\%_]/g, "\\$&");
 }
-/** `low <= left <= high`. */
+/**
+ * `low <= left <= high`.
+ *
+ * @see {@linkcode eq} for an example.
+ */
 export function between<T>(
   left: Sql<T>,
   low: NoInfer<Operand<T>>,
@@ -287,32 +416,101 @@ export function between<T>(
   return sql<boolean>`${comparable(left)} BETWEEN ${operand(left, low)} AND ${operand(left, high)}`
     .reads("boolean");
 }
-/** Whether it is NULL. */
+/**
+ * Whether it is NULL.
+ *
+ * @see {@linkcode eq} for an example.
+ */
 export function isNull(expression: Sql): Sql<boolean> {
   refuseExtra("isNull", arguments, 1);
   return sql<boolean>`${expressionOf(expression)} IS NULL`.reads("boolean");
 }
-/** Whether it is not NULL. */
+/**
+ * Whether it is not NULL.
+ *
+ * @see {@linkcode eq} for an example.
+ */
 export function isNotNull(expression: Sql): Sql<boolean> {
   refuseExtra("isNotNull", arguments, 1);
   return sql<boolean>`${expressionOf(expression)} IS NOT NULL`.reads("boolean");
 }
-/** Whether a query gives a row. */
+/**
+ * Whether a query gives a row.
+ *
+ * @example
+ * ```ts
+ * import { eq, exists, integer, memory, notExists, SqlSource, table } from "@groundwork/std/orm";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const users = table("users", { id: integer().primaryKey() });
+ * const posts = table("posts", { authorId: integer().notNull() });
+ * await using db = memory();
+ * await db.createTable(users);
+ * await db.createTable(posts);
+ * await db.insert(users).values([{ id: 1 }, { id: 2 }]);
+ * await db.insert(posts).values({ authorId: 1 });
+ *
+ * const written: SqlSource = db.select().from(posts).where(eq(posts.authorId, users.id));
+ * assertEquals(await db.select().from(users).where(exists(written)).find(), [{ id: 1 }]);
+ * assertEquals(await db.select().from(users).where(notExists(written)).find(), [{ id: 2 }]);
+ * ```
+ */
 export function exists(query: SqlSource): Sql<boolean> {
   refuseExtra("exists", arguments, 1);
   return sql<boolean>`EXISTS ${value(query)}`.reads("boolean");
 }
-/** Whether a query gives no row. */
+/**
+ * Whether a query gives no row.
+ *
+ * @see {@linkcode exists} for an example.
+ */
 export function notExists(query: SqlSource): Sql<boolean> {
   refuseExtra("notExists", arguments, 1);
   return sql<boolean>`NOT EXISTS ${value(query)}`.reads("boolean");
 }
 
-/** The number of rows, or of rows where the expression is not NULL. */
+/**
+ * The number of rows, or of rows where the expression is not NULL.
+ *
+ * @example
+ * ```ts
+ * import {
+ *   avg,
+ *   count,
+ *   countDistinct,
+ *   filter,
+ *   gt,
+ *   integer,
+ *   max,
+ *   memory,
+ *   min,
+ *   Sql,
+ *   sum,
+ *   table,
+ * } from "@groundwork/std/orm";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const orders = table("orders", { total: integer().notNull() });
+ * await using db = memory();
+ * await db.createTable(orders);
+ * await db.insert(orders).values([{ total: 10 }, { total: 10 }, { total: 40 }]);
+ *
+ * const { total } = orders;
+ * const of = async <T>(value: Sql<T>) => (await db.select({ value }).from(orders).first())?.value;
+ * assertEquals([await of(count()), await of(countDistinct(total))], [3, 2]);
+ * assertEquals([await of(sum(total)), await of(avg(total))], [60, 20]);
+ * assertEquals([await of(min(total)), await of(max(total))], [10, 40]);
+ * assertEquals(await of(filter(count(), gt(total, 20))), 1);
+ * ```
+ */
 export function count(expression?: Sql): Sql<number> {
   return sql<number>`count(${expression ?? raw("*")})`.reads("integer");
 }
-/** The number of different values. */
+/**
+ * The number of different values.
+ *
+ * @see {@linkcode count} for an example.
+ */
 export function countDistinct(expression: Sql): Sql<number> {
   return sql<number>`count(DISTINCT ${comparable(expression)})`.reads("integer");
 }
@@ -328,19 +526,35 @@ function aggregate<T>(
     name === "avg" ? undefined : expression.codec,
   );
 }
-/** The sum; null for no rows. */
+/**
+ * The sum; null for no rows.
+ *
+ * @see {@linkcode count} for an example.
+ */
 export function sum<T>(expression: Sql<T>): Sql<T | null> {
   return markSum(aggregate("sum", expression, expression.kind ?? "real"));
 }
-/** The mean, as a double; null for no rows. */
+/**
+ * The mean, as a double; null for no rows.
+ *
+ * @see {@linkcode count} for an example.
+ */
 export function avg(expression: Sql): Sql<number | null> {
   return aggregate("avg", expression, "real");
 }
-/** The least value; null for no rows. */
+/**
+ * The least value; null for no rows.
+ *
+ * @see {@linkcode count} for an example.
+ */
 export function min<T>(expression: Sql<T>): Sql<T | null> {
   return aggregate("min", expression, expression.kind);
 }
-/** The greatest value; null for no rows. */
+/**
+ * The greatest value; null for no rows.
+ *
+ * @see {@linkcode count} for an example.
+ */
 export function max<T>(expression: Sql<T>): Sql<T | null> {
   return aggregate("max", expression, expression.kind);
 }
@@ -381,21 +595,64 @@ function calculate<T>(left: Sql<T>, operator: ArithmeticOperator, right: unknown
     left.codec,
   );
 }
-/** `left + right`; exact for decimals, on every database. */
+/**
+ * `left + right`; exact for decimals, on every database.
+ *
+ * @example
+ * ```ts
+ * import {
+ *   add,
+ *   caseWhen,
+ *   cast,
+ *   coalesce,
+ *   divide,
+ *   gt,
+ *   integer,
+ *   memory,
+ *   multiply,
+ *   subtract,
+ *   table,
+ *   value,
+ * } from "@groundwork/std/orm";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const items = table("items", { price: integer().notNull(), discount: integer() });
+ * await using db = memory();
+ * await db.createTable(items);
+ * await db.insert(items).values({ price: 200 });
+ *
+ * const { price, discount } = items;
+ * const row = await db.select({
+ *   gross: add(price, divide(multiply(price, 20), 100)),
+ *   due: subtract(price, coalesce(discount, 0)),
+ *   shipping: caseWhen([[gt(price, 100), value(0)]], value(5)),
+ *   label: cast<string>(price, "text"),
+ * }).from(items).first();
+ * assertEquals(row, { gross: 240, due: 200, shipping: 0, label: "200" });
+ * ```
+ */
 export function add<T, L extends Sql<T> = Sql<T>, R extends Term<T> = Term<T>>(
   left: Sql<T> | L,
   right: NoInfer<Sql<NonNullable<T>>> | R,
 ): Derived<T, L | R> {
   return calculate(left, "+", right);
 }
-/** `left - right`; exact for decimals, on every database. */
+/**
+ * `left - right`; exact for decimals, on every database.
+ *
+ * @see {@linkcode add} for an example.
+ */
 export function subtract<T, L extends Sql<T> = Sql<T>, R extends Term<T> = Term<T>>(
   left: Sql<T> | L,
   right: NoInfer<Sql<NonNullable<T>>> | R,
 ): Derived<T, L | R> {
   return calculate(left, "-", right);
 }
-/** `left * right`; exact for decimals, on every database. */
+/**
+ * `left * right`; exact for decimals, on every database.
+ *
+ * @see {@linkcode add} for an example.
+ */
 export function multiply<T, L extends Sql<T> = Sql<T>, R extends Term<T> = Term<T>>(
   left: Sql<T> | L,
   right: NoInfer<Sql<NonNullable<T>>> | R,
@@ -405,6 +662,8 @@ export function multiply<T, L extends Sql<T> = Sql<T>, R extends Term<T> = Term<
 /**
  * `left / right`: of integers without the remainder; of decimals with as many digits as PostgreSQL gives,
  * on every database. By zero it is an error on PostgreSQL and NULL on SQLite.
+ *
+ * @see {@linkcode add} for an example.
  */
 export function divide<T, L extends Sql<T> = Sql<T>, R extends Term<T> = Term<T>>(
   left: Sql<T> | L,
@@ -412,7 +671,11 @@ export function divide<T, L extends Sql<T> = Sql<T>, R extends Term<T> = Term<T>
 ): Derived<T, L | R> {
   return calculate(left, "/", right);
 }
-/** An aggregate over those rows only that meet a condition. */
+/**
+ * An aggregate over those rows only that meet a condition.
+ *
+ * @see {@linkcode count} for an example.
+ */
 export function filter<T>(expression: Sql<T>, condition: Sql): Sql<T> {
   refuseExtra("filter", arguments, 2);
   return new Sql<T>(
@@ -422,7 +685,11 @@ export function filter<T>(expression: Sql<T>, condition: Sql): Sql<T> {
   );
 }
 
-/** The first of the values that is not NULL. */
+/**
+ * The first of the values that is not NULL.
+ *
+ * @see {@linkcode add} for an example.
+ */
 export function coalesce<T>(
   expression: Sql<T | null> | Sql<T>,
   ...others: NoInfer<Operand<T>>[]
@@ -431,7 +698,11 @@ export function coalesce<T>(
   const { chunks } = sql`coalesce(${join([expression as Sql, ...rest])})`;
   return new Sql(chunks, expression.kind ?? "text", expression.codec);
 }
-/** `CASE WHEN … THEN … ELSE … END`. */
+/**
+ * `CASE WHEN … THEN … ELSE … END`.
+ *
+ * @see {@linkcode add} for an example.
+ */
 export function caseWhen<T>(
   branches: readonly (readonly [condition: Sql, result: Sql<T>])[],
   otherwise: NoInfer<Sql<T>>,
@@ -454,7 +725,11 @@ export function caseWhen<T>(
     branches[0]![1].codec,
   );
 }
-/** A value brought into a kind by the database: `CAST(… AS …)`. */
+/**
+ * A value brought into a kind by the database: `CAST(… AS …)`.
+ *
+ * @see {@linkcode add} for an example.
+ */
 export function cast<T = unknown>(
   expression: Sql | string | number | bigint,
   kind: ValueKind,
@@ -466,7 +741,11 @@ export function cast<T = unknown>(
   })]);
   return sql<T>`CAST(${expression} AS ${type})`.reads(kind);
 }
-/** The present moment by the database's clock: for a default, or to compare with. */
+/**
+ * The present moment by the database's clock: for a default, or to compare with.
+ *
+ * @see {@linkcode timestamp} for an example.
+ */
 export function now<T extends Date | string | null = Date>(): Sql<T> {
   return new Sql<T>([text((dialect) => dialect.now)], "timestamp");
 }
@@ -498,6 +777,8 @@ function inUnicode(name: "lower" | "upper", expression: Sql): Sql<string> {
 /**
  * Converts text to lower case. Without `{ unicode: true }`, only A to Z are converted on SQLite, and
  * in PostgreSQL columns with `COLLATE "C"`, which `text()` and `varchar()` create.
+ *
+ * @see {@linkcode like} for an example.
  */
 export function lower<E extends Sql<string | null>>(
   expression: Sql<string> | E,
@@ -509,7 +790,11 @@ export function lower(expression: Sql, options?: CaseOptions): Sql<string> {
   if (isUnicode("lower()", options)) return inUnicode("lower", expression);
   return sql<string>`lower(${expression})`.reads("text");
 }
-/** Converts text to upper case. It covers the same letters as {@linkcode lower}. */
+/**
+ * Converts text to upper case. It covers the same letters as {@linkcode lower}.
+ *
+ * @see {@linkcode like} for an example.
+ */
 export function upper<E extends Sql<string | null>>(
   expression: Sql<string> | E,
   options?: CaseOptions,
@@ -577,7 +862,55 @@ function frameText({ unit, start, end = "current row", exclude }: WindowFrame): 
   return `${word(UNITS, unit)} BETWEEN ${bound(start)} AND ${bound(end)}${tail}`;
 }
 
-/** Computes an aggregate or a window function over a window. */
+/**
+ * Computes an aggregate or a window function over a window.
+ *
+ * @example
+ * ```ts
+ * import {
+ *   cumeDist,
+ *   denseRank,
+ *   firstValue,
+ *   integer,
+ *   lag,
+ *   lastValue,
+ *   lead,
+ *   memory,
+ *   nthValue,
+ *   ntile,
+ *   over,
+ *   percentRank,
+ *   rank,
+ *   rowNumber,
+ *   Sql,
+ *   table,
+ * } from "@groundwork/std/orm";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const scores = table("scores", { points: integer().notNull() });
+ * await using db = memory();
+ * await db.createTable(scores);
+ * await db.insert(scores).values([10, 10, 20, 30].map((points) => ({ points })));
+ *
+ * const { points } = scores;
+ * const column = async <T>(expression: Sql<T>) => {
+ *   const rows = await db.select({ cell: over(expression, { orderBy: [points] }) }).from(scores)
+ *     .find();
+ *   return rows.map(({ cell }) => cell);
+ * };
+ * assertEquals(await column(rowNumber()), [1, 2, 3, 4]);
+ * assertEquals(await column(rank()), [1, 1, 3, 4]);
+ * assertEquals(await column(denseRank()), [1, 1, 2, 3]);
+ * assertEquals(await column(percentRank()), [0, 0, 2 / 3, 1]);
+ * assertEquals(await column(cumeDist()), [0.5, 0.5, 0.75, 1]);
+ * assertEquals(await column(ntile(2)), [1, 1, 2, 2]);
+ * assertEquals(await column(lag(points)), [null, 10, 10, 20]);
+ * assertEquals(await column(lead(points)), [10, 20, 30, null]);
+ * assertEquals(await column(firstValue(points)), [10, 10, 10, 10]);
+ * assertEquals(await column(lastValue(points)), [10, 10, 20, 30]);
+ * assertEquals(await column(nthValue(points, 3)), [null, null, 20, 20]);
+ * ```
+ */
 export function over<T>(expression: Sql<T>, window: WindowOptions = {}): Sql<T> {
   window = checkOptions("over()", window, WINDOW_RULES, BAD_QUERY);
   const parts: Sql[] = [];
@@ -592,31 +925,59 @@ export function over<T>(expression: Sql<T>, window: WindowOptions = {}): Sql<T> 
     expression.codec,
   );
 }
-/** The row's number within its window, from 1. */
+/**
+ * The row's number within its window, from 1.
+ *
+ * @see {@linkcode over} for an example.
+ */
 export function rowNumber(): Sql<number> {
   return new Sql(["row_number()"], "integer");
 }
-/** The row's rank within its window, from 1, with gaps after ties. */
+/**
+ * The row's rank within its window, from 1, with gaps after ties.
+ *
+ * @see {@linkcode over} for an example.
+ */
 export function rank(): Sql<number> {
   return new Sql(["rank()"], "integer");
 }
-/** The row's rank within its window, from 1, without gaps. */
+/**
+ * The row's rank within its window, from 1, without gaps.
+ *
+ * @see {@linkcode over} for an example.
+ */
 export function denseRank(): Sql<number> {
   return new Sql(["dense_rank()"], "integer");
 }
-/** The row's rank as a fraction from 0 to 1. */
+/**
+ * The row's rank as a fraction from 0 to 1.
+ *
+ * @see {@linkcode over} for an example.
+ */
 export function percentRank(): Sql<number> {
   return new Sql(["percent_rank()"], "real");
 }
-/** The fraction of the rows that come before the row or with it. */
+/**
+ * The fraction of the rows that come before the row or with it.
+ *
+ * @see {@linkcode over} for an example.
+ */
 export function cumeDist(): Sql<number> {
   return new Sql(["cume_dist()"], "real");
 }
-/** The number, from 1, of the row's bucket out of so many. */
+/**
+ * The number, from 1, of the row's bucket out of so many.
+ *
+ * @see {@linkcode over} for an example.
+ */
 export function ntile(buckets: number): Sql<number> {
   return new Sql([`ntile(${whole(buckets, 1)})`], "integer");
 }
-/** The value of the row so many rows before; null, or what is given, where there is none. */
+/**
+ * The value of the row so many rows before; null, or what is given, where there is none.
+ *
+ * @see {@linkcode over} for an example.
+ */
 export function lag<T>(
   expression: Sql<T>,
   offset = 1,
@@ -624,7 +985,11 @@ export function lag<T>(
 ): Sql<T | null> {
   return shifted("lag", expression, offset, otherwise);
 }
-/** The value of the row so many rows after; null, or what is given, where there is none. */
+/**
+ * The value of the row so many rows after; null, or what is given, where there is none.
+ *
+ * @see {@linkcode over} for an example.
+ */
 export function lead<T>(
   expression: Sql<T>,
   offset = 1,
@@ -632,15 +997,27 @@ export function lead<T>(
 ): Sql<T | null> {
   return shifted("lead", expression, offset, otherwise);
 }
-/** The value of the frame's first row. */
+/**
+ * The value of the frame's first row.
+ *
+ * @see {@linkcode over} for an example.
+ */
 export function firstValue<T>(expression: Sql<T>): Sql<T> {
   return new Sql<T>(["first_value(", ...expression.chunks, ")"], expression.kind, expression.codec);
 }
-/** The value of the frame's last row. */
+/**
+ * The value of the frame's last row.
+ *
+ * @see {@linkcode over} for an example.
+ */
 export function lastValue<T>(expression: Sql<T>): Sql<T> {
   return new Sql<T>(["last_value(", ...expression.chunks, ")"], expression.kind, expression.codec);
 }
-/** The value of the frame's row with this number, from 1; null where there is none. */
+/**
+ * The value of the frame's row with this number, from 1; null where there is none.
+ *
+ * @see {@linkcode over} for an example.
+ */
 export function nthValue<T>(expression: Sql<T>, number: number): Sql<T | null> {
   const tail = `, ${whole(number, 1)})`;
   return new Sql<T | null>(
@@ -695,7 +1072,25 @@ function jsonPart<T>(
   })], kind);
 }
 
-/** A part of a JSON column as JSON (`->`); null where there is none. */
+/**
+ * A part of a JSON column as JSON (`->`); null where there is none.
+ *
+ * @example
+ * ```ts
+ * import { json, jsonGet, jsonHas, jsonLength, memory, table } from "@groundwork/std/orm";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const events = table("events", { data: json<{ tags: string[] }>() });
+ * await using db = memory();
+ * await db.createTable(events);
+ * await db.insert(events).values({ data: { tags: ["a", "b"] } });
+ *
+ * const { data } = events;
+ * const row = await db.select({ tags: jsonGet(data, "tags"), size: jsonLength(data, "tags") })
+ *   .from(events).where(jsonHas(data, "tags")).first();
+ * assertEquals(row, { tags: ["a", "b"], size: 2 });
+ * ```
+ */
 export function jsonGet<T = unknown>(column: Sql, ...path: JsonStep[]): Sql<T | null> {
   return jsonPart("value", column, path, "json");
 }
@@ -725,21 +1120,35 @@ export function jsonGet<T = unknown>(column: Sql, ...path: JsonStep[]): Sql<T | 
 export function jsonText(column: Sql, ...path: JsonStep[]): Sql<string | null> {
   return jsonPart("text", column, path, "text");
 }
-/** A number in a JSON column; null where there is none. */
+/**
+ * A number in a JSON column; null where there is none.
+ *
+ * @see {@linkcode jsonText} for an example.
+ */
 export function jsonNumber(column: Sql, ...path: JsonStep[]): Sql<number | null> {
   return jsonPart("number", column, path, "real");
 }
-/** Whether a JSON column has this part. */
+/**
+ * Whether a JSON column has this part.
+ *
+ * @see {@linkcode jsonGet} for an example.
+ */
 export function jsonHas(column: Sql, ...path: JsonStep[]): Sql<boolean> {
   return jsonPart("has", column, path, "boolean");
 }
-/** How many elements an array in a JSON column has; null where there is none. */
+/**
+ * How many elements an array in a JSON column has; null where there is none.
+ *
+ * @see {@linkcode jsonGet} for an example.
+ */
 export function jsonLength(column: Sql, ...path: JsonStep[]): Sql<number | null> {
   return jsonPart("length", column, path, "integer");
 }
 /**
  * Whether JSON contains other JSON (`@>`): an object the members of another, an array the elements
  * of another in any order. On SQLite it reads each row's JSON, on PostgreSQL an index may help.
+ *
+ * @see {@linkcode jsonText} for an example.
  */
 export function jsonContains(column: Sql, part: unknown): Sql<boolean> {
   const piece = (index: 0 | 1 | 2) => text((dialect) => dialect.json.contains[index]);
@@ -762,21 +1171,55 @@ function compareLists(left: Sql, operator: "@>" | "&&", right: Sql): Sql<boolean
     part(" AS b) WHERE a IS NOT NULL AND b IS NOT NULL)", ")"),
   ], "boolean");
 }
-/** Whether an array has all of these elements (`@>`). */
+/**
+ * Whether an array has all of these elements (`@>`).
+ *
+ * @example
+ * ```ts
+ * import {
+ *   arrayContained,
+ *   arrayContains,
+ *   arrayOverlaps,
+ *   memory,
+ *   Sql,
+ *   table,
+ *   text,
+ * } from "@groundwork/std/orm";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const posts = table("posts", { tags: text().array() });
+ * await using db = memory();
+ * await db.createTable(posts);
+ * await db.insert(posts).values([{ tags: ["deno"] }, { tags: ["deno", "sql"] }]);
+ *
+ * const matches = (condition: Sql) => db.select().from(posts).where(condition).count();
+ * assertEquals(await matches(arrayContains(posts.tags, ["deno", "sql"])), 1);
+ * assertEquals(await matches(arrayContained(posts.tags, ["deno", "git"])), 1);
+ * assertEquals(await matches(arrayOverlaps(posts.tags, ["deno", "git"])), 2);
+ * ```
+ */
 export function arrayContains<T extends unknown[] | null>(
   array: Sql<T>,
   elements: NoInfer<Operand<T>>,
 ): Sql<boolean> {
   return compareLists(expressionOf(array), "@>", operand(array, elements));
 }
-/** Whether an array has no elements other than these (`<@`). */
+/**
+ * Whether an array has no elements other than these (`<@`).
+ *
+ * @see {@linkcode arrayContains} for an example.
+ */
 export function arrayContained<T extends unknown[] | null>(
   array: Sql<T>,
   elements: NoInfer<Operand<T>>,
 ): Sql<boolean> {
   return compareLists(operand(expressionOf(array), elements), "@>", array);
 }
-/** Whether an array has one of these elements (`&&`). */
+/**
+ * Whether an array has one of these elements (`&&`).
+ *
+ * @see {@linkcode arrayContains} for an example.
+ */
 export function arrayOverlaps<T extends unknown[] | null>(
   array: Sql<T>,
   elements: NoInfer<Operand<T>>,

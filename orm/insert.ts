@@ -79,7 +79,27 @@ interface InsertState {
   readonly fields: SelectionFields | undefined;
 }
 
-/** The value that an insert would have put into a column, within `onConflict({ set })`. */
+/**
+ * The value that an insert would have put into a column, within `onConflict({ set })`.
+ *
+ * @example
+ * ```ts
+ * import { excluded, integer, memory, table, text } from "@groundwork/std/orm";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const stock = table("stock", { item: text().primaryKey(), left: integer() });
+ * await using db = memory();
+ * await db.createTable(stock);
+ *
+ * for (const left of [3, 5]) {
+ *   await db.insert(stock).values({ item: "tea", left }).onConflict({
+ *     columns: [stock.item],
+ *     set: { left: excluded(stock.left) },
+ *   });
+ * }
+ * assertEquals(await db.select().from(stock).find(), [{ item: "tea", left: 5 }]);
+ * ```
+ */
 export function excluded<T>(column: Column<T>): Sql<T> {
   const value = new Sql<T>(
     [{ type: "identifier", names: ["excluded", column.name] }],
@@ -90,7 +110,11 @@ export function excluded<T>(column: Column<T>): Sql<T> {
   return value;
 }
 
-/** An insert of one row, of many, or of a query's rows. Immutable; it runs when it is awaited. */
+/**
+ * An insert of one row, of many, or of a query's rows. Immutable; it runs when it is awaited.
+ *
+ * @see {@linkcode Change} for an example.
+ */
 export class Insert<T extends TableBase, Row> extends Change<Row> {
   readonly #executor: Executor;
   readonly #info: TableInfo;

@@ -27,6 +27,17 @@ function resultOf(result: QueryResult<DriverValue[]>): DriverResult {
 /**
  * PostgreSQL for the sessions of the object mapper: a pool whose values are integers, floats,
  * booleans and bytes as such, and everything else as the server's text.
+ *
+ * @example
+ * ```ts
+ * import { Database, postgresDialect, PostgresDriver, sql } from "@groundwork/std/orm";
+ * import { startPostgres } from "@groundwork/std/testing";
+ * import { assertEquals } from "@std/assert";
+ *
+ * await using server = await startPostgres();
+ * await using db = new Database(new PostgresDriver(server.url, postgresDialect));
+ * assertEquals(await db.query(sql`SELECT 1 + 1 AS sum`), [{ sum: 2 }]);
+ * ```
  */
 export class PostgresDriver implements Driver {
   /** How the database spells things. */

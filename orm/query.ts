@@ -174,7 +174,11 @@ export interface LockOptions {
   noWait?: boolean;
 }
 
-/** A query that was compiled once and runs often. */
+/**
+ * A query that was compiled once and runs often.
+ *
+ * @see {@linkcode placeholder} for an example.
+ */
 export class PreparedQuery<Row> {
   readonly #executor: Executor;
   readonly #compiled: Compiled;
@@ -269,7 +273,28 @@ function withBatchRows(options: StreamOptions): { batchRows: number; signal?: Ab
  */
 let aligned: (query: SqlSource, names: readonly string[], compared: boolean) => Sql;
 
-/** A select. Immutable: each method returns a new one, and nothing runs before a terminal. */
+/**
+ * A select. Immutable: each method returns a new one, and nothing runs before a terminal.
+ *
+ * @example
+ * ```ts
+ * import { asc, desc, integer, memory, table, text } from "@groundwork/std/orm";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const scores = table("scores", { name: text(), points: integer() });
+ * await using db = memory();
+ * await db.createTable(scores);
+ * await db.insert(scores).values([{ name: "Bob", points: 3 }, { name: "Ada", points: 3 }, {
+ *   name: "Cy",
+ * }]);
+ *
+ * const best = db.select({ name: scores.name }).from(scores).orderBy(
+ *   desc(scores.points).nullsLast(),
+ *   asc(scores.name),
+ * ).limit(2);
+ * assertEquals(await best.find(), [{ name: "Ada" }, { name: "Bob" }]);
+ * ```
+ */
 export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
   readonly #executor: Executor;
   readonly #state: SelectState;

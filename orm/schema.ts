@@ -61,7 +61,11 @@ export type RelationMap<T extends TableMap> = {
   readonly [K in keyof T]?: { readonly [name: string]: Relation<keyof T & string> };
 };
 
-/** A relation to exactly one row, which is never `null`: reading it fails if the row is missing. */
+/**
+ * A relation to exactly one row, which is never `null`: reading it fails if the row is missing.
+ *
+ * @see {@linkcode Schema} for an example.
+ */
 export function one<const To extends string>(
   to: To,
   keys: { from: RelationKey; to: RelationKey; required: true },
@@ -79,7 +83,11 @@ export function one(
   return keys.required ? { ...relation, required: true } : relation;
 }
 
-/** A relation to many rows. */
+/**
+ * A relation to many rows.
+ *
+ * @see {@linkcode Schema} for an example.
+ */
 export function many<const To extends string>(
   to: To,
   keys: { from: RelationKey; to: RelationKey },
@@ -87,7 +95,47 @@ export function many<const To extends string>(
   return { to, kind: "many", from: keys.from, target: keys.to };
 }
 
-/** A relation to many rows by way of a table between the two. */
+/**
+ * A relation to many rows by way of a table between the two.
+ *
+ * @example
+ * ```ts
+ * import {
+ *   integer,
+ *   manyThrough,
+ *   memory,
+ *   pushSchema,
+ *   Schema,
+ *   table,
+ *   text,
+ * } from "@groundwork/std/orm";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const posts = table("posts", { id: integer().primaryKey() });
+ * const tags = table("tags", { name: text().primaryKey() });
+ * const links = table("links", { postId: integer(), tag: text() });
+ * const keys = {
+ *   from: "id",
+ *   through: "links",
+ *   throughFrom: "postId",
+ *   throughTo: "tag",
+ *   to: "name",
+ * };
+ * const schema = new Schema({ posts, tags, links }, {
+ *   posts: { tags: manyThrough("tags", keys) },
+ * });
+ *
+ * await using db = memory();
+ * await pushSchema(db, [posts, tags, links]);
+ * await db.insert(posts).values({ id: 1 });
+ * await db.insert(tags).values({ name: "deno" });
+ * await db.insert(links).values({ postId: 1, tag: "deno" });
+ * assertEquals(await schema.find(db, "posts", { with: { tags: true } }), [{
+ *   id: 1,
+ *   tags: [{ name: "deno" }],
+ * }]);
+ * ```
+ */
 export function manyThrough<const To extends string>(
   to: To,
   keys: {

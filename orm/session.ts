@@ -75,7 +75,11 @@ export interface TransactionOptions {
 
 const SQLITE = { "db.system.name": "sqlite" };
 
-/** The base class of databases and transactions. */
+/**
+ * The base class of databases and transactions.
+ *
+ * @see {@linkcode Database} for an example.
+ */
 export abstract class Session implements Executor {
   /** How the database spells things. */
   readonly dialect: Dialect;

@@ -98,6 +98,8 @@ export type SqlChunk =
 /**
  * Something that can stand in a statement as a whole: a query in parentheses. A class, since data
  * with a method of that name must stay data.
+ *
+ * @see {@linkcode exists} for an example.
  */
 export abstract class SqlSource {
   /** The piece. */
@@ -123,6 +125,8 @@ export interface CompiledTemplate {
 /**
  * A piece of SQL: text, names and values, kept apart until it is compiled for a dialect. Immutable.
  * `T` is the type of its value where it is an expression.
+ *
+ * @see {@linkcode sql} for an example.
  */
 export class Sql<T = unknown> {
   /** Never set: it carries the type only. */
@@ -281,12 +285,44 @@ export type Derived<T, Operands> =
   & Sql<T | NullOf<Operands>>
   & { readonly [N in TablesOf<Operands> as string extends N ? never : `~${N}`]?: true };
 
-/** Stands for a value that is given when a prepared query runs. */
+/**
+ * Stands for a value that is given when a prepared query runs.
+ *
+ * @example
+ * ```ts
+ * import { eq, integer, memory, placeholder, table, text } from "@groundwork/std/orm";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const users = table("users", { id: integer().primaryKey(), name: text() });
+ * await using db = memory();
+ * await db.createTable(users);
+ *
+ * const add = db.insert(users).values({ name: placeholder<string>("name") }).prepare();
+ * const byId = db.select().from(users).where(eq(users.id, placeholder<number>("id"))).prepare();
+ * await add.run({ name: "Ada" });
+ * assertEquals(await byId.first({ id: 1 }), { id: 1, name: "Ada" });
+ * ```
+ */
 export function placeholder<T = unknown>(name: string, kind?: ValueKind): Sql<T> {
   return new Sql([{ type: "placeholder", name, kind }], kind);
 }
 
-/** A name in the statement's text, quoted for the dialect: a table or a column that is not a model's. */
+/**
+ * A name in the statement's text, quoted for the dialect: a table or a column that is not a model's.
+ *
+ * @example
+ * ```ts
+ * import { identifier, join, raw, sql, sqliteDialect, value } from "@groundwork/std/orm";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const ids = join([1, 2].map((id) => value(id)));
+ * const query = sql`SELECT * FROM ${identifier("users")} WHERE id IN (${ids}) ${raw("LIMIT 5")}`;
+ * assertEquals(
+ *   query.compile(sqliteDialect).text,
+ *   'SELECT * FROM "users" WHERE id IN (?, ?) LIMIT 5',
+ * );
+ * ```
+ */
 export function identifier(...names: string[]): Sql {
   if (names.length === 0 || names.some((name) => name === "" || name.includes("\0"))) {
     throw new DatabaseError("bad_query", "A name must not be empty or hold NUL");
@@ -294,7 +330,11 @@ export function identifier(...names: string[]): Sql {
   return new Sql([{ type: "identifier", names }]);
 }
 
-/** A value as a parameter. A piece of SQL is itself. */
+/**
+ * A value as a parameter. A piece of SQL is itself.
+ *
+ * @see {@linkcode identifier} for an example.
+ */
 export function value<T>(content: T | Sql<T> | SqlSource, kind?: ValueKind): Sql<T> {
   if (content instanceof SqlSource) {
     return new Sql<T>(["(", ...content.toSql().chunks, ")"], kind);
@@ -341,7 +381,11 @@ export function expressionOf<T>(content: Sql<T>): Sql<T> {
   );
 }
 
-/** Text that is pasted into the statement as it is. Never give it what a user wrote. */
+/**
+ * Text that is pasted into the statement as it is. Never give it what a user wrote.
+ *
+ * @see {@linkcode identifier} for an example.
+ */
 export function raw(text: string): Sql {
   return new Sql([text]);
 }
@@ -351,7 +395,11 @@ export function dialectText(render: (dialect: Dialect) => string): Sql {
   return new Sql([{ type: "dialect", render }]);
 }
 
-/** Joins pieces with a separator between them. */
+/**
+ * Joins pieces with a separator between them.
+ *
+ * @see {@linkcode identifier} for an example.
+ */
 export function join(pieces: Iterable<Sql>, separator = ", "): Sql {
   const chunks: SqlChunk[] = [];
   let first = true;

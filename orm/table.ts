@@ -313,7 +313,27 @@ export function makeTable<N extends string, C extends ColumnMap>(info: TableInfo
   return Object.freeze(result) as Table<N, C>;
 }
 
-/** The same table under another name, to join it with itself. */
+/**
+ * The same table under another name, to join it with itself.
+ *
+ * @example
+ * ```ts
+ * import { alias, eq, integer, memory, table, text } from "@groundwork/std/orm";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const staff = table("staff", { id: integer().primaryKey(), name: text(), bossId: integer() });
+ * await using db = memory();
+ * await db.createTable(staff);
+ * await db.insert(staff).values([{ name: "Ada" }, { name: "Bob", bossId: 1 }]);
+ *
+ * const boss = alias(staff, "boss");
+ * const pairs = db.select({ name: staff.name, boss: boss.name }).from(staff).innerJoin(
+ *   boss,
+ *   eq(staff.bossId, boss.id),
+ * );
+ * assertEquals(await pairs.find(), [{ name: "Bob", boss: "Ada" }]);
+ * ```
+ */
 export function alias<const A extends string, T extends TableBase>(
   original: T,
   name: A,

@@ -9,7 +9,27 @@ import { DatabaseError } from "./errors.ts";
 import { type DatabaseOptions, Session, type TransactionOptions } from "./session.ts";
 import type { CompiledQuery } from "./sql.ts";
 
-/** A transaction, or a savepoint within one. It ends with the function that it was made for. */
+/**
+ * A transaction, or a savepoint within one. It ends with the function that it was made for.
+ *
+ * @example
+ * ```ts
+ * import { integer, memory, table, Transaction } from "@groundwork/std/orm";
+ * import { assertEquals, assertRejects } from "@std/assert";
+ *
+ * const users = table("users", { id: integer().primaryKey() });
+ * await using db = memory();
+ * await db.createTable(users);
+ *
+ * await assertRejects(() =>
+ *   db.transaction(async (tx: Transaction) => {
+ *     await tx.insert(users).values({ id: 1 });
+ *     throw new Error("Roll back");
+ *   })
+ * );
+ * assertEquals(await db.select().from(users).count(), 0);
+ * ```
+ */
 export class Transaction extends Session {
   readonly #connection: DriverConnection;
   readonly #depth: number;

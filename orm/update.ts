@@ -11,6 +11,8 @@ import type { InferSelect, InferUpdate, OrUndefined, TableBase, TableInfo } from
 /**
  * An update. Immutable; it runs when it is awaited. It is refused without `where()` unless `all()` is
  * called.
+ *
+ * @see {@linkcode Change} for an example.
  */
 export class Update<T extends TableBase, Row> extends RowChange<Row> {
   /** Programs call `db.update()`. */

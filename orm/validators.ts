@@ -212,7 +212,19 @@ export function insertSchema<T extends TableBase, K extends keyof InferInsert<T>
   return rowSchema(table, options, true);
 }
 
-/** Like {@linkcode insertSchema}, for the values of an update: any of the properties, at least one. */
+/**
+ * Like {@linkcode insertSchema}, for the values of an update: any of the properties, at least one.
+ *
+ * @example
+ * ```ts
+ * import { integer, table, text, updateSchema } from "@groundwork/std/orm";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const users = table("users", { name: text().notNull(), age: integer() });
+ * const { validate } = updateSchema(users)["~standard"];
+ * assertEquals(validate({ age: 30 }), { value: { age: 30 } });
+ * ```
+ */
 export function updateSchema<T extends TableBase, K extends keyof InferUpdate<T> & string = never>(
   table: T,
   options: RowSchemaOptions<K> = {},

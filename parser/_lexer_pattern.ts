@@ -6,7 +6,17 @@
  */
 import { BEYOND, type Range, rangeSet, type RegexpNode } from "./regexp/internal.ts";
 
-/** Thrown when a table of token rules is wrong. */
+/**
+ * Thrown when a table of token rules is wrong.
+ *
+ * @example
+ * ```ts
+ * import { Lexer, LexerDefinitionError } from "@groundwork/std/parser";
+ * import { assertThrows } from "@std/assert";
+ *
+ * assertThrows(() => new Lexer([{ name: "word", pattern: "[a-z" }]), LexerDefinitionError);
+ * ```
+ */
 export class LexerDefinitionError extends Error {
   /** Always `"LexerDefinitionError"`. */
   override readonly name = "LexerDefinitionError";

@@ -45,6 +45,8 @@ const RETRY_LIMIT = 256;
 /**
  * The tokens of a text as three arrays, so that a million tokens are three allocations and not a million objects. The last
  * token is always {@linkcode END_TOKEN}.
+ *
+ * @see {@linkcode Lexer} for an example.
  */
 export class TokenBuffer {
   /** Kind of each token. */

@@ -30,22 +30,46 @@ export const softLine: DocumentNode = { type: "line", flat: "" };
 /** An unconditional line break; the groups around it break too. */
 export const hardLine: DocumentNode = { type: "line", hard: true };
 
-/** Prints on one line if that fits, else breaks every line of its own (not those of inner groups). */
+/**
+ * Prints on one line if that fits, else breaks every line of its own (not those of inner groups).
+ *
+ * @see {@linkcode printDocument} for an example.
+ */
 export function group(...body: Document[]): DocumentNode {
   return { type: "group", body };
 }
 
-/** Moves the lines inside one level to the right. */
+/**
+ * Moves the lines inside one level to the right.
+ *
+ * @see {@linkcode printDocument} for an example.
+ */
 export function indent(...body: Document[]): DocumentNode {
   return { type: "indent", body };
 }
 
-/** One document where the group around it is broken, another where it is flat (a trailing comma, say). */
+/**
+ * One document where the group around it is broken, another where it is flat (a trailing comma, say).
+ *
+ * @example
+ * ```ts
+ * import { group, ifBroken, indent, printDocument, softLine } from "@groundwork/std/parser";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const list = group("[", indent(softLine, "first", ifBroken(",")), softLine, "]");
+ * assertEquals(printDocument(list), "[first]");
+ * assertEquals(printDocument(list, { width: 4 }), "[\n  first,\n]");
+ * ```
+ */
 export function ifBroken(broken: Document, flat: Document = ""): DocumentNode {
   return { type: "choice", body: broken, otherwise: flat };
 }
 
-/** Puts a separator between documents. */
+/**
+ * Puts a separator between documents.
+ *
+ * @see {@linkcode printDocument} for an example.
+ */
 export function join(separator: Document, items: readonly Document[]): Document {
   return items.flatMap((item, index) => index === 0 ? [item] : [separator, item]);
 }

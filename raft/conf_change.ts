@@ -18,7 +18,22 @@ const TRANSITIONS: readonly ConfChangeTransition[] = [
   "ConfChangeTransitionJointExplicit",
 ];
 
-/** Encodes a change of membership as the data of an `EntryConfChangeV2`. */
+/**
+ * Encodes a change of membership as the data of an `EntryConfChangeV2`.
+ *
+ * @example
+ * ```ts
+ * import { decodeConfChange, encodeConfChange, encodeConfChangeV1 } from "@groundwork/std/raft";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const add = { type: "ConfChangeAddNode", nodeId: 4n } as const;
+ * const change = decodeConfChange({ type: "EntryConfChange", data: encodeConfChangeV1(add) });
+ * assertEquals(change.changes, [add]);
+ *
+ * const data = encodeConfChange(change);
+ * assertEquals(decodeConfChange({ type: "EntryConfChangeV2", data }), change);
+ * ```
+ */
 export function encodeConfChange(change: ConfChange): Uint8Array {
   const out = new ProtobufWriter();
   out.uintField(1, TRANSITIONS.indexOf(change.transition));
@@ -32,7 +47,11 @@ export function encodeConfChange(change: ConfChange): Uint8Array {
   return out.copy();
 }
 
-/** Encodes a change of one member as the data of an `EntryConfChange`, the form that etcd itself uses. */
+/**
+ * Encodes a change of one member as the data of an `EntryConfChange`, the form that etcd itself uses.
+ *
+ * @see {@linkcode encodeConfChange} for an example.
+ */
 export function encodeConfChangeV1(
   change: ConfChangeSingle,
   context: Uint8Array = NO_BYTES,
@@ -45,7 +64,11 @@ export function encodeConfChangeV1(
   return out.copy();
 }
 
-/** Decodes the change in an `EntryConfChange` or `EntryConfChangeV2`. Throws a `RaftError` (`corrupted`). */
+/**
+ * Decodes the change in an `EntryConfChange` or `EntryConfChangeV2`. Throws a `RaftError` (`corrupted`).
+ *
+ * @see {@linkcode encodeConfChange} for an example.
+ */
 export function decodeConfChange(entry: Pick<Entry, "type" | "data">): ConfChange {
   const reader = new ProtoReader(entry.data);
   let context = NO_BYTES;

@@ -41,7 +41,20 @@ function quoteByte(byte: number): string {
   return isPrintable ? character : `\\x${byte.toString(16).padStart(2, "0")}`;
 }
 
-/** One line for an entry: term, index, type and data. */
+/**
+ * One line for an entry: term, index, type and data.
+ *
+ * @example
+ * ```ts
+ * import { describeEntries, describeEntry } from "@groundwork/std/raft";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const data = new TextEncoder().encode("hi");
+ * const entry = { term: 1, index: 2, type: "EntryNormal", data } as const;
+ * assertEquals(describeEntry(entry), 'entry 2 of term 1, EntryNormal: "hi"');
+ * assertEquals(describeEntries([entry]), `${describeEntry(entry)}\n`);
+ * ```
+ */
 export function describeEntry(entry: Entry, format: EntryFormatter = quoteBytes): string {
   const { index, term, type, data } = entry;
   const content = type === "EntryNormal" ? format(data) : describeChange(entry);
@@ -58,12 +71,26 @@ function describeChange(entry: Entry): string {
   }
 }
 
-/** A line for each entry. */
+/**
+ * A line for each entry.
+ *
+ * @see {@linkcode describeEntry} for an example.
+ */
 export function describeEntries(entries: readonly Entry[], format?: EntryFormatter): string {
   return entries.map((entry) => `${describeEntry(entry, format)}\n`).join("");
 }
 
-/** The members of a group. */
+/**
+ * The members of a group.
+ *
+ * @example
+ * ```ts
+ * import { describeConfState, EMPTY_CONF_STATE } from "@groundwork/std/raft";
+ * import { assertStringIncludes } from "@std/assert";
+ *
+ * assertStringIncludes(describeConfState({ ...EMPTY_CONF_STATE, voters: [1n, 2n] }), "voters");
+ * ```
+ */
 export function describeConfState(state: ConfState): string {
   const groups = [
     ["voters", state.voters],
@@ -78,7 +105,11 @@ export function describeConfState(state: ConfState): string {
   return parts.join(", ") || "no members";
 }
 
-/** Describes a message in a line, and in further ones what it carries. */
+/**
+ * Describes a message in a line, and in further ones what it carries.
+ *
+ * @see {@linkcode describeReady} for an example.
+ */
 export function describeMessage(message: Message, format?: EntryFormatter, indent = ""): string {
   const { type, from, to, snapshot, entries, responses } = message;
   const head = [`${type} from ${describeId(from)} to ${describeId(to)}`];
@@ -97,7 +128,30 @@ export function describeMessage(message: Message, format?: EntryFormatter, inden
   ].join("\n");
 }
 
-/** Describes the work that the core hands out. */
+/**
+ * Describes the work that the core hands out.
+ *
+ * @example
+ * ```ts
+ * import {
+ *   describeMessage,
+ *   describeReady,
+ *   EMPTY_CONF_STATE,
+ *   MemoryStorage,
+ *   RaftCore,
+ * } from "@groundwork/std/raft";
+ * import { assertStringIncludes } from "@std/assert";
+ *
+ * const storage = new MemoryStorage();
+ * const confState = { ...EMPTY_CONF_STATE, voters: [1n, 2n] };
+ * storage.applySnapshot({ index: 1, term: 1, confState, data: new Uint8Array() });
+ * const core = new RaftCore({ id: 1n, storage, random: () => 0 });
+ * core.campaign();
+ *
+ * const ready = core.ready();
+ * assertStringIncludes(describeReady(ready), describeMessage(ready.messages[0]!));
+ * ```
+ */
 export function describeReady(ready: Ready, format?: EntryFormatter): string {
   const { softState, hardState, snapshot } = ready;
   const lines: string[] = [];

@@ -140,7 +140,21 @@ class RealDiskFile implements DiskFile {
   }
 }
 
-/** The machine's file system. Needs `--allow-read` and `--allow-write` for the data directory. */
+/**
+ * The machine's file system. Needs `--allow-read` and `--allow-write` for the data directory.
+ *
+ * @example
+ * ```ts
+ * import { RealDisk } from "@groundwork/std/raft";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const folder = await Deno.makeTempDir();
+ * const disk = new RealDisk();
+ * disk.makeDirectory(`${folder}/node`);
+ * assertEquals(disk.list(folder), ["node"]);
+ * await Deno.remove(folder, { recursive: true });
+ * ```
+ */
 export class RealDisk implements Disk {
   readonly #files = new RealFileSystem();
   readonly #pending = new PendingSyncs();

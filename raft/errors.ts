@@ -43,7 +43,18 @@ export type RaftErrorCode =
   | "not_held"
   | "removed";
 
-/** Every error of this module. `code` is stable; the message is for people. */
+/**
+ * Every error of this module. `code` is stable; the message is for people.
+ *
+ * @example
+ * ```ts
+ * import { decodeConfChange, RaftError } from "@groundwork/std/raft";
+ * import { assertEquals, assertThrows } from "@std/assert";
+ *
+ * const decode = () => decodeConfChange({ type: "EntryConfChangeV2", data: Uint8Array.of(0xff) });
+ * assertEquals(assertThrows(decode, RaftError).code, "corrupted");
+ * ```
+ */
 export class RaftError extends CodedError {
   /** The name of this class. */
   override readonly name = "RaftError";

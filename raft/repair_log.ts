@@ -44,6 +44,29 @@ function membersAfter(snapshot: Snapshot | undefined, entries: readonly Entry[])
  *
  * Rejects with a `RaftError`: `locked` while the node runs, and `invalid_argument` for one member of several,
  * which must be replaced instead.
+ *
+ * @example
+ * ```ts
+ * import { RaftNode, repairLog } from "@groundwork/std/raft";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const dataDir = await Deno.makeTempDir();
+ * const node = await RaftNode.start({
+ *   id: 1n,
+ *   members: new Map([[1n, "127.0.0.1:0"]]),
+ *   dataDir,
+ *   stateMachine: {
+ *     apply: (entries) => entries.map(() => 0),
+ *     snapshot: () => new Uint8Array(),
+ *     restore() {},
+ *   },
+ * });
+ * const { index } = await node.propose(Uint8Array.of(42));
+ * await node.close();
+ *
+ * assertEquals((await repairLog(dataDir)).lastIndex, index);
+ * await Deno.remove(dataDir, { recursive: true });
+ * ```
  */
 export async function repairLog(
   dataDir: string,

@@ -58,7 +58,11 @@ export interface Storage {
   snapshot(): Snapshot | undefined;
 }
 
-/** A log in memory: the whole of it in tests, and the part behind the last snapshot in a node. */
+/**
+ * A log in memory: the whole of it in tests, and the part behind the last snapshot in a node.
+ *
+ * @see {@linkcode RaftCore} for an example.
+ */
 export class MemoryStorage implements Storage {
   #hardState: HardState | undefined;
   #snapshot: Snapshot = { index: 0, term: 0, confState: EMPTY_CONF_STATE, data: NO_BYTES };

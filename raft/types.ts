@@ -156,7 +156,25 @@ const NO_MESSAGES: readonly Message[] = [];
 /** No bytes. */
 export const NO_BYTES: Uint8Array = new Uint8Array(0);
 
-/** Makes a message with every other field zero, so that all messages have one hidden class. */
+/**
+ * Makes a message with every other field zero, so that all messages have one hidden class.
+ *
+ * @example
+ * ```ts
+ * import {
+ *   createMessage,
+ *   isLocalMessage,
+ *   isLocalTarget,
+ *   isResponseMessage,
+ * } from "@groundwork/std/raft";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const { type, to } = createMessage("MsgAppResp", 2n);
+ * assertEquals(isResponseMessage(type), true);
+ * assertEquals(isLocalMessage(type), false);
+ * assertEquals(isLocalTarget(to), false);
+ * ```
+ */
 export function createMessage(type: MessageType, to: MemberId): Message {
   return {
     type,
@@ -220,7 +238,11 @@ export const EMPTY_CONF_STATE: ConfState = Object.freeze({
   autoLeave: false,
 });
 
-/** Whether a message is one that a member sends to itself, never over the network. */
+/**
+ * Whether a message is one that a member sends to itself, never over the network.
+ *
+ * @see {@linkcode createMessage} for an example.
+ */
 export function isLocalMessage(type: MessageType): boolean {
   switch (type) {
     case "MsgHup":
@@ -238,7 +260,11 @@ export function isLocalMessage(type: MessageType): boolean {
   }
 }
 
-/** Whether a message answers another, and so must come from a member that is known. */
+/**
+ * Whether a message answers another, and so must come from a member that is known.
+ *
+ * @see {@linkcode createMessage} for an example.
+ */
 export function isResponseMessage(type: MessageType): boolean {
   switch (type) {
     case "MsgAppResp":
@@ -255,7 +281,11 @@ export function isResponseMessage(type: MessageType): boolean {
   }
 }
 
-/** Whether an id is the address of the local log writer or state machine. */
+/**
+ * Whether an id is the address of the local log writer or state machine.
+ *
+ * @see {@linkcode createMessage} for an example.
+ */
 export function isLocalTarget(id: MemberId): boolean {
   return id === LOCAL_APPEND_THREAD || id === LOCAL_APPLY_THREAD;
 }

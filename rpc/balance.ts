@@ -27,18 +27,56 @@ export type BalancePolicy = <C extends Candidate>(
 /** Numbers from 0 up to 1, as `Math.random` gives them. */
 export type Random = () => number;
 
-/** Any endpoint, each as often as the others. */
+/**
+ * Any endpoint, each as often as the others.
+ *
+ * @see {@linkcode roundRobin} for an example.
+ */
 export function random(next: Random = Math.random): BalancePolicy {
   return (candidates) => candidates[Math.floor(next() * candidates.length)]!;
 }
 
-/** One after another. Clients begin at different places, so that they don't all call the first one first. */
+/**
+ * One after another. Clients begin at different places, so that they don't all call the first one first.
+ *
+ * @example
+ * ```ts
+ * import {
+ *   type BalancePolicy,
+ *   consistentHash,
+ *   leastLoaded,
+ *   powerOfTwo,
+ *   random,
+ *   roundRobin,
+ *   weighted,
+ *   zoneAware,
+ * } from "@groundwork/std/rpc";
+ * import { assert, assertEquals } from "@std/assert";
+ *
+ * const near = { endpoint: { url: "tcp://a:4000", zone: "eu" }, active: 5 };
+ * const idle = { endpoint: { url: "tcp://b:4000", zone: "us" }, active: 0 };
+ * // A `BalancedClient` takes a policy as its option `policy`, and calls it like this.
+ * const pick = (policy: BalancePolicy) => policy([near, idle], { key: "ada" });
+ *
+ * const inTurn = roundRobin();
+ * assert(pick(inTurn) !== pick(inTurn));
+ * assertEquals(pick(weighted()), near);
+ * assertEquals(pick(leastLoaded()), idle);
+ * assertEquals(pick(powerOfTwo()), idle);
+ * assertEquals(pick(consistentHash()), pick(consistentHash()));
+ * assertEquals(pick(zoneAware("eu", random())), near);
+ * ```
+ */
 export function roundRobin(next: Random = Math.random): BalancePolicy {
   let turn = Math.floor(next() * 0x1_0000);
   return (candidates) => candidates[turn++ % candidates.length]!;
 }
 
-/** One after another by their weights, evenly mixed: weights of 5, 1 and 1 give a a b a c a a (as nginx does it). */
+/**
+ * One after another by their weights, evenly mixed: weights of 5, 1 and 1 give a a b a c a a (as nginx does it).
+ *
+ * @see {@linkcode roundRobin} for an example.
+ */
 export function weighted(): BalancePolicy {
   let credits = new Map<string, number>();
   return (candidates) => {
@@ -52,7 +90,11 @@ export function weighted(): BalancePolicy {
   };
 }
 
-/** The endpoint with the fewest calls for its weight; of equals any. */
+/**
+ * The endpoint with the fewest calls for its weight; of equals any.
+ *
+ * @see {@linkcode roundRobin} for an example.
+ */
 export function leastLoaded(next: Random = Math.random): BalancePolicy {
   return (candidates) => {
     const start = Math.floor(next() * candidates.length);
@@ -65,7 +107,11 @@ export function leastLoaded(next: Random = Math.random): BalancePolicy {
   };
 }
 
-/** The less loaded of two endpoints taken by chance: nearly as even as looking at all, without the rush to the least loaded one. */
+/**
+ * The less loaded of two endpoints taken by chance: nearly as even as looking at all, without the rush to the least loaded one.
+ *
+ * @see {@linkcode roundRobin} for an example.
+ */
 export function powerOfTwo(next: Random = Math.random): BalancePolicy {
   return (candidates) => {
     const first = Math.floor(next() * candidates.length);
@@ -83,6 +129,8 @@ function load({ active, endpoint: { weight = 1 } }: Candidate): number {
 /**
  * The same endpoint for the same key. When one comes or goes, only the keys that are its own move (rendezvous hashing, Thaler and
  * Ravishankar 1998). Calls without a key go by chance.
+ *
+ * @see {@linkcode roundRobin} for an example.
  */
 export function consistentHash(next: Random = Math.random): BalancePolicy {
   const anywhere = random(next);
@@ -101,6 +149,8 @@ const weightOf = ({ endpoint }: Candidate) => endpoint.weight ?? 1;
  * @param zone The caller's zone.
  * @param policy Chooses within the zone, or among all.
  * @param least The fewest endpoints of the zone that are worth staying for.
+ *
+ * @see {@linkcode roundRobin} for an example.
  */
 export function zoneAware(zone: string, policy: BalancePolicy, least = 1): BalancePolicy {
   return (candidates, context) => {

@@ -52,6 +52,8 @@ export interface RpcClientStats {
 /**
  * The part of a client that is the same on every transport. All calls share one connection; when that is lost, calls that run fail with
  * `unavailable`, and the next one connects again.
+ *
+ * @see {@linkcode RpcServer} for an example.
  */
 export abstract class BaseRpcClient implements AsyncDisposable {
   readonly #options: BaseRpcClientOptions;

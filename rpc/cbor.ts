@@ -12,7 +12,18 @@ const BREAK = Symbol("break");
 const SET_TAG = 258;
 const MAP_TAG = 259;
 
-/** A value with a tag that has no meaning here. */
+/**
+ * A value with a tag that has no meaning here.
+ *
+ * @example
+ * ```ts
+ * import { CborSimple, CborTag, decodeCbor, encodeCbor } from "@groundwork/std/rpc";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const value = new CborTag(1234, new CborSimple(16));
+ * assertEquals(decodeCbor(encodeCbor(value)), value);
+ * ```
+ */
 export class CborTag {
   /** The tag's number. */
   readonly tag: number | bigint;
@@ -26,7 +37,11 @@ export class CborTag {
   }
 }
 
-/** A simple value that is neither false, true, null nor undefined. */
+/**
+ * A simple value that is neither false, true, null nor undefined.
+ *
+ * @see {@linkcode CborTag} for an example.
+ */
 export class CborSimple {
   /** Its number, 0 to 255. */
   readonly value: number;
@@ -288,6 +303,8 @@ function writeSpecial(w: ValueWriter, value: object, depth: number): boolean {
  * `Map`.
  *
  * @throws {CodecError} If the bytes are malformed; its `code` and `offset` say why and where.
+ *
+ * @see {@linkcode encodeCbor} for an example.
  */
 export function decodeCbor(bytes: Uint8Array): unknown {
   const reader = new ByteReader(bytes, MAX_DEPTH);

@@ -36,6 +36,8 @@ type Open = (options: RpcClientOptions, signal: AbortSignal) => Promise<RpcStrea
 /**
  * Calls the services of an {@linkcode RpcServer}. All calls share one connection; when that is lost, calls that run fail with
  * `unavailable`, and the next one connects again.
+ *
+ * @see {@linkcode RpcServer} for an example.
  */
 export class RpcClient extends BaseRpcClient {
   private constructor(address: string, open: Open, options: RpcClientOptions) {

@@ -1,4 +1,17 @@
-/** A value that a codec can't write, or bytes that it can't read. */
+/**
+ * A value that a codec can't write, or bytes that it can't read.
+ *
+ * @example
+ * ```ts
+ * import { CodecError, decodeCbor } from "@groundwork/std/rpc";
+ * import { assertEquals, assertThrows } from "@std/assert";
+ *
+ * assertEquals(
+ *   assertThrows(() => decodeCbor(Uint8Array.of(0x82, 1)), CodecError).code,
+ *   "truncated",
+ * );
+ * ```
+ */
 export class CodecError extends Error {
   /** `CodecError`. */
   override readonly name = "CodecError";

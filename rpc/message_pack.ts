@@ -11,7 +11,18 @@ const COLLECTION = 0xc1;
 const INT64_MIN = -(2n ** 63n);
 const UINT64_MAX = 2n ** 64n - 1n;
 
-/** A value of a type that an application defines (0 to 127) or that the format reserves (below 0). */
+/**
+ * A value of a type that an application defines (0 to 127) or that the format reserves (below 0).
+ *
+ * @example
+ * ```ts
+ * import { decodeMessagePack, encodeMessagePack, MessagePackExtension } from "@groundwork/std/rpc";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const point = new MessagePackExtension(42, Uint8Array.of(3, 4));
+ * assertEquals(decodeMessagePack(encodeMessagePack(point)), point);
+ * ```
+ */
 export class MessagePackExtension {
   /** The type, -128 to 127. */
   readonly type: number;
@@ -326,6 +337,8 @@ function timestampBytes(date: Date): Uint8Array {
  * exact. A map whose keys are all strings is a plain object, another one a `Map`.
  *
  * @throws {CodecError} If the bytes are malformed; its `code` and `offset` say why and where.
+ *
+ * @see {@linkcode encodeMessagePack} for an example.
  */
 export function decodeMessagePack(
   bytes: Uint8Array,

@@ -28,6 +28,19 @@ interface Record {
 /**
  * Leaves out endpoints whose calls fail clearly more often than those of the others, for a while. Where all fail alike, the fault is
  * elsewhere, and none is left out.
+ *
+ * @example
+ * ```ts
+ * import { OutlierEjection } from "@groundwork/std/rpc";
+ * import { assertEquals } from "@std/assert";
+ *
+ * let nowMs = 0;
+ * const outliers = new OutlierEjection({ intervalMs: 1_000, minCalls: 5, now: () => nowMs });
+ * for (; nowMs <= 1_000; nowMs += 100) {
+ *   for (const url of ["a", "b", "c"]) outliers.add(url, url === "c");
+ * }
+ * assertEquals([outliers.isEjected("a"), outliers.isEjected("c")], [false, true]);
+ * ```
  */
 export class OutlierEjection {
   readonly #options: Required<OutlierEjectionOptions>;

@@ -86,6 +86,8 @@ function pathOf(service: string): string {
  * Puts an endpoint into a registry and renews its lease until `close()`, also when the registry was away or has started anew.
  *
  * @throws {RpcError} With the code `unavailable` if the registry can't be reached or refuses.
+ *
+ * @see {@linkcode RpcRegistry} for an example.
  */
 export async function registerEndpoint(
   registry: string | URL,
@@ -161,7 +163,11 @@ class RestartGrace {
   }
 }
 
-/** The endpoints that an `RpcRegistry` knows for a service, with each change. While the registry is away the last list stays. */
+/**
+ * The endpoints that an `RpcRegistry` knows for a service, with each change. While the registry is away the last list stays.
+ *
+ * @see {@linkcode RpcRegistry} for an example.
+ */
 export function registryResolver(
   registry: string | URL,
   service: string,

@@ -14,7 +14,20 @@ const DNS_RULES = {
 } as const;
 const NAME_SERVER_RULES = { ipAddr: "string", port: "port" } as const;
 
-/** Endpoints that never change, as URLs or with more about them. */
+/**
+ * Endpoints that never change, as URLs or with more about them.
+ *
+ * @example
+ * ```ts
+ * import { staticResolver } from "@groundwork/std/rpc";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const resolver = staticResolver(["tcp://127.0.0.1:4000"]);
+ * assertEquals(await resolver.resolve(new AbortController().signal), [{
+ *   url: "tcp://127.0.0.1:4000",
+ * }]);
+ * ```
+ */
 export function staticResolver(endpoints: readonly (string | Endpoint)[]): Resolver {
   const checked = endpoints.map(checkEndpoint);
   return { resolve: () => Promise.resolve(checked) };
@@ -23,6 +36,19 @@ export function staticResolver(endpoints: readonly (string | Endpoint)[]): Resol
 /**
  * Endpoints in a file: a JSON array of URLs and endpoints, or a URL a line, with `#` before comments. It is read every `pollMs`, so that
  * files which are replaced work as well. Needs `--allow-read`.
+ *
+ * @example
+ * ```ts
+ * import { fileResolver } from "@groundwork/std/rpc";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const path = await Deno.makeTempFile();
+ * await Deno.writeTextFile(path, "# billing\ntcp://127.0.0.1:4000\n");
+ * assertEquals(await fileResolver(path).resolve(new AbortController().signal), [{
+ *   url: "tcp://127.0.0.1:4000",
+ * }]);
+ * await Deno.remove(path);
+ * ```
  */
 export function fileResolver(path: string | URL, options: { pollMs?: number } = {}): Resolver {
   const { pollMs = 1_000 } = checkOptions("fileResolver()", options, { pollMs: NON_NEGATIVE });
@@ -62,7 +88,20 @@ export interface DnsResolverOptions {
   tls?: boolean;
 }
 
-/** Endpoints by DNS: one for each record. Of SRV records those with the lowest priority count. Needs `--allow-net`. */
+/**
+ * Endpoints by DNS: one for each record. Of SRV records those with the lowest priority count. Needs `--allow-net`.
+ *
+ * @example
+ * ```ts
+ * import { dnsResolver } from "@groundwork/std/rpc";
+ * import { assertEquals, assertThrows } from "@std/assert";
+ *
+ * // Nothing is looked up until a client uses it, as in `BalancedClient.connect(resolver)`.
+ * const resolver = dnsResolver("billing.internal", { port: 4000 });
+ * assertEquals(typeof resolver.resolve, "function");
+ * assertThrows(() => dnsResolver("billing.internal"), TypeError, "need a port");
+ * ```
+ */
 export function dnsResolver(name: string, options: DnsResolverOptions = {}): Resolver {
   const { type = "A", port, ...rest } = checkOptions("dnsResolver()", options, DNS_RULES);
   const nameServer = checkOptions("nameServer", rest.nameServer, NAME_SERVER_RULES);

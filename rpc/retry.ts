@@ -16,7 +16,22 @@ export interface RetryBudgetOptions {
   now?: () => number;
 }
 
-/** Keeps retries and hedges to a small part of the calls, so that a service in trouble does not get more of it. */
+/**
+ * Keeps retries and hedges to a small part of the calls, so that a service in trouble does not get more of it.
+ *
+ * @example
+ * ```ts
+ * import { RetryBudget } from "@groundwork/std/rpc";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const budget = new RetryBudget({ ratio: 0.5, minPerSecond: 0 });
+ * assertEquals(budget.withdraw(), false);
+ *
+ * budget.deposit();
+ * budget.deposit();
+ * assertEquals(budget.withdraw(), true);
+ * ```
+ */
 export class RetryBudget {
   readonly #ratio: number;
   readonly #minPerSecond: number;
@@ -63,7 +78,18 @@ export interface BackoffOptions {
   random?: Random;
 }
 
-/** The time before the next try: any between nothing and a bound that doubles, so that clients don't come back together. */
+/**
+ * The time before the next try: any between nothing and a bound that doubles, so that clients don't come back together.
+ *
+ * @example
+ * ```ts
+ * import { backoffMs } from "@groundwork/std/rpc";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const options = { baseMs: 100, random: () => 0.5 };
+ * assertEquals(backoffMs(2, options), 2 * backoffMs(1, options));
+ * ```
+ */
 export function backoffMs(attempt: number, options: BackoffOptions = {}): number {
   const { baseMs = 50, maxMs = 2_000, random } = checkOptions(
     "backoffMs()",

@@ -9,6 +9,19 @@ export interface CallOwner {
 /**
  * A call that was sent: a promise of its result, which can also be cancelled, used as an argument before it has come, and iterated over
  * if the method returns a stream.
+ *
+ * @example
+ * ```ts
+ * import { RpcCall, RpcClient, RpcError, RpcServer } from "@groundwork/std/rpc";
+ * import { assertEquals, assertRejects } from "@std/assert";
+ *
+ * await using server = new RpcServer({ services: { Jobs: { run: () => "done" } } });
+ * await using client = await RpcClient.connect(server);
+ *
+ * const call: RpcCall<unknown> = client.call("Jobs.run");
+ * call.cancel();
+ * assertEquals((await assertRejects(() => call, RpcError)).code, "canceled");
+ * ```
  */
 export class RpcCall<T> extends Promise<T> {
   /** The number of the call on its connection. */

@@ -21,7 +21,26 @@ export type RpcErrorCode =
   /** The codec or version is not supported. */
   | "unsupported";
 
-/** A call that failed for a reason other than its method, which throws a {@linkcode RemoteError}. */
+/**
+ * A call that failed for a reason other than its method, which throws a {@linkcode RemoteError}.
+ *
+ * @example
+ * ```ts
+ * import { RemoteError, RpcClient, RpcError, RpcServer } from "@groundwork/std/rpc";
+ * import { assertRejects } from "@std/assert";
+ *
+ * const Arith = {
+ *   root: (): number => {
+ *     throw new RangeError("negative");
+ *   },
+ * };
+ * await using server = new RpcServer({ services: { Arith } });
+ * await using client = await RpcClient.connect(server);
+ *
+ * await assertRejects(() => client.call("Arith.root"), RemoteError, "negative");
+ * await assertRejects(() => client.call("Arith.cube"), RpcError);
+ * ```
+ */
 export class RpcError extends CodedError {
   /** `RpcError`. */
   override readonly name = "RpcError";
@@ -45,6 +64,8 @@ export class RpcError extends CodedError {
 /**
  * An error that a method threw on the server: the name of its class, its message, `code` and chain of causes. The stack stays where the error
  * was made.
+ *
+ * @see {@linkcode RpcError} for an example.
  */
 export class RemoteError extends Error {
   /** The name of the error on the server, such as `RangeError`. */

@@ -3,7 +3,19 @@
  * slash never becomes a separator (RFC 3986 section 2.2).
  */
 
-/** A path that is not valid percent-encoded UTF-8. Answered with 400. */
+/**
+ * A path that is not valid percent-encoded UTF-8. Answered with 400.
+ *
+ * @example
+ * ```ts
+ * import { MalformedPathError, Router } from "@groundwork/std/web";
+ * import { assertThrows } from "@std/assert";
+ *
+ * const router = new Router<string>();
+ * router.add("GET", "/files/:name", "file");
+ * assertThrows(() => router.match("GET", "/files/%ff"), MalformedPathError);
+ * ```
+ */
 export class MalformedPathError extends Error {
   /** The stable name of the class. */
   override name = "MalformedPathError";

@@ -54,6 +54,16 @@ export interface LiteralForm {
 /**
  * A route pattern that cannot be registered. `code` is `"ERR_INVALID_PATTERN"` for a pattern that
  * is malformed, and `"ERR_ROUTE_CONFLICT"` for one that matches exactly what an earlier one does.
+ *
+ * @example
+ * ```ts
+ * import { App, RoutePatternError } from "@groundwork/std/web";
+ * import { assertEquals, assertThrows } from "@std/assert";
+ *
+ * const app = new App().get("/users/:id", (c) => c.text("first"));
+ * const again = () => app.get("/users/:id", (c) => c.text("second"));
+ * assertEquals(assertThrows(again, RoutePatternError).code, "ERR_ROUTE_CONFLICT");
+ * ```
  */
 export class RoutePatternError extends Error {
   /** The stable name of the class. */

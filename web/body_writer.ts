@@ -21,6 +21,18 @@ interface Pipe {
  * The writing end of a streamed response; see {@linkcode Context.stream}. `write()` resolves when
  * there is room for more, so a slow client slows its producer down: at most 64 KiB and the chunk
  * in hand wait in memory.
+ *
+ * @example
+ * ```ts
+ * import { App, BodyWriter } from "@groundwork/std/web";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const app = new App().get("/", (c) =>
+ *   c.stream(async (writer: BodyWriter) => {
+ *     for (const line of ["one\n", "two\n"]) await writer.write(line);
+ *   }));
+ * assertEquals(await (await app.request("/")).text(), "one\ntwo\n");
+ * ```
  */
 export class BodyWriter {
   readonly #abort: AbortController;

@@ -103,7 +103,17 @@ function isInit(message: string | HttpErrorInit | undefined): message is HttpErr
   return typeof message === "object" && message !== null && !(message instanceof Error);
 }
 
-/** The usual text of a status, e.g. `Not Found`. */
+/**
+ * The usual text of a status, e.g. `Not Found`.
+ *
+ * @example
+ * ```ts
+ * import { statusText } from "@groundwork/std/web";
+ * import { assertEquals } from "@std/assert";
+ *
+ * assertEquals(statusText(404), "Not Found");
+ * ```
+ */
 export function statusText(status: number): string {
   return STATUS_TEXT[status as keyof typeof STATUS_TEXT] ?? `Status ${status}`;
 }

@@ -165,7 +165,11 @@ class Splitter {
   }
 }
 
-/** One field or file of a form. Its content can be read once, and only until the next part is taken. */
+/**
+ * One field or file of a form. Its content can be read once, and only until the next part is taken.
+ *
+ * @see {@linkcode readMultipart} for an example.
+ */
 export class MultipartPart {
   /** The field's name. */
   readonly name: string;
@@ -469,6 +473,16 @@ class UrlencodedDecoder {
  * texts, those of a file are `File`s.
  *
  * @throws {HttpError} 415 if the body is not a form, 400 if it is malformed or ends early.
+ *
+ * @example
+ * ```ts
+ * import { readForm } from "@groundwork/std/web";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const body = new URLSearchParams({ name: "Ada" });
+ * const form = await readForm(new Request("http://localhost/", { method: "POST", body }));
+ * assertEquals(form.get("name"), "Ada");
+ * ```
  */
 export async function readForm(
   source: MultipartSource,

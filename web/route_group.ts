@@ -31,6 +31,18 @@ type Registered = Middleware | readonly Middleware[] | RouteHandler;
  * Middleware runs for the routes that are registered after it, first registered outermost, and a
  * group's inside its parent's. A route whose last function takes `next` is middleware for that method
  * and pattern, as in `app.post("/api/*", bearerAuth(…))`.
+ *
+ * @example
+ * ```ts
+ * import { App, bearerAuth } from "@groundwork/std/web";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const app = new App();
+ * const admin = app.group("/admin");
+ * admin.use(bearerAuth({ token: "secret" }));
+ * admin.get("/users", (c) => c.json([]));
+ * assertEquals((await app.request("/admin/users")).status, 401);
+ * ```
  */
 export class RouteGroup<
   Prefix extends string = "",

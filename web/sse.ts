@@ -36,6 +36,14 @@ const LINE_BREAK = /\r\n|\r|\n/;
  *
  * @throws {TypeError} If the type or the id has a line break or a NUL in it, the payload has no JSON
  * form, or the retry time is not a whole number of milliseconds.
+ *
+ * @example
+ * ```ts
+ * import { formatSseEvent } from "@groundwork/std/web";
+ * import { assertEquals } from "@std/assert";
+ *
+ * assertEquals(formatSseEvent({ event: "tick", data: "1" }), "event: tick\ndata: 1\n\n");
+ * ```
  */
 export function formatSseEvent(event: SseEvent): string {
   let text = "";
@@ -65,7 +73,21 @@ function checkField(field: string, value: string): string {
   return value;
 }
 
-/** The sending end of a stream of server-sent events; see {@linkcode Context.sse}. */
+/**
+ * The sending end of a stream of server-sent events; see {@linkcode Context.sse}.
+ *
+ * @example
+ * ```ts
+ * import { App, SseStream } from "@groundwork/std/web";
+ * import { assertStringIncludes } from "@std/assert";
+ *
+ * const app = new App().get(
+ *   "/",
+ *   (c) => c.sse((stream: SseStream) => stream.send({ data: "hello" })),
+ * );
+ * assertStringIncludes(await (await app.request("/")).text(), "data: hello\n\n");
+ * ```
+ */
 export class SseStream {
   readonly #writer: BodyWriter;
   /** The id of the last event that the client had when it connected again. */

@@ -8,6 +8,18 @@ import { traceRequest } from "./telemetry/trace.ts";
  * describes it, and also records each request in the active trace.
  *
  * @throws {TypeError} If an option is unknown or of the wrong type.
+ *
+ * @example
+ * ```ts
+ * import { App, client, serve } from "@groundwork/std/web";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const app = new App().get("/users/:id", (c) => c.json({ id: c.param("id") }));
+ * await using server = serve({ port: 0 }, app);
+ *
+ * const response = await client<typeof app>(server.url).get("/users/:id", { params: { id: 7 } });
+ * assertEquals(await response.json(), { id: "7" });
+ * ```
  */
 export function client<Application>(
   url: string | URL,

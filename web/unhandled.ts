@@ -15,11 +15,11 @@ const RULES = { log: "log" } as const;
  * @returns What takes the listeners away.
  *
  * @example
- * ```ts ignore
+ * ```ts
  * import { App, drainOnUnhandled, serve } from "@groundwork/std/web";
  *
- * const server = serve({ port: 8080, signals: true }, new App());
- * drainOnUnhandled(server);
+ * await using server = serve({ port: 0 }, new App());
+ * using _listeners = drainOnUnhandled(server);
  * ```
  */
 export function drainOnUnhandled(

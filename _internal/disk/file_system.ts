@@ -108,6 +108,18 @@ class NodeFile implements StorageFile {
  * The machine's file system. Needs `--allow-read` and `--allow-write` for the database's directory.
  * A held database keeps LevelDB out, and LevelDB keeps ours out; the lock ends with its process.
  * New directories have mode 0700 and new files 0600.
+ *
+ * @example
+ * ```ts
+ * import { Database, RealFileSystem } from "@groundwork/std/kv";
+ * import { assert } from "@std/assert";
+ *
+ * const folder = await Deno.makeTempDir();
+ * const db = await Database.open(folder, { fileSystem: new RealFileSystem() });
+ * await db.close();
+ * assert(new RealFileSystem().list(folder).includes("CURRENT"));
+ * await Deno.remove(folder, { recursive: true });
+ * ```
  */
 export class RealFileSystem implements FileSystem {
   /** Workers see the same files. */

@@ -287,6 +287,24 @@ function joined(first: Uint8Array, second: Uint8Array): Uint8Array {
 /**
  * Makes a stream of a socket of `node:net` or `node:tls`, which has to be connected. A server must
  * have been created with `allowHalfOpen`, or clients that end their half get no response.
+ *
+ * @example
+ * ```ts
+ * import { fromNodeSocket, serveConnection } from "@groundwork/std/web";
+ * import { createServer } from "node:net";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const server = createServer(
+ *   { allowHalfOpen: true },
+ *   (socket) => serveConnection(fromNodeSocket(socket), {}, () => new Response("hello")),
+ * );
+ * await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
+ *
+ * const { port } = server.address() as { port: number };
+ * const response = await fetch(`http://127.0.0.1:${port}`, { headers: { connection: "close" } });
+ * assertEquals(await response.text(), "hello");
+ * await new Promise((resolve) => server.close(resolve));
+ * ```
  */
 export function fromNodeSocket(socket: Socket): ByteStream {
   return new NodeStream(socket);

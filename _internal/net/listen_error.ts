@@ -6,7 +6,19 @@ function codeOf(cause: unknown): ListenError["code"] {
   return cause instanceof Deno.errors.PermissionDenied || code === "EACCES" ? "denied" : "failed";
 }
 
-/** A server cannot listen on its port or socket. The `cause` is the system's error. */
+/**
+ * A server cannot listen on its port or socket. The `cause` is the system's error.
+ *
+ * @example
+ * ```ts
+ * import { ListenError, serve } from "@groundwork/std/web";
+ * import { assertEquals, assertThrows } from "@std/assert";
+ *
+ * await using first = serve({ port: 0, hostname: "127.0.0.1" }, () => new Response());
+ * const second = () => serve({ port: first.port, hostname: "127.0.0.1" }, () => new Response());
+ * assertEquals(assertThrows(second, ListenError).code, "in_use");
+ * ```
+ */
 export class ListenError extends CodedError {
   /** `ListenError`. */
   override readonly name = "ListenError";

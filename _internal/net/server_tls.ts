@@ -51,7 +51,22 @@ export interface TlsVersions {
 /** The settings of a listener: a checked `tls` option, and versions for a server that lets them be chosen. */
 export type ListenerTls = ServerTls & TlsVersions;
 
-/** A certificate that cannot be used; the message names the files and says why. */
+/**
+ * A certificate that cannot be used; the message names the files and says why.
+ *
+ * @example
+ * ```ts
+ * import { CertificateError, serve } from "@groundwork/std/web";
+ * import { assertEquals, assertThrows } from "@std/assert";
+ *
+ * const start = () =>
+ *   serve(
+ *     { port: 0, tls: { certFile: "missing.pem", keyFile: "missing.key" } },
+ *     () => new Response(),
+ *   );
+ * assertEquals(assertThrows(start, CertificateError).code, "not_readable");
+ * ```
+ */
 export class CertificateError extends Error {
   /** Always `CertificateError`. */
   override readonly name = "CertificateError";

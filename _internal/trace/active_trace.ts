@@ -17,7 +17,11 @@ export function setTraceStorage(storage: AsyncLocalStorage<ActiveTrace | undefin
   active = storage;
 }
 
-/** Returns the span that the calling code runs in, across `await`; `undefined` outside of any. */
+/**
+ * Returns the span that the calling code runs in, across `await`; `undefined` outside of any.
+ *
+ * @see {@linkcode Span} for an example.
+ */
 export function activeSpan(): Span | undefined {
   return active?.getStore()?.span;
 }

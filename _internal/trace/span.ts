@@ -76,6 +76,18 @@ function bounded(attributes: Attributes): Attributes {
 /**
  * A timed operation in a trace, started by a {@linkcode Tracer}. It keeps up to 128 attributes and
  * 128 events, with texts of up to 4,096 characters, and nothing if it is not sampled.
+ *
+ * @example
+ * ```ts
+ * import { activeSpan, type FinishedSpan, Tracer } from "@groundwork/std/web";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const spans: FinishedSpan[] = [];
+ * const tracer = new Tracer({ exporter: { export: (span) => spans.push(span) } });
+ *
+ * await tracer.run("checkout", () => activeSpan()?.setAttributes({ items: 3 }));
+ * assertEquals(spans[0]!.attributes, { items: 3 });
+ * ```
  */
 export class Span implements TraceContext, Disposable {
   /** The trace's id. */

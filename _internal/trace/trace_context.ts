@@ -56,7 +56,20 @@ function readTraceState(field: string): string {
   return isValid ? members.join(",") : "";
 }
 
-/** Sets `traceparent` and `tracestate`, in place of those that are there. */
+/**
+ * Sets `traceparent` and `tracestate`, in place of those that are there.
+ *
+ * @example
+ * ```ts
+ * import { readTraceContext, writeTraceContext } from "@groundwork/std/web";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const traceparent = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01";
+ * const outgoing = new Headers();
+ * writeTraceContext(outgoing, readTraceContext(new Headers({ traceparent }))!);
+ * assertEquals(outgoing.get("traceparent"), traceparent);
+ * ```
+ */
 export function writeTraceContext(
   headers: Pick<Headers, "set" | "delete">,
   { traceId, spanId, flags, traceState }: TraceContext,

@@ -27,7 +27,11 @@ export interface ApplyOptions {
   offset?: (hunk: PatchHunk, found: number, by: number) => void;
 }
 
-/** A hunk that does not apply: the line at which it should have. Its code is "conflict". */
+/**
+ * A hunk that does not apply: the line at which it should have. Its code is "conflict".
+ *
+ * @see {@linkcode applyHunks} for an example.
+ */
 export class PatchConflict extends GitError {
   /** Where the hunk should have applied. */
   readonly line: number;
@@ -57,7 +61,25 @@ interface Attempt {
   readonly atEnd: boolean;
 }
 
-/** Applies the hunks of a patch to content. Throws {@linkcode PatchConflict}. */
+/**
+ * Applies the hunks of a patch to content. Throws {@linkcode PatchConflict}.
+ *
+ * @example
+ * ```ts
+ * import {
+ *   applyHunks,
+ *   fromByteString,
+ *   parsePatches,
+ *   PatchConflict,
+ *   toByteString,
+ * } from "@groundwork/std/git";
+ * import { assertEquals, assertThrows } from "@std/assert";
+ *
+ * const [patch] = parsePatches("--- a/a.txt\n+++ b/a.txt\n@@ -1 +1 @@\n-one\n+two\n");
+ * assertEquals(toByteString(applyHunks(fromByteString("one\n"), patch!.hunks)), "two\n");
+ * assertThrows(() => applyHunks(fromByteString("three\n"), patch!.hunks), PatchConflict);
+ * ```
+ */
 export function applyHunks(
   data: Uint8Array,
   hunks: readonly PatchHunk[],

@@ -413,7 +413,11 @@ class PatchParser {
   }
 }
 
-/** Parses all patches in a text. Throws `GitError` ("invalid"). */
+/**
+ * Parses all patches in a text. Throws `GitError` ("invalid").
+ *
+ * @see {@linkcode applyHunks} for an example.
+ */
 export function parsePatches(text: ByteString, options: ParseOptions = {}): FilePatch[] {
   return new PatchParser(text, options.strip).parse();
 }

@@ -164,7 +164,11 @@ export function percent(score: number): number {
   return Math.floor(score * 100 / MAX_SCORE);
 }
 
-/** The patch of one pair; nothing when contents agree under the options. */
+/**
+ * The patch of one pair; nothing when contents agree under the options.
+ *
+ * @see {@linkcode diffTrees} for an example.
+ */
 export function formatPatch(
   store: ObjectStore,
   pair: DiffPair,
@@ -616,7 +620,11 @@ export interface FileStat {
   unmerged: boolean;
 }
 
-/** Counts the lines of each pair. */
+/**
+ * Counts the lines of each pair.
+ *
+ * @see {@linkcode diffTrees} for an example.
+ */
 export function diffStats(
   store: ObjectStore,
   pairs: DiffPair[],

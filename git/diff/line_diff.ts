@@ -56,7 +56,19 @@ export interface LineChange {
 /** How often a line may occur and still be paired before the others. */
 const LANDMARK_OCCURRENCES = { myers: 0, patience: 1, histogram: 4 };
 
-/** The changes between two texts, in order. At least one unchanged line separates two of them. */
+/**
+ * The changes between two texts, in order. At least one unchanged line separates two of them.
+ *
+ * @example
+ * ```ts
+ * import { diffLines, fromByteString, Lines } from "@groundwork/std/git";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const after = fromByteString("one\n2\nthree\n");
+ * const [change] = diffLines(fromByteString("one\ntwo\nthree\n"), after);
+ * assertEquals(new Lines(after).text(change!.newStart), "2\n");
+ * ```
+ */
 export function diffLines(
   before: Uint8Array,
   after: Uint8Array,

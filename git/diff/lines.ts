@@ -7,7 +7,11 @@ import { type ByteString, toByteString } from "../_bytes.ts";
 
 const LINE_FEED = 10;
 
-/** A text cut into lines. */
+/**
+ * A text cut into lines.
+ *
+ * @see {@linkcode diffLines} for an example.
+ */
 export class Lines {
   /** The bytes. */
   readonly data: Uint8Array;

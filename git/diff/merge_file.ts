@@ -59,7 +59,19 @@ const MAX_LINES_INSIDE = 3;
 const LINE_FEED = 10;
 const CARRIAGE_RETURN = 13;
 
-/** Merges `ours` and `theirs`, which both come from `base`. */
+/**
+ * Merges `ours` and `theirs`, which both come from `base`.
+ *
+ * @example
+ * ```ts
+ * import { fromByteString, mergeFile, toByteString } from "@groundwork/std/git";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const [base, ours, theirs] = ["1\n2\n3\n", "one\n2\n3\n", "1\n2\nthree\n"].map(fromByteString);
+ * const { data, conflicts } = mergeFile(base!, ours!, theirs!);
+ * assertEquals([toByteString(data), conflicts], ["one\n2\nthree\n", 0]);
+ * ```
+ */
 export function mergeFile(
   base: Uint8Array,
   ours: Uint8Array,

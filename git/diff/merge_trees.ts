@@ -32,6 +32,24 @@ export type {
  *
  * @throws {GitError} "not_found" or "corrupt" when an object is not there or is damaged, "limit"
  * when trees nest deeper than 1,024.
+ *
+ * @example
+ * ```ts
+ * import { fromByteString, MemoryRepository, mergeTrees, readTree } from "@groundwork/std/git";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const [ours, theirs] = ["a.txt", "b.txt"];
+ * const repository = MemoryRepository.init();
+ * const treeOf = (path: string) => {
+ *   repository.add(path, fromByteString(path));
+ *   const tree = repository.writeTree();
+ *   repository.remove(path);
+ *   return tree;
+ * };
+ *
+ * const { tree } = mergeTrees(repository.objects, undefined, treeOf(ours), treeOf(theirs));
+ * assertEquals(readTree(repository.objects, tree).map(({ name }) => name), [ours, theirs]);
+ * ```
  */
 export function mergeTrees(
   store: ObjectStore,

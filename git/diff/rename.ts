@@ -56,6 +56,22 @@ const MAX_PROPOSALS = 10;
  * Turns deletions and additions into renames (and copies). Each takes the place of its addition
  * among the pairs. Similarity is the share of the larger file's bytes that are in lines which both
  * files have; only equal files get the full score.
+ *
+ * @example
+ * ```ts
+ * import { detectRenames, diffTrees, fromByteString, MemoryRepository } from "@groundwork/std/git";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const repository = MemoryRepository.init();
+ * repository.add("old.txt", fromByteString("hello\n"));
+ * const before = repository.writeTree();
+ * repository.remove("old.txt");
+ * repository.add("new.txt", fromByteString("hello\n"));
+ *
+ * const { objects } = repository;
+ * const [pair] = detectRenames(objects, diffTrees(objects, before, repository.writeTree()));
+ * assertEquals([pair?.status, pair?.old.path, pair?.new.path], ["R", "old.txt", "new.txt"]);
+ * ```
  */
 export function detectRenames(
   store: ObjectStore,

@@ -127,6 +127,32 @@ function parseEntry(data: Uint8Array, start: number, rawSize: number): ParsedEnt
 /**
  * Compares two trees (either may be `undefined`: empty). Throws `GitError` ("limit") for trees deeper
  * than 1024 directories.
+ *
+ * @example
+ * ```ts
+ * import {
+ *   diffStats,
+ *   diffTrees,
+ *   formatPatch,
+ *   fromByteString,
+ *   MemoryRepository,
+ * } from "@groundwork/std/git";
+ * import { assertEquals, assertStringIncludes } from "@std/assert";
+ *
+ * const repository = MemoryRepository.init();
+ * const [before, after] = ["one\n", "two\n"].map((text) => {
+ *   repository.add("a.txt", fromByteString(text));
+ *   return repository.writeTree();
+ * });
+ *
+ * const pairs = diffTrees(repository.objects, before, after);
+ * assertStringIncludes(formatPatch(repository.objects, pairs[0]!), "-one\n+two\n");
+ * const [stat] = diffStats(repository.objects, pairs, {
+ *   abbrev: (id) => id,
+ *   quote: (path) => path,
+ * });
+ * assertEquals([stat?.added, stat?.deleted], [1, 1]);
+ * ```
  */
 export function diffTrees(
   store: ObjectStore,

@@ -224,6 +224,8 @@ export class CommitGraph {
 /**
  * Serialises a graph. `commits` must hold the parents of its commits too; throws `GitError`
  * ("corrupt") otherwise, and for histories that go in circles.
+ *
+ * @see {@linkcode CommitGraph} for an example.
  */
 export function formatCommitGraph(
   commits: ReadonlyMap<ObjectId, Omit<GraphEntry, "generation">>,
@@ -309,7 +311,22 @@ export function formatCommitGraph(
   return formatChunkFile(header, chunks, algorithm);
 }
 
-/** Reads a graph from memory: for checks of files from elsewhere. */
+/**
+ * Reads a graph from memory: for checks of files from elsewhere.
+ *
+ * @example
+ * ```ts
+ * import { formatCommitGraph, parseCommitGraph, SHA1 } from "@groundwork/std/git";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const id = "1".repeat(40);
+ * const file = formatCommitGraph(
+ *   new Map([[id, { tree: "2".repeat(40), parents: [], time: 5 }]]),
+ *   SHA1,
+ * );
+ * assertEquals(parseCommitGraph(file, SHA1).find(id)?.time, 5);
+ * ```
+ */
 export function parseCommitGraph(data: Uint8Array, algorithm: HashAlgorithm): CommitGraph {
   return new CommitGraph([new MemorySource(data)], algorithm);
 }

@@ -29,6 +29,8 @@ export function deltaResultSize(delta: Uint8Array): number {
 /**
  * Applies a delta. Every instruction is checked against both buffers, so a delta that lies ends in
  * `GitError` ("corrupt"). `maxSize` bounds the result (bytes).
+ *
+ * @see {@linkcode DeltaIndex} for an example.
  */
 export function applyDelta(
   base: Uint8Array,
@@ -143,6 +145,19 @@ function writeCopy(out: ByteWriter, start: number, end: number): void {
 /**
  * An index of a base, from which deltas to any number of targets can be made. It is a greedy LZ77
  * matcher with hash chains, whose dictionary is the base, and it takes about the base's size.
+ *
+ * @example
+ * ```ts
+ * import { applyDelta, DeltaIndex, fromByteString } from "@groundwork/std/git";
+ * import { assert, assertEquals } from "@std/assert";
+ *
+ * const base = fromByteString("A line that stays the same.\n".repeat(10));
+ * const target = Uint8Array.of(...base, 0x21);
+ *
+ * const delta = new DeltaIndex(base).make(target)!;
+ * assert(delta.length < 20);
+ * assertEquals(applyDelta(base, delta), target);
+ * ```
  */
 export class DeltaIndex {
   /** The bytes that deltas copy from. */

@@ -56,7 +56,11 @@ import {
 } from "./pack_file.ts";
 import { PackIndex } from "./pack_index.ts";
 
-/** A pack with its index, opened when first needed. */
+/**
+ * A pack with its index, opened when first needed.
+ *
+ * @see {@linkcode Repository} for an example.
+ */
 export class Pack {
   /** Path without the extension. */
   readonly path: ByteString;
@@ -156,7 +160,11 @@ export function parseLooseHeader(
   return Number.isSafeInteger(size) ? { type: match[1]!, size, at: nul + 1 } : undefined;
 }
 
-/** Objects in files. */
+/**
+ * Objects in files.
+ *
+ * @see {@linkcode Repository} for an example.
+ */
 export class FileObjectStore implements ObjectStore {
   readonly algorithm: HashAlgorithm;
   /** The object directory that is written to. */

@@ -74,7 +74,19 @@ export const SHA256: HashAlgorithm = {
   },
 };
 
-/** The algorithm of that name, or `undefined`. */
+/**
+ * The algorithm of that name, or `undefined`.
+ *
+ * @example
+ * ```ts
+ * import { hashAlgorithm, isObjectId } from "@groundwork/std/git";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const sha256 = hashAlgorithm("sha256")!;
+ * assertEquals(isObjectId(sha256, "a".repeat(64)), true);
+ * assertEquals(isObjectId(sha256, "a".repeat(40)), false);
+ * ```
+ */
 export function hashAlgorithm(name: string): HashAlgorithm | undefined {
   return name === "sha1" ? SHA1 : name === "sha256" ? SHA256 : undefined;
 }
@@ -118,7 +130,11 @@ export function hashObjectRaw(
   return hasher.digest();
 }
 
-/** Whether `text` is a whole object id of this algorithm, in lower case. */
+/**
+ * Whether `text` is a whole object id of this algorithm, in lower case.
+ *
+ * @see {@linkcode hashAlgorithm} for an example.
+ */
 export function isObjectId(algorithm: HashAlgorithm, text: string): boolean {
   return text.length === algorithm.hexSize && /^[0-9a-f]+$/.test(text);
 }

@@ -64,7 +64,11 @@ export interface AppendedObject {
   readonly data: Uint8Array;
 }
 
-/** The objects of a pack, as columns in pack order. */
+/**
+ * The objects of a pack, as columns in pack order.
+ *
+ * @see {@linkcode indexPack} for an example.
+ */
 export class IndexedPack {
   /** Raw ids, one after another. */
   readonly rawIds: Uint8Array;
@@ -520,6 +524,30 @@ class PackIndexer {
  *
  * @throws {GitError} Of code "corrupt" for damage of any kind, "not_found" for missing delta bases, "limit" for an
  * object that is too large, "unsafe" for one side of a SHA-1 collision.
+ *
+ * @example
+ * ```ts
+ * import {
+ *   fromByteString,
+ *   indexPack,
+ *   MemoryObjectStore,
+ *   MemorySource,
+ *   PackFile,
+ *   packStream,
+ *   SHA1,
+ *   toByteString,
+ * } from "@groundwork/std/git";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const store = new MemoryObjectStore();
+ * const id = store.write("blob", fromByteString("hello\n"));
+ * const source = new MemorySource(await new Response(packStream(store, [{ id }])).bytes());
+ *
+ * const indexed = indexPack(source, SHA1);
+ * assertEquals(indexed.id(0), id);
+ * const object = new PackFile(source, SHA1).read(indexed.offsets[0]!, () => undefined);
+ * assertEquals(toByteString(object.data), "hello\n");
+ * ```
  */
 export function indexPack(
   source: ByteSource,

@@ -36,7 +36,19 @@ const WHAT = "multi-pack-index";
 const LARGE = 0x80000000;
 const MAX_NAMES = 16_777_216;
 
-/** An open multi-pack-index. */
+/**
+ * An open multi-pack-index.
+ *
+ * @example
+ * ```ts
+ * import { formatMultiPackIndex, MemorySource, MultiPackIndex, SHA1 } from "@groundwork/std/git";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const id = "1".repeat(40);
+ * const file = formatMultiPackIndex(["pack-a.idx"], [{ id, pack: 0, offset: 12 }], SHA1);
+ * assertEquals(new MultiPackIndex(new MemorySource(file), SHA1).find(id), { pack: 0, offset: 12 });
+ * ```
+ */
 export class MultiPackIndex {
   /** File names of the packs' indexes. */
   readonly packs: readonly ByteString[];
@@ -136,7 +148,11 @@ export class MultiPackIndex {
   }
 }
 
-/** Serialises a multi-pack-index; `names` are sorted, and each object is listed once. */
+/**
+ * Serialises a multi-pack-index; `names` are sorted, and each object is listed once.
+ *
+ * @see {@linkcode MultiPackIndex} for an example.
+ */
 export function formatMultiPackIndex(
   names: readonly ByteString[],
   entries: readonly MultiPackEntry[],

@@ -119,12 +119,42 @@ export function readTyped(store: ObjectStore, id: ObjectId, type: ObjectType): U
   return object.data;
 }
 
-/** Reads a commit. */
+/**
+ * Reads a commit.
+ *
+ * @example
+ * ```ts
+ * import {
+ *   flattenTree,
+ *   fromByteString,
+ *   MemoryRepository,
+ *   readBlob,
+ *   readCommit,
+ *   readTree,
+ *   toByteString,
+ * } from "@groundwork/std/git";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const repository = MemoryRepository.init();
+ * repository.add("src/a.txt", fromByteString("hello\n"));
+ * const id = repository.commit({ author: "Ada <ada@example.com> 0 +0000", message: "First\n" });
+ *
+ * const { objects } = repository;
+ * const { tree } = readCommit(objects, id);
+ * assertEquals(readTree(objects, tree)[0]?.name, "src");
+ * const file = flattenTree(objects, tree).get("src/a.txt")!;
+ * assertEquals(toByteString(readBlob(objects, file.id)), "hello\n");
+ * ```
+ */
 export function readCommit(store: ObjectStore, id: ObjectId): Commit {
   return parseCommit(readTyped(store, id, "commit"), store.algorithm);
 }
 
-/** Reads a tree; the empty tree is always there. */
+/**
+ * Reads a tree; the empty tree is always there.
+ *
+ * @see {@linkcode readCommit} for an example.
+ */
 export function readTree(store: ObjectStore, id: ObjectId): TreeEntry[] {
   if (id === store.algorithm.emptyTree) return [];
   return parseTree(readTyped(store, id, "tree"), store.algorithm);
@@ -148,6 +178,8 @@ export function checkTreeDepth(depth: number): void {
 /**
  * The files of a tree and of the trees in it by path, in no particular order. Throws `GitError`
  * ("limit") for more than {@linkcode MAX_TREE_FILES}, or deeper than {@linkcode MAX_TREE_DEPTH}.
+ *
+ * @see {@linkcode readCommit} for an example.
  */
 export function flattenTree(
   store: ObjectStore,
@@ -174,18 +206,30 @@ export function flattenTree(
   return out;
 }
 
-/** Reads a blob; the empty blob is always there. */
+/**
+ * Reads a blob; the empty blob is always there.
+ *
+ * @see {@linkcode readCommit} for an example.
+ */
 export function readBlob(store: ObjectStore, id: ObjectId): Uint8Array {
   if (id === store.algorithm.emptyBlob) return new Uint8Array(0);
   return readTyped(store, id, "blob");
 }
 
-/** Reads a tag. */
+/**
+ * Reads a tag.
+ *
+ * @see {@linkcode parseTag} for an example.
+ */
 export function readTag(store: ObjectStore, id: ObjectId): Tag {
   return parseTag(readTyped(store, id, "tag"), store.algorithm);
 }
 
-/** Follows tags, and a commit to its tree when a tree is wanted; `undefined` if it cannot be. */
+/**
+ * Follows tags, and a commit to its tree when a tree is wanted; `undefined` if it cannot be.
+ *
+ * @see {@linkcode parseTag} for an example.
+ */
 export function peelTo(
   store: ObjectStore,
   id: ObjectId,

@@ -36,19 +36,35 @@ export const MODE_SYMLINK = 0o120000;
 /** File mode of a submodule's commit. */
 export const MODE_GITLINK = 0o160000;
 
-/** Whether a mode says directory. */
+/**
+ * Whether a mode says directory.
+ *
+ * @see {@linkcode parseTree} for an example.
+ */
 export function isTreeMode(mode: number): boolean {
   return (mode & 0o170000) === 0o40000;
 }
-/** Whether a mode says symbolic link. */
+/**
+ * Whether a mode says symbolic link.
+ *
+ * @see {@linkcode parseTree} for an example.
+ */
 export function isLinkMode(mode: number): boolean {
   return (mode & 0o170000) === 0o120000;
 }
-/** Whether a mode says submodule. */
+/**
+ * Whether a mode says submodule.
+ *
+ * @see {@linkcode parseTree} for an example.
+ */
 export function isGitlinkMode(mode: number): boolean {
   return (mode & 0o170000) === 0o160000;
 }
-/** Whether a mode says regular file. */
+/**
+ * Whether a mode says regular file.
+ *
+ * @see {@linkcode parseTree} for an example.
+ */
 export function isFileMode(mode: number): boolean {
   return (mode & 0o170000) === 0o100000;
 }
@@ -70,7 +86,31 @@ export interface TreeEntry {
   readonly id: ObjectId;
 }
 
-/** Parses a tree. Throws `GitError` ("corrupt") on damage. */
+/**
+ * Parses a tree. Throws `GitError` ("corrupt") on damage.
+ *
+ * @example
+ * ```ts
+ * import {
+ *   formatTree,
+ *   hashObject,
+ *   isFileMode,
+ *   isGitlinkMode,
+ *   isLinkMode,
+ *   isTreeMode,
+ *   MODE_EXECUTABLE,
+ *   parseTree,
+ *   SHA1,
+ * } from "@groundwork/std/git";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const id = hashObject(SHA1, "blob", new Uint8Array());
+ * const [entry] = parseTree(formatTree([{ mode: MODE_EXECUTABLE, name: "run.sh", id }]), SHA1);
+ *
+ * const kinds = [isFileMode, isTreeMode, isLinkMode, isGitlinkMode];
+ * assertEquals(kinds.map((is) => is(entry!.mode)), [true, false, false, false]);
+ * ```
+ */
 export function parseTree(data: Uint8Array, algorithm: HashAlgorithm): TreeEntry[] {
   const entries: TreeEntry[] = [];
   const raw = algorithm.rawSize;
@@ -118,7 +158,11 @@ export function compareTreeNames(
   return ca - cb;
 }
 
-/** Serialises a tree; `entries` are put in order. */
+/**
+ * Serialises a tree; `entries` are put in order.
+ *
+ * @see {@linkcode parseTree} for an example.
+ */
 export function formatTree(entries: readonly TreeEntry[]): Uint8Array {
   const sorted = [...entries].sort((a, b) =>
     compareTreeNames(a.name, isTreeMode(a.mode), b.name, isTreeMode(b.mode))
@@ -143,7 +187,11 @@ export interface Signature {
   readonly zone: string;
 }
 
-/** Parses `Name <mail> seconds zone`; lenient as Git's readers are. */
+/**
+ * Parses `Name <mail> seconds zone`; lenient as Git's readers are.
+ *
+ * @see {@linkcode parseCommit} for an example.
+ */
 export function parseSignature(line: ByteString): Signature {
   const open = line.indexOf("<");
   const close = open < 0 ? -1 : line.indexOf(">", open);
@@ -158,7 +206,11 @@ export function parseSignature(line: ByteString): Signature {
   };
 }
 
-/** Writes a signature line. */
+/**
+ * Writes a signature line.
+ *
+ * @see {@linkcode parseCommit} for an example.
+ */
 export function formatSignature(signature: Signature): ByteString {
   return `${signature.name} <${signature.email}> ${signature.time} ${signature.zone}`;
 }
@@ -200,7 +252,40 @@ export function parseHeaders(text: ByteString): { headers: [string, string][]; b
   return { headers, body: text.length };
 }
 
-/** Parses a commit. Throws `GitError` ("corrupt") when the tree line is missing or malformed. */
+/**
+ * Parses a commit. Throws `GitError` ("corrupt") when the tree line is missing or malformed.
+ *
+ * @example
+ * ```ts
+ * import {
+ *   formatCommit,
+ *   formatSignature,
+ *   hashObject,
+ *   parseCommit,
+ *   parseSignature,
+ *   SHA1,
+ * } from "@groundwork/std/git";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const author = formatSignature({
+ *   name: "Ada",
+ *   email: "ada@example.com",
+ *   time: 0,
+ *   zone: "+0000",
+ * });
+ * const tree = hashObject(SHA1, "tree", new Uint8Array());
+ * const data = formatCommit({
+ *   tree,
+ *   parents: [],
+ *   author,
+ *   committer: author,
+ *   extra: [],
+ *   message: "First\n",
+ * });
+ *
+ * assertEquals(parseSignature(parseCommit(data, SHA1).author).name, "Ada");
+ * ```
+ */
 export function parseCommit(data: Uint8Array, algorithm: HashAlgorithm): Commit {
   const text = toByteString(data);
   const { headers, body } = parseHeaders(text);
@@ -237,7 +322,11 @@ export function isHex(text: string, size: number): boolean {
   return true;
 }
 
-/** Serialises a commit. */
+/**
+ * Serialises a commit.
+ *
+ * @see {@linkcode parseCommit} for an example.
+ */
 export function formatCommit(commit: Commit): Uint8Array {
   let text = `tree ${commit.tree}\n`;
   for (const parent of commit.parents) text += `parent ${parent}\n`;
@@ -265,7 +354,33 @@ export function isObjectType(word: string): word is ObjectType {
   return word === "commit" || word === "tree" || word === "blob" || word === "tag";
 }
 
-/** Parses a tag. Throws `GitError` ("corrupt"). */
+/**
+ * Parses a tag. Throws `GitError` ("corrupt").
+ *
+ * @example
+ * ```ts
+ * import {
+ *   formatTag,
+ *   fromByteString,
+ *   MemoryObjectStore,
+ *   parseTag,
+ *   peelTo,
+ *   readTag,
+ *   SHA1,
+ * } from "@groundwork/std/git";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const store = new MemoryObjectStore();
+ * const object = store.write("blob", fromByteString("hello\n"));
+ * const tagger = "Ada <ada@example.com> 0 +0000";
+ * const data = formatTag({ object, type: "blob", tag: "v1", tagger, message: "First\n" });
+ * assertEquals(parseTag(data, SHA1).tag, "v1");
+ *
+ * const id = store.write("tag", data);
+ * assertEquals(readTag(store, id).message, "First\n");
+ * assertEquals(peelTo(store, id, "blob"), object);
+ * ```
+ */
 export function parseTag(data: Uint8Array, algorithm: HashAlgorithm): Tag {
   const text = toByteString(data);
   const { headers, body } = parseHeaders(text);
@@ -283,7 +398,11 @@ export function parseTag(data: Uint8Array, algorithm: HashAlgorithm): Tag {
   };
 }
 
-/** Serialises a tag. */
+/**
+ * Serialises a tag.
+ *
+ * @see {@linkcode parseTag} for an example.
+ */
 export function formatTag(tag: Tag): Uint8Array {
   const tagger = tag.tagger === "" ? "" : `tagger ${tag.tagger}\n`;
   return fromByteString(

@@ -111,7 +111,11 @@ export class WindowedFile implements ByteSource {
   }
 }
 
-/** Bytes in memory as a source. */
+/**
+ * Bytes in memory as a source.
+ *
+ * @see {@linkcode indexPack} for an example.
+ */
 export class MemorySource implements ByteSource {
   readonly size: number;
   readonly #data: Uint8Array;
@@ -222,7 +226,11 @@ const baseCache = new BaseCache(96 * 1024 * 1024);
 /** Finds a base by id outside the chain being read: another offset of the pack, or an object. */
 export type BaseResolver = (id: ObjectId) => number | GitObject | undefined;
 
-/** An open pack. */
+/**
+ * An open pack.
+ *
+ * @see {@linkcode indexPack} for an example.
+ */
 export class PackFile {
   /** How many objects the header announces. */
   readonly count: number;

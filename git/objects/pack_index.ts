@@ -24,7 +24,11 @@ export interface PackIndexEntry {
   readonly crc: number;
 }
 
-/** Serialises a version 2 index. */
+/**
+ * Serialises a version 2 index.
+ *
+ * @see {@linkcode writePack} for an example.
+ */
 export function formatPackIndex(
   entries: readonly PackIndexEntry[],
   packChecksum: Uint8Array,
@@ -162,7 +166,11 @@ export function seal(out: ByteWriter, algorithm: HashAlgorithm): Uint8Array {
 
 const WHOLE_AFTER = 48;
 
-/** An open pack index. */
+/**
+ * An open pack index.
+ *
+ * @see {@linkcode writePack} for an example.
+ */
 export class PackIndex {
   /** 1 or 2. */
   readonly version: number;

@@ -827,6 +827,8 @@ export function packChunks(
 /**
  * {@linkcode packChunks} as a stream: work is done as it is read, with pauses for others, and ends when the stream is
  * cancelled.
+ *
+ * @see {@linkcode indexPack} for an example.
  */
 export function packStream(
   store: ObjectStore,
@@ -857,6 +859,28 @@ export function packStream(
  * Writes a pack piece by piece to `write`; returns what {@linkcode packChunks} does, and the entries of its index.
  *
  * Throws `GitError` ("not_found") for an object that is missing.
+ *
+ * @example
+ * ```ts
+ * import {
+ *   formatPackIndex,
+ *   fromByteString,
+ *   MemoryObjectStore,
+ *   PackIndex,
+ *   SHA1,
+ *   writePack,
+ * } from "@groundwork/std/git";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const store = new MemoryObjectStore();
+ * const id = store.write("blob", fromByteString("hello\n"));
+ * const pieces: Uint8Array[] = [];
+ * const { entries, checksum } = writePack(store, [{ id }], (piece) => pieces.push(piece.slice()));
+ *
+ * const file = formatPackIndex(entries, checksum, SHA1);
+ * const index = new PackIndex(file, file.length, SHA1);
+ * assertEquals(index.offset(index.find(id)), 12); // after the pack's header
+ * ```
  */
 export function writePack(
   store: ObjectStore,

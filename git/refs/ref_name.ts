@@ -16,7 +16,18 @@ export interface RefNameOptions {
 // deno-lint-ignore no-control-regex
 const FORBIDDEN = /[\x00-\x20\x7f~^:?[\\]|\.\.|@\{/;
 
-/** Whether a name is well formed. */
+/**
+ * Whether a name is well formed.
+ *
+ * @example
+ * ```ts
+ * import { isRefName } from "@groundwork/std/git";
+ * import { assertEquals } from "@std/assert";
+ *
+ * assertEquals(isRefName("refs/heads/main"), true);
+ * assertEquals(isRefName("refs/heads/a..b"), false);
+ * ```
+ */
 export function isRefName(name: ByteString, options: RefNameOptions = {}): boolean {
   if (name === "" || name === "@" || name.endsWith(".") || name.length > 65536) return false;
   if (FORBIDDEN.test(name)) return false;

@@ -117,7 +117,11 @@ export interface RefLock extends Disposable {
   commit(): void;
 }
 
-/** Refs as files below a Git directory. */
+/**
+ * Refs as files below a Git directory.
+ *
+ * @see {@linkcode Repository} for an example.
+ */
 export class FileRefStore {
   /** The directory of this worktree's refs. */
   readonly gitDir: ByteString;

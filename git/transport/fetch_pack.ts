@@ -101,7 +101,11 @@ export interface SessionOptions {
   maxRefs?: number;
 }
 
-/** A conversation with the serving side of fetch. */
+/**
+ * A conversation with the serving side of fetch.
+ *
+ * @see {@linkcode openTransport} for an example.
+ */
 export class FetchSession {
   /** The connection. */
   readonly transport: Transport;

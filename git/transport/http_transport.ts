@@ -107,7 +107,27 @@ async function* paced(body: ReadableStream<Uint8Array>, pace: Pace): AsyncGenera
   }
 }
 
-/** A repository behind an HTTP address. */
+/**
+ * A repository behind an HTTP address.
+ *
+ * @example
+ * ```ts
+ * import { FetchSession, HttpTransport, Repository } from "@groundwork/std/git";
+ * import { createGitHost } from "@groundwork/std/git/host";
+ * import { serve } from "@groundwork/std/web";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const root = await Deno.makeTempDir();
+ * Repository.init(`${root}/app.git`, { bare: true }).close();
+ * const host = createGitHost({ root });
+ * await using server = serve({ port: 0 }, (request) => host(request));
+ *
+ * const session = await FetchSession.open(new HttpTransport(`${server.url}/app.git`));
+ * assertEquals(session.objectFormat, "sha1");
+ * await session.close();
+ * await Deno.remove(root, { recursive: true });
+ * ```
+ */
 export class HttpTransport implements Transport {
   readonly stateless = true;
   readonly #options: HttpTransportOptions;

@@ -23,6 +23,28 @@ export interface TransportOptions {
  *
  * Throws `GitError`: "unsafe" for an address that a program could take for an option, "invalid"
  * for a protocol that is not known, "not_found" for a path without a repository.
+ *
+ * @example
+ * ```ts
+ * import { FetchSession, openTransport, PushSession, Repository } from "@groundwork/std/git";
+ * import { assert, assertEquals } from "@std/assert";
+ *
+ * const root = await Deno.makeTempDir();
+ * using remote = Repository.init(root, { bare: true });
+ * remote.refs.update({
+ *   name: "refs/tags/v1",
+ *   newId: remote.objects.write("blob", new Uint8Array()),
+ * });
+ *
+ * const fetching = await FetchSession.open(openTransport(root));
+ * assertEquals((await fetching.listRefs()).at(-1)?.name, "refs/tags/v1");
+ * await fetching.close();
+ *
+ * const pushing = await PushSession.open(openTransport(root));
+ * assert(pushing.capabilities.has("report-status"));
+ * await pushing.close();
+ * await Deno.remove(root, { recursive: true });
+ * ```
  */
 export function openTransport(url: string, options: TransportOptions = {}): Transport {
   const address = parseRemoteAddress(encodeText(url));

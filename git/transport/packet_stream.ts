@@ -7,7 +7,11 @@ import { type ByteString, concatBytes, toByteString } from "../_bytes.ts";
 import { GitError } from "../errors.ts";
 import type { Packet } from "./pkt_line.ts";
 
-/** Reads packets, and bytes that are not packets, from chunks. */
+/**
+ * Reads packets, and bytes that are not packets, from chunks.
+ *
+ * @see {@linkcode openTransport} for an example.
+ */
 export class PacketStream {
   readonly #source: AsyncIterator<Uint8Array>;
   #buffer: Uint8Array = new Uint8Array(0);

@@ -101,7 +101,11 @@ class Spool {
   }
 }
 
-/** A conversation with the serving side of push. */
+/**
+ * A conversation with the serving side of push.
+ *
+ * @see {@linkcode openTransport} for an example.
+ */
 export class PushSession {
   /** The connection. */
   readonly transport: Transport;

@@ -45,7 +45,31 @@ export interface IntrospectOptions {
 
 const INTROSPECT_RULES = { values: truthy, schemas: "strings" } as const;
 
-/** Describes a database. Tables whose names start with an underscore are left out. */
+/**
+ * Describes a database. Tables whose names start with an underscore are left out.
+ *
+ * @example
+ * ```ts
+ * import {
+ *   checkSchema,
+ *   integer,
+ *   introspect,
+ *   memory,
+ *   migrationText,
+ *   modelSource,
+ *   table,
+ *   text,
+ * } from "@groundwork/std/orm";
+ * import { assertStringIncludes } from "@std/assert";
+ *
+ * await using db = memory();
+ * await db.script("CREATE TABLE users (id INTEGER PRIMARY KEY)");
+ * assertStringIncludes(modelSource(await introspect(db)), 'table("users"');
+ *
+ * const users = table("users", { id: integer().primaryKey(), name: text() });
+ * assertStringIncludes(migrationText(await checkSchema(db, [users])), 'ADD COLUMN "name"');
+ * ```
+ */
 export function introspect(
   db: Database,
   options: IntrospectOptions = {},
@@ -67,6 +91,8 @@ export function introspect(
 /**
  * Describes the schema that models make, by making it: in memory for SQLite, or in a schema of its
  * own, which is rolled back, in the database that is given.
+ *
+ * @see {@linkcode diffSchemas} for an example.
  */
 export function describeModels(
   tables: Iterable<TableBase>,
@@ -78,7 +104,11 @@ export function describeModels(
   });
 }
 
-/** Describes the schema that migrations make, by applying them like {@linkcode describeModels}. */
+/**
+ * Describes the schema that migrations make, by applying them like {@linkcode describeModels}.
+ *
+ * @see {@linkcode diffSchemas} for an example.
+ */
 export function describeMigrations(
   migrations: readonly Migration[],
   db?: Database,
@@ -118,6 +148,31 @@ export function fingerprint(schema: SchemaDescription): string {
  *
  * @throws {DatabaseError} With code `bad_query` if rows would have no value for a new column, or
  * a rename names something that does not exist.
+ *
+ * @example
+ * ```ts
+ * import {
+ *   describeMigrations,
+ *   describeModels,
+ *   diffSchemas,
+ *   generateMigration,
+ *   integer,
+ *   migrationText,
+ *   table,
+ *   text,
+ * } from "@groundwork/std/orm";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const before = table("users", { id: integer().primaryKey() });
+ * const after = table("users", { id: integer().primaryKey(), name: text() });
+ * const first = await generateMigration([], [before], "start");
+ *
+ * const diff = await diffSchemas(
+ *   await describeMigrations([first!]),
+ *   await describeModels([after]),
+ * );
+ * assertEquals(migrationText(diff), 'ALTER TABLE "users" ADD COLUMN "name" TEXT;\n');
+ * ```
  */
 export function diffSchemas(
   from: SchemaDescription,
@@ -130,7 +185,11 @@ export function diffSchemas(
   return db === undefined ? withMemory(use) : use(db);
 }
 
-/** Finds what of the models a database lacks; no statements where it has everything. */
+/**
+ * Finds what of the models a database lacks; no statements where it has everything.
+ *
+ * @see {@linkcode introspect} for an example.
+ */
 export async function checkSchema(db: Database, tables: Iterable<TableBase>): Promise<SchemaDiff> {
   const target = await describeModels(tables, db);
   const present = within(target, await introspect(db, { schemas: schemasOf(target) }));

@@ -72,7 +72,11 @@ const STATE_TABLE = `CREATE TABLE IF NOT EXISTS "_migrations" (
   "name" TEXT PRIMARY KEY NOT NULL, "checksum" TEXT NOT NULL, "applied" TEXT NOT NULL,
   "progress" TEXT)`;
 
-/** The text of a file for these statements. */
+/**
+ * The text of a file for these statements.
+ *
+ * @see {@linkcode diffSchemas} for an example.
+ */
 export function migrationText({ statements, losses }: SchemaDiff): string {
   const head = losses.map((loss) => `${LOSS}${loss.replaceAll(/\s+/g, " ")}\n`).join("");
   return head + statements.map((statement) => `${statement};\n`).join("\n");
@@ -194,7 +198,11 @@ function statusOf(
   ].sort((a, b) => compareNames(a.name, b.name));
 }
 
-/** Says where each migration stands. */
+/**
+ * Says where each migration stands.
+ *
+ * @see {@linkcode migrateDown} for an example.
+ */
 export function migrationStatus(
   db: Database,
   migrations: readonly Migration[],
@@ -418,7 +426,26 @@ export function migrateUp(
   );
 }
 
-/** Reverts the last migration, or several; returns their names. Throws like {@linkcode migrateUp}. */
+/**
+ * Reverts the last migration, or several; returns their names. Throws like {@linkcode migrateUp}.
+ *
+ * @example
+ * ```ts
+ * import { memory, migrateDown, migrateUp, migrationStatus } from "@groundwork/std/orm";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const migrations = [{
+ *   name: "0001_notes",
+ *   up: "CREATE TABLE notes (body TEXT);",
+ *   down: "DROP TABLE notes;",
+ * }];
+ * await using db = memory();
+ * await migrateUp(db, migrations);
+ *
+ * assertEquals(await migrateDown(db, migrations), ["0001_notes"]);
+ * assertEquals(await migrationStatus(db, migrations), [{ name: "0001_notes", state: "pending" }]);
+ * ```
+ */
 export function migrateDown(
   db: Database,
   migrations: readonly Migration[],
@@ -438,6 +465,8 @@ export function migrateDown(
 /**
  * Makes the next migration out of what the models have that the migrations so far do not make: for
  * SQLite, or for the database that is given, where both are made in a schema that is rolled back.
+ *
+ * @see {@linkcode migrateUp} for an example.
  */
 export async function generateMigration(
   migrations: readonly Migration[],

@@ -70,6 +70,8 @@ export function noMigrations(folder: string, entries: MigrationFolder["entries"]
  *
  * @throws {DatabaseError} With code `bad_query` if the folder has no migrations but has files that
  * look like them, such as `001_init.sql`.
+ *
+ * @see {@linkcode writeMigration} for an example.
  */
 export async function readMigrations(folder: string): Promise<Migration[]> {
   const { migrations, misnamed } = await scanMigrations(folder);
@@ -77,7 +79,26 @@ export async function readMigrations(folder: string): Promise<Migration[]> {
   return migrations;
 }
 
-/** Writes a migration's two files; neither may exist yet. */
+/**
+ * Writes a migration's two files; neither may exist yet.
+ *
+ * @example
+ * ```ts
+ * import { memory, migrateUp, readMigrations, writeMigration } from "@groundwork/std/orm";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const folder = await Deno.makeTempDir();
+ * await writeMigration(folder, {
+ *   name: "0001_notes",
+ *   up: "CREATE TABLE notes (body TEXT);\n",
+ *   down: "DROP TABLE notes;\n",
+ * });
+ *
+ * await using db = memory();
+ * assertEquals(await migrateUp(db, await readMigrations(folder)), ["0001_notes"]);
+ * await Deno.remove(folder, { recursive: true });
+ * ```
+ */
 export async function writeMigration(folder: string, migration: Migration): Promise<void> {
   await Deno.mkdir(folder, { recursive: true });
   const options = { createNew: true };

@@ -261,6 +261,8 @@ function ownKey(
  * models cannot say (indexes on expressions, views, triggers) is left out, and migrations leave it as it
  * is. For SQLite describe the database with `introspect(db, { values: true })`: the types there bind
  * nobody.
+ *
+ * @see {@linkcode introspect} for an example.
  */
 export function modelSource(schema: SchemaDescription): string {
   const used = new Set<string>(["table"]);

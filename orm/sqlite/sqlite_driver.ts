@@ -56,6 +56,15 @@ type Rows = DriverValue[][];
 /**
  * SQLite through `node:sqlite`: one connection, in this thread. A statement blocks the event loop
  * while it runs; a query in progress cannot be interrupted. Files are opened in WAL mode.
+ *
+ * @example
+ * ```ts
+ * import { Database, sql, SqliteDriver } from "@groundwork/std/orm";
+ * import { assertEquals } from "@std/assert";
+ *
+ * await using db = new Database(new SqliteDriver(":memory:"));
+ * assertEquals(await db.query(sql`SELECT 1 + 1 AS sum`), [{ sum: 2 }]);
+ * ```
  */
 export class SqliteDriver implements Driver {
   /** {@linkcode sqliteDialect}. */

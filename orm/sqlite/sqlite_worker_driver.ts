@@ -140,6 +140,19 @@ class Client {
  *
  * Once there are temporary tables or attached databases, the first worker reads as well.
  * If workers cannot be started, as in a bundle, one connection in this thread does all the work.
+ *
+ * @example
+ * ```ts
+ * import { Database, sql, SqliteWorkerDriver } from "@groundwork/std/orm";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const folder = await Deno.makeTempDir();
+ * const db = new Database(new SqliteWorkerDriver(`${folder}/app.db`, { workers: 1 }));
+ * assertEquals(await db.query(sql`SELECT 1 + 1 AS sum`), [{ sum: 2 }]);
+ *
+ * await db.close();
+ * await Deno.remove(folder, { recursive: true });
+ * ```
  */
 export class SqliteWorkerDriver implements Driver {
   /** {@linkcode sqliteDialect}. */

@@ -1,4 +1,14 @@
-/** A JSONPath query that is malformed, or that asks for more than the limits. */
+/**
+ * A JSONPath query that is malformed, or that asks for more than the limits.
+ *
+ * @example
+ * ```ts
+ * import { JsonPath, JsonPathError } from "@groundwork/std/parser";
+ * import { assertEquals, assertThrows } from "@std/assert";
+ *
+ * assertEquals(assertThrows(() => new JsonPath("$.books["), JsonPathError).code, "syntax");
+ * ```
+ */
 export class JsonPathError extends Error {
   /** Always `"JsonPathError"`. */
   override readonly name = "JsonPathError";

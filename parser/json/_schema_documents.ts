@@ -8,7 +8,18 @@ import { indexOf } from "./pointer.ts";
 /** A schema: an object of keywords, or whether everything is valid. */
 export type Schema = Record<string, unknown> | boolean;
 
-/** An error in a schema. */
+/**
+ * An error in a schema.
+ *
+ * @example
+ * ```ts
+ * import { JsonSchema, JsonSchemaError } from "@groundwork/std/parser";
+ * import { assertEquals, assertThrows } from "@std/assert";
+ *
+ * const check = () => new JsonSchema({ $ref: "#/$defs/user" }).isValid({});
+ * assertEquals(assertThrows(check, JsonSchemaError).code, "not-found");
+ * ```
+ */
 export class JsonSchemaError extends Error {
   /** Always `"JsonSchemaError"`. */
   override readonly name = "JsonSchemaError";

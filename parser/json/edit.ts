@@ -107,6 +107,15 @@ export function edit(
  * Makes several changes, one after the other: a later path counts in the text that the earlier ones have made.
  *
  * @throws The errors of `edit()`; no change is made in that case.
+ *
+ * @example
+ * ```ts
+ * import { editAll } from "@groundwork/std/parser";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const edits = [{ path: "/host", value: "b" }, { path: "/port", value: 443 }];
+ * assertEquals(editAll('{ "host": "a", "port": 80 }', edits), '{ "host": "b", "port": 443 }');
+ * ```
  */
 export function editAll(text: string, edits: Iterable<Edit>, options: EditOptions = {}): string {
   let changed = text;

@@ -7,7 +7,17 @@ import {
   type RegexpNode,
 } from "../regexp/automaton.ts";
 
-/** A text that is not an I-Regexp, or one that is larger than the limits. */
+/**
+ * A text that is not an I-Regexp, or one that is larger than the limits.
+ *
+ * @example
+ * ```ts
+ * import { IRegexp, IRegexpError } from "@groundwork/std/parser";
+ * import { assertEquals, assertThrows } from "@std/assert";
+ *
+ * assertEquals(assertThrows(() => new IRegexp("(a"), IRegexpError).code, "syntax");
+ * ```
+ */
 export class IRegexpError extends Error {
   /** Always `"IRegexpError"`. */
   override readonly name = "IRegexpError";

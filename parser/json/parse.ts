@@ -107,6 +107,15 @@ const IGNORE_TOKENS: TokenHandler = { onToken() {} };
  * @param input The text.
  * @param options The dialect and limits; `duplicateKeys` and `numbers` concern values only and are ignored.
  * @throws {JsonSyntaxError} Where `parse()` would.
+ *
+ * @example
+ * ```ts
+ * import { JsonSyntaxError, validate } from "@groundwork/std/parser";
+ * import { assertThrows } from "@std/assert";
+ *
+ * validate("[1, 2]");
+ * assertThrows(() => validate("[1, 2"), JsonSyntaxError);
+ * ```
  */
 export function validate(input: string | Uint8Array, options: ParseOptions = {}): void {
   options = checkOptions("validate()", options, PARSE, POLICY);

@@ -458,6 +458,15 @@ const PIECE_BYTES = 16_384;
  * Reads a whole stream and checks that it is one JSON text, in constant memory.
  *
  * @throws {JsonSyntaxError} As a rejection, where `parse()` would throw; the stream is cancelled.
+ *
+ * @example
+ * ```ts
+ * import { JsonSyntaxError, validateStream } from "@groundwork/std/parser";
+ * import { assertRejects } from "@std/assert";
+ *
+ * await validateStream(new Response("[1, 2]").body!);
+ * await assertRejects(() => validateStream(new Response("[1, 2").body!), JsonSyntaxError);
+ * ```
  */
 export async function validateStream(
   source: ReadableStream<Uint8Array>,

@@ -17,7 +17,18 @@ export interface PatchOptions {
   maxCopiedNodes?: number;
 }
 
-/** A JSON Patch that cannot be applied. */
+/**
+ * A JSON Patch that cannot be applied.
+ *
+ * @example
+ * ```ts
+ * import { applyPatch, JsonPatchError } from "@groundwork/std/parser";
+ * import { assertEquals, assertThrows } from "@std/assert";
+ *
+ * const apply = () => applyPatch({ a: 1 }, [{ op: "test", path: "/a", value: 2 }]);
+ * assertEquals(assertThrows(apply, JsonPatchError).code, "test_failed");
+ * ```
+ */
 export class JsonPatchError extends Error {
   /** Always `"JsonPatchError"`. */
   override readonly name = "JsonPatchError";

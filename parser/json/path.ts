@@ -98,7 +98,17 @@ class PathNode implements JsonPathNode {
   }
 }
 
-/** Writes keys and indices as a normalized path (RFC 9535 section 2.7). */
+/**
+ * Writes keys and indices as a normalized path (RFC 9535 section 2.7).
+ *
+ * @example
+ * ```ts
+ * import { normalizedPath } from "@groundwork/std/parser";
+ * import { assertEquals } from "@std/assert";
+ *
+ * assertEquals(normalizedPath(["books", 1, "title"]), "$['books'][1]['title']");
+ * ```
+ */
 export function normalizedPath(keys: readonly (string | number)[]): string {
   let path = "$";
   for (const key of keys) {

@@ -1,6 +1,16 @@
 import { setMember } from "../../_internal/records.ts";
 
-/** A JSON Pointer that is malformed, or that leads nowhere when it must lead somewhere. */
+/**
+ * A JSON Pointer that is malformed, or that leads nowhere when it must lead somewhere.
+ *
+ * @example
+ * ```ts
+ * import { JsonPointer, JsonPointerError } from "@groundwork/std/parser";
+ * import { assertEquals, assertThrows } from "@std/assert";
+ *
+ * assertEquals(assertThrows(() => new JsonPointer("tags"), JsonPointerError).code, "syntax");
+ * ```
+ */
 export class JsonPointerError extends Error {
   /** Always `"JsonPointerError"`. */
   override readonly name = "JsonPointerError";

@@ -20,7 +20,19 @@ export interface StringifyOptions {
   nonFinite?: "null" | "error" | "literal";
 }
 
-/** A value that has no JSON form. */
+/**
+ * A value that has no JSON form.
+ *
+ * @example
+ * ```ts
+ * import { JsonValueError, stringify } from "@groundwork/std/parser";
+ * import { assertEquals, assertThrows } from "@std/assert";
+ *
+ * const list: unknown[] = [];
+ * list.push(list);
+ * assertEquals(assertThrows(() => stringify(list), JsonValueError).code, "cycle");
+ * ```
+ */
 export class JsonValueError extends TypeError {
   /** Always `"JsonValueError"`. */
   override readonly name = "JsonValueError";

@@ -57,6 +57,16 @@ export class JsonNumber {
 /**
  * The values of a member whose key was repeated, in order, for `parse(text, { duplicateKeys: "all" })`.
  * `stringify()` writes the key once for each.
+ *
+ * @example
+ * ```ts
+ * import { parse, RepeatedMembers, stringify } from "@groundwork/std/parser";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const value = parse('{"a": 1, "a": 2}', { duplicateKeys: "all" });
+ * assertEquals<unknown>(value, { a: new RepeatedMembers([1, 2]) });
+ * assertEquals(stringify(value), '{"a":1,"a":2}');
+ * ```
  */
 export class RepeatedMembers {
   /** Two or more values. */

@@ -17,7 +17,19 @@ export type HttpClientErrorCode =
   | "body_too_large"
   | "closed";
 
-/** A request that failed in the network or at the server's end. */
+/**
+ * A request that failed in the network or at the server's end.
+ *
+ * @example
+ * ```ts
+ * import { HttpClient, HttpClientError } from "@groundwork/std/web";
+ * import { assertEquals, assertRejects } from "@std/assert";
+ *
+ * await using client = new HttpClient({ checkAddress: () => false });
+ * const error = await assertRejects(() => client.request("http://127.0.0.1:9/"), HttpClientError);
+ * assertEquals(error.unprocessed, true);
+ * ```
+ */
 export class HttpClientError extends Error {
   /** `HttpClientError`. */
   override readonly name = "HttpClientError";

@@ -76,6 +76,17 @@ export function some(...middleware: MiddlewareOrCondition[]): Middleware {
  * {@linkcode except}.
  *
  * @throws {TypeError} If there is no middleware.
+ *
+ * @example
+ * ```ts
+ * import { App, bearerAuth, every, except, requestId } from "@groundwork/std/web";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const app = new App();
+ * app.use(except("/health", every(requestId(), bearerAuth({ token: "secret" }))));
+ * app.get("/users", (c) => c.json([]));
+ * assertEquals((await app.request("/users")).status, 401);
+ * ```
  */
 export function every(...middleware: MiddlewareOrCondition[]): Middleware {
   checkAll("every()", middleware);

@@ -60,7 +60,19 @@ export type JwtErrorCode =
   | "wrong_audience"
   | "missing_claim";
 
-/** A token that failed verification. */
+/**
+ * A token that failed verification.
+ *
+ * @example
+ * ```ts
+ * import { JwtError, signJwt, verifyJwt } from "@groundwork/std/web";
+ * import { assertEquals, assertRejects } from "@std/assert";
+ *
+ * const options = { algorithm: "HS256", key: "a secret of at least 16 bytes" } as const;
+ * const token = await signJwt({ sub: "ada", exp: 1 }, options);
+ * assertEquals((await assertRejects(() => verifyJwt(token, options), JwtError)).code, "expired");
+ * ```
+ */
 export class JwtError extends Error {
   /** Always `JwtError`. */
   override readonly name = "JwtError";
@@ -196,6 +208,8 @@ function decodeJson(part: string): Record<string, unknown> {
  *
  * @throws {JwtError} If the token is invalid; its `code` says why.
  * @throws {TypeError} If the key does not fit the algorithm, or is missing.
+ *
+ * @see {@linkcode signJwt} for an example.
  */
 export async function verifyJwt(token: string, options: VerifyJwtOptions): Promise<JwtClaims> {
   refuseBareSecret("verifyJwt", "token", options);
@@ -279,11 +293,15 @@ const KEY_TYPES: Readonly<Record<string, string>> = { RS: "RSA", PS: "RSA", ES: 
  * cached keys stay valid. Encryption keys and RSA keys under 2,048 bits are ignored.
  *
  * @example
- * ```ts ignore
+ * ```ts
  * import { App, jwtAuth, remoteKeySet } from "@groundwork/std/web";
+ * import { assertEquals } from "@std/assert";
  *
+ * // The keys are fetched for the first token.
  * const key = remoteKeySet("https://login.example/.well-known/jwks.json");
- * new App().use(jwtAuth({ algorithm: "RS256", key, audience: "my-api" }));
+ * const app = new App().use(jwtAuth({ algorithm: "RS256", key, audience: "my-api" }));
+ * app.get("/", (c) => c.text("private"));
+ * assertEquals((await app.request("/")).status, 401);
  * ```
  */
 export function remoteKeySet(url: string | URL, options: RemoteKeySetOptions = {}): JwtKeySet {

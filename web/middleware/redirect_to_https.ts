@@ -25,6 +25,17 @@ export interface RedirectToHttpsOptions {
  * serve({ hostname: "0.0.0.0", port: 443, tls }, new App());
  * serve({ hostname: "0.0.0.0", port: 80 }, redirectToHttps());
  * ```
+ *
+ * @example With another port
+ * ```ts
+ * import { redirectToHttps, serve } from "@groundwork/std/web";
+ * import { assertEquals } from "@std/assert";
+ *
+ * await using server = serve({ port: 0, hostname: "127.0.0.1" }, redirectToHttps({ port: 8443 }));
+ * const response = await fetch(`${server.url}/cart`, { redirect: "manual" });
+ * await response.body?.cancel();
+ * assertEquals(response.headers.get("location"), "https://127.0.0.1:8443/cart");
+ * ```
  */
 export function redirectToHttps(options: RedirectToHttpsOptions = {}): Handler {
   options = checkOptions("redirectToHttps()", options, RULES);

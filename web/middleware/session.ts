@@ -74,7 +74,11 @@ function checkStorable(name: string, value: unknown): void {
   stringifyWhole(`keep "${name}" in the session`, value, { refusesText: true });
 }
 
-/** The values that a visitor's requests have in common, kept as JSON. */
+/**
+ * The values that a visitor's requests have in common, kept as JSON.
+ *
+ * @see {@linkcode session} for an example.
+ */
 export class Session<Values extends object = Record<string, unknown>> {
   #content: Content;
   /** The messages that earlier requests left. */
@@ -177,7 +181,19 @@ export class Session<Values extends object = Record<string, unknown>> {
   }
 }
 
-/** Keeps sessions in this process: for tests, and programs that run once. */
+/**
+ * Keeps sessions in this process: for tests, and programs that run once.
+ *
+ * @example
+ * ```ts
+ * import { MemorySessionStore } from "@groundwork/std/web";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const store = new MemorySessionStore(1_000); // for `session({ store })`
+ * store.set("id", '{"user":"ada"}', 60_000);
+ * assertEquals(store.get("id"), '{"user":"ada"}');
+ * ```
+ */
 export class MemorySessionStore implements SessionStore {
   readonly #entries = new Map<string, { data: string; expiresAtMs: number }>();
   readonly #maxSessions: number;

@@ -2,7 +2,11 @@ import { callerClock } from "../../_internal/time.ts";
 import { quote } from "../_headers.ts";
 import type { Middleware } from "../context.ts";
 
-/** Measures what a response takes, for the browser's developer tools; see {@linkcode timing}. */
+/**
+ * Measures what a response takes, for the browser's developer tools; see {@linkcode timing}.
+ *
+ * @see {@linkcode timing} for an example.
+ */
 export class Timing {
   readonly #entries: string[] = [];
 

@@ -142,6 +142,8 @@ export interface ValidationIssue {
 /**
  * A request that did not pass its validators. The response is a problem document (RFC 9457) with all
  * {@linkcode ValidationIssue}s under `errors`.
+ *
+ * @see {@linkcode validate} for an example.
  */
 export class ValidationError extends HttpError {
   /** Always `ValidationError`. */

@@ -56,6 +56,31 @@ function coarseNow(): number {
  * A {@linkcode RateLimiter} in this thread's memory: the base of {@linkcode TokenBucket} and its
  * siblings. Keys live in two generations, and the older is dropped as a whole once all its quotas are
  * full again. So there is no timer and nothing to close, and every call is O(1).
+ *
+ * @example
+ * ```ts
+ * import {
+ *   FixedWindow,
+ *   Gcra,
+ *   LeakyBucket,
+ *   MemoryRateLimiter,
+ *   SlidingLog,
+ *   SlidingWindow,
+ * } from "@groundwork/std/web";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const options = { now: () => 0 };
+ * const limiters: MemoryRateLimiter[] = [
+ *   new FixedWindow(2, 1_000, options),
+ *   new SlidingWindow(2, 1_000, options),
+ *   new SlidingLog(2, 1_000, options),
+ *   new Gcra(2, 2, options),
+ *   new LeakyBucket(2, 2, options),
+ * ];
+ * for (const limiter of limiters) {
+ *   assertEquals([1, 2, 3].map(() => limiter.allow("ada")), [true, true, false]);
+ * }
+ * ```
  */
 export class MemoryRateLimiter implements RateLimiter {
   /** The limit's arithmetic. */

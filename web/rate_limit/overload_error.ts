@@ -1,7 +1,23 @@
 /** The reason for an {@linkcode OverloadError}. */
 export type OverloadErrorCode = "queue_full" | "queue_timeout";
 
-/** Work was refused because too much of it is waiting. */
+/**
+ * Work was refused because too much of it is waiting.
+ *
+ * @example
+ * ```ts
+ * import { Bulkhead, OverloadError } from "@groundwork/std/web";
+ * import { assertRejects } from "@std/assert";
+ *
+ * const reports = new Bulkhead({ maxConcurrent: 1, maxQueued: 0 });
+ * const { promise, resolve } = Promise.withResolvers<void>();
+ * const first = reports.run(() => promise);
+ *
+ * await assertRejects(() => reports.run(() => "second"), OverloadError);
+ * resolve();
+ * await first;
+ * ```
+ */
 export class OverloadError extends Error {
   /** The stable name of the class. */
   override readonly name = "OverloadError";

@@ -36,6 +36,8 @@ export class TokenBucket extends MemoryRateLimiter {
 /**
  * Spaces requests evenly. With `allow()` it is the leaky bucket as a meter; with `wait()` it is the
  * leaky bucket as a queue, of `maxWaiting` places.
+ *
+ * @see {@linkcode MemoryRateLimiter} for an example.
  */
 export class LeakyBucket extends MemoryRateLimiter {
   /** Makes buckets that hold `capacity` units and leak `rate` units a second. */
@@ -44,7 +46,11 @@ export class LeakyBucket extends MemoryRateLimiter {
   }
 }
 
-/** The generic cell rate algorithm: the decisions of a token bucket, from a theoretical arrival time. */
+/**
+ * The generic cell rate algorithm: the decisions of a token bucket, from a theoretical arrival time.
+ *
+ * @see {@linkcode MemoryRateLimiter} for an example.
+ */
 export class Gcra extends MemoryRateLimiter {
   /** Allows `rate` units a second, and `burst` at once. */
   constructor(rate: number, burst: number, { periodMs, ...options }: SteadyRateOptions = {}) {
@@ -55,6 +61,8 @@ export class Gcra extends MemoryRateLimiter {
 /**
  * Counts in a window that opens with a key's first request. Up to twice the limit can pass around the
  * end of a window; {@linkcode SlidingWindow} prevents that.
+ *
+ * @see {@linkcode MemoryRateLimiter} for an example.
  */
 export class FixedWindow extends MemoryRateLimiter {
   /** Allows `limit` units in each window. */
@@ -63,7 +71,11 @@ export class FixedWindow extends MemoryRateLimiter {
   }
 }
 
-/** Estimates a sliding window from two counts, as if the previous window's requests had arrived evenly. */
+/**
+ * Estimates a sliding window from two counts, as if the previous window's requests had arrived evenly.
+ *
+ * @see {@linkcode MemoryRateLimiter} for an example.
+ */
 export class SlidingWindow extends MemoryRateLimiter {
   /** Allows about `limit` units in any span of `windowMs`. */
   constructor(limit: number, windowMs: number, options?: RateLimiterOptions) {
@@ -71,7 +83,11 @@ export class SlidingWindow extends MemoryRateLimiter {
   }
 }
 
-/** An exact sliding window. It keeps the time of each unit, so a key costs O(limit) memory. */
+/**
+ * An exact sliding window. It keeps the time of each unit, so a key costs O(limit) memory.
+ *
+ * @see {@linkcode MemoryRateLimiter} for an example.
+ */
 export class SlidingLog extends MemoryRateLimiter {
   /** Allows at most `limit` units in any span of `windowMs`. */
   constructor(limit: number, windowMs: number, options?: RateLimiterOptions) {

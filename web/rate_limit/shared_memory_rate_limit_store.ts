@@ -23,7 +23,9 @@ const STALE_LOCK_MS = 5_000;
 /**
  * A {@linkcode RateLimitStore} for the threads of one process, in a `SharedArrayBuffer` of fixed size.
  * A new key that finds no room replaces the neighbour whose quota is closest to full. The clock is
- * `Date.now`, the one that threads share. See {@linkcode SharedRateLimiter} for an example.
+ * `Date.now`, the one that threads share.
+ *
+ * @see {@linkcode SharedRateLimiter} for an example.
  */
 export class SharedMemoryRateLimitStore implements RateLimitStore {
   readonly #cells: Float64Array;

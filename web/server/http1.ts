@@ -263,6 +263,8 @@ function serveHere(
  *
  * @throws {TypeError} If there is no handler, or an option is unknown.
  * @throws {RangeError} If a limit is not a positive number.
+ *
+ * @see {@linkcode streamPair} for an example.
  */
 export async function serveConnection(
   stream: ByteStream,
@@ -285,7 +287,19 @@ export async function serveConnection(
   }
 }
 
-/** A running server; see {@linkcode serve}. */
+/**
+ * A running server; see {@linkcode serve}.
+ *
+ * @example
+ * ```ts
+ * import { HttpServer, serve } from "@groundwork/std/web";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const server: HttpServer = serve({ port: 0 }, () => new Response("hello"));
+ * assertEquals(await (await fetch(server.url)).text(), "hello");
+ * await server.shutdown();
+ * ```
+ */
 export class HttpServer<Addr extends Deno.Addr = Deno.NetAddr> implements AsyncDisposable {
   /** The address that it listens on. */
   readonly addr: Addr;

@@ -123,7 +123,26 @@ class Thread {
   }
 }
 
-/** A running server on several threads; see `serve({ workers })`. */
+/**
+ * A running server on several threads; see `serve({ workers })`.
+ *
+ * @example
+ * ```ts
+ * import { HttpWorkers, serve } from "@groundwork/std/web";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const app = `
+ *   import { workerData } from "${import.meta.resolve("@groundwork/std/web")}";
+ *   export default () => new Response(workerData());`;
+ * const module = `data:text/javascript,${encodeURIComponent(app)}`;
+ *
+ * await using server: HttpWorkers = await serve(
+ *   { port: 0, workers: 1, workerData: "hello" },
+ *   module,
+ * );
+ * assertEquals(await (await fetch(server.url)).text(), "hello");
+ * ```
+ */
 export class HttpWorkers implements AsyncDisposable {
   /** The address that all threads listen on. */
   readonly addr: Deno.NetAddr;

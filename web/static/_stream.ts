@@ -86,7 +86,23 @@ function openSame(identity: FileIdentity): Deno.FsFile {
   return file;
 }
 
-/** A file changed between the response's header and its body; the body's stream fails with this. */
+/**
+ * A file changed between the response's header and its body; the body's stream fails with this.
+ *
+ * @example
+ * ```ts
+ * import { FileChangedError, serveFile } from "@groundwork/std/web";
+ * import { assertRejects } from "@std/assert";
+ *
+ * const path = await Deno.makeTempFile();
+ * await Deno.truncate(path, 10_000_000);
+ * const response = await serveFile(new Request("http://localhost/video"), path);
+ *
+ * await Deno.truncate(path, 0);
+ * await assertRejects(() => response.bytes(), FileChangedError);
+ * await Deno.remove(path);
+ * ```
+ */
 export class FileChangedError extends Error {
   /** Always `"FileChangedError"`. */
   override readonly name = "FileChangedError";

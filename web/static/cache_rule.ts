@@ -45,6 +45,16 @@ export function isHashedName(name: string): boolean {
  * The rule used unless another is given: a year and `immutable` for hashed names
  * ({@linkcode isHashedName}), `no-cache` (keep, but revalidate) for everything else. Neither lets a
  * shared cache keep what was sent behind a password.
+ *
+ * @example
+ * ```ts
+ * import { defaultCacheRule } from "@groundwork/std/web";
+ * import { assertEquals, assertStringIncludes } from "@std/assert";
+ *
+ * const rule = (path: string) => defaultCacheRule({ path, name: path, sizeBytes: 100 });
+ * assertStringIncludes(rule("app.3f2a9c1b.js"), "immutable");
+ * assertEquals(rule("index.html"), "no-cache");
+ * ```
  */
 export function defaultCacheRule(file: CacheRuleFile): string {
   return isHashedName(file.name) ? `max-age=${YEAR_SECONDS}, immutable` : "no-cache";

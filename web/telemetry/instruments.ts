@@ -10,7 +10,11 @@ export function checkFinite(value: number): void {
   if (!Number.isFinite(value)) throw new RangeError(`Cannot record ${value}: not a finite number`);
 }
 
-/** A number that only grows; see {@linkcode Metrics.counter}. */
+/**
+ * A number that only grows; see {@linkcode Metrics.counter}.
+ *
+ * @see {@linkcode Metrics} for an example.
+ */
 export class Counter {
   #value = 0;
   #exemplar: Exemplar | undefined;
@@ -33,7 +37,21 @@ export class Counter {
   }
 }
 
-/** A number that goes up and down; see {@linkcode Metrics.gauge}. */
+/**
+ * A number that goes up and down; see {@linkcode Metrics.gauge}.
+ *
+ * @example
+ * ```ts
+ * import { Gauge, Metrics } from "@groundwork/std/web";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const metrics = new Metrics();
+ * const queued: Gauge = metrics.gauge("jobs_queued", { help: "Jobs that wait." });
+ * queued.set(5);
+ * queued.dec();
+ * assertEquals(queued.snapshot().value, 4);
+ * ```
+ */
 export class Gauge {
   #value = 0;
 
@@ -68,7 +86,24 @@ export class Gauge {
   }
 }
 
-/** A distribution over fixed buckets; see {@linkcode Metrics.histogram}. */
+/**
+ * A distribution over fixed buckets; see {@linkcode Metrics.histogram}.
+ *
+ * @example
+ * ```ts
+ * import { Histogram, Metrics } from "@groundwork/std/web";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const metrics = new Metrics();
+ * const seconds: Histogram = metrics.histogram("job_seconds", {
+ *   help: "Time per job.",
+ *   buckets: [1, 10],
+ * });
+ * seconds.observe(0.5);
+ * seconds.observe(4);
+ * assertEquals(seconds.snapshot().sum, 4.5);
+ * ```
+ */
 export class Histogram {
   readonly #bounds: readonly number[];
   readonly #counts: Float64Array;

@@ -6,7 +6,11 @@ const MAX_LABEL_LENGTH = 256;
 /** The value of every label in the series that takes what exceeds `maxSeries`. */
 const OVERFLOW = "__overflow__";
 
-/** The series of a metric with labels, made by a {@linkcode Metrics} registry. */
+/**
+ * The series of a metric with labels, made by a {@linkcode Metrics} registry.
+ *
+ * @see {@linkcode Metrics} for an example.
+ */
 export class MetricFamily<Instrument, Label extends string = string> {
   readonly #names: readonly Label[];
   readonly #maxSeries: number;

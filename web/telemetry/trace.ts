@@ -10,7 +10,9 @@ const RULES = { acceptIncoming: truthy } as const;
 /**
  * Runs each request in a server span, the variable `span`, until its response begins. The span
  * continues the caller's trace; at a public edge, `acceptIncoming: false` keeps clients from choosing
- * what is sampled. Errors thrown below it become responses here. See {@linkcode Tracer} for an example.
+ * what is sampled. Errors thrown below it become responses here.
+ *
+ * @see {@linkcode Tracer} for an example.
  */
 export function trace(tracer: Tracer, options: { acceptIncoming?: boolean } = {}): Middleware {
   options = checkOptions("trace()", options, RULES);
@@ -38,6 +40,8 @@ export function trace(tracer: Tracer, options: { acceptIncoming?: boolean } = {}
  * Sends an HTTP request of any client in a child of the active span, whose context it writes into the
  * request's headers first. Without an active span it only calls `send`. The query and credentials of
  * the URL are not recorded.
+ *
+ * @see {@linkcode tracedFetch} for an example.
  */
 export function traceRequest<Result extends { readonly status: number }>(
   request: { method: string; url: string | URL; headers: Pick<Headers, "set" | "delete"> },
@@ -61,7 +65,29 @@ export function traceRequest<Result extends { readonly status: number }>(
   }, { kind: "client" });
 }
 
-/** Calls `fetch` as part of the active trace; see {@linkcode traceRequest}. */
+/**
+ * Calls `fetch` as part of the active trace; see {@linkcode traceRequest}.
+ *
+ * @example
+ * ```ts
+ * import { serve, tracedFetch, Tracer, traceRequest } from "@groundwork/std/web";
+ * import { assertStringIncludes } from "@std/assert";
+ *
+ * await using server = serve(
+ *   { port: 0 },
+ *   ({ headers }) => new Response(headers.get("traceparent")),
+ * );
+ * const tracer = new Tracer({ exporter: { export() {} } });
+ *
+ * await tracer.run("checkout", async ({ traceId }) => {
+ *   assertStringIncludes(await (await tracedFetch(server.url)).text(), traceId);
+ *
+ *   const request = new Request(server.url);
+ *   const response = await traceRequest(request, () => fetch(request));
+ *   assertStringIncludes(await response.text(), traceId);
+ * });
+ * ```
+ */
 export async function tracedFetch(
   input: string | URL | Request,
   init?: RequestInit,

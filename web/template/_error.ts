@@ -17,6 +17,18 @@ export interface TemplateSource {
 /**
  * A template that cannot be read, escaped safely, or run. The message reads
  * `name:line:column: what is wrong`.
+ *
+ * @example
+ * ```ts
+ * import { TemplateError, TemplateSet } from "@groundwork/std/web";
+ * import { assertEquals, assertThrows } from "@std/assert";
+ *
+ * const error = assertThrows(
+ *   () => new TemplateSet().add("page", "<p>\n{{if .ready}}"),
+ *   TemplateError,
+ * );
+ * assertEquals([error.file, error.line], ["page", 2]);
+ * ```
  */
 export class TemplateError extends Error {
   /** Always `"TemplateError"`. */

@@ -8,6 +8,34 @@ export type SafeKind = "html" | "attribute" | "url" | "srcset" | "js" | "css";
 /**
  * Text that its author vouches for in one context; made by `safeHtml()` and its siblings. In every
  * other context it is escaped as any text is.
+ *
+ * @example
+ * ```ts
+ * import {
+ *   safeAttribute,
+ *   SafeContent,
+ *   safeCss,
+ *   safeHtml,
+ *   safeJs,
+ *   safeSrcset,
+ *   safeUrl,
+ *   TemplateSet,
+ * } from "@groundwork/std/web";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const render = (source: string, value: SafeContent) => {
+ *   const templates = new TemplateSet();
+ *   templates.add("page", source);
+ *   return templates.render("page", value);
+ * };
+ *
+ * assertEquals(render("<p>{{.}}</p>", safeHtml("<b>Hi</b>")), "<p><b>Hi</b></p>");
+ * assertEquals(render("<p {{.}}>", safeAttribute('dir="ltr"')), '<p dir="ltr">');
+ * assertEquals(render('<p style="{{.}}">', safeCss("color: red")), '<p style="color: red">');
+ * assertEquals(render("<script>{{.}}</script>", safeJs("go()")), "<script>go()</script>");
+ * assertEquals(render('<a href="{{.}}">', safeUrl("sms:112")), '<a href="sms:112">');
+ * assertEquals(render('<img srcset="{{.}}">', safeSrcset("a.png 2x")), '<img srcset="a.png 2x">');
+ * ```
  */
 export class SafeContent {
   /** The context it is trusted in. */

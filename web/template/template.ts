@@ -377,32 +377,56 @@ export function loadTemplates(folder: string | URL, options?: LoadTemplatesOptio
   return TemplateSet.load(folder, options);
 }
 
-/** States that `text` is HTML that may stand as it is between tags. */
+/**
+ * States that `text` is HTML that may stand as it is between tags.
+ *
+ * @see {@linkcode SafeContent} for an example.
+ */
 export function safeHtml(text: string): SafeContent {
   return new SafeContent("html", text);
 }
 
-/** States that `text` is a whole attribute, such as ` dir="ltr"`, that may stand in a tag. */
+/**
+ * States that `text` is a whole attribute, such as ` dir="ltr"`, that may stand in a tag.
+ *
+ * @see {@linkcode SafeContent} for an example.
+ */
 export function safeAttribute(text: string): SafeContent {
   return new SafeContent("attribute", text);
 }
 
-/** States that `text` is a URL that may be used whatever its scheme. */
+/**
+ * States that `text` is a URL that may be used whatever its scheme.
+ *
+ * @see {@linkcode SafeContent} for an example.
+ */
 export function safeUrl(text: string): SafeContent {
   return new SafeContent("url", text);
 }
 
-/** States that `text` is a srcset value. */
+/**
+ * States that `text` is a srcset value.
+ *
+ * @see {@linkcode SafeContent} for an example.
+ */
 export function safeSrcset(text: string): SafeContent {
   return new SafeContent("srcset", text);
 }
 
-/** States that `text` is a JavaScript expression. */
+/**
+ * States that `text` is a JavaScript expression.
+ *
+ * @see {@linkcode SafeContent} for an example.
+ */
 export function safeJs(text: string): SafeContent {
   return new SafeContent("js", text);
 }
 
-/** States that `text` is CSS that may stand as it is in a declaration. */
+/**
+ * States that `text` is CSS that may stand as it is in a declaration.
+ *
+ * @see {@linkcode SafeContent} for an example.
+ */
 export function safeCss(text: string): SafeContent {
   return new SafeContent("css", text);
 }
