@@ -2,7 +2,7 @@
  * The log server, as a program of its own, beside `gzip -6` and `zgrep` on the same 1,000,000 lines
  * (59 MB) from four hosts: intake by Loki's JSON push with fsync, the size on disk, three searches
  * through `LogClient`, a metric query, and 100 tails at 1,000 lines a second. Times are wall-clock.
- * It prints one row of `deno task bench` for each figure that has a peer, and the others to stderr.
+ * It prints one row of `deno task bench` for the intake and each figure that has a peer, and the others to stderr.
  */
 import { join } from "@std/path";
 import { STD_FLAGS } from "../_internal/testing/deno.ts";
@@ -15,6 +15,7 @@ import { HttpClient } from "../web/http_client/mod.ts";
 import { IS_WHOLE, isWanted } from "./_only.ts";
 
 const LINES = 1_000_000, HOSTS = 4, BATCH_LINES = 5_000, TAILS = 100;
+const COLD_LINES = 100_000;
 const PATHS = ["users", "orders", "items", "search", "cart", "login"];
 const ERRORS = [
   "Connection refused by db",
@@ -28,10 +29,10 @@ const SEARCHES = {
 };
 
 /** A host's lines, a few milliseconds apart. The stored times are finer than those in the text. */
-function makeLines(host: number): [timeNs: string, line: string][] {
+function makeLines(host: number, count: number): [timeNs: string, line: string][] {
   const random = randomIntegers(host + 1), pick = (items: string[]) => items[random(items.length)];
   let timeMs = Date.UTC(2025, 0, 10);
-  return Array.from({ length: LINES / HOSTS }, (_, i) => {
+  return Array.from({ length: count }, (_, i) => {
     const status = random(20) > 0 ? "200" : pick(["304", "404", "500", "503"]);
     const text = i === 100_000 + host && host < 2
       ? "FATAL: segfault in worker 7"
@@ -81,8 +82,8 @@ function startServer(dataDir: string) {
 }
 
 /** Writes the lines to a file, merged by time, and returns each host's batches. */
-function prepare(path: string): Uint8Array[][] {
-  const hosts = Array.from({ length: HOSTS }, (_, host) => makeLines(host)),
+function prepare(path: string, count: number): Uint8Array[][] {
+  const hosts = Array.from({ length: HOSTS }, (_, host) => makeLines(host, count / HOSTS)),
     encoder = new TextEncoder();
   const merged = hosts.flat().sort(([a], [b]) => a < b ? -1 : a > b ? 1 : 0);
   Deno.writeTextFileSync(path, `${merged.map(([, line]) => line).join("\n")}\n`);
@@ -115,8 +116,20 @@ async function measureIntake(
   }));
   // A deletion first compresses the recent lines.
   await client.delete({ source: "nobody" });
-  const rate = Math.round(LINES / (performance.now() - start) * 1000);
-  console.error(`Intake with fsync and compression: ${rate.toLocaleString("en-US")} lines/s`);
+
+  const count = batches.flat().length * BATCH_LINES;
+  const group = `logs intake of ${count.toLocaleString("en-US")} lines, with fsync and compression`;
+  const ours = count / (performance.now() - start) * 1000;
+  console.log(JSON.stringify({ group, unit: "lines/s", ours }));
+}
+
+/** Measures a short intake, on a server whose code is not yet optimized. */
+async function measureColdIntake(): Promise<void> {
+  using folder = temporaryFolder();
+  const batches = prepare(join(folder.path, "all.log"), COLD_LINES);
+  await using server = await startServer(join(folder.path, "data"));
+  await using client = await LogClient.connect(server.url);
+  await measureIntake(server.url, client, batches);
 }
 
 async function measureTails(client: LogClient): Promise<void> {
@@ -154,10 +167,11 @@ async function measureTails(client: LogClient): Promise<void> {
 const note = missing("gzip", "zgrep");
 if (note !== "") console.error(`The log benchmark${note}`);
 else {
+  if (IS_WHOLE) await measureColdIntake();
   using folder = temporaryFolder();
   const plain = join(folder.path, "all.log"),
     dataDir = join(folder.path, "data"),
-    batches = prepare(plain);
+    batches = prepare(plain, LINES);
   console.error(
     `${LINES.toLocaleString("en-US")} lines, ${(Deno.statSync(plain).size / 1e6).toFixed(1)} MB`,
   );

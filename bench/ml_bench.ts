@@ -81,7 +81,8 @@ function race(runs: (() => unknown)[]): number[] {
 
 const own = groundwork(), theirs = await tensorflow();
 const torch: number[] = hasTorch() ? await runTorch(TORCH) : [];
-for (const [index, name] of [PRODUCT, STEP].entries()) {
+// The shorter race first.
+for (const [index, name] of [[1, STEP], [0, PRODUCT]] as const) {
   const [ours, tfjs] = race([own[index]!, theirs[index]!]) as [number, number];
   for (
     const [peer, peerValue] of [["tfjs-backend-wasm", tfjs], ["PyTorch", torch[index]]] as const

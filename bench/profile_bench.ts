@@ -6,7 +6,7 @@ import { median } from "../cloud/profile/_statistics.ts";
 import { readProfile, record } from "../cloud/profile/mod.ts";
 
 const ROUNDS = 5;
-const NODES = 400_000;
+const NODE_COUNTS = [20_000, 400_000];
 
 /** It times itself after its start, with all its threads: the sampler's is one of them. */
 const PROGRAM = `import process from "node:process";
@@ -38,8 +38,8 @@ async function report(group: string, peer: string, ...sides: (() => number | Pro
 }
 
 /** A tree of 20,000 functions in 500 files, with five samples for each node. */
-function largeProfile(): string {
-  const nodes = Array.from({ length: NODES }, (_, index) => {
+function profileOf(nodeCount: number): string {
+  const nodes = Array.from({ length: nodeCount }, (_, index) => {
     const name = index * 7_919 % 20_000;
     const url = `file:///app/source/module_${name % 500}.ts`;
     return {
@@ -52,22 +52,25 @@ function largeProfile(): string {
         columnNumber: 4,
       },
       hitCount: 5,
-      children: [2 * index + 2, 2 * index + 3].filter((id) => id <= NODES),
+      children: [2 * index + 2, 2 * index + 3].filter((id) => id <= nodeCount),
       ...index % 2 === 0 && { positionTicks: [{ line: name % 900 + 2, ticks: 5 }] },
     };
   });
-  const samples = Array.from({ length: 5 * NODES }, (_, index) => index * 104_729 % NODES + 1);
+  const samples = Array.from(
+    { length: 5 * nodeCount },
+    (_, index) => index * 104_729 % nodeCount + 1,
+  );
   const timeDeltas = samples.map((id) => 950 + id % 100);
-  return JSON.stringify({ nodes, startTime: 0, endTime: 5_000 * NODES, samples, timeDeltas });
+  return JSON.stringify({ nodes, startTime: 0, endTime: 5_000 * nodeCount, samples, timeDeltas });
 }
 
-{
-  const text = largeProfile();
+for (const nodeCount of NODE_COUNTS) {
+  const text = profileOf(nodeCount);
   await report(
     `reading ${Math.round(text.length / 1e6)} MB of .cpuprofile`,
     "JSON.parse",
-    () => cpuMs(() => assertEquals(readProfile(text).stacks.length >= NODES, true)),
-    () => cpuMs(() => assertEquals(JSON.parse(text).nodes.length, NODES)),
+    () => cpuMs(() => assertEquals(readProfile(text).stacks.length >= nodeCount, true)),
+    () => cpuMs(() => assertEquals(JSON.parse(text).nodes.length, nodeCount)),
   );
 }
 {
