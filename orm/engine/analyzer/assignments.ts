@@ -11,6 +11,7 @@ import { rowOf } from "./rows.ts";
 import type { Scope } from "./scope.ts";
 import type { TargetView } from "./view_targets.ts";
 import { identitySource } from "../catalog/inheritance.ts";
+import { SYSTEM_COLUMNS, systemColumnAssigned } from "./system_columns.ts";
 
 type Destination = Pick<TargetView, "table" | "authorize" | "defaultOf">;
 
@@ -153,6 +154,9 @@ export function analyzeSet(
     }
     assignment.targets.forEach((target, i) => {
       const { name, path } = target;
+      if (SYSTEM_COLUMNS.has(target.name) && table.kind === "table") {
+        throw systemColumnAssigned(target.name, target.pos);
+      }
       const index = targetColumn(scope, table, target);
       const column = assignedColumn(scope, table, index);
       const value = given[i];

@@ -1,25 +1,30 @@
 // Column references.
 import { editDistance } from "../../../_internal/did_you_mean.ts";
 import { withCollation } from "../catalog/collations.ts";
-import { type Home, homeOf } from "../catalog/inherited_tuples.ts";
 import { columnIndex } from "../catalog/names.ts";
 import { FIRST_USER_OID, liveColumns, type Table, typeOidOf } from "../catalog/objects.ts";
-import { call, constant, type Expr, type Slot } from "../plan/expr.ts";
-import { SqlError, unsupported } from "../sql_error.ts";
+import { constant, type Expr, type Slot } from "../plan/expr.ts";
+import { SqlError } from "../sql_error.ts";
 import type { ColumnTarget, Expression } from "../syntax/ast.ts";
-import { syntaxError, words } from "../syntax/parser.ts";
+import { syntaxError } from "../syntax/parser.ts";
 import * as t from "../types/mod.ts";
 import { expandFields, selectField } from "./constructors.ts";
 import { isTest } from "./operators.ts";
 import { requirePrivilege, type Watched } from "./privileges.ts";
 import { rowOf } from "./rows.ts";
 import { type NamedExpr, type RangeEntry, type Scope, visibleNames } from "./scope.ts";
+import {
+  hasSystemColumns,
+  SYSTEM_COLUMNS,
+  systemColumn,
+  systemField,
+  VERSION_COLUMN,
+  versionColumn,
+} from "./system_columns.ts";
 import { needsVersion } from "../versions.ts";
 
 /** The prefix of a column that `*` leaves out. No name in SQL can have it. */
 export const HIDDEN = "\0";
-
-export const SYSTEM_COLUMNS = words("tableoid ctid xmin xmax cmin cmax");
 
 /** The index of a column that is assigned to. */
 export function targetColumn(scope: Scope, table: Table, { name, pos }: ColumnTarget): number {
@@ -59,47 +64,23 @@ export function reference(scope: Scope, expr: Watched, pos?: number): Expr {
   return { ...expr, pos };
 }
 
-const firstReaders = new WeakMap<object, number>();
-
-/** The rows of catalogs are computed. All count as written by the transaction that first reads them after a change. */
-function catalogXmin({ catalog, transaction }: Scope["backend"]): number {
-  if (!firstReaders.has(catalog)) firstReaders.set(catalog, transaction.id % 2 ** 32);
-  return firstReaders.get(catalog)!;
-}
-
-function systemColumn(
-  { backend }: Scope,
-  { table, presence, inserted }: RangeEntry,
+function findSystemColumn(
+  scope: Scope,
+  entries: readonly RangeEntry[],
   name: string,
   position: number,
 ): Expr | undefined {
-  if (table?.kind !== "table" || !SYSTEM_COLUMNS.has(name)) return undefined;
-  const column = (type: t.Type, read: (home: Home) => number) =>
-    call(type, presence ? [presence] : [], {
-      id: name,
-      strict: true,
-      run: (tuple = {}) => read(homeOf(table, tuple)),
-      print: () => name,
-    });
-  if (name === "tableoid") return column(t.oid, (home) => home.table.oid);
-  if (presence && !table.foreign && table.oid >= FIRST_USER_OID) {
-    if (name === "ctid") return column(t.tid, ({ tuple }) => tuple.position);
-    if (name === "xmin") return column(t.xid, ({ tuple }) => tuple.xmin % 2 ** 32);
-  }
-  if (table.oid < FIRST_USER_OID) {
-    if (name === "xmin") return column(t.xid, () => catalogXmin(backend));
-    if (name === "xmax") return column(t.xid, () => 0);
-  }
-  // ON CONFLICT leaves its lock on a row that it has updated.
-  if (name === "xmax" && inserted) {
-    return column(
-      t.xid,
-      ({ tuple }) => tuple.rowId === tuple.position ? 0 : backend.transaction.id,
-    );
-  }
-  // No version that a statement can see has been deleted, and locks are not kept in rows.
-  if (name === "xmax" && presence && table.oid >= FIRST_USER_OID) return column(t.xid, () => 0);
-  throw unsupported(`system column "${name}"`, position);
+  if (name === VERSION_COLUMN) return entries[0] && versionColumn(entries[0]);
+  if (!SYSTEM_COLUMNS.has(name)) return undefined;
+
+  // SQL that an earlier release has stored may be ambiguous, and then means the first table.
+  const [entry, other] = entries.filter(hasSystemColumns);
+  if (other && !scope.stored) throw ambiguous(name, position);
+  return entry && systemColumn(scope, entry, name, position);
+}
+
+function ambiguous(name: string, position: number): SqlError {
+  return new SqlError("42702", `column reference "${name}" is ambiguous`, { position });
 }
 
 function findColumn(
@@ -114,15 +95,13 @@ function findColumn(
       if (column.name !== name && (column.name[0] !== HIDDEN || column.name.slice(1) !== name)) {
         continue;
       }
-      if (found) {
-        throw new SqlError("42702", `column reference "${name}" is ambiguous`, { position });
-      }
+      if (found) throw ambiguous(name, position);
       found = column.expr;
     }
   }
   return found
     ? reference(scope, found, position)
-    : entries[0] && systemColumn(scope, entries[0], name, position);
+    : findSystemColumn(scope, entries, name, position);
 }
 
 /** A column of the scope's own FROM clause. */
@@ -196,6 +175,10 @@ function columnHint(
 }
 
 function missingColumn(scope: Scope, names: string[], position: number): SqlError {
+  if (scope.standalone === "DEFAULT expression") {
+    return new SqlError("0A000", "cannot use column reference in DEFAULT expression", { position });
+  }
+
   const name = names.at(-1)!;
   const hint = columnHint(allEntries(scope), name, names.at(-2));
   const shown = names.length > 1 ? names.slice(-2).join(".") : `"${name}"`;
@@ -241,9 +224,11 @@ function variable(scope: Scope, names: string[]): Expr | undefined {
   const found = labelled ?? parameters.variable(names[0]!);
   const field = names[labelled ? 2 : 1];
   if (!found || field === undefined) return found;
-  return found.type.fields?.some(({ name }) => name === field)
-    ? selectField(found, field)
-    : undefined;
+  if (found.type.fields?.some(({ name }) => name === field)) return selectField(found, field);
+
+  // Only PL/pgSQL has a rule for conflicts of names, and only its records have system columns.
+  const isRecord = parameters.conflict && found.type.fields;
+  return isRecord && SYSTEM_COLUMNS.has(field) ? systemField(scope, found, field) : undefined;
 }
 
 function tableColumn(scope: Scope, names: string[], position: number): Expr | undefined {
@@ -278,6 +263,26 @@ export function callAsField(scope: Scope, value: Expression, name: string): Expr
   }
 }
 
+/** The error for a field that the variable `record` lacks. */
+export function missingField(record: string, type: t.Type, field: string): SqlError {
+  if (type.oid === t.record.oid && !type.fields) {
+    return new SqlError("55000", `record "${record}" is not assigned yet`, {
+      detail: "A record has no fields until a row is assigned to it.",
+    });
+  }
+  return new SqlError("42703", `record "${record}" has no field "${field}"`);
+}
+
+/** `(row).name` for a system column, if `row` names a table and not a column. */
+export function systemColumnOf(scope: Scope, row: Expression, name: string): Expr | undefined {
+  if (!SYSTEM_COLUMNS.has(name) || row.kind !== "column") return undefined;
+  const { names, pos, star } = row;
+  const isColumn = !star && names.length === 1 &&
+    scope.chain().some((outer) => localColumn(outer, names[0]!, pos));
+  const entry = isColumn ? undefined : findEntry(scope, names, pos);
+  return entry && findSystemColumn(scope, [entry], name, pos);
+}
+
 export function resolveColumn(scope: Scope, names: string[], position: number): Expr {
   const { conflict } = scope.analysis.parameters, parameter = variable(scope, names);
   if (parameter && conflict === "use_variable") return parameter;
@@ -299,7 +304,7 @@ export function resolveColumn(scope: Scope, names: string[], position: number): 
     throw missingColumn(scope, names, position);
   }
   if (variable(scope, path)) {
-    throw new SqlError("42703", `record "${path.at(-1)}" has no field "${names.at(-1)}"`);
+    throw missingField(path.at(-1)!, variable(scope, path)!.type, names.at(-1)!);
   }
   throw missingEntry(scope, path.at(-1)!, position);
 }

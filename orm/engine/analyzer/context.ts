@@ -23,7 +23,7 @@ export interface AnalyzerContext extends CatalogContext {
   readonly analyzer: Analyzer;
   readonly database: { committedCatalog(): Catalog };
   readonly settings: Pick<Settings, "withDefaults">;
-  readonly transaction: Pick<Transaction, "id">;
+  readonly transaction: Pick<Transaction, "id" | "commandOf" | "lockerOf">;
   readonly sequences: Pick<Sequences, "asTable" | "next">;
   readonly cursors: { require(name: string): { currentRowId(name: string, table: Table): Value } };
   /** The innermost routine that is running. */

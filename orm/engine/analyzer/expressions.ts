@@ -33,7 +33,7 @@ import {
   resolveUnknown,
   unify,
 } from "./coercion.ts";
-import { callAsField, expandStar, resolveColumn, resolveRow } from "./columns.ts";
+import { callAsField, expandStar, resolveColumn, resolveRow, systemColumnOf } from "./columns.ts";
 import {
   analyzeArray,
   arrayTypeOf,
@@ -335,8 +335,11 @@ function analyzeNode(scope: Scope, node: Expression): Expr {
     case "indirection": {
       const container = analyze(node.arg);
       const isCall = typeof node.step === "string" && !hasField(scope, container, node.step);
-      return isCall && callAsField(scope, node.arg, node.step as string) ||
-        selectPart(scope, container, node.step);
+      if (!isCall) return selectPart(scope, container, node.step);
+
+      const name = node.step as string;
+      return systemColumnOf(scope, node.arg, name) ?? callAsField(scope, node.arg, name) ??
+        selectPart(scope, container, name);
     }
     case "expand":
       return analyze(node.arg);

@@ -257,10 +257,8 @@ function tableItem(scope: Scope, { name, alias }: Of<FromItem, "table">): Source
   const commands: PolicyCommand[] = scope.level.locks(entries[0]!.name)
     ? ["update", "select"]
     : ["select"];
-  return guarded(scope, table, {
-    entries,
-    plan: RowSecurity.of(scope, table, slots)?.restrict(plan, commands) ?? plan,
-  });
+  const policies = RowSecurity.of(scope, table, slots, entries[0]!.presence);
+  return guarded(scope, table, { entries, plan: policies?.restrict(plan, commands) ?? plan });
 }
 
 function guarded(scope: Scope, table: Table, source: Source): Source {

@@ -136,7 +136,7 @@ function onConflict(
     );
   }
   const excluded = tableEntry(scope, table, "excluded");
-  excluded.entry = target.entry(excluded.slots, undefined, "excluded");
+  excluded.entry = { ...target.entry(excluded.slots, undefined, "excluded"), proposed: true };
   scope.trace?.entries.set(node, excluded.entry);
   if (node.set) scope.level.entries.push(excluded.entry);
   const inner = scope.with({ entries: [...scope.entries, excluded.entry] });
@@ -160,7 +160,7 @@ function insert(scope: Scope, target: WriteTarget, node: Of<Modification, "inser
   const entry = target.entry(slots);
   scope.level.entries.push(entry);
   const [input, values] = insertSource(scope, target, node);
-  const entries = [entry];
+  const entries = [{ ...entry, presence: tuple }];
   return {
     input: () => input,
     slots,
@@ -176,7 +176,7 @@ function scanTarget(scope: Scope, target: WriteTarget) {
   const { plan, slots, entries } = scanTable(scope, target.table, target.name, undefined, true);
   return {
     slots,
-    plan: () => target.restrict(plan, slots),
+    plan: () => target.restrict(plan, slots, entries[0]!.presence),
     entries: [target.entry(slots, entries[0]!.presence)],
   };
 }
@@ -268,7 +268,16 @@ function merge(outer: Scope, target: WriteTarget, node: Of<Modification, "merge"
       ...mark ? [isTest(scope, mark, "null", !bySource)] : [],
       ...conjuncts(clause.condition && condition(scope, clause.condition, "WHEN")),
     ]);
-    return { kind: clause.kind, when, values: mergeValues(scope, target, slots, clause) };
+    return {
+      kind: clause.kind,
+      when,
+      values: mergeValues(
+        scope.in(clause.kind === "insert" ? "VALUES" : "UPDATE"),
+        target,
+        slots,
+        clause,
+      ),
+    };
   });
   const returned = source.entries.map((entry) => mark ? { ...entry, nullable: true } : entry);
   return { input, slots, entries: [...returned, ...entries], tuple, actions };
@@ -286,7 +295,7 @@ function analyzeChange(scope: Scope, node: Modification): Change {
   scope.trace?.entries.set(node, entries.at(node.kind === "merge" ? -1 : 0)!);
   const { columns: returned, outcome } = analyzeReturning(scope, target, node, entries);
   for (const action of parts.actions.concat(parts.conflict?.update ?? [])) {
-    target.secure(action, slots);
+    target.secure(action, slots, parts.tuple);
   }
   const finish = (plan: Plan, columns?: NamedExpr[]) =>
     columns ? project(scope, plan, columns) : { plan, columns: [] };
@@ -294,6 +303,7 @@ function analyzeChange(scope: Scope, node: Modification): Change {
     node,
     table,
     input: scope.driven(node, input()),
+    tuple: node.kind === "insert" ? undefined : parts.tuple,
     rows: lazy(() => {
       const given = slots.map((slot, i) => parts.actions[0]!.values.get(i) ?? slot);
       return {

@@ -90,7 +90,11 @@ function listWithVersions(
 ): NamedExpr[] {
   const rows = Array.from(
     scope.version >= 18 ? rowNames(scope, node, entries) : [],
-    ([row, name]) => ({ ...versionEntry(scope, target, versions[row], name), qualifiedOnly: true }),
+    ([row, name]) => ({
+      ...versionEntry(scope, target, versions[row], name),
+      qualifiedOnly: true,
+      inserted: row === "new" && node.kind === "insert",
+    }),
   );
   scope.trace?.rowVersions.set(node, rows);
   const columns = returningList(scope, node, [...entries, ...rows])!;

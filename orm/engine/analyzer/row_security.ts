@@ -41,9 +41,16 @@ export class RowSecurity {
     readonly scope: Scope,
     readonly table: Table,
     readonly slots: readonly Expr[],
+    readonly tuple: Expr | undefined,
   ) {}
 
-  static of(scope: Scope, table: Table, slots: readonly Expr[]): RowSecurity | undefined {
+  /** `tuple` is given for a row that is stored already. */
+  static of(
+    scope: Scope,
+    table: Table,
+    slots: readonly Expr[],
+    tuple?: Expr,
+  ): RowSecurity | undefined {
     if (!table.rowSecurity || scope.analysis.isDefinition || !scope.rights.isRestricted(table)) {
       return undefined;
     }
@@ -52,7 +59,7 @@ export class RowSecurity {
         `query would be affected by row-level security policy for table "${table.name}"`,
       );
     }
-    return new RowSecurity(scope, table, slots);
+    return new RowSecurity(scope, table, slots, tuple);
   }
 
   /** The rows of a scan that all of the commands may see. */
@@ -105,13 +112,14 @@ export class RowSecurity {
   }
 
   #analyze(sql: StoredSql): Expr {
-    const { scope, table, slots } = this;
+    const { scope, table, slots, tuple } = this;
     if (scope.expanding.includes(sql)) {
       throw new SqlError(
         "42P17",
         `infinite recursion detected in policy for relation "${table.name}"`,
       );
     }
-    return rowCondition(scope.with({ expanding: [...scope.expanding, sql] }), sql, table, slots);
+    const inner = scope.with({ expanding: [...scope.expanding, sql] });
+    return rowCondition(inner, sql, table, slots, tuple);
   }
 }

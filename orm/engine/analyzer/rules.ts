@@ -32,6 +32,8 @@ export interface Change {
   table: Table;
   /** Produces the rows that are to be changed. */
   input: Plan;
+  /** The stored row that OLD stands for. */
+  tuple: Expr | undefined;
   /** OLD and NEW. */
   rows(): Record<string, readonly Expr[]>;
   /** The statement itself, for some of its input. */
@@ -59,21 +61,22 @@ function ruleEntries(
   scope: Scope,
   table: Table,
   event: RuleEvent,
-  rows?: Change["rows"],
+  change?: Change,
 ): RangeEntry[] {
-  return RULE_ROWS[event].map((name) =>
-    rowEntry(scope, table, rows?.()[name] ?? tableEntry(scope, table, name).slots, name)
-  );
+  return RULE_ROWS[event].map((name) => {
+    const slots = change?.rows()[name] ?? tableEntry(scope, table, name).slots;
+    return rowEntry(scope, table, slots, name, change?.tuple);
+  });
 }
 
 export function actionScope(
   scope: Scope,
   table: Table,
   event: RuleEvent,
-  rows?: Change["rows"],
+  change?: Change,
 ): Scope {
   return scope.with({
-    entries: ruleEntries(scope, table, event, rows).map((entry) => ({
+    entries: ruleEntries(scope, table, event, change).map((entry) => ({
       ...entry,
       qualifiedOnly: true,
     })),
@@ -93,7 +96,8 @@ function ruleScope({ analysis, expanding, rights }: Scope, table: Table, rule: R
   });
 }
 
-function qualification(outer: Scope, { table, rows }: Change, rule: Rule): Expr[] {
+function qualification(outer: Scope, change: Change, rule: Rule): Expr[] {
+  const { table } = change;
   if (!rule.when) return [];
   return [
     coerce(
@@ -101,7 +105,7 @@ function qualification(outer: Scope, { table, rows }: Change, rule: Rule): Expr[
       storedExpr(
         ruleScope(outer, table, rule),
         rule.when,
-        (scope) => ruleEntries(scope, table, rule.event, rows),
+        (scope) => ruleEntries(scope, table, rule.event, change),
       ),
       t.bool,
     ),
@@ -113,12 +117,12 @@ function hasWith({ commonTables, driver }: Scope): boolean {
 }
 
 function actionStep(outer: Scope, change: Change, rule: Rule, stored: StoredSql): Step {
-  const { table, node, input, rows } = change;
+  const { table, node, input } = change;
   const scope = actionScope(
     ruleScope(outer, table, rule).with({ stored }),
     table,
     rule.event,
-    rows,
+    change,
   );
   const action = storedAction(stored);
   if (action.kind === "notify") {

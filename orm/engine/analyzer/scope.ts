@@ -107,6 +107,10 @@ export type RangeEntry =
     nullable: boolean;
     /** It is the row that an INSERT returns. */
     inserted: boolean;
+    /** It is `excluded`, which has no system columns. */
+    proposed: boolean;
+    /** It is NEW in the condition of a BEFORE trigger. */
+    pending: boolean;
     /** For a view or a subquery under a locking clause, the tuples behind it. */
     tuples: LockedTuple[];
   }>;

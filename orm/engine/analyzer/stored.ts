@@ -77,16 +77,18 @@ export function storedExpr(
   return scope.with({ entries: entries(scope) }).analyzeExpr(parsed(stored, expression));
 }
 
-/** A row of a table in the given slots, under the column names of `scope`. */
+/** A row of a table in the given slots, under the column names of `scope`. A stored row has a `tuple`. */
 export function rowEntry(
   scope: Scope,
   table: Table,
   slots: readonly Expr[],
   name: string,
+  tuple?: Expr,
 ): RangeEntry {
   return {
     name,
     table,
+    presence: tuple,
     row: slots,
     columns: visibleNames(scope, table).flatMap((name, i) => name ? { name, expr: slots[i]! } : []),
   };
@@ -98,11 +100,12 @@ export function rowExpr(
   stored: StoredSql,
   table: Table,
   slots: readonly Expr[],
+  tuple?: Expr,
 ): Expr {
   return storedExpr(
     scope,
     stored,
-    (inner) => [rowEntry(inner, table, slots, stored.table ?? table.name)],
+    (inner) => [rowEntry(inner, table, slots, stored.table ?? table.name, tuple)],
   );
 }
 
@@ -111,8 +114,9 @@ export function rowCondition(
   stored: StoredSql,
   table: Table,
   slots: readonly Expr[],
+  tuple?: Expr,
 ): Expr {
-  return coerce(scope, rowExpr(scope, stored, table, slots), t.bool);
+  return coerce(scope, rowExpr(scope, stored, table, slots, tuple), t.bool);
 }
 
 /** An index that was left unbuilt must not fail its table or the catalogs, but only who needs its keys. */

@@ -137,14 +137,11 @@ export class WriteTarget {
     const watched = this.table.rowSecurity
       ? slots.map((slot) => watch(slot, () => this.#isRead = true))
       : slots;
-    return {
-      ...rowEntry(this.scope, this.#named, this.#path.over(watched).columns, name),
-      presence,
-    };
+    return rowEntry(this.scope, this.#named, this.#path.over(watched).columns, name, presence);
   }
 
   /** The rows of a scan that the statement can change. It must have been analyzed in full. */
-  restrict(scan: Plan, slots: Slot[]): Plan {
+  restrict(scan: Plan, slots: Slot[], tuple: Expr | undefined): Plan {
     const { kind } = this.statement;
     const commands = kind === "merge" ? ["select" as const] : this.#commands(kind);
     return this.#path.over(slots).layers.reduce(
@@ -152,12 +149,12 @@ export class WriteTarget {
         hasOption(view, "security_barrier")
           ? securityBarrier(filter(plan, conditions))
           : filter(plan, conditions),
-      this.#policies(slots)?.restrict(scan, commands) ?? scan,
+      this.#policies(slots, tuple)?.restrict(scan, commands) ?? scan,
     );
   }
 
   /** Adds the checks of policies and views to an action, once the statement has been analyzed in full. */
-  secure(action: Action, slots: Slot[]): void {
+  secure(action: Action, slots: Slot[], tuple: Expr | undefined): void {
     const { kind } = action;
     if (kind === "nothing") return this.authorize("select", []);
     if (kind === "delete") this.authorize(kind, []);
@@ -165,7 +162,7 @@ export class WriteTarget {
     if (policies && kind !== "insert" && kind !== this.statement.kind) {
       action.when = allOf([
         action.when,
-        ...policies.checks(
+        ...this.#policies(slots, tuple)!.checks(
           this.#commands(kind),
           this.statement.kind === "merge" ? "target" : "new",
         ),
@@ -183,8 +180,8 @@ export class WriteTarget {
     return this.#isRead ? [command, "select"] : [command];
   }
 
-  #policies(slots: Slot[]): RowSecurity | undefined {
-    return RowSecurity.of(this.#path.scope, this.table, slots);
+  #policies(slots: Slot[], tuple?: Expr): RowSecurity | undefined {
+    return RowSecurity.of(this.#path.scope, this.table, slots, tuple);
   }
 
   #viewChecks(slots: Slot[]): Expr[] {

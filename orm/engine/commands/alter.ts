@@ -4,6 +4,7 @@ import { hasForeignKeys } from "../catalog/dependencies.ts";
 import { wrongKind } from "../catalog/find_table.ts";
 import { childrenOf, withDescendants } from "../catalog/inheritance.ts";
 import { mentioning } from "../catalog/mentions.ts";
+import { SYSTEM_COLUMNS } from "../analyzer/system_columns.ts";
 import { columnIndex } from "../catalog/names.ts";
 import {
   type CatalogObject,
@@ -198,6 +199,9 @@ function* alterTable(backend: CommandContext, table: Table, change: Alteration):
     case "replicaIndex":
       return setReplicaIndex(backend, table, change.name);
     case "dropColumn":
+      if (table.kind === "table" && SYSTEM_COLUMNS.has(change.name)) {
+        throw new SqlError("0A000", `cannot drop system column "${change.name}"`);
+      }
       return unlessMissing(
         backend,
         change.ifExists,

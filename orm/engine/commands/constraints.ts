@@ -4,6 +4,7 @@ import { tableEntry } from "../analyzer/columns.ts";
 import { analyzeExpr, columnName } from "../analyzer/expressions.ts";
 import { requireImmutable } from "../analyzer/immutability.ts";
 import type { Scope } from "../analyzer/scope.ts";
+import { SYSTEM_COLUMNS, systemColumnIndexed } from "../analyzer/system_columns.ts";
 import { recordingScope, rootScope } from "../analyzer/stored.ts";
 import type { CatalogContext } from "../catalog/context.ts";
 import { persistenceOf } from "../catalog/dependencies.ts";
@@ -102,6 +103,9 @@ export function rowScope(
 function keyColumns(table: Table, names: string[], role: string): number[] {
   return names.map((name, i) => {
     const index = table.columns.findIndex((column) => column.name === name && !column.dropped);
+    if (index < 0 && SYSTEM_COLUMNS.has(name) && role === "named in key") {
+      throw systemColumnIndexed();
+    }
     if (index < 0) throw new SqlError("42703", `column "${name}" ${role} does not exist`);
     if (names.indexOf(name) < i) {
       throw new SqlError("42701", `column "${name}" appears twice in a key`);

@@ -26,8 +26,13 @@ export interface CommandCluster {
   shareObjects(source: DatabaseState): void;
 }
 
-/** A row of `pg_event_trigger_ddl_commands()`. A change of privileges has only the class of its objects. */
-export type FinishedCommand = { tag: string } & ({ part: Part } | { on: string });
+/**
+ * A row of `pg_event_trigger_ddl_commands()`. A change of privileges has only the class of its objects.
+ * A change of a composite type's attributes is one of its relation.
+ */
+export type FinishedCommand =
+  & { tag: string }
+  & ({ part: Part; isRelation?: boolean } | { on: string });
 
 /** `original` marks the objects that the statement names, and `normal` those that only CASCADE drops. */
 export interface DroppedPart {
@@ -61,8 +66,8 @@ export interface CommandContext extends PlpgsqlContext {
   creatingExtension: number | undefined;
   /** The event whose triggers are running. */
   definitionEvent: DefinitionEvent | undefined;
-  /** Collects the drops of a statement that has event triggers. */
-  droppedParts: DroppedPart[] | undefined;
+  /** Collects the drops of a statement that has event triggers, and the commands within it. */
+  definitionLog: { dropped: DroppedPart[]; nested: FinishedCommand[] } | undefined;
   /** Runs the checks and triggers that were put off until the commit. */
   beforeCommit(): Task;
   /** Runs work that cannot be suspended, again after each wait. */

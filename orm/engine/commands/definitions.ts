@@ -31,6 +31,7 @@ import { alterDatabase, createDatabase, dropDatabase, renameDatabase } from "./d
 import { startDetaching } from "./detach.ts";
 import { createDomain } from "./domains.ts";
 import { drop, truncate } from "./drop.ts";
+import { commandsOf } from "./event_reports.ts";
 import { createEventTrigger, hasEvents, withEvents } from "./event_triggers.ts";
 import { createExtension } from "./extensions.ts";
 import { createForeignTable } from "./foreign_tables.ts";
@@ -89,10 +90,10 @@ function createSchema(
     securityDefiner: true,
     settings: [["search_path", path]],
   });
-  for (const definition of elements) {
-    backend.complete(
-      perform(rootScope(backend), definition, []),
-    );
+  for (const element of elements) {
+    const before = backend.catalog;
+    backend.complete(perform(rootScope(backend), element.definition, []));
+    backend.definitionLog?.nested.push(...commandsOf(backend, element, before));
   }
   leave();
 }

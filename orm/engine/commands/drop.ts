@@ -131,7 +131,7 @@ export function dropObjects(
   const cascaded = doomed.filter(({ cause }) => cause);
   if (cascaded.length > 0 && cascade !== "silent") report(backend, roots, cascaded, cascade);
   // Event triggers see the latest drop of a statement first.
-  backend.droppedParts?.unshift(...doomed.map(({ part, cause }) => ({
+  backend.definitionLog?.dropped.unshift(...doomed.map(({ part, cause }) => ({
     part,
     original: roots.includes(part),
     normal: cause !== undefined,

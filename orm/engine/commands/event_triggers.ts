@@ -4,6 +4,7 @@ import { fires, type Routine } from "../catalog/objects.ts";
 import { insufficientPrivilege } from "../catalog/rights.ts";
 import { idOf } from "../executor/basis.ts";
 import { compileRoutine } from "../executor/routines.ts";
+import { EVENT_TRIGGER_VARIABLES } from "../executor/triggers.ts";
 import { SqlError } from "../sql_error.ts";
 import type { Task } from "../state/wait.ts";
 import type { Of } from "../syntax/ast.ts";
@@ -12,14 +13,13 @@ import type { Definition, Tagged } from "../syntax/statement_ast.ts";
 import * as t from "../types/mod.ts";
 import { findObject, newPlace, saveObject } from "./catalog_changes.ts";
 import type { CommandContext, DefinitionEvent } from "./context.ts";
-import { commandsOf, rewrittenTables, subjectOf } from "./event_reports.ts";
+import { commandsOf, correctDrops, rewrittenTables, subjectOf } from "./event_reports.ts";
 
 const EVENTS = ["ddl_command_start", "ddl_command_end", "sql_drop", "table_rewrite"];
 const TAG =
   /^(?:(?:CREATE|ALTER|DROP) [A-Z ]+|COMMENT|GRANT|REVOKE|SELECT INTO|SECURITY LABEL|IMPORT FOREIGN SCHEMA|REFRESH MATERIALIZED VIEW)$/;
 /** Shared objects and the triggers themselves have no events. */
 const EXEMPT_TAG = / (?:ROLE|DATABASE|TABLESPACE|SYSTEM|EVENT TRIGGER)$/;
-const VARIABLES = ["tg_event", "tg_tag"].map((name) => ({ name, type: t.text, typmod: -1 }));
 
 export function createEventTrigger(
   backend: CommandContext,
@@ -79,7 +79,10 @@ function* fire(backend: CommandContext, tag: string, event: DefinitionEvent): Ta
       const routine = backend.catalog.find(trigger.routine) as Routine | undefined;
       if (routine) {
         const key = `event trigger ${idOf(routine)}`;
-        yield* compileRoutine(backend, routine, VARIABLES, t.voidType, key)([event.name, tag]);
+        yield* compileRoutine(backend, routine, EVENT_TRIGGER_VARIABLES, t.voidType, key)([
+          event.name,
+          tag,
+        ]);
       }
     }
   } finally {
@@ -92,24 +95,25 @@ function* fire(backend: CommandContext, tag: string, event: DefinitionEvent): Ta
  * logs or refuses them.
  */
 export function* withEvents<T>(backend: CommandContext, statement: Tagged, work: Task<T>): Task<T> {
-  const { tag } = statement;
+  const { tag, definition } = statement;
   yield* fire(backend, tag, { name: "ddl_command_start" });
-  const before = backend.catalog, subject = subjectOf(backend, statement.definition);
-  const outer = backend.droppedParts, dropped = backend.droppedParts = [];
+
+  const before = backend.catalog, subject = subjectOf(backend, definition);
+  const outer = backend.definitionLog, log = backend.definitionLog = { dropped: [], nested: [] };
   let result;
   try {
     result = yield* work;
   } finally {
-    backend.droppedParts = outer;
+    backend.definitionLog = outer;
   }
-  const commands = commandsOf(backend, statement, before, subject);
-  for (
-    const rewrite of tag === "ALTER TABLE" && subject
-      ? rewrittenTables(backend, before, subject.oid)
-      : []
-  ) {
-    yield* fire(backend, tag, { name: "table_rewrite", ...rewrite });
-  }
+
+  const commands = [...commandsOf(backend, statement, before, subject), ...log.nested];
+  const dropped = correctDrops(backend, statement, before, subject, log.dropped);
+  const rewrites = tag === "ALTER TABLE" && definition.kind === "alter" && subject
+    ? rewrittenTables(backend, before, subject.oid, definition)
+    : [];
+
+  for (const rewrite of rewrites) yield* fire(backend, tag, { name: "table_rewrite", ...rewrite });
   if (dropped.length > 0) yield* fire(backend, tag, { name: "sql_drop", catalog: before, dropped });
   yield* fire(backend, tag, { name: "ddl_command_end", commands });
   return result;

@@ -221,8 +221,10 @@ export function changeMembership(
       `${describePart(names, [object.oid])} ${state} a member of extension "${name}"`,
     );
   }
-  const parts = [object, ...catalog.allChildren(object.oid)];
-  for (const part of parts) {
+
+  // The sequence of a column is a member of its own, unlike an index or a constraint.
+  const parts = catalog.allChildren(object.oid).filter(({ kind }) => kind !== "sequence");
+  for (const part of [object, ...parts]) {
     saveObject(backend, {
       ...part,
       installed: isAdded ? { by: extension.oid, acl: part.acl } : undefined,

@@ -1,6 +1,6 @@
 // CREATE and ALTER PUBLICATION.
 import { condition } from "../analyzer/coercion.ts";
-import { SYSTEM_COLUMNS } from "../analyzer/columns.ts";
+import { SYSTEM_COLUMNS } from "../analyzer/system_columns.ts";
 import { withDescendants } from "../catalog/inheritance.ts";
 import { columnIndex } from "../catalog/names.ts";
 import {

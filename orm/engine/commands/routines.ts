@@ -21,23 +21,39 @@ import { insufficientPrivilege } from "../catalog/rights.ts";
 import { isNative, nativeFunction } from "../executor/native_routines.ts";
 import { validateSql } from "../executor/routines.ts";
 import { aggregateResult } from "../executor/user_aggregates.ts";
+import { isPseudoType } from "../plpgsql/checks.ts";
 import { validateProgram } from "../plpgsql/program.ts";
-import { SqlError, unsupported } from "../sql_error.ts";
+import { placeWithin, SqlError, unsupported } from "../sql_error.ts";
 import type { AggregateParts } from "../syntax/aggregates.ts";
-import type { Name, Of } from "../syntax/ast.ts";
+import { type Name, nameText, type Of, type TypeName } from "../syntax/ast.ts";
 import type { Alteration, Definition, ParameterDefinition } from "../syntax/statement_ast.ts";
 import * as t from "../types/mod.ts";
 import { placeFor, sameInputs, saveObject } from "./catalog_changes.ts";
 import type { CommandContext } from "./context.ts";
 import { storeDefault } from "./tables.ts";
 
+const MAX_PARAMETERS = 100;
+/** The languages that PostgreSQL comes with, besides those that the engine has. */
+const MISSING_LANGUAGES = /^pl(?:perl|python3|tcl)u?$/;
+
 function invalid(message: string): SqlError {
   return new SqlError("42P13", message);
 }
 
+/** PostgreSQL does not quote the name of a missing type here. */
+function parameterType({ names }: CommandContext, name: TypeName): t.Type {
+  try {
+    return names.type(name);
+  } catch (error) {
+    const isMissing = error instanceof SqlError && error.code === "42704" && !names.findType(name);
+    if (!isMissing) throw error;
+    throw new SqlError("42704", `type ${nameText(name)}${name.array ? "[]" : ""} does not exist`);
+  }
+}
+
 function parameterOf(backend: CommandContext, node: ParameterDefinition): Parameter {
   const { name, mode } = node;
-  const type = backend.names.type(node.type);
+  const type = parameterType(backend, node.type);
   if (mode === "variadic" && !type.element && !type.name.endsWith("array")) {
     throw invalid("VARIADIC parameter must be an array");
   }
@@ -53,33 +69,61 @@ function parameterOf(backend: CommandContext, node: ParameterDefinition): Parame
   };
 }
 
-function checkParameters(parameters: Parameter[]): void {
-  const inputs = inputsOf({ parameters });
+function checkDistinctNames(parameters: Parameter[]): void {
+  const twin = parameters.find(({ name }, i) =>
+    name && parameters.findIndex((one) => one.name === name) < i
+  );
+  if (twin) throw invalid(`parameter name "${twin.name}" used more than once`);
+}
+
+function checkParameters(parameters: Parameter[], isProcedure: boolean): void {
+  const inputs = inputsOf({ parameters }), outputs = outputsOf({ parameters });
+  if (inputs.length > MAX_PARAMETERS) {
+    throw new SqlError("54023", `functions cannot have more than ${MAX_PARAMETERS} arguments`);
+  }
   if (inputs.some((input, i) => !input.default && inputs[i - 1]?.default)) {
     throw invalid("input parameters after one with a default value must also have defaults");
   }
   if (inputs.slice(0, -1).some(({ mode }) => mode === "variadic")) {
     throw invalid("VARIADIC parameter must be the last input parameter");
   }
-  for (const side of [inputs, outputsOf({ parameters })]) {
-    const twin = side.find(({ name }, i) => name && side.findIndex((one) => one.name === name) < i);
-    if (twin) throw invalid(`parameter name "${twin.name}" used more than once`);
+  if (outputs.at(-1)?.mode === "table" && outputs[0]!.mode !== "table") {
+    throw new SqlError("42601", "OUT and INOUT arguments aren't allowed in TABLE functions");
+  }
+  checkDistinctNames(inputs);
+  checkDistinctNames(outputs);
+  if (!isProcedure) return;
+
+  // CALL has arguments for the OUT parameters too.
+  const before = parameters.slice(0, parameters.findLastIndex(({ mode }) => mode === "out") + 1);
+  if (before.some(({ mode }) => mode === "variadic")) {
+    throw invalid("VARIADIC parameter must be the last parameter");
+  }
+  if (before.some((parameter) => parameter.default)) {
+    throw invalid("procedure OUT parameters cannot appear after one with a default value");
   }
 }
 
 function checkReplacement({ names }: CatalogContext, old: Routine, routine: Routine): void {
   names.rights.requireOwner(old);
+  if (old.kind !== routine.kind || !old.aggregate !== !routine.aggregate) {
+    const kind = old.aggregate ? "an aggregate function" : `a ${old.kind}`;
+    throw new SqlError("42809", "cannot change routine kind", {
+      detail: `"${old.name}" is ${kind}.`,
+    });
+  }
+
   const shape = (one: Routine) =>
     [
-      one.kind,
-      !one.aggregate,
       one.returns,
       one.returnsSet,
       outputsOf(one).map(({ name, type }, _, all) => all.length > 1 ? name + type : "").join(""),
     ].join();
   const inputs = inputsOf(routine);
   const renamed = inputsOf(old).find(({ name }, i) => name && name !== inputs[i]!.name);
-  const problem = shape(old) !== shape(routine)
+  const problem = old.kind === "procedure" && old.returns !== routine.returns
+    ? "change whether a procedure has output parameters"
+    : shape(old) !== shape(routine)
     ? "change return type of existing function"
     : renamed
     ? `change name of input parameter "${renamed.name}"`
@@ -124,15 +168,15 @@ function bindBody(backend: CommandContext, routine: Routine): StoredSql {
   return { ...scope.recording, table: routine.name };
 }
 
-/** Makes the position of an error in a routine's body refer to the whole statement. */
-function inBody<T>(backend: CommandContext, routine: Routine, work: () => T): T {
+/** Makes the position of an error in a routine's body refer to the whole statement, if that has the body. */
+export function inBody<T>(backend: CommandContext, body: string, work: () => T): T {
   try {
     return work();
   } catch (error) {
-    const offset = backend.query.indexOf(routine.body);
-    if (error instanceof SqlError) {
-      error.fields.position &&= offset < 0 ? undefined : offset + error.fields.position;
-    }
+    if (!(error instanceof SqlError) || !error.fields.position) throw error;
+    const offset = backend.routine ? -1 : backend.query.indexOf(body);
+    if (offset < 0) placeWithin(error, body);
+    else error.fields.position += offset;
     throw error;
   }
 }
@@ -203,6 +247,68 @@ function checkRangeResults({ catalog }: CommandContext, routine: Routine): void 
   });
 }
 
+/** The arguments must determine a polymorphic result, and each family of types is apart from the other. */
+function checkResultTypes({ catalog }: CommandContext, routine: Routine): void {
+  const inputs = inputsOf(routine).map(({ type }) => catalog.type(type));
+  const results = [routine.returns, ...outputsOf(routine).map(({ type }) => type)]
+    .map((oid) => catalog.type(oid));
+
+  const families = inputs.filter(isPolymorphic).map(isCompatiblePlaceholder);
+  if (
+    results.filter(isPolymorphic).some((type) => !families.includes(isCompatiblePlaceholder(type)))
+  ) {
+    throw new SqlError("42P13", "cannot determine result data type", {
+      detail: "A polymorphic result needs an argument of the same family of types.",
+    });
+  }
+
+  const isInternal = ({ sqlName }: t.Type) => sqlName === "internal";
+  if (results.some(isInternal) && !inputs.some(isInternal)) {
+    throw invalid('unsafe use of pseudo-type "internal"');
+  }
+}
+
+/** Each language takes and returns only some pseudo-types. */
+function checkPseudoTypes({ catalog }: CommandContext, routine: Routine): void {
+  const isSql = routine.language === "sql", result = catalog.type(routine.returns);
+  const isTrigger = result === t.trigger || result === t.eventTrigger;
+  const isRefused = (type: t.Type) => isPseudoType(type) && !isPolymorphic(type);
+  const refusal = (problem: string) =>
+    isSql
+      ? invalid(`SQL functions cannot ${problem}`)
+      : new SqlError("0A000", `PL/pgSQL functions cannot ${problem}`);
+
+  const mayReturn = result === t.record || result === t.voidType || (isTrigger && !isSql);
+  if (isRefused(result) && !mayReturn) throw refusal(`return type ${result.sqlName}`);
+
+  for (const parameter of isSql ? inputsOf(routine) : routine.parameters) {
+    const type = catalog.type(parameter.type);
+    if (!isRefused(type) || (type === t.record && !isSql)) continue;
+    throw refusal(`${isSql ? "have arguments of" : "accept"} type ${type.sqlName}`);
+  }
+  if (isTrigger && routine.parameters.length > 0) {
+    const kind = result === t.trigger ? "trigger" : "event trigger";
+    throw new SqlError("42P13", `${kind} functions cannot have declared arguments`, {
+      hint: result === t.trigger ? "Read the trigger's arguments from TG_ARGV." : undefined,
+    });
+  }
+}
+
+function validateBody(backend: CommandContext, routine: Routine): void {
+  checkPseudoTypes(backend, routine);
+  if (backend.setting("check_function_bodies") === "off") return;
+  if (routine.language === "sql") return validateSql(backend, routine);
+
+  // In PL/pgSQL, all parameters are variables of one block.
+  checkDistinctNames(routine.parameters);
+  const leave = backend.settings.enter({ ...routine, securityDefiner: false });
+  try {
+    validateProgram(backend, routine);
+  } finally {
+    leave();
+  }
+}
+
 export function createRoutine(
   backend: CommandContext,
   node: Of<Definition, "createRoutine">,
@@ -218,7 +324,8 @@ export function createRoutine(
       throw insufficientPrivilege(`permission denied for language ${traits.language}`);
     }
   } else if (!traits.aggregate && traits.language !== "sql" && traits.language !== "plpgsql") {
-    throw unsupported(`language "${traits.language}"`);
+    if (MISSING_LANGUAGES.test(traits.language)) throw unsupported(`language "${traits.language}"`);
+    throw new SqlError("42704", `language "${traits.language}" does not exist`);
   } else if (!traits.aggregate) {
     backend.names.rights.require(
       namedPrivileges(backend.catalog, "language", traits.language),
@@ -226,7 +333,7 @@ export function createRoutine(
     );
   }
   const parameters = node.parameters.map((parameter) => parameterOf(backend, parameter));
-  checkParameters(parameters);
+  checkParameters(parameters, node.procedure);
   const routine = withRoutineClauses(backend, {
     kind: node.procedure ? "procedure" : "function",
     ...placeFor(backend, node.name),
@@ -247,21 +354,10 @@ export function createRoutine(
       other.schema === routine.schema && sameInputs(other, routine)
     );
   if (old) checkReplacement(backend, old, routine);
-  if (routine.returns === t.eventTrigger.oid && (routine.language === "sql" || parameters[0])) {
-    throw invalid(
-      parameters[0]
-        ? "event trigger functions cannot have declared arguments"
-        : "SQL functions cannot return type event_trigger",
-    );
-  }
   checkRangeResults(backend, routine);
-  const isGeneric = (oid: number) => isPolymorphic(backend.catalog.type(oid));
-  if (
-    [routine.returns, ...parameters.map(({ type }) => type)].some(isGeneric) &&
-    !inputsOf(routine).some(({ type }) => isGeneric(type))
-  ) throw invalid("cannot determine result data type");
+  checkResultTypes(backend, routine);
   routine.boundBody = traits.standardBody &&
-    inBody(backend, routine, () => bindBody(backend, routine));
+    inBody(backend, routine.body, () => bindBody(backend, routine));
   const saved = saveObject(
     backend,
     old
@@ -269,17 +365,7 @@ export function createRoutine(
       : routine,
   );
   if (!traits.aggregate && isNative(traits)) nativeFunction(saved);
-  else if (
-    !traits.aggregate && traits.language !== "typescript" &&
-    backend.setting("check_function_bodies") === "on"
-  ) {
-    inBody(
-      backend,
-      saved,
-      () =>
-        saved.language === "sql"
-          ? validateSql(backend, saved)
-          : validateProgram(saved, backend.version),
-    );
+  else if (!traits.aggregate && traits.language !== "typescript") {
+    inBody(backend, saved.body, () => validateBody(backend, saved));
   }
 }

@@ -51,20 +51,23 @@ function checkReturning(
   }
 }
 
-/** A condition over OLD and NEW, or one of them. */
+/** A condition over OLD and NEW, or one of them. That of a trigger has a `timing`. */
 export function storeRowCondition(
   backend: CommandContext,
   table: Table,
   rows: string[],
   { sql, node }: Sourced<Expression>,
-  standalone?: string,
+  timing?: string,
 ): StoredSql {
   const root = recordingScope(backend, sql);
-  condition(
-    root.with({ entries: rows.map((name) => tableEntry(root, table, name).entry), standalone }),
-    node,
-    standalone ? "WHEN" : "WHERE",
-  );
+  const scope = root.with({
+    entries: rows.map((name) => ({
+      ...tableEntry(root, table, name).entry,
+      pending: name === "new" && timing === "before",
+    })),
+    standalone: timing && "trigger WHEN condition",
+  });
+  condition(scope, node, timing ? "WHEN" : "WHERE");
   return root.recording;
 }
 

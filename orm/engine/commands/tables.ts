@@ -1,6 +1,6 @@
 // Creating tables, and the changes of columns and rows that other commands build on.
 import { coerceToColumn } from "../analyzer/coercion.ts";
-import { SYSTEM_COLUMNS } from "../analyzer/columns.ts";
+import { SYSTEM_COLUMNS } from "../analyzer/system_columns.ts";
 import { analyzeExpr, checkCollation } from "../analyzer/expressions.ts";
 import { requireImmutable } from "../analyzer/immutability.ts";
 import { isPolymorphic } from "../analyzer/overloads.ts";

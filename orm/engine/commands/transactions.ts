@@ -77,6 +77,12 @@ function begin(backend: CommandContext, modes: SettingChanges): void {
   backend.transaction.modes = modes;
 }
 
+/** The modes that AND CHAIN passes on to the next transaction. */
+export function currentModes(backend: CommandContext): [name: string, value: string][] {
+  return ["transaction_isolation", "transaction_read_only", "transaction_deferrable"]
+    .map((name) => [name, backend.setting(name)]);
+}
+
 function* end(
   backend: CommandContext,
   { kind, chain }: Of<TransactionControl, "commit" | "rollback">,
@@ -88,9 +94,7 @@ function* end(
   const hasFailed = backend.state === "failed";
   const modes: SettingChanges = hasFailed || !chain
     ? backend.transaction.modes
-    : ["transaction_isolation", "transaction_read_only", "transaction_deferrable"].map((
-      name,
-    ) => [name, backend.setting(name)]);
+    : currentModes(backend);
   const action = hasFailed ? "rollback" : kind;
   if (action === "commit" && backend.transaction.deferred.length > 0) yield* backend.beforeCommit();
   backend[action]();

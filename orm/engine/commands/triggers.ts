@@ -71,14 +71,14 @@ function checkTransitions(
 function storeWhen(
   backend: CommandContext,
   table: Table,
-  { when, traits: { events, forEachRow } }: Node,
+  { when, traits: { events, forEachRow, timing } }: Node,
 ): StoredSql | undefined {
   if (!when) return undefined;
 
   const rows = ["old", "new"].filter((name) =>
     forEachRow && !events.includes(name === "old" ? "insert" : "delete")
   );
-  return storeRowCondition(backend, table, rows, when, "trigger WHEN condition");
+  return storeRowCondition(backend, table, rows, when, timing);
 }
 
 export function createTrigger(backend: CommandContext, node: Node): void {

@@ -14,7 +14,7 @@ import type { Result, ResultField } from "../executor/result.ts";
 import type { Expr } from "../plan/expr.ts";
 import { SINGLE_ROW } from "../plan/plan.ts";
 import type { Row } from "../plan/rows.ts";
-import { runBlock } from "../plpgsql/program.ts";
+import { compileBlock } from "../plpgsql/program.ts";
 import { SqlError } from "../sql_error.ts";
 import { displayName, settingNames } from "../state/settings.ts";
 import type { Task } from "../state/wait.ts";
@@ -29,6 +29,7 @@ import { dropObjects } from "./drop.ts";
 import { explain, explainFields } from "./explain.ts";
 import { maintain } from "./maintenance.ts";
 import { findPrepared, storePrepared } from "./prepared_statements.ts";
+import { inBody } from "./routines.ts";
 import {
   changeSettings,
   controlTransaction,
@@ -343,7 +344,7 @@ function* dispatch(
         namedPrivileges(backend.catalog, "language", "plpgsql"),
         "usage",
       );
-      yield* runBlock(backend, statement.body);
+      yield* inBody(backend, statement.body, () => compileBlock(backend, statement.body));
       return "DO";
     case "maintain":
       maintain(backend, statement);

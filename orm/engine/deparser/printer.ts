@@ -1,6 +1,6 @@
 import { argumentList, callText, functionName } from "../analyzer/call_text.ts";
 import { coerce } from "../analyzer/coercion.ts";
-import { SYSTEM_COLUMNS } from "../analyzer/columns.ts";
+import { SYSTEM_COLUMNS } from "../analyzer/system_columns.ts";
 import { type RangeEntry, type Scope, visibleNames } from "../analyzer/scope.ts";
 import { Trace } from "../analyzer/trace.ts";
 import { type Column, inputsOf, type Routine, type Table } from "../catalog/objects.ts";

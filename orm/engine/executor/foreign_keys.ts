@@ -1,6 +1,7 @@
 import { getOrInsert } from "../../../_internal/get_or_insert.ts";
 import { assignValue, findConversion } from "../analyzer/coercion.ts";
 import { columnDefault, rootScope } from "../analyzer/stored.ts";
+import { describeAction } from "../catalog/key_actions.ts";
 import { ownerOf } from "../catalog/acl.ts";
 import { attachedTree, indexCopies, referencesInto, rootKey } from "../catalog/inheritance.ts";
 import { type ForeignKey, type Index, isUsable, type Table } from "../catalog/objects.ts";
@@ -8,6 +9,8 @@ import { permissionDenied } from "../catalog/rights.ts";
 import { baseType, familyOf, unchanged } from "../plan/expr.ts";
 import { ascendingOrder, hasNull, type Row, rowHasher } from "../plan/rows.ts";
 import { SqlError, type SqlErrorFields } from "../sql_error.ts";
+import { inFrame } from "../state/frames.ts";
+import { sessionOf } from "../state/running_session.ts";
 import { completeTuple } from "../state/missing_values.ts";
 import type { Task } from "../state/wait.ts";
 import { Cursor, find, MAX_ITEMS, type Tree } from "../storage/btree.ts";
@@ -319,7 +322,8 @@ export class ForeignKeyGuard {
       effects.after(() => {
         deleted.keys = undefined;
         const owner = ownerOf(catalog, this.#child);
-        return settings.asRole(owner, () => this.#propagateAll(effects, keys));
+        const work = () => this.#inAction(onDelete, false, this.#propagateAll(effects, keys));
+        return settings.asRole(owner, work);
       });
     }
     deleted.keys.push(key);
@@ -487,7 +491,12 @@ export class ForeignKeyGuard {
       const owner = ownerOf(this.backend.catalog, this.#child);
       yield* this.backend.settings.asRole(
         owner,
-        () => this.#propagate(effects, key, action, values),
+        () =>
+          this.#inAction(
+            action,
+            values !== undefined,
+            this.#propagate(effects, key, action, values),
+          ),
       );
     }
     if (action === "cascade" || action === "set null") return;
@@ -599,6 +608,15 @@ export class ForeignKeyGuard {
       : rights.hasOnColumns(table, "update", changed);
     if (!mayWrite || !rights.hasOnColumns(table, "select", columns)) throw permissionDenied(table);
     this.#authorized.uses.add(use);
+  }
+
+  #inAction(action: string, isUpdate: boolean, work: Task): Task {
+    const backend = sessionOf(this.backend);
+    return inFrame(
+      backend,
+      () => describeAction(backend.catalog, this.key, action, isUpdate),
+      work,
+    );
   }
 
   *#propagate(effects: Effects, key: Row, action: string, parent: Row | undefined): Task {

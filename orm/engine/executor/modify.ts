@@ -149,8 +149,10 @@ class ModifyCompiler {
   #conflict(): Code {
     const { c, plan } = this, { update, excluded } = plan.conflict!;
     const resolve = update ? `if ${c.test([update.when])} { ${this.#update(update)} }` : "";
+    const tuple = plan.tuple?.kind === "slot" ? [plan.tuple.slot] : [];
     return c.js`if (old = yield* ${findConflict}(x, ${plan}, ${this.#writer}, row)) {
-      ${c.load(plan.slots, "old.values")} ${c.load(excluded, "row")} ${resolve}
+      ${c.load(plan.slots, "old.values")} ${c.assign(tuple, () => "old")}
+      ${c.load(excluded, "row")} ${resolve}
     }`;
   }
 

@@ -6,7 +6,7 @@ import { sessionOf, switchSession } from "../state/running_session.ts";
 import { type Fingerprint, fingerprint } from "../state/statement_statistics.ts";
 import type { Task } from "../state/wait.ts";
 import type { Plannable } from "../syntax/ast.ts";
-import type { Statement } from "../syntax/statement_ast.ts";
+import type { Written } from "../syntax/statements.ts";
 import { type Type, unknown } from "../types/mod.ts";
 import { type Based, Basis } from "./basis.ts";
 import { bulkDeletion, deleteInBulk } from "./bulk_delete.ts";
@@ -15,13 +15,16 @@ import { CompiledQuery } from "./query.ts";
 import type { Result, ResultField } from "./result.ts";
 import { tracked } from "./tracking.ts";
 
-/** A statement, with its text if a client wrote it. */
-type Written = Statement & { source?: string };
-
 /** EXECUTE is counted as the statement that it runs. */
 const UNTRACKED = new Set(["prepare", "execute", "deallocate"]);
 /** By the syntax tree, which all runs of a repeated text share. */
 const fingerprints = new WeakMap<Written, Fingerprint>();
+
+export function noteCutNames(backend: ExecutorContext, { cutNames = [] }: Written): void {
+  for (const { uncut, text } of cutNames) {
+    backend.notice("NOTICE", "42622", `identifier "${uncut}" will be truncated to "${text}"`);
+  }
+}
 
 export function compileQuery(
   scope: Scope<ExecutorContext>,
@@ -170,7 +173,9 @@ export class Prepared {
    * calls `started` before it computes the first, and again if it has to start anew.
    */
   execute(params: Row = [], maxRows = Infinity, started?: StartListener): Task<Result> {
-    const { statement, backend } = this, task = this.#run(params, maxRows, started);
+    const { statement, backend } = this;
+    const task = this.#run(params, maxRows, started && ((fields) => fields && started(fields)));
+    if (statement?.cutNames && !(this.isNamed && this.runs > 0)) noteCutNames(backend, statement);
     this.runs++;
     if (!backend.catalog.tracksStatements || !statement?.source || UNTRACKED.has(statement.kind)) {
       return task;
@@ -181,7 +186,12 @@ export class Prepared {
     return tracked(backend, fingerprints.get(statement)!, task);
   }
 
-  *#run(params: Row, maxRows: number, started?: StartListener): Task<Result> {
+  /** `onStart` gets the columns of a query that changes no rows. */
+  *#run(
+    params: Row,
+    maxRows: number,
+    onStart?: (fields?: readonly ResultField[]) => void,
+  ): Task<Result> {
     const { statement } = this;
     const backend = sessionOf(this.backend);
     if (!statement) return { command: "", rows: [] };
@@ -194,7 +204,7 @@ export class Prepared {
         const fields = this.describe(), compiled = this.#compiled!;
         const values = this.#bound!.literals ?? params;
         const run = compiled.open(values);
-        if (started && fields && !compiled.changesRows) started(fields);
+        onStart?.(compiled.changesRows ? undefined : fields);
         const bulk = !fields && bulkDeletion(compiled);
         const count = bulk ? yield* deleteInBulk(compiled, bulk, values) : undefined;
         if (count !== undefined) return { command: "DELETE", count, rows: [] };
@@ -222,8 +232,16 @@ export class Prepared {
       : undefined;
   }
 
-  /** Runs it within a function, where positions would refer to the wrong text unless that is given. */
-  *runNested(params: Row, text?: string): Task<Result> {
+  /**
+   * Runs it within a function, where positions would refer to the wrong text unless that is given.
+   * `onStart` is called once a query has been planned.
+   */
+  *runNested(
+    params: Row,
+    text?: string,
+    stopsAtFirstRow = false,
+    onStart?: () => void,
+  ): Task<Result> {
     const kind = this.statement?.kind;
     if (kind === "transaction") throw unsupported("transaction control in a routine");
     if (kind === "copyFrom" || kind === "copyTo") throw unsupported("COPY in a routine");
@@ -231,7 +249,9 @@ export class Prepared {
     // Planning and definitions count no work of their own, and may take milliseconds.
     if (!this.#bound || --scheduler.fuel < 0) yield* scheduler.pause();
     try {
-      return yield* this.#run(params, Infinity);
+      const result = yield* this.#run(params, stopsAtFirstRow ? 1 : Infinity, onStart);
+      result.more?.close();
+      return result;
     } catch (error) {
       if (error instanceof SqlError) placeWithin(error, text);
       throw error;

@@ -19,6 +19,11 @@ export function locksOf({ locks, partitionLocks }: Analysis, params: Row): Analy
   return locks.concat(partitions.map((partition) => [partition, "access share"]));
 }
 
+/** Each run of a plan gets an error of its own, to which its callers add their context. */
+function copyOf({ code, message, fields, stack }: SqlError): SqlError {
+  return Object.assign(new SqlError(code, message, { ...fields }), { stack });
+}
+
 /** A query that has its locks and its snapshot, and computes its rows as they are fetched. */
 export class QueryRun {
   isDone = false;
@@ -40,7 +45,7 @@ export class QueryRun {
     const { transaction, routine } = backend;
     const { writes, denial } = analysis;
     if (writes) backend.checkWritable(writes);
-    if (denial) throw denial;
+    if (denial) throw copyOf(denial);
     const locks = locksOf(analysis, params);
     // A stable or immutable function sees the database as the query that calls it does.
     const inherited = routine && routine.volatility !== "volatile" && transaction.activeSnapshot;

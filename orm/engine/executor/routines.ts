@@ -6,8 +6,10 @@ import type { Catalog } from "../catalog/catalog.ts";
 import { inputsOf, outputsOf, type Routine } from "../catalog/objects.ts";
 import type { CallSite, SqlFunction } from "../functions/mod.ts";
 import type { Row } from "../plan/rows.ts";
-import { SqlError } from "../sql_error.ts";
-import { pausing } from "../state/wait.ts";
+import { placeWithin, SqlError } from "../sql_error.ts";
+import { inFrame } from "../state/frames.ts";
+import { sessionOf } from "../state/running_session.ts";
+import { pausing, type Task } from "../state/wait.ts";
 import { inputCollation, withImplicitCollation } from "../types/collation.ts";
 import * as t from "../types/mod.ts";
 import { Basis, compiledOnce, idOf } from "./basis.ts";
@@ -80,29 +82,90 @@ export function resultValue(
   );
 }
 
+/**
+ * Whether PostgreSQL would put the body in the place of the call, as far as its syntax tells. Such a
+ * function has no line in a context.
+ */
+function isInlined(routine: Routine, statements: readonly Prepared[]): boolean {
+  const { statement } = statements.length === 1 ? statements[0]! : {};
+  if (statement?.kind !== "plannable" || "table" in statement.query) return false;
+  if (routine.kind !== "function" || routine.securityDefiner || routine.settings[0]) return false;
+  if (routine.returnsSet) return routine.volatility !== "volatile" && !routine.strict;
+
+  const { query } = statement;
+  return query.kind === "select" && query.from.length === 0 && !query.where &&
+    routine.returns !== t.record.oid && !/\(\s*select\b/i.test(routine.body);
+}
+
+function checkCall(call: Prepared): void {
+  if (!call.describe()) return;
+  const message = "calling procedures with output arguments is not supported in SQL functions";
+  throw new SqlError("0A000", message);
+}
+
+/** Runs a statement of the function whose text is `body`. */
+function runSql(prepared: Prepared, args: Row, body: string): Task<Result> {
+  const { statement } = prepared;
+  if (statement?.kind === "transaction") {
+    const { control } = statement;
+    const tag = control.kind === "begin"
+      ? control.tag
+      : control.kind.replace("rollbackTo", "rollback");
+    throw new SqlError("0A000", `${tag.toUpperCase()} is not allowed in an SQL function`);
+  }
+  if (statement?.kind === "call") checkCall(prepared);
+  return prepared.runNested(args, body);
+}
+
+function sqlStatements(
+  backend: ExecutorContext,
+  routine: Routine,
+  inputs: readonly t.Field[],
+): Prepared[] {
+  const parameters = routineParameters(backend, routine, inputs);
+  return bodyStatements(backend, routine).map((statement) =>
+    new Prepared(backend, statement, parameters)
+  );
+}
+
 function compileSql(
   backend: ExecutorContext,
   routine: Routine,
   inputs: readonly t.Field[],
   result: t.Type,
-  isValidation = false,
 ): RoutineBody {
-  const parameters = routineParameters(backend, routine, inputs);
-  const statements = bodyStatements(backend, routine).map((statement) =>
-    new Prepared(backend, statement, parameters)
-  );
-  if (isValidation) {
-    for (const one of statements) if (one.statement?.kind === "plannable") one.describe();
+  const name = `SQL function "${routine.name}"`;
+  let statements: Prepared[] = [];
+  try {
+    statements = sqlStatements(backend, routine, inputs);
+    if (result !== t.voidType) checkResult(backend, statements.at(-1)?.describe(), result);
+  } catch (error) {
+    if (!(error instanceof SqlError)) throw error;
+    const phase = isInlined(routine, statements) ? "inlining" : "startup";
+    const place = phase === "startup" && backend.version >= 18 && statements.length > 0
+      ? `statement ${statements.length}`
+      : `during ${phase}`;
+    error.fields.where ??= `${name} ${place}`;
+    placeWithin(error, routine.body);
+    throw error;
   }
-  if (result !== t.voidType) checkResult(backend, statements.at(-1)?.describe(), result);
+
+  const hasFrame = !isInlined(routine, statements);
   let plannedMicros: number | undefined;
   return function* (args) {
     if (plannedMicros !== backend.transactionMicros) {
       plannedMicros = backend.transactionMicros;
       for (const statement of statements) statement.forgetClock();
     }
+
     let last!: Result;
-    for (const statement of statements) last = yield* statement.runNested(args);
+    for (let i = 0; i < statements.length; i++) {
+      const task = runSql(statements[i]!, args, routine.body);
+      last = yield* hasFrame
+        ? inFrame(sessionOf(backend), () => `${name} statement ${i + 1}`, task)
+        : task;
+    }
+
     if (result === t.voidType) {
       if (routine.returnsSet) return [];
       return [last?.fields?.[0]?.type === t.voidType ? last.rows[0]?.[0] ?? null : null];
@@ -137,10 +200,17 @@ function inputFields(routine: Routine, types: readonly t.Type[]): t.Field[] {
 /** Analyzes the body of a new SQL function, as far as its types are known. */
 export function validateSql(backend: ExecutorContext, routine: Routine): void {
   const types = inputsOf(routine).map(({ type }) => backend.catalog.type(type));
-  const result = types.some(isPolymorphic) ? t.voidType : backend.catalog.type(routine.returns);
+  const result = backend.catalog.type(routine.returns);
   const leave = backend.settings.enter({ ...routine, securityDefiner: false });
   try {
-    compileSql(backend, routine, inputFields(routine, types), result, !types.some(isPolymorphic));
+    const statements = sqlStatements(backend, routine, inputFields(routine, types));
+    if (types.some(isPolymorphic)) return;
+
+    for (const one of statements) {
+      if (one.statement?.kind === "plannable") one.describe();
+      if (one.statement?.kind === "call") checkCall(one);
+    }
+    if (result !== t.voidType) checkResult(backend, statements.at(-1)?.describe(), result);
   } finally {
     leave();
   }

@@ -140,7 +140,7 @@ export class TableWriter {
   /** A row that comes from another partition keeps its `rowId`. */
   *insert(effects: Effects, prepared: Row, rowId?: number): Task<Tuple> {
     const tuple = (yield* this.#replace(effects, undefined, prepared, false, rowId))!;
-    this.triggers.afterRow(effects, "insert", undefined, prepared);
+    this.triggers.afterRow(effects, "insert", { row: prepared, stored: tuple });
     return tuple;
   }
 
@@ -159,7 +159,7 @@ export class TableWriter {
     columns.forEach((column, i) => cells[column] = assigned[i]!);
     const proposed = isLazyRow(old.values) ? rowOfCells(cells) : cells;
     const row = this.triggers.hasBefore("update")
-      ? yield* this.triggers.beforeRow("update", old.values, proposed, columns)
+      ? yield* this.triggers.beforeRow("update", old, proposed, columns)
       : proposed;
     if (!row) return undefined;
     if (move && !isWithinBounds(this.backend, this.table, row)) return yield* move(row);
@@ -171,7 +171,7 @@ export class TableWriter {
       yield* transaction.lockRow(this.table, old, "update");
     }
     const tuple = yield* this.#replace(effects, old, values);
-    this.triggers.afterRow(effects, "update", old.values, values, columns);
+    this.triggers.afterRow(effects, "update", { old, row: values, stored: tuple }, columns);
     return tuple;
   }
 
@@ -179,12 +179,12 @@ export class TableWriter {
   *delete(effects: Effects, old: Tuple, isMove = false): Task<Tuple | undefined> {
     const { triggers } = this;
     if (
-      triggers.hasBefore("delete") && !(yield* triggers.beforeRow("delete", old.values, undefined))
+      triggers.hasBefore("delete") && !(yield* triggers.beforeRow("delete", old, undefined))
     ) {
       return undefined;
     }
     yield* this.#replace(effects, old, undefined, isMove);
-    this.triggers.afterRow(effects, "delete", old.values, undefined);
+    this.triggers.afterRow(effects, "delete", { old });
     return old;
   }
 

@@ -1,6 +1,7 @@
 import { coerce } from "../analyzer/coercion.ts";
 import { tableEntry } from "../analyzer/columns.ts";
 import { rootScope, rowEntry, storedExpr } from "../analyzer/stored.ts";
+import { rowVersion, StoredRow } from "../analyzer/system_columns.ts";
 import { byName } from "../catalog/catalog.ts";
 import {
   fires,
@@ -13,6 +14,7 @@ import {
 import type { Row } from "../plan/rows.ts";
 import { partition } from "../planner/conditions.ts";
 import type { Task } from "../state/wait.ts";
+import type { Tuple } from "../storage/versions.ts";
 import type { TriggerEvent } from "../syntax/statement_ast.ts";
 import * as t from "../types/mod.ts";
 import { compiledOnce, idOf } from "./basis.ts";
@@ -35,19 +37,40 @@ const VARIABLES: [string, t.Type][] = [
   ["tg_argv", t.arrayOf(t.text)],
 ];
 
+/** The variables of a trigger function on a table whose rows have the type `row`. */
+export function triggerVariables(row: t.Type): t.Field[] {
+  return [["new", row] as const, ["old", row] as const, ...VARIABLES]
+    .map(([name, type]) => ({ name, type, typmod: -1 }));
+}
+
+export const EVENT_TRIGGER_VARIABLES: readonly t.Field[] = ["tg_event", "tg_tag"]
+  .map((name) => ({ name, type: t.text, typmod: -1 }));
+
 function compileWhen(
   backend: ExecutorContext,
   table: Table,
   when: StoredSql,
 ): (row: Row) => t.Value[] {
   const scope = rootScope(backend);
-  const rows = [tableEntry(scope, table).slots, tableEntry(scope, table).slots];
+  const rows = ["old", "new"].map((name) => ({
+    name,
+    slots: tableEntry(scope, table).slots,
+    tuple: scope.newSlot(t.any),
+  }));
   const expr = storedExpr(
     scope,
     when,
-    (inner) => ["old", "new"].map((name, i) => rowEntry(inner, table, rows[i]!, name)),
+    (inner) => rows.map(({ name, slots, tuple }) => rowEntry(inner, table, slots, name, tuple)),
   );
-  return rowFunction(scope, rows.flat(), [coerce(scope, expr, t.bool)]);
+  const inputs = [...rows.map(({ tuple }) => tuple), ...rows.flatMap(({ slots }) => slots)];
+  return rowFunction(scope, inputs, [coerce(scope, expr, t.bool)]);
+}
+
+/** The rows of a row trigger. `stored` is the tuple of the new row, once it has one. */
+interface RowChange {
+  old?: Tuple | undefined;
+  row?: Row | undefined;
+  stored?: Tuple | undefined;
 }
 
 type ByEvent = Partial<Record<TriggerEvent, Trigger[]>>;
@@ -116,7 +139,7 @@ export class TableTriggers {
     const transition = this.hasTransitions ? this.collect(effects, event) : undefined;
     for (const trigger of this.#ofStatement("after", event)) {
       if (this.#applies(trigger, event, columns)) {
-        effects.after(() => this.#fire(trigger, event, undefined, undefined, transition), trigger);
+        effects.after(() => this.#fire(trigger, event, {}, transition), trigger);
       }
     }
     this.#collected.get(effects)?.delete(event);
@@ -125,32 +148,33 @@ export class TableTriggers {
   /** The row to go on with, unless a trigger skips it. */
   *beforeRow(
     event: TriggerEvent,
-    old: Row | undefined,
+    old: Tuple | undefined,
     row: Row | undefined,
     columns?: readonly number[],
   ): Task<Row | undefined> {
     for (const trigger of this.#beforeRow[event] ?? []) {
-      if (!this.#applies(trigger, event, columns, old, row)) continue;
-      const result = yield* this.#fire(trigger, event, old, row);
+      if (!this.#applies(trigger, event, columns, { old, row })) continue;
+      const result = yield* this.#fire(trigger, event, { old, row });
       if (!result) return undefined;
       row &&= result;
     }
-    return row ?? old;
+    return row ?? old?.values;
   }
 
   afterRow(
     effects: Effects,
     event: TriggerEvent,
-    old: Row | undefined,
-    row: Row | undefined,
+    change: RowChange,
     columns?: readonly number[],
   ): void {
-    const transition = this.hasTransitions ? this.collect(effects, event, old, row) : undefined;
+    const transition = this.hasTransitions
+      ? this.collect(effects, event, change.old?.values, change.row)
+      : undefined;
     const triggers = this.#afterRow[event];
     if (!triggers) return;
     for (const trigger of triggers) {
-      if (this.#applies(trigger, event, columns, old, row)) {
-        effects.after(() => this.#fire(trigger, event, old, row, transition), trigger);
+      if (this.#applies(trigger, event, columns, change)) {
+        effects.after(() => this.#fire(trigger, event, change, transition), trigger);
       }
     }
   }
@@ -173,8 +197,7 @@ export class TableTriggers {
     trigger: Trigger,
     event: TriggerEvent,
     columns: readonly number[] | undefined,
-    old?: Row,
-    row: Row = [],
+    { old, row = [], stored }: RowChange = {},
   ): boolean {
     const { backend, table } = this;
     const { when } = trigger;
@@ -188,7 +211,7 @@ export class TableTriggers {
       `when ${idOf(when)} ${idOf(table)}`,
       (shared) => compileWhen(shared, table, when),
     );
-    return test([...old ?? row, ...row])[0] === true;
+    return test([old ?? null, stored ?? null, ...old?.values ?? row, ...row])[0] === true;
   }
 
   /** Adds a change to the transition tables of the statement. */
@@ -201,17 +224,17 @@ export class TableTriggers {
     return transition;
   }
 
-  #record(values: Row): t.SqlRow {
-    return new t.SqlRow(this.#fields, this.#live.map((i) => values[i]!));
+  #record(row: Row, tuple?: Tuple): t.SqlRow {
+    const { table } = this, values = this.#live.map((i) => row[i]!);
+    return tuple && table.kind === "table"
+      ? new StoredRow(this.#fields, values, rowVersion({ table, tuple }))
+      : new t.SqlRow(this.#fields, values);
   }
 
   #compile(trigger: Trigger): RoutineBody {
     const { backend, backend: { catalog }, table } = this;
     const type = catalog.rowType(table);
     const routine = catalog.get<Routine>(trigger.routine);
-    const inputs = [["new", type] as const, ["old", type] as const, ...VARIABLES].map((
-      [name, type],
-    ) => ({ name, type, typmod: -1 }));
     const transitions = new Map(
       Object.entries(trigger.transitions ?? {}).map(([side, name]) => [name, {
         table,
@@ -222,7 +245,7 @@ export class TableTriggers {
     return compileRoutine(
       backend,
       { ...routine, transitions },
-      inputs,
+      triggerVariables(type),
       type,
       `trigger ${idOf(trigger)} ${idOf(routine)} ${idOf(table)} ${idOf(type)}`,
     );
@@ -231,8 +254,7 @@ export class TableTriggers {
   *#fire(
     trigger: Trigger,
     event: TriggerEvent,
-    old?: Row,
-    row?: Row,
+    { old, row, stored }: RowChange = {},
     transition?: Transition,
   ): Task<Row | undefined> {
     const { backend: { transitions }, table } = this;
@@ -240,8 +262,8 @@ export class TableTriggers {
     transitions.push(transition);
     try {
       const [result] = yield* this.#bodies.get(trigger)!([
-        row ? this.#record(row) : null,
-        old ? this.#record(old) : null,
+        row ? this.#record(row, stored) : null,
+        old ? this.#record(old.values, old) : null,
         event.toUpperCase(),
         name,
         timing.toUpperCase(),

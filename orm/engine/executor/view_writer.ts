@@ -38,11 +38,11 @@ export class ViewWriter {
     const proposed = old.values.map((value, i) =>
       columns.includes(i) ? assigned[columns.indexOf(i)]! : value
     );
-    const row = yield* this.triggers.beforeRow("update", old.values, proposed);
+    const row = yield* this.triggers.beforeRow("update", old, proposed);
     return row && viewTuple(row);
   }
 
   *delete(_: Effects, old: Tuple): Task<Tuple | undefined> {
-    return (yield* this.triggers.beforeRow("delete", old.values, undefined)) && old;
+    return (yield* this.triggers.beforeRow("delete", old, undefined)) && old;
   }
 }

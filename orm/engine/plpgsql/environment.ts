@@ -1,7 +1,14 @@
 import { assignValue, isRow } from "../analyzer/coercion.ts";
+import { missingField } from "../analyzer/columns.ts";
 import { assignPart, selectPart } from "../analyzer/constructors.ts";
 import { recordOf } from "../analyzer/rows.ts";
 import { Analysis, type Parameters, Scope, type VariableConflict } from "../analyzer/scope.ts";
+import {
+  StoredRow,
+  SYSTEM_COLUMNS,
+  systemColumnAssigned,
+  VERSION_COLUMN,
+} from "../analyzer/system_columns.ts";
 import { type Based, Basis } from "../executor/basis.ts";
 import { Prepared } from "../executor/prepared.ts";
 import { CompiledQuery } from "../executor/query.ts";
@@ -11,27 +18,46 @@ import { SINGLE_ROW } from "../plan/plan.ts";
 import type { Row } from "../plan/rows.ts";
 import { placeWithin, SqlError } from "../sql_error.ts";
 import { sessionOf } from "../state/running_session.ts";
+import type { RowVersion } from "../state/transaction.ts";
 import type { Task } from "../state/wait.ts";
 import type { ColumnTarget, Indirection } from "../syntax/ast.ts";
 import { syntaxError } from "../syntax/parser.ts";
 import type { Statement } from "../syntax/statement_ast.ts";
-import { parseStatements } from "../syntax/statements.ts";
 import * as t from "../types/mod.ts";
-import type { BoundCursor, Source } from "./ast.ts";
+import type { Query, QueryText } from "./ast.ts";
 import type { PlpgsqlContext } from "./context.ts";
-import { addStatement } from "./error_context.ts";
-
-/** A variable. One of type `record` takes on the fields of what is assigned to it. */
-export interface Variable extends t.Field {
-  label?: string | undefined;
-  constant?: boolean;
-  notNull?: boolean;
-  cursor?: BoundCursor;
-  /** For an alias, the index of the variable that it stands for. */
-  target?: number;
-}
+import { isChecked, reportFinding } from "./extra_checks.ts";
+import { locate, lookUp, type Variable } from "./variables.ts";
 
 export type Typed = [value: t.Value, type: t.Type];
+
+/** The settings of a call, of which its body may override some. */
+interface CallOptions {
+  conflict: VariableConflict;
+  printsParameters: boolean | undefined;
+}
+
+/** What a call is doing, for the context of a message, and the value of ROW_COUNT. */
+interface Activity {
+  query: QueryText | undefined;
+  isQueryShown: boolean;
+  rowCount: number;
+}
+
+interface RunOptions {
+  /** Whether PostgreSQL would open a cursor, whose query has no line in a context once it runs. */
+  isCursor?: boolean | undefined;
+  stopsAtFirstRow?: boolean | undefined;
+  /** What to run in place of the query's own statement. Its plan is not kept. */
+  statement?: Statement | undefined;
+}
+
+/** A statement's plan, with the variables that it was made for and the indexes of those that it reads. */
+interface StatementPlan {
+  prepared: Prepared;
+  variables: Variable[];
+  used: Set<number>;
+}
 
 /** An assignment to a field or an element, compiled. */
 interface PartAssignment {
@@ -42,7 +68,7 @@ interface PartAssignment {
 
 /** The plans of a routine, each with the variables' types that it was made for. */
 export class RoutinePlans {
-  readonly statements = new Map<Statement, { prepared: Prepared; variables: Variable[] }>();
+  readonly statements = new Map<Statement, StatementPlan>();
   readonly assignments = new Map<ColumnTarget, Based<PartAssignment>>();
 }
 
@@ -58,16 +84,6 @@ function sameType(a: t.Type | undefined, b: t.Type | undefined): boolean {
     );
 }
 
-function lookUp(variables: readonly Variable[], name: string, label?: string): number {
-  for (let index = variables.length - 1; index >= 0; index--) {
-    const one = variables[index]!;
-    if (one.name === name && (label === undefined || one.label === label)) {
-      return one.target ?? index;
-    }
-  }
-  return -1;
-}
-
 /** The variables of one call, innermost last. SQL sees them as its parameters. */
 export class Environment {
   readonly variables: Variable[] = [];
@@ -81,23 +97,16 @@ export class Environment {
   constructor(
     readonly owner: PlpgsqlContext,
     readonly plans: RoutinePlans,
-    readonly conflict: VariableConflict,
+    readonly options: CallOptions,
+    readonly activity: Activity = { query: undefined, isQueryShown: false, rowCount: 0 },
   ) {
     this.backend = sessionOf(owner);
   }
 
   declare(variable: Variable, value: t.Value = null): number {
     this.variables.push(variable);
-    this.store(this.variables.length - 1, [value, variable.type], true);
+    this.store(this.variables.length - 1, [value, variable.type]);
     return this.variables.length - 1;
-  }
-
-  alias(name: string, original: string | number): void {
-    const target = typeof original === "string" ? this.indexOf(original) : original - 1;
-    if (!this.variables[target]) {
-      throw new SqlError("42704", `variable "$${original}" does not exist`);
-    }
-    this.declare({ name, type: t.text, typmod: -1, target });
   }
 
   /** Runs `work`, whose declarations end with it. */
@@ -110,19 +119,8 @@ export class Environment {
     }
   }
 
-  indexOf(name: string): number {
-    const index = name[0] === "$" && /^\$\d+$/.test(name)
-      ? Number(name.slice(1)) - 1
-      : lookUp(this.variables, name);
-    if (!this.variables[index]) throw syntaxError(`"${name}" is not a known variable`);
-    return index;
-  }
-
-  store(index: number, [given, source]: Typed, initial = false): void {
+  store(index: number, [given, source]: Typed): void {
     const variable = this.variables[index]!;
-    if (variable.constant && !initial) {
-      throw new SqlError("22005", `variable "${variable.name}" is declared CONSTANT`);
-    }
     if (variable.notNull && given === null) {
       throw new SqlError(
         "22004",
@@ -138,14 +136,17 @@ export class Environment {
     }
   }
 
-  assign(target: ColumnTarget, typed: Typed): void {
-    const [index, path] = this.#locate(target);
-    this.store(
-      index,
-      path.length === 0
-        ? typed
-        : [this.#withPart(target, index, path, typed), this.variables[index]!.type],
-    );
+  /** `assignment` is the statement, if the target is that of `:=`. */
+  assign(target: ColumnTarget, typed: Typed, assignment?: Query): void {
+    const [index, path] = this.#locate(target), { type } = this.variables[index]!, [value] = typed;
+    if (path.length > 0) {
+      this.#checkField(index, path[0]!, assignment);
+      return this.store(index, [this.#withPart(target, index, path, typed), type]);
+    }
+
+    const isOtherRow = value instanceof t.SqlRow && type.fields && type.oid !== t.record.oid &&
+      typed[1].oid !== type.oid;
+    this.store(index, isOtherRow ? [this.#convertRow(value, type.fields!), type] : typed);
   }
 
   /** Whether a target is an array, or a field of that type. */
@@ -159,69 +160,100 @@ export class Environment {
   }
 
   /** Assigns a row to one row variable, or its values to a list of variables. */
-  assignRow(targets: ColumnTarget[], fields: readonly t.Field[], row: Row = []): void {
-    const at = (i: number): Typed => [row[i] ?? null, fields[i]?.type ?? t.text];
+  assignRow(targets: ColumnTarget[], given: readonly t.Field[], row?: Row): void {
+    const hasVersion = given.at(-1)?.name === VERSION_COLUMN;
+    const fields = hasVersion ? given.slice(0, -1) : given;
     const [index, path] = this.#locate(targets[0]!), { type } = this.variables[index]!;
     if (targets.length > 1 || path.length > 0 || !isRow(type)) {
-      return targets.forEach((target, i) => this.assign(target, at(i)));
-    }
-    const wanted = type.oid === t.record.oid ? fields : type.fields!;
-    this.assign(targets[0]!, [
-      new t.SqlRow(wanted, wanted.map((field, i) => assignValue(this.backend, ...at(i), field))),
-      type,
-    ]);
-  }
-
-  query(statement: Statement, text?: string): Task<Result> {
-    return this.#prepared(statement).runNested(this.values, text);
-  }
-
-  /** If `wrap` is given, it transforms the statement before it runs. */
-  *run(source: Source, wrap?: (statement: Statement) => Statement): Task<Result> {
-    if ("statement" in source) {
-      if (!wrap) return yield* this.query(source.statement);
-      const parameters = this.#parameters(this.variables);
-      return yield* new Prepared(this.backend, wrap(source.statement), parameters).runNested(
-        this.values,
+      if (row) this.#checkWidth(fields.length, targets.length);
+      return targets.forEach((target, i) =>
+        this.assign(target, fields[i] ? [row?.[i] ?? null, fields[i].type] : [null, t.text])
       );
     }
-    const text = yield* this.evaluateAs(source.text, t.text);
-    if (text === null) throw new SqlError("22004", "query string argument of EXECUTE is null");
-    const { fields = [], rows: [params = []] = [] } = source.using
-      ? yield* this.query(source.using)
-      : {};
-    // A parameter of EXECUTE has the default collation.
-    const types = fields.map(({ type }) =>
-      type.collation ? this.backend.catalog.type(type.oid) : type
-    );
-    let result: Result = { command: "", rows: [] };
-    try {
-      for (const statement of parseStatements(text, this.backend.version)) {
-        const prepared = new Prepared(this.backend, wrap?.(statement) ?? statement, { types });
-        result = yield* prepared.runNested(params, text);
-      }
-    } catch (error) {
-      if (!(error instanceof SqlError)) throw error;
-      placeWithin(error, text);
-      if (!wrap) addStatement(error, text);
-      throw error;
-    }
+
+    const wanted = type.oid === t.record.oid ? fields : type.fields!;
+    const source = row ? new t.SqlRow(fields, row) : new t.SqlRow(wanted, []);
+    const record = this.#convertRow(source, wanted);
+    const version = hasVersion && row?.at(-1) as RowVersion | null | undefined;
+    this.store(index, [version ? new StoredRow(wanted, record.values, version) : record, type]);
+  }
+
+  /** Makes a query the one that is being planned or run. An error leaves it so, for its context. */
+  enter(query: QueryText, isShown = true): void {
+    this.activity.query = query;
+    this.activity.isQueryShown = isShown;
+  }
+
+  leave(): void {
+    this.activity.query = undefined;
+  }
+
+  /** An error that points into the current query quotes it in a field of its own, not in the context. */
+  placeInQuery(error: SqlError): void {
+    const { query } = this.activity, { fields } = error;
+    placeWithin(error, query?.text);
+    if (!query || fields.internalQuery !== query.text) return;
+
+    fields.internalPosition! += query.shift;
+    this.leave();
+  }
+
+  query(query: Query, options: RunOptions = {}): Task<Result> {
+    const prepared = options.statement
+      ? new Prepared(this.backend, options.statement, this.#parameters(this.variables))
+      : this.#plan(query).prepared;
+    return this.runPrepared(query, prepared, this.values, options);
+  }
+
+  *runPrepared(
+    query: QueryText,
+    prepared: Prepared,
+    params: Row,
+    options: RunOptions,
+  ): Task<Result> {
+    const hide = options.isCursor ? () => this.enter(query, false) : undefined;
+    this.enter(query);
+    const result = yield* prepared.runNested(params, query.text, options.stopsAtFirstRow, hide);
+    this.leave();
     return result;
   }
 
-  *evaluate(expression: Statement): Task<Typed> {
-    const prepared = this.#prepared(expression);
+  /** The variables that a query has read, in the order of their declarations. */
+  variablesUsedBy(query: Query): [name: string, Typed][] {
+    const { used } = this.#plan(query);
+    return this.variables.flatMap(({ name, number, type }, i): [string, Typed][] =>
+      used.has(i) ? [[name || number!, [this.values[i]!, type]]] : []
+    );
+  }
+
+  *evaluate(expression: Query): Task<Typed> {
+    const { prepared } = this.#plan(expression), { isSimple, role, text } = expression;
+    this.enter(expression, !isSimple);
     const known = prepared.computeNested(this.values);
+    this.leave();
     if (known?.fields.length === 1) return [known.row[0]!, known.fields[0]!.type];
 
-    const { fields = [], rows } = yield* prepared.runNested(this.values);
-    if (fields.length !== 1) throw syntaxError(`query returned ${fields.length} columns`);
-    if (rows.length > 1) throw new SqlError("21000", "query returned more than one row");
+    const options = { isCursor: isSimple };
+    const { fields = [], rows } = yield* this.runPrepared(
+      expression,
+      prepared,
+      this.values,
+      options,
+    );
+    if (!isSimple) this.activity.rowCount = rows.length;
+    if (fields.length !== 1) {
+      this.enter(expression);
+      const subject = role === "assignment" ? "assignment source" : "query";
+      throw syntaxError(`${subject} returned ${fields.length} columns`);
+    }
+    if (rows.length > 1) {
+      throw new SqlError("21000", "query returned more than one row", { where: `query: ${text}` });
+    }
     return [rows[0]?.[0] ?? null, fields[0]!.type];
   }
 
   *evaluateAs<T extends t.Value>(
-    expression: Statement,
+    expression: Query,
     type: t.Type<T>,
     typmod = -1,
   ): Task<T | null> {
@@ -230,7 +262,7 @@ export class Environment {
       | null;
   }
 
-  *holds(condition: Statement | undefined): Task<boolean> {
+  *holds(condition: Query | undefined): Task<boolean> {
     return !condition || (yield* this.evaluateAs(condition, t.bool)) === true;
   }
 
@@ -242,33 +274,69 @@ export class Environment {
     return true;
   }
 
-  #prepared(statement: Statement): Prepared {
+  #plan({ statement }: Query): StatementPlan {
     const known = this.plans.statements.get(statement);
-    if (known && this.#hasTypesOf(known.variables)) return known.prepared;
+    if (known && this.#hasTypesOf(known.variables)) return known;
 
-    const variables = [...this.variables];
-    const prepared = new Prepared(this.owner, statement, this.#parameters(variables));
-    this.plans.statements.set(statement, { variables, prepared });
-    return prepared;
+    const variables = [...this.variables], used = new Set<number>();
+    const prepared = new Prepared(this.owner, statement, this.#parameters(variables, used));
+    const plan = { variables, prepared, used };
+    this.plans.statements.set(statement, plan);
+    return plan;
   }
 
-  /** The variable of a target, which may start with the label of its block, and the path within it. */
-  #locate({ name, path }: ColumnTarget): [number, Indirection[]] {
-    const index = typeof path[0] === "string" ? lookUp(this.variables, path[0], name) : -1;
-    return index < 0 ? [this.indexOf(name), path] : [index, path.slice(1)];
+  /** The checks of the body have found all targets but the arguments of CALL. */
+  #locate(target: ColumnTarget): [number, Indirection[]] {
+    const found = locate(this.variables, target), variable = this.variables[found[0]];
+    if (!variable) throw syntaxError(`"${target.name}" is not a known variable`);
+    if (variable.constant) {
+      throw new SqlError("22005", `variable "${variable.name}" is declared CONSTANT`);
+    }
+    return found;
   }
 
-  #parameters(variables: Variable[]): Parameters {
+  #parameters(variables: Variable[], used?: Set<number>): Parameters {
     return {
       types: variables.map(({ type }) => type),
-      conflict: this.conflict,
+      conflict: this.options.conflict,
       variable(name, label) {
         const index = lookUp(variables, name, label);
-        return index < 0
-          ? undefined
-          : { kind: "param", index, type: variables[index]!.type, args: [] };
+        if (index < 0) return undefined;
+
+        used?.add(index);
+        return { kind: "param", index, type: variables[index]!.type, args: [] };
       },
     };
+  }
+
+  #checkField(index: number, field: Indirection, assignment: Query | undefined): void {
+    const { name, type } = this.variables[index]!;
+    if (typeof field !== "string" || !isRow(type)) return;
+    if (type.fields?.some((one) => one.name === field)) return;
+
+    if (assignment) this.enter(assignment);
+    throw SYSTEM_COLUMNS.has(field) ? systemColumnAssigned(field) : missingField(name, type, field);
+  }
+
+  #checkWidth(sources: number, targets: number): void {
+    if (sources === targets || !isChecked(this.backend, "strict_multi_assignment")) return;
+    const message = "number of source and target fields in assignment does not match";
+    const finding = new SqlError("42804", message, {
+      detail: `It assigns ${sources} values to ${targets} targets.`,
+      hint: "Give the query one column for each target.",
+    });
+    reportFinding(this.backend, "strict_multi_assignment", finding);
+  }
+
+  /** Takes the values of a row by their places. Those that it lacks are NULL. */
+  #convertRow({ fields, values }: t.SqlRow, wanted: readonly t.Field[]): t.SqlRow {
+    this.#checkWidth(fields.length, wanted.length);
+    const converted = wanted.map((field, i) =>
+      fields[i]
+        ? assignValue(this.backend, values[i] ?? null, fields[i].type, field)
+        : assignValue(this.backend, null, t.text, field)
+    );
+    return new t.SqlRow(wanted, converted);
   }
 
   /** The value of a variable with a field or an element replaced. */
@@ -283,7 +351,12 @@ export class Environment {
     const { variables, partType, query } = known.value;
     const params = this.values.slice(0, variables.length);
     params.push(assignValue(backend, ...typed, { type: partType, typmod: -1 }));
-    return (query.isFormula ? query.compute(params) : query.run(params)[0]!)[0]!;
+    const changed = (query.isFormula ? query.compute(params) : query.run(params)[0]!)[0]!;
+
+    const old = this.values[index];
+    return old instanceof StoredRow && changed instanceof t.SqlRow
+      ? new StoredRow(changed.fields, changed.values, old.version)
+      : changed;
   }
 
   /** The new part is the parameter after the variables. */

@@ -5,17 +5,24 @@ import * as t from "../types/mod.ts";
 import type { Iteration } from "./ast.ts";
 import { openCursor, useCursor } from "./cursors.ts";
 import type { Environment } from "./environment.ts";
+import { notACursor, runAsCursor } from "./statements.ts";
+import { lookUp } from "./variables.ts";
+
+const BOUND_NAMES = ["lower bound", "upper bound", "BY value"];
 
 /** Yields before each pass, with the loop's variables set, and passes on the promises of tasks. */
 type Passes = Generator<unknown, void, void>;
 
-function* overCursor(env: Environment, iteration: Of<Iteration, "cursor">): Passes {
+function* overCursor(env: Environment, iteration: Of<Iteration, "cursor">, label?: string): Passes {
   const { name, targets } = iteration, { cursors } = env.backend;
+  const index = lookUp(env.variables, name), given = env.values[index]!;
   const portal = yield* openCursor(env, { ...iteration, kind: "open", scroll: false });
   const cursor = cursors.get(portal)!;
   yield* cursor.pin();
-  const next = { kind: "fetch", name, move: false, mode: "scan", count: 1 } as const;
-  env.declare({ name: targets[0]!.name, type: t.record, typmod: -1 });
+
+  const statement = { kind: "fetch", name, move: false, mode: "scan", count: 1 } as const;
+  const next = { kind: "useCursor", name, statement } as const;
+  env.declare({ name: targets[0]!.name, label, type: t.record, typmod: -1 });
   try {
     for (let result; (result = yield* useCursor(env, next)).rows.length > 0;) {
       yield env.assignRow(targets, result.fields!, result.rows[0]);
@@ -23,6 +30,7 @@ function* overCursor(env: Environment, iteration: Of<Iteration, "cursor">): Pass
   } finally {
     cursor.isPinned = false;
     cursors.delete(portal);
+    env.values[index] = given;
   }
 }
 
@@ -59,37 +67,50 @@ function* overArray(env: Environment, iteration: Of<Iteration, "array">): Passes
   }
 }
 
-function* overRange(env: Environment, iteration: Of<Iteration, "range">): Passes {
+function* overRange(env: Environment, iteration: Of<Iteration, "range">, label?: string): Passes {
   const bounds = [];
-  for (const bound of iteration.bounds) bounds.push(yield* env.evaluateAs(bound, t.int4));
-  if (bounds.includes(null)) throw new SqlError("22004", "bound of FOR loop cannot be null");
-  const [from, to, by] = bounds as [number, number, number];
+  for (const [i, expression] of iteration.bounds.entries()) {
+    const bound = yield* env.evaluateAs(expression, t.int4);
+    if (bound === null) throw new SqlError("22004", `${BOUND_NAMES[i]} of FOR loop cannot be null`);
+    bounds.push(bound);
+  }
+
+  const [from, to, by = 1] = bounds as [number, number, number?];
   if (by <= 0) throw new SqlError("22023", "BY value of FOR loop must be greater than zero");
-  const index = env.declare({ name: iteration.name, type: t.int4, typmod: -1 });
+  const index = env.declare({ name: iteration.targets[0]!.name, label, type: t.int4, typmod: -1 });
   const sign = iteration.reverse ? -1 : 1;
   for (let i = from; sign * i <= sign * to; i += sign * by) yield env.values[index] = i;
 }
 
-export function* passesOf(env: Environment, iteration: Iteration): Passes {
+function* overQuery(env: Environment, { source, targets }: Of<Iteration, "query">): Passes {
+  const result = yield* runAsCursor(env, source), { fields, rows, command } = result;
+  if (!fields) throw notACursor(result);
+
+  // Without rows, the targets become NULL, and a record gets the query's fields.
+  if (rows.length === 0) return env.assignRow(targets, fields);
+
+  const outer = env.writingLoops;
+  if (command !== "SELECT") env.writingLoops++;
+  try {
+    for (const row of rows) yield env.assignRow(targets, fields, row);
+  } finally {
+    env.writingLoops = outer;
+  }
+}
+
+/** `label` is that of the loop, and qualifies the variable that the loop declares. */
+export function* passesOf(env: Environment, iteration: Iteration, label?: string): Passes {
   switch (iteration.kind) {
     case "while":
       while (yield* env.holds(iteration.condition)) yield;
       return;
     case "cursor":
-      return yield* overCursor(env, iteration);
+      return yield* overCursor(env, iteration, label);
     case "array":
       return yield* overArray(env, iteration);
     case "range":
-      return yield* overRange(env, iteration);
-    case "query": {
-      const { fields, rows, command } = yield* env.run(iteration.source);
-      const outer = env.writingLoops;
-      if (command !== "SELECT") env.writingLoops++;
-      try {
-        for (const row of rows) yield env.assignRow(iteration.targets, fields!, row);
-      } finally {
-        env.writingLoops = outer;
-      }
-    }
+      return yield* overRange(env, iteration, label);
+    case "query":
+      return yield* overQuery(env, iteration);
   }
 }

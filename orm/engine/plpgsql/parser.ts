@@ -1,7 +1,6 @@
 // PostgreSQL 15, chapter 43.
-import type { VariableConflict } from "../analyzer/scope.ts";
-import { unsupported } from "../sql_error.ts";
-import type { ColumnTarget } from "../syntax/ast.ts";
+import { SqlError } from "../sql_error.ts";
+import type { ColumnTarget, Of } from "../syntax/ast.ts";
 import { parseWhole } from "../syntax/grammar.ts";
 import { columnTarget } from "../syntax/modifications.ts";
 import {
@@ -10,53 +9,53 @@ import {
   label,
   type Parser,
   signedNumber,
-  stringLiteral,
   syntaxError,
+  words,
 } from "../syntax/parser.ts";
 import type { Statement } from "../syntax/statement_ast.ts";
-import { statement } from "../syntax/statements.ts";
 import { builtinType, typeName } from "../syntax/type_names.ts";
 import {
+  type Action,
   type BoundCursor,
   CASE_SUBJECT,
   type CursorArgument,
   type Declaration,
+  type DeclaredType,
   type Iteration,
+  type Program,
+  type Query,
   type Source,
   type Step,
 } from "./ast.ts";
 import { conditionCode } from "./conditions.ts";
+import { CURRENT_ITEMS, STACKED_ITEMS } from "./diagnostics.ts";
+import {
+  errorAt,
+  expression,
+  expressionBefore,
+  expressionOf,
+  parseSql,
+  passageBefore,
+  readUntil,
+  rowSourceOf,
+  statementOf,
+} from "./queries.ts";
 
-const LIST_ENDS = ["end", "else", "elsif", "elseif", "when", "exception"];
+const LIST_ENDS = words("end else elsif elseif when exception");
+const RESERVED = words(
+  `all begin by case declare else end execute for foreach from if in into loop not null or strict
+  then to using when while`,
+);
+const RAISE_OPTIONS = words("message detail hint errcode column constraint datatype table schema");
 
-/** The SQL up to a semicolon or one of `ends` outside of brackets. */
-function textUntil(p: Parser, ...ends: string[]): string {
-  const { pos } = p;
-  for (
-    let depth = 0;
-    !p.at(";") &&
-    (depth > 0 || !ends.includes(p.keyword()) || p.at("insert into", -1) || p.at("merge into", -1));
-    p.next()
-  ) {
-    if (p.at("(") || p.at("[")) depth++;
-    else if (p.at(")") || p.at("]")) depth--;
-  }
-  return p.textFrom(pos);
+function usingList(p: Parser, end: string): Query[] {
+  return p.accept("using") ? p.list(() => expression(p, ",", "using", end)) : [];
 }
 
-function select(p: Parser, text: string): Statement {
-  return parseWhole(`SELECT ${text}`, statement, p.version);
-}
-
-function value(p: Parser, ...ends: string[]): Statement {
-  return select(p, textUntil(p, ...ends) || p.fail());
-}
-
-function source(p: Parser): Source {
-  if (!p.accept("execute")) {
-    return { statement: parseWhole(textUntil(p, "loop"), statement, p.version) };
-  }
-  return { text: value(p, "using", "loop"), using: p.optional("using", () => value(p, "loop")) };
+/** `parse` reads a statement that is not dynamic. */
+function source(p: Parser, parse = statementOf): Source {
+  if (!p.accept("execute")) return parse(p, readUntil(p, "loop"));
+  return { command: expression(p, "using", "loop"), using: usingList(p, "loop") };
 }
 
 /** A variable, a part of one, or a parameter by its number. */
@@ -65,8 +64,23 @@ function target(p: Parser): ColumnTarget {
   return { pos: p.pos, name: `$${p.next().text}`, path: [] };
 }
 
-function into(p: Parser) {
+function into(p: Parser): { strict: boolean; into: ColumnTarget[] } | undefined {
   return p.optional("into", () => ({ strict: p.accept("strict"), into: p.list(target) }));
+}
+
+function variableNames(p: Parser): string[] {
+  return p.peek().kind === "param" ? [`$${p.next().text}`] : dottedNames(p);
+}
+
+function declaredType(p: Parser): DeclaredType {
+  if (p.at(";") || p.at(":=")) throw errorAt(p, "missing data type declaration");
+  const copied = p.attempt(() => {
+    const names = variableNames(p);
+    const kind = p.accept("%") ? p.choose("type", "rowtype") : undefined;
+    return kind && { kind, names };
+  });
+  if (!copied) return { kind: "named", name: typeName(p) };
+  return { ...copied, array: p.acceptSince(17, "[ ]") || p.acceptSince(17, "array") };
 }
 
 function canScroll(p: Parser): boolean {
@@ -76,241 +90,274 @@ function canScroll(p: Parser): boolean {
 function boundCursor(p: Parser): BoundCursor {
   const scroll = canScroll(p);
   p.expect("cursor");
-  const parameters = p.accept("(")
-    ? p.list(() => ({ name: identifier(p), type: typeName(p) }))
+  const parameters = p.at("(")
+    ? p.tuple(() => ({ pos: p.pos, name: identifier(p), type: declaredType(p) }))
     : [];
-  if (parameters.length > 0) p.expect(")");
   if (!p.accept("is")) p.expect("for");
-  return { scroll, parameters, query: parseWhole(textUntil(p), statement, p.version) };
+  return { scroll, parameters, query: statementOf(p, readUntil(p)) };
 }
 
 function cursorArgument(p: Parser): CursorArgument {
-  const name = p.at(":=", 1) ? label(p) : undefined;
-  p.accept(":=");
-  return { name, value: value(p, ",", ")") };
+  const isNamed = p.at(":=", 1) || (p.version >= 18 && p.at("=>", 1));
+  const name = isNamed ? label(p) : undefined;
+  if (isNamed) p.next();
+
+  // Only PostgreSQL's simple expressions have no line in a context, and arguments are never those.
+  return { name, value: { ...expression(p, ",", ")"), isSimple: false } };
 }
 
 function cursorCall(p: Parser): { name: string; args: CursorArgument[] } {
-  return { name: identifier(p), args: p.at("(") ? p.tuple(cursorArgument) : [] };
+  return { name: target(p).name, args: p.at("(") ? p.tuple(cursorArgument) : [] };
 }
 
 function declaration(p: Parser): Declaration {
-  const head = { name: label(p), constant: p.accept("constant") };
-  if (p.accept("alias for")) {
-    const aliasFor = p.atIdentifier() ? identifier(p) : Number(p.next().text.replace("$", ""));
-    return { ...head, type: [], notNull: false, initial: undefined, aliasFor };
-  }
+  if (p.at("<<")) throw syntaxError("block label must be placed before DECLARE, not after", p.pos);
+  if (RESERVED.has(p.keyword())) p.fail();
+  const head = { pos: p.pos, name: label(p) };
+  if (p.accept("alias for")) return { ...head, kind: "alias", original: variableNames(p) };
+
+  const variable = { ...head, kind: "variable", constant: p.accept("constant") } as const;
   if (p.at("cursor") || p.at("scroll") || p.at("no scroll")) {
-    return {
-      ...head,
-      type: builtinType("refcursor"),
-      notNull: false,
-      initial: undefined,
-      cursor: boundCursor(p),
-    };
+    const type = { kind: "named", name: builtinType("refcursor") } as const;
+    return { ...variable, type, notNull: false, cursor: boundCursor(p) };
   }
-  const type = p.attempt(() => {
-    const names = dottedNames(p);
-    return p.accept("% type") ? names : undefined;
-  }) ?? typeName(p);
-  p.accept("% rowtype");
   return {
-    ...head,
-    type,
+    ...variable,
+    type: declaredType(p),
     collation: p.optional("collate", dottedNames)?.at(-1),
     notNull: p.accept("not null"),
-    initial: p.choose(":=", "=", "default") && value(p),
+    initial: p.choose(":=", "=", "default") && expression(p),
   };
 }
 
 function steps(p: Parser): Step[] {
   const list = [];
-  while (!LIST_ENDS.includes(p.keyword())) {
-    const place = { pos: p.pos, keyword: p.keyword() };
-    if (!p.accept("null")) list.push({ ...step(p), ...place });
+  while (!LIST_ENDS.has(p.keyword())) {
+    if (!p.accept("null")) list.push(step(p));
     p.expect(";");
   }
   return list;
 }
 
-function conditionName(p: Parser): string {
-  return p.optional("sqlstate", stringLiteral) ?? label(p);
+/** The name of a condition, or an SQLSTATE. */
+function condition(p: Parser): string {
+  if (!p.accept("sqlstate")) return label(p);
+  if (p.peek().kind !== "string") p.fail();
+  if (!/^[\dA-Z]{5}$/.test(p.peek().text)) throw errorAt(p, "invalid SQLSTATE code");
+  return p.next().text;
 }
 
-function block(p: Parser, name: string | undefined): Step {
-  const [declarations, handlers] = [
-    [] as Declaration[],
-    [] as (Step & { kind: "block" })["handlers"],
-  ];
+function handler(p: Parser): { conditions: string[]; body: Step[] } {
+  const conditions = [];
+  p.expect("when");
+  do conditions.push(p.choose("others") ?? conditionCode(condition(p))); while (p.accept("or"));
+  return { conditions, body: p.required("then", steps) };
+}
+
+function endLabel(p: Parser, name: string | undefined): void {
+  if (!p.atIdentifier()) return;
+  const { pos } = p, given = identifier(p);
+  if (given === name) return;
+  const problem = name ? `differs from block's label "${name}"` : "specified for unlabeled block";
+  throw syntaxError(`end label "${given}" ${problem}`, pos);
+}
+
+function block(p: Parser, name: string | undefined): Action {
+  const declarations = [];
   if (!p.at("begin")) p.expect("declare");
   while (!p.accept("begin")) {
     if (p.accept("declare")) continue;
     declarations.push(declaration(p));
     p.expect(";");
   }
-  const body = steps(p);
-  for (const hasHandlers = p.accept("exception"); hasHandlers && p.accept("when");) {
-    const conditions = [];
-    do conditions.push(p.choose("others") ?? conditionCode(conditionName(p))); while (
-      p.accept("or")
-    );
-    handlers.push({ conditions, body: p.required("then", steps) });
+
+  const body = steps(p), handlers = [];
+  if (p.accept("exception")) {
+    do handlers.push(handler(p)); while (p.at("when"));
   }
+
   p.expect("end");
-  if (name) p.accept(name);
+  endLabel(p, name);
   return { kind: "block", label: name, declarations, body, handlers };
 }
 
-function branch(p: Parser, word: "if" | "case"): Step {
-  const subject = word === "case" && !p.at("when") ? value(p, "when") : undefined;
+/** The test of a WHEN clause of a simple CASE. */
+function caseTest(p: Parser): Query {
+  const list = passageBefore(p, "then"), start = `"${CASE_SUBJECT}" IN (`;
+  return expressionOf(p, { ...list, text: `${start}${list.text})`, pos: list.pos - start.length });
+}
+
+function branch(p: Parser, word: "if" | "case"): Action {
+  const subject = word === "case" && !p.at("when") ? expressionBefore(p, "when") : undefined;
   const conditions = [], bodies = [];
   if (word === "case") p.expect("when");
   do {
-    conditions.push(
-      subject ? select(p, `"${CASE_SUBJECT}" IN (${textUntil(p, "then")})`) : value(p, "then"),
-    );
+    conditions.push(subject ? caseTest(p) : expressionBefore(p, "then"));
     bodies.push(p.required("then", steps));
   } while (word === "if" ? p.choose("elsif", "elseif") : p.accept("when"));
+
   const otherwise = p.optional("else", steps) ?? (word === "if" ? [] : undefined);
   p.expect(`end ${word}`);
   return { kind: "branch", subject, conditions, bodies, otherwise };
 }
 
+/** What follows `FOR targets IN`. */
+function forIteration(p: Parser, targets: ColumnTarget[]): Iteration {
+  const { pos } = p, reverse = p.accept("reverse");
+  const first = p.attempt(() => {
+    const passage = readUntil(p, "..", "loop");
+    return p.accept("..") ? passage : undefined;
+  });
+  if (first) {
+    const bounds = [expressionOf(p, first), expression(p, "by", "loop")];
+    if (p.accept("by")) bounds.push(expressionBefore(p, "loop"));
+    return { kind: "range", targets, reverse, bounds };
+  }
+  if (reverse) throw syntaxError("cannot specify REVERSE in query FOR loop", pos);
+
+  const isCursor = p.atIdentifier() && !["values", "execute", "explain"].includes(p.keyword()) &&
+    (p.at("(", 1) || p.at("loop", 1));
+  if (isCursor) return { kind: "cursor", targets, ...cursorCall(p) };
+  return { kind: "query", targets, source: source(p, rowSourceOf) };
+}
+
 function iteration(p: Parser): Iteration {
   const word = p.choose("for", "foreach");
-  if (!word) return { kind: "while", condition: p.optional("while", () => value(p, "loop")) };
+  if (!word) {
+    return { kind: "while", condition: p.optional("while", () => expressionBefore(p, "loop")) };
+  }
+
   const targets = p.list(target);
   const slice = Number(p.optional("slice", signedNumber) ?? 0);
   p.expect("in");
-  if (word === "foreach") {
-    return {
-      kind: "array",
-      slice,
-      targets,
-      array: p.required("array", () => value(p, "loop")),
-    };
-  }
-  const reverse = p.accept("reverse");
-  const first = p.attempt(() => {
-    const text = textUntil(p, "..", "loop");
-    return p.accept("..") ? text : undefined;
-  });
-  if (
-    first === undefined && p.atIdentifier() &&
-    !["values", "execute", "explain"].includes(p.keyword()) &&
-    ["(", "loop"].includes(p.keyword(1))
-  ) {
-    return { kind: "cursor", targets, ...cursorCall(p) };
-  }
-  if (first === undefined) return { kind: "query", targets, source: source(p) };
-  return {
-    kind: "range",
-    name: targets[0]!.name,
-    reverse,
-    bounds: [
-      select(p, first),
-      value(p, "by", "loop"),
-      p.accept("by") ? value(p, "loop") : select(p, "1"),
-    ],
-  };
+  if (word === "for") return forIteration(p, targets);
+
+  p.expect("array");
+  return { kind: "array", slice, targets, array: expressionBefore(p, "loop") };
 }
 
-function raise(p: Parser): Step {
-  const level = p.choose("debug", "log", "info", "notice", "warning", "exception") ?? "exception";
+function loop(p: Parser, name: string | undefined): Action {
+  const head = iteration(p), body = p.required("loop", steps);
+  p.expect("end loop");
+  endLabel(p, name);
+  return { kind: "loop", label: name, iteration: head, body };
+}
+
+function raiseOption(p: Parser): [string, Query] {
+  if (!RAISE_OPTIONS.has(p.keyword())) throw errorAt(p, "unrecognized RAISE statement option");
+  return [p.next().text, p.choose("=", ":=") ? expression(p, ",") : p.fail()];
+}
+
+function raise(p: Parser): Action {
+  const level = p.choose("debug", "log", "info", "notice", "warning", "exception");
   const format = p.peek().kind === "string" ? p.next().text : undefined;
-  const condition = format !== undefined || p.at(";") || p.at("using")
-    ? undefined
-    : conditionName(p);
-  const args = p.accept(",") ? p.list(() => textUntil(p, ",", "using")) : [];
+  const isNamed = format === undefined && !p.at("using") && (level || !p.at(";"));
+  const name = isNamed ? condition(p) : undefined;
+  if (name) conditionCode(name);
+
+  const args = p.accept(",") ? p.list(() => expression(p, ",", "using")) : [];
   const wanted = format?.match(/%%?/g)?.filter((mark) => mark === "%").length ?? 0;
   if (args.length !== wanted) {
-    throw syntaxError(
-      `too ${args.length < wanted ? "few" : "many"} parameters specified for RAISE`,
-    );
+    const amount = args.length < wanted ? "few" : "many";
+    throw syntaxError(`too ${amount} parameters specified for RAISE`);
   }
-  const option = (): [
-    string,
-    Statement,
-  ] => [
-    p.choose(
-      "message",
-      "detail",
-      "hint",
-      "errcode",
-      "column",
-      "constraint",
-      "datatype",
-      "table",
-      "schema",
-    ) ?? p.fail(),
-    p.choose("=", ":=") ? value(p, ",") : p.fail(),
-  ];
-  return {
-    kind: "raise",
-    level,
-    format,
-    condition,
-    args: select(p, args.join()),
-    options: p.accept("using") ? p.list(option) : [],
-  };
+
+  const options = p.accept("using") ? p.list(raiseOption) : [];
+  return { kind: "raise", level: level ?? "exception", format, condition: name, args, options };
 }
 
-function assertion(p: Parser): Step {
-  const conditions = [value(p, ",")];
-  const failure: Step = {
-    kind: "raise",
-    level: "exception",
-    condition: "assert_failure",
-    options: [["message", p.optional(",", value) ?? select(p, "'assertion failed'")]],
+function diagnostics(p: Parser): Action {
+  const area = p.choose("current", "stacked") ?? "current", stacked = area === "stacked";
+  const item = () => {
+    const name = p.keyword(), { pos } = p;
+    const isCurrent = CURRENT_ITEMS.has(name) && (name !== "pg_routine_oid" || p.version >= 16);
+    if (!isCurrent && !STACKED_ITEMS.has(name)) {
+      throw errorAt(p, "unrecognized GET DIAGNOSTICS item");
+    }
+    if (isCurrent === stacked && name !== "pg_context") {
+      const command = `GET ${area.toUpperCase()} DIAGNOSTICS`;
+      throw syntaxError(`diagnostics item ${name.toUpperCase()} is not allowed in ${command}`, pos);
+    }
+    return p.next().text;
   };
-  return {
-    kind: "assert",
-    check: { kind: "branch", conditions, bodies: [[]], otherwise: [failure] },
-  };
+
+  p.expect("diagnostics");
+  const items = p.list((): [ColumnTarget, string] => [
+    target(p),
+    p.choose("=", ":=") ? item() : p.fail(),
+  ]);
+  return { kind: "diagnostics", stacked, items };
 }
 
-/** FETCH or MOVE whose count is an expression. The statement has 1 in its place. */
-function countedFetch(p: Parser): Step | undefined {
-  const verb = p.choose("fetch", "move");
-  const direction = verb && p.choose("absolute", "relative", "forward", "backward");
-  if (!direction || p.at("all")) return undefined;
-  const count = value(p, "from", "in");
-  const sql = `${verb} ${direction} 1 ${textUntil(p, "into")}`;
-  return {
-    kind: "sql",
-    source: { statement: parseWhole(sql, statement, p.version) },
-    count,
-    ...into(p),
-  };
+/** FETCH, MOVE or CLOSE. */
+function cursorUse(p: Parser): Action {
+  const { pos } = p, verb = p.next().text;
+  const hasWord = ["next", "prior", "first", "last", "all", "from", "in"].includes(p.keyword());
+  const direction = p.choose("absolute", "relative", "forward", "backward");
+  const isLast = p.at(";", 1) || p.at("into", 1);
+  const hasCount = !hasWord && !isLast && !p.at("all") && !p.at("from") && !p.at("in");
+  const count = hasCount ? expression(p, "from", "in") : undefined;
+
+  const words = [verb, direction, count && "1"];
+  while (!p.atStatementEnd() && !p.at(";", 1) && !p.at("into", 1)) words.push(p.next().text);
+  const { name } = target(p);
+  const sql = `${words.filter(Boolean).join(" ")} cursor_name`;
+  const statement = parseSql(p, sql, pos) as Of<Statement, "fetch" | "close">;
+  if (verb !== "fetch") return { kind: "useCursor", name, statement, count };
+
+  const targets = into(p) ?? p.fail();
+  if (statement.kind === "fetch" && statement.mode === "scan" && (count || words.includes("all"))) {
+    throw new SqlError("0A000", "FETCH statement cannot return multiple rows", { position: pos });
+  }
+  return { kind: "useCursor", name, statement, count, into: targets.into };
 }
 
-function sqlStep(p: Parser): Step {
-  if (p.accept("perform")) {
-    const text = textUntil(p) || p.fail();
-    return {
-      kind: "sql",
-      source: { statement: select(p, text) },
-      discard: true,
-      sql: `SELECT ${text}`,
-    };
+function execute(p: Parser): Action {
+  const command = expression(p, "into", "using");
+  const targets = into(p), using = usingList(p, "into");
+  return { kind: "sql", source: { command, using }, discard: true, ...targets ?? into(p) };
+}
+
+function perform(p: Parser): Action {
+  const { pos } = p;
+  p.expect("perform");
+  readUntil(p);
+
+  const text = `SELECT${p.textFrom(pos).slice("perform".length)}`;
+  return { kind: "sql", source: statementOf(p, { text, pos: pos + 1 }), discard: true };
+}
+
+function sqlStatement(p: Parser): Action {
+  if (p.at("table")) p.fail();
+  const { pos } = p;
+  readUntil(p, ...p.at("call") || p.at("import") ? [] : ["into"]);
+  if (!p.at("into")) {
+    return { kind: "sql", source: statementOf(p, { text: p.textFrom(pos), pos }) };
   }
-  const isDynamic = p.accept("execute");
-  const before = isDynamic ? textUntil(p, "into", "using") : textUntil(p, "into");
-  const targets = into(p);
-  if (!isDynamic) {
-    const sql = `${before} ${textUntil(p)}`.trim();
-    return {
-      kind: "sql",
-      source: { statement: parseWhole(sql, statement, p.version) },
-      sql,
-      ...targets,
-    };
-  }
+
+  // Blanks take the place of the INTO clause, so that the rest keeps its positions.
+  const before = p.source.slice(pos - 1, p.pos - 1);
+  const targets = into(p), rest = readUntil(p, "into");
+  if (p.at("into")) throw errorAt(p, "INTO specified more than once");
+
+  const text = (before.padEnd(rest.pos - pos) + rest.text).trimEnd();
+  return { kind: "sql", source: rowSourceOf(p, { text, pos }), ...targets };
+}
+
+function assignment(p: Parser): Action {
+  const assigned = target(p);
+  if (!p.choose(":=", "=")) p.fail();
+
+  const { pos } = p, value = expression(p);
   return {
-    kind: "sql",
-    source: { text: select(p, before), using: p.optional("using", () => value(p, "into")) },
-    discard: true,
-    ...targets ?? into(p),
+    kind: "assign",
+    target: assigned,
+    value: {
+      ...value,
+      role: "assignment",
+      text: p.textFrom(assigned.pos),
+      shift: value.shift + pos - assigned.pos,
+    },
   };
 }
 
@@ -320,37 +367,14 @@ function blockLabel(p: Parser): string | undefined {
   return name;
 }
 
-function step(p: Parser): Step {
-  const name = blockLabel(p);
+function action(p: Parser, name: string | undefined): Action {
   if (p.at("declare") || p.at("begin")) return block(p, name);
-  if (["loop", "while", "for", "foreach"].includes(p.keyword())) {
-    const loop: Step = {
-      kind: "loop",
-      label: name,
-      iteration: iteration(p),
-      body: p.required("loop", steps),
-    };
-    p.expect("end loop");
-    if (name) p.accept(name);
-    return loop;
-  }
-  if ([":=", "=", ".", "["].includes(p.keyword(1))) {
-    return {
-      kind: "assign",
-      target: target(p),
-      value: p.choose(":=", "=") ? value(p) : p.fail(),
-    };
-  }
-  if (p.accept("open")) {
-    return {
-      kind: "open",
-      ...cursorCall(p),
-      scroll: canScroll(p),
-      source: p.optional("for", source),
-    };
-  }
-  const end = p.at(";", 1) && p.choose("commit", "rollback");
-  if (end) return { kind: end };
+  if (["loop", "while", "for", "foreach"].includes(p.keyword())) return loop(p, name);
+  if (name) p.fail();
+  if ([":=", "=", ".", "["].includes(p.keyword(1))) return assignment(p);
+  if (p.at("fetch") || p.at("move") || p.at("close")) return cursorUse(p);
+  if (p.at("perform")) return perform(p);
+
   const word = p.choose(
     "if",
     "case",
@@ -362,6 +386,10 @@ function step(p: Parser): Step {
     "raise",
     "assert",
     "get",
+    "open",
+    "execute",
+    "commit",
+    "rollback",
   );
   switch (word) {
     case "if":
@@ -372,7 +400,7 @@ function step(p: Parser): Step {
       return {
         kind: word,
         label: p.at(";") || p.at("when") ? undefined : label(p),
-        condition: p.optional("when", value),
+        condition: p.optional("when", expression),
       };
     case "return query":
       return { kind: "returnQuery", source: source(p) };
@@ -380,35 +408,55 @@ function step(p: Parser): Step {
     case "return next":
       return {
         kind: word === "return" ? word : "returnNext",
-        value: p.at(";") ? undefined : value(p),
+        value: p.at(";") ? undefined : expression(p),
       };
     case "raise":
       return raise(p);
     case "assert":
-      return assertion(p);
+      return { kind: word, condition: expression(p, ","), message: p.optional(",", expression) };
     case "get":
-      p.choose("current", "stacked");
-      p.expect("diagnostics");
+      return diagnostics(p);
+    case "open":
       return {
-        kind: "diagnostics",
-        items: p.list(() => [target(p), p.choose("=", ":=") ? label(p) : p.fail()]),
+        kind: word,
+        ...cursorCall(p),
+        scroll: canScroll(p),
+        source: p.optional("for", source),
       };
+    case "execute":
+      return execute(p);
+    case "commit":
+    case "rollback":
+      return { kind: word, chain: p.choose("and chain", "and no chain") === "and chain" };
     default:
-      return p.attempt(countedFetch) ?? sqlStep(p);
+      return sqlStatement(p);
   }
 }
 
-export function parseProgram(
-  body: string,
-  version: number,
-): { root: Step; conflict: VariableConflict } {
-  return parseWhole(body, (p) => {
-    const conflict = p.accept("# variable_conflict")
-      ? p.choose("error", "use_variable", "use_column") ?? p.fail()
-      : "error";
-    if (p.at("#")) throw unsupported("this PL/pgSQL compiler option");
-    const root = block(p, blockLabel(p));
-    p.accept(";");
-    return { root, conflict };
-  }, version);
+function step(p: Parser): Step {
+  const name = blockLabel(p);
+  return { pos: p.pos, keyword: p.keyword(), ...action(p, name) };
+}
+
+function program(p: Parser): Program {
+  let conflict, printsParameters;
+  while (p.accept("#")) {
+    if (p.accept("variable_conflict")) {
+      conflict = p.choose("error", "use_variable", "use_column") ?? p.fail();
+    } else if (p.accept("print_strict_params")) {
+      printsParameters = (p.choose("on", "off") ?? p.fail()) === "on";
+    } else {
+      // It makes PostgreSQL write the syntax tree to its log, and changes nothing else.
+      p.expect("option dump");
+    }
+  }
+
+  const name = blockLabel(p);
+  const root = { pos: p.pos, keyword: p.keyword(), ...block(p, name) };
+  p.accept(";");
+  return { root, conflict, printsParameters };
+}
+
+export function parseProgram(body: string, version: number): Program {
+  return parseWhole(body, program, version);
 }

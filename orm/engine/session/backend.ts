@@ -16,7 +16,7 @@ import {
 } from "../catalog/objects.ts";
 import { Rights } from "../catalog/rights.ts";
 import { SharedObjects } from "../catalog/shared_objects.ts";
-import type { DefinitionEvent, DroppedPart } from "../commands/context.ts";
+import type { DefinitionEvent } from "../commands/context.ts";
 import { applyOnCommit, dropObjects } from "../commands/drop.ts";
 import { describeUtility, runUtility } from "../commands/utility.ts";
 import { Basis } from "../executor/basis.ts";
@@ -37,7 +37,7 @@ import type { Implementation, Registry, SqlFunction } from "../functions/mod.ts"
 import type { Expr } from "../plan/expr.ts";
 import type { Plan } from "../plan/plan.ts";
 import type { Row } from "../plan/rows.ts";
-import { describeFrames } from "../plpgsql/error_context.ts";
+import { describeFrames } from "../state/frames.ts";
 import { compileProgram } from "../plpgsql/program.ts";
 import { recordRow, recordTruncation } from "../replication/capture.ts";
 import type { SenderState } from "../replication/context.ts";
@@ -67,6 +67,7 @@ import type { Order } from "../types/locale.ts";
 import type { Field, Type, Value } from "../types/mod.ts";
 import type { Database } from "./database.ts";
 import { originOfCall } from "./origin.ts";
+import { currentModes } from "../commands/transactions.ts";
 
 const MAX_CACHED_NAMES = 32;
 const IDLE_TIMEOUTS = {
@@ -117,7 +118,7 @@ export class Backend implements SystemContext {
   definitionLock: TableLockMode = "access exclusive";
   creatingExtension: number | undefined;
   definitionEvent: DefinitionEvent | undefined;
-  droppedParts: DroppedPart[] | undefined;
+  definitionLog: SystemContext["definitionLog"];
   links: Disposable | undefined;
   sender: SenderState | undefined;
   /** The innermost routine that is running. */
@@ -373,16 +374,27 @@ export class Backend implements SystemContext {
     }
   }
 
-  *endTransactionInRoutine(action: "commit" | "rollback"): Task {
-    if (this.#atomicCallers > 0 || this.state !== "idle" || this.inImplicitBlock) {
+  *endTransactionInRoutine(
+    action: "commit" | "rollback",
+    chain = false,
+    guardedBlocks = 0,
+  ): Task {
+    if (this.#atomicCallers > guardedBlocks || this.state !== "idle" || this.inImplicitBlock) {
       throw new SqlError("2D000", "invalid transaction termination");
     }
+    if (guardedBlocks > 0) {
+      const verb = action === "commit" ? action : "roll back";
+      throw new SqlError("2D000", `cannot ${verb} while a subtransaction is active`);
+    }
+
+    const modes = chain ? currentModes(this) : [];
     if (action === "commit") yield* this.finish();
     else this.rollback();
     if (this.durability) yield* this.wait(this.durability);
     this.replayLog.noteUnrepeatable();
     this.memory.endStatement();
     this.transaction.startMicros = this.currentMicros();
+    for (const [name, value] of modes) this.settings.set(name, value, true);
   }
 
   /** Waits for a promise, unless the statement is interrupted first. */

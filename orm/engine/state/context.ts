@@ -33,6 +33,8 @@ export interface StateContext extends CatalogContext {
   readonly scheduler: Scheduler;
   readonly memory: MemoryAccount;
   readonly replayLog: ReplayLog;
+  /** The calls in progress, from the outermost. */
+  readonly frames: (() => string)[];
   /** Whether a statement is running. */
   readonly isActive: boolean;
   readonly uncommittedBytes: number;

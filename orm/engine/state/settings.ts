@@ -76,6 +76,15 @@ const fixed: Normalize = (value, name, current) => {
   return current;
 };
 
+const EXTRA_CHECKS = ["shadowed_variables", "strict_multi_assignment", "too_many_rows"] as const;
+/** A check that PL/pgSQL makes only on request. */
+export type ExtraCheck = typeof EXTRA_CHECKS[number];
+
+const extraChecks: Normalize = (value) => {
+  const isCheck = (name: string) => oneOf(...EXTRA_CHECKS)(name.trim(), "", "") !== undefined;
+  return /^(?:all|none|)$/i.test(value) || value.split(",").every(isCheck) ? value : undefined;
+};
+
 const english: Normalize = (value, ...rest) =>
   /^(?:C|POSIX|en)\b|^en_/.test(value) ? value : fixed(value, ...rest);
 
@@ -164,10 +173,10 @@ const DEFINITIONS = new Map(Object.entries<[string, Normalize?]>({
   transaction_read_only: ["off", flag],
   xmloption: ["content", fixed],
   "plpgsql.check_asserts": ["on", flag],
-  "plpgsql.extra_errors": ["none", fixed],
-  "plpgsql.extra_warnings": ["none", fixed],
-  "plpgsql.print_strict_params": ["off", fixed],
-  "plpgsql.variable_conflict": ["error", fixed],
+  "plpgsql.extra_errors": ["none", extraChecks],
+  "plpgsql.extra_warnings": ["none", extraChecks],
+  "plpgsql.print_strict_params": ["off", flag],
+  "plpgsql.variable_conflict": ["error", oneOf("error", "use_variable", "use_column")],
   "pg_trgm.similarity_threshold": ["0.3", number(0, 1)],
   "pg_trgm.strict_word_similarity_threshold": ["0.5", number(0, 1)],
   "pg_trgm.word_similarity_threshold": ["0.6", number(0, 1)],
@@ -275,7 +284,7 @@ export function displayName(name: string): string {
 }
 
 const SUPERUSER_SETTINGS =
-  /^(?:session_replication_role|deadlock_timeout|lc_messages|temp_file_limit)$/;
+  /^(?:session_replication_role|deadlock_timeout|lc_messages|temp_file_limit|plpgsql\.variable_conflict)$/;
 
 /** Who can change a setting and when, as `pg_settings` says it. */
 function contextOf(name: string): string {
@@ -378,7 +387,7 @@ const PERSONAL = /\.|^(?:default_)?transaction_|_timeout$|^application_name$|^cl
 
 /** The settings that statements and rows ask for all the time, and that depend on nothing but the set values. */
 const FREQUENT =
-  /^(?:transaction_|enable_|session_replication_role$|timezone$|datestyle$|work_mem$|client_)/;
+  /^(?:transaction_|enable_|session_replication_role$|timezone$|datestyle$|work_mem$|client_|plpgsql\.)/;
 
 export function affectsPlans(name: string): boolean {
   return !PERSONAL.test(name);

@@ -28,6 +28,7 @@ import {
   treeOf,
   type Tuple,
   TUPLE_BYTES,
+  tupleAt,
   Writes,
 } from "../storage/versions.ts";
 import type { Locking, RowLockMode, TableLockMode } from "../syntax/ast.ts";
@@ -46,6 +47,9 @@ interface Deferred {
 
 /** Returns a transaction to an earlier point. With `keepLocks`, its later locks last until the statement ends. */
 export type Rollback = (keepLocks?: boolean) => void;
+
+/** What the system columns of a row are computed from. `table` is an OID. */
+export type RowVersion = Pick<Tuple, "position" | "rowId" | "xmin"> & { readonly table: number };
 
 /** The key of `deferrals` for SET CONSTRAINTS ALL. */
 export const ALL_CONSTRAINTS = 0;
@@ -99,6 +103,9 @@ export class Transaction {
   #openQueries: Set<{ close(): void }> | undefined;
   #undoActions: (() => unknown)[] | undefined;
   #counts: Map<number, PendingCounts> | undefined;
+  /** The position of the first row of each statement that has stored rows. */
+  #commandStarts: number[] | undefined;
+  #isNewCommand = true;
 
   constructor(readonly backend: StateContext) {
     const { database, database: { pager } } = backend;
@@ -120,6 +127,7 @@ export class Transaction {
   /** The snapshot for a statement that starts now. */
   snapshot(): Snapshot {
     const { database } = this.backend;
+    this.#isNewCommand = true;
     if (!this.hasQueried) {
       const isolation = this.backend.setting("transaction_isolation");
       if (isolation === "serializable" && this.#mustDefer()) throw new Wait(DEFERRAL_POLL_MS);
@@ -218,6 +226,26 @@ export class Transaction {
     return hasTuple(this.peek(heapOf(table.oid)), tuple);
   }
 
+  /** `cmin`: how many statements had stored rows before that of a version. Only its own transaction knows. */
+  commandOf({ xmin, position }: RowVersion): number {
+    if (xmin !== this.id) return 0;
+    return Math.max(0, this.#commandStarts?.findLastIndex((start) => start <= position) ?? 0);
+  }
+
+  /** `xmax`: an open transaction that has locked, replaced or deleted a version, or else 0. */
+  lockerOf({ table, position, rowId, xmin }: RowVersion): number {
+    const { locks, backends, preparedTransactions } = this.backend.database;
+    const [pid] = locks.holdersOfRow(rowId);
+    if (pid === undefined) return 0;
+
+    const id = backends.get(pid)?.transactionId ??
+      [...preparedTransactions.values()].find((one) => one.locks[0]?.pid === pid)?.id ?? 0;
+    // All versions of a row share its lock, which an update has taken for the one before.
+    const isResultOfUpdate = id === xmin && rowId !== position &&
+      tupleAt(this.peek(heapOf(table)), position) !== undefined;
+    return isResultOfUpdate ? 0 : id;
+  }
+
   /** Applies the changes to indexes that a large statement has put off, with pauses for other sessions. */
   *updateIndexes(): Task {
     for (const _ of this.writes.mergeRuns()) yield* this.backend.scheduler.pause();
@@ -252,6 +280,9 @@ export class Transaction {
   ): Tuple {
     const { database: { next, pager }, memory, scheduler } = this.backend;
     const position = next.position++;
+    if (this.#isNewCommand) (this.#commandStarts ??= []).push(position);
+    this.#isNewCommand = false;
+
     const sizeBytes = rowBytes(values), newBytes = heldBytes(values, sizeBytes);
     memory.write(newBytes);
     if (values !== like) detachRow(values, like);

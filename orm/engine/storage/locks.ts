@@ -127,6 +127,11 @@ export class LockManager {
     if (this.#waiting.size > 0) this.#grant();
   }
 
+  /** The sessions that hold any lock on a row. */
+  holdersOfRow(rowId: number): number[] {
+    return this.#holders({ pid: NaN, resource: rowId, mode: ROW_LOCKS.update });
+  }
+
   /** The sessions that `pid` waits for. */
   blockersOf(pid: number): number[] {
     const waiter = this.#waiting.get(pid);

@@ -280,18 +280,30 @@ function language(p: Parser, replace: boolean): Definition {
   };
 }
 
-function schemaElements(p: Parser): Definition[] {
+/** PostgreSQL creates the elements of a schema in this order, so that they can refer to later ones. */
+const ELEMENT_ORDER = [
+  "createSequence",
+  "createTable",
+  "createView",
+  "createIndex",
+  "createTrigger",
+  "grant",
+];
+
+function schemaElements(p: Parser): Tagged[] {
   const elements = [];
   for (let verb; (verb = p.choose("create", "grant"));) {
     elements.push(
       verb === "grant"
-        ? grant(p, false).definition
+        ? grant(p, false)
         : ["table", "view", "index", "unique", "sequence", "trigger"].includes(p.keyword())
-        ? create(p).definition
+        ? create(p)
         : p.fail(),
     );
   }
-  return elements;
+
+  const rank = ({ definition }: Tagged) => ELEMENT_ORDER.indexOf(definition.kind);
+  return elements.sort((a, b) => rank(a) - rank(b));
 }
 
 function domain(p: Parser): Definition {

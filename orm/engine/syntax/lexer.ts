@@ -18,6 +18,8 @@ export interface Token {
   readonly text: string;
   readonly start: number;
   readonly end: number;
+  /** A name as it was written, if `text` is only its start. */
+  readonly uncut?: string;
 }
 
 export const MAX_NAME_BYTES = 63;
@@ -61,6 +63,11 @@ export function decodeText(bytes: Uint8Array): string {
 export function truncateName(name: string): string {
   if (name.length * 3 <= MAX_NAME_BYTES) return name;
   return name.slice(0, new TextEncoder().encodeInto(name, new Uint8Array(MAX_NAME_BYTES)).read);
+}
+
+function nameToken(kind: "word" | "quoted", name: string, start: number, end: number): Token {
+  const text = truncateName(name);
+  return text === name ? { kind, text, start, end } : { kind, text, start, end, uncut: name };
 }
 
 function match(pattern: RegExp, source: string, at: number): string | undefined {
@@ -151,7 +158,7 @@ function readQuoted(source: string, start: number, opening: string): Token {
   }
   if (opening.endsWith("'")) return { kind: "string", text, start, end };
   if (text === "") throw lexicalError("zero-length delimited identifier", '""', start);
-  return { kind: "quoted", text: truncateName(text), start, end };
+  return nameToken("quoted", text, start, end);
 }
 
 /** Its text is in decimal digits, without underscores. */
@@ -181,7 +188,8 @@ function readToken(source: string, start: number, version: number): Token {
     return readQuoted(source, start, raw.toLowerCase());
   }
   if ((raw = match(WORD, source, start))) {
-    return token("word", raw, truncateName(raw.replace(/[A-Z]+/g, (upper) => upper.toLowerCase())));
+    const name = raw.replace(/[A-Z]+/g, (upper) => upper.toLowerCase());
+    return nameToken("word", name, start, start + raw.length);
   }
   if ((raw = match(version >= 16 ? GROUPED_NUMBER : NUMBER, source, start))) {
     return readNumber(source, start, raw, version);

@@ -28,6 +28,8 @@ export const FUNCTION_OR_TYPE_ONLY = words(
 /** A cursor over the tokens of SQL text. A phrase is keywords or symbols separated by blanks. */
 export class Parser {
   readonly #tokens: Token[];
+  /** The names that were too long, and that no statement has taken yet. */
+  readonly cutNames: Token[] = [];
   /** The index of the next token. */
   index = 0;
   /** Expressions with their ends, by their starts. An operand in parentheses counts as two levels. */
@@ -37,7 +39,9 @@ export class Parser {
   constructor(readonly source: string, readonly grammar: Grammar, readonly version: number) {
     this.#tokens = tokenize(source, version);
     let depth = 0;
-    for (const { kind, text } of this.#tokens) {
+    for (const token of this.#tokens) {
+      const { kind, text } = token;
+      if (token.uncut) this.cutNames.push(token);
       if (
         kind === "punctuation" && (depth += text === "(" ? 1 : text === ")" ? -1 : 0) > MAX_NESTING
       ) throw tooDeep();

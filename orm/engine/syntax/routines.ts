@@ -10,6 +10,7 @@ import {
   qualifiedName,
   signedNumber,
   stringLiteral,
+  syntaxError,
 } from "./parser.ts";
 import { atQuery } from "./queries.ts";
 import { settingClause } from "./setting_clauses.ts";
@@ -34,9 +35,15 @@ const TRAIT_PHRASES: Record<string, Partial<RoutineTraits>> = {
   "parallel unsafe": { parallel: undefined },
 };
 
+const FUNCTION_TRAITS = ["strict", "leakproof", "volatility", "parallel", "cost", "rows"];
+
 function alterableTrait(p: Parser): Partial<RoutineTraits> | undefined {
   p.refuse("window", "support", "transform", "depends on", "no depends on");
   if (p.at("external security")) p.next();
+  if (p.at("parallel") && !["safe", "restricted", "unsafe"].includes(p.keyword(1))) {
+    throw syntaxError('parameter "parallel" must be SAFE, RESTRICTED, or UNSAFE');
+  }
+
   const estimate = p.choose("cost", "rows");
   if (!estimate) return TRAIT_PHRASES[p.choose(...Object.keys(TRAIT_PHRASES)) ?? ""];
   const value = Number(signedNumber(p));
@@ -71,13 +78,23 @@ export function routineClauses(
   return { traits, settings };
 }
 
-function routineTraits(p: Parser): { traits: RoutineTraits; settings: SettingClause[] } {
+function routineTraits(
+  p: Parser,
+  isProcedure: boolean,
+): { traits: RoutineTraits; settings: SettingClause[] } {
   const { traits, settings } = routineClauses(p, definingTrait);
   const { body, standardBody, language = standardBody && "sql" } = traits;
   if (!p.atStatementEnd()) p.fail();
   if (!language || body === undefined) {
     throw new SqlError("42P13", `no ${language ? "function body" : "language"} specified`);
   }
+  if (traits.library !== undefined && language !== "c") {
+    throw new SqlError("42P13", `only one AS item needed for language "${language}"`);
+  }
+  if (isProcedure && FUNCTION_TRAITS.some((trait) => trait in traits)) {
+    throw new SqlError("42P13", "invalid attribute in procedure definition");
+  }
+
   return {
     settings,
     traits: {
@@ -115,7 +132,7 @@ function atomicBody(p: Parser): string {
 export function routine(p: Parser, replace: boolean, procedure: boolean): Definition {
   const name = qualifiedName(p);
   const parameters = p.tupleOrEmpty(parameter);
-  const form = p.at("returns null")
+  const form = procedure || p.at("returns null")
     ? undefined
     : p.choose("returns table", "returns setof", "returns");
   if (form === "returns table") {
@@ -130,6 +147,6 @@ export function routine(p: Parser, replace: boolean, procedure: boolean): Defini
     parameters,
     returns,
     returnsSet: form !== undefined && form !== "returns",
-    ...routineTraits(p),
+    ...routineTraits(p, procedure),
   };
 }

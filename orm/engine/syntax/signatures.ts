@@ -4,10 +4,15 @@ import { tableName } from "./queries.ts";
 import type { ObjectKind, ObjectReference, ParameterDefinition } from "./statement_ast.ts";
 import { sourcedExpression } from "./table_elements.ts";
 import { routineType, typeName } from "./type_names.ts";
+import { SqlError } from "../sql_error.ts";
 
 export function parameter(p: Parser): ParameterDefinition {
   const chooseMode = () => p.choose("inout", "in", "out", "variadic");
   const leadingMode = chooseMode();
+  if (p.at("setof", 1) || (p.at("setof") && p.peek(2).kind === "punctuation")) {
+    throw new SqlError("42P13", "functions cannot accept set arguments");
+  }
+
   const unnamed = p.attempt(() => {
     const type = routineType(p);
     return [",", ")", "default", "="].includes(p.keyword()) ? type : undefined;

@@ -350,7 +350,7 @@ export type Definition =
   }
   | {
     kind: "createSchema";
-    elements: Definition[];
+    elements: Tagged[];
     name: string | undefined;
     ifNotExists: boolean;
     owner: RoleSpec | undefined;

@@ -29,6 +29,7 @@ import { objectReference } from "./signatures.ts";
 import type { SettingChanges, Statement, TransactionControl } from "./statement_ast.ts";
 import { typeName } from "./type_names.ts";
 import type { Of } from "./ast.ts";
+import type { Token } from "./lexer.ts";
 
 /** The most characters in the text of a query. */
 export const MAX_QUERY_LENGTH = 16 * 1024 * 1024;
@@ -286,6 +287,9 @@ function doBlock(p: Parser): Statement {
   const leading = p.optional("language", optionValue);
   const body = stringLiteral(p);
   const language = leading ?? p.optional("language", optionValue) ?? "plpgsql";
+  if (["sql", "c", "internal"].includes(language)) {
+    throw new SqlError("0A000", `language "${language}" does not support inline code execution`);
+  }
   if (language !== "plpgsql") throw unsupported(`DO in language "${language}"`);
   return { kind: "do", body };
 }
@@ -490,6 +494,9 @@ function queryStatement(p: Parser): Statement {
   };
 }
 
+/** A statement of a list, with its text and the names in it that were too long. */
+export type Written = Statement & { source?: string; cutNames?: Token[] };
+
 export function statement(p: Parser): Statement {
   p.refuse(
     "load",
@@ -512,19 +519,23 @@ export function statement(p: Parser): Statement {
 export function parseStatements(
   sql: string,
   version?: number,
-): (Statement & { source?: string })[] {
+): Written[] {
   if (sql.length > MAX_QUERY_LENGTH) {
     throw new SqlError("54000", `a query can have at most ${MAX_QUERY_LENGTH} characters`);
   }
   return parseWhole(sql, statementList, version);
 }
 
-function statementList(p: Parser): (Statement & { source?: string })[] {
+function statementList(p: Parser): Written[] {
   const statements = [];
   while (p.peek().kind !== "end") {
     if (p.accept(";")) continue;
     const { pos } = p;
-    statements.push(Object.assign(statement(p), { source: p.textFrom(pos) }));
+    const parsed: Written = Object.assign(statement(p), { source: p.textFrom(pos) });
+    while (p.cutNames[0] && p.cutNames[0].start + 1 < p.pos) {
+      (parsed.cutNames ??= []).push(p.cutNames.shift()!);
+    }
+    statements.push(parsed);
     if (!p.atStatementEnd()) p.fail();
   }
   return statements;

@@ -1,12 +1,14 @@
 // The functions that tell an event trigger what its statement has done (PostgreSQL 15, section 9.29).
 import type { Names } from "../catalog/names.ts";
-import { isTable, isType, typeOidOf } from "../catalog/objects.ts";
+import { notNullsOf } from "../catalog/not_null.ts";
+import { type CatalogObject, isTable, isType, type Table, typeOidOf } from "../catalog/objects.ts";
 import type { DefinitionEvent, DroppedPart } from "../commands/context.ts";
 import { type Library, STABLE } from "../functions/library.ts";
 import { SqlError } from "../sql_error.ts";
+import { quoteIdentifier } from "../syntax/quote.ts";
 import * as t from "../types/mod.ts";
 import { definer } from "./catalog_functions.ts";
-import { PG_TYPE } from "./catalog_rows.ts";
+import { memberOid, PG_CLASS, PG_CONSTRAINT, PG_REWRITE, PG_TYPE } from "./catalog_rows.ts";
 import type { SystemContext } from "./context.ts";
 import type { SystemRow } from "./system_table.ts";
 import { identify, identityOf, qualifying } from "./object_addresses.ts";
@@ -24,24 +26,32 @@ function eventNamed<K extends DefinitionEvent["name"]>(
   );
 }
 
-/** PostgreSQL has separate objects for the types and the defaults that here are part of a table. */
-function droppedRows(names: Names, { part, original, normal }: DroppedPart): SystemRow[] {
-  const object = names.catalog.find(part[0])!;
-  const row = { ...identify(names, part), original, normal };
-  if (!isType(object) || part[2]) return [row];
-  const implied = { original: false, normal: false };
-  const defaults = (isTable(object) ? object.columns : []).flatMap((column, i) =>
-    column.default && i === (part[1] ?? i)
-      ? [{ ...identify(names, [object.oid, i, true]), ...implied }]
-      : []
-  );
-  if (part[1] !== undefined) return [row, ...defaults];
-  const types = (isTable(object) && object.kind !== "composite" ? [0, 1] : [1]).map((offset) => {
+const IMPLIED = { original: false, normal: false };
+
+/** The relation that has the attributes of a composite type. */
+function compositeRelation(names: Names, { oid, name }: CatalogObject): SystemRow {
+  const row = identify(names, [oid]);
+  const path = new t.SqlArray([row.schema_name!, name]);
+  return {
+    ...row,
+    classid: PG_CLASS,
+    objid: oid,
+    object_type: "composite type",
+    address_names: path,
+  };
+}
+
+/** The row type of a relation, and the array type of any type. */
+function typeRows(
+  names: Names,
+  object: Parameters<typeof typeOidOf>[0],
+  row: SystemRow,
+): SystemRow[] {
+  return (isTable(object) && object.kind !== "composite" ? [0, 1] : [1]).map((offset) => {
     const type = names.catalog.type(typeOidOf(object) + offset);
     const identity = identityOf(names, object) + "[]".repeat(offset);
     return {
       ...row,
-      ...implied,
       classid: PG_TYPE,
       objid: type.oid,
       object_type: "type",
@@ -50,16 +60,76 @@ function droppedRows(names: Names, { part, original, normal }: DroppedPart): Sys
       address_names: new t.SqlArray([identity]),
     };
   });
-  return [row, ...types, ...defaults];
+}
+
+/** The defaults, the NOT NULL constraints and the rule of a relation, or those of one column. */
+function memberRows(
+  names: Names,
+  table: Table,
+  { part: [, only], normal }: DroppedPart,
+): SystemRow[] {
+  const whole = identify(names, [table.oid]);
+  const member = (classid: number, index: number, type: string, name: string): SystemRow => ({
+    ...whole,
+    classid,
+    objid: memberOid(table.oid, index),
+    object_type: type,
+    object_name: null,
+    object_identity: `${quoteIdentifier(name)} on ${whole.object_identity}`,
+    address_names: new t.SqlArray([whole.schema_name!, table.name, name]),
+  });
+
+  const defaults = table.columns.flatMap((column, i) =>
+    column.default && i === (only ?? i) ? [identify(names, [table.oid, i, true])] : []
+  );
+  const notNulls = notNullsOf(names.catalog, table)
+    .filter(({ column }) => column === (only ?? column))
+    .map(({ column, name }) => member(PG_CONSTRAINT, column, "table constraint", name));
+  if (!table.query || only !== undefined) return [...defaults, ...notNulls];
+
+  const rule = member(PG_REWRITE, -1, "rule", "_RETURN");
+  return [...defaults, {
+    ...rule,
+    schema_name: null,
+    normal: normal || names.catalog.builtins.version < 16,
+  }];
+}
+
+/** PostgreSQL has separate objects for much that here is part of a table or a type. */
+function droppedRows(names: Names, dropped: DroppedPart): SystemRow[] {
+  const { part, original, normal } = dropped;
+  const [oid, column, isDefault] = part, object = names.catalog.find(oid)!;
+  const row: SystemRow = { ...identify(names, part), original, normal };
+  if (object.kind === "rule") row.schema_name = null;
+  // A check depends on its columns, besides being a part of their table.
+  if (object.kind === "constraint" && object.type === "check" && !original) {
+    row.normal = normal || object.expr.uses.some(([table]) => table === object.parent);
+  }
+  if (!isType(object) || isDefault) return [row];
+
+  const isWhole = column === undefined;
+  const implied = [
+    ...isWhole ? typeRows(names, object, identify(names, part)) : [],
+    ...isWhole && object.kind === "composite" ? [compositeRelation(names, object)] : [],
+    ...isTable(object) ? memberRows(names, object, dropped) : [],
+  ];
+  return [row, ...implied.map((one) => ({ ...IMPLIED, ...one }))];
 }
 
 function commandRows(backend: SystemContext): SystemRow[] {
   const names = qualifying(backend, backend.catalog);
   return eventNamed(backend, "ddl_command_end", "ddl_commands").commands.flatMap((command) => {
-    const head = { command_tag: command.tag, in_extension: false };
+    const head = {
+      command_tag: command.tag,
+      in_extension: backend.creatingExtension !== undefined,
+    };
     if ("on" in command) return { ...head, object_type: command.on.toUpperCase() };
     const object = names.catalog.find(command.part[0]);
     if (!object) return [];
+    if (command.isRelation && object.kind === "composite") {
+      return { ...head, ...compositeRelation(names, object) };
+    }
+
     const isInSchema = object.schema || object.kind === "constraint";
     return { ...head, ...identify(names, command.part), ...!isInSchema && { schema_name: null } };
   });

@@ -62,6 +62,10 @@ export function identityOf(names: Names, object: CatalogObject): string {
     const schema = quoteIdentifier(catalog.get(object.schema).name);
     return `${schema}.${object.name}(${argumentsOf(names, object)})`;
   }
+  if (object.kind === "operator family" || object.kind === "operator class") {
+    return `${names.print(object, true)} USING ${object.method}`;
+  }
+  if (object.kind === "user mapping") return addressParts(names, object)!.join(" on server ");
   if (object.schema && object.kind !== "extension") return names.print(object, true);
   if (object.kind === "publication member") {
     return `${identityOf(names, catalog.get(object.target))} in publication ${
@@ -93,13 +97,31 @@ function argumentsOf(names: Names, object: CatalogObject): string[] {
   return types.map((oid) => typeIdentity(names, oid));
 }
 
+/** The names and the arguments of an address, for the objects that have no name of their own. */
+function addressParts(names: Names, object: CatalogObject): [string[], string[]] | undefined {
+  const { catalog, shared } = names;
+  if (object.kind === "cast") {
+    const [source, target] = object.types.map((oid) => typeIdentity(names, oid));
+    return [[source!], [target!]];
+  }
+  if (object.kind === "user mapping") {
+    const user = object.owner ? shared.roleName(object.owner) : "public";
+    return [[user], [catalog.get(object.server).name]];
+  }
+  if (object.kind === "publication member") {
+    const { schema, name } = catalog.get(object.target);
+    return [schema ? [catalog.get(schema).name, name] : [name], [catalog.get(object.parent).name]];
+  }
+}
+
 export function identify(
   names: Names,
   [oid, column, isDefault]: Part,
   object: CatalogObject = names.catalog.find(oid)!,
 ): SystemRow {
   const { catalog } = names;
-  const [classid, objid] = addressOf(catalog, object);
+  const isAttribute = object.kind === "composite" && column !== undefined;
+  const [classid, objid] = isAttribute ? [PG_CLASS, oid] : addressOf(catalog, object);
   const holder = object.schema ? object : catalog.find(object.parent) ?? object;
   const isTemporary = catalog.isTemporary(holder);
   const schema = isTemporary
@@ -108,8 +130,9 @@ export function identify(
   const field = isTable(object) && column !== undefined ? object.columns[column]!.name : undefined;
   const identity = identityOf(names, object) +
     (field === undefined ? "" : `.${quoteIdentifier(field)}`);
+  const [path, args] = addressParts(names, object) ?? [];
   const isNamed = holder === object && field === undefined && !isRoutine(object) &&
-    object.kind !== "operator";
+    object.kind !== "operator" && !path;
   return {
     classid: isDefault ? PG_ATTRDEF : classid,
     objid: isDefault ? memberOid(oid, column!) : objid,
@@ -117,17 +140,23 @@ export function identify(
     is_temporary: isTemporary,
     object_type: isDefault
       ? "default value"
+      : isAttribute
+      ? "composite type column"
       : typeName(catalog, object) + (field === undefined ? "" : " column"),
     schema_name: schema,
     object_name: isNamed ? object.name : null,
     object_identity: isDefault ? `for ${identity}` : identity,
     address_names: new t.SqlArray(
-      classid === PG_TYPE || holder.kind === "domain"
-        ? [identityOf(names, holder)]
-        : [schema ?? [], holder === object ? [] : holder.name, object.name, field ?? []].flat(),
+      path ??
+        (classid === PG_TYPE || holder.kind === "domain"
+          ? [identityOf(names, holder)]
+          : [schema ?? [], holder === object ? [] : holder.name, object.name, field ?? []].flat()),
     ),
     address_args: new t.SqlArray(
-      holder.kind === "domain" && holder !== object ? [object.name] : argumentsOf(names, object),
+      args ??
+        (holder.kind === "domain" && holder !== object
+          ? [object.name]
+          : argumentsOf(names, object)),
     ),
   };
 }
