@@ -160,6 +160,11 @@ export function engineFrom(image: ClusterImage, clock: Clock): Engine {
   return engineOfCluster(Cluster.from({ ...image, config: { ...image.config, clock } }));
 }
 
+/** Returns the settings that ALTER SYSTEM has stored. */
+export function storedSettingsOf(engine: Engine): ReadonlyMap<string, string> {
+  return clusters.get(engine)!.storedSettings;
+}
+
 /** Does what {@linkcode Engine.backup} does, and with `hasSlots` also copies the replication slots. */
 export async function copyToFolder(
   engine: Engine,

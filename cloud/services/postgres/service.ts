@@ -1,7 +1,8 @@
 import { activityOf } from "../../../_internal/activity.ts";
+import type { ServerTls } from "../../../_internal/net/server_tls.ts";
 import { Mutex } from "../../../_internal/sync/mutex.ts";
 import { resolve } from "@std/path";
-import { copyToFolder, warmUpBeside } from "../../../orm/engine/internal.ts";
+import { copyToFolder, storedSettingsOf, warmUpBeside } from "../../../orm/engine/internal.ts";
 import { Engine, type EngineOptions, EngineServer } from "../../../orm/engine/mod.ts";
 import { DefinedService, siteOf } from "../../stack/defined_service.ts";
 import type { Settings } from "../../stack/definition.ts";
@@ -56,6 +57,25 @@ async function fill(
   await runInitScripts(engine, settings, { print, warn: print }).catch((error) => {
     throw error instanceof ScriptError ? scriptError(error.place, error.cause) : error;
   });
+}
+
+/** Without usable files the server starts without TLS, since only a running one can change its settings. */
+async function storedTlsOf(
+  engine: Engine,
+  settings: PostgresSettings,
+  log: (line: string) => void,
+): Promise<ServerTls | undefined> {
+  const stored = storedSettingsOf(engine);
+  if (stored.get("ssl") !== "on" || !stored.get("ssl_cert_file")) return undefined;
+
+  const url = new URL("./_stored_tls.ts", import.meta.url);
+  const { readStoredTls }: typeof import("./_stored_tls.ts") = await import(url.href);
+  try {
+    return readStoredTls(stored, settings);
+  } catch (error) {
+    log(`${POSTGRES.name}: TLS is off: ${(error as Error).message}`);
+    return undefined;
+  }
 }
 
 /** What stays the same from the service's start to its stop. */
@@ -155,6 +175,7 @@ class SqlService extends DefinedService<SqlServiceOptions> implements WithSnapsh
     const engine = resources.use(await Engine.open(folder, options));
     await createDatabases(engine, settings);
 
+    const tls = settings.tls ?? await storedTlsOf(engine, settings, context.log);
     const maxConnections = settings.settings?.["max_connections"];
     const hasSecret = context.access?.password !== undefined;
     const server = resources.use(
@@ -165,7 +186,7 @@ class SqlService extends DefinedService<SqlServiceOptions> implements WithSnapsh
           hostname: context.hostname,
           password,
           ...settings.localSecret && { localSecret: settings.localSecret },
-          ...settings.tls && { tls: settings.tls },
+          ...tls && { tls },
           // As in PostgreSQL, TLS is only offered, unless the rules demand it.
           hba: `host all all all ${settings.trust ? "trust" : "scram-sha-256"}`,
           ...settings.hba !== undefined && !hasSecret && { hba: settings.hba },

@@ -5,19 +5,23 @@ import {
   assertRejects,
   assertStringIncludes,
 } from "@std/assert";
+import { TestAuthority } from "../../../_internal/testing/certificates.ts";
 import { runWithHeap } from "../../../_internal/testing/deno.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { Engine } from "../../../orm/engine/mod.ts";
 import { PostgresConnection } from "../../../orm/postgres/mod.ts";
-import { sqlService } from "./service.ts";
+import { sqlService, type SqlServiceOptions } from "./service.ts";
 import { Stack } from "../../stack/stack.ts";
 import { webConsole } from "../console/service.ts";
 
-async function start(options: { password?: string; log?: (line: string) => void } = {}) {
+async function start(
+  options: { password?: string; log?: (line: string) => void } = {},
+  settings: SqlServiceOptions = {},
+) {
   const resources = new AsyncDisposableStack();
   const dataDir = await Deno.makeTempDir();
   resources.defer(() => Deno.remove(dataDir, { recursive: true }));
-  const [service, console] = [sqlService({ port: 0 }), webConsole({ port: 0 })];
+  const [service, console] = [sqlService({ ...settings, port: 0 }), webConsole({ port: 0 })];
   await resources.use(new Stack([service, console], { dataDir, ...options })).start();
   const page = `${console.endpoints[0]!.url}sql`;
   return Object.assign(resources, {
@@ -209,4 +213,36 @@ Deno.test("The SQL page shows a table's constraints, and downloads the rows that
   const link = /href="\/sql(\/export[^"]*csv)"/.exec(page)![1]!.replaceAll("&amp;", "&");
   assertEquals(await stack.get(link), "id,k,up\r\n3,1,\r\n1,1,\r\n");
   assertStringIncludes(await stack.get(link.replace("value=1", "value=x")), "22P02");
+});
+
+Deno.test("An init script turns on TLS with ALTER SYSTEM, from mounted files only", async () => {
+  using folder = temporaryFolder();
+  const authority = new TestAuthority();
+  const { cert, key } = authority.issue("server", ["localhost"]);
+  const script = `ALTER SYSTEM SET ssl = on; ALTER SYSTEM SET ssl_ca_file = '/ssl/root.crt';
+    ALTER SYSTEM SET ssl_cert_file = '/ssl/server.crt'; ALTER SYSTEM SET ssl_key_file = '/ssl/server.key'`;
+  const files = {
+    "root.crt": authority.cert,
+    "server.crt": cert,
+    "server.key": key,
+    "tls.sql": script,
+  };
+  for (const [name, text] of Object.entries(files)) {
+    await Deno.writeTextFile(`${folder.path}/${name}`, text);
+  }
+
+  const lines: string[] = [];
+  const isEncrypted = async (target: string) => {
+    await using stack = await start({ log: (line) => lines.push(line) }, {
+      initScripts: [`${folder.path}/tls.sql`],
+      initMounts: { [target]: folder.path },
+    });
+    await using connection = await stack.connect();
+    const sql = "SELECT ssl FROM pg_stat_ssl WHERE pid = pg_backend_pid()";
+    return (await connection.query(sql)).rows;
+  };
+
+  assertEquals(await isEncrypted("/ssl"), [{ ssl: true }]);
+  assertEquals(await isEncrypted("/elsewhere"), [{ ssl: false }]);
+  assertMatch(lines.join("\n"), /TLS is off: ssl_cert_file is .* a mounted file/);
 });

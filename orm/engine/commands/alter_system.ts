@@ -1,5 +1,5 @@
 import { SqlError } from "../sql_error.ts";
-import { isOn } from "../state/settings.ts";
+import { isOn, TLS_SETTING } from "../state/settings.ts";
 import type { SettingClause } from "../syntax/access_ast.ts";
 import type { CommandContext } from "./context.ts";
 import { refuseInBlock } from "./transactions.ts";
@@ -11,17 +11,22 @@ export function refuseSessionOnly(name: string): void {
   }
 }
 
+/** Without a value, TLS is as the server's options have it. */
+function tlsValue(name: string, value: string | undefined): string {
+  if (name !== "ssl") return value ?? "";
+  return isOn(value ?? "on", name) ? "on" : "off";
+}
+
 /** Stores a setting for the sessions that start after `pg_reload_conf()`. */
 export function alterSystem(backend: CommandContext, clause: SettingClause): void {
   const { cluster } = backend.database;
-  const { name = "", value = "on" } = clause;
+  const { name = "", value } = clause;
   backend.names.rights.requireSuperuser("execute ALTER SYSTEM command");
   refuseInBlock(backend, "ALTER SYSTEM");
   refuseSessionOnly(name);
   const old = Object.fromEntries(cluster.storedSettings);
-  // No session can set `ssl`, so `amend` would refuse it.
-  const changed = name === "ssl"
-    ? { ...old, ssl: isOn(value, name) ? "on" : "off" }
+  const changed = TLS_SETTING.test(name)
+    ? { ...old, [name]: tlsValue(name, value) }
     : backend.settings.amend(old, clause, true);
   cluster.folder?.saveCluster();
   cluster.storedSettings = new Map(Object.entries(changed));

@@ -43,6 +43,9 @@ export function milliseconds(text: string): number {
   return Math.round(Number(amount) * UNITS_MS[unit]!);
 }
 
+/** No session can set these. ALTER SYSTEM stores them for whoever starts a server. */
+export const TLS_SETTING = /^ssl(?:_(?:ca|cert|crl|key)_file)?$/;
+
 /** The limits on a statement, on an idle session and on an idle transaction; 0 means none. */
 type Timeouts = Readonly<
   Record<"statement" | "session" | "transaction" | "wholeTransaction", number>
@@ -408,7 +411,7 @@ export class Settings {
 
   /** A role among the `requested` settings is assumed at login. */
   constructor(requested: Entries, readonly backend: StateContext, system: Entries = []) {
-    for (const [name, value] of system) if (name !== "ssl") this.set(name, value, false);
+    for (const [name, value] of system) if (!TLS_SETTING.test(name)) this.set(name, value, false);
     this.#requested = Array.from(requested, ([name, value]) => [name.toLowerCase(), value]);
     for (const [name, value] of this.#requested) {
       if (!ROLE_KEYS.includes(name)) this.set(name, value, false);
