@@ -38,11 +38,21 @@ type Tuples = Pick<Cursor<Tuple>, "next">;
 /** Finds the rows of entries, which in a page have only their positions. */
 class EntryRows implements Tuples {
   #heap: Tree<Tuple>;
+  readonly #counts: Counts | undefined;
 
-  constructor(readonly x: Execution, readonly table: number, readonly entries: Entries) {}
+  /** The entries count as fetched from `index`, if that is given. */
+  constructor(
+    readonly x: Execution,
+    readonly table: number,
+    readonly entries: Entries,
+    index?: number,
+  ) {
+    this.#counts = index === undefined ? undefined : x.backend.transaction.countsOf(index);
+  }
 
   next(): Tuple | undefined {
     for (let entry; (entry = this.entries.next());) {
+      if (this.#counts !== undefined) this.#counts.rowsFetched++;
       if (entry.tuple) return entry.tuple;
       const { snapshot, backend } = this.x;
       const tuple = tupleAt(this.#heap ??= snapshot.tree(heapOf(this.table)), entry.position);
@@ -54,23 +64,27 @@ class EntryRows implements Tuples {
   }
 }
 
-/** One search of an index, which the statistics views count with the entries that it gives. */
-class IndexSearch extends Cursor<IndexEntry> {
-  readonly #counts: Counts;
+function searchIndex(
+  { backend: { transaction }, snapshot }: Execution,
+  access: IndexAccess,
+  probe: Probe<IndexEntry>,
+  backward?: boolean,
+): Entries {
+  transaction.footprint?.read(access, probe);
+  transaction.countsOf(access.index.oid).scans++;
+  return new Cursor(snapshot.tree(access), probe, backward);
+}
 
-  constructor(x: Execution, access: IndexAccess, probe: Probe<IndexEntry>, backward?: boolean) {
-    super(x.snapshot.tree(access), probe, backward);
-    const { transaction } = x.backend;
-    transaction.footprint?.read(access, probe);
-    this.#counts = transaction.countsOf(access.index.oid);
-    this.#counts.scans++;
-  }
-
-  override next(): IndexEntry | undefined {
-    const entry = super.next();
-    if (entry !== undefined) this.#counts.rowsFetched++;
-    return entry;
-  }
+/** Counts the entries of one of several indexes. For a single one, `EntryRows` does that faster. */
+function countedEntries({ backend }: Execution, index: number, entries: Entries): Entries {
+  const counts = backend.transaction.countsOf(index);
+  return {
+    next() {
+      const entry = entries.next();
+      if (entry) counts.rowsFetched++;
+      return entry;
+    },
+  };
 }
 
 function boundedProbe(
@@ -103,7 +117,7 @@ function rangeEntries(
 ): Entries {
   if (prefix.includes(null) || lower === null || upper === null) return new Cursor(undefined);
   if (prefix.includes(NULL_KEY)) prefix = prefix.map((value) => value === NULL_KEY ? null : value);
-  return new IndexSearch(x, access, boundedProbe(access, prefix, lower, upper), backward);
+  return searchIndex(x, access, boundedProbe(access, prefix, lower, upper), backward);
 }
 
 /** The rows that any of the sources has, in the order of the table. */
@@ -155,7 +169,7 @@ function termEntries(
     const probe = (entry: IndexEntry) => entry.rank - term, count = countOf(tree, probe);
     if (count < least) [rarest, least] = [probe, count];
   }
-  return rarest ? new IndexSearch(x, access, rarest) : allEntries(x, access.index.parent);
+  return rarest ? searchIndex(x, access, rarest) : allEntries(x, access.index.parent);
 }
 
 /** Returns the counts to which the scan adds its rows. */
@@ -231,12 +245,15 @@ function indexScan(c: Compiler, { table, slots, range, union, order }: Scan): Op
     c.load(slots.slice(0, -1), `${tuple}.values`) + c.assign(slots.slice(-1), () => tuple);
   // As a constant it leaves the source the same for a table that is dropped and created again.
   const oid = c.constant(table.oid);
+  const counted = (arm: IndexRange) =>
+    c.js`${countedEntries}(x, ${c.constant(arm.index.oid)}, ${entriesIn(c, arm)})`;
   const found = range
     ? entriesIn(c, range)
     : union
-    ? c.js`yield* ${unitedEntries}(x, [${union.ranges.map((one) => entriesIn(c, one)).join()}])`
+    ? c.js`yield* ${unitedEntries}(x, [${union.ranges.map(counted).join()}])`
     : c.js`${allEntries}(x, ${oid})`;
-  const rows = c.js`new ${EntryRows}(x, ${oid}, ${found})`;
+  const index = range && c.constant(range.index.oid);
+  const rows = c.js`new ${EntryRows}(x, ${oid}, ${found}, ${index})`;
   const tuples = order ? c.js`${sortedTuples}(${rows}, ${tupleSorter(c, order)})` : rows;
   return {
     open: `${cursor} = ${tuples};`,
