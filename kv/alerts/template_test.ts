@@ -21,18 +21,18 @@ Deno.test("Template has the functions of Prometheus 3, and compares integers wit
 
 Deno.test("Template refuses malformed sources", () => {
   const cases = {
-    "{{ $labels.a ": "unclosed action",
-    "{{ if 1 }}": "missing {{end}}",
+    "{{ $labels.a ": "action is not closed",
+    "{{ if 1 }}": "has no {{end}}",
     "{{ end }}": "unexpected {{end}}",
     "{{ $label.a }}": 'undefined variable "$label"',
     "{{ if $a := 1 }}{{ end }}{{ $a }}": 'undefined variable "$a"',
     "{{ constructor }}": 'function "constructor" not defined',
     "{{ 1 | }}": "missing value",
-    "{{ (1 }}": "unclosed left parenthesis",
+    "{{ (1 }}": "parenthesis is not closed",
     "{{ $labels.a-b }}": 'unexpected "-"',
     "{{ break }}": "outside {{range}}",
-    [`{{ ${"(".repeat(20_000)} }}`]: "nests more than",
-    ["{{ if 1 }}".repeat(20_000)]: "nests more than",
+    [`{{ ${"(".repeat(20_000)} }}`]: "nesting is deeper",
+    ["{{ if 1 }}".repeat(20_000)]: "nesting is deeper",
   };
   for (const [source, reason] of Object.entries(cases)) {
     assertThrows(() => new Template(source), TemplateError, reason);

@@ -1,6 +1,7 @@
 /** Runs Go's templates. Some run for every line of a log, so they are compiled to closures. */
 import { messageOf } from "../../_internal/message_of.ts";
-import { type Branch, type Node, type Operand, type Pipeline, TemplateParser } from "./syntax.ts";
+import { parse } from "./parse.ts";
+import type { BranchNode, Node, Operand, Pipe } from "./syntax/internal.ts";
 import {
   checkLength,
   fail,
@@ -72,27 +73,37 @@ function compileCall(name: string): Term {
   };
 }
 
+function compileBase({ base }: Operand): Term {
+  switch (base.kind) {
+    case "literal":
+      return () => base.value as Value;
+    case "dot":
+      return (state) => variable(state, ".").value;
+    case "variable":
+      return (state) => variable(state, base.name).value;
+    case "function":
+      return compileCall(base.name);
+    case "pipe":
+      return compilePipeline(base.pipe);
+  }
+}
+
 function compileOperand(operand: Operand): Term {
-  const base: Term = operand.kind === "constant"
-    ? () => operand.value
-    : operand.kind === "pipeline"
-    ? compilePipeline(operand.pipeline)
-    : operand.kind === "variable"
-    ? (state) => variable(state, operand.name).value
-    : compileCall(operand.name);
-  return operand.fields.reduce<Term>(
+  return operand.path.reduce<Term>(
     (owner, name) => (state, args) => member(owner(state, []), name, args),
-    base,
+    compileBase(operand),
   );
 }
 
 function compileCommand([first, ...rest]: readonly Operand[]): Term {
   const operands = rest.map(compileOperand);
-  if (first!.kind !== "function" || (first!.name !== "and" && first!.name !== "or")) {
+  const { base } = first!;
+  if (base.kind !== "function" || (base.name !== "and" && base.name !== "or")) {
     const run = compileOperand(first!);
     return (state, piped) => run(state, [...operands.map((it) => it(state, [])), ...piped]);
   }
-  const decisive = first!.name === "or";
+
+  const decisive = base.name === "or";
   return (state, piped) => {
     let value: Value;
     for (const operand of operands) {
@@ -102,20 +113,20 @@ function compileCommand([first, ...rest]: readonly Operand[]): Term {
   };
 }
 
-function compilePipeline({ commands, variables, isAssignment }: Pipeline): (state: State) => Value {
+function compilePipeline({ commands, variables, declares }: Pipe): (state: State) => Value {
   const terms = commands.map(compileCommand);
   return (state) => {
     const [value] = terms.reduce<Value[]>((piped, term) => [term(state, piped)], []);
     for (const name of variables) {
-      if (isAssignment) variable(state, name).value = value;
-      else state.variables.push({ name, value });
+      if (declares) state.variables.push({ name, value });
+      else variable(state, name).value = value;
     }
     return value;
   };
 }
 
-function compileBranch({ kind, pipeline, body, otherwise }: Branch): Step {
-  const subject = compilePipeline(pipeline), yes = compile(body), no = compile(otherwise);
+function compileBranch({ keyword, pipe, body, otherwise }: BranchNode): Step {
+  const subject = compilePipeline(pipe), yes = compile(body), no = compile(otherwise);
   const withDot = (state: State, value: Value) => {
     const outer = state.variables.push({ name: ".", value }) - 1, jump = yes(state);
     state.variables.length = outer;
@@ -124,7 +135,7 @@ function compileBranch({ kind, pipeline, body, otherwise }: Branch): Step {
   const run: Step = (state) => {
     const value = subject(state);
     if (!isTrue(value)) return no(state);
-    if (kind !== "range") return kind === "if" ? yes(state) : withDot(state, value);
+    if (keyword !== "range") return keyword === "if" ? yes(state) : withDot(state, value);
     const isCount = typeof value === "bigint" && value <= state.template.maxSteps;
     const items = value instanceof Map
       ? sortedEntries(value)
@@ -134,7 +145,7 @@ function compileBranch({ kind, pipeline, body, otherwise }: Branch): Step {
       ? Array.from({ length: Number(value) }, (_, i) => [BigInt(i), BigInt(i)])
       : fail(`range can't iterate over ${typeOf(value)}`);
     for (const item of items) {
-      pipeline.variables.forEach((name, i, all) =>
+      pipe.variables.forEach((name, i, all) =>
         variable(state, name).value = item.at(i - all.length)
       );
       if (withDot(state, item[1]) === "break") break;
@@ -147,8 +158,8 @@ function compileBranch({ kind, pipeline, body, otherwise }: Branch): Step {
   };
 }
 
-function compileInvocation(name: string, pipeline: Pipeline | undefined): Step {
-  const argument = pipeline && compilePipeline(pipeline);
+function compileInvocation(name: string, pipe: Pipe | undefined): Step {
+  const argument = pipe && compilePipeline(pipe);
   return (state) => {
     const body = state.template.definitions.get(name) ?? fail(`no such template "${name}"`);
     const { variables } = state, value = argument?.(state);
@@ -162,11 +173,12 @@ function compileInvocation(name: string, pipeline: Pipeline | undefined): Step {
 
 function compileNode(node: Node): Step {
   if (node.kind === "text") return (state) => void (state.output += node.text);
-  if (node.kind === "template") return compileInvocation(node.name, node.pipeline);
-  if ("body" in node) return compileBranch(node);
-  if (node.kind !== "action") return () => node.kind;
-  const run = compilePipeline(node.pipeline);
-  if (node.pipeline.variables.length > 0) return (state) => void run(state);
+  if (node.kind === "template") return compileInvocation(node.name, node.pipe);
+  if (node.kind === "branch") return compileBranch(node);
+  if (node.kind === "exit") return () => node.keyword;
+
+  const run = compilePipeline(node.pipe);
+  if (node.pipe.variables.length > 0) return (state) => void run(state);
   return (state) => {
     state.output += state.template.print(run(state) ?? "<no value>");
     checkLength(state.output.length);
@@ -201,9 +213,9 @@ export class CompiledTemplate<Self> {
     readonly maxSteps = 100_000,
   ) {
     const isFunction = (it: string) => Object.hasOwn(functions, it) || /^(?:and|or)$/.test(it);
-    const parser = new TemplateParser(source, variables, isFunction);
-    this.#run = compile(parser.parse());
-    this.definitions = new Map(Array.from(parser.definitions, ([it, body]) => [it, compile(body)]));
+    const parsed = parse(source, variables, isFunction);
+    this.#run = compile(parsed.body);
+    this.definitions = new Map(Array.from(parsed.definitions, ([it, body]) => [it, compile(body)]));
   }
 
   /** `values` are those of its variables. Throws if a function fails, or the result is too long. */

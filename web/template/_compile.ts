@@ -21,12 +21,12 @@ import type {
   ActionNode,
   BranchNode,
   CallNode,
-  Definition,
   Node,
   Operand,
   Pipe,
   TextNode,
-} from "./_parse.ts";
+} from "../../parser/go_template/syntax/internal.ts";
+import type { Definition } from "./_parse.ts";
 
 /** The template set, as the compiler sees it. */
 export interface Environment {

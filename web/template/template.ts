@@ -21,7 +21,7 @@ import { compile, type Environment, type RunLimits } from "./_compile.ts";
 import { TemplateError, type TemplateErrorCode } from "./_error.ts";
 import { SafeContent, type SafeKind } from "./_escape.ts";
 import { BUILTINS, type TemplateFunction, TEXT_BUILTINS } from "./_functions.ts";
-import { type Definition, type ParsedFile, parseTemplate } from "./_parse.ts";
+import { type Definition, type ParsedFile, parseFile } from "./_parse.ts";
 
 const RULES: OptionRules<TemplateOptions> = {
   functions: "object",
@@ -192,7 +192,7 @@ export class TemplateSet {
       const message = `the template is longer than ${this.#maxSourceLength} characters`;
       throw new TemplateError("ERR_TEMPLATE_LIMIT", message, source);
     }
-    this.#files.set(name, parseTemplate(source));
+    this.#files.set(name, parseFile(source));
     this.#compiled.clear();
     return this;
   }
