@@ -1,5 +1,6 @@
 /** Numbers, durations and strings as Prometheus reads and writes them. */
 import { isUtf8 } from "node:buffer";
+import { parseDuration } from "./cli/units.ts";
 
 /** A byte that is not UTF-8 is kept as half of a surrogate pair, this much above its value. */
 const STRAY_BYTE = 0xdc00;
@@ -47,17 +48,14 @@ const UNITS: readonly (readonly [name: string, ms: number])[] = [
   ["s", 1000],
   ["ms", 1],
 ];
-const DURATION = new RegExp(`^${UNITS.map(([name]) => `(?:(\\d+)${name})?`).join("")}$`);
+const DURATION = new RegExp(`^${UNITS.map(([name]) => `(?:\\d+${name})?`).join("")}$`);
 /** The longest duration that Go can hold, about 292 years. */
 export const MAX_DURATION_MS = 2 ** 63 / 1e6;
 
-/** Reads a duration such as `1h30m` as milliseconds. */
-export function parseDuration(text: string): number | undefined {
-  if (text === "0") return 0;
-  const match = text === "" ? null : DURATION.exec(text);
-  if (!match) return undefined;
-  const total = UNITS.reduce((sum, [, ms], i) => sum + Number(match[i + 1] ?? 0) * ms, 0);
-  return total > MAX_DURATION_MS ? undefined : total;
+/** Reads a duration as milliseconds. Prometheus takes only whole numbers, from the largest unit down. */
+export function parsePrometheusDuration(text: string): number | undefined {
+  const totalMs = text === "0" || DURATION.test(text) ? parseDuration(text) : undefined;
+  return totalMs !== undefined && totalMs <= MAX_DURATION_MS ? totalMs : undefined;
 }
 
 /** Writes milliseconds as a duration. Years and weeks are used only if nothing remains. */

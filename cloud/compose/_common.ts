@@ -7,7 +7,7 @@ import type { Field } from "./field.ts";
 import type { Common } from "./planned.ts";
 import { digestOf } from "./resolved.ts";
 import { hostnamesOf } from "./_hostnames.ts";
-import { type KnownImage, parseReference } from "./_images.ts";
+import { type KnownImage, referenceOf } from "./_images.ts";
 import { isInferred, type ServiceImage } from "./_service_image.ts";
 import { restartOf } from "./_service_keys.ts";
 import { readDependencies, readPairs, readTest } from "./values.ts";
@@ -59,7 +59,7 @@ export function readCommon(
 ): Common {
   const { known } = image;
   const imageText = known?.name ?? service.get("image").text();
-  const { repository, tag } = parseReference(imageText);
+  const { repository, tag } = referenceOf(imageText);
   const labels = readPairs(service.get("labels")).map(({ name, read }) => [name, read() ?? ""]);
   const published = container.ports.filter(({ protocol }) => protocol === "tcp")
     .map(({ target, published = 0 }) =>

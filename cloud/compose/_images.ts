@@ -1,4 +1,5 @@
 /** The images that the services stand in for. */
+import { splitImageName } from "../../_internal/image_name.ts";
 import type { RunConfig } from "../container/images/internal.ts";
 import { CATALOG } from "../services/catalog.ts";
 import type { ServiceDefinition } from "../stack/definition.ts";
@@ -38,23 +39,19 @@ export interface KnownImage extends ImageFamily {
   readonly isInferred: boolean;
 }
 
-/** A first part with a dot or a port is a registry. */
-const REGISTRY = /^(?:[^/$]*[.:][^/$]*|localhost)\//;
 const DOCKER_HUB = /^(?:(?:index|registry-1)\.)?docker\.io\//;
 /** These only end in the name of a known image, in whichever registry they are. */
 const OTHER_PRODUCT = /(?:^|\/)supabase\/postgres$/;
 
-/** Takes `docker.io/library/postgres:16@sha256:…` apart. */
-export function parseReference(text: string): Reference {
-  const name = text.replace(/@.*/s, "").replace(REGISTRY, "")
-    .replace(/^(?:docker\/)?library\//, "");
-  const [repository = "", tag = "latest"] = name.split(":");
-  return { repository, tag };
+/** Returns an image's repository and tag, without its registry and the prefix of official images. */
+export function referenceOf(text: string): Reference {
+  const { path, tag = "latest" } = splitImageName(text);
+  return { repository: path.replace(/^(?:docker\/)?library\//, ""), tag };
 }
 
 /** Whether an image is ZooKeeper, without which our Kafka runs. */
 export function isZooKeeper(text: string): boolean {
-  return parseReference(text).repository.includes("zookeeper");
+  return referenceOf(text).repository.includes("zookeeper");
 }
 
 /**
@@ -62,9 +59,9 @@ export function isZooKeeper(text: string): boolean {
  * them.
  */
 function originalsOf(text: string): string[] {
-  const { repository } = parseReference(text);
+  const { repository } = referenceOf(text);
   const parts = repository.split("/");
-  const mayBeMirror = REGISTRY.test(text) && !DOCKER_HUB.test(text) &&
+  const mayBeMirror = splitImageName(text).registry !== undefined && !DOCKER_HUB.test(text) &&
     !OTHER_PRODUCT.test(repository);
   return parts.map((_, start) => parts.slice(start).join("/")).slice(
     0,
@@ -117,9 +114,9 @@ export class KnownImages {
 
   /** Returns the image that the user has chosen in place of another, if any. */
   findChosen(text: string): KnownImage | undefined {
-    const { repository, tag } = parseReference(text);
+    const { repository, tag } = referenceOf(text);
     const chosen = Object.entries(this.#treatAs).findLast(([name]) => {
-      const named = parseReference(name);
+      const named = referenceOf(name);
       return named.repository === repository && (named.tag === tag || !/:[^/]*$/.test(name));
     });
     return chosen && this.require(chosen[1], chosen[0]);
@@ -138,7 +135,7 @@ export class KnownImages {
   }
 
   #match(text: string): KnownImage | undefined {
-    const { repository: written, tag } = parseReference(text);
+    const { repository: written, tag } = referenceOf(text);
     for (const repository of originalsOf(text)) {
       const known = this.#matchExactly(text, { repository, tag });
       if (known === undefined) continue;
@@ -158,7 +155,7 @@ export class KnownImages {
       const relative = family.image.relatives?.find(({ names }) => names.test(repository));
       if (relative === undefined) continue;
 
-      const known = imageOf(family, text, parseReference(relative.runsAs(tag)));
+      const known = imageOf(family, text, referenceOf(relative.runsAs(tag)));
       const Env = Object.entries(relative.env ?? {}).map((pair) => pair.join("="));
       const note = relative.note?.(tag);
       const config = { ...known.config, Env };

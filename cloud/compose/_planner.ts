@@ -9,7 +9,7 @@ import { Container, type Reading } from "./container.ts";
 import type { Field } from "./field.ts";
 import { type Directory, hostnamesOf, resolveLinks } from "./_hostnames.ts";
 import { describeCopiedData, describeServer, storageIn } from "./image_server.ts";
-import { isZooKeeper, type KnownImage, parseReference } from "./_images.ts";
+import { isZooKeeper, type KnownImage, referenceOf } from "./_images.ts";
 import type { Job, Server, ServiceStorage } from "./planned.ts";
 import { releasedStorageOf } from "./released_storage.ts";
 import { imageTextOf, type ServiceImage, withdrawGuess } from "./_service_image.ts";
@@ -268,7 +268,7 @@ export class Planner {
       return { reasonToSkip: cause, obstacle: `it ${cause}`, isForeign: true };
     }
 
-    const { repository } = parseReference(imageTextOf(service));
+    const { repository } = referenceOf(imageTextOf(service));
     if (isZooKeeper(repository)) return { reasonToSkip: "not needed" };
 
     const isPlain = PLAIN_IMAGE.test(repository) || service.get("entrypoint").isSet;

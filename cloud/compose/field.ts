@@ -6,8 +6,8 @@ import { TextEncodingError } from "../../_internal/text_file.ts";
 import { ComposeError, type ComposeErrorCode } from "./compose_error.ts";
 import type { Files } from "./files.ts";
 import { interpolate, type Scope, VariableError } from "./variables.ts";
-import { nodeOf, parseYaml, valueOf, type YamlNode } from "./_yaml.ts";
-import { YamlError } from "./_yaml_scanner.ts";
+import { nodeOf, parseYaml, valueOf, type YamlNode } from "../../_internal/yaml/parser.ts";
+import { YamlError } from "../../_internal/yaml/scanner.ts";
 
 interface Document {
   readonly name: string;

@@ -4,7 +4,7 @@ import type { Storage, VolumeMount } from "../host/container_spec.ts";
 import type { ContainerInput, Mounted, Variable } from "./container_input.ts";
 import type { Field } from "./field.ts";
 import { isInside } from "./files.ts";
-import { type KnownImage, ownVariablesOf, parseReference } from "./_images.ts";
+import { type KnownImage, ownVariablesOf, referenceOf } from "./_images.ts";
 import { contains, volumesAmong } from "./mounts.ts";
 import type { ServiceImage } from "./_service_image.ts";
 import { type Project, servicesOf, withBases } from "./project.ts";
@@ -160,7 +160,7 @@ export function inputOf(
   return {
     name: service.key,
     place: service,
-    reference: known?.reference ?? parseReference(named),
+    reference: known?.reference ?? referenceOf(named),
     ports: service.get("ports").strict().items().flatMap(readPort),
     variables: variablesOf(service, known),
     mounts: [...known ? filesOf(known, service, mounts) : [], ...mounts],

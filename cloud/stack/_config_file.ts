@@ -1,10 +1,10 @@
 /** `groundwork.yaml`: the services of a project, with their ports, databases and first-start scripts. */
 import { dirname } from "@std/path";
-import { parse } from "@std/yaml";
 import { UsageError } from "../../_internal/cli/command_line.ts";
 import { didYouMean } from "../../_internal/did_you_mean.ts";
 import { isPlainObject } from "../../_internal/records.ts";
 import { decodeText } from "../../_internal/text_file.ts";
+import { readYaml } from "../../_internal/yaml/read.ts";
 import { serviceNamed } from "../services/catalog.ts";
 import type { Settings } from "./definition.ts";
 import { readSelection, type Selection } from "./load_services.ts";
@@ -13,23 +13,12 @@ import { resolveSettings } from "./resolve_settings.ts";
 /** Returns the services with their settings. Paths start in the file's folder. */
 export function readConfigFile(path: string): Selection {
   try {
-    return servicesOf(parseYaml(decodeText(Deno.readFileSync(path), path).text), dirname(path));
+    return servicesOf(readYaml(decodeText(Deno.readFileSync(path), path).text), dirname(path));
   } catch (error) {
     const reason = error instanceof Deno.errors.NotFound
       ? "there is no such file"
       : (error as Error).message;
     throw new UsageError(`Cannot read ${path}: ${reason}`);
-  }
-}
-
-/** The parser reports both invisible mistakes as bad indentation, often on another line. */
-function parseYaml(text: string): unknown {
-  try {
-    return parse(text);
-  } catch (error) {
-    const line = text.split("\n").findIndex((line) => /^ *\t|\u00a0/.test(line)) + 1;
-    if (line === 0) throw error;
-    throw new Error(`line ${line} has a tab or a no-break space, where YAML needs plain spaces`);
   }
 }
 

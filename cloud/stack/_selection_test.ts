@@ -85,7 +85,7 @@ Deno.test("`start` reads a configuration file, which words and options override"
       ["services: { git: { port: 1 } }", '"port"'],
       ["services: { redis: { port: 65536 } }", "65536"],
       ["services: [", path],
-      ["services:\n  redis:\n    port:\u00a01\n    init: a", "line 3 has a tab or a no-break"],
+      ["services:\n  redis:\n    port:\u00a01\n    init: a", "line 3: a tab or a no-break"],
     ] as const
   ) await assertRejects(() => read(text), UsageError, message);
   await assertRejects(() => select("--config", `${path}x`), UsageError, "no such file");

@@ -3,7 +3,7 @@
  * https://prometheus.io/docs/prometheus/latest/configuration/template_reference/
  */
 import { isIP } from "node:net";
-import { parseDuration, quote } from "../../_internal/go_text.ts";
+import { parsePrometheusDuration, quote } from "../../_internal/go_text.ts";
 import {
   BUILT_IN_FUNCTIONS,
   checkLength,
@@ -130,7 +130,7 @@ export const FUNCTIONS: Functions<TemplateContext> = {
   toTime: (value) => timeValue(float(value)),
   toDuration: (value) => durationValue(float(value)),
   parseDuration(value) {
-    const given = text(value), durationMs = parseDuration(given.replace(/^-/, ""));
+    const given = text(value), durationMs = parsePrometheusDuration(given.replace(/^-/, ""));
     if (durationMs === undefined) fail(`not a valid duration string: ${quote(given)}`, "bad_data");
     return durationMs / (given[0] === "-" ? -1000 : 1000);
   },

@@ -1,5 +1,5 @@
 /** Alerts and silences by Alertmanager's API v2, as `amtool` and Prometheus use it. */
-import { Settings, toTree } from "../../_internal/cli/yaml.ts";
+import { Settings, toTree } from "../../_internal/yaml/settings.ts";
 import { isDiskFull } from "../../_internal/disk/disk_full.ts";
 import { compareText } from "../../_internal/go_text.ts";
 import { messageOf } from "../../_internal/message_of.ts";

@@ -9,7 +9,7 @@ import {
   toTree,
   type Tree,
   withoutNulls,
-} from "../../_internal/cli/yaml.ts";
+} from "../../_internal/yaml/settings.ts";
 import { compareText, quote } from "../../_internal/go_text.ts";
 import { type LabelList, Matcher, matchesAll, type MatchOperator } from "../series/internal.ts";
 import { GLOBAL_KEYS, readReceivers } from "./_receivers.ts";

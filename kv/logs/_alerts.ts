@@ -1,5 +1,5 @@
 /** Evaluates alert rules, and hands their alerts to the notifier. */
-import { loadSettings, readText, Settings } from "../../_internal/cli/yaml.ts";
+import { loadSettings, readText, Settings, toTree } from "../../_internal/yaml/settings.ts";
 import { messageOf } from "../../_internal/message_of.ts";
 import { checkOptions, type OptionRules } from "../../_internal/options.ts";
 import type { Timer } from "../../_internal/time.ts";
@@ -15,7 +15,6 @@ import {
 } from "../series/internal.ts";
 import { parseMetricQuery, queryMetric } from "./_metric_query.ts";
 import { STRING_RECORD } from "./_new_lines.ts";
-import { parseYaml } from "./_yaml.ts";
 import { LogsError } from "./errors.ts";
 import type { LogAlertRule, LogApiOptions } from "./http/options.ts";
 import type { AlertStatus, MetricResult } from "./protocol.ts";
@@ -40,7 +39,7 @@ const DEFAULT_INTERVAL_MS = 60_000;
 /** Reads our `alerts`, and the `groups` of a rule file of Loki. */
 function readRules(path: string): LogAlertRule[] {
   const origin = { name: path, folder: "." }, keys = "for labels annotations";
-  const file = new Settings(parseYaml(readText(path), path), "alerts groups", origin);
+  const file = new Settings(toTree(readText(path), path), "alerts groups", origin);
   if (!file.has("alerts") && !file.has("groups")) file.fail("alerts", "expected a list");
   const read = (rule: Settings, group = rule): LogAlertRule => ({
     name: rule.text(group === rule ? "name" : "alert"),

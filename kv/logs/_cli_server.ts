@@ -13,11 +13,10 @@ import {
   readServerFlags,
   serverFlags,
 } from "../../_internal/cli/server_options.ts";
-import { readText, Settings } from "../../_internal/cli/yaml.ts";
+import { readText, Settings, toTree } from "../../_internal/yaml/settings.ts";
 import { logEntry } from "../../_internal/log.ts";
 import { systemClock } from "../../_internal/time.ts";
 import { announce, type CommandContext, formatCount, formatSize } from "./_cli_context.ts";
-import { parseYaml } from "./_yaml.ts";
 import { DEFAULT_LOG_HTTP_LIMITS, type LogServerOptions } from "./http/options.ts";
 import { LogServer } from "./http/server.ts";
 import { DEFAULT_LOG_STORE_LIMITS } from "./options.ts";
@@ -57,7 +56,7 @@ function readRetained(text: string): [source: string, ageMs: number] {
 }
 
 function readSettings(path: string, keys: string | undefined): Settings {
-  return new Settings(parseYaml(readText(path), path), keys, { name: path, folder: "." });
+  return new Settings(toTree(readText(path), path), keys, { name: path, folder: "." });
 }
 
 function readAgentTokens(path: string): Record<string, string> {

@@ -3,7 +3,7 @@ import { Buffer } from "node:buffer";
 import { readNumber, UsageError } from "../../_internal/cli/command_line.ts";
 import { type Command, command, type Given } from "../../_internal/cli/commands.ts";
 import { readSecretFile } from "../../_internal/cli/server_options.ts";
-import { parseDuration } from "../../_internal/go_text.ts";
+import { parsePrometheusDuration } from "../../_internal/go_text.ts";
 import { messageOf } from "../../_internal/message_of.ts";
 import { systemClock } from "../../_internal/time.ts";
 import { parseTime } from "../series/http/internal.ts";
@@ -80,7 +80,11 @@ async function ask<Data>(
 /** Seconds, from seconds, RFC 3339, `now`, or a duration ago such as `-1h`. */
 function readTime(flag: string, text: string | undefined, nowMs: number): string | undefined {
   if (text === undefined) return undefined;
-  const agoMs = text === "now" ? 0 : text[0] === "-" ? parseDuration(text.slice(1)) : undefined;
+  const agoMs = text === "now"
+    ? 0
+    : text[0] === "-"
+    ? parsePrometheusDuration(text.slice(1))
+    : undefined;
   const timeMs = agoMs === undefined ? parseTime(text) : nowMs - agoMs;
   if (timeMs !== undefined) return String(timeMs / 1000);
   throw new UsageError(

@@ -8,7 +8,7 @@ import {
   Settings,
   toTree,
   withoutNulls,
-} from "../../_internal/cli/yaml.ts";
+} from "../../_internal/yaml/settings.ts";
 import { quote } from "../../_internal/go_text.ts";
 import { loadRouting, type Routing } from "../alerts/internal.ts";
 import { TimeSeriesError, toLabelList } from "../series/internal.ts";

@@ -2,8 +2,8 @@
 import { decodeText } from "../../../_internal/text_file.ts";
 import { readFileSync } from "node:fs";
 import { ComposeError } from "../compose_error.ts";
-import { parseYaml, valueOf, type YamlNode } from "../_yaml.ts";
-import { YamlError } from "../_yaml_scanner.ts";
+import { parseYaml, valueOf, type YamlNode } from "../../../_internal/yaml/parser.ts";
+import { YamlError } from "../../../_internal/yaml/scanner.ts";
 
 export type Variables = Record<string, string>;
 
@@ -72,8 +72,7 @@ export function readYamlFile(path: string, shown: string): Mapping {
     return mappingOf(parseYaml(text).map(plainOf).findLast((document) => document !== undefined));
   } catch (error) {
     if (!(error instanceof YamlError)) throw error;
-    const line = text.slice(0, error.offset).split("\n").length;
-    throw new ComposeError("invalid_argument", `${shown}:${line}: ${error.message}`);
+    throw new ComposeError("invalid_argument", `${shown}:${error.lineIn(text)}: ${error.message}`);
   }
 }
 

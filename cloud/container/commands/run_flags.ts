@@ -13,7 +13,7 @@ import {
 } from "../_flags.ts";
 import { unsupported } from "../container_error.ts";
 import type { MountRequest, PortBinding } from "../engine/config.ts";
-import { parseDuration, portKeys, splitPair } from "../images/dockerfile.ts";
+import { nanosecondsOf, portKeys, splitPair } from "../images/dockerfile.ts";
 import { recordOf } from "./command.ts";
 
 interface HostFlag extends Flag {
@@ -199,7 +199,7 @@ function mountOf(text: string): MountRequest {
 }
 
 function healthOf(flags: Flags): object {
-  const duration = (name: string) => parseDuration(flags.text(`health-${name}`) ?? "0"),
+  const duration = (name: string) => nanosecondsOf(flags.text(`health-${name}`) ?? "0"),
     command = flags.text("health-cmd");
   return {
     Test: flags.has("no-healthcheck") ? ["NONE"] : command ? ["CMD-SHELL", command] : [],

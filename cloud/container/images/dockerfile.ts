@@ -1,5 +1,5 @@
 /** Reads Dockerfiles, and applies the instructions that only change an image's configuration. */
-import { parseDuration as parseMilliseconds } from "../../../_internal/cli/units.ts";
+import { parseNanoseconds } from "../../../_internal/cli/units.ts";
 import { posix } from "node:path";
 import { signalNumber } from "../_signals.ts";
 import { ContainerError, unsupported } from "../container_error.ts";
@@ -193,9 +193,9 @@ export function mergeEnv(...lists: (readonly string[] | undefined)[]): string[] 
 }
 
 /** Reads Go's durations, such as `1m30s`, as nanoseconds. */
-export function parseDuration(text: string): number {
-  const durationMs = parseMilliseconds(text);
-  if (durationMs !== undefined) return Math.round(durationMs * 1e6);
+export function nanosecondsOf(text: string): number {
+  const durationNs = parseNanoseconds(text);
+  if (durationNs !== undefined) return durationNs;
   throw new ContainerError("invalid", `Invalid duration "${text}": write it like 30s`);
 }
 
@@ -223,7 +223,7 @@ function healthcheckOf({ text, flags }: Instruction): Healthcheck {
   const list = jsonList(command);
   const settings = [...flags].map(([flag, value]) => [
     flag.replace(/(?:^|-)(\w)/g, (_, letter) => letter.toUpperCase()),
-    flag === "retries" ? Number(value) : parseDuration(value),
+    flag === "retries" ? Number(value) : nanosecondsOf(value),
   ]);
   return {
     Test: list ? ["CMD", ...list] : ["CMD-SHELL", command],

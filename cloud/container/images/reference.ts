@@ -1,9 +1,12 @@
 /** Names of images: `[registry/]repository[:tag][@digest]`. */
+import { splitImageName } from "../../../_internal/image_name.ts";
 import { ContainerError } from "../container_error.ts";
 
 export const DOCKER_HUB = "docker.io";
 export const DIGEST = /^sha256:[0-9a-f]{64}$/;
-const NAME = /^([^@]+?)(?::(\w[\w.-]{0,127}))?(?:@(sha256:[0-9a-f]{64}))?$/;
+const MAX_LENGTH = 400;
+const REGISTRY = /^[\w.-]+(?::\d{1,5})?$/;
+const TAG = /^\w[\w.-]{0,127}$/;
 const COMPONENT = /^[a-z0-9]+(?:(?:\.|_{1,2}|-+)[a-z0-9]+)*$/;
 
 export interface Reference {
@@ -18,15 +21,16 @@ export interface Reference {
 }
 
 export function parseReference(text: string): Reference {
-  const [, path = "", tag = "latest", digest] = text.length <= 400 && NAME.exec(text) || [];
+  const { registry: given = DOCKER_HUB, path, tag = "latest", digest } = splitImageName(text);
+  const registry = given.replace(/^index\.docker\.io$/, DOCKER_HUB);
   const parts = path.split("/");
-  const hasRegistry = parts.length > 1 && /[.:A-Z]|^localhost$/.test(parts[0]!);
-  const registry = hasRegistry
-    ? parts.shift()!.replace(/^index\.docker\.io$/, DOCKER_HUB)
-    : DOCKER_HUB;
-  if (!parts.every((part) => COMPONENT.test(part)) || !/^[\w.-]+(?::\d{1,5})?$/.test(registry)) {
+  const isValid = text.length <= MAX_LENGTH && REGISTRY.test(registry) &&
+    parts.every((part) => COMPONENT.test(part)) && TAG.test(tag) &&
+    (digest === undefined || DIGEST.test(digest));
+  if (!isValid) {
     throw new ContainerError("invalid", `invalid reference format: ${JSON.stringify(text)}`);
   }
+
   const isHub = registry === DOCKER_HUB;
   const repository = (isHub && parts.length === 1 ? ["library", ...parts] : parts).join("/");
   const short = isHub

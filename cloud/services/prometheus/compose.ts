@@ -3,7 +3,7 @@ import { ALERTMANAGER_VERSION, PROMETHEUS_VERSION } from "../../../_internal/ver
 import { posix } from "node:path";
 import { globToRegExp } from "@std/path";
 import { parseSize } from "../../../_internal/cli/units.ts";
-import { parseDuration } from "../../../_internal/go_text.ts";
+import { parsePrometheusDuration } from "../../../_internal/go_text.ts";
 import {
   type Container,
   type Image,
@@ -111,7 +111,8 @@ function readPrometheus(container: Container): Reading {
   );
   const retention = container.flag(/^--storage\.tsdb\.retention(?:\.time)?$/);
   const retentionMs = retention &&
-    (parseDuration(retention) ?? container.fail("the retention needs a duration such as 15d"));
+    (parsePrometheusDuration(retention) ??
+      container.fail("the retention needs a duration such as 15d"));
   const size = container.flag(/^--storage\.tsdb\.retention\.size$/);
   const retentionBytes = size &&
     (parseSize(size) ?? container.fail("the retention needs a size such as 512MB"));

@@ -1,5 +1,5 @@
 import { assertEquals, assertThrows } from "@std/assert";
-import { Settings } from "../../../_internal/cli/yaml.ts";
+import { Settings } from "../../../_internal/yaml/settings.ts";
 import { HEADERS } from "../protocol.ts";
 import { Aggregator, AGGREGATOR_KEYS, readAggregator } from "./_aggregator.ts";
 import { BatchBuilder, halve, isGzip, streamsOf } from "./_batch.ts";

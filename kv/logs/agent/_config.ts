@@ -2,12 +2,17 @@
 import { dirname, join, resolve } from "@std/path";
 import { hostname } from "node:os";
 import { parseSize } from "../../../_internal/cli/units.ts";
-import { type Origin, readText, Settings, toTree, type Tree } from "../../../_internal/cli/yaml.ts";
+import {
+  type Origin,
+  readText,
+  Settings,
+  toTree,
+  type Tree,
+} from "../../../_internal/yaml/settings.ts";
 import { homeFolder } from "../../../_internal/platform.ts";
 import { findTimeZone } from "../../../_internal/time_zone.ts";
 import { Re2 } from "../../../parser/regexp/mod.ts";
 import { compileLayout } from "../../../_internal/go_time_layout.ts";
-import { parseYaml } from "../_yaml.ts";
 import { stripEscapes } from "../format_line.ts";
 import { AGGREGATOR_KEYS, type AggregatorSettings, readAggregator } from "./_aggregator.ts";
 import { type EntryRules, type LineParser, type Pairs, parse, WRAPPERS } from "./_entries.ts";
@@ -317,5 +322,5 @@ export function loadTree(file?: string, config?: unknown, expands = false): [Tre
   if (typeof given !== "string") return [toTree(given, name), origin];
   const expand = (found: string, variable?: string, fallback = "") =>
     variable ? Deno.env.get(variable) || fallback : found[0]!;
-  return [parseYaml(expands ? given.replace(VARIABLE, expand) : given, name), origin];
+  return [toTree(expands ? given.replace(VARIABLE, expand) : given, name), origin];
 }

@@ -4,7 +4,7 @@
  */
 import { Buffer } from "node:buffer";
 import { parseSize } from "../../../_internal/cli/units.ts";
-import type { Settings } from "../../../_internal/cli/yaml.ts";
+import type { Settings } from "../../../_internal/yaml/settings.ts";
 import { findTimeZone, UTC } from "../../../_internal/time_zone.ts";
 import { matchesAll, toLabelList } from "../../series/internal.ts";
 import { compileLayout, type Stamp } from "../../../_internal/go_time_layout.ts";

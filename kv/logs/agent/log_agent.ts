@@ -1,6 +1,6 @@
 import * as fs from "node:fs";
 import { join } from "@std/path";
-import { loadSettings } from "../../../_internal/cli/yaml.ts";
+import { loadSettings } from "../../../_internal/yaml/settings.ts";
 import { lockFile, type StorageLock } from "../../../_internal/disk/lock_file.ts";
 import { makePrivateFolder } from "../../../_internal/disk/private_files.ts";
 import { formatTextLog, type Log, logEntry, safeLog } from "../../../_internal/log.ts";

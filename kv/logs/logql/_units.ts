@@ -1,36 +1,15 @@
 /** Durations, sizes and IP addresses in queries and fields. */
 import { BlockList, isIP } from "node:net";
+import { parseNanoseconds } from "../../../_internal/cli/units.ts";
 import { quote } from "../../../_internal/go_text.ts";
 
-const SECONDS: Readonly<Record<string, number>> = {
-  ns: 1e-9,
-  us: 1e-6,
-  µs: 1e-6,
-  μs: 1e-6,
-  ms: 1e-3,
-  s: 1,
-  m: 60,
-  h: 3_600,
-  d: 86_400,
-  w: 7 * 86_400,
-  y: 365 * 86_400,
-};
-const DURATION_PART = /(\d+(?:\.\d*)?|\.\d+)([nuµμm]s|[smhdwy])/y;
 const MAX_LENGTH = 64;
 
 /** Reads a duration such as `1.5s` or `2h45m`, in Go's form or Prometheus'. */
 export function parseSeconds(text: string): number | undefined {
-  if (text === "0") return 0;
   if (text.length > MAX_LENGTH) return undefined;
-  let nanos = 0;
-  DURATION_PART.lastIndex = /^[+-]/.test(text) ? 1 : 0;
-  do {
-    const part = DURATION_PART.exec(text);
-    if (!part) return undefined;
-    // Whole nanoseconds make `100ms` and `0.1s` equal.
-    nanos += Math.round(Number(part[1]) * SECONDS[part[2]!]! * 1e9);
-  } while (DURATION_PART.lastIndex < text.length);
-  return (text[0] === "-" ? -nanos : nanos) / 1e9;
+  const nanos = parseNanoseconds(/^[+-]/.test(text) ? text.slice(1) : text);
+  return nanos && (text[0] === "-" ? -nanos : nanos) / 1e9;
 }
 
 /** Reads a duration in a line. Unlike one in a query, it has no unit above hours. */

@@ -4,7 +4,7 @@ import { unescape } from "node:querystring";
 import { anySignal } from "../../../_internal/any_signal.ts";
 import { VERSION } from "../../../_internal/cli/command_line.ts";
 import type { ContainerView } from "../../../_internal/cli/container_view.ts";
-import { readSecret, Settings } from "../../../_internal/cli/yaml.ts";
+import { readSecret, Settings } from "../../../_internal/yaml/settings.ts";
 import { formatDuration, quote } from "../../../_internal/go_text.ts";
 import { dial, type DialTls } from "../../../_internal/net/dial.ts";
 import { timeoutSignal } from "../../../_internal/time.ts";

@@ -1,5 +1,10 @@
 /** The parameters of a request, read as Prometheus reads them. An empty one counts as absent. */
-import { MAX_DURATION_MS, parseDuration, parseFloat64, quote } from "../../../_internal/go_text.ts";
+import {
+  MAX_DURATION_MS,
+  parseFloat64,
+  parsePrometheusDuration,
+  quote,
+} from "../../../_internal/go_text.ts";
 import { messageOf } from "../../../_internal/message_of.ts";
 import type { Matcher } from "../matcher.ts";
 import { parseSelector } from "../promql/internal.ts";
@@ -30,7 +35,7 @@ export function parseTime(text: string): number | undefined {
 
 function parseSpan(text: string): number | undefined {
   const seconds = parseFloat64(text);
-  if (seconds === undefined) return parseDuration(text);
+  if (seconds === undefined) return parsePrometheusDuration(text);
   return Math.abs(seconds * 1000) <= MAX_DURATION_MS ? Math.round(seconds * 1000) : undefined;
 }
 

@@ -1,5 +1,5 @@
 /** The parser of PromQL: https://prometheus.io/docs/prometheus/latest/querying/basics/ */
-import { MAX_DURATION_MS, parseDuration, quote } from "../../../_internal/go_text.ts";
+import { MAX_DURATION_MS, parsePrometheusDuration, quote } from "../../../_internal/go_text.ts";
 import { Re2Error } from "../../../parser/regexp/mod.ts";
 import { METRIC_NAME } from "../labels.ts";
 import { Matcher, type MatchOperator } from "../matcher.ts";
@@ -112,7 +112,9 @@ class Parser {
       isDuration = tokens.at("duration");
     let value: number;
     if (isDuration) {
-      value = (parseDuration(key) ?? tokens.fail(`not a valid duration string: "${key}"`)) / 1000;
+      value =
+        (parsePrometheusDuration(key) ?? tokens.fail(`not a valid duration string: "${key}"`)) /
+        1000;
     } else if (key === "inf" || key === "nan") value = key === "inf" ? Infinity : NaN;
     else if (!tokens.at("number")) return undefined;
     else value = Number(key.replaceAll("_", "").replace(/^0(?=[0-7]+$)/, "0o"));

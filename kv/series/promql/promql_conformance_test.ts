@@ -1,7 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 /** The scripts of Prometheus' `promqltest`. Instant queries also run as the middle step of a range. */
 import { assert, assertEquals } from "@std/assert";
-import { parseDuration, parseFloat64, unquote } from "../../../_internal/go_text.ts";
+import { parseFloat64, parsePrometheusDuration, unquote } from "../../../_internal/go_text.ts";
 import { SUITES } from "../../../_internal/testing/suites.ts";
 import { Re2 } from "../../../parser/regexp/mod.ts";
 import { TimeSeriesError } from "../errors.ts";
@@ -49,7 +49,7 @@ function commandsOf(text) {
   return commands;
 }
 
-const timeOf = (text) => parseDuration(text) ?? Math.round(Number(text) * 1000);
+const timeOf = (text) => parsePrometheusDuration(text) ?? Math.round(Number(text) * 1000);
 
 function seriesOf(line) {
   const [, name, values] = /^(?:[\d.+-]|NaN$|Inf$)/i.test(line)

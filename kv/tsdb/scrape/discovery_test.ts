@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { Settings } from "../../../_internal/cli/yaml.ts";
+import { Settings } from "../../../_internal/yaml/settings.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { getLabel } from "../../series/internal.ts";
 import { Discovery, DISCOVERY_KEYS } from "./discovery.ts";

@@ -1,6 +1,6 @@
 /** One of the `scrape_configs`, and the targets that it makes of discovered labels. */
-import type { Settings } from "../../../_internal/cli/yaml.ts";
-import { formatDuration, parseDuration, quote } from "../../../_internal/go_text.ts";
+import type { Settings } from "../../../_internal/yaml/settings.ts";
+import { formatDuration, parsePrometheusDuration, quote } from "../../../_internal/go_text.ts";
 import { Endpoint, ENDPOINT_KEYS, urlOf } from "../../series/http/internal.ts";
 import {
   getLabel,
@@ -171,8 +171,8 @@ export function targetOf(job: Job, discovered: LabelList): Target | undefined {
   }
   for (const [name, values] of params) values.forEach((it) => url.searchParams.append(name, it));
   url.searchParams.sort();
-  const intervalMs = parseDuration(getLabel(all, "__scrape_interval__"));
-  const timeoutMs = parseDuration(getLabel(all, "__scrape_timeout__"));
+  const intervalMs = parsePrometheusDuration(getLabel(all, "__scrape_interval__"));
+  const timeoutMs = parsePrometheusDuration(getLabel(all, "__scrape_timeout__"));
   if (!intervalMs || !timeoutMs || timeoutMs > intervalMs) {
     throw new Error(`${address} needs a scrape interval, and a timeout that does not exceed it`);
   }

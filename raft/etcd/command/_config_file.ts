@@ -1,6 +1,6 @@
 /** etcd's configuration file: YAML or JSON with the names of the flags, and two sections for TLS. */
-import { parse } from "@std/yaml";
 import { UsageError } from "../../../_internal/cli/command_line.ts";
+import { readYaml } from "../../../_internal/yaml/read.ts";
 
 /** The prefix of the flags that each section stands for. */
 const SECTIONS = new Map([["client-transport-security", ""], ["peer-transport-security", "peer-"]]);
@@ -35,7 +35,7 @@ export function parseConfigFile(
   flags: readonly string[],
 ): Record<string, string> {
   try {
-    const settings = settingsOf(parse(text) ?? {}, "").filter(([name, value]) =>
+    const settings = settingsOf(readYaml(text) ?? {}, "").filter(([name, value]) =>
       value !== "" && !IGNORED.test(name)
     );
     const unknown = settings.find(([name, value]) => !flags.includes(name) && !OFF.includes(value));

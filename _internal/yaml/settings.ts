@@ -1,12 +1,13 @@
 /** Checked access to YAML files of settings, in the style of Prometheus. A key that nothing reads is an error. */
 import { dirname, resolve } from "@std/path";
-import { parse } from "@std/yaml";
 import { didYouMean } from "../did_you_mean.ts";
-import { parseDuration, quote } from "../go_text.ts";
+import { parsePrometheusDuration, quote } from "../go_text.ts";
 import { messageOf } from "../message_of.ts";
 import { decodeText } from "../text_file.ts";
-import type { ContainerView } from "./container_view.ts";
-import { findFiles, isPattern } from "./find_files.ts";
+import type { ContainerView } from "../cli/container_view.ts";
+import { findFiles, isPattern } from "../cli/find_files.ts";
+import { parseSize } from "../cli/units.ts";
+import { readYaml } from "./read.ts";
 
 /** Scalars stay text until their key says what they are, so that the label value `1.0` is not `1`. */
 export type Tree = string | null | Tree[] | Mapping;
@@ -72,17 +73,12 @@ export function toTree(source: unknown, name: string): Tree {
     );
   };
   if (typeof source !== "string") return copy(source, 0);
-  let parsed;
   try {
-    // Generated files often end in a separator, which would begin a second, empty document.
-    parsed = parse(source.trimEnd().endsWith("\n---") ? source.trimEnd().slice(0, -3) : source, {
-      schema: "failsafe",
-    });
+    return copy(readYaml(source, { keepsText: true }), 0);
   } catch (error) {
-    // The rest of the message quotes the file, which may hold a password.
-    refuse(name, messageOf(error).split("\n")[0]!.replace(/:$/, ""));
+    if (error instanceof SyntaxError) refuse(name, error.message);
+    throw error;
   }
-  return copy(parsed, 0);
 }
 
 /** Copies a tree without the keys that have no value, to print it. */
@@ -265,15 +261,13 @@ export class Settings {
   }
 
   durationMs(key: string, fallbackMs = 0): number {
-    return this.value(key, fallbackMs, "a duration such as 1m30s", parseDuration);
+    return this.value(key, fallbackMs, "a duration such as 1m30s", parsePrometheusDuration);
   }
 
   sizeBytes(key: string): number {
-    return this.value(key, 0, "a size such as 10MB", (text) => {
-      const [, number, unit] = /^(\d+(?:\.\d+)?)(?:([KMGT])i?)?B$/.exec(text) ?? [];
-      if (number === undefined) return text === "0" ? 0 : undefined;
-      return Math.floor(Number(number) * 1024 ** " KMGT".indexOf(unit ?? " "));
-    });
+    // Prometheus wants a unit, in capitals.
+    const convert = (text: string) => /^0$|[\dKMGT]i?B$/.test(text) ? parseSize(text) : undefined;
+    return this.value(key, 0, "a size such as 10MB", convert);
   }
 
   texts(key: string): string[] {

@@ -9,6 +9,11 @@ export class YamlError extends Error {
     super(message);
     this.offset = offset;
   }
+
+  /** Returns the number of its line, from 1. */
+  lineIn(text: string): number {
+    return text.slice(0, this.offset).split("\n").length;
+  }
 }
 
 const ODD_SPACE = "a tab or a no-break space, where YAML needs plain spaces";

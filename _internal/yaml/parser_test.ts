@@ -1,6 +1,6 @@
 import { assertEquals, assertMatch, assertThrows } from "@std/assert";
-import { parseYaml, valueOf, type YamlNode } from "./_yaml.ts";
-import { YamlError } from "./_yaml_scanner.ts";
+import { parseYaml, valueOf, type YamlNode } from "./parser.ts";
+import { YamlError } from "./scanner.ts";
 
 function plain(node: YamlNode): unknown {
   if (node.kind === "scalar") return valueOf(node);

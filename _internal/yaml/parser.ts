@@ -1,8 +1,8 @@
 /**
- * A YAML parser that keeps tags, positions and the spelling of scalars, which `@std/yaml` drops. Aliases and `<<`
- * are resolved. As in Compose's parser, a key is a scalar, and lines inside brackets or quotes have any indentation.
+ * The parser of all YAML files. It keeps tags, positions and the spelling of scalars, which `@std/yaml`
+ * drops. Aliases and `<<` are resolved. As in Go's parser, which Compose and Prometheus use, a key is a scalar, and lines inside brackets or quotes have any indentation.
  */
-import { Scanner } from "./_yaml_scanner.ts";
+import { Scanner } from "./scanner.ts";
 
 /** The parts of every node. */
 interface Located {
