@@ -15,6 +15,8 @@ export interface Timer {
 export interface Clock {
   /** Returns the time in whole epoch milliseconds. It jumps when the system's clock is set. */
   now(): number;
+  /** Whether `now()` stands still, while `monotonic()` and the timers run on. */
+  readonly isFrozen?: boolean;
   /** Returns milliseconds from an arbitrary origin. It never goes back: use it for durations. */
   monotonic(): number;
   /** Calls `run` once after `delayMs`, or never if that is `Infinity`. */
@@ -170,6 +172,8 @@ const CATCH_UP_MS = 1 / 16;
  * The fraction comes from the monotonic time, and never goes back within a millisecond.
  */
 export function preciseNow(clock: Clock = systemClock): number {
+  if (clock.isFrozen) return clock.now();
+
   // In this order, a pause between the two readings can only move the result forward.
   const elapsedMs = clock.monotonic();
   const wholeMs = Math.floor(clock.now());

@@ -112,6 +112,8 @@ export class Background {
 
   #sample(): void {
     const { engine } = this;
+    // The clock may have been set back.
+    this.#lastSample = Math.min(this.#lastSample, engine.now);
     const elapsed = engine.now - this.#lastSample;
     if (elapsed < 1000) return;
     const { stats } = engine;

@@ -4,8 +4,10 @@
  */
 import { turn } from "../../_internal/event_loop.ts";
 import { Client } from "./_client.ts";
+import type { Db } from "./_db.ts";
 import type { Engine } from "./_engine.ts";
 import { ENGINES } from "./_engines.ts";
+import type { HashValue } from "./data/hash.ts";
 import { dumpLibraries, dumpValue } from "./rdb/dump.ts";
 
 /** Addresses and files, which no two servers can share. */
@@ -97,4 +99,28 @@ export async function runCommands(server: object, commands: RedisContents): Prom
   } finally {
     engine.finish();
   }
+}
+
+function moveExpiries(db: Db, move: (at: number) => number): void {
+  for (const key of db.expires.keys) db.setExpiry(key, move(db.expiry(key)));
+
+  for (const key of db.expiringHashes.due(Infinity, Infinity)) {
+    const hash = db.dict.get(key) as HashValue;
+    const expiries = hash.expiries!;
+    for (const field of expiries.due(Infinity, Infinity)) {
+      expiries.set(field, move(expiries.get(field)!));
+    }
+    db.trackFields(key, hash);
+  }
+}
+
+/** Calls `setClock`, which returns how far it has gone back. Keys and fields keep their TTLs. */
+export async function setClockBack(server: object, setClock: () => number): Promise<void> {
+  const engine = await settled(server);
+  const backMs = setClock();
+  engine.now = engine.clock.now();
+
+  // What was overdue stays so, but a time that is not positive would mean no expiry at all.
+  for (const db of engine.dbs) moveExpiries(db, (at) => Math.max(1, at - backMs));
+  latest.delete(engine);
 }

@@ -10,6 +10,7 @@ export {
   type RedisRuntimeState,
   runCommands,
   runtimeStateOf,
+  setClockBack,
 } from "./_forks.ts";
 export {
   announceSwitch,

@@ -5,6 +5,7 @@ import type { Transfer } from "./backend.ts";
 import { type Descriptor, type Response, stoppedError, unwrap } from "./control.ts";
 import type { State } from "./_instance.ts";
 import { TestServiceError } from "./test_service_error.ts";
+import type { ClockSetting } from "./_jumping_clock.ts";
 
 /** Whether this module runs on a further thread. */
 export const IS_FURTHER_THREAD: boolean = workerData?.isFurther === true;
@@ -15,7 +16,7 @@ const FURTHER_SETTINGS = { ...workerData, port: undefined, control: undefined, i
 /** A message to a further thread, which answers it with a `Response`. */
 export type Order =
   /** Without `packed`, the data is that of the previous fork. */
-  | { name: "fork"; parentId: number; aheadMs: number; packed?: unknown }
+  | { name: "fork"; parentId: number; time: ClockSetting; packed?: unknown }
   | { name: "stopForks"; parentId: number };
 
 export class FurtherThread {
@@ -48,16 +49,16 @@ export class FurtherThread {
 
   async fork<Data>(
     parentId: number,
-    { data, aheadMs }: State<Data>,
+    { data, time }: State<Data>,
     transfer: Transfer<Data, unknown> | undefined,
   ): Promise<Descriptor> {
     this.#parentIds.add(parentId);
     const fork = await this.#ask(async () => {
-      if (data === this.#sent) return { name: "fork", parentId, aheadMs };
+      if (data === this.#sent) return { name: "fork", parentId, time };
       return {
         name: "fork",
         parentId,
-        aheadMs,
+        time,
         packed: transfer ? await transfer.pack(data) : data,
       };
     }, data);

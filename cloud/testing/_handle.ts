@@ -1,5 +1,6 @@
 import { checkOptions, checkValue, type CustomRule } from "../../_internal/options.ts";
 import { type Descriptor, HOSTNAME, send } from "./control.ts";
+import { readTime } from "./_read_time.ts";
 import type { RestartOptions, TestService } from "./test_service.ts";
 import { TestServiceError } from "./test_service_error.ts";
 
@@ -45,6 +46,16 @@ export class Handle implements TestService {
   async advanceTime(durationMs: number): Promise<void> {
     checkValue("advanceTime()", "durationMs", durationMs, DURATION);
     await send(this.#server, { name: "advanceTime", durationMs });
+  }
+
+  async setTime(time: Date | number | string): Promise<void> {
+    await send(this.#server, { name: "setTime", timeMs: readTime(time), isFrozen: false });
+  }
+
+  async freezeTime(...given: [time?: Date | number | string]): Promise<void> {
+    // An argument that is `undefined` by mistake must not mean the present.
+    const timeMs = given.length === 0 ? undefined : readTime(given[0]);
+    await send(this.#server, { name: "setTime", timeMs, isFrozen: true });
   }
 
   async cutConnections(): Promise<void> {

@@ -1,11 +1,11 @@
 import type { Backend, Driver } from "./backend.ts";
-import { JumpingClock } from "./_jumping_clock.ts";
+import { type ClockSetting, JumpingClock } from "./_jumping_clock.ts";
 import { Relay } from "./_relay.ts";
 
 /** A server's data and time at one moment. */
 export interface State<Data> {
   readonly data: Data;
-  readonly aheadMs: number;
+  readonly time: ClockSetting;
 }
 
 /** One server with its port, its clock, and the state that a reset returns to. */
@@ -21,7 +21,7 @@ export class Instance<Data> {
     this.relay = new Relay((client) => this.#backend.connect(client), driver.secure);
     this.#driver = driver;
     this.#baseline = state;
-    this.#clock.aheadMs = state.aheadMs;
+    this.#clock.setting = state.time;
   }
 
   static async start<Data>(
@@ -46,7 +46,7 @@ export class Instance<Data> {
   }
 
   async capture(): Promise<State<Data>> {
-    return { data: await this.#backend.capture(), aheadMs: this.#clock.aheadMs };
+    return { data: await this.#backend.capture(), time: this.#clock.setting };
   }
 
   async fork(): Promise<Instance<Data>> {
@@ -64,7 +64,7 @@ export class Instance<Data> {
 
   async reset(): Promise<void> {
     this.relay.latencyMs = 0;
-    this.#clock.aheadMs = this.#baseline.aheadMs;
+    this.#clock.setting = this.#baseline.time;
     await this.setReadOnly(false);
     await this.#backend.restore(this.#baseline.data);
     await this.relay.open();
@@ -72,6 +72,24 @@ export class Instance<Data> {
 
   async advanceTime(durationMs: number): Promise<void> {
     await this.#clock.advance(durationMs);
+    await this.#backend.afterJump?.();
+  }
+
+  /** Without `timeMs`, the date stays as it is. */
+  async setTime(timeMs: number | undefined, isFrozen: boolean): Promise<void> {
+    const clock = this.#clock;
+    let jump: Promise<void> | undefined;
+    const setClock = (): number => {
+      const nowMs = clock.now();
+      jump = clock.setTime(timeMs ?? nowMs, isFrozen);
+      return nowMs - (timeMs ?? nowMs);
+    };
+
+    const isEarlier = timeMs !== undefined && timeMs < clock.now();
+    if (isEarlier && this.#backend.goBack) await this.#backend.goBack(timeMs, setClock);
+    else setClock();
+
+    await jump;
     await this.#backend.afterJump?.();
   }
 

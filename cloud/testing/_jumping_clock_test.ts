@@ -17,3 +17,19 @@ Deno.test("JumpingClock fires due timers in order, brings the others closer, and
   assertEquals(fired, ["later", "tick"]);
   assertEquals([clock.now(), clock.monotonic()], [1_100, 1_100]);
 });
+
+Deno.test("JumpingClock freezes its date and its elapsed time, but not its timers", async () => {
+  const base = new ManualClock(5_000);
+  const clock = new JumpingClock(base);
+  const start = clock.elapsed();
+  const fired: number[] = [];
+  clock.after(100, () => fired.push(clock.now()));
+
+  await clock.setTime(1_000, true);
+  await base.advance(100);
+  assertEquals([fired, clock.elapsed() - start], [[1_000], 0]);
+
+  await clock.setTime(1_500, false);
+  await base.advance(10);
+  assertEquals([clock.now(), clock.elapsed() - start], [1_510, 510]);
+});

@@ -1,6 +1,13 @@
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import type { Clock } from "../../_internal/time.ts";
+import { TestServiceError } from "./test_service_error.ts";
+
+/** The clock of a server for tests. */
+export interface TestClock extends Clock {
+  /** Like `monotonic()`, but it stands still while the clock is frozen. */
+  elapsed(): number;
+}
 
 /** A running server, behind the port that tests use. `Data` is a copy of its contents. */
 export interface Backend<Data> {
@@ -19,6 +26,11 @@ export interface Backend<Data> {
   expectTransfers?(): void;
   /** Forgets what a restart loses apart from connections. */
   afterRestart?(): Promise<void>;
+  /**
+   * Sets the clock back to `timeMs` by calling `setClock`, which returns by how much, and adjusts
+   * the data in the same step. It rejects instead if the data rules that time out.
+   */
+  goBack?(timeMs: number, setClock: () => number): Promise<void>;
   /** Waits for the work that a jump of the clock has started. */
   afterJump?(): Promise<void>;
   close(): Promise<void>;
@@ -41,7 +53,19 @@ export interface Driver<Data> {
   /** Returns the data of the first server. Only the first thread asks for it. */
   initialData(): Promise<Data>;
   /** Starts a server that clients reach through `port`. */
-  start(data: Data, clock: Clock, port: number): Promise<Backend<Data>>;
+  start(data: Data, clock: TestClock, port: number): Promise<Backend<Data>>;
   readonly secure?: Secure | undefined;
   readonly transfer?: Transfer<Data, unknown>;
+}
+
+/** Refuses to set a clock back behind the newest of a server's items. */
+export function requireNothingAfter(timeMs: number, item: string, newestMs = -Infinity): void {
+  if (newestMs <= timeMs) return;
+
+  const [time, newest] = [timeMs, newestMs].map((ms) => new Date(ms).toISOString());
+  throw new TestServiceError(
+    "bad_time",
+    `Cannot set the clock back to ${time}: the server has ${item} from ${newest}. ` +
+      "Set the time before you write it.",
+  );
 }

@@ -15,15 +15,19 @@ import { wordsOf } from "../services/catalog.ts";
 import type { ServiceDefinition } from "../stack/definition.ts";
 import { shellWord } from "../stack/program.ts";
 import { isInterruption, runChild } from "./_child.ts";
+import type { Descriptor } from "./control.ts";
 import { startDocker } from "./_docker.ts";
 import { readServiceFlags, SERVICE_OPTIONS } from "./_flags.ts";
+import { readTime } from "./_read_time.ts";
+import type { RunTime } from "./_run_clock.ts";
 import { testableNamed, testableServices } from "./start.ts";
 import { startShared } from "./_shared_host.ts";
 import { findDeclared, listAddresses, listWanted, readCompose } from "./_wanted.ts";
 
-/** URLs, so that other runs load no preload. */
+/** URLs, so that other runs load no preload and no HTTP server. */
 const PARALLEL_RUN = new URL("../parallel/parallel_run.ts", import.meta.url);
 const WITHOUT_SOCKETS = new URL("../parallel/without_sockets.ts", import.meta.url);
+const RUN_CLOCK = new URL("./_run_clock.ts", import.meta.url);
 const MAX_WORKERS = 256;
 
 function variablesOf({ name, testing }: ServiceDefinition): [name: string, variables: string] {
@@ -71,6 +75,31 @@ function readParallel({ flags, text }: Given): ParallelOptions | undefined {
     throw new UsageError("--isolate needs --parallel.");
   }
   return flags["parallel"] ? { workers, isolate } : undefined;
+}
+
+function readRunTime({ flags, text }: Given): RunTime | undefined {
+  const [time, isFrozen = false] = [text["time"], flags["freeze-time"]];
+  if (time === undefined && !isFrozen) return undefined;
+  if (flags["docker"]) {
+    throw new UsageError(
+      "--time and --freeze-time cannot set the clocks of --docker's containers.",
+    );
+  }
+
+  try {
+    return { timeMs: time === undefined || time === "now" ? undefined : readTime(time), isFrozen };
+  } catch (error) {
+    throw new UsageError(`${(error as Error).message}.`);
+  }
+}
+
+/** Sets the clocks. Each worker of a parallel run has its own, so that gets no URL for them. */
+async function startClock(time: RunTime, servers: Descriptor[], isParallel: boolean) {
+  const { serveClock, setStartTime }: typeof import("./_run_clock.ts") = await import(
+    RUN_CLOCK.href
+  );
+  await setStartTime(servers, time);
+  return isParallel ? undefined : serveClock(servers);
 }
 
 async function startParallel(options: ParallelOptions): Promise<ParallelRun> {
@@ -127,6 +156,7 @@ async function run(given: Given): Promise<number> {
   const settings = readServiceFlags(given, kinds.map(readService));
   if (!child[0]) throw new UsageError('A command is missing after "--".');
   const parallelOptions = readParallel(given);
+  const time = readRunTime(given);
   if (await isListeningRefused()) return await runWithoutSockets(needsDocker!);
   for (const line of plan?.omissions ?? []) console.error(line);
 
@@ -135,6 +165,8 @@ async function run(given: Given): Promise<number> {
   const wanted = listWanted(settings, plan?.servers);
   const services = await startShared(wanted, plan?.others, parallel?.settings);
   try {
+    await using clock = time &&
+      await startClock(time, Object.values(services.servers), parallel !== undefined);
     const ports = Object.values(services.servers).map(({ compose, port }) =>
       [compose?.service ?? "", port] as const
     );
@@ -144,7 +176,7 @@ async function run(given: Given): Promise<number> {
       { services: listAddresses(wanted, services.servers), runFolder: parallel?.settings.folder },
       docker?.folder,
     );
-    const env = { ...variables, ...clients.env };
+    const env = { ...variables, ...clients.env, ...clock && { GROUNDWORK_CLOCK_URL: clock.url } };
     const preload = parallel?.preload.variablesFor({ ...globalThis.process.env, ...env });
     const code = await runChild(child, { ...env, ...preload }, docker);
 
@@ -174,6 +206,9 @@ export const COMMANDS: Command<void> = command<void, Options>({
     "--parallel[=N]": "Run test files in N workers (one for each core), each with its own forks.",
     "--isolate <unit>":
       "With --parallel: give new forks to each worker (the default) or each file.",
+    "--time <time>":
+      "Set the servers' clocks to an ISO 8601 time or now, and GROUNDWORK_CLOCK_URL.",
+    "--freeze-time": "Stop the servers' clocks, at --time or at the present.",
     ...TREAT_AS_OPTION,
     ...PROJECT_OPTIONS,
     ...SERVICE_OPTIONS,

@@ -69,3 +69,20 @@ Deno.test("a service that is not stopped lets the process exit", async () => {
   });
   assertEquals((await spawnDeno(`${folder.path}/app.mjs`).output()).code, 0);
 });
+
+Deno.test("groundwork run starts its servers at a time, to which a reset returns", async () => {
+  using folder = folderWith({
+    "app.mjs": `
+      import { RedisClient } from "@groundwork/std/cache/redis_client";
+      import { sharedService } from "@groundwork/std/testing";
+      await using redis = await RedisClient.connect(Deno.env.get("REDIS_URL"));
+      await fetch(Deno.env.get("GROUNDWORK_CLOCK_URL") + "/advance", { method: "POST", body: "5000" });
+      console.log(...await redis.command("TIME"));
+      await sharedService("redis").reset();
+      console.log(...await redis.command("TIME"));`,
+  });
+  const command = [Deno.execPath(), ...DENO, `${folder.path}/app.mjs`];
+  const time = ["--time", "2020-01-01", "--freeze-time"];
+  const { stdout } = await spawnDeno(ENTRY, "run", "redis", ...time, "--", ...command).output();
+  assertEquals(new TextDecoder().decode(stdout), "1577836805 0\n1577836800 0\n");
+});

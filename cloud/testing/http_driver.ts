@@ -9,6 +9,8 @@ export interface HandledStore<Item> {
   readonly handler: Handler;
   /** Copies the data. */
   capture(): Promise<Item[]>;
+  /** Throws if the data rules out setting the clock back to a time. */
+  checkEarlierTime?(timeMs: number): void;
   close(): Promise<void>;
 }
 
@@ -45,6 +47,11 @@ export function httpDriver<Item>(service: HttpService<Item>): Driver<Item[]> {
           const before = store;
           store = next;
           await before.close();
+        },
+        goBack(timeMs, setClock) {
+          store.checkEarlierTime?.(timeMs);
+          setClock();
+          return Promise.resolve();
         },
         setReadOnly(value) {
           isReadOnly = value;

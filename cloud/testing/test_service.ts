@@ -57,8 +57,22 @@ export interface TestService extends AsyncDisposable {
    * stay open, except those of PostgreSQL that are in a transaction or a query.
    */
   reset(): Promise<void>;
-  /** Moves the server's clock forward and fires the timers that become due. The clock keeps running. */
+  /** Moves the server's clock forward and fires the timers that become due. A frozen clock stays frozen. */
   advanceTime(durationMs: number): Promise<void>;
+  /**
+   * Sets the server's clock to a `Date`, epoch milliseconds or an ISO 8601 string, from which it runs
+   * on. A later time has the effect of {@linkcode TestService.advanceTime}. With an earlier one, TTLs
+   * and leases keep the time that they have left.
+   *
+   * @throws {TestServiceError} With code `bad_time` if Prometheus has a sample, or a queue has a
+   * message, from after that time.
+   */
+  setTime(time: Date | number | string): Promise<void>;
+  /**
+   * Like {@linkcode TestService.setTime}, but the clock then stands still, by default at its present
+   * time. Nothing expires by itself, but timeouts and sleeps still end in real time.
+   */
+  freezeTime(time?: Date | number | string): Promise<void>;
   /** Closes all open connections without notice. New ones are accepted. */
   cutConnections(): Promise<void>;
   /** Delays everything that the server sends by `latencyMs` of real time; 0 ends that. */

@@ -7,6 +7,7 @@ import { CodedError } from "../../_internal/coded_error.ts";
  * - `migration_failed`: a migration or an init script has failed.
  * - `not_started`: no global set-up has started the service.
  * - `stopped`: the service has been stopped.
+ * - `bad_time`: the server holds data that its clock cannot be set back behind.
  * - `timeout`: no message has come in time.
  * - `failed`: anything else.
  */
@@ -15,6 +16,7 @@ export type TestServiceErrorCode =
   | "migration_failed"
   | "not_started"
   | "stopped"
+  | "bad_time"
   | "timeout"
   | "failed";
 

@@ -52,7 +52,7 @@ class ServiceThread<Data> {
   }
 
   async startFirst(): Promise<Descriptor> {
-    const state = { data: await this.#driver.initialData(), aheadMs: 0 };
+    const state = { data: await this.#driver.initialData(), time: { aheadMs: 0 } };
     const instance = await Instance.start(this.#driver, state, workerData.port);
     await this.#listen();
     return this.#add({ instance });
@@ -156,7 +156,7 @@ class ServiceThread<Data> {
     if ("packed" in order) {
       this.#received = transfer ? transfer.unpack(order.packed) : order.packed as Data;
     }
-    const state = { data: this.#received!, aheadMs: order.aheadMs };
+    const state = { data: this.#received!, time: order.time };
     return this.#add({ instance: await Instance.start(this.#driver, state), remoteParentId });
   }
 
@@ -176,6 +176,8 @@ class ServiceThread<Data> {
         return await instance.keepAsBaseline();
       case "advanceTime":
         return await instance.advanceTime(command.durationMs);
+      case "setTime":
+        return await instance.setTime(command.timeMs, command.isFrozen);
       case "cutConnections":
         return await instance.relay.cutConnections();
       case "setLatency":

@@ -9,7 +9,7 @@ import { type Clock, sleep, systemClock } from "../../../_internal/time.ts";
 import type { BrokerSnapshot } from "../../../rpc/broker/internal.ts";
 import { LogStore, standalone } from "../../../rpc/broker/log/mod.ts";
 import type { Broker } from "../../../rpc/broker/mod.ts";
-import type { Backend } from "../../testing/backend.ts";
+import { type Backend, requireNothingAfter } from "../../testing/backend.ts";
 import { HOSTNAME } from "../../testing/control.ts";
 import { runThread, warnOnConsole } from "../../testing/thread.ts";
 import { brokerStarter } from "./_settings.ts";
@@ -57,6 +57,15 @@ class BrokerBackend implements Backend<BrokerSnapshot> {
   async restore(data: BrokerSnapshot): Promise<void> {
     await sleep(SETTLE_MS);
     await this.#open!.broker.restore(data);
+  }
+
+  /** A queued message would wait for its TTL or its delay until the clock is there again. */
+  async goBack(timeMs: number, setClock: () => number): Promise<void> {
+    const { amqp } = await this.capture();
+    for (const messages of amqp.messages.values()) {
+      for (const { time } of messages) requireNothingAfter(timeMs, "a queued message", time);
+    }
+    setClock();
   }
 
   async afterRestart(): Promise<void> {

@@ -2,8 +2,9 @@
 import type { Duplex } from "node:stream";
 import { workerData } from "node:worker_threads";
 import { dialSocket } from "../../../_internal/net/dial.ts";
+import type { Clock } from "../../../_internal/time.ts";
 import { EtcdServer } from "../../../raft/etcd/server.ts";
-import type { Backend } from "../../testing/backend.ts";
+import type { Backend, TestClock } from "../../testing/backend.ts";
 import { HOSTNAME } from "../../testing/control.ts";
 import { runThread } from "../../testing/thread.ts";
 import { ETCD } from "./definition.ts";
@@ -81,6 +82,16 @@ class EtcdBackend implements Backend<EtcdData> {
   }
 }
 
+/** Leases follow the monotonic time, which must therefore freeze with the date. */
+function leaseClock(clock: TestClock): Clock {
+  return {
+    now: () => clock.now(),
+    monotonic: () => clock.elapsed(),
+    after: (delayMs, run) => clock.after(delayMs, run),
+    every: (intervalMs, run) => clock.every(intervalMs, run),
+  };
+}
+
 const urlOf = (port: number) => `http://${HOSTNAME}:${port}`;
 
 await runThread<EtcdData>(ETCD, {
@@ -89,7 +100,7 @@ await runThread<EtcdData>(ETCD, {
     const server = await EtcdServer.start({
       ...workerData.password && { password: workerData.password },
       port: 0,
-      clock,
+      clock: leaseClock(clock),
       advertiseClientUrls: [urlOf(port)],
     });
     if (data.backup) server.member.adopt(data.backup);

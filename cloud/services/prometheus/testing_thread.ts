@@ -7,6 +7,7 @@ import {
   Monitor,
   TimeSeries,
 } from "../../../kv/tsdb/mod.ts";
+import { requireNothingAfter } from "../../testing/backend.ts";
 import { httpDriver } from "../../testing/http_driver.ts";
 import { runThread } from "../../testing/thread.ts";
 import { PROMETHEUS } from "./definition.ts";
@@ -45,7 +46,10 @@ const driver = httpDriver<MatrixSeries>({
       await monitor?.close();
       await db.close();
     };
-    return { handler, capture: () => capture(db), close };
+    // It would refuse every new sample of a series as out of order.
+    const checkEarlierTime = (timeMs: number) =>
+      requireNothingAfter(timeMs, "a sample", db.stats().headMaxMs);
+    return { handler, capture: () => capture(db), checkEarlierTime, close };
   },
   refusal: ({ url }) =>
     WRITE_PATH.test(new URL(url).pathname) ? Response.json(REFUSAL, { status: 503 }) : undefined,

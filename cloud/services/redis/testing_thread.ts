@@ -13,6 +13,7 @@ import {
   type RedisRuntimeState,
   runCommands,
   runtimeStateOf,
+  setClockBack,
 } from "../../../cache/redis/internal.ts";
 import { RedisServer } from "../../../cache/redis/mod.ts";
 import { readScripts } from "../../stack/first_start.ts";
@@ -90,6 +91,10 @@ class RedisBackend implements Backend<RedisData> {
     const { config } = ENGINES.get(this.#server)!;
     this.#usualMinReplicas = isReadOnly ? config.text(MIN_REPLICAS) : undefined;
     return runCommands(this.#server, [["config", "set", MIN_REPLICAS, value]]);
+  }
+
+  goBack(_timeMs: number, setClock: () => number): Promise<void> {
+    return setClockBack(this.#server, setClock);
   }
 
   afterRestart(): Promise<void> {

@@ -31,7 +31,7 @@ export class Schedule {
       if (dueMs === lastMs) dueMs += this.intervalMs;
       await sleep(dueMs - nowMs, { signal, clock });
       if (signal.aborted) return;
-      if (clock.now() < dueMs - this.intervalMs) continue;
+      if (clock.now() < (clock.isFrozen ? dueMs : dueMs - this.intervalMs)) continue;
       lastMs = Math.max(dueMs, this.floor(clock.now()));
       await run(lastMs, dueMs);
     }

@@ -69,7 +69,10 @@ function otherSessions(backend: CommandContext, name: string): StateContext[] {
 function requireUnused(backend: CommandContext, name: string, noun = "database"): void {
   const { length } = otherSessions(backend, name);
   if (length === 0) return;
-  if (backend.clock.now() < backend.statementMicros / 1000 + GRACE_MS) throw new Wait(POLL_MS);
+
+  // The date alone would never end the wait if a test has frozen it or set it back.
+  const waitedMs = backend.clock.now() - backend.statementMicros / 1000;
+  if (Math.max(waitedMs, backend.scheduler.sleptMs) < GRACE_MS) throw new Wait(POLL_MS);
   throw new SqlError("55006", `${noun} "${name}" is being accessed by other users`, {
     detail:
       `${length > 1 ? `${length} more sessions are` : "One more session is"} still connected ` +

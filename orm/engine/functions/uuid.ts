@@ -1,5 +1,5 @@
 /** The functions for UUIDs, and the extension `uuid-ossp` (RFC 9562). */
-import { nowMicros, preciseNow } from "../../../_internal/time.ts";
+import { nowMicros, preciseNow, systemClock } from "../../../_internal/time.ts";
 import { bytesOf, concatBytes, encodeUtf8 } from "../types/binary.ts";
 import { encodeHex, uuidOfHex } from "../types/bytes.ts";
 import { digest } from "./bytea.ts";
@@ -22,8 +22,8 @@ function withVersion(bytes: Uint8Array, version: number): string {
 }
 
 /** The node is a random multicast address, never the machine's. */
-function timeBased(): string {
-  const time = (BigInt(nowMicros()) * 10n + GREGORIAN_OFFSET).toString(16).padStart(
+function timeBased({ clock }: CallContext): string {
+  const time = (BigInt(nowMicros(clock)) * 10n + GREGORIAN_OFFSET).toString(16).padStart(
     16,
     "0",
   );
@@ -35,15 +35,18 @@ function timeBased(): string {
 
 /** Version 7 has 12 bits for the fraction of a millisecond. */
 const STEPS_PER_MS = 4096n;
-/** By clock, the time of the latest UUID of version 7 in such steps, so that the next is greater. */
-const latestSteps = new WeakMap<object, bigint>();
+/** By clock, its reading and the time of the latest UUID of version 7, both in such steps. */
+const latestSteps = new WeakMap<object, { now: bigint; steps: bigint }>();
 
 function timeOrdered(context: CallContext, shift?: Interval): string {
   const { clock } = context;
   const now = BigInt(Math.floor(preciseNow(clock) * Number(STEPS_PER_MS)));
-  const latest = latestSteps.get(clock) ?? -1n;
-  const steps = now > latest ? now : latest + 1n;
-  latestSteps.set(clock, steps);
+  const latest = latestSteps.get(clock) ?? { now, steps: -1n };
+  // Each is greater than the last, unless a test has set its clock back.
+  const isSetBack = now < latest.now && clock !== systemClock;
+  const steps = now > latest.steps || isSetBack ? now : latest.steps + 1n;
+  latestSteps.set(clock, { now, steps });
+
   let ms = Number(steps / STEPS_PER_MS);
   if (shift) {
     const shifted = advance(ms * 1000 + UNIX_EPOCH, shift, sessionZone(context));
@@ -82,7 +85,7 @@ export function defineUuidFunctions(core: Library): void {
     owner.scalar("gen_random_uuid() -> uuid", () => crypto.randomUUID(), VOLATILE);
   }
   const library = new Library(core.registry, "uuid-ossp");
-  library.scalar("uuid_generate_v1|uuid_generate_v1mc() -> uuid", timeBased, VOLATILE);
+  library.contextual("uuid_generate_v1|uuid_generate_v1mc() -> uuid", timeBased, VOLATILE);
   library.scalar("uuid_generate_v4() -> uuid", () => crypto.randomUUID(), VOLATILE);
   for (const [algorithm, version] of Object.entries({ md5: 3, sha1: 5 })) {
     library.scalar(

@@ -108,10 +108,11 @@ export class Database implements DatabaseState {
     return this.pager ? 0 : Math.max(0, bytesOfForest(this.forest) - this.#pagedBytes);
   }
 
-  /** The clock's time in microseconds. If the clock has been set back, the sessions' time goes back with it. */
+  /** The clock's time in microseconds. The sessions' time goes back and freezes with the clock. */
   readClock(): number {
-    const micros = nowMicros(this.config.clock);
-    if (micros < this.#clockMicros) this.latestMicros = 0;
+    const { clock } = this.config;
+    const micros = nowMicros(clock);
+    if (micros < this.#clockMicros || clock.isFrozen) this.latestMicros = micros - 1;
     return this.#clockMicros = micros;
   }
 

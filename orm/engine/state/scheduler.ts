@@ -26,6 +26,8 @@ export class Scheduler {
   ended: SqlError | undefined;
   /** What the statement is waiting for, while it is suspended. */
   awaited: Lock | WaitEvent | undefined;
+  /** How long the statement has asked to sleep so far. */
+  sleptMs = 0;
   #interruption: SqlError | undefined;
   /** The end of `statement_timeout` on the engine's monotonic clock. */
   #deadline = Infinity;
@@ -52,6 +54,7 @@ export class Scheduler {
   }
 
   endStatement(): void {
+    this.sleptMs = 0;
     this.#interruption = undefined;
     this.#lastDeadline = this.#deadline;
     this.#deadline = Infinity;
@@ -131,6 +134,7 @@ export class Scheduler {
 
   *sleep(ms: number): Task {
     if (this.#synchronousCallers > 0) throw new Wait(ms);
+    this.sleptMs += ms;
     this.#announceWait();
     yield* this.#suspend("PgSleep", (resume) => this.#after(ms, resume));
   }
