@@ -57,8 +57,8 @@ function finish(client: Caller, keys: readonly string[], copy: boolean, exchange
     client.error(`ERR Target instance replied with error: ${refusal.slice(1)}`);
   } else if (failure === "connecting") {
     client.error("IOERR error or timeout connecting to the client");
-  } else if (failure === "reading") {
-    client.error("IOERR error or timeout reading to target instance");
+  } else if (failure !== undefined) {
+    client.error(`IOERR error or timeout ${failure} to target instance`);
   } else client.ok();
 }
 

@@ -80,3 +80,13 @@ Deno.test("`MIGRATE` to a target that does not answer times out, and does not ho
   );
   await source.close();
 });
+
+Deno.test("`MIGRATE` to a closed port fails as it does in Redis", async () => {
+  await using source = await startNode();
+  const target = await startNode();
+  await target.close();
+  assertEquals(await session(source, "set a 1", `migrate 127.0.0.1 ${target.port} a 0 60000`), [
+    "OK",
+    "-IOERR error or timeout writing to target instance",
+  ]);
+});

@@ -31,7 +31,7 @@ export interface Exchange {
   /** The error reply to the greeting, if any. */
   refusal?: string;
   /** The step at which the connection has failed, if it has. */
-  failure?: "connecting" | "reading";
+  failure?: "connecting" | "writing" | "reading";
 }
 
 interface Idle {
@@ -60,9 +60,14 @@ export class Targets {
     const { signal } = this.#stop;
     const { hostname, port, tls, timeoutMs } = target;
     const conn = kept ??
-      await dial({ hostname, port }, { signal, timeoutMs, tls }).catch(() => undefined);
+      await dial({ hostname, port }, { signal, timeoutMs, tls }).catch((error) => error as Error);
     const outcome: Exchange = { replies: [] };
-    if (conn === undefined) return { ...outcome, failure: "connecting" };
+    if (conn instanceof Error) {
+      // Redis notices a closed port only when it writes.
+      const isRefused = (conn as { code?: string }).code === "ECONNREFUSED";
+      return { ...outcome, failure: isRefused ? "writing" : "connecting" };
+    }
+
     const call = new Call(conn, timeoutMs, signal);
     try {
       const greeted: string[] = [];

@@ -30,7 +30,7 @@ export function encodingOf(client: Caller, value: Value): string {
     return small ? "listpack" : "quicklist";
   }
   if (value instanceof HashValue) {
-    if (value.size > config.number("hash-max-listpack-entries")) return "hashtable";
+    if (value.big || value.size > config.number("hash-max-listpack-entries")) return "hashtable";
     const { keys, values } = value.entries();
     const max = config.number("hash-max-listpack-value");
     const long = keys.some((key) => key.length > max) || values.some((text) => text.length > max);
@@ -42,4 +42,18 @@ export function encodingOf(client: Caller, value: Value): string {
     return small ? "listpack" : "skiplist";
   }
   return value.type === "array" ? "sliced-array" : "stream";
+}
+
+/** Notes whether a hash has outgrown a listpack by getting the fields and values from `first` on. */
+export function noteGrowth(
+  { engine: { config } }: Caller,
+  hash: HashValue,
+  words: readonly string[],
+  first: number,
+): void {
+  if (hash.big) return;
+
+  const maxLength = config.number("hash-max-listpack-value");
+  hash.big = hash.size > config.number("hash-max-listpack-entries");
+  for (let at = first; at < words.length; at++) hash.big ||= words[at]!.length > maxLength;
 }

@@ -43,9 +43,13 @@ export function scanOptions(
 
 /** Removes an option without a value from those that have one; true when it was there. */
 export function takeFlag(options: string[], flag: string): boolean {
-  const at = options.findIndex((option, i) => i % 2 === 0 && option.toLowerCase() === flag);
-  if (at >= 0) options.splice(at, 1);
-  return at >= 0;
+  const { length } = options;
+  let kept = 0;
+  for (const word of options) {
+    if (kept % 2 === 1 || word.toLowerCase() !== flag) options[kept++] = word;
+  }
+  options.length = kept;
+  return kept < length;
 }
 
 /**

@@ -38,3 +38,8 @@ export function compares(option: string, operand: string, value: string | undefi
   }
   return (xxh3(toBytes(value)) === operand.toLowerCase()) === wantsEqual;
 }
+
+/** Tells whether an option may follow the one of its kind that came before: only itself may. */
+export function mayFollow(option: string, earlier: string | undefined): boolean {
+  return earlier === undefined || earlier === option;
+}

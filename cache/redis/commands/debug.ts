@@ -62,7 +62,8 @@ export function debug(client: Caller, args: string[]): void {
     case "object": {
       const value = db.dict.get(args[2] ?? "");
       if (value === undefined) throw new CommandError("ERR no such key");
-      const length = dumpBytes(value).length - 10;
+      // A payload also has one byte of type, two of version and eight of checksum.
+      const length = dumpBytes(value).length - 11;
       return client.simple(
         `Value at:0x7f0000000000 refcount:1 encoding:${
           encodingOf(client, value)

@@ -6,6 +6,7 @@ import { shrunk } from "./_collections.ts";
 import { floatSum } from "./string.ts";
 import { INT64_MAX, INT64_MIN, isInt64, parseDouble } from "../data/numbers.ts";
 import { CommandError, HashValue, SYNTAX_ERROR } from "../data/values.ts";
+import { noteGrowth } from "./_encoding.ts";
 import { scanTable, takeFlag } from "./_scan.ts";
 
 /** A hash to write into, made when absent. */
@@ -31,6 +32,7 @@ function hset(client: Caller, args: string[]): void {
   const hash = open(db, args[1]!);
   let added = 0;
   for (let i = 2; i < args.length; i += 2) if (hash.set(args[i]!, args[i + 1]!)) added++;
+  noteGrowth(client, hash, args, 2);
   if (hash.expiries !== undefined) {
     for (const field of fieldsOf(args)) {
       hash.expiries.delete(field);
@@ -51,6 +53,7 @@ function hsetnx(client: Caller, args: string[]): void {
   if (present) return client.int(0);
   const hash = open(db, args[1]!);
   hash.set(args[2]!, args[3]!);
+  noteGrowth(client, hash, args, 2);
   db.touch(args[1]!, hash);
   engine.pubsub.notify("h", "hset", args[1]!, db.index, [args[2]!]);
   client.int(1);
@@ -102,6 +105,7 @@ function hincrby(client: Caller, args: string[]): void {
     throw new CommandError("ERR increment or decrement would overflow");
   }
   hash.set(args[2]!, sum.toString());
+  noteGrowth(client, hash, [args[2]!], 0);
   db.touch(args[1]!, hash);
   engine.pubsub.notify("h", "hincrby", args[1]!, db.index, [args[2]!]);
   client.int(sum);
@@ -116,6 +120,7 @@ function hincrbyfloat(client: Caller, args: string[]): void {
   const sum = floatSum(current, args[3]!, "ERR hash value is not a float");
   const hash = open(db, args[1]!);
   hash.set(args[2]!, sum);
+  noteGrowth(client, hash, [args[2]!, sum], 0);
   db.touch(args[1]!, hash);
   engine.running.rewritten = [["HSET", args[1]!, args[2]!, sum]];
   const expiry = hash.expiries?.get(args[2]!);

@@ -1,6 +1,7 @@
 /** The commands of Redis 7.4 and 8.0 that name several fields of a hash, most of them for their TTLs. */
 import { type Caller, type CommandRow, ONE_KEY } from "./caller.ts";
 import { integer } from "./_args.ts";
+import { noteGrowth } from "./_encoding.ts";
 import { shrunk } from "./_collections.ts";
 import { parseInteger } from "../data/numbers.ts";
 import { CommandError, HashValue } from "../data/values.ts";
@@ -94,7 +95,9 @@ function readRequest(client: Caller, args: string[], from: number, grammar: Gram
       request.items = readItems(args, at, grammar);
       at += 1 + request.items.length;
     } else if (conditions.includes(word)) {
-      hasTwoConditions ||= (request.condition ?? word) !== word;
+      // HEXPIRE and its kin allow the same one twice, and HSETEX does not.
+      const isAllowed = request.condition === word && noExpiry === undefined;
+      hasTwoConditions ||= request.condition !== undefined && !isAllowed;
       request.condition = word;
     } else if (noExpiry !== undefined && (word === noExpiry || UNITS.includes(word))) {
       if (request.expiry !== undefined) {
@@ -283,6 +286,7 @@ function hsetex(client: Caller, args: string[]): void {
     if (typeof expiry === "number") expireField(client, hash, field, expiry);
     else if (expiry === undefined) hash.expiries?.delete(field);
   }
+  noteGrowth(client, hash, items, 0);
   engine.pubsub.notify("h", "hset", key, db.index, fields);
   client.int(1);
 

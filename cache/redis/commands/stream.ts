@@ -1,7 +1,7 @@
 /** Commands on streams and their consumer groups. */
 import { helpRow } from "./_help.ts";
 import { type Caller, type CommandRow, NO_KEYS, ONE_KEY, SECOND_KEY } from "./caller.ts";
-import { integer, natural, timeoutMs } from "./_args.ts";
+import { integer, timeoutMs } from "./_args.ts";
 import { dropReferences, isNeeded, isPolicy, type Policy } from "./stream_pending.ts";
 import {
   findDuplicate,
@@ -61,43 +61,33 @@ interface Trim {
   length: number;
   minimum: bigint;
   approximate: boolean;
-  limit: number | undefined;
 }
 
 /** Most entries that trimming with `~` removes at once, where nobody set LIMIT. */
 const MAX_LIMIT = 1_000_000;
 
-/** Reads MAXLEN or MINID at `at`; returns the trim and the next position. */
+function parseCount(text: string, ifNegative: CommandError): number {
+  const count = integer(text);
+  if (count < 0) throw ifNegative;
+  return count;
+}
+
+/** Reads MAXLEN or MINID at `at`, which is not the last position; returns the trim and the next. */
 function parseTrim(args: string[], at: number): [Trim, number] {
-  const by = args[at]!.toLowerCase() as Trim["by"];
-  let approximate = false;
-  at++;
-  if (args[at] === "~") {
-    approximate = true;
-    at++;
-  } else if (args[at] === "=") at++;
-  const text = args[at];
-  if (text === undefined) throw SYNTAX_ERROR;
-  let length = 0;
-  let minimum = 0n;
-  if (by === "maxlen") {
-    length = natural(text, NEGATIVE_MAXLEN);
-  } else minimum = parseId(text, 0n);
-  at++;
-  let limit: number | undefined;
-  if (args[at]?.toLowerCase() === "limit" && args[at + 1] !== undefined) {
-    limit = natural(args[at + 1]!, NEGATIVE_LIMIT);
-    if (!approximate) {
-      throw new CommandError("ERR syntax error, LIMIT cannot be used without the special ~ option");
-    }
-    at += 2;
-  }
-  return [{ by, length, minimum, approximate, limit }, at];
+  const by = args[at++]!.toLowerCase() as Trim["by"];
+  const hasSign = (args[at] === "~" || args[at] === "=") && at + 1 < args.length;
+  const approximate = hasSign && args[at++] === "~";
+
+  const length = by === "maxlen" ? parseCount(args[at]!, NEGATIVE_MAXLEN) : 0;
+  const minimum = by === "minid" ? parseId(args[at]!, 0n) : 0n;
+  return [{ by, length, minimum, approximate }, at + 1];
 }
 
 /** The options of XADD and XTRIM. */
 interface AddOptions {
   how: Trim | undefined;
+  /** The value of LIMIT, which may come anywhere among them. */
+  limit: number | undefined;
   policy: Policy | undefined;
   makesStream: boolean;
   origin: Origin | undefined;
@@ -108,6 +98,7 @@ interface AddOptions {
 function parseOptions({ engine }: Caller, args: string[], isAdding: boolean): AddOptions {
   const options: AddOptions = {
     how: undefined,
+    limit: undefined,
     policy: undefined,
     makesStream: true,
     origin: undefined,
@@ -116,13 +107,17 @@ function parseOptions({ engine }: Caller, args: string[], isAdding: boolean): Ad
   while (options.end < args.length) {
     const at = options.end;
     const option = args[at]!.toLowerCase();
-    if (option === "maxlen" || option === "minid") {
+    const hasValue = at + 1 < args.length;
+    if ((option === "maxlen" || option === "minid") && hasValue) {
       if (options.how !== undefined) {
         throw new CommandError(
           "ERR syntax error, MAXLEN and MINID options at the same time are not compatible",
         );
       }
       [options.how, options.end] = parseTrim(args, at);
+    } else if (option === "limit" && hasValue) {
+      options.limit = parseCount(args[at + 1]!, NEGATIVE_LIMIT);
+      options.end += 2;
     } else if (isPolicy(option) && options.policy === undefined && engine.has("8.2")) {
       options.policy = option;
       options.end++;
@@ -140,17 +135,30 @@ function parseOptions({ engine }: Caller, args: string[], isAdding: boolean): Ad
   return options;
 }
 
+/** Refuses options that make no sense together. The first rule broken is reported. */
+function checkTrim({ how, limit }: AddOptions, isAdding: boolean): void {
+  const refuse = (reason: string) => new CommandError(`ERR syntax error, ${reason}`);
+  if (how === undefined && (limit ?? 0) > 0) {
+    throw refuse("LIMIT cannot be used without specifying a trimming strategy");
+  }
+  if (how === undefined && !isAdding) throw refuse("XTRIM must be called with a trimming strategy");
+  if (limit !== undefined && !how?.approximate) {
+    throw refuse("LIMIT cannot be used without the special ~ option");
+  }
+}
+
 /** Returns how many entries may go at most. */
-function excessOf(client: Caller, stream: StreamValue, how: Trim, policy: Policy): number {
-  const { by, length, minimum } = how;
+function excessOf(client: Caller, stream: StreamValue, options: AddOptions): number {
+  const { policy = "keepref" } = options;
+  const { by, length, minimum, approximate } = options.how!;
   const { size } = stream.entries;
   const exact = by === "maxlen" ? Math.max(0, size - length) : size;
-  if (!how.approximate) return exact;
+  if (!approximate) return exact;
 
-  const limit = how.limit ??
+  const limit = options.limit ??
     Math.min(MAX_LIMIT, 100 * client.engine.config.number("stream-node-max-entries") || 10_000);
-  // A policy that looks at each entry does not keep to whole nodes.
-  if (policy !== "keepref") return Math.min(exact, limit || Infinity);
+  // A policy that looks at each entry may stop inside a node, if all of that is within the limit.
+  if (policy !== "keepref") return Math.min(exact, stream.nodes.wholeNodes(limit, () => true));
   return stream.nodes.wholeNodes(
     limit,
     by === "maxlen" ? (_, count) => size - count >= length : (last) => last < minimum,
@@ -158,8 +166,11 @@ function excessOf(client: Caller, stream: StreamValue, how: Trim, policy: Policy
 }
 
 /** Removes the oldest entries; returns how many. */
-function trim(client: Caller, stream: StreamValue, how: Trim, policy: Policy = "keepref"): number {
-  const excess = excessOf(client, stream, how, policy);
+function trim(client: Caller, stream: StreamValue, options: AddOptions): number {
+  const { how, policy } = options;
+  if (how === undefined) return 0;
+
+  const excess = excessOf(client, stream, options);
   let last = how.by === "minid" ? how.minimum - 1n : MAX_ID;
   if (policy === "acked") {
     for (const { lastId } of stream.groups.values()) if (lastId < last) last = lastId;
@@ -186,7 +197,8 @@ function trimEffect(key: string, stream: StreamValue, policy: Policy = "keepref"
 function xadd(client: Caller, args: string[]): void {
   const { db, engine } = client;
   const key = args[1]!;
-  const { how, policy, makesStream, origin, end: at } = parseOptions(client, args, true);
+  const options = parseOptions(client, args, true);
+  const { how, policy, makesStream, origin, end: at } = options;
   const idText = args[at];
   if (idText === undefined) throw SYNTAX_ERROR;
   let explicit: bigint | undefined;
@@ -197,6 +209,7 @@ function xadd(client: Caller, args: string[]): void {
       explicit = parseId(idText.slice(0, -2), 0n);
     } else explicit = parseId(idText, 0n);
   }
+  checkTrim(options, true);
   if (origin !== undefined && idText !== "*" && !engine.isReplaying) {
     throw new CommandError(
       "ERR syntax error, IDMP/IDMPAUTO can be used only with auto-generated IDs",
@@ -257,7 +270,7 @@ function xadd(client: Caller, args: string[]): void {
   stream.added++;
   if (sender !== undefined) rememberMessage(client, stream, sender, id);
   engine.pubsub.notify("t", "xadd", key, db.index);
-  if (how !== undefined && trim(client, stream, how, policy) > 0) {
+  if (trim(client, stream, options) > 0) {
     engine.pubsub.notify("t", "xtrim", key, db.index);
   }
   const effect = ["XADD", key, formatId(id), ...fields];
@@ -321,14 +334,16 @@ function xdel(client: Caller, args: string[]): void {
 
 function xtrim(client: Caller, args: string[]): void {
   const { db, engine } = client;
-  const { how, policy, end } = parseOptions(client, args, false);
-  if (how === undefined || end !== args.length) throw SYNTAX_ERROR;
+  const options = parseOptions(client, args, false);
+  if (options.end !== args.length) throw SYNTAX_ERROR;
+  checkTrim(options, false);
+
   const stream = db.writeStream(args[1]!);
   if (stream === undefined) return client.int(0);
-  const count = trim(client, stream, how, policy);
+  const count = trim(client, stream, options);
   if (count > 0) {
     db.touch(args[1]!, stream);
-    engine.running.rewritten = [trimEffect(args[1]!, stream, policy)];
+    engine.running.rewritten = [trimEffect(args[1]!, stream, options.policy)];
     engine.pubsub.notify("t", "xtrim", args[1]!, db.index);
   }
   client.int(count);
@@ -654,9 +669,10 @@ function parseRead(client: Caller, args: string[], name: "xread" | "xreadgroup")
   const streamCount = (args.length - at) / 2;
   if (streamCount === 0) throw SYNTAX_ERROR;
   if (!Number.isInteger(streamCount)) {
-    const newest = name === "xread" ? "$" : ">";
+    const ofXread = engine.has("7.4") ? "an ID, '+', or '$'" : "an ID or '$'";
+    const wanted = name === "xread" ? ofXread : "an ID or '>'";
     throw new CommandError(
-      `ERR Unbalanced '${name}' list of streams: for each stream key an ID or '${newest}' must be specified.`,
+      `ERR Unbalanced '${name}' list of streams: for each stream key ${wanted} must be specified.`,
     );
   }
   request.keys = args.slice(at, at + streamCount);
@@ -803,6 +819,16 @@ function readKeys(args: string[]): number[] | undefined {
   return undefined;
 }
 
+/** The most arguments of XGROUP CREATE. */
+const MAX_CREATE_ARGUMENTS = 8;
+
+function badSubcommand([command, subcommand]: string[]): CommandError {
+  return new CommandError(
+    `ERR unknown subcommand or wrong number of arguments for '${subcommand}'. ` +
+      `Try ${command!.toUpperCase()} HELP.`,
+  );
+}
+
 function xgroup(client: Caller, args: string[]): void {
   const { db, engine } = client;
   const what = args[1]!.toLowerCase();
@@ -817,12 +843,16 @@ function xgroup(client: Caller, args: string[]): void {
       else if (option === "entriesread" && args[i + 1] !== undefined) {
         read = integer(args[++i]!);
         if (read < -1) throw new CommandError("ERR value for ENTRIESREAD must be positive or -1");
-      } else throw SYNTAX_ERROR;
+      } else throw badSubcommand(args);
     }
   }
   let stream = db.writeStream(key);
   if (stream === undefined && !make) throw NO_KEY;
+  // A group cannot have read more than was ever added.
+  if (engine.has("8.4")) read = Math.min(read, stream?.added ?? 0);
+
   if (what === "create") {
+    if (args.length > MAX_CREATE_ARGUMENTS) throw badSubcommand(args);
     const last = stream?.lastId ?? 0n;
     const id = args[4] === "$" ? last : parseGroupId(args[4]!);
     if (stream === undefined) {
@@ -847,6 +877,7 @@ function xgroup(client: Caller, args: string[]): void {
   }
   const group = groupNamed(stream, key, groupName);
   if (what === "setid") {
+    if (args.length !== 5 && args.length !== 7) throw badSubcommand(args);
     group.lastId = args[4] === "$" ? stream!.lastId : parseGroupId(args[4]!);
     group.read = read;
     db.touch(key, stream);
@@ -891,7 +922,7 @@ function xpending(client: Caller, args: string[]): void {
       at += 2;
       if (args.length < 8) throw SYNTAX_ERROR;
     }
-    if (args.length < at + 3 || args.length > at + 4) throw SYNTAX_ERROR;
+    if (args.length < at + 3 || args.length > 9) throw SYNTAX_ERROR;
   }
   let start = 0n;
   let end = MAX_ID;
@@ -1180,9 +1211,9 @@ function xinfo(client: Caller, args: string[]): void {
   const full = args[3]?.toLowerCase() === "full";
   let count = 10;
   if (args.length > 3) {
-    if (!full || (args.length !== 4 && args.length !== 6)) throw SYNTAX_ERROR;
+    if (!full || (args.length !== 4 && args.length !== 6)) throw badSubcommand(args);
     if (args.length === 6) {
-      if (args[4]!.toLowerCase() !== "count") throw SYNTAX_ERROR;
+      if (args[4]!.toLowerCase() !== "count") throw badSubcommand(args);
       count = integer(args[5]!);
       if (count < 0) count = 10;
       if (count === 0) count = -1;

@@ -135,6 +135,7 @@ function xidmprecord(client: Caller, args: string[]): void {
   const known = stream.producers?.byName.get(producer)?.get(message);
   if (known === undefined) {
     rememberMessage(client, stream, [producer, message], id);
+    stream.producers!.reprieve(id, nowFor(client, stream));
     client.db.touch(key, stream);
   } else if (known !== id) {
     throw new CommandError("ERR IID already exists for this producer with a different stream ID");

@@ -1,7 +1,13 @@
 /** Commands on strings. */
 import { ALL_KEYS, type Caller, type CommandRow, ONE_KEY, TWO_KEYS } from "./caller.ts";
 import { bigInteger, integer } from "./_args.ts";
-import { absoluteExpiry, compares, isComparison, isExpiryOption } from "./_set_options.ts";
+import {
+  absoluteExpiry,
+  compares,
+  isComparison,
+  isExpiryOption,
+  mayFollow,
+} from "./_set_options.ts";
 import { LongDouble } from "../data/long_double.ts";
 import { INT64_MAX, INT64_MIN, parseDouble, parseInteger } from "../data/numbers.ts";
 import {
@@ -28,6 +34,45 @@ function mayCompare({ engine }: Caller, option: string): boolean {
     (engine.has("8.4") || option === "ifeq" && engine.config.version.accepts("8.4"));
 }
 
+/** The options of SET, in lower case. Of one that is repeated, the last value counts. */
+interface SetOptions {
+  condition: string | undefined;
+  comparison: string | undefined;
+  operand: string;
+  /** An option with a time, or KEEPTTL. */
+  lifetime: string | undefined;
+  time: string | undefined;
+  wantOld: boolean;
+}
+
+function parseSetOptions(client: Caller, args: string[]): SetOptions {
+  const options: SetOptions = {
+    condition: undefined,
+    comparison: undefined,
+    operand: "",
+    lifetime: undefined,
+    time: undefined,
+    wantOld: false,
+  };
+  for (let i = 3; i < args.length; i++) {
+    const option = args[i]!.toLowerCase();
+    const hasValue = i + 1 < args.length;
+    const { condition, comparison, lifetime } = options;
+    if (isExpiryOption(option) && hasValue && mayFollow(option, lifetime)) {
+      options.lifetime = option;
+      options.time = args[++i]!;
+    } else if ((option === "nx" || option === "xx") && mayFollow(option, condition)) {
+      options.condition = option;
+    } else if (option === "get") options.wantOld = true;
+    else if (option === "keepttl" && mayFollow(option, lifetime)) options.lifetime = option;
+    else if (mayCompare(client, option) && hasValue && mayFollow(option, condition ?? comparison)) {
+      options.comparison = option;
+      options.operand = args[++i]!;
+    } else throw SYNTAX_ERROR;
+  }
+  return options;
+}
+
 function set(client: Caller, args: string[]): void {
   const key = args[1]!;
   const value = args[2]!;
@@ -39,37 +84,17 @@ function set(client: Caller, args: string[]): void {
     client.ok();
     return;
   }
-  let condition = "";
-  let wantOld = false;
-  let keep = false;
-  let expiry = 0;
-  let absolute = false;
-  let compare: string | undefined;
-  for (let i = 3; i < args.length; i++) {
-    const option = args[i]!.toLowerCase();
-    const next = args[i + 1];
-    if ((option === "nx" || option === "xx") && condition === "") condition = option;
-    else if (condition === "" && next !== undefined && mayCompare(client, option)) {
-      condition = option;
-      compare = next;
-      i++;
-    } else if (option === "get") wantOld = true;
-    else if (option === "keepttl" && expiry === 0 && !keep) keep = true;
-    else if (
-      isExpiryOption(option) &&
-      next !== undefined && expiry === 0 && !keep
-    ) {
-      expiry = absoluteExpiry(client, option, next);
-      absolute = option === "pxat";
-      i++;
-    } else throw SYNTAX_ERROR;
-  }
+
+  const { condition, comparison, operand, lifetime, time, wantOld } = parseSetOptions(client, args);
+  const keep = lifetime === "keepttl";
+  const expiry = time === undefined ? 0 : absoluteExpiry(client, lifetime!, time);
+
   let old: string | undefined;
-  if (wantOld || compare !== undefined) old = db.readString(key);
+  if (wantOld || comparison !== undefined) old = db.readString(key);
   const exists = db.peek(key) !== undefined;
   if (
     (condition === "nx" && exists) || (condition === "xx" && !exists) ||
-    (compare !== undefined && !compares(condition, compare, old))
+    (comparison !== undefined && !compares(comparison, operand, old))
   ) {
     if (wantOld) client.bulkOrNull(old);
     else client.null();
@@ -91,10 +116,10 @@ function set(client: Caller, args: string[]): void {
   if (expiry > 0) {
     db.setExpiry(key, expiry);
     // An expiry that is already absolute is propagated unchanged.
-    if (!absolute || compare !== undefined) {
+    if (lifetime !== "pxat" || comparison !== undefined) {
       engine.running.rewritten = [["SET", key, value, "PXAT", String(expiry)]];
     }
-  } else if (condition !== "" || wantOld) {
+  } else if (condition !== undefined || comparison !== undefined || wantOld) {
     engine.running.rewritten = [keep ? ["SET", key, value, "KEEPTTL"] : ["SET", key, value]];
   }
   db.touch(key);
@@ -154,21 +179,22 @@ function getdel(client: Caller, args: string[]): void {
 function getex(client: Caller, args: string[]): void {
   const { db, engine } = client;
   const key = args[1]!;
-  let expiry = 0;
-  let persist = false;
+  let lifetime: string | undefined;
+  let time: string | undefined;
   for (let i = 2; i < args.length; i++) {
     const option = args[i]!.toLowerCase();
-    if (option === "persist" && expiry === 0 && !persist) persist = true;
-    else if (
-      isExpiryOption(option) &&
-      args[i + 1] !== undefined && expiry === 0 && !persist
-    ) expiry = absoluteExpiry(client, option, args[++i]!);
-    else throw SYNTAX_ERROR;
+    if (!mayFollow(option, lifetime)) throw SYNTAX_ERROR;
+    if (isExpiryOption(option) && i + 1 < args.length) time = args[++i]!;
+    else if (option !== "persist") throw SYNTAX_ERROR;
+    lifetime = option;
   }
+
   const value = db.readString(key);
   if (value === undefined) return client.null();
+  const expiry = time === undefined ? 0 : absoluteExpiry(client, lifetime!, time);
+
   client.bulk(value);
-  if (persist) {
+  if (lifetime === "persist") {
     if (db.dropExpiry(key)) {
       db.touch(key);
       engine.running.rewritten = [["PERSIST", key]];

@@ -69,6 +69,7 @@ function readOptions(
   words: readonly string[],
   flags: readonly string[],
   valued: readonly string[],
+  { allowsRepeats = false } = {},
 ): Map<string, string> {
   const options = new Map<string, string>();
   const kinds = new Set<string>();
@@ -77,7 +78,8 @@ function readOptions(
     const hasValue = isExpiryOption(name) || valued.includes(name);
     const value = hasValue ? words[++at] : flags.includes(name) ? "" : undefined;
     const kind = OPTION_KINDS.get(name) ?? name;
-    if (value === undefined || kinds.has(kind)) throw SYNTAX_ERROR;
+    const isRepeat = allowsRepeats && options.has(name);
+    if (value === undefined || kinds.has(kind) && !isRepeat) throw SYNTAX_ERROR;
     kinds.add(kind);
     options.set(name, value);
   }
@@ -101,7 +103,9 @@ function msetex(client: Caller, args: string[]): void {
   const positions = msetexKeys(args);
   if (positions === undefined) throw new CommandError("ERR wrong number of key-value pairs");
   const end = 2 + 2 * positions.length;
-  const options = readOptions(args.slice(end), ["nx", "xx", "keepttl"], []);
+  const options = readOptions(args.slice(end), ["nx", "xx", "keepttl"], [], {
+    allowsRepeats: true,
+  });
   const expiry = expiryIn(client, options);
 
   // Looking at each key also deletes one that has expired, whose TTL must not be kept.

@@ -409,7 +409,12 @@ function zcount(client: Caller, args: string[], by: "score" | "lex"): void {
 
 function zrank(client: Caller, args: string[], reverse: boolean): void {
   const withScore = args.length === 4 && args[3]!.toLowerCase() === "withscore";
-  if (args.length > 4 || (args.length === 4 && !withScore)) throw SYNTAX_ERROR;
+  if (args.length > 4) {
+    const { name } = client.engine.running;
+    throw new CommandError(`ERR wrong number of arguments for '${name}' command`);
+  }
+  if (args.length === 4 && !withScore) throw SYNTAX_ERROR;
+
   const zset = client.db.readZSet(args[1]!);
   const score = zset?.score(args[2]!);
   if (zset === undefined || score === undefined) {

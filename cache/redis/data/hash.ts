@@ -11,6 +11,8 @@ export class HashValue {
   #data: string | Dict<string> = compact.EMPTY;
   /** The bytes that the keyspace has counted for this value. */
   accounted = 0;
+  /** Whether Redis would have made a table of it, which it never undoes. */
+  big = false;
   /** When fields expire, from the first that gets a TTL on. Setting a field keeps its TTL. */
   expiries: ExpiryQueue | undefined;
 
@@ -110,6 +112,7 @@ export class HashValue {
     const copy = new HashValue();
     const data = this.#data;
     copy.#data = typeof data === "string" ? data : data.clone();
+    copy.big = this.big;
     copy.expiries = this.expiries?.clone();
     return copy;
   }

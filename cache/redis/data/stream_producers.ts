@@ -3,6 +3,9 @@
 /** Estimated bytes of a producer or a message beside the characters of its name. */
 const ENTRY_BYTES = 96;
 
+/** Redis forgets old messages in the background, once in this time. */
+const SWEEP_MS = 1_000;
+
 /** How long and how many of a producer's messages are remembered. */
 export interface ProducerLimits {
   readonly durationSeconds: number;
@@ -27,6 +30,8 @@ export class StreamProducers {
   duplicates = 0;
   /** Estimated bytes. */
   bytes = 0;
+  /** By entry, when a message goes that was already old when it was recorded. */
+  #reprieves: Map<bigint, number> | undefined;
 
   constructor(public limits: ProducerLimits) {}
 
@@ -47,6 +52,11 @@ export class StreamProducers {
     this.#forget(producer, () => messages.size > this.limits.maxMessages);
   }
 
+  /** Keeps the message of an entry that is already old until the next sweep. */
+  reprieve(id: bigint, now: number): void {
+    if (this.#isOld(id, now)) (this.#reprieves ??= new Map()).set(id, now + SWEEP_MS);
+  }
+
   /** Forgets old messages, up to the first producer that is still active. */
   expire(now: number): void {
     for (const producer of this.byName.keys()) {
@@ -59,6 +69,7 @@ export class StreamProducers {
   reset(limits: ProducerLimits): void {
     this.limits = limits;
     this.byName.clear();
+    this.#reprieves = undefined;
     this.bytes = 0;
   }
 
@@ -74,7 +85,8 @@ export class StreamProducers {
   }
 
   #isOld(id: bigint, now: number): boolean {
-    return Number(id >> 64n) + this.limits.durationSeconds * 1_000 < now;
+    const end = Number(id >> 64n) + this.limits.durationSeconds * 1_000;
+    return (this.#reprieves?.get(id) ?? end) < now;
   }
 
   /** Forgets a producer's oldest messages as long as they may go. */
@@ -83,6 +95,7 @@ export class StreamProducers {
     for (const [message, id] of messages) {
       if (!mayGo(id)) return;
       messages.delete(message);
+      this.#reprieves?.delete(id);
       this.bytes -= ENTRY_BYTES + message.length;
     }
     this.byName.delete(producer);

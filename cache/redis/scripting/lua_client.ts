@@ -62,6 +62,7 @@ export class LuaClient extends Client {
     const end = text.indexOf("\r\n");
     if (text.startsWith("$")) this.#add(text.slice(end + 2, -2));
     else if (text.startsWith("(")) this.#add(tableOf("big_number", text.slice(1, end)));
+    else if (text.startsWith(",")) this.double(Number(text.slice(1, end)));
     else if (text.startsWith(":")) this.#add(Number(text.slice(1, end)));
     else this.simple(text.slice(1, end));
   }
