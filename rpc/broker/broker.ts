@@ -100,7 +100,10 @@ export class Broker implements AsyncDisposable {
       version: findVersion(KAFKA_VERSIONS, options.kafkaVersion),
       configs: options.kafkaConfigs as Record<string, string>,
     });
-    this.#kafkaListener = { passwordOf: options.users && ((user) => given.users.get(user)) };
+    this.#kafkaListener = {
+      passwordOf: options.users && ((user) => given.users.get(user)),
+      isSecure: options.tls !== undefined,
+    };
     this.#amqp = new AmqpServer({
       ...shared,
       given,

@@ -50,7 +50,10 @@ function record(
       ? undefined
       : (value as { error?: number }).error || Object.values(value).map(findError).find(Boolean);
   const { groupId, topics } = request as { groupId?: string; topics?: unknown[] | null };
-  for (const topic of topics ?? []) names.add(String((topic as { name?: string }).name ?? topic));
+  for (const topic of topics ?? []) {
+    const { name, id } = topic as { name?: string; id?: string };
+    names.add(name === "" && id !== undefined ? id : String(name ?? topic));
+  }
   answered.then((response) => {
     const code = findError(response);
     if (!code && (api === "Fetch" || api === "Heartbeat")) return;
@@ -218,7 +221,7 @@ export class Connection {
     if (this.#session && this.#context.clientClock.monotonic() > this.#session.endMs) {
       throw refusal("sasl_authentication_failed", `it sent ${header.api} after its login expired`);
     }
-    const { mapAddress = (address) => address } = this.#listener;
+    const { mapAddress = (address) => address, passwordOf, isSecure } = this.#listener;
     const proceeded = Promise.withResolvers<void>();
     const answered = this.#context.answer(request, {
       ...header,
@@ -226,6 +229,7 @@ export class Connection {
       signal: this.#left.signal,
       brokers: () =>
         this.#context.brokers(this.#dialled).map((one) => ({ ...one, ...mapAddress(one) })),
+      securityProtocol: (passwordOf ? "SASL_" : "") + (isSecure ? "SSL" : "PLAINTEXT"),
       proceed: proceeded.resolve,
     });
     const activity = this.#context.activity();

@@ -9,6 +9,8 @@ import { type ErrorName, ERRORS, KafkaError } from "./protocol/kafka_error.ts";
 /** The circumstances of a request. */
 export interface Call extends Header {
   readonly clientHost: string;
+  /** That of its listener, in Kafka's words: `PLAINTEXT`, `SASL_SSL` and so on. */
+  readonly securityProtocol: string;
   /** Aborts when the client has left. */
   readonly signal: AbortSignal;
   /** The brokers that are up, as this client reaches them. */

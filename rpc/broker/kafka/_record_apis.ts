@@ -73,7 +73,9 @@ function prepare(
       configs[`message.timestamp.${side}.max.ms`] ??
         configs["message.timestamp.difference.max.ms"] ?? Infinity,
     );
-  const [earliest, latest] = [clientClock.now() - bound("before"), now + bound("after")];
+  // After a test has moved the broker's clock, a record may bear either time.
+  const earliest = Math.min(now, clientClock.now()) - bound("before");
+  const latest = Math.max(now, clientClock.now()) + bound("after");
   const isEarly = earliest > 0 && batch.records().some(({ timestamp }) => timestamp < earliest);
   if (isEarly || batch.maxTimestamp > latest) {
     throw refusal("invalid_timestamp", "a timestamp is too far from the broker's time");
@@ -114,14 +116,23 @@ async function append(
   return { durable, offset, appendTime, startOffset: log.startOffset };
 }
 
+/** Gives topics the names that belong to their ids, and the empty one if there is none. */
+async function withNames({ topics }: RecordContext, wanted: Request<"Produce">["topics"]) {
+  if (wanted.some(({ id }) => topics.byId(id) === undefined)) await topics.refresh();
+  return wanted.map((topic) => ({ ...topic, name: topics.byId(topic.id)?.name ?? "" }));
+}
+
 async function produce(context: RecordContext, request: Request<"Produce">, call: Call) {
-  const { acks, transactionalId, topics } = request;
+  const { acks, transactionalId } = request;
+  const topics = call.version < 13 ? request.topics : await withNames(context, request.topics);
   const appended = new Map<object, Awaited<ReturnType<typeof append>> | { failure: unknown }>();
   for (const { name, partitions } of topics) {
     if (context.topics.get(name)) context.partitions.writers.add(name, call.signal);
     for (const part of partitions) {
       const fault = acks < -1 || acks > 1
         ? "invalid_required_acks"
+        : call.version >= 13 && name === ""
+        ? "unknown_topic_id"
         : call.version > 2 && isOldFormat(part.records) && "unsupported_for_message_format";
       const result = fault
         ? Promise.reject(refusal(fault))
@@ -131,14 +142,14 @@ async function produce(context: RecordContext, request: Request<"Produce">, call
     }
   }
   call.proceed();
-  return {
-    topics: await eachPartition(topics, async (_, part) => {
-      const result = appended.get(part)!;
-      if ("failure" in result) throw result.failure;
-      await result.durable;
-      return result;
-    }),
-  };
+
+  const answers = await eachPartition(topics, async (_, part) => {
+    const result = appended.get(part)!;
+    if ("failure" in result) throw result.failure;
+    await result.durable;
+    return result;
+  });
+  return { topics: answers.map((answer, at) => ({ ...answer, id: topics[at]!.id })) };
 }
 
 const endOf = ({ log, producers }: Partition, isolation: number): number =>

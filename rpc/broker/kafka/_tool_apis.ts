@@ -1,5 +1,7 @@
 /** The requests of consoles and operators' tools. Those for features that the broker lacks find nothing, or are refused. */
+import { LEADER_EPOCH } from "../log/record_batch.ts";
 import type { CoordinatorApiContext } from "./_coordinator_apis.ts";
+import { METADATA_LOG } from "./_entries.ts";
 import { attempt, eachPartition, type Handlers } from "./_handlers.ts";
 import type { Partitions } from "./_partitions.ts";
 import { type ReplicaContext, replicasOf } from "./_replicas.ts";
@@ -8,6 +10,7 @@ import type { Transaction } from "./_transactions.ts";
 import { ERRORS, refusal } from "./protocol/kafka_error.ts";
 
 const NO_ACLS = { error: ERRORS.security_disabled, message: "ACLs are not supported" };
+const QUORUM_TOPIC = "__cluster_metadata";
 const STATES = [
   "Empty",
   "Ongoing",
@@ -36,6 +39,8 @@ function logFolderOf({ topics: { staticConfigs }, version }: ToolContext): strin
 
 export function toolApis(context: ToolContext): Handlers<
   | "DescribeLogDirs"
+  | "AlterReplicaLogDirs"
+  | "DescribeQuorum"
   | "DescribeProducers"
   | "ListTransactions"
   | "DescribeTransactions"
@@ -64,6 +69,41 @@ export function toolApis(context: ToolContext): Handlers<
           ),
       }));
       return { folders: [{ path: logFolderOf(context), topics: found }] };
+    },
+
+    /** There is one folder, so a move either changes nothing or fails. */
+    async AlterReplicaLogDirs({ folders }) {
+      await topics.refresh();
+      const answers = await Promise.all(
+        folders.map(({ path, topics: wanted }) =>
+          eachPartition(wanted, (name, partition) => {
+            if (path !== logFolderOf(context)) throw refusal("log_dir_not_found");
+            const count = topics.get(name)?.partitions ?? 0;
+            if (partition < 0 || partition >= count) throw refusal("replica_not_available");
+          })
+        ),
+      );
+      return { topics: answers.flat() };
+    },
+
+    /** The quorum is that of the log of topics. Only this broker's own position in it is known. */
+    async DescribeQuorum(request, call) {
+      await topics.refresh();
+      const { endOffset, durableOffset } = replication.store.log(METADATA_LOG);
+      const voters = replication.members.map((id) => (
+        { id, endOffset: id === replication.self ? endOffset : -1 }
+      ));
+      return {
+        topics: await eachPartition(request.topics, (name, { partition }) => {
+          if (name !== QUORUM_TOPIC || partition !== 0) throw refusal("unknown_topic_or_partition");
+          const leader = replication.leader(METADATA_LOG);
+          if (leader === undefined) throw refusal("not_leader_or_follower");
+          return { leader, leaderEpoch: LEADER_EPOCH, highWatermark: durableOffset, voters };
+        }),
+        nodes: call.brokers().map(({ id, hostname, port }) => (
+          { id, listeners: [{ name: call.securityProtocol, hostname, port }] }
+        )),
+      };
     },
 
     DescribeProducers: async (request) => ({
@@ -108,8 +148,10 @@ export function toolApis(context: ToolContext): Handlers<
 
     AlterPartitionReassignments: async (request) => ({
       topics: await eachPartition(request.topics, (name, { partition, replicas }) => {
-        topics.require(name, partition);
+        const topic = topics.require(name, partition);
         if (replicas === null) throw refusal("no_reassignment_in_progress");
+        if (replicas.join() === replicasOf(context, topic, partition).join()) return;
+
         const reason = "reassignment is not supported: every broker has every partition";
         throw refusal("invalid_replica_assignment", reason);
       }),

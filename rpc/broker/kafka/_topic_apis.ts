@@ -1,10 +1,11 @@
 /** The requests about topics, their configs, and the cluster. */
 import { randomBytes } from "node:crypto";
+import { authorityOf } from "../../../_internal/net/address.ts";
 import { LEADER_EPOCH } from "../log/record_batch.ts";
 import { brokerConfigHelp, topicConfigHelp } from "./_config_help.ts";
 import type { Coordinator } from "./_coordinator.ts";
 import { COORDINATOR_LOG, METADATA_LOG } from "./_entries.ts";
-import { attempt, type Handlers, OPERATIONS } from "./_handlers.ts";
+import { attempt, type Call, type Handlers, OPERATIONS } from "./_handlers.ts";
 import type { Peers } from "./_peers.ts";
 import { type ReplicaContext, replicaCountOf, replicasOf } from "./_replicas.ts";
 import {
@@ -15,6 +16,7 @@ import {
   type Configs,
   DEFAULT_CONFIGS,
   impliedConfigs,
+  LISTENERS_CONFIG,
   REPLICAS_CONFIG,
   typeOfConfig,
 } from "./_topic_config.ts";
@@ -56,6 +58,10 @@ type Change =
   );
 
 const SOURCE = { topic: 1, dynamicBroker: 2, broker: 4, default: 5 };
+/** Kafka's `max.request.partition.size.limit`. */
+const MAX_DESCRIBED_PARTITIONS = 2_000;
+/** The types of resources that have configs in Kafka only: loggers, client metrics and groups. */
+const ABSENT_RESOURCES = [8, 16, 32];
 const LEADER_WAIT_MS = 5000;
 const ELECTION_WAIT_MS = 500;
 
@@ -123,10 +129,12 @@ function describeConfigs(topics: Topics, configs: Configs, withSynonyms = false)
 
 export function topicApis(context: TopicContext): Handlers<
   | "Metadata"
+  | "DescribeTopicPartitions"
   | "DescribeCluster"
   | "CreateTopics"
   | "DeleteTopics"
   | "CreatePartitions"
+  | "ListConfigResources"
   | "DescribeConfigs"
   | "AlterConfigs"
   | "IncrementalAlterConfigs"
@@ -215,11 +223,28 @@ export function topicApis(context: TopicContext): Handlers<
     }))),
   });
 
-  const brokerConfigs = () => {
+  /** The id and the address are those of the broker that `resource` names, or else of this one. */
+  const brokerConfigs = (resource: string, call: Call) => {
     const { staticConfigs, dynamicConfigs } = topics;
-    const own = { "broker.id": replication.self, [REPLICAS_CONFIG]: members.length };
-    const implied = { ...impliedConfigs({ ...context, ...limits }), ...own };
-    const configs: Record<string, unknown> = { ...implied, ...staticConfigs, ...dynamicConfigs };
+    const brokers = call.brokers();
+    const { id, hostname, port } = brokers.find(({ id }) => `${id}` === resource) ??
+      brokers.find(({ id }) => id === replication.self)!;
+    const own = {
+      "broker.id": id,
+      "node.id": id,
+      [LISTENERS_CONFIG]: `${call.securityProtocol}://${authorityOf(hostname, port)}`,
+    };
+    const implied = {
+      ...impliedConfigs({ ...context, ...limits }),
+      [REPLICAS_CONFIG]: members.length,
+      ...own,
+    };
+    const configs: Record<string, unknown> = {
+      ...implied,
+      ...staticConfigs,
+      ...dynamicConfigs,
+      ...own,
+    };
 
     // Some clients read `default.replication.factor` and `num.partitions` by position, in Kafka's order.
     return Object.keys(configs).sort().map((name) => {
@@ -239,6 +264,24 @@ export function topicApis(context: TopicContext): Handlers<
       ? [...new Set([...topics.all(), topics.require(OFFSETS_TOPIC.name)])]
       : topics.all();
   };
+
+  const leaderOf = (log: string, up: readonly number[]): number =>
+    up.find((id) => id === replication.leader(log)) ?? -1;
+
+  const describePartitions = (topic: Topic, up: readonly number[]) =>
+    logNamesOf(topic).map((log, partition) => {
+      const leader = leaderOf(log, up);
+      const replicas = replicasOf(context, topic, partition);
+      return {
+        error: leader < 0 ? ERRORS.leader_not_available : 0,
+        partition,
+        leader,
+        leaderEpoch: LEADER_EPOCH,
+        replicas,
+        inSync: replicas.filter((id) => up.includes(id)),
+        offline: replicas.filter((id) => !up.includes(id)),
+      };
+    });
 
   return {
     async Metadata(request, call) {
@@ -268,31 +311,57 @@ export function topicApis(context: TopicContext): Handlers<
       await peers.awaitLeaders([METADATA_LOG, ...logs], ELECTION_WAIT_MS);
       const brokers = call.brokers();
       const up = brokers.map(({ id }) => id);
-      const leaderOf = (log: string) => up.find((id) => id === replication.leader(log)) ?? -1;
       return {
         brokers,
         clusterId: id,
-        controller: leaderOf(METADATA_LOG),
+        controller: leaderOf(METADATA_LOG, up),
         operations: request.withClusterOperations ? OPERATIONS.cluster : undefined,
         topics: found.map((topic) => ({
           ...topic,
           operations: request.withTopicOperations ? OPERATIONS.topic : undefined,
-          partitions: (topic.logs ?? []).map((log, partition) => {
-            const leader = leaderOf(log);
-            const error = leader < 0 ? ERRORS.leader_not_available : 0;
-            const replicas = replicasOf(context, topic.stored!, partition);
-            return {
-              error,
-              partition,
-              leader,
-              leaderEpoch: LEADER_EPOCH,
-              replicas,
-              inSync: replicas.filter((id) => up.includes(id)),
-              offline: replicas.filter((id) => !up.includes(id)),
-            };
-          }),
+          partitions: topic.stored ? describePartitions(topic.stored, up) : [],
         })),
       };
+    },
+
+    async DescribeTopicPartitions({ topics: wanted, maxPartitions, cursor: [cursor] }, call) {
+      await Promise.all([topics.refresh(), peers.ready]);
+      const names = new Set((wanted.length > 0 ? wanted : listedTopics()).map(({ name }) => name));
+      const start = cursor ?? { name: "", partition: 0 };
+      if (start.partition < 0 || cursor && wanted.length > 0 && !names.has(cursor.name)) {
+        return { topics: wanted.map(({ name }) => ({ name, error: ERRORS.invalid_request })) };
+      }
+
+      const up = call.brokers().map(({ id }) => id);
+      const described = [];
+      let room = Math.max(1, Math.min(maxPartitions, MAX_DESCRIBED_PARTITIONS));
+      for (const name of [...names].filter((name) => name >= start.name).sort()) {
+        if (room === 0) return { topics: described, cursor: [{ name, partition: 0 }] };
+        const { topic, error } = await attempt(async () => ({ topic: await find(name, false) }));
+        if (topic === undefined) {
+          described.push({ name, error });
+          continue;
+        }
+
+        const first = name === start.name ? start.partition : 0;
+        const partitions = describePartitions(topic, up).slice(first, first + room)
+          .map((partition) => ({ ...partition, eligible: [], lastEligible: [] }));
+        const isInternal = topic === OFFSETS_TOPIC;
+        described.push({
+          name,
+          id: topic.id,
+          isInternal,
+          partitions,
+          operations: OPERATIONS.topic,
+        });
+        room -= partitions.length;
+
+        const next = first + partitions.length;
+        if (next < topic.partitions) {
+          return { topics: described, cursor: [{ name, partition: next }] };
+        }
+      }
+      return { topics: described };
     },
 
     async DescribeCluster({ endpointType, withOperations }, call) {
@@ -373,7 +442,25 @@ export function topicApis(context: TopicContext): Handlers<
       }))),
     }),
 
-    async DescribeConfigs({ resources, withSynonyms, withDocumentation }) {
+    async ListConfigResources({ types }, call) {
+      // Version 0 lists only the subscriptions to client metrics.
+      if (call.version === 0) return {};
+      const known = [TOPIC_RESOURCE, BROKER_RESOURCE, ...ABSENT_RESOURCES];
+      if (!types.every((type) => known.includes(type))) {
+        return { error: ERRORS.unsupported_version };
+      }
+
+      await Promise.all([topics.refresh(), peers.ready]);
+      const resources = [
+        ...call.brokers().map(({ id }) => ({ type: BROKER_RESOURCE, name: `${id}` })),
+        ...listedTopics().map(({ name }) => ({ type: TOPIC_RESOURCE, name })),
+      ];
+      return {
+        resources: resources.filter(({ type }) => types.length === 0 || types.includes(type)),
+      };
+    },
+
+    async DescribeConfigs({ resources, withSynonyms, withDocumentation }, call) {
       await topics.refresh();
       return {
         resources: await Promise.all(resources.map(async ({ type, name, keys }) => ({
@@ -384,7 +471,7 @@ export function topicApis(context: TopicContext): Handlers<
               throw refusal("invalid_request", "only topics and brokers have configs");
             }
             const all = type === BROKER_RESOURCE
-              ? brokerConfigs()
+              ? brokerConfigs(name, call)
               : describeConfigs(topics, topics.require(name).configs, withSynonyms);
             const configs = all.filter(({ name }) => !keys?.length || keys.includes(name));
             const helpOf = type === BROKER_RESOURCE ? brokerConfigHelp : topicConfigHelp;

@@ -16,6 +16,9 @@ function typed(type: number, read: (text: string) => string | undefined): Read {
   return Object.assign((text: string) => read(text), { type });
 }
 
+/** It is described, and cannot be set. */
+export const LISTENERS_CONFIG = "advertised.listeners";
+
 const NEVER = "9223372036854775807";
 const WEEK = "604800000";
 const MAX_BROKER_CONFIG_LENGTH = 65_536;
@@ -142,6 +145,9 @@ const BROKER_CONFIGS: Readonly<Record<string, BrokerConfig>> = {
   [PROTOCOLS_CONFIG]: { read: list(/^(?:classic|consumer|share|streams)$/i) },
   [REPLICAS_CONFIG]: { read: int(1) },
   [REAUTH_CONFIG]: { read: long(0) },
+  // With ZooKeeper, -1 asks for any id.
+  "broker.id": { read: int(-1) },
+  "node.id": { read: int(0) },
   "delete.topic.enable": { read: flag("true") },
   "log.cleaner.enable": { read: flag("true") },
   "remote.log.storage.system.enable": { read: flag("false") },
@@ -155,7 +161,15 @@ const UNSUPPORTED =
 /** The names of the broker's configs that have an effect. */
 export const EFFECTIVE_BROKER_CONFIGS: readonly string[] = Object.entries(BROKER_CONFIGS)
   .filter(([, { topic, option, limit }]) => topic ?? option ?? limit).map(([name]) => name)
-  .concat(PROTOCOLS_CONFIG, REPLICAS_CONFIG, REAUTH_CONFIG, "log.dir", "log.dirs");
+  .concat(
+    PROTOCOLS_CONFIG,
+    REPLICAS_CONFIG,
+    REAUTH_CONFIG,
+    "broker.id",
+    "node.id",
+    "log.dir",
+    "log.dirs",
+  );
 
 /** The names of the broker's configs that have an effect, or that only take the value that it has in any case. */
 export const CHECKED_BROKER_CONFIGS: readonly string[] = Object.keys(BROKER_CONFIGS);
@@ -168,7 +182,7 @@ export const DEFAULT_CONFIGS: Configs = Object.fromEntries(
 
 /** Returns the type of a topic's or a broker's config. That of one which is only stored is unknown. */
 export function typeOfConfig(name: string): number {
-  if (name === "broker.id") return TYPE.int;
+  if (name === LISTENERS_CONFIG) return TYPE.string;
   if (Object.hasOwn(ALL_CONFIGS, name)) return ALL_CONFIGS[name]![1].type;
   return Object.hasOwn(BROKER_CONFIGS, name) ? BROKER_CONFIGS[name]!.read.type : TYPE.unknown;
 }

@@ -2,6 +2,7 @@ import { activityOf } from "../../../_internal/activity.ts";
 import { logEntry } from "../../../_internal/log.ts";
 import type { ByteStream } from "../../../_internal/net/byte_stream.ts";
 import { systemClock, type Timer } from "../../../_internal/time.ts";
+import { versionNumber } from "../../../_internal/versions.ts";
 import { Cluster, type Link } from "../client/_cluster.ts";
 import { KafkaClient } from "../client/kafka_client.ts";
 import { BrokerLogError } from "../log/log_error.ts";
@@ -12,6 +13,7 @@ import { Coordinator } from "./_coordinator.ts";
 import { consumerGroupApis, groupApis, transactionApis } from "./_coordinator_apis.ts";
 import { COORDINATOR_LOG } from "./_entries.ts";
 import type { Call, Handlers } from "./_handlers.ts";
+import { withNodeId } from "./_node_id.ts";
 import { Partitions } from "./_partitions.ts";
 import { Peers, type Procedure } from "./_peers.ts";
 import { recordApis } from "./_record_apis.ts";
@@ -27,7 +29,7 @@ import {
   type KafkaListener,
   type KafkaServiceOptions,
 } from "./options.ts";
-import { type ApiName, APIS } from "./protocol/apis.ts";
+import { type ApiName, APIS, LATER_VERSIONS } from "./protocol/apis.ts";
 import { decodeRequest, encodeResponse } from "./protocol/frames.ts";
 import { ERRORS, refusal } from "./protocol/kafka_error.ts";
 
@@ -51,7 +53,16 @@ export interface KafkaStats {
 
 /** Kafka's `log.cleaner.backoff.ms`. All other maintenance runs every second time. */
 const COMPACTION_MS = 15_000;
-const VERSIONS = Object.values(APIS).map(({ key, versions: [min, max] }) => ({ key, min, max }));
+
+/** Returns the requests that a broker offers, each with its range of versions. */
+function offeredVersions(release = "0.0"): { key: number; min: number; max: number }[] {
+  const later = LATER_VERSIONS.filter(({ since }) =>
+    versionNumber(since) <= versionNumber(release)
+  );
+  return Object.entries(APIS).map(([name, { key, versions: [min, max] }]) => (
+    { key, min, max: later.findLast(({ api }) => api === name)?.version ?? max }
+  ));
+}
 
 /** Kafka 3 has the protocol as a preview, which a config turns on. */
 function hasConsumerProtocol({ version, configs = {} }: KafkaServiceOptions): boolean {
@@ -81,10 +92,10 @@ export class KafkaService implements AsyncDisposable {
 
   /** Reads the topics and groups, and finishes the transactions that were cut short. */
   constructor(options: KafkaServiceOptions) {
-    const { replication, clock = systemClock, autoCreateTopics = true, maxReplicationFactor } =
-      options;
+    const { clock = systemClock, autoCreateTopics = true, maxReplicationFactor } = options;
     const { defaultPartitions = 1, rebalanceDelayMs = 0, clientClock = clock, configs = {} } =
       options;
+    const replication = withNodeId(options.replication, configs);
     const { signal } = this.#closed;
     const limits = { ...DEFAULT_KAFKA_LIMITS, ...options.limits };
     const counts = this.#counts;
@@ -140,6 +151,7 @@ export class KafkaService implements AsyncDisposable {
     const shared = { replication, topics, peers, clock, limits, coordinator, partitions, counts };
     const { version, reportedReplicas = replication.members.length > 1 ? "all" : "requested" } =
       options;
+    const apis = offeredVersions(version);
     const handlers: Handlers<Exclude<ApiName, `Sasl${string}`>> = {
       ...recordApis({ ...shared, clientClock, verify }),
       ...topicApis({
@@ -157,7 +169,7 @@ export class KafkaService implements AsyncDisposable {
       ...toolApis({ ...shared, version, reportedReplicas }),
       ...transactionApis(shared),
       ApiVersions: (request) =>
-        Promise.resolve({ error: request ? 0 : ERRORS.unsupported_version, apis: VERSIONS }),
+        Promise.resolve({ error: request ? 0 : ERRORS.unsupported_version, apis }),
     };
     this.#context = {
       limits,
@@ -208,7 +220,14 @@ export class KafkaService implements AsyncDisposable {
   async #exchange(bytes: Uint8Array, signal: AbortSignal): Promise<Uint8Array> {
     const { header, request } = decodeRequest(bytes);
     const brokers = () => this.#context.brokers({ hostname: "localhost", port: 0 });
-    const call: Call = { ...header, clientHost: "in-process", signal, brokers, proceed() {} };
+    const call: Call = {
+      ...header,
+      clientHost: "in-process",
+      securityProtocol: "PLAINTEXT",
+      signal,
+      brokers,
+      proceed() {},
+    };
     return encodeResponse(header, await this.#context.answer(request, call) as never).subarray(4);
   }
 

@@ -6,8 +6,11 @@ import { ManualClock } from "../../../_internal/manual_clock.ts";
 import { runtimeHas } from "../../../_internal/runtime_has.ts";
 import { seeded } from "../_test_helpers.ts";
 import { zstdDecompress, zstdStore } from "../../../_internal/bytes/zstd.ts";
+import { standalone } from "../log/mod.ts";
+import { encodeBatch } from "../log/record_batch.ts";
+import { withNodeId } from "./_node_id.ts";
 import { bytes, readAll, testBroker, text } from "./_test_broker.ts";
-import { BROKER_RESOURCE, TOPIC_RESOURCE } from "./protocol/apis.ts";
+import { APIS, BROKER_RESOURCE, LATEST, TOPIC_RESOURCE } from "./protocol/apis.ts";
 import { ERRORS } from "./protocol/kafka_error.ts";
 
 const DAY_MS = 86_400_000;
@@ -197,4 +200,115 @@ Deno.test("`delayAutoCreate` shows a new topic only from the second response on"
 
   await broker.client.producer().send("other", { value: "a" });
   assertEquals((await readAll(broker.client, "other")).map(({ value }) => text(value)), ["a"]);
+});
+
+Deno.test("a single broker has the id that its configs give, and describes its address", async () => {
+  await using broker = testBroker({ configs: { "node.id": "0" } });
+  broker.service.advertised = { hostname: "::1", port: 40_000 };
+  const { send } = broker.raw();
+  const assignments = [{ partition: 0, brokers: [0] }];
+  await send("CreateTopics", {
+    topics: [{ name: "t", partitions: -1, replicas: -1, assignments }],
+  });
+  await broker.client.producer().send("t", { value: "a" });
+
+  const { controller, topics: [topic] } = await send("Metadata", { topics: null });
+  const { leader, replicas } = topic!.partitions[0]!;
+  assertEquals([controller, leader, replicas], [0, 0, [0]]);
+  const reassigned = await send("AlterPartitionReassignments", {
+    topics: [{ name: "t", partitions: [{ partition: 0, replicas: [0] }] }],
+  });
+  assertEquals(reassigned.topics[0]!.partitions[0]!.error, 0);
+
+  const keys = ["advertised.listeners", "broker.id", "node.id"];
+  const { resources } = await send("DescribeConfigs", {
+    resources: [{ type: BROKER_RESOURCE, name: "0", keys }],
+  });
+  assertEquals(resources[0]!.configs.map(({ value }) => value), [
+    "PLAINTEXT://[::1]:40000",
+    "0",
+    "0",
+  ]);
+
+  const { topics: [quorum], nodes } = await send("DescribeQuorum", {
+    topics: [{ name: "__cluster_metadata", partitions: [{ partition: 0 }, { partition: 1 }] }],
+  });
+  const [log, absent] = quorum!.partitions;
+  assertEquals([log!.leader, log!.voters.map(({ id }) => id)], [0, [0]]);
+  assertEquals([nameOf(absent!.error), nodes[0]!.listeners[0]!.port], [
+    "unknown_topic_or_partition",
+    40_000,
+  ]);
+
+  const configs = { "node.id": "0", "broker.id": "2" };
+  assertThrows(() => withNodeId(standalone(broker.store), configs), TypeError, "differ");
+});
+
+Deno.test("Kafka 4 offers the versions by which clients know it, and takes records by topic id", async () => {
+  for (
+    const [version, expected] of [["3.9.1", [11, 9]], ["4.0.0", [12, 10]], ["4.1.0", [
+      13,
+      10,
+    ]]] as const
+  ) {
+    await using broker = testBroker({ version });
+    const { apis } = await broker.raw().send("ApiVersions", {});
+    const maxOf = (wanted: number) => apis.find(({ key }) => key === wanted)!.max;
+    assertEquals([maxOf(APIS.Produce.key), maxOf(APIS.ListOffsets.key)], [...expected]);
+  }
+
+  await using broker = testBroker({ version: "4.1.0" });
+  await broker.client.createTopic("t");
+  const { send } = broker.raw();
+  const { id } = (await send("Metadata", { topics: [{ name: "t" }] })).topics[0]!;
+  const ids = [id, "f".repeat(32)];
+  const partitions = [{ partition: 0, records: encodeBatch([{ value: bytes("a") }], { now: 1 }) }];
+  const { topics } = await send("Produce", {
+    acks: 1,
+    topics: ids.map((id) => ({ id, partitions })),
+  }, 13);
+  assertEquals(topics.map(({ id, partitions }) => [id, nameOf(partitions[0]!.error)]), [
+    [ids[0], undefined],
+    [ids[1], "unknown_topic_id"],
+  ]);
+
+  const latest = [{ name: "t", partitions: [{ partition: 0, timestamp: LATEST }] }];
+  assertEquals(
+    (await send("ListOffsets", { topics: latest }, 10)).topics[0]!.partitions[0]!.offset,
+    1,
+  );
+});
+
+Deno.test("partitions are described in pages, resources are listed, and a log stays in its folder", async () => {
+  await using broker = testBroker();
+  for (const name of ["c", "a"]) await broker.client.createTopic(name, { partitions: 3 });
+  const { send } = broker.raw();
+
+  const pages: string[][] = [];
+  const topics = ["c", "b", "a"].map((name) => ({ name }));
+  let cursor: { name: string; partition: number }[] = [];
+  do {
+    const page = await send("DescribeTopicPartitions", { topics, maxPartitions: 2, cursor });
+    pages.push(
+      page.topics.map(({ name, error, partitions }) =>
+        `${name} ${nameOf(error) ?? partitions.map(({ partition }) => partition)}`
+      ),
+    );
+    cursor = page.cursor;
+  } while (cursor.length > 0);
+  assertEquals(pages, [["a 0,1"], ["a 2", "b unknown_topic_or_partition", "c 0"], ["c 1,2"]]);
+
+  const listed = async (...types: number[]) =>
+    (await send("ListConfigResources", { types })).resources.map(({ name }) => name).sort();
+  assertEquals([await listed(), await listed(BROKER_RESOURCE)], [["1", "a", "c"], ["1"]]);
+
+  const folders = ["/data", "/other"].map((path) => ({
+    path,
+    topics: [{ name: "a", partitions: [0, 3] }],
+  }));
+  const moved = await send("AlterReplicaLogDirs", { folders });
+  assertEquals(moved.topics.map(({ partitions }) => partitions.map(({ error }) => nameOf(error))), [
+    [undefined, "replica_not_available"],
+    ["log_dir_not_found", "log_dir_not_found"],
+  ]);
 });

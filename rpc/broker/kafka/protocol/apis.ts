@@ -1,6 +1,6 @@
 /**
  * Kafka's requests and responses in the notation of codec.ts, after the specifications in
- * `clients/src/main/resources/common/message` of Apache Kafka 3.9 and 4.0. Fields that mean the same have the
+ * `clients/src/main/resources/common/message` of Apache Kafka 3.9 to 4.1. Fields that mean the same have the
  * same name in every message here.
  */
 import type { Decoded, Encodable } from "./codec.ts";
@@ -42,6 +42,14 @@ const ACL = {
   operation: "i8",
   permission: "i8",
 } as const;
+const CURSOR = [{ name: "string", partition: "i32" }, "optional"] as const;
+const QUORUM_REPLICAS = [{
+  id: "i32",
+  directoryId: "uuid 2+",
+  endOffset: "i64 =-1",
+  lastFetchTime: "i64 1+ =-1",
+  lastCaughtUpTime: "i64 1+ =-1",
+}] as const;
 /** A list that is always empty here. */
 const NONE = ["i8"] as const;
 
@@ -55,11 +63,16 @@ export const APIS = {
       transactionalId: "string? 3+",
       acks: "i16",
       timeoutMs: "i32",
-      topics: [{ name: "string", partitions: [{ partition: "i32", records: "bytes" }] }],
+      topics: [{
+        name: "string 0-12",
+        id: "uuid 13+",
+        partitions: [{ partition: "i32", records: "bytes" }],
+      }],
     },
     response: {
       topics: [{
-        name: "string",
+        name: "string 0-12",
+        id: "uuid 13+",
         partitions: [{
           partition: "i32",
           error: "i16",
@@ -136,6 +149,7 @@ export const APIS = {
           maxOffsets: "i32 0-0 =1",
         }],
       }],
+      timeoutMs: "i32 10+",
     },
     response: {
       throttleMs: "i32 2+",
@@ -574,6 +588,13 @@ export const APIS = {
     },
     response: ALTERED,
   },
+  AlterReplicaLogDirs: {
+    key: 34,
+    versions: [0, 2],
+    flexible: 2,
+    request: { folders: [{ path: "string", topics: [TOPIC_PARTITIONS] }] },
+    response: { throttleMs: "i32", topics: TOPIC_ERRORS },
+  },
   DescribeLogDirs: {
     key: 35,
     versions: [0, 4],
@@ -670,6 +691,33 @@ export const APIS = {
     flexible: 1,
     request: { filters: [{ entity: "string", type: "i8", match: "string?" }], isStrict: "bool" },
     response: { throttleMs: "i32", ...OUTCOME, entries: NONE },
+  },
+  DescribeQuorum: {
+    key: 55,
+    versions: [0, 2],
+    flexible: 0,
+    request: { topics: [{ name: "string", partitions: [{ partition: "i32" }] }] },
+    response: {
+      error: "i16",
+      message: "string? 2+",
+      topics: [{
+        name: "string",
+        partitions: [{
+          partition: "i32",
+          error: "i16",
+          message: "string? 2+",
+          leader: "i32 =-1",
+          leaderEpoch: "i32",
+          highWatermark: "i64",
+          voters: QUORUM_REPLICAS,
+          observers: QUORUM_REPLICAS,
+        }],
+      }],
+      nodes: [
+        { id: "i32", listeners: [{ name: "string", hostname: "string", port: "u16" }] },
+        "2+",
+      ],
+    },
   },
   DescribeCluster: {
     key: 60,
@@ -797,7 +845,56 @@ export const APIS = {
       }],
     },
   },
+  ListConfigResources: {
+    key: 74,
+    versions: [0, 1],
+    flexible: 0,
+    request: { types: ["i8", "1+"] },
+    response: {
+      throttleMs: "i32",
+      error: "i16",
+      resources: [{ name: "string", type: "i8 1+ =16" }],
+    },
+  },
+  DescribeTopicPartitions: {
+    key: 75,
+    versions: [0, 0],
+    flexible: 0,
+    request: { topics: [{ name: "string" }], maxPartitions: "i32 =2000", cursor: CURSOR },
+    response: {
+      throttleMs: "i32",
+      topics: [{
+        error: "i16",
+        name: "string?",
+        id: "uuid",
+        isInternal: "bool",
+        partitions: [{
+          error: "i16",
+          partition: "i32",
+          leader: "i32",
+          leaderEpoch: "i32 =-1",
+          replicas: ["i32"],
+          inSync: ["i32"],
+          eligible: ["i32", "?"],
+          lastEligible: ["i32", "?"],
+          offline: ["i32"],
+        }],
+        operations: "i32 =-2147483648",
+      }],
+      cursor: CURSOR,
+    },
+  },
 } as const;
+
+/**
+ * Higher versions, each with the release that has brought it, in order. Clients infer the release
+ * from them, so only a broker of that `kafkaVersion` offers them. Any broker answers them.
+ */
+export const LATER_VERSIONS: readonly { api: ApiName; version: number; since: string }[] = [
+  { api: "Produce", version: 12, since: "4.0" },
+  { api: "ListOffsets", version: 10, since: "4.0" },
+  { api: "Produce", version: 13, since: "4.1" },
+];
 
 /** The start of what a group's member of the type `consumer` asks for; later versions add to it. */
 export const SUBSCRIPTION = { version: "i16", topics: ["string"], userData: "bytes?" } as const;

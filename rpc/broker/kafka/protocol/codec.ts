@@ -101,6 +101,11 @@ const SCALARS = {
     read: (r) => r.bytes[r.take(1)]! << 24 >> 16 | r.bytes[r.take(1)]!,
     write: (out, value) => out.u16(value),
   } as Coder<number>,
+  u16: {
+    empty: 0,
+    read: (r) => r.bytes[r.take(1)]! << 8 | r.bytes[r.take(1)]!,
+    write: (out, value) => out.u16(value),
+  } as Coder<number>,
   i32: {
     empty: 0,
     read: (r) => int32At(r.bytes, r.take(4)),

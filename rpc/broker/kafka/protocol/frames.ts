@@ -2,7 +2,14 @@
 import { writeU32 } from "../../../../_internal/bytes/big_endian.ts";
 import { ByteWriter } from "../../../../_internal/bytes/byte_writer.ts";
 import type { ByteStream } from "../../../../_internal/net/byte_stream.ts";
-import { type ApiName, APIS, type NewRequest, type NewResponse, type Response } from "./apis.ts";
+import {
+  type ApiName,
+  APIS,
+  LATER_VERSIONS,
+  type NewRequest,
+  type NewResponse,
+  type Response,
+} from "./apis.ts";
 import { read, Reader, type Table, write } from "./codec.ts";
 import { refusal } from "./kafka_error.ts";
 
@@ -55,7 +62,9 @@ export function decodeRequest(bytes: Uint8Array): { header: Header; request?: un
   const api = NAMES.get(key);
   if (api === undefined) throw refusal("unsupported_version", `API ${key} is not supported`);
   const { versions, flexible, request } = APIS[api];
-  if (version < versions[0] || version > versions[1]) {
+  const isKnown = version <= versions[1] ||
+    LATER_VERSIONS.some((later) => later.api === api && later.version === version);
+  if (version < versions[0] || !isKnown) {
     if (api === "ApiVersions") return { header: { api, version: 0, correlationId, clientId } };
     throw refusal("unsupported_version", `version ${version} of ${api} is not supported`);
   }
