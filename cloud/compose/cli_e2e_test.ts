@@ -246,4 +246,8 @@ Deno.test("the console of `up` has a password if a service has one, or if it is 
   assertMatch(await project.ok("status"), /console +running +http:[^@ ]+ .* your password/);
   assertEquals([await statusOf(`${madeUp}sql`), await statusOf(`${given}sql`)], [401, 200]);
   assertEquals(await countVisit(db!), 1);
+
+  await project.ok("down");
+  const again = urlsIn(await project.ok("up -d --console db")).console!;
+  assertEquals(new URL(again).password, new URL(madeUp!).password);
 });

@@ -1,5 +1,6 @@
 /** The template and styles that the pages of both databases share. */
 import { IMPORT } from "./_csv_import.ts";
+import { NEW_TABLE } from "./_new_table.ts";
 import { DIAGRAM } from "./_schema_diagram.ts";
 import { GRID, tableTemplate } from "./grid.ts";
 import { liveTemplate } from "./live_view.ts";
@@ -17,18 +18,20 @@ const STRUCTURE = `<div class="scrolls" tabindex="0">
 const TABLES = `<div class="columns">
 <nav class="sidebar" id="tables" aria-label="Tables, views and functions">
 <input class="field" type="search" id="find-table" placeholder="Find a table" aria-label="Find a table">
+<a class="item" id="create-table" href="{{.links.create}}" {{if .draft}}aria-current="true"{{end}}>+ New table</a>
 {{- range .groups}}<h2>{{.title}} · {{.count}}</h2><ul>
 {{- range .objects}}<li><a class="item" href="{{.link}}" title="{{.name}}" {{if .current}}aria-current="true"{{end}}>{{.name}}</a></li>{{end}}</ul>
 {{- end}}
 </nav>
 <section class="column" aria-labelledby="rows-title">
-<div class="row toolbar"><h2 id="rows-title">{{or .table "Rows"}}</h2>
+<div class="row toolbar"><h2 id="rows-title">{{if .draft}}New table{{else}}{{or .table "Rows"}}{{end}}</h2>
 {{- if .links.export}}<p class="tabs"><a href="{{.links.rows}}"{{if .grid}} aria-current="page"{{end}}>Rows</a><a href="{{.links.rows}}&amp;view=structure"{{if .structure}} aria-current="page"{{end}}>Structure</a></p>
 <p class="row push"><span class="muted small">Download</span><a class="button plain" href="{{.links.export}}&amp;format=csv">CSV</a> <a class="button plain" href="{{.links.export}}&amp;format=spreadsheet" title="CSV in which no text is run as a formula">Spreadsheet</a> <a class="button plain" href="{{.links.export}}&amp;format=json">JSON</a></p>
 {{- end}}</div>
-{{- if .structure}}${STRUCTURE}
+{{- if .draft}}${NEW_TABLE}
+{{- else if .structure}}${STRUCTURE}
 {{- else if .grid}}${GRID}
-{{- else}}<div class="empty"><strong>No rows</strong><p>Choose a table, make one <a href="{{.links.sql}}">with SQL</a>, or import a CSV file.</p></div>{{end}}
+{{- else}}<div class="empty"><strong>No rows</strong><p>Choose a table, <a href="{{.links.create}}">create one</a>, or import a CSV file.</p></div>{{end}}
 </section>
 </div>`;
 
@@ -69,6 +72,8 @@ export const STYLE: string = `${SQL_STYLE}
 #databases select { max-width: 180px; min-height: 30px; padding: 3px 6px; font-size: 13px; }
 .panel:has(#structure) { padding-top: 0; }
 #structure td:last-child { min-width: 160px; white-space: normal; }
+#new-table { align-content: start; }
+.draft-column { padding-top: 12px; border-top: 1px solid var(--line); }
 .orm-section h3 { margin-bottom: 4px; font-size: 13px; }
 .orm-section li { padding: 3px 0 3px 14px; overflow-wrap: anywhere; }
 .diagram { overflow: auto; }

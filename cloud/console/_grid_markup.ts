@@ -23,7 +23,9 @@ const ROW_FORM = `<form class="form opened" id="row" method="post" action="{{.ac
 {{- if .isJson}}<div class="value" data-json tabindex="0">{{.text}}</div>{{end}}</div>
 {{- end}}
 <div class="row">{{if .canSave}}<button class="button primary" name="do" value="save">Save</button>{{end}}
-{{- if .question}}<button class="button danger" name="do" value="delete" data-confirm="{{.question}}">Delete</button>{{end}}</div>
+{{- if .question}}<button class="button danger" name="do" value="delete" data-question="{{.question}}">Delete</button>{{end}}</div>
+{{- if .referrals}}<div id="referrals"><h4 class="muted small">Referenced by</h4><ul>
+{{- range .referrals}}<li><a href="{{.link}}">{{.name}}</a> <span class="muted small" data-rows="{{.countLink}}"></span></li>{{end}}</ul></div>{{end}}
 </form>`;
 
 const TOOLS = `<div class="row toolbar">
@@ -32,12 +34,16 @@ const TOOLS = `<div class="row toolbar">
 <select class="field" name="is" aria-label="Comparison">{{range .operators}}<option>{{.}}</option>{{end}}</select>
 <input class="field code" name="value" aria-label="Value" placeholder="Value" autocomplete="off"><button class="button">Add filter</button></form>{{end}}
 {{- range .chips}}<a class="button code chip" href="{{.link}}" title="Remove this filter">{{.text}} ×</a>{{end}}
-<form class="row push" id="chosen" method="post" action="{{.deleteLink}}">
-{{- if .canDelete}}<button class="button danger" id="delete-rows" data-confirm="Delete the chosen rows?" data-of="{{.name}}" hidden>Delete</button>{{end}}
+<button class="button push" type="button" id="choose-columns" popovertarget="columns">Columns{{if .hiddenCount}} · {{.hiddenCount}} hidden{{end}}</button>
+<form id="columns" popover action="{{.path}}" aria-label="Hidden columns">{{range .keptByColumns}}${HIDDEN}{{end}}<h3>Hide columns</h3>
+{{- range .hideable}}<label class="code"><input type="checkbox" name="hide" value="{{.name}}" {{if .isHidden}}checked{{end}}> {{.name}}</label>{{end}}
+<button class="button primary">Apply</button></form>
+<form class="row" id="chosen" method="post" action="{{.deleteLink}}">
+{{- if .canDelete}}<button class="button danger" id="delete-rows" data-of="{{.name}}" hidden>Delete</button>{{end}}
 {{- if .add}}<a class="button primary" id="add" href="{{.add}}">Add row</a>{{end}}</form></div>`;
 
 const ROWS =
-  `<div class="sheet" tabindex="-1"><table class="cells" id="rows" role="grid" aria-label="{{.name}}" data-cell="{{.cellLink}}" data-choices="{{.choicesLink}}">
+  `<div class="sheet" tabindex="-1"><table class="cells" id="rows" role="grid" aria-label="{{.name}}" data-cell="{{.cellLink}}" data-choices="{{.choicesLink}}" data-consequences="{{.consequencesLink}}">
 <thead><tr><th scope="col"><span class="sr">Row</span>{{if .canDelete}}<input type="checkbox" id="choose-all" aria-label="Choose all rows of this page">{{end}}</th>
 {{- range .columns}}<th scope="col" aria-sort="{{.order}}" data-column="{{.json}}">{{if .link}}<a href="{{.link}}">{{.name}}</a>{{else}}{{.name}}{{end}} <small>{{.type}}</small></th>{{end}}</tr></thead>
 <tbody>{{range .rows}}<tr {{if .isOpen}}aria-current="true"{{end}} {{if .isEditable}}data-row="{{.key}}"{{end}}><td>
@@ -62,12 +68,17 @@ export const GRID_STYLE: string = `
 .data-grid { display: flex; flex-direction: column; flex: 1; min-height: 0; }
 .data-grid > .banner { border-radius: 0; white-space: pre-line; }
 .data-grid .beside { display: flex; flex: 1; min-height: 0; }
-#filter { flex: 0 1 440px; }
+#filter { flex: 0 1 500px; }
 #filter select, #pager select { flex: 0 1 auto; width: auto; max-width: 150px; }
 #filter input { flex-basis: 90px; }
 /* One button takes the other's place, so that the rows do not move while they are chosen. */
 #chosen .button { min-width: 124px; }
 #chosen:has(#delete-rows:not([hidden])) #add { display: none; }
+#columns { width: min(92vw, 320px); max-height: 80vh; margin: auto; padding: 16px; overflow-y: auto; border: 1px solid var(--line-strong); border-radius: var(--radius); background: var(--panel); color: var(--text); box-shadow: var(--lift); }
+#columns:popover-open { display: grid; gap: 10px; }
+#columns h3 { font-size: 14px; }
+#columns label, #referrals li { overflow-wrap: anywhere; }
+#referrals h4 { margin: 0 0 4px; }
 #pager input { width: 84px; }
 .chip { max-width: 100%; white-space: normal; overflow-wrap: anywhere; background: var(--accent-soft); border-color: transparent; }
 .sheet { position: relative; flex: 1; min-width: 0; overflow: auto; scroll-padding: 36px 0 0 92px; outline: none; }

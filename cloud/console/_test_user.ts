@@ -39,7 +39,7 @@ export class User {
     await this.fills(fields);
     await this.page.evaluate("window.isOld = true");
     await this.clicks(selector);
-    await this.page.waitFor("!window.isOld");
+    await this.page.waitFor(`!window.isOld && document.readyState === "complete"`);
     assertEquals(await this.page.evaluate(find("#markup")), null);
   }
 

@@ -5,6 +5,13 @@ import type { Context } from "../../web/mod.ts";
 import type { ConsoleMount, ConsolePage } from "../stack/service.ts";
 import { importOrPreview, MAX_UPLOAD_BYTES, type Upload } from "./_csv_import.ts";
 import { STYLE, templateWith } from "./_database_assets.ts";
+import {
+  createTable,
+  describeDraft,
+  firstDraft,
+  readDraft,
+  withSpareColumns,
+} from "./_new_table.ts";
 import { describeDiagram } from "./_schema_diagram.ts";
 import { complete } from "./_completion.ts";
 import { describeError, runAlone, runInSession } from "./_statement_runs.ts";
@@ -100,14 +107,16 @@ class Visit {
     return await tableSource(
       this.view,
       object,
-      (table, rest) => this.link([["table", table], ...rest]),
+      (table, rest, route) => this.link([["table", table], ...rest], route),
     );
   }
 
   async #describeTables(data: Data, refusal: Refusal | undefined): Promise<void> {
     const { view, c } = this;
     const all = await view.objects();
-    const object = await this.chosen(all);
+    const isCreating = c.url.pathname.endsWith("/create");
+    const object = isCreating ? undefined : await this.chosen(all);
+    if (isCreating) data["draft"] = describeDraft(view, firstDraft(view), all);
     data["groups"] = Object.entries(GROUPS).flatMap(([kind, title]) => {
       const own = all.filter((object) => object.kind === kind);
       const objects = own.slice(0, MAX_LISTED).map(({ name }) => (
@@ -178,6 +187,7 @@ class Visit {
       links: {
         here: this.page.path + c.url.search,
         sql: this.link([["view", "sql"]]),
+        create: this.link([], "/create"),
         session: this.link([], "/session"),
         complete: this.link([], "/complete"),
         upload: this.link([["view", "import"]], "/upload"),
@@ -203,6 +213,27 @@ class Visit {
       data["reports"] = (await view.reports?.())?.map((one) => ({ ...one, ...cellsOf(one) }));
     }
     return data;
+  }
+}
+
+/** Creates a table, or shows its form again: with more columns, or with what is wrong. */
+async function takeDraft(
+  visit: Visit,
+  show: (c: Context, more: object) => Promise<Response>,
+): Promise<Response> {
+  const { view, c } = visit;
+  const form = await c.req.formData();
+  const draft = readDraft(form);
+  const all = await view.objects();
+  if (form.get("do") === "more") {
+    return await show(c, { draft: describeDraft(view, withSpareColumns(draft), all) });
+  }
+
+  try {
+    return c.redirect(visit.link([["table", await createTable(view, draft)]]), 303);
+  } catch (error) {
+    const problem = describeError(error);
+    return await show(c, { draft: { ...describeDraft(view, draft, all), problem } });
   }
 }
 
@@ -237,6 +268,8 @@ export function databasePage(
         return visit ? respond(visit) : show(c, {});
       };
     console.get("/", (c) => show(c, {}));
+    console.get("/create", (c) => show(c, {}));
+    console.post("/create", whileOpen((visit) => takeDraft(visit, show)));
     mountGrid(
       console,
       (c) => visitOf(c)?.source() ?? Promise.reject(new Error(NOT_OPEN)),

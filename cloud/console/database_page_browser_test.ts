@@ -20,6 +20,17 @@ const SCHEMA = [
   `INSERT INTO shops WITH RECURSIVE c (n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM c WHERE n < 160)
    SELECT n, '<b id=markup>' || n, NULL FROM c`,
 ];
+/** Player 3 goes only with his coach, the coaches form a circle, and player 4 stays. */
+const CASCADES = [
+  `CREATE TABLE players (id integer PRIMARY KEY, team integer REFERENCES "Teams" ON DELETE CASCADE,
+   coach integer REFERENCES players ON DELETE CASCADE)`,
+  `CREATE TABLE goals (player integer REFERENCES players ON DELETE SET NULL)`,
+  `CREATE TABLE fines (player integer REFERENCES players (id))`,
+  `INSERT INTO "Teams" (id) VALUES (1), (2)`,
+  `INSERT INTO players VALUES (1, 1, 2), (2, 1, 1), (3, 2, 1), (4, 2, NULL)`,
+  `INSERT INTO goals VALUES (3), (4)`,
+  `INSERT INTO fines VALUES (2), (4)`,
+];
 const ENDLESS =
   "WITH RECURSIVE c (n) AS (SELECT 1 UNION ALL SELECT n FROM c) SELECT count(*) FROM c";
 const CSV =
@@ -49,6 +60,47 @@ Deno.test("a day's work in the console (needs Chromium)", {
   };
 
   for (const path of ["sql", "orm"]) {
+    await t.step(
+      `/${path} creates a table, hides columns, and says what a deletion reaches`,
+      async () => {
+        await page.navigate(url + path);
+        await user.follows("#create-table");
+        await user.follows("[value=more]", { "[name=table]": "Teams", "[name=name1]": "id" });
+        await user.follows("[value=create]");
+        await user.sees("#error", /"?id"?/);
+        await user.findsItTidy();
+        await user.follows("[value=create]", {
+          "[name=name1]": "",
+          "[name=name6]": MARKUP,
+          "[name=default6]": "'red'",
+        });
+        await user.sees("#rows-title", /Teams/);
+        for (const statement of CASCADES) {
+          const body = new URLSearchParams({ statement });
+          await (await fetch(url + path, { method: "POST", body })).body?.cancel();
+        }
+
+        await user.follows("#tables [title*=Teams]");
+        await user.clicks("#choose-columns");
+        await user.clicks("#columns [value=id]");
+        await user.follows("#columns button");
+        await user.sees("#rows tbody tr", /^Openred$/);
+        await user.follows("#rows td a");
+        await user.sees("#referrals", /players \(team\) 2 rows/);
+
+        await page.evaluate(`window.confirm = (text) => (window.asked = text, false);
+        ${find("[value=delete]")}.click()`);
+        await page.waitFor("window.asked");
+        assertEquals((await page.evaluate("window.asked")).split("\n\n").slice(1), [
+          "This also deletes 3 rows of players.",
+          "This will fail because of references in 1 row of fines.",
+          "This sets the reference to NULL in 1 row of goals.",
+        ]);
+        await user.follows("#referrals a");
+        await user.sees("#extent", /^rows 1 to 2$/);
+      },
+    );
+
     await t.step(`/${path} sorts, filters, edits, imports and follows keys`, async () => {
       for (const statement of SCHEMA) {
         const body = new URLSearchParams({ statement });

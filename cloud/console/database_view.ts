@@ -1,5 +1,7 @@
 /** What the page of a database needs from it, and a table of it as the source of a grid. */
 import { unescapeBytes } from "../../kv/mod.ts";
+import { describeCascade } from "./_cascade.ts";
+import { quoteName } from "./_quote_name.ts";
 import {
   type Choice,
   type Filter,
@@ -10,6 +12,8 @@ import {
   textOf,
 } from "./grid.ts";
 import type { TabSession } from "./tab_sessions.ts";
+
+export { quoteName };
 
 export const TIMEOUT_MS = 5_000;
 /** Rows that are read at a time for a file. */
@@ -64,6 +68,15 @@ export interface Structure {
   readonly sql: string;
 }
 
+/** A foreign key, as the table that it refers to sees it. */
+export interface Referrer {
+  /** The table that has it. */
+  readonly table: DatabaseObject;
+  readonly columns: readonly string[];
+  readonly targets: readonly string[];
+  readonly onDelete: "cascade" | "set null" | "set default" | "refuse";
+}
+
 /** A part of what psql's `\d` prints below the columns, such as "Indexes". */
 export interface Section {
   readonly title: string;
@@ -109,6 +122,7 @@ export interface DatabaseView {
   /** The names of all columns, for completion. */
   columnNames(): Promise<ColumnName[]>;
   structure(object: DatabaseObject): Promise<Structure>;
+  referrers(object: DatabaseObject): Promise<Referrer[]>;
   sections(object: DatabaseObject): Promise<Section[]>;
   openSession(): Promise<SqlSession>;
   /** Writes a text or bytes as a literal. */
@@ -146,11 +160,6 @@ const OPERATORS = [
   "is null",
   "is not null",
 ];
-
-/** Quotes the name of a column or a new table. */
-export function quoteName(name: string): string {
-  return `"${name.replaceAll('"', '""')}"`;
-}
 
 function conditionOf(view: DatabaseView, { column, operator, value }: Filter): string {
   const name = quoteName(column);
@@ -215,7 +224,7 @@ export interface TableSource extends GridSource {
 export async function tableSource(
   view: DatabaseView,
   object: DatabaseObject,
-  linkTo: (table: string, parameters: [string, string][]) => string,
+  linkTo: (table: string, parameters: [string, string][], route?: string) => string,
 ): Promise<TableSource> {
   const { columns, primaryKey, rowKey, references } = await view.structure(object);
   const names = columns.map(({ name }) => name);
@@ -229,15 +238,16 @@ export async function tableSource(
       .map((name) => `${table}.${quoteName(name)}${isDescending ? " DESC" : ""}`).join(", ");
     return `${where(filters)} ${order && `ORDER BY ${order}`}`;
   };
-  const whereIds = (ids: readonly string[]): string => {
+  const hasIds = (ids: readonly string[]): string => {
     const keys = ids.map((id) =>
       (JSON.parse(id) as string[]).map((part) => fromIdPart(view, part))
     );
-    if (key.length === 1) return `WHERE ${key} IN (${keys.map(([value]) => value)})`;
+    if (key.length === 1) return `${key} IN (${keys.map(([value]) => value)})`;
     const equal = (values: string[]) =>
       key.map((name, at) => `${name} = ${values[at]}`).join(" AND ");
-    return `WHERE ${keys.map(equal).join(" OR ")}`;
+    return keys.map(equal).join(" OR ");
   };
+  const whereIds = (ids: readonly string[]): string => `WHERE ${hasIds(ids)}`;
   const list = [...key, ...names.map(quoteName)].join(", ");
   const rowOf = (row: readonly unknown[]): GridRow => ({
     id: key.length > 0 ? JSON.stringify(row.slice(0, key.length).map(toIdPart)) : undefined,
@@ -283,7 +293,20 @@ export async function tableSource(
         (await view.read(object, `SELECT count(*) FROM ${table} ${where(filters)}`)).rows[0],
       );
     },
+    async referrals({ cells }) {
+      return (await view.referrers(object)).flatMap(({ table: { name }, columns, targets }) => {
+        const values = targets.map((target) => cells[names.indexOf(target)] ?? null);
+        if (values.includes(null)) return [];
+
+        const filters = filterParameters(
+          columns.map((column, at) => ({ column, operator: "=", value: textOf(values[at]) })),
+        );
+        const [link, countLink] = [linkTo(name, filters), linkTo(name, filters, "/count")];
+        return { name: `${name} (${columns.join(", ")})`, link, countLink };
+      });
+    },
     ...key.length > 0 && {
+      consequences: (ids: readonly string[]) => describeCascade(view, object, hasIds(ids)),
       get: async (id: string) => (await select(whereIds([id])))[0],
       delete: (id: string) => deleteAll([id]),
       deleteAll,

@@ -1,6 +1,7 @@
 /**
  * The data grid: pages of rows that can be sorted, filtered, opened, edited, added and deleted. Its whole
- * state is in the URL: `sort`, `desc`, `page`, `size`, `row`, and `where`, `is` and `value` for each filter.
+ * state is in the URL: `sort`, `desc`, `page`, `size`, `row`, `hide` for each hidden column, and
+ * `where`, `is` and `value` for each filter.
  */
 import { createHash } from "node:crypto";
 import { isJson } from "../../_internal/is_json.ts";
@@ -60,6 +61,9 @@ export interface GridQuery extends Selection {
   readonly limit: number;
 }
 
+/** The rows of a table that refer to a row, with the addresses of their grid and of their count. */
+export type Referral = Readonly<Record<"name" | "link" | "countLink", string>>;
+
 /** A table or a key space. Its errors are shown to the user. */
 export interface GridSource {
   readonly name: string;
@@ -75,6 +79,9 @@ export interface GridSource {
   delete?(id: string): Promise<unknown>;
   /** Deletes all of some rows or none. Without it, they are deleted one after another. */
   deleteAll?(ids: readonly string[]): Promise<unknown>;
+  /** Says in sentences what deleting some rows would do to others. */
+  consequences?(ids: readonly string[]): Promise<string[]>;
+  referrals?(row: GridRow): Promise<Referral[]>;
 }
 
 const PAGE_SIZES = [25, 100, 500];
@@ -111,8 +118,9 @@ export function cellsOf(
   return { columns, rows: rows.map((row) => row.map(cellOf)) };
 }
 
-function describeCells({ columns }: GridSource, { cells }: GridRow): object[] {
-  return cells.map((value, at) => {
+function describeCells({ columns }: GridSource, { cells }: GridRow, hidden: string[]): object[] {
+  return cells.flatMap((value, at) => {
+    if (hidden.includes(columns[at]?.name ?? "")) return [];
     const cell = cellOf(value);
     return {
       ...cell,
@@ -245,6 +253,10 @@ export async function describeGrid(
     ? await source.get?.(wanted.slice(1)).catch(report)
     : rows.find((row, at) => keyOf(row, at) === wanted);
   if (wanted && wanted !== "new" && opened === undefined) problem ??= "This row is gone.";
+  const referrals = opened && await source.referrals?.(opened).catch(report);
+  const hidden = search.getAll("hide").filter((name) =>
+    source.columns.some((column) => column.name === name)
+  );
   const filterable = source.columns.filter(({ operators }) => operators);
   return {
     name: source.name,
@@ -255,6 +267,10 @@ export async function describeGrid(
     deleteLink: link([], [], "/rows"),
     cellLink: link([], [], "/cell"),
     choicesLink: link([], [], "/choices"),
+    consequencesLink: link([], [], "/consequences"),
+    hideable: source.columns.map(({ name }) => ({ name, isHidden: hidden.includes(name) })),
+    hiddenCount: hidden.length,
+    keptByColumns: without("hide"),
     keptByPager: without("row", "page", "size"),
     problem,
     isUnread: read === undefined,
@@ -268,7 +284,7 @@ export async function describeGrid(
         filterParameters(filters.filter((other) => other !== filter)),
       ),
     })),
-    columns: source.columns.map((column) => ({
+    columns: source.columns.filter(({ name }) => !hidden.includes(name)).map((column) => ({
       name: column.name,
       type: column.type,
       json: JSON.stringify({
@@ -290,7 +306,7 @@ export async function describeGrid(
       key: keyOf(row, at),
       isEditable: source.write !== undefined && row.id !== undefined && !row.isFixed,
       canDelete: source.delete !== undefined && row.id !== undefined,
-      cells: describeCells(source, row),
+      cells: describeCells(source, row, hidden),
     })),
     range: rows.length > 0
       ? `rows ${formatNumber(offset + 1)} to ${formatNumber(offset + rows.length)}`
@@ -301,6 +317,7 @@ export async function describeGrid(
     add: source.write && `${link([], [["row", "new"]])}#row`,
     opened: (opened ?? (wanted === "new" && source.write)) && {
       ...describeRow(source, opened, refusal?.sent),
+      referrals,
       action: link([], [["row", wanted!]], "/row"),
       close: link([]),
     },
@@ -353,7 +370,10 @@ async function writeCells(source: GridSource, c: Context): Promise<object> {
 
   const row = await source.write(id, values) ?? await source.get?.(id);
   if (row === undefined) throw new Error("This row is gone.");
-  return { key: `=${row.id}`, cells: describeCells(source, row) };
+  return {
+    key: `=${row.id}`,
+    cells: describeCells(source, row, c.url.searchParams.getAll("hide")),
+  };
 }
 
 async function deleteRows(source: GridSource, ids: readonly string[]): Promise<void> {
@@ -386,6 +406,11 @@ export function mountGrid(
       .then((body) => c.json(body, 200, { "cache-control": "no-store" }));
   console.get("/cell", asJson(readCell));
   console.post("/cell", asJson(writeCells), { maxBodyBytes: MAX_FORM_BYTES });
+  const consequences = asJson(async (source, c) => {
+    const ids = (await c.req.json() as unknown[]).map(idOf);
+    return { sentences: ids.length > 0 && await source.consequences?.(ids) || [] };
+  });
+  console.post("/consequences", consequences, { maxBodyBytes: MAX_FORM_BYTES });
   console.get(
     "/choices",
     asJson(async ({ columns }, c) => {

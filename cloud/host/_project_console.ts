@@ -7,12 +7,12 @@ import { Access } from "../stack/access.ts";
 import { CONSOLE, loadService } from "../stack/load_services.ts";
 import { shellWord } from "../stack/program.ts";
 import type { Endpoint, Service, ServiceContext } from "../stack/service.ts";
+import { madeUpPassword } from "./_console_password.ts";
 import type { Host } from "./host.ts";
 import type { HostedContainer } from "./hosted_container.ts";
 
 /** The user in the URL. The console takes any. */
 const USER = "admin";
-const PASSWORD_BYTES = 12;
 
 type Control = NonNullable<ServiceContext["control"]>;
 
@@ -101,7 +101,7 @@ export class ProjectConsole {
       if (!this.#isWanted) return;
       const members = this.#servers().map((container) => this.#serviceOf(container));
       if (this.#servers().some((container) => this.#host.folders.memberOf(container)?.hasLogin)) {
-        this.#password ??= crypto.getRandomValues(new Uint8Array(PASSWORD_BYTES)).toHex();
+        this.#password ??= madeUpPassword(this.#host.folders.dataDir);
       }
 
       const old = this.#running;

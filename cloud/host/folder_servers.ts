@@ -51,6 +51,7 @@ export async function openFolderHost(given: FolderOptions): Promise<Host> {
 
 export class FolderServers implements Servers {
   readonly data: DataStore;
+  readonly dataDir: string;
   readonly stack: Stack;
   readonly isTemporary: boolean;
   readonly #host: Host;
@@ -66,6 +67,7 @@ export class FolderServers implements Servers {
     this.data = isTemporary
       ? new DataStore(dataDir)
       : new DataStore(dirname(dataDir), basename(dataDir));
+    this.dataDir = dataDir;
     this.stack = stack;
     this.isTemporary = isTemporary;
     this.#host = host;

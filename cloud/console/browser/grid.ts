@@ -1,6 +1,7 @@
 /** The data grid: moving through its cells, editing them in place, and choosing rows. */
 import { type Choice, type Column, editCell, type Values } from "./cell_editor.ts";
 import { byId, element, findAll, problemOf, withQuery } from "./dom.ts";
+import { whole } from "./units.ts";
 
 interface Cell {
   text: string;
@@ -141,7 +142,7 @@ class Grid {
     const button = byId("delete-rows");
     button.hidden = length === 0;
     button.textContent = `Delete ${length} ${length === 1 ? "row" : "rows"}`;
-    button.dataset.confirm = `${button.textContent} from ${button.dataset.of}?`;
+    button.dataset.question = `${button.textContent} from ${button.dataset.of}?`;
 
     const all = byId<HTMLInputElement>("choose-all");
     all.checked = length > 0 && length === this.#boxes.length;
@@ -217,6 +218,42 @@ function offerTargets(grid: Grid, field: HTMLInputElement): void {
   };
 }
 
+/** Has a button ask before it deletes rows, and say what that does to other rows. */
+function confirmDeletion(button: HTMLButtonElement, url: string, rowsOf: () => unknown[]): void {
+  button.onclick = async (event) => {
+    event.preventDefault();
+    const [rows, question] = [rowsOf(), button.dataset.question!];
+    const body = JSON.stringify(rows);
+    button.disabled = true;
+    const { sentences } = await ask<{ sentences: string[] }>(url, { method: "POST", body })
+      .catch(({ message }) => ({ sentences: [`Other rows may be affected: ${message}`] }));
+    button.disabled = false;
+
+    // The choice may have changed while the server was counting.
+    if (JSON.stringify(rowsOf()) !== body) return;
+    if (confirm([question, ...sentences].join("\n\n"))) button.form!.requestSubmit(button);
+  };
+}
+
+function offerDeletions(url: string): void {
+  for (const button of findAll<HTMLButtonElement>(document, "#delete-rows")) {
+    confirmDeletion(button, url, () => new FormData(button.form!).getAll("row"));
+  }
+  for (const button of findAll<HTMLButtonElement>(document, "#row [value=delete]")) {
+    confirmDeletion(button, url, () => new URLSearchParams(location.search).getAll("row"));
+  }
+}
+
+async function countReferrals(): Promise<void> {
+  // One after another, since a browser has few connections.
+  for (const node of findAll(document, "[data-rows]")) {
+    const count = await fetch(node.dataset.rows!).then((response) => response.json()).catch(() =>
+      null
+    );
+    if (count !== null) node.textContent = `${whole.format(count)} ${count === 1 ? "row" : "rows"}`;
+  }
+}
+
 /** Opening, saving and deleting rows load the page again, which keeps its place among the same rows. */
 function keepScroll(sheet: HTMLElement, view: string): void {
   try {
@@ -231,6 +268,8 @@ function keepScroll(sheet: HTMLElement, view: string): void {
 for (const table of findAll<HTMLTableElement>(document, "#rows")) {
   const grid = new Grid(table);
   keepScroll(table.parentElement!, table.dataset.cell!);
+  offerDeletions(table.dataset.consequences!);
+  countReferrals();
   for (const field of findAll<HTMLInputElement>(document, "[data-refers]")) {
     offerTargets(grid, field);
   }

@@ -3,6 +3,7 @@ import { startCommandBox } from "./command_box.ts";
 import { byId, fetchPage, fieldsOf, keepPolling, pagePath, setText } from "./dom.ts";
 import { enhance } from "./enhance.ts";
 import { KeyTree, offerDeletion } from "./key_tree.ts";
+import { startPubSub } from "./pub_sub.ts";
 
 const POLL_MS = 1000;
 /** A larger tree is only read again on request, since that passes over all keys. */
@@ -68,17 +69,24 @@ function startKeys(field: HTMLInputElement): void {
   byId("tree-tools").hidden = false;
   byId("tree-refresh").onclick = refreshAll;
   addEventListener("popstate", showChosen);
-  byId("tree").addEventListener("click", (event) => {
+  byId("tree").onclick = details.onclick = (event) => {
     const link = (event.target as Element).closest("a");
     if (link === null || event.ctrlKey || event.metaKey) return;
     event.preventDefault();
     history.pushState(null, "", link.href);
     showChosen();
-  });
+    details.scrollTop = 0;
+  };
   details.onsubmit = async (event) => {
     event.preventDefault();
     const form = event.target as HTMLFormElement;
     const body = fieldsOf(form, event.submitter);
+    if (form.method === "get") {
+      history.pushState(null, "", `${pagePath}?${body}`);
+      await showDetails(location.href);
+      return details.querySelector<HTMLElement>("[name=find]")?.focus();
+    }
+
     if (body.get("action") === "delete") history.replaceState(null, "", body.get("back"));
     await showDetails(form.getAttribute("action")!, { method: "POST", body });
     if (body.get("action") === "delete") tree.refresh();
@@ -88,6 +96,7 @@ function startKeys(field: HTMLInputElement): void {
 
 const patternField = document.querySelector<HTMLInputElement>("#match");
 if (patternField !== null) startKeys(patternField);
+if (document.getElementById("subscribe")) startPubSub();
 keepPolling(POLL_MS, async () => {
   const figures: { id: string; value: string }[] = await (await fetch(`${pagePath}/stats`)).json();
   for (const { id, value } of figures) setText(byId(id), value);

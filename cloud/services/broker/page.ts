@@ -6,6 +6,7 @@ import { AmqpError, type Broker, type QueueInfo } from "../../../rpc/broker/mod.
 import { BROKER } from "./definition.ts";
 import type { ConsolePage, Endpoint } from "../../stack/service.ts";
 import { cellOf, tableTemplate, textOf, valueOfBytes } from "../../console/grid.ts";
+import { parseTypedJson } from "../../console/typed_json.ts";
 import { liveTemplate, mountLive } from "../../console/live_view.ts";
 import type { Context } from "../../../web/mod.ts";
 import { formatNumber, formatSize } from "../../console/format.ts";
@@ -325,7 +326,7 @@ async function change({ amqp, kafka }: Broker, sent: Record<string, string>): Pr
     await (kind === "topic" ? kafka.deleteTopic(name) : amqp.deleteQueue(name));
     return `Deleted the ${kind} ${name}.`;
   }
-  const headers = JSON.parse(sent["headers"] || "{}");
+  const headers = parseTypedJson(sent["headers"] || "{}") as Record<string, string>;
   const [key = "", body] = [sent["key"], (sent["body"] ?? "").replaceAll("\r\n", "\n")];
   if (kind === "topic") {
     await using producer = kafka.producer();

@@ -6,6 +6,7 @@ import { clientKey, decodeKey, encodeKey, storedKey } from "../../../kv/connect/
 import { databasePrefix } from "../../../kv/connect/mod.ts";
 import type { ShardedClient } from "../../../raft/sharded/mod.ts";
 import type { Filter, GridRow, GridSource } from "../../console/grid.ts";
+import { parseTypedJson } from "../../console/typed_json.ts";
 
 /** The first byte of a stored value. */
 const [V8_VALUE, U64_VALUE] = [1, 2];
@@ -21,7 +22,7 @@ export function formatKey(key: Uint8Array): string {
 
 /** Reads a JSON array of strings, numbers and booleans. Other text is a key of one string. */
 export function parseKey(text: string): Uint8Array {
-  const parts: string[] = text.trimStart().startsWith("[") ? JSON.parse(text) : [text];
+  const parts = text.trimStart().startsWith("[") ? parseTypedJson(text) as string[] : [text];
   if (parts.every((part) => /^(?:string|number|boolean)$/.test(typeof part))) {
     return storedKey(new Uint8Array(0), encodeKey(parts));
   }
@@ -96,7 +97,7 @@ export function keySource(client: ShardedClient, database: string): GridSource {
       if (id === undefined && await get(key.toHex())) {
         throw new Error(`There is a key ${formatKey(key)} already.`);
       }
-      const value = serialize(JSON.parse(values.get("Value") ?? "null"));
+      const value = serialize(parseTypedJson(values.get("Value") ?? "null"));
       await client.put(stored(key), Buffer.concat([Buffer.of(V8_VALUE), value]));
     },
   };

@@ -1,4 +1,5 @@
 /** The console's view of an index's mapping. */
+import { parse, stringify } from "../../../parser/json/mod.ts";
 import { cellsOf, tableTemplate } from "../../console/grid.ts";
 
 export const MAPPING_VIEW: string = `
@@ -22,7 +23,7 @@ function rowsOf(mappings: Record<string, Mapping> = {}, prefix = ""): string[][]
     ([key, { type = "object", properties, fields, ...rest }]) => {
       const name = prefix + key;
       const parameters = Object.entries(rest).map(([name, value]) =>
-        `${name}: ${JSON.stringify(value)}`
+        `${name}: ${stringify(value)}`
       );
       return [
         [name, type, parameters.join(", ")],
@@ -40,12 +41,14 @@ export async function describeMapping(
   const response = await handle(
     new Request(`http://localhost/${encodeURIComponent(index)}/_mapping`),
   );
-  const mappings: Mapping | undefined = (await response.json())[index]?.mappings;
+  // A `null_value` or `_meta` may have numbers that `response.json()` would round.
+  const body = parse(await response.text(), { numbers: "source" });
+  const mappings = (body as Record<string, { mappings?: Mapping }>)[index]?.mappings;
   if (mappings === undefined) return { index, problem: `There is no index "${index}".` };
 
   const fields = cellsOf({
     columns: ["Field", "Type", "Parameters"],
     rows: rowsOf(mappings.properties),
   });
-  return { index, fields, json: JSON.stringify(mappings, undefined, 2) };
+  return { index, fields, json: stringify(mappings, { indent: 2 }) };
 }

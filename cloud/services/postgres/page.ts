@@ -16,6 +16,7 @@ import {
   type DatabaseView,
   EXPORT_ROWS,
   type Grid,
+  type Referrer,
   type Report,
   type Rows,
   type RunLimits,
@@ -60,6 +61,14 @@ const CONSTRAINTS = `pg_constraint WHERE conrelid = $1::regclass
 const KEYS = `SELECT contype, ${namesIn("conrelid", "conkey")}, confrelid::regclass::text,
     ${namesIn("confrelid", "confkey")}
   FROM ${CONSTRAINTS} AND contype IN ('p', 'u', 'f')`;
+/** The foreign keys that refer to a table, without the copies that partitions have of them. */
+const REFERRERS = `SELECT conrelid::regclass::text, ${namesIn("conrelid", "conkey")},
+    ${namesIn("confrelid", "confkey")},
+    CASE confdeltype WHEN 'c' THEN 'cascade' WHEN 'n' THEN 'set null' WHEN 'd' THEN 'set default'
+      ELSE 'refuse' END
+  FROM pg_constraint WHERE confrelid = $1::regclass AND contype = 'f'
+    AND conparentid NOT IN (SELECT oid FROM pg_constraint WHERE confrelid = $1::regclass)
+  ORDER BY 1, conname`;
 const DEFINITIONS =
   `SELECT pg_get_viewdef(oid, true) FROM pg_class WHERE oid = $1::regclass AND relkind IN ('v', 'm')
   UNION ALL SELECT format('ALTER TABLE %s ADD CONSTRAINT %I %s;', $1, conname, pg_get_constraintdef(oid))
@@ -157,6 +166,16 @@ export class EngineView implements DatabaseView {
   async columnNames(): Promise<ColumnName[]> {
     const { rows } = await this.#peek(COLUMN_NAMES);
     return rows.map(([table, name, type]) => ({ table, name, type }) as ColumnName);
+  }
+
+  async referrers({ sql }: DatabaseObject): Promise<Referrer[]> {
+    const { rows } = await this.#peek(REFERRERS.replaceAll("$1", () => this.literal(sql)));
+    return rows.map(([name, columns, targets, onDelete]) => ({
+      table: { name: String(name), sql: String(name), kind: "table" },
+      columns: JSON.parse(String(columns)),
+      targets: JSON.parse(String(targets)),
+      onDelete: onDelete as Referrer["onDelete"],
+    }));
   }
 
   sections({ sql }: DatabaseObject): Promise<Section[]> {

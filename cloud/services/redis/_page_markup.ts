@@ -2,6 +2,8 @@
 import { liveTemplate } from "../../console/live_view.ts";
 import { copyTemplate } from "../../console/workspace.ts";
 import { ACTIVITY_TEMPLATE } from "./_activity.ts";
+import { PUB_SUB_TEMPLATE } from "./_pub_sub.ts";
+import { SLOW_LOG_TEMPLATE } from "./_slow_log.ts";
 import { VALUE_TEMPLATE } from "./_value.ts";
 
 const LIST = `<div id="list">
@@ -60,6 +62,7 @@ export const TEMPLATE: string = `${VALUE_TEMPLATE}${ACTIVITY_TEMPLATE}
 <nav class="tabs" id="databases" aria-label="Databases">{{range .databases}}<a href="{{.href}}"{{if .isCurrent}} aria-current="true"{{end}}>db{{.number}} ({{.keys}})</a>{{end}}</nav>
 <dl class="facts push">{{range .tiles}}<div><dt>{{.label}}</dt><dd id="{{.id}}">{{.value}}</dd></div>{{end}}</dl></div>
 {{- if .isLive}}<div class="scrolls" tabindex="0">${BANNERS}${liveTemplate("/redis")}</div>
+{{- else if not .hasKeys}}<div class="scrolls" tabindex="0">${BANNERS}${PUB_SUB_TEMPLATE}${SLOW_LOG_TEMPLATE}</div>
 {{- else}}<div class="columns">${KEYS}<div class="column">${DETAILS}${COMMANDS}</div></div>{{end}}
 </div>`;
 

@@ -57,3 +57,11 @@ export function formatScalar(reply: RespValue): string {
     ? JSON.stringify(value)
     : `"${textOf(value).replaceAll('"', '\\"')}"`;
 }
+
+/** RESP2 has maps as lists of names and values in turn. */
+export function toMap(reply: RespValue): Map<string, RespValue> {
+  const flat = reply as RespValue[];
+  return new Map(
+    Array.from({ length: flat.length / 2 }, (_, i) => [String(flat[2 * i]), flat[2 * i + 1]!]),
+  );
+}

@@ -168,18 +168,24 @@ export class RedisSession implements Disposable {
     const replies: RespValue[] = [];
     while (replies.length < commands.length) {
       const reply = this.#parser.next();
-      if (reply !== undefined) {
-        replies.push(reply);
-        continue;
-      }
+      replies.push(reply === undefined ? await this.receive() : reply);
+    }
+    await sent;
+    return replies;
+  }
+
+  /** Waits for the next reply or message. */
+  async receive(): Promise<RespValue> {
+    for (;;) {
+      const reply = this.#parser.next();
+      if (reply !== undefined) return reply;
+
       const count = await this.#conn.read(this.#buffer).catch((error) => {
         throw this.#isLate ? new Error("it did not reply in time") : error;
       });
       if (count === null) throw new Error("the server closed the connection");
       this.#parser.feed(this.#buffer.subarray(0, count));
     }
-    await sent;
-    return replies;
   }
 
   #close(): void {

@@ -1,10 +1,12 @@
 /** One key of Redis on the console's page: what it holds, and the changes that can be made. */
 import { Buffer } from "node:buffer";
 import { isJson } from "../../../_internal/is_json.ts";
-import { RespErrorReply, type RespValue, utf8ByteString } from "../../../cache/redis/mod.ts";
+import { RespErrorReply, utf8ByteString } from "../../../cache/redis/mod.ts";
 import type { RedisSession } from "./_session.ts";
 import { decode, formatReply, formatScalar } from "./_reply.ts";
-import { formatSize } from "../../console/format.ts";
+import { type PageRequest, SHAPES } from "./_shapes.ts";
+import { describeGroups, GROUPS_TEMPLATE } from "./_stream_groups.ts";
+import { formatNumber, formatSize } from "../../console/format.ts";
 
 export const VALUE_TEMPLATE = `
 {{define "redis value"}}
@@ -21,7 +23,10 @@ export const VALUE_TEMPLATE = `
 <p class="row"><button class="button primary" name="action" value="save" type="submit">Save</button></p>
 {{- if .json}}<div class="value" data-json tabindex="0">{{.text}}</div>{{end}}
 </form>
-{{- else if .elements}}
+{{- else if .heads}}${GROUPS_TEMPLATE}
+{{- if .searched}}<form class="row redis-gap" id="find" method="get" action="/redis">{{range .kept}}<input type="hidden" name="{{index . 0}}" value="{{index . 1}}">{{end}}
+<input class="field code" type="search" name="find" value="{{.find}}" placeholder="Text or pattern" aria-label="Text or pattern to find in the {{.searched}}" autocomplete="off" spellcheck="false"><button class="button" type="submit">Find {{.searched}}</button></form>{{end}}
+{{- if .extent}}<p class="row redis-gap" id="element-pages">{{if .first}}<a class="button" href="{{.first}}">First page</a>{{end}}{{if .next}}<a class="button" id="next-elements" href="{{.next}}">Next page</a>{{end}}<span class="muted small">{{.extent}}</span></p>{{end}}
 <div class="table-wrap redis-gap"><table id="elements">
 <thead><tr>{{range .heads}}<th scope="col">{{.}}</th>{{end}}<th scope="col"><span class="sr">Remove</span></th></tr></thead>
 <tbody>
@@ -29,7 +34,6 @@ export const VALUE_TEMPLATE = `
 <tr>{{range .cells}}<td class="code redis-cell">{{.}}</td>{{end}}<td class="num"><form method="post" action="/redis/key?db={{$.db}}"><input type="hidden" name="hex" value="{{$.hex}}"><input type="hidden" name="back" value="{{$.back}}"><input type="hidden" name="element" value="{{.hex}}"><button class="button plain" name="action" value="remove" type="submit" data-confirm="Remove {{.name}} from {{$.name}}?">Remove<span class="sr"> {{.name}}</span></button></form></td></tr>
 {{- end}}
 </tbody></table></div>
-{{- if .more}}<p class="muted small redis-gap">{{.more}}</p>{{end}}
 <form class="row redis-gap" method="post" action="/redis/key?db={{$.db}}">
 <input type="hidden" name="hex" value="{{.hex}}"><input type="hidden" name="back" value="{{.back}}">
 {{- range .inputs}}<input class="field code" name="{{.name}}" placeholder="{{.label}}" aria-label="{{.label}}" autocomplete="off">{{end}}
@@ -48,114 +52,13 @@ export const VALUE_TEMPLATE = `
 </section>
 {{end}}`;
 
-/** Elements that are shown of a value, and bytes of a string. */
-const SHOWN_ELEMENTS = 100;
+/** The bytes that are shown of a string. */
 const SHOWN_BYTES = 65_536;
 /** The memory of the largest JSON document that is shown. */
 const MAX_DOCUMENT_BYTES = 1024 * 1024;
 const JSON_LAYOUT = ["INDENT", "  ", "NEWLINE", "\n", "SPACE", " "];
 const MAX_CELL = 2_000;
 const MAX_ROWS = 16;
-
-interface Shape {
-  readonly heads: readonly string[];
-  readonly addLabel: string;
-  readonly inputs: readonly { name: string; label: string }[];
-  /** The command that counts elements. */
-  readonly count: string;
-  read(key: string): string[];
-  /** Elements as rows, each with what names it for a removal. */
-  rows(reply: RespValue): { cells: string[]; id: string }[];
-  add(key: string, first: string, second: string): string[];
-  remove(key: string, id: string): string[][];
-}
-
-const LAST = String(SHOWN_ELEMENTS - 1);
-const LAST_ARRAY_INDEX = String(2n ** 64n - 2n);
-const COUNT = String(SHOWN_ELEMENTS);
-
-/** What a list's element is set to before it is removed: LREM takes values, not places. */
-const REMOVED = `removed by the console ${crypto.randomUUID()}`;
-
-function pairs(reply: RespValue): [string, string][] {
-  const flat = (Array.isArray(reply) ? reply : []).flat().map(String);
-  return Array.from({ length: flat.length / 2 }, (_, i) => [flat[2 * i]!, flat[2 * i + 1]!]);
-}
-
-const SHAPES: Readonly<Record<string, Shape>> = {
-  hash: {
-    heads: ["Field", "Value"],
-    addLabel: "Set",
-    inputs: [{ name: "first", label: "Field" }, { name: "second", label: "Value" }],
-    count: "HLEN",
-    read: (key) => ["HSCAN", key, "0", "COUNT", COUNT],
-    rows: (reply) => pairs((reply as RespValue[])[1]!).map((cells) => ({ cells, id: cells[0] })),
-    add: (key, field, value) => ["HSET", key, field, value],
-    remove: (key, field) => [["HDEL", key, field]],
-  },
-  set: {
-    heads: ["Member"],
-    addLabel: "Add",
-    inputs: [{ name: "first", label: "Member" }],
-    count: "SCARD",
-    read: (key) => ["SSCAN", key, "0", "COUNT", COUNT],
-    rows: (reply) =>
-      ((reply as RespValue[])[1] as RespValue[]).map((member) => ({
-        cells: [String(member)],
-        id: String(member),
-      })),
-    add: (key, member) => ["SADD", key, member],
-    remove: (key, member) => [["SREM", key, member]],
-  },
-  zset: {
-    heads: ["Member", "Score"],
-    addLabel: "Set",
-    inputs: [{ name: "first", label: "Member" }, { name: "second", label: "Score" }],
-    count: "ZCARD",
-    read: (key) => ["ZRANGE", key, "0", LAST, "WITHSCORES"],
-    rows: (reply) => pairs(reply).map((cells) => ({ cells, id: cells[0] })),
-    add: (key, member, score) => ["ZADD", key, score, member],
-    remove: (key, member) => [["ZREM", key, member]],
-  },
-  list: {
-    heads: ["Place", "Value"],
-    addLabel: "Append",
-    inputs: [{ name: "first", label: "Value" }],
-    count: "LLEN",
-    read: (key) => ["LRANGE", key, "0", LAST],
-    rows: (reply) =>
-      (reply as RespValue[]).map((value, index) => ({
-        cells: [String(index), String(value)],
-        id: String(index),
-      })),
-    add: (key, value) => ["RPUSH", key, value],
-    remove: (key, index) => [["LSET", key, index, REMOVED], ["LREM", key, "1", REMOVED]],
-  },
-  array: {
-    heads: ["Index", "Value"],
-    addLabel: "Set",
-    inputs: [{ name: "first", label: "Index" }, { name: "second", label: "Value" }],
-    count: "ARCOUNT",
-    read: (key) => ["ARSCAN", key, "0", LAST_ARRAY_INDEX, "LIMIT", COUNT],
-    rows: (reply) => pairs(reply).map((cells) => ({ cells, id: cells[0] })),
-    add: (key, index, value) => ["ARSET", key, index, value],
-    remove: (key, index) => [["ARDEL", key, index]],
-  },
-  stream: {
-    heads: ["Id", "Fields"],
-    addLabel: "Append",
-    inputs: [{ name: "first", label: "Field" }, { name: "second", label: "Value" }],
-    count: "XLEN",
-    read: (key) => ["XREVRANGE", key, "+", "-", "COUNT", COUNT],
-    rows: (reply) =>
-      (reply as [string, string[]][]).map(([id, fields]) => ({
-        cells: [id, pairs(fields).map(([name, value]) => `${name}: ${value}`).join("\n")],
-        id,
-      })),
-    add: (key, field, value) => ["XADD", key, "*", field, value],
-    remove: (key, id) => [["XDEL", key, id]],
-  },
-};
 
 function toHex(text: string): string {
   return Buffer.from(text, "latin1").toString("hex");
@@ -182,12 +85,17 @@ function isText(value: string): boolean {
   return utf8ByteString(decoded) === value && !/[^\P{Cc}\t\n]/u.test(decoded);
 }
 
-/** Returns a key's data for the template; undefined if the key does not exist. */
+/**
+ * Returns a key's data for the template; undefined if the key does not exist.
+ *
+ * @param linkTo Makes the address of the page with some more parameters.
+ */
 export async function describeValue(
   session: RedisSession,
-  key: string,
-  back: string,
+  request: PageRequest,
+  linkTo: (parameters: Record<string, string>) => string,
 ): Promise<Record<string, unknown> | undefined> {
+  const { key, at, find } = request;
   const [type, ttl, size] = await session.look([
     ["TYPE", key],
     ["PTTL", key],
@@ -198,7 +106,7 @@ export async function describeValue(
   const about = {
     name: decode(key) || "(empty)",
     hex: toHex(key),
-    back,
+    back: linkTo({ at, find }),
     type: kind,
     ttl: formatTtl(Number(ttl)),
     size: formatSize(Number(size)),
@@ -226,15 +134,24 @@ export async function describeValue(
   }
   const shape = SHAPES[kind];
   if (shape === undefined) return { ...about, text: "This type is not shown here." };
-  const [reply, length] = await session.look([shape.read(key), [shape.count, key]]);
-  const rows = shape.rows(reply!).slice(0, SHOWN_ELEMENTS);
+
+  const length = formatNumber(Number(await session.look([[shape.count, key]])));
+  const { rows, next } = await shape.read(session, { key, at, find: utf8ByteString(find) });
+  const { hex } = about;
+  const isPart = at !== "" || find !== "" || next !== undefined;
   return {
     ...about,
-    length: Number(length).toLocaleString("en-US"),
+    length,
+    searched: shape.searched,
+    find,
+    kept: [...new URL(linkTo({ hex }), "http://console").searchParams],
+    first: at !== "" && linkTo({ hex, find }),
+    next: next !== undefined && linkTo({ hex, find, at: next }),
+    extent: isPart && `${formatNumber(rows.length)} of ${length} elements.`,
+    groups: kind === "stream" && await describeGroups(session, key),
     heads: shape.heads,
     inputs: shape.inputs,
     addLabel: shape.addLabel,
-    more: Number(length) > rows.length ? `${rows.length} of ${length} elements.` : "",
     elements: rows.map(({ cells, id }) => ({
       hex: toHex(id),
       name: decode(id).slice(0, 100),

@@ -14,6 +14,8 @@ import { serveModule } from "../../console/assets.ts";
 import { TabSessions } from "../../console/tab_sessions.ts";
 import { CommandSession, complete, runCommand, select } from "./_command_box.ts";
 import { countKeys, deleteKeys, describeKeys, type KeyRange, readLevel } from "./_key_tree.ts";
+import { describePubSub, listen, publish } from "./_pub_sub.ts";
+import { describeSlowLog } from "./_slow_log.ts";
 import { STYLE, TEMPLATE } from "./_page_markup.ts";
 
 export { formatReply } from "./_reply.ts";
@@ -24,7 +26,9 @@ const PAGE_KEYS = 50;
 const SCAN_COUNT = 100;
 const MAX_SCAN_STEPS = 200;
 const MAX_INPUT = 10_000;
-const VIEWS = { "": "Tree", list: "List", live: "Live" };
+/** A place among the elements of a key: a cursor, an index or the ID of an entry. */
+const POSITION = /^\d{1,20}(?:-\d{1,20})?$/;
+const VIEWS = { "": "Tree", list: "List", live: "Live", pubsub: "Pub/Sub", slow: "Slow log" };
 const NOT_RUNNING = "The server does not run.";
 
 type LinkTo = (parameters: Record<string, string>) => string;
@@ -155,14 +159,21 @@ function mountCommands(console: ConsoleMount, address: () => OpenRedis | undefin
   });
 }
 
-/** Registers the routes that pass over all keys. They respond with JSON lines, and end if the client leaves. */
-function mountTree(console: ConsoleMount, address: () => OpenRedis | undefined): void {
+/** Registers the routes that pass over all keys or listen to channels. They respond with JSON lines, and end if the client leaves. */
+function mountStreams(console: ConsoleMount, address: () => OpenRedis | undefined): void {
   type Pass = (session: RedisSession, range: KeyRange) => AsyncIterable<object> | Promise<object>;
 
   async function* linesOf(c: Context, pass: Pass): AsyncGenerator<string> {
+    // A subscription has no end of its own, and would hold up that of the stack.
+    const signal = AbortSignal.any([c.req.signal, console.context.signal]);
     try {
-      using session = await RedisSession.to(running(address), Infinity);
-      c.req.signal.addEventListener("abort", () => session[Symbol.dispose]());
+      using cleanup = new DisposableStack();
+      const session = cleanup.use(await RedisSession.to(running(address), Infinity));
+      const end = () => session[Symbol.dispose]();
+      signal.throwIfAborted();
+      signal.addEventListener("abort", end);
+      cleanup.defer(() => signal.removeEventListener("abort", end));
+
       await select(session, databaseOf(c));
       const results = pass(session, rangeOf(c));
       for await (const result of results instanceof Promise ? [results] : results) {
@@ -180,6 +191,7 @@ function mountTree(console: ConsoleMount, address: () => OpenRedis | undefined):
   console.get("/tree", respond(readLevel));
   console.get("/count", respond(countKeys));
   console.post("/delete", respond(deleteKeys));
+  console.post("/subscribe", respond((session, { match }) => listen(session, match)));
 }
 
 /** The page `/redis` of the server at `address`, which is undefined while it does not run. */
@@ -198,7 +210,7 @@ export function redisPage(address: () => OpenRedis | undefined): ConsolePage {
         db = databaseOf(c),
       ): Promise<Response> => {
         const current = address();
-        const empty = { db, tiles: [], keys: [], command: "", reply: "", ...more };
+        const empty = { db, hasKeys: true, tiles: [], keys: [], command: "", reply: "", ...more };
         if (current === undefined) {
           return console.render(c, { ...empty, problem: NOT_RUNNING }, options);
         }
@@ -224,6 +236,7 @@ export function redisPage(address: () => OpenRedis | undefined): ConsolePage {
             isCurrent: id === view,
           })),
           ...empty,
+          hasKeys: view === "" || view === "list",
         };
         try {
           using session = await RedisSession.to(current);
@@ -232,10 +245,16 @@ export function redisPage(address: () => OpenRedis | undefined): ConsolePage {
           await select(session, db);
           Object.assign(data, await keysOf(session, { match, cursor, hex: hex ?? "" }, linkTo));
           data.activity = await describeActivity(session);
+          if (view === "pubsub") data.pubSub = await describePubSub(session);
+          if (view === "slow") data.slowLog = await describeSlowLog(session);
           if (hex !== undefined) {
             const key = Buffer.from(hex, "hex").toString("latin1");
-            const back = linkTo({ cursor: cursor === "0" ? "" : cursor });
-            const value = await describeValue(session, key, back);
+            const at = POSITION.test(parameter("at")) ? parameter("at") : "";
+            const value = await describeValue(
+              session,
+              { key, at, find: parameter("find") },
+              (more) => linkTo({ cursor: cursor === "0" ? "" : cursor, ...more }),
+            );
             if (value !== undefined) data.value = { ...value, db };
             else data.problem ??= "There is no such key any more.";
           }
@@ -246,7 +265,7 @@ export function redisPage(address: () => OpenRedis | undefined): ConsolePage {
       };
       console.get("/", (c) => show(c));
       mountCommands(console, address);
-      mountTree(console, address);
+      mountStreams(console, address);
       mountLive(console, () => address()?.activity);
       console.get("/stats", (c) => {
         const current = address();
@@ -267,6 +286,25 @@ export function redisPage(address: () => OpenRedis | undefined): ConsolePage {
           return await show(c, { command, reply }, reply === "OK" ? selected : undefined);
         } catch (error) {
           return await show(c, { command, reply: `(error) ${(error as Error).message}` });
+        }
+      });
+      console.post("/publish", async (c) => {
+        const form = await c.req.formData();
+        try {
+          using session = await RedisSession.to(running(address));
+          return c.json(await publish(session, form));
+        } catch (error) {
+          return c.text((error as Error).message, 503);
+        }
+      });
+      console.post("/slow", async (c) => {
+        try {
+          using session = await RedisSession.to(running(address));
+          const [reply] = await session.ask([["SLOWLOG", "RESET"]]);
+          if (reply instanceof RespErrorReply) throw new Error(decode(reply.message));
+          return c.redirect(`${console.path}?view=slow`, 303);
+        } catch (error) {
+          return await show(c, { problem: (error as Error).message });
         }
       });
       console.post("/complete", async (c) => {

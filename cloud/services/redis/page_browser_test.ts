@@ -1,4 +1,4 @@
-import { assertEquals, assertStringIncludes } from "@std/assert";
+import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { RedisServer } from "../../../cache/redis/mod.ts";
 import { redisService } from "./service.ts";
 import { Stack } from "../../stack/stack.ts";
@@ -127,6 +127,70 @@ Deno.test(`the Redis page works in a browser${reason}`, {
     assertEquals(await page.evaluate(`document.getElementById("value").value`), "v");
     assertStringIncludes(await page.evaluate("location.search"), "match=key");
     assertEquals(page.problems, []);
+  });
+
+  await t.step("large values have pages and a search, and a stream has its groups", async () => {
+    await page.navigate(`${url}redis`);
+    await run("CONFIG SET hash-max-listpack-entries 128");
+    await run(
+      `EVAL "for i = 1, 150 do redis.call('hset', 'hash', 'f' .. i, i); ` +
+        `redis.call('sadd', 'set', 'f' .. i); redis.call('zadd', 'zset', i, 'f' .. i); ` +
+        `redis.call('rpush', 'list', i); redis.call('xadd', 'stream', i .. '-0', 'n', i) end" 0`,
+    );
+    await run(`XGROUP CREATE stream "${MARKUP}" 0`);
+    await run(`XREADGROUP GROUP "${MARKUP}" ada COUNT 2 STREAMS stream >`);
+    const names = `[...elements.tBodies[0].rows].map((row) => row.cells[0].textContent)`;
+    const replaces = async (selector: string) => {
+      await page.waitFor(find(selector));
+      await page.evaluate(`window.confirm = () => true;
+        details.firstElementChild.id = "old";
+        ${find(selector)}.click()`);
+      await page.waitFor(`!${find("#old")}`);
+    };
+
+    for (const key of ["hash", "set", "zset", "list", "stream"]) {
+      await replaces(`#tree [title=${key}]`);
+      const seen: string[] = await page.evaluate(names);
+      assert(seen.length < 150, key);
+      while (await page.evaluate(`${find("#next-elements")} !== null`)) {
+        await replaces("#next-elements");
+        seen.push(...await page.evaluate(names));
+      }
+      assertEquals([seen.length, new Set(seen).size], [150, 150], key);
+      if (key === "list" || key === "stream") continue;
+
+      await user.fills({ "[name=find]": "f14" });
+      await replaces("#find button");
+      await replaces("[value=remove]");
+      assertEquals((await page.evaluate(names)).length, 10, key);
+    }
+    await user.sees("#groups", /^<b id=markup>ada: 22-02148$/);
+    await user.findsItTidy();
+  });
+
+  await t.step("the slow log is listed and cleared", async () => {
+    await run("CONFIG SET slowlog-log-slower-than 0");
+    await run(`ECHO "${MARKUP}"`);
+    await run("CONFIG SET slowlog-log-slower-than -1");
+    await user.follows("[href*='view=slow']");
+    await user.sees("#slow", /ECHO <b id=markup>/);
+    await user.follows("[data-confirm]");
+    await user.sees(".empty", /No slow commands/);
+  });
+
+  await t.step("messages of a pattern appear, and the subscription holds up no stop", async () => {
+    await user.follows("[href*='view=pubsub']");
+    await user.fills({
+      "[name=pattern]": "news.*",
+      "[name=channel]": "news.1",
+      "[name=message]": MARKUP,
+    });
+    await user.clicks("#subscribe button");
+    await user.sees("#subscribed", /Listening to news/);
+    await user.clicks("#publish button");
+    await user.sees("#published", /^Sent to 1 subscriber/);
+    await user.sees("#messages", /news.1<b id=markup>$/);
+    await user.findsItTidy();
   });
 
   await stack[Symbol.asyncDispose]();

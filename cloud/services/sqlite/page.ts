@@ -16,6 +16,7 @@ import {
   type DatabaseView,
   EXPORT_ROWS,
   quoteName,
+  type Referrer,
   type Rows,
   type RunLimits,
   type Section,
@@ -75,6 +76,30 @@ async function structureOf(db: Database, { name, kind }: DatabaseObject): Promis
     references,
     sql: texts.join("\n"),
   };
+}
+
+async function referrersOf(db: Database, { name }: DatabaseObject): Promise<Referrer[]> {
+  // A key that names no columns refers to the primary key.
+  const { rows } = await db.run(sql`SELECT s.name, k.id, k."from",
+      (SELECT c.name FROM pragma_table_info(${name}) c
+        WHERE iif(k."to" ISNULL, c.pk = k.seq + 1, c.name = k."to" COLLATE NOCASE)),
+      iif(on_delete IN ('NO ACTION', 'RESTRICT'), 'refuse', lower(on_delete))
+    FROM sqlite_schema s, pragma_foreign_key_list(s.name) k
+    WHERE s.type = 'table' AND k."table" = ${name} COLLATE NOCASE ORDER BY s.name, k.id, k.seq`);
+
+  const keys = Map.groupBy(
+    rows as readonly (readonly string[])[],
+    ([table, id]) => `${id} ${table}`,
+  );
+  return [...keys.values()].map((parts) => {
+    const [table, , , , onDelete] = parts[0]!;
+    return {
+      table: { name: table!, sql: quoteName(table!), kind: "table" },
+      columns: parts.map((part) => part[2]!),
+      targets: parts.map((part) => part[3] ?? ""),
+      onDelete: onDelete as Referrer["onDelete"],
+    };
+  });
 }
 
 /** SQLite keeps `CHECK` constraints only in the table's text, which the page shows as its definition. */
@@ -169,6 +194,7 @@ function viewOf({ db, path }: Open): DatabaseView {
         FROM sqlite_schema s, pragma_table_info(s.name) c WHERE s.type = 'table' ORDER BY 2`);
       return rows.map(([table, name, type]) => ({ table, name, type }) as ColumnName);
     },
+    referrers: (object) => referrersOf(db, object),
     sections: (object) => sectionsOf(db, object),
     openSession: () => Promise.resolve(openSession()),
     structure: (object) => structureOf(db, object),
