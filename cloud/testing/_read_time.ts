@@ -7,7 +7,7 @@ const ISO_TIME =
 
 /** Returns `NaN` also for what `Date.parse()` would guess, round or carry over, such as 30 February. */
 function parse(text: string): number {
-  const day = ISO_TIME.exec(text)?.groups!["day"];
+  const day = ISO_TIME.exec(text)?.groups?.["day"];
   const isRealDay = day !== undefined && new Date(day).getUTCDate() === Number(day.slice(-2));
   return isRealDay ? Date.parse(text) : NaN;
 }

@@ -52,6 +52,17 @@ Deno.test("PostgreSQL's clock is frozen and set in the past after a first query"
   assert(PAST_MS - DAY_MS <= first && first < second && second < PAST_MS);
   await fork.reset();
   assertEquals(await timeOf("now()", forked), PAST_MS + 1);
+
+  // This waits for the other session to leave, and must give up although the date stands still.
+  await client.query("CREATE DATABASE used");
+  await using _other = await PostgresConnection.connect(
+    new URL("/used?connect_timeout=0", server.url).href,
+  );
+  await assertRejects(
+    () => client.query("DROP DATABASE used"),
+    Error,
+    "being accessed by other users",
+  );
 });
 
 Deno.test("Redis keeps its TTLs when its clock goes back, also through the URL of a run", async () => {

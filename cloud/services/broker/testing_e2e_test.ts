@@ -1,5 +1,5 @@
-import { assertEquals } from "@std/assert";
-import { startBroker } from "../../testing/mod.ts";
+import { assertEquals, assertRejects } from "@std/assert";
+import { startBroker, TestServiceError } from "../../testing/mod.ts";
 import { AmqpClient } from "../../../rpc/broker/_test_internal.ts";
 import { KafkaClient } from "../../../rpc/broker/client/mod.ts";
 
@@ -27,8 +27,10 @@ Deno.test("startBroker() serves both protocols, forks, moves its clock, blocks a
     await kafka.createTopic("t");
   }
   await using fork = await server.fork();
+  await assertRejects(() => fork.setTime("2020-01-01"), TestServiceError, "a queued message");
   await fork.advanceTime(DAY_MS);
   assertEquals(await count(fork), [0, "t"]);
+  await fork.freezeTime("2020-01-01");
   await fork.reset();
   assertEquals(await count(fork), [1, "t"]);
 
