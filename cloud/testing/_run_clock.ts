@@ -1,5 +1,6 @@
 /** The clock of all servers of `groundwork run --time`, and the URL by which any language moves it. */
 import { messageOf } from "../../_internal/message_of.ts";
+import { systemClock } from "../../_internal/time.ts";
 import { serve } from "../../web/server/mod.ts";
 import { type Descriptor, HOSTNAME, send } from "./control.ts";
 import { Handle } from "./_handle.ts";
@@ -26,7 +27,7 @@ const ACTIONS = new Map<string, (server: Handle, body: string) => Promise<void>>
 
 /** Sets the servers' clocks, so that forks and resets begin at that time too. */
 export async function setStartTime(servers: readonly Descriptor[], time: RunTime): Promise<void> {
-  const { timeMs = Date.now(), isFrozen } = time;
+  const { timeMs = systemClock.now(), isFrozen } = time;
   for (const server of servers) {
     await send(server, { name: "setTime", timeMs, isFrozen });
     await send(server, { name: "keepAsBaseline" });
