@@ -54,7 +54,7 @@ Deno.test("`readPlan()` stops at a setting that clients would miss", async () =>
     ["image: redis, post_start: [{ command: a }]", "post_start: this key is not supported"],
     ["image: redis, deploy: { replicas: 2 }", "one container"],
     [`${POSTGRES}], command: -c ssl=on`, "nothing is mounted at /var/lib/postgresql/"],
-    [`${POSTGRES}], command: -c transform_null_equals=on`, "transform_null_equals=on"],
+    [`${POSTGRES}], command: -c xmlbinary=hex`, "xmlbinary=hex"],
     [`${POSTGRES}], command: -c shared_preload_libraries=pg_cron`, "the library"],
     [`${POSTGRES}], command: -c hba_file=/a`, "nothing is mounted at /a"],
     [`${POSTGRES}], command: -c hba_file=/a, volumes: [./a:/a]`, "/a:1: the method ldap", {

@@ -262,7 +262,11 @@ export class Engine implements AsyncDisposable {
     if (path !== undefined) {
       const { Folder } = await loadFolders();
       cluster.folder = await Folder.open(path, cluster, { cacheBytes });
-      cluster.databases.forEach((database) => dropTemporary(database));
+      const { renewOids } = await import("./session/former_oids.ts");
+      for (const database of cluster.databases.values()) {
+        dropTemporary(database);
+        renewOids(database);
+      }
     }
     const engine = Engine.#of(cluster);
     try {

@@ -75,7 +75,6 @@ const FIXED_SETTINGS: Readonly<Record<string, RegExp>> = {
   sql_inheritance: ON,
   ssl: OFF,
   timezone_abbreviations: /^Default$/i,
-  transform_null_equals: OFF,
   xmlbinary: /^base64$/i,
 };
 /** Libraries that only measure, log or warm caches, and those that are built in. */

@@ -16,6 +16,10 @@ function keyed(name: string, ...keywords: string[]) {
     `${name}(${args.map((arg, i) => i > 0 ? ` ${keywords[i - 1]} ${arg}` : arg).join("")})`;
 }
 
+function normalForm(literal: string): string {
+  return literal.replace(/^'(\w+)'::text$/, "$1");
+}
+
 /** The standard's forms of the functions that have one. */
 const STANDARD_FORMS = new Map(Object.entries<(args: string[]) => string>({
   extract: ([field, source]) =>
@@ -24,11 +28,19 @@ const STANDARD_FORMS = new Map(Object.entries<(args: string[]) => string>({
   timezone: ([zone, value]) => value ? `(${value} AT TIME ZONE ${zone})` : `(${zone} AT LOCAL)`,
   overlaps: ([a, b, c, d]) => `((${a}, ${b}) OVERLAPS (${c}, ${d}))`,
   substring: keyed("SUBSTRING", "FROM", "FOR"),
+  normalize: ([text, form]) => `NORMALIZE(${form ? `${text}, ${normalForm(form)}` : text})`,
+  is_normalized: ([text, form]) => `(${text} IS ${form ? `${normalForm(form)} ` : ""}NORMALIZED)`,
   overlay: keyed("OVERLAY", "PLACING", "FROM", "FOR"),
   btrim: trimmed("BOTH"),
   ltrim: trimmed("LEADING"),
   rtrim: trimmed("TRAILING"),
 }));
+
+/** With a pattern, SUBSTRING has a standard form only if that is one of SIMILAR TO. */
+function standardForm({ name, args }: Callable): ((args: string[]) => string) | undefined {
+  if (name !== "substring" || args[1]?.category !== "S") return STANDARD_FORMS.get(name);
+  return args.length > 2 ? keyed("SUBSTRING", "SIMILAR", "ESCAPE") : undefined;
+}
 
 export function functionName(
   { names, catalog }: CatalogContext,
@@ -70,6 +82,6 @@ export function callText(
       backend.version,
     );
   }
-  return node.standard && STANDARD_FORMS.get(fn.name)?.(texts) ||
+  return node.standard && standardForm(fn)?.(texts.slice(0, node.args.length)) ||
     `${functionName(backend, fn)}(${argumentList(node, fn, texts)})`;
 }

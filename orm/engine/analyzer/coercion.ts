@@ -9,7 +9,7 @@ import { taskOf } from "../state/wait.ts";
 import type { Expression } from "../syntax/ast.ts";
 import * as t from "../types/mod.ts";
 import type { AnalyzerContext } from "./context.ts";
-import { checkCommitted, readLifted, readLiteral } from "./literals.ts";
+import { checkCommitted, readLiteral } from "./literals.ts";
 import { rowOf } from "./rows.ts";
 import { located, type Scope } from "./scope.ts";
 
@@ -278,7 +278,7 @@ function convertType(
   }
   if (isUntyped) {
     const read = (text: t.Value) =>
-      constrain(backend, type, readLifted(backend, text as string, type, typmod));
+      constrain(backend, type, type.parse(text as string, backend, typmod));
     return lifted!.derive(expr, type, `input ${typmod}`, read);
   }
   if (expr.type === t.unknown && expr.kind === "const") {

@@ -42,7 +42,7 @@ export function tableEntry(
   const { catalog } = scope.backend;
   const slots = table.columns.map((column, i) => {
     const slot = scope.newSlot(
-      withCollation(scope.backend, catalog.type(column.type), column.collation),
+      withCollation(scope.backend, catalog.columnType(column), column.collation),
       column.name,
       column.typmod,
     );

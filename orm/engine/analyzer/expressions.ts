@@ -229,10 +229,39 @@ function compareWithQuery(
     }));
 }
 
+/** The other side of `= NULL`, if `transform_null_equals` makes that IS NULL. Stored SQL keeps its first meaning. */
+function comparedWithNull(
+  { backend, stored, recording }: Scope,
+  left: Expression,
+  right: Expression,
+): Expression | undefined {
+  const isNull = (side: Expression) => side.kind === "literal" && side.type === "null";
+  if (!isNull(left) && !isNull(right)) return undefined;
+  const isOn = stored ? stored.nullEquals : backend.setting("transform_null_equals") === "on";
+  if (!isOn) return undefined;
+  if (recording) recording.nullEquals = true;
+  return isNull(left) ? right : left;
+}
+
+/** The opposite of the comparisons that BETWEEN stands for, which is how PostgreSQL prints NOT BETWEEN. */
+function outside(node: Expression): Expression {
+  if (node.kind === "operator") return { ...node, operator: node.operator === ">=" ? "<" : ">" };
+  const { kind, args, pos } = node as Expression & { args: Expression[] };
+  return { kind: kind === "and" ? "or" : "and", pos, args: args.map(outside) };
+}
+
+/** Stored SQL knows only the user's operators that it was written with, and so not their opposites. */
+function hasOwnOperators({ stored }: Scope): boolean {
+  return Object.keys(stored?.names ?? {}).some((key) => key.startsWith("operator "));
+}
+
 function operatorExpression(
   scope: Scope,
   { operator, args: [first, second], pos }: Of<Expression, "operator">,
 ): Expr {
+  const tested = operator === "=" && second && comparedWithNull(scope, first!, second);
+  if (tested) return isTest(scope, analyzeExpr(scope, tested), "null", false);
+
   const left = analyzeExpr(scope, first!);
   if (!second) return applyOperator(scope, operator, [left], pos);
   if (first!.kind === "row" && second.kind === "subquery" && second.mode === "scalar") {
@@ -289,6 +318,9 @@ function analyzeNode(scope: Scope, node: Expression): Expr {
         node.args.map((arg) => condition(scope, arg, node.kind.toUpperCase())),
       );
     case "not":
+      if (node.isOfBetween && scope.trace && !hasOwnOperators(scope)) {
+        return analyze(outside(node.args[0]!));
+      }
       return not(condition(scope, node.args[0]!, "NOT"));
     case "is":
       return isTest(scope, analyze(node.arg), node.test, node.negated);

@@ -17,7 +17,7 @@ import type { Alias, Expression, FromItem, Name, Of, Query } from "../syntax/ast
 import { syntaxError } from "../syntax/parser.ts";
 import * as t from "../types/mod.ts";
 import { buildCall, resolveCall, setCall } from "./calls.ts";
-import { condition, NULL, resolveUnknown, unify } from "./coercion.ts";
+import { coerce, condition, NULL, resolveUnknown, unify } from "./coercion.ts";
 import { reference, tableEntry } from "./columns.ts";
 import { columnName } from "./expressions.ts";
 import { castByName } from "./functions.ts";
@@ -153,7 +153,12 @@ function viewScan(scope: Scope, view: Table, name: string, slots: Slot[], isTarg
     }
     : viewScope(scope, view).analyzeQuery(withLocking(scope, name, storedTree(view.query!)));
   if (hasOption(view, "security_barrier")) inner.plan = securityBarrier(inner.plan);
-  const exprs = inner.columns.map(({ expr }) => expr);
+  // Earlier releases had `text` for the catalogs' columns of `regproc`, and their views keep that type.
+  const exprs = inner.columns.map(({ expr }, i) =>
+    expr.type === t.regproc && slots[i]!.type === t.text
+      ? coerce(scope, expr, t.text, "explicit")
+      : expr
+  );
   const row = isTarget
     ? call(t.any, exprs, {
       id: "tuple",

@@ -16,6 +16,7 @@ import {
   bestMatches,
   type Candidate,
   exactMatch,
+  inSearchOrder,
   instantiate,
   isPolymorphic,
 } from "./overloads.ts";
@@ -25,6 +26,7 @@ import type { Scope } from "./scope.ts";
 import { storedExpr } from "./stored.ts";
 import { LATEST_VERSION, needsVersion } from "../versions.ts";
 import { JSON_FORM_VERSIONS } from "../syntax/sql_json.ts";
+import { refuseLackingMember } from "../catalog/extensions.ts";
 
 const MAX_ARGUMENTS = 100;
 /** The built-in functions that compare their arguments, or parts of them, by order. */
@@ -69,16 +71,10 @@ function overloadsNamed(scope: Scope, { name, pos }: Call, version = scope.versi
   }
   const reached = provided.filter((fn) => names.reaches(schema, fn) && (fn.since ?? 0) <= version);
   const defined = routines.map((routine) => scope.backend.routineFunction(routine));
-  if (!reached.some(({ extension }) => extension)) return [...reached, ...defined];
-  // The functions of an extension are in its schema. Stored SQL has only the routines that it chose.
-  const path = schema === undefined ? names.path : [names.findSchema(schema)];
-  const rank = ({ routine, extension }: Callable) => {
-    if (!routine && !extension) return -2;
-    if (routine && scope.stored) return -1;
-    const at = path.indexOf((routine ?? catalog.extension(extension)!).schema);
-    return at < 0 ? path.length : at;
-  };
-  return [...reached, ...defined].sort((a, b) => rank(a) - rank(b));
+  const all = [...reached, ...defined];
+  const isMixed = reached.length > 0 &&
+    (defined.length > 0 || reached.some(({ extension }) => extension));
+  return isMixed ? inSearchOrder(scope, schema, all, ({ routine }) => routine) : all;
 }
 
 function declaredType(fn: Callable, place: number, spread = false): t.Type {
@@ -155,7 +151,10 @@ function choose(scope: Scope, node: Call, given: Expr[]): Overload {
       hint: `Several functions fit equally well. ${advice}`,
     });
   }
-  if (overloadsNamed(scope, node).length === 0) refuseMissingFunction(node.name);
+  if (overloadsNamed(scope, node).length === 0) {
+    refuseMissingFunction(node.name);
+    refuseLackingMember(scope.backend.catalog, "function", node.name);
+  }
   if (
     (overloadsNamed(scope, node).some((fn) => !fn.routine) ||
       systemTypes().byName.has(node.name.name)) && mayLackOverload(node.name.name, types)
@@ -173,8 +172,18 @@ function choose(scope: Scope, node: Call, given: Expr[]): Overload {
   throw since > scope.backend.version ? needsVersion(error, since) : error;
 }
 
+/** A function of an extension with the volatility that ALTER FUNCTION has given it. */
+function asAltered({ backend }: Scope, fn: Callable): Callable {
+  const { volatility } = systemPrivileges(backend.catalog, "function", functionKey(fn)).traits ??
+    {};
+  if (!volatility) return fn;
+  const { volatility: _, ...immutable } = fn;
+  return volatility === "immutable" ? immutable : { ...fn, volatility };
+}
+
 export function resolveFunction(scope: Scope, node: Call, given: Expr[]): ResolvedCall {
-  const { fn, places } = choose(scope, node, given);
+  const { fn: chosen, places } = choose(scope, node, given);
+  const fn = chosen.extension ? asAltered(scope, chosen) : chosen;
   if (fn.routine) {
     scope.bindOverload(`function ${nameText(node.name)}`, fn.routine);
     requireExecute(scope, fn.routine);

@@ -26,12 +26,18 @@ function isContextual(type: t.Type): boolean {
 }
 
 /** The session as the input function of a type sees it, with some of its members replaced. */
-function inputContext({ analysis, backend, version }: Scope, dateStyle?: string): t.CallContext {
+function inputContext(
+  { analysis, backend, stored, version }: Scope,
+  dateStyle?: string,
+): t.CallContext {
   // A spread would read the session's clock, and so keep the plan from being shared.
   const context = Object.assign(neutralContext(backend), {
     version,
     readsStored: false,
-    setting: (name: string) => name === "datestyle" && dateStyle || backend.setting(name),
+    setting: (name: string) => {
+      if (name === "array_nulls" && stored) return "on";
+      return name === "datestyle" && dateStyle || backend.setting(name);
+    },
     ...backend.objectNames && { objectNames: backend.objectNames },
   });
   return Object.defineProperty(context, "transactionMicros", {
@@ -84,7 +90,7 @@ function readAlias(scope: Scope, text: string, type: t.Type): number {
   const oid = scope.bind(`${type.name} ${text}`, () => type.parse(text, backend) as number);
   if (type === t.regtype) scope.use(catalog.typeOwner(oid));
   else if (type !== t.regrole) scope.use(catalog.find(oid));
-  return currentOid(type.name, oid);
+  return scope.stored ? currentOid(type.name, oid) : oid;
 }
 
 /** The value that a literal had when its statement was prepared. A label that was renamed is still in its place. */
@@ -100,17 +106,6 @@ function earlierValue(
   return then.length === now.length ? now[then.indexOf(known.value as string)] : undefined;
 }
 
-/** The value of a literal that is read anew for each run of a shared plan. */
-export function readLifted(
-  backend: AnalyzerContext,
-  text: string,
-  type: t.Type,
-  typmod: number,
-): t.Value {
-  const value = type.parse(text, backend, typmod);
-  return isAlias(type) ? currentOid(type.name, value as number) : value;
-}
-
 /** `check` applies the constraints of domains, which a value that was stored has passed before. */
 export function readLiteral(
   scope: Scope,
@@ -120,7 +115,9 @@ export function readLiteral(
   check: (value: t.Value) => t.Value,
 ): t.Value {
   const { backend, stored, recording } = scope;
-  if (!isContextual(type)) {
+  // Stored SQL keeps the meaning that `array_nulls` gave to the word NULL.
+  const hasNullWord = (stored || recording) && type.category === "A" && /null/i.test(text);
+  if (!isContextual(type) && !hasNullWord) {
     const context = scope.version > backend.version ? inputContext(scope) : backend;
     return check(type.parse(text, context, typmod));
   }

@@ -65,8 +65,9 @@ function insertSource(
   }, first.map((expr, i) => slots.get(i) ?? expr)];
 }
 
-function arbiters(scope: Scope, table: Table, slots: Slot[], node: OnConflict): Index[] {
+function arbiters(scope: Scope, target: WriteTarget, slots: Slot[], node: OnConflict): Index[] {
   const { catalog } = scope.backend;
+  const { table } = target;
   if (node.constraint !== undefined) {
     const constraint = catalog.children(table.oid, "constraint").find(({ name }) =>
       name === node.constraint
@@ -81,6 +82,7 @@ function arbiters(scope: Scope, table: Table, slots: Slot[], node: OnConflict): 
       throw new SqlError("42809", "ON CONFLICT DO UPDATE not supported with exclusion constraints");
     }
     if (ownsIndex(constraint)) {
+      target.authorize("select", constraint.columns);
       return [catalog.get<Index>(constraint.index)];
     }
     throw new SqlError("42809", "constraint in ON CONFLICT clause has no associated index");
@@ -123,7 +125,7 @@ function onConflict(
   node: OnConflict,
 ): Conflict {
   const { table } = target;
-  const oids = arbiters(scope, table, slots, node).map(({ oid }) => oid);
+  const oids = arbiters(scope, target, slots, node).map(({ oid }) => oid);
   if (
     scope.backend.catalog.children(table.oid, "constraint").some((one) =>
       one.deferrable && ownsIndex(one) &&

@@ -11,9 +11,11 @@ import { operatorReference, syntaxError } from "../syntax/parser.ts";
 import * as t from "../types/mod.ts";
 import { coerce, coerceArgument, commonType, isRow } from "./coercion.ts";
 import { arrayFrom, arrayTypeOf } from "./constructors.ts";
-import { bestMatches, exactMatch, instantiate } from "./overloads.ts";
+import { bestMatches, exactMatch, inSearchOrder, instantiate } from "./overloads.ts";
 import { requireExecute } from "./privileges.ts";
 import type { Scope } from "./scope.ts";
+import { freeReferences } from "../plan/plan.ts";
+import { refuseLackingMember } from "../catalog/extensions.ts";
 
 type Overload = ScalarFunction & Optional<{ definition: UserOperator; routine: Routine }>;
 
@@ -31,13 +33,18 @@ function overloadsOf(scope: Scope, operator: string): Overload[] {
       .concat(name.name === "@>" ? backend.systemFunctions().operators.get("@>")! : []),
   );
   if (defined.length === 0 && !name.schema) return provided;
-  return [
+  const all: Overload[] = [
     ...provided.filter((one) => names.reaches(name.schema, one)),
     ...defined.map((definition) => ({
       ...backend.routineFunction(catalog.get<Routine>(definition.routine)) as ScalarFunction,
       definition,
     })),
   ];
+  if (defined.length === 0) return all;
+
+  // An operator hides the later ones with the same operands.
+  const ordered = inSearchOrder(scope, name.schema, all, ({ definition }) => definition);
+  return ordered.filter((one) => exactMatch(ordered, one.args) === one);
 }
 
 function findOperator(
@@ -65,9 +72,10 @@ function findOperator(
       hint: "Several operators fit equally well. Cast an operand to choose one.",
     });
   }
-  if (
-    mayLackOverload(operator, types)
-  ) {
+  if (types[0] === types[1]) {
+    refuseLackingMember(backend.catalog, "operator", { name: operator, pos: position });
+  }
+  if (mayLackOverload(operator, types)) {
     throw unsupported(`operator ${text}`, position);
   }
   const advice = types.length > 1
@@ -182,13 +190,14 @@ export function binary(
   }
   const compare = (symbol: string, pair: Expr[]): Expr =>
     applyOperator(scope, symbol, pair, position);
-  if (operator === "=" || operator === "<>") {
+  const symbol = operator.replace(/^pg_catalog\./, "");
+  if (symbol === "=" || symbol === "<>") {
     return junction(
-      operator === "=" ? "and" : "or",
+      symbol === "=" ? "and" : "or",
       pairs.map((pair) => compare(operator, pair)),
     );
   }
-  if (!/^[<>]=?$/.test(operator)) {
+  if (!/^[<>]=?$/.test(symbol)) {
     throw new SqlError(
       "0A000",
       `could not determine interpretation of row comparison operator ${operator}`,
@@ -198,7 +207,7 @@ export function binary(
   const last = compare(operator, pairs.pop()!);
   return pairs.reduceRight(
     (rest, pair) =>
-      junction("or", [compare(operator[0]!, pair), junction("and", [compare("=", pair), rest])]),
+      junction("or", [compare(symbol[0]!, pair), junction("and", [compare("=", pair), rest])]),
     last,
   );
 }
@@ -308,6 +317,17 @@ export function inList(
 ): Expr {
   const operator = negated ? "<>" : "=";
   if (list.length === 1) return binary(scope, operator, left, list[0]!, position);
+  const columns = scope.trace ? list.filter((item) => freeReferences(item).length > 0) : [];
+  if (columns.length > 0) {
+    // PostgreSQL prints an array only for several items without columns, and a comparison for each other.
+    const constants = list.filter((item) => !columns.includes(item));
+    const compare = (item: Expr) => binary(scope, operator, left, item, position);
+    const parts = constants.length > 1
+      ? [inList(scope, left, constants, negated, position), ...columns.map(compare)]
+      : list.map(compare);
+    return parts.reduce((a, b) => junction(negated ? "and" : "or", [a, b]));
+  }
+
   const type = commonType(scope.backend, [left, ...list].map((expr) => expr.type));
   if (type && !isRow(type) && !type.element) {
     return quantify(

@@ -6,6 +6,7 @@ import { coerce, commonType, isImplicit } from "./coercion.ts";
 import { arrayTypeOf } from "./constructors.ts";
 import type { AnalyzerContext } from "./context.ts";
 import type { Scope } from "./scope.ts";
+import { type CatalogObject, PG_CATALOG } from "../catalog/objects.ts";
 
 /** An overload, with the declared type of each argument of the call. */
 export interface Candidate {
@@ -107,6 +108,27 @@ function byUnknownCategories<T extends Candidate>(candidates: T[], actual: reado
     );
   }
   return kept.length > 0 ? kept : candidates;
+}
+
+/**
+ * Sorts overloads by the place of their schemas in the search path. A built-in one is in `pg_catalog`, or in the
+ * schema of its extension. Stored SQL has only those of the catalog that it chose, so these come first.
+ */
+export function inSearchOrder<T extends { extension?: string }>(
+  { backend: { names, catalog }, stored }: Scope,
+  schema: string | undefined,
+  overloads: readonly T[],
+  definitionOf: (overload: T) => CatalogObject | undefined,
+): T[] {
+  const path = schema === undefined ? names.path : [names.findSchema(schema)];
+  const rank = (overload: T) => {
+    const definition = definitionOf(overload);
+    if (stored && !overload.extension) return definition ? -2 : -1;
+    const owner = definition ?? catalog.extension(overload.extension);
+    const at = path.indexOf(owner?.schema ?? PG_CATALOG);
+    return at < 0 ? path.length : at;
+  };
+  return overloads.toSorted((a, b) => rank(a) - rank(b));
 }
 
 export function exactMatch<T extends Candidate>(

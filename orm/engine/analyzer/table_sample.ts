@@ -8,6 +8,7 @@ import * as t from "../types/mod.ts";
 import { coerceArgument } from "./coercion.ts";
 import type { RangeEntry, Scope } from "./scope.ts";
 import { filter, type Plan, sort } from "../plan/plan.ts";
+import { refuseLackingMember } from "../catalog/extensions.ts";
 
 const bits = new DataView(new ArrayBuffer(16));
 
@@ -81,6 +82,7 @@ export function sampled(scope: Scope, input: Plan, entry: RangeEntry, sample: Ta
       "TABLESAMPLE clause can only be applied to tables and materialized views",
     );
   }
+  refuseLackingMember(scope.backend.catalog, "tablesample method", { name: method });
   const extension = method === "system_rows" && scope.backend.catalog.extension("tsm_system_rows");
   if (extension) {
     scope.use(extension);

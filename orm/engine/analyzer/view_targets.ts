@@ -81,7 +81,7 @@ export function viewTarget(
   const root = viewScope(outer, view);
   const [item, second] = node.from;
   const source = item?.kind === "table" && !second && root.relation(item.name);
-  if (!source || !isTable(source)) {
+  if (!source || !isTable(source) || source.kind === "materialized view") {
     throw refusal("that read anything but exactly one table or view");
   }
   const base = tableOf(root, item.name);

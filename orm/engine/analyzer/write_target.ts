@@ -78,7 +78,11 @@ export function targetView(scope: Scope, name: Name, kind: string, actions?: str
       (inner, base) => targetView(inner, base, kind, actions),
     );
   }
-  const table = isView ? view : targetTable(scope, name);
+  return directTarget(scope, isView ? view : targetTable(scope, name), name);
+}
+
+/** A relation as a target, without a look at what is behind it. */
+export function directTarget(scope: Scope, table: Table, name: Name): TargetView {
   return {
     table,
     scope,

@@ -5,14 +5,17 @@
  * deno task script orm/engine/catalog/_test_record.ts URL15 URL16 URL17 URL18
  * ```
  *
- * It needs `psql`, and only reads. OIDs from 10,000 on that `initdb` gives to functions and types are
+ * It needs `psql`, and changes nothing. OIDs from 10,000 on that `initdb` gives to functions and types are
  * left out, since the engine has its own objects there.
  *
  * @module
  */
 import { brotliCompressSync } from "node:zlib";
 import { RECORDED_RELATIONS } from "../system/recorded_relations.ts";
+import { EXTENSIONS } from "./extensions.ts";
 import type { RecordedTables } from "./recorded.ts";
+
+const BUNDLED = [...EXTENSIONS.keys()].filter((name) => name !== "vector");
 
 /** Columns of OIDs as numbers, which `to_json()` would make strings, named without their prefix. */
 function oids(prefix: string, ...names: string[]): string {
@@ -31,12 +34,32 @@ const QUERIES: Record<keyof RecordedTables, string> = {
     CASE WHEN prolang = 12 AND prosrc <> proname THEN prosrc END AS src
     FROM pg_proc WHERE oid < 10000 ORDER BY 1`,
   aggregates: `SELECT ${oids("agg", "fnoid", "sortop", "transtype", "mtranstype")},
-    ${plain("agg", "kind", "numdirectargs", "transfn", "finalfn", "combinefn", "serialfn")},
-    ${plain("agg", "deserialfn", "mtransfn", "minvtransfn", "mfinalfn", "finalextra")},
+    ${oids("agg", "transfn", "finalfn", "combinefn", "serialfn", "deserialfn", "mtransfn")},
+    ${oids("agg", "minvtransfn", "mfinalfn")}, ${
+    plain("agg", "kind", "numdirectargs", "finalextra")
+  },
     ${plain("agg", "mfinalextra", "finalmodify", "mfinalmodify", "transspace", "mtransspace")},
     ${plain("agg", "initval", "minitval")} FROM pg_aggregate ORDER BY 1`,
   operators: `SELECT oid::int8, ${oids("opr", "left", "right", "result", "com", "negate", "code")},
-    ${plain("opr", "name", "canmerge", "canhash", "rest", "join")} FROM pg_operator ORDER BY 1`,
+    ${oids("opr", "rest", "join")}, ${plain("opr", "name", "canmerge", "canhash")}
+    FROM pg_operator ORDER BY 1`,
+  conversions: `SELECT oid::int8, ${oids("con", "proc")},
+    ${plain("con", "name", "forencoding", "toencoding")} FROM pg_conversion ORDER BY 1`,
+  extensions: `SELECT name, version, trusted, relocatable, schema,
+    ARRAY(SELECT version FROM pg_available_extension_versions WHERE name = latest.name
+      ORDER BY string_to_array(version, '.')::int[]) AS choices
+    FROM pg_available_extension_versions latest
+    WHERE (name, version) IN (SELECT name, default_version FROM pg_available_extensions)
+    AND name = ANY('{${BUNDLED}}') ORDER BY 1`,
+  extensionFunctions: `SELECT extname AS extension, proname AS name, prokind AS kind,
+    CASE WHEN NOT (proargtypes::regtype[] || prorettype::regtype) && '{internal,cstring}'
+      THEN pg_get_function_arguments(p.oid) END AS arguments,
+    pg_get_function_result(p.oid) AS result,
+    ARRAY(SELECT grantee::regrole::text FROM aclexplode(proacl) WHERE grantee <> 10) AS executors,
+    NOT has_function_privilege('public', p.oid, 'execute') AS "isRestricted",
+    ${plain("pro", "isstrict", "volatile", "parallel")}
+    FROM pg_proc p JOIN pg_depend ON objid = p.oid AND deptype = 'e'
+    JOIN pg_extension e ON e.oid = refobjid ORDER BY 1, 2, 4`,
   casts: `SELECT oid::int8, ${oids("cast", "source", "target", "func")},
     ${plain("cast", "context", "method")} FROM pg_cast ORDER BY 1`,
   classes: `SELECT oid::int8, ${oids("opc", "method", "family", "intype", "keytype")},
@@ -73,9 +96,16 @@ const QUERIES: Record<keyof RecordedTables, string> = {
     AND name <> 'restrict_nonsystem_relation_kind' ORDER BY 1`,
 };
 
+const INSTALL_ALL = `DO $$ DECLARE one name; BEGIN
+  FOR one IN SELECT name FROM pg_available_extensions WHERE name = ANY('{${BUNDLED}}') LOOP
+    EXECUTE format('CREATE EXTENSION IF NOT EXISTS %I CASCADE', one);
+  END LOOP; END $$`;
+
 async function rowsOf(url: string, query: string): Promise<Record<string, unknown>[]> {
+  const setup = query === QUERIES.extensionFunctions ? INSTALL_ALL : "";
+  const select = `SELECT json_agg(found) FROM (${query}) found`;
   const { success, stdout } = await new Deno.Command("psql", {
-    args: [url, "-XAtc", `SELECT json_agg(found) FROM (${query}) found`],
+    args: [url, "-XAtqc", `BEGIN; ${setup}`, "-c", select, "-c", "ROLLBACK"],
     stderr: "inherit",
   }).output();
   if (!success) throw new Error(`Cannot record ${query}`);

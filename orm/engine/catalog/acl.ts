@@ -5,11 +5,13 @@ import type { Catalog } from "./catalog.ts";
 import {
   type CatalogObject,
   FIRST_USER_OID,
+  inputsOf,
   isRoutine,
   isTable,
   isType,
   PG_TOAST,
   PUBLIC,
+  type Routine,
   type SystemPrivileges,
 } from "./objects.ts";
 import { initialExecutors } from "./restricted_functions.ts";
@@ -159,9 +161,32 @@ export function namedPrivileges(
 
 /** The name under which the privileges of a built-in function are kept. */
 export function functionKey(
-  { name, args }: { name: string; args: readonly { sqlName: string }[] },
+  { name, args, extension }: {
+    name: string;
+    args: readonly { sqlName: string }[];
+    extension?: string | undefined;
+  },
 ): string {
-  return `${name}(${args.map(({ sqlName }) => sqlName)})`;
+  const signature = `${name}(${args.map(({ sqlName }) => sqlName)})`;
+  // This is the only function of an extension that `pg_catalog` has too.
+  return extension && name === "gen_random_uuid" ? `${signature} of ${extension}` : signature;
+}
+
+/** Like `functionKey()`, for a built-in function as `pg_proc` lists it. */
+export function routineKey(
+  catalog: Catalog,
+  routine: Routine & { extension?: string | undefined },
+): string {
+  const args = inputsOf(routine).map(({ type, mode }) =>
+    mode === "variadic" && catalog.type(type).element || catalog.type(type)
+  );
+  return functionKey({ name: routine.name, args, extension: routine.extension });
+}
+
+/** The object that holds the comment on a built-in function, operator, cast or type, if it has one. */
+export function commentHolder(catalog: Catalog, oid: number): SystemPrivileges | undefined {
+  return catalog.definedAs(String(oid)).filter((one) => one.kind === "system privileges")
+    .find(({ describes }) => describes);
 }
 
 function sameParties(a: AclItem, b: AclItem): boolean {

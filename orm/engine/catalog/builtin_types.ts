@@ -1,20 +1,47 @@
 import { SqlError, unsupported } from "../sql_error.ts";
 import { identity } from "../types/identity.ts";
 import * as t from "../types/mod.ts";
-import { stringType } from "../types/text.ts";
+import { compareText, stringType } from "../types/text.ts";
 import { lazy } from "./lazy.ts";
 import { recordedTypes } from "./recorded.ts";
 
 /** PostgreSQL's own functions and types have fixed OIDs below this one. */
 export const FIRST_ASSIGNED_OID = 10_000;
 
-/** It is kept as its text, which is what the catalogs hold. */
+/** It is kept as its text. */
 export const aclitem: t.Type<string> = {
   ...stringType(identity("aclitem", [1033, 1034], "U", -1)),
   parse(text, context) {
     context.objectNames?.parse("aclitem", text);
     return text;
   },
+  compare: compareText,
+};
+
+/** A type whose values only the server makes. They are kept as their text. */
+function internalType(name: string, oid: number): t.Type<string> {
+  return {
+    ...stringType(identity(name, [oid, 0], "Z", -1)),
+    parse(text, context) {
+      if (context.readsStored) return text;
+      throw new SqlError("0A000", `cannot accept a value of type ${name}`);
+    },
+    compare: compareText,
+  };
+}
+
+export const pgNodeTree: t.Type<string> = internalType("pg_node_tree", 194);
+/** The types of extended statistics. */
+export const STATISTICS_TYPES: readonly t.Type<string>[] = [
+  internalType("pg_ndistinct", 3361),
+  internalType("pg_dependencies", 3402),
+  internalType("pg_mcv_list", 5017),
+];
+
+/** The type of a catalog's `anyarray` column, whose elements are held as their text. */
+export const catalogArray: t.Type = {
+  ...t.arrayOf(t.text),
+  ...identity(t.anyarray.name, [t.anyarray.oid, 0], "A", -1),
 };
 
 /** The types in which the GiST indexes of extensions keep their keys. They are only listed. */
@@ -38,7 +65,13 @@ const KEY_TYPES: t.Type[] = ([
 }));
 
 export const systemTypes = lazy(() => {
-  const scalars: t.Type[] = [...t.BUILTIN_TYPES, aclitem, ...KEY_TYPES];
+  const scalars: t.Type[] = [
+    ...t.BUILTIN_TYPES,
+    aclitem,
+    pgNodeTree,
+    ...STATISTICS_TYPES,
+    ...KEY_TYPES,
+  ];
   const all = scalars.flatMap((type) => type.arrayOid ? [type, t.arrayOf(type)] : type);
   return {
     byOid: new Map(all.map((type) => [type.oid, type])),

@@ -9,9 +9,10 @@ import type { TypeNames } from "../types/identity.ts";
 import { orderOfLocale } from "../types/locale.ts";
 import * as t from "../types/mod.ts";
 import { RangeFamily } from "../types/range.ts";
-import { listedType, systemTypes } from "./builtin_types.ts";
+import { catalogArray, listedType, systemTypes } from "./builtin_types.ts";
 import { builtinLocale, userCollation } from "./collations.ts";
 import {
+  type BaseType,
   type CatalogObject,
   type Column,
   FIRST_USER_OID,
@@ -328,8 +329,14 @@ export class Catalog {
     return this.type(typeOidOf(table));
   }
 
-  field({ name, type, typmod, collation }: Column): t.Field {
-    return { name, type: this.#collated(this.type(type), collation), typmod };
+  /** Without its collation. Only the system's relations have columns of `anyarray`. */
+  columnType({ type }: Column): t.Type {
+    return type === catalogArray.oid ? catalogArray : this.type(type);
+  }
+
+  field(column: Column): t.Field {
+    const { name, typmod, collation } = column;
+    return { name, type: this.#collated(this.columnType(column), collation), typmod };
   }
 
   /** The same object as in the last version that was asked, if what it was made from is the same. */
@@ -379,6 +386,22 @@ export class Catalog {
     return known.value;
   }
 
+  /** It has no order, operators or casts but those that the user defines. */
+  #baseType({ like, functions, category, isPreferred }: BaseType, names: TypeNames): t.Type {
+    const { length, parse, format, receive, send } = this.type(like);
+    return {
+      ...names,
+      category,
+      preferred: isPreferred,
+      length,
+      parse,
+      format,
+      like,
+      ...functions.receive && receive && { receive },
+      ...functions.send && send && { send },
+    };
+  }
+
   #buildType(oid: number): t.Type | undefined {
     const object = this.typeOwner(oid);
     if (!object || !isType(object)) return listedType(oid, this.builtins.version);
@@ -397,6 +420,7 @@ export class Catalog {
       );
     }
     if (object.kind === "enum") return t.enumType(identity, object.labels);
+    if (object.kind === "base type") return this.#baseType(object, identity);
     const base = this.type(object.value.type);
     const { modifier: _, ...methods } = base;
     const { typmod, collation } = object.value;

@@ -9,6 +9,7 @@ import {
   type CatalogObject,
   type Index,
   inputsOf,
+  isOfKind,
   isRoutine,
   isTable,
   ownsIndex,
@@ -93,6 +94,8 @@ function directNeeds(catalog: Catalog, object: CatalogObject): Address[] {
       return [[object.foreign?.declared?.server ?? 0], [object.ofType ?? 0]];
     case "range":
       return [[object.difference ?? 0]];
+    case "base type":
+      return Object.values(object.functions).map((oid) => [oid ?? 0]);
     case "server":
       return [[object.wrapper]];
     case "user mapping":
@@ -277,9 +280,7 @@ export function describeObject(names: Names, object: CatalogObject): string {
   if (object.parent && !object.schema) {
     return `${object.kind} ${object.name} on ${describePart(names, [object.parent])}`;
   }
-  return `${
-    ["enum", "domain", "composite", "range"].includes(object.kind) ? "type" : object.kind
-  } ${names.print(object)}`;
+  return `${isOfKind(object, "type") ? "type" : object.kind} ${names.print(object)}`;
 }
 
 /** Whether a table is at either end of a foreign key. */

@@ -6,11 +6,27 @@ import { lazy } from "./lazy.ts";
 import { recorded, type RecordedTables } from "./recorded.ts";
 import { systemTypes } from "./builtin_types.ts";
 
-export const FIRST_DERIVED_OID = 2 ** 31;
+/** Derived OIDs are far above those of users' objects, and end where those of defaults and labels begin. */
+const FIRST_DERIVED_OID = 2 ** 29;
+/** Earlier releases had them from here on, which clients that read an OID as an `int4` cannot hold. */
+export const FIRST_FORMER_OID = 2 ** 31;
+
+function formerOid(text: string): number {
+  return FIRST_FORMER_OID + Number(BigInt.asUintN(31, hashBytes64(encodeUtf8(text), 0n)));
+}
+
+/** It keeps the order, which the bounds of partitions rely on. */
+function narrowed(former: number): number {
+  return FIRST_DERIVED_OID + ((former - FIRST_FORMER_OID) >> 2);
+}
 
 /** Such objects are not stored. Their OIDs derive from their names, and so never change. */
 export function oidOfName(text: string): number {
-  return FIRST_DERIVED_OID + Number(BigInt.asUintN(31, hashBytes64(encodeUtf8(text), 0n)));
+  return narrowed(formerOid(text));
+}
+
+export function isDerivedOid(oid: number): boolean {
+  return oid >= FIRST_DERIVED_OID && oid < 2 * FIRST_DERIVED_OID;
 }
 
 function inputTypes({ types, argmodes }: RecordedTables["functions"]): number[] {
@@ -21,13 +37,13 @@ const replacements = lazy(() => {
   const oids = new Map<number, number>();
   const add = (oid: number, name: string, types: number[]) => {
     const names = types.map((type) => systemTypes().byOid.get(type)?.sqlName);
-    oids.set(oidOfName(`${name}(${names})`), oid);
+    oids.set(formerOid(`${name}(${names})`), oid);
   };
   for (const version of [BASE_VERSION, LATEST_VERSION]) {
     for (const row of recorded("functions", version)) {
       add(row.oid, row.name, inputTypes(row));
       // The functions that read and write types had the OID of their name alone.
-      if (/(?:in|out|recv|send)$/.test(row.name)) oids.set(oidOfName(row.name), row.oid);
+      if (/(?:in|out|recv|send)$/.test(row.name)) oids.set(formerOid(row.name), row.oid);
     }
     for (const { oid, name, left, right } of recorded("operators", version)) {
       add(oid, name, left ? [left, right] : [right]);
@@ -37,10 +53,10 @@ const replacements = lazy(() => {
 });
 
 /**
- * The present OID for a stored value of an OID alias type. Earlier releases derived the OIDs of
- * PostgreSQL's own functions and operators too, and their folders may hold those.
+ * The present OID for a stored value of an OID alias type. Folders may hold former OIDs, also of
+ * PostgreSQL's own functions and operators, which the first releases derived too.
  */
 export function currentOid(type: string, oid: number): number {
-  if (oid < FIRST_DERIVED_OID || !/^reg(?:proc|oper)/.test(type)) return oid;
-  return replacements().get(oid) ?? oid;
+  if (oid < FIRST_FORMER_OID || !/^reg(?:proc|oper)/.test(type)) return oid;
+  return replacements().get(oid) ?? narrowed(oid);
 }

@@ -1,4 +1,7 @@
-import { BASE_VERSION } from "../versions.ts";
+import { unsupported } from "../sql_error.ts";
+import { BASE_VERSION, LATEST_VERSION } from "../versions.ts";
+import type { Catalog } from "./catalog.ts";
+import { recorded } from "./recorded.ts";
 
 /** An extension that can be installed. */
 export interface Extension {
@@ -10,11 +13,48 @@ export interface Extension {
   /** The schema that it must be installed in. */
   schema?: string | undefined;
   needsSuperuser?: boolean;
+  isRelocatable?: boolean;
   /** The statements that create those of its members which are not built in. */
   script?: string;
   /** The operator classes that it adds. They are hints, like all others. */
   operatorClasses?: string[];
 }
+
+/** What the engine adds to the recorded facts about one of its own extensions. */
+interface Bundled extends Pick<Extension, "comment" | "requires" | "script" | "operatorClasses"> {
+  /** Without one, it has the default version of the server's PostgreSQL. */
+  version?: string;
+  /** Whether the functions that the engine lacks are created all the same, and fail when they are called. */
+  declaresFunctions?: true;
+  /** The members other than functions that the engine lacks. */
+  lacks?: string[];
+}
+
+/** Set-up scripts often install these without calling them. */
+const DECLARED: Record<string, string> = {
+  adminpack: "writes and removes files on the server",
+  autoinc: "a trigger that fills columns from sequences",
+  insert_username: "a trigger that stamps a row with the role that changed it",
+  intagg: "gathers integers into arrays, and takes them apart",
+  old_snapshot: "shows the ages that old_snapshot_threshold works with",
+  pageinspect: "decodes the pages of tables and indexes",
+  pg_freespacemap: "shows the free room in each page",
+  pg_logicalinspect: "reads the snapshots of logical decoding",
+  pg_surgery: "freezes or removes damaged rows",
+  pg_visibility: "shows which pages all transactions can see",
+  pg_walinspect: "lists the records of the write-ahead log",
+  pgrowlocks: "lists the locked rows of a table",
+  refint: "triggers that imitate foreign keys",
+  sslinfo: "describes the TLS connection and the client's certificate",
+  tcn: "a trigger that sends a notification for each change",
+  xml2: "older functions for XPath and XSLT",
+};
+
+const BUFFER_CACHE_SCRIPT =
+  `CREATE VIEW pg_buffercache AS SELECT * FROM pg_buffercache_pages() AS page (
+    bufferid int4, relfilenode oid, reltablespace oid, reldatabase oid, relforknumber int2,
+    relblocknumber int8, isdirty bool, usagecount int2, pinning_backends int4);
+  GRANT SELECT ON pg_buffercache TO pg_monitor`;
 
 /** `crosstab2()` and its like, each with the type of its rows. */
 function crosstabScript(count: number): string {
@@ -67,17 +107,32 @@ const LO_SCRIPT = `CREATE DOMAIN lo AS oid;
       RETURN coalesce(NEW, OLD);
     END $$`;
 
-export const EXTENSIONS = new Map(Object.entries<Extension>({
+export const EXTENSIONS = new Map(Object.entries<Bundled>({
+  ...Object.fromEntries(
+    Object.entries(DECLARED).map(([name, comment]) => [name, { comment, declaresFunctions: true }]),
+  ),
+  amcheck: { comment: "checks tables and indexes for damage", declaresFunctions: true },
+  dict_int: { comment: "shortens integers in text search", lacks: ["intdict", "intdict_template"] },
+  dict_xsyn: { comment: "groups of synonyms in text search", lacks: ["xsyn", "xsyn_template"] },
+  pg_buffercache: {
+    comment: "lists the pages that are in memory",
+    declaresFunctions: true,
+    script: BUFFER_CACHE_SCRIPT,
+    lacks: ["pg_buffercache_numa"],
+  },
+  pg_prewarm: { comment: "reads a table or an index into memory", declaresFunctions: true },
+  seg: { comment: "measurements with a margin of error", lacks: ["seg"] },
+  tsm_system_time: { comment: "samples rows for a fixed time", lacks: ["system_time"] },
   btree_gin: { version: "1.3", comment: "GIN indexes on ordinary scalar types" },
   btree_gist: {
     version: "1.7",
     comment: "GiST indexes on ordinary scalar types",
     operatorClasses: BTREE_GIST_TYPES.map((type) => `gist_${type}_ops`),
+    lacks: ["<->"],
   },
   bloom: {
     version: "1.0",
     comment: "indexes that keep a Bloom filter for each row",
-    needsSuperuser: true,
   },
   lo: {
     version: "1.1",
@@ -93,7 +148,7 @@ export const EXTENSIONS = new Map(Object.entries<Extension>({
   dblink: {
     version: "1.2",
     comment: "runs queries in another database",
-    needsSuperuser: true,
+    declaresFunctions: true,
     script: "CREATE FOREIGN DATA WRAPPER dblink_fdw",
   },
   earthdistance: {
@@ -104,13 +159,13 @@ export const EXTENSIONS = new Map(Object.entries<Extension>({
   file_fdw: {
     version: "1.0",
     comment: "reads a file as a foreign table",
-    needsSuperuser: true,
+    declaresFunctions: true,
     script: "CREATE FOREIGN DATA WRAPPER file_fdw",
   },
   postgres_fdw: {
     version: "1.1",
     comment: "reads another PostgreSQL's tables as foreign tables",
-    needsSuperuser: true,
+    declaresFunctions: true,
     script: "CREATE FOREIGN DATA WRAPPER postgres_fdw",
   },
   fuzzystrmatch: { version: "1.1", comment: "edit distances and phonetic codes of strings" },
@@ -123,6 +178,7 @@ export const EXTENSIONS = new Map(Object.entries<Extension>({
     version: "1.5",
     comment: "treats arrays of integers as sets",
     operatorClasses: ["gin__int_ops", "gist__int_ops", "gist__intbig_ops"],
+    lacks: ["query_int"],
   },
   isn: { version: "1.2", comment: "ISBN, ISSN, EAN-13 and related numbers" },
   ltree: {
@@ -148,7 +204,7 @@ export const EXTENSIONS = new Map(Object.entries<Extension>({
     operatorClasses: ["gin_trgm_ops", "gist_trgm_ops"],
   },
   pgcrypto: { version: "1.3", comment: "hashes, passwords and encryption" },
-  pgstattuple: { version: "1.5", comment: "counts live and dead rows", needsSuperuser: true },
+  pgstattuple: { version: "1.5", comment: "counts live and dead rows" },
   // Older dumps set this comment again, which succeeds only if it is the same.
   plpgsql: { version: "1.0", comment: "PL/pgSQL procedural language" },
   tablefunc: {
@@ -180,34 +236,49 @@ export function extensionOfClass(name: string | undefined): string | undefined {
   return [...EXTENSIONS].find(([, one]) => one.operatorClasses?.includes(name!))?.[0];
 }
 
-/** `N` of the oldest version `1.N` that PostgreSQL installs, and of the latest in PostgreSQL 18. */
-const OTHER_VERSIONS: Record<string, { oldest?: number; latest?: number }> = {
-  btree_gin: { oldest: 0 },
-  btree_gist: { oldest: 2, latest: 8 },
-  citext: { oldest: 4, latest: 8 },
-  cube: { oldest: 2 },
-  earthdistance: { latest: 2 },
-  fuzzystrmatch: { latest: 2 },
-  hstore: { oldest: 4 },
-  intarray: { oldest: 2 },
-  isn: { oldest: 1, latest: 3 },
-  lo: { latest: 2 },
-  ltree: { oldest: 1, latest: 3 },
-  pg_stat_statements: { oldest: 4, latest: 12 },
-  pg_trgm: { oldest: 3 },
-  pgcrypto: { latest: 4 },
-  pgstattuple: { oldest: 4 },
-  postgres_fdw: { oldest: 0, latest: 2 },
-};
+function factsOf(name: string, serverVersion: number) {
+  return recorded("extensions", serverVersion).find((row) => row.name === name);
+}
+
+/** One of the engine's own extensions, if this version of PostgreSQL has it. */
+export function bundledExtension(name: string, serverVersion: number): Extension | undefined {
+  const own = EXTENSIONS.get(name);
+  const facts = own && factsOf(name, serverVersion);
+  // Only pgvector is not a part of PostgreSQL.
+  if (!facts) return own?.version ? { ...own, version: own.version } : undefined;
+  return {
+    ...own,
+    version: own.version ?? facts.version,
+    schema: facts.schema ?? undefined,
+    needsSuperuser: !facts.trusted,
+    isRelocatable: facts.relocatable,
+  };
+}
 
 /** The versions under which a built-in extension can be installed, the oldest first. All have the same members. */
 export function versionsOf(name: string, serverVersion: number): string[] {
+  const latest = serverVersion > BASE_VERSION ? factsOf(name, LATEST_VERSION) : undefined;
   const { version } = EXTENSIONS.get(name)!;
-  const others = OTHER_VERSIONS[name];
-  if (!others) return [version];
+  return (latest ?? factsOf(name, serverVersion))?.choices ?? (version ? [version] : []);
+}
 
-  const own = Number(version.split(".")[1]);
-  const { oldest = own, latest = own } = others;
-  const last = serverVersion > BASE_VERSION ? latest : own;
-  return Array.from({ length: last - oldest + 1 }, (_, i) => `1.${oldest + i}`);
+/** The installed extension that has a member of this name in PostgreSQL. The engine must not have found one. */
+export function extensionLacking(catalog: Catalog, noun: string, name: string): string | undefined {
+  const installed = catalog.ofKind("extension").filter((one) => EXTENSIONS.has(one.name));
+  if (installed.length === 0) return undefined;
+
+  const owners = noun === "function"
+    ? recorded("extensionFunctions", catalog.builtins.version)
+      .flatMap((row) => row.name === name ? row.extension : [])
+    : [...EXTENSIONS].flatMap(([owner, { lacks }]) => lacks?.includes(name) ? owner : []);
+  return installed.find((one) => owners.includes(one.name))?.name;
+}
+
+export function refuseLackingMember(
+  catalog: Catalog,
+  noun: string,
+  { name, pos }: { name: string; pos?: number | undefined },
+): void {
+  const owner = extensionLacking(catalog, noun, name);
+  if (owner) throw unsupported(`${noun} ${name} of extension "${owner}"`, pos);
 }

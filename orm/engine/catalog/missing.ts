@@ -120,7 +120,7 @@ export const MISSING_NAMES = {
     pg_lsn_larger pg_lsn_le pg_lsn_lt pg_lsn_mi pg_lsn_mii pg_lsn_ne pg_lsn_pli pg_lsn_send
     pg_lsn_smaller pg_mcv_list_items pg_mcv_list_send pg_ndistinct_send pg_nextoid pg_node_tree_send
     pg_prepared_statement pg_prepared_xact pg_promote pg_read_binary_file pg_read_file
-    pg_read_file_old pg_relation_filepath pg_replication_origin_advance pg_replication_origin_create
+    pg_read_file_old pg_replication_origin_advance pg_replication_origin_create
     pg_replication_origin_drop pg_replication_origin_oid pg_replication_origin_progress
     pg_replication_origin_session_is_setup pg_replication_origin_session_progress
     pg_replication_origin_session_reset pg_replication_origin_session_setup
@@ -211,13 +211,11 @@ export const MISSING_NAMES = {
     ssl_ecdh_curve ssl_key_file ssl_library ssl_max_protocol_version ssl_min_protocol_version
     ssl_passphrase_command ssl_passphrase_command_supports_reload ssl_prefer_server_ciphers
     syslog_facility syslog_ident syslog_sequence_numbers syslog_split_messages
-    timezone_abbreviations
-    transform_null_equals unix_socket_directories
+    unix_socket_directories
     xmlbinary`,
   type: `
     gtsvector index_am_handler internal language_handler pg_brin_bloom_summary
-    pg_brin_minmax_multi_summary pg_ddl_command pg_dependencies pg_mcv_list pg_ndistinct
-    pg_node_tree table_am_handler tsm_handler`,
+    pg_brin_minmax_multi_summary pg_ddl_command table_am_handler tsm_handler`,
 };
 
 /** Functions of the grammar and of extensions, which a new database does not list. */

@@ -45,7 +45,7 @@ Deno.test("a missing built-in fails with 0A000, and an unknown name as in Postgr
       "select '0/1'::pg_lsn & '0/1'": "0A000",
       "select pg_nothing()": "42883",
       "table pg_stat_statements": "42P01",
-      "set transform_null_equals = on": "0A000",
+      "set xmlbinary = hex": "0A000",
       "set nothing = on": "42704",
       "select null::gtsvector": "0A000",
     })

@@ -21,6 +21,7 @@ import {
 import { permissionDenied, type Rights } from "./rights.ts";
 import type { SharedObjects } from "./shared_objects.ts";
 import { needsVersion } from "../versions.ts";
+import { refuseLackingMember } from "./extensions.ts";
 
 /** The index of a table's column. */
 export function columnIndex(table: Table, name: string, position?: number): number {
@@ -36,6 +37,9 @@ const schemasOf = memoize((searchPath: string) =>
     name[0] === '"' ? name.slice(1, -1).replaceAll('""', '"') : name.toLowerCase()
   )
 );
+
+/** The grammar reads these names as the built-in types, whatever the search path finds. */
+const KEYWORD_TYPES = ["bit", "interval", "numeric"];
 
 let nextEnvironment = 0;
 /** A text that is forgotten gets another number, which costs its sessions their plans and nothing else. */
@@ -160,11 +164,23 @@ export class Names {
   relation(name: Name): Relation {
     const [found] = this.lookUp(name, isRelation);
     if (found) return found;
+    if (name.name.startsWith("pg_")) refuseLackingMember(this.catalog, "view", name);
     const error = new SqlError("42P01", `relation "${nameText(name)}" does not exist`, {
       position: name.pos,
     });
     const since = this.catalog.builtins.later.get(name.name);
     throw since ? needsVersion(error, since) : error;
+  }
+
+  /** Whether the search path lists another schema before `pg_catalog`. */
+  get putsCatalogLater(): boolean {
+    return this.searchPath.includes("pg_catalog") && this.explicitPath.indexOf(PG_CATALOG) > 0;
+  }
+
+  /** Whether the search path finds an object before those of `pg_catalog`. */
+  hidesBuiltins({ schema }: CatalogObject): boolean {
+    const at = this.explicitPath.indexOf(schema);
+    return at >= 0 && at < this.explicitPath.indexOf(PG_CATALOG);
   }
 
   /** Whether a built-in type or function can be meant by a name with this schema. */
@@ -176,8 +192,11 @@ export class Names {
 
   findType(name: Name): t.Type | undefined {
     const builtin = systemTypes().byName.get(name.name);
-    if (builtin && this.reaches(name.schema, builtin)) return builtin;
+    const isReached = builtin !== undefined && this.reaches(name.schema, builtin);
+    if (isReached && (builtin.extension || name.schema || !this.putsCatalogLater)) return builtin;
+
     const [object] = this.lookUp(name, isType);
+    if (isReached && !(object && this.hidesBuiltins(object))) return builtin;
     if (object) return this.catalog.type(typeOidOf(object));
     const element = name.name[0] === "_"
       ? this.findType({ ...name, name: name.name.slice(1) })
@@ -201,6 +220,7 @@ export class Names {
       });
     }
     if (type && (!name.array || type.arrayOid)) return name.array ? t.arrayOf(type) : type;
+    refuseLackingMember(this.catalog, "type", name);
     if (isMissing("type", name.name)) {
       const { version } = this.catalog.builtins;
       const pseudo = mayBePseudo && !name.array && listedPseudoType(name.name, version);
@@ -221,6 +241,9 @@ export class Names {
       : isType(object)
       ? isType
       : isSearchObject(object) && isAlike;
+    if (isType(object) && !isRelation(object) && systemTypes().byName.has(object.name)) {
+      return this.findType({ name: object.name })?.oid === object.oid;
+    }
     if (!rivals) return object.schema === 0 || this.path.includes(object.schema);
     if (rivals === isRelation) {
       // Only the schemas before its own can hide it, and mostly that is `pg_catalog` alone.
@@ -263,6 +286,9 @@ export class Names {
     const extension = this.catalog.extension(type.extension);
     const owner = extension ? { ...extension, name: type.name } : this.catalog.typeOwner(type.oid);
     if (owner) return this.print(owner);
-    return type.sqlName === quoteIfNeeded(type.name) ? quoteIdentifier(type.name) : type.sqlName;
+    if (type.sqlName !== quoteIfNeeded(type.name)) return type.sqlName;
+    const isHidden = this.putsCatalogLater && !KEYWORD_TYPES.includes(type.name) &&
+      (this.findType({ name: type.name }) ?? type).oid !== type.oid;
+    return (isHidden ? "pg_catalog." : "") + quoteIdentifier(type.name);
   }
 }

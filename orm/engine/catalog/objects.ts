@@ -51,6 +51,8 @@ export interface StoredSql {
   readonly table?: string;
   /** The version whose grammar and functions it was written for, if that is later than 15. */
   readonly version?: number | undefined;
+  /** Whether it has `= NULL`, and was written while `transform_null_equals` was on. */
+  nullEquals?: true;
 }
 
 export function versionOf(stored: StoredSql): number {
@@ -252,6 +254,20 @@ export type Enum = Base<"enum"> & {
   /** Whether it only holds a name for a type that is defined later. Nothing can use it. */
   isShell?: boolean;
 };
+/** A type that reads and writes its values as the built-in type `like` does. Its array has the next OID. */
+export type BaseType = Base<"base type"> & {
+  like: number;
+  /** The OIDs of its functions. */
+  functions: Record<"input" | "output", number> & Optional<Record<"receive" | "send", number>>;
+  category: string;
+  isPreferred: boolean;
+};
+/** Another name for a built-in conversion, whose function has the OID `routine`. */
+export type Conversion = Base<"conversion"> & {
+  encodings: [from: number, to: number];
+  routine: number;
+  isDefault: boolean;
+};
 /** A range or a multirange type. Both lists name the range first. */
 export type RangeType = Base<"range"> & {
   subtype: number;
@@ -356,6 +372,8 @@ export type OperatorClass = Base<"operator class"> & {
   type: number;
   family: number;
   isDefault: boolean;
+  /** The type of STORAGE, if it is another one. */
+  storage?: number | undefined;
   members: { kind: "operator" | "function"; number: number; oid: number }[];
 };
 /**
@@ -368,6 +386,10 @@ export type SystemPrivileges = Base<"system privileges"> & {
   isRestricted?: true;
   /** The extension that the function belongs to. */
   extension?: number | undefined;
+  /** What ALTER FUNCTION has set. */
+  traits?: Partial<Pick<Routine, "volatility" | "parallel" | "cost" | "rows" | "leakproof">>;
+  /** The catalog that lists the built-in object whose comment it holds. Its name is that object's OID. */
+  describes?: number;
 };
 
 export type SearchObject = Base<SearchDefinition["kind"]> & SearchDefinition;
@@ -382,6 +404,8 @@ export type CatalogObject =
   | Enum
   | Domain
   | RangeType
+  | BaseType
+  | Conversion
   | Role
   | DatabaseEntry
   | Policy
@@ -412,8 +436,10 @@ export function isRelation(object: CatalogObject): object is Relation {
   return isTable(object) || object.kind === "index" || object.kind === "sequence";
 }
 
-export function isType(object: CatalogObject): object is Table | Enum | Domain | RangeType {
-  return isTable(object) || ["enum", "domain", "range"].includes(object.kind);
+export function isType(
+  object: CatalogObject,
+): object is Table | Enum | Domain | RangeType | BaseType {
+  return isTable(object) || ["enum", "domain", "range", "base type"].includes(object.kind);
 }
 
 export function isRoutine(object: CatalogObject): object is Routine {
@@ -438,7 +464,7 @@ export function isUsable(
     Object.entries(assumed).every(([name, value]) => session.setting(name) === value);
 }
 
-export function typeOidOf(object: Table | Enum | Domain | RangeType): number {
+export function typeOidOf(object: Table | Enum | Domain | RangeType | BaseType): number {
   return isTable(object) ? rowTypesOf(object.oid)?.row ?? object.oid + 1 : object.oid;
 }
 
@@ -466,7 +492,7 @@ export function outputsOf(routine: Pick<Routine, "parameters">): Parameter[] {
 /** Whether a statement about a kind of object can be about this one. */
 export function isOfKind(object: CatalogObject, kind: ObjectKind): boolean {
   if (kind === "foreign table") return object.kind === "table" && object.foreign !== undefined;
-  if (kind === "type") return ["enum", "domain", "composite", "range"].includes(object.kind);
+  if (kind === "type") return object.kind === "composite" || isType(object) && !isTable(object);
   return kind === "routine" ? isRoutine(object) : object.kind === kind;
 }
 

@@ -21,6 +21,17 @@ export interface RecordedTables {
   aggregates: Numbers<"fnoid">;
   operators: Numbers<"oid" | "left" | "right" | "result" | "code"> & Texts<"name">;
   casts: Numbers<"oid" | "source" | "target" | "func"> & Texts<"context">;
+  conversions: Numbers<"oid" | "proc" | "forencoding" | "toencoding"> & Texts<"name">;
+  /** `version` is the default among the `choices`. */
+  extensions:
+    & Texts<"name" | "version">
+    & Flags<"trusted" | "relocatable">
+    & { schema: string | null; choices: string[] };
+  /** A function that SQL cannot call has no `arguments`. `executors` may call a restricted one. */
+  extensionFunctions:
+    & Texts<"extension" | "name" | "kind" | "result" | "volatile" | "parallel">
+    & Flags<"isstrict" | "isRestricted">
+    & { arguments: string | null; executors: string[] };
   classes: Numbers<"oid" | "method" | "intype" | "keytype"> & Texts<"name"> & Flags<"default">;
   families: Numbers<"oid">;
   familyOperators: Numbers<"oid">;
@@ -72,3 +83,14 @@ export function recorded<Table extends keyof RecordedTables>(
 
 export const recordedTypes: (version: number) => ReadonlyMap<number, RecordedTables["types"]> =
   perVersion((version) => new Map(recorded("types", version).map((row) => [row.oid, row])));
+
+export const recordedFunctions: (
+  version: number,
+) => ReadonlyMap<string, RecordedTables["functions"][]> = perVersion((version) =>
+  Map.groupBy(recorded("functions", version), ({ name }) => name)
+);
+
+/** The OID of a function of PostgreSQL that has one form, or 0. */
+export function functionOid(name: string, version: number): number {
+  return recordedFunctions(version).get(name)?.[0]?.oid ?? 0;
+}

@@ -7,6 +7,8 @@ const MONITOR = 3373, READ_ALL_STATS = 3375, STAT_SCAN_TABLES = 3377;
 /** By the predefined role that may execute them beside superusers. */
 const GROUPS: [role: number | undefined, names: string[]][] = [
   [undefined, [
+    "bt_index_check",
+    "bt_index_parent_check",
     "dblink_connect_u",
     "lo_export",
     "lo_import",
@@ -52,8 +54,10 @@ const GROUPS: [role: number | undefined, names: string[]][] = [
     "pg_switch_wal",
     "pg_wal_replay_pause",
     "pg_wal_replay_resume",
+    "verify_heapam",
   ]],
   [MONITOR, [
+    "pg_buffercache_pages",
     "pg_ls_archive_statusdir",
     "pg_ls_logdir",
     "pg_ls_logicalmapdir",

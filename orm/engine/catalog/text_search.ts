@@ -3,6 +3,7 @@ import { type Name, nameText } from "../syntax/ast.ts";
 import { BUILTIN_SEARCH_OBJECTS, missingSearchObject } from "../types/regconfig.ts";
 import type { Names } from "./names.ts";
 import { PG_CATALOG, type SearchObject } from "./objects.ts";
+import { refuseLackingMember } from "./extensions.ts";
 
 /** The OIDs of the templates. That of `unaccent` belongs to the extension. */
 export const SEARCH_TEMPLATES = { simple: 3727, snowball: 12344, unaccent: 12345 } as const;
@@ -21,6 +22,7 @@ export function findSearchObject<Kind extends SearchObject["kind"]>(
     name,
     (one): one is SearchObject & { kind: Kind } => one.kind === kind,
   );
-  if (!found) throw missingSearchObject(kind, nameText(name));
-  return found;
+  if (found) return found;
+  refuseLackingMember(names.catalog, kind, name);
+  throw missingSearchObject(kind, nameText(name));
 }

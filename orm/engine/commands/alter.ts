@@ -38,6 +38,7 @@ import {
 import {
   changeColumn,
   claimTable,
+  clash,
   findConstraint,
   findObject,
   placeFor,
@@ -77,6 +78,7 @@ import { setTableType, typedTablesFor } from "./typed_tables.ts";
 import { addLabel, renameLabel } from "./types.ts";
 import { checkViewOptions } from "./views.ts";
 import { asColumnChange, keepNotNullNames, refuseInheritedNotNull } from "./not_null.ts";
+import { alterBuiltin } from "./builtins/changes.ts";
 
 export function checkSchemaName(name: string): void {
   if (name.startsWith("pg_")) {
@@ -106,6 +108,11 @@ function rename(backend: CommandContext, object: CatalogObject, name: string): v
     rights.require(catalog.get(object.schema), "create");
   }
   checkNotInAggregate(backend, object);
+  // An object's own name is taken too. Only triggers may keep theirs.
+  const taken = name === object.name && object.kind !== "trigger" &&
+    clash(backend, { ...object, oid: 0 }, object);
+  if (taken) throw taken;
+
   const twin = object.kind === "index"
     ? indexAccess(backend, object).constraint
     : "index" in object && object.type !== "foreign" && backend.catalog.find(object.index);
@@ -400,6 +407,13 @@ function* alterHierarchy(
   checkColumnChange(backend, object, change, backend.catalog.get(target!));
   if (change.kind === "dropConstraint") releaseChecks(backend, object, change.name, only);
   const added = change.kind === "addConstraint" ? change.constraint : undefined;
+  if (only && object.partitionKey && added?.kind === "foreign") {
+    throw new SqlError(
+      "42809",
+      `cannot use ONLY for foreign key on partitioned table "${object.name}" referencing relation ` +
+        `"${backend.names.relation(added.target).name}"`,
+    );
+  }
   if (only && children.length > 0 && added?.kind === "check" && !added.noInherit) {
     throw new SqlError("42P16", "constraint must be added to child tables too");
   }
@@ -483,6 +497,9 @@ export function* alter(
   if (reference.kind === "large object" && first?.kind === "owner") {
     return changeLargeObjectOwner(backend, reference.name.name, roleOf(backend, first.role));
   }
+  const builtin = backend.findBuiltin(reference);
+  if (builtin) return alterBuiltin(backend, builtin, alterations);
+
   const object = unlessMissing(backend, ifExists, () => findObject(backend, reference));
   if (!object) return;
   backend.names.rights.requireOwner(object);

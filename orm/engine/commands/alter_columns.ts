@@ -22,7 +22,7 @@ import { neutralContext } from "../state/neutral_context.ts";
 import type { Task } from "../state/wait.ts";
 import { withValue } from "../storage/lazy_row.ts";
 import { heapOf, type Snapshot } from "../storage/versions.ts";
-import type { Of } from "../syntax/ast.ts";
+import type { Expression, Of } from "../syntax/ast.ts";
 import { quoteIdentifier } from "../syntax/quote.ts";
 import type { Alteration, ColumnChange } from "../syntax/statement_ast.ts";
 import type { Type } from "../types/mod.ts";
@@ -95,6 +95,11 @@ export function statisticsTarget(backend: CommandContext, target: number): numbe
   return MAX_STATISTICS_TARGET;
 }
 
+function isNullConstant(node: Expression): boolean {
+  if (node.kind === "cast") return isNullConstant(node.arg);
+  return node.kind === "literal" && node.type === "null";
+}
+
 export function* addColumn(
   backend: CommandContext,
   old: Table,
@@ -103,7 +108,8 @@ export function* addColumn(
   const error = duplicateColumn(old, column.name);
   if (error && ifNotExists) return skipping(backend, error.code, error.message);
   if (error) throw error;
-  if (column.default || column.generated || column.identity) refuseIfStored(backend, old);
+  const hasValue = column.default && !isNullConstant(column.default.node);
+  if (hasValue || column.generated || column.identity) refuseIfStored(backend, old);
   const before = backend.catalog;
   appendColumns(backend, old, [column]);
   reshapeStored(backend, before, old.oid);

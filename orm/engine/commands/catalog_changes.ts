@@ -20,6 +20,7 @@ import {
   isTemporarySchema,
   isType,
   type Parameter,
+  PG_CATALOG,
   PUBLIC,
   type Routine,
   type Table,
@@ -48,7 +49,8 @@ export function sameInputs(a: Routine, b: Routine): boolean {
   return inputsOf(a).map(({ type }) => type).join() === inputsOf(b).map(({ type }) => type).join();
 }
 
-function clash(
+/** The error for an object whose name another one has, if the two cannot share it. */
+export function clash(
   { catalog }: CatalogContext,
   object: CatalogObject,
   other: CatalogObject,
@@ -172,6 +174,12 @@ export function newPlace(backend: CommandContext, name: string, schema = 0, pare
   return { oid: backend.database.newOid(), name, schema, parent };
 }
 
+/** Whether the script of one of the engine's own extensions is running. */
+export function isCreatingBundled({ catalog, creatingExtension }: CommandContext): boolean {
+  const extension = creatingExtension === undefined ? undefined : catalog.find(creatingExtension);
+  return extension?.kind === "extension" && extension.version === undefined;
+}
+
 /** The identity of a new object in a schema. */
 export function placeFor(backend: CommandContext, written: Name, temporary = false): Place {
   const { names } = backend, { schema, name, pos } = names.local(written);
@@ -204,7 +212,8 @@ export function placeFor(backend: CommandContext, written: Name, temporary = fal
   if (oid === undefined) {
     throw new SqlError("3F000", "no schema has been selected to create in", { position: pos });
   }
-  checkChangeable(names.catalog.get(oid));
+  // The extension `adminpack` has its functions in `pg_catalog`.
+  if (oid !== PG_CATALOG || !isCreatingBundled(backend)) checkChangeable(names.catalog.get(oid));
   if (!names.rights.has(names.catalog.get(oid), "create")) {
     throw permissionDenied(names.catalog.get(oid), pos);
   }
@@ -281,7 +290,7 @@ function findRoutine(
   { names }: CatalogContext,
   { kind, name, args, isAggregate, mayListOutputs }: ObjectReference,
 ): Routine {
-  const types = args?.map((arg) => names.type(arg));
+  const types = args?.map((arg) => names.type(arg, true));
   const fits = (parameters: Parameter[]) =>
     !types || parameters.map(({ type }) => type).join() === types.map(({ oid }) => oid).join();
   const named = names.lookUp(name, isRoutine);
@@ -363,7 +372,8 @@ export function findObject(
       catalog.named(name.name).find((one) => one.kind === kind && one.parent === (table?.oid ?? 0)),
       kind,
     ]
-    : ["statistics object", "collation", "operator class", "operator family"].includes(kind)
+    : ["statistics object", "collation", "conversion", "operator class", "operator family"]
+        .includes(kind)
     ? [names.lookUp(name, (one): one is CatalogObject => one.kind === kind)[0], kind]
     : kind === "type" || kind === "domain"
     ? [names.lookUp(name, isType)[0], "type"]

@@ -9,6 +9,7 @@ import type { Sequences } from "../state/sequences.ts";
 import type { Task } from "../state/wait.ts";
 import type { Lock } from "../storage/locks.ts";
 import type { TableLockMode } from "../syntax/ast.ts";
+import type { ObjectReference } from "../syntax/statement_ast.ts";
 
 /** A database as the commands of any session see it. */
 export type CommandDatabase = ExecutorContext["database"] & { readonly cluster: CommandCluster };
@@ -48,6 +49,19 @@ export type DefinitionEvent =
   | { name: "sql_drop"; catalog: Catalog; dropped: DroppedPart[] }
   | { name: "table_rewrite"; table: number; reason: number };
 
+/** A built-in function, operator, cast or type. The catalog holds only what statements have changed about it. */
+export interface Builtin {
+  oid: number;
+  name: string;
+  /** The OID of the catalog that lists it. */
+  listedIn: number;
+  /** Its kind and name, as messages have them. */
+  description: string;
+  extension: string | undefined;
+  /** For a function, the names of its privileges, and of those of the engine's forms that stand for it. */
+  privilegeKeys: string[];
+}
+
 /** The session as the statements without a plan need it: mainly definitions and transaction control. */
 export interface CommandContext extends PlpgsqlContext {
   readonly database: CommandDatabase;
@@ -68,6 +82,8 @@ export interface CommandContext extends PlpgsqlContext {
   definitionEvent: DefinitionEvent | undefined;
   /** Collects the drops of a statement that has event triggers, and the commands within it. */
   definitionLog: { dropped: DroppedPart[]; nested: FinishedCommand[] } | undefined;
+  /** The built-in object that a statement means, unless it means one of the catalog, or none. */
+  findBuiltin(reference: ObjectReference): Builtin | undefined;
   /** Runs the checks and triggers that were put off until the commit. */
   beforeCommit(): Task;
   /** Runs work that cannot be suspended, again after each wait. */

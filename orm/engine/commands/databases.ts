@@ -42,6 +42,11 @@ function withOptions(old: DatabaseEntry, options: Iterable<[string, string]>): D
   return entry;
 }
 
+/** The C library calls the locale POSIX by its other name. */
+function withUsualLocale([name, value]: [string, string]): [string, string] {
+  return [name, value === "POSIX" && /^(?:locale$|lc_)/.test(name) ? "C" : value];
+}
+
 /** The locale that the options of CREATE DATABASE name, if any. */
 function chosenLocale(provider = "libc", libc?: string, icu?: string): Locale | undefined {
   const kind = provider.toLowerCase();
@@ -116,7 +121,7 @@ export function createDatabase(
     builtin_locale = locale,
     ...others
   } = Object
-    .fromEntries(options);
+    .fromEntries(Array.from(options, withUsualLocale));
   refuseInBlock(backend, "CREATE DATABASE");
   checkNewName(backend, name, "create");
   const [owner, source] = [shared.role(ownerName), shared.findDatabase(template)];

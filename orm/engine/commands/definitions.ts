@@ -65,6 +65,9 @@ import { createTrigger } from "./triggers.ts";
 import { saveEnum } from "./types.ts";
 import { createTableAs, createView, refresh } from "./views.ts";
 import { changeNotNull, findNotNull } from "./not_null.ts";
+import { createBaseType } from "./builtins/base_types.ts";
+import { commentOnBuiltin } from "./builtins/changes.ts";
+import { createConversion } from "./builtins/conversions.ts";
 
 function createSchema(
   backend: CommandContext,
@@ -115,6 +118,9 @@ function comment(
     const oid = definition.oid || backend.database.newOid();
     return void saveObject(backend, { ...definition, oid, comment: text });
   }
+  const builtin = backend.findBuiltin(reference);
+  if (builtin) return commentOnBuiltin(backend, builtin, text);
+
   const object = findObject(backend, reference);
   if (column === undefined && !isOfKind(object, reference.kind)) {
     throw wrongKind(object, reference.kind);
@@ -199,7 +205,7 @@ function define(
     case "createCollation":
       return createCollation(backend, node);
     case "createStatistics":
-      return createStatistics(backend, node);
+      return void createStatistics(backend, node);
     case "createSearchConfiguration":
       return createSearchConfiguration(backend, node);
     case "createSearchDictionary":
@@ -214,6 +220,10 @@ function define(
     case "createOperatorFamily":
     case "createOperatorClass":
       return defineServerObject(backend, node);
+    case "createBaseType":
+      return createBaseType(backend, node);
+    case "createConversion":
+      return createConversion(backend, node);
     case "createRange":
       return createRange(backend, node);
     case "createEnum":

@@ -38,6 +38,7 @@ import { awaitUsers } from "./lock_levels.ts";
 import { alterSequence } from "./sequences.ts";
 import { reshapeStored } from "./tables.ts";
 import { refuseInBlock } from "./transactions.ts";
+import { refuseDroppingBuiltin } from "./builtins/changes.ts";
 
 /** A part to drop. If only CASCADE drops it, `cause` is the object that it depends on. */
 interface Doomed {
@@ -181,7 +182,9 @@ function checkDroppable(
   object: CatalogObject,
   kind: ObjectKind,
 ): void {
-  const actual = ["enum", "composite", "range"].includes(object.kind) ? "type" : object.kind;
+  const actual = ["enum", "composite", "range", "base type"].includes(object.kind)
+    ? "type"
+    : object.kind;
   if (!isOfKind(object, kind)) {
     throw wrongKind(object, kind, `It is removed with DROP ${actual.toUpperCase()}.`);
   }
@@ -214,6 +217,7 @@ export function drop(
   if (concurrently) refuseInBlock(backend, "DROP INDEX CONCURRENTLY");
   const roots: Part[] = [];
   for (const reference of objects) {
+    refuseDroppingBuiltin(backend, reference);
     const object = unlessMissing(
       backend,
       ifExists,

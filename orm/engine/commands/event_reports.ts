@@ -50,7 +50,10 @@ function creations(
   { tag, definition: node }: Tagged,
   before: Catalog,
 ): FinishedCommand[] {
-  const [added = [], changed = []] = changes(backend, before), main = added[0] ?? changed[0];
+  const [added = [], changed = []] = changes(backend, before);
+  // The sequences of a table's columns are older than the table.
+  const main = added.find(({ kind, parent }) => kind !== "sequence" || !parent) ?? added[0] ??
+    changed[0];
   if (!main) return [];
   // PostgreSQL replaces the columns of a view first, and then its query.
   if (node.kind === "createView" && !added[0]) return commandsFor(tag, [main, main]);

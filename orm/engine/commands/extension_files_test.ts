@@ -58,7 +58,7 @@ Deno.test("CREATE EXTENSION reads an extension from a readable folder, and it ou
   }
 });
 
-Deno.test("file_fdw reads the columns of a CSV file by position", async () => {
+Deno.test("file_fdw reads the columns of a CSV or text file by position", async () => {
   const folder = await Deno.makeTempDir();
   try {
     await Deno.writeTextFile(`${folder}/people.csv`, "name,id\n1,Ada\n");
@@ -68,6 +68,13 @@ Deno.test("file_fdw reads the columns of a CSV file by position", async () => {
     await db.query("create extension file_fdw; create server csv foreign data wrapper file_fdw");
     await db.query(table("people", `${folder}/people.csv`));
     assertEquals(await valuesOf(db, "table people"), [1, "Ada"]);
+
+    await Deno.writeTextFile(`${folder}/people`, "1\tAda\\tL\\\tB\n2\t\\N\n");
+    await db.query(
+      `create foreign table plain (id int, name text) server csv options (filename '${folder}/people')`,
+    );
+    assertEquals(await valuesOf(db, "table plain"), [1, "Ada\tL\tB", 2, null]);
+
     await db.query(table("outside", `${folder}/../people.csv`));
     await assertFails(db.query("table outside"), "42501");
   } finally {

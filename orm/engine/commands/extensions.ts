@@ -4,15 +4,17 @@ import { type CatalogObject, type InstalledExtension, PG_CATALOG } from "../cata
 import { quoteIdentifier } from "../syntax/quote.ts";
 import { parseStatements } from "../syntax/statements.ts";
 import { trigger } from "../types/mod.ts";
-import { type Extension, EXTENSIONS, versionsOf } from "../catalog/extensions.ts";
+import { bundledExtension, type Extension, EXTENSIONS, versionsOf } from "../catalog/extensions.ts";
 import { insufficientPrivilege } from "../catalog/rights.ts";
 import { Prepared } from "../executor/prepared.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
 import type { Of } from "../syntax/ast.ts";
 import type { Alteration, Definition } from "../syntax/statement_ast.ts";
-import { findObject, placeFor, saveObject, skipping } from "./catalog_changes.ts";
+import { findObject, newPlace, placeFor, saveObject, skipping } from "./catalog_changes.ts";
 import type { CommandContext } from "./context.ts";
 import { ExtensionFiles } from "./extension_files.ts";
+import { recorded } from "../catalog/recorded.ts";
+import { builtinFunctions } from "./builtins/functions.ts";
 
 /** The trigger function of the extension `moddatetime`. */
 const STAMP_TIME = `BEGIN
@@ -27,7 +29,11 @@ END`;
 
 /** The extensions that can be installed: the engine's own, and those in its readable folders. */
 export function availableExtensions(backend: CommandContext): Map<string, Extension> {
-  const all = new Map(EXTENSIONS);
+  const all = new Map<string, Extension>();
+  for (const name of [...EXTENSIONS.keys()].sort()) {
+    const extension = bundledExtension(name, backend.version);
+    if (extension) all.set(name, extension);
+  }
   for (const [name, files] of ExtensionFiles.list(backend)) {
     if (!all.has(name)) all.set(name, files.describe());
   }
@@ -81,6 +87,33 @@ function createMembers(
   }
 }
 
+const VOLATILITIES: Record<string, string> = { i: "IMMUTABLE", s: "STABLE", v: "VOLATILE" };
+const PARALLEL_MODES: Record<string, string> = { s: "SAFE", r: "RESTRICTED", u: "UNSAFE" };
+
+/** The statements that create the functions which a built-in extension has in PostgreSQL, and lacks here. */
+function declarations(backend: CommandContext, extension: string): string[] {
+  if (!EXTENSIONS.get(extension)!.declaresFunctions) return [];
+  const isBuiltIn = (name: string) =>
+    builtinFunctions(backend, name).some((fn) => fn.extension === extension);
+  const lacking = recorded("extensionFunctions", backend.version).filter((row) =>
+    row.extension === extension && row.kind === "f" && row.arguments !== null &&
+    !isBuiltIn(row.name)
+  );
+
+  return lacking.flatMap((row) => {
+    const signature = `${quoteIdentifier(row.name)}(${row.arguments})`;
+    const creation = `CREATE FUNCTION ${signature} RETURNS ${row.result} LANGUAGE c
+      ${VOLATILITIES[row.volatile]} PARALLEL ${PARALLEL_MODES[row.parallel]}
+      ${row.isstrict ? "STRICT" : ""} AS '$libdir/${extension}', '${row.name}'`;
+    if (!row.isRestricted) return creation;
+    return [
+      creation,
+      `REVOKE EXECUTE ON FUNCTION ${signature} FROM PUBLIC`,
+      ...row.executors.map((role) => `GRANT EXECUTE ON FUNCTION ${signature} TO ${role}`),
+    ];
+  });
+}
+
 function findFiles(backend: CommandContext, name: string): ExtensionFiles {
   const files = ExtensionFiles.list(backend).get(name);
   if (files) return files;
@@ -111,8 +144,9 @@ export function createExtension(
   if (ifNotExists && backend.catalog.extension(name)) {
     return skipping(backend, "42710", `extension "${name}" already exists`);
   }
-  const files = EXTENSIONS.has(name) ? undefined : findFiles(backend, name);
-  const extension = files?.describe() ?? EXTENSIONS.get(name)!;
+  const bundled = bundledExtension(name, backend.version);
+  const files = bundled ? undefined : findFiles(backend, name);
+  const extension = bundled ?? files!.describe();
   const version = node.version ?? extension.version;
   if (!files && !versionsOf(name, backend.version).includes(version)) {
     throw unsupported(`version ${version} of extension "${name}"`);
@@ -133,14 +167,17 @@ export function createExtension(
     const [statement] = parseStatements(`CREATE SCHEMA ${quoteIdentifier(extension.schema)}`);
     backend.complete(new Prepared(backend, statement).runNested([]));
   }
-  const place = placeFor(backend, { schema, name });
+  const place = bundled?.schema === "pg_catalog"
+    ? newPlace(backend, name, PG_CATALOG)
+    : placeFor(backend, { schema, name });
   const saved = saveObject(backend, {
     kind: "extension",
     ...place,
     comment,
-    ...files ? { version, requires } : { chosenVersion: node.version },
+    ...files ? { version, requires } : { chosenVersion: version },
   });
-  const script = files?.script(undefined, version) ?? extension.script;
+  const script = files?.script(undefined, version) ??
+    [...declarations(backend, name), ...extension.script ? [extension.script] : []].join(";");
   if (script) createMembers(backend, saved, script);
   if (name !== "moddatetime") return;
   saveObject(backend, {
@@ -186,7 +223,8 @@ export function updateExtension(
   const { name } = extension;
   const current = installedVersion(extension);
   const files = extension.version === undefined ? undefined : findFiles(backend, name);
-  const version = wanted ?? (files?.describe() ?? EXTENSIONS.get(name)!).version;
+  const version = wanted ??
+    (files?.describe() ?? bundledExtension(name, backend.version))?.version ?? current!;
   if (version === current) {
     return backend.notice(
       "NOTICE",

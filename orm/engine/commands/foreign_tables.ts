@@ -50,14 +50,10 @@ function checkForeignOptions({ server, options }: Foreign): void {
 function asFileOptions(
   { format = "text", header = "off", ...rest }: Foreign["options"],
 ): Foreign["options"] {
+  const skip = isOn(header, "header") ? "1" : "0";
+  if (format === "text") return { ...rest, format, skip };
   if (format !== "csv") throw unsupported(`format "${format}" of file_fdw`);
-  return {
-    delimiter: ",",
-    ...rest,
-    format,
-    header: "off",
-    skip: isOn(header, "header") ? "1" : "0",
-  };
+  return { delimiter: ",", ...rest, format, header: "off", skip };
 }
 
 function createOnServer(

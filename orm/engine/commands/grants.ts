@@ -32,8 +32,6 @@ import {
   type Table,
 } from "../catalog/objects.ts";
 import { permissionDenied, type Rights } from "../catalog/rights.ts";
-import { builtins, type SqlFunction } from "../functions/mod.ts";
-import { WINDOW_SIGNATURES } from "../functions/window.ts";
 import { sameStructure } from "../plan/expr.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
 import { namedLargeObject } from "../state/large_object.ts";
@@ -41,10 +39,13 @@ import type { AclClass, GrantClauses } from "../syntax/access_ast.ts";
 import type { Of } from "../syntax/ast.ts";
 import { syntaxError } from "../syntax/parser.ts";
 import type { Definition, ObjectReference } from "../syntax/statement_ast.ts";
+import { builtinFunctions, functionHolder, saveHolder } from "./builtins/functions.ts";
 import { findObject, newPlace, removeObject, saveObject } from "./catalog_changes.ts";
 import type { CommandContext } from "./context.ts";
 import { granteeOf, roleOf } from "./roles.ts";
 import { needsVersion } from "../versions.ts";
+import { extensionLacking } from "../catalog/extensions.ts";
+import { recordedFunctions } from "../catalog/recorded.ts";
 
 function invalidGrant(message: string): SqlError {
   return new SqlError("0LP01", message);
@@ -227,73 +228,49 @@ function grantOnBuiltin(
     lettersOf(backend, node, node.items, holder.on),
   );
   if (sameStructure(acl, initial) && holder.on === "function") return;
-  const oid = holder.oid || backend.database.newOid();
-  // Saving a new object would give it the default privileges.
-  saveObject(
-    backend,
-    { ...saveObject(backend, { ...holder, oid }), acl },
-    "share update exclusive",
-  );
+  saveHolder(backend, { ...holder, acl });
 }
 
-/** The privileges of a language, a tablespace, a large object or a built-in function, which are not in the catalog. */
-function builtinHolder(
-  backend: CommandContext,
-  { kind, name, args }: ObjectReference,
-): SystemPrivileges | undefined {
-  const { names, catalog } = backend;
+/** The holders for a language, a tablespace, a large object or a built-in function or type, which are not in the catalog. */
+function builtinHolders(backend: CommandContext, reference: ObjectReference): SystemPrivileges[] {
+  const { kind, name } = reference;
   if (kind === "language" || kind === "tablespace") {
-    return namedPrivileges(catalog, kind, name.name);
+    return [namedPrivileges(backend.catalog, kind, name.name)];
   }
-  if (kind === "large object") return namedLargeObject(backend, name.name).definition;
-  if (kind !== "function" && kind !== "routine") return undefined;
-  const types = args?.map((arg) => names.type(arg).oid).join();
-  // An extension may repeat a function of `pg_catalog`, as pgcrypto does. Both then have one list.
-  const [key, rival] = new Set(
-    builtinFunctions(backend, name.name).filter((fn) =>
-      names.reaches(name.schema, fn) && (!args || fn.args.map(({ oid }) => oid).join() === types)
-    ).map(functionKey),
-  );
-  if (!key || rival || names.lookUp(name, isRoutine).length > 0) return undefined;
-  return functionHolder(backend, key);
+  if (kind === "large object") return [namedLargeObject(backend, name.name).definition];
+
+  const builtin = backend.findBuiltin(reference);
+  if (!builtin) return [];
+  if (kind !== "type") {
+    return builtin.privilegeKeys.map((key) => functionHolder(backend, key, builtin.extension));
+  }
+  const extension = backend.catalog.extension(builtin.extension)?.oid;
+  return [{ ...systemPrivileges(backend.catalog, kind, builtin.name), extension }];
 }
 
-/** The privileges of an extension's function go when the extension is dropped. */
-function functionHolder(backend: CommandContext, key: string): SystemPrivileges {
+/** Dumps grant all functions of an extension. Nobody can call one that the engine lacks, whatever they may. */
+function isLackingFunction(backend: CommandContext, { kind, name }: ObjectReference): boolean {
   const { catalog } = backend;
-  const forms = builtinFunctions(backend, key.split("(")[0]).filter((fn) =>
-    functionKey(fn) === key
-  );
-  const extension = forms.every((fn) => fn.extension)
-    ? forms.map((fn) => catalog.extension(fn.extension)?.oid).find(Boolean)
-    : undefined;
-  return { ...systemPrivileges(catalog, "function", key), extension };
-}
+  if (kind !== "function" && kind !== "routine") return false;
+  if (catalog.definedAs(name.name).some(isRoutine)) return false;
 
-type Builtin = Pick<SqlFunction, "name" | "args" | "extension" | "since">;
-
-/** The functions of this version that are not in the catalog: those with a name, or all. */
-function builtinFunctions(backend: CommandContext, name?: string): Builtin[] {
-  return [builtins().functions, backend.systemFunctions().functions, WINDOW_SIGNATURES]
-    .flatMap((functions): readonly Builtin[] =>
-      name === undefined ? [...functions.values()].flat() : functions.get(name) ?? []
-    )
-    .filter(({ since = 0 }) => since <= backend.version);
+  const extension = extensionLacking(catalog, "function", name.name);
+  if (!extension || builtinFunctions(backend, name.name).some((fn) => fn.extension === extension)) {
+    return false;
+  }
+  return name.schema === undefined
+    ? !recordedFunctions(backend.version).has(name.name)
+    : backend.names.findSchema(name.schema) === catalog.extension(extension)!.schema;
 }
 
 /** ALL FUNCTIONS IN SCHEMA also means those of `pg_catalog` and of the extensions. */
 function grantOnBuiltinsIn(backend: CommandContext, node: GrantClauses, schemas: number[]): void {
   const { catalog } = backend;
-  const all = builtinFunctions(backend);
-  const shared = new Set(all.filter(({ extension }) => !extension).map(functionKey));
-  const keys = all.filter((fn) =>
-    fn.extension
-      ? schemas.includes(catalog.extension(fn.extension)?.schema ?? 0) &&
-        !shared.has(functionKey(fn))
-      : schemas.includes(PG_CATALOG)
-  ).map(functionKey);
-  for (const key of new Set(keys)) {
-    grantOnBuiltin(backend, node, functionHolder(backend, key));
+  const functions = builtinFunctions(backend).filter(({ extension }) =>
+    schemas.includes(extension ? catalog.extension(extension)?.schema ?? 0 : PG_CATALOG)
+  );
+  for (const [key, extension] of new Map(functions.map((fn) => [functionKey(fn), fn.extension]))) {
+    grantOnBuiltin(backend, node, functionHolder(backend, key, extension));
   }
 }
 
@@ -335,9 +312,10 @@ export function grantPrivileges(backend: CommandContext, node: Of<Definition, "g
   }
   for (const spec of node.grantees) granteeOf(backend, spec);
   for (const reference of node.objects) {
-    const holder = builtinHolder(backend, reference);
-    if (holder) grantOnBuiltin(backend, node, holder);
-    else grantOn(backend, node, findObject(backend, reference));
+    if (isLackingFunction(backend, reference)) continue;
+    const holders = builtinHolders(backend, reference);
+    for (const holder of holders) grantOnBuiltin(backend, node, holder);
+    if (holders.length === 0) grantOn(backend, node, findObject(backend, reference));
   }
   const schemas = node.schemas.map((name) => names.schema(name));
   const objects = schemas.length > 0 ? [...catalog.objects, ...catalog.builtins.all] : [];

@@ -24,6 +24,9 @@ import { saveObject } from "./catalog_changes.ts";
 import { createIndex } from "./constraints.ts";
 import type { CommandContext } from "./context.ts";
 import { notNullsOf } from "../catalog/not_null.ts";
+import { quoteIdentifier } from "../syntax/quote.ts";
+import { createStatistics, STATISTICS_KINDS } from "./statistics_objects.ts";
+import { rowDefinition } from "../deparser/stored.ts";
 
 type Like = Of<TableElement, "like">;
 
@@ -108,6 +111,31 @@ export function* copyIndex(backend: CommandContext, index: Index, oid: number): 
     name: undefined,
     table: { name, schema: backend.catalog.get(schema).name },
   }))!;
+}
+
+export function copyStatistics(backend: CommandContext, like: Like, oid: number): void {
+  if (!like.including.has("statistics")) return;
+  const { catalog, version } = backend;
+  const source = sourceOf(backend, like);
+  const { name, schema } = catalog.get(oid);
+  for (
+    const one of catalog.ofKind("statistics object").filter(({ table }) => table === source.oid)
+  ) {
+    const keys = one.keys.map((key) =>
+      typeof key === "number"
+        ? quoteIdentifier(source.columns[key]!.name)
+        : `(${rowDefinition(backend, key, source, false)})`
+    );
+    const copy = createStatistics(backend, {
+      kind: "createStatistics",
+      name: undefined,
+      ifNotExists: false,
+      kinds: [...STATISTICS_KINDS].flatMap(([kind, code]) => one.kinds.includes(code) ? kind : []),
+      keys: keys.map((key) => parseWhole(key, sourcedExpression, version)),
+      table: { name, schema: catalog.get(schema).name },
+    })!;
+    if (like.including.has("comments")) saveObject(backend, { ...copy, comment: one.comment });
+  }
 }
 
 export function copyIndexes(backend: CommandContext, like: Like, oid: number): void {

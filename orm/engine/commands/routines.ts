@@ -18,7 +18,7 @@ import {
   type StoredSql,
 } from "../catalog/objects.ts";
 import { insufficientPrivilege } from "../catalog/rights.ts";
-import { isNative, nativeFunction } from "../executor/native_routines.ts";
+import { isNative, nativeFunction, typeFunction } from "../executor/native_routines.ts";
 import { validateSql } from "../executor/routines.ts";
 import { aggregateResult } from "../executor/user_aggregates.ts";
 import { isPseudoType } from "../plpgsql/checks.ts";
@@ -28,7 +28,7 @@ import type { AggregateParts } from "../syntax/aggregates.ts";
 import { type Name, nameText, type Of, type TypeName } from "../syntax/ast.ts";
 import type { Alteration, Definition, ParameterDefinition } from "../syntax/statement_ast.ts";
 import * as t from "../types/mod.ts";
-import { placeFor, sameInputs, saveObject } from "./catalog_changes.ts";
+import { isCreatingBundled, placeFor, sameInputs, saveObject } from "./catalog_changes.ts";
 import type { CommandContext } from "./context.ts";
 import { storeDefault } from "./tables.ts";
 
@@ -40,20 +40,46 @@ function invalid(message: string): SqlError {
   return new SqlError("42P13", message);
 }
 
+/** Only the functions that read and write a base type can be declared with its shell, or with `internal`. */
+function declaredType(
+  backend: CommandContext,
+  name: TypeName,
+  { language }: Pick<Routine, "language">,
+  role: "argument" | "return",
+): t.Type {
+  const { names, catalog } = backend;
+  if (language !== "internal") return names.type(name);
+  const type = names.findType(name);
+  const owner = type && catalog.find(type.oid);
+  if (owner?.kind !== "enum" || !owner.isShell || name.array) return names.type(name, true);
+
+  backend.notice("NOTICE", "42809", `${role} type ${nameText(name)} is only a shell`);
+  return type!;
+}
+
 /** PostgreSQL does not quote the name of a missing type here. */
-function parameterType({ names }: CommandContext, name: TypeName): t.Type {
+function parameterType(
+  backend: CommandContext,
+  name: TypeName,
+  traits: Pick<Routine, "language">,
+): t.Type {
   try {
-    return names.type(name);
+    return declaredType(backend, name, traits, "argument");
   } catch (error) {
-    const isMissing = error instanceof SqlError && error.code === "42704" && !names.findType(name);
+    const isMissing = error instanceof SqlError && error.code === "42704" &&
+      !backend.names.findType(name);
     if (!isMissing) throw error;
     throw new SqlError("42704", `type ${nameText(name)}${name.array ? "[]" : ""} does not exist`);
   }
 }
 
-function parameterOf(backend: CommandContext, node: ParameterDefinition): Parameter {
+function parameterOf(
+  backend: CommandContext,
+  node: ParameterDefinition,
+  traits: Pick<Routine, "language">,
+): Parameter {
   const { name, mode } = node;
-  const type = parameterType(backend, node.type);
+  const type = parameterType(backend, node.type, traits);
   if (mode === "variadic" && !type.element && !type.name.endsWith("array")) {
     throw invalid("VARIADIC parameter must be an array");
   }
@@ -138,13 +164,13 @@ function checkReplacement({ names }: CatalogContext, old: Routine, routine: Rout
 }
 
 function resultType(
-  backend: CatalogContext,
-  { procedure, returns }: Of<Definition, "createRoutine">,
+  backend: CommandContext,
+  { procedure, returns, traits }: Of<Definition, "createRoutine">,
   outputs: Parameter[],
 ): number {
   if (procedure) return (outputs.length > 0 ? t.record : t.voidType).oid;
   const implied = outputs.length > 1 ? t.record.oid : outputs[0]?.type;
-  const declared = returns ? backend.names.type(returns).oid : implied;
+  const declared = returns ? declaredType(backend, returns, traits, "return").oid : implied;
   if (declared === undefined) throw invalid("function result type must be specified");
   if (implied && implied !== declared) {
     throw invalid(
@@ -320,7 +346,7 @@ export function createRoutine(
       throw unsupported("a trigger function in TypeScript");
     }
   } else if (!traits.aggregate && isNative(traits)) {
-    if (!backend.names.rights.role.superuser) {
+    if (!backend.names.rights.role.superuser && !isCreatingBundled(backend)) {
       throw insufficientPrivilege(`permission denied for language ${traits.language}`);
     }
   } else if (!traits.aggregate && traits.language !== "sql" && traits.language !== "plpgsql") {
@@ -332,7 +358,7 @@ export function createRoutine(
       "usage",
     );
   }
-  const parameters = node.parameters.map((parameter) => parameterOf(backend, parameter));
+  const parameters = node.parameters.map((parameter) => parameterOf(backend, parameter, traits));
   checkParameters(parameters, node.procedure);
   const routine = withRoutineClauses(backend, {
     kind: node.procedure ? "procedure" : "function",
@@ -364,8 +390,9 @@ export function createRoutine(
       ? { ...routine, oid: old.oid, owner: old.owner, acl: old.acl, comment: old.comment }
       : routine,
   );
-  if (!traits.aggregate && isNative(traits)) nativeFunction(saved);
-  else if (!traits.aggregate && traits.language !== "typescript") {
+  if (!traits.aggregate && isNative(traits)) {
+    if (!isCreatingBundled(backend) && !typeFunction(saved, backend.version)) nativeFunction(saved);
+  } else if (!traits.aggregate && traits.language !== "typescript") {
     inBody(backend, saved.body, () => validateBody(backend, saved));
   }
 }

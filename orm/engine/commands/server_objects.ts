@@ -111,6 +111,13 @@ function createClass(
   if (isDefault && !type.base && (method === "btree" || method === "hash")) {
     throw unsupported(`a default operator class for type ${type.sqlName}`);
   }
+  const storage = node.storage && names.type(node.storage).oid;
+  if (storage && storage !== type.oid && (method === "btree" || method === "hash")) {
+    throw new SqlError(
+      "42P17",
+      `storage type cannot be different from data type for access method "${method}"`,
+    );
+  }
   const place = placeFor(backend, node.name);
   const family = node.family
     ? findObject(backend, { kind: "operator family", name: node.family })
@@ -130,6 +137,7 @@ function createClass(
     isDefault,
     type: type.oid,
     family: family.oid,
+    storage: storage === type.oid ? undefined : storage,
     members,
   });
 }

@@ -7,6 +7,7 @@ import type { Definition } from "../syntax/statement_ast.ts";
 import { findOwnTable, generateName, placeFor, saveObject, skipping } from "./catalog_changes.ts";
 import { rowScope } from "./constraints.ts";
 import type { CommandContext } from "./context.ts";
+import type { StatisticsObject } from "../catalog/objects.ts";
 
 export const STATISTICS_KINDS = new Map([["ndistinct", "d"], ["dependencies", "f"], ["mcv", "m"]]);
 const MAX_KEYS = 8;
@@ -14,7 +15,7 @@ const MAX_KEYS = 8;
 export function createStatistics(
   backend: CommandContext,
   node: Of<Definition, "createStatistics">,
-): void {
+): StatisticsObject | undefined {
   const table = findOwnTable(backend, node.table, "table", "materialized view");
   backend.transaction.lockTable(table, "share update exclusive");
   const place = placeFor(
@@ -56,7 +57,7 @@ export function createStatistics(
   const kinds = [...STATISTICS_KINDS].flatMap(([kind, code]) =>
     keys.length > 1 && (node.kinds.length === 0 || node.kinds.includes(kind)) ? code : []
   );
-  saveObject(backend, {
+  return saveObject(backend, {
     kind: "statistics object",
     ...place,
     table: table.oid,

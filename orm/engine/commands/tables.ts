@@ -35,14 +35,14 @@ import type { ColumnDefinition, Definition, SequenceOptions } from "../syntax/st
 import { sourcedExpression } from "../syntax/table_elements.ts";
 import { builtinType } from "../syntax/type_names.ts";
 import * as t from "../types/mod.ts";
-import { generateName, newPlace, placeRelation, rowsOf, saveObject } from "./catalog_changes.ts";
+import { generateName, placeRelation, rowsOf, saveObject } from "./catalog_changes.ts";
 import { addConstraints, rowScope, saveIndex } from "./constraints.ts";
 import type { CommandContext } from "./context.ts";
 import { NewRows } from "./new_rows.ts";
 import { rewriteLiterals } from "./held_literals.ts";
 import { changeParts, holdsType, tablesHolding } from "./held_types.ts";
 import { applyLineage, handDown, mergeColumns } from "./inheritance.ts";
-import { copyIndexes, expandLike } from "./like.ts";
+import { copyIndexes, copyStatistics, expandLike } from "./like.ts";
 import { keepNotNullNames } from "./not_null.ts";
 import { changedOptions } from "./options.ts";
 import { alterSequence, INTEGER_TYPES } from "./sequences.ts";
@@ -267,22 +267,25 @@ export function addOwnedSequence(
   table: Table,
   column: number,
   options: SequenceOptions = {},
+  oid = backend.database.newOid(),
 ): Sequence {
   const { name, type } = table.columns[column]!;
   if (!INTEGER_TYPES.some(({ oid }) => oid === type)) {
     throw new SqlError("22023", "identity column type must be smallint, integer, or bigint");
   }
   return alterSequence(backend, {
-    ...newPlace(
-      backend,
-      options.name?.name ?? generateName(backend, table, [name], "seq"),
-      table.schema,
-      table.oid,
-    ),
+    oid,
+    name: options.name?.name ?? generateName(backend, table, [name], "seq"),
+    schema: table.schema,
+    parent: table.oid,
     type,
     column,
     unlogged: table.unlogged,
   }, options);
+}
+
+function hasSequence({ identity, type }: ColumnDefinition): boolean {
+  return identity !== undefined || SERIALS.has(type.name);
 }
 
 function valueSource(
@@ -290,17 +293,18 @@ function valueSource(
   table: Table,
   index: number,
   node: ColumnDefinition,
+  sequenceOids: number[],
 ): Partial<Column> | undefined {
   if (node.generated) return { default: storeGeneration(backend, table, index, node.generated) };
   let given = node.default;
-  if (node.identity || SERIALS.has(node.type.name)) {
+  if (hasSequence(node)) {
     if (given || node.identity && SERIALS.has(node.type.name)) {
       throw new SqlError(
         "42601",
         `multiple default values specified for column "${node.name}" of table "${table.name}"`,
       );
     }
-    const sequence = addOwnedSequence(backend, table, index, node.sequence);
+    const sequence = addOwnedSequence(backend, table, index, node.sequence, sequenceOids.shift());
     if (node.identity) return { identity: node.identity };
     given = parseWhole(
       `nextval(${quoteLiteral(backend.names.print(sequence, true))})`,
@@ -310,11 +314,12 @@ function valueSource(
   return given && { default: storeColumnDefault(backend, table.columns[index]!, given) };
 }
 
-/** Saves a table with more columns, without their constraints. */
+/** Saves a table with more columns, without their constraints. Their sequences use up `sequenceOids` first. */
 export function appendColumns(
   backend: CommandContext,
   old: Table,
   nodes: ColumnDefinition[],
+  sequenceOids: number[] = [],
 ): void {
   const added = nodes.map((node) => ({
     ...bareColumn(backend, node),
@@ -333,18 +338,23 @@ export function appendColumns(
       ...old.columns,
       ...added.map((column, i) => ({
         ...column,
-        ...valueSource(backend, table, old.columns.length + i, nodes[i]!),
+        ...valueSource(backend, table, old.columns.length + i, nodes[i]!, sequenceOids),
       })),
     ],
   });
 }
 
 export function createTable(backend: CommandContext, node: Of<Definition, "createTable">): void {
-  const place = placeRelation(backend, node);
-  if (!place) return;
+  const first = placeRelation(backend, node);
+  if (!first) return;
   const elements = node.elements.flatMap((element) =>
     element.kind === "like" ? expandLike(backend, element) : element
   );
+  const columns = elements.filter((element) => element.kind === "column");
+
+  // As in PostgreSQL, the sequences are older than their table. Tools list and restore objects by OID.
+  const oids = [first.oid, ...columns.filter(hasSequence).map(() => backend.database.newOid())];
+  const place = { ...first, oid: oids.pop()! };
   appendColumns(
     backend,
     {
@@ -356,11 +366,8 @@ export function createTable(backend: CommandContext, node: Of<Definition, "creat
       foreign: node.foreign,
       ofType: node.lineage?.type && findComposite(backend, node.lineage.type).oid,
     },
-    mergeColumns(
-      backend,
-      node.lineage ?? {},
-      elements.filter((element) => element.kind === "column"),
-    ),
+    mergeColumns(backend, node.lineage ?? {}, columns),
+    oids,
   );
   applyLineage(backend, place.oid, node.lineage ?? {});
   const constraints = elements.flatMap((element) =>
@@ -368,7 +375,9 @@ export function createTable(backend: CommandContext, node: Of<Definition, "creat
   );
   backend.complete(addConstraints(backend, place.oid, constraints));
   for (const element of node.elements) {
-    if (element.kind === "like") copyIndexes(backend, element, place.oid);
+    if (element.kind !== "like") continue;
+    copyIndexes(backend, element, place.oid);
+    copyStatistics(backend, element, place.oid);
   }
   if (node.lineage?.partitionKey) backend.complete(handDown(backend, place.oid));
   keepNotNullNames(backend, place.oid);

@@ -10,6 +10,7 @@ import { TOKEN_IDS } from "../text_search/token_types.ts";
 import { invalidParameter } from "../types/errors.ts";
 import { placeFor, saveObject, skipping } from "./catalog_changes.ts";
 import type { CommandContext } from "./context.ts";
+import { refuseLackingMember } from "../catalog/extensions.ts";
 
 const oneOf = (names: readonly string[]) => new RegExp(`^(?:${names.join("|")})$`);
 
@@ -42,6 +43,7 @@ export function createSearchDictionary(
   if (!written) throw new SqlError("42P17", "text search template is required");
   const subject = `text search template "${nameText(written)}"`;
   if (["ispell", "synonym", "thesaurus"].includes(written.name)) throw unsupported(subject);
+  refuseLackingMember(backend.catalog, "text search template", written);
   const template = written.name as keyof typeof PARAMETERS;
   if (
     !Object.hasOwn(PARAMETERS, template) ||

@@ -38,6 +38,7 @@ import {
   setConstraints,
   warnOutsideBlock,
 } from "./transactions.ts";
+import { loadLibrary } from "./builtins/libraries.ts";
 
 const MAX_PAYLOAD_BYTES = 7999;
 
@@ -299,6 +300,9 @@ function* dispatch(
     case "discard":
       discard(backend, statement.name);
       return `DISCARD ${statement.name.toUpperCase()}`;
+    case "load":
+      loadLibrary(backend, statement.name);
+      return "LOAD";
     case "listen":
       transaction.channels = new Set(transaction.channels).add(statement.name);
       return "LISTEN";

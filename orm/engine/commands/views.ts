@@ -6,14 +6,13 @@ import { fieldsOf } from "../analyzer/rows.ts";
 import type { Scope } from "../analyzer/scope.ts";
 import { definitionScope, recordingScope, rootScope, storedQuery } from "../analyzer/stored.ts";
 import { viewTarget } from "../analyzer/view_targets.ts";
-import { targetView } from "../analyzer/write_target.ts";
+import { directTarget } from "../analyzer/write_target.ts";
 import type { CatalogContext } from "../catalog/context.ts";
 import { findTable, wrongKind } from "../catalog/find_table.ts";
 import type { Column, StoredSql, Table } from "../catalog/objects.ts";
 import { CompiledQuery } from "../executor/query.ts";
 import { BATCH_ROWS } from "../executor/query_run.ts";
 import type { Result } from "../executor/result.ts";
-import type { Expr } from "../plan/expr.ts";
 import type { Row } from "../plan/rows.ts";
 import { SqlError } from "../sql_error.ts";
 import type { Task } from "../state/wait.ts";
@@ -72,35 +71,40 @@ function checkReplacement({ names, catalog }: CatalogContext, old: Table, column
   });
 }
 
+/** The relation that a view reads, and for each of its columns, the one there that it stands for. */
+interface ViewSource {
+  oid: number;
+  columns: (number | undefined)[];
+}
+
+/** Fails unless the view's own query is simple enough to pass changes on. */
+function analyzeSource(backend: CommandContext, view: Table): ViewSource {
+  const scope = definitionScope(backend);
+  const { table, over } = viewTarget(
+    scope,
+    view,
+    "update",
+    (inner, name) => directTarget(inner, inner.relation(name) as Table, name),
+  );
+  const { columns } = over(tableEntry(scope, table).slots);
+  return {
+    oid: table.oid,
+    columns: columns.map((expr) => expr.kind === "slot" ? expr.origin?.[1] : undefined),
+  };
+}
+
 /** Why a view is not automatically updatable, if it is not. */
 export function updateObstacle(backend: CommandContext, view: Table): string | undefined {
   try {
-    updatedColumns(backend, view);
+    analyzeSource(backend, view);
   } catch (error) {
     if (!(error instanceof SqlError)) throw error;
     return error.fields.detail ?? error.message;
   }
 }
 
-/** The columns of a view in terms of its table. Fails unless the view is automatically updatable. */
-function updatedColumns(backend: CommandContext, view: Table): readonly Expr[] {
-  const scope = definitionScope(backend);
-  const { table, over } = viewTarget(
-    scope,
-    view,
-    "update",
-    (inner, name) => targetView(inner, name, "update"),
-  );
-  return over(tableEntry(scope, table).slots).columns;
-}
-
-/** For each column of a view, whether it stands for a column of a table that can be updated through it. */
-export function updatableColumns(backend: CommandContext, view: Table): boolean[] {
-  return updateObstacle(backend, view)
-    ? []
-    : updatedColumns(backend, view).map((expr) =>
-      expr.kind === "slot" && expr.origin !== undefined
-    );
+export function viewSource(backend: CommandContext, view: Table): ViewSource | undefined {
+  return updateObstacle(backend, view) ? undefined : analyzeSource(backend, view);
 }
 
 export function checkViewOptions(backend: CommandContext, view: Table): void {

@@ -160,7 +160,9 @@ function indexKeys(backend: ExecutorContext, index: Index, pretty: boolean): str
     clauses(
       texts[i],
       collationText(keys[i]!),
-      classText(key.operatorClass),
+      // The default class of a method is left out.
+      (index.method !== "ivfflat" || key.operatorClass !== "vector_l2_ops") &&
+        classText(key.operatorClass),
       key.classOptions && `(${key.classOptions.join(", ")})`,
       directionText(key),
     )

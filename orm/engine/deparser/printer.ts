@@ -181,8 +181,11 @@ export class Printer extends ExprPrinter {
         base && quoteIdentifier(base),
         partition[0] && `PARTITION BY ${partition.map((one) => this.key(one)).join(", ")}`,
         order[0] && `ORDER BY ${this.order(order)}`,
+        frame?.unit.toUpperCase(),
         frame &&
-          `${frame.unit.toUpperCase()} BETWEEN ${bound(frame.start)} AND ${bound(frame.end)}`,
+          (frame.isShort
+            ? bound(frame.start)
+            : `BETWEEN ${bound(frame.start)} AND ${bound(frame.end)}`),
         frame && frame.exclude !== "no others" && `EXCLUDE ${frame.exclude.toUpperCase()}`,
       )
     })`;

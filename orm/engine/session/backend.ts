@@ -57,7 +57,8 @@ import type { Lock } from "../storage/locks.ts";
 import { rowBytes } from "../storage/sizes.ts";
 import { NO_WRITES, Snapshot, type Tuple } from "../storage/versions.ts";
 import type { TableLockMode } from "../syntax/ast.ts";
-import type { Utility } from "../syntax/statement_ast.ts";
+import type { ObjectReference, Utility } from "../syntax/statement_ast.ts";
+import { referencedBuiltin } from "../system/builtins/references.ts";
 import { systemFunctions, systemObjects } from "../system/builtin_objects.ts";
 import type { SystemContext } from "../system/context.ts";
 import { ObjectNames } from "../system/object_names.ts";
@@ -68,6 +69,7 @@ import type { Field, Type, Value } from "../types/mod.ts";
 import type { Database } from "./database.ts";
 import { originOfCall } from "./origin.ts";
 import { currentModes } from "../commands/transactions.ts";
+import type { Builtin } from "../commands/context.ts";
 
 const MAX_CACHED_NAMES = 32;
 const IDLE_TIMEOUTS = {
@@ -568,6 +570,10 @@ export class Backend implements SystemContext {
 
   systemFunctions(): Registry {
     return systemFunctions();
+  }
+
+  findBuiltin(reference: ObjectReference): Builtin | undefined {
+    return referencedBuiltin(this, reference);
   }
 
   systemRows(table: Table): ComputedRelation | undefined {

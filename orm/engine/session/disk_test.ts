@@ -244,6 +244,32 @@ folderTest("stored functions and operators with their former OIDs mean the same"
 });
 
 folderTest(
+  "pages with the former OIDs of an extension's functions get the new ones",
+  async (path) => {
+    // Release 0.1.0 had these for `digest(text, text)` and `hstore -> text`.
+    const [digest, arrow] = [2474162520, 2423835826];
+    await reopened(
+      path,
+      `create extension pgcrypto; create extension hstore;
+    create table hooks (f regprocedure primary key, o regoperator[]);
+    insert into hooks values (${digest}, array[${arrow}]), (4294967295, null)`,
+    );
+
+    await using db = await Engine.open(path);
+    assertEquals(
+      await valuesOf(
+        db,
+        `select o[1] = '->(hstore,text)'::regoperator as same, f::int4 > 0 as fits from hooks
+      where f = 'digest(text,text)'::regprocedure`,
+      ),
+      [true, true],
+    );
+    assertEquals(await valuesOf(db, "select f::text from hooks where o is null"), ["4294967295"]);
+    await assertFails(db.query("insert into hooks values ('digest(text,text)')"), "23505");
+  },
+);
+
+folderTest(
   "a grant of version 0.1.0 opens a restricted function to its role alone",
   async (path) => {
     await reopened(

@@ -115,7 +115,7 @@ const FORMAT_LOCALES = ["lc_messages", "lc_monetary", "lc_numeric", "lc_time"];
 /** Initial values. A setting without a function cannot be changed. */
 const DEFINITIONS = new Map(Object.entries<[string, Normalize?]>({
   application_name: ["", anything],
-  array_nulls: ["on", fixed],
+  array_nulls: ["on", flag],
   backslash_quote: ["safe_encoding", fixed],
   bytea_output: ["hex", oneOf("hex", "escape")],
   check_function_bodies: ["on", flag],
@@ -171,9 +171,11 @@ const DEFINITIONS = new Map(Object.entries<[string, Normalize?]>({
     (...args) => oneOf("local", "remote_write", "remote_apply")(...args) ?? flag(...args),
   ],
   timezone: ["UTC", calendar],
+  timezone_abbreviations: ["Default", fixed],
   transaction_deferrable: ["off", flag],
   transaction_isolation: ["read committed", isolation],
   transaction_read_only: ["off", flag],
+  transform_null_equals: ["off", flag],
   xmloption: ["content", fixed],
   "plpgsql.check_asserts": ["on", flag],
   "plpgsql.extra_errors": ["none", extraChecks],
@@ -390,7 +392,7 @@ const PERSONAL = /\.|^(?:default_)?transaction_|_timeout$|^application_name$|^cl
 
 /** The settings that statements and rows ask for all the time, and that depend on nothing but the set values. */
 const FREQUENT =
-  /^(?:transaction_|enable_|session_replication_role$|timezone$|datestyle$|work_mem$|client_|plpgsql\.)/;
+  /^(?:transaction_|enable_|session_replication_role$|timezone$|datestyle$|work_mem$|client_|array_nulls$|plpgsql\.)/;
 
 export function affectsPlans(name: string): boolean {
   return !PERSONAL.test(name);

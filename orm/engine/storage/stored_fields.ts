@@ -18,6 +18,7 @@ interface StoredType {
   collation?: { name: string; locale: Locale };
   base?: StoredType;
   baseTypmod?: number | undefined;
+  like?: number;
   element?: StoredType;
   labels?: readonly string[];
   fields?: StoredField[];
@@ -38,6 +39,7 @@ function builtin(oid: number): t.Type | undefined {
 function partsOf(type: t.Type): Omit<StoredType, "names"> {
   if (builtin(type.oid)) return {};
   if (type.base) return { base: storedType(type.base), baseTypmod: type.baseTypmod };
+  if (type.like) return { like: type.like };
   if (type.element) return { element: storedType(type.element) };
   if (type.labels) return { labels: type.labels };
   if (type.fields) return { fields: type.fields.map(storedField) };
@@ -62,8 +64,9 @@ function storedField({ name, type, typmod }: t.Field): StoredField {
 }
 
 function plainType(
-  { names, base, baseTypmod, element, labels, fields, range }: StoredType,
+  { names, base, baseTypmod, like, element, labels, fields, range }: StoredType,
 ): t.Type {
+  if (like) return { ...builtin(like)!, ...names, category: "U", like };
   if (element) return t.arrayOf(typeOf(element));
   if (labels) return t.enumType(names, labels);
   if (fields) return t.compositeType(names, fields.map(fieldOf));

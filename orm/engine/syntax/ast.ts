@@ -115,7 +115,8 @@ export type Expression =
       | { kind: "column"; names: string[]; star: boolean }
       | { kind: "param"; number: number }
       | { kind: "operator"; operator: string; args: Expression[] }
-      | { kind: "and" | "or" | "not" | "distinct" | "row" | "array"; args: Expression[] }
+      | { kind: "and" | "or" | "distinct" | "row" | "array"; args: Expression[] }
+      | { kind: "not"; args: Expression[]; isOfBetween?: true }
       | { kind: "coalesce" | "nullif" | "greatest" | "least" | "grouping"; args: Expression[] }
       | {
         kind: "is";
@@ -169,6 +170,8 @@ export interface Frame {
   unit: "rows" | "range" | "groups";
   start: FrameBound;
   end: FrameBound;
+  /** Whether only its start was written. */
+  isShort?: boolean;
   exclude: "current row" | "group" | "ties" | "no others";
 }
 export type Window =

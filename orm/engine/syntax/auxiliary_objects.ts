@@ -1,9 +1,10 @@
-// Collations, extended statistics, publications and event triggers.
+// Base types, collations, conversions, extended statistics, publications and event triggers.
 import type { Expression, Name, Optional, Sourced } from "./ast.ts";
 import {
   identifier,
   label,
   optionalColumns,
+  optionValue,
   type Parser,
   qualifiedName,
   stringLiteral,
@@ -12,6 +13,7 @@ import {
 import { tableName } from "./queries.ts";
 import { type Options, optionTuple, withOptions } from "./storage_clauses.ts";
 import { sourcedExpression } from "./table_elements.ts";
+import { atStandardType, typeName } from "./type_names.ts";
 
 /** A table of a publication, or a schema. A schema without a name is the current one. */
 export type Published =
@@ -19,6 +21,15 @@ export type Published =
   | { schema: string | undefined };
 
 export type AuxiliaryDefinition =
+  /** An attribute without a value is `true`, and one that is a string or a number has that as its name. */
+  | { kind: "createBaseType"; name: Name; attributes: Record<string, Name> }
+  | {
+    kind: "createConversion";
+    name: Name;
+    isDefault: boolean;
+    encodings: [from: string, to: string];
+    routine: Name;
+  }
   | { kind: "createCollation"; name: Name; ifNotExists: boolean; source: string | Options }
   | {
     kind: "createStatistics";
@@ -49,6 +60,27 @@ export function createCollation(p: Parser): AuxiliaryDefinition {
     ifNotExists: p.accept("if not exists"),
     name: qualifiedName(p),
     source: p.optional("from", qualifiedName)?.name ?? optionTuple(p),
+  };
+}
+
+function attributeValue(p: Parser): Name {
+  if (!p.accept("=")) return { name: "true" };
+  if (atStandardType(p)) return typeName(p);
+  return p.atIdentifier() ? qualifiedName(p) : { name: optionValue(p) };
+}
+
+export function baseType(p: Parser, name: Name): AuxiliaryDefinition {
+  const attributes = p.tuple(() => [label(p), attributeValue(p)] as const);
+  return { kind: "createBaseType", name, attributes: Object.fromEntries(attributes) };
+}
+
+export function createConversion(p: Parser): AuxiliaryDefinition {
+  return {
+    kind: "createConversion",
+    isDefault: p.accept("default conversion"),
+    name: qualifiedName(p),
+    encodings: [p.required("for", stringLiteral), p.required("to", stringLiteral)],
+    routine: p.required("from", qualifiedName),
   };
 }
 

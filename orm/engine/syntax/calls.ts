@@ -54,32 +54,35 @@ export function stringConstant(text: string, pos: number): Expression {
   return { kind: "literal", pos, type: "string", text };
 }
 
-function substringArguments(p: Parser): Expression[] {
-  const args = p.list(expression);
-  if (p.accept("similar")) return [...args, expression(p), p.required("escape", expression)];
+function substringClauses(p: Parser): Expression[] {
+  if (p.accept("similar")) return [expression(p), p.required("escape", expression)];
   let from = p.optional("from", expression);
   const count = p.optional("for", expression);
   if (count) {
     from ??= p.optional("from", expression) ??
       { kind: "literal", pos: p.pos, type: "number", text: "1" };
   }
-  return [...args, from, count].filter((arg) => arg !== undefined);
+  return [from, count].filter((arg) => arg !== undefined);
+}
+
+function overlayClauses(p: Parser): Expression[] {
+  return ["placing", "from", "for"].flatMap((word) => p.optional(word, expression) ?? []);
+}
+
+/** SUBSTRING or OVERLAY, whose arguments are separated by keywords or else by commas. */
+function keyedCall(p: Parser, name: "substring" | "overlay", pos: number): Call {
+  const args = p.list(expression);
+  if (args.length > 1) return { kind: "call", pos, name: { schema: "pg_catalog", name }, args };
+  const clauses = name === "substring" ? substringClauses(p) : overlayClauses(p);
+  return builtinCall(name, [...args, ...clauses], pos);
 }
 
 const SPECIAL_ARGUMENTS = new Map<string, (p: Parser) => Expression[]>([
   ["extract", (p) => [stringConstant(optionValue(p), p.pos), p.required("from", expression)]],
   ["position", (p) => [operand(p), p.required("in", operand)].reverse()],
-  ["substring", substringArguments],
-  [
-    "overlay",
-    (p) => [
-      ...p.list(expression),
-      ...["placing", "from", "for"].flatMap((word) => p.optional(word, expression) ?? []),
-    ],
-  ],
   [
     "normalize",
-    (p) => [expression(p), stringConstant(p.optional(",", label)?.toUpperCase() ?? "NFC", p.pos)],
+    (p) => [expression(p), ...p.accept(",") ? [stringConstant(label(p).toUpperCase(), p.pos)] : []],
   ],
 ]);
 
@@ -122,6 +125,8 @@ export function specialFunction(p: Parser): Expression | undefined {
   if (json) return json.kind === "call" && name.endsWith("agg") ? filterAndWindow(p, json) : json;
   if (p.acceptSince(17, "merge_action ( )")) return { kind: "mergeAction", pos };
   if (p.accept("trim")) return p.parenthesized(() => trim(p, pos));
+  const keyed = p.choose("substring", "overlay");
+  if (keyed) return p.parenthesized(() => keyedCall(p, keyed, pos));
   const args = SPECIAL_ARGUMENTS.get(name);
   return args && p.accept(name) ? builtinCall(name, p.parenthesized(args), pos) : undefined;
 }
@@ -224,7 +229,7 @@ function frame(p: Parser): Frame | undefined {
   const exclude = p.accept("exclude")
     ? p.choose("current row", "group", "ties", "no others") ?? p.fail()
     : "no others";
-  return { unit, start, end, exclude };
+  return { unit, start, end, exclude, isShort: !between };
 }
 
 export function windowDefinition(p: Parser): Window {

@@ -2,7 +2,9 @@ import { unsupported } from "../sql_error.ts";
 import { createAggregate } from "./aggregates.ts";
 import type { Of } from "./ast.ts";
 import {
+  baseType,
   createCollation,
+  createConversion,
   createEventTrigger,
   createPublication,
   createStatistics,
@@ -60,7 +62,7 @@ import {
 } from "./table_elements.ts";
 import { createSearchConfiguration, createSearchDictionary } from "./text_search.ts";
 
-const UNSUPPORTED_OBJECTS = ("access method,default conversion,conversion,foreign," +
+const UNSUPPORTED_OBJECTS = ("access method,foreign," +
   "subscription,tablespace,text search parser,text search template,transform")
   .split(",");
 
@@ -77,6 +79,7 @@ export function objectKind(p: Parser, verb: string): ObjectKind {
   if (
     p.choose("language", "procedural language", "trusted language", "trusted procedural language")
   ) return "language";
+  if (verb === "CREATE" && p.at("default conversion")) return "conversion";
   if (verb !== "CREATE" && verb !== "DROP" && p.accept("large object")) return "large object";
   const refused = p.choose(...UNSUPPORTED_OBJECTS);
   if (refused) throw unsupported(`${verb} ${refused.toUpperCase()}`);
@@ -103,6 +106,7 @@ export function objectKind(p: Parser, verb: string): ObjectKind {
     "rule",
     "routine",
     "collation",
+    "conversion",
     "text search configuration",
     "text search dictionary",
     "publication",
@@ -214,7 +218,7 @@ function type(p: Parser): Definition {
   }
   if (p.accept("as range")) return rangeType(p, name);
   if (p.atStatementEnd()) return { kind: "createEnum", name, labels: [], isShell: true };
-  if (!p.accept("as")) throw unsupported("CREATE TYPE for a base type");
+  if (!p.accept("as")) return baseType(p, name);
   return {
     kind: "createComposite",
     name,
@@ -362,6 +366,7 @@ export function create(p: Parser): Tagged {
     extension,
     "statistics object": createStatistics,
     collation: createCollation,
+    conversion: createConversion,
     "text search configuration": createSearchConfiguration,
     "text search dictionary": createSearchDictionary,
     publication: createPublication,

@@ -12,7 +12,13 @@ import {
 } from "./parser.ts";
 import { atQuery, atQueryTail, query, queryTail } from "./queries.ts";
 import { quoteIdentifier } from "./quote.ts";
-import { atStandardType, intervalFields, scalarTypeName, typeName } from "./type_names.ts";
+import {
+  atStandardType,
+  builtinType,
+  intervalFields,
+  scalarTypeName,
+  typeName,
+} from "./type_names.ts";
 import { jsonPredicate } from "./sql_json.ts";
 
 // Binding powers (PostgreSQL 15, table 4.2).
@@ -92,7 +98,7 @@ export function operand(p: Parser): Expression {
 function operatorName(p: Parser): string {
   if (!p.accept("operator")) return p.next().text;
   const { schema, name } = p.parenthesized(operatorReference);
-  return schema && schema !== "pg_catalog" ? `${quoteIdentifier(schema)}.${name}` : name;
+  return schema ? `${quoteIdentifier(schema)}.${name}` : name;
 }
 
 function prefix(p: Parser): Expression {
@@ -164,12 +170,10 @@ function isTest(p: Parser, arg: Expression): Expression {
   if (p.accept("document")) return negate(negated, builtinCall("xmlisdocument", [arg], pos));
   const json = jsonPredicate(p, arg, pos);
   if (json) return negate(negated, json);
-  const form = p.choose("nfc", "nfd", "nfkc", "nfkd") ?? "nfc";
+  const form = p.choose("nfc", "nfd", "nfkc", "nfkd");
   p.expect("normalized");
-  return negate(
-    negated,
-    builtinCall("is_normalized", [arg, stringConstant(form.toUpperCase(), pos)], pos),
-  );
+  const args = form ? [arg, stringConstant(form.toUpperCase(), pos)] : [arg];
+  return negate(negated, builtinCall("is_normalized", args, pos));
 }
 
 function between(p: Parser, arg: Expression, pos: number): Expression {
@@ -195,7 +199,10 @@ function between(p: Parser, arg: Expression, pos: number): Expression {
 function predicate(p: Parser, arg: Expression): Expression {
   const { pos } = p;
   const negated = p.accept("not");
-  if (p.accept("between")) return negate(negated, between(p, arg, pos));
+  if (p.accept("between")) {
+    const within = between(p, arg, pos);
+    return negated ? { kind: "not", pos, args: [within], isOfBetween: true } : within;
+  }
   if (p.accept("in")) {
     const list = listOrQuery(p);
     if (Array.isArray(list)) return { kind: "in", pos, arg, list, negated };
@@ -302,6 +309,10 @@ function named(p: Parser): Expression {
 export function primary(p: Parser): Expression {
   const { pos } = p;
   const { kind, text } = p.peek();
+  if (kind === "string" && /n/i.test(p.source[p.peek().start]!)) {
+    const arg = { kind: "literal", pos: pos + 1, type: kind, text: p.next().text } as const;
+    return { kind: "cast", pos, arg, type: builtinType("bpchar") };
+  }
   if (kind === "number" || kind === "string" || kind === "bits") {
     return { kind: "literal", pos, type: kind, text: p.next().text };
   }

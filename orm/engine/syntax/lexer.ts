@@ -106,6 +106,16 @@ export function decodeByteEscapes(run: string): string {
   );
 }
 
+const COPY_ESCAPE = /((?:\\[0-7]{1,3}|\\x[\da-fA-F]{1,2})+)|\\([^])/g;
+
+/** Decodes a field in the text format of COPY. */
+export function unescapeCopyText(text: string): string {
+  return text.replace(COPY_ESCAPE, (_, bytes, other) => {
+    if (bytes) return decodeByteEscapes(bytes);
+    return other === "v" ? "\v" : CONTROLS[other] ?? other;
+  });
+}
+
 function unescapeBackslashes(text: string, position: number): string {
   return text.replace(ESCAPE, (_, bytes, short, long, other) => {
     if (bytes) return decodeByteEscapes(bytes);

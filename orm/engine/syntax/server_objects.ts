@@ -61,7 +61,7 @@ export type ServerDefinition =
     type: TypeName;
     members: ClassMember[];
   }
-    & Optional<{ family: Name }>;
+    & Optional<{ family: Name; storage: TypeName }>;
 
 /** `OPTIONS (name 'value', …)`, if it comes next. */
 export function genericOptions(p: Parser): Record<string, string> {
@@ -146,7 +146,6 @@ export function createOperatorFamily(p: Parser): ServerDefinition {
 
 /** `type` is the text of the class's type, which the operands have unless others are given. */
 function classMember(p: Parser, type: string): ClassMember {
-  p.refuse("storage");
   const kind = p.choose("operator", "function") ?? p.fail();
   const number = Number(signedNumber(p));
   if (kind === "function" && p.at("(")) p.tuple(typeName);
@@ -166,11 +165,15 @@ export function createOperatorClass(p: Parser): ServerDefinition {
     type: p.required("for type", typeName),
   };
   const typeText = p.textFrom(head.type.pos!);
-  return {
-    kind: "createOperatorClass",
-    ...head,
-    method: p.required("using", identifier),
-    family: p.optional("family", qualifiedName),
-    members: p.required("as", () => p.list(() => classMember(p, typeText))),
-  };
+  const method = p.required("using", identifier);
+  const family = p.optional("family", qualifiedName);
+
+  let storage: TypeName | undefined;
+  const members: ClassMember[] = [];
+  p.expect("as");
+  p.list(() => {
+    if (p.accept("storage")) storage = typeName(p);
+    else members.push(classMember(p, typeText));
+  });
+  return { kind: "createOperatorClass", ...head, method, family, members, storage };
 }

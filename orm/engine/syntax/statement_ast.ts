@@ -134,6 +134,7 @@ export type ObjectKind =
   | "routine"
   | "statistics object"
   | "collation"
+  | "conversion"
   | "text search configuration"
   | "text search dictionary"
   | "publication"
@@ -427,7 +428,7 @@ export type Statement =
   | { kind: "transaction"; control: TransactionControl }
   | { kind: "set"; tag: string; local: boolean; changes: SettingChanges }
   | { kind: "setConstraints"; names: Name[] | undefined; deferred: boolean }
-  | { kind: "show" | "listen" | "discard" | "setSnapshot"; name: string }
+  | { kind: "show" | "listen" | "load" | "discard" | "setSnapshot"; name: string }
   | { kind: "reset" | "unlisten" | "deallocate" | "close"; name: string | undefined }
   | { kind: "notify"; name: string; payload: string }
   | {

@@ -393,6 +393,7 @@ const RULES = new Map(Object.entries<(p: Parser) => Statement>({
     kind: "discard",
     name: p.choose("all", "plans", "sequences", "temp", "temporary") ?? p.fail(),
   }),
+  load: (p) => ({ kind: "load", name: stringLiteral(p) }),
   listen: (p) => ({ kind: "listen", name: identifier(p) }),
   unlisten: (p) => ({ kind: "unlisten", name: nameOrAll(p) }),
   notify: notification,
@@ -498,11 +499,7 @@ function queryStatement(p: Parser): Statement {
 export type Written = Statement & { source?: string; cutNames?: Token[] };
 
 export function statement(p: Parser): Statement {
-  p.refuse(
-    "load",
-    "import",
-    "security label",
-  );
+  p.refuse("import", "security label");
   for (const kind of ["prepare transaction", "commit prepared", "rollback prepared"] as const) {
     if (p.accept(kind)) {
       return { kind: "transaction", control: { kind, identifier: stringLiteral(p) } };

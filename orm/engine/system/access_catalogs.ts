@@ -210,7 +210,7 @@ export const ACCESS_CATALOGS: Record<string, SystemTable> = {
       datctype: "text",
       daticulocale: "text",
       datcollversion: "text",
-      datacl: "text[]",
+      datacl: "aclitem[]",
     },
     rows: (backend) =>
       backend.names.shared.databases.map((one) => ({
@@ -229,7 +229,7 @@ export const ACCESS_CATALOGS: Record<string, SystemTable> = {
   pg_tablespace: {
     oid: 1213,
     prefix: "spc",
-    columns: { oid: "oid", name: "name", owner: "oid", acl: "text[]", options: "text[]" },
+    columns: { oid: "oid", name: "name", owner: "oid", acl: "aclitem[]", options: "text[]" },
     rows: () =>
       Object.entries(TABLESPACES).map(([name, oid]) => ({ oid, name, owner: BOOTSTRAP_ROLE })),
   },
@@ -241,7 +241,7 @@ export const ACCESS_CATALOGS: Record<string, SystemTable> = {
   pg_default_acl: {
     oid: 826,
     prefix: "defacl",
-    columns: { oid: "oid", role: "oid", namespace: "oid", objtype: "char", acl: "text[]" },
+    columns: { oid: "oid", role: "oid", namespace: "oid", objtype: "char", acl: "aclitem[]" },
     rows: (backend) =>
       backend.catalog.ofKind("default privileges").map((one) => ({
         ...named(backend, one),
@@ -259,8 +259,8 @@ export const ACCESS_CATALOGS: Record<string, SystemTable> = {
       cmd: "char",
       permissive: "bool",
       roles: "oid[]",
-      qual: "text",
-      withcheck: "text",
+      qual: "pg_node_tree",
+      withcheck: "pg_node_tree",
     },
     keys: { polrelid: partsOf(withOid, "policy"), polname: withName },
     rows: (backend, among) =>

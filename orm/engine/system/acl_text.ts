@@ -1,4 +1,4 @@
-// The text form of `aclitem`, which the catalogs hold as `text`.
+// The text form of `aclitem`, which is also how its values are held.
 import { type Acl, type AclItem, EVERYBODY, letters, PRIVILEGES } from "../catalog/acl.ts";
 import type { CatalogContext } from "../catalog/context.ts";
 import { SqlError } from "../sql_error.ts";

@@ -125,7 +125,7 @@ export const AUXILIARY_CATALOGS: Record<string, SystemTable> = {
       stattarget: "int4",
       keys: "int2vector",
       kind: "char[]",
-      exprs: "text",
+      exprs: "pg_node_tree",
     },
     rows: (backend) =>
       backend.catalog.ofKind("statistics object").map((one) => ({
@@ -177,7 +177,13 @@ export const AUXILIARY_CATALOGS: Record<string, SystemTable> = {
   },
   pg_publication_rel: {
     oid: 6106,
-    columns: { oid: "oid", prpubid: "oid", prrelid: "oid", prqual: "text", prattrs: "int2vector" },
+    columns: {
+      oid: "oid",
+      prpubid: "oid",
+      prrelid: "oid",
+      prqual: "pg_node_tree",
+      prattrs: "int2vector",
+    },
     rows: (backend) =>
       membersOf(backend, "table").map(({ oid, parent, target, targetColumns, where }) => ({
         oid,

@@ -1,8 +1,18 @@
 // The built-in functions, operators and casts as objects of the catalog: those recorded from PostgreSQL,
 // and those that only the registries have. They are only for showing: calls never go through them.
 import type { AnalyzerContext } from "../analyzer/context.ts";
-import { currentOid, FIRST_DERIVED_OID, oidOfName } from "../catalog/derived_oids.ts";
-import { FIRST_USER_OID, type Parameter, PG_CATALOG } from "../catalog/objects.ts";
+import { currentOid, isDerivedOid, oidOfName } from "../catalog/derived_oids.ts";
+import {
+  type CatalogObject,
+  FIRST_USER_OID,
+  inputsOf,
+  isOperator,
+  isRoutine,
+  type Parameter,
+  PG_CATALOG,
+  type Routine,
+  type UserOperator,
+} from "../catalog/objects.ts";
 import { builtins, type Cast, type Registry, type Signature } from "../functions/mod.ts";
 import { WINDOW_SIGNATURES } from "../functions/window.ts";
 import { ioFunctions } from "./builtin_functions.ts";
@@ -12,6 +22,9 @@ import {
   type BuiltinRoutine,
   recordedEntries,
 } from "./recorded_entries.ts";
+import type { Name } from "../syntax/ast.ts";
+import { perVersion } from "../catalog/recorded.ts";
+import { permissionDenied } from "../catalog/rights.ts";
 
 /** `pg_dump` takes a cast below the OIDs of users for built in. PostgreSQL's own end before this one. */
 const FIRST_CAST_OID = 12_000;
@@ -130,24 +143,100 @@ function installed(
 }
 
 /** It also finds the forms that are not listed, such as `lower(int4range)`, whose OIDs folders may hold. */
-export function findBuiltin(backend: AnalyzerContext, oid: number): BuiltinEntry | undefined {
-  if (oid >= FIRST_USER_OID && oid < FIRST_DERIVED_OID) return undefined;
-  const recorded = recordedEntries(backend.version).get(currentOid("regproc", oid));
+export function findBuiltin(backend: AnalyzerContext, given: number): BuiltinEntry | undefined {
+  const oid = currentOid("regproc", given);
+  if (oid >= FIRST_USER_OID && !isDerivedOid(oid)) return undefined;
+  const recorded = recordedEntries(backend.version).get(oid);
   if (recorded) return recorded;
   const entry = allEntries(backend).get(oid);
   return entry && installed(backend, entry);
 }
 
+let knownByName: Map<string, BuiltinEntry[]> | undefined;
+
+/** The members of the installed extensions: those with a name, or all. */
+function extensionMembers(backend: AnalyzerContext, name?: string): BuiltinEntry[] {
+  if (backend.catalog.ofKind("extension").length === 0) return [];
+  const all = allEntries(backend);
+  knownByName ??= Map.groupBy(all.values(), ({ name }) => name);
+
+  const found = name === undefined ? [...all.values()] : knownByName.get(name) ?? [];
+  return found.flatMap((entry) => entry.extension && installed(backend, entry) || []);
+}
+
 /** Those of PostgreSQL, and those of the installed extensions. */
 export function builtinEntries(backend: AnalyzerContext): BuiltinEntry[] {
-  const { names, catalog, version } = backend;
-  return names.cached(builtinEntries, () => {
-    const added = catalog.ofKind("extension").length === 0 ? [] : [...allEntries(backend).values()]
-      .filter(({ extension }) => extension).flatMap((entry) => installed(backend, entry) ?? []);
-    return [...recordedEntries(version).values(), ...added];
-  });
+  return backend.names.cached(
+    builtinEntries,
+    () => [...recordedEntries(backend.version).values(), ...extensionMembers(backend)],
+  );
 }
 
 export function builtinRoutines(backend: AnalyzerContext): BuiltinRoutine[] {
   return builtinEntries(backend).filter((entry) => "form" in entry);
+}
+
+export function inputTypesOf(object: Routine | UserOperator): number[] {
+  return "types" in object ? object.types : inputsOf(object).map(({ type }) => type);
+}
+
+const recordedByName = perVersion((version) =>
+  Map.groupBy(recordedEntries(version).values(), ({ name }) => name)
+);
+
+/** The functions or operators with a name, built in or not, in any schema. */
+export function overloadsNamed<T extends Routine | UserOperator>(
+  backend: AnalyzerContext,
+  name: string,
+  test: (object: CatalogObject) => object is T,
+): T[] {
+  const all: CatalogObject[] = [
+    ...recordedByName(backend.version).get(name) ?? [],
+    ...extensionMembers(backend, name),
+    ...backend.catalog.definedAs(name),
+  ];
+  return all.filter(test);
+}
+
+/**
+ * The functions or operators that a name can mean, built in or not, in the order of the search path.
+ * One hides those after it that take the same types.
+ */
+export function overloadsOnPath<T extends Routine | UserOperator>(
+  backend: AnalyzerContext,
+  name: Name,
+  test: (object: CatalogObject) => object is T,
+): T[] {
+  const { names } = backend;
+  const all = overloadsNamed(backend, names.local(name).name, test);
+  const path = name.schema === undefined ? names.path : [names.findSchema(name.schema)];
+  if (name.schema !== undefined && path[0] && !names.mayUse(path[0])) {
+    throw permissionDenied(backend.catalog.get(path[0]), name.pos);
+  }
+
+  const visible = new Map<string, T>();
+  for (const one of path.flatMap((schema) => all.filter((one) => one.schema === schema))) {
+    const key = inputTypesOf(one).join();
+    if (!visible.has(key)) visible.set(key, one);
+  }
+  return [...visible.values()];
+}
+
+/** Whether the search path finds a function or an operator by its name and types, or by its name alone. */
+export function isOverloadVisible(
+  backend: AnalyzerContext,
+  object: Routine | UserOperator,
+  hasTypes = true,
+): boolean {
+  const { names } = backend;
+  if (!names.path.includes(object.schema)) return false;
+  // psql asks this of every function, and nothing hides those of the first schema.
+  if (hasTypes && names.path[0] === object.schema) return true;
+
+  const types = inputTypesOf(object).join();
+  return overloadsOnPath<Routine | UserOperator>(
+    backend,
+    { name: object.name },
+    isOperator(object) ? isOperator : isRoutine,
+  ).every((one) => one.oid === object.oid || hasTypes && inputTypesOf(one).join() !== types);
 }

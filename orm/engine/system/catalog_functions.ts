@@ -1,8 +1,14 @@
 // PostgreSQL 15, section 9.26.
-import { systemPrivileges } from "../catalog/acl.ts";
+import { commentHolder, systemPrivileges } from "../catalog/acl.ts";
 import { describeObject } from "../catalog/dependencies.ts";
 import { columnIndex } from "../catalog/names.ts";
-import { type CatalogObject, isRoutine, isTable, isTemporarySchema } from "../catalog/objects.ts";
+import {
+  type CatalogObject,
+  isOperator,
+  isRoutine,
+  isTable,
+  isTemporarySchema,
+} from "../catalog/objects.ts";
 import {
   constraintDefinition,
   indexColumns,
@@ -20,7 +26,7 @@ import { SqlError } from "../sql_error.ts";
 import { withQuoting } from "../syntax/quote.ts";
 import { ENCODING_NAMES, findEncodingName } from "../types/encodings.ts";
 import * as t from "../types/mod.ts";
-import { findBuiltin } from "./builtin_entries.ts";
+import { findBuiltin, isOverloadVisible } from "./builtin_entries.ts";
 import {
   addressOf,
   memberOid,
@@ -34,6 +40,11 @@ import { describeMember, describeRelation } from "./dependency_rows.ts";
 import { findDerivedConstraint } from "./derived_constraints.ts";
 import { partitionAncestors, partitionKeyDefinition, partitionTree } from "./hierarchy.ts";
 import { notNullDefinition, notNullsOf } from "../catalog/not_null.ts";
+import { pgNodeTree, STATISTICS_TYPES } from "../catalog/builtin_types.ts";
+import { encodeUtf8 } from "../types/binary.ts";
+import { isShared } from "../catalog/shared_objects.ts";
+import { TABLESPACES } from "./access_catalogs.ts";
+import { FIXED_COMMENTS } from "./builtins/comments.ts";
 
 type Arguments = Parameters<Implementation>;
 
@@ -60,6 +71,24 @@ function relationNamed(text: string, context: t.CallContext): number {
   return context.objectNames!.parse("regclass", text);
 }
 
+/** An OID alias type converts to and from integers as `oid` does. */
+function addIntegerCasts({ registry }: Library, alias: t.Type): void {
+  for (const integer of [t.int2, t.int4, t.int8]) {
+    registry.addCast({ ...builtins().findCast(integer, t.oid)!, target: alias });
+    const back = builtins().findCast(t.oid, integer);
+    if (back) registry.addCast({ ...back, source: alias });
+  }
+}
+
+function addInternalCasts({ registry }: Library): void {
+  for (const source of [pgNodeTree, ...STATISTICS_TYPES]) {
+    registry.addCast({ source, target: t.text, context: "implicit" });
+  }
+  for (const source of STATISTICS_TYPES) {
+    registry.addCast({ source, target: t.bytea, context: "implicit", convert: encodeUtf8 });
+  }
+}
+
 function addObjectIds(library: Library): void {
   for (
     const type of [
@@ -74,10 +103,9 @@ function addObjectIds(library: Library): void {
       t.regrole,
     ]
   ) {
-    library.cast(`oid int2 int4 -> ${type.name}`, "implicit");
-    library.cast(`int8 -> ${type.name}`, "implicit", builtins().findCast(t.int8, t.oid)?.convert);
+    addIntegerCasts(library, type);
+    library.cast(`oid -> ${type.name}`, "implicit");
     library.cast(`${type.name} -> oid`, "implicit");
-    library.cast(`${type.name} -> int4 int8`, "assignment");
     definer(library)(`to_${type.name}(text) -> ${type.name}`, (backend, text) => {
       try {
         if (backend.version >= 16) return type.parse(text, backend);
@@ -92,9 +120,32 @@ function addObjectIds(library: Library): void {
       }
     });
   }
-  library.cast("regproc -> regprocedure", "implicit");
-  library.cast("regprocedure -> regproc", "implicit");
+  addIntegerCasts(library, t.regconfig);
+  addIntegerCasts(library, t.regdictionary);
+  for (const [short, long] of [["regproc", "regprocedure"], ["regoper", "regoperator"]]) {
+    library.cast(`${short} -> ${long}`, "implicit");
+    library.cast(`${long} -> ${short}`, "implicit");
+  }
   library.cast("text varchar -> regclass", "implicit", relationNamed);
+}
+
+/** The comments on roles and databases are kept apart from those on the objects of one database. */
+function commentOn(
+  { catalog }: SystemContext,
+  oid: number,
+  catalogName: string | undefined,
+  ofShared: boolean,
+): string | undefined {
+  const isWanted = (listedIn: number) => !catalogName || catalog.get(listedIn).name === catalogName;
+  const fixed = ofShared ? undefined : FIXED_COMMENTS.find(({ objoid }) => objoid === oid);
+  if (fixed && isWanted(fixed.classoid)) return fixed.description;
+
+  const object = catalogName === "pg_largeobject"
+    ? systemPrivileges(catalog, "large object", String(oid))
+    : catalog.find(oid) ?? catalog.typeOwner(oid) ?? commentHolder(catalog, oid);
+  if (!object?.comment || isShared(object) !== ofShared) return undefined;
+  const [listedIn, listedAs] = addressOf(catalog, object);
+  return listedAs === oid && isWanted(listedIn) ? object.comment : undefined;
 }
 
 function addDefinitions(library: Library): void {
@@ -178,17 +229,12 @@ function addDefinitions(library: Library): void {
     (backend, one) => isRoutine(one) && routineResult(backend, one),
   );
   definer(library)(
-    "obj_description|shobj_description(oid [, name]) -> text",
-    ({ catalog }, oid, name) => {
-      const object = name === "pg_largeobject"
-        ? systemPrivileges(catalog, "large object", String(oid))
-        : catalog.find(oid) ?? catalog.typeOwner(oid);
-      if (!object?.comment) return null;
-      const [listedIn, listedAs] = addressOf(catalog, object);
-      return listedAs === oid && (!name || catalog.get(listedIn).name === name)
-        ? object.comment
-        : null;
-    },
+    "obj_description(oid [, name]) -> text",
+    (backend, oid, catalogName) => commentOn(backend, oid, catalogName, false),
+  );
+  definer(library)(
+    "shobj_description(oid [, name]) -> text",
+    (backend, oid, catalogName) => commentOn(backend, oid, catalogName, true),
   );
   definer(library)(
     "pg_describe_object(oid, oid, int4) -> text",
@@ -224,8 +270,14 @@ function addDefinitions(library: Library): void {
     "pg_get_partition_constraintdef(oid)",
     (backend, one) => isTable(one) && partitionConstraint(backend, one),
   );
-  // There is only the default tablespace.
-  about("pg_tablespace_location(oid)", () => undefined);
+  // There are only the built-in tablespaces, which are in the data folder.
+  definer(library)("pg_tablespace_location(oid) -> text", (_, oid) => {
+    if (oid === 0 || Object.values(TABLESPACES).includes(oid)) return "";
+    throw new SqlError(
+      "58P01",
+      `could not stat file "pg_tblspc/${oid}": No such file or directory`,
+    );
+  });
   library.set(
     "pg_partition_ancestors(regclass) -> (relid regclass)",
     ({ context }) => (oid) => partitionAncestors(context as SystemContext, oid),
@@ -252,6 +304,7 @@ function addDefinitions(library: Library): void {
 export function addCatalogFunctions(library: Library): void {
   const define = definer(library);
   addObjectIds(library);
+  addInternalCasts(library);
   addDefinitions(library);
 
   library.generic("pg_typeof(any) -> regtype", ({ args }) => () => args[0]!.oid, STABLE_NULLABLE);
@@ -270,7 +323,10 @@ export function addCatalogFunctions(library: Library): void {
     "pg_table_is_visible|pg_function_is_visible|pg_operator_is_visible|pg_statistics_obj_is_visible|pg_ts_config_is_visible|pg_ts_dict_is_visible(oid) -> bool",
     (backend, oid) => {
       const object = backend.catalog.find(oid) ?? findBuiltin(backend, oid);
-      return object && backend.names.isVisible(object);
+      if (!object || !(isRoutine(object) || isOperator(object))) {
+        return object && backend.names.isVisible(object);
+      }
+      return isOverloadVisible(backend, object);
     },
   );
   define(

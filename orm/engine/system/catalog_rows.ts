@@ -4,8 +4,8 @@ import {
   aclClassOf,
   aclOf,
   BOOTSTRAP_ROLE,
-  functionKey,
   ownerOf,
+  routineKey,
   systemPrivileges,
 } from "../catalog/acl.ts";
 import { FIRST_ASSIGNED_OID, systemTypes } from "../catalog/builtin_types.ts";
@@ -17,6 +17,7 @@ import { isForeign } from "../catalog/foreign.ts";
 import { identitySource, parentsOf } from "../catalog/inheritance.ts";
 import { mentioning } from "../catalog/mentions.ts";
 import {
+  type BaseType,
   type CatalogObject,
   type Column,
   type Constraint,
@@ -172,6 +173,9 @@ export function addressOf(catalog: Catalog, object: CatalogObject): [catalog: nu
   if (object.kind === "system privileges" && object.on === "large object") {
     return [PAGES.id, Number(object.name)];
   }
+  if (object.kind === "system privileges" && object.describes) {
+    return [object.describes, Number(object.name)];
+  }
   const asType = isType(object) && (object.kind === "composite" || !isTable(object));
   const name = asType
     ? "type"
@@ -316,6 +320,8 @@ const usedCollations = new CatalogIndex<string, true>({
   entriesOf(_, object) {
     const names = isTable(object)
       ? object.columns.map(({ collation }) => collation)
+      : object.kind === "domain"
+      ? [object.value.collation]
       : [object.kind === "range" ? object.collation?.name : undefined];
     return names.flatMap((name) => name === undefined ? [] : [[name, true] as const]);
   },
@@ -331,6 +337,12 @@ export function collations({ catalog, names }: CatalogContext): Record<string, n
       ...COLLATIONS,
     };
   });
+}
+
+/** The column `collation`, if a column or a domain has another one than its built-in type. */
+function collationColumn(backend: CatalogContext, name: string | undefined): SystemRow | undefined {
+  const collation = name && collations(backend)[name];
+  return collation ? { collation } : undefined;
 }
 
 /** The declared dimensions of an array. The columns of a query have none, and an index has those of its table. */
@@ -405,9 +417,21 @@ export function attributeRows(backend: SystemContext, relation: Relation): Syste
           columns.some(({ name }) => name === column.name)
         ).length
         : 0,
-      ...(column.collation && { collation: collations(backend)[column.collation] }),
+      ...collationColumn(backend, column.collation ?? type.collation?.name),
     };
   });
+}
+
+function baseTypeColumns(backend: CatalogContext, { like, functions }: BaseType): SystemRow {
+  const { input, output, receive, send } = functions;
+  return {
+    ...physical(backend, backend.catalog.type(like)),
+    type: "b",
+    input,
+    output,
+    receive,
+    send,
+  };
 }
 
 export function typeRows(backend: SystemContext, types: t.Type[]): SystemRow[] {
@@ -430,7 +454,9 @@ export function typeRows(backend: SystemContext, types: t.Type[]): SystemRow[] {
       owner: owner?.owner ?? BOOTSTRAP_ROLE,
       acl: owner && !element && aclClassOf(owner) === "type"
         ? changedAclOf(backend, owner.oid) ?? aclTexts(backend, owner.acl)
-        : null,
+        : owner || element
+        ? null
+        : changedPrivileges(backend, "type", type.name),
       category: known?.category ?? type.category,
       ispreferred: type.preferred,
       isdefined: true,
@@ -451,12 +477,14 @@ export function typeRows(backend: SystemContext, types: t.Type[]): SystemRow[] {
       relid: domain ? 0 : type.fields && owner?.oid,
       elem: element?.oid ?? known?.elem,
       ...ioColumns(backend, type),
+      ...collationColumn(backend, type.collation?.name),
       array: type.arrayOid,
       basetype: type.base?.oid,
       notnull: domain?.value.notNull,
       typmod: domain?.value.typmod ?? -1,
       default: domain && defaultDefinition(backend, domain),
       defaultbin: domain && nodeTree((pretty) => defaultDefinition(backend, domain, 0, pretty)),
+      ...owner?.kind === "base type" && !element && baseTypeColumns(backend, owner),
       ...owner?.kind === "enum" && owner.isShell &&
         { type: "p", category: "P", isdefined: false, array: 0 },
     };
@@ -660,12 +688,14 @@ export function builtinRoutineRows(
     const row = builtinRoutineRow(backend, routine);
     if (!changed.has(routine.name)) return row;
 
-    const args = inputsOf(routine).map(({ type, mode }) =>
-      mode === "variadic" && catalog.findType(type)?.element || catalog.findType(type)
+    const { oid, owner, acl, traits } = systemPrivileges(
+      catalog,
+      "function",
+      routineKey(catalog, routine),
     );
-    if (!args.every((type) => type !== undefined)) return row;
-    const key = functionKey({ name: routine.name, args });
-    return { ...row, acl: changedPrivileges(backend, "function", key) };
+    if (oid === 0) return row;
+    const altered = traits ? builtinRoutineRow(backend, { ...routine, ...traits }) : row;
+    return { ...altered, owner, acl: aclTexts(backend, acl) };
   });
 }
 
@@ -687,7 +717,7 @@ export const INITIAL_PRIVILEGES: SystemTable = {
     classoid: "oid",
     objsubid: "int4",
     privtype: "char",
-    initprivs: "text[]",
+    initprivs: "aclitem[]",
   },
   rows(backend) {
     const { catalog } = backend;

@@ -1,9 +1,10 @@
-// The signatures of `dblink` and `pgstattuple`. Their code is loaded at the first call, as most engines never need it.
+// The signatures of `dblink` and of the extensions that inspect storage. Their code is loaded at the first call,
+// as most engines never need it.
 import { Library, VOLATILE } from "../functions/library.ts";
-import type { CallSite, Implementation } from "../functions/mod.ts";
+import type { CallSite, Implementation, Registry } from "../functions/mod.ts";
 import { pausing, type Task } from "../state/wait.ts";
 import type { SystemContext } from "./context.ts";
-import type { Value } from "../types/mod.ts";
+import * as t from "../types/mod.ts";
 
 const NOTIFICATION = "(notify_name text, be_pid int4, extra text)";
 const DBLINK_SCALARS = [
@@ -55,7 +56,7 @@ const PAGE_STATISTICS = {
 
 /** The exports of such a module. */
 interface Code {
-  call(name: string, site: CallSite, args: Value[]): Task<Value | Value[]>;
+  call(name: string, site: CallSite, args: t.Value[]): Task<t.Value | t.Value[]>;
 }
 
 function binder<Result>(
@@ -71,7 +72,61 @@ function binder<Result>(
   };
 }
 
+function addStorageInspection(registry: Registry): void {
+  const load = () => import("./inspection/calls.ts");
+  const amcheck = new Library(registry, "amcheck");
+  const checks = [
+    [amcheck, "bt_index_check(index regclass [, heapallindexed bool]) -> void"],
+    [
+      amcheck,
+      "bt_index_parent_check(index regclass [, heapallindexed bool [, rootdescend bool]) -> void",
+    ],
+    [
+      amcheck.since(17),
+      "bt_index_check(index regclass, heapallindexed bool, checkunique bool) -> void",
+    ],
+    [
+      amcheck.since(17),
+      "bt_index_parent_check(index regclass, heapallindexed bool, rootdescend bool, checkunique bool) -> void",
+    ],
+  ] as const;
+  for (const [library, one] of checks) library.generic(one, binder(one, load), VOLATILE);
+
+  // The defaults of the blocks are NULL, which a signature cannot say.
+  const blocks = { args: [t.int8, t.int8], defaults: [null, null] };
+  const traits = { volatility: "volatile", strict: false } as const;
+  registry.addFunction({
+    kind: "set",
+    name: "verify_heapam",
+    extension: "amcheck",
+    args: [t.regclass, t.bool, t.bool, t.text, ...blocks.args],
+    argNames: ["relation", "on_error_stop", "check_toast", "skip", "startblock", "endblock"],
+    defaults: ["false", "false", "none", ...blocks.defaults],
+    result: t.record,
+    columns: Object.entries({ blkno: t.int8, offnum: t.int4, attnum: t.int4, msg: t.text })
+      .map(([name, type]) => ({ name, type, typmod: -1 })),
+    bind: binder("verify_heapam", load),
+    ...traits,
+  });
+  registry.addFunction({
+    kind: "scalar",
+    name: "pg_prewarm",
+    extension: "pg_prewarm",
+    args: [t.regclass, t.text, t.text, ...blocks.args],
+    argNames: ["", "mode", "fork", "first_block", "last_block"],
+    defaults: ["buffer", "main", ...blocks.defaults],
+    result: t.int8,
+    bind: binder("pg_prewarm", load),
+    ...traits,
+  });
+
+  const pages = "pg_buffercache_pages() -> record";
+  new Library(registry, "pg_buffercache").set(pages, binder(pages, load), VOLATILE);
+}
+
 export function addDeferredExtensions({ registry }: Library): void {
+  addStorageInspection(registry);
+
   const dblink = new Library(registry, "dblink");
   const loadDblink = () => import("./dblink/calls.ts");
   for (const one of DBLINK_SCALARS) dblink.generic(one, binder(one, loadDblink), VOLATILE);
@@ -80,7 +135,7 @@ export function addDeferredExtensions({ registry }: Library): void {
   const pgstattuple = new Library(registry, "pgstattuple");
   for (const [name, columns] of Object.entries(PAGE_STATISTICS)) {
     for (const type of ["text", "regclass"]) {
-      const bind = binder<Value>(name, () => import("./page_statistics.ts"));
+      const bind = binder<t.Value>(name, () => import("./page_statistics.ts"));
       pgstattuple.generic(`${name}(${type}) -> (${columns})`, bind, VOLATILE);
     }
   }

@@ -263,6 +263,7 @@ export function linkRow([from, to, deptype]: Link): SystemRow {
 
 export function dependencyRows(backend: CatalogContext, object: CatalogObject): SystemRow[] {
   const { catalog } = backend;
+  if (object.kind === "system privileges") return [];
   const all = dependenciesOf(catalog, object);
   const stated = all.filter((one) => !isUnlisted(catalog, object, one, all))
     .filter(({ on }) => on[0] !== object.copyOf || isPartitionCopy(catalog, object))

@@ -6,21 +6,6 @@ function catalog(oid: number, prefix: string, columns: SystemColumns): SystemTab
 
 /** Catalogs of objects that cannot be created here. Tools join them all the same. */
 export const EMPTY_CATALOGS: Record<string, SystemTable> = {
-  pg_conversion: catalog(
-    2607,
-    "con",
-    {
-      oid: "oid",
-      name: "name",
-      namespace: "oid",
-      owner: "oid",
-      forencoding: "int4",
-      toencoding: "int4",
-      proc: "regproc",
-      default: "bool",
-    },
-  ),
-
   pg_seclabel: catalog(3596, "", {
     objoid: "oid",
     classoid: "oid",
@@ -64,7 +49,7 @@ export const EMPTY_CATALOGS: Record<string, SystemTable> = {
     provider: "text",
     label: "text",
   }),
-  pg_parameter_acl: catalog(6243, "par", { oid: "oid", name: "text", acl: "text[]" }),
+  pg_parameter_acl: catalog(6243, "par", { oid: "oid", name: "text", acl: "aclitem[]" }),
   pg_seclabels: {
     columns: {
       objoid: "oid",

@@ -32,6 +32,7 @@ import {
   withName,
   withSpecificName,
 } from "./system_table.ts";
+import { optionTexts } from "../deparser/text.ts";
 
 type Kind = CatalogObject["kind"];
 const ROUTINES: Kind[] = ["function", "procedure"];
@@ -149,9 +150,18 @@ function foreignRows(backend: SystemContext, kind: "foreign-data wrapper" | "ser
   return usable.flatMap((one): { row: SystemRow; options: Record<string, string> }[] => {
     if (one.kind !== "server" && one.kind !== "foreign-data wrapper") {
       const options = one.foreign?.declared?.options ?? one.foreign?.options ?? {};
-      return one.foreign ? [{ row: identify(backend, "foreign_table", one), options }] : [];
+      const row = {
+        ...identify(backend, "foreign_table", one),
+        foreign_server_catalog: database.config.database,
+        foreign_server_name: catalog.find(one.foreign?.declared?.server ?? 0)?.name ??
+          one.foreign?.server,
+        authorization_identifier: shared.roleName(ownerOf(catalog, one)),
+      };
+      return one.foreign ? [{ row, options }] : [];
     }
     const row = {
+      oid: one.oid,
+      fdwowner: ownerOf(catalog, one),
       foreign_data_wrapper_catalog: database.config.database,
       foreign_data_wrapper_name: one.kind === "server" ? catalog.get(one.wrapper).name : one.name,
       foreign_data_wrapper_language: "c",
@@ -169,8 +179,11 @@ function foreignRows(backend: SystemContext, kind: "foreign-data wrapper" | "ser
 
 function mappingRows(backend: SystemContext) {
   const usable = userMappings(backend).filter(({ isServerUsable }) => isServerUsable);
-  return usable.map(({ mapping: { options }, server, user, showsOptions }) => ({
+  return usable.map(({ mapping: { oid, owner, options }, server, user, showsOptions }) => ({
     row: {
+      oid,
+      umuser: owner,
+      srvowner: backend.names.shared.roleName(ownerOf(backend.catalog, server)),
       authorization_identifier: user ?? "PUBLIC",
       foreign_server_catalog: backend.database.config.database,
       foreign_server_name: server.name,
@@ -191,6 +204,27 @@ function optionsView(kind: Parameters<typeof foreignRows>[1]): SystemTable {
         }))
       ),
   };
+}
+
+/** A view on which PostgreSQL builds the others. It has the options as an array. */
+function helperView(
+  column: string,
+  rowsOf: (backend: SystemContext) => { row: SystemRow; options: Record<string, string> }[],
+): SystemTable {
+  return {
+    restricted: true,
+    rows: (backend) =>
+      rowsOf(backend).map(({ row, options }) => ({ ...row, [column]: optionTexts(options) })),
+  };
+}
+
+function foreignColumnRows({ catalog }: SystemContext) {
+  return mentioning<Table>(catalog, "foreign table").flatMap(({ name, schema, columns }) =>
+    columns.filter(({ dropped }) => !dropped).map((column) => ({
+      row: { nspname: catalog.get(schema).name, relname: name, attname: column.name },
+      options: column.foreignOptions ?? {},
+    }))
+  );
 }
 
 /** The identifiers that the other views give to the types of an object. */
@@ -328,6 +362,14 @@ export const DEPENDENCY_VIEWS: Record<string, SystemTable> = {
         }))
       ),
   },
+  _pg_foreign_data_wrappers: helperView(
+    "fdwoptions",
+    (backend) => foreignRows(backend, "foreign-data wrapper"),
+  ),
+  _pg_foreign_servers: helperView("srvoptions", (backend) => foreignRows(backend, "server")),
+  _pg_foreign_tables: helperView("ftoptions", (backend) => foreignRows(backend, "table")),
+  _pg_foreign_table_columns: helperView("attfdwoptions", foreignColumnRows),
+  _pg_user_mappings: helperView("umoptions", mappingRows),
   // The engine has none of these, and makes no claims about the standard's features.
   transforms: {},
   sql_features: {},

@@ -68,8 +68,12 @@ export const INFORMATION_DOMAINS: CatalogObject[] = [
 const YES_OR_NO =
   /^(?:is_(?!generated|verified_by)\w+|\w*as_locator|cycle_option|enforced|identity_cycle|initially_deferred|new_savepoint_level|nulls_distinct|schema_level_routine|with_hierarchy)$/;
 
+/** The columns that the helper views take from the catalogs as they are. */
+const FROM_CATALOG = /^(?:oid|fdwowner|umuser|(?:nsp|rel|att)name|[a-z]+options)$/;
+
 /** The column of a view with the domain that stands for its base type. */
 export function withDomain(column: Column): Column {
+  if (FROM_CATALOG.test(column.name)) return column;
   const domain = YES_OR_NO.test(column.name)
     ? "yes_or_no"
     : DOMAIN_NAMES.get(column.type) ?? "character_data";

@@ -7,7 +7,6 @@ import {
   type CatalogObject,
   type Constraint,
   FIRST_USER_OID,
-  type ForeignServer,
   type Index,
   isRoutine,
   isTable,
@@ -16,7 +15,7 @@ import {
   type Table,
   type Trigger,
 } from "../catalog/objects.ts";
-import { updatableColumns } from "../commands/views.ts";
+import { isInsertable, isUpdatable } from "./updatable.ts";
 import {
   checkExpression,
   defaultDefinition,
@@ -27,8 +26,7 @@ import { viewDefinition } from "../deparser/stored.ts";
 import { indexAccess } from "../executor/indexes.ts";
 import type { Library } from "../functions/library.ts";
 import { baseType } from "../plan/expr.ts";
-import { isOn } from "../state/settings.ts";
-import type { Foreign, TriggerEvent } from "../syntax/statement_ast.ts";
+import type { TriggerEvent } from "../syntax/statement_ast.ts";
 import * as t from "../types/mod.ts";
 import { explodeAcl } from "./acl_text.ts";
 import { builtinRoutines } from "./builtin_entries.ts";
@@ -177,21 +175,6 @@ function grantsView(noun: "table" | "routine", ofColumns = false): SystemTable {
   };
 }
 
-export function isUpdatable(backend: SystemContext, table: Table): boolean {
-  if (table.query) return updatableColumns(backend, table).includes(true);
-  return table.kind !== "view" && (!table.foreign || isDeclaredUpdatable(backend, table.foreign));
-}
-
-/** Tools generate types from this, though the engine cannot change such a table. */
-function isDeclaredUpdatable({ catalog }: SystemContext, { options, declared }: Foreign): boolean {
-  if (options.wrapper !== "postgres_fdw" || !declared) return false;
-  const { updatable = "on" } = {
-    ...catalog.get<ForeignServer>(declared.server).options,
-    ...declared.options,
-  };
-  return isOn(updatable, "updatable");
-}
-
 function intervalFields({ names }: CatalogContext, typmod: number): string | null {
   return names.printType(t.interval, typmod).slice("interval".length).replace(/^\(\d\)/, "").trim()
     .toUpperCase() || null;
@@ -338,14 +321,7 @@ function columnRow(backend: SystemContext, table: Table, index: number): SystemR
       index,
     ),
     is_generated: generated ? "ALWAYS" : "NEVER",
-    is_updatable: yesOrNo(
-      table.query
-        ? backend.names.cached(
-          `updatable ${table.oid}`,
-          () => updatableColumns(backend, table),
-        )[index]
-        : isUpdatable(backend, table),
-    ),
+    is_updatable: yesOrNo(isUpdatable(backend, table.oid, false, index)),
     is_identity: yesOrNo(identity),
     identity_generation: identity?.toUpperCase(),
     identity_start: sequence?.start,
@@ -457,7 +433,7 @@ function tableRow(backend: SystemContext, table: Table): SystemRow {
       : table.foreign
       ? "FOREIGN"
       : "BASE TABLE",
-    is_insertable_into: yesOrNo(isUpdatable(backend, table)),
+    is_insertable_into: yesOrNo(isInsertable(backend, table.oid)),
     is_typed: yesOrNo(table.ofType),
     ...table.ofType && identify(backend, "user_defined_type", backend.catalog.get(table.ofType)),
   };
@@ -624,8 +600,8 @@ export const INFORMATION_VIEWS: Record<string, SystemTable> = {
         ...identify(backend, "table", view),
         view_definition: viewDefinition(backend, view),
         check_option: view.options?.check_option?.toUpperCase() ?? "NONE",
-        is_updatable: yesOrNo(isUpdatable(backend, view)),
-        is_insertable_into: yesOrNo(isUpdatable(backend, view)),
+        is_updatable: yesOrNo(isUpdatable(backend, view.oid, false)),
+        is_insertable_into: yesOrNo(isInsertable(backend, view.oid)),
         is_trigger_updatable: hasInsteadTrigger(backend, view, "update"),
         is_trigger_deletable: hasInsteadTrigger(backend, view, "delete"),
         is_trigger_insertable_into: hasInsteadTrigger(backend, view, "insert"),

@@ -7,7 +7,6 @@ import {
   ownsIndex,
 } from "../catalog/objects.ts";
 import { primaryKeyOf } from "../commands/constraints.ts";
-import { updatableColumns } from "../commands/views.ts";
 import { type Library, STABLE, VOLATILE } from "../functions/library.ts";
 import { SqlError } from "../sql_error.ts";
 import { int8Value } from "../state/sequences.ts";
@@ -16,19 +15,19 @@ import { SqlArray, SqlRow } from "../types/mod.ts";
 import { definer } from "./catalog_functions.ts";
 import { collations } from "./catalog_rows.ts";
 import type { SystemContext } from "./context.ts";
-import { isUpdatable } from "./information_schema.ts";
+import { isUpdatable, updatableEvents } from "./updatable.ts";
 import { SYSTEM_VIEWS } from "./pg_views.ts";
-import { PAGE_BYTES, pagesOf } from "./relation_pages.ts";
+import { checkFork, PAGE_BYTES, pagesOf } from "./relation_pages.ts";
 import { versions } from "node:process";
 import { localeOf } from "../catalog/collations.ts";
-import { invalidParameter } from "../types/errors.ts";
 import type { Locale } from "../types/locale.ts";
 import { DEFAULT_TABLESPACE } from "./access_catalogs.ts";
 import type { SystemRow } from "./system_table.ts";
 
 const LENGTH_HEADER_BYTES = 4;
 const GLOBAL_TABLESPACE = 1664;
-const EVENT_BITS: Record<string, number> = { update: 4, insert: 8, delete: 16 };
+/** The catalogs that all databases share, from `pg_tablespace` to `pg_parameter_acl`. */
+const SHARED_CATALOGS = [1213, 1214, 1260, 1261, 1262, 2396, 2964, 3592, 6000, 6100, 6243];
 
 function totalBytes(backend: SystemContext, objects: readonly CatalogObject[]): number {
   return objects.reduce((sum, object) => sum + PAGE_BYTES * pagesOf(backend, object), 0);
@@ -93,11 +92,7 @@ function addSizes(library: Library): void {
   size("pg_indexes_size", (_, indexes) => indexes);
   size("pg_total_relation_size", (own, indexes) => [own, ...indexes]);
   define("pg_relation_size(regclass, text) -> int8", (backend, oid, fork) => {
-    if (!["main", "fsm", "vm", "init"].includes(fork)) {
-      throw invalidParameter("invalid fork name", {
-        hint: "The forks are main, fsm, vm and init.",
-      });
-    }
+    checkFork(fork);
     const relation = backend.catalog.find(oid);
     return relation && (fork === "main" ? PAGE_BYTES * pagesOf(backend, relation) : 0);
   });
@@ -127,17 +122,12 @@ function addSizes(library: Library): void {
   definer(library.since(17))("pg_column_toast_chunk_id(any) -> oid", () => null);
 }
 
-/** A bit for each kind of statement that can change a relation. */
-function updatableEvents(backend: SystemContext, oid: number, withTriggers: boolean): number {
-  const { catalog } = backend, table = catalog.find(oid);
-  if (table?.kind !== "table" && table?.kind !== "view") return 0;
-  const events: string[] = isUpdatable(backend, table) ? Object.keys(EVENT_BITS) : [
-    ...catalog.children(oid, "rule").flatMap((one) => one.instead && !one.when ? one.event : []),
-    ...catalog.children(oid, "trigger").flatMap((one) =>
-      withTriggers && one.timing === "instead of" ? one.events : []
-    ),
-  ];
-  return events.reduce((bits, event) => bits | EVENT_BITS[event]!, 0);
+function fileNodeOf({ catalog }: SystemContext, oid: number): number | undefined {
+  const relation = catalog.find(oid);
+  if (!relation || !isRelation(relation)) return undefined;
+  if (relation.kind === "view" || relation.kind === "composite") return undefined;
+  const table = relation.kind === "index" ? catalog.get(relation.parent) : relation;
+  return isTable(table) && (table.partitionKey || table.foreign) ? undefined : oid;
 }
 
 /** The functions behind some views, which tools such as psql and pgAdmin call directly. */
@@ -182,33 +172,32 @@ export function addInspectionFunctions(library: Library): void {
   // Users cannot create these, and the built-in ones are in pg_catalog.
   for (
     const kind of [
-      "conversion",
       "ts_parser",
       "ts_template",
     ]
   ) define(`pg_${kind}_is_visible(oid) -> bool`, () => true);
-  define("pg_opclass_is_visible|pg_opfamily_is_visible(oid) -> bool", ({ catalog, names }, oid) => {
-    const own = catalog.find(oid);
-    return !own?.kind.startsWith("operator ") || names.isVisible(own);
-  });
-  define("pg_relation_is_updatable(regclass, bool) -> int4", updatableEvents);
   define(
-    "pg_column_is_updatable(regclass, int2, bool) -> bool",
-    (backend, oid, column, withTriggers) => {
-      const table = backend.catalog.find(oid);
-      const needed = EVENT_BITS.update! | EVENT_BITS.delete!;
-      if (
-        column <= 0 || (updatableEvents(backend, oid, withTriggers) & needed) !== needed
-      ) return false;
-      return table?.kind !== "view" || !isUpdatable(backend, table) ||
-        Boolean(updatableColumns(backend, table)[column - 1]);
+    "pg_opclass_is_visible|pg_opfamily_is_visible|pg_conversion_is_visible(oid) -> bool",
+    ({ catalog, names }, oid) => {
+      const own = catalog.find(oid);
+      return !own || names.isVisible(own);
     },
   );
-  define("pg_relation_filenode(regclass) -> oid", ({ catalog }, oid) => {
-    const relation = catalog.find(oid);
-    return relation && relation.kind !== "view" && !(isTable(relation) && relation.partitionKey)
-      ? oid
-      : null;
+  define(
+    "pg_relation_is_updatable(regclass, bool) -> int4",
+    (backend, oid, withTriggers) => updatableEvents(backend, oid, withTriggers),
+  );
+  define(
+    "pg_column_is_updatable(regclass, int2, bool) -> bool",
+    (backend, oid, column, withTriggers) =>
+      column > 0 && isUpdatable(backend, oid, withTriggers, column - 1),
+  );
+  define("pg_relation_filenode(regclass) -> oid", fileNodeOf);
+  // The path that PostgreSQL would have. No such file exists.
+  define("pg_relation_filepath(regclass) -> text", (backend, oid) => {
+    if (!fileNodeOf(backend, oid)) return null;
+    const folder = `base/${backend.names.shared.currentDatabase.oid}`;
+    return `${SHARED_CATALOGS.includes(oid) ? "global" : folder}/${oid}`;
   });
   define("pg_filenode_relation(oid, oid) -> regclass", ({ catalog }, tablespace, oid) => {
     const relation = catalog.find(oid);

@@ -37,7 +37,7 @@ export const LARGE_OBJECT_CATALOGS: Record<string, SystemTable> = {
   pg_largeobject_metadata: {
     oid: OWNERS.id,
     prefix: "lom",
-    columns: { oid: "oid", owner: "oid", acl: "text[]" },
+    columns: { oid: "oid", owner: "oid", acl: "aclitem[]" },
     rows: (backend) =>
       collect(backend.transaction.visible(OWNERS)).map(({ values: [oid, owner] }) => ({
         oid,

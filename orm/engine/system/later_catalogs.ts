@@ -100,9 +100,9 @@ const COLUMN_CHANGES: Record<number, Record<string, readonly ColumnChange[]>> = 
     ],
     pg_stat_subscription: [{ add: ["worker_type"], type: "text", after: "subname" }],
     pg_stats: [
-      { add: ["range_length_histogram"], type: "text" },
+      { add: ["range_length_histogram"], type: "anyarray" },
       { add: ["range_empty_frac"], type: "float4" },
-      { add: ["range_bounds_histogram"], type: "text" },
+      { add: ["range_bounds_histogram"], type: "anyarray" },
     ],
     pg_statistic_ext: [
       { remove: "stxstattarget" },

@@ -6,6 +6,7 @@ import { columnIndex, Names } from "../catalog/names.ts";
 import {
   type CatalogObject,
   inputsOf,
+  isOfKind,
   isRoutine,
   isTable,
   PG_CATALOG,
@@ -34,7 +35,7 @@ const PG_PROC = 1255;
 const PG_OPERATOR = 2617;
 const RELATION_KINDS = /^(?:(?:foreign )?table|(?:materialized )?view|index|sequence)$/;
 const NAMED_KINDS =
-  /^(?:schema|role|database|extension|collation|statistics object|publication|event trigger|server|foreign-data wrapper|text search (?:configuration|dictionary))$/;
+  /^(?:schema|role|database|extension|collation|conversion|statistics object|publication|event trigger|server|foreign-data wrapper|text search (?:configuration|dictionary))$/;
 
 /** Without a search path, every name is printed with its schema. */
 export function qualifying({ names }: SystemContext, catalog: Catalog): Names {
@@ -52,7 +53,7 @@ function typeName(catalog: Catalog, object: CatalogObject): string {
       catalog.find(object.target)!.kind === "schema" ? "namespace" : "relation"
     }`;
   }
-  return ["enum", "domain", "range", "composite"].includes(object.kind) ? "type" : object.kind;
+  return isOfKind(object, "type") ? "type" : object.kind;
 }
 
 export function identityOf(names: Names, object: CatalogObject): string {

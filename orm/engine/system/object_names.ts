@@ -1,13 +1,4 @@
-import { describeObject } from "../catalog/dependencies.ts";
-import {
-  type CatalogObject,
-  FIRST_USER_OID,
-  inputsOf,
-  isOperator,
-  isRoutine,
-  type Routine,
-  type UserOperator,
-} from "../catalog/objects.ts";
+import { isOperator, isRoutine, type Routine, type UserOperator } from "../catalog/objects.ts";
 import { findSearchObject } from "../catalog/text_search.ts";
 import { SqlError } from "../sql_error.ts";
 import type { TypeName } from "../syntax/ast.ts";
@@ -17,32 +8,30 @@ import { quoteIdentifier, withQuoting } from "../syntax/quote.ts";
 import type { ObjectReference } from "../syntax/statement_ast.ts";
 import { typeName } from "../syntax/type_names.ts";
 import { parseAclItem } from "./acl_text.ts";
-import { builtinEntries, findBuiltin } from "./builtin_entries.ts";
+import {
+  findBuiltin,
+  inputTypesOf,
+  isOverloadVisible,
+  overloadsOnPath,
+} from "./builtin_entries.ts";
 import { collations } from "./catalog_rows.ts";
 import type { SystemContext } from "./context.ts";
 import { dottedName, simpleName, splitSignature } from "./text_names.ts";
-import type { CatalogContext } from "../catalog/context.ts";
-import { perVersion, recorded } from "../catalog/recorded.ts";
 
 function typeList(p: Parser): TypeName[] {
   return p.tupleOrEmpty(() => p.accept("none") ? [] : typeName(p)).flat();
 }
 
-const builtinsByName = perVersion((version) =>
-  Map.groupBy(recorded("functions", version), ({ name }) => name)
-);
+type Overload = Routine | UserOperator;
 
-/** The name of a function, with its schema unless the name alone finds only this one. */
-export function regprocText(
-  { names, catalog, version }: CatalogContext,
-  routine: Routine | Pick<Routine, "name" | "schema">,
-): string {
-  const { name, schema } = routine;
-  const count =
-    names.lookUp({ name }, isRoutine).filter(({ oid }) => oid >= FIRST_USER_OID).length +
-    (builtinsByName(version).get(name)?.length ?? 0);
-  if (count > 1) return `${quoteIdentifier(catalog.get(schema).name)}.${quoteIdentifier(name)}`;
-  return "oid" in routine ? names.print(routine) : quoteIdentifier(name);
+/** A function or an operator as an OID alias type prints it: with its schema, unless the rest finds only it. */
+function overloadText(backend: SystemContext, object: Overload, hasTypes: boolean): string {
+  const { names, catalog } = backend;
+  const name = names.print(object, !isOverloadVisible(backend, object, hasTypes));
+  if (!hasTypes) return name;
+
+  const types = inputTypesOf(object).map((oid) => names.printType(catalog.type(oid)));
+  return `${name}(${isOperator(object) ? ["NONE", ...types].slice(-2) : types})`;
 }
 
 /** The text forms of `regclass` and the other OID alias types. */
@@ -73,13 +62,15 @@ export class ObjectNames {
         own === oid ? quoteIdentifier(name) : []
       )[0];
     }
-    const object = catalog.find(oid) ??
-      (/^reg(?:proc|oper)/.test(type) ? findBuiltin(this.backend, oid) : undefined);
-    if (object && type === "regproc" && isRoutine(object)) return regprocText(this.backend, object);
-    return object &&
-      (type === "regprocedure" || type === "regoperator"
-        ? describeObject(names, object).replace(/^\w+ /, "")
-        : names.print(object));
+    if (!/^reg(?:proc|oper)/.test(type)) {
+      const object = catalog.find(oid);
+      return object && names.print(object);
+    }
+
+    const object = catalog.find(oid) ?? findBuiltin(this.backend, oid);
+    if (!object || !(isRoutine(object) || isOperator(object))) return undefined;
+    if (isOperator(object) !== type.startsWith("regoper")) return undefined;
+    return overloadText(this.backend, object, type === "regprocedure" || type === "regoperator");
   }
 
   #find(type: string, text: string): number {
@@ -122,21 +113,12 @@ export class ObjectNames {
 
   #findOverload(text: string, { kind, name, args }: ObjectReference): number {
     const { backend, backend: { names } } = this;
-    const test = (one: CatalogObject): one is Routine | UserOperator =>
-      kind === "operator" ? isOperator(one) : isRoutine(one);
-    const types = args?.map((arg) => names.type(arg).oid).join();
-    const fits = (one: Routine | UserOperator) =>
-      types === undefined ||
-      types === ("types" in one ? one.types : inputsOf(one).map(({ type }) => type)).join();
-    const path = name.schema === undefined ? names.path : [names.findSchema(name.schema)];
-    const provided = builtinEntries(backend).filter((one) =>
-      one.name === name.name && path.includes(one.schema)
-    );
-    // The built-in trigger functions are in both lists.
-    const defined = names.lookUp(name, test).filter(({ oid }) => oid >= FIRST_USER_OID);
-    const [found, rival] = [...provided as CatalogObject[], ...defined].filter(
-      test,
-    ).filter(fits);
+    const types = args?.map((arg) => names.type(arg, true).oid).join();
+    const [found, rival] = overloadsOnPath<Overload>(
+      backend,
+      name,
+      kind === "operator" ? isOperator : isRoutine,
+    ).filter((one) => types === undefined || types === inputTypesOf(one).join());
     if (!found && kind === "operator") {
       throw new SqlError("42883", `operator does not exist: ${text}`);
     }

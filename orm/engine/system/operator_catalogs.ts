@@ -1,8 +1,10 @@
-// The catalogs of the objects that are based on functions. A function that may be built in is given by name.
+// The catalogs of the objects that are based on functions.
+import { BOOTSTRAP_ROLE } from "../catalog/acl.ts";
 import type { CatalogContext } from "../catalog/context.ts";
 import { mentioning } from "../catalog/mentions.ts";
 import {
   FIRST_USER_OID,
+  inputsOf,
   isOperator,
   isRoutine,
   PG_CATALOG,
@@ -10,9 +12,9 @@ import {
   type UserCast,
   type UserOperator,
 } from "../catalog/objects.ts";
-import { recorded } from "../catalog/recorded.ts";
+import { functionOid, recorded } from "../catalog/recorded.ts";
 import type { Name, TypeName } from "../syntax/ast.ts";
-import { builtinEntries, builtinRoutines } from "./builtin_entries.ts";
+import { builtinEntries, builtinRoutines, overloadsNamed } from "./builtin_entries.ts";
 import type { BuiltinOperator, BuiltinRoutine } from "./recorded_entries.ts";
 import { named } from "./catalog_rows.ts";
 import {
@@ -22,7 +24,9 @@ import {
   withName,
   withOid,
 } from "./system_table.ts";
-import { regprocText } from "./object_names.ts";
+import { bestMatches } from "../analyzer/overloads.ts";
+import { unknown } from "../types/mod.ts";
+import type { SystemContext } from "./context.ts";
 
 /** The state of an extension's aggregate is private, so it names no functions. */
 function builtinAggregateRow({ oid, form, directArgs, extension }: BuiltinRoutine): SystemRow[] {
@@ -31,27 +35,38 @@ function builtinAggregateRow({ oid, form, directArgs, extension }: BuiltinRoutin
     : [];
 }
 
-function aggregateRow(backend: CatalogContext, { oid, aggregate }: Routine): SystemRow[] {
+/** The OID of the function that an aggregate calls with arguments of these types, or 0. */
+function partOid(backend: SystemContext, name: Name | undefined, types: number[]): number {
+  if (!name) return 0;
+  // Only the names of users' functions have been given their schemas.
+  const schema = name.schema === undefined ? undefined : backend.names.findSchema(name.schema);
+  const candidates = overloadsNamed(backend, name.name, isRoutine)
+    .filter((one) => schema === undefined ? "form" in one : one.schema === schema)
+    .map((one) => ({ ...one, args: inputsOf(one).map(({ type }) => backend.catalog.type(type)) }))
+    .filter(({ args }) => args.length === types.length);
+  const [best] = bestMatches(backend, candidates, types.map((oid) => backend.catalog.type(oid)));
+  return (best ?? candidates[0])?.oid ?? 0;
+}
+
+function aggregateRow(backend: SystemContext, routine: Routine): SystemRow[] {
   const { names } = backend;
+  const { oid, aggregate } = routine;
   if (!aggregate) return [];
-  const nameOf = (name: Name | undefined) => {
-    if (!name) return "-";
-    const [routine] = names.lookUp(name, isRoutine);
-    return regprocText(backend, routine ?? { name: name.name, schema: PG_CATALOG });
-  };
+
   const typeOf = (name?: TypeName) => name && names.findType(name) && names.type(name).oid;
   const { functions = {}, hints = {} } = aggregate;
+  const inputs = inputsOf(routine).map(({ type }) => type);
+  const state = typeOf(aggregate.state) ?? unknown.oid;
+  const movingState = typeOf(aggregate.movingState) ?? state;
   return [{
     fnoid: oid,
     kind: "n",
-    transfn: nameOf(aggregate.transition),
-    finalfn: nameOf(aggregate.final),
-    combinefn: nameOf(functions.combinefunc),
-    serialfn: "-",
-    deserialfn: "-",
-    mtransfn: nameOf(functions.msfunc),
-    minvtransfn: nameOf(functions.minvfunc),
-    mfinalfn: nameOf(functions.mfinalfunc),
+    transfn: partOid(backend, aggregate.transition, [state, ...inputs]),
+    finalfn: partOid(backend, aggregate.final, [state]),
+    combinefn: partOid(backend, functions.combinefunc, [state, state]),
+    mtransfn: partOid(backend, functions.msfunc, [movingState, ...inputs]),
+    minvtransfn: partOid(backend, functions.minvfunc, [movingState, ...inputs]),
+    mfinalfn: partOid(backend, functions.mfinalfunc, [movingState]),
     finalmodify: MODIFY_CODES[hints.finalfunc_modify ?? "read_only"],
     mfinalmodify: MODIFY_CODES[hints.mfinalfunc_modify ?? "read_only"],
     transtype: typeOf(aggregate.state),
@@ -82,8 +97,8 @@ function operatorRow(backend: CatalogContext, operator: UserOperator | BuiltinOp
     com: sibling(hints.commutator, types.toReversed()),
     negate: sibling(hints.negator, types),
     code: routine,
-    rest: hints.restrict ?? "-",
-    join: hints.join ?? "-",
+    rest: functionOid(hints.restrict ?? "", backend.version),
+    join: functionOid(hints.join ?? "", backend.version),
   };
 }
 
@@ -100,14 +115,14 @@ export const OPERATOR_CATALOGS: Record<string, SystemTable> = {
       fnoid: "regproc",
       kind: "char",
       numdirectargs: "int2",
-      transfn: "text",
-      finalfn: "text",
-      combinefn: "text",
-      serialfn: "text",
-      deserialfn: "text",
-      mtransfn: "text",
-      minvtransfn: "text",
-      mfinalfn: "text",
+      transfn: "regproc",
+      finalfn: "regproc",
+      combinefn: "regproc",
+      serialfn: "regproc",
+      deserialfn: "regproc",
+      mtransfn: "regproc",
+      minvtransfn: "regproc",
+      mfinalfn: "regproc",
       finalextra: "bool",
       mfinalextra: "bool",
       finalmodify: "char",
@@ -147,8 +162,8 @@ export const OPERATOR_CATALOGS: Record<string, SystemTable> = {
       com: "oid",
       negate: "oid",
       code: "regproc",
-      rest: "text",
-      join: "text",
+      rest: "regproc",
+      join: "regproc",
     },
     keys: { oid: withOid, oprname: withName },
     builtinRows: (backend) =>
@@ -156,6 +171,33 @@ export const OPERATOR_CATALOGS: Record<string, SystemTable> = {
         one.kind === "operator" ? [{ ...operatorRow(backend, one), ...one.facts }] : []
       ),
     rowsOf: (backend, one) => isOperator(one) ? [operatorRow(backend, one)] : [],
+  },
+  pg_conversion: {
+    oid: 2607,
+    prefix: "con",
+    columns: {
+      oid: "oid",
+      name: "name",
+      namespace: "oid",
+      owner: "oid",
+      forencoding: "int4",
+      toencoding: "int4",
+      proc: "regproc",
+      default: "bool",
+    },
+    hasFixedBuiltins: true,
+    builtinRows: ({ version }) =>
+      recorded("conversions", version).map((row) => (
+        { ...row, namespace: PG_CATALOG, owner: BOOTSTRAP_ROLE, default: true }
+      )),
+    rows: (backend) =>
+      backend.catalog.ofKind("conversion").map((one) => ({
+        ...named(backend, one),
+        forencoding: one.encodings[0],
+        toencoding: one.encodings[1],
+        proc: one.routine,
+        default: one.isDefault,
+      })),
   },
   pg_cast: {
     oid: 2605,

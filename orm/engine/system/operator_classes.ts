@@ -10,6 +10,7 @@ import { FIRST_DERIVED_CLASS, indexClasses, keyClass } from "./builtin_classes.t
 import { addressOf, memberOid, named } from "./catalog_rows.ts";
 import type { SystemContext } from "./context.ts";
 import { amongBuiltins, type SystemRow, type SystemTable } from "./system_table.ts";
+import { currentOid } from "../catalog/derived_oids.ts";
 
 const MEMBER_CATALOGS = { operator: 2602, function: 2603 };
 const BUILT_IN = { namespace: PG_CATALOG, owner: BOOTSTRAP_ROLE };
@@ -41,6 +42,7 @@ function classRows(backend: CatalogContext): SystemRow[] {
     family: one.family,
     intype: one.type,
     default: one.isDefault,
+    keytype: one.storage,
   }));
 }
 
@@ -68,8 +70,8 @@ function memberRows({ catalog }: CatalogContext, wanted: "operator" | "function"
         method: INDEX_METHODS.get(method),
         purpose: "s",
         ...wanted === "operator"
-          ? { strategy: member.number, opr: member.oid }
-          : { num: member.number, "": member.oid },
+          ? { strategy: member.number, opr: currentOid("regoper", member.oid) }
+          : { num: member.number, "": currentOid("regproc", member.oid) },
       }
     )
   );

@@ -40,6 +40,9 @@ import {
   withOid,
 } from "./system_table.ts";
 import { physical } from "./builtin_functions.ts";
+import { bundledExtension } from "../catalog/extensions.ts";
+import { functionOid } from "../catalog/recorded.ts";
+import { FIXED_COMMENTS } from "./builtins/comments.ts";
 
 export function sequenceRow(one: Sequence): SystemRow {
   const numbers = (["start", "increment", "min", "max", "cache"] as const).map((
@@ -48,13 +51,16 @@ export function sequenceRow(one: Sequence): SystemRow {
   return { relid: one.oid, typid: one.type, cycle: one.cycle, ...Object.fromEntries(numbers) };
 }
 
+/** The access methods whose functions are not named like `gisthandler`. */
+const HANDLER_STEMS: Record<string, string> = { heap: "heap_tableam_", btree: "bt", spgist: "spg" };
+
 const withConstraints = anyOf(withOid, partsOf(withOid, "constraint"));
 
 export const CATALOGS: Record<string, SystemTable> = {
   pg_namespace: {
     oid: 2615,
     prefix: "nsp",
-    columns: { oid: "oid", name: "name", owner: "oid", acl: "text[]" },
+    columns: { oid: "oid", name: "name", owner: "oid", acl: "aclitem[]" },
     cachedBy: "definitions",
     rows: (backend) =>
       rows.allOfKind(backend, "schema").map((schema) => {
@@ -96,9 +102,9 @@ export const CATALOGS: Record<string, SystemTable> = {
       rewrite: "oid",
       frozenxid: "xid",
       minmxid: "xid",
-      acl: "text[]",
+      acl: "aclitem[]",
       options: "text[]",
-      partbound: "text",
+      partbound: "pg_node_tree",
     },
     keys: {
       oid: (catalog, oid) => [catalog.find(Number(oid)) ?? rows.toastOwner(catalog, oid)],
@@ -147,10 +153,10 @@ export const CATALOGS: Record<string, SystemTable> = {
       islocal: "bool",
       inhcount: "int4",
       collation: "oid",
-      acl: "text[]",
+      acl: "aclitem[]",
       options: "text[]",
       fdwoptions: "text[]",
-      missingval: "text[]",
+      missingval: "anyarray",
     },
     keys: { attrelid: withOid },
     listsBuiltins: true,
@@ -162,7 +168,7 @@ export const CATALOGS: Record<string, SystemTable> = {
   pg_attrdef: {
     oid: rows.PG_ATTRDEF,
     prefix: "ad",
-    columns: { oid: "oid", relid: "oid", num: "int2", bin: "text" },
+    columns: { oid: "oid", relid: "oid", num: "int2", bin: "pg_node_tree" },
     keys: { adrelid: withOid },
     rowsOf: (backend, table) =>
       !isTable(table) ? [] : table.columns.map((_, i) => ({
@@ -205,9 +211,9 @@ export const CATALOGS: Record<string, SystemTable> = {
       typmod: "int4",
       ndims: "int4",
       collation: "oid",
-      defaultbin: "text",
+      defaultbin: "pg_node_tree",
       default: "text",
-      acl: "text[]",
+      acl: "aclitem[]",
     },
     keys: {
       oid: (catalog, oid) => [catalog.typeOwner(Number(oid))],
@@ -266,7 +272,7 @@ export const CATALOGS: Record<string, SystemTable> = {
       ffeqop: "oid[]",
       fdelsetcols: "int2[]",
       exclop: "oid[]",
-      bin: "text",
+      bin: "pg_node_tree",
     },
     keys: {
       oid: (catalog, oid) => {
@@ -332,8 +338,8 @@ export const CATALOGS: Record<string, SystemTable> = {
       collation: "oidvector",
       class: "oidvector",
       option: "int2vector",
-      exprs: "text",
-      pred: "text",
+      exprs: "pg_node_tree",
+      pred: "pg_node_tree",
     },
     keys: { indexrelid: withOid, indrelid: partsOf(withOid, "index") },
     rowsOf: (backend, one) => one.kind === "index" ? [rows.indexRow(backend, one)] : [],
@@ -391,13 +397,13 @@ export const CATALOGS: Record<string, SystemTable> = {
       allargtypes: "oid[]",
       argmodes: "char[]",
       argnames: "text[]",
-      argdefaults: "text",
+      argdefaults: "pg_node_tree",
       trftypes: "oid[]",
       src: "text",
       bin: "text",
-      sqlbody: "text",
+      sqlbody: "pg_node_tree",
       config: "text[]",
-      acl: "text[]",
+      acl: "aclitem[]",
     },
     keys: { oid: withOid, proname: withName },
     builtinRows: (backend) => rows.builtinRoutineRows(backend, builtinRoutines(backend)),
@@ -414,7 +420,7 @@ export const CATALOGS: Record<string, SystemTable> = {
       attrs: "int2vector",
       class: "oidvector",
       collation: "oidvector",
-      exprs: "text",
+      exprs: "pg_node_tree",
     },
     keys: { partrelid: withOid },
     rows: partitionedRows,
@@ -474,7 +480,7 @@ export const CATALOGS: Record<string, SystemTable> = {
       nargs: "int2",
       attr: "int2vector",
       args: "bytea",
-      qual: "text",
+      qual: "pg_node_tree",
       oldtable: "name",
       newtable: "name",
     },
@@ -504,8 +510,8 @@ export const CATALOGS: Record<string, SystemTable> = {
       ev_type: "char",
       ev_enabled: "char",
       is_instead: "bool",
-      ev_qual: "text",
-      ev_action: "text",
+      ev_qual: "pg_node_tree",
+      ev_action: "pg_node_tree",
     },
     cachedBy: "definitions",
     keys: { ev_class: anyOf(withOid, partsOf(withOid, "rule")) },
@@ -529,10 +535,22 @@ export const CATALOGS: Record<string, SystemTable> = {
   pg_description: {
     oid: 2609,
     columns: { objoid: "oid", classoid: "oid", objsubid: "int4", description: "text" },
-    keys: { objoid: rows.withAddress },
+    // The fixed comments count as rows of the catalogs that list their objects.
+    keys: {
+      objoid: anyOf(
+        rows.withAddress,
+        (catalog, oid) =>
+          FIXED_COMMENTS.filter(({ objoid }) => objoid === oid).map((row) =>
+            catalog.get(row.classoid)
+          ),
+      ),
+    },
     listsBuiltins: true,
     rowsOf: ({ catalog }, one) =>
-      !isShared(one) && (one.comment || isTable(one)) ? rows.descriptionRows(catalog, one) : [],
+      isShared(one) || !(one.comment || isTable(one)) ? [] : [
+        ...rows.descriptionRows(catalog, one),
+        ...FIXED_COMMENTS.filter(({ classoid }) => classoid === one.oid),
+      ],
   },
   pg_extension: {
     oid: 3079,
@@ -551,7 +569,7 @@ export const CATALOGS: Record<string, SystemTable> = {
       rows.allOfKind(backend, "extension").map((one) => ({
         ...rows.named(backend, one),
         version: installedVersion(one as InstalledExtension),
-        relocatable: one.name !== "plpgsql",
+        relocatable: bundledExtension(one.name, backend.version)?.isRelocatable ?? true,
         ..."dumped" in one && one.dumped &&
           { config: Object.keys(one.dumped).map(Number), condition: Object.values(one.dumped) },
       })),
@@ -560,12 +578,16 @@ export const CATALOGS: Record<string, SystemTable> = {
     oid: 2601,
     prefix: "am",
     columns: { oid: "oid", name: "name", handler: "regproc", type: "char" },
-    rows: (backend) => [
-      { oid: rows.HEAP_METHOD, name: "heap", type: "t" },
-      ...[...INDEX_METHODS].filter(([name]) => hasIndexMethod(backend, name)).map((
-        [name, oid],
-      ) => ({ oid, name, type: "i" })),
-    ],
+    rows: (backend) =>
+      [
+        { oid: rows.HEAP_METHOD, name: "heap", type: "t" },
+        ...[...INDEX_METHODS].filter(([name]) => hasIndexMethod(backend, name)).map((
+          [name, oid],
+        ) => ({ oid, name, type: "i" })),
+      ].map((row) => ({
+        ...row,
+        handler: functionOid(`${HANDLER_STEMS[row.name] ?? row.name}handler`, backend.version),
+      })),
   },
   pg_language: {
     oid: 2612,
@@ -579,7 +601,7 @@ export const CATALOGS: Record<string, SystemTable> = {
       plcallfoid: "oid",
       inline: "oid",
       validator: "oid",
-      acl: "text[]",
+      acl: "aclitem[]",
     },
     rows: (backend) =>
       Object.entries(rows.LANGUAGES).map(([name, oid]) => ({
@@ -588,6 +610,7 @@ export const CATALOGS: Record<string, SystemTable> = {
         owner: BOOTSTRAP_ROLE,
         ispl: name === "plpgsql",
         pltrusted: name === "sql" || name === "plpgsql",
+        validator: functionOid(`fmgr_${name}_validator`, backend.version),
         acl: rows.changedPrivileges(backend, "language", name),
       })),
   },

@@ -28,6 +28,7 @@ import type { SystemContext } from "./context.ts";
 import { sequenceRow } from "./pg_catalog.ts";
 import { partsOf, type SystemRow, type SystemTable, withName } from "./system_table.ts";
 import { waitColumns } from "./activity/waits.ts";
+import { recorded } from "../catalog/recorded.ts";
 
 const STATES = {
   idle: "idle",
@@ -245,17 +246,19 @@ export const SYSTEM_VIEWS: Record<string, SystemTable> = {
       comment: "text",
     },
     rows: (backend) =>
-      [...availableExtensions(backend)].map(([name, { version, comment, requires, schema }]) => ({
-        name,
-        version,
-        comment,
-        schema,
-        installed: backend.catalog.provides({ extension: name }),
-        superuser: true,
-        trusted: true,
-        relocatable: name !== "plpgsql",
-        requires,
-      })),
+      [...availableExtensions(backend)].flatMap(([name, extension]) => {
+        const installed = backend.catalog.extension(name);
+        const facts = recorded("extensions", backend.version).find((row) => row.name === name);
+        return (facts?.choices ?? [extension.version]).map((version) => ({
+          ...extension,
+          name,
+          version,
+          installed: installed?.kind === "extension" && installedVersion(installed) === version,
+          superuser: true,
+          trusted: !extension.needsSuperuser,
+          relocatable: extension.isRelocatable ?? true,
+        }));
+      }),
   },
   pg_available_extensions: {
     columns: { name: "name", default_version: "text", installed_version: "text", comment: "text" },

@@ -4,10 +4,10 @@ import {
   aclClassOf,
   allPrivileges,
   defaultAcl,
-  functionKey,
   letters,
   namedPrivileges,
   privilegeLetter,
+  routineKey,
   systemPrivileges,
 } from "../catalog/acl.ts";
 import { aclitem } from "../catalog/builtin_types.ts";
@@ -15,7 +15,6 @@ import { wrongKind } from "../catalog/find_table.ts";
 import { columnIndex } from "../catalog/names.ts";
 import {
   type CatalogObject,
-  inputsOf,
   isRelation,
   isRoutine,
   isTable,
@@ -93,8 +92,7 @@ function objectOf(
     : objectNames.parse(NAME_TYPES[kind], key);
   const builtin = kind === "function" && !catalog.find(oid) && findBuiltin(backend, oid);
   if (builtin && isRoutine(builtin)) {
-    const args = inputsOf(builtin).map(({ type }) => catalog.type(type));
-    return systemPrivileges(catalog, kind, functionKey({ name: builtin.name, args }));
+    return systemPrivileges(catalog, kind, routineKey(catalog, builtin));
   }
   if (kind !== "type") {
     const object = catalog.find(oid);
@@ -104,10 +102,10 @@ function objectOf(
     return isOfClass ? object : undefined;
   }
   const object = catalog.typeOwner(oid);
-  // Built-in and row types are as open as the schema pg_catalog.
-  return object && aclClassOf(object) === "type"
-    ? object
-    : catalog.findType(oid) && catalog.find(PG_CATALOG);
+  const type = catalog.findType(oid);
+  if (type && !object) return systemPrivileges(catalog, kind, (type.element ?? type).name);
+  // Row types are as open as the schema pg_catalog.
+  return object && aclClassOf(object) === "type" ? object : type && catalog.find(PG_CATALOG);
 }
 
 function inquiry(kind: InquiredClass): Inquiry {
@@ -185,7 +183,7 @@ function addAclItems(library: Library): void {
     result: aclitem,
     bind: (site) => makeAclItem.bind(null, contextOf(site)),
   });
-  // The catalogs have their lists as `text[]`, so any array is taken.
+  // Earlier releases had the lists as `text[]`, and stored tables and views may still.
   const contains = {
     kind: "scalar" as const,
     args: [t.anyarray, aclitem],
@@ -194,17 +192,39 @@ function addAclItems(library: Library): void {
   };
   library.registry.addOperator({ ...contains, name: "@>" });
   library.registry.addFunction({ ...contains, name: "aclcontains" });
-  definer(library.since(18))(
-    "pg_get_acl(classid oid, objid oid, objsubid int4) -> text[]",
-    (backend, listedIn, oid, column) => {
+  library.registry.addFunction({
+    kind: "scalar",
+    name: "acldefault",
+    volatility: "stable",
+    args: [t.char, t.oid],
+    result: t.arrayOf(aclitem),
+    bind: (site) => (code, owner) => {
+      const backend = contextOf(site);
+      const kind = (Object.keys(ACL_CLASSES) as AclClass[]).find((one) =>
+        (one === "sequence" ? "s" : ACL_CLASSES[one].code) === code
+      );
+      const acl = kind ? defaultAcl(backend.catalog, kind, owner) : [];
+      return new t.SqlArray(aclTexts(backend, acl)!);
+    },
+  });
+  library.registry.addFunction({
+    kind: "scalar",
+    name: "pg_get_acl",
+    since: 18,
+    args: [t.oid, t.oid, t.int4],
+    argNames: ["classid", "objid", "objsubid"],
+    result: t.arrayOf(aclitem),
+    volatility: "stable",
+    bind: (site) => (listedIn, oid, column) => {
+      const backend = contextOf(site);
       const object = objectAt(backend, listedIn, oid);
       const holder = column === 0
         ? object
         : object && isTable(object) && object.columns[column - 1];
       const texts = aclTexts(backend, holder ? holder.acl : undefined);
-      return texts && new t.SqlArray(texts);
+      return texts ? new t.SqlArray(texts) : null;
     },
-  );
+  });
 }
 
 /** Registers an inquiry about the current role and one about a given role. */
@@ -274,10 +294,4 @@ export function addPrivilegeFunctions(library: Library): void {
         ) => new t.SqlRow(result.fields!, row)),
     STABLE,
   );
-  definer(library)("acldefault(char, oid) -> text[]", (backend, code, owner) => {
-    const kind = (Object.keys(ACL_CLASSES) as AclClass[]).find((one) =>
-      (one === "sequence" ? "s" : ACL_CLASSES[one].code) === code
-    );
-    return new t.SqlArray(aclTexts(backend, kind ? defaultAcl(backend.catalog, kind, owner) : [])!);
-  });
 }

@@ -14,6 +14,7 @@ import { sinceStart, storedTables, transactionRow } from "./activity/counter_row
 import { DEPENDENCY_VIEWS } from "./information_dependencies.ts";
 import { located } from "./pg_views.ts";
 import { type SystemRow, type SystemTable, withName, withOid } from "./system_table.ts";
+import { catalogOfType } from "../catalog/row_type_oids.ts";
 
 const PG_AUTHID = 1260;
 
@@ -23,8 +24,9 @@ export function recordedColumns(relation: string, version: number): Table["colum
     recorded("columns", version).find((row) => row.relation === relation);
   const { names, types } = find(version) ?? find(LATEST_VERSION)!;
   return names.map((name, i) => {
-    const type = systemTypes().byOid.get(types[i]!) ?? t.text;
-    return { name, type: (type === t.anyarray ? t.arrayOf(t.text) : type).oid, typmod: -1 };
+    const type = types[i]!;
+    const isKnown = systemTypes().byOid.has(type) || catalogOfType(type) !== undefined;
+    return { name, type: isKnown ? type : t.text.oid, typmod: -1 };
   });
 }
 

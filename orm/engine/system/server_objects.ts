@@ -2,7 +2,7 @@
 import { BOOTSTRAP_ROLE } from "../catalog/acl.ts";
 import type { CatalogContext } from "../catalog/context.ts";
 import { mentioning } from "../catalog/mentions.ts";
-import type { CatalogObject, Table, UserMapping } from "../catalog/objects.ts";
+import { type CatalogObject, isRoutine, type Table, type UserMapping } from "../catalog/objects.ts";
 import { dumpRowsOf } from "../commands/extensions.ts";
 import { optionTexts } from "../deparser/text.ts";
 import { type Library, STABLE, VOLATILE } from "../functions/library.ts";
@@ -13,6 +13,7 @@ import { named } from "./catalog_rows.ts";
 import type { SystemContext } from "./context.ts";
 import type { SystemRow, SystemTable } from "./system_table.ts";
 import { recorded } from "../catalog/recorded.ts";
+import { overloadsNamed } from "./builtin_entries.ts";
 
 /** Each built-in server has a wrapper with the same name and OID. */
 const SERVERS: Record<string, number> = { files: 13020, host: 13021 };
@@ -24,8 +25,19 @@ function foreignTables({ catalog }: CatalogContext) {
   }));
 }
 
+/** The functions of a wrapper that an extension has created are named after it. */
+function wrapperFunctions(backend: SystemContext, { name, installed }: CatalogObject): SystemRow {
+  if (!installed) return {};
+  const { catalog } = backend;
+  const { schema } = catalog.get(installed.by);
+  const [handler, validator] = ["handler", "validator"].map((role) =>
+    overloadsNamed(backend, `${name}_${role}`, isRoutine).find((one) => one.schema === schema)?.oid
+  );
+  return { handler, validator };
+}
+
 /** The built-in ones only while in use, so that the dump of any other database does not name them. */
-function servers(backend: CatalogContext, kind: "server" | "foreign-data wrapper"): SystemRow[] {
+function servers(backend: SystemContext, kind: "server" | "foreign-data wrapper"): SystemRow[] {
   const used = new Set(
     foreignTables(backend).flatMap(({ server, declared }) => declared ? [] : server),
   );
@@ -37,7 +49,9 @@ function servers(backend: CatalogContext, kind: "server" | "foreign-data wrapper
     ...backend.catalog.ofKind(kind).map((one) => ({
       ...named(backend, one),
       options: optionTexts(one.options),
-      ...one.kind === "server" && { fdw: one.wrapper, type: one.type, version: one.version },
+      ...one.kind === "server"
+        ? { fdw: one.wrapper, type: one.type, version: one.version }
+        : wrapperFunctions(backend, one),
     })),
   ];
 }
@@ -81,7 +95,7 @@ export const SERVER_CATALOGS: Record<string, SystemTable> = {
       owner: "oid",
       handler: "oid",
       validator: "oid",
-      acl: "text[]",
+      acl: "aclitem[]",
       options: "text[]",
     },
     rows: (backend) => servers(backend, "foreign-data wrapper"),
@@ -96,7 +110,7 @@ export const SERVER_CATALOGS: Record<string, SystemTable> = {
       fdw: "oid",
       type: "text",
       version: "text",
-      acl: "text[]",
+      acl: "aclitem[]",
       options: "text[]",
     },
     rows: (backend) => servers(backend, "server"),

@@ -41,6 +41,7 @@ function hasRival(catalog: Catalog, path: readonly number[], object: CatalogObje
 
 /** Whether a table's columns or parts show in those of other tables, or change the OIDs of collations. */
 function isEntangled(catalog: Catalog, owner: CatalogObject): boolean {
+  if (owner.kind === "domain") return owner.value.collation !== undefined;
   if (!isTable(owner)) return false;
   return Boolean(owner.inherits?.length) || owner.columns.some(({ collation }) => collation) ||
     catalog.heirsOf(owner.oid).length > 0;

@@ -43,6 +43,8 @@ export function usersOf(finder: Finder): Finder {
 export type Candidates = Pick<Catalog, "objects" | "ofKind">;
 
 type ScalarType =
+  | "aclitem"
+  | "anyarray"
   | "bool"
   | "bytea"
   | "char"
@@ -59,6 +61,7 @@ type ScalarType =
   | "oid"
   | "oidvector"
   | "pg_lsn"
+  | "pg_node_tree"
   | "regproc"
   | "regtype"
   | "text"
@@ -109,7 +112,7 @@ export interface SystemTable {
   keys?: Record<string, Finder>;
 }
 
-/** Stands in for `pg_node_tree`: the plain and the pretty text, of which `pg_get_expr` picks one. */
+/** A value of `pg_node_tree`: the plain and the pretty text, of which `pg_get_expr` picks one. */
 export function nodeTree(print: (pretty: boolean) => string | undefined): string | undefined {
   const plain = print(false);
   return plain ? JSON.stringify([plain, print(true)]) : undefined;

@@ -6,6 +6,7 @@ import { quoteIdentifier } from "../syntax/quote.ts";
 import { DEFAULT_PARSER } from "../text_search/token_types.ts";
 import { allOfKind, named } from "./catalog_rows.ts";
 import type { SystemTable } from "./system_table.ts";
+import { functionOid } from "../catalog/recorded.ts";
 
 function configurations(backend: CatalogContext) {
   return allOfKind(backend, "text search configuration");
@@ -51,16 +52,28 @@ export const TEXT_SEARCH_CATALOGS: Record<string, SystemTable> = {
       headline: "regproc",
       lextype: "regproc",
     },
-    rows: () => [{ oid: DEFAULT_PARSER, name: "default", namespace: PG_CATALOG }],
+    rows: ({ version }) => [{
+      oid: DEFAULT_PARSER,
+      name: "default",
+      namespace: PG_CATALOG,
+      start: functionOid("prsd_start", version),
+      token: functionOid("prsd_nexttoken", version),
+      end: functionOid("prsd_end", version),
+      headline: functionOid("prsd_headline", version),
+      lextype: functionOid("prsd_lextype", version),
+    }],
   },
   pg_ts_template: {
     oid: 3764,
     prefix: "tmpl",
     columns: { oid: "oid", name: "name", namespace: "oid", init: "regproc", lexize: "regproc" },
-    rows: ({ catalog }) =>
+    rows: ({ catalog, version }) =>
       Object.entries(SEARCH_TEMPLATES).flatMap(([name, oid]) => {
         const namespace = name === "unaccent" ? catalog.extension(name)?.schema : PG_CATALOG;
-        return namespace ? { oid, name, namespace } : [];
+        const [init, lexize] = ["init", "lexize"].map((step) =>
+          functionOid(`d${name}_${step}`, version)
+        );
+        return namespace ? { oid, name, namespace, init, lexize } : [];
       }),
   },
 };

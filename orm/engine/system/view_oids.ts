@@ -148,4 +148,9 @@ export const VIEW_OIDS: Readonly<Record<string, number>> = {
   sql_implementation_info: 13832,
   sql_parts: 13835,
   sql_sizing: 13838,
+  _pg_foreign_data_wrappers: 13841,
+  _pg_foreign_servers: 13844,
+  _pg_foreign_tables: 13847,
+  _pg_foreign_table_columns: 13850,
+  _pg_user_mappings: 13853,
 };

@@ -78,7 +78,7 @@ function createArrayType(element: Type): Type<SqlArray> {
     element,
     parse: (input, context, typmod) =>
       mapElements(
-        new ArrayLiteralParser(input, delimiter).parse(),
+        new ArrayLiteralParser(input, delimiter, context).parse(),
         (text) => element.parse(text as string, context, typmod),
       ),
     format: (array, context) =>

@@ -2,7 +2,7 @@
 import { SqlError } from "../sql_error.ts";
 import { checkParts, checkRoom } from "./room.ts";
 import { Scanner } from "./scanner.ts";
-import { SqlArray, type Value } from "./type.ts";
+import { type CallContext, SqlArray, type Value } from "./type.ts";
 
 const MAX_DIMENSIONS = 6;
 const MAX_ELEMENTS = 8 * 1024 * 1024;
@@ -94,7 +94,7 @@ export class ArrayLiteralParser extends Scanner {
   readonly #lengths: number[] = [];
   #leafDepth: number | undefined;
 
-  constructor(text: string, readonly delimiter: string) {
+  constructor(text: string, readonly delimiter: string, readonly context: CallContext) {
     super(text);
   }
 
@@ -161,7 +161,8 @@ export class ArrayLiteralParser extends Scanner {
     }
     if (quoted ? !this.accept('"') : end === start) this.#unexpected();
     const raw = this.text.slice(start, end);
-    return !quoted && /^null$/i.test(raw) ? null : raw.replace(/\\(.)/gs, "$1");
+    const isNull = !quoted && /^null$/i.test(raw) && this.context.setting("array_nulls") !== "off";
+    return isNull ? null : raw.replace(/\\(.)/gs, "$1");
   }
 
   #unexpected(): never {

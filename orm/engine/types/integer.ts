@@ -90,7 +90,32 @@ export const int8: Type<exact.Exact> = {
   compare: exact.compare,
 };
 
-export const xid8: Type<exact.Exact> = { ...int8, ...identity("xid8", [5069, 271], "U", 8) };
+/** An integer as C reads it: hexadecimal after `0x`, octal after `0`, and otherwise decimal. */
+const C_INTEGER = /^\s*(?<sign>[+-]?)(?<digits>0x[\da-f]+|0[0-7]*|\d+)(?<rest>.*)$/is;
+const MAX_UINT64 = 2n ** 64n - 1n;
+
+/** Before version 16, text that is not a number reads as 0, and one that is too large as the largest. */
+function parseXid8(input: string, { version }: CallContext): exact.Exact {
+  const { sign, digits = "0", rest } = C_INTEGER.exec(input)?.groups ?? {};
+  if (version >= 16 && rest?.trim() !== "") throw invalidSyntax("xid8", input);
+
+  const size = BigInt(digits.replace(/^0(?=\d)/, "0o"));
+  if (size <= MAX_UINT64) {
+    return exact.parse(String(BigInt.asUintN(64, sign === "-" ? -size : size)));
+  }
+  if (version < 16) return MAX_UINT64;
+  throw new SqlError("22003", `value "${input}" is out of range for type xid8`);
+}
+
+export const xid8: Type<exact.Exact> = {
+  ...int8,
+  ...identity("xid8", [5069, 271], "U", 8),
+  parse: parseXid8,
+  ...binaryForm<exact.Exact>(
+    (reader) => exact.parse(String(BigInt.asUintN(64, BigInt(reader.int64())))),
+    (writer, value) => writer.int64(value),
+  ),
+};
 
 /** A position in the write-ahead log. */
 export const pgLsn: Type<bigint> = {

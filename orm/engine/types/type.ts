@@ -136,6 +136,8 @@ export interface Type<T extends Value = Value> {
   readonly labels?: readonly string[];
   /** The base type of a domain, whose methods and representation it shares. */
   readonly base?: Type;
+  /** For a user's base type, the OID of the built-in type whose values and text forms it has. */
+  readonly like?: number;
   /** The modifier that a domain gives its base type. */
   readonly baseTypmod?: number;
   /** The collation that `compare` follows, unless it is the default. An array has that of its elements. */

@@ -1,7 +1,7 @@
 // The text and CSV formats of COPY.
 import { isOn } from "../../state/settings.ts";
 import { SqlError, unsupported } from "../../sql_error.ts";
-import { decodeByteEscapes } from "../../syntax/lexer.ts";
+import { unescapeCopyText } from "../../syntax/lexer.ts";
 import { needsVersion } from "../../versions.ts";
 
 type Direction = "FROM" | "TO";
@@ -25,7 +25,6 @@ const LATER_OPTIONS = new Map(
 );
 const LETTERS = "bfnrtv";
 const CONTROLS = "\b\f\n\r\t\v";
-const ESCAPE = /((?:\\[0-7]{1,3}|\\x[\da-fA-F]{1,2})+)|\\([^])/g;
 const END_MARKER = /\\\.\r?(?:\n|$)/y;
 
 /** For each column, whether one of the FORCE options names it. */
@@ -293,15 +292,7 @@ export class CopyFormat {
     let end = start;
     while (!this.#endsField(data[end])) end += data[end] === "\\" ? 2 : 1;
     const field = data.slice(start, end);
-    if (!field.includes("\\")) return [field, end];
-    return [
-      field.replace(
-        ESCAPE,
-        (_, bytes, other) =>
-          bytes ? decodeByteEscapes(bytes) : CONTROLS[LETTERS.indexOf(other)] ?? other,
-      ),
-      end,
-    ];
+    return [field.includes("\\") ? unescapeCopyText(field) : field, end];
   }
 
   #readCsv(data: string, at: number, isLast: boolean): [string, number] {
