@@ -27,7 +27,7 @@ export function checkForeign(catalog: Catalog, object: CatalogObject): void {
   for (const parent of object.inherits ?? []) {
     for (const table of [object, catalog.find(parent)]) refuseForeign(table, "inheritance with");
   }
-  if (!isUnreadable(object) && object.columns.some((column) => column.foreignOptions)) {
+  if (!object.foreign?.declared && object.columns.some((column) => column.foreignOptions)) {
     throw unsupported(`options of the columns of table "${object.name}"`);
   }
   if (!isUnreadable(object) && object.columns.some((column) => column.notNull || column.default)) {

@@ -75,6 +75,14 @@ Deno.test("file_fdw reads the columns of a CSV or text file by position", async 
     );
     assertEquals(await valuesOf(db, "table plain"), [1, "Ada\tL\tB", 2, null]);
 
+    await Deno.writeTextFile(`${folder}/blanks.csv`, '1,,""\n');
+    await db.query(
+      `create foreign table blanks (id int, a text options (force_not_null 'on'), b text) server csv
+      options (filename '${folder}/blanks.csv', format 'csv');
+      alter foreign table blanks alter b options (force_null 'true')`,
+    );
+    assertEquals(await valuesOf(db, "table blanks"), [1, "", null]);
+
     await db.query(table("outside", `${folder}/../people.csv`));
     await assertFails(db.query("table outside"), "42501");
   } finally {

@@ -41,6 +41,19 @@ const LATER_OPTIONS: { name: string; since: number; of: Holder[] }[] = [
   { name: "use_scram_passthrough", since: 18, of: ["server", "user mapping"] },
 ];
 
+function checkFileColumn(options: Options): void {
+  for (const [name, value] of Object.entries(options)) {
+    if (name !== "force_not_null" && name !== "force_null") {
+      throw new SqlError("HV00D", `invalid option "${name}"`, {
+        hint: "The options here are force_not_null and force_null.",
+      });
+    }
+    if (!/^(?:true|false|on|off)$/i.test(value)) {
+      throw new SqlError("42601", `${name} requires a Boolean value`);
+    }
+  }
+}
+
 /** Refuses the options that a wrapper does not know. A wrapper of the user's own takes any. */
 export function checkOptionNames(
   { catalog, version }: CommandContext,
@@ -49,6 +62,7 @@ export function checkOptionNames(
   options: Options,
 ): void {
   const { name, installed } = catalog.get(wrapper);
+  if (name === "file_fdw" && installed && holder === "column") checkFileColumn(options);
   if (name !== "postgres_fdw" || !installed) return;
   const later = LATER_OPTIONS.filter(({ since, of }) => since <= version && of.includes(holder));
   const known = [...POSTGRES_FDW_OPTIONS[holder], ...later.map((option) => option.name)];
@@ -94,9 +108,9 @@ export function changedColumnOptions(
       },
     );
   }
-  if (foreign.server !== "none") throw unsupported("options of the columns of a file");
+  if (!foreign.declared) throw unsupported("options of the columns of a file");
   const options = changedOptions(column.foreignOptions ?? {}, changes);
-  const { wrapper } = backend.catalog.get<ForeignServer>(foreign.declared!.server);
+  const { wrapper } = backend.catalog.get<ForeignServer>(foreign.declared.server);
   checkOptionNames(backend, wrapper, "column", options);
   return options;
 }

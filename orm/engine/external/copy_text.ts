@@ -1,8 +1,9 @@
 // Files in the text format of COPY, which `file_fdw` reads by default. Columns are matched by position.
 import { parseValue } from "../analyzer/coercion.ts";
+import { unsupported } from "../sql_error.ts";
 import { unescapeCopyText } from "../syntax/lexer.ts";
 import { badFile, linesOf } from "./lines.ts";
-import type { FileFormat, Request, Scan } from "./source.ts";
+import { type FileFormat, forcedFields, type Request, type Scan } from "./source.ts";
 
 const END_OF_DATA = "\\.";
 
@@ -49,6 +50,10 @@ export const copyText: FileFormat = {
   describe: () => [],
   scan(request): Scan<TextRecord> {
     const { backend, declared, fields, options } = request;
+    for (const name of ["force_not_null", "force_null"] as const) {
+      if (forcedFields(request, name).includes(true)) throw unsupported(`${name} in a text file`);
+    }
+
     const indexes = fields.map((field) => declared.indexOf(field));
     return {
       records: recordsOf(request),

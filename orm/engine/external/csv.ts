@@ -3,7 +3,7 @@ import { isOn } from "../state/settings.ts";
 import { commonType, findName, requireName, sampleOf } from "./columns.ts";
 import { CsvReader, type CsvRecord } from "./csv_records.ts";
 import { badFile, linesOf } from "./lines.ts";
-import type { FileFormat, Request, Scan } from "./source.ts";
+import { type FileFormat, forcedFields, type Request, type Scan } from "./source.ts";
 import { missingOption, parseWritten, typeOfWritten } from "./written_values.ts";
 
 /** The comma is last because it also occurs in numbers and in prose. */
@@ -133,10 +133,18 @@ export const csv: FileFormat = {
     const isSpaced = file.header?.cells.slice(1).every((cell) => cell?.startsWith(" "));
     const text = (cells: CsvRecord["cells"], at: number) =>
       isSpaced && at > 0 ? cells[at]?.replace(/^ /, "") || null : cells[at]!;
+    const notNull = forcedFields(request, "force_not_null");
+    const nullable = forcedFields(request, "force_null");
+    const nullText = file.options.null ?? "";
+    const forced = (cell: string | null, i: number) => {
+      if (cell === null) return notNull[i] ? nullText : null;
+      return nullable[i] && cell === nullText ? null : cell;
+    };
     const settled = { ...request, options: file.options };
     return {
       records: file.records(),
-      value: ({ cells }, i) => parseWritten(settled, fields[i]!, text(cells, indexes[i]!)),
+      value: ({ cells }, i) =>
+        parseWritten(settled, fields[i]!, forced(text(cells, indexes[i]!), i)),
       locate: ({ line }) => `line ${line}`,
     };
   },

@@ -45,6 +45,7 @@ class ForeignScan {
       options: table.foreign!.options,
       declared: live.map((i) => fields[i]!),
       fields: this.#columns.map((i) => fields[i]!),
+      fieldOptions: this.#columns.map((i) => table.columns[i]!.foreignOptions),
       filters: usable.map(({ column, operator, value }) => ({
         field: fields[column]!,
         operator,

@@ -9,6 +9,7 @@ import {
   varchar,
 } from "../types/mod.ts";
 import type { ExternalContext } from "./context.ts";
+import { isOn } from "../state/settings.ts";
 
 export type Operator = "=" | "<" | "<=" | ">" | ">=";
 
@@ -27,6 +28,8 @@ export interface Request {
   declared: readonly Field[];
   /** Those that are read. */
   fields: readonly Field[];
+  /** The OPTIONS of each of `fields`. */
+  fieldOptions?: readonly (Readonly<Record<string, string>> | undefined)[];
   /** A source may leave out the records that fail one. */
   filters: readonly Filter[];
 }
@@ -47,6 +50,14 @@ export interface FileFormat {
   /** The names and the SQL types of the columns that the file seems to have. */
   describe(request: Pick<Request, "backend" | "options">): [name: string, type: string][];
   scan(request: Request): Scan;
+}
+
+/** For each field that is read, whether an option of `file_fdw` is on. */
+export function forcedFields(
+  { fieldOptions = [] }: Request,
+  name: "force_not_null" | "force_null",
+): boolean[] {
+  return fieldOptions.map((options) => isOn(options?.[name] ?? "off", name));
 }
 
 /** Whether a value between `least` and `greatest` can pass the filter. */
