@@ -155,7 +155,7 @@ function joinFiltersOf({ inputs: [outer, inner] }: Plan): Expr[] {
   return filtersOf(inner!).filter(readsOuter);
 }
 
-/** What the options of EXPLAIN say about the nodes. */
+/** The options of EXPLAIN that concern single nodes. */
 export interface DescriptionOptions {
   readonly withCosts: boolean;
   readonly withTimes: boolean;

@@ -79,7 +79,7 @@ export interface DatabaseState {
   readonly preparedTransactions: Map<string, PreparedTransaction>;
   readonly exportedSnapshots: Map<string, ExportedSnapshot>;
   counts: DatabaseCounts;
-  /** What has been done to each table and index, by OID. A fork starts with that of its origin. */
+  /** The work on each table and index, by OID. A fork starts with that of its origin. */
   readonly activity: Map<number, RelationActivity>;
   readonly statements: StatementStatistics;
   newOid(): number;

@@ -1,4 +1,4 @@
-// What has been done to tables and indexes, for the statistics views. As in PostgreSQL, a transaction counts for
+// The work on tables and indexes, for the statistics views. As in PostgreSQL, a transaction counts for
 // itself, and adds its counts to those of the database when it ends, even by a rollback.
 import type { StateContext } from "./context.ts";
 

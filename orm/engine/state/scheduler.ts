@@ -24,7 +24,7 @@ export class Scheduler {
   fuel = FUEL;
   /** Why the session has ended. */
   ended: SqlError | undefined;
-  /** What the statement is waiting for, while it is suspended. */
+  /** The lock or the event that the statement is suspended for. */
   awaited: Lock | WaitEvent | undefined;
   /** How long the statement has asked to sleep so far. */
   sleptMs = 0;

@@ -1,9 +1,10 @@
 // The start and the end of a connection (PostgreSQL 15, section 55.2).
 import type { Buffer } from "node:buffer";
-import { randomBytes, timingSafeEqual } from "node:crypto";
+import { randomBytes } from "node:crypto";
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import type { TLSSocket } from "node:tls";
+import { isSameDigest } from "../../../_internal/net/secret.ts";
 import { DEFAULT_ENGINE_SERVER_LIMITS } from "../server_limits.ts";
 import { type Backend, toSqlError } from "../session/backend.ts";
 import type { Cluster } from "../session/cluster.ts";
@@ -46,7 +47,7 @@ export interface Admission extends LoginPolicy, ConnectionOptions {
 function cancel(cluster: Cluster, pid: number, key: Buffer): void {
   const target = cluster.backends().find((backend) => backend.pid === pid);
   const expected = target && cancelKeys.get(target);
-  if (expected?.length === key.length && timingSafeEqual(expected, key)) target!.cancel();
+  if (expected && isSameDigest(expected, key)) target.cancel();
 }
 
 /** A client that asks for a later minor version or for extensions is told to do without. */

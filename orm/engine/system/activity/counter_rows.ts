@@ -60,7 +60,7 @@ function workColumns(
   };
 }
 
-/** What the session's open transaction has done to a table. */
+/** The work of the session's open transaction on a table. */
 export function transactionRow(backend: SystemContext, table: Table): SystemRow {
   return workColumns(backend, table, (oid) => backend.transaction.counts?.get(oid) ?? NO_COUNTS);
 }
