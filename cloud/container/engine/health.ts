@@ -1,13 +1,16 @@
 /** Runs a container's health check. */
-import { messageOf } from "../../../_internal/message_of.ts";
-import { sleep, systemClock } from "../../../_internal/time.ts";
+import { HealthMonitor, type Probe } from "../../../_internal/health_monitor.ts";
+import { onAbort } from "../../../_internal/sync/wait_list.ts";
+import { formatPreciseTime, systemClock } from "../../../_internal/time.ts";
 import type { RunConfig } from "../images/formats.ts";
 import { SIGKILL } from "../linux/sys.ts";
 import type { ContainerProcess } from "./container_process.ts";
-import { nowText } from "./events.ts";
 import type { Health } from "./record.ts";
 
-const MAX_OUTPUT = 4_096, KEPT_RESULTS = 5;
+const NANOSECONDS_PER_MS = 1e6;
+const DEFAULT_MS = 30_000;
+const DEFAULT_RETRIES = 3;
+const KEPT_ENTRIES = 5;
 
 /** The check's command, if there is one. */
 export function healthCommand(
@@ -15,30 +18,6 @@ export function healthCommand(
 ): string[] | undefined {
   const [kind, ...rest] = Healthcheck?.Test ?? [];
   return kind === "CMD" ? rest : kind === "CMD-SHELL" ? [...Shell, ...rest] : undefined;
-}
-
-async function probe(
-  start: () => Promise<ContainerProcess>,
-  timeoutMs: number,
-): Promise<{ ExitCode: number; Output: string }> {
-  try {
-    const process = await start();
-    let Output = "", isLate = false;
-    const timer = systemClock.after(timeoutMs, () => {
-      isLate = true;
-      process.signal(SIGKILL);
-    });
-    const ExitCode = await process.run((_, bytes) =>
-      Output += new TextDecoder().decode(bytes.subarray(0, Math.max(0, MAX_OUTPUT - Output.length)))
-    );
-    timer.cancel();
-    process.close();
-    return isLate
-      ? { ExitCode: -1, Output: `Health check exceeded timeout (${timeoutMs} ms)` }
-      : { ExitCode, Output };
-  } catch (error) {
-    return { ExitCode: -1, Output: messageOf(error) };
-  }
 }
 
 export interface Patient {
@@ -51,26 +30,49 @@ export interface Patient {
   onChange(): void;
 }
 
+/** Docker writes a duration in nanoseconds, and 0 for its default. */
+function millisecondsOf(durationNs: number | undefined): number | undefined {
+  return durationNs ? durationNs / NANOSECONDS_PER_MS : undefined;
+}
+
+function probeOf({ config, exec }: Patient): Probe {
+  return async (begin, print) => {
+    const process = await exec(healthCommand(config)!);
+    const signal = begin();
+    const forget = onAbort(signal, () => process.signal(SIGKILL));
+    const exitCode = await process.run((_, bytes) => print(new TextDecoder().decode(bytes)));
+    forget();
+    process.close();
+    signal.throwIfAborted();
+    return exitCode;
+  };
+}
+
 /** Checks until the signal aborts. */
-export async function watchHealth(
-  { config, health, startedMs, signal, isPaused, exec, onChange }: Patient,
-): Promise<void> {
-  const { Interval, Timeout, StartPeriod = 0, StartInterval, Retries } = config.Healthcheck!;
-  const intervalMs = (Interval || 30e9) / 1e6;
-  const isStarting = (): boolean =>
-    health.Status === "starting" && systemClock.now() - startedMs < StartPeriod / 1e6;
-  while (true) {
-    await sleep(isStarting() ? Math.min(intervalMs, (StartInterval || 5e9) / 1e6) : intervalMs, {
-      signal,
-    });
+export async function watchHealth(patient: Patient): Promise<void> {
+  const { config, health, startedMs, signal } = patient;
+  const { Interval, Timeout, StartPeriod, StartInterval, Retries } = config.Healthcheck!;
+  const rules = {
+    intervalMs: millisecondsOf(Interval) ?? DEFAULT_MS,
+    timeoutMs: millisecondsOf(Timeout) ?? DEFAULT_MS,
+    startPeriodMs: millisecondsOf(StartPeriod) ?? 0,
+    retries: Retries || DEFAULT_RETRIES,
+  };
+  const monitor = new HealthMonitor(rules, probeOf(patient), signal, systemClock.now() - startedMs);
+  monitor.status = health.Status;
+  monitor.failingStreak = health.FailingStreak;
+
+  while (await monitor.wait(millisecondsOf(StartInterval))) {
+    if (patient.isPaused()) continue;
+    const hasChanged = await monitor.check();
     if (signal.aborted) return;
-    if (isPaused()) continue;
-    const Start = nowText(), isExcused = isStarting(), before = health.Status;
-    const result = await probe(() => exec(healthCommand(config)!), (Timeout || 30e9) / 1e6);
-    if (signal.aborted) return;
-    health.Log = [...health.Log, { Start, End: nowText(), ...result }].slice(-KEPT_RESULTS);
-    if (result.ExitCode === 0) [health.Status, health.FailingStreak] = ["healthy", 0];
-    else if (!isExcused && ++health.FailingStreak >= (Retries || 3)) health.Status = "unhealthy";
-    if (health.Status !== before) onChange();
+
+    const { startMs, endMs, exitCode, output } = monitor.results.at(-1)!;
+    const times = { Start: formatPreciseTime(startMs), End: formatPreciseTime(endMs) };
+    health.Log = [...health.Log, { ...times, ExitCode: exitCode, Output: output }]
+      .slice(-KEPT_ENTRIES);
+    health.Status = monitor.status;
+    health.FailingStreak = monitor.failingStreak;
+    if (hasChanged) patient.onChange();
   }
 }

@@ -3,11 +3,11 @@ import { messageOf } from "../../../_internal/message_of.ts";
 import { closeStream, writeAll } from "../../../_internal/net/byte_stream.ts";
 import { dial } from "../../../_internal/net/dial.ts";
 import { onAbort } from "../../../_internal/sync/wait_list.ts";
-import { timeoutSignal } from "../../../_internal/time.ts";
 import type { HealthCheck, ReleaseSettings } from "../spec.ts";
 import type { Run } from "./_driver.ts";
 
-const TIMEOUT_MS = 2_000, MAX_RESPONSE_BYTES = 65_536;
+export const TIMEOUT_MS = 2_000;
+const MAX_RESPONSE_BYTES = 65_536;
 
 /** The host and scheme by which clients reach an application. Without a host, the replica's address stands in. */
 export interface Origin {
@@ -75,12 +75,10 @@ export async function checkHealth(
   run: Run,
   { path, command, timeoutMs = TIMEOUT_MS }: HealthCheck,
   origin: Origin,
-  cancel: AbortSignal,
+  signal: AbortSignal,
   others: readonly number[] = [],
 ): Promise<string | undefined> {
-  using timeout = timeoutSignal(timeoutMs);
-  const ended = new AbortController(), { signal } = ended, [main] = run.listeners;
-  const listeners = [timeout.signal, cancel].map((one) => onAbort(one, () => ended.abort()));
+  const [main] = run.listeners;
   try {
     const code = command ? await run.check(command, signal) : 0;
     if (code !== 0) return `the health check exited with code ${code}`;
@@ -96,7 +94,5 @@ export async function checkHealth(
     return signal.aborted
       ? `the health check took more than ${timeoutMs} ms`
       : `the health check failed: ${messageOf(error)}`;
-  } finally {
-    for (const forget of listeners) forget();
   }
 }

@@ -2,6 +2,7 @@
  * The life of one replica: start, health checks, restarts and stop. Its folder has `replica.json`, a
  * {@linkcode ReplicaRecord} of format 1, which names a run before the run's program begins.
  */
+import { HealthMonitor } from "../../../_internal/health_monitor.ts";
 import { backoffMs } from "../../../_internal/backoff.ts";
 import { makePrivateFolder } from "../../../_internal/disk/private_files.ts";
 import { messageOf } from "../../../_internal/message_of.ts";
@@ -10,7 +11,7 @@ import { deadline, sleep, systemClock } from "../../../_internal/time.ts";
 import type { Assignment, FoundPorts, ReplicaStatus, Usage } from "../contract.ts";
 import { writeSpared } from "../spared_file.ts";
 import type { Exit, Run, Runner } from "./_driver.ts";
-import { checkHealth, originOf } from "./_health.ts";
+import { checkHealth, originOf, TIMEOUT_MS } from "./_health.ts";
 import type { Logs } from "./_logs.ts";
 
 export interface ReplicaRecord extends Omit<Assignment, "secrets"> {
@@ -270,31 +271,42 @@ export class Replica {
     const { isJob, timeoutMs, settings } = this.record, own = settings.health;
     const inherited = own.path || own.command || own.ignoresImage ? undefined : run.health;
     const health = isJob ? {} : { ...inherited, ...own };
-    const { intervalMs = INTERVAL_MS, retries = RETRIES, startPeriodMs = timeoutMs } = health;
     const hasCheck = run.listeners.length > 0 || health.command !== undefined;
-    const startedMs = systemClock.monotonic(), origin = originOf(settings, this.#host.hasTls);
+    const rules = {
+      intervalMs: hasCheck ? health.intervalMs ?? INTERVAL_MS : Infinity,
+      timeoutMs: health.timeoutMs ?? TIMEOUT_MS,
+      retries: health.retries ?? RETRIES,
+      startPeriodMs: health.startPeriodMs ?? timeoutMs,
+    };
+    const origin = originOf(settings, this.#host.hasTls);
     const others = settings.anyPort ? this.record.artifact.exposed : [];
-    for (let wasReady = false, failed = 0; !signal.aborted;) {
+
+    let problem: string | undefined;
+    const monitor = new HealthMonitor(rules, async (begin) => {
+      problem = hasCheck ? await checkHealth(run, health, origin, begin(), others) : undefined;
+      return problem === undefined ? 0 : 1;
+    }, signal);
+
+    // Readiness is noticed within a twentieth of the time that the start takes.
+    const soonMs = () => Math.max(health.command ? 50 : 5, monitor.ageMs / 20);
+    let wasReady = false;
+    do {
       const checkedMs = systemClock.monotonic();
-      const problem = hasCheck ? await checkHealth(run, health, origin, signal, others) : undefined;
+      const wasPaused = () => this.record.isPaused === true || checkedMs < this.#resumedMs;
+      await monitor.check(wasPaused);
+      if (wasPaused()) monitor.failingStreak = 0;
       if (!wasReady && problem === undefined) {
         await Promise.all([run.review?.(), this.#findPorts(run)]);
       }
       if (signal.aborted) break;
-      const ageMs = systemClock.monotonic() - startedMs;
+
       wasReady ||= problem === undefined;
       // A reason from the last run says more than that the next one does not listen yet.
-      if (!wasReady) this.#report("starting", ageMs < 1_000 && this.record.reason || problem);
-      else this.#report("ready");
+      if (wasReady) this.#report("ready");
+      else this.#report("starting", monitor.ageMs < 1_000 && this.record.reason || problem);
       this.#checked.resolve();
-      const isStarting = !wasReady && ageMs < startPeriodMs;
-      const wasPaused = this.record.isPaused || checkedMs < this.#resumedMs;
-      failed = problem === undefined || isStarting || wasPaused ? 0 : failed + 1;
-      if (problem !== undefined && failed >= Math.max(1, retries)) return problem;
-      // Readiness is noticed within a twentieth of the time that the start takes.
-      const soonMs = Math.min(Math.max(health.command ? 50 : 5, ageMs / 20), intervalMs);
-      await sleep(isStarting ? soonMs : hasCheck ? intervalMs : Infinity, { signal });
-    }
+      if (monitor.status === "unhealthy") return problem;
+    } while (await monitor.wait(soonMs()));
     return undefined;
   }
 
