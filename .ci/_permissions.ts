@@ -8,6 +8,13 @@ import { DENIAL, watchDenials } from "../_internal/cli/denials.ts";
 import { definitionOf } from "./_test_definition.ts";
 
 const PERMISSIONS = ["read", "write", "net", "env", "run", "sys", "ffi"] as const;
+/** All that Deno tells of a thread that may not read its file. */
+const FAILED_THREAD = "Unhandled error in child worker";
+/** How often to give up on a test that has had a denial. It may be waiting for a server that could not start. */
+const PATIENCE_MS = 5_000;
+
+// Before a test replaces them with fake timers.
+const { setInterval, clearInterval } = globalThis;
 
 /** The flag of the latest denial in the running test, also if the code under test has caught it. */
 let deniedFlag: string | undefined;
@@ -24,7 +31,9 @@ function flagIn(text: string): string | undefined {
 
 /** Returns the flag that explains a failure, if one does. A denial in a thread arrives only as text. */
 function flagFor(error: unknown): string | undefined {
-  return flagIn(Deno.inspect(error)) ?? deniedFlag;
+  const text = Deno.inspect(error);
+  if (text.includes(FAILED_THREAD) && lacks("read")) return "--allow-read";
+  return flagIn(text) ?? deniedFlag;
 }
 
 /** Returns a test or a step that is skipped where it would fail after a denial. */
@@ -36,12 +45,19 @@ function skipping<Definition extends Deno.TestStepDefinition>(definition: Defini
 
     const abandoned = Promise.withResolvers<never>();
     abandon = abandoned.reject;
+    const giveUp = () => {
+      // Many tests that pass have asked for an optional variable.
+      if (deniedFlag !== undefined && deniedFlag !== "--allow-env") abandoned.reject();
+    };
+    const timer = setInterval(giveUp, PATIENCE_MS);
     try {
       await Promise.race([definition.fn(context), abandoned.promise]);
     } catch (error) {
       const flag = flagFor(error);
       if (flag === undefined) throw error;
       await step({ name: `skipped: needs ${flag}`, ignore: true, fn() {} });
+    } finally {
+      clearInterval(timer);
     }
   }
 

@@ -2,6 +2,8 @@
  * The one runner of recorded cases; `case_file.ts` has their format. `deno task record TEST_FILE` records them
  * anew. After `--` it takes the names of some files, and `--ours` to record only our side of the differences.
  */
+// First, since it lets plain `deno test` skip a file that cannot load without a permission.
+import "@std/assert";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import {
   type Case,

@@ -7,6 +7,8 @@ import { main } from "./cli.ts";
 import { LogServer } from "./mod.ts";
 
 function start(args: string[], env: Record<string, string> = {}) {
+  // The commands are loaded by URL. Without the permission for that, this denial skips the test.
+  Deno.statSync(import.meta.filename!);
   const stopping = new AbortController(), printed = { out: "", err: "" };
   const ended = main(args, {
     write: (text) => Promise.resolve(void (printed.out += text)),

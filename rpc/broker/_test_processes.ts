@@ -1,4 +1,6 @@
 /** A broker and Debian's RabbitMQ as programs of their own, on loopback. */
+// First, since it lets plain `deno test` skip a file that cannot load without a permission.
+import "@std/assert";
 import { existsSync } from "node:fs";
 import { fromFileUrl } from "@std/path";
 import { STD_FLAGS } from "../../_internal/testing/deno.ts";
