@@ -14,7 +14,7 @@ const tf = await load("tfjs");
 await load("tfjs-backend-wasm");
 
 const SIDE = 512, BATCH = 128, INPUTS = 784, HIDDEN = 256, CLASSES = 10;
-const ROUNDS = 15, CALLS = 8, WARM_UP_ROUNDS = 4;
+const ROUNDS = 15, CALLS = 4, WARM_UP_ROUNDS = 4;
 const PRODUCT = "512 × 512 product", STEP = "dense training step";
 
 const TORCH = `
@@ -79,16 +79,20 @@ function race(runs: (() => unknown)[]): number[] {
   return times.map((all) => all.sort((a, b) => a - b)[ROUNDS >> 1]!);
 }
 
+function print(name: string, ours: number, peer: string, peerValue: number): void {
+  const ratio = peerValue / ours;
+  console.log(JSON.stringify({ group: `ml ${name}`, unit: "ms", ours, peer, peerValue, ratio }));
+}
+
 const own = groundwork(), theirs = await tensorflow();
-const torch: number[] = hasTorch() ? await runTorch(TORCH) : [];
-// The shorter race first.
-for (const [index, name] of [[1, STEP], [0, PRODUCT]] as const) {
+const figures = [PRODUCT, STEP].map((name, index) => {
   const [ours, tfjs] = race([own[index]!, theirs[index]!]) as [number, number];
-  for (
-    const [peer, peerValue] of [["tfjs-backend-wasm", tfjs], ["PyTorch", torch[index]]] as const
-  ) {
-    if (peerValue === undefined) continue;
-    const row = { group: `ml ${name}`, unit: "ms", ours, peer, peerValue, ratio: peerValue / ours };
-    console.log(JSON.stringify(row));
-  }
+  print(name, ours, "tfjs-backend-wasm", tfjs);
+  return { name, ours };
+});
+
+const torch: number[] = hasTorch() ? await runTorch(TORCH) : [];
+for (const [index, peerValue] of torch.entries()) {
+  const { name, ours } = figures[index]!;
+  print(name, ours, "PyTorch", peerValue);
 }
