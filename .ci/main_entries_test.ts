@@ -12,7 +12,7 @@ const WEBSOCKET_SERVER = { "web": 9, "web/server": 6, "web/websocket": 17, "web/
  */
 const ALLOWED: Readonly<Record<string, Record<string, number>>> = {
   parser: { "parser/json": Infinity, "parser/regexp": 8 },
-  web: { "web/proxy": Infinity },
+  web: { "web/proxy": Infinity, "parser/go_template/syntax": 7 },
   kv: {},
   rpc: {
     // The registry is an `App` on a server, and the client dials WebSockets through proxies.
