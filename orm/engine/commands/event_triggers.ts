@@ -60,11 +60,14 @@ export function createEventTrigger(
   });
 }
 
-export function hasEvents({ catalog }: CommandContext, { tag, definition }: Tagged): boolean {
+export function hasEvents(backend: CommandContext, { tag, definition }: Tagged): boolean {
+  if (backend.catalog.ofKind("event trigger").length === 0) return false;
+  if (backend.version >= 17 && backend.setting("event_triggers") === "off") return false;
+
   const kind = "object" in definition
     ? definition.object.kind
     : "on" in definition && definition.on;
-  return catalog.ofKind("event trigger").length > 0 && TAG.test(tag) && !EXEMPT_TAG.test(tag) &&
+  return TAG.test(tag) && !EXEMPT_TAG.test(tag) &&
     kind !== "role" && kind !== "database" && kind !== "event trigger";
 }
 

@@ -104,7 +104,7 @@ function checkCall(call: Prepared): void {
 }
 
 /** Runs a statement of the function whose text is `body`. */
-function runSql(prepared: Prepared, args: Row, body: string): Task<Result> {
+function runSql(prepared: Prepared, args: Row, body: string, needsOneRow: boolean): Task<Result> {
   const { statement } = prepared;
   if (statement?.kind === "transaction") {
     const { control } = statement;
@@ -114,7 +114,7 @@ function runSql(prepared: Prepared, args: Row, body: string): Task<Result> {
     throw new SqlError("0A000", `${tag.toUpperCase()} is not allowed in an SQL function`);
   }
   if (statement?.kind === "call") checkCall(prepared);
-  return prepared.runNested(args, body);
+  return prepared.runNested(args, body, needsOneRow);
 }
 
 function sqlStatements(
@@ -151,6 +151,7 @@ function compileSql(
   }
 
   const hasFrame = !isInlined(routine, statements);
+  const isScalar = !routine.returnsSet && result !== t.voidType;
   let plannedMicros: number | undefined;
   return function* (args) {
     if (plannedMicros !== backend.transactionMicros) {
@@ -160,7 +161,8 @@ function compileSql(
 
     let last!: Result;
     for (let i = 0; i < statements.length; i++) {
-      const task = runSql(statements[i]!, args, routine.body);
+      const needsOneRow = isScalar && i === statements.length - 1;
+      const task = runSql(statements[i]!, args, routine.body, needsOneRow);
       last = yield* hasFrame
         ? inFrame(sessionOf(backend), () => `${name} statement ${i + 1}`, task)
         : task;

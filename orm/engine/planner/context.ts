@@ -19,5 +19,5 @@ export interface PlannerContext extends AnalyzerContext {
     & {
       readonly statistics: Statistics;
     };
-  readonly transaction: Pick<Transaction, "id" | "latest">;
+  readonly transaction: AnalyzerContext["transaction"] & Pick<Transaction, "latest">;
 }

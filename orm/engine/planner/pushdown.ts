@@ -57,6 +57,11 @@ export function pushThrough(plan: Plan, conditions: Expr[]): Split {
       return byGroup(plan, keyExprs(plan.partition), conditions);
     case "distinct":
       return byGroup(plan, plan.keys, conditions);
+    case "functions": {
+      if (!plan.inSelectList || plan.calls.some(({ volatile }) => volatile)) break;
+      const [kept, moved] = partition(conditions, (one) => readsAny(one, plan.slots));
+      return { kept, pushed: [moved] };
+    }
     case "sort":
       return { kept: [], pushed: [conditions] };
     case "limit": {

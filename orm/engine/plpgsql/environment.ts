@@ -13,7 +13,7 @@ import { type Based, Basis } from "../executor/basis.ts";
 import { Prepared } from "../executor/prepared.ts";
 import { CompiledQuery } from "../executor/query.ts";
 import type { Result } from "../executor/result.ts";
-import type { Expr } from "../plan/expr.ts";
+import { baseType, type Expr } from "../plan/expr.ts";
 import { SINGLE_ROW } from "../plan/plan.ts";
 import type { Row } from "../plan/rows.ts";
 import { placeWithin, SqlError } from "../sql_error.ts";
@@ -57,6 +57,8 @@ interface StatementPlan {
   prepared: Prepared;
   variables: Variable[];
   used: Set<number>;
+  /** Whether it is a query that has run, so that `used` is complete. */
+  hasRun: boolean;
 }
 
 /** An assignment to a field or an element, compiled. */
@@ -146,7 +148,7 @@ export class Environment {
 
     const isOtherRow = value instanceof t.SqlRow && type.fields && type.oid !== t.record.oid &&
       typed[1].oid !== type.oid;
-    this.store(index, isOtherRow ? [this.#convertRow(value, type.fields!), type] : typed);
+    this.store(index, isOtherRow ? [this.#convertRow(value, type.fields!), baseType(type)] : typed);
   }
 
   /** Whether a target is an array, or a field of that type. */
@@ -175,7 +177,8 @@ export class Environment {
     const source = row ? new t.SqlRow(fields, row) : new t.SqlRow(wanted, []);
     const record = this.#convertRow(source, wanted);
     const version = hasVersion && row?.at(-1) as RowVersion | null | undefined;
-    this.store(index, [version ? new StoredRow(wanted, record.values, version) : record, type]);
+    const value = version ? new StoredRow(wanted, record.values, version) : record;
+    this.store(index, [value, baseType(type)]);
   }
 
   /** Makes a query the one that is being planned or run. An error leaves it so, for its context. */
@@ -198,11 +201,18 @@ export class Environment {
     this.leave();
   }
 
-  query(query: Query, options: RunOptions = {}): Task<Result> {
-    const prepared = options.statement
-      ? new Prepared(this.backend, options.statement, this.#parameters(this.variables))
-      : this.#plan(query).prepared;
-    return this.runPrepared(query, prepared, this.values, options);
+  *query(query: Query, options: RunOptions = {}): Task<Result> {
+    if (options.statement) {
+      const parameters = this.#parameters(this.variables);
+      const prepared = new Prepared(this.backend, options.statement, parameters);
+      return yield* this.runPrepared(query, prepared, this.values, options);
+    }
+
+    const plan = this.#plan(query);
+    const result = yield* this.runPrepared(query, plan.prepared, this.values, options);
+    // Other statements are analyzed as they run, and may skip parts.
+    plan.hasRun = query.statement.kind === "plannable";
+    return result;
   }
 
   *runPrepared(
@@ -233,13 +243,7 @@ export class Environment {
     this.leave();
     if (known?.fields.length === 1) return [known.row[0]!, known.fields[0]!.type];
 
-    const options = { isCursor: isSimple };
-    const { fields = [], rows } = yield* this.runPrepared(
-      expression,
-      prepared,
-      this.values,
-      options,
-    );
+    const { fields = [], rows } = yield* this.query(expression, { isCursor: isSimple });
     if (!isSimple) this.activity.rowCount = rows.length;
     if (fields.length !== 1) {
       this.enter(expression);
@@ -274,13 +278,23 @@ export class Environment {
     return true;
   }
 
-  #plan({ statement }: Query): StatementPlan {
-    const known = this.plans.statements.get(statement);
-    if (known && this.#hasTypesOf(known.variables)) return known;
+  /** A record that takes other fields must not cost the plans of the statements that do not read it. */
+  #suits({ variables, used, hasRun }: StatementPlan): boolean {
+    if (!hasRun) return this.#hasTypesOf(variables);
+    for (const i of used) if (!sameType(variables[i]!.type, this.variables[i]!.type)) return false;
+    return true;
+  }
 
-    const variables = [...this.variables], used = new Set<number>();
+  #plan({ statement, text }: Query): StatementPlan {
+    const known = this.plans.statements.get(statement);
+    if (known && this.#suits(known)) return known;
+
+    // The analysis reads `$1` without asking for it.
+    const variables = [...this.variables];
+    const isByNumber = (one: Variable) => one.number && text.includes(one.number);
+    const used = new Set(variables.flatMap((one, i) => isByNumber(one) ? i : []));
     const prepared = new Prepared(this.owner, statement, this.#parameters(variables, used));
-    const plan = { variables, prepared, used };
+    const plan = { variables, prepared, used, hasRun: false };
     this.plans.statements.set(statement, plan);
     return plan;
   }

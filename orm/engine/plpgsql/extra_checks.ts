@@ -4,8 +4,8 @@ import type { ExtraCheck } from "../state/settings.ts";
 import type { PlpgsqlContext } from "./context.ts";
 
 function lists(backend: PlpgsqlContext, setting: string, check: ExtraCheck): boolean {
-  const value = backend.setting(setting).toLowerCase();
-  return value === "all" || value.includes(check);
+  const value = backend.setting(setting);
+  return value !== "none" && (/^all$/i.test(value) || value.toLowerCase().includes(check));
 }
 
 export function isChecked(backend: PlpgsqlContext, check: ExtraCheck): boolean {

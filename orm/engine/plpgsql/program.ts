@@ -104,7 +104,6 @@ export function compileProgram(
   result: t.Type,
 ): RoutineBody {
   try {
-    // The checks look up types, on which the compiled body does not depend.
     return bodyOf(backend, routine, readProgram(sessionOf(backend), routine), inputs, result);
   } catch (error) {
     if (!(error instanceof SqlError)) throw error;

@@ -1,4 +1,5 @@
 // The SQL statements of a routine, both those in its body and those that EXECUTE builds.
+import { FIRST_USER_OID } from "../catalog/objects.ts";
 import { noteCutNames, Prepared } from "../executor/prepared.ts";
 import type { Result } from "../executor/result.ts";
 import { SqlError } from "../sql_error.ts";
@@ -9,44 +10,57 @@ import type { Statement } from "../syntax/statement_ast.ts";
 import { parseStatements } from "../syntax/statements.ts";
 import * as t from "../types/mod.ts";
 import type { Dynamic, QueryText, Source, Step } from "./ast.ts";
+import { isPseudoType } from "./checks.ts";
+import type { PlpgsqlContext } from "./context.ts";
 import type { Environment, Typed } from "./environment.ts";
 import { isChecked, reportFinding } from "./extra_checks.ts";
 
 /** The text of a dynamic statement, parsed, and the values of its parameters. */
 interface Built {
   query: QueryText;
-  statements: Statement[];
+  statements: Prepared[];
   params: Typed[];
 }
 
 /** A result, with the value of ROW_COUNT after it. */
 type Counted = Result & { rowCount: number };
 
-function counted(statement: Statement, result: Result): Counted {
-  const hasCount = statement.kind === "plannable" || statement.kind === "definition";
-  return { ...result, rowCount: (hasCount ? result.count : undefined) ?? result.rows.length };
+function rowCountOf({ kind }: Statement, { count, rows }: Result): number {
+  return (kind === "plannable" || kind === "definition" ? count : undefined) ?? rows.length;
+}
+
+function notAllowed(message: string, hint?: string): SqlError {
+  return new SqlError("0A000", message, { hint });
 }
 
 function checkAllowed(statement: Statement, isDynamic: boolean): void {
-  const refuse = (message: string, hint?: string) => {
-    throw new SqlError("0A000", message, { hint });
-  };
   if (statement.kind === "transaction") {
-    refuse(
+    throw notAllowed(
       isDynamic
         ? "EXECUTE of transaction commands is not implemented"
         : "unsupported transaction command in PL/pgSQL",
     );
   }
   if (statement.kind === "copyTo" || (statement.kind === "copyFrom" && !statement.file)) {
-    refuse("cannot COPY to/from client in PL/pgSQL");
+    throw notAllowed("cannot COPY to/from client in PL/pgSQL");
   }
   if (isDynamic && statement.kind === "definition" && statement.tag === "SELECT INTO") {
-    refuse(
+    throw notAllowed(
       "EXECUTE of SELECT ... INTO is not implemented",
       "Put INTO after the string of EXECUTE, or use CREATE TABLE ... AS.",
     );
   }
+}
+
+/** A text has the plans that a client's would, unless it depends on transition tables or on users' types. */
+function prepareAll(backend: PlpgsqlContext, text: string, params: Typed[]): Prepared[] {
+  // A parameter of EXECUTE has the default collation.
+  const types = params.map(([, type]) => type.collation ? backend.catalog.type(type.oid) : type);
+  const isShared = !backend.routine?.transitions?.size &&
+    types.every((type) => type.oid < FIRST_USER_OID && !isPseudoType(type));
+  if (isShared) return backend.statementsOf(text, { types });
+
+  return parseStatements(text, backend.version).map((one) => new Prepared(backend, one, { types }));
 }
 
 function* build(env: Environment, { command, using }: Dynamic): Task<Built> {
@@ -58,8 +72,8 @@ function* build(env: Environment, { command, using }: Dynamic): Task<Built> {
 
   const query: QueryText = { role: "statement", text, shift: 0 };
   env.enter(query);
-  const statements = parseStatements(text, env.backend.version);
-  for (const statement of statements) noteCutNames(env.backend, statement);
+  const statements = prepareAll(env.backend, text, params);
+  for (const { statement } of statements) noteCutNames(env.backend, statement!);
   env.leave();
   return { query, statements, params };
 }
@@ -67,18 +81,15 @@ function* build(env: Environment, { command, using }: Dynamic): Task<Built> {
 function* runBuilt(
   env: Environment,
   { query, params }: Built,
-  statement: Statement,
+  prepared: Prepared,
   isCursor = false,
 ): Task<Counted> {
-  const { backend } = env;
+  const statement = prepared.statement!;
   checkAllowed(statement, true);
 
-  // A parameter of EXECUTE has the default collation.
-  const types = params.map(([, type]) => type.collation ? backend.catalog.type(type.oid) : type);
-  const prepared = new Prepared(backend, statement, { types });
-  const values = params.map(([value]) => value);
-  const task = env.runPrepared(query, prepared, values, { isCursor });
-  return counted(statement, yield* backend.atomically(task));
+  const task = env.runPrepared(query, prepared, params.map(([value]) => value), { isCursor });
+  const result = yield* env.backend.atomically(task);
+  return { ...result, rowCount: rowCountOf(statement, result) };
 }
 
 /** Runs the statements of a dynamic text, and returns the result of the last. */
@@ -101,9 +112,15 @@ export function* runAsCursor(
     return yield* env.query(source, { isCursor: true, statement: wrap?.(source.statement) });
   }
 
-  const built = yield* build(env, source), [statement, other] = built.statements;
-  if (!statement || other) throw new SqlError("42P11", "cannot open multi-query plan as cursor");
-  return yield* runBuilt(env, built, wrap?.(statement) ?? statement, true);
+  const built = yield* build(env, source), [prepared, other] = built.statements;
+  if (!prepared || other) throw new SqlError("42P11", "cannot open multi-query plan as cursor");
+  if (!wrap) return yield* runBuilt(env, built, prepared, true);
+
+  // A shared syntax tree may have the literals of another text.
+  const query = prepared.source?.query;
+  const statement = wrap(query ? { kind: "plannable", query } : prepared.statement!);
+  const wrapped = new Prepared(env.backend, statement, prepared.parameters);
+  return yield* runBuilt(env, built, wrapped, true);
 }
 
 export function notACursor({ command }: Result): SqlError {
@@ -178,7 +195,7 @@ export function* runStatement(env: Environment, step: Of<Step, "sql">): Task<boo
   if (statement.kind === "call" || statement.kind === "do") return void assignOutputs(env, result);
 
   const { rows, command, count } = result;
-  env.activity.rowCount = counted(statement, result).rowCount;
+  env.activity.rowCount = rowCountOf(statement, result);
   if (result.fields && !into && !discard) {
     const hint = command === "SELECT" ? "To ignore the rows, write PERFORM for SELECT." : undefined;
     throw new SqlError("42601", "query has no destination for result data", { hint });

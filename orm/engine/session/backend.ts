@@ -1,6 +1,7 @@
 import { turnIfDue } from "../../../_internal/event_loop.ts";
 import { type Clock, nowMicros, type Timer } from "../../../_internal/time.ts";
 import { constrain } from "../analyzer/coercion.ts";
+import type { Parameters } from "../analyzer/scope.ts";
 import { ANALYZER } from "../analyzer/entry_points.ts";
 import type { Relation } from "../analyzer/relations.ts";
 import type { Scope } from "../analyzer/scope.ts";
@@ -70,6 +71,7 @@ import type { Database } from "./database.ts";
 import { originOfCall } from "./origin.ts";
 import { currentModes } from "../commands/transactions.ts";
 import type { Builtin } from "../commands/context.ts";
+import { statementsOf } from "./statements.ts";
 
 const MAX_CACHED_NAMES = 32;
 const IDLE_TIMEOUTS = {
@@ -574,6 +576,10 @@ export class Backend implements SystemContext {
 
   findBuiltin(reference: ObjectReference): Builtin | undefined {
     return referencedBuiltin(this, reference);
+  }
+
+  statementsOf(text: string, parameters: Parameters): Prepared[] {
+    return statementsOf(this, text, parameters);
   }
 
   systemRows(table: Table): ComputedRelation | undefined {

@@ -321,3 +321,19 @@ Deno.test("a test that follows a usual clean-up compiles nothing", async (t) => 
     }
   });
 });
+
+Deno.test("a routine reuses the plans of EXECUTE, and those that do not read a record that has changed", async () => {
+  const fixture = await shop();
+  await fixture.rows(`
+    CREATE FUNCTION price_of(item_id int, columns text) RETURNS numeric LANGUAGE plpgsql AS $$
+    DECLARE found_item record;
+    BEGIN
+      EXECUTE format('SELECT %s FROM item WHERE id = %s', columns, item_id) INTO found_item;
+      RETURN (SELECT price FROM item WHERE id = item_id);
+    END $$`);
+  await fixture.rows("INSERT INTO item VALUES (2, 'b', 2.5, 'epoch')");
+  await fixture.rows("SELECT price_of($1, $2)", [1, "name"]);
+  await fixture.rows("SELECT price_of($1, $2)", [1, "day, price"]);
+
+  assertEquals(await fixture.cached("SELECT price_of($1, $2)", [2, "name"]), "2.5");
+});

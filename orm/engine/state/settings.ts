@@ -246,7 +246,7 @@ const LATER_SETTINGS = new Map(Object.entries<[number, [string, Normalize]]>({
   enable_presorted_aggregate: [16, ["on", flag]],
   scram_iterations: [16, ["4096", fixed]],
   enable_group_by_reordering: [17, ["on", flag]],
-  event_triggers: [17, ["on", fixed]],
+  event_triggers: [17, ["on", flag]],
   transaction_timeout: [17, ["0", duration]],
   enable_distinct_reordering: [18, ["on", flag]],
   enable_self_join_elimination: [18, ["on", flag]],
@@ -289,7 +289,7 @@ export function displayName(name: string): string {
 }
 
 const SUPERUSER_SETTINGS =
-  /^(?:session_replication_role|deadlock_timeout|lc_messages|temp_file_limit|plpgsql\.variable_conflict)$/;
+  /^(?:session_replication_role|deadlock_timeout|lc_messages|temp_file_limit|event_triggers|plpgsql\.variable_conflict)$/;
 
 /** Who can change a setting and when, as `pg_settings` says it. */
 function contextOf(name: string): string {

@@ -131,9 +131,11 @@ export const bpchar: Type<string> = {
   hashKey: trimBlanks,
 };
 
+const NOT_ASCII = /[\x80-\uffff]/;
+
 /** Cuts to the 63 bytes of a name. */
 export function truncateName(input: string): string {
-  if (input.length <= 21) return input;
+  if (input.length <= 21 || (input.length <= 63 && !NOT_ASCII.test(input))) return input;
   return input.slice(0, new TextEncoder().encodeInto(input, new Uint8Array(63)).read);
 }
 
