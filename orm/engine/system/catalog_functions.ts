@@ -32,6 +32,7 @@ import {
   memberOid,
   memberOwner,
   memberOwners,
+  notNullOid,
   PG_CLASS,
   PG_TYPE,
 } from "./catalog_rows.ts";
@@ -180,10 +181,10 @@ function addDefinitions(library: Library): void {
         if (one?.kind === "constraint") return constraintDefinition(backend, one, pretty);
         const domains = memberOwners(backend.catalog, oid).filter(({ kind }) => kind === "domain");
         if (domains.some((domain) => memberOid(domain.oid, 0) === oid)) return "NOT NULL";
-        const table = memberOwner(backend.catalog, oid);
+        const table = memberOwner(backend.catalog, oid, notNullOid);
         const notNull = table &&
           notNullsOf(backend.catalog, table).find(({ column }) =>
-            memberOid(table.oid, column) === oid
+            notNullOid(table.oid, column) === oid
           );
         return notNull && notNullDefinition(table, notNull);
       }),

@@ -133,10 +133,19 @@ export function memberOwners(catalog: Catalog, oid: number): CatalogObject[] {
   }
 }
 
-/** The table with a column that has this member OID. */
-export function memberOwner(catalog: Catalog, oid: number): Table | undefined {
+/** The two OIDs after these belong to the next object, for its TOAST table and its rule. */
+const MEMBERS_PER_TABLE = 3 * MEMBER_STRIDE - 2;
+const FIRST_NOT_NULL = 900;
+
+/** Some tools tell objects apart by OID alone, so this is not that of a default, in all but the widest tables. */
+export function notNullOid(table: number, column: number): number {
+  return memberOid(table, (FIRST_NOT_NULL + column) % MEMBERS_PER_TABLE);
+}
+
+/** The table with a column whose default, or whose NOT NULL, has this OID. */
+export function memberOwner(catalog: Catalog, oid: number, oidOf = memberOid): Table | undefined {
   return memberOwners(catalog, oid).filter(isTable)
-    .find((table) => table.columns.some((_, i) => memberOid(table.oid, i) === oid));
+    .find((table) => table.columns.some((_, i) => oidOf(table.oid, i) === oid));
 }
 
 /** Finds the object that has an OID in `pg_depend` and its kin, as itself, as a type or as a member. */
@@ -541,7 +550,7 @@ export function constraintRow(backend: SystemContext, one: Constraint): SystemRo
 
 export function notNullRows({ catalog }: CatalogContext, table: Table): SystemRow[] {
   return notNullsOf(catalog, table).map((one) => ({
-    oid: memberOid(table.oid, one.column),
+    oid: notNullOid(table.oid, one.column),
     name: one.name,
     namespace: table.schema,
     type: "n",
@@ -831,7 +840,7 @@ export function descriptionRows(catalog: Catalog, object: CatalogObject): System
   return own.concat(columns.flatMap(({ notNullTraits }, i) => {
     const description = notNullTraits?.comment;
     return description
-      ? { classoid: PG_CONSTRAINT, objoid: memberOid(objoid, i), objsubid: 0, description }
+      ? { classoid: PG_CONSTRAINT, objoid: notNullOid(objoid, i), objsubid: 0, description }
       : [];
   }));
 }

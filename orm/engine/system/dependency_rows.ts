@@ -28,6 +28,7 @@ import {
   LANGUAGES,
   memberOid,
   memberOwner,
+  notNullOid,
   PG_ATTRDEF,
   PG_CLASS,
   PG_CONSTRAINT,
@@ -179,7 +180,7 @@ function tableLinks({ catalog, version }: CatalogContext, table: Table): Link[] 
   }
   for (const { column } of notNullsOf(catalog, table)) {
     links.push([
-      [PG_CONSTRAINT, memberOid(table.oid, column)],
+      [PG_CONSTRAINT, notNullOid(table.oid, column)],
       columnPlace(table.oid, column),
       "a",
     ]);
@@ -314,9 +315,10 @@ export function describeMember(
     const view = memberOwner(catalog, oid + 1);
     return view?.query && `rule _RETURN on ${describeObject(names, view)}`;
   }
-  const table = memberOwner(catalog, oid);
+  const oidOf = listedIn === PG_CONSTRAINT ? notNullOid : memberOid;
+  const table = memberOwner(catalog, oid, oidOf);
   if (!table) return undefined;
-  const index = table.columns.findIndex((_, i) => memberOid(table.oid, i) === oid);
+  const index = table.columns.findIndex((_, i) => oidOf(table.oid, i) === oid);
   if (listedIn === PG_ATTRDEF) {
     return table.columns[index]!.default && describePart(names, [table.oid, index, true]);
   }

@@ -8,7 +8,14 @@ import { SqlError } from "../sql_error.ts";
 import { quoteIdentifier } from "../syntax/quote.ts";
 import * as t from "../types/mod.ts";
 import { definer } from "./catalog_functions.ts";
-import { memberOid, PG_CLASS, PG_CONSTRAINT, PG_REWRITE, PG_TYPE } from "./catalog_rows.ts";
+import {
+  memberOid,
+  notNullOid,
+  PG_CLASS,
+  PG_CONSTRAINT,
+  PG_REWRITE,
+  PG_TYPE,
+} from "./catalog_rows.ts";
 import type { SystemContext } from "./context.ts";
 import type { SystemRow } from "./system_table.ts";
 import { identify, identityOf, qualifying } from "./object_addresses.ts";
@@ -69,10 +76,10 @@ function memberRows(
   { part: [, only], normal }: DroppedPart,
 ): SystemRow[] {
   const whole = identify(names, [table.oid]);
-  const member = (classid: number, index: number, type: string, name: string): SystemRow => ({
+  const member = (classid: number, objid: number, type: string, name: string): SystemRow => ({
     ...whole,
     classid,
-    objid: memberOid(table.oid, index),
+    objid,
     object_type: type,
     object_name: null,
     object_identity: `${quoteIdentifier(name)} on ${whole.object_identity}`,
@@ -84,10 +91,12 @@ function memberRows(
   );
   const notNulls = notNullsOf(names.catalog, table)
     .filter(({ column }) => column === (only ?? column))
-    .map(({ column, name }) => member(PG_CONSTRAINT, column, "table constraint", name));
+    .map(({ column, name }) =>
+      member(PG_CONSTRAINT, notNullOid(table.oid, column), "table constraint", name)
+    );
   if (!table.query || only !== undefined) return [...defaults, ...notNulls];
 
-  const rule = member(PG_REWRITE, -1, "rule", "_RETURN");
+  const rule = member(PG_REWRITE, memberOid(table.oid, -1), "rule", "_RETURN");
   return [...defaults, {
     ...rule,
     schema_name: null,
