@@ -20,7 +20,7 @@ export interface Extension {
   operatorClasses?: string[];
 }
 
-/** What the engine adds to the recorded facts about one of its own extensions. */
+/** One of the engine's own extensions, apart from the facts that are recorded from PostgreSQL. */
 interface Bundled extends Pick<Extension, "comment" | "requires" | "script" | "operatorClasses"> {
   /** Without one, it has the default version of the server's PostgreSQL. */
   version?: string;

@@ -386,7 +386,7 @@ export type SystemPrivileges = Base<"system privileges"> & {
   isRestricted?: true;
   /** The extension that the function belongs to. */
   extension?: number | undefined;
-  /** What ALTER FUNCTION has set. */
+  /** The clauses that ALTER FUNCTION has set. */
   traits?: Partial<Pick<Routine, "volatility" | "parallel" | "cost" | "rows" | "leakproof">>;
   /** The catalog that lists the built-in object whose comment it holds. Its name is that object's OID. */
   describes?: number;

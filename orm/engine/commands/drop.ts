@@ -38,7 +38,7 @@ import { awaitUsers } from "./lock_levels.ts";
 import { alterSequence } from "./sequences.ts";
 import { reshapeStored } from "./tables.ts";
 import { refuseInBlock } from "./transactions.ts";
-import { refuseDroppingBuiltin } from "./builtins/changes.ts";
+import { refuseDroppingBuiltin } from "./builtins/ownership.ts";
 
 /** A part to drop. If only CASCADE drops it, `cause` is the object that it depends on. */
 interface Doomed {

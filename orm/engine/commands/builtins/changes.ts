@@ -1,44 +1,18 @@
-// DROP, COMMENT and ALTER for built-in functions, operators, casts and types.
+// COMMENT and ALTER for built-in functions, operators, casts and types.
 import { BOOTSTRAP_ROLE, commentHolder } from "../../catalog/acl.ts";
-import type { SystemPrivileges } from "../../catalog/objects.ts";
 import { insufficientPrivilege } from "../../catalog/rights.ts";
-import { SqlError, unsupported } from "../../sql_error.ts";
+import { unsupported } from "../../sql_error.ts";
 import type { Of } from "../../syntax/ast.ts";
-import type { Alteration, ObjectReference } from "../../syntax/statement_ast.ts";
+import type { Alteration } from "../../syntax/statement_ast.ts";
 import { removeObject } from "../catalog_changes.ts";
 import type { Builtin, CommandContext } from "../context.ts";
 import { changeOwner } from "../ownership.ts";
 import { roleOf } from "../roles.ts";
-import { functionHolder, saveHolder } from "./functions.ts";
+import { saveHolder } from "./functions.ts";
+import { holdersOf, requireOwner } from "./ownership.ts";
 
 /** The clauses of ALTER FUNCTION that only a planner reads. */
 const HINTS = ["parallel", "cost", "rows", "leakproof"];
-
-function holdersOf(backend: CommandContext, builtin: Builtin): SystemPrivileges[] {
-  return builtin.privilegeKeys.map((key) => functionHolder(backend, key, builtin.extension));
-}
-
-function requireOwner(backend: CommandContext, builtin: Builtin): void {
-  const [{ owner = BOOTSTRAP_ROLE } = {}] = holdersOf(backend, builtin);
-  if (backend.names.rights.hasPrivilegesOf(owner)) return;
-  const { description, name } = builtin;
-  const subject = builtin.privilegeKeys.length > 0 ? `function ${name}` : description;
-  throw insufficientPrivilege(`must be owner of ${subject}`);
-}
-
-export function refuseDroppingBuiltin(backend: CommandContext, reference: ObjectReference): void {
-  const builtin = backend.findBuiltin(reference);
-  if (!builtin) return;
-
-  requireOwner(backend, builtin);
-  const { description, extension } = builtin;
-  const reason = extension
-    ? `extension ${extension} requires it`
-    : "it is required by the database system";
-  throw new SqlError("2BP01", `cannot drop ${description} because ${reason}`, {
-    hint: extension && `It goes away when you drop extension ${extension}.`,
-  });
-}
 
 export function commentOnBuiltin(
   backend: CommandContext,
