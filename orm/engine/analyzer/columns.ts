@@ -175,7 +175,7 @@ function columnHint(
 }
 
 function missingColumn(scope: Scope, names: string[], position: number): SqlError {
-  if (scope.standalone === "DEFAULT expression") {
+  if (scope.standalone === "DEFAULT expression" && !scope.analysis.isParameterDefault) {
     return new SqlError("0A000", "cannot use column reference in DEFAULT expression", { position });
   }
 

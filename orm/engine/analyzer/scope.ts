@@ -66,6 +66,8 @@ export class Analysis<Host extends AnalyzerContext = AnalyzerContext> {
   refusal: SqlError | undefined;
   /** Whether the SQL is only checked or printed, so that no policy or rule applies to it. */
   isDefinition = false;
+  /** Whether it is the default of a routine's parameter, and not that of a column or a domain. */
+  isParameterDefault = false;
   /** Whether the value of a literal, such as `'today'`, was read from the clock. */
   hasClockLiteral = false;
   /** Whether it reads a table from which a partition is being detached, so that the snapshot decides the plan. */

@@ -153,7 +153,7 @@ export function commandsOf(
   return [{ tag, part: [subject.oid, column ? columnIndex(subject as Table, column) : undefined] }];
 }
 
-/** What a statement removes without dropping it as an object, and the other way round. */
+/** Adds the parts that only PostgreSQL drops as objects, and leaves out those that it does not report. */
 export function correctDrops(
   { catalog }: CommandContext,
   { definition: node }: Tagged,

@@ -91,7 +91,7 @@ function parameterOf(
     mode,
     type: type.oid,
     default: node.default &&
-      storeDefault(backend, { name, type: type.oid, typmod: -1 }, node.default),
+      storeDefault(backend, { name, type: type.oid, typmod: -1 }, node.default, true),
   };
 }
 

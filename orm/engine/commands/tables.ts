@@ -214,8 +214,11 @@ export function storeDefault(
   backend: CommandContext,
   column: Column,
   { sql, node }: Sourced<Expression>,
+  isParameter = false,
 ): StoredSql {
   const root = recordingScope(backend, sql);
+  root.analysis.isParameterDefault = isParameter;
+
   const scope = root.with({ standalone: "DEFAULT expression", clause: "DEFAULT expressions" });
   const [expr, field] = [analyzeExpr(scope, node), backend.catalog.field(column)];
   if (!isPolymorphic(field.type)) coerceToColumn(scope, expr, field, "default expression");

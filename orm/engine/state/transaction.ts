@@ -48,7 +48,7 @@ interface Deferred {
 /** Returns a transaction to an earlier point. With `keepLocks`, its later locks last until the statement ends. */
 export type Rollback = (keepLocks?: boolean) => void;
 
-/** What the system columns of a row are computed from. `table` is an OID. */
+/** The facts from which the system columns of a row are computed. `table` is an OID. */
 export type RowVersion = Pick<Tuple, "position" | "rowId" | "xmin"> & { readonly table: number };
 
 /** The key of `deferrals` for SET CONSTRAINTS ALL. */
