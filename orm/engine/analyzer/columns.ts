@@ -195,8 +195,9 @@ function wholeRow(scope: Scope, entry: RangeEntry): Expr {
   let { columns } = entry;
   if (scalar) return columns[0]!.expr;
   for (const { expr } of columns) (expr as Watched).onRead?.();
-  const type = table && scope.backend.catalog.typeOwner(typeOidOf(table)) &&
-    scope.backend.catalog.rowType(table);
+  const type = table
+    ? scope.backend.catalog.typeOwner(typeOidOf(table)) && scope.backend.catalog.rowType(table)
+    : entry.rowType;
   if (table && entry.row && columns.length < liveColumns(table).length) {
     requirePrivilege(scope, table, "select", liveColumns(table));
     columns = liveColumns(table).map((i) => ({

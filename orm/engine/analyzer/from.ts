@@ -346,8 +346,10 @@ function functionsItem(scope: Scope, item: Of<FromItem, "functions">): Source {
     item.alias?.columns.flatMap(({ name, type }) => type ? { name, ...scope.type(type) } : []) ??
       [];
   const outputs: Slot[] = [];
+  let rowType: t.Type | undefined;
   const calls = nodes.map((node) => {
     const { call, type, output } = tableFunction(scope.in("functions in FROM"), node, defined);
+    if (nodes.length === 1 && type.fields && type.oid !== t.record.oid) rowType = type;
     const fields = type.fields ??
       [{ name: output || (nodes.length === 1 && item.alias?.name) || call.name, type, typmod: -1 }];
     const slots = fields.map((field) => scope.newSlot(field.type, field.name, field.typmod));
@@ -361,6 +363,7 @@ function functionsItem(scope: Scope, item: Of<FromItem, "functions">): Source {
     columns: outputs.map((expr) => ({ name: expr.name, expr })),
     presence,
     computed: true,
+    rowType,
     scalar: outputs.length === 1 && !calls[0]!.expand,
   };
   const plan = functionsPlan(SINGLE_ROW, calls, presence);

@@ -103,6 +103,8 @@ export type RangeEntry =
     presence: Expr;
     /** It is a function that returns a scalar, which its name stands for. */
     scalar: boolean;
+    /** The named type of the rows that a function returns. */
+    rowType: t.Type;
     /** It is a function or a common table, which a locking clause does not apply to. */
     computed: boolean;
     /** It is on the nullable side of an outer join. */

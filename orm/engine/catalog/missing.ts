@@ -109,7 +109,7 @@ export const MISSING_NAMES = {
     pg_control_init pg_control_recovery
     pg_copy_physical_replication_slot
     pg_create_physical_replication_slot pg_create_restore_point pg_cursor pg_ddl_command_send
-    pg_dependencies_send pg_encoding_max_length pg_extension_update_paths
+    pg_dependencies_send pg_encoding_max_length
     pg_get_backend_memory_contexts pg_get_function_arg_default
     pg_get_replication_slots pg_get_shmem_allocations pg_get_statisticsobjdef_expressions
     pg_get_wal_replay_pause_state pg_get_wal_resource_managers pg_hba_file_rules

@@ -129,6 +129,8 @@ export function saveObject<T extends CatalogObject>(
 ): T {
   const { catalog, transaction } = backend;
   const old = catalog.find(object.oid);
+  // A new definition under OR REPLACE stays a member of its extension.
+  if (old?.installed && !("installed" in object)) object = { ...object, installed: old.installed };
   if (isShared(object)) lockShared(backend, object);
   else if (!old && (!object.parent || object.kind === "sequence")) {
     const owner = object.parent

@@ -178,7 +178,7 @@ export function dropObjects(
 }
 
 function checkDroppable(
-  { catalog, names }: CatalogContext,
+  { catalog, names, creatingExtension }: CommandContext,
   object: CatalogObject,
   kind: ObjectKind,
 ): void {
@@ -197,7 +197,9 @@ function checkDroppable(
   );
   const isIdentity = object.kind === "sequence" && object.parent &&
     catalog.get(object.parent).columns[object.column!]!.identity;
-  const whole = key?.oid ?? object.installed?.by;
+  // An extension's own script may drop its members.
+  const extension = object.installed?.by;
+  const whole = key?.oid ?? (extension === creatingExtension ? undefined : extension);
   const owner = whole
     ? describePart(names, [whole])
     : isIdentity && describePart(names, [object.parent, object.column]);

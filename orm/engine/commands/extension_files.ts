@@ -10,6 +10,13 @@ import { decodeText } from "../syntax/lexer.ts";
 
 const CONTROL_LINE = /^\s*(\w+)\s*=?\s*(?:'((?:[^']|'')*)'|([^\s#]+))/gm;
 
+/** A script that installs a version, or with `from` updates another one to it. */
+interface Step {
+  file: string;
+  from: string | undefined;
+  to: string;
+}
+
 /** The names in a folder, which need not exist. */
 function listFolder(folder: string): string[] {
   try {
@@ -21,6 +28,8 @@ function listFolder(folder: string): string[] {
 
 /** The files `NAME.control`, `NAME--VERSION.sql` and `NAME--FROM--TO.sql` in one of the readable folders. */
 export class ExtensionFiles {
+  #knownSteps: Step[] | undefined;
+
   private constructor(
     readonly backend: ExternalContext,
     readonly folder: string,
@@ -59,26 +68,52 @@ export class ExtensionFiles {
 
   /** The fewest scripts that lead to a version: from another one, or from nothing. */
   script(from: string | undefined, to: string): string {
-    const steps = listFolder(this.folder).flatMap((file) => {
-      const [name, ...versions] = file.endsWith(".sql") ? file.slice(0, -4).split("--") : [];
-      return name === this.name ? { file, from: versions.at(-2), to: versions.at(-1) } : [];
-    });
-    const paths = new Map<string | undefined, string[]>([[from, []]]);
-    for (const [version, path] of paths) {
-      for (const step of steps) {
-        if (step.from === version && step.to && !paths.has(step.to)) {
-          paths.set(step.to, [...path, step.file]);
-        }
-      }
+    const path = this.#pathsFrom(from).get(to);
+    if (path) {
+      return path.map(({ file }) => this.#read(file).replace(/^\\echo.*/gm, "")).join("\n;\n");
     }
-    const path = paths.get(to);
-    if (path) return path.map((file) => this.#read(file).replace(/^\\echo.*/gm, "")).join("\n;\n");
     throw new SqlError(
       "22023",
       from === undefined
         ? `extension "${this.name}" has no installation script nor update path for version "${to}"`
         : `extension "${this.name}" has no update path from version "${from}" to version "${to}"`,
     );
+  }
+
+  /** The versions that can be installed. */
+  versions(): string[] {
+    return [...this.#pathsFrom(undefined).keys()].filter((version) => version !== undefined);
+  }
+
+  /** For each pair of versions, the versions on the shortest way between them, if there is one. */
+  updatePaths(): [source: string, target: string, path: string | null][] {
+    const versions = new Set(this.#steps().flatMap(({ from, to }) => from ? [from, to] : [to]));
+    return [...versions].flatMap((source) => {
+      const paths = this.#pathsFrom(source);
+      return [...versions].filter((target) => target !== source).map((target) => {
+        const later = paths.get(target)?.map(({ to }) => to);
+        return [source, target, later ? [source, ...later].join("--") : null];
+      });
+    });
+  }
+
+  #steps(): Step[] {
+    return this.#knownSteps ??= listFolder(this.folder).flatMap((file) => {
+      const [name, ...versions] = file.endsWith(".sql") ? file.slice(0, -4).split("--") : [];
+      const [from, to] = [versions.at(-2), versions.at(-1)];
+      return name === this.name && to ? { file, from, to } : [];
+    });
+  }
+
+  /** The fewest steps to each version that can be reached. */
+  #pathsFrom(start: string | undefined): Map<string | undefined, Step[]> {
+    const paths = new Map<string | undefined, Step[]>([[start, []]]);
+    for (const [version, path] of paths) {
+      for (const step of this.#steps()) {
+        if (step.from === version && !paths.has(step.to)) paths.set(step.to, [...path, step]);
+      }
+    }
+    return paths;
   }
 
   #read(file: string): string {

@@ -29,6 +29,17 @@ Deno.test("CREATE EXTENSION reads an extension from a readable folder, and it ou
       await assertFails(db.query("create extension greet"), "42704");
       await assertFails(db.query("create extension greet version '3.0' cascade"), "22023");
       await assertFails(db.query("create role app; set role app; create extension greet"), "42501");
+      assertEquals(
+        await valuesOf(db, "select * from pg_extension_update_paths('greet') order by 1"),
+        ["1.0", "2.0", "1.0--2.0", "2.0", "1.0", null],
+      );
+      assertEquals(
+        await valuesOf(
+          db,
+          "select version from pg_available_extension_versions where name = 'greet'",
+        ),
+        ["1.0", "2.0"],
+      );
       await db.query("create extension greet version '1.0' cascade");
       await assertFails(db.query("select manners.greet()"), "42883");
       await db.query("alter extension greet update");
@@ -85,6 +96,30 @@ Deno.test("file_fdw reads the columns of a CSV or text file by position", async 
 
     await db.query(table("outside", `${folder}/../people.csv`));
     await assertFails(db.query("table outside"), "42501");
+  } finally {
+    await Deno.remove(folder, { recursive: true });
+  }
+});
+
+Deno.test("an update of an extension may replace and drop its members", async () => {
+  const folder = await Deno.makeTempDir();
+  try {
+    const define = (name: string) => `FUNCTION ${name}() RETURNS int LANGUAGE sql RETURN 1;`;
+    const files = {
+      "tidy.control": "default_version = '2'",
+      "tidy--1.sql": `CREATE ${define("kept")} CREATE ${define("gone")} CREATE VIEW v AS SELECT 1`,
+      "tidy--1--2.sql": `CREATE OR REPLACE ${define("kept")} DROP FUNCTION gone;
+        CREATE OR REPLACE VIEW v AS SELECT 2`,
+    };
+    for (const [name, text] of Object.entries(files)) {
+      await Deno.writeTextFile(`${folder}/${name}`, text);
+    }
+    await using db = await Engine.open(undefined, { readableFolders: [folder] });
+
+    await db.query("create extension tidy version '1'; alter extension tidy update");
+    await assertFails(db.query("drop function kept"), "2BP01");
+    await db.query("drop extension tidy");
+    assertEquals(await valuesOf(db, "select to_regproc('kept'), to_regclass('v')"), [null, null]);
   } finally {
     await Deno.remove(folder, { recursive: true });
   }

@@ -40,6 +40,25 @@ export function availableExtensions(backend: CommandContext): Map<string, Extens
   return all;
 }
 
+/** The files of an extension, unless the engine has it built in. */
+export function filesOf(backend: CommandContext, name: string): ExtensionFiles | undefined {
+  if (bundledExtension(name, backend.version)) return undefined;
+  return ExtensionFiles.list(backend).get(name);
+}
+
+/** The rows of `pg_extension_update_paths()`. A built-in extension goes to any later version in one step. */
+export function updatePaths(backend: CommandContext, name: string): (string | null)[][] {
+  if (!bundledExtension(name, backend.version)) return findFiles(backend, name).updatePaths();
+
+  const versions =
+    recorded("extensions", backend.version).find((row) => row.name === name)?.choices ?? [];
+  const isLater = (a: string, b: string) => a.localeCompare(b, "en", { numeric: true }) > 0;
+  return versions.flatMap((source) =>
+    versions.filter((target) => target !== source)
+      .map((target) => [source, target, isLater(target, source) ? `${source}--${target}` : null])
+  );
+}
+
 /** The version of an extension that is installed. */
 export function installedVersion(
   { name, version, chosenVersion }: InstalledExtension,

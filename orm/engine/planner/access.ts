@@ -13,7 +13,7 @@ import {
 } from "./costs.ts";
 import type { Expr } from "../plan/expr.ts";
 import { bestPath } from "./indexes.ts";
-import type { Optimizer } from "./optimizer.ts";
+import type { Planner } from "./planner.ts";
 import {
   isCorrelated,
   isPartitionScan,
@@ -34,7 +34,7 @@ import { type PlannerSwitch, sizeInBytes } from "../state/planner_settings.ts";
 export type JoinMethod = "rescan" | "materialize" | "hash" | "hashOuter" | "merge";
 
 /** The cost of one run of a naive plan, if an index can answer some of the conditions. */
-export function lookupCost(planner: Optimizer, plan: Plan, conditions: Expr[]): number {
+export function lookupCost(planner: Planner, plan: Plan, conditions: Expr[]): number {
   if (conditions.length === 0) return Infinity;
   if (plan.kind === "scan") {
     const path = bestPath(planner, plan, conditions);
@@ -60,7 +60,7 @@ export function lookupCost(planner: Optimizer, plan: Plan, conditions: Expr[]): 
 }
 
 /** The cost of reading all that is under a naive plan. */
-function scanCost(planner: Optimizer, plan: Plan): number {
+function scanCost(planner: Planner, plan: Plan): number {
   return plan.inputs.reduce((sum, input) => sum + scanCost(planner, input), 0) ||
     planner.estimates.rows(plan);
 }
@@ -72,7 +72,7 @@ export class Operand {
   readonly outputs: number[];
   readonly isCorrelated: boolean;
 
-  constructor(readonly planner: Optimizer, readonly plan: Plan, readonly conditions: Expr[]) {
+  constructor(readonly planner: Planner, readonly plan: Plan, readonly conditions: Expr[]) {
     this.rows = Math.max(
       1,
       planner.estimates.rows(plan) * planner.estimates.selectivity(conditions),
@@ -112,7 +112,7 @@ export class Access {
       : lookup;
   }
 
-  static of(planner: Optimizer, plan: Plan, conditions: Expr[]): Access {
+  static of(planner: Planner, plan: Plan, conditions: Expr[]): Access {
     const outputs = outputsOf(plan);
     const [local, correlated] = partition(conditions, (one) => readsOnly(one, outputs));
     return new Access(new Operand(planner, plan, local), correlated);

@@ -15,7 +15,7 @@ import { hasOwnOrder } from "../types/collation.ts";
 import { followsBounds } from "./pruning.ts";
 import { type Restriction, restrictions } from "./restrictions.ts";
 import { indexCost } from "./costs.ts";
-import type { Optimizer } from "./optimizer.ts";
+import type { Planner } from "./planner.ts";
 import {
   freeSlots,
   type IndexRange,
@@ -46,7 +46,7 @@ function boundsFor(scan: Scan, conditions: Expr[]): Restriction[] {
 /** The indexes of each scan, by its slots, with their expressions over those. */
 const analyzed = new WeakMap<number[], ReturnType<typeof indexesOf>>();
 
-function indexesOf(planner: Optimizer, { table, slots }: Scan) {
+function indexesOf(planner: Planner, { table, slots }: Scan) {
   const { backend, backend: { catalog } } = planner;
   const indexes = catalog.children(table.oid, "index").filter((index) => isUsable(index, backend));
   const columns = indexes.length === 0 ? [] : table.columns.map((column, i): Expr => (
@@ -70,7 +70,7 @@ function indexesOf(planner: Optimizer, { table, slots }: Scan) {
   });
 }
 
-export function usableIndexes(planner: Optimizer, scan: Scan, conditions: Expr[]) {
+export function usableIndexes(planner: Planner, scan: Scan, conditions: Expr[]) {
   if (!planner.enabled("indexscan")) return [];
   if (!analyzed.has(scan.slots)) analyzed.set(scan.slots, indexesOf(planner, scan));
   return analyzed.get(scan.slots)!.filter(({ where }) =>
@@ -112,7 +112,7 @@ function termRangeOf(index: Index, key: Expr, available: Restriction[]): IndexRa
 
 /** The range of an index that has the fewest rows, unless a sequential scan is cheaper. */
 function bestRange(
-  planner: Optimizer,
+  planner: Planner,
   scan: Scan,
   conditions: Expr[],
 ): IndexRange | undefined {
@@ -140,7 +140,7 @@ function bestRange(
     : undefined;
 }
 
-function bestLookup(planner: Optimizer, scan: Scan, conditions: Expr[]): KeyLookup | undefined {
+function bestLookup(planner: Planner, scan: Scan, conditions: Expr[]): KeyLookup | undefined {
   const lookups = boundsFor(scan, conditions).flatMap(({ left, operator, right, condition }) => {
     const column = left.kind === "slot" ? scan.slots.indexOf(left.slot) : -1;
     const isUsable = (operator === "=" || operator === "any") &&
@@ -153,7 +153,7 @@ function bestLookup(planner: Optimizer, scan: Scan, conditions: Expr[]): KeyLook
 }
 
 /** A range for each arm of an OR, if all have one and together they beat a sequential scan. */
-function unionFor(planner: Optimizer, scan: Scan, condition: Expr): ScanPath | undefined {
+function unionFor(planner: Planner, scan: Scan, condition: Expr): ScanPath | undefined {
   if (condition.kind !== "or") return undefined;
   const { estimates } = planner;
   const ranges: IndexRange[] = [];
@@ -172,7 +172,7 @@ function unionFor(planner: Optimizer, scan: Scan, condition: Expr): ScanPath | u
 }
 
 /** The way through indexes that reads the fewest rows, unless a sequential scan is cheaper. */
-export function bestPath(planner: Optimizer, scan: Scan, conditions: Expr[]): ScanPath | undefined {
+export function bestPath(planner: Planner, scan: Scan, conditions: Expr[]): ScanPath | undefined {
   if (conditions.length === 0 || !planner.enabled("indexscan")) return undefined;
   if (planner.estimates.systemKeys(scan.table)) {
     const lookup = bestLookup(planner, scan, conditions);
@@ -192,7 +192,7 @@ export function bestPath(planner: Optimizer, scan: Scan, conditions: Expr[]): Sc
 
 /** Reads each partition in order, by an index if it has one. At least one must. */
 function partitionsInOrder(
-  planner: Optimizer,
+  planner: Planner,
   union: PartitionScan,
   order: SortKey[],
 ): Plan | undefined {
@@ -223,7 +223,7 @@ function partitionsInOrder(
 
 /** The same plan reading an index in the wanted order, if there is one. Indexes ascend with NULL last. */
 export function inIndexOrder(
-  planner: Optimizer,
+  planner: Planner,
   plan: Plan,
   order: SortKey[],
   known: Expr[] = [],

@@ -2,7 +2,7 @@
 import { Access, type JoinMethod, Operand } from "./access.ts";
 import { impliedBy } from "./conditions.ts";
 import type { Expr } from "../plan/expr.ts";
-import type { Optimizer } from "./optimizer.ts";
+import type { Planner } from "./planner.ts";
 import { outerSlots, outputsOf, type Plan } from "../plan/plan.ts";
 
 /** Between these numbers of operands, starts other than the smallest are tried if that may pay off. */
@@ -38,7 +38,7 @@ export class JoinOrder {
   readonly #vertices: Vertex[];
   #runs = 1;
 
-  constructor(readonly planner: Optimizer, plans: Plan[], conditions: Expr[]) {
+  constructor(readonly planner: Planner, plans: Plan[], conditions: Expr[]) {
     plans.forEach((plan, i) => outputsOf(plan).forEach((slot) => this.#providers.set(slot, i)));
     const local = plans.map((): Expr[] => []), edges = plans.map((): Vertex["edges"] => []);
     for (const condition of conditions) {

@@ -27,6 +27,7 @@ import { inlineCommonTables } from "./inlining.ts";
 import { CORRELATED_RUNS, JoinOrder, type JoinStep } from "./join_order.ts";
 import { ascending, deduplicated, grouped, limited, ordered } from "./ordering.ts";
 import { neededOfInput, withPartitions, withSelection } from "./pruning.ts";
+import type { Planner } from "./planner.ts";
 import { pushThrough } from "./pushdown.ts";
 import { recheckOf } from "./recheck.ts";
 import { planAsPostgres, planCatalogsAsPostgres, scanAsPostgres } from "./small/mod.ts";
@@ -61,11 +62,10 @@ function isJoinKey(condition: Expr, operands: Plan[], others: Expr[]): boolean {
   );
 }
 
-export class Optimizer {
+export class Optimizer implements Planner {
   readonly estimates: Estimates;
   /** The constant expressions that folding has left, since they fail. */
   readonly unfolded: Expr[] = [];
-  /** Whether a plan for the values of the parameters could be another, whatever the sizes of the tables. */
   needsValues = false;
   readonly #switches = new Map<PlannerSwitch, boolean>();
   #followsPostgres: boolean | undefined;
@@ -81,12 +81,10 @@ export class Optimizer {
     return this.#switches.get(name)!;
   }
 
-  /** Whether small tables are read in PostgreSQL's order. Discouraging any method turns that off. */
   get followsPostgres(): boolean {
     return this.#followsPostgres ??= PLANNER_SWITCHES.every((name) => this.enabled(name));
   }
 
-  /** The rows of a table that meet the conditions, found in the cheapest way, and in `order` if one is given. */
   scan(plan: Of<Plan, "scan">, conditions: Expr[], order?: ScanOrder): Plan {
     const path = bestPath(this, plan, conditions);
     const isInOrder = findsOneRow(path) || (!path?.range && order?.by === "position");
@@ -193,7 +191,6 @@ export class Optimizer {
     }
   }
 
-  /** Applies conditions to a finished plan, those with subqueries last. */
   filter(input: Plan, conditions: Expr[]): Plan {
     if (conditions.length === 0) return input;
     if (conditions.some((one) => one.kind === "const" && one.value !== true)) {

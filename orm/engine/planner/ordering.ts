@@ -7,7 +7,7 @@ import { isRoutine } from "../catalog/objects.ts";
 import { int8 } from "../types/mod.ts";
 import { isComputable } from "./folding.ts";
 import { inIndexOrder } from "./indexes.ts";
-import type { Optimizer } from "./optimizer.ts";
+import type { Planner } from "./planner.ts";
 import {
   groupingKeys,
   isPartitionScan,
@@ -27,7 +27,7 @@ export function ascending(exprs: readonly Expr[]): SortKey[] {
 }
 
 /** The rows that the leftmost scan of a plan reads, in all partitions. */
-function scannedRows(planner: Optimizer, plan: Plan): number {
+function scannedRows(planner: Planner, plan: Plan): number {
   if (isPartitionScan(plan)) {
     return plan.inputs.reduce((sum, input) => sum + scannedRows(planner, input), 0);
   }
@@ -35,7 +35,7 @@ function scannedRows(planner: Optimizer, plan: Plan): number {
 }
 
 /** The rows of a plan in order, of which only the first `wanted` may be read. */
-export function ordered(planner: Optimizer, input: Plan, keys: SortKey[], wanted = Infinity): Plan {
+export function ordered(planner: Planner, input: Plan, keys: SortKey[], wanted = Infinity): Plan {
   const indexed = inIndexOrder(planner, input, keys);
   if (!indexed) return sort(input, keys);
   if (!planner.enabled("sort") || !planner.enabled("seqscan")) return indexed;
@@ -65,7 +65,7 @@ export function boundedBy(
   return { ...limit, inputs: [visit(limit.inputs[0]!, isExact)] };
 }
 
-export function limited(planner: Optimizer, limit: Of<Plan, "limit">): Plan {
+export function limited(planner: Planner, limit: Of<Plan, "limit">): Plan {
   return boundedBy(
     limit,
     ({ inputs, keys }) => ordered(planner, inputs[0]!, keys, planner.estimates.rows(limit)),
@@ -73,7 +73,7 @@ export function limited(planner: Optimizer, limit: Of<Plan, "limit">): Plan {
 }
 
 /** Sorting is better than a hash table that has no room for most of the groups. */
-function prefersHashing(planner: Optimizer, plan: Plan): boolean {
+function prefersHashing(planner: Planner, plan: Plan): boolean {
   const room = sizeInBytes(planner.backend.setting("work_mem"));
   return planner.enabled("hashagg") &&
     (!planner.enabled("sort") || planner.estimates.rows(plan) * ROW_BYTES < 2 * room);
@@ -99,7 +99,7 @@ function withoutLeadingNulls(plan: Plan, expr: Expr): Plan | undefined {
 
 /** For a lone `min` or `max`, the one row that decides it, from the end of an index. */
 function extremeRow(
-  planner: Optimizer,
+  planner: Planner,
   { keys, calls, inputs }: Of<Plan, "aggregate">,
 ): Plan | undefined {
   const [only] = calls, input = inputs[0]!;
@@ -119,7 +119,7 @@ function extremeRow(
   return { kind: "limit", inputs: [values], slots: [], count, offset, ties: undefined };
 }
 
-export function grouped(planner: Optimizer, plan: Of<Plan, "aggregate">): Plan {
+export function grouped(planner: Planner, plan: Of<Plan, "aggregate">): Plan {
   const extreme = extremeRow(planner, plan);
   if (extreme) return { ...plan, inputs: [extreme] };
   const { sets, inputs } = plan, keys = groupingKeys(plan);
@@ -137,7 +137,7 @@ export function grouped(planner: Optimizer, plan: Of<Plan, "aggregate">): Plan {
 
 /** A hash table that spills loses the order of its input, so `order` is applied after it. */
 export function deduplicated(
-  planner: Optimizer,
+  planner: Planner,
   plan: Of<Plan, "distinct">,
   order: SortKey[],
 ): Plan {

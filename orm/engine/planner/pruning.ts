@@ -28,7 +28,7 @@ import { hasOwnOrder, inputCollation, isLenient } from "../types/collation.ts";
 import type { Order } from "../types/locale.ts";
 import { bool, type SqlArray, type Value } from "../types/mod.ts";
 import { readsAny, rejectsNulls } from "./conditions.ts";
-import type { Optimizer } from "./optimizer.ts";
+import type { Planner } from "./planner.ts";
 import type { KeyFilter, Limit, PartitionBounds } from "./partition_bounds.ts";
 import { pushThrough } from "./pushdown.ts";
 import { type Restriction, restrictions } from "./restrictions.ts";
@@ -180,7 +180,7 @@ function passing(level: Level, test: Test, values: Values): number[] | undefined
   return found;
 }
 
-function levelOf(planner: Optimizer, { partitions, slots }: PartitionScan, table: Table): Level {
+function levelOf(planner: Planner, { partitions, slots }: PartitionScan, table: Table): Level {
   const { bounds, keys } = planner.backend.partitionMap(table);
   const { columns } = partitions.table;
   const inUnion = (part: Expr) => {
@@ -200,7 +200,7 @@ class Pruner {
   /** The first search fills this while planning. Later ones know more values, and visit no others. */
   readonly #levels = new Map<Table, Level>();
 
-  constructor(readonly planner: Optimizer, readonly union: PartitionScan, conditions: Expr[]) {
+  constructor(readonly planner: Planner, readonly union: PartitionScan, conditions: Expr[]) {
     const isEnabled = planner.backend.setting("enable_partition_pruning") === "on";
     this.#test = testOf(isEnabled ? conditions : [], union.slots);
   }
@@ -244,7 +244,7 @@ export function neededOfInput(plan: Plan, input: number, needed: Expr[]): Expr[]
 
 /** Gives the union of a partitioned table the scans of those partitions that the conditions leave. */
 export function withPartitions(
-  planner: Optimizer,
+  planner: Planner,
   union: PartitionScan,
   conditions: Expr[],
 ): PartitionScan {
@@ -263,7 +263,7 @@ export function withPartitions(
 
 /** Lets the union of some partitions skip those that the conditions exclude when it starts. */
 export function withSelection(
-  planner: Optimizer,
+  planner: Planner,
   union: PartitionScan,
   conditions: Expr[],
 ): PartitionScan {
@@ -283,7 +283,7 @@ export function withSelection(
 }
 
 /** Whether conditions give each key of a partitioned table one value, so that one partition is read. */
-export function selectsOne(planner: Optimizer, union: PartitionScan, conditions: Expr[]): boolean {
+export function selectsOne(planner: Planner, union: PartitionScan, conditions: Expr[]): boolean {
   const { terms } = testOf(conditions, union.slots);
   return levelOf(planner, union, union.partitions.table).keys.every((key) =>
     terms.some(({ left, operator }) => operator === "=" && sameExpr(left, key))
@@ -291,7 +291,7 @@ export function selectsOne(planner: Optimizer, union: PartitionScan, conditions:
 }
 
 /** Whether rows that are in order within each partition are so overall, if the partitions take turns. */
-export function followsBounds(planner: Optimizer, union: PartitionScan, order: SortKey[]): boolean {
+export function followsBounds(planner: Planner, union: PartitionScan, order: SortKey[]): boolean {
   const { table, members } = union.partitions;
   const { bounds, keys } = levelOf(planner, union, table);
   const hasPlace = ({ bound, inherits }: Table) =>

@@ -18,6 +18,7 @@ import {
   routineResult,
   triggerDefinition,
 } from "../deparser/definitions.ts";
+import { updatePaths } from "../commands/extensions.ts";
 import { partitionConstraint } from "../deparser/partition_bounds.ts";
 import { bodyDefinition, ruleDefinition, viewDefinition } from "../deparser/stored.ts";
 import { type Library, STABLE, STABLE_NULLABLE } from "../functions/library.ts";
@@ -282,6 +283,12 @@ function addDefinitions(library: Library): void {
   library.set(
     "pg_partition_ancestors(regclass) -> (relid regclass)",
     ({ context }) => (oid) => partitionAncestors(context as SystemContext, oid),
+  );
+  library.set(
+    "pg_extension_update_paths(name) -> (source text, target text, path text)",
+    ({ context, result }) => (name) =>
+      updatePaths(context as SystemContext, name).map((row) => new t.SqlRow(result.fields!, row)),
+    STABLE,
   );
   library.set(
     "pg_partition_tree(regclass) -> (relid regclass, parentrelid regclass, isleaf bool, level int4)",

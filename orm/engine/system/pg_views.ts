@@ -4,7 +4,7 @@ import type { CatalogContext } from "../catalog/context.ts";
 import type { Names } from "../catalog/names.ts";
 import type { CatalogObject, InstalledExtension } from "../catalog/objects.ts";
 import { PREDEFINED_ROLES } from "../catalog/shared_objects.ts";
-import { availableExtensions, installedVersion } from "../commands/extensions.ts";
+import { availableExtensions, filesOf, installedVersion } from "../commands/extensions.ts";
 import { indexDefinition } from "../deparser/definitions.ts";
 import { ruleDefinition, viewDefinition } from "../deparser/stored.ts";
 import { int8Value } from "../state/sequences.ts";
@@ -249,7 +249,9 @@ export const SYSTEM_VIEWS: Record<string, SystemTable> = {
       [...availableExtensions(backend)].flatMap(([name, extension]) => {
         const installed = backend.catalog.extension(name);
         const facts = recorded("extensions", backend.version).find((row) => row.name === name);
-        return (facts?.choices ?? [extension.version]).map((version) => ({
+        const versions = filesOf(backend, name)?.versions() ?? facts?.choices ??
+          [extension.version];
+        return versions.map((version) => ({
           ...extension,
           name,
           version,

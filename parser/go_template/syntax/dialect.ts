@@ -1,4 +1,4 @@
-/** What differs between templates over Go's values and those over JavaScript's. */
+/** The differences between templates over Go's values and those over JavaScript's. */
 export interface Dialect {
   /** The names that stand for values, such as `true`. */
   readonly constants: ReadonlyMap<string, unknown>;

@@ -3,7 +3,7 @@ import { withoutDefaultOrder } from "../../analyzer/collations.ts";
 import { type Expr, sameExpr, withoutRelabeling } from "../../plan/expr.ts";
 import { freeSlots, type Plan, sort, type SortKey } from "../../plan/plan.ts";
 import { inIndexOrder } from "../indexes.ts";
-import type { Optimizer } from "../optimizer.ts";
+import type { Planner } from "../planner.ts";
 
 export const ROW_COST = 0.01;
 export const OPERATOR_COST = 0.0025;
@@ -119,7 +119,7 @@ export class Search {
   /** The number of rows that LIMIT and OFFSET read, if there is a limit. */
   limit: number | undefined;
 
-  constructor(readonly planner: Optimizer) {}
+  constructor(readonly planner: Planner) {}
 
   /** Drops each candidate that an earlier or a later one beats in both cost and order. */
   prune(candidates: readonly Candidate[]): Candidate[] {

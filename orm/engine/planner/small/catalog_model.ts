@@ -9,7 +9,7 @@ import {
   type Plan,
   type SortKey,
 } from "../../plan/plan.ts";
-import type { Optimizer } from "../optimizer.ts";
+import type { Planner } from "../planner.ts";
 import { type Candidate, cheapest } from "./candidates.ts";
 import { factsOf } from "./catalog_facts.ts";
 import { leavesOf, Model } from "./model.ts";
@@ -58,7 +58,7 @@ function needsModel(plan: Plan, isSorted = false): boolean {
 }
 
 /** A plan that gives its rows in PostgreSQL's order, if the query reads the catalogs of a small schema. */
-export function planCatalogsAsPostgres(planner: Optimizer, plan: Plan): Plan | undefined {
+export function planCatalogsAsPostgres(planner: Planner, plan: Plan): Plan | undefined {
   if (!needsModel(plan)) return undefined;
   const { catalog } = planner.backend;
   const sources = leavesOf(plan).filter(({ kind }) => kind !== "values");

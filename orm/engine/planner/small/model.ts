@@ -19,7 +19,7 @@ import type { Of } from "../../syntax/ast.ts";
 import { partition } from "../conditions.ts";
 import { isConstant, tryEvaluate } from "../folding.ts";
 import { bestPath, findsOneRow } from "../indexes.ts";
-import type { Optimizer } from "../optimizer.ts";
+import type { Planner } from "../planner.ts";
 import { ascending, boundedBy } from "../ordering.ts";
 import { pushThrough } from "../pushdown.ts";
 import { MAX_SMALL_ROWS } from "../statistics.ts";
@@ -55,7 +55,7 @@ function readsNoTable(plan: Plan): boolean {
 }
 
 /** Whether a plan reads nothing but small tables, short lists and functions. */
-function readsLittle(planner: Optimizer, plan: Plan): boolean {
+function readsLittle(planner: Planner, plan: Plan): boolean {
   return leavesOf(plan).every((leaf) =>
     leaf.kind === "scan"
       ? planner.estimates.isSmall(leaf.table)
@@ -105,7 +105,7 @@ export class Model implements JoinContext {
 
   #usage: SlotUsage | undefined;
 
-  constructor(readonly planner: Optimizer, readonly query: Plan) {
+  constructor(readonly planner: Planner, readonly query: Plan) {
     this.search = new Search(planner);
   }
 
@@ -193,6 +193,11 @@ export class Model implements JoinContext {
         const inputs = this.candidatesOf(input, pushed, plan.keys);
         return inputs &&
           this.search.prune(this.search.allSorted(inputs, plan.keys, this.search.limit));
+      }
+      case "window": {
+        const inputs = this.candidatesOf(input, pushed, [...plan.partition, ...plan.order]);
+        return inputs &&
+          under([{ ...cheapest(inputs), order: [] }], (one) => ({ ...plan, inputs: [one] }));
       }
       case "limit":
         return this.#limited(plan, pushed);
@@ -330,7 +335,7 @@ export class Model implements JoinContext {
 }
 
 /** A plan that gives its rows in PostgreSQL's order, if the query is over small tables and of a known form. */
-export function planAsPostgres(planner: Optimizer, plan: Plan): Plan | undefined {
+export function planAsPostgres(planner: Planner, plan: Plan): Plan | undefined {
   const isModeled = planner.followsPostgres && readsLittle(planner, plan) && hasChoices(plan) &&
     (readsNoTable(plan) || !isCorrelated(plan)) && !hasNode(plan, isPartitionScan);
   if (!isModeled) return undefined;
@@ -342,7 +347,7 @@ export function planAsPostgres(planner: Optimizer, plan: Plan): Plan | undefined
 
 /** Like {@linkcode planAsPostgres}, for one table within any query. */
 export function scanAsPostgres(
-  planner: Optimizer,
+  planner: Planner,
   scan: Node<"scan">,
   conditions: Expr[],
 ): Plan | undefined {

@@ -4,7 +4,7 @@ import { type Expr, sameExpr } from "../../plan/expr.ts";
 import { freeSlots, keyExprs, type Plan, type ScanOrder, type SortKey } from "../../plan/plan.ts";
 import type { Of } from "../../syntax/ast.ts";
 import { usableIndexes } from "../indexes.ts";
-import type { Optimizer } from "../optimizer.ts";
+import type { Planner } from "../planner.ts";
 import { ascending } from "../ordering.ts";
 import { type Restriction, restrictions } from "../restrictions.ts";
 import { type Candidate, OPERATOR_COST, ROW_COST, type Search, wholeRows } from "./candidates.ts";
@@ -65,7 +65,7 @@ export class SmallTable {
   readonly #uniqueKeys: Expr[][];
 
   constructor(
-    readonly planner: Optimizer,
+    readonly planner: Planner,
     readonly search: Search,
     readonly guesses: Guesses,
     readonly scan: Scan,

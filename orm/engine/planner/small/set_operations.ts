@@ -155,7 +155,7 @@ export function combined(
   const isUnion = plan.kind === "union";
   const { kept, pushed } = pushThrough(isUnion ? { ...plan, all: true } : plan, conditions);
 
-  // Only UNION ALL can stop early, so a limit above the others is no reason for a quick start.
+  // Only UNION ALL can stop early, so the others ignore a limit above them.
   const { search } = context;
   const { limit } = search;
   if (!isUnion || !plan.all) search.limit = undefined;
