@@ -15,7 +15,7 @@ const GUARDED: ReadonlySet<string> = new Set([
   "rpc/browser_client.js: WebSocket",
   // For a request that came from `Deno.serve`.
   "rpc/server.js: Deno.upgradeWebSocket",
-  "web/websocket/_deno_upgrade.js: Deno.upgradeWebSocket",
+  "web/websocket/deno_upgrade.js: Deno.upgradeWebSocket",
   // For a socket of that class.
   "rpc/transports.js: WebSocket",
   "rpc/transports.js: WebSocket.CONNECTING",

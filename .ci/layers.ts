@@ -2,6 +2,7 @@
  * Checks how the files of the package depend on each other. Fails on
  *
  * - an import against the order of the modules, or of another unit's private file, also in a test;
+ * - an import of a file whose name starts with `_` from outside its folder, test helpers aside;
  * - a cycle between files, those of `import type` aside: they are gone when the code runs;
  * - a published file that imports anything but `@std`, a `node:` built-in or the package itself;
  * - a `mod.ts` or an `internal.ts` that does more than re-export.
@@ -40,6 +41,8 @@ const SYSTEMS = [
 
 /** The files through which other units reach a folder. */
 const ENTRANCE = /(?:^|\/)(?:mod|internal)\.ts$/;
+/** A file that only its folder and the folders below may import. `_test_` marks a test's helper. */
+const FOLDER_PRIVATE = /\/_(?!test_)[^/]*$/;
 /** A whole application and its test. Nothing imports it, so it may use every module, as users do. */
 const APPLICATION = /^web\/examples\/realworld(?:_test)?\.ts$/;
 const COMMENT = /^[ \t]*\/\*[\s\S]*?\*\/|^[ \t]*\/\/.*$/gm;
@@ -125,7 +128,12 @@ function checkImports(file: SourceFile, exported: ReadonlySet<string>): string[]
     }
     const target = normalize(join(dirname(file.path), specifier));
     const targetFolder = folderOf(target);
+    if (FOLDER_PRIVATE.test(target) && !file.path.startsWith(`${dirname(target)}/`)) {
+      problems.push(`${file.path}: ${target} is private to its folder, as its underscore says`);
+      continue;
+    }
     if (unitOf(target) === unitOf(file.path)) continue;
+
     const targetLayer = ORDER.indexOf(targetFolder);
     if (targetLayer < 0 || (targetLayer > layer && !APPLICATION.test(file.path))) {
       problems.push(

@@ -42,13 +42,24 @@ Deno.test("`checkLayers()` keeps the systems of one module apart, in tests too",
     assertEquals(check({ [path]: `import { a } from "../tsdb/options.ts";` }), [
       `${path}: kv/tsdb/options.ts is private to kv/tsdb; use its mod.ts or internal.ts`,
     ]);
-    assertEquals(check({ [path]: `import type { A } from "../_log.ts";` }).length, 1);
+    assertEquals(check({ [path]: `import type { A } from "../log.ts";` }).length, 1);
     assertEquals(check({ [path]: `import { a } from "../series/internal.ts";` }), []);
-    assertEquals(check({ [path]: `import { a } from "./storage/_wal.ts";` }), []);
+    assertEquals(check({ [path]: `import { a } from "./storage/wal.ts";` }), []);
   }
   const helper = `import { a } from "../tsdb/_test_monitor.ts";`;
   assertEquals(check({ "kv/logs/a_test.ts": helper }), []);
   assertEquals(check({ "kv/logs/a.ts": helper }).length, 1);
+});
+
+Deno.test("`checkLayers()` keeps a file with an underscore to its folder and those below", () => {
+  assertEquals(check({ "cloud/compose/a.ts": `import { a } from "../stack/_b.ts";` }), [
+    "cloud/compose/a.ts: cloud/stack/_b.ts is private to its folder, as its underscore says",
+  ]);
+  assertEquals(check({ "cloud/a_test.ts": `import { a } from "./stack/_b.ts";` }).length, 1);
+
+  assertEquals(check({ "cloud/stack/a.ts": `import { a } from "./_b.ts";` }), []);
+  assertEquals(check({ "cloud/stack/thread/a.ts": `import { a } from "../_b.ts";` }), []);
+  assertEquals(check({ "cloud/a_test.ts": `import { a } from "./stack/_test_b.ts";` }), []);
 });
 
 Deno.test("`checkLayers()` refuses to export an internal.ts", () => {

@@ -16,7 +16,7 @@ import {
   spawnBroker,
   spawnRabbitMq,
 } from "../rpc/broker/_test_processes.ts";
-import { AmqpClient } from "../rpc/broker/amqp/_client.ts";
+import { AmqpClient } from "../rpc/broker/amqp/client.ts";
 import { KafkaClient } from "../rpc/broker/client/mod.ts";
 import { Broker } from "../rpc/broker/mod.ts";
 import { measureKcat } from "./broker/kcat.ts";

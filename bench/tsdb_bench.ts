@@ -10,7 +10,7 @@ import { temporaryFolder } from "../_internal/testing/folders.ts";
 import { until } from "../_internal/testing/until.ts";
 import { sleep } from "../_internal/time.ts";
 import { compress } from "../kv/series/http/internal.ts";
-import { writeInt64, writeLabels } from "../kv/tsdb/http/_protobuf.ts";
+import { writeInt64, writeLabels } from "../kv/tsdb/http/protobuf.ts";
 import {
   ask,
   freePort,

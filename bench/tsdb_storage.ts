@@ -2,7 +2,7 @@
 import process from "node:process";
 import { TimeSeries } from "../kv/tsdb/mod.ts";
 import { Samples } from "../kv/series/internal.ts";
-import { readChunk, toChunks } from "../kv/tsdb/storage/_chunks.ts";
+import { readChunk, toChunks } from "../kv/tsdb/storage/chunks.ts";
 
 const SCRAPE_MS = 15_000, HOUR_MS = 3_600_000;
 const SERIES = 100_000, BLOCKS = 1000;

@@ -5,8 +5,8 @@
 import { Buffer } from "node:buffer";
 import { HTTPParser } from "npm:http-parser-js@0.5.10";
 import { DEFAULT_HTTP1_LIMITS } from "../web/server/http1_limits.ts";
-import { type ByteBuffer, HeadParser } from "../web/server/_http1_parser.ts";
-import { readPublic, readResponse } from "../web/server/_http1_response.ts";
+import { type ByteBuffer, HeadParser } from "../web/server/http1_parser.ts";
+import { readPublic, readResponse } from "../web/server/http1_response.ts";
 
 const HEADS: Record<string, string> = {
   "small head": "GET /users/42 HTTP/1.1\r\nHost: localhost:8000\r\n\r\n",

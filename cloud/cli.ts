@@ -18,22 +18,22 @@ import {
   TIMEOUT_OPTION,
   UP_OPTIONS,
 } from "./compose/options.ts";
-import type { Invocation } from "./compose/_session.ts";
+import type { Invocation } from "./compose/session.ts";
 import { withDiskAdvice } from "./host/disk_advice.ts";
 import { CATALOG, findService, wordsOf } from "./services/catalog.ts";
-import { isProjectFolder } from "./stack/_stack_folder.ts";
+import { isProjectFolder } from "./stack/stack_folder.ts";
 import {
   DATA_OPTION,
   PORT_ALIASES,
   readStart,
   START_OPTIONS,
   type StartArguments,
-} from "./stack/_start_arguments.ts";
+} from "./stack/start_arguments.ts";
 import type { SnapshotRequest } from "./stack/snapshots.ts";
 
 export { UsageError } from "../_internal/cli/command_line.ts";
-export { formatServices, type FormatServicesOptions } from "./stack/_services_table.ts";
-export type { StartArguments } from "./stack/_start_arguments.ts";
+export { formatServices, type FormatServicesOptions } from "./stack/services_table.ts";
+export type { StartArguments } from "./stack/start_arguments.ts";
 
 /** A URL, since Deno reads all that a literal `import()` leads to before the program starts. */
 const CRAWL = new URL("./services/elasticsearch/crawl_command.ts", import.meta.url);
@@ -69,7 +69,7 @@ const { "-f, --file <file>...": FILE_HELP, ...OPTIONS_WITHOUT_FILE } = STACK_OPT
 
 const lifecycle = (): Promise<typeof import("./compose/lifecycle.ts")> => import(LIFECYCLE.href);
 const inventory = (): Promise<typeof import("./compose/inventory.ts")> => import(INVENTORY.href);
-const operate = () => import("./stack/_operate_commands.ts");
+const operate = () => import("./stack/operate_commands.ts");
 
 /** Returns the folder of the stack that a command means. */
 async function folderOf(dataDir: string | undefined, project: ProjectArguments): Promise<string> {
@@ -91,7 +91,7 @@ async function shortForm(given: Parameters<typeof readProjectOptions>[0]): Promi
 
 /** Returns the exit code if the command has gone on in the background. */
 async function detachIf(isWanted: boolean, args: readonly string[]): Promise<number | undefined> {
-  return isWanted ? await (await import("./stack/_detach.ts")).detach(args) : undefined;
+  return isWanted ? await (await import("./stack/detach.ts")).detach(args) : undefined;
 }
 
 const START = command<void, typeof START_OPTIONS>({
@@ -123,7 +123,7 @@ Ctrl-C and SIGTERM stop gracefully. SIGHUP opens the log again and starts failed
       throw new UsageError("--detach needs a file for the log, not standard output");
     }
     return await detachIf(given.flags["detach"]!, ["start", ...given.args]) ??
-      await (await import("./stack/_start_command.ts")).start(options);
+      await (await import("./stack/start_command.ts")).start(options);
   },
 });
 
@@ -139,7 +139,7 @@ function snapshotAction(action: SnapshotRequest["action"]): (given: Given) => Pr
     const { text, flags, words: [name] } = given;
     const folder = await folderOf(text["data"], readProjectOptions(given));
     const request = { action, name: name ?? "", replace: flags["replace"] ?? false };
-    const { snapshot } = await import("./stack/_snapshot_commands.ts");
+    const { snapshot } = await import("./stack/snapshot_commands.ts");
     const options = { service: text["service"], isJson: flags["json"] };
     await withDiskAdvice(folder, () => snapshot(folder, request, options));
   };
@@ -416,7 +416,7 @@ your data folder under the project's name; GROUNDWORK_HOME moves that folder.`,
       examples: ["stack.tar.gz"],
       async run({ text, words: [file] }) {
         if (file === undefined) throw new UsageError("backup needs the name of a file to write");
-        return await (await import("./stack/_backup_commands.ts")).backup(text.data, file);
+        return await (await import("./stack/backup_commands.ts")).backup(text.data, file);
       },
     }),
     restore: command({
@@ -428,7 +428,7 @@ your data folder under the project's name; GROUNDWORK_HOME moves that folder.`,
       examples: ["stack.tar.gz --data new"],
       async run({ text, words: [file] }) {
         if (file === undefined) throw new UsageError("restore needs the file of a backup");
-        return await (await import("./stack/_backup_commands.ts")).restore(text.data, file);
+        return await (await import("./stack/backup_commands.ts")).restore(text.data, file);
       },
     }),
     install: command<void, typeof START_OPTIONS>({
@@ -444,7 +444,7 @@ your data folder under the project's name; GROUNDWORK_HOME moves that folder.`,
         if (!given.flags.print) {
           throw new UsageError("install changes nothing by itself: use install --print");
         }
-        console.log(await (await import("./stack/_install.ts")).formatInstallation(given));
+        console.log(await (await import("./stack/install.ts")).formatInstallation(given));
       },
     }),
     crawl: {

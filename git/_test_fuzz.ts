@@ -23,7 +23,7 @@ import { IgnoreRules } from "./ignore.ts";
 import { formatIndex, parseIndex } from "./index_file.ts";
 import { Mailmap } from "./mailmap.ts";
 import { listNotes } from "./notes.ts";
-import { inflateInto } from "./objects/_inflate.ts";
+import { inflateInto } from "./objects/inflate.ts";
 import { CommitGraph } from "./objects/commit_graph.ts";
 import { applyDelta, DeltaIndex } from "./objects/delta.ts";
 import { FileObjectStore } from "./objects/file_object_store.ts";

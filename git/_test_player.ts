@@ -19,7 +19,7 @@ import { answerOf, type Result } from "./_test_answer.ts";
 import { maskComments, maskErrors, maskOutput } from "./_test_prose.ts";
 import { Sandbox, type Snapshot } from "./_test_sandbox.ts";
 import { type GitCall, Shell } from "./_test_shell.ts";
-import type { Outcome } from "./verbs/_nested.ts";
+import type { Outcome } from "./verbs/nested.ts";
 
 export const CASES: URL = new URL("./testdata/cases/", import.meta.url);
 

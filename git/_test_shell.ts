@@ -10,7 +10,7 @@
  */
 import { type ByteString, decodeText, encodeText, fromByteString, toByteString } from "./_bytes.ts";
 import type { Process } from "./_process.ts";
-import type { Outcome } from "./verbs/_nested.ts";
+import type { Outcome } from "./verbs/nested.ts";
 
 /** A run of `git`, which the shell leaves to its caller. */
 export interface GitCall {

@@ -9,7 +9,7 @@
  * @module
  */
 import { type ByteString, fromHex, hexInto, toByteString, toHex } from "./_bytes.ts";
-import { IdMap } from "./objects/_id_map.ts";
+import { IdMap } from "./objects/id_map.ts";
 import { corrupt, GitError } from "./errors.ts";
 import type { HashAlgorithm, ObjectId } from "./objects/hash_algorithm.ts";
 import type { GitObject } from "./objects/objects.ts";

@@ -8,7 +8,7 @@ import { decodeText, fromByteString, toByteString } from "./_bytes.ts";
 import { CASES, Player } from "./_test_player.ts";
 import { executeInShell, type GitCall } from "./_test_shell.ts";
 import { runCommand } from "./commands/main.ts";
-import type { Outcome } from "./verbs/_nested.ts";
+import type { Outcome } from "./verbs/nested.ts";
 
 /** About a fifth of the steps, for a run that repeats the tests on another runtime. */
 const BRIEF_FILES = /^(fixtures|add|cloning|diff|merging|status)$/;

@@ -16,7 +16,7 @@ import { explainDenials, main } from "./commands/main.ts";
 export const COMMANDS: Lazy<void> = {
   name: "git",
   summary: "Run Git's commands, and host repositories.",
-  load: async () => (await import("./commands/_help.ts")).gitCommands(main),
+  load: async () => (await import("./commands/help.ts")).gitCommands(main),
 };
 
 /** Runs the command line as this process's program, and returns the exit code. */

@@ -205,7 +205,7 @@ export {
   formatPatch,
 } from "./diff/diff_format.ts";
 export type { DiffColors, WhitespaceHighlight, WordDiffStyle } from "./diff/patch_painter.ts";
-export type { MovedOptions } from "./diff/_moved_lines.ts";
+export type { MovedOptions } from "./diff/moved_lines.ts";
 export { findNote, listNotes, writeNotes } from "./notes.ts";
 export {
   CommitGraph,

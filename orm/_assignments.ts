@@ -1,7 +1,7 @@
 import { fitDecimal } from "./_encode.ts";
 import { inFormOf } from "./_foreign_values.ts";
 import { quote } from "./_sql_tokens.ts";
-import { conversionSql } from "./migrations/_convert_kind.ts";
+import { conversionSql } from "./migrations/convert_kind.ts";
 import type { Column, ColumnDefinition } from "./column.ts";
 import { DatabaseError } from "./errors.ts";
 import { dialectText, identifier, join, Sql, sql, SqlSource, valueFor } from "./sql.ts";

@@ -1,5 +1,5 @@
-import { labelsOf } from "./migrations/_postgres_diff.ts";
-import { affinityOf } from "./sqlite/_sqlite_table.ts";
+import { labelsOf } from "./migrations/postgres_diff.ts";
+import { affinityOf } from "./sqlite/sqlite_table.ts";
 import { normalize } from "./_sql_tokens.ts";
 import type { ValueKind } from "./dialect.ts";
 import { elementOf } from "./_encode.ts";

@@ -3,10 +3,10 @@
  * statement, and writes the answer to stdout. It imports nothing that needs an import map.
  */
 import { DatabaseSync } from "node:sqlite";
-import { addFunctions } from "./sqlite/_sqlite_functions.ts";
-import { readRows } from "./sqlite/_sqlite_rows.ts";
+import { addFunctions } from "./sqlite/sqlite_functions.ts";
+import { readRows } from "./sqlite/sqlite_rows.ts";
 import { DatabaseError } from "./errors.ts";
-import { translate } from "./sqlite/_sqlite_errors.ts";
+import { translate } from "./sqlite/sqlite_errors.ts";
 import type { ProcessAnswer, ProcessRequest } from "./query_process.ts";
 
 /** What SQLite itself may take, for sorting and the like. */

@@ -1,4 +1,4 @@
-import { readInterval } from "./postgres/_readers.ts";
+import { readInterval } from "./postgres/readers.ts";
 
 /** Dates before Christ, past the year 9999 and without end: PostgreSQL has them, and text does not sort them. */
 const FAR = /^(?:-?infinity|\d{4,7}-\d\d-\d\d(?:[T ].*)?(?: BC)?)$/;

@@ -1,4 +1,4 @@
-import { keyOf } from "./migrations/_schema_diff.ts";
+import { keyOf } from "./migrations/schema_diff.ts";
 import { namesIn, normalize, qualified } from "./_sql_tokens.ts";
 import type {
   OtherDescription,

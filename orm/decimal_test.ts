@@ -2,7 +2,7 @@ import { assertEquals, assertRejects } from "@std/assert";
 import { DatabaseSync } from "node:sqlite";
 import { randomIntegers } from "../_internal/testing/random.ts";
 import { calculateDecimals, decimalKey } from "./_decimal.ts";
-import { portableKey } from "./sqlite/_sqlite_portable.ts";
+import { portableKey } from "./sqlite/sqlite_portable.ts";
 import {
   add,
   asc,

@@ -6,7 +6,7 @@ import { intervalLength, readMoment, writeInstant, writeTime } from "./_times.ts
 import type { ValueKind } from "./dialect.ts";
 import * as orm from "./mod.ts";
 import { postgresDialect } from "./postgres_dialect.ts";
-import { portable } from "./sqlite/_sqlite_portable.ts";
+import { portable } from "./sqlite/sqlite_portable.ts";
 import { sqliteDialect } from "./sqlite/sqlite_dialect.ts";
 
 /** Stands for a `DatabaseError`. */

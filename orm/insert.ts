@@ -13,7 +13,7 @@ import { event, type Executor } from "./_executor.ts";
 import { CheckedTemplate } from "./_foreign_values.ts";
 import { fieldsOf, layOut, listOf, type SelectionFields } from "./_mapper.ts";
 import { BAD_QUERY } from "./_options.ts";
-import { inline } from "./migrations/_schema_sql.ts";
+import { inline } from "./migrations/schema_sql.ts";
 import { Change, type ChangeResult, PreparedChange, runAll } from "./change.ts";
 import type { Column, ColumnDefinition } from "./column.ts";
 import type { Dialect, DriverValue } from "./dialect.ts";

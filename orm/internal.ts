@@ -12,6 +12,6 @@ export {
 } from "./_statements.ts";
 export { drawTree } from "./draw_tree.ts";
 export { DatabaseError } from "./errors.ts";
-export { preparePassword } from "./postgres/_saslprep.ts";
-export { certificateHash } from "./postgres/_certificate_hash.ts";
-export { MessageWriter } from "./postgres/_writer.ts";
+export { preparePassword } from "./postgres/saslprep.ts";
+export { certificateHash } from "./postgres/certificate_hash.ts";
+export { MessageWriter } from "./postgres/writer.ts";

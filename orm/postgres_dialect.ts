@@ -1,8 +1,8 @@
 import { check, checkStep, elementOf, readJson, safeInteger } from "./_encode.ts";
 import { qualified, quote } from "./_sql_tokens.ts";
 import { writeInstant, writeInterval } from "./_times.ts";
-import { readArrayText } from "./postgres/_readers.ts";
-import { postgresSchema } from "./migrations/_postgres_schema.ts";
+import { readArrayText } from "./postgres/readers.ts";
+import { postgresSchema } from "./migrations/postgres_schema.ts";
 import type { Dialect, DriverValue, ScalarKind, SchemaDialect, ValueKind } from "./dialect.ts";
 import { DatabaseError } from "./errors.ts";
 

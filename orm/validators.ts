@@ -5,7 +5,7 @@ import { check, elementOf } from "./_encode.ts";
 import { guarding } from "./_options.ts";
 import { checkPortable } from "./_portable_values.ts";
 import { writeInstant } from "./_times.ts";
-import { MOMENTS } from "./migrations/_convert_kind.ts";
+import { MOMENTS } from "./migrations/convert_kind.ts";
 import type { ColumnDefinition } from "./column.ts";
 import type { ValueKind } from "./dialect.ts";
 import { DatabaseError } from "./errors.ts";

@@ -10,7 +10,7 @@ import { EtcdClient } from "./etcd/client.ts";
 import { RaftError } from "./errors.ts";
 import { pause, RAFT_COMMAND, raftCommandIn, spawn } from "./testdata/processes.ts";
 import { freePort } from "./testdata/real_etcd.ts";
-import { type Command, registerModel } from "./simulation/_register_machine.ts";
+import { type Command, registerModel } from "./simulation/register_machine.ts";
 import { checkLinearizability, type Operation } from "./simulation/linearizability.ts";
 
 const ROUNDS = IS_SOAK ? 200 : 3;

@@ -1,7 +1,7 @@
 import { promisify } from "node:util";
 import { assertEquals } from "@std/assert";
 import { DurableLogStore } from "./_log_store.ts";
-import { SimulatedDisk } from "./simulation/_disk.ts";
+import { SimulatedDisk } from "./simulation/disk.ts";
 import { Random } from "../_internal/random.ts";
 import { EMPTY_CONF_STATE, type Entry, NO_BYTES } from "./types.ts";
 

@@ -1,6 +1,6 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { RaftError } from "./errors.ts";
-import { SimulatedDisk } from "./simulation/_disk.ts";
+import { SimulatedDisk } from "./simulation/disk.ts";
 import { Random } from "../_internal/random.ts";
 import { IS_SOAK } from "../_internal/testing/settings.ts";
 import type { Entry } from "./types.ts";

@@ -1,6 +1,6 @@
 /** Requests behind a proxy, as if there were none. */
 import type { ConnectionInfo } from "./handler.ts";
-import { withUrl } from "./server/_http1_request.ts";
+import { withUrl } from "./server/http1_request.ts";
 import type { TrustedProxies } from "./_trusted_proxies.ts";
 
 /** The request and its connection as a trusted proxy tells of them. */

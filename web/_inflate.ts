@@ -3,7 +3,7 @@ import { type Duplex, pipeline, Readable } from "node:stream";
 import { createBrotliDecompress, createGunzip, createInflate } from "node:zlib";
 import { listOf } from "./_headers.ts";
 import { HttpError } from "./http_error.ts";
-import { LazyRequest, type RequestSource } from "./server/_http1_request.ts";
+import { LazyRequest, type RequestSource } from "./server/http1_request.ts";
 
 /** The most codings of one body: each costs an engine. */
 const MAX_CODINGS = 2;

@@ -9,7 +9,7 @@ import { CONTEXT } from "./_request_link.ts";
 import type { AppRequest, ParseBodyOptions, ParsedBody } from "./app_request.ts";
 import type { Context } from "./context.ts";
 import type { Params } from "./router.ts";
-import { LazyRequest } from "./server/_http1_request.ts";
+import { LazyRequest } from "./server/http1_request.ts";
 
 type Linked = AppRequest & { [CONTEXT]: Context | undefined };
 

@@ -1,7 +1,7 @@
 /** The routes of an application, as its groups register them and it finds them. */
 import type { Chain } from "./_compose.ts";
 import { normalizePath } from "./_path.ts";
-import { withUrl } from "./server/_http1_request.ts";
+import { withUrl } from "./server/http1_request.ts";
 import type { Context, Middleware, RouteHandler } from "./context.ts";
 import { type RouteMatch, Router } from "./router.ts";
 

@@ -1,2 +1,2 @@
 /** The private parts of `web` that other units' tests use. */
-export { ClientResponse } from "./http_client/_response.ts";
+export { ClientResponse } from "./http_client/response.ts";

@@ -210,7 +210,7 @@ export const COMMANDS: Group<void> = {
     },
     limit: {
       summary: "Send requests to a rate limiter, and wait whenever one is denied.",
-      load: async () => (await import("./rate_limit/_limit_command.ts")).LIMIT,
+      load: async () => (await import("./rate_limit/limit_command.ts")).LIMIT,
     },
   },
 };

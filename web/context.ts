@@ -13,7 +13,7 @@ import type { ConnectionInfo } from "./handler.ts";
 import { contentDisposition } from "./content_disposition.ts";
 import { ownResponse } from "./_decoded_response.ts";
 import { markReported } from "./_logged_errors.ts";
-import { asLazyRequest, markReplacement } from "./server/_http1_request.ts";
+import { asLazyRequest, markReplacement } from "./server/http1_request.ts";
 import { linkRequest, middlewareParams } from "./_request_members.ts";
 import { addValue, isSharedField, markStreaming } from "./_headers.ts";
 import { encodeLocation, pathOf, plainQueryValue, queryOf } from "./_path.ts";

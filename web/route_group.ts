@@ -21,7 +21,7 @@ import type { JoinedPathParams } from "./path_params.ts";
 import type { Joinable, JoinedRoutes, RouteMethod } from "./route_types.ts";
 import type { Params } from "./router.ts";
 import type { WebSocketConnection } from "./websocket/websocket_connection.ts";
-import { WebSocketAcceptor, type WebSocketServerOptions } from "./websocket/_accept.ts";
+import { WebSocketAcceptor, type WebSocketServerOptions } from "./websocket/accept.ts";
 
 type Registered = Middleware | readonly Middleware[] | RouteHandler;
 

@@ -10,7 +10,7 @@ import { messageOf } from "../message_of.ts";
 import { absolutePath } from "../platform.ts";
 import { type Clock, sleep, systemClock } from "../time.ts";
 import { outsideTrace } from "../trace/tracer.ts";
-import { CertificateWatch, type Warn } from "./_certificate_watch.ts";
+import { CertificateWatch, type Warn } from "./certificate_watch.ts";
 import { removeStaleSocket, removeStaleSocketSync } from "./_stale_socket.ts";
 import { authorityOf } from "./address.ts";
 import { bindNow } from "./bind_now.ts";

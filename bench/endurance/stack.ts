@@ -6,7 +6,7 @@
  */
 import { statfsSync } from "node:fs";
 import { delay } from "@std/async";
-import type { RunningStatus } from "../../cloud/stack/_running.ts";
+import type { RunningStatus } from "../../cloud/stack/running.ts";
 import { StartedStack } from "../../cloud/stack/_test_cli.ts";
 import { createWorkloads, git, request, type Workload } from "./_workloads.ts";
 

@@ -1,11 +1,11 @@
 /** Finds the servers that cannot start because something else has their data folder or their port. */
 import { listenSockets } from "../../_internal/net/listen.ts";
 import { type ContainerSpec, HOSTNAME } from "../host/container_spec.ts";
-import { isUnfinished, tryReadRecords } from "../host/_records.ts";
+import { isUnfinished, tryReadRecords } from "../host/records.ts";
 import { type PortProblem, portProblemOf } from "../stack/ports.ts";
-import { findRunning } from "../stack/_running.ts";
+import { findRunning } from "../stack/running.ts";
 import type { Server } from "./planned.ts";
-import { type Target, withTemporaryHost } from "./_session.ts";
+import { type Target, withTemporaryHost } from "./session.ts";
 import { specOf } from "./spec.ts";
 
 function dataKeyOf({ definition, storage }: Server): string {

@@ -3,7 +3,7 @@ import { join, relative } from "node:path";
 import { ComposeError, leniently } from "./compose_error.ts";
 import type { BuildRequest } from "./derived_image.ts";
 import type { Field } from "./field.ts";
-import { type KnownImage, KnownImages } from "./_images.ts";
+import { type KnownImage, KnownImages } from "./images.ts";
 import type { TreatAs } from "./treat_as.ts";
 import { hostPath, readPairs } from "./values.ts";
 

@@ -13,8 +13,8 @@ import type {
   Selection,
 } from "../host/project_operations.ts";
 import { OWN_BUILD } from "../stack/other_build.ts";
-import { FolderLock, type RunningInfo } from "../stack/_running.ts";
-import { override } from "../testing/_projects.ts";
+import { FolderLock, type RunningInfo } from "../stack/running.ts";
+import { override } from "../testing/projects.ts";
 import { folderWith } from "../testing/_test_folder.ts";
 import { runProgram } from "./cli.ts";
 

@@ -12,8 +12,8 @@ import type { Described } from "../container/commands/internal.ts";
 import { execute, makeRootfs, shell } from "../container/_test_sandbox.ts";
 import { connectToHost } from "../host/project_channel.ts";
 import { projectsIn } from "../host/project_index.ts";
-import { readRecords } from "../host/_records.ts";
-import { findRunning } from "../stack/_running.ts";
+import { readRecords } from "../host/records.ts";
+import { findRunning } from "../stack/running.ts";
 import { countVisit, projectWith } from "./_test_project.ts";
 import {
   Checkouts,

@@ -18,7 +18,7 @@ import {
 } from "../../_internal/testing/folders.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { connectToHost } from "../host/project_channel.ts";
-import { findRunning, type RunningInfo } from "../stack/_running.ts";
+import { findRunning, type RunningInfo } from "../stack/running.ts";
 import { countVisit, projectWith, type TestProject, urlsIn } from "./_test_project.ts";
 
 function redis(name: string, mount: string): string {

@@ -29,7 +29,7 @@ import {
   TIMEOUT_OPTION,
   UP_OPTIONS,
 } from "./options.ts";
-import type { Invocation } from "./_session.ts";
+import type { Invocation } from "./session.ts";
 
 /** URLs, since Deno reads all that a literal `import()` leads to before the program starts. */
 const UP = new URL("./up.ts", import.meta.url);

@@ -9,7 +9,7 @@ import { join } from "@std/path";
 import { existsSync } from "node:fs";
 import { until } from "../../_internal/testing/until.ts";
 import { RedisClient } from "../../cache/redis_client/mod.ts";
-import { findRunning, type RunningInfo } from "../stack/_running.ts";
+import { findRunning, type RunningInfo } from "../stack/running.ts";
 import { countVisit, projectWith, type TestProject, urlsIn } from "./_test_project.ts";
 
 function freePort(): number {

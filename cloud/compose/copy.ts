@@ -5,7 +5,7 @@ import { UsageError } from "../../_internal/cli/command_line.ts";
 import { guestOf, IMAGE_FOLDERS } from "../host/surroundings.ts";
 import { isFolder } from "./files.ts";
 import { surroundingsOf } from "./programs.ts";
-import type { Invocation } from "./_session.ts";
+import type { Invocation } from "./session.ts";
 
 /** A drive of Windows is not a service. */
 const IN_SERVICE = /^(?![a-z]:\\)(?<service>\w[\w.-]*):(?<path>.+)$/is;

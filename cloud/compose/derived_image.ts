@@ -21,7 +21,7 @@ import {
 import { IMAGE_FOLDERS } from "../host/surroundings.ts";
 import { enablesKnownPlugins } from "../services/broker/plugins.ts";
 import { BuildContext } from "./_build_context.ts";
-import type { ImageFile, KnownImage, KnownImages } from "./_images.ts";
+import type { ImageFile, KnownImage, KnownImages } from "./images.ts";
 
 /** A Dockerfile with its surroundings. */
 export interface BuildRequest {

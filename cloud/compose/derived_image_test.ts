@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { folderWith } from "../testing/_test_folder.ts";
 import { ComposeError } from "./compose_error.ts";
 import { readTestPlan } from "./for_tests.ts";
-import { KnownImages } from "./_images.ts";
+import { KnownImages } from "./images.ts";
 import { compose, enterFolder, enterShop } from "./_test_commands.ts";
 import { planIn, planOf, serverOf } from "./_test_project.ts";
 

@@ -6,14 +6,14 @@ import { UsageError } from "../../_internal/cli/command_line.ts";
 import { commandLine } from "../../_internal/cli/command_name.ts";
 import { projectsIn, readOrigin } from "../host/project_index.ts";
 import { shellWord } from "../stack/program.ts";
-import { findRunning, wasKilled } from "../stack/_running.ts";
+import { findRunning, wasKilled } from "../stack/running.ts";
 import {
   defaultDataDir,
   findUpwards,
   isProjectFolder,
   LOCK_FILE,
   PROJECTS_FOLDER,
-} from "../stack/_stack_folder.ts";
+} from "../stack/stack_folder.ts";
 import { userProjectsFolder } from "../stack/user_folder.ts";
 import { ComposeError, leniently } from "./compose_error.ts";
 import { isInside } from "./files.ts";

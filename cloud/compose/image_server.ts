@@ -3,7 +3,7 @@ import type { ServerSpec, Storage } from "../host/container_spec.ts";
 import { defined } from "../../_internal/defined.ts";
 import { portsOf } from "../stack/defined_service.ts";
 import type { Container, Reading } from "./container.ts";
-import type { ImageFamily, KnownImage } from "./_images.ts";
+import type { ImageFamily, KnownImage } from "./images.ts";
 import { contains } from "./mounts.ts";
 
 /** Some servers keep their data in their working directory, to which people copy such files too. */

@@ -9,10 +9,10 @@ import { DataStore } from "../host/data_store.ts";
 import { HOST_VARIABLE, parseTemporaryHost } from "../host/project_channel.ts";
 import { projectsIn, readOrigin, visibleStores } from "../host/project_index.ts";
 import type { ContainerView } from "../host/project_operations.ts";
-import { isUnfinished, tryReadRecords } from "../host/_records.ts";
+import { isUnfinished, tryReadRecords } from "../host/records.ts";
 import { folderSize } from "../stack/folder_size.ts";
-import { findRunning } from "../stack/_running.ts";
-import { withTemporaryHost } from "./_session.ts";
+import { findRunning } from "../stack/running.ts";
+import { withTemporaryHost } from "./session.ts";
 
 /** How a list is printed. */
 export type ListFormat = "table" | "json" | "names";

@@ -5,7 +5,7 @@ import { writePrograms } from "../docker/programs.ts";
 import { withDiskAdvice } from "../host/disk_advice.ts";
 import { shellWord } from "../stack/program.ts";
 import { HOME_VARIABLE } from "../stack/user_folder.ts";
-import { type Invocation, openTarget } from "./_session.ts";
+import { type Invocation, openTarget } from "./session.ts";
 import { prepareStore } from "./store.ts";
 
 /** Writes the programs, and prints the `PATH` that has them first. */

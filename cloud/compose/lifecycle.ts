@@ -6,7 +6,7 @@ import { leniently } from "./compose_error.ts";
 import { type DOWN_OPTIONS, readTimeoutMs } from "./options.ts";
 import { findKnownImage, findObstacle, readStorages } from "./plan.ts";
 import { volumesOf } from "./service_input.ts";
-import { callerOf, type Invocation, openTarget, type Target, withHost } from "./_session.ts";
+import { callerOf, type Invocation, openTarget, type Target, withHost } from "./session.ts";
 
 async function storagesOf(target: Target): Promise<Storages> {
   return target.storages ?? Object.fromEntries(await readStorages(target));

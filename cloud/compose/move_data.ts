@@ -14,15 +14,15 @@ import {
 import { basename, dirname, join, resolve } from "node:path";
 import { makePrivateFolder } from "../../_internal/disk/private_files.ts";
 import { syncFolder } from "../../_internal/platform.ts";
-import { bindNameOf, markerOf, MOUNTED_FILE } from "../host/_bind_places.ts";
+import { bindNameOf, markerOf, MOUNTED_FILE } from "../host/bind_places.ts";
 import { DataStore, SHARED_FOLDER } from "../host/data_store.ts";
 import { noteOrigin, projectsIn } from "../host/project_index.ts";
-import { readRecords, writeRecords } from "../host/_records.ts";
-import { findRunning, FolderLock } from "../stack/_running.ts";
-import { LOCK_FILE, PROJECTS_FOLDER } from "../stack/_stack_folder.ts";
+import { readRecords, writeRecords } from "../host/records.ts";
+import { findRunning, FolderLock } from "../stack/running.ts";
+import { LOCK_FILE, PROJECTS_FOLDER } from "../stack/stack_folder.ts";
 import { userProjectsFolder } from "../stack/user_folder.ts";
 import { readStorages } from "./plan.ts";
-import { type Invocation, openTarget } from "./_session.ts";
+import { type Invocation, openTarget } from "./session.ts";
 import { checkUserFolder, holdsProjects } from "./store.ts";
 
 interface Move {

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { ComposeError, forgive } from "./compose_error.ts";
 import { envHints } from "./_env_hints.ts";
 import type { Field } from "./field.ts";
-import type { KnownImage } from "./_images.ts";
+import type { KnownImage } from "./images.ts";
 import type { Job, Plan, Server, ServiceStorage } from "./planned.ts";
 import { type Outcome, Planner, type Skip } from "./_planner.ts";
 import { type Project, servicesOf } from "./project.ts";

@@ -4,7 +4,7 @@ import type { Storage, VolumeMount } from "../host/container_spec.ts";
 import type { ContainerInput, Mounted, Variable } from "./container_input.ts";
 import type { Field } from "./field.ts";
 import { isInside } from "./files.ts";
-import { type KnownImage, ownVariablesOf, referenceOf } from "./_images.ts";
+import { type KnownImage, ownVariablesOf, referenceOf } from "./images.ts";
 import { contains, volumesAmong } from "./mounts.ts";
 import type { ServiceImage } from "./_service_image.ts";
 import { type Project, servicesOf, withBases } from "./project.ts";

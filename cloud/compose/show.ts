@@ -5,7 +5,7 @@ import { systemClock } from "../../_internal/time.ts";
 import { HOSTNAME } from "../host/container_spec.ts";
 import type { ContainerView, LogsRequest, ProjectEvent } from "../host/project_operations.ts";
 import { resolvedDocument, writtenDocument } from "./resolved.ts";
-import { callerOf, type Invocation, openTarget, withHost } from "./_session.ts";
+import { callerOf, type Invocation, openTarget, withHost } from "./session.ts";
 
 /** A URL, since Deno reads all that a literal `import()` leads to before the program starts. */
 const TEMPLATES = new URL("../container/commands/internal.ts", import.meta.url);

@@ -5,7 +5,7 @@ import process from "node:process";
 import { makePrivateFolder } from "../../_internal/disk/private_files.ts";
 import { messageOf } from "../../_internal/message_of.ts";
 import { readOrigin } from "../host/project_index.ts";
-import { makeIgnoredFolder, PROJECTS_FOLDER, SPARE_DATA_FOLDER } from "../stack/_stack_folder.ts";
+import { makeIgnoredFolder, PROJECTS_FOLDER, SPARE_DATA_FOLDER } from "../stack/stack_folder.ts";
 import { HOME_VARIABLE, userProjectsFolder } from "../stack/user_folder.ts";
 
 /** Marks a `.groundwork` that was made only because the user's data folder could not be written. */

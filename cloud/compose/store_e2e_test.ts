@@ -3,7 +3,7 @@ import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/as
 import { existsSync, readdirSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { until } from "../../_internal/testing/until.ts";
-import { findRunning, type RunningInfo } from "../stack/_running.ts";
+import { findRunning, type RunningInfo } from "../stack/running.ts";
 import { commandLine } from "../stack/_test_cli.ts";
 import { countVisit, projectWith, type TestProject, urlsIn } from "./_test_project.ts";
 

@@ -20,7 +20,7 @@ import { commandFor, wordsFor } from "./folders.ts";
 import { removeOrphans } from "./lifecycle.ts";
 import type { UP_OPTIONS } from "./options.ts";
 import { describeOmissions, type Plan, type PlanOptions, readPlan } from "./plan.ts";
-import { callerOf, type Invocation, openTarget, type Target, withHost } from "./_session.ts";
+import { callerOf, type Invocation, openTarget, type Target, withHost } from "./session.ts";
 import { linePrinter } from "./show.ts";
 import { specOf } from "./spec.ts";
 import { prepareStore, warnOfHiddenData } from "./store.ts";

@@ -10,7 +10,7 @@ import { existsSync, readdirSync } from "node:fs";
 import { findProgram } from "../../_internal/testing/programs.ts";
 import { eventually } from "../../_internal/testing/until.ts";
 import { commandLine } from "../stack/_test_cli.ts";
-import { claimForks } from "../testing/_shared.ts";
+import { claimForks } from "../testing/shared.ts";
 import { globalSetup, sharedService } from "../testing/mod.ts";
 import { ask, projectWith, urlsIn } from "./_test_project.ts";
 

@@ -10,7 +10,7 @@ import type { ProgramsHost } from "./programs.ts";
 
 /** URLs, so that each command loads only its own code. */
 const COMPOSE = new URL("../compose/cli.ts", import.meta.url);
-const FOLDER_HOST = new URL("../compose/_folder_host.ts", import.meta.url);
+const FOLDER_HOST = new URL("../compose/folder_host.ts", import.meta.url);
 const COMMANDS = new URL("./_docker_commands.ts", import.meta.url);
 /** Docker's options before the command. They only tune its client, or choose the daemon. */
 const GLOBAL_OPTION =
@@ -57,7 +57,7 @@ async function main([hostText = "", ...args]: string[]): Promise<number> {
 
   const run = (address: EngineAddress) => runCommands(dockerCommands(address), args, undefined);
   if (!("projectFolder" in host)) return await run(host);
-  const { withEngine }: typeof import("../compose/_folder_host.ts") = await import(
+  const { withEngine }: typeof import("../compose/folder_host.ts") = await import(
     FOLDER_HOST.href
   );
   return await runCommand(() => withEngine(host.projectFolder, run));

@@ -1,7 +1,7 @@
 /** The defaults that an image gives its containers. */
 import { copyFileSync, mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { type ImageFile, ownVariablesOf } from "../compose/_images.ts";
+import { type ImageFile, ownVariablesOf } from "../compose/images.ts";
 import type { RunConfig } from "../container/images/internal.ts";
 import type { Contents } from "./_images.ts";
 import { ZOOKEEPER_PORT } from "./_zookeeper.ts";

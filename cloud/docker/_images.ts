@@ -1,5 +1,5 @@
 import { systemClock } from "../../_internal/time.ts";
-import { isZooKeeper, type KnownImage, KnownImages } from "../compose/_images.ts";
+import { isZooKeeper, type KnownImage, KnownImages } from "../compose/images.ts";
 import { readTreatAs } from "../compose/treat_as.ts";
 import { ContainerError, digestOf, parseReference, randomId } from "../container/api/internal.ts";
 

@@ -3,9 +3,9 @@ import { defined } from "../../_internal/defined.ts";
 import { messageOf } from "../../_internal/message_of.ts";
 import { Container } from "../compose/container.ts";
 import type { ContainerInput, Mounted, Place } from "../compose/container_input.ts";
-import { resolveLinks } from "../compose/_hostnames.ts";
+import { resolveLinks } from "../compose/hostnames.ts";
 import { describeCopiedData, describeServer, storageIn } from "../compose/image_server.ts";
-import type { KnownImage } from "../compose/_images.ts";
+import type { KnownImage } from "../compose/images.ts";
 import {
   commandOf,
   type Config,

@@ -3,7 +3,7 @@ import { messageOf } from "../../_internal/message_of.ts";
 import { Mutex } from "../../_internal/sync/mutex.ts";
 import { Waiters } from "../../_internal/sync/waiters.ts";
 import { deadline } from "../../_internal/time.ts";
-import type { KnownImage } from "../compose/_images.ts";
+import type { KnownImage } from "../compose/images.ts";
 import {
   type ApiContainer,
   type ApiProcess,
@@ -19,7 +19,7 @@ import {
   unsupported,
 } from "../container/api/internal.ts";
 import type { ContainerAction, HostedContainer } from "../host/hosted_container.ts";
-import { readyLinesOf } from "../host/_ready_lines.ts";
+import { readyLinesOf } from "../host/ready_lines.ts";
 import { ContainerFiles } from "./_container_files.ts";
 import { ExecProcess } from "./_exec_process.ts";
 import { Input } from "./_input.ts";

@@ -1,6 +1,6 @@
 import { posix } from "node:path";
 import { messageOf } from "../../_internal/message_of.ts";
-import type { KnownImage } from "../compose/_images.ts";
+import type { KnownImage } from "../compose/images.ts";
 import { contains } from "../compose/mounts.ts";
 import {
   type ApiEngine,

@@ -12,7 +12,7 @@
  * folder, such as `sql`. A volume may also have a folder `files`, with what programs have written into it.
  * No project's name begins with `_`.
  *
- * Version 3 is the same below the user's data folder, but for the mounted folders of `_bind_places.ts`.
+ * Version 3 is the same below the user's data folder, but for the mounted folders of `bind_places.ts`.
  *
  * Version 1 has `PROJECT/TYPE/NAME/sql`, where TYPE is `volume`, `bind`, `container` or `tmpfs`. Such a
  * folder is moved when its service is first used.
@@ -26,12 +26,12 @@ import { replaceSharedContents } from "../../_internal/disk/replace_contents.ts"
 import { syncFolder } from "../../_internal/platform.ts";
 import { serviceNamed } from "../services/catalog.ts";
 import { idOf } from "../stack/defined_service.ts";
-import { findRunning } from "../stack/_running.ts";
+import { findRunning } from "../stack/running.ts";
 import { userProjectsFolder } from "../stack/user_folder.ts";
 import type { ContainerSpec, ServerData, Storage } from "./container_spec.ts";
-import { bindNameOf, findMoved, markerOf, MOUNTED_FILE, readMarker } from "./_bind_places.ts";
+import { bindNameOf, findMoved, markerOf, MOUNTED_FILE, readMarker } from "./bind_places.ts";
 import { projectsIn, readOrigin } from "./project_index.ts";
-import { isUnfinished, tryReadRecords } from "./_records.ts";
+import { isUnfinished, tryReadRecords } from "./records.ts";
 
 /** The container that some data is of. */
 export type Owner = Pick<ContainerSpec, "name" | "project" | "service">;

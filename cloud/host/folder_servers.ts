@@ -11,14 +11,14 @@ import { Stack } from "../stack/stack.ts";
 import { type ContainerSpec, HOSTNAME, type ServerSpec } from "./container_spec.ts";
 import { DataStore } from "./data_store.ts";
 import { settle } from "./_first_start_settings.ts";
-import { Forwarder } from "./_forwarder.ts";
+import { Forwarder } from "./forwarder.ts";
 import { Host, type HostOptions, type Servers } from "./host.ts";
 import type { ContainerRecord, HostedContainer, Run } from "./hosted_container.ts";
 import { IdlePorts } from "./_idle_ports.ts";
 import { Member } from "./_member.ts";
-import { describePortHolder } from "./_port_holders.ts";
-import { readyLinesOf } from "./_ready_lines.ts";
-import { readRecords, writeRecords } from "./_records.ts";
+import { describePortHolder } from "./port_holders.ts";
+import { readyLinesOf } from "./ready_lines.ts";
+import { readRecords, writeRecords } from "./records.ts";
 import { LOCAL_NAMES } from "./surroundings.ts";
 
 /** Options of {@linkcode openFolderHost}. */

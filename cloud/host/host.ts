@@ -19,7 +19,7 @@ import {
   type Workload,
 } from "./hosted_container.ts";
 import { loadPrograms } from "./programs.ts";
-import { readyLinesOf } from "./_ready_lines.ts";
+import { readyLinesOf } from "./ready_lines.ts";
 import { runWithRetries } from "./_retries.ts";
 import type { Peer } from "./surroundings.ts";
 

@@ -9,7 +9,7 @@ import { preciseNow } from "../../_internal/time.ts";
 import type { Guest } from "../exec/guest.ts";
 import { ContainerLog } from "./container_log.ts";
 import type { ContainerSpec, Mount, PublishedPort, Storage } from "./container_spec.ts";
-import { forward, type Serve } from "./_forwarder.ts";
+import { forward, type Serve } from "./forwarder.ts";
 import { HostError } from "./host_error.ts";
 import { PublishedPorts } from "./_published_ports.ts";
 import { Health } from "./health.ts";

@@ -8,8 +8,8 @@ import { basename, dirname, join, resolve } from "node:path";
 import { makePrivateFolder } from "../../_internal/disk/private_files.ts";
 import { replaceSharedContents } from "../../_internal/disk/replace_contents.ts";
 import { tryParseJson } from "../../_internal/is_json.ts";
-import { findRunning, type RunningInfo } from "../stack/_running.ts";
-import { findUpwards, PROJECTS_FOLDER } from "../stack/_stack_folder.ts";
+import { findRunning, type RunningInfo } from "../stack/running.ts";
+import { findUpwards, PROJECTS_FOLDER } from "../stack/stack_folder.ts";
 import { userProjectsFolder } from "../stack/user_folder.ts";
 
 const ORIGIN_FILE = "project.json";

@@ -23,7 +23,7 @@ import type {
   UpRequest,
 } from "./project_operations.ts";
 import { earlierLines, lineReaderOf } from "./_project_output.ts";
-import { startInOrder } from "./_start_in_order.ts";
+import { startInOrder } from "./start_in_order.ts";
 import type { Peer, Surroundings } from "./surroundings.ts";
 
 /** The parts of the operations that the process around a host supplies. */

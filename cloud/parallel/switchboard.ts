@@ -6,7 +6,7 @@
 import { messageOf } from "../../_internal/message_of.ts";
 import { type ByteStream, closeStream, type Connection } from "../../_internal/net/byte_stream.ts";
 import { HOSTNAME } from "../host/container_spec.ts";
-import { forward, Forwarder } from "../host/_forwarder.ts";
+import { forward, Forwarder } from "../host/forwarder.ts";
 import type { Host } from "../host/host.ts";
 import { HostError } from "../host/host_error.ts";
 import type { Gatekeeper, HostedContainer } from "../host/hosted_container.ts";
@@ -19,7 +19,7 @@ import {
   type RunSettings,
   type ServicePort,
 } from "./preload/run_folder.ts";
-import { nameOf, threadCountFor, WorkerForks } from "./_worker_forks.ts";
+import { nameOf, threadCountFor, WorkerForks } from "./worker_forks.ts";
 import { Workers } from "./_workers.ts";
 
 /** A port inside a container. */

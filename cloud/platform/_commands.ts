@@ -327,7 +327,7 @@ export const CLIENT_COMMANDS: Readonly<Record<string, Entry<AbortSignal>>> = {
         words: [2, 2],
         examples: ["uploads cluster.backup"],
       }, ({ words: [name, path], text }) => async (_, { signal }) => {
-        const { readBackup } = await import("./cluster/_backup.ts");
+        const { readBackup } = await import("./cluster/backup.ts");
         if (!(await readBackup(path!)).summary.volumes?.includes(name!)) {
           throw new PlatformError("not_found", `${path} has no volume "${name}"`);
         }

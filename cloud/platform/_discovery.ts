@@ -1,9 +1,9 @@
 /** The way from a node's containers to the etcd members on its loopback address. */
 import { hostnameOf, isLoopback } from "../../_internal/net/address.ts";
 import { dial } from "../../_internal/net/dial.ts";
-import { ANY_NODE } from "./cluster/_dial.ts";
+import { ANY_NODE } from "./cluster/dial.ts";
 import type { ContainerNetwork, Member } from "./contract.ts";
-import { Ports } from "./mesh/_ports.ts";
+import { Ports } from "./mesh/ports.ts";
 import { splice } from "../../_internal/net/splice.ts";
 
 export class Discovery {

@@ -2,7 +2,7 @@ import { assertEquals } from "@std/assert";
 import { Discovery } from "./_discovery.ts";
 import { replace } from "./_test_stubs.ts";
 import type { ContainerNetwork } from "./contract.ts";
-import { type Forwarding, Ports } from "./mesh/_ports.ts";
+import { type Forwarding, Ports } from "./mesh/ports.ts";
 
 Deno.test("`Discovery` leads containers to the members on loopback, unless they are of an existing etcd", async () => {
   using stack = new DisposableStack();

@@ -1,7 +1,7 @@
 /** Connects this process's streams to a command in a replica. */
 import { writeAll } from "../../_internal/net/byte_stream.ts";
 import { chunksOf, frame, unframe } from "../container/internal.ts";
-import { CONTROL } from "./cluster/_dial.ts";
+import { CONTROL } from "./cluster/dial.ts";
 import { callCluster, type Destination } from "./cluster/connection.ts";
 import { PlatformError } from "./platform_error.ts";
 

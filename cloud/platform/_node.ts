@@ -14,7 +14,7 @@ import { statusReport } from "./_reports.ts";
 import { unseal } from "./_secrets.ts";
 import { RETRY_MS, Store } from "./_store.ts";
 import type { PlatformApi } from "./api.ts";
-import { diskProblem } from "./cluster/_folder.ts";
+import { diskProblem } from "./cluster/folder.ts";
 import type { ClusterMember } from "./cluster/member.ts";
 import type { Host, Peers, Route } from "./contract.ts";
 import { adoptVolumes, Agent } from "./control/agent.ts";

@@ -1,8 +1,8 @@
 import { availableParallelism, totalmem } from "node:os";
 import process from "node:process";
 import { checkOptions, integer, oneOf, type OptionRules } from "../../_internal/options.ts";
-import { DEFAULT_PORT } from "./cluster/_dial.ts";
-import { lastingPort } from "./cluster/_lasting_ports.ts";
+import { DEFAULT_PORT } from "./cluster/dial.ts";
+import { lastingPort } from "./cluster/lasting_ports.ts";
 import type { ClusterMember } from "./cluster/member.ts";
 import type { Driver } from "./contract.ts";
 import { POLICY } from "./control/checks.ts";

@@ -5,8 +5,8 @@ import { closeStream } from "../../_internal/net/byte_stream.ts";
 import { listenSync } from "../../_internal/net/listen.ts";
 import { capacityOf, checkNodeSettings, portsOf } from "./_node_settings.ts";
 import { replace } from "./_test_stubs.ts";
-import { identify } from "./cluster/_identity.ts";
-import { readNodeFile } from "./cluster/_folder.ts";
+import { identify } from "./cluster/identity.ts";
+import { readNodeFile } from "./cluster/folder.ts";
 import { TestMembers } from "./cluster/_test_members.ts";
 
 const hostname = "127.0.0.1", MEMBER = { hostname, address: `${hostname}:9443` };

@@ -5,11 +5,11 @@ import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { storeContract } from "../../_internal/testing/store_contract.ts";
 import { startNode } from "./_test_nodes.ts";
-import { streamBackup } from "./cluster/_backup.ts";
-import { readNodeFile } from "./cluster/_folder.ts";
+import { streamBackup } from "./cluster/backup.ts";
+import { readNodeFile } from "./cluster/folder.ts";
 import { TestMembers } from "./cluster/_test_members.ts";
 import type { Peers } from "./contract.ts";
-import { mergeLogs } from "./host/_merge_logs.ts";
+import { mergeLogs } from "./host/merge_logs.ts";
 import { assignment, reaches, TestHosts } from "./host/_test_hosts.ts";
 import { Platform } from "./mod.ts";
 

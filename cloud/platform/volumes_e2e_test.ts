@@ -3,8 +3,8 @@ import * as fs from "node:fs";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { startNode, type TestNode } from "./_test_nodes.ts";
-import { loadBackup, readBackup, saveFile, streamBackup } from "./cluster/_backup.ts";
-import { readNodeFile } from "./cluster/_folder.ts";
+import { loadBackup, readBackup, saveFile, streamBackup } from "./cluster/backup.ts";
+import { readNodeFile } from "./cluster/folder.ts";
 
 /** Waits until the replica runs or says why it does not. */
 async function outcomeOn({ node }: TestNode): Promise<string> {

@@ -3,11 +3,11 @@ import { UsageError } from "../../_internal/cli/command_line.ts";
 import { CATALOG, serviceNamed } from "../services/catalog.ts";
 import { portsOf } from "./defined_service.ts";
 import { CONSOLE, needsConsole, presetOf, type Selection } from "./load_services.ts";
-import { findConfigFile } from "./_stack_folder.ts";
-import type { StartArguments } from "./_start_arguments.ts";
+import { findConfigFile } from "./stack_folder.ts";
+import type { StartArguments } from "./start_arguments.ts";
 
 /** Loaded only if there is a file, with the YAML parser behind it. */
-const CONFIG_READER = new URL("./_config_file.ts", import.meta.url);
+const CONFIG_READER = new URL("./config_file.ts", import.meta.url);
 
 /** All services that this runtime can run, with their sample data. */
 function allServices(): Selection {

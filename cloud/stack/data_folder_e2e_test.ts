@@ -24,7 +24,7 @@ Deno.test("commands that make the same folder at the same time all succeed", asy
   using folder = temporaryFolder();
   const [threads, rounds] = [3, 100];
   const source = `
-    import { makeIgnoredFolder } from "${import.meta.resolve("./_stack_folder.ts")}";
+    import { makeIgnoredFolder } from "${import.meta.resolve("./stack_folder.ts")}";
     onmessage = ({ data: { path, arrived } }) => {
       const errors = [];
       for (let round = 1; round <= ${rounds}; round++) {

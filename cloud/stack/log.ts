@@ -6,7 +6,7 @@
  */
 import { checkOptions, numeric, oneOf } from "../../_internal/options.ts";
 import { systemClock } from "../../_internal/time.ts";
-import { type LineSink, openSink } from "./_log_sink.ts";
+import { type LineSink, openSink } from "./log_sink.ts";
 
 /** How serious an entry is. */
 export type LogLevel = "info" | "warn" | "error";

@@ -1,6 +1,6 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { formatLogEntry, Log } from "./log.ts";
-import { openSink } from "./_log_sink.ts";
+import { openSink } from "./log_sink.ts";
 
 const time = new Date(0);
 

@@ -1,7 +1,7 @@
 /** A running stack keeps the code that it was started with, also after the package is upgraded. */
 import { commandLine } from "../../_internal/cli/command_name.ts";
 import { BUILD, VERSION } from "../../_internal/version.ts";
-import type { RunningInfo } from "./_running.ts";
+import type { RunningInfo } from "./running.ts";
 
 /** The version and the build of this process, as a stack publishes them. */
 export const OWN_BUILD = `${VERSION}+${BUILD}`;

@@ -6,7 +6,7 @@ import { INVENTORY_FILE } from "../../_internal/disk/inventory.ts";
 import { isWindows } from "../../_internal/platform.ts";
 import { serviceNamed } from "../services/catalog.ts";
 import type { ServiceDefinition } from "./definition.ts";
-import { hasIgnoreFile, LOCK_FILE } from "./_stack_folder.ts";
+import { hasIgnoreFile, LOCK_FILE } from "./stack_folder.ts";
 
 /** The files that every store may have. */
 const COMMON_ENTRY = /^(?:INVENTORY(?:\.new)?|LOCK|lock)$/;

@@ -1,7 +1,7 @@
 /** Docker's stand-in for a test run. */
 import type { DockerDaemon } from "../docker/docker_daemon.ts";
 import type { RunSettings } from "../parallel/preload/run_folder.ts";
-import { override } from "./_projects.ts";
+import { override } from "./projects.ts";
 
 // Importing `node:process` would open the standard streams, which takes 5 ms.
 const { process } = globalThis;

@@ -2,7 +2,7 @@
 import type { ServerSpec } from "../host/container_spec.ts";
 import type { Servers } from "../host/host.ts";
 import type { HostedContainer, Run } from "../host/hosted_container.ts";
-import { readyLinesOf } from "../host/_ready_lines.ts";
+import { readyLinesOf } from "../host/ready_lines.ts";
 import { secondPortOf } from "../host/second_port.ts";
 import { type Descriptor, send } from "./control.ts";
 import { Handle } from "./_handle.ts";

@@ -7,7 +7,7 @@ import { currentRun } from "../parallel/preload/current_run.ts";
 import type { RunSettings } from "../parallel/preload/run_folder.ts";
 import type { Settings } from "../stack/definition.ts";
 import { resolveSettings } from "../stack/resolve_settings.ts";
-import { Channel } from "../stack/thread/_channel.ts";
+import { Channel } from "../stack/thread/channel.ts";
 import { unwrap } from "./control.ts";
 import type { HostThread, PortableWanted, RunnerThread } from "./_host_thread.ts";
 import type { SharedServices } from "./_shared_host.ts";

@@ -7,13 +7,13 @@ import { Host } from "../host/host.ts";
 import type { HostedContainer } from "../host/hosted_container.ts";
 import type { ServiceFailure } from "../host/project_operations.ts";
 import { secondPortOf, withoutSecondPort } from "../host/second_port.ts";
-import { startInOrder } from "../host/_start_in_order.ts";
+import { startInOrder } from "../host/start_in_order.ts";
 import type { RunSettings } from "../parallel/preload/run_folder.ts";
 import { Switchboard } from "../parallel/switchboard.ts";
-import { threadCountFor } from "../parallel/_worker_forks.ts";
+import { threadCountFor } from "../parallel/worker_forks.ts";
 import { type Descriptor, send } from "./control.ts";
 import { MemoryServers } from "./_memory_servers.ts";
-import { type Descriptors, envOf, readShared } from "./_shared.ts";
+import { type Descriptors, envOf, readShared } from "./shared.ts";
 import { specOfWanted, type Wanted } from "./_wanted.ts";
 
 /** A URL, so that a run in which all goes well loads no listener. */

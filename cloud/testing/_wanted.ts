@@ -6,7 +6,7 @@ import type { ServiceAddress } from "../exec/machine/machine_settings.ts";
 import { bareSpecOf, type ContainerSpec } from "../host/container_spec.ts";
 import { secondTargets } from "../host/second_port.ts";
 import type { ServiceDefinition, Settings } from "../stack/definition.ts";
-import type { Descriptors } from "./_shared.ts";
+import type { Descriptors } from "./shared.ts";
 import { testableNamed } from "./start.ts";
 
 /** URLs, so that a run without a Compose file loads no YAML parser. */

@@ -6,8 +6,8 @@ import type { MailOptions } from "../services/mail/start_mail.ts";
 import type { ServiceDefinition, Settings } from "../stack/definition.ts";
 import { useDocker } from "./_docker.ts";
 import { Handle } from "./_handle.ts";
-import { projectOf, publish, refuseOverlap } from "./_projects.ts";
-import { notStartedError, parallelForkOf, readShared } from "./_shared.ts";
+import { projectOf, publish, refuseOverlap } from "./projects.ts";
+import { notStartedError, parallelForkOf, readShared } from "./shared.ts";
 import {
   type BrokerOptions,
   type ConfigOptions,

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { claimForks } from "./_shared.ts";
+import { claimForks } from "./shared.ts";
 
 /** Prepares the worker's services. Jest calls it. */
 export default function setUpWorker(): Promise<void> {

@@ -1,7 +1,7 @@
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { RedisClient } from "../../cache/redis_client/mod.ts";
 import { PostgresConnection } from "../../orm/postgres/mod.ts";
-import { readSetup } from "../services/redis/_settings.ts";
+import { readSetup } from "../services/redis/settings.ts";
 import { folderWith } from "./_test_folder.ts";
 import { startPostgres, startRedis, TestServiceError } from "./mod.ts";
 

@@ -6,6 +6,6 @@
  * @module
  */
 import process from "node:process";
-import { claimForks } from "./_shared.ts";
+import { claimForks } from "./shared.ts";
 
 if (process.env["VITEST"]) await claimForks("VITEST_POOL_ID");

@@ -16,7 +16,7 @@ import { PosixRegex } from "../posix_regex.ts";
 import { displayWidth, subjectOf } from "../pretty.ts";
 import { findInTree } from "../revision.ts";
 import { die, Exit } from "../verbs/context.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 
 const MIN_ID_DIGITS = 4;
 /** The least width of a date, and of an author in `annotate`. */

@@ -6,7 +6,7 @@
 import { type ByteString, joinLines } from "../_bytes.ts";
 import { IgnoreRules } from "../ignore.ts";
 import { relativeToPrefix } from "../quote.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { printColumns } from "./_columns.ts";
 import { positionsOf, select } from "./_menu.ts";
 

@@ -5,8 +5,8 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { type ColumnLayout, formatColumns } from "../columns.ts";
-import { terminalColumns } from "../verbs/_diff_output.ts";
-import type { Cli } from "./_cli.ts";
+import { terminalColumns } from "../verbs/diff_output.ts";
+import type { Cli } from "./cli.ts";
 
 /** Writes names, in columns when they are on. */
 export function printColumns(

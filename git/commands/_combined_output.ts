@@ -10,8 +10,8 @@ import { type DiffPair, diffTrees } from "../diff/tree_diff.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo } from "../objects/object_store.ts";
 import type { Pathspec } from "../pathspec.ts";
-import type { DiffOutput } from "../verbs/_diff_output.ts";
-import type { Cli } from "./_cli.ts";
+import type { DiffOutput } from "../verbs/diff_output.ts";
+import type { Cli } from "./cli.ts";
 
 /** A file of the result, with its change from each parent. */
 interface MergedFile {

@@ -13,9 +13,9 @@ import { peelTo, readCommit } from "../objects/object_store.ts";
 import { Pathspec } from "../pathspec.ts";
 import { subjectOf } from "../pretty.ts";
 import type { WalkedCommit } from "../rev_list.ts";
-import type { DiffOutput } from "../verbs/_diff_output.ts";
-import { mergeSettings } from "../verbs/merging/_merge_settings.ts";
-import type { Cli } from "./_cli.ts";
+import type { DiffOutput } from "../verbs/diff_output.ts";
+import { mergeSettings } from "../verbs/merging/merge_settings.ts";
+import type { Cli } from "./cli.ts";
 
 /** The choice of the parents and the files that commits are compared by. */
 export interface ChangeOptions {

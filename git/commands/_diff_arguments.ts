@@ -13,9 +13,9 @@ import {
   movedMode,
   movedWhitespace,
   usage,
-} from "../verbs/_diff_output.ts";
+} from "../verbs/diff_output.ts";
 import { die, Exit } from "../verbs/context.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { optionTable } from "./_option_table.ts";
 
 const DIFF_OPTIONS = optionTable<DiffOutput>({

@@ -6,8 +6,8 @@
 import { lstat, readFileIfAny } from "../_files.ts";
 import { formatCombined } from "../diff/combined_diff.ts";
 import type { DiffPair } from "../diff/tree_diff.ts";
-import type { DiffOutput } from "../verbs/_diff_output.ts";
-import type { Cli } from "./_cli.ts";
+import type { DiffOutput } from "../verbs/diff_output.ts";
+import type { Cli } from "./cli.ts";
 import { readWorktreeFile, submoduleHead, worktreeMode } from "../status.ts";
 
 export function diffResult(

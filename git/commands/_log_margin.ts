@@ -5,7 +5,7 @@
  */
 import { type ByteString, splitLines } from "../_bytes.ts";
 import type { HistoryGraph } from "../graph.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 
 /** Writes text, and puts the margin before each of its lines. */
 export class LogMargin {

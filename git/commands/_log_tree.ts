@@ -17,11 +17,11 @@ import type { Commit, Signature } from "../objects/objects.ts";
 import { formatMessage, isMailStyle, type PrettyContext } from "../pretty.ts";
 import type { WalkedCommit } from "../rev_list.ts";
 import { appendTrailer } from "../trailers.ts";
-import { LogColors } from "../verbs/_colors.ts";
-import { type DiffOutput, terminalColumns } from "../verbs/_diff_output.ts";
-import { signatureField, type Verification, verifyObject } from "../verbs/_signing.ts";
+import { LogColors } from "../verbs/colors.ts";
+import { type DiffOutput, terminalColumns } from "../verbs/diff_output.ts";
+import { signatureField, type Verification, verifyObject } from "../verbs/signing.ts";
 import { wildmatch } from "../wildmatch.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { combinedDiff } from "./_combined_output.ts";
 import {
   type ChangeOptions,

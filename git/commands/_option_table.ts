@@ -5,7 +5,7 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { die } from "../verbs/context.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 
 /** An option as it was given. */
 interface GivenOption {

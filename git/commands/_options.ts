@@ -6,7 +6,7 @@
 import type { ByteString } from "../_bytes.ts";
 import { currentProcess } from "../_process.ts";
 import { parseInt64 } from "../config.ts";
-import type { Signing } from "../verbs/_signing.ts";
+import type { Signing } from "../verbs/signing.ts";
 import { type Context, die, Exit } from "../verbs/context.ts";
 
 /** The parsed options: flags as booleans, counts as numbers, values as text. */

@@ -7,7 +7,7 @@ import { type ByteString, decodeText } from "../_bytes.ts";
 import { currentProcess } from "../_process.ts";
 import { shellPath } from "../_program.ts";
 import { parseBool } from "../config.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 
 /** Commands whose output is paged unless `pager.<command>` says otherwise. */
 const PAGED = new Set([

@@ -16,11 +16,11 @@ import {
 import { GitError } from "../errors.ts";
 import { PosixRegex } from "../posix_regex.ts";
 import { diffIndexWorktree, diffTreeIndex } from "../status.ts";
-import { DiffOutput } from "../verbs/_diff_output.ts";
-import { treeArgument } from "../verbs/_head_tree.ts";
-import { commentCharacter } from "../verbs/_message.ts";
-import { makePathspec } from "../verbs/_revisions.ts";
-import type { Cli } from "./_cli.ts";
+import { DiffOutput } from "../verbs/diff_output.ts";
+import { treeArgument } from "../verbs/head_tree.ts";
+import { commentCharacter } from "../verbs/message.ts";
+import { makePathspec } from "../verbs/revisions.ts";
+import type { Cli } from "./cli.ts";
 import { parseDiffOptions } from "./_diff_arguments.ts";
 import { applyText } from "./apply.ts";
 

@@ -7,7 +7,7 @@ import { type ByteString, toByteString } from "../_bytes.ts";
 import { readFileIfAny } from "../_files.ts";
 import { unquotePath } from "../quote.ts";
 import { die } from "../verbs/context.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import type { Options } from "./_options.ts";
 
 /** The pathspecs of a command. Fails when both ways are used at once. */

@@ -7,7 +7,7 @@ import { type ByteString, decodeText, encodeText } from "../_bytes.ts";
 import { GitError } from "../errors.ts";
 import { PosixRegex, type RegexMatch } from "../posix_regex.ts";
 import { die } from "../verbs/context.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 
 /** How a pattern is read. */
 export type PatternType = "basic" | "extended" | "fixed" | "perl";

@@ -12,7 +12,7 @@ import {
   startPick,
 } from "../verbs/cherry_pick.ts";
 import { die, Exit } from "../verbs/context.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { parseOptions, signingOption, usageError } from "./_options.ts";
 
 function usage(action: PickAction): ByteString {

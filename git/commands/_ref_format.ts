@@ -14,10 +14,10 @@ import { parseSignature } from "../objects/objects.ts";
 import { bodyOf, expandFormat, parseTrailerFormat, subjectOf } from "../pretty.ts";
 import { shortenRef } from "../ref_filter.ts";
 import { mapRefspec, pushRemote, pushTarget, trackingRef } from "../revision.ts";
-import { aheadBehind } from "../verbs/_status_text.ts";
+import { aheadBehind } from "../verbs/status_text.ts";
 import { die, Exit } from "../verbs/context.ts";
 import { listWorktrees } from "../worktree_list.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import type { parseOptions } from "./_options.ts";
 
 /** A ref with what it points at. */

@@ -4,10 +4,10 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import { conflictStyle } from "../verbs/merging/_merge_settings.ts";
+import { conflictStyle } from "../verbs/merging/merge_settings.ts";
 import { die } from "../verbs/context.ts";
 import { restore, type RestoreRequest } from "../verbs/restore.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import type { Options } from "./_options.ts";
 import { applyChosenHunks } from "./_patch_mode.ts";
 

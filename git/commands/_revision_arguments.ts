@@ -12,9 +12,9 @@ import {
   parseDate,
   parseDateMode,
 } from "../date.ts";
-import type { RevArguments } from "../verbs/_revisions.ts";
+import type { RevArguments } from "../verbs/revisions.ts";
 import { die } from "../verbs/context.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 
 /** Whether a command falls back on `HEAD`. */
 export function namesNothing(revs: RevArguments): boolean {

@@ -5,7 +5,7 @@
  */
 import { type ByteString, joinLines, shellQuote, trimSpaceStart } from "../_bytes.ts";
 import { die } from "../verbs/context.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { optionName, parseOptions, usageError } from "./_options.ts";
 
 const USAGE = "git rev-parse --parseopt [options] -- [ARGUMENT...]";

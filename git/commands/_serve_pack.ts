@@ -9,7 +9,7 @@ import { GitError } from "../errors.ts";
 import type { PacketSource } from "../transport/pkt_line.ts";
 import { findServedRepository } from "../transport/transport.ts";
 import { die } from "../verbs/context.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 
 export function askedVersion(cli: Cli): number {
   const text = cli.env.get("GIT_PROTOCOL") ?? "";

@@ -28,10 +28,10 @@ import {
   submoduleWorktree,
 } from "../submodules.ts";
 import { defaultRemoteName } from "../transport/remote.ts";
-import { nested, type NestedOptions, type Outcome, succeeds } from "../verbs/_nested.ts";
-import { makePathspec, refuseUnmatched } from "../verbs/_revisions.ts";
+import { nested, type NestedOptions, type Outcome, succeeds } from "../verbs/nested.ts";
+import { makePathspec, refuseUnmatched } from "../verbs/revisions.ts";
 import { die, Exit } from "../verbs/context.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import type { Options } from "./_options.ts";
 
 /** A submodule that the index records. */

@@ -5,10 +5,10 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { interpretBranchName } from "../revision.ts";
-import { configuredTrack, type Track } from "../verbs/_create_branch.ts";
+import { configuredTrack, type Track } from "../verbs/create_branch.ts";
 import { die, Exit } from "../verbs/context.ts";
 import type { SwitchRequest } from "../verbs/switch.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { type Options, refuseTogether } from "./_options.ts";
 import { conflictOption } from "./_restore_options.ts";
 

@@ -4,7 +4,7 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 
 /** Runs a command; returns its exit code. `name` is the name that it was called by. */
 export type Command = (cli: Cli, args: ByteString[], name: string) => number | Promise<number>;

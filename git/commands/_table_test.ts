@@ -3,7 +3,7 @@ import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { main } from "./main.ts";
 import { temporaryDirectory } from "../_files.ts";
 import { ourGitHere } from "../_test_support.ts";
-import { gitCommands } from "./_help.ts";
+import { gitCommands } from "./help.ts";
 import { COMMANDS } from "./_table.ts";
 
 const HERE = new URL("./", import.meta.url);
@@ -14,6 +14,9 @@ function sources(folder: URL): Map<string, string> {
   );
   return new Map(names.map((name) => [name, Deno.readTextFileSync(new URL(name, folder))]));
 }
+
+/** The files that other folders import, and that are not commands. */
+const SHARED = ["cli.ts", "help.ts", "main.ts", "merge_options.ts"];
 
 const FILES = sources(HERE);
 const CODE = [...FILES].filter(([name]) => !name.endsWith("_test.ts"));
@@ -31,7 +34,7 @@ Deno.test("every command has a file of its name, and every such file is a comman
     files.add(file);
   }
   assertEquals(
-    new Set(CODE.map(([name]) => name).filter((name) => name[0] !== "_" && name !== "main.ts")),
+    new Set(CODE.map(([name]) => name).filter((name) => name[0] !== "_" && !SHARED.includes(name))),
     files,
   );
 });
@@ -107,7 +110,7 @@ Deno.test("the verbs do not depend on the commands, but for a setting that holds
   const imports = [...sources(new URL("../verbs/", HERE))].flatMap(([name, text]) =>
     Array.from(text.matchAll(/"\.\.\/commands\/(.*)"/g), ([, file]) => `${name}: ${file}`)
   );
-  assertEquals(imports, ["merge.ts: _merge_options.ts"]);
+  assertEquals(imports, ["merge.ts: merge_options.ts"]);
 });
 
 Deno.test("no function of a command or verb has more than 150 lines", () => {

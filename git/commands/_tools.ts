@@ -6,7 +6,7 @@
 import { type ByteString, decodeText, shellQuote } from "../_bytes.ts";
 import { runChild, shellCommand } from "../_program.ts";
 import { die } from "../verbs/context.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import type { Options } from "./_options.ts";
 
 const VIM = [

@@ -12,9 +12,9 @@ import { peelTo, readCommit } from "../objects/object_store.ts";
 import { parseSignature } from "../objects/objects.ts";
 import type { Pathspec } from "../pathspec.ts";
 import { walkCommits, type WalkedCommit } from "../rev_list.ts";
-import type { RevArguments } from "../verbs/_revisions.ts";
+import type { RevArguments } from "../verbs/revisions.ts";
 import { die } from "../verbs/context.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { Decorations, type LogSettings } from "./_log_options.ts";
 
 /** Commits that a command starts from. */

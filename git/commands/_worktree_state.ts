@@ -12,7 +12,7 @@ import { diffIndexWorktree, diffTreeIndex, listUntracked } from "../status.ts";
 import { isPopulated } from "../submodules.ts";
 import { die } from "../verbs/context.ts";
 import type { WorktreeInfo } from "../worktree_list.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 
 function open(cli: Cli, { gitDir, path }: WorktreeInfo): Repository {
   return Repository.at(

@@ -6,11 +6,11 @@
 import type { ByteString } from "../_bytes.ts";
 import { readTextIfAny, removeFile, writeFile } from "../_files.ts";
 import { diffIndexWorktree } from "../status.ts";
-import { makePathspec } from "../verbs/_revisions.ts";
+import { makePathspec } from "../verbs/revisions.ts";
 import { add, type AddOptions } from "../verbs/add.ts";
 import { die } from "../verbs/context.ts";
 import { addInteractively } from "./_add_interactive.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { parseDiffOptions } from "./_diff_arguments.ts";
 import { type Options, parseOptions } from "./_options.ts";
 import { applyChosenHunks } from "./_patch_mode.ts";

@@ -26,17 +26,17 @@ import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { formatSignature, MODE_FILE, parseSignature } from "../objects/objects.ts";
 import { findInTree } from "../revision.ts";
 import { diffTreeIndex, writeFilesTree, writeIndexTree } from "../status.ts";
-import { applyMerge } from "../verbs/merging/_apply_merge.ts";
-import { formatAuthorScript, parseAuthorScript } from "../verbs/merging/_author_script.ts";
-import { headTree } from "../verbs/_head_tree.ts";
-import { mergeSettings } from "../verbs/merging/_merge_settings.ts";
-import { removeMergeState } from "../verbs/merging/_merge_state.ts";
-import { addSignoff, cleanupMessage } from "../verbs/_message.ts";
-import { encodingHeader, recordCommit, setOrigHead } from "../verbs/_record_commit.ts";
-import { clearOpenConflicts, rerere } from "../verbs/merging/_rerere.ts";
+import { applyMerge } from "../verbs/merging/apply_merge.ts";
+import { formatAuthorScript, parseAuthorScript } from "../verbs/merging/author_script.ts";
+import { headTree } from "../verbs/head_tree.ts";
+import { mergeSettings } from "../verbs/merging/merge_settings.ts";
+import { removeMergeState } from "../verbs/merging/merge_state.ts";
+import { addSignoff, cleanupMessage } from "../verbs/message.ts";
+import { encodingHeader, recordCommit, setOrigHead } from "../verbs/record_commit.ts";
+import { clearOpenConflicts, rerere } from "../verbs/merging/rerere.ts";
 import { die, Exit } from "../verbs/context.ts";
 import { switchTree } from "../worktree.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import {
   type Options,
   parseOptions,

@@ -37,15 +37,15 @@ import { canonicalMode, isGitlinkMode } from "../objects/objects.ts";
 import { Repository } from "../repository.ts";
 import { ensureSafePath } from "../safe_path.ts";
 import { readWorktreeFile, WorktreeComparer, writeIndexTree } from "../status.ts";
-import { intendedEntry } from "../verbs/_add_path.ts";
-import { DiffOutput } from "../verbs/_diff_output.ts";
-import { whitespaceRule } from "../verbs/_whitespace.ts";
-import { conflictStyle } from "../verbs/merging/_merge_settings.ts";
+import { intendedEntry } from "../verbs/add_path.ts";
+import { DiffOutput } from "../verbs/diff_output.ts";
+import { whitespaceRule } from "../verbs/whitespace.ts";
+import { conflictStyle } from "../verbs/merging/merge_settings.ts";
 import { die, Exit } from "../verbs/context.ts";
 import { wildmatch } from "../wildmatch.ts";
 import { removeWorktreeFile, switchTree } from "../worktree.ts";
 import { smudgeContent } from "../worktree_content.ts";
-import { Cli } from "./_cli.ts";
+import { Cli } from "./cli.ts";
 import { type Options, parseOptions } from "./_options.ts";
 
 interface Result {

@@ -24,12 +24,12 @@ import { expandFormat } from "../pretty.ts";
 import { unquotePath } from "../quote.ts";
 import { FLUSH, packet, PacketReader } from "../transport/pkt_line.ts";
 import { parseRemoteAddress } from "../transport/remote.ts";
-import { sshCommand } from "../verbs/_connect.ts";
-import { nested } from "../verbs/_nested.ts";
-import { makePathspec } from "../verbs/_revisions.ts";
+import { sshCommand } from "../verbs/connect.ts";
+import { nested } from "../verbs/nested.ts";
+import { makePathspec } from "../verbs/revisions.ts";
 import { die } from "../verbs/context.ts";
 import { bigBlobPieces, smudgeContent, useAttributes } from "../worktree_content.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { type Options, parseOptions, usageError } from "./_options.ts";
 
 const FORMATS = ["tar", "tgz", "tar.gz", "zip"];

@@ -6,7 +6,7 @@
 import type { ByteString } from "../_bytes.ts";
 import { Bisect, FOUND } from "../verbs/bisect.ts";
 import { Exit } from "../verbs/context.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { subcommandError } from "./_options.ts";
 
 const USAGE = "git bisect start [BAD [GOOD...]] [-- PATH...]\n" +

@@ -7,10 +7,10 @@ import { type ByteString, fromByteString } from "../_bytes.ts";
 import { lstat, readFileIfAny, readLink, stat } from "../_files.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo } from "../objects/object_store.ts";
-import { parseRevs } from "../verbs/_revisions.ts";
+import { parseRevs } from "../verbs/revisions.ts";
 import { die, Exit } from "../verbs/context.ts";
 import { blameFile, formatBlame } from "./_blame.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 
 /** `git blame` and `git annotate` */
 export function run(cli: Cli, args: ByteString[], command: string): number {

@@ -13,21 +13,21 @@ import { readCommit } from "../objects/object_store.ts";
 import { displayWidth, subjectOf } from "../pretty.ts";
 import { shortenRef } from "../ref_filter.ts";
 import { currentBranch, interpretBranchName, trackingRef } from "../revision.ts";
-import { columnLayout } from "../verbs/_column_layout.ts";
+import { columnLayout } from "../verbs/column_layout.ts";
 import {
   branchStart,
   configuredTrack,
   createBranch,
   rebaseSetting,
   setupBranchTracking,
-} from "../verbs/_create_branch.ts";
-import { cleanupMessage } from "../verbs/_message.ts";
-import { aheadBehind } from "../verbs/_status_text.ts";
+} from "../verbs/create_branch.ts";
+import { cleanupMessage } from "../verbs/message.ts";
+import { aheadBehind } from "../verbs/status_text.ts";
 import { deleteBranches, renameBranch } from "../verbs/branch.ts";
 import { die, Exit } from "../verbs/context.ts";
 import { wildmatch } from "../wildmatch.ts";
 import { listWorktrees } from "../worktree_list.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { printColumns } from "./_columns.ts";
 import { type Options, parseOptions, usageError } from "./_options.ts";
 import { expandRefFormat, FILTER_SPEC, filterRows, type RefRow, sortRows } from "./_ref_format.ts";

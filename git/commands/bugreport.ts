@@ -7,8 +7,8 @@ import { runtimeName } from "../../_internal/runtime.ts";
 import { type ByteString, joinLines } from "../_bytes.ts";
 import { directoryName, joinPath, listDirectory, makeDirectories, writeFile } from "../_files.ts";
 import { currentTime, formatDate, parseDateMode } from "../date.ts";
-import { outputOf } from "../verbs/_nested.ts";
-import type { Cli } from "./_cli.ts";
+import { outputOf } from "../verbs/nested.ts";
+import type { Cli } from "./cli.ts";
 import { parseOptions } from "./_options.ts";
 
 /** `git bugreport` */

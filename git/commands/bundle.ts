@@ -18,10 +18,10 @@ import { parseFilter, type RevListOptions, walkCommits, walkObjects } from "../r
 import { formatBundleHeader, parseBundleHeader, readBundleHeader } from "../transport/bundle.ts";
 import { PackReceiver } from "../transport/pack_receiver.ts";
 import { thinBases } from "../transport/thin_bases.ts";
-import { missingPrerequisites, requirePrerequisites } from "../verbs/_connect.ts";
-import { parseRevs } from "../verbs/_revisions.ts";
+import { missingPrerequisites, requirePrerequisites } from "../verbs/connect.ts";
+import { parseRevs } from "../verbs/revisions.ts";
 import { die, Exit } from "../verbs/context.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { parseOptions, subcommandError, usageError } from "./_options.ts";
 import { timeArgument } from "./_revision_arguments.ts";
 

@@ -13,10 +13,10 @@ import type { ObjectStream } from "../objects/object_stream.ts";
 import { isObjectType, isTreeMode, parseTree, type TreeEntry } from "../objects/objects.ts";
 import { quotePath } from "../quote.ts";
 import { AmbiguousIdError, findInTree, resolveRevision } from "../revision.ts";
-import { diffDrivers } from "../verbs/_diff_drivers.ts";
+import { diffDrivers } from "../verbs/diff_drivers.ts";
 import { die } from "../verbs/context.ts";
 import { smudgeContent } from "../worktree_content.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import {
   optionName,
   type Options,

@@ -6,7 +6,7 @@
 import type { ByteString } from "../_bytes.ts";
 import { quotePath } from "../quote.ts";
 import { attributesFrom, attributesOf, stagedContent } from "../worktree_content.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { parseOptions, usageError } from "./_options.ts";
 
 /** `git check-attr` */

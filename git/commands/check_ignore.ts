@@ -7,9 +7,9 @@ import type { ByteString } from "../_bytes.ts";
 import { lstat } from "../_files.ts";
 import { quotePath } from "../quote.ts";
 import { ignoreRulesOf } from "../status.ts";
-import { refuseIndirectPath } from "../verbs/_add_path.ts";
+import { refuseIndirectPath } from "../verbs/add_path.ts";
 import { die } from "../verbs/context.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { type Options, parseOptions } from "./_options.ts";
 
 /** The command lines that git-check-ignore rules out. */

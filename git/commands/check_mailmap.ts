@@ -6,7 +6,7 @@
 import type { ByteString } from "../_bytes.ts";
 import { readMailmap } from "../mailmap.ts";
 import { die } from "../verbs/context.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { parseOptions } from "./_options.ts";
 
 /** `git check-mailmap` */

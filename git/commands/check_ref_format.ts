@@ -7,7 +7,7 @@ import type { ByteString } from "../_bytes.ts";
 import { isRefName } from "../refs/ref_name.ts";
 import { interpretBranchName } from "../revision.ts";
 import { die } from "../verbs/context.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { usageError } from "./_options.ts";
 
 /** `git check-ref-format` */

@@ -5,10 +5,10 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { exists } from "../_files.ts";
-import { mergeBaseOrRevision } from "../verbs/_head_tree.ts";
+import { mergeBaseOrRevision } from "../verbs/head_tree.ts";
 import { die, refuse } from "../verbs/context.ts";
 import { guessStart, switchBranch, type SwitchRequest } from "../verbs/switch.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { type Options, parseOptions, refuseTogether } from "./_options.ts";
 import { pathArguments } from "./_pathspec_file.ts";
 import { restorePaths } from "./_restore_options.ts";

@@ -21,7 +21,7 @@ import { ensureSafePath } from "../safe_path.ts";
 import { WorktreeComparer } from "../status.ts";
 import { die } from "../verbs/context.ts";
 import { checkoutFile, writeBlobTo } from "../worktree.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { type Options, parseOptions } from "./_options.ts";
 
 /** Writes stages of a path to files of their own, and prints their names. */

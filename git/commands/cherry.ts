@@ -10,7 +10,7 @@ import { readCommit } from "../objects/object_store.ts";
 import { subjectOf } from "../pretty.ts";
 import { walkCommits } from "../rev_list.ts";
 import { die } from "../verbs/context.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { parseOptions } from "./_options.ts";
 
 /** The commits without merges that one commit reaches and others do not, oldest first. */

@@ -12,10 +12,10 @@ import { reason } from "../lock_file.ts";
 import { quotePath, relativeToPrefix } from "../quote.ts";
 import type { Repository } from "../repository.ts";
 import { ignoreRulesOf, listUntracked } from "../status.ts";
-import { makePathspec } from "../verbs/_revisions.ts";
+import { makePathspec } from "../verbs/revisions.ts";
 import { die } from "../verbs/context.ts";
 import { confirmRemoval } from "./_clean_interactive.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { parseOptions } from "./_options.ts";
 
 /** `git clean` */

@@ -5,7 +5,7 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { cloneAndCheckOut, type CloneRequest, leaveRepository } from "../verbs/clone.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { type Options, parseOptions, usageError } from "./_options.ts";
 
 const USAGE = "git clone [options] [--] REPOSITORY [FOLDER]";

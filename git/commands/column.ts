@@ -5,9 +5,9 @@
  */
 import { type ByteString, joinLines } from "../_bytes.ts";
 import { formatColumns } from "../columns.ts";
-import { columnLayout } from "../verbs/_column_layout.ts";
-import { terminalColumns } from "../verbs/_diff_output.ts";
-import type { Cli } from "./_cli.ts";
+import { columnLayout } from "../verbs/column_layout.ts";
+import { terminalColumns } from "../verbs/diff_output.ts";
+import type { Cli } from "./cli.ts";
 import { parseOptions } from "./_options.ts";
 
 /** `git column` */

@@ -6,7 +6,7 @@
 import type { ByteString } from "../_bytes.ts";
 import { makeCommit, type MakeCommitOptions } from "../verbs/commit.ts";
 import { addInteractively } from "./_add_interactive.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { type Options, parseOptions } from "./_options.ts";
 import { applyChosenHunks } from "./_patch_mode.ts";
 import { pathArguments } from "./_pathspec_file.ts";

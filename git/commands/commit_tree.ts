@@ -6,10 +6,10 @@
 import { type ByteString, toByteString } from "../_bytes.ts";
 import { readFileIfAny } from "../_files.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
-import { encodingHeader } from "../verbs/_record_commit.ts";
-import { storeCommit } from "../verbs/_signing.ts";
+import { encodingHeader } from "../verbs/record_commit.ts";
+import { storeCommit } from "../verbs/signing.ts";
 import { die } from "../verbs/context.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { parseOptions, signingOption, usageError } from "./_options.ts";
 
 /** `git commit-tree` */

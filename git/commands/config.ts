@@ -29,7 +29,7 @@ import { configPaths, loadConfig } from "../config_files.ts";
 import { settingsForUrl } from "../transport/url_match.ts";
 import { die, Exit } from "../verbs/context.ts";
 import { listWorktrees } from "../worktree_list.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { type Options, parseOptions, usageError } from "./_options.ts";
 
 const TYPES = ["bool", "int", "bool-or-int", "bool-or-str", "path", "expiry-date", "color"];

@@ -5,7 +5,7 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { stat } from "../_files.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { parseOptions } from "./_options.ts";
 
 /** `git count-objects` */

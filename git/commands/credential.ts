@@ -4,9 +4,9 @@
  * @module
  */
 import { type ByteString, decodeText, encodeText } from "../_bytes.ts";
-import { CommandCredentials, percentDecoded } from "../verbs/_credentials.ts";
+import { CommandCredentials, percentDecoded } from "../verbs/credentials.ts";
 import { die } from "../verbs/context.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { parseOptions, usageError } from "./_options.ts";
 
 /** The attributes of one credential, written as one `key=value` per line. */

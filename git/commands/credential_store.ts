@@ -7,7 +7,7 @@ import { type ByteString, decodeText, encodeText, fromByteString } from "../_byt
 import { nativePath, readTextIfAny } from "../_files.ts";
 import { LockFile } from "../lock_file.ts";
 import { die } from "../verbs/context.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { parseOptions, usageError } from "./_options.ts";
 import { type Attributes, readAttributes, readUrl } from "./credential.ts";
 

@@ -13,7 +13,7 @@ import { walkCommits } from "../rev_list.ts";
 import { diffTreeIndex } from "../status.ts";
 import { die, Exit } from "../verbs/context.ts";
 import { wildmatch } from "../wildmatch.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { type Landmark, landmarksOf } from "./_commit_names.ts";
 import { type Options, parseOptions, usageError } from "./_options.ts";
 import { run as nameRev } from "./name_rev.ts";

@@ -14,10 +14,10 @@ import {
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { MODE_FILE } from "../objects/objects.ts";
 import { ensureSafePath } from "../safe_path.ts";
-import { outputOf } from "../verbs/_nested.ts";
+import { outputOf } from "../verbs/nested.ts";
 import { die } from "../verbs/context.ts";
 import { writeBlobTo } from "../worktree.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { parseOptions } from "./_options.ts";
 import { chooseTool, runTool } from "./_tools.ts";
 

@@ -6,7 +6,7 @@
 import type { ByteString } from "../_bytes.ts";
 import { parseBool, parseInt64 } from "../config.ts";
 import { die, Exit } from "../verbs/context.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { parseOptions, usageError } from "./_options.ts";
 
 /** `git env--helper`, which Git's own scripts use to read switches. */

@@ -20,14 +20,9 @@ import type { Pathspec } from "../pathspec.ts";
 import { quoteBody } from "../quote.ts";
 import { walkCommits, type WalkedCommit } from "../rev_list.ts";
 import { expandRef } from "../revision.ts";
-import {
-  makePathspec,
-  parseRevs,
-  requireFileName,
-  type RevArguments,
-} from "../verbs/_revisions.ts";
+import { makePathspec, parseRevs, requireFileName, type RevArguments } from "../verbs/revisions.ts";
 import { die } from "../verbs/context.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { parseDiffOptions } from "./_diff_arguments.ts";
 import { type Options, parseOptions } from "./_options.ts";
 

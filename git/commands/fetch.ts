@@ -6,7 +6,7 @@
 import { type ByteString, trimSpace } from "../_bytes.ts";
 import { anonymousUrl } from "../transport/remote.ts";
 import { type FetchOptions, fetchRefs } from "../verbs/fetch.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { type Options, parseOptions } from "./_options.ts";
 
 const USAGE = "git fetch [options] [REMOTE [REFSPEC...]]\n" +

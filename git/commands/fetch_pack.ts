@@ -6,9 +6,9 @@
 import type { ByteString } from "../_bytes.ts";
 import { findAbbreviated } from "../refspec.ts";
 import { FetchSession } from "../transport/fetch_pack.ts";
-import { connect, protocolVersion, remoteMessages } from "../verbs/_connect.ts";
+import { connect, protocolVersion, remoteMessages } from "../verbs/connect.ts";
 import { die } from "../verbs/context.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { parseOptions, usageError } from "./_options.ts";
 
 /** `git fetch-pack` */

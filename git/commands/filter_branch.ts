@@ -15,13 +15,13 @@ import { prettyRef } from "../refspec.ts";
 import { walkCommits } from "../rev_list.ts";
 import { expandRef, findInTree } from "../revision.ts";
 import { writeFilesTree } from "../status.ts";
-import { outputOf } from "../verbs/_nested.ts";
-import { parseRevs } from "../verbs/_revisions.ts";
-import { storeCommit } from "../verbs/_signing.ts";
-import { requireClean } from "../verbs/_stash_commit.ts";
+import { outputOf } from "../verbs/nested.ts";
+import { parseRevs } from "../verbs/revisions.ts";
+import { storeCommit } from "../verbs/signing.ts";
+import { requireClean } from "../verbs/stash_commit.ts";
 import { die } from "../verbs/context.ts";
 import { switchTree } from "../worktree.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { type Options, parseOptions } from "./_options.ts";
 import { excludedCommits, startingCommits } from "./_walk.ts";
 

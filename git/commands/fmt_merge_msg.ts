@@ -11,8 +11,8 @@ import {
   mergeLog,
   mergeTitle,
   tagMessages,
-} from "../verbs/merging/_merge_message.ts";
-import type { Cli } from "./_cli.ts";
+} from "../verbs/merging/merge_message.ts";
+import type { Cli } from "./cli.ts";
 import { parseOptions } from "./_options.ts";
 
 /** `git fmt-merge-msg` */

@@ -7,7 +7,7 @@ import { type ByteString, shellQuote } from "../_bytes.ts";
 import { currentProcess } from "../_process.ts";
 import { die } from "../verbs/context.ts";
 import { wildmatch } from "../wildmatch.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { parseOptions, usageError } from "./_options.ts";
 import { expandRefFormat, FILTER_SPEC, filterRows, type RefRow, sortRows } from "./_ref_format.ts";
 

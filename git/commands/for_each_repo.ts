@@ -5,9 +5,9 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { canonicalKey, expandHome } from "../config.ts";
-import { mustRun } from "../verbs/_nested.ts";
+import { mustRun } from "../verbs/nested.ts";
 import { die } from "../verbs/context.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { parseOptions } from "./_options.ts";
 
 /** `git for-each-repo` */

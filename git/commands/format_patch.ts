@@ -18,11 +18,11 @@ import { type Commit, parseSignature, type Signature } from "../objects/objects.
 import type { Pathspec } from "../pathspec.ts";
 import { foldWords, subjectOf } from "../pretty.ts";
 import { walkCommits, type WalkedCommit } from "../rev_list.ts";
-import type { DiffOutput } from "../verbs/_diff_output.ts";
-import { outputOf } from "../verbs/_nested.ts";
-import { makePathspec, parseRevs, type RevArguments } from "../verbs/_revisions.ts";
+import type { DiffOutput } from "../verbs/diff_output.ts";
+import { outputOf } from "../verbs/nested.ts";
+import { makePathspec, parseRevs, type RevArguments } from "../verbs/revisions.ts";
 import { die, Exit } from "../verbs/context.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { parseDiffOptions } from "./_diff_arguments.ts";
 import { type LogSettings, parseLogOptions } from "./_log_options.ts";
 import { LogTree, type MailSettings, MIME_BOUNDARY_LEADER, threadHeaders } from "./_log_tree.ts";

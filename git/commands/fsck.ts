@@ -14,8 +14,8 @@ import type { Pack } from "../objects/file_object_store.ts";
 import { ObjectChecker } from "../objects/fsck.ts";
 import { checkerSettings } from "../objects/fsck_settings.ts";
 import type { ObjectId, ObjectType } from "../objects/hash_algorithm.ts";
-import { promisorRemotes } from "../verbs/_promisor.ts";
-import type { Cli } from "./_cli.ts";
+import { promisorRemotes } from "../verbs/promisor.ts";
+import type { Cli } from "./cli.ts";
 import {
   Census,
   DAMAGE,

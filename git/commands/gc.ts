@@ -7,7 +7,7 @@ import { systemClock } from "../../_internal/time.ts";
 import { type ByteString, encodeText, fromByteString } from "../_bytes.ts";
 import { listDirectory, nativePath, readTextIfAny, removeFile, stat, writeAll } from "../_files.ts";
 import { Exit } from "../verbs/context.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { parseOptions, usageError } from "./_options.ts";
 import { run as packRefs } from "./pack_refs.ts";
 import { run as prune } from "./prune.ts";

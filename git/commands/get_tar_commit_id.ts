@@ -5,7 +5,7 @@
  */
 import { toByteString } from "../_bytes.ts";
 import { die } from "../verbs/context.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 
 /** `git get-tar-commit-id` */
 export function run(cli: Cli): number {

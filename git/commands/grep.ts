@@ -13,11 +13,11 @@ import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo, readBlob } from "../objects/object_store.ts";
 import { quotePath, relativeToPrefix } from "../quote.ts";
 import { ignoreRulesOf, listUntracked } from "../status.ts";
-import { makePathspec, refuseFileName } from "../verbs/_revisions.ts";
+import { makePathspec, refuseFileName } from "../verbs/revisions.ts";
 import { die, Exit } from "../verbs/context.ts";
 import { hasWildcard } from "../wildmatch.ts";
 import { attributesOf } from "../worktree_content.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { type Candidate, indexFiles, type Scope, splitLines, treeFiles } from "./_grep_files.ts";
 import { type Options, parseOptions, refuseTogether } from "./_options.ts";
 import {

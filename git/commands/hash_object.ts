@@ -10,7 +10,7 @@ import { hashObject, SHA1 } from "../objects/hash_algorithm.ts";
 import { isObjectType, parseCommit, parseTag, parseTree } from "../objects/objects.ts";
 import { die } from "../verbs/context.ts";
 import { cleanWorktreeContent } from "../worktree_content.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { type Options, parseOptions, usageError } from "./_options.ts";
 
 /** Files from this size on (bytes) are stored piece by piece. */

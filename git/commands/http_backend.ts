@@ -9,9 +9,9 @@ import { currentProcess } from "../_process.ts";
 import { createGitHost } from "../transport/host.ts";
 import type { ReceivePackOptions } from "../transport/receive_pack.ts";
 import { findServedRepository } from "../transport/transport.ts";
-import { openServed, receiveOptions } from "../verbs/_connect.ts";
+import { openServed, receiveOptions } from "../verbs/connect.ts";
 import { die } from "../verbs/context.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 
 /** `git http-backend` */
 export async function run(cli: Cli): Promise<number> {

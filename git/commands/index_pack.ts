@@ -17,7 +17,7 @@ import { formatPackIndexV1 } from "../objects/pack_index.ts";
 import type { Repository } from "../repository.ts";
 import { PackReceiver } from "../transport/pack_receiver.ts";
 import { die } from "../verbs/context.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { parseOptions, usageError } from "./_options.ts";
 
 /** A thin pack with the bases that it lacks. */

@@ -5,7 +5,7 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { init, type InitRequest } from "../verbs/init.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { type Options, parseOptions, usageError } from "./_options.ts";
 
 /** `git init` */

@@ -5,14 +5,9 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { stat, writeFileAtomically } from "../_files.ts";
-import {
-  CHOICES,
-  interpretTrailers,
-  type NewTrailer,
-  type Policy,
-} from "../verbs/_add_trailers.ts";
+import { CHOICES, interpretTrailers, type NewTrailer, type Policy } from "../verbs/add_trailers.ts";
 import { die } from "../verbs/context.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { parseOptions, usageError } from "./_options.ts";
 
 /** `git interpret-trailers` */

@@ -26,9 +26,9 @@ import {
   lfsRemote,
   pushLfs,
   transferLfs,
-} from "../verbs/_lfs.ts";
+} from "../verbs/lfs.ts";
 import { die } from "../verbs/context.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { type Options, parseOptions, subcommandError, usageError } from "./_options.ts";
 import { currentBranch, trackingRef } from "../revision.ts";
 import { type DiffPair, diffTrees } from "../diff/tree_diff.ts";

@@ -4,9 +4,9 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import { makePathspec } from "../verbs/_revisions.ts";
+import { makePathspec } from "../verbs/revisions.ts";
 import { die } from "../verbs/context.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { showLineLog } from "./_line_log.ts";
 import { namesNothing } from "./_revision_arguments.ts";
 import { logSettings, needsDiff, showLog } from "./_show_log.ts";

@@ -13,11 +13,11 @@ import { quotePath, relativeToPrefix } from "../quote.ts";
 import type { Repository } from "../repository.ts";
 import { flattenTree, ignoreRulesOf, listUntracked, WorktreeComparer } from "../status.ts";
 import { openSubmodule } from "../submodules.ts";
-import { treeArgument } from "../verbs/_head_tree.ts";
-import { makePathspec, refuseUnmatched } from "../verbs/_revisions.ts";
+import { treeArgument } from "../verbs/head_tree.ts";
+import { makePathspec, refuseUnmatched } from "../verbs/revisions.ts";
 import { die } from "../verbs/context.ts";
 import { attributesOf, lineEndings } from "../worktree_content.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { type Options, parseOptions, usageError } from "./_options.ts";
 
 /** The rules that the options `--exclude*` give. */

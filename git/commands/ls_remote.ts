@@ -8,10 +8,10 @@ import type { ByteString } from "../_bytes.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { FetchSession, type RemoteRef } from "../transport/fetch_pack.ts";
 import { defaultRemoteName, readRemote, rewriteUrl } from "../transport/remote.ts";
-import { connect, protocolVersion } from "../verbs/_connect.ts";
+import { connect, protocolVersion } from "../verbs/connect.ts";
 import { die, Exit } from "../verbs/context.ts";
 import { wildmatch } from "../wildmatch.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { parseOptions } from "./_options.ts";
 
 /** `git ls-remote` */

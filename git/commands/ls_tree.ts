@@ -9,7 +9,7 @@ import { checkTreeDepth, peelTo, readTree } from "../objects/object_store.ts";
 import { isTreeMode, type TreeEntry } from "../objects/objects.ts";
 import { quotePath, relativeToPrefix } from "../quote.ts";
 import { die } from "../verbs/context.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { parseOptions, refuseSeveralModes, usageError } from "./_options.ts";
 
 /** `git ls-tree` */

@@ -6,7 +6,7 @@
 import { type ByteString, joinLines } from "../_bytes.ts";
 import { writeFile } from "../_files.ts";
 import { parseMail } from "../mail.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { parseOptions, usageError } from "./_options.ts";
 
 /** `git mailinfo` */

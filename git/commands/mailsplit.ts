@@ -7,7 +7,7 @@ import type { ByteString } from "../_bytes.ts";
 import { isDirectory, listDirectory, writeFile } from "../_files.ts";
 import { isFromLine, splitMailbox } from "../mail.ts";
 import { Exit } from "../verbs/context.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { parseOptions, usageError } from "./_options.ts";
 
 /** The texts of files and Maildirs; of standard input for no names. */

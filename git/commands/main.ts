@@ -12,11 +12,11 @@ import { currentProcess, type ProcessOptions, withProcess } from "../_process.ts
 import { isExecutable, runChild, shellCommand, splitWords } from "../_program.ts";
 import { canonicalKey } from "../config.ts";
 import { GitError } from "../errors.ts";
-import type { Capture, Outcome } from "../verbs/_nested.ts";
-import { checkSettings, exportSettings } from "../verbs/_settings.ts";
+import type { Capture, Outcome } from "../verbs/nested.ts";
+import { checkSettings, exportSettings } from "../verbs/settings.ts";
 import { die, Exit, type GlobalOptions, isBrokenPipe, printError } from "../verbs/context.ts";
 import type { SwitchError } from "../worktree.ts";
-import { Cli } from "./_cli.ts";
+import { Cli } from "./cli.ts";
 import { Pager, pagerCommand } from "./_pager.ts";
 import { ABSENT_COMMANDS, COMMANDS } from "./_table.ts";
 
@@ -307,7 +307,7 @@ async function dispatch(
   const found = Object.hasOwn(COMMANDS, name) ? COMMANDS[name] : undefined;
   // Git opens the manual here. `serve` is not one of its commands, and has a help of its own.
   if (found !== undefined && args[0] === "--help" && name !== "serve") {
-    cli.out(encodeText(await (await import("./_help.ts")).helpOf(name, runCommand)));
+    cli.out(encodeText(await (await import("./help.ts")).helpOf(name, runCommand)));
     return 0;
   }
   if (found !== undefined) {
@@ -324,7 +324,7 @@ async function dispatch(
     } finally {
       await pager?.finish();
       if (cli.missingLfsBlobs.length > 0) {
-        await (await import("../verbs/_lfs.ts")).completeCheckout(cli);
+        await (await import("../verbs/lfs.ts")).completeCheckout(cli);
       }
     }
   }

@@ -5,7 +5,7 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { Exit } from "../verbs/context.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { parseOptions, subcommandError } from "./_options.ts";
 import { run as commitGraph } from "./commit_graph.ts";
 import { run as gc } from "./gc.ts";

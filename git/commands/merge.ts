@@ -5,8 +5,8 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { endMerge, mergeRevisions } from "../verbs/merge.ts";
-import type { Cli } from "./_cli.ts";
-import { MERGE_SPEC, MERGE_USAGE, mergeOptions } from "./_merge_options.ts";
+import type { Cli } from "./cli.ts";
+import { MERGE_SPEC, MERGE_USAGE, mergeOptions } from "./merge_options.ts";
 import { parseOptions, usageError } from "./_options.ts";
 
 /** `git merge` */

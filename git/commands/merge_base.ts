@@ -7,9 +7,9 @@ import type { ByteString } from "../_bytes.ts";
 import { isAncestor, mergeBases, octopusBases, removeRedundant } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo } from "../objects/object_store.ts";
-import { forkPoint } from "../verbs/merging/_fork_point.ts";
+import { forkPoint } from "../verbs/merging/fork_point.ts";
 import { die } from "../verbs/context.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { parseOptions, refuseTogether, usageError } from "./_options.ts";
 
 function commitArgument(cli: Cli, name: ByteString): ObjectId {

@@ -7,7 +7,7 @@ import type { ByteString } from "../_bytes.ts";
 import { nativePath, readFileIfAny } from "../_files.ts";
 import { mergeFile } from "../diff/merge_file.ts";
 import { Exit } from "../verbs/context.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { parseOptions, usageError } from "./_options.ts";
 
 /** `git merge-file` */

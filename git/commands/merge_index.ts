@@ -6,9 +6,9 @@
 import type { ByteString } from "../_bytes.ts";
 import { runChild } from "../_program.ts";
 import { unmergedPaths } from "../index_file.ts";
-import { succeeds } from "../verbs/_nested.ts";
+import { succeeds } from "../verbs/nested.ts";
 import { die } from "../verbs/context.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { parseOptions, usageError } from "./_options.ts";
 
 /** `git merge-index` */

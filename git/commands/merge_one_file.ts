@@ -8,10 +8,10 @@ import { exists } from "../_files.ts";
 import { mergeTrees } from "../diff/merge_trees.ts";
 import { findInTree } from "../revision.ts";
 import { writeFilesTree } from "../status.ts";
-import { conflictStyle } from "../verbs/merging/_merge_settings.ts";
+import { conflictStyle } from "../verbs/merging/merge_settings.ts";
 import { Exit } from "../verbs/context.ts";
 import { checkoutFile, removeWorktreeFile } from "../worktree.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { usageError } from "./_options.ts";
 
 /** `git merge-one-file` */

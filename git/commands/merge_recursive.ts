@@ -5,11 +5,11 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { mergeCommits, mergeTrees } from "../diff/merge_trees.ts";
-import { applyMerge, showMerge } from "../verbs/merging/_apply_merge.ts";
-import { treeArgument } from "../verbs/_head_tree.ts";
-import { refuseConflicts } from "../verbs/merging/_merge_into.ts";
-import { mergeSettings } from "../verbs/merging/_merge_settings.ts";
-import type { Cli } from "./_cli.ts";
+import { applyMerge, showMerge } from "../verbs/merging/apply_merge.ts";
+import { treeArgument } from "../verbs/head_tree.ts";
+import { refuseConflicts } from "../verbs/merging/merge_into.ts";
+import { mergeSettings } from "../verbs/merging/merge_settings.ts";
+import type { Cli } from "./cli.ts";
 import { usageError } from "./_options.ts";
 
 /** `git merge-recursive` */

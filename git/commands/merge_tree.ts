@@ -9,10 +9,10 @@ import { mergeBases } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo } from "../objects/object_store.ts";
 import { quotePath } from "../quote.ts";
-import { showMerge } from "../verbs/merging/_apply_merge.ts";
-import { mergeSettings } from "../verbs/merging/_merge_settings.ts";
+import { showMerge } from "../verbs/merging/apply_merge.ts";
+import { mergeSettings } from "../verbs/merging/merge_settings.ts";
 import { die } from "../verbs/context.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { type Options, parseOptions, usageError } from "./_options.ts";
 
 /** `git merge-tree --write-tree` */

@@ -15,11 +15,11 @@ import {
 import { type GitIndex, type IndexEntry, unmergedPaths } from "../index_file.ts";
 import { readBlob } from "../objects/object_store.ts";
 import { isGitlinkMode, isLinkMode } from "../objects/objects.ts";
-import { isContentConflict } from "../verbs/merging/_rerere.ts";
-import { makePathspec } from "../verbs/_revisions.ts";
+import { isContentConflict } from "../verbs/merging/rerere.ts";
+import { makePathspec } from "../verbs/revisions.ts";
 import { checkoutFile, removeWorktreeFile, stageFile } from "../worktree.ts";
 import { smudgeContent } from "../worktree_content.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { type Options, parseOptions } from "./_options.ts";
 import { chooseTool, runTool } from "./_tools.ts";
 

@@ -7,7 +7,7 @@ import type { ByteString } from "../_bytes.ts";
 import { checkObject } from "../objects/fsck.ts";
 import { parseTag } from "../objects/objects.ts";
 import { die } from "../verbs/context.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { parseOptions } from "./_options.ts";
 
 /** `git mktag` */

@@ -7,7 +7,7 @@ import type { ByteString } from "../_bytes.ts";
 import { formatTree, isTreeMode, type TreeEntry } from "../objects/objects.ts";
 import { unquotePath } from "../quote.ts";
 import { die } from "../verbs/context.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { parseOptions } from "./_options.ts";
 
 /** `git mktree` */

@@ -12,7 +12,7 @@ import {
   type MultiPackEntry,
   MultiPackIndex,
 } from "../objects/multi_pack_index.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { parseOptions, subcommandError } from "./_options.ts";
 
 const MIDX_USAGE = "git multi-pack-index [options] (write | verify | expire)";

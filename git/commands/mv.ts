@@ -18,10 +18,10 @@ import { isGitlinkMode } from "../objects/objects.ts";
 import { ensureSafePath } from "../safe_path.ts";
 import { WorktreeComparer } from "../status.ts";
 import { recordSubmoduleMove, refuseUnstagedSubmodules } from "../submodules.ts";
-import { reportOutsideSparse, sparseLimit } from "../verbs/_stage.ts";
+import { reportOutsideSparse, sparseLimit } from "../verbs/stage.ts";
 import { die } from "../verbs/context.ts";
 import { checkoutFile, linkAbove, removeWorktreeFile } from "../worktree.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { parseOptions, usageError } from "./_options.ts";
 
 /** `git mv` */

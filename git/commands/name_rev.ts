@@ -10,7 +10,7 @@ import { peelTo } from "../objects/object_store.ts";
 import { shortenRef } from "../ref_filter.ts";
 import { die } from "../verbs/context.ts";
 import { wildmatch } from "../wildmatch.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { landmarksOf, nameCommits, type NamedRef } from "./_commit_names.ts";
 import { type Options, parseOptions, usageError } from "./_options.ts";
 

@@ -8,9 +8,9 @@ import { nativePath, readFileIfAny, writeFile } from "../_files.ts";
 import { findNote, listNotes } from "../notes.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo, readBlob } from "../objects/object_store.ts";
-import { commitNotes } from "../verbs/_commit_notes.ts";
+import { commitNotes } from "../verbs/commit_notes.ts";
 import { die, Exit } from "../verbs/context.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { defaultNotesRef } from "./_log_tree.ts";
 import { type Options, parseOptions, usageError } from "./_options.ts";
 

@@ -15,9 +15,9 @@ import {
   writePackFiles,
 } from "../objects/pack_writer.ts";
 import { parseFilter, walkObjects } from "../rev_list.ts";
-import { parseRevs } from "../verbs/_revisions.ts";
+import { parseRevs } from "../verbs/revisions.ts";
 import { die } from "../verbs/context.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { parseOptions, usageError } from "./_options.ts";
 
 /** The objects of the packs that lines name, without those of packs with `^` in front. */

@@ -5,7 +5,7 @@
  */
 import { type ByteString, fromByteString, splitLines, toHex } from "../_bytes.ts";
 import { SHA1 } from "../objects/hash_algorithm.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { parseOptions } from "./_options.ts";
 
 /** The part of one file's patch that is hashed. */

@@ -8,7 +8,7 @@ import { listDirectory, nativePath, removeFile, stat } from "../_files.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { walkObjects } from "../rev_list.ts";
 import { die } from "../verbs/context.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { parseOptions } from "./_options.ts";
 import { objectsInUse } from "./_reachable.ts";
 import { timeArgument } from "./_revision_arguments.ts";

@@ -6,8 +6,8 @@
 import type { ByteString } from "../_bytes.ts";
 import { anonymousUrl } from "../transport/remote.ts";
 import { pull } from "../verbs/pull.ts";
-import type { Cli } from "./_cli.ts";
-import { mergeOptions } from "./_merge_options.ts";
+import type { Cli } from "./cli.ts";
+import { mergeOptions } from "./merge_options.ts";
 import { parseOptions } from "./_options.ts";
 import { fetchOptions } from "./fetch.ts";
 

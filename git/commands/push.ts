@@ -5,7 +5,7 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { pushRefs, type PushRequest } from "../verbs/push.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { type Options, parseOptions } from "./_options.ts";
 
 const USAGE = "git push [options] [REMOTE [REFSPEC...]]";

@@ -12,7 +12,7 @@ import { peelTo } from "../objects/object_store.ts";
 import type { Repository } from "../repository.ts";
 import { ensureSafePath } from "../safe_path.ts";
 import { flattenTree, WorktreeComparer, writeIndexTree } from "../status.ts";
-import { moverIfAsked } from "../verbs/_recurse.ts";
+import { moverIfAsked } from "../verbs/recurse.ts";
 import { die, Exit } from "../verbs/context.ts";
 import { obstacles } from "../verbs/reset.ts";
 import {
@@ -24,7 +24,7 @@ import {
   untrackedGuard,
 } from "../worktree.ts";
 import { prepareCheckout } from "../worktree_content.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { type Options, parseOptions } from "./_options.ts";
 import { isGitlinkMode } from "../objects/objects.ts";
 

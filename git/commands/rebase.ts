@@ -9,7 +9,7 @@
 import type { ByteString } from "../_bytes.ts";
 import { die } from "../verbs/context.ts";
 import { rebase, type RebaseOptions, resumeRebase } from "../verbs/rebase.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import {
   type Options,
   parseOptions,

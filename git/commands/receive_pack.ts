@@ -7,8 +7,8 @@ import type { ByteString } from "../_bytes.ts";
 import { receivePack } from "../transport/receive_pack.ts";
 import { pushOffers } from "../transport/service_settings.ts";
 import { advertise } from "../transport/upload_pack.ts";
-import { openServed, receiveOptions } from "../verbs/_connect.ts";
-import type { Cli } from "./_cli.ts";
+import { openServed, receiveOptions } from "../verbs/connect.ts";
+import type { Cli } from "./cli.ts";
 import { parseOptions, usageError } from "./_options.ts";
 import { askedVersion, served } from "./_serve_pack.ts";
 

@@ -17,7 +17,7 @@ import { expandRef } from "../revision.ts";
 import { isConnected } from "../transport/fetch_pack.ts";
 import { wildmatch } from "../wildmatch.ts";
 import { listWorktrees } from "../worktree_list.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { type Options, parseOptions, usageError } from "./_options.ts";
 import { expiryTime, timeArgument } from "./_revision_arguments.ts";
 import { run as logCommand } from "./log.ts";

@@ -9,13 +9,13 @@ import { isRefName } from "../refs/ref_name.ts";
 import { prettyRef } from "../refspec.ts";
 import { readRemote, type Remote, remoteNames } from "../transport/remote.ts";
 import { die, Exit, withExitCode } from "../verbs/context.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { type Options, parseOptions, usageError } from "./_options.ts";
 import { run as fetchCommand } from "./fetch.ts";
-import { appending, applyEdits } from "./remote/_edits.ts";
-import { erasing, footprintOf, renaming } from "./remote/_footprint.ts";
-import { describeRemote } from "./remote/_report.ts";
-import { surveyRemote } from "./remote/_survey.ts";
+import { appending, applyEdits } from "./remote/edits.ts";
+import { erasing, footprintOf, renaming } from "./remote/footprint.ts";
+import { describeRemote } from "./remote/report.ts";
+import { surveyRemote } from "./remote/survey.ts";
 
 const USAGE = "git remote [-v]\n" +
   "       git remote add [options] NAME URL\n" +

@@ -10,7 +10,7 @@ import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { type PackWriterOptions, writePackFile } from "../objects/pack_writer.ts";
 import { walkObjects } from "../rev_list.ts";
 import { die } from "../verbs/context.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { type Options, parseOptions } from "./_options.ts";
 import { rootsInUse } from "./_reachable.ts";
 import { timeArgument } from "./_revision_arguments.ts";

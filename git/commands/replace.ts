@@ -9,7 +9,7 @@ import { peelTo, readCommit } from "../objects/object_store.ts";
 import { formatCommit } from "../objects/objects.ts";
 import { die, Exit } from "../verbs/context.ts";
 import { wildmatch } from "../wildmatch.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { parseOptions, usageError } from "./_options.ts";
 
 const USAGE = "git replace [-f] OBJECT REPLACEMENT\n" +

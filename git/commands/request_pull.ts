@@ -9,9 +9,9 @@ import { mergeBases } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { readTag } from "../objects/object_store.ts";
 import { readRemote } from "../transport/remote.ts";
-import { nested, outputOf } from "../verbs/_nested.ts";
+import { nested, outputOf } from "../verbs/nested.ts";
 import { die } from "../verbs/context.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { parseOptions } from "./_options.ts";
 
 const RULE = `${"-".repeat(64)}\n`;

@@ -20,11 +20,11 @@ import {
   rerereEnabled,
   variantsOf,
   writeOpenConflicts,
-} from "../verbs/merging/_rerere.ts";
-import { makePathspec } from "../verbs/_revisions.ts";
+} from "../verbs/merging/rerere.ts";
+import { makePathspec } from "../verbs/revisions.ts";
 import { die } from "../verbs/context.ts";
 import { mergeStages } from "../verbs/restore.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { parseOptions, usageError } from "./_options.ts";
 import { expiryTime } from "./_revision_arguments.ts";
 

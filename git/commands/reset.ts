@@ -5,9 +5,9 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { exists } from "../_files.ts";
-import { refuseFileName } from "../verbs/_revisions.ts";
+import { refuseFileName } from "../verbs/revisions.ts";
 import { reset } from "../verbs/reset.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { type Options, parseOptions, refuseTogether } from "./_options.ts";
 import { applyChosenHunks } from "./_patch_mode.ts";
 import { pathArguments } from "./_pathspec_file.ts";

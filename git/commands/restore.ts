@@ -5,7 +5,7 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { die } from "../verbs/context.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { parseOptions } from "./_options.ts";
 import { pathArguments } from "./_pathspec_file.ts";
 import { restorePaths } from "./_restore_options.ts";

@@ -5,7 +5,7 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { remove, type RemoveOptions } from "../verbs/remove.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { type Options, parseOptions } from "./_options.ts";
 import { pathArguments } from "./_pathspec_file.ts";
 

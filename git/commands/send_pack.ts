@@ -5,7 +5,7 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { pushRefs } from "../verbs/push.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { parseOptions, usageError } from "./_options.ts";
 import { PUSH_SPECS, pushRequest } from "./push.ts";
 

@@ -15,7 +15,7 @@ import { onStopSignal } from "../../_internal/platform.ts";
 import { type ByteString, decodeText, encodeText, fromByteString } from "../_bytes.ts";
 import { accessRules } from "../transport/access_rules.ts";
 import { createGitHost, type HostAccess } from "../transport/host.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 
 const DEFAULT_PORT = 3000;
 /** A push is one request: as large as the host's own limit on a body. */

@@ -13,8 +13,8 @@ import { parseSignature } from "../objects/objects.ts";
 import { expandFormat, subjectOf } from "../pretty.ts";
 import type { Repository } from "../repository.ts";
 import { walkCommits } from "../rev_list.ts";
-import { makePathspec, parseRevs, type RevArguments } from "../verbs/_revisions.ts";
-import type { Cli } from "./_cli.ts";
+import { makePathspec, parseRevs, type RevArguments } from "../verbs/revisions.ts";
+import type { Cli } from "./cli.ts";
 import { usageError } from "./_options.ts";
 import { namesNothing, timeArgument } from "./_revision_arguments.ts";
 

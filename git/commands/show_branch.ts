@@ -13,7 +13,7 @@ import { prettyRef } from "../refspec.ts";
 import { walkCommits, type WalkedCommit } from "../rev_list.ts";
 import { die } from "../verbs/context.ts";
 import { hasWildcard, wildmatch } from "../wildmatch.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { type Options, parseOptions, refuseTogether } from "./_options.ts";
 
 interface Branch {

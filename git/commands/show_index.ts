@@ -6,7 +6,7 @@
 import type { ByteString } from "../_bytes.ts";
 import { SHA1 } from "../objects/hash_algorithm.ts";
 import { PackIndex } from "../objects/pack_index.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { parseOptions } from "./_options.ts";
 
 /** `git show-index` */

@@ -12,7 +12,7 @@ import { quotePath } from "../quote.ts";
 import { type SparseFilter, sparseFilterOf } from "../sparse_checkout.ts";
 import { die } from "../verbs/context.ts";
 import { applySparsity, linkAbove } from "../worktree.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { type Options, parseOptions, subcommandError } from "./_options.ts";
 import type { GitIndex } from "../index_file.ts";
 import { isGitlinkMode } from "../objects/objects.ts";

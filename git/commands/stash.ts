@@ -7,8 +7,8 @@ import type { ByteString } from "../_bytes.ts";
 import { commitLinks } from "../merge_base.ts";
 import { peelTo, readCommit } from "../objects/object_store.ts";
 import { diffTreeIndex, writeFilesTree } from "../status.ts";
-import { makePathspec } from "../verbs/_revisions.ts";
-import { makeStash, storeStash } from "../verbs/_stash_commit.ts";
+import { makePathspec } from "../verbs/revisions.ts";
+import { makeStash, storeStash } from "../verbs/stash_commit.ts";
 import { die, Exit } from "../verbs/context.ts";
 import {
   dropStash,
@@ -22,7 +22,7 @@ import {
   type StashPart,
   unstash,
 } from "../verbs/stash.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { parseDiffOptions } from "./_diff_arguments.ts";
 import { type Options, parseOptions } from "./_options.ts";
 import { chooseHunks } from "./_patch_mode.ts";
@@ -30,7 +30,7 @@ import { pathArguments } from "./_pathspec_file.ts";
 import { applyText, patchedTree } from "./apply.ts";
 import { run as diffCommand } from "./diff.ts";
 import { run as log } from "./log.ts";
-import { succeeds } from "../verbs/_nested.ts";
+import { succeeds } from "../verbs/nested.ts";
 import type { DiffPair } from "../diff/tree_diff.ts";
 import { isGitlinkMode } from "../objects/objects.ts";
 import { checkoutFile, removeWorktreeFile } from "../worktree.ts";

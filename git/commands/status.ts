@@ -5,7 +5,7 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { showStatus, type StatusReportOptions } from "../verbs/status.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { type Options, parseOptions } from "./_options.ts";
 
 /** `git status` */

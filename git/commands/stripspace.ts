@@ -4,8 +4,8 @@
  * @module
  */
 import { type ByteString, toByteString } from "../_bytes.ts";
-import { cleanupMessage } from "../verbs/_message.ts";
-import type { Cli } from "./_cli.ts";
+import { cleanupMessage } from "../verbs/message.ts";
+import type { Cli } from "./cli.ts";
 import { parseOptions, refuseSeveralModes } from "./_options.ts";
 
 /** `git stripspace` */

@@ -25,14 +25,14 @@ import {
   submoduleWorktree,
 } from "../submodules.ts";
 import { defaultRemoteName } from "../transport/remote.ts";
-import { treeArgument } from "../verbs/_head_tree.ts";
-import { mustRun } from "../verbs/_nested.ts";
-import { makePathspec } from "../verbs/_revisions.ts";
-import { stageFiles } from "../verbs/_stage.ts";
-import { submoduleSummary } from "../verbs/_submodule_summary.ts";
+import { treeArgument } from "../verbs/head_tree.ts";
+import { mustRun } from "../verbs/nested.ts";
+import { makePathspec } from "../verbs/revisions.ts";
+import { stageFiles } from "../verbs/stage.ts";
+import { submoduleSummary } from "../verbs/submodule_summary.ts";
 import { cloneDirectory } from "../verbs/clone.ts";
 import { die, Exit, withExitCode } from "../verbs/context.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { type Options, parseOptions, refuseTogether, usageError } from "./_options.ts";
 import {
   cloneSubmodule,

@@ -15,12 +15,12 @@ import { MODE_TREE } from "../objects/objects.ts";
 import { walkCommits } from "../rev_list.ts";
 import { findInTree } from "../revision.ts";
 import { writeIndexTree } from "../status.ts";
-import { mustRun, outputOf } from "../verbs/_nested.ts";
-import { storeCommit } from "../verbs/_signing.ts";
-import { requireClean } from "../verbs/_stash_commit.ts";
+import { mustRun, outputOf } from "../verbs/nested.ts";
+import { storeCommit } from "../verbs/signing.ts";
+import { requireClean } from "../verbs/stash_commit.ts";
 import { die, Exit } from "../verbs/context.ts";
 import { resetTo } from "../verbs/reset.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { type Options, parseOptions, refuseTogether } from "./_options.ts";
 
 const USAGE =

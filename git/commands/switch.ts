@@ -8,7 +8,7 @@ import { exists, readTextIfAny } from "../_files.ts";
 import { interpretBranchName } from "../revision.ts";
 import { die, refuse } from "../verbs/context.ts";
 import { guessStart, switchBranch } from "../verbs/switch.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { parseOptions } from "./_options.ts";
 import { switchRequest } from "./_switch_options.ts";
 

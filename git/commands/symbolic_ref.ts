@@ -7,7 +7,7 @@ import type { ByteString } from "../_bytes.ts";
 import { shortenRef } from "../ref_filter.ts";
 import { isRefName } from "../refs/ref_name.ts";
 import { die } from "../verbs/context.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { parseOptions, usageError } from "./_options.ts";
 
 /** `git symbolic-ref` */

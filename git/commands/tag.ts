@@ -4,12 +4,12 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import { columnLayout } from "../verbs/_column_layout.ts";
-import { reportSignature } from "../verbs/_signing.ts";
+import { columnLayout } from "../verbs/column_layout.ts";
+import { reportSignature } from "../verbs/signing.ts";
 import { die, Exit } from "../verbs/context.ts";
 import { deleteTags, makeTag, type TagOptions } from "../verbs/tag.ts";
 import { wildmatch } from "../wildmatch.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { printColumns } from "./_columns.ts";
 import { type Options, parseOptions, usageError } from "./_options.ts";
 import { expandRefFormat, FILTER_SPEC, filterRows, type RefRow, sortRows } from "./_ref_format.ts";

@@ -6,7 +6,7 @@
 import type { ByteString } from "../_bytes.ts";
 import { temporaryName, writeFile } from "../_files.ts";
 import { readBlob } from "../objects/object_store.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { usageError } from "./_options.ts";
 
 /** `git unpack-file` */

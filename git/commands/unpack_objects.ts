@@ -8,7 +8,7 @@ import { LinkChecker } from "../objects/fsck.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { indexPack } from "../objects/index_pack.ts";
 import { MemorySource, PackFile } from "../objects/pack_file.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { parseOptions } from "./_options.ts";
 
 /** `git unpack-objects` */

@@ -19,11 +19,11 @@ import {
 import { unquotePath } from "../quote.ts";
 import { isSafePath } from "../safe_path.ts";
 import { diffTreeIndex, submoduleHead, WorktreeComparer } from "../status.ts";
-import { headTree } from "../verbs/_head_tree.ts";
-import { makePathspec } from "../verbs/_revisions.ts";
+import { headTree } from "../verbs/head_tree.ts";
+import { makePathspec } from "../verbs/revisions.ts";
 import { die, Exit } from "../verbs/context.ts";
 import { linkAbove, stageFile } from "../worktree.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { usageError } from "./_options.ts";
 
 /** Options that hold for the paths after them. */

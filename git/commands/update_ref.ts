@@ -11,7 +11,7 @@ import { isRefName } from "../refs/ref_name.ts";
 import type { RefUpdate } from "../refs/ref_store.ts";
 import { RefTransaction } from "../refs/ref_transaction.ts";
 import { die } from "../verbs/context.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { parseOptions, usageError } from "./_options.ts";
 
 /** `git update-ref` */

@@ -12,7 +12,7 @@ import {
   writeFileAtomically,
 } from "../_files.ts";
 import { peelTo } from "../objects/object_store.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { parseOptions } from "./_options.ts";
 
 /** `git update-server-info` */

@@ -7,10 +7,10 @@ import { type ByteString, concatBytes, fromByteString, joinLines } from "../_byt
 import type { Repository } from "../repository.ts";
 import { expandRef } from "../revision.ts";
 import { FLUSH, packet, sideBand } from "../transport/pkt_line.ts";
-import { openServed } from "../verbs/_connect.ts";
-import { mustRun } from "../verbs/_nested.ts";
+import { openServed } from "../verbs/connect.ts";
+import { mustRun } from "../verbs/nested.ts";
 import { die, Exit } from "../verbs/context.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { parseOptions, usageError } from "./_options.ts";
 import { served, StdinPackets } from "./_serve_pack.ts";
 

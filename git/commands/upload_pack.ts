@@ -8,8 +8,8 @@ import { GitError } from "../errors.ts";
 import type { PacketSource } from "../transport/pkt_line.ts";
 import { uploadSettings } from "../transport/service_settings.ts";
 import { advertise, errorPacket, serveV0, serveV2 } from "../transport/upload_pack.ts";
-import { openServed } from "../verbs/_connect.ts";
-import type { Cli } from "./_cli.ts";
+import { openServed } from "../verbs/connect.ts";
+import type { Cli } from "./cli.ts";
 import { parseOptions, usageError } from "./_options.ts";
 import { askedVersion, served, StdinPackets } from "./_serve_pack.ts";
 

@@ -5,7 +5,7 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { die, Exit } from "../verbs/context.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { usageError } from "./_options.ts";
 
 /** The editor. Having none is fatal here, and only an error where a text is edited. */

@@ -5,8 +5,8 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { peelTo } from "../objects/object_store.ts";
-import { reportSignature } from "../verbs/_signing.ts";
-import type { Cli } from "./_cli.ts";
+import { reportSignature } from "../verbs/signing.ts";
+import type { Cli } from "./cli.ts";
 import { parseOptions, usageError } from "./_options.ts";
 
 /** `git verify-commit` */

@@ -9,7 +9,7 @@ import { type ObjectId, SHA1 } from "../objects/hash_algorithm.ts";
 import { indexPack } from "../objects/index_pack.ts";
 import { PACK_TYPES, PackFile, WindowedFile } from "../objects/pack_file.ts";
 import { PackIndex } from "../objects/pack_index.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { parseOptions } from "./_options.ts";
 
 /** `git verify-pack` */

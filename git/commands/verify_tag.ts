@@ -4,8 +4,8 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import { reportSignature } from "../verbs/_signing.ts";
-import type { Cli } from "./_cli.ts";
+import { reportSignature } from "../verbs/signing.ts";
+import type { Cli } from "./cli.ts";
 import { parseOptions, usageError } from "./_options.ts";
 import { expandRefFormat } from "./_ref_format.ts";
 

@@ -4,7 +4,7 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { namesNothing } from "./_revision_arguments.ts";
 import { logSettings, showLog } from "./_show_log.ts";
 

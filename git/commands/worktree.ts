@@ -25,14 +25,14 @@ import {
 import { writeSettings } from "../config.ts";
 import { OTHER_REPOSITORY } from "../repository.ts";
 import { interpretBranchName } from "../revision.ts";
-import { configuredTrack, createBranch } from "../verbs/_create_branch.ts";
-import { completeCheckout } from "../verbs/_lfs.ts";
-import { describeDetached } from "../verbs/_switch_messages.ts";
+import { configuredTrack, createBranch } from "../verbs/create_branch.ts";
+import { completeCheckout } from "../verbs/lfs.ts";
+import { describeDetached } from "../verbs/switch_messages.ts";
 import { die, Exit } from "../verbs/context.ts";
 import { resetTo } from "../verbs/reset.ts";
 import { guessRemote } from "../verbs/switch.ts";
 import { checkedOutAt, listWorktrees, type WorktreeInfo } from "../worktree_list.ts";
-import { Cli } from "./_cli.ts";
+import { Cli } from "./cli.ts";
 import {
   type Options,
   parseOptions,

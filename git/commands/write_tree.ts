@@ -7,7 +7,7 @@ import type { ByteString } from "../_bytes.ts";
 import { findInTree } from "../revision.ts";
 import { writeIndexTree } from "../status.ts";
 import { die, Exit } from "../verbs/context.ts";
-import type { Cli } from "./_cli.ts";
+import type { Cli } from "./cli.ts";
 import { parseOptions } from "./_options.ts";
 
 /** `git write-tree` */

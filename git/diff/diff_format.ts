@@ -12,7 +12,7 @@ import { bigFileThreshold } from "../objects/object_stream.ts";
 import { isFileMode, isGitlinkMode } from "../objects/objects.ts";
 import { PosixRegex } from "../posix_regex.ts";
 import { quotePath } from "../quote.ts";
-import type { MovedOptions } from "./_moved_lines.ts";
+import type { MovedOptions } from "./moved_lines.ts";
 import { directoryShares, renameText, statTable } from "./_stat_layout.ts";
 import { headingsAbove, type Hunk, type HunkOptions, hunkRanges, makeHunks } from "./hunks.ts";
 import { compareLines, type LineChange, type LineDiffOptions } from "./line_diff.ts";

@@ -10,7 +10,7 @@ import {
   type MovedOptions,
   type MovedStyle,
   type PatchPiece,
-} from "./_moved_lines.ts";
+} from "./moved_lines.ts";
 import { type BlankAtEnd, paintWhitespace, type WhitespaceRule } from "./whitespace.ts";
 
 /** Escape sequences of the parts of a diff. */

@@ -14,7 +14,7 @@ import {
   LENGTH_BASE,
   LENGTH_EXTRA,
   ORDER,
-} from "./_inflate.ts";
+} from "./inflate.ts";
 import type { ByteSource } from "./pack_file.ts";
 
 /** How far back a match may reach. */

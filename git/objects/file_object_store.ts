@@ -27,7 +27,7 @@ import {
 } from "../_files.ts";
 import { corrupt, GitError } from "../errors.ts";
 import { deflateObject } from "./_deflate.ts";
-import { inflateInto } from "./_inflate.ts";
+import { inflateInto } from "./inflate.ts";
 import { CommitGraph } from "./commit_graph.ts";
 import {
   type HashAlgorithm,

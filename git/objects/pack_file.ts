@@ -9,7 +9,7 @@
 import { readU32 } from "../../_internal/bytes/big_endian.ts";
 import { type ByteString, toHex } from "../_bytes.ts";
 import { nativePath, readAt } from "../_files.ts";
-import { inflate, inflated, inflateInto, TRUNCATED } from "./_inflate.ts";
+import { inflate, inflated, inflateInto, TRUNCATED } from "./inflate.ts";
 import { applyDelta, deltaResultSize } from "./delta.ts";
 import { corrupt, GitError } from "../errors.ts";
 import type { HashAlgorithm, ObjectId, ObjectType } from "./hash_algorithm.ts";

@@ -1,7 +1,7 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { GitError } from "../errors.ts";
 import { SHA1, SHA256 } from "./hash_algorithm.ts";
-import { inflateInto } from "./_inflate.ts";
+import { inflateInto } from "./inflate.ts";
 import { formatMultiPackIndex, MultiPackIndex } from "./multi_pack_index.ts";
 import { MemorySource } from "./pack_file.ts";
 import { formatPackIndex, PackIndex } from "./pack_index.ts";

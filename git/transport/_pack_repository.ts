@@ -4,7 +4,7 @@
  * @module
  */
 import { type ByteString, decodeText } from "../_bytes.ts";
-import { Cli } from "../commands/_cli.ts";
+import { Cli } from "../commands/cli.ts";
 import { run as prune } from "../commands/prune.ts";
 import { run as repack } from "../commands/repack.ts";
 import { Repository } from "../repository.ts";

@@ -13,10 +13,10 @@ import { parseSignature } from "../objects/objects.ts";
 import { bodyOf, subjectOf } from "../pretty.ts";
 import type { MakeCommitOptions } from "./commit.ts";
 import type { StatusSettings } from "./status.ts";
-import type { CommitOrigin } from "./_commit_index.ts";
+import type { CommitOrigin } from "./commit_index.ts";
 import { type Context, die, Exit } from "./context.ts";
-import { cleanupMessage, commentCharacter } from "./_message.ts";
-import { longStatus, type StatusInfo } from "./_status_text.ts";
+import { cleanupMessage, commentCharacter } from "./message.ts";
+import { longStatus, type StatusInfo } from "./status_text.ts";
 import { showVerbose } from "./_verbose_status.ts";
 
 /** How a message is cleaned, once the default is settled. */

@@ -11,7 +11,7 @@ import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { readCommit } from "../objects/object_store.ts";
 import { parseSignature } from "../objects/objects.ts";
 import { subjectOf } from "../pretty.ts";
-import { DiffOutput } from "./_diff_output.ts";
+import { DiffOutput } from "./diff_output.ts";
 import type { Context } from "./context.ts";
 
 /** The lines that `commit` prints when it is done. */

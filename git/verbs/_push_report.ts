@@ -6,7 +6,7 @@
 import { currentBranch } from "../revision.ts";
 import type { ByteString } from "../_bytes.ts";
 import { prettyRef } from "../refspec.ts";
-import type { PushRef, Status } from "./_push_plan.ts";
+import type { PushRef, Status } from "./push_plan.ts";
 import type { Context } from "./context.ts";
 
 const REASONS: Partial<Record<Status, string>> = {

@@ -5,9 +5,9 @@
  */
 import type { GitIndex } from "../index_file.ts";
 import { diffIndexWorktree, diffTreeIndex } from "../status.ts";
-import { DiffOutput } from "./_diff_output.ts";
+import { DiffOutput } from "./diff_output.ts";
 import type { Context } from "./context.ts";
-import { headTree, parentTree } from "./_head_tree.ts";
+import { headTree, parentTree } from "./head_tree.ts";
 
 /** The changes that `-v` shows: staged, and from level 2 unstaged. */
 export function showVerbose(

@@ -5,15 +5,15 @@
  */
 import { type ByteString, joinLines } from "../_bytes.ts";
 import { directoriesAbove, lstat } from "../_files.ts";
-import { intendedEntry, refuseIndirectPath } from "./_add_path.ts";
+import { intendedEntry, refuseIndirectPath } from "./add_path.ts";
 import { type Context, die, refuse } from "./context.ts";
-import { findUnstaged, reportOutsideSparse, sparseLimit, stageFiles } from "./_stage.ts";
+import { findUnstaged, reportOutsideSparse, sparseLimit, stageFiles } from "./stage.ts";
 import { GitError } from "../errors.ts";
 import type { GitIndex } from "../index_file.ts";
 import { isFileMode, MODE_EXECUTABLE, MODE_FILE, MODE_GITLINK } from "../objects/objects.ts";
 import type { Pathspec } from "../pathspec.ts";
 import { ignoreRulesOf, refreshIndex, worktreeMode } from "../status.ts";
-import { makePathspec } from "./_revisions.ts";
+import { makePathspec } from "./revisions.ts";
 import { sparseFilterOf } from "../sparse_checkout.ts";
 
 /** The options of git-add, by their long names. One that is left out follows the settings. */

@@ -13,11 +13,11 @@ import { peelTo, readCommit } from "../objects/object_store.ts";
 import type { Pathspec } from "../pathspec.ts";
 import { subjectOf } from "../pretty.ts";
 import { walkCommits, type WalkedCommit } from "../rev_list.ts";
-import { bestTestable, bisectionOf, estimateSteps } from "./_bisection.ts";
-import { makePathspec } from "./_revisions.ts";
+import { bestTestable, bisectionOf, estimateSteps } from "./bisection.ts";
+import { makePathspec } from "./revisions.ts";
 import { switchBranch } from "./switch.ts";
 import { type Context, die, Exit } from "./context.ts";
-import { outputOf } from "./_nested.ts";
+import { outputOf } from "./nested.ts";
 
 const STATE = [
   "BISECT_EXPECTED_REV",

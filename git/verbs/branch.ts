@@ -15,7 +15,7 @@ import { isRefName } from "../refs/ref_name.ts";
 import { openRefStore } from "../refs/reftable_store.ts";
 import { interpretBranchName, trackingRef } from "../revision.ts";
 import { checkedOutAt, listWorktrees, type WorktreeInfo } from "../worktree_list.ts";
-import { branchCheckedOut } from "./_create_branch.ts";
+import { branchCheckedOut } from "./create_branch.ts";
 
 function readQuietly(
   context: Context,

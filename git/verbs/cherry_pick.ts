@@ -6,17 +6,17 @@
 import type { ByteString } from "../_bytes.ts";
 import { makeDirectories, readTextIfAny, removeFile, stat, writeFile } from "../_files.ts";
 import { currentProcess } from "../_process.ts";
-import { applyMerge, showMerge } from "./merging/_apply_merge.ts";
+import { applyMerge, showMerge } from "./merging/apply_merge.ts";
 import { printCommitSummary } from "./_commit_summary.ts";
 import { type Context, die, Exit } from "./context.ts";
-import { mergeSettings } from "./merging/_merge_settings.ts";
-import { removeBranchState, removeSequence } from "./merging/_merge_state.ts";
-import { addSignoff, cleanupMessage, conflictNote } from "./_message.ts";
-import { prepareMessage, recordCommit } from "./_record_commit.ts";
-import { rerere } from "./merging/_rerere.ts";
+import { mergeSettings } from "./merging/merge_settings.ts";
+import { removeBranchState, removeSequence } from "./merging/merge_state.ts";
+import { addSignoff, cleanupMessage, conflictNote } from "./message.ts";
+import { prepareMessage, recordCommit } from "./record_commit.ts";
+import { rerere } from "./merging/rerere.ts";
 import { resetTo } from "./reset.ts";
-import type { Signing } from "./_signing.ts";
-import { switchMessage } from "./_switch_messages.ts";
+import type { Signing } from "./signing.ts";
+import { switchMessage } from "./switch_messages.ts";
 import { formatDate } from "../date.ts";
 import { mergeTrees, type MergeTreesResult } from "../diff/merge_trees.ts";
 import type { GitIndex } from "../index_file.ts";
@@ -29,9 +29,9 @@ import { walkCommits } from "../rev_list.ts";
 import { refreshIndex, writeIndexTree } from "../status.ts";
 import { splitTrailers } from "../trailers.ts";
 import { SwitchError } from "../worktree.ts";
-import { parseRevs } from "./_revisions.ts";
+import { parseRevs } from "./revisions.ts";
 import { makeCommit } from "./commit.ts";
-import { finishAutostash } from "./merging/_autostash.ts";
+import { finishAutostash } from "./merging/autostash.ts";
 
 /** The direction in which commits are applied. */
 export type PickAction = "cherry-pick" | "revert";

@@ -5,7 +5,7 @@
  */
 import { type ByteString, decodeText, trimSpace } from "../_bytes.ts";
 import { isAbsolute, readTextIfAny, stat, writeFile } from "../_files.ts";
-import { CommitIndex, type CommitOrigin, refusePartial } from "./_commit_index.ts";
+import { CommitIndex, type CommitOrigin, refusePartial } from "./commit_index.ts";
 import {
   acceptMessage,
   type Cleanup,
@@ -14,13 +14,13 @@ import {
   composeMessage,
   messageTemplate,
 } from "./_commit_message.ts";
-import { copyRewrittenNotes } from "./_commit_notes.ts";
+import { copyRewrittenNotes } from "./commit_notes.ts";
 import { printCommitSummary } from "./_commit_summary.ts";
 import { type Context, die, Exit } from "./context.ts";
-import { headTree, parentTree } from "./_head_tree.ts";
-import { finishAutostash } from "./merging/_autostash.ts";
-import { addSignoff, commentCharacter } from "./_message.ts";
-import { encodingHeader, nextParents, recordCommit } from "./_record_commit.ts";
+import { headTree, parentTree } from "./head_tree.ts";
+import { finishAutostash } from "./merging/autostash.ts";
+import { addSignoff, commentCharacter } from "./message.ts";
+import { encodingHeader, nextParents, recordCommit } from "./record_commit.ts";
 import { approximateDate, isApproximateDate, localZone, parseDate } from "../date.ts";
 import type { IdentityOptions } from "../ident.ts";
 import { commitLinks } from "../merge_base.ts";
@@ -29,8 +29,8 @@ import { readCommit } from "../objects/object_store.ts";
 import { type Commit, parseSignature } from "../objects/objects.ts";
 import { walkCommits } from "../rev_list.ts";
 import { writeIndexTree } from "../status.ts";
-import { interpretTrailers } from "./_add_trailers.ts";
-import { mergeTagHeaders } from "./merging/_merge_message.ts";
+import { interpretTrailers } from "./add_trailers.ts";
+import { mergeTagHeaders } from "./merging/merge_message.ts";
 import { printStatus, statusInfo, type StatusReportOptions, statusSettings } from "./status.ts";
 
 /** The options of git-commit, by their long names. One that is left out follows the settings. */

@@ -49,8 +49,8 @@ import {
   type RevisionOptions,
 } from "../revision.ts";
 import type { HttpTransportOptions } from "../transport/http_transport.ts";
-import type { CommandRunner } from "./_nested.ts";
-import { commandPromisor } from "./_promisor.ts";
+import type { CommandRunner } from "./nested.ts";
+import { commandPromisor } from "./promisor.ts";
 
 /** Ends a command with a message and an exit code. */
 export class Exit extends Error {

@@ -8,11 +8,11 @@ import { nativePath, stat } from "../_files.ts";
 import { GitError } from "../errors.ts";
 import { FetchSession } from "../transport/fetch_pack.ts";
 import { defaultRemoteName, readRemote, remoteNames } from "../transport/remote.ts";
-import { connect, type Exchange, protocolVersion } from "./_connect.ts";
-import { negotiationTips } from "./fetching/_download.ts";
-import { fetchFrom } from "./fetching/_fetch_from.ts";
-import { asArguments, nested } from "./_nested.ts";
-import { fetchWithSubmodules, forwardedFetchArguments, type Recursion } from "./_recurse.ts";
+import { connect, type Exchange, protocolVersion } from "./connect.ts";
+import { negotiationTips } from "./fetching/download.ts";
+import { fetchFrom } from "./fetching/fetch_from.ts";
+import { asArguments, nested } from "./nested.ts";
+import { fetchWithSubmodules, forwardedFetchArguments, type Recursion } from "./recurse.ts";
 import { type Context, die, Exit } from "./context.ts";
 
 /** The options of git-fetch, by their long names. One that is left out follows the settings. */

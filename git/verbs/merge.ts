@@ -15,28 +15,28 @@ import {
   mergeInto,
   type MergeRequest,
   refuseUnfinished,
-} from "./merging/_merge_into.ts";
-import { finishAutostash } from "./merging/_autostash.ts";
+} from "./merging/merge_into.ts";
+import { finishAutostash } from "./merging/autostash.ts";
 import {
   describeHead,
   fetchedHeads,
   type MergeHead,
   mergeMessage,
-} from "./merging/_merge_message.ts";
-import { parseMergeOptions } from "../commands/_merge_options.ts";
-import { removeMergeState } from "./merging/_merge_state.ts";
-import { addSignoff } from "./_message.ts";
+} from "./merging/merge_message.ts";
+import { parseMergeOptions } from "../commands/merge_options.ts";
+import { removeMergeState } from "./merging/merge_state.ts";
+import { addSignoff } from "./message.ts";
 import { resetTo } from "./reset.ts";
-import { verifyObject } from "./_signing.ts";
+import { verifyObject } from "./signing.ts";
 import { diffStats, formatStat, formatSummary } from "../diff/diff_format.ts";
 import { diffTrees } from "../diff/tree_diff.ts";
 import { commitLinks } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { shortenRef } from "../ref_filter.ts";
 import { currentBranch, interpretBranchName } from "../revision.ts";
-import { switchMessage } from "./_switch_messages.ts";
+import { switchMessage } from "./switch_messages.ts";
 import { SwitchError, switchTree } from "../worktree.ts";
-import { DiffOutput, terminalColumns } from "./_diff_output.ts";
+import { DiffOutput, terminalColumns } from "./diff_output.ts";
 import { makeCommit } from "./commit.ts";
 
 /** The options of git-merge, by their long names. One that is left out follows the settings. */

@@ -7,27 +7,27 @@ import { type ByteString, decodeText } from "../_bytes.ts";
 import { exists } from "../_files.ts";
 import type { GitError } from "../errors.ts";
 import { currentProcess } from "../_process.ts";
-import { requireClean } from "./_stash_commit.ts";
+import { requireClean } from "./stash_commit.ts";
 import { type Context, die, Exit, refuse, withExitCode } from "./context.ts";
-import { prefetchLfs } from "./_lfs.ts";
-import { type FastForward, refuseConflicts } from "./merging/_merge_into.ts";
-import { fetchedHeads } from "./merging/_merge_message.ts";
-import { followSubmodules, refuseRebasedSubmodules } from "./_recurse.ts";
+import { prefetchLfs } from "./lfs.ts";
+import { type FastForward, refuseConflicts } from "./merging/merge_into.ts";
+import { fetchedHeads } from "./merging/merge_message.ts";
+import { followSubmodules, refuseRebasedSubmodules } from "./recurse.ts";
 import { isAncestor } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo } from "../objects/object_store.ts";
 import { parseRefspec } from "../refspec.ts";
 import type { Repository } from "../repository.ts";
-import { trackingName } from "./_push_plan.ts";
+import { trackingName } from "./push_plan.ts";
 import { currentBranch, trackingRef } from "../revision.ts";
 import { defaultRemoteName, readRemote } from "../transport/remote.ts";
 import { SwitchError, switchTree } from "../worktree.ts";
-import { forkPoint } from "./merging/_fork_point.ts";
+import { forkPoint } from "./merging/fork_point.ts";
 import { type FetchOptions, fetchRefs } from "./fetch.ts";
 import { mergeRevisions, type MergeRevisionsOptions } from "./merge.ts";
 import { rebase } from "./rebase.ts";
-import { prefetchChanges } from "./_lazy_fetch.ts";
-import { switchMessage } from "./_switch_messages.ts";
+import { prefetchChanges } from "./lazy_fetch.ts";
+import { switchMessage } from "./switch_messages.ts";
 
 /** Explains why a fetch has marked nothing for merging. */
 function whyNothingFetched(

@@ -18,9 +18,9 @@ import {
   type Remote,
 } from "../transport/remote.ts";
 import { type PushReport, PushSession } from "../transport/send_pack.ts";
-import { connect, type Exchange, remoteMessages } from "./_connect.ts";
-import { installTracking } from "./_create_branch.ts";
-import { pushLfs } from "./_lfs.ts";
+import { connect, type Exchange, remoteMessages } from "./connect.ts";
+import { installTracking } from "./create_branch.ts";
+import { pushLfs } from "./lfs.ts";
 import {
   applyLeases,
   defaultRefspecs,
@@ -35,9 +35,9 @@ import {
   type PushRef,
   sourceRefName,
   trackingName,
-} from "./_push_plan.ts";
+} from "./push_plan.ts";
 import { advise, statusLine } from "./_push_report.ts";
-import { pushSubmodules, type Recursion } from "./_recurse.ts";
+import { pushSubmodules, type Recursion } from "./recurse.ts";
 import { type Context, die, Exit } from "./context.ts";
 
 /** The options of git-push, by their long names. One that is left out follows the settings. */

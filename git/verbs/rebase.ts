@@ -10,13 +10,13 @@ import { GitError } from "../errors.ts";
 import { commitLinks, mergeBases } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { SwitchError } from "../worktree.ts";
-import { beginAutostash } from "./merging/_autostash.ts";
-import { nested } from "./_nested.ts";
-import { type Plan, planSteps, readPlan } from "./merging/_rebase_plan.ts";
-import { AUTOSTASH, isIdle, Rebase, type Step } from "./merging/_sequencer.ts";
-import { signingArguments } from "./_signing.ts";
-import { requireClean } from "./_stash_commit.ts";
-import { switchMessage } from "./_switch_messages.ts";
+import { beginAutostash } from "./merging/autostash.ts";
+import { nested } from "./nested.ts";
+import { type Plan, planSteps, readPlan } from "./merging/rebase_plan.ts";
+import { AUTOSTASH, isIdle, Rebase, type Step } from "./merging/sequencer.ts";
+import { signingArguments } from "./signing.ts";
+import { requireClean } from "./stash_commit.ts";
+import { switchMessage } from "./switch_messages.ts";
 import { type Context, die, Exit } from "./context.ts";
 
 /** The options of git-rebase, by their long names. One that is left out follows the settings. */

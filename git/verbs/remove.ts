@@ -5,13 +5,13 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { type Context, die, Exit } from "./context.ts";
-import { headTree } from "./_head_tree.ts";
-import { reportOutsideSparse, sparseLimit } from "./_stage.ts";
+import { headTree } from "./head_tree.ts";
+import { reportOutsideSparse, sparseLimit } from "./stage.ts";
 import { isGitlinkMode } from "../objects/objects.ts";
 import { flattenTree, WorktreeComparer } from "../status.ts";
 import { refuseUnstagedSubmodules, removeSubmodule, submoduleHasChanges } from "../submodules.ts";
 import { removeWorktreeFile } from "../worktree.ts";
-import { makePathspec } from "./_revisions.ts";
+import { makePathspec } from "./revisions.ts";
 import type { Repository } from "../repository.ts";
 import { GitIndex, type IndexEntry, makeEntry } from "../index_file.ts";
 

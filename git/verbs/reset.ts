@@ -10,16 +10,16 @@ import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { ensureSafePath } from "../safe_path.ts";
 import { sparseFilterOf } from "../sparse_checkout.ts";
 import { diffIndexWorktree, flattenTree, writeIndexTree } from "../status.ts";
-import { makePathspec } from "./_revisions.ts";
+import { makePathspec } from "./revisions.ts";
 import { SwitchError, switchTree } from "../worktree.ts";
-import { intendedEntry } from "./_add_path.ts";
+import { intendedEntry } from "./add_path.ts";
 import { type Context, die, Exit, refuse, withExitCode } from "./context.ts";
-import { treeArgument } from "./_head_tree.ts";
-import { finishAutostash } from "./merging/_autostash.ts";
-import { removeBranchState } from "./merging/_merge_state.ts";
-import { setOrigHead } from "./_record_commit.ts";
-import { moverIfAsked, type Recursion } from "./_recurse.ts";
-import { describeDetached } from "./_switch_messages.ts";
+import { treeArgument } from "./head_tree.ts";
+import { finishAutostash } from "./merging/autostash.ts";
+import { removeBranchState } from "./merging/merge_state.ts";
+import { setOrigHead } from "./record_commit.ts";
+import { moverIfAsked, type Recursion } from "./recurse.ts";
+import { describeDetached } from "./switch_messages.ts";
 
 /** How much a reset changes; see git-reset. */
 export type ResetMode = "soft" | "mixed" | "hard" | "merge" | "keep";

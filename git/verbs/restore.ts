@@ -5,9 +5,9 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { type Context, Exit } from "./context.ts";
-import { treeArgument } from "./_head_tree.ts";
-import { conflictStyle } from "./merging/_merge_settings.ts";
-import { moverIfAsked, type Recursion } from "./_recurse.ts";
+import { treeArgument } from "./head_tree.ts";
+import { conflictStyle } from "./merging/merge_settings.ts";
+import { moverIfAsked, type Recursion } from "./recurse.ts";
 import { mergeFile } from "../diff/merge_file.ts";
 import { type GitIndex, makeEntry, unmergedPaths, unresolve } from "../index_file.ts";
 import { readBlob } from "../objects/object_store.ts";
@@ -16,7 +16,7 @@ import type { Pathspec } from "../pathspec.ts";
 import { flattenTree, WorktreeComparer } from "../status.ts";
 import { checkoutFile, removeWorktreeFile, type TreeFile } from "../worktree.ts";
 import { prepareCheckout } from "../worktree_content.ts";
-import { makePathspec, refuseUnmatched } from "./_revisions.ts";
+import { makePathspec, refuseUnmatched } from "./revisions.ts";
 
 /** Where files go. */
 export interface RestoreRequest {

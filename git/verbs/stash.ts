@@ -11,21 +11,21 @@ import { peelTo, readCommit } from "../objects/object_store.ts";
 import type { Pathspec } from "../pathspec.ts";
 import { flattenTree, listUntracked, WorktreeComparer } from "../status.ts";
 import { checkoutFile, removeWorktreeFile } from "../worktree.ts";
-import { makePathspec } from "./_revisions.ts";
+import { makePathspec } from "./revisions.ts";
 import {
   applyStash,
   hasLocalChanges,
   makeStash,
   type StashOutcome,
   storeStash,
-} from "./_stash_commit.ts";
+} from "./stash_commit.ts";
 import { type Context, die, Exit } from "./context.ts";
 import { reset, resetTo } from "./reset.ts";
 import { showStatus } from "./status.ts";
 import { restore } from "./restore.ts";
-import { headTree } from "./_head_tree.ts";
+import { headTree } from "./head_tree.ts";
 import { unmergedPaths } from "../index_file.ts";
-import { sparseLimit } from "./_stage.ts";
+import { sparseLimit } from "./stage.ts";
 
 /** The options of git-stash, by their long names. One that is left out follows the settings. */
 export interface StashOptions {

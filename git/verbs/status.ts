@@ -7,8 +7,8 @@ import type { ByteString } from "../_bytes.ts";
 import { lstat } from "../_files.ts";
 import type { ColumnLayout } from "../columns.ts";
 import { type Context, die } from "./context.ts";
-import { headTree } from "./_head_tree.ts";
-import { commentCharacter } from "./_message.ts";
+import { headTree } from "./head_tree.ts";
+import { commentCharacter } from "./message.ts";
 import {
   aheadBehind,
   collectStatus,
@@ -17,7 +17,7 @@ import {
   type StatusInfo,
   statusPaint,
   UNMERGED_CODES,
-} from "./_status_text.ts";
+} from "./status_text.ts";
 import { showVerbose } from "./_verbose_status.ts";
 import { percent } from "../diff/diff_format.ts";
 import type { DiffPair } from "../diff/tree_diff.ts";
@@ -29,7 +29,7 @@ import { shortenRef } from "../ref_filter.ts";
 import type { Repository } from "../repository.ts";
 import { trackingRef } from "../revision.ts";
 import { hasRacyEntries, worktreeMode } from "../status.ts";
-import { columnLayout } from "./_column_layout.ts";
+import { columnLayout } from "./column_layout.ts";
 
 /** The options of git-status, by their long names. One that is left out follows the settings. */
 export interface StatusReportOptions {

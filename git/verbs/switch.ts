@@ -5,16 +5,16 @@
  */
 import { type ByteString, joinLines } from "../_bytes.ts";
 import { exists } from "../_files.ts";
-import { applyMerge } from "./merging/_apply_merge.ts";
+import { applyMerge } from "./merging/apply_merge.ts";
 import { type Context, die, Exit, refuse } from "./context.ts";
-import { mergeBaseOrRevision } from "./_head_tree.ts";
-import { type conflictStyle, mergeSettings } from "./merging/_merge_settings.ts";
-import { removeBranchState } from "./merging/_merge_state.ts";
-import { moverIfAsked, type Recursion } from "./_recurse.ts";
+import { mergeBaseOrRevision } from "./head_tree.ts";
+import { type conflictStyle, mergeSettings } from "./merging/merge_settings.ts";
+import { removeBranchState } from "./merging/merge_state.ts";
+import { moverIfAsked, type Recursion } from "./recurse.ts";
 import { obstacles, resetEntries } from "./reset.ts";
-import { findUnstaged, stageFiles } from "./_stage.ts";
-import { trackingText } from "./_status_text.ts";
-import { describeDetached, switchMessage } from "./_switch_messages.ts";
+import { findUnstaged, stageFiles } from "./stage.ts";
+import { trackingText } from "./status_text.ts";
+import { describeDetached, switchMessage } from "./switch_messages.ts";
 import { mergeTrees, type MergeTreesOptions } from "../diff/merge_trees.ts";
 import { diffTrees } from "../diff/tree_diff.ts";
 import { GitError } from "../errors.ts";
@@ -35,8 +35,8 @@ import {
   switchTree,
 } from "../worktree.ts";
 import { checkedOutAt, listWorktrees } from "../worktree_list.ts";
-import { branchStart, configuredTrack, createBranch, type Track } from "./_create_branch.ts";
-import { finishAutostash } from "./merging/_autostash.ts";
+import { branchStart, configuredTrack, createBranch, type Track } from "./create_branch.ts";
+import { finishAutostash } from "./merging/autostash.ts";
 import { quotePath } from "../quote.ts";
 import { sparseFilterOf } from "../sparse_checkout.ts";
 

@@ -18,7 +18,7 @@ import { STRING_RECORD } from "./_new_lines.ts";
 import { LogsError } from "./errors.ts";
 import type { LogAlertRule, LogApiOptions } from "./http/options.ts";
 import type { AlertStatus, MetricResult } from "./protocol.ts";
-import type { Contents } from "./storage/_contents.ts";
+import type { Contents } from "./storage/contents.ts";
 import type { Store } from "./storage/store.ts";
 
 const RULES: OptionRules<LogAlertRule> = {

@@ -3,7 +3,7 @@ import { LogsError } from "./errors.ts";
 import { evaluateMetric } from "./logql/metrics.ts";
 import { parseQuery } from "./logql/parse.ts";
 import type { LogSeries, MetricOptions, MetricResult } from "./protocol.ts";
-import type { Contents } from "./storage/_contents.ts";
+import type { Contents } from "./storage/contents.ts";
 
 const DEFAULT_STEPS = 250;
 

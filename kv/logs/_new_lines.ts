@@ -9,7 +9,7 @@ import { RULES } from "./_rules.ts";
 import { LogsError } from "./errors.ts";
 import { parseTime } from "./parse_time.ts";
 import type { NewLogLine } from "./protocol.ts";
-import type { Refusal } from "./storage/_admission.ts";
+import type { Refusal } from "./storage/admission.ts";
 
 export const STRING_RECORD: CustomRule = {
   expected: "a plain object of strings",

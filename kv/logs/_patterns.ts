@@ -8,8 +8,8 @@ import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { scanLines, select, type Selection, timeOf } from "./_selection.ts";
 import { stripEscapes } from "./format_line.ts";
 import type { LogPattern, PatternOptions } from "./protocol.ts";
-import type { Contents } from "./storage/_contents.ts";
-import { positionAt } from "./storage/_entry.ts";
+import type { Contents } from "./storage/contents.ts";
+import { positionAt } from "./storage/entry.ts";
 
 const VARIABLE = "<_>", JSON_NUMBER = ":<_>";
 const SEPARATOR = /([\s=,;"'()[\]{}]+)/;

@@ -2,7 +2,7 @@
 import { turnIfDue } from "../../_internal/event_loop.ts";
 import { positionOfId, scanSome, select, type Selection, toLogLine } from "./_selection.ts";
 import { LogsError } from "./errors.ts";
-import { Line, runStages } from "./logql/_line.ts";
+import { Line, runStages } from "./logql/line.ts";
 import type {
   ContextOptions,
   LogDeletion,
@@ -11,11 +11,11 @@ import type {
   LogWarning,
   SearchOptions,
 } from "./protocol.ts";
-import { encodeChunk, type EncodedChunk } from "./storage/_chunk.ts";
-import { CHUNK_WORK, type Contents } from "./storage/_contents.ts";
-import { comparePositions, type Entry, shifted, type Stream } from "./storage/_entry.ts";
-import { GROUP_BYTES, isSelected, partsOf, readChunk, scanEntries } from "./storage/_scan.ts";
-import { type Chunk, Segment } from "./storage/_segment.ts";
+import { encodeChunk, type EncodedChunk } from "./storage/chunk.ts";
+import { CHUNK_WORK, type Contents } from "./storage/contents.ts";
+import { comparePositions, type Entry, shifted, type Stream } from "./storage/entry.ts";
+import { GROUP_BYTES, isSelected, partsOf, readChunk, scanEntries } from "./storage/scan.ts";
+import { type Chunk, Segment } from "./storage/segment.ts";
 import type { Store } from "./storage/store.ts";
 
 export type SearchResults = AsyncGenerator<(LogLine | LogWarning)[], void>;

@@ -4,15 +4,15 @@ import { Re2, Re2Error } from "../../parser/regexp/mod.ts";
 import { getLabel, matchesAll } from "../series/internal.ts";
 import { globMatcher } from "./_glob.ts";
 import { LogsError } from "./errors.ts";
-import { type Line, runStages, type Stage } from "./logql/_line.ts";
-import type { LogQuery } from "./logql/_parse_pipeline.ts";
-import { containing, lineFilter, matching, needlesOf, type TextTest } from "./logql/_stages.ts";
+import { type Line, runStages, type Stage } from "./logql/line.ts";
+import type { LogQuery } from "./logql/parse_pipeline.ts";
+import { containing, lineFilter, matching, needlesOf, type TextTest } from "./logql/stages.ts";
 import { checkQuerySize, parseQuery } from "./logql/parse.ts";
 import { parseTime } from "./parse_time.ts";
 import type { LogFilter, LogLine, TimeInput } from "./protocol.ts";
-import type { Contents } from "./storage/_contents.ts";
-import { FIRST, formatId, LAST, parseId, type Position, positionAt } from "./storage/_entry.ts";
-import { type Scan, scanEntries } from "./storage/_scan.ts";
+import type { Contents } from "./storage/contents.ts";
+import { FIRST, formatId, LAST, parseId, type Position, positionAt } from "./storage/entry.ts";
+import { type Scan, scanEntries } from "./storage/scan.ts";
 
 export interface Selection extends Scan {
   readonly stages: readonly Stage[];

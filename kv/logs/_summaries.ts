@@ -3,8 +3,8 @@ import { detach } from "../../_internal/detach.ts";
 import { compareText } from "../../_internal/go_text.ts";
 import { getLabel } from "../series/internal.ts";
 import { scanLines, scanSome, select, type Selection } from "./_selection.ts";
-import { scanJson, scanLogfmt, toLabelName } from "./logql/_fields.ts";
-import type { Line } from "./logql/_line.ts";
+import { scanJson, scanLogfmt, toLabelName } from "./logql/fields.ts";
+import type { Line } from "./logql/line.ts";
 import type {
   FacetOptions,
   HistogramOptions,
@@ -13,9 +13,9 @@ import type {
   LogFilter,
   LogHistogram,
 } from "./protocol.ts";
-import type { Contents } from "./storage/_contents.ts";
-import type { Entry } from "./storage/_entry.ts";
-import { partsOf } from "./storage/_scan.ts";
+import type { Contents } from "./storage/contents.ts";
+import type { Entry } from "./storage/entry.ts";
+import { partsOf } from "./storage/scan.ts";
 
 const SECOND = 1000, MINUTE = 60 * SECOND, HOUR = 60 * MINUTE, DAY = 24 * HOUR;
 const ROUND_STEPS_MS = [

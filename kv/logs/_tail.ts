@@ -10,9 +10,9 @@ import { turnIfDue } from "../../_internal/event_loop.ts";
 import { isHeapSpent } from "../series/internal.ts";
 import { positionOfId, scanLines, scanSome, type Selection, toLogLine } from "./_selection.ts";
 import { LogsError } from "./errors.ts";
-import { type Line, runStages } from "./logql/_line.ts";
+import { type Line, runStages } from "./logql/line.ts";
 import type { TailEvent } from "./protocol.ts";
-import { CHUNK_WORK } from "./storage/_contents.ts";
+import { CHUNK_WORK } from "./storage/contents.ts";
 import {
   type Entry,
   FIRST,
@@ -22,7 +22,7 @@ import {
   shifted,
   sizeOf,
   type Stream,
-} from "./storage/_entry.ts";
+} from "./storage/entry.ts";
 import type { Store } from "./storage/store.ts";
 
 export interface TailGroup {

@@ -13,7 +13,7 @@ import { contextOf, deleteLines, search } from "./_search.ts";
 import { select } from "./_selection.ts";
 import { countLines, facetsOf, histogramOf } from "./_summaries.ts";
 import { tail, toTailEvents } from "./_tail.ts";
-import { toLabelName } from "./logql/_fields.ts";
+import { toLabelName } from "./logql/fields.ts";
 import { DEFAULT_LOG_STORE_LIMITS, LOG_STORE_RULES, type LogStoreOptions } from "./options.ts";
 import type {
   ContextOptions,
@@ -36,9 +36,9 @@ import type {
   TailEvent,
   TailOptions,
 } from "./protocol.ts";
-import { defaultCodec } from "./storage/_chunk.ts";
-import { encodeMetadata, Entry } from "./storage/_entry.ts";
-import { retentionOf } from "./storage/_retention.ts";
+import { defaultCodec } from "./storage/chunk.ts";
+import { encodeMetadata, Entry } from "./storage/entry.ts";
+import { retentionOf } from "./storage/retention.ts";
 import { Store } from "./storage/store.ts";
 
 const OWNER = "LogStore.open()";

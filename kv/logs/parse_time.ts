@@ -1,7 +1,7 @@
 import { checkOptions, describeValue } from "../../_internal/options.ts";
 import { systemClock } from "../../_internal/time.ts";
 import { LogsError } from "./errors.ts";
-import { parseSeconds } from "./logql/_units.ts";
+import { parseSeconds } from "./logql/units.ts";
 import type { TimeInput } from "./protocol.ts";
 
 /** The options of {@linkcode parseTime}. */

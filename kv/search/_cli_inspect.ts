@@ -16,8 +16,8 @@ import {
 } from "./_cli_common.ts";
 import { stringifyExact } from "./_exact_json.ts";
 import { mappingOf } from "./_internals.ts";
-import { checkFolder } from "./http/_check_folder.ts";
-import { isDataFolder } from "./http/_data_folder.ts";
+import { checkFolder } from "./http/check_folder.ts";
+import { isDataFolder } from "./http/data_folder.ts";
 import type { SearchIndex } from "./search_index.ts";
 
 function table(rows: (string | number)[][]): string {

@@ -15,7 +15,7 @@ import { RECORD } from "./_json.ts";
 import { INVALID_ARGUMENT } from "./_mapping.ts";
 import { release, retain } from "./_view.ts";
 import { SearchError } from "./errors.ts";
-import { NO_DOCS } from "./facets/_values.ts";
+import { NO_DOCS } from "./facets/values.ts";
 import { compileFacets, type FacetSearch } from "./facets/compile_facets.ts";
 import type { Query } from "./query.ts";
 import { Collector } from "./query/collect.ts";

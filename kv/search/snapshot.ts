@@ -6,7 +6,7 @@ import { count, FORM_RULE, search } from "./_search.ts";
 import { release, retain } from "./_view.ts";
 import { SearchError } from "./errors.ts";
 import type { FuzzyOptions, Query } from "./query.ts";
-import { FUZZY_RULES } from "./query/_check.ts";
+import { FUZZY_RULES } from "./query/check.ts";
 import { compile } from "./query/compile.ts";
 import { QueryContext, type View } from "./query/context.ts";
 import { explainAll, storedDocument } from "./query/hits.ts";

@@ -16,10 +16,10 @@ import { deadline, sleep } from "../../_internal/time.ts";
 import { compress, Endpoint, ENDPOINT_KEYS, readUrl } from "../series/http/internal.ts";
 import { type LabelList, readRelabeller, type StateFile } from "../series/internal.ts";
 import type { Internals } from "./_internals.ts";
-import { writeLabels, writeSamples } from "./http/_protobuf.ts";
-import { withTargetLabels } from "./scrape/_series_labels.ts";
-import type { LogPlace, WriteAheadLog } from "./storage/_log.ts";
-import type { RecordHandler } from "./storage/_log_records.ts";
+import { writeLabels, writeSamples } from "./http/protobuf.ts";
+import { withTargetLabels } from "./scrape/series_labels.ts";
+import type { LogPlace, WriteAheadLog } from "./storage/log.ts";
+import type { RecordHandler } from "./storage/log_records.ts";
 
 const KEYS = "url name remote_timeout headers write_relabel_configs send_native_histograms " +
   "queue_config ~metadata_config ~send_exemplars ~round_robin_dns ~failed_request_logging " +

@@ -21,7 +21,7 @@ import {
 } from "../series/internal.ts";
 import { checkLabels } from "./_arguments.ts";
 import { internalsOf } from "./_internals.ts";
-import { formatBound, withTargetLabels } from "./scrape/_series_labels.ts";
+import { formatBound, withTargetLabels } from "./scrape/series_labels.ts";
 import { SeriesWriter } from "./scrape/series_writer.ts";
 import type { TimeSeries } from "./time_series.ts";
 

@@ -3,9 +3,9 @@
  *
  * @module
  */
-import { columnDefinition, stableText } from "./_postgres_diff.ts";
+import { columnDefinition, stableText } from "./postgres_diff.ts";
 import { IS_SCRATCH } from "./_postgres_scratch.ts";
-import { read } from "./_schema_diff.ts";
+import { read } from "./schema_diff.ts";
 import { qualified } from "../_sql_tokens.ts";
 import type { DriverConnection } from "../driver.ts";
 import type {

@@ -5,7 +5,7 @@
  *
  * @module
  */
-import { read } from "./_schema_diff.ts";
+import { read } from "./schema_diff.ts";
 import { quote, unquote } from "../_sql_tokens.ts";
 import { runStatement, statementsIn } from "../_statements.ts";
 import type { DriverConnection, DriverQueryOptions, DriverResult } from "../driver.ts";

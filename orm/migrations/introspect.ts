@@ -1,10 +1,10 @@
 import { checkOptions, truthy } from "../../_internal/options.ts";
-import { withHeldKinds } from "../sqlite/_held_kinds.ts";
+import { withHeldKinds } from "../sqlite/held_kinds.ts";
 import { BAD_QUERY } from "../_options.ts";
-import { NO_TRANSACTION, schemasOf, within, withLabelsFromStart } from "./_schema_diff.ts";
+import { NO_TRANSACTION, schemasOf, within, withLabelsFromStart } from "./schema_diff.ts";
 import { normalize, qualified } from "../_sql_tokens.ts";
 import { diffWithViews } from "../_views.ts";
-import { parseTable } from "../sqlite/_sqlite_table.ts";
+import { parseTable } from "../sqlite/sqlite_table.ts";
 import { type Database, memory } from "../database.ts";
 import type { Dialect } from "../dialect.ts";
 import type { DriverConnection } from "../driver.ts";

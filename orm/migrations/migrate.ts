@@ -12,8 +12,8 @@ import {
   schemasOf,
   splitNewLabels,
   within,
-} from "./_schema_diff.ts";
-import { RECORDS_KINDS, withKinds } from "./_sqlite_kinds.ts";
+} from "./schema_diff.ts";
+import { RECORDS_KINDS, withKinds } from "./sqlite_kinds.ts";
 import { runStatement, type ScriptStatement, statementsIn } from "../_statements.ts";
 import { declaredIn, diffWithViews } from "../_views.ts";
 import type { Database } from "../database.ts";

@@ -1,7 +1,7 @@
 import { decodeText } from "../../_internal/text_file.ts";
 import { DatabaseError } from "../errors.ts";
 import { compareNames } from "./_order.ts";
-import { NO_DOWN_FILE } from "./_schema_diff.ts";
+import { NO_DOWN_FILE } from "./schema_diff.ts";
 import type { Migration } from "./migrate.ts";
 
 const UP = ".up.sql";

@@ -1,9 +1,9 @@
 import { postgresType, sqliteType, type TypeSource } from "../_column_sources.ts";
 import { actionOf } from "./_postgres_catalog.ts";
-import { isDeclarable } from "./_postgres_diff.ts";
+import { isDeclarable } from "./postgres_diff.ts";
 import { allTokensOf, tokensOf, unquote } from "../_sql_tokens.ts";
 import type { ValueKind } from "../dialect.ts";
-import { parseTable } from "../sqlite/_sqlite_table.ts";
+import { parseTable } from "../sqlite/sqlite_table.ts";
 import type {
   ColumnDescription,
   SchemaDescription,

@@ -1,8 +1,8 @@
 import { DatabaseError } from "../errors.ts";
 import { type Bytes, bytesOf, malformed, MessageReader, readText } from "./_bytes.ts";
 import { compileRow, type Field, readFields, type RowReader } from "./_rows.ts";
-import type { Reader } from "./_readers.ts";
-import type { MessageWriter } from "./_writer.ts";
+import type { Reader } from "./readers.ts";
+import type { MessageWriter } from "./writer.ts";
 import { PostgresError, ProtocolError, type ServerFields } from "./errors.ts";
 import type { IntegerMode } from "./options.ts";
 import type { TypeCatalog } from "./_types.ts";

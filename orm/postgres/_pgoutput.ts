@@ -5,7 +5,7 @@
  * @module
  */
 import { malformed, type MessageReader } from "./_bytes.ts";
-import { EPOCH_MS, type Reader } from "./_readers.ts";
+import { EPOCH_MS, type Reader } from "./readers.ts";
 
 /** One committed change to a table. */
 export interface TableChange {

@@ -1,7 +1,7 @@
 import { createHash, createHmac } from "node:crypto";
 import { decodeBase64, encodeBase64 } from "@std/encoding";
 import { digestOf, isSameDigest } from "../../_internal/net/secret.ts";
-import { preparePassword } from "./_saslprep.ts";
+import { preparePassword } from "./saslprep.ts";
 import { ConnectError } from "./errors.ts";
 
 /** The most rounds of PBKDF2 that a server may ask for: about a second of work. */

@@ -1,6 +1,6 @@
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
-import { preparePassword, saslprep } from "./_saslprep.ts";
-import { certificateHash } from "./_certificate_hash.ts";
+import { preparePassword, saslprep } from "./saslprep.ts";
+import { certificateHash } from "./certificate_hash.ts";
 import { md5Password, ScramClient } from "./_scram.ts";
 import { ConnectError } from "./errors.ts";
 

@@ -15,8 +15,8 @@ import {
   readRecordBinary,
   readRecordText,
   TEXT_ONLY,
-} from "./_readers.ts";
-import type { MessageWriter } from "./_writer.ts";
+} from "./readers.ts";
+import type { MessageWriter } from "./writer.ts";
 import type { IntegerMode } from "./options.ts";
 import type { TypeCodec, TypeInfo, TypeRegistryOptions } from "./types.ts";
 import { Interval, JsonParameter, Range } from "./values.ts";

@@ -39,7 +39,7 @@ import {
 } from "./_streams.ts";
 import { connectToFirst } from "./_hosts.ts";
 import { endpointOf, openTransport, placeOf, TlsError, type Transport } from "./_transport.ts";
-import { MessageWriter } from "./_writer.ts";
+import { MessageWriter } from "./writer.ts";
 import { ConnectError, ConnectionLostError, PostgresError } from "./errors.ts";
 import { type ConnectionOptions, INTEGER_MODE, type IntegerMode, optionsOf } from "./options.ts";
 import { catalogOf, TYPE_QUERY, TYPE_QUERY_13 } from "./_types.ts";

@@ -22,7 +22,7 @@ import { startSession } from "./_startup.ts";
 import { cluster, postgresTest } from "./_test_cluster.ts";
 import { openTransport } from "./_transport.ts";
 import { catalogOf } from "./_types.ts";
-import { MessageWriter } from "./_writer.ts";
+import { MessageWriter } from "./writer.ts";
 import { optionsOf } from "./options.ts";
 import { TypeRegistry } from "./types.ts";
 

@@ -9,7 +9,7 @@ import { callListener } from "./_call_listener.ts";
 import { bytesOf, malformed, MessageReader } from "./_bytes.ts";
 import { RECONNECT_BACKOFF } from "./_hosts.ts";
 import { ChangeDecoder, readLetter, type TableChange } from "./_pgoutput.ts";
-import { EPOCH_MS, type Reader } from "./_readers.ts";
+import { EPOCH_MS, type Reader } from "./readers.ts";
 import { catalogOf } from "./_types.ts";
 import { type CopyBoth, PostgresConnection } from "./connection.ts";
 import { ConnectError, ConnectionLostError, ProtocolError } from "./errors.ts";

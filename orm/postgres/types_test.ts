@@ -2,7 +2,7 @@ import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { DatabaseError } from "../errors.ts";
 import { bytesOf } from "./_bytes.ts";
 import { catalogOf } from "./_types.ts";
-import { MessageWriter } from "./_writer.ts";
+import { MessageWriter } from "./writer.ts";
 import { cluster, serverTest } from "./_test_cluster.ts";
 import { PostgresConnection } from "./connection.ts";
 import { TypeRegistry } from "./types.ts";

@@ -4,9 +4,9 @@
  *
  * @module
  */
-import { lossesOf, read, REBUILD } from "../migrations/_schema_diff.ts";
+import { lossesOf, read, REBUILD } from "../migrations/schema_diff.ts";
 import { allTokensOf, quote, unquote } from "../_sql_tokens.ts";
-import { columnNamed, isGenerated, parseTable, withDrift } from "./_sqlite_table.ts";
+import { columnNamed, isGenerated, parseTable, withDrift } from "./sqlite_table.ts";
 import { statementsIn } from "../_statements.ts";
 import { RECREATES } from "../_views.ts";
 import type { DriverConnection } from "../driver.ts";

@@ -1,11 +1,11 @@
 import type { StatementSync } from "node:sqlite";
 import { nodeSqlite } from "./_node_sqlite.ts";
 import { apply, nameViewColumns } from "./_sqlite_apply.ts";
-import { conversionSql, isWiderKind } from "../migrations/_convert_kind.ts";
-import { createTableSql, indexSql, tablesAmong, viewSql } from "../migrations/_schema_sql.ts";
-import { withKinds } from "../migrations/_sqlite_kinds.ts";
+import { conversionSql, isWiderKind } from "../migrations/convert_kind.ts";
+import { createTableSql, indexSql, tablesAmong, viewSql } from "../migrations/schema_sql.ts";
+import { withKinds } from "../migrations/sqlite_kinds.ts";
 import { normalize, quote, tokensOf, unquote, writeTokens } from "../_sql_tokens.ts";
-import { portable } from "./_sqlite_portable.ts";
+import { portable } from "./sqlite_portable.ts";
 import {
   affinityOf,
   type Clause,
@@ -19,10 +19,10 @@ import {
   parseTable,
   sharedClauses,
   writeColumn,
-} from "./_sqlite_table.ts";
-import { translate } from "./_sqlite_errors.ts";
-import { addFunctions } from "./_sqlite_functions.ts";
-import { prepareArrays } from "./_sqlite_rows.ts";
+} from "./sqlite_table.ts";
+import { translate } from "./sqlite_errors.ts";
+import { addFunctions } from "./sqlite_functions.ts";
+import { prepareArrays } from "./sqlite_rows.ts";
 import type { Dialect, DriverValue, SchemaDialect, ValueKind } from "../dialect.ts";
 import type { DriverConnection } from "../driver.ts";
 import { DatabaseError } from "../errors.ts";
@@ -32,7 +32,7 @@ import {
   REBUILD,
   refuseWithoutValue,
   renameStatements,
-} from "../migrations/_schema_diff.ts";
+} from "../migrations/schema_diff.ts";
 import type {
   OtherDescription,
   Renames,

@@ -3,8 +3,8 @@ import { check, checkStep, elementOf, readJson, safeInteger } from "../_encode.t
 import { isFar, readBoolean, readDay, readInstant, readMoment, writeMoment } from "../_times.ts";
 import { quote } from "../_sql_tokens.ts";
 import { sqliteSchema } from "./_sqlite_schema.ts";
-import { DECIMAL_OPERATORS } from "./_sqlite_functions.ts";
-import { portable } from "./_sqlite_portable.ts";
+import { DECIMAL_OPERATORS } from "./sqlite_functions.ts";
+import { portable } from "./sqlite_portable.ts";
 import type {
   Dialect,
   DriverValue,
@@ -67,7 +67,7 @@ const NOW: Partial<Record<ValueKind, string>> = {
   seconds: "CAST(strftime('%s', 'now') AS INTEGER)",
 };
 
-// The functions are those of _sqlite_functions.ts.
+// The functions are those of sqlite_functions.ts.
 const FOREIGN_KEYS: Partial<Record<ValueKind, Wrapping>> = {
   timestamp: ["moment_key(", ", 'iso')"],
   datetime: ["moment_key(", ", 'datetime')"],

@@ -6,8 +6,8 @@ import { GUARDS_READ_ONLY, SQLITE_RULES } from "../_options.ts";
 import type { DriverValue } from "../dialect.ts";
 import { nodeSqlite } from "./_node_sqlite.ts";
 import { RowCursor } from "./_row_cursor.ts";
-import { addFunctions } from "./_sqlite_functions.ts";
-import { prepareArrays, readRows } from "./_sqlite_rows.ts";
+import { addFunctions } from "./sqlite_functions.ts";
+import { prepareArrays, readRows } from "./sqlite_rows.ts";
 import type {
   Driver,
   DriverConnection,
@@ -15,7 +15,7 @@ import type {
   DriverResult,
   StreamQueryOptions,
 } from "../driver.ts";
-import { translate } from "./_sqlite_errors.ts";
+import { translate } from "./sqlite_errors.ts";
 import { DatabaseError } from "../errors.ts";
 import type { CompiledQuery } from "../sql.ts";
 import { sqliteDialect } from "./sqlite_dialect.ts";

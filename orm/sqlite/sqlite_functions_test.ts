@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { randomIntegers } from "../../_internal/testing/random.ts";
 import { decimalKey, DecimalSum, writeDecimal } from "../_decimal.ts";
-import { like } from "./_sqlite_functions.ts";
+import { like } from "./sqlite_functions.ts";
 import { integer, json, jsonContains, memory, numeric, sql, sum, table } from "../mod.ts";
 
 Deno.test("`writeDecimal()` writes decimals as PostgreSQL prints them", () => {

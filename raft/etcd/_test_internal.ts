@@ -1,2 +1,2 @@
 /** The private parts of `raft/etcd` that other units' tests use. */
-export { Flags, serverOptionsOf } from "./command/_flags.ts";
+export { Flags, serverOptionsOf } from "./command/flags.ts";

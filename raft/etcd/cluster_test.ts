@@ -8,7 +8,7 @@ import { type DiskFile, RaftError, RealDisk } from "../internal.ts";
 import { bytes, connect, temporaryFolder, TestCluster, withServer } from "../testdata/cluster.ts";
 import { pause, RAFT_COMMAND } from "../testdata/processes.ts";
 import { freePort } from "../testdata/real_etcd.ts";
-import { Flags, serverOptionsOf } from "./command/_flags.ts";
+import { Flags, serverOptionsOf } from "./command/flags.ts";
 import { EtcdClient } from "./client.ts";
 import { LocalCluster } from "./local_cluster.ts";
 import { EtcdServer } from "./server.ts";

@@ -1,7 +1,7 @@
 /** A client of a simulated group. It tries again only what certainly had no effect. */
 import type { SimulatedCluster } from "./_cluster.ts";
 import type { SimulatedMember } from "./_member.ts";
-import { type Command, encodeCommand } from "./_register_machine.ts";
+import { type Command, encodeCommand } from "./register_machine.ts";
 import type { Operation } from "./linearizability.ts";
 
 const TIMEOUT_MS = 1000;

@@ -4,12 +4,12 @@ import { RaftError } from "../errors.ts";
 import type { ConfChangeSingle, Entry, MemberId } from "../types.ts";
 import { KEYS, SimulatedClient } from "./_client.ts";
 import { Clock } from "./_clock.ts";
-import type { SimulatedDisk } from "./_disk.ts";
+import type { SimulatedDisk } from "./disk.ts";
 import { FAULTS } from "./_faults.ts";
 import { SimulatedMember, type Surroundings } from "./_member.ts";
 import { type Envelope, SimulatedNetwork } from "./_network.ts";
 import { Random } from "../../_internal/random.ts";
-import { type Command, registerModel } from "./_register_machine.ts";
+import { type Command, registerModel } from "./register_machine.ts";
 import {
   checkLinearizability,
   type LinearizabilityReport,

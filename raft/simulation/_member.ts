@@ -6,10 +6,10 @@ import { WriteAheadLog } from "../_wal.ts";
 import { RaftError } from "../errors.ts";
 import { Replica, type ReplicaOptions } from "../_replica.ts";
 import type { Clock } from "./_clock.ts";
-import { SimulatedDisk } from "./_disk.ts";
+import { SimulatedDisk } from "./disk.ts";
 import type { Envelope } from "./_network.ts";
 import type { Random } from "../../_internal/random.ts";
-import { RegisterMachine } from "./_register_machine.ts";
+import { RegisterMachine } from "./register_machine.ts";
 import type { Entry, MemberId } from "../types.ts";
 
 /** Ticks of 10 ms, as in a node: heartbeats each 50 ms, elections after 150 to 300 ms. */

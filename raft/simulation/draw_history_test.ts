@@ -1,5 +1,5 @@
 import { assertStringIncludes } from "@std/assert";
-import { registerModel } from "./_register_machine.ts";
+import { registerModel } from "./register_machine.ts";
 import { checkLinearizability, drawHistory } from "./mod.ts";
 
 Deno.test("drawHistory() numbers the valid order and marks a stale read", () => {

@@ -5,16 +5,11 @@
  */
 import { decodeUtf8 } from "../../_internal/bytes/utf8.ts";
 import { sleep } from "../../_internal/time.ts";
-import type { Core, CoreOptions, TopicLink } from "./amqp/_core.ts";
-import type { ExchangeDefinition } from "./amqp/_definitions.ts";
-import { encodeTable, type FieldValue, NO_BYTES, NO_FIELDS } from "./amqp/_fields.ts";
-import {
-  changeProperties,
-  decodeProperties,
-  type Message,
-  NO_PROPERTIES,
-} from "./amqp/_message.ts";
-import type { Outcome } from "./amqp/_queue_port.ts";
+import type { Core, CoreOptions, TopicLink } from "./amqp/core.ts";
+import type { ExchangeDefinition } from "./amqp/definitions.ts";
+import { encodeTable, type FieldValue, NO_BYTES, NO_FIELDS } from "./amqp/fields.ts";
+import { changeProperties, decodeProperties, type Message, NO_PROPERTIES } from "./amqp/message.ts";
+import type { Outcome } from "./amqp/queue_port.ts";
 import type { KafkaClient, KafkaConsumer, KafkaProducer, KafkaRecord } from "./client/mod.ts";
 
 /** The header of a record that the exchange has routed already, on its way in. */

@@ -6,10 +6,10 @@ import { type Command, command, optionsOf, showOnly } from "../../_internal/cli/
 import { readSecretFile } from "../../_internal/cli/server_options.ts";
 import { formatTable } from "../../_internal/cli/table.ts";
 import type { CommandContext, Protocol } from "./_cli_context.ts";
-import { LIST_QUEUE } from "./amqp/_channel.ts";
-import { AmqpClient } from "./amqp/_client.ts";
-import type { QueueInfo } from "./amqp/_core.ts";
-import { decodeTable, NO_BYTES } from "./amqp/_fields.ts";
+import { LIST_QUEUE } from "./amqp/channel.ts";
+import { AmqpClient } from "./amqp/client.ts";
+import type { QueueInfo } from "./amqp/core.ts";
+import { decodeTable, NO_BYTES } from "./amqp/fields.ts";
 import { KafkaClient } from "./client/mod.ts";
 import { DEFAULT_USER } from "./options.ts";
 

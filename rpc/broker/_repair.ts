@@ -1,6 +1,6 @@
 /** Gives the logs that have lost their declaration a topic or a queue again, so that their records are kept. */
-import { recoverQueues } from "./amqp/_catalog.ts";
-import { recoverTopics } from "./kafka/_topics.ts";
+import { recoverQueues } from "./amqp/catalog.ts";
+import { recoverTopics } from "./kafka/topics.ts";
 import { LogStore } from "./log/mod.ts";
 
 export async function repairBroker(path: string): Promise<string[]> {

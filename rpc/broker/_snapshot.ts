@@ -1,5 +1,5 @@
-import type { AmqpSnapshot } from "./amqp/_snapshot.ts";
-import type { KafkaSnapshot } from "./kafka/_snapshot.ts";
+import type { AmqpSnapshot } from "./amqp/snapshot.ts";
+import type { KafkaSnapshot } from "./kafka/snapshot.ts";
 
 /** The contents of a single broker. A message can carry them to another thread. */
 export interface BrokerSnapshot {

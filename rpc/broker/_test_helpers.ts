@@ -1,10 +1,10 @@
 /** AMQP clients without a socket, and a broker on a simulated disk. */
 import type { FileSystem } from "../../_internal/disk/file_system.ts";
 import { streamPair } from "../../_internal/net/byte_stream.ts";
-import { AmqpClient, type Received } from "./amqp/_client.ts";
-import type { FieldTable } from "./amqp/_fields.ts";
-import { decodeProperties, type MessageProperties } from "./amqp/_message.ts";
-import type { MethodName } from "./amqp/_methods.ts";
+import { AmqpClient, type Received } from "./amqp/client.ts";
+import type { FieldTable } from "./amqp/fields.ts";
+import { decodeProperties, type MessageProperties } from "./amqp/message.ts";
+import type { MethodName } from "./amqp/methods.ts";
 import { LogStore, standalone } from "./log/mod.ts";
 import { Broker, type BrokerOptions } from "./mod.ts";
 

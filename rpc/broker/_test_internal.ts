@@ -1,3 +1,3 @@
 /** The private parts of `rpc/broker` that other units' tests use. */
-export { AmqpClient } from "./amqp/_client.ts";
-export { decodeProperties } from "./amqp/_message.ts";
+export { AmqpClient } from "./amqp/client.ts";
+export { decodeProperties } from "./amqp/message.ts";

@@ -6,7 +6,7 @@ import { fromFileUrl } from "@std/path";
 import { STD_FLAGS } from "../../_internal/testing/deno.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { sleep } from "../../_internal/time.ts";
-import { AmqpClient } from "./amqp/_client.ts";
+import { AmqpClient } from "./amqp/client.ts";
 
 const RABBITMQ = "/usr/lib/rabbitmq/bin/rabbitmq-server";
 export const HAS_RABBITMQ = existsSync(RABBITMQ);

@@ -6,10 +6,10 @@ import {
   either,
   integer,
 } from "../../_internal/options.ts";
-import { NAME } from "./amqp/_arguments.ts";
-import type { Core, QueueInfo } from "./amqp/_core.ts";
-import type { BindingDefinition } from "./amqp/_definitions.ts";
-import { decodeTable, encodeTable, type FieldTable, isTable, NO_FIELDS } from "./amqp/_fields.ts";
+import { NAME } from "./amqp/arguments.ts";
+import type { Core, QueueInfo } from "./amqp/core.ts";
+import type { BindingDefinition } from "./amqp/definitions.ts";
+import { decodeTable, encodeTable, type FieldTable, isTable, NO_FIELDS } from "./amqp/fields.ts";
 import {
   changeProperties,
   MAX_PROPERTY_BYTES,
@@ -19,9 +19,9 @@ import {
   NO_PROPERTIES,
   ttlOf,
   withHeaders,
-} from "./amqp/_message.ts";
-import type { Destination, Outcome, QueuePort } from "./amqp/_queue_port.ts";
-import type { VirtualHost } from "./amqp/_topology.ts";
+} from "./amqp/message.ts";
+import type { Destination, Outcome, QueuePort } from "./amqp/queue_port.ts";
+import type { VirtualHost } from "./amqp/topology.ts";
 import { AmqpError, describe } from "./amqp/errors.ts";
 import { type ConsumeOptions, QueueConsumer } from "./queue_consumer.ts";
 import { ERROR_HEADER, QueuedMessage, RETRIES_HEADER } from "./queued_message.ts";

@@ -6,7 +6,7 @@ import { dial } from "../../_internal/net/dial.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { bytes, connect, text } from "./_test_helpers.ts";
-import { AmqpClient } from "./amqp/_client.ts";
+import { AmqpClient } from "./amqp/client.ts";
 import { KafkaClient } from "./client/mod.ts";
 import { readAll, requester } from "./kafka/_test_broker.ts";
 import { AmqpError, Broker, type BrokerOptions } from "./mod.ts";

@@ -9,7 +9,7 @@ import { LogStore } from "./log/mod.ts";
 import { StreamJob, Topology } from "./streams/mod.ts";
 import { serverContract } from "../../_internal/testing/server_contract.ts";
 import { bytes, text } from "./_test_helpers.ts";
-import { AmqpClient } from "./amqp/_client.ts";
+import { AmqpClient } from "./amqp/client.ts";
 import { Broker } from "./mod.ts";
 
 /** A key is a queue, and its value the message that it has. */

@@ -1,3 +1,3 @@
 /** The parts of the broker that the stack needs, and users do not. */
-export { CHECKED_BROKER_CONFIGS } from "./kafka/_topic_config.ts";
+export { CHECKED_BROKER_CONFIGS } from "./kafka/topic_config.ts";
 export type { BrokerSnapshot } from "./_snapshot.ts";

@@ -3,12 +3,12 @@
  *
  * @module
  */
-export type { QueueInfo } from "./amqp/_core.ts";
-export { DefinitionsError } from "./amqp/_definitions_file.ts";
-export type { FieldTable, FieldValue } from "./amqp/_fields.ts";
-export type { AmqpStats } from "./amqp/_link.ts";
-export type { MessageProperties } from "./amqp/_message.ts";
-export type { QueueCounts } from "./amqp/_queue_port.ts";
+export type { QueueInfo } from "./amqp/core.ts";
+export { DefinitionsError } from "./amqp/definitions_file.ts";
+export type { FieldTable, FieldValue } from "./amqp/fields.ts";
+export type { AmqpStats } from "./amqp/link.ts";
+export type { MessageProperties } from "./amqp/message.ts";
+export type { QueueCounts } from "./amqp/queue_port.ts";
 export { AmqpError, type AmqpErrorCode } from "./amqp/errors.ts";
 export type { AmqpLimits } from "./amqp/limits.ts";
 export type {

@@ -14,12 +14,12 @@ import {
 } from "../../_internal/options.ts";
 import type { Clock } from "../../_internal/time.ts";
 import { KAFKA_VERSIONS, RABBITMQ_VERSIONS, versionRule } from "../../_internal/versions.ts";
-import { isTable } from "./amqp/_fields.ts";
-import { RabbitVersion } from "./amqp/_version.ts";
+import { isTable } from "./amqp/fields.ts";
+import { RabbitVersion } from "./amqp/version.ts";
 import { type AmqpLimits, DEFAULT_AMQP_LIMITS } from "./amqp/limits.ts";
 import type { TopicOptions } from "./client/mod.ts";
-import { checkName } from "./kafka/_topic_apis.ts";
-import { changeBrokerConfigs, changeConfigs, effectOf } from "./kafka/_topic_config.ts";
+import { checkName } from "./kafka/topic_apis.ts";
+import { changeBrokerConfigs, changeConfigs, effectOf } from "./kafka/topic_config.ts";
 import { type BrokerAddress, DEFAULT_KAFKA_LIMITS, type KafkaLimits } from "./kafka/mod.ts";
 import type { Replication, SyncMode } from "./log/mod.ts";
 

@@ -2,12 +2,12 @@ import { Deque } from "@std/data-structures";
 import { backoffMs } from "../../_internal/backoff.ts";
 import { checkOptions, either, integer, oneOf } from "../../_internal/options.ts";
 import { turnIfDue } from "../../_internal/event_loop.ts";
-import type { Core } from "./amqp/_core.ts";
-import { deadLetter } from "./amqp/_dead_letter.ts";
-import type { QueueDefinition } from "./amqp/_definitions.ts";
-import type { FieldTable } from "./amqp/_fields.ts";
-import { MAX_TTL_MS, type Message, withHeaders } from "./amqp/_message.ts";
-import type { Consumer, Delivery, Outcome, QueuePort } from "./amqp/_queue_port.ts";
+import type { Core } from "./amqp/core.ts";
+import { deadLetter } from "./amqp/dead_letter.ts";
+import type { QueueDefinition } from "./amqp/definitions.ts";
+import type { FieldTable } from "./amqp/fields.ts";
+import { MAX_TTL_MS, type Message, withHeaders } from "./amqp/message.ts";
+import type { Consumer, Delivery, Outcome, QueuePort } from "./amqp/queue_port.ts";
 import { AmqpError, describe, notFound } from "./amqp/errors.ts";
 import { ERROR_HEADER, QueuedMessage, RETRIES_HEADER } from "./queued_message.ts";
 

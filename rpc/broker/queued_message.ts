@@ -1,6 +1,6 @@
-import { deathsOf } from "./amqp/_dead_letter.ts";
-import { type FieldTable, NO_FIELDS } from "./amqp/_fields.ts";
-import { decodeProperties, type Message, type MessageProperties } from "./amqp/_message.ts";
+import { deathsOf } from "./amqp/dead_letter.ts";
+import { type FieldTable, NO_FIELDS } from "./amqp/fields.ts";
+import { decodeProperties, type Message, type MessageProperties } from "./amqp/message.ts";
 
 /** The failures that a consumer in the process has reported, and the last one's reason. */
 export const RETRIES_HEADER = "x-failure-count";

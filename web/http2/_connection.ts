@@ -4,8 +4,8 @@
  */
 import { type Clock, systemClock, type Timer } from "../../_internal/time.ts";
 import type { ByteStream } from "../../_internal/net/byte_stream.ts";
-import { Budgets } from "./_budgets.ts";
-import { latin1 } from "./_latin1.ts";
+import { Budgets } from "./budgets.ts";
+import { latin1 } from "./latin1.ts";
 import * as frame from "./_frame.ts";
 import { type HeaderBlock, HeaderBlocks } from "./_header_blocks.ts";
 import type { HeaderField } from "./hpack.ts";
@@ -18,10 +18,10 @@ import {
   readRequest,
   readResponseHead,
   type ReceivedRequest,
-} from "./_message.ts";
+} from "./message.ts";
 import { Sender, type SenderHost } from "./_sender.ts";
-import { NO_FIELDS, StreamCore, type StreamHost } from "./_stream.ts";
-import { TICK_MS, Ticker } from "./_ticker.ts";
+import { NO_FIELDS, StreamCore, type StreamHost } from "./stream_core.ts";
+import { TICK_MS, Ticker } from "./ticker.ts";
 
 /** The server or client that a connection belongs to and reports to. */
 export interface ConnectionOwner {

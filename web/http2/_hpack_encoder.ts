@@ -1,13 +1,13 @@
 /** The writing half of HPACK: which index, which table, which representation. */
 import type { ByteWriter } from "../../_internal/bytes/byte_writer.ts";
-import { writeInteger, writeString } from "./_field_primitives.ts";
+import { writeInteger, writeString } from "./field_primitives.ts";
 import {
   DEFAULT_TABLE_BYTES,
   fieldSize,
   FIRST_DYNAMIC_INDEX,
   type HeaderField,
   neverIndexed,
-} from "./_header_field.ts";
+} from "./header_field.ts";
 import { STATIC_TABLE } from "./_static_table.ts";
 
 /** A name that the encoder knows an index for. */

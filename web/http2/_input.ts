@@ -3,7 +3,7 @@ import { readU32 } from "../../_internal/bytes/big_endian.ts";
 import type { ByteStream } from "../../_internal/net/byte_stream.ts";
 import * as frame from "./_frame.ts";
 import { Http2Error } from "./http2_error.ts";
-import type { Ticker } from "./_ticker.ts";
+import type { Ticker } from "./ticker.ts";
 
 const FIRST_BYTES = 4_096;
 const BUSY_BYTES = 65_536;

@@ -7,8 +7,8 @@ import type { HeaderField } from "./hpack.ts";
 import { EncoderCore } from "./_hpack_encoder.ts";
 import { errorNumberOf, Http2Error, type Http2ErrorCode } from "./http2_error.ts";
 import type { Http2Limits } from "./http2_limits.ts";
-import { Output } from "./_output.ts";
-import { NO_FIELDS, type StreamCore, type StreamSender } from "./_stream.ts";
+import { Output } from "./output.ts";
+import { NO_FIELDS, type StreamCore, type StreamSender } from "./stream_core.ts";
 
 /** Output beyond which data waits for the next write. */
 const ROOM_BYTES = 65_536;

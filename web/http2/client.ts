@@ -2,17 +2,17 @@ import { hostnameOf } from "../../_internal/net/address.ts";
 import { outsideTrace } from "../../_internal/trace/tracer.ts";
 import { type Clock, systemClock, type Timer } from "../../_internal/time.ts";
 import { checkOptions, type OptionRules, truthy } from "../../_internal/options.ts";
-import { streamOf } from "../server/_body_source.ts";
+import { streamOf } from "../server/body_source.ts";
 import { traceRequest } from "../telemetry/trace.ts";
 import { CLIENT_TLS_RULES, dial } from "../../_internal/net/dial.ts";
 import type { ByteStream, Connection as Socket } from "../../_internal/net/byte_stream.ts";
 import { Connection, type ConnectionOwner } from "./_connection.ts";
-import { makeHeaders, splitUrl } from "./_fetch_request.ts";
+import { makeHeaders, splitUrl } from "./fetch_request.ts";
 import type { HeaderField } from "./hpack.ts";
 import { Http2Error } from "./http2_error.ts";
 import { completeLimits, type Http2Limits } from "./http2_limits.ts";
-import { checkOutgoing } from "./_message.ts";
-import { NO_FIELDS, StreamCore } from "./_stream.ts";
+import { checkOutgoing } from "./message.ts";
+import { NO_FIELDS, StreamCore } from "./stream_core.ts";
 import type { Http2ClientStream, Http2Response } from "./stream.ts";
 
 const RULES: OptionRules<Http2ClientOptions> = {

@@ -1,6 +1,6 @@
 import { checkOptions, numeric, type OptionRules } from "../../_internal/options.ts";
 import { ByteWriter } from "../../_internal/bytes/byte_writer.ts";
-import { latin1 } from "./_latin1.ts";
+import { latin1 } from "./latin1.ts";
 import {
   DEFAULT_TABLE_BYTES,
   ENTRY_OVERHEAD_BYTES,
@@ -8,13 +8,13 @@ import {
   FIRST_DYNAMIC_INDEX,
   type HeaderField,
   neverIndexed,
-} from "./_header_field.ts";
+} from "./header_field.ts";
 import { EncoderCore } from "./_hpack_encoder.ts";
-import { decodeHuffman } from "./_huffman.ts";
+import { decodeHuffman } from "./huffman.ts";
 import { STATIC_TABLE } from "./_static_table.ts";
 import { Http2Error } from "./http2_error.ts";
 
-export { type HeaderField, secretField } from "./_header_field.ts";
+export { type HeaderField, secretField } from "./header_field.ts";
 
 const RULES: OptionRules<HpackDecoderOptions> = {
   maxTableBytes: numeric("nonNegative"),

@@ -5,11 +5,11 @@ import { checkOptions, type OptionRules } from "../../_internal/options.ts";
 import type { ProtocolHost, UpgradedConnection, UpgradedRequest } from "../handler.ts";
 import type { ByteStream } from "../../_internal/net/byte_stream.ts";
 import { Connection, type ConnectionOwner } from "./_connection.ts";
-import { HTTP1_FIELDS } from "./_fetch_fields.ts";
-import { FetchExchange, handlerFor } from "./_fetch_handler.ts";
+import { HTTP1_FIELDS } from "./fetch_fields.ts";
+import { FetchExchange, handlerFor } from "./fetch_handler.ts";
 import type { HeaderField } from "./hpack.ts";
 import { completeLimits, type Http2Limits } from "./http2_limits.ts";
-import type { StreamCore } from "./_stream.ts";
+import type { StreamCore } from "./stream_core.ts";
 import type { Http2ServerStream } from "./stream.ts";
 
 const RULES: OptionRules<Http2Options> = { limits: "object", onStream: "function" };

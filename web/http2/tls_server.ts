@@ -16,8 +16,8 @@ import {
 } from "../../_internal/net/server_tls.ts";
 import type { ConnectionInfo, Handler, QuicProtocol } from "../handler.ts";
 import type { HttpServerStats, ServeConnectionOptions } from "../server/http1.ts";
-import { CONNECTION_RULES, HttpHost } from "../server/_http_host.ts";
-import { isFreePortTaken } from "../server/_quic_side.ts";
+import { CONNECTION_RULES, HttpHost } from "../server/http_host.ts";
+import { isFreePortTaken } from "../server/quic_side.ts";
 
 export type { TlsCertificate };
 

@@ -2,8 +2,8 @@
 import { lookup } from "node:dns/promises";
 import { isIP } from "node:net";
 import { sleep, systemClock } from "../../_internal/time.ts";
-import { fieldSize, type HeaderField } from "../http2/_header_field.ts";
-import { MalformedMessage, readResponseHead, type ReceivedResponse } from "../http2/_message.ts";
+import { fieldSize, type HeaderField } from "../http2/header_field.ts";
+import { MalformedMessage, readResponseHead, type ReceivedResponse } from "../http2/message.ts";
 import { Connection } from "./_connection.ts";
 import { transportError, transportOf } from "./_quic.ts";
 import { MessageStream, statedLength } from "./_stream.ts";

@@ -1,7 +1,7 @@
 /** A connection from its settings to its end: streams, budgets, GOAWAY and timeouts. */
 import type { Clock } from "../../_internal/time.ts";
-import { Budgets } from "../http2/_budgets.ts";
-import { TICK_MS, Ticker } from "../http2/_ticker.ts";
+import { Budgets } from "../http2/budgets.ts";
+import { TICK_MS, Ticker } from "../http2/ticker.ts";
 import { Control, type ControlOwner } from "./_control.ts";
 import { transportError } from "./_quic.ts";
 import type { MessageStream, StreamHost } from "./_stream.ts";

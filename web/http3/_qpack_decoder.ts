@@ -1,10 +1,10 @@
 /** Decodes a connection's field sections and follows its dynamic table: RFC 9204. */
 import { concat } from "@std/bytes";
 import { ByteWriter } from "../../_internal/bytes/byte_writer.ts";
-import { writeInteger } from "../http2/_field_primitives.ts";
-import { ENTRY_OVERHEAD_BYTES, fieldSize, type HeaderField } from "../http2/_header_field.ts";
-import { decodeHuffman } from "../http2/_huffman.ts";
-import { latin1 } from "../http2/_latin1.ts";
+import { writeInteger } from "../http2/field_primitives.ts";
+import { ENTRY_OVERHEAD_BYTES, fieldSize, type HeaderField } from "../http2/header_field.ts";
+import { decodeHuffman } from "../http2/huffman.ts";
+import { latin1 } from "../http2/latin1.ts";
 import { STATIC_TABLE } from "./_qpack_static_table.ts";
 import { Http3Error } from "./http3_error.ts";
 

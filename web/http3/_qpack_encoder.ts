@@ -3,8 +3,8 @@
  * dynamic table no section waits for another, and no length tells one user of another's values.
  */
 import type { ByteWriter } from "../../_internal/bytes/byte_writer.ts";
-import { writeInteger, writeString } from "../http2/_field_primitives.ts";
-import { type HeaderField, neverIndexed } from "../http2/_header_field.ts";
+import { writeInteger, writeString } from "../http2/field_primitives.ts";
+import { type HeaderField, neverIndexed } from "../http2/header_field.ts";
 import { STATIC_TABLE } from "./_qpack_static_table.ts";
 
 const INDEXED = 0xc0;

@@ -1,9 +1,9 @@
 /** A server's connection: hands requests to the handler, and shuts down without losing one. */
 import { systemClock } from "../../_internal/time.ts";
 import type { ProtocolHost } from "../handler.ts";
-import type { Addresses } from "../http2/_exchange_stream.ts";
-import { FetchExchange, handlerFor } from "../http2/_fetch_handler.ts";
-import { TICK_MS } from "../http2/_ticker.ts";
+import type { Addresses } from "../http2/exchange_stream.ts";
+import { FetchExchange, handlerFor } from "../http2/fetch_handler.ts";
+import { TICK_MS } from "../http2/ticker.ts";
 import { Connection } from "./_connection.ts";
 import { ServerStream } from "./_server_stream.ts";
 import type { MessageStream } from "./_stream.ts";

@@ -1,11 +1,11 @@
 /** A server's end of a stream, in the shape that HTTP/2's fetch exchange drives. */
-import type { ExchangeStream } from "../http2/_exchange_stream.ts";
+import type { ExchangeStream } from "../http2/exchange_stream.ts";
 import {
   checkOutgoing,
   MalformedMessage,
   readRequest,
   type ReceivedRequest,
-} from "../http2/_message.ts";
+} from "../http2/message.ts";
 import type { HeaderField } from "../http2/hpack.ts";
 import { HttpError } from "../http_error.ts";
 import { MessageStream, NO_FIELDS, statedLength } from "./_stream.ts";

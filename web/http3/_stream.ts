@@ -2,8 +2,8 @@
 import { Buffer } from "node:buffer";
 import { ByteWriter } from "../../_internal/bytes/byte_writer.ts";
 import { microtask } from "../../_internal/time.ts";
-import { checkOutgoing, checkTrailers, MalformedMessage } from "../http2/_message.ts";
-import type { Ticker } from "../http2/_ticker.ts";
+import { checkOutgoing, checkTrailers, MalformedMessage } from "../http2/message.ts";
+import type { Ticker } from "../http2/ticker.ts";
 import type { HeaderField } from "../http2/hpack.ts";
 import type { Control } from "./_control.ts";
 import {

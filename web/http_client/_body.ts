@@ -1,10 +1,10 @@
 /** The body of an HTTP/1 response, taken from a connection's input as it is asked for. */
 import { concat } from "@std/bytes";
 import { DEFAULT_HTTP1_LIMITS } from "../server/http1_limits.ts";
-import type { Input } from "../server/_http1_input.ts";
-import { ChunkDecoder } from "../server/_http1_parser.ts";
+import type { Input } from "../server/http1_input.ts";
+import { ChunkDecoder } from "../server/http1_parser.ts";
 import type { ResponseHead } from "./_head.ts";
-import type { BodySource, Field } from "./_message.ts";
+import type { BodySource, Field } from "./message.ts";
 
 /** The connection as a body sees it. */
 export interface BodyWire {

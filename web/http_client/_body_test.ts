@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { streamPair } from "../../_internal/net/byte_stream.ts";
-import { Input } from "../server/_http1_input.ts";
+import { Input } from "../server/http1_input.ts";
 import { ResponseBody } from "./_body.ts";
 import type { ResponseHead } from "./_head.ts";
 

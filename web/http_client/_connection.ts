@@ -1,17 +1,17 @@
 /** One HTTP/1.1 connection of a client: a request at a time, sent while its response is read. */
 import { messageOf } from "../../_internal/message_of.ts";
 import { type ByteStream, closeStream } from "../../_internal/net/byte_stream.ts";
-import { Input } from "../server/_http1_input.ts";
-import { Output } from "../server/_http1_output.ts";
-import type { ByteBuffer } from "../server/_http1_parser.ts";
+import { Input } from "../server/http1_input.ts";
+import { Output } from "../server/http1_output.ts";
+import type { ByteBuffer } from "../server/http1_parser.ts";
 import { type BodyWire, ResponseBody, takeBytes } from "./_body.ts";
-import { HttpClientError, type HttpClientErrorCode } from "./_error.ts";
+import { HttpClientError, type HttpClientErrorCode } from "./error.ts";
 import { LenientResponseParser, type ResponseHead, ResponseParser } from "./_head.ts";
 import type { HttpClientLimits } from "./_limits.ts";
-import { type IncomingResponse, NO_BYTES, type OutgoingRequest } from "./_message.ts";
+import { type IncomingResponse, NO_BYTES, type OutgoingRequest } from "./message.ts";
 import { writeRequest } from "./_request.ts";
-import { TakenStream } from "../server/_taken_stream.ts";
-import { Turns } from "../server/_turn.ts";
+import { TakenStream } from "../server/taken_stream.ts";
+import { Turns } from "../server/turn.ts";
 
 /** The pool as a connection sees it. */
 export interface ConnectionOwner {

@@ -1,9 +1,9 @@
 /** The head of an HTTP/1 response, read as strictly as the server reads requests: RFC 9112. */
 import { Buffer } from "node:buffer";
 import { listOf } from "../_headers.ts";
-import { type ByteBuffer, FieldScanner, readLength } from "../server/_http1_parser.ts";
+import { type ByteBuffer, FieldScanner, readLength } from "../server/http1_parser.ts";
 import type { HttpClientLimits } from "./_limits.ts";
-import type { Field } from "./_message.ts";
+import type { Field } from "./message.ts";
 import { repairHead } from "./_repair_head.ts";
 
 /** A status line and its fields. */

@@ -4,10 +4,10 @@ import { messageOf } from "../../_internal/message_of.ts";
 import { systemClock, type Timer } from "../../_internal/time.ts";
 import type { ByteStream } from "../../_internal/net/byte_stream.ts";
 import { Http2Client } from "../http2/client.ts";
-import type { Connector } from "./_dial.ts";
-import { HttpClientError } from "./_error.ts";
+import type { Connector } from "./dial.ts";
+import { HttpClientError } from "./error.ts";
 import type { HttpClientLimits } from "./_limits.ts";
-import type { IncomingResponse, OutgoingRequest } from "./_message.ts";
+import type { IncomingResponse, OutgoingRequest } from "./message.ts";
 import type { HttpClientStats, Transport } from "./_pool.ts";
 import { Http2Exchange } from "./_stream.ts";
 

@@ -3,10 +3,10 @@ import { closeStream } from "../../_internal/net/byte_stream.ts";
 import { outsideTrace } from "../../_internal/trace/tracer.ts";
 import { systemClock, type Timer } from "../../_internal/time.ts";
 import { ClientConnection, type ConnectionOwner } from "./_connection.ts";
-import type { Connector } from "./_dial.ts";
-import { HttpClientError } from "./_error.ts";
+import type { Connector } from "./dial.ts";
+import { HttpClientError } from "./error.ts";
 import type { HttpClientLimits } from "./_limits.ts";
-import { type IncomingResponse, isRepeatable, type OutgoingRequest } from "./_message.ts";
+import { type IncomingResponse, isRepeatable, type OutgoingRequest } from "./message.ts";
 
 /** Counts of a client's connections. */
 export interface HttpClientStats {

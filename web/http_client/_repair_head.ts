@@ -1,5 +1,5 @@
 /** Rewrites the head of a response from a careless server into one that the strict parser accepts. */
-import { TOKEN } from "./_message.ts";
+import { TOKEN } from "./message.ts";
 
 /** Repairs what browsers tolerate. Lengths that differ stay, and are refused by the parser. */
 export function repairHead(text: string): string {

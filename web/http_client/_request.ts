@@ -1,7 +1,7 @@
 /** Writes a request in HTTP/1.1. The framing is made here from the body, never copied from a field. */
-import type { Output } from "../server/_http1_output.ts";
-import { batchIo } from "../server/_io_batch.ts";
-import type { BodySource, Field, OutgoingRequest } from "./_message.ts";
+import type { Output } from "../server/http1_output.ts";
+import { batchIo } from "../server/io_batch.ts";
+import type { BodySource, Field, OutgoingRequest } from "./message.ts";
 
 /** Fields that the connection writes itself. */
 export const CONNECTION_WRITES: ReadonlySet<string> = new Set([

@@ -3,9 +3,9 @@ import { systemClock, type Timer } from "../../_internal/time.ts";
 import type { ByteStream } from "../../_internal/net/byte_stream.ts";
 import type { Http2Client } from "../http2/client.ts";
 import { Http2Error } from "../http2/http2_error.ts";
-import type { StreamCore } from "../http2/_stream.ts";
-import { Tunnel } from "../http2/_tunnel.ts";
-import { HttpClientError, type HttpClientErrorCode } from "./_error.ts";
+import type { StreamCore } from "../http2/stream_core.ts";
+import { Tunnel } from "../http2/tunnel.ts";
+import { HttpClientError, type HttpClientErrorCode } from "./error.ts";
 import type { HttpClientLimits } from "./_limits.ts";
 import {
   type BodySource,
@@ -14,8 +14,8 @@ import {
   type IncomingResponse,
   NO_BYTES,
   type OutgoingRequest,
-} from "./_message.ts";
-import { acceptValue } from "../websocket/_protocol.ts";
+} from "./message.ts";
+import { acceptValue } from "../websocket/protocol.ts";
 
 export class Http2Exchange implements BodySource {
   readonly #stream: StreamCore;

@@ -1,8 +1,8 @@
 import { activeSpan } from "../../_internal/trace/tracer.ts";
 import { traceRequest } from "../telemetry/trace.ts";
-import type { IncomingResponse, OutgoingRequest } from "./_message.ts";
+import type { IncomingResponse, OutgoingRequest } from "./message.ts";
 import type { Transport } from "./_pool.ts";
-import { headersOf } from "./_response.ts";
+import { headersOf } from "./response.ts";
 
 /** Sends a request; within a trace, in a client span whose context goes with it. */
 export function sendTraced(

@@ -8,21 +8,21 @@ import {
   type OptionRules,
   truthy,
 } from "../../_internal/options.ts";
-import { checkDialOptions, Connector, DIAL_RULES, type DialOptions } from "./_dial.ts";
-import { HttpClientError } from "./_error.ts";
+import { checkDialOptions, Connector, DIAL_RULES, type DialOptions } from "./dial.ts";
+import { HttpClientError } from "./error.ts";
 import { Http2Pool } from "./_http2.ts";
 import { DEFAULT_HTTP_CLIENT_LIMITS, type HttpClientLimits } from "./_limits.ts";
-import { type OutgoingRequest, sourceOf, TOKEN } from "./_message.ts";
+import { type OutgoingRequest, sourceOf, TOKEN } from "./message.ts";
 import { type HttpClientStats, Pool, type Transport } from "./_pool.ts";
 import { CONNECTION_WRITES } from "./_request.ts";
-import { ClientResponse, headersOf, type HttpClientResponse } from "./_response.ts";
+import { ClientResponse, headersOf, type HttpClientResponse } from "./response.ts";
 import { sendTraced } from "./_trace.ts";
 
-export type { ClientTlsOptions, Dialer, DialOptions, DialTarget, Resolver } from "./_dial.ts";
-export { HttpClientError, type HttpClientErrorCode } from "./_error.ts";
+export type { ClientTlsOptions, Dialer, DialOptions, DialTarget, Resolver } from "./dial.ts";
+export { HttpClientError, type HttpClientErrorCode } from "./error.ts";
 export { DEFAULT_HTTP_CLIENT_LIMITS, type HttpClientLimits } from "./_limits.ts";
 export type { HttpClientStats } from "./_pool.ts";
-export type { HttpClientResponse } from "./_response.ts";
+export type { HttpClientResponse } from "./response.ts";
 
 /** Options of an {@linkcode HttpClient}. */
 export interface HttpClientOptions extends DialOptions {

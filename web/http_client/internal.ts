@@ -8,8 +8,8 @@ export {
   type DialOptions,
   resolveBySystem,
   type Resolver,
-} from "./_dial.ts";
-export { HttpClientError } from "./_error.ts";
+} from "./dial.ts";
+export { HttpClientError } from "./error.ts";
 export { Http2Pool } from "./_http2.ts";
 export { DEFAULT_HTTP_CLIENT_LIMITS, type HttpClientLimits } from "./_limits.ts";
 export {
@@ -23,8 +23,8 @@ export {
   type OutgoingRequest,
   sourceOf,
   TOKEN,
-} from "./_message.ts";
+} from "./message.ts";
 export { Pool, type Transport } from "./_pool.ts";
 export { CONNECTION_WRITES } from "./_request.ts";
-export { headersOf, type HttpClientResponse } from "./_response.ts";
+export { headersOf, type HttpClientResponse } from "./response.ts";
 export { sendTraced } from "./_trace.ts";

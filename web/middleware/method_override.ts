@@ -1,6 +1,6 @@
 import { checkOptions, either, oneOf, type OptionRules } from "../../_internal/options.ts";
 import { peekBody } from "../_peek_body.ts";
-import { asLazyRequest } from "../server/_http1_request.ts";
+import { asLazyRequest } from "../server/http1_request.ts";
 import type { ConnectionInfo, Handler } from "../handler.ts";
 
 const RULES: OptionRules<MethodOverrideOptions> = {

@@ -2,7 +2,7 @@
 import { X509Certificate } from "node:crypto";
 import { type Log, logEntry } from "../../_internal/log.ts";
 import { messageOf } from "../../_internal/message_of.ts";
-import { CertificateWatch } from "../../_internal/net/_certificate_watch.ts";
+import { CertificateWatch } from "../../_internal/net/certificate_watch.ts";
 import {
   loadCertificates,
   type LoadedCertificate,

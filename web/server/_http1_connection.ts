@@ -6,7 +6,7 @@ import type { Handler, ProtocolHandler, ProtocolHost } from "../handler.ts";
 import type { Http1Limits } from "./http1_limits.ts";
 import { HttpError } from "../http_error.ts";
 import { dropBody, listOf } from "../_headers.ts";
-import { borrowFrom } from "./_body_source.ts";
+import { borrowFrom } from "./body_source.ts";
 import { Exchange, ExchangeInfo, fieldLines, type Wire } from "./_http1_exchange.ts";
 import {
   Framing,
@@ -16,16 +16,16 @@ import {
   statedLength,
   statusLine,
 } from "./_http1_head.ts";
-import { Input } from "./_http1_input.ts";
-import { Output, utf8Length } from "./_http1_output.ts";
-import { type ByteBuffer, HeadParser, isValidHost, type RequestHead } from "./_http1_parser.ts";
-import { LazyRequest } from "./_http1_request.ts";
-import { type Outgoing, readResponse } from "./_http1_response.ts";
-import { batchIo } from "./_io_batch.ts";
+import { Input } from "./http1_input.ts";
+import { Output, utf8Length } from "./http1_output.ts";
+import { type ByteBuffer, HeadParser, isValidHost, type RequestHead } from "./http1_parser.ts";
+import { LazyRequest } from "./http1_request.ts";
+import { type Outgoing, readResponse } from "./http1_response.ts";
+import { batchIo } from "./io_batch.ts";
 import { isReported } from "../_logged_errors.ts";
 import { type CoarseClock, TICK_MS } from "./_server_clock.ts";
-import { TakenStream } from "./_taken_stream.ts";
-import { Turns } from "./_turn.ts";
+import { TakenStream } from "./taken_stream.ts";
+import { Turns } from "./turn.ts";
 import type { TrustedProxies } from "../_trusted_proxies.ts";
 
 /** The server, as a connection sees it. */

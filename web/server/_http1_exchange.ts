@@ -1,12 +1,12 @@
 /** One request and its response on an HTTP/1 connection: the body's reading end, and what handlers ask. */
 import type { ByteStream } from "../../_internal/net/byte_stream.ts";
 import type { ConnectionInfo, UpgradedConnection } from "../handler.ts";
-import { realRequest, wholeBody } from "./_body_source.ts";
+import { realRequest, wholeBody } from "./body_source.ts";
 import type { Http1Limits } from "./http1_limits.ts";
 import { HttpError } from "../http_error.ts";
-import type { Input } from "./_http1_input.ts";
-import { ChunkDecoder, type RequestHead } from "./_http1_parser.ts";
-import type { RequestSource } from "./_http1_request.ts";
+import type { Input } from "./http1_input.ts";
+import { ChunkDecoder, type RequestHead } from "./http1_parser.ts";
+import type { RequestSource } from "./http1_request.ts";
 import type { Forwarded, TrustedProxies } from "../_trusted_proxies.ts";
 
 /** The connection as an exchange sees it: the bytes that have arrived, and a way to wait for more. */

@@ -1,8 +1,8 @@
 /** The head of a response on an HTTP/1 connection, and how the end of its body is marked. */
 import { Buffer } from "node:buffer";
 import { STATUS_TEXT } from "@std/http";
-import type { RequestHead } from "./_http1_parser.ts";
-import type { HeadMemo, Outgoing } from "./_http1_response.ts";
+import type { RequestHead } from "./http1_parser.ts";
+import type { HeadMemo, Outgoing } from "./http1_response.ts";
 import { listOf } from "../_headers.ts";
 
 /** How the end of a response's body is marked. */

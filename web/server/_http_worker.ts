@@ -6,7 +6,7 @@ import { describeError } from "../../_internal/log_text.ts";
 import type { LogEntry } from "../../_internal/log.ts";
 import type { Handler } from "../handler.ts";
 import type { WorkerMessage } from "./http_workers.ts";
-import { HttpHost } from "./_http_host.ts";
+import { HttpHost } from "./http_host.ts";
 import { linesWritten } from "../../_internal/line_writer.ts";
 import { setWorkerData } from "./worker_data.ts";
 

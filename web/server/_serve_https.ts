@@ -1,7 +1,7 @@
 import { listen } from "../../_internal/net/listen.ts";
 import { checkServerTls, type ServerTls } from "../../_internal/net/server_tls.ts";
 import type { Handler } from "../handler.ts";
-import { HttpHost } from "./_http_host.ts";
+import { HttpHost } from "./http_host.ts";
 import { HttpServer, type ServeConnectionOptions } from "./http1.ts";
 
 /** Options of {@linkcode serveHttps}. */

@@ -15,7 +15,7 @@ import { randomIntegers } from "../../_internal/testing/random.ts";
 import type { ConnectionInfo, Handler } from "../handler.ts";
 import { type HttpServer, ListenError, serve, type ServeOptions } from "./http1.ts";
 import { DEFAULT_HTTP1_LIMITS } from "./http1_limits.ts";
-import { readPublic, readResponse, readsSlots } from "./_http1_response.ts";
+import { readPublic, readResponse, readsSlots } from "./http1_response.ts";
 import { makeCertificates } from "../../_internal/testing/certificates.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 

@@ -6,7 +6,7 @@ import { LIST, whole } from "../_options.ts";
 import { checkOptions, numeric, type OptionRules, truthy } from "../../_internal/options.ts";
 import { isDeno } from "../../_internal/runtime.ts";
 import { ListenError } from "../../_internal/net/listen_error.ts";
-import { completeLimits } from "./_http_host.ts";
+import { completeLimits } from "./http_host.ts";
 import { type Log, type LogEntry, logEntry } from "../../_internal/log.ts";
 import { onStopSignal } from "../../_internal/platform.ts";
 import type { HttpServerStats, ServeOptions, TlsOptions } from "./http1.ts";

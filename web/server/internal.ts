@@ -1,8 +1,8 @@
 /** The parts of `web/server` that other units of the package use. Users cannot import this file. */
-export { lendingStreamOf, streamOf } from "./_body_source.ts";
-export { LazyRequest } from "./_http1_request.ts";
-export { withCheckedFields } from "./_http1_response.ts";
+export { lendingStreamOf, streamOf } from "./body_source.ts";
+export { LazyRequest } from "./http1_request.ts";
+export { withCheckedFields } from "./http1_response.ts";
 export { serveHttps } from "./_serve_https.ts";
-export { TakenStream } from "./_taken_stream.ts";
+export { TakenStream } from "./taken_stream.ts";
 export type { HttpServer, ServeConnectionOptions } from "./http1.ts";
 export { DEFAULT_HTTP1_LIMITS } from "./http1_limits.ts";

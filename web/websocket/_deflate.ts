@@ -6,7 +6,7 @@ import type { Transform } from "node:stream";
 import { constants, createDeflateRaw, createInflateRaw } from "node:zlib";
 import { concat } from "@std/bytes";
 import { MAX_WINDOW_BITS, type WebSocketCompression } from "./_extension.ts";
-import { CloseCode, Violation } from "./_protocol.ts";
+import { CloseCode, Violation } from "./protocol.ts";
 
 /** The end of the empty block with which every flush ends; it is not sent. */
 const TAIL = Uint8Array.of(0x00, 0x00, 0xff, 0xff);

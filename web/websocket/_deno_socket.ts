@@ -3,7 +3,7 @@ import { Deque } from "@std/data-structures";
 import { sleep, systemClock, type Timer } from "../../_internal/time.ts";
 import { checkClose, reportFailure, type Terms } from "./_endpoint.ts";
 import { Inbox } from "./_inbox.ts";
-import { CloseCode, type WebSocketMessage } from "./_protocol.ts";
+import { CloseCode, type WebSocketMessage } from "./protocol.ts";
 import { readableOf, writableOf } from "./_streams.ts";
 import { sizeOf } from "./_writer.ts";
 import type { WebSocketClosed, WebSocketConnection } from "./websocket_connection.ts";

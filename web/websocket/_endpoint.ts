@@ -8,7 +8,7 @@ import { sleep, systemClock, type Timer } from "../../_internal/time.ts";
 import { turnIfDue } from "../../_internal/event_loop.ts";
 import { type ByteStream, closeStream } from "../../_internal/net/byte_stream.ts";
 import type { WebSocketClosed, WebSocketConnection } from "./websocket_connection.ts";
-import { Input } from "../server/_http1_input.ts";
+import { Input } from "../server/http1_input.ts";
 import { MessageDeflate } from "./_deflate.ts";
 import { formatExtension, type WebSocketCompression } from "./_extension.ts";
 import { Inbox } from "./_inbox.ts";
@@ -21,7 +21,7 @@ import {
   Violation,
   WebSocketError,
   type WebSocketMessage,
-} from "./_protocol.ts";
+} from "./protocol.ts";
 import { decodeText, FrameReader, type Received } from "./_reader.ts";
 import { readableOf, throwClosed, writableOf } from "./_streams.ts";
 import { FrameWriter } from "./_writer.ts";

@@ -1,5 +1,5 @@
 /** Received messages, on their way to a listener or a reader. */
-import type { WebSocketMessage } from "./_protocol.ts";
+import type { WebSocketMessage } from "./protocol.ts";
 
 /** Beyond either, the connection is not read until the application takes a message. */
 const MAX_MESSAGES = 256;

@@ -6,7 +6,7 @@
  */
 import { isUtf8 } from "node:buffer";
 import { ByteWriter } from "../../_internal/bytes/byte_writer.ts";
-import type { Input } from "../server/_http1_input.ts";
+import type { Input } from "../server/http1_input.ts";
 import type { WebSocketLimits } from "./_limits.ts";
 import {
   applyMask,
@@ -17,7 +17,7 @@ import {
   MAX_CONTROL_BYTES,
   Opcode,
   Violation,
-} from "./_protocol.ts";
+} from "./protocol.ts";
 
 /** A whole message or a control frame. */
 export interface Received {

@@ -1,6 +1,6 @@
 /** A WebSocket as Web Streams. */
 import type { WebSocketConnection } from "./websocket_connection.ts";
-import { CloseCode, WebSocketError, type WebSocketMessage } from "./_protocol.ts";
+import { CloseCode, WebSocketError, type WebSocketMessage } from "./protocol.ts";
 
 /** Unsent bytes beyond which a writer waits. */
 const HIGH_WATER_BYTES = 65_536;

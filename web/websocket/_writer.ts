@@ -1,9 +1,9 @@
 /** Writes frames in the order in which they were given, many in one write. */
 import type { ByteStream } from "../../_internal/net/byte_stream.ts";
-import { Output } from "../http2/_output.ts";
-import { utf8Length } from "../server/_http1_output.ts";
+import { Output } from "../http2/output.ts";
+import { utf8Length } from "../server/http1_output.ts";
 import type { MessageDeflate } from "./_deflate.ts";
-import { applyMask, COMPRESSED, FIN, MASKED, Opcode, type WebSocketMessage } from "./_protocol.ts";
+import { applyMask, COMPRESSED, FIN, MASKED, Opcode, type WebSocketMessage } from "./protocol.ts";
 
 const MAX_HEADER_BYTES = 14;
 /** Up to this many ASCII characters a loop beats the encoder. */

@@ -3,8 +3,8 @@ import { HEADERS, LIMITS } from "../_options.ts";
 import { checkLimits, either, type OptionRules, truthy } from "../../_internal/options.ts";
 import type { HttpClientResponse } from "../http_client/http_client.ts";
 import type { WebSocketConnection } from "./websocket_connection.ts";
-import { checkDialOptions, DIAL_RULES, type DialOptions } from "../http_client/_dial.ts";
-import { TOKEN } from "../http_client/_message.ts";
+import { checkDialOptions, DIAL_RULES, type DialOptions } from "../http_client/dial.ts";
+import { TOKEN } from "../http_client/message.ts";
 import { Endpoint, type Terms } from "./_endpoint.ts";
 import {
   acceptResponse,
@@ -13,7 +13,7 @@ import {
   type WebSocketCompression,
 } from "./_extension.ts";
 import { DEFAULT_WEBSOCKET_LIMITS, type WebSocketLimits } from "./_limits.ts";
-import { acceptValue, WebSocketError } from "./_protocol.ts";
+import { acceptValue, WebSocketError } from "./protocol.ts";
 
 /** Options of {@linkcode connectWebSocket}. */
 export interface WebSocketClientOptions extends DialOptions {

@@ -1,4 +1,4 @@
-import type { WebSocketMessage } from "./_protocol.ts";
+import type { WebSocketMessage } from "./protocol.ts";
 
 /** How a WebSocket ended. */
 export interface WebSocketClosed {

@@ -6,9 +6,9 @@ import { LIMITS } from "../_options.ts";
 import { checkLimits, checkOptions, numeric, pickOptions } from "../../_internal/options.ts";
 import { connectWebSocket, type WebSocketClientOptions } from "./websocket_client.ts";
 import type { WebSocketClosed, WebSocketConnection } from "./websocket_connection.ts";
-import { HttpClientError } from "../http_client/_error.ts";
+import { HttpClientError } from "../http_client/error.ts";
 import { DEFAULT_WEBSOCKET_LIMITS } from "./_limits.ts";
-import { CloseCode, WebSocketError, type WebSocketMessage } from "./_protocol.ts";
+import { CloseCode, WebSocketError, type WebSocketMessage } from "./protocol.ts";
 import { throwClosed } from "./_streams.ts";
 import { sizeOf } from "./_writer.ts";
 

@@ -1,6 +1,6 @@
 import { checkOptions } from "../../_internal/options.ts";
 import type { WebSocketConnection } from "./websocket_connection.ts";
-import type { WebSocketMessage } from "./_protocol.ts";
+import type { WebSocketMessage } from "./protocol.ts";
 
 const BROADCAST_RULES = { except: "object" } as const;
 

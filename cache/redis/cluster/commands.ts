@@ -2,7 +2,7 @@
 import { systemClock } from "../../../_internal/time.ts";
 import { slotOfByteString } from "../../internal.ts";
 import type { CommandTable } from "../_command.ts";
-import { help } from "../commands/_help.ts";
+import { help } from "../commands/help.ts";
 import { type Caller, type CommandRow, NO_KEYS } from "../commands/caller.ts";
 import { parseInteger } from "../data/numbers.ts";
 import { CommandError } from "../data/values.ts";

@@ -1,7 +1,7 @@
 /** The subcommands of `CLUSTER` that change its members, their roles and their epochs, and those of `DEBUG`. */
 import { isIP } from "node:net";
 import { systemClock } from "../../../_internal/time.ts";
-import { integer } from "../commands/_args.ts";
+import { integer } from "../commands/args.ts";
 import type { Caller } from "../commands/caller.ts";
 import { parseInteger } from "../data/numbers.ts";
 import { CommandError, SYNTAX_ERROR } from "../data/values.ts";

@@ -3,7 +3,7 @@
  * like a long script, so clients wait too while the event loop, and a target in the same process, go on.
  */
 import { replicationTls } from "../_tls.ts";
-import { integer } from "../commands/_args.ts";
+import { integer } from "../commands/args.ts";
 import type { Caller, CommandRow } from "../commands/caller.ts";
 import { CommandError, SYNTAX_ERROR } from "../data/values.ts";
 import { dumpValue } from "../rdb/dump.ts";

@@ -1,6 +1,6 @@
 /** The subcommands of `CLUSTER` that assign slots, move them, and list their keys. */
 import { SLOTS } from "../../internal.ts";
-import { integer } from "../commands/_args.ts";
+import { integer } from "../commands/args.ts";
 import type { Caller } from "../commands/caller.ts";
 import { CommandError, SYNTAX_ERROR } from "../data/values.ts";
 import { nodeOf, slotOf, wrongArguments } from "./arguments.ts";

@@ -1,7 +1,7 @@
 /** Steps that the commands of lists, sets, sorted sets and hashes share. */
 import { parseInteger } from "../data/numbers.ts";
 import { CommandError, SYNTAX_ERROR, type Value } from "../data/values.ts";
-import { timeout } from "./_args.ts";
+import { timeout } from "./args.ts";
 import type { Caller } from "./caller.ts";
 
 /** Ends a command that stores an empty result: its target is deleted, and the reply is 0. */

@@ -1,5 +1,5 @@
 /** Helpers for the commands of the SCAN family. */
-import { integer } from "./_args.ts";
+import { integer } from "./args.ts";
 import type { Caller } from "./caller.ts";
 import { encodingOf } from "./_encoding.ts";
 import type { Dict } from "../data/dict.ts";

@@ -1,6 +1,6 @@
 /** The options that SET shares with DELEX, GETEX, MSETEX and INCREX: conditions on a value, and expiries. */
 import type { Caller } from "./caller.ts";
-import { bigInteger } from "./_args.ts";
+import { bigInteger } from "./args.ts";
 import { INT64_MAX } from "../data/numbers.ts";
 import { CommandError, toBytes } from "../data/values.ts";
 import { xxh3 } from "../data/xxh3.ts";

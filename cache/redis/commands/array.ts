@@ -1,6 +1,6 @@
 /** Commands that read and write the elements of arrays. */
 import { type Caller, type CommandRow, ONE_KEY } from "./caller.ts";
-import { arrayIndex, bigInteger, integer, positiveLimit } from "./_args.ts";
+import { arrayIndex, bigInteger, integer, positiveLimit } from "./args.ts";
 import { shrunk } from "./_collections.ts";
 import { ArrayValue, MAX_INDEX } from "../data/array.ts";
 import { INT64_MAX } from "../data/numbers.ts";

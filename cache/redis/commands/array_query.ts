@@ -1,7 +1,7 @@
 /** Commands that search and summarize arrays. */
 import { Re2, Re2Error } from "../../../parser/regexp/mod.ts";
 import { type Caller, type CommandRow, ONE_KEY } from "./caller.ts";
-import { arrayIndex, positiveLimit } from "./_args.ts";
+import { arrayIndex, positiveLimit } from "./args.ts";
 import { replyElements, replyIndex } from "./array.ts";
 import { globMatch } from "../_glob.ts";
 import { type ArrayValue, MAX_INDEX } from "../data/array.ts";

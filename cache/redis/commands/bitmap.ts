@@ -1,6 +1,6 @@
 /** Commands on the bits of strings. */
 import { type Caller, type CommandRow, ONE_KEY } from "./caller.ts";
-import { integer } from "./_args.ts";
+import { integer } from "./args.ts";
 import { storeNothing } from "./_collections.ts";
 import { parseInteger } from "../data/numbers.ts";
 import {

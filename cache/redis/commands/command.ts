@@ -1,5 +1,5 @@
 /** COMMAND: what clients and tools ask about the commands. */
-import { helpRow } from "./_help.ts";
+import { helpRow } from "./help.ts";
 import { type Caller, type CommandRow, NO_KEYS } from "./caller.ts";
 import { type Command, fitsArity, keyPositions } from "../_command.ts";
 import { describeDocs } from "./_command_docs.ts";

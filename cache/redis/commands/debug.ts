@@ -2,8 +2,8 @@
 import { listModules } from "../_modules.ts";
 import { systemClock } from "../../../_internal/time.ts";
 import { debugBus } from "../cluster/member_commands.ts";
-import { integer } from "./_args.ts";
-import { help, helpRow } from "./_help.ts";
+import { integer } from "./args.ts";
+import { help, helpRow } from "./help.ts";
 import { type Caller, type CommandRow, NO_KEYS } from "./caller.ts";
 import { encodingOf } from "./_encoding.ts";
 import { TO_FOLLOWERS } from "../_flags.ts";

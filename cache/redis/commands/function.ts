@@ -1,5 +1,5 @@
 /** FUNCTION and FCALL. */
-import { helpRow } from "./_help.ts";
+import { helpRow } from "./help.ts";
 import { type Caller, type CommandRow, NO_KEYS } from "./caller.ts";
 import { scriptKeys, splitKeys } from "./script.ts";
 import { dumpLibraries, restoreLibraries } from "../rdb/dump.ts";

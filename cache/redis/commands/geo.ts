@@ -1,6 +1,6 @@
 /** Geo commands: positions as 52-bit interleaved hashes in the scores of a sorted set. */
 import { type Caller, type CommandRow, ONE_KEY, TWO_KEYS } from "./caller.ts";
-import { double, integer } from "./_args.ts";
+import { double, integer } from "./args.ts";
 import { storeResult } from "./zset.ts";
 import { parseDouble } from "../data/numbers.ts";
 import { CommandError, SYNTAX_ERROR, ZSetValue } from "../data/values.ts";

@@ -1,7 +1,7 @@
 /** Commands on hashes. */
 import { type Caller, type CommandRow, ONE_KEY } from "./caller.ts";
 import type { Db } from "../_db.ts";
-import { bigInteger, integer } from "./_args.ts";
+import { bigInteger, integer } from "./args.ts";
 import { shrunk } from "./_collections.ts";
 import { floatSum } from "./string.ts";
 import { INT64_MAX, INT64_MIN, isInt64, parseDouble } from "../data/numbers.ts";

@@ -1,6 +1,6 @@
 /** The commands of Redis 7.4 and 8.0 that name several fields of a hash, most of them for their TTLs. */
 import { type Caller, type CommandRow, ONE_KEY } from "./caller.ts";
-import { integer } from "./_args.ts";
+import { integer } from "./args.ts";
 import { noteGrowth } from "./_encoding.ts";
 import { shrunk } from "./_collections.ts";
 import { parseInteger } from "../data/numbers.ts";

@@ -1,7 +1,7 @@
 /** HOTKEYS, which Redis has since 8.6. */
 import { SLOTS } from "../../internal.ts";
 import { type Caller, type CommandRow, NO_KEYS } from "./caller.ts";
-import { helpRow } from "./_help.ts";
+import { helpRow } from "./help.ts";
 import { type HotKeyOptions, HotKeys, type Metric } from "../_hot_keys.ts";
 import { parseInteger } from "../data/numbers.ts";
 import { CommandError, SYNTAX_ERROR } from "../data/values.ts";

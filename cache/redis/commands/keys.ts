@@ -1,6 +1,6 @@
 /** Commands on keys of any type. */
 import { detach } from "../../../_internal/detach.ts";
-import { helpRow } from "./_help.ts";
+import { helpRow } from "./help.ts";
 import {
   ALL_KEYS,
   type Caller,
@@ -13,7 +13,7 @@ import {
 import { encodingOf } from "./_encoding.ts";
 import { type Db, KEY_OVERHEAD, sizeOfValue } from "../_db.ts";
 import { lfuDecay, lfuMinutes } from "../_access.ts";
-import { bigInteger, integer } from "./_args.ts";
+import { bigInteger, integer } from "./args.ts";
 import { storeNothing } from "./_collections.ts";
 import { globMatch, isLiteral } from "../_glob.ts";
 import { INT64_MAX, INT64_MIN, isInt64, parseDouble, parseInteger } from "../data/numbers.ts";

@@ -1,7 +1,7 @@
 /** Commands on lists. */
 import { type Caller, type CommandRow, NO_KEYS, ONE_KEY, TWO_KEYS } from "./caller.ts";
 import type { Db } from "../_db.ts";
-import { integer, natural, timeout } from "./_args.ts";
+import { integer, natural, timeout } from "./args.ts";
 import { multiPopArguments, popFirst, shrunk } from "./_collections.ts";
 import { parseInteger } from "../data/numbers.ts";
 import {

@@ -1,7 +1,7 @@
 /** EVAL and SCRIPT: scripts, kept by their hash. */
 import { LuaTable } from "../../../parser/lua/mod.ts";
-import { integer } from "./_args.ts";
-import { helpRow } from "./_help.ts";
+import { integer } from "./args.ts";
+import { helpRow } from "./help.ts";
 import { type Caller, type CommandRow, NO_KEYS } from "./caller.ts";
 import { Debugger } from "../scripting/debugger.ts";
 import { forkClient } from "../scripting/fork.ts";

@@ -1,13 +1,13 @@
 /** Commands on the server: CONFIG, INFO, COMMAND, SLOWLOG, LATENCY, MEMORY, DEBUG and persistence. */
 import { nowMicros } from "../../../_internal/time.ts";
-import { helpRow } from "./_help.ts";
+import { helpRow } from "./help.ts";
 import { type Caller, type CommandRow, NO_KEYS, SECOND_KEY } from "./caller.ts";
 import type { Command } from "../_command.ts";
 import { EXPIRE_OVERHEAD, KEY_OVERHEAD } from "../_db.ts";
 import type { Engine } from "../_engine.ts";
 import { formatNotifyFlags, parseNotifyFlags } from "../_pubsub.ts";
 import { memoryUsage } from "./keys.ts";
-import { integer } from "./_args.ts";
+import { integer } from "./args.ts";
 import { commandAll } from "./command.ts";
 import { debug } from "./debug.ts";
 import { ConfigError } from "../_config.ts";

@@ -1,7 +1,7 @@
 /** Commands on sets. */
 import { ALL_KEYS, type Caller, type CommandRow, NO_KEYS, ONE_KEY, TWO_KEYS } from "./caller.ts";
 import type { Db } from "../_db.ts";
-import { integer, natural } from "./_args.ts";
+import { integer, natural } from "./args.ts";
 import { shrunk, storeNothing } from "./_collections.ts";
 import { MAX_RANDOM, randomPositions } from "./hash.ts";
 import { countedKeys } from "./list.ts";

@@ -1,7 +1,7 @@
 /** Commands on streams and their consumer groups. */
-import { helpRow } from "./_help.ts";
+import { helpRow } from "./help.ts";
 import { type Caller, type CommandRow, NO_KEYS, ONE_KEY, SECOND_KEY } from "./caller.ts";
-import { integer, timeoutMs } from "./_args.ts";
+import { integer, timeoutMs } from "./args.ts";
 import { dropReferences, isNeeded, isPolicy, type Policy } from "./stream_pending.ts";
 import {
   findDuplicate,

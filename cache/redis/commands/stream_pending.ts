@@ -1,6 +1,6 @@
 /** The commands of Redis 8.2 and 8.8 that end an entry's time in the pending lists of groups. */
 import { type Caller, type CommandRow, ONE_KEY } from "./caller.ts";
-import { integer } from "./_args.ts";
+import { integer } from "./args.ts";
 import { parseInteger } from "../data/numbers.ts";
 import { MAX_DELIVERIES } from "../data/stream_group.ts";
 import { parseId } from "../data/stream_id.ts";

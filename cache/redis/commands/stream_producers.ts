@@ -1,7 +1,7 @@
 /** Idempotent producers of streams, which Redis has since 8.6: XADD's options for them, and their commands. */
 import { createHash } from "node:crypto";
 import { type Caller, type CommandRow, ONE_KEY } from "./caller.ts";
-import { integer } from "./_args.ts";
+import { integer } from "./args.ts";
 import { parseId } from "../data/stream_id.ts";
 import { isSame, type ProducerLimits, StreamProducers } from "../data/stream_producers.ts";
 import { CommandError, NO_SUCH_KEY, type StreamValue, SYNTAX_ERROR } from "../data/values.ts";

@@ -1,6 +1,6 @@
 /** Commands on strings. */
 import { ALL_KEYS, type Caller, type CommandRow, ONE_KEY, TWO_KEYS } from "./caller.ts";
-import { bigInteger, integer } from "./_args.ts";
+import { bigInteger, integer } from "./args.ts";
 import {
   absoluteExpiry,
   compares,

@@ -1,6 +1,6 @@
 /** Commands on sorted sets. */
 import { type Caller, type CommandRow, NO_KEYS, ONE_KEY, TWO_KEYS } from "./caller.ts";
-import { double, integer, natural, timeout } from "./_args.ts";
+import { double, integer, natural, timeout } from "./args.ts";
 import { multiPopArguments, popFirst, shrunk, storeNothing } from "./_collections.ts";
 import { randomEntries } from "./hash.ts";
 import { clampRange, countedKeys } from "./list.ts";

@@ -1,6 +1,6 @@
 /** The commands of replication. */
 import { systemClock } from "../../../_internal/time.ts";
-import { integer } from "../commands/_args.ts";
+import { integer } from "../commands/args.ts";
 import { type Caller, type CommandRow, NO_KEYS } from "../commands/caller.ts";
 import { parseInteger } from "../data/numbers.ts";
 import { CommandError, SYNTAX_ERROR } from "../data/values.ts";

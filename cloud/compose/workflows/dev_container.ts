@@ -8,7 +8,7 @@ import { parse } from "../../../parser/json/mod.ts";
 import { ComposeError, leniently } from "../compose_error.ts";
 import type { Field } from "../field.ts";
 import { isFolder } from "../files.ts";
-import { hostnamesOf } from "../_hostnames.ts";
+import { hostnamesOf } from "../hostnames.ts";
 import { type Project, servicesOf } from "../project.ts";
 import { ServiceGraph } from "../service_graph.ts";
 import { readEnvironment, readPairs } from "../values.ts";

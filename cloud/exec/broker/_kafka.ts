@@ -3,7 +3,7 @@ import { TopicAdmin } from "../../../rpc/broker/client/internal.ts";
 import { authorityOf } from "../../../_internal/net/address.ts";
 import { Failure, Unsupported } from "../_errors.ts";
 import type { Process } from "../_process.ts";
-import { waitFor } from "./_wait_for.ts";
+import { waitFor } from "./wait_for.ts";
 
 const MECHANISMS = ["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"] as const;
 /** An item of a list of brokers. Kafka's own programs allow a listener's name before it. */

@@ -8,7 +8,7 @@ import { Input } from "../_io.ts";
 import type { Process } from "../_process.ts";
 import { decode } from "../_text.ts";
 import type { Endpoint } from "../guest.ts";
-import { waitFor } from "./_wait_for.ts";
+import { waitFor } from "./wait_for.ts";
 
 const NOT_FOUND = 404;
 const FIRST_ERROR_STATUS = 400;

@@ -3,7 +3,7 @@ import { Buffer } from "node:buffer";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
-import { commandOf, scriptsOf } from "../../docker/_launch.ts";
+import { commandOf, scriptsOf } from "../../docker/launch.ts";
 import { PIPES_VARIABLE } from "../../parallel/preload/variables.ts";
 import { DATABASE_CLIENTS } from "../_names.ts";
 import type { MachineSettings } from "./machine_settings.ts";

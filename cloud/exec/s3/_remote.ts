@@ -14,7 +14,7 @@ import { Failure } from "../_errors.ts";
 import { Input } from "../_io.ts";
 import type { Process } from "../_process.ts";
 import { decode } from "../_text.ts";
-import { waitFor } from "../broker/_wait_for.ts";
+import { waitFor } from "../broker/wait_for.ts";
 import { type Alias, findAlias, ownServer } from "./_aliases.ts";
 
 /** MinIO's client tries again for about as long, and set-up containers rely on that. */

@@ -16,7 +16,7 @@ import { type ConnectionInfo, type Handler, serveConnection } from "../../../web
 import type * as contract from "../contract.ts";
 import { PLATFORM_LIMITS } from "../limits.ts";
 import { PlatformError } from "../platform_error.ts";
-import { STATUS_OF } from "./_dial.ts";
+import { STATUS_OF } from "./dial.ts";
 
 /** The services behind the admin token. */
 export interface Services {

@@ -9,8 +9,8 @@ import { deadline, sleep, systemClock } from "../../../_internal/time.ts";
 import type { EtcdClient } from "../../../raft/etcd/client.ts";
 import { EtcdServer, type EtcdServerOptions } from "../../../raft/etcd/server.ts";
 import { PlatformError } from "../platform_error.ts";
-import { ANY_NODE } from "./_dial.ts";
-import type { MemberRecord, NodeFile } from "./_folder.ts";
+import { ANY_NODE } from "./dial.ts";
+import type { MemberRecord, NodeFile } from "./folder.ts";
 import { present, recordOf, type Roster } from "./_roster.ts";
 
 /** The user of replicas. With its dot, no node can have the name. */

@@ -3,7 +3,7 @@ import type { EtcdClient } from "../../../raft/etcd/client.ts";
 import type { EtcdServer } from "../../../raft/etcd/server.ts";
 import { VirtualTime } from "../_test_stubs.ts";
 import { addUser, enlist, type EtcdHome, expel, moveEtcd, promote } from "./_etcd_member.ts";
-import type { MemberRecord, NodeFile } from "./_folder.ts";
+import type { MemberRecord, NodeFile } from "./folder.ts";
 import { type Members, Roster } from "./_roster.ts";
 
 const recordAt = (peerPort: number, state = "joined") =>

@@ -10,7 +10,7 @@ import {
 import type { Given, Options } from "../../../_internal/cli/commands.ts";
 import { absolutePath } from "../../../_internal/platform.ts";
 import { decodeText } from "../../../_internal/text_file.ts";
-import type { MemberOptions } from "./_identity.ts";
+import type { MemberOptions } from "./identity.ts";
 import { DATA_OPTION, folderOf } from "./connection.ts";
 
 /** Options that JSON can carry to another process. */

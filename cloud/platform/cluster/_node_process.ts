@@ -13,7 +13,7 @@ import { denoArguments } from "../../internal.ts";
 import type { Driver } from "../contract.ts";
 import { PlatformError } from "../platform_error.ts";
 import type { NodeOptions } from "./_flags.ts";
-import { diskProblem, ownFolder, prepareFolder, readNodeFile } from "./_folder.ts";
+import { diskProblem, ownFolder, prepareFolder, readNodeFile } from "./folder.ts";
 import { callCluster, type Connection, localConnection } from "./connection.ts";
 import type { ClusterMember } from "./member.ts";
 

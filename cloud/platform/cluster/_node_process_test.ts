@@ -2,7 +2,7 @@ import { assertEquals } from "@std/assert";
 import process from "node:process";
 import { memoryFolder } from "../_test_stubs.ts";
 import { PlatformError } from "../platform_error.ts";
-import { readNodeFile } from "./_folder.ts";
+import { readNodeFile } from "./folder.ts";
 import { askToStop, runNode, stopNode } from "./_node_process.ts";
 import { localConnection } from "./connection.ts";
 import { EtcdServer } from "../../../raft/etcd/server.ts";

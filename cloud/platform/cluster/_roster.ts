@@ -6,7 +6,7 @@ import { isLoopback } from "../../../_internal/net/address.ts";
 import type { EtcdClient, RequestOptions } from "../../../raft/etcd/client.ts";
 import { PLATFORM_LIMITS } from "../limits.ts";
 import { PlatformError } from "../platform_error.ts";
-import type { MemberRecord } from "./_folder.ts";
+import type { MemberRecord } from "./folder.ts";
 
 export type Members = Record<string, MemberRecord>;
 /** A node that asks to be admitted. */

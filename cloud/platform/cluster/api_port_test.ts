@@ -3,7 +3,7 @@ import * as fs from "node:fs";
 import { GrpcChannel } from "../../../rpc/grpc/mod.ts";
 import { Http2Client } from "../../../web/http2/mod.ts";
 import { PlatformError } from "../platform_error.ts";
-import { connectNode } from "./_dial.ts";
+import { connectNode } from "./dial.ts";
 import { TestMembers } from "./_test_members.ts";
 import { connection } from "./connection.ts";
 

@@ -6,11 +6,11 @@ import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { until } from "../../../_internal/testing/until.ts";
 import { sleep, systemClock } from "../../../_internal/time.ts";
 import { capture, replace, setVariable } from "../_test_stubs.ts";
-import { textOf } from "../host/_files.ts";
-import { send } from "../host/_process_table.ts";
+import { textOf } from "../host/files.ts";
+import { send } from "../host/process_table.ts";
 import { PlatformError } from "../platform_error.ts";
-import { ownFolder } from "./_folder.ts";
-import { createKeys } from "./_identity.ts";
+import { ownFolder } from "./folder.ts";
+import { createKeys } from "./identity.ts";
 import { stopNode } from "./_node_process.ts";
 import { clusterCommands } from "./commands.ts";
 

@@ -3,8 +3,8 @@ import { createHash, randomBytes } from "node:crypto";
 import * as fs from "node:fs";
 import { exposedPaths } from "../../../_internal/testing/folders.ts";
 import { IS_SOAK } from "../../../_internal/testing/settings.ts";
-import { loadBackup, readBackup, saveFile } from "./_backup.ts";
-import { callNode, connectNode } from "./_dial.ts";
+import { loadBackup, readBackup, saveFile } from "./backup.ts";
+import { callNode, connectNode } from "./dial.ts";
 import { TestMembers } from "./_test_members.ts";
 import type { ClusterMember } from "./member.ts";
 

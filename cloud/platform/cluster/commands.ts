@@ -14,7 +14,7 @@ import type { SealedSecret } from "../control/state.ts";
 import { PLATFORM_LIMITS } from "../limits.ts";
 import { PlatformError } from "../platform_error.ts";
 import { ETCD_OPTIONS, NODE_OPTIONS, type NodeOptions, readNodeOptions } from "./_flags.ts";
-import { type NodeFile, nodeFolders, readNodeFile } from "./_folder.ts";
+import { type NodeFile, nodeFolders, readNodeFile } from "./folder.ts";
 import {
   askToStop,
   detachNode,
@@ -110,8 +110,8 @@ async function addNodes(folder: string, count: number, signal: AbortSignal): Pro
 async function checkSettings(settings: Record<string, unknown>): Promise<void> {
   const { checkNodeSettings } = await import("../_node_settings.ts");
   const { driver, trustedProxies, certificates } = checkNodeSettings(settings);
-  if (trustedProxies || certificates) (await import("../mesh/_ingress.ts")).checkIngress(settings);
-  if (driver === "container") (await import("../host/_driver.ts")).checkDriver(driver);
+  if (trustedProxies || certificates) (await import("../mesh/ingress.ts")).checkIngress(settings);
+  if (driver === "container") (await import("../host/driver.ts")).checkDriver(driver);
 }
 
 async function startNodes(
@@ -227,7 +227,7 @@ async function printToken({ text, flags }: Given, signal: AbortSignal): Promise<
 const counted = (count: number, noun: string) => `${count} ${noun}${count === 1 ? "" : "s"}`;
 
 async function backup({ text, words, flags }: Given, signal: AbortSignal): Promise<void> {
-  const { readBackup, saveFile } = await import("./_backup.ts");
+  const { readBackup, saveFile } = await import("./backup.ts");
   const path = absolutePath(words[0]!);
   if (fs.existsSync(path)) throw new PlatformError("in_use", `Cannot write ${path}: it exists`);
   if (!fs.existsSync(dirname(path))) {
@@ -261,12 +261,12 @@ async function backup({ text, words, flags }: Given, signal: AbortSignal): Promi
 
 async function restore(parsed: Given): Promise<void> {
   const options = readNodeOptions(parsed);
-  const { loadBackup, readBackup } = await import("./_backup.ts");
+  const { loadBackup, readBackup } = await import("./backup.ts");
   const { openMember } = await import("./member.ts");
   const path = parsed.words[0]!;
   const { header: { keys: old, settings }, summary } = await readBackup(path);
   const { seal, unseal } = await import("../_secrets.ts");
-  const keys = parsed.flags["new-keys"] ? (await import("./_identity.ts")).createKeys() : old;
+  const keys = parsed.flags["new-keys"] ? (await import("./identity.ts")).createKeys() : old;
   const [from, to] = [old, keys].map(({ secretKey }) => Buffer.from(secretKey, "base64"));
   const reseal = keys === old
     ? undefined

@@ -7,7 +7,7 @@ import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { eventually } from "../../../_internal/testing/until.ts";
 import { Http2Client } from "../../../web/http2/mod.ts";
 import { PlatformClient } from "../platform_client.ts";
-import { readNodeFile } from "./_folder.ts";
+import { readNodeFile } from "./folder.ts";
 import { isRunning } from "./_node_process.ts";
 import { CLI, execute, FREE_PORTS, output, writeApplication } from "./_test_commands.ts";
 

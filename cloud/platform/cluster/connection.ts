@@ -8,8 +8,8 @@ import { authorityOf, isAnyAddress, isLoopback } from "../../../_internal/net/ad
 import { absolutePath, homeFolder } from "../../../_internal/platform.ts";
 import { sleep } from "../../../_internal/time.ts";
 import { PlatformError } from "../platform_error.ts";
-import { ANY_NODE, callNode, connectNode, fetchAuthority, parseServer } from "./_dial.ts";
-import { type NodeFile, nodeFolders, readNodeFile } from "./_folder.ts";
+import { ANY_NODE, callNode, connectNode, fetchAuthority, parseServer } from "./dial.ts";
+import { type NodeFile, nodeFolders, readNodeFile } from "./folder.ts";
 import { fingerprintIn } from "./_tokens.ts";
 
 /** The means to call a node that has been verified. */

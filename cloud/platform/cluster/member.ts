@@ -15,15 +15,9 @@ import { PlatformError } from "../platform_error.ts";
 import { decrypt, deriveKey, encrypt, NONCE_BYTES } from "../sealing.ts";
 import { ApiPort, type Services } from "./_api_port.ts";
 import { issue } from "../../../_internal/net/private_authority.ts";
-import { ANY_NODE, PeerConnections } from "./_dial.ts";
+import { ANY_NODE, PeerConnections } from "./dial.ts";
 import * as embedded from "./_etcd_member.ts";
-import {
-  type NodeFile,
-  ownFolder,
-  readNodeFile,
-  writeIfChanged,
-  writeNodeFile,
-} from "./_folder.ts";
+import { type NodeFile, ownFolder, readNodeFile, writeIfChanged, writeNodeFile } from "./folder.ts";
 import {
   type Admission,
   applicantOf,
@@ -31,7 +25,7 @@ import {
   checkMemberOptions,
   identify,
   type MemberOptions,
-} from "./_identity.ts";
+} from "./identity.ts";
 import { type Members, present, recordOf, Roster } from "./_roster.ts";
 import { createToken } from "./_tokens.ts";
 
@@ -190,7 +184,7 @@ class FolderMember implements ClusterMember {
     if (how === "join" && this.#server) await embedded.promoteSoon(this.#server, file);
     this.handleAdmin("GET /cluster/join-token", () => new Response(this.joinToken));
     this.handleAdmin("GET /cluster/backup", async ({ url }) => {
-      const { streamBackup } = await import("./_backup.ts");
+      const { streamBackup } = await import("./backup.ts");
       return new Response(await streamBackup(this, file, url.endsWith("?volumes")));
     });
     this.handleAdmin(

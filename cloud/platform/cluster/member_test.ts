@@ -14,8 +14,8 @@ import { systemClock } from "../../../_internal/time.ts";
 import { EtcdClient } from "../../../raft/etcd/client.ts";
 import { EtcdServer } from "../../../raft/etcd/server.ts";
 import { PlatformError } from "../platform_error.ts";
-import { callNode, connectNode } from "./_dial.ts";
-import { createKeys } from "./_identity.ts";
+import { callNode, connectNode } from "./dial.ts";
+import { createKeys } from "./identity.ts";
 import { TestMembers } from "./_test_members.ts";
 import type { ClusterMember } from "./member.ts";
 

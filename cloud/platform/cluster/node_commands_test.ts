@@ -8,7 +8,7 @@ import { COMMANDS } from "../cli.ts";
 import { Platform } from "../platform.ts";
 import { PlatformClient } from "../platform_client.ts";
 import { PlatformError } from "../platform_error.ts";
-import { readNodeFile } from "./_folder.ts";
+import { readNodeFile } from "./folder.ts";
 import { FREE_PORTS } from "./_test_commands.ts";
 import { clusterCommands } from "./commands.ts";
 

@@ -11,7 +11,7 @@ import type { Peers } from "../contract.ts";
 import { PLATFORM_LIMITS } from "../limits.ts";
 import { PlatformError } from "../platform_error.ts";
 import type { Artifact } from "../spec.ts";
-import { namesIn, removeTree, statOf, writeAllSync } from "./_files.ts";
+import { namesIn, removeTree, statOf, writeAllSync } from "./files.ts";
 
 const CHUNK_BYTES = 262_144;
 /** An upload is younger than this when its release is written. */

@@ -4,7 +4,7 @@ import { memoryFolder, replace, VirtualTime } from "../_test_stubs.ts";
 import type { Peers } from "../contract.ts";
 import { PlatformError } from "../platform_error.ts";
 import { Artifacts } from "./_artifacts.ts";
-import { namesIn } from "./_files.ts";
+import { namesIn } from "./files.ts";
 
 Deno.test("`Artifacts` goes on to the next node after a damaged copy, and names each failure", async () => {
   using folder = memoryFolder();

@@ -5,7 +5,7 @@ import { syncFolder } from "../../../_internal/platform.ts";
 import { onAbort } from "../../../_internal/sync/wait_list.ts";
 import { sleep } from "../../../_internal/time.ts";
 import { type CallOptions, chunksOf, decode, unframe } from "../../container/internal.ts";
-import { ANY_NODE } from "../cluster/_dial.ts";
+import { ANY_NODE } from "../cluster/dial.ts";
 import type { Assignment, FoundPorts, Listener } from "../contract.ts";
 import { targetsOf } from "../control/state.ts";
 import type { Artifact, HealthCheck, Mount } from "../spec.ts";
@@ -23,7 +23,7 @@ import {
   type Runner,
   type Sample,
   writeSecrets,
-} from "./_driver.ts";
+} from "./driver.ts";
 import {
   checkName,
   namesIn,
@@ -32,7 +32,7 @@ import {
   runTool,
   statOf,
   textOf,
-} from "./_files.ts";
+} from "./files.ts";
 import { healthOf, type Image, unlessMissing } from "./_images.ts";
 import { unpack } from "./_unpack.ts";
 import { MOUNTED } from "./pack.ts";

@@ -13,7 +13,7 @@ import type { Artifact, ReleaseSettings } from "../spec.ts";
 import { Artifacts } from "./_artifacts.ts";
 import { Bridge } from "./_bridge.ts";
 import { ContainerDriver } from "./_container_driver.ts";
-import { namesIn, textOf } from "./_files.ts";
+import { namesIn, textOf } from "./files.ts";
 import { buildImage, healthOf, storeImage } from "./_images.ts";
 import { assignment } from "./_test_hosts.ts";
 import { packFiles } from "./pack.ts";

@@ -9,8 +9,8 @@ import { Mutex } from "../../../_internal/sync/mutex.ts";
 import { sleep, systemClock } from "../../../_internal/time.ts";
 import type { LogStore } from "../../../kv/logs/mod.ts";
 import type { LogQuery, ReplicaLine } from "../contract.ts";
-import type { OutputFiles } from "./_driver.ts";
-import { removeTree, statOf, textOf } from "./_files.ts";
+import type { OutputFiles } from "./driver.ts";
+import { removeTree, statOf, textOf } from "./files.ts";
 import { numbersIn, type Position, readOutput } from "./_output.ts";
 
 const RETENTION = { retentionMs: 7 * 86_400_000, retentionBytes: 2 ** 30 };

@@ -3,9 +3,9 @@ import { until } from "../../../_internal/testing/until.ts";
 import { systemClock } from "../../../_internal/time.ts";
 import { EPOCH_MS, memoryFolder, replace, VirtualTime } from "../_test_stubs.ts";
 import type { LogQuery, Peers } from "../contract.ts";
-import { namesIn } from "./_files.ts";
+import { namesIn } from "./files.ts";
 import { type LogGroup, Logs } from "./_logs.ts";
-import { mergeLogs } from "./_merge_logs.ts";
+import { mergeLogs } from "./merge_logs.ts";
 
 const NEVER = new AbortController().signal;
 const QUERY = { app: "app", tail: 100, follow: false };

@@ -4,8 +4,8 @@
  */
 import { Buffer } from "node:buffer";
 import { systemClock } from "../../../_internal/time.ts";
-import type { OutputFiles } from "./_driver.ts";
-import { namesIn, statOf } from "./_files.ts";
+import type { OutputFiles } from "./driver.ts";
+import { namesIn, statOf } from "./files.ts";
 
 /** The place after the last byte that was read. `rest` is the unfinished line before it, in base64. */
 export interface Position {

@@ -25,8 +25,8 @@ import {
   type Runner,
   type Sample,
   writeSecrets,
-} from "./_driver.ts";
-import { checkName, PRIVATE_FOLDER, removeTree, statOf, textOf } from "./_files.ts";
+} from "./driver.ts";
+import { checkName, PRIVATE_FOLDER, removeTree, statOf, textOf } from "./files.ts";
 import { keeperScript } from "./_keeper.ts";
 import { claimPort, freePort } from "./_ports.ts";
 import {
@@ -36,7 +36,7 @@ import {
   type ProcessRow,
   processTable,
   send,
-} from "./_process_table.ts";
+} from "./process_table.ts";
 import { unpack } from "./_unpack.ts";
 
 /** What programs need to find other programs, caches and certificates. Nothing else of the node's gets in. */

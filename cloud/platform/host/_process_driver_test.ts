@@ -9,10 +9,10 @@ import type { Peers } from "../contract.ts";
 import { Rig } from "../mesh/_test_rig.ts";
 import type { ReleaseSettings } from "../spec.ts";
 import { Artifacts } from "./_artifacts.ts";
-import { namesIn, textOf } from "./_files.ts";
+import { namesIn, textOf } from "./files.ts";
 import { claimPort, tryListen } from "./_ports.ts";
 import { ProcessDriver } from "./_process_driver.ts";
-import { send } from "./_process_table.ts";
+import { send } from "./process_table.ts";
 import { assignment } from "./_test_hosts.ts";
 import { pack } from "./pack.ts";
 

@@ -7,9 +7,9 @@ import { deadline, sleep, timeoutSignal } from "../../../_internal/time.ts";
 import { readProfile, writeProfile } from "../../profile/mod.ts";
 import { connectWebSocket } from "../../../web/websocket/mod.ts";
 import { PlatformError } from "../platform_error.ts";
-import { textOf } from "./_files.ts";
+import { textOf } from "./files.ts";
 import { claimPort, tryListen } from "./_ports.ts";
-import { familyOf, outputOf, processTable, send } from "./_process_table.ts";
+import { familyOf, outputOf, processTable, send } from "./process_table.ts";
 
 export const INSPECTOR_PORT = 9_229;
 const PATIENCE_MS = 10_000, MAX_DURATION_MS = 300_000, POLL_MS = 10;

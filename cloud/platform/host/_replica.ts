@@ -10,8 +10,8 @@ import { onAbort } from "../../../_internal/sync/wait_list.ts";
 import { deadline, sleep, systemClock } from "../../../_internal/time.ts";
 import type { Assignment, FoundPorts, ReplicaStatus, Usage } from "../contract.ts";
 import { writeSpared } from "../spared_file.ts";
-import type { Exit, Run, Runner } from "./_driver.ts";
-import { checkHealth, originOf, TIMEOUT_MS } from "./_health.ts";
+import type { Exit, Run, Runner } from "./driver.ts";
+import { checkHealth, originOf, TIMEOUT_MS } from "./health.ts";
 import type { Logs } from "./_logs.ts";
 
 export interface ReplicaRecord extends Omit<Assignment, "secrets"> {

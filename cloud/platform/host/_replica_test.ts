@@ -3,7 +3,7 @@ import { systemClock } from "../../../_internal/time.ts";
 import { memoryFolder, VirtualTime } from "../_test_stubs.ts";
 import type { Assignment } from "../contract.ts";
 import type { Artifact, ReleaseSettings } from "../spec.ts";
-import type { Exit, Run } from "./_driver.ts";
+import type { Exit, Run } from "./driver.ts";
 import { Replica, type ReplicaRecord, type Surroundings } from "./_replica.ts";
 import { assignment } from "./_test_hosts.ts";
 

@@ -5,7 +5,7 @@ import { turnIfDue } from "../../../_internal/event_loop.ts";
 import { isWindows } from "../../../_internal/platform.ts";
 import { TarReader } from "../../../_internal/tar.ts";
 import { PlatformError } from "../platform_error.ts";
-import { PRIVATE_FOLDER, statOf, writeAllSync } from "./_files.ts";
+import { PRIVATE_FOLDER, statOf, writeAllSync } from "./files.ts";
 
 export interface UnpackOptions {
   /** Links to folders outside, by their paths inside. They take the place of what the archive has there. */

@@ -8,7 +8,7 @@ import { messageOf } from "../../../_internal/message_of.ts";
 import { absolutePath, syncFolder } from "../../../_internal/platform.ts";
 import { sleep, systemClock } from "../../../_internal/time.ts";
 import { frame, unframe } from "../../container/internal.ts";
-import { CONTROL, STATUS_OF } from "../cluster/_dial.ts";
+import { CONTROL, STATUS_OF } from "../cluster/dial.ts";
 import type {
   Assignment,
   ContainerNetwork,
@@ -27,10 +27,10 @@ import { PlatformError } from "../platform_error.ts";
 import { readSpared } from "../spared_file.ts";
 import type { Artifact } from "../spec.ts";
 import { Artifacts } from "./_artifacts.ts";
-import type { Run, Runner } from "./_driver.ts";
-import { checkName, namesIn, removeTree, runTool, sizeOfTree, statOf } from "./_files.ts";
+import type { Run, Runner } from "./driver.ts";
+import { checkName, namesIn, removeTree, runTool, sizeOfTree, statOf } from "./files.ts";
 import { Logs } from "./_logs.ts";
-import { mergeLogs } from "./_merge_logs.ts";
+import { mergeLogs } from "./merge_logs.ts";
 import { ProcessDriver } from "./_process_driver.ts";
 import { Replica, type ReplicaRecord, type Surroundings } from "./_replica.ts";
 import { kindOf, packFiles } from "./pack.ts";

@@ -8,10 +8,10 @@ import {
   temporaryFolder,
 } from "../../../_internal/testing/folders.ts";
 import { until } from "../../../_internal/testing/until.ts";
-import { send } from "./_process_table.ts";
-import { namesIn, statOf, textOf } from "./_files.ts";
+import { send } from "./process_table.ts";
+import { namesIn, statOf, textOf } from "./files.ts";
 import { keeperScript } from "./_keeper.ts";
-import { diskProblem } from "../cluster/_folder.ts";
+import { diskProblem } from "../cluster/folder.ts";
 import { assignment, linesOf, reaches, TestHosts } from "./_test_hosts.ts";
 
 const ignore = Deno.build.os !== "linux";

@@ -4,11 +4,11 @@ import { listenSync } from "../../../_internal/net/listen.ts";
 import { until } from "../../../_internal/testing/until.ts";
 import { frame, unframe } from "../../container/internal.ts";
 import { replace } from "../_test_stubs.ts";
-import { CONTROL } from "../cluster/_dial.ts";
+import { CONTROL } from "../cluster/dial.ts";
 import { PlatformError } from "../platform_error.ts";
-import { type Attendance, isShielded, listeningPorts, writeSecrets } from "./_driver.ts";
-import { namesIn, textOf } from "./_files.ts";
-import { familyOf, type ProcessRow } from "./_process_table.ts";
+import { type Attendance, isShielded, listeningPorts, writeSecrets } from "./driver.ts";
+import { namesIn, textOf } from "./files.ts";
+import { familyOf, type ProcessRow } from "./process_table.ts";
 import { ProcessDriver } from "./_process_driver.ts";
 import { assignment, linesOf, reaches, TestHosts } from "./_test_hosts.ts";
 

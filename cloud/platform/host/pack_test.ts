@@ -2,7 +2,7 @@ import { assertEquals, assertNotEquals, assertRejects } from "@std/assert";
 import { tarEnd, type TarHeader, tarHeader, TarReader } from "../../../_internal/tar.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { PlatformError } from "../platform_error.ts";
-import { namesIn } from "./_files.ts";
+import { namesIn } from "./files.ts";
 import { TestHosts } from "./_test_hosts.ts";
 import { unpack } from "./_unpack.ts";
 import { pack, packFiles } from "./pack.ts";

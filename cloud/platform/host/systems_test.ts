@@ -9,9 +9,9 @@ import { upgradeWebSocket } from "../../../web/websocket/mod.ts";
 import { readProfile } from "../../profile/mod.ts";
 import { pretendPlatform, replace, setVariable } from "../_test_stubs.ts";
 import { PlatformError } from "../platform_error.ts";
-import { checkDriver } from "./_driver.ts";
-import { namesIn, removeTree, runTool, sizeOfTree } from "./_files.ts";
-import { markedWith, processTable, send } from "./_process_table.ts";
+import { checkDriver } from "./driver.ts";
+import { namesIn, removeTree, runTool, sizeOfTree } from "./files.ts";
+import { markedWith, processTable, send } from "./process_table.ts";
 import { recordProfile } from "./_profile.ts";
 import { unpack } from "./_unpack.ts";
 

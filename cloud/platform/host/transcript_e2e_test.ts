@@ -6,7 +6,7 @@ import { isInstalled } from "../../../_internal/testing/programs.ts";
 import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { SUITES } from "../../../_internal/testing/suites.ts";
 import { execute, inSandbox, obstacle, shell } from "../../container/_test_sandbox.ts";
-import { statOf } from "./_files.ts";
+import { statOf } from "./files.ts";
 import { runTranscript } from "./_test_transcript.ts";
 
 const ROOT = fromFileUrl(new URL("../../..", import.meta.url)).replace(/\/$/, "");

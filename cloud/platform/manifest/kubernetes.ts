@@ -1,8 +1,8 @@
 /** Writes an application as manifests for Kubernetes 1.30 or later. */
 import type { AppReport, ReleaseReport } from "../api.ts";
 import { targetsOf } from "../control/state.ts";
-import { placeVariables } from "../host/_driver.ts";
-import { originOf } from "../host/_health.ts";
+import { placeVariables } from "../host/driver.ts";
+import { originOf } from "../host/health.ts";
 import type { Autoscaling, ReleaseSettings } from "../spec.ts";
 
 /** A manifest, and what its user must know or supply. */

@@ -11,7 +11,7 @@ import { startOnFreePort } from "../../../_internal/net/free_port.ts";
 import type { ContainerNetwork, Route, Target } from "../contract.ts";
 import { PLATFORM_LIMITS } from "../limits.ts";
 import { readSpared, writeSpared } from "../spared_file.ts";
-import type { Forwarding, Ports } from "./_ports.ts";
+import type { Forwarding, Ports } from "./ports.ts";
 
 const LOOPBACK = "127.0.0.1";
 /** Below the ports of replicas, and those that systems give to outgoing connections. */

@@ -10,7 +10,7 @@ import { ContainerAddresses, LoopbackAddresses } from "./_addresses.ts";
 import { listenUdp, socketFor } from "./_datagrams.ts";
 import { Gates } from "./_gates.ts";
 import type { HopClient } from "./_hop.ts";
-import { Ports } from "./_ports.ts";
+import { Ports } from "./ports.ts";
 import { Replicas } from "./_replicas.ts";
 import { Service } from "./_service.ts";
 import { splice } from "../../../_internal/net/splice.ts";

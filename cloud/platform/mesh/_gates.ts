@@ -6,7 +6,7 @@ import { lookup } from "node:dns/promises";
 import type { Connection } from "../../../_internal/net/byte_stream.ts";
 import type { Endpoint } from "../contract.ts";
 import { dialReplica } from "./_hop.ts";
-import { type Forwarding, Ports } from "./_ports.ts";
+import { type Forwarding, Ports } from "./ports.ts";
 import { splice } from "../../../_internal/net/splice.ts";
 
 export class Gates {

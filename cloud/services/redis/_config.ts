@@ -2,7 +2,7 @@
 import { join } from "@std/path";
 import type { ServiceContext } from "../../stack/service.ts";
 import { removeLines } from "../../stack/copy.ts";
-import { keyOf, type RedisSetup, requirePassword } from "./_settings.ts";
+import { keyOf, type RedisSetup, requirePassword } from "./settings.ts";
 import { REDIS } from "./definition.ts";
 
 export const CONFIG_FILE = "redis.conf";

@@ -13,7 +13,7 @@ import { type OpenRedis, OwnUse, RedisSession } from "./_session.ts";
 import { runFirstStart, scriptError } from "../../stack/first_start.ts";
 import { CONFIG_FILE, configOf, removePassword } from "./_config.ts";
 import { takeForkFile, writeForkFile } from "./_fork_file.ts";
-import { readSetup } from "./_settings.ts";
+import { readSetup } from "./settings.ts";
 import type { Settings } from "../../stack/definition.ts";
 import { resolveSettings } from "../../stack/resolve_settings.ts";
 import { startSentinel } from "./_sentinel.ts";

@@ -22,7 +22,7 @@ import { DirectLink } from "../../testing/direct_link.ts";
 import { securingAtOnce } from "../../testing/secure.ts";
 import { runThread } from "../../testing/thread.ts";
 import { TestServiceError } from "../../testing/test_service_error.ts";
-import { keyOf, readSetup, type RedisSetup } from "./_settings.ts";
+import { keyOf, readSetup, type RedisSetup } from "./settings.ts";
 import { runScripts } from "./_setup.ts";
 import { tlsLinesOf, tlsOf } from "./_tls_port.ts";
 import { REDIS, type RedisSettings, type RedisTopologySettings } from "./definition.ts";

@@ -1,5 +1,5 @@
 /** A stack in which some code forgets a promise that fails; the folder for its data is the argument. */
-import { start } from "../_start_command.ts";
+import { start } from "../start_command.ts";
 
 setTimeout(() => void Promise.reject(new Error("forgotten \x1b[2J")), 1_500);
 const code = await start({

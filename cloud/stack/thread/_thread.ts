@@ -5,7 +5,7 @@ import { skipsSyncs } from "../../../_internal/disk/throwaway.ts";
 import { startThread } from "./_heap.ts";
 import type { PortChoice, PortMemory, PortProblem } from "../ports.ts";
 import type { Endpoint, ServiceContext } from "../service.ts";
-import { Channel } from "./_channel.ts";
+import { Channel } from "./channel.ts";
 import type {
   Launch,
   PageReply,

@@ -14,7 +14,7 @@ import { RequestMetrics } from "../metrics.ts";
 import { type PortChoice, PortMemory, type PortProblem } from "../ports.ts";
 import type { Endpoint, Service, ServiceContext } from "../service.ts";
 import { requestSnapshot } from "../snapshots.ts";
-import { Channel, portable } from "./_channel.ts";
+import { Channel, portable } from "./channel.ts";
 import type { PageHost } from "./_page_host.ts";
 import { batchingPrinter } from "./_printer.ts";
 import type { Launch, ServiceSnapshot, StackMethods, ThreadMethods } from "./_protocol.ts";

@@ -8,7 +8,7 @@ import { peelTo } from "../../objects/object_store.ts";
 import { prettyRef } from "../../refspec.ts";
 import { anonymousUrl } from "../../transport/remote.ts";
 import type { Context } from "../context.ts";
-import { kindOf, type RefChange } from "./_ref_changes.ts";
+import { kindOf, type RefChange } from "./ref_changes.ts";
 import type { FetchedHead } from "./_selection.ts";
 
 /** A line of the table. */

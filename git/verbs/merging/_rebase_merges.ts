@@ -9,7 +9,7 @@ import type { ObjectId } from "../../objects/hash_algorithm.ts";
 import { readCommit } from "../../objects/object_store.ts";
 import { subjectOf } from "../../pretty.ts";
 import type { Context } from "../context.ts";
-import type { Step } from "./_sequencer.ts";
+import type { Step } from "./sequencer.ts";
 
 /** The branches that move to the new base. The others keep their starting points. */
 export interface Moving {

@@ -9,7 +9,7 @@ import {
   withFraction,
 } from "../../../_internal/go_time_layout.ts";
 import { stripEscapes } from "../format_line.ts";
-import { findInJson, type JsonPath } from "../logql/_fields.ts";
+import { findInJson, type JsonPath } from "../logql/fields.ts";
 import { BSD_TIME } from "../syslog/parse.ts";
 
 export type { Stamp };

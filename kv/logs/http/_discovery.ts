@@ -7,15 +7,15 @@ import { filterLabels, getLabel, labelsKey, toLabelObject } from "../../series/i
 import { defaultStepMs } from "../_metric_query.ts";
 import { samplePatterns } from "../_patterns.ts";
 import { parseLogQuery, scanSome, selectionOf } from "../_selection.ts";
-import { type JsonPath, scanJson, scanLogfmt, toLabelName } from "../logql/_fields.ts";
-import { formatQuery } from "../logql/_format.ts";
-import type { Line } from "../logql/_line.ts";
-import { detectLevel, LEVEL_LABEL, LEVEL_NAMES } from "../logql/_stages.ts";
-import { parseBytes, parseGoSeconds } from "../logql/_units.ts";
-import { SERVICE_LABELS } from "../storage/_admission.ts";
-import { CHUNK_WORK } from "../storage/_contents.ts";
-import { decodeMetadata } from "../storage/_entry.ts";
-import { type Part, partsOf } from "../storage/_scan.ts";
+import { type JsonPath, scanJson, scanLogfmt, toLabelName } from "../logql/fields.ts";
+import { formatQuery } from "../logql/format.ts";
+import type { Line } from "../logql/line.ts";
+import { detectLevel, LEVEL_LABEL, LEVEL_NAMES } from "../logql/stages.ts";
+import { parseBytes, parseGoSeconds } from "../logql/units.ts";
+import { SERVICE_LABELS } from "../storage/admission.ts";
+import { CHUNK_WORK } from "../storage/contents.ts";
+import { decodeMetadata } from "../storage/entry.ts";
+import { type Part, partsOf } from "../storage/scan.ts";
 import type { Endpoint, Exchange } from "./_context.ts";
 import * as loki from "./_loki_api.ts";
 

@@ -5,8 +5,8 @@
 import { randomUUID } from "node:crypto";
 import { tryParseJson } from "../../../_internal/is_json.ts";
 import { type LabelList, setLabel } from "../../series/internal.ts";
-import { findInJson } from "../logql/_fields.ts";
-import type { Entry } from "../storage/_entry.ts";
+import { findInJson } from "../logql/fields.ts";
+import type { Entry } from "../storage/entry.ts";
 import type { Endpoint, Exchange } from "./_context.ts";
 import {
   Intake,

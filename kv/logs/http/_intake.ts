@@ -12,7 +12,7 @@ import {
 } from "../../series/internal.ts";
 import { refusalError } from "../_new_lines.ts";
 import { LogsError } from "../errors.ts";
-import { toLabelName } from "../logql/_fields.ts";
+import { toLabelName } from "../logql/fields.ts";
 import { HEADERS } from "../protocol.ts";
 import {
   encodeMetadata,
@@ -23,7 +23,7 @@ import {
   positionNow,
   type Run,
   sourceOf,
-} from "../storage/_entry.ts";
+} from "../storage/entry.ts";
 import type { Receipt } from "../storage/store.ts";
 import type { Exchange } from "./_context.ts";
 

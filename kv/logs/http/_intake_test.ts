@@ -8,7 +8,7 @@ import { storeOf } from "../_internals.ts";
 import { found, NOW, openStore, surroundings } from "../_test_helpers.ts";
 import { createHandler, type LogHandlerOptions, type LogStoreOptions } from "../mod.ts";
 import { HEADERS, PUSH_PATH } from "../protocol.ts";
-import { formatNanoseconds } from "../storage/_entry.ts";
+import { formatNanoseconds } from "../storage/entry.ts";
 import { parseSyslog } from "../syslog/parse.ts";
 import { parseDocumentTime, toText } from "./_intake.ts";
 import { toJsonBytes } from "./_json_body.ts";

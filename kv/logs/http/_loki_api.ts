@@ -7,8 +7,8 @@ import { defaultStepMs } from "../_metric_query.ts";
 import { parseLogQuery, scanLines, type Selection, selectionOf } from "../_selection.ts";
 import { tail } from "../_tail.ts";
 import { LogsError } from "../errors.ts";
-import type { Line } from "../logql/_line.ts";
-import { detectLevel, LEVEL_LABEL } from "../logql/_stages.ts";
+import type { Line } from "../logql/line.ts";
+import { detectLevel, LEVEL_LABEL } from "../logql/stages.ts";
 import { evaluateMetric, type MetricRequest } from "../logql/metrics.ts";
 import { parseQuery } from "../logql/parse.ts";
 import {
@@ -18,8 +18,8 @@ import {
   type Position,
   positionAt,
   sizeOf,
-} from "../storage/_entry.ts";
-import { partsOf } from "../storage/_scan.ts";
+} from "../storage/entry.ts";
+import { partsOf } from "../storage/scan.ts";
 import type { Endpoint, Exchange } from "./_context.ts";
 import { checkHeap, malformed, parseRfc3339 } from "./_intake.ts";
 import { toJsonBytes } from "./_json_body.ts";

@@ -9,8 +9,8 @@ import {
   uncompress,
 } from "../../series/http/internal.ts";
 import { parseLabels } from "../logql/parse.ts";
-import { restamp } from "../storage/_admission.ts";
-import { type Entry, parseNanoseconds, positionAt } from "../storage/_entry.ts";
+import { restamp } from "../storage/admission.ts";
+import { type Entry, parseNanoseconds, positionAt } from "../storage/entry.ts";
 import type { Endpoint } from "./_context.ts";
 import {
   arrayOf,

@@ -2,8 +2,8 @@
 import { Failure } from "../../../web/api/internal.ts";
 import { otlp } from "../../series/http/internal.ts";
 import { refusalError } from "../_new_lines.ts";
-import { toLabelName } from "../logql/_fields.ts";
-import { parseNanoseconds } from "../storage/_entry.ts";
+import { toLabelName } from "../logql/fields.ts";
+import { parseNanoseconds } from "../storage/entry.ts";
 import type { Endpoint } from "./_context.ts";
 import { Intake, isObject, objectOf, type Pairs, textOf, toLabels, toText } from "./_intake.ts";
 

@@ -8,7 +8,7 @@ import {
   parseNanoseconds,
   positionNow,
   type Run,
-} from "../storage/_entry.ts";
+} from "../storage/entry.ts";
 import type { Store } from "../storage/store.ts";
 import type { ReceivedMessage } from "../syslog/listener.ts";
 import { syslogFields } from "../syslog/parse.ts";

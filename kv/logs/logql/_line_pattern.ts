@@ -1,5 +1,5 @@
 /** The patterns of `| pattern` and `|>`: literal text with captures such as `<ip>` and `<_>`. */
-import type { Visit } from "./_fields.ts";
+import type { Visit } from "./fields.ts";
 
 export class LinePattern {
   /** The text before, between and after the captures. Only the first and the last may be empty. */

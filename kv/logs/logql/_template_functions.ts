@@ -20,7 +20,7 @@ import {
 import { parse } from "../../../parser/json/mod.ts";
 import { Re2 } from "../../../parser/regexp/mod.ts";
 import { compileLayout } from "../../../_internal/go_time_layout.ts";
-import { parseBytes, parseSeconds } from "./_units.ts";
+import { parseBytes, parseSeconds } from "./units.ts";
 
 /** The parts of a line that a template sees. */
 export interface Subject {

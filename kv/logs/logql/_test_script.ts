@@ -4,7 +4,7 @@ import { parseSeriesValues } from "../../series/promql/internal.ts";
 import { NOW, openStore } from "../_test_helpers.ts";
 import { createHandler, type LogHandler } from "../http/handler.ts";
 import type { LogStore } from "../log_store.ts";
-import { parseSeconds } from "./_units.ts";
+import { parseSeconds } from "./units.ts";
 import { parseLabels } from "./parse.ts";
 
 type Point = [seconds: number, value: string];

@@ -29,10 +29,10 @@ import {
 } from "../../series/promql/internal.ts";
 import { scanLines, selectionOf } from "../_selection.ts";
 import { LogsError } from "../errors.ts";
-import type { Contents } from "../storage/_contents.ts";
-import { positionAt, type Stream } from "../storage/_entry.ts";
-import { ERROR_LABEL, type Line } from "./_line.ts";
-import { faultOf } from "./_units.ts";
+import type { Contents } from "../storage/contents.ts";
+import { positionAt, type Stream } from "../storage/entry.ts";
+import { ERROR_LABEL, type Line } from "./line.ts";
+import { faultOf } from "./units.ts";
 import { isAdditive, isLogRange, type LogRange } from "./parse.ts";
 
 export interface MetricRequest {

@@ -2,7 +2,7 @@ import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { storeOf } from "../_internals.ts";
 import { NOW, openStore } from "../_test_helpers.ts";
 import { LogsError, type LogStore } from "../mod.ts";
-import { Entry } from "../storage/_entry.ts";
+import { Entry } from "../storage/entry.ts";
 import { parseQuery } from "./parse.ts";
 
 async function valuesOf(logs: LogStore, query: string): Promise<string> {

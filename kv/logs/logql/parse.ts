@@ -12,9 +12,9 @@ import {
   SET_OPERATORS,
 } from "../../series/promql/internal.ts";
 import { LogsError } from "../errors.ts";
-import { type LogQuery, PipelineParser, type Unwrap } from "./_parse_pipeline.ts";
+import { type LogQuery, PipelineParser, type Unwrap } from "./parse_pipeline.ts";
 import { Tokens } from "./_tokens.ts";
-import { parseSeconds } from "./_units.ts";
+import { parseSeconds } from "./units.ts";
 
 export interface Grouping {
   readonly grouping: readonly string[];

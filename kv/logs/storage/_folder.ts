@@ -24,7 +24,7 @@ import { guardFiles } from "../../../_internal/disk/guard_files.ts";
 import { copyToLost, LOST_FOLDER } from "../../../_internal/disk/lost_folder.ts";
 import { StateFile } from "../../series/internal.ts";
 import { LogsError } from "../errors.ts";
-import type { SegmentFiles } from "./_segment.ts";
+import type { SegmentFiles } from "./segment.ts";
 
 const FORMAT = "groundwork logs 1\n";
 const MAX_OPEN_FILES = 32;

@@ -1,4 +1,4 @@
-import { type Entry, sizeOf, type Stream } from "./_entry.ts";
+import { type Entry, sizeOf, type Stream } from "./entry.ts";
 
 /** The recent lines of one stream, in their order of arrival. */
 export interface HeadStream {

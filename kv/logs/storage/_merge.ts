@@ -1,4 +1,4 @@
-import { type Entry, type Position, sizeOf } from "./_entry.ts";
+import { type Entry, type Position, sizeOf } from "./entry.ts";
 
 /** Some consecutive lines of a chunk, in the order of the scan. */
 export interface Window {

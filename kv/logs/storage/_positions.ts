@@ -8,7 +8,7 @@
  */
 import { ByteWriter } from "../../../_internal/bytes/byte_writer.ts";
 import { readVarint, varintEnd } from "../../../_internal/bytes/read_varint.ts";
-import { Entry } from "./_entry.ts";
+import { Entry } from "./entry.ts";
 
 function zigzag(value: number): number {
   return value < 0 ? -2 * value - 1 : 2 * value;

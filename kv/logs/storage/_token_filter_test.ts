@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { Buffer } from "node:buffer";
-import { Needle } from "./_needle.ts";
+import { Needle } from "./needle.ts";
 import { encodeTexts, templateOf, TextReader } from "./_text_column.ts";
 import { buildFilter, hashesOf, mayContain } from "./_token_filter.ts";
 

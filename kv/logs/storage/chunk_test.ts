@@ -1,10 +1,10 @@
 import { assertEquals } from "@std/assert";
 import { randomIntegers } from "../../../_internal/testing/random.ts";
 import { EFFORT } from "../_test_helpers.ts";
-import { decodeChunk, defaultCodec, encodeChunk, splitIntoChunks } from "./_chunk.ts";
-import { Entry, parseNanoseconds, Stream } from "./_entry.ts";
+import { decodeChunk, defaultCodec, encodeChunk, splitIntoChunks } from "./chunk.ts";
+import { Entry, parseNanoseconds, Stream } from "./entry.ts";
 import { verified } from "./_framing.ts";
-import { Needle } from "./_needle.ts";
+import { Needle } from "./needle.ts";
 
 const PIECES = [
   "0",

@@ -14,14 +14,14 @@ import type { Timer } from "../../../_internal/time.ts";
 import { formatLabels, labelsKey } from "../../series/internal.ts";
 import { LogsError } from "../errors.ts";
 import type { LogStoreStats } from "../protocol.ts";
-import { Admission, BatchIds, type Refusal } from "./_admission.ts";
-import { chunkSize, requireCodec } from "./_chunk.ts";
-import { Contents, type Settings } from "./_contents.ts";
-import { type Batch, type Run, sourceOf } from "./_entry.ts";
+import { Admission, BatchIds, type Refusal } from "./admission.ts";
+import { chunkSize, requireCodec } from "./chunk.ts";
+import { Contents, type Settings } from "./contents.ts";
+import { type Batch, type Run, sourceOf } from "./entry.ts";
 import type { StateFile } from "../../series/internal.ts";
 import { Folder, repairAdvice } from "./_folder.ts";
 import { Head } from "./_head.ts";
-import { MemorySegments, Segment } from "./_segment.ts";
+import { MemorySegments, Segment } from "./segment.ts";
 import { encodeBatch, encodeCheckpoint, replay, writeRecords } from "./_wal.ts";
 
 export interface Receipt {

@@ -16,7 +16,7 @@ import {
   texts,
 } from "../_test_helpers.ts";
 import { LogsError, type LogStore } from "../mod.ts";
-import { Entry } from "./_entry.ts";
+import { Entry } from "./entry.ts";
 
 function send(logs: LogStore, batch: number) {
   const entries = numbered(5, 5 * batch).map((line) => new Entry(NOW, 0, line, ""));

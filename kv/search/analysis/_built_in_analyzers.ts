@@ -1,5 +1,5 @@
 /** The built-in analyzers, each as the custom analyzer that it equals. */
-import type { Factories, Parameters } from "./_parameters.ts";
+import type { Factories, Parameters } from "./parameters.ts";
 
 /** The parts of an analyzer: names, or definitions with a `type`. */
 export interface Recipe {

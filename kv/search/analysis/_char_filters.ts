@@ -1,7 +1,7 @@
 /** The character filters, which change a text before it is split and remember where its parts were. */
 import { partitionPoint } from "../../../_internal/partition_point.ts";
-import type { Factories, Parameters } from "./_parameters.ts";
-import { matchesOf, readReplacement } from "./_patterns.ts";
+import type { Factories, Parameters } from "./parameters.ts";
+import { matchesOf, readReplacement } from "./patterns.ts";
 import type { CharFilter, FilteredText } from "./_token.ts";
 
 type Replace = (start: number, end: number, replacement: string) => void;

@@ -10,8 +10,8 @@ import {
   upperCase,
 } from "./_characters.ts";
 import { SNOWBALL_STEMMERS, stemFilter, STEMMERS, stopFilter } from "./_languages.ts";
-import type { Factories, Parameters } from "./_parameters.ts";
-import { matchesOf, readReplacement, replaceMatches } from "./_patterns.ts";
+import type { Factories, Parameters } from "./parameters.ts";
+import { matchesOf, readReplacement, replaceMatches } from "./patterns.ts";
 import { cjkBigrams, fingerprint, shingles } from "./_shingles.ts";
 import { type Analyze, FLATTEN_GRAPH, stackedSynonyms, synonymGraph } from "./_synonyms.ts";
 import {

@@ -2,7 +2,7 @@
 import { detach } from "../../../_internal/detach.ts";
 import type { Language } from "../../../_internal/stemmers/stop_words.ts";
 import { lowerCase } from "./_characters.ts";
-import type { Parameters } from "./_parameters.ts";
+import type { Parameters } from "./parameters.ts";
 import { allTokens, eachToken, type Filter, keepTokens, mapTerms, type Token } from "./_token.ts";
 
 type Stem = (word: string) => string;

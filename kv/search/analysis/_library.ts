@@ -4,7 +4,7 @@ import { ANALYZERS, type Recipe } from "./_built_in_analyzers.ts";
 import { Chain } from "./_chain.ts";
 import { CHAR_FILTERS } from "./_char_filters.ts";
 import { FILTERS } from "./_filters.ts";
-import { type Factories, Parameters } from "./_parameters.ts";
+import { type Factories, Parameters } from "./parameters.ts";
 import type { Filter, Token } from "./_token.ts";
 import { TOKENIZERS } from "./_tokenizers.ts";
 

@@ -1,5 +1,5 @@
 /** The filters that join neighbouring tokens. */
-import type { Parameters } from "./_parameters.ts";
+import type { Parameters } from "./parameters.ts";
 import { allTokens, type Filter, type Token, type TokenStream } from "./_token.ts";
 
 const MAX_SHINGLE_SIZE = 16;

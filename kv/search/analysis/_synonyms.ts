@@ -1,5 +1,5 @@
 /** Synonyms, from rules in Solr's format: `a, b, c` or `a, b => c`. */
-import type { Parameters } from "./_parameters.ts";
+import type { Parameters } from "./parameters.ts";
 import { allTokens, type Filter, type Token, type TokenStream } from "./_token.ts";
 
 /** A node of the tree of the rules' left sides, with an edge for each word. */

@@ -2,8 +2,8 @@
 import type { Re2 } from "../../../parser/regexp/mod.ts";
 import { lowerCase } from "./_characters.ts";
 import { unescapeRule } from "./_char_filters.ts";
-import type { Factories, Parameters } from "./_parameters.ts";
-import { matchesOf } from "./_patterns.ts";
+import type { Factories, Parameters } from "./parameters.ts";
+import { matchesOf } from "./patterns.ts";
 import type { Tokenizer } from "./_token.ts";
 import { scanWords, wordType } from "./_word_breaks.ts";
 

@@ -1,5 +1,5 @@
 /** The filters that split words such as `Wi-Fi`, `PowerShot` and `SD500` into their parts. */
-import type { Parameters } from "./_parameters.ts";
+import type { Parameters } from "./parameters.ts";
 import type { Filter, Token } from "./_token.ts";
 
 /** A piece of a term, which spans the positions `from` to `to` within it. */

@@ -2,7 +2,7 @@
 import { SearchError } from "../errors.ts";
 import type { Chain } from "./_chain.ts";
 import { Library } from "./_library.ts";
-import { Parameters } from "./_parameters.ts";
+import { Parameters } from "./parameters.ts";
 
 /**
  * The receiver of tokens. Offsets are UTF-16 indexes into the original text. Positions count from 0

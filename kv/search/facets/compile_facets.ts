@@ -11,13 +11,13 @@ import { RECORD } from "../_json.ts";
 import { SearchError } from "../errors.ts";
 import type { Facet, Facets, FilterFacet, HitsFacet, ScopeFacet } from "../facet.ts";
 import type { Query } from "../query.ts";
-import { INVALID_QUERY, invalidQuery, VALUE } from "../query/_check.ts";
+import { INVALID_QUERY, invalidQuery, VALUE } from "../query/check.ts";
 import { compile } from "../query/compile.ts";
 import type { QueryContext } from "../query/context.ts";
 import { type DocumentForm, hitOf } from "../query/hits.ts";
 import { TopHits } from "../query/top_hits.ts";
 import type { SearchDocument } from "../schema.ts";
-import { IntList } from "../storage/_packing.ts";
+import { IntList } from "../storage/packing.ts";
 import { type Bits, END, hasBit, makeBits, nextBit, previousBit, setBit } from "../storage/bits.ts";
 import {
   COMPILER,
@@ -25,8 +25,8 @@ import {
   type FacetScope,
   type Runner,
   type Runners,
-} from "./_runner.ts";
-import { countDocuments, type Documents } from "./_values.ts";
+} from "./runner.ts";
+import { countDocuments, type Documents } from "./values.ts";
 import { compositeFacet } from "./composite.ts";
 import { histogramFacet, INTERVAL, rangeFacet } from "./intervals.ts";
 import { cardinalityFacet, percentilesFacet, statsFacet } from "./metrics.ts";

@@ -2,11 +2,11 @@
 import { checkOptions, oneOf } from "../../../_internal/options.ts";
 import { CHARACTER_BYTES, requireRoom } from "../_room.ts";
 import type { Combination, CompositeFacet, CompositeSource } from "../facet.ts";
-import { INVALID_QUERY, invalidQuery, VALUE } from "../query/_check.ts";
+import { INVALID_QUERY, invalidQuery, VALUE } from "../query/check.ts";
 import type { FieldValue, QueryValue } from "../schema.ts";
-import { IntList } from "../storage/_packing.ts";
-import type { FacetScope, Runner } from "./_runner.ts";
-import { compareKeys, countDocuments, type Documents, FieldValues, type Key } from "./_values.ts";
+import { IntList } from "../storage/packing.ts";
+import type { FacetScope, Runner } from "./runner.ts";
+import { compareKeys, countDocuments, type Documents, FieldValues, type Key } from "./values.ts";
 import { INTERVAL, intervalsOf } from "./intervals.ts";
 
 const SOURCE_RULES = {

@@ -2,10 +2,10 @@
 import { checkOptions, either, oneOf } from "../../../_internal/options.ts";
 import { dateRounding } from "../_dates.ts";
 import type { CompositeSource, HistogramFacet, RangeFacet } from "../facet.ts";
-import { INVALID_QUERY, invalidQuery } from "../query/_check.ts";
-import { IntList } from "../storage/_packing.ts";
-import { bucket, type FacetScope, type Runner } from "./_runner.ts";
-import { countDocuments, FieldValues, type Rounding } from "./_values.ts";
+import { INVALID_QUERY, invalidQuery } from "../query/check.ts";
+import { IntList } from "../storage/packing.ts";
+import { bucket, type FacetScope, type Runner } from "./runner.ts";
+import { countDocuments, FieldValues, type Rounding } from "./values.ts";
 import { statsFacet } from "./metrics.ts";
 
 export const INTERVAL = either(

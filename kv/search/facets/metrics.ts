@@ -1,9 +1,9 @@
 /** The facets that compute numbers. */
 import { checkValue } from "../../../_internal/options.ts";
 import type { CardinalityFacet, PercentilesFacet, StatsFacet } from "../facet.ts";
-import { INVALID_QUERY } from "../query/_check.ts";
-import type { FacetScope, Runner } from "./_runner.ts";
-import { FieldValues } from "./_values.ts";
+import { INVALID_QUERY } from "../query/check.ts";
+import type { FacetScope, Runner } from "./runner.ts";
+import { FieldValues } from "./values.ts";
 
 const PERCENT = {
   expected: "numbers from 0 to 100",

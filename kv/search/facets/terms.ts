@@ -3,11 +3,11 @@ import { Buffer } from "node:buffer";
 import { checkOptions, either, integer, oneOf } from "../../../_internal/options.ts";
 import { CHARACTER_BYTES, requireRoom } from "../_room.ts";
 import type { FacetResult, TermsFacet } from "../facet.ts";
-import { INVALID_QUERY, invalidQuery } from "../query/_check.ts";
-import { compilePattern } from "../query/_pattern.ts";
+import { INVALID_QUERY, invalidQuery } from "../query/check.ts";
+import { compilePattern } from "../query/pattern.ts";
 import type { QueryValue } from "../schema.ts";
-import { bucket, type FacetScope, type Runner } from "./_runner.ts";
-import { compareKeys, FieldValues, type Key } from "./_values.ts";
+import { bucket, type FacetScope, type Runner } from "./runner.ts";
+import { compareKeys, FieldValues, type Key } from "./values.ts";
 
 interface Candidate {
   readonly key: Key;

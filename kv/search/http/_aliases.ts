@@ -1,9 +1,9 @@
 /** The endpoints for aliases. All actions of a request take effect at once. */
-import { defined } from "../query_string/_leaves.ts";
+import { defined } from "../query_string/leaves.ts";
 import { type Context, type Endpoint, Reply } from "./_call.ts";
 import type { AliasChanges, Change } from "./_catalog.ts";
 import { ACKNOWLEDGED, checkAliasName, readAlias } from "./_creation.ts";
-import type { Alias } from "./_data_folder.ts";
+import type { Alias } from "./data_folder.ts";
 import { Failure, illegal, invalidRequest, noSuchIndex } from "./_failure.ts";
 import { resolve } from "./_names.ts";
 import { dictionary, type Json, readAll, Reader } from "./_reader.ts";

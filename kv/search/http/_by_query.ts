@@ -1,6 +1,6 @@
 /** `_delete_by_query`, `_update_by_query` and `_reindex`: a write for each hit of a snapshot. */
 import { turnIfDue } from "../../../_internal/event_loop.ts";
-import { defined } from "../query_string/_leaves.ts";
+import { defined } from "../query_string/leaves.ts";
 import { type Call, type Context, type Endpoint, Reply } from "./_call.ts";
 import { illegal, invalidRequest, toFailure } from "./_failure.ts";
 import type { RankedHit } from "./_hits.ts";

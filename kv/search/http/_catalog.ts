@@ -9,7 +9,7 @@ import { extendMapping } from "../_open.ts";
 import { isNumeric } from "../_values.ts";
 import { SearchError } from "../errors.ts";
 import { DEFAULT_SEARCH_LIMITS, type SearchLimits } from "../options.ts";
-import { defined } from "../query_string/_leaves.ts";
+import { defined } from "../query_string/leaves.ts";
 import type { Schema } from "../schema.ts";
 import { SearchIndex } from "../search_index.ts";
 import { classOf } from "./_classes.ts";
@@ -21,7 +21,7 @@ import {
   NO_UUID,
   type ServerState,
   type StoredKind,
-} from "./_data_folder.ts";
+} from "./data_folder.ts";
 import { Dialect } from "./_dialect.ts";
 import { Failure, illegal, noSuchIndex } from "./_failure.ts";
 import { mergeRoots } from "./fields/runtime.ts";

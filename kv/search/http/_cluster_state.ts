@@ -1,6 +1,6 @@
 /** The descriptions of the cluster that clients and set-up scripts ask for: its state, its licence and its features. */
 import type { Call, Context, Endpoint } from "./_call.ts";
-import { NO_UUID } from "./_data_folder.ts";
+import { NO_UUID } from "./data_folder.ts";
 import { illegal } from "./_failure.ts";
 import { schemasOf, settingsOf } from "./_indexes.ts";
 import { mappingsOf } from "./_mappings.ts";

@@ -1,9 +1,9 @@
 /** New indexes, and the templates from which they take their definitions. */
 import { fitsPattern } from "../_mapping.ts";
-import { defined } from "../query_string/_leaves.ts";
+import { defined } from "../query_string/leaves.ts";
 import { type Context, type Endpoint, Reply } from "./_call.ts";
 import type { Catalog } from "./_catalog.ts";
-import type { Alias, IndexInfo, TemplateKind } from "./_data_folder.ts";
+import type { Alias, IndexInfo, TemplateKind } from "./data_folder.ts";
 import { Failure, illegal, noSuchIndex } from "./_failure.ts";
 import { untypedDefinition } from "./_legacy.ts";
 import { readMappings } from "./_mappings.ts";

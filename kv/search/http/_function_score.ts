@@ -1,8 +1,8 @@
 /** The DSL's `function_score`. */
-import { MODIFIERS } from "../query/_check.ts";
+import { MODIFIERS } from "../query/check.ts";
 import { type Extended, MEASURE } from "../query/extensions.ts";
 import type { FunctionQuery, Query, ScoreFunction } from "../query.ts";
-import { defined } from "../query_string/_leaves.ts";
+import { defined } from "../query_string/leaves.ts";
 import { readGeoDecay } from "./fields/geo.ts";
 import type { QueryContext } from "./_query_context.ts";
 import { durationMs, plainValue, readAll, type Reader } from "./_reader.ts";

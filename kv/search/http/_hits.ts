@@ -15,7 +15,7 @@ import { isInteger } from "../_values.ts";
 import { NANOS } from "../fields/encodings.ts";
 import { nanosOf, printNanos } from "../fields/nanos.ts";
 import { type ComputedField, EMPTY_FIELD } from "../query/context.ts";
-import { defined } from "../query_string/_leaves.ts";
+import { defined } from "../query_string/leaves.ts";
 import type { Hit, Sort } from "../request.ts";
 import type { FieldType, FieldValue, QueryValue } from "../schema.ts";
 import { Failure, illegal, unsupported } from "./_failure.ts";

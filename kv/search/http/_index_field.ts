@@ -5,7 +5,7 @@
 import { fitsPattern } from "../_mapping.ts";
 import type { MatchQuery, Query } from "../query.ts";
 import { ID_FIELD } from "../query/context.ts";
-import type { FieldLookup } from "../query_string/_leaves.ts";
+import type { FieldLookup } from "../query_string/leaves.ts";
 import { Failure } from "./_failure.ts";
 import type { QueryContext } from "./_query_context.ts";
 

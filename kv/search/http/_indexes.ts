@@ -3,7 +3,7 @@ import { stringifyExact } from "../_exact_json.ts";
 import { mappingOf } from "../_internals.ts";
 import { flatten } from "../_mapping.ts";
 import { type AnalysisChain, loadAnalysis } from "../analysis/analyzer.ts";
-import { defined } from "../query_string/_leaves.ts";
+import { defined } from "../query_string/leaves.ts";
 import type { Schema } from "../schema.ts";
 import type { Call, Context, Endpoint } from "./_call.ts";
 import { ACKNOWLEDGED } from "./_creation.ts";

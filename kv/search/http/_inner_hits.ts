@@ -2,7 +2,7 @@
 import { parseExact, stringifyExact } from "../_exact_json.ts";
 import { CHARACTER_BYTES, NoRoom, requireRoom } from "../_room.ts";
 import { SearchError } from "../errors.ts";
-import { defined, type FieldLookup } from "../query_string/_leaves.ts";
+import { defined, type FieldLookup } from "../query_string/leaves.ts";
 import type { ScoringStatistics, SearchRequest } from "../request.ts";
 import type { NestedQuery } from "../query.ts";
 import { OPENSEARCH_3_SCORES } from "../query/extensions.ts";

@@ -4,7 +4,7 @@ import { dateParser } from "../_dates.ts";
 import { isIntegerText, parseExact, stringifyExact } from "../_exact_json.ts";
 import { isLongText } from "../_rows.ts";
 import { SearchError } from "../errors.ts";
-import { defined } from "../query_string/_leaves.ts";
+import { defined } from "../query_string/leaves.ts";
 import type {
   Dynamic,
   Field,

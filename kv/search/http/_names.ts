@@ -1,7 +1,7 @@
 /** The names of indexes and aliases, and the expressions that select them. */
 import { Buffer } from "node:buffer";
 import { fitsPattern } from "../_mapping.ts";
-import type { IndexInfo } from "./_data_folder.ts";
+import type { IndexInfo } from "./data_folder.ts";
 import { Failure, illegal, noSuchIndex } from "./_failure.ts";
 import { own, type Reader } from "./_reader.ts";
 

@@ -3,7 +3,7 @@ import type { Context, Endpoint } from "./_call.ts";
 import { Reply } from "./_call.ts";
 import type { Change } from "./_catalog.ts";
 import { ACKNOWLEDGED } from "./_creation.ts";
-import type { StoredKind } from "./_data_folder.ts";
+import type { StoredKind } from "./data_folder.ts";
 import { lifecycleOf, streamsOf } from "./_data_streams.ts";
 import { Failure, illegal } from "./_failure.ts";
 import { dictionary, type Json, readAll, Reader } from "./_reader.ts";

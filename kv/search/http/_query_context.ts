@@ -1,6 +1,6 @@
 /** The index for which a request is translated, and all that the translation finds on its way. */
 import type { NestedQuery, Query } from "../query.ts";
-import type { FieldLookup } from "../query_string/_leaves.ts";
+import type { FieldLookup } from "../query_string/leaves.ts";
 import type { SearchSnapshot } from "../snapshot.ts";
 import type { Dialect } from "./_dialect.ts";
 import type { Json } from "./_reader.ts";

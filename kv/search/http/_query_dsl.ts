@@ -2,7 +2,7 @@
 import { Buffer } from "node:buffer";
 import { stringifyExact } from "../_exact_json.ts";
 import type { BestQuery, BoolQuery, FuzzyQuery, NestedQuery, Query, RangeQuery } from "../query.ts";
-import { boosted, defined } from "../query_string/_leaves.ts";
+import { boosted, defined } from "../query_string/leaves.ts";
 import { remarkOn } from "./_classes.ts";
 import { Failure, malformed, unsupported } from "./_failure.ts";
 import { readFunctionScore } from "./_function_score.ts";

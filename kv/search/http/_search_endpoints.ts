@@ -1,7 +1,7 @@
 /** `_search`, `_msearch`, `_count` and `_explain`. */
 import { turnIfDue } from "../../../_internal/event_loop.ts";
 import { parseExact } from "../_exact_json.ts";
-import { defined } from "../query_string/_leaves.ts";
+import { defined } from "../query_string/leaves.ts";
 import { type Call, type Context, decodeJson, type Endpoint, linesOf, Reply } from "./_call.ts";
 import { find, sourceParameter } from "./_documents.ts";
 import { illegal, invalidRequest, noSuchIndex, toFailure } from "./_failure.ts";

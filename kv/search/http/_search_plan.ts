@@ -1,6 +1,6 @@
 /** The body of a search, read as far as that is possible without an index. */
 import type { Query } from "../query.ts";
-import { defined } from "../query_string/_leaves.ts";
+import { defined } from "../query_string/leaves.ts";
 import type { QueryValue } from "../schema.ts";
 import type { HighlightOptions, HighlightStyle } from "../text/highlight_options.ts";
 import type { Level } from "./aggregations/aggregation.ts";

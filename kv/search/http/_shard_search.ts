@@ -12,7 +12,7 @@ import { printNanos, toNanos } from "../fields/nanos.ts";
 import type { Query } from "../query.ts";
 import type { ComputedField } from "../query/context.ts";
 import { COMPUTED, INDEX_ORDER, OPENSEARCH_3_SCORES } from "../query/extensions.ts";
-import { boosted, defined } from "../query_string/_leaves.ts";
+import { boosted, defined } from "../query_string/leaves.ts";
 import type { ScoringStatistics, SearchRequest, SearchResult } from "../request.ts";
 import type { QueryValue } from "../schema.ts";
 import type { SearchSnapshot } from "../snapshot.ts";
@@ -31,7 +31,7 @@ import {
   sortFor,
   useColumn,
 } from "./_hits.ts";
-import { numberPrinter } from "./aggregations/_number_format.ts";
+import { numberPrinter } from "./aggregations/number_format.ts";
 import { INDEX } from "./_index_field.ts";
 import { addInnerHits, showNestedHit } from "./_inner_hits.ts";
 import { translateQuery } from "./_query_dsl.ts";

@@ -8,7 +8,7 @@ import type { Clock, Timer } from "../../../_internal/time.ts";
 import { parseExact, stringifyExact } from "../_exact_json.ts";
 import { CHARACTER_BYTES, requireRoom } from "../_room.ts";
 import { SearchError } from "../errors.ts";
-import { defined } from "../query_string/_leaves.ts";
+import { defined } from "../query_string/leaves.ts";
 import type { ScoringStatistics, StoredDocument } from "../request.ts";
 import type { Schema } from "../schema.ts";
 import type { SearchSnapshot } from "../snapshot.ts";

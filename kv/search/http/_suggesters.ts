@@ -3,7 +3,7 @@ import { parseExact } from "../_exact_json.ts";
 import { mappingOf } from "../_internals.ts";
 import { CHARACTER_BYTES, requireRoom } from "../_room.ts";
 import type { Analyzer } from "../analysis/analyzer.ts";
-import { defined } from "../query_string/_leaves.ts";
+import { defined } from "../query_string/leaves.ts";
 import type { SearchSnapshot } from "../snapshot.ts";
 import { complete, type CompleteOptions } from "../text/complete.ts";
 import {

@@ -1,7 +1,7 @@
 /** The queries of the DSL that analyze a text. */
 import type { FuzzyOptions, MatchQuery, Query } from "../query.ts";
-import { defined } from "../query_string/_leaves.ts";
-import { parseWith } from "../query_string/_parse.ts";
+import { defined } from "../query_string/leaves.ts";
+import { parseWith } from "../query_string/parse.ts";
 import {
   type QueryStringOptions,
   SIMPLE_OPERATORS,

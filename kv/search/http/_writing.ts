@@ -1,7 +1,7 @@
 /** Takes writes to the servers that own their ids, and describes their outcomes. */
 import { randomBytes } from "node:crypto";
 import { parseExact, stringifyExact } from "../_exact_json.ts";
-import { defined } from "../query_string/_leaves.ts";
+import { defined } from "../query_string/leaves.ts";
 import type { WriteConditions } from "../write.ts";
 import type { Context } from "./_call.ts";
 import { autoCreate } from "./_creation.ts";

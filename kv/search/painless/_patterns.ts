@@ -1,6 +1,6 @@
 /** Painless' regular expressions. They have RE2's syntax, and the text that they scan counts as steps. */
 import { Re2, Re2Error, type Re2Match } from "../../../parser/regexp/mod.ts";
-import { replacerOf } from "../analysis/_patterns.ts";
+import { replacerOf } from "../analysis/patterns.ts";
 import {
   asDouble,
   asString,

@@ -1,5 +1,5 @@
 /** The loop over one segment's matches. */
-import { IntList } from "../storage/_packing.ts";
+import { IntList } from "../storage/packing.ts";
 import { countBits, END, hasBit, listBits, makeBits } from "../storage/bits.ts";
 import { COLUMN_SHIFT } from "../storage/column.ts";
 import type { LiveSegment } from "../storage/live_segment.ts";

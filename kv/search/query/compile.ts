@@ -2,7 +2,7 @@
 import type { BoolQuery, NestedQuery, Query } from "../query.ts";
 import type { Explanation } from "../request.ts";
 import { ID } from "../storage/segment.ts";
-import { checkFunction, checkQuery, invalidQuery, requiredClauses } from "./_check.ts";
+import { checkFunction, checkQuery, invalidQuery, requiredClauses } from "./check.ts";
 import { allOf } from "./conjunction.ts";
 import type { QueryContext } from "./context.ts";
 import { anyOf } from "./disjunction.ts";

@@ -5,7 +5,7 @@ import type { FunctionQuery, ScoreFunction } from "../query.ts";
 import type { Explanation } from "../request.ts";
 import { END, hasBit } from "../storage/bits.ts";
 import { type Segment, SEQUENCE } from "../storage/segment.ts";
-import { invalidQuery } from "./_check.ts";
+import { invalidQuery } from "./check.ts";
 import type { QueryContext } from "./context.ts";
 import { type Extended, MEASURE } from "./extensions.ts";
 import { explanation, type Plan, Scorer } from "./scorer.ts";

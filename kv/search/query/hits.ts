@@ -6,7 +6,7 @@ import type { MappedField } from "../_mapping.ts";
 import { requireRoom } from "../_room.ts";
 import type { TokenSink } from "../analysis/analyzer.ts";
 import type { Explanation, Hit, SearchRequest, StoredDocument } from "../request.ts";
-import { IntList } from "../storage/_packing.ts";
+import { IntList } from "../storage/packing.ts";
 import { analyzeValues } from "../storage/field_buffer.ts";
 import type { Segment } from "../storage/segment.ts";
 import type { DocumentRecord } from "../storage/stored.ts";

@@ -1,7 +1,7 @@
 /** The plan for a text that is analyzed first, in one field or several. */
 import type { Analyzer } from "../analysis/analyzer.ts";
 import type { MatchQuery } from "../query.ts";
-import { invalidQuery, requiredClauses } from "./_check.ts";
+import { invalidQuery, requiredClauses } from "./check.ts";
 import { combinedPlan } from "./combined_plan.ts";
 import { allOf } from "./conjunction.ts";
 import type { QueryContext } from "./context.ts";

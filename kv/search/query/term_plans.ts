@@ -4,7 +4,7 @@ import type { FuzzyOptions } from "../query.ts";
 import type { FieldStatistics } from "../storage/live_segment.ts";
 import { PostingsCursor } from "../storage/postings.ts";
 import type { Segment } from "../storage/segment.ts";
-import { invalidQuery } from "./_check.ts";
+import { invalidQuery } from "./check.ts";
 import { isComputed, type QueryContext, type Term } from "./context.ts";
 import { anyOf } from "./disjunction.ts";
 import { rescored } from "./extensions.ts";

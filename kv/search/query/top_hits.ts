@@ -17,7 +17,7 @@ import { type Column, COLUMN_SHIFT } from "../storage/column.ts";
 import { compareTerms, type Dictionary } from "../storage/dictionary.ts";
 import { LongColumn } from "../storage/long_column.ts";
 import { type Segment, SEQUENCE } from "../storage/segment.ts";
-import { INVALID_QUERY, invalidQuery } from "./_check.ts";
+import { INVALID_QUERY, invalidQuery } from "./check.ts";
 import { compile } from "./compile.ts";
 import type { ComputedField, QueryContext } from "./context.ts";
 import type { Scorer } from "./scorer.ts";

@@ -3,7 +3,7 @@
  * `OR` have no precedence there: they only make their neighbours required or optional.
  */
 import type { Query } from "../query.ts";
-import { boosted, type Bounds, type Leaves, MAX_DEPTH, syntaxError } from "./_leaves.ts";
+import { boosted, type Bounds, type Leaves, MAX_DEPTH, syntaxError } from "./leaves.ts";
 import type { QueryStringOptions } from "./options.ts";
 
 type Kind = keyof typeof TOKENS | "AND" | "OR" | "NOT" | "pattern" | "end";

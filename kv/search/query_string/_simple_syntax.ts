@@ -3,7 +3,7 @@
  * misplaced or not closed is passed over.
  */
 import type { Query } from "../query.ts";
-import { type Leaves, MAX_DEPTH } from "./_leaves.ts";
+import { type Leaves, MAX_DEPTH } from "./leaves.ts";
 import { type QueryStringOptions, SIMPLE_OPERATORS, type SimpleOperator } from "./options.ts";
 
 type Occurrence = "must" | "should";

@@ -9,7 +9,7 @@ import {
 import { mappingOf } from "../_internals.ts";
 import type { Query } from "../query.ts";
 import type { SearchIndex } from "../search_index.ts";
-import { parseWith } from "./_parse.ts";
+import { parseWith } from "./parse.ts";
 import { type QueryStringOptions, SIMPLE_OPERATORS } from "./options.ts";
 
 const OWNER = "parseQueryString()";

@@ -9,7 +9,7 @@
  *
  * A block without values has the length 0.
  */
-import { pack, packedEnd, unpack } from "./_packing.ts";
+import { pack, packedEnd, unpack } from "./packing.ts";
 import type { Extent, PagedReader, PagedWriter } from "./paged_file.ts";
 
 export const COLUMN_SHIFT = 12;

@@ -10,7 +10,7 @@
 import type { ByteWriter } from "../../../_internal/bytes/byte_writer.ts";
 import { decodeUtf8Loosely } from "../../../_internal/bytes/utf8.ts";
 import { partitionPoint } from "../../../_internal/partition_point.ts";
-import { ByteCursor } from "./_packing.ts";
+import { ByteCursor } from "./packing.ts";
 import type { Extent, PagedReader, PagedWriter } from "./paged_file.ts";
 
 const BLOCK_TERMS = 64;

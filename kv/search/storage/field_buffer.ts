@@ -9,7 +9,7 @@ import type { Analyzer, TokenSink } from "../analysis/analyzer.ts";
 import { cachedId } from "../analysis/recent_words.ts";
 import { SearchError } from "../errors.ts";
 import { FieldWriter } from "./_field_writer.ts";
-import { IntList } from "./_packing.ts";
+import { IntList } from "./packing.ts";
 import { sortTerms } from "./dictionary.ts";
 import { encodeNorm } from "./norms.ts";
 import type { PagedWriter } from "./paged_file.ts";

@@ -10,7 +10,7 @@
  * `packed` is a byte with a width, and the values in that many bits each.
  */
 import { ByteWriter } from "../../../_internal/bytes/byte_writer.ts";
-import { ByteCursor, IntList, pack, packedEnd, unpack } from "./_packing.ts";
+import { ByteCursor, IntList, pack, packedEnd, unpack } from "./packing.ts";
 import { type Bits, END, makeBits, setBit } from "./bits.ts";
 import type { TermEntry } from "./dictionary.ts";
 import type { PagedReader } from "./paged_file.ts";

@@ -2,7 +2,7 @@
 import { ByteWriter } from "../../../_internal/bytes/byte_writer.ts";
 import { detach } from "../../../_internal/detach.ts";
 import type { Long } from "../_longs.ts";
-import { IntList } from "./_packing.ts";
+import { IntList } from "./packing.ts";
 import type { Cache } from "./cache.ts";
 import { FieldBuffer, type FieldLayout } from "./field_buffer.ts";
 import { LiveSegment } from "./live_segment.ts";

@@ -14,7 +14,7 @@ import { readFixed32 } from "../../internal.ts";
 import { snappyBound, snappyCompress, snappyDecompress } from "../../snappy.ts";
 import { CHARACTER_BYTES, requireRoom } from "../_room.ts";
 import { SearchError } from "../errors.ts";
-import { ByteCursor, IntList, pack, packedEnd, unpack } from "./_packing.ts";
+import { ByteCursor, IntList, pack, packedEnd, unpack } from "./packing.ts";
 import type { Extent, PagedReader, PagedWriter } from "./paged_file.ts";
 
 const BLOCK_BYTES = 4_096;

@@ -3,7 +3,7 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { ByteWriter } from "../../../_internal/bytes/byte_writer.ts";
 import { SearchError } from "../errors.ts";
-import { IntList, pack, packedEnd, unpack } from "./_packing.ts";
+import { IntList, pack, packedEnd, unpack } from "./packing.ts";
 import { countBits, END, makeBits } from "./bits.ts";
 import { Cache, Shelf } from "./cache.ts";
 import { Column, ColumnWriter } from "./column.ts";

@@ -16,7 +16,7 @@ import {
   readLog,
   writeFixed64,
 } from "../../internal.ts";
-import { ByteCursor } from "./_packing.ts";
+import { ByteCursor } from "./packing.ts";
 
 export const PUT = 1;
 export const DELETE = 2;

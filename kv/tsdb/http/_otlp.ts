@@ -5,7 +5,7 @@ import { stringify } from "../../../parser/json/mod.ts";
 import { badData, type Call, otlp } from "../../series/http/internal.ts";
 import { type LabelList, type NativeHistogram, toLabelList } from "../../series/internal.ts";
 import { nativeOf } from "../record_metrics.ts";
-import { withTargetLabels } from "../scrape/_series_labels.ts";
+import { withTargetLabels } from "../scrape/series_labels.ts";
 import type { Context } from "./_context.ts";
 import { Writing } from "./_writing.ts";
 

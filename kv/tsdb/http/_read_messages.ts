@@ -31,8 +31,8 @@ import {
   type Samples,
   type SelectedSeries,
 } from "../../series/internal.ts";
-import { readChunk, toChunks } from "../storage/_chunks.ts";
-import { keepInterval, mergeRuns } from "../storage/_sample_edits.ts";
+import { readChunk, toChunks } from "../storage/chunks.ts";
+import { keepInterval, mergeRuns } from "../storage/sample_edits.ts";
 import {
   HISTOGRAM_TAG,
   LABEL_TAG,
@@ -45,7 +45,7 @@ import {
   sortLabels,
   writeInt64,
   writeLabels,
-} from "./_protobuf.ts";
+} from "./protobuf.ts";
 
 export const CHUNKED_TYPE = "application/x-streamed-protobuf; proto=prometheus.ChunkedReadResponse";
 export const SAMPLES = 0, STREAMED_CHUNKS = 1;

@@ -16,7 +16,7 @@ import {
   storedMatchers,
   withExternalLabels,
 } from "./_external_labels.ts";
-import { writeLabels, writeSamples } from "./_protobuf.ts";
+import { writeLabels, writeSamples } from "./protobuf.ts";
 import {
   CHUNKED_TYPE,
   decodeReadRequest,

@@ -36,7 +36,7 @@ import {
   readSample,
   SAMPLE_TAG,
   sortLabels,
-} from "./_protobuf.ts";
+} from "./protobuf.ts";
 import { MAX_MALFORMED, Writing } from "./_writing.ts";
 
 const VERSION_1 = "prometheus.WriteRequest", VERSION_2 = "io.prometheus.write.v2.Request";

@@ -6,7 +6,7 @@ import {
   Samples,
   type SelectedSeries,
 } from "../../series/internal.ts";
-import { copySample, mergeRuns } from "../storage/_sample_edits.ts";
+import { copySample, mergeRuns } from "../storage/sample_edits.ts";
 import { byLabels } from "./_external_labels.ts";
 
 /** A sample of another replica fills a gap if it is this part of the usual interval from both ends. */

@@ -6,7 +6,7 @@ import { compress } from "../../series/http/internal.ts";
 import { type NativeHistogram, Samples } from "../../series/internal.ts";
 import type { TimeSeriesOptions } from "../options.ts";
 import { TimeSeries } from "../time_series.ts";
-import { writeLabels, writeSamples } from "./_protobuf.ts";
+import { writeLabels, writeSamples } from "./protobuf.ts";
 import { createHandler } from "./handler.ts";
 import type { TimeSeriesHandlerOptions } from "./options.ts";
 

@@ -4,7 +4,7 @@ import { turnIfDue } from "../../../_internal/event_loop.ts";
 import { badData, badParameter, type Call } from "../../series/http/internal.ts";
 import { formatLabels, type LabelList, setLabel } from "../../series/internal.ts";
 import { ExpositionParser } from "../scrape/exposition.ts";
-import { Retention } from "../storage/_view.ts";
+import { Retention } from "../storage/view.ts";
 import { MAX_TIME_MS } from "../storage/admission.ts";
 import type { SeriesRef } from "../storage/store.ts";
 import type { Context } from "./_context.ts";

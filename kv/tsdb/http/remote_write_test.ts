@@ -4,7 +4,7 @@ import { ProtobufWriter } from "../../../_internal/bytes/protobuf_writer.ts";
 import { runWithHeap } from "../../../_internal/testing/deno.ts";
 import { compress, uncompress } from "../../series/http/internal.ts";
 import { EMPTY_HISTOGRAM } from "../../series/internal.ts";
-import { writeInt64 } from "./_protobuf.ts";
+import { writeInt64 } from "./protobuf.ts";
 import { SeriesCache } from "./_series_cache.ts";
 import { NOW_MS, testApi, writeBody, writeSeries } from "./_test_client.ts";
 

@@ -4,7 +4,7 @@ import { messageOf } from "../../../_internal/message_of.ts";
 import { type Destination, destinationOf, type Notice } from "../../alerts/internal.ts";
 import { Endpoint, ENDPOINT_KEYS, readUrl, urlOf } from "../../series/http/internal.ts";
 import { getLabel, type LabelList, readRelabeller } from "../../series/internal.ts";
-import { withTargetLabels } from "../scrape/_series_labels.ts";
+import { withTargetLabels } from "../scrape/series_labels.ts";
 import { ADDRESS, Discovery, DISCOVERY_KEYS } from "../scrape/discovery.ts";
 
 export type Alerting = ReturnType<typeof readAlerting>;

@@ -8,7 +8,7 @@ import type { HttpClientResponse } from "../../../web/http_client/mod.ts";
 import { type LabelList, METRIC_NAME, setLabel } from "../../series/internal.ts";
 import type { Internals } from "../_internals.ts";
 import { formatOf, linesOf } from "./_response.ts";
-import { checkSeries, withCanonicalBound, withTargetLabels } from "./_series_labels.ts";
+import { checkSeries, withCanonicalBound, withTargetLabels } from "./series_labels.ts";
 import { type ExpositionMetadata, ExpositionParser, type ExpositionSample } from "./exposition.ts";
 import type { Job, Target } from "./job.ts";
 import { Schedule } from "./schedule.ts";

@@ -17,12 +17,12 @@ import {
   TimeSeriesError,
 } from "../../series/internal.ts";
 import type { FieldReader } from "./_binary.ts";
-import { readChunk } from "./_chunks.ts";
+import { readChunk } from "./chunks.ts";
 import { type FileCache, removeFolder, sizeOf } from "./_files.ts";
 import { type IndexedSeries, IndexReader } from "./_index_file.ts";
 import { PACKED_ENCODING, readPackedChunk, readSummaryChunk } from "./_packed_chunk.ts";
 import { findCandidates, labelsTest } from "./_postings.ts";
-import { type Interval, keepInterval, removeInterval } from "./_sample_edits.ts";
+import { type Interval, keepInterval, removeInterval } from "./sample_edits.ts";
 import { decodeTombstones, encodeTombstones, type Tombstones } from "./_tombstones.ts";
 
 export const META = "meta.json", UNFINISHED = `${META}.tmp`;

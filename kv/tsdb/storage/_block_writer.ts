@@ -19,9 +19,9 @@ import {
   segmentName,
   UNFINISHED,
 } from "./_block.ts";
-import type { Chunk } from "./_chunks.ts";
+import type { Chunk } from "./chunks.ts";
 import { type IndexedSeries, writeIndex } from "./_index_file.ts";
-import type { Interval } from "./_sample_edits.ts";
+import type { Interval } from "./sample_edits.ts";
 import { encodeTombstones } from "./_tombstones.ts";
 
 const MAGIC = 0x85bd_40dd, VERSION = 1;

@@ -5,8 +5,8 @@ import { writeBlock } from "./_block_writer.ts";
 import { type Folder, namesIn, PACKED } from "./_folder.ts";
 import type { Head } from "./_head.ts";
 import { samplesOf } from "./_maintenance.ts";
-import type { Interval } from "./_sample_edits.ts";
-import { View, type ViewContent } from "./_view.ts";
+import type { Interval } from "./sample_edits.ts";
+import { View, type ViewContent } from "./view.ts";
 
 /** An export has only what Prometheus reads: packed blocks are unpacked, and downsampled ones left out. */
 export async function copyDatabase(

@@ -30,7 +30,7 @@ import { type BlockContent, writeBlock } from "./_block_writer.ts";
 import { FileCache, removeFolder, sizeOf } from "./_files.ts";
 import { guardFiles } from "../../../_internal/disk/guard_files.ts";
 import { moveToLost } from "../../../_internal/disk/lost_folder.ts";
-import type { Interval } from "./_sample_edits.ts";
+import type { Interval } from "./sample_edits.ts";
 import { encodeTombstones } from "./_tombstones.ts";
 
 const VERSION = 1, STATE = "groundwork.json";

@@ -8,7 +8,7 @@ import {
 } from "../../series/internal.ts";
 import { HeadSeries } from "./_head_series.ts";
 import { findCandidates, labelsTest, type PostingsIndex } from "./_postings.ts";
-import type { Interval } from "./_sample_edits.ts";
+import type { Interval } from "./sample_edits.ts";
 import { Slots } from "./_slots.ts";
 
 /** A label's name or value, stored once, with what belongs to it. */

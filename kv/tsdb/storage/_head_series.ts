@@ -6,14 +6,14 @@ import {
   sameHistogram,
   Samples,
 } from "../../series/internal.ts";
-import { readChunk, toChunks } from "./_chunks.ts";
+import { readChunk, toChunks } from "./chunks.ts";
 import {
   copySample,
   type Interval,
   keepInterval,
   mergeRuns,
   removeInterval,
-} from "./_sample_edits.ts";
+} from "./sample_edits.ts";
 import { SLOT_BYTES, type Slots } from "./_slots.ts";
 import { readXorChunk, SAMPLE_BYTES, XorAppender } from "./_xor_chunk.ts";
 

@@ -10,7 +10,7 @@ import {
   Samples,
 } from "../../series/internal.ts";
 import type { Readable } from "./_maintenance.ts";
-import { copySample, findTime } from "./_sample_edits.ts";
+import { copySample, findTime } from "./sample_edits.ts";
 import { type Refusal, refusal } from "./admission.ts";
 
 const BATCH_BYTES = Math.min(96 * 2 ** 20, heapGuard.limitBytes / 4);

@@ -6,14 +6,14 @@ import type { Failures } from "../_failures.ts";
 import type { Settings } from "../options.ts";
 import { type Block, overlaps } from "./_block.ts";
 import type { BlockContent } from "./_block_writer.ts";
-import { toChunks } from "./_chunks.ts";
+import { toChunks } from "./chunks.ts";
 import { type Folder, LATE_HINT, LEVEL_FOLDERS, PACKED } from "./_folder.ts";
 import type { Head } from "./_head.ts";
-import type { WriteAheadLog } from "./_log.ts";
+import type { WriteAheadLog } from "./log.ts";
 import { Packer, toSummaryChunk } from "./_packed_chunk.ts";
-import type { Interval } from "./_sample_edits.ts";
+import type { Interval } from "./sample_edits.ts";
 import { notSummarized, summarize } from "./_summarize.ts";
-import { Retention, View } from "./_view.ts";
+import { Retention, View } from "./view.ts";
 
 const HOUR_MS = 3_600_000, DAY_MS = 24 * HOUR_MS;
 /** The lengths of blocks, as in Prometheus. Each begins at a multiple of its length. */

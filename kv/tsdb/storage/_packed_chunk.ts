@@ -17,7 +17,7 @@ import * as zlib from "node:zlib";
 import { readZstd } from "../../../_internal/bytes/read_zstd.ts";
 import { FieldReader, FieldWriter } from "./_binary.ts";
 import type { Samples, Summary } from "../../series/internal.ts";
-import { type Chunk, toChunks } from "./_chunks.ts";
+import { type Chunk, toChunks } from "./chunks.ts";
 
 export const PACKED_ENCODING = 128, SUMMARY_ENCODING = 129;
 const PACKED_SAMPLES = 8192;

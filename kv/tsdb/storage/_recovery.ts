@@ -4,7 +4,7 @@ import { logEntry, logTornTail } from "../../../_internal/log.ts";
 import type { Settings } from "../options.ts";
 import { type Folder, needsRepair } from "./_folder.ts";
 import type { HeadSeries } from "./_head_series.ts";
-import { type Replay, WriteAheadLog } from "./_log.ts";
+import { type Replay, WriteAheadLog } from "./log.ts";
 import type { Host } from "./_maintenance.ts";
 
 /** Replays `wal/`, and then the late samples that Prometheus keeps in `wbl/`. Returns whether there were any of those. */

@@ -6,7 +6,7 @@
  * ```
  */
 import { FieldReader, FieldWriter } from "./_binary.ts";
-import type { Interval } from "./_sample_edits.ts";
+import type { Interval } from "./sample_edits.ts";
 
 const MAGIC = 0x0130_ba30, VERSION = 1, HEADER_BYTES = 5;
 

@@ -2,7 +2,7 @@
 import { Samples } from "../../series/internal.ts";
 import { FieldReader } from "./_binary.ts";
 import type { Head } from "./_head.ts";
-import { type RecordBatch, replayRecord } from "./_log_records.ts";
+import { type RecordBatch, replayRecord } from "./log_records.ts";
 
 /** A request whose client is told if its samples cannot be stored, and so must leave no trace then. */
 export interface Sender {

@@ -8,9 +8,9 @@ import { parseFloat64 } from "../../../_internal/go_text.ts";
 import { labelsKey, Samples } from "../../series/internal.ts";
 import { parseSeriesLabels } from "../../series/promql/internal.ts";
 import { Block } from "./_block.ts";
-import { readChunk, toChunks } from "./_chunks.ts";
+import { readChunk, toChunks } from "./chunks.ts";
 import { FileCache } from "./_files.ts";
-import { View } from "./_view.ts";
+import { View } from "./view.ts";
 
 const FOLDER = fromFileUrl(new URL("testdata", import.meta.url)), files = new RealFileSystem();
 const names = files.list(FOLDER).filter((name) => name.length === 26).sort();

@@ -28,7 +28,7 @@ import { Folder, LATE_HINT } from "./_folder.ts";
 import { Head } from "./_head.ts";
 import type { HeadSeries } from "./_head_series.ts";
 import { ImportBatch } from "./_import.ts";
-import { WriteAheadLog } from "./_log.ts";
+import { WriteAheadLog } from "./log.ts";
 import {
   type Host,
   isOutdated,
@@ -39,9 +39,9 @@ import {
   windowOf,
 } from "./_maintenance.ts";
 import { recover } from "./_recovery.ts";
-import type { Interval } from "./_sample_edits.ts";
+import type { Interval } from "./sample_edits.ts";
 import { type Sender, undoBatch } from "./_undo.ts";
-import { Retention, View } from "./_view.ts";
+import { Retention, View } from "./view.ts";
 import {
   histogramFault,
   labelsFault,

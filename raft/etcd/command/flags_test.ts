@@ -4,8 +4,8 @@ import { UsageError } from "../../../_internal/cli/command_line.ts";
 import { TestAuthority } from "../../../_internal/testing/certificates.ts";
 import { until } from "../../../_internal/testing/until.ts";
 import { temporaryFolder } from "../../testdata/cluster.ts";
-import { SERVE_ETCD } from "./_etcd_command.ts";
-import { Flags, serverOptionsOf } from "./_flags.ts";
+import { SERVE_ETCD } from "./etcd_command.ts";
+import { Flags, serverOptionsOf } from "./flags.ts";
 
 function flagsOf(config: string, ...args: string[]): Flags {
   using folder = temporaryFolder();

@@ -12,8 +12,8 @@ import { firstMembers, type Runtime } from "../../multi/internal.ts";
 import { Catalog } from "./_catalog.ts";
 import type { Report, StoreAddress } from "./_protocol.ts";
 import type { RowStore } from "./_row_store.ts";
-import { Disk } from "./simulation/_disk.ts";
-import type { Process } from "./simulation/_process.ts";
+import { Disk } from "./simulation/disk.ts";
+import type { Process } from "./simulation/process.ts";
 
 export function placesOf(stores: string): StoreAddress[] {
   return stores.split(" ").map(([region, zone], at) => (

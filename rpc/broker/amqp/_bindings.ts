@@ -1,7 +1,7 @@
-import { HASH_TYPE } from "./_arguments.ts";
+import { HASH_TYPE } from "./arguments.ts";
 import { chooserOf } from "./_consistent_hash.ts";
-import type { BindingDefinition } from "./_definitions.ts";
-import { type FieldTable, fingerprint } from "./_fields.ts";
+import type { BindingDefinition } from "./definitions.ts";
+import { type FieldTable, fingerprint } from "./fields.ts";
 
 /** A word of the routing keys of bindings. */
 interface Node {

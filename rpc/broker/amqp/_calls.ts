@@ -1,7 +1,7 @@
 /** Calls between brokers, with a field table each way. */
 import { deadline } from "../../../_internal/time.ts";
 import type { Replication } from "../log/mod.ts";
-import { decodeTable, encodeTable, type FieldTable } from "./_fields.ts";
+import { decodeTable, encodeTable, type FieldTable } from "./fields.ts";
 import { AmqpError, type AmqpErrorCode, isChannelError } from "./errors.ts";
 
 /** How long an operation waits for a leader before it fails. */

@@ -5,9 +5,9 @@
  * This is weighted rendezvous hashing. Unlike RabbitMQ's ring, it does not depend on the order of the bindings, so a
  * key keeps its queue across restarts and on all brokers, and an unbinding moves only the keys of that queue.
  */
-import type { BindingDefinition } from "./_definitions.ts";
-import { type FieldTable, type FieldValue, fingerprint } from "./_fields.ts";
-import { decodeProperties, type Message } from "./_message.ts";
+import type { BindingDefinition } from "./definitions.ts";
+import { type FieldTable, type FieldValue, fingerprint } from "./fields.ts";
+import { decodeProperties, type Message } from "./message.ts";
 import { AmqpError } from "./errors.ts";
 
 /** The values of `hash-property`, with the names that properties have here. */

@@ -1,4 +1,4 @@
-import type { Consumer } from "./_queue_port.ts";
+import type { Consumer } from "./queue_port.ts";
 
 /** The consumers of a queue, and whose turn it is: by priority, then round robin. */
 export class Consumers {

@@ -2,13 +2,13 @@
  * The messages that exchanges of the type `x-delayed-message` hold. As in RabbitMQ's plug-in, they
  * are routed when their delay ends, by the bindings of that moment, and they outlive their exchange.
  *
- * They wait in a durable queue that no client sees. Each is the body (_message.ts) of an envelope,
+ * They wait in a durable queue that no client sees. Each is the body (message.ts) of an envelope,
  * whose properties are a field table of the exchange that holds it: `vhost` and `name`.
  */
-import type { ExchangeDefinition, QueueDefinition } from "./_definitions.ts";
-import { decodeTable, encodeTable, type FieldTable, NO_FIELDS } from "./_fields.ts";
-import { MAX_TTL_MS, type Message, withHeaders } from "./_message.ts";
-import type { Destination, Outcome } from "./_queue_port.ts";
+import type { ExchangeDefinition, QueueDefinition } from "./definitions.ts";
+import { decodeTable, encodeTable, type FieldTable, NO_FIELDS } from "./fields.ts";
+import { MAX_TTL_MS, type Message, withHeaders } from "./message.ts";
+import type { Destination, Outcome } from "./queue_port.ts";
 import { packMessages, unpackMessages } from "./_queue_sessions.ts";
 
 /** The exchange that holds a message. */

@@ -1,8 +1,8 @@
 /** The consuming half of a channel: consumers, prefetch, and the deliveries that are not settled. */
-import type { QueueDefinition } from "./_definitions.ts";
-import type { Link } from "./_link.ts";
-import type { Message } from "./_message.ts";
-import type { Consumer, Delivery, QueuePort, Settlement } from "./_queue_port.ts";
+import type { QueueDefinition } from "./definitions.ts";
+import type { Link } from "./link.ts";
+import type { Message } from "./message.ts";
+import type { Consumer, Delivery, QueuePort, Settlement } from "./queue_port.ts";
 import { AmqpError } from "./errors.ts";
 
 interface Source {

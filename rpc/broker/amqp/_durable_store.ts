@@ -2,8 +2,8 @@ import { Deque } from "@std/data-structures";
 import { turnIfDue } from "../../../_internal/event_loop.ts";
 import { microtask, systemClock, type Timer } from "../../../_internal/time.ts";
 import { BrokerLogError, type NewRecord, type WritableLog } from "../log/mod.ts";
-import { FieldReader, FieldWriter } from "./_fields.ts";
-import type { Message } from "./_message.ts";
+import { FieldReader, FieldWriter } from "./fields.ts";
+import type { Message } from "./message.ts";
 import {
   type DiskAlarm,
   firstBatch,

@@ -1,8 +1,8 @@
 import { Deque } from "@std/data-structures";
 import { microtask, systemClock, type Timer } from "../../../_internal/time.ts";
 import { PATIENCE_MS, RETRY_MS, type Service } from "./_calls.ts";
-import type { QueueDefinition } from "./_definitions.ts";
-import { type Message, weightOf } from "./_message.ts";
+import type { QueueDefinition } from "./definitions.ts";
+import { type Message, weightOf } from "./message.ts";
 import type {
   Consumer,
   Delivery,
@@ -10,7 +10,7 @@ import type {
   QueueCounts,
   QueuePort,
   Settlement,
-} from "./_queue_port.ts";
+} from "./queue_port.ts";
 import {
   MAX_CALL_BYTES,
   type Operation,

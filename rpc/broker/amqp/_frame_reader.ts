@@ -1,6 +1,6 @@
 import type { ByteStream } from "../../../_internal/net/byte_stream.ts";
-import { FieldReader } from "./_fields.ts";
-import { FRAME_OVERHEAD } from "./_methods.ts";
+import { FieldReader } from "./fields.ts";
+import { FRAME_OVERHEAD } from "./methods.ts";
 import { AmqpError } from "./errors.ts";
 
 const MIN_BUFFER_BYTES = 4_096;

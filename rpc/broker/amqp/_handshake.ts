@@ -1,9 +1,9 @@
 /** The broker's part in opening a connection: its properties, and the check of a login. */
 import { decodeUtf8Loosely } from "../../../_internal/bytes/utf8.ts";
 import { VERSION } from "../../../_internal/cli/command_line.ts";
-import { decodeTable } from "./_fields.ts";
-import type { Fields } from "./_methods.ts";
-import type { RabbitVersion } from "./_version.ts";
+import { decodeTable } from "./fields.ts";
+import type { Fields } from "./methods.ts";
+import type { RabbitVersion } from "./version.ts";
 import { AmqpError } from "./errors.ts";
 
 export const FRAME_MAX = 131_072;

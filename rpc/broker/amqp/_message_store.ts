@@ -3,15 +3,15 @@
  * and a kind:
  *
  * ```text
- * 0 message:   a message (_message.ts); the record's offset is its id
+ * 0 message:   a message (message.ts); the record's offset is its id
  * 1 removed:   runs of ids, each as first u64 and count u32
  * 2 returned:  likewise; each of these has had one more failed delivery
  * ```
  */
 import { BrokerLogError, type LogReader, type LogRecord, type NewRecord } from "../log/mod.ts";
 import { batchesOf } from "../log/record_batch.ts";
-import { FieldReader, FieldWriter } from "./_fields.ts";
-import { type Message, readMessage, writeMessage } from "./_message.ts";
+import { FieldReader, FieldWriter } from "./fields.ts";
+import { type Message, readMessage, writeMessage } from "./message.ts";
 
 export const MESSAGE_KEY: Uint8Array = Uint8Array.of(1, 0);
 export const REMOVED_KEY: Uint8Array = Uint8Array.of(1, 1);

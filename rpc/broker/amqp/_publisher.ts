@@ -3,9 +3,9 @@ import { Buffer } from "node:buffer";
 import { Deque } from "@std/data-structures";
 import { copyRange } from "../../../_internal/bytes/byte_writer.ts";
 import { microtask } from "../../../_internal/time.ts";
-import type { ExchangeDefinition } from "./_definitions.ts";
-import { type FieldReader, type FieldTable, NO_BYTES, NO_FIELDS } from "./_fields.ts";
-import type { Link } from "./_link.ts";
+import type { ExchangeDefinition } from "./definitions.ts";
+import { type FieldReader, type FieldTable, NO_BYTES, NO_FIELDS } from "./fields.ts";
+import type { Link } from "./link.ts";
 import {
   changeProperties,
   decodeProperties,
@@ -14,11 +14,11 @@ import {
   type Message,
   ttlOf,
   weightOf,
-} from "./_message.ts";
-import { type Method, readBodySize } from "./_methods.ts";
-import type { Destination, Outcome } from "./_queue_port.ts";
+} from "./message.ts";
+import { type Method, readBodySize } from "./methods.ts";
+import type { Destination, Outcome } from "./queue_port.ts";
 import { REPLY_QUEUE } from "./_replies.ts";
-import { authorize } from "./_settings.ts";
+import { authorize } from "./settings.ts";
 import { AmqpError, describe, REPLY_CODES } from "./errors.ts";
 
 interface Publication {

@@ -1,12 +1,12 @@
 import { BinaryHeap } from "@std/data-structures";
 import { turnIfDue } from "../../../_internal/event_loop.ts";
 import { type Clock, immediate, microtask, type Timer } from "../../../_internal/time.ts";
-import { type QueueSettings, queueSettings } from "./_arguments.ts";
+import { type QueueSettings, queueSettings } from "./arguments.ts";
 import { Consumers } from "./_consumers.ts";
-import { deadLetter, type DeathReason } from "./_dead_letter.ts";
-import type { QueueDefinition } from "./_definitions.ts";
-import type { FieldTable } from "./_fields.ts";
-import { detached, type Message, weightOf, withHeaders } from "./_message.ts";
+import { deadLetter, type DeathReason } from "./dead_letter.ts";
+import type { QueueDefinition } from "./definitions.ts";
+import type { FieldTable } from "./fields.ts";
+import { detached, type Message, weightOf, withHeaders } from "./message.ts";
 import { isFull, type MessageStore } from "./_message_store.ts";
 import { OffsetSet } from "./_offset_set.ts";
 import type {
@@ -17,8 +17,8 @@ import type {
   QueueCounts,
   QueuePort,
   Settlement,
-} from "./_queue_port.ts";
-import type { RabbitVersion } from "./_version.ts";
+} from "./queue_port.ts";
+import type { RabbitVersion } from "./version.ts";
 import { AmqpError, describe, notFound } from "./errors.ts";
 import type { AmqpLimits } from "./limits.ts";
 

@@ -5,9 +5,9 @@
  */
 import { sleep, systemClock } from "../../../_internal/time.ts";
 import { type Refusal, refusalOf } from "./_calls.ts";
-import { FieldReader, FieldWriter } from "./_fields.ts";
-import { type Message, readMessage, weightOf, writeMessage } from "./_message.ts";
-import type { Consumer, Delivery, Outcome, QueuePort, Settlement } from "./_queue_port.ts";
+import { FieldReader, FieldWriter } from "./fields.ts";
+import { type Message, readMessage, weightOf, writeMessage } from "./message.ts";
+import type { Consumer, Delivery, Outcome, QueuePort, Settlement } from "./queue_port.ts";
 
 export const POLL_MS = 1_000;
 /** A broker that is silent for this long loses its consumers. */

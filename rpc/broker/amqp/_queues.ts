@@ -1,11 +1,11 @@
 import { groupOf, type Replication } from "../log/mod.ts";
 import { Service } from "./_calls.ts";
-import { isLasting, logNameOf, type QueueDefinition } from "./_definitions.ts";
+import { isLasting, logNameOf, type QueueDefinition } from "./definitions.ts";
 import { DurableStore } from "./_durable_store.ts";
 import { ForwardedQueue } from "./_forwarded_queue.ts";
 import type { DiskAlarm } from "./_message_store.ts";
 import { Queue, type QueueContext } from "./_queue.ts";
-import type { QueuePort } from "./_queue_port.ts";
+import type { QueuePort } from "./queue_port.ts";
 import { QueueSessions, type Result, type SessionRequest } from "./_queue_sessions.ts";
 import { type HeapBudget, TransientStore } from "./_transient_store.ts";
 

@@ -1,8 +1,8 @@
 /** Direct reply-to: a response goes straight to the channel that asked, through no queue. */
 import type { Replication } from "../log/mod.ts";
 import { PATIENCE_MS, Service } from "./_calls.ts";
-import type { Message } from "./_message.ts";
-import type { Destination, Outcome } from "./_queue_port.ts";
+import type { Message } from "./message.ts";
+import type { Destination, Outcome } from "./queue_port.ts";
 import { packMessages, unpackMessages } from "./_queue_sessions.ts";
 
 export const REPLY_QUEUE = "amq.rabbitmq.reply-to";

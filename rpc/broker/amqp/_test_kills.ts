@@ -3,10 +3,10 @@ import { assertEquals } from "@std/assert";
 import { until } from "../../../_internal/testing/until.ts";
 import { sleep } from "../../../_internal/time.ts";
 import { bytes, seeded, text } from "../_test_helpers.ts";
-import { LIST_QUEUE } from "./_channel.ts";
-import { AmqpClient } from "./_client.ts";
-import type { QueueInfo } from "./_core.ts";
-import { decodeTable } from "./_fields.ts";
+import { LIST_QUEUE } from "./channel.ts";
+import { AmqpClient } from "./client.ts";
+import type { QueueInfo } from "./core.ts";
+import { decodeTable } from "./fields.ts";
 import { AmqpError } from "./errors.ts";
 
 const WINDOW = 50;

@@ -18,11 +18,11 @@
 import { assertEquals } from "@std/assert";
 import { sleep, systemClock } from "../../../_internal/time.ts";
 import { bytes, seeded, text } from "../_test_helpers.ts";
-import type { AmqpClient, Received } from "./_client.ts";
-import { deathsOf } from "./_dead_letter.ts";
-import { type FieldTable, fingerprint } from "./_fields.ts";
-import { decodeProperties } from "./_message.ts";
-import type { Fields, MethodName } from "./_methods.ts";
+import type { AmqpClient, Received } from "./client.ts";
+import { deathsOf } from "./dead_letter.ts";
+import { type FieldTable, fingerprint } from "./fields.ts";
+import { decodeProperties } from "./message.ts";
+import type { Fields, MethodName } from "./methods.ts";
 import { isChannelError } from "./errors.ts";
 
 const QUEUES = ["q0", "q1", "q0.dead", "q1.dead"];

@@ -1,6 +1,6 @@
 import { microtask } from "../../../_internal/time.ts";
 import type { LogStore } from "../log/mod.ts";
-import { detached, type Message, weightOf } from "./_message.ts";
+import { detached, type Message, weightOf } from "./message.ts";
 import {
   type DiskAlarm,
   firstBatch,

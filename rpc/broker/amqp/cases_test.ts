@@ -20,11 +20,11 @@ import { sleep } from "../../../_internal/time.ts";
 import { bytes, connect, text } from "../_test_helpers.ts";
 import { spawnRabbitMq } from "../_test_processes.ts";
 import { Broker } from "../mod.ts";
-import { AmqpClient, type Received } from "./_client.ts";
-import { deathsOf } from "./_dead_letter.ts";
-import { fingerprint } from "./_fields.ts";
-import { decodeProperties } from "./_message.ts";
-import type { MethodName } from "./_methods.ts";
+import { AmqpClient, type Received } from "./client.ts";
+import { deathsOf } from "./dead_letter.ts";
+import { fingerprint } from "./fields.ts";
+import { decodeProperties } from "./message.ts";
+import type { MethodName } from "./methods.ts";
 import { AmqpError, isChannelError, REPLY_CODES } from "./errors.ts";
 
 const PREAMBLE = ["DELETE vhosts/v", "DELETE vhosts/w", "DELETE users/ada", "PUT vhosts/v"];

@@ -1,9 +1,9 @@
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { Broker, DefinitionsError } from "../mod.ts";
-import { AmqpClient } from "./_client.ts";
-import { readDefinitions } from "./_definitions_file.ts";
-import { Settings } from "./_settings.ts";
+import { AmqpClient } from "./client.ts";
+import { readDefinitions } from "./definitions_file.ts";
+import { Settings } from "./settings.ts";
 import { DEFAULT_AMQP_LIMITS } from "./limits.ts";
 
 const ALL = { configure: ".*", write: ".*", read: ".*" };

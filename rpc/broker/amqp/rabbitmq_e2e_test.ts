@@ -3,7 +3,7 @@ import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { connect } from "../_test_helpers.ts";
 import { HAS_RABBITMQ, spawnRabbitMq } from "../_test_processes.ts";
 import { Broker } from "../mod.ts";
-import { AmqpClient } from "./_client.ts";
+import { AmqpClient } from "./client.ts";
 import { compareEpisode, type Manage } from "./_test_random_operations.ts";
 
 const obstacle = !HAS_RABBITMQ ? "rabbitmq-server is not installed" : !IS_SOAK && "only in a soak";

@@ -1,7 +1,7 @@
 import type { ByteStream } from "../../../_internal/net/byte_stream.ts";
-import { Connection } from "./_connection.ts";
-import { Core, type CoreOptions } from "./_core.ts";
-import type { AmqpStats, Traffic } from "./_link.ts";
+import { Connection } from "./connection.ts";
+import { Core, type CoreOptions } from "./core.ts";
+import type { AmqpStats, Traffic } from "./link.ts";
 
 /** Serves AMQP 0-9-1 on byte streams. Its owner listens, and closes the logs after it. */
 export class AmqpServer {

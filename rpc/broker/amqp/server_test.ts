@@ -4,9 +4,9 @@ import { streamPair, writeAll } from "../../../_internal/net/byte_stream.ts";
 import { until } from "../../../_internal/testing/until.ts";
 import { bytes, connect, headersOf, seeded, TestClient, text } from "../_test_helpers.ts";
 import { AmqpError, Broker, type BrokerOptions, type FieldTable } from "../mod.ts";
-import { encodeTable } from "./_fields.ts";
-import { changeProperties, decodeProperties, NO_PROPERTIES } from "./_message.ts";
-import { PROTOCOL_HEADER } from "./_methods.ts";
+import { encodeTable } from "./fields.ts";
+import { changeProperties, decodeProperties, NO_PROPERTIES } from "./message.ts";
+import { PROTOCOL_HEADER } from "./methods.ts";
 
 interface Rig {
   client: TestClient;

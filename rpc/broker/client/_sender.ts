@@ -1,7 +1,7 @@
 import { check } from "../kafka/protocol/kafka_error.ts";
 import type { Compression } from "../log/compression.ts";
 import { encodeBatch, type NewRecord } from "../log/record_batch.ts";
-import { byTopic, checkPartitions, type Cluster, isTransient } from "./_cluster.ts";
+import { byTopic, checkPartitions, type Cluster, isTransient } from "./cluster.ts";
 import type { TopicOffset, TopicPartition } from "./records.ts";
 
 export interface Outgoing extends NewRecord {

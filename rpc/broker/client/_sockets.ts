@@ -8,7 +8,7 @@ import { decodeResponse, encodeRequest, PieceReader } from "../kafka/protocol/fr
 import { check } from "../kafka/protocol/kafka_error.ts";
 import { logIn, type SaslMechanism } from "../kafka/protocol/sasl.ts";
 import { int32At } from "../log/record_batch.ts";
-import type { Link, Network } from "./_cluster.ts";
+import type { Link, Network } from "./cluster.ts";
 
 const MAX_RESPONSE_BYTES = 2 ** 28;
 const CONNECT_TIMEOUT_MS = 10_000;

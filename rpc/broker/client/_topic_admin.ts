@@ -1,7 +1,7 @@
 import { TOPIC_RESOURCE } from "../kafka/protocol/apis.ts";
 import { check } from "../kafka/protocol/kafka_error.ts";
 import type { SaslMechanism } from "../kafka/protocol/sasl.ts";
-import { Cluster } from "./_cluster.ts";
+import { Cluster } from "./cluster.ts";
 import { socketNetwork } from "./_sockets.ts";
 
 /** The `source` of a config that nobody has set. */

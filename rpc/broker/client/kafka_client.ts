@@ -3,14 +3,14 @@ import { checkOptions, checkValue, integer, oneOf } from "../../../_internal/opt
 import { EARLIEST, LATEST, TOPIC_RESOURCE } from "../kafka/protocol/apis.ts";
 import { check, hasCode } from "../kafka/protocol/kafka_error.ts";
 import { MECHANISMS, type SaslMechanism } from "../kafka/protocol/sasl.ts";
-import { checkPartitions, Cluster } from "./_cluster.ts";
+import { checkPartitions, Cluster } from "./cluster.ts";
 import {
   commitOffsets,
   committedOffsets,
   decodeFetched,
   fetchFrom,
   listOffset,
-} from "./_offsets.ts";
+} from "./offsets.ts";
 import { socketNetwork } from "./_sockets.ts";
 import { KafkaConsumer, type KafkaConsumerOptions } from "./kafka_consumer.ts";
 import { KafkaProducer, type KafkaProducerOptions } from "./kafka_producer.ts";

@@ -8,7 +8,7 @@ import { until } from "../../../_internal/testing/until.ts";
 import { codecs } from "../../../kv/mod.ts";
 import { bytes, readAll, testBroker, text } from "../kafka/_test_broker.ts";
 import { Broker } from "../mod.ts";
-import { MAX_RECORDS } from "./_offsets.ts";
+import { MAX_RECORDS } from "./offsets.ts";
 import { KafkaClient, KafkaError } from "./mod.ts";
 
 Deno.test("KafkaClient logs in by each mechanism over TLS, and is refused with a wrong password", async () => {

@@ -2,8 +2,8 @@ import { checkOptions, integer, oneOf } from "../../../_internal/options.ts";
 import { deadline, systemClock } from "../../../_internal/time.ts";
 import { EARLIEST, LATEST, READ_COMMITTED } from "../kafka/protocol/apis.ts";
 import { ERRORS, hasCode, KafkaError } from "../kafka/protocol/kafka_error.ts";
-import { type Cluster, isTransient } from "./_cluster.ts";
-import { isRebalance, Membership } from "./_membership.ts";
+import { type Cluster, isTransient } from "./cluster.ts";
+import { isRebalance, Membership } from "./membership.ts";
 import {
   commitOffsets,
   committedOffsets,
@@ -13,7 +13,7 @@ import {
   listOffset,
   MAX_RECORDS,
   recordError,
-} from "./_offsets.ts";
+} from "./offsets.ts";
 import type { KafkaCodecs, KafkaRecord, TopicOffset, TopicPartition } from "./records.ts";
 
 /** Options of `KafkaClient.consumer()`. */

@@ -2,7 +2,7 @@ import { checkOptions, checkValue, integer, oneOf } from "../../../_internal/opt
 import { callerClock } from "../../../_internal/time.ts";
 import { check, KafkaError } from "../kafka/protocol/kafka_error.ts";
 import { type Compression, COMPRESSIONS } from "../log/compression.ts";
-import { byTopic, checkPartitions, type Cluster } from "./_cluster.ts";
+import { byTopic, checkPartitions, type Cluster } from "./cluster.ts";
 import { type Outgoing, Sender } from "./_sender.ts";
 import type { KafkaConsumer } from "./kafka_consumer.ts";
 import type { KafkaCodecs, KafkaMessage, TopicOffset } from "./records.ts";

@@ -1,5 +1,5 @@
 /** The broker's assignors for groups of the consumer protocol: which member is to get which partition. */
-import type { Topic } from "./_topics.ts";
+import type { Topic } from "./topics.ts";
 
 /** A partition as `TOPIC_ID NUMBER`. */
 export type Place = string;

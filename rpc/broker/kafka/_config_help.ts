@@ -1,5 +1,5 @@
 /** The descriptions of configs that DescribeConfigs returns, which say what each does in this broker. */
-import { type ConfigName, EFFECTIVE_BROKER_CONFIGS, effectOf } from "./_topic_config.ts";
+import { type ConfigName, EFFECTIVE_BROKER_CONFIGS, effectOf } from "./topic_config.ts";
 
 const TOPIC_HELP: Readonly<Record<ConfigName | "min.insync.replicas", string>> = {
   "cleanup.policy":

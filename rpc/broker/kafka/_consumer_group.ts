@@ -13,7 +13,7 @@ import type { Entry } from "./_entries.ts";
 import type { StoredGroup } from "./_group.ts";
 import type { Call } from "./_handlers.ts";
 import { memberTimer } from "./_member_timer.ts";
-import type { Topic, Topics } from "./_topics.ts";
+import type { Topic, Topics } from "./topics.ts";
 import type { KafkaLimits } from "./options.ts";
 import { ASSIGNMENT, type NewResponse, type Request, SUBSCRIPTION } from "./protocol/apis.ts";
 import { write } from "./protocol/codec.ts";

@@ -8,7 +8,7 @@ import type { Group } from "./_group.ts";
 import type { Committed } from "./_groups.ts";
 import { attempt, eachPartition, type Handlers, OPERATIONS } from "./_handlers.ts";
 import type { Peers } from "./_peers.ts";
-import type { Topics } from "./_topics.ts";
+import type { Topics } from "./topics.ts";
 import type { Request } from "./protocol/apis.ts";
 import { ERRORS, refusal } from "./protocol/kafka_error.ts";
 

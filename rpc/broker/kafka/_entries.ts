@@ -3,7 +3,7 @@
  * entry's kind and its names; a value is JSON, or null once the entry is deleted.
  *
  * ```text
- * kafka#metadata:    "cluster" -> its id          "topic", name -> Topic (_topics.ts)
+ * kafka#metadata:    "cluster" -> its id          "topic", name -> Topic (topics.ts)
  *                    "configs", "", the brokers' Configs -> null, which the first release passes over
  * kafka#coordinator: "group", id -> StoredGroup (_group.ts)
  *                    "member", group, id -> StoredMember (_consumer_group.ts), which the first release passes over

@@ -3,7 +3,7 @@ import type { WritableLog } from "../log/log.ts";
 import { ConsumerGroup, type ConsumerGroupContext, type StoredMember } from "./_consumer_group.ts";
 import { appendEntries, type Entry } from "./_entries.ts";
 import { Group, type GroupContext, type StoredGroup } from "./_group.ts";
-import type { Topics } from "./_topics.ts";
+import type { Topics } from "./topics.ts";
 import type { KafkaLimits } from "./options.ts";
 import { refusal } from "./protocol/kafka_error.ts";
 

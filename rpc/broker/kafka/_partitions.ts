@@ -8,8 +8,8 @@ import type { SegmentLog } from "../log/segment_log.ts";
 import { COORDINATOR_LOG, METADATA_LOG } from "./_entries.ts";
 import { offsetsTopicOf } from "./_offsets_topic.ts";
 import { Producers } from "./_producers.ts";
-import { configOf, type Configs, numberOf } from "./_topic_config.ts";
-import { logNameOf, logNamesOf, OFFSETS_TOPIC, type Topic, type Topics } from "./_topics.ts";
+import { configOf, type Configs, numberOf } from "./topic_config.ts";
+import { logNameOf, logNamesOf, OFFSETS_TOPIC, type Topic, type Topics } from "./topics.ts";
 import { refusal } from "./protocol/kafka_error.ts";
 
 /** A partition that this broker leads. */

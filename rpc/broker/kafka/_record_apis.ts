@@ -7,8 +7,8 @@ import type { Replication } from "../log/replication.ts";
 import { attempt, type Call, eachPartition, failureOf, type Handlers } from "./_handlers.ts";
 import { isOldFormat, readMessages, toBatch } from "./_old_messages.ts";
 import type { Partition, Partitions } from "./_partitions.ts";
-import { configOf, type Configs, numberOf } from "./_topic_config.ts";
-import type { Topics } from "./_topics.ts";
+import { configOf, type Configs, numberOf } from "./topic_config.ts";
+import type { Topics } from "./topics.ts";
 import type { Enlistment } from "./_transactions.ts";
 import type { KafkaLimits } from "./options.ts";
 import {

@@ -1,6 +1,6 @@
 /** The replicas that clients are told of. Whatever they are, every broker stores every partition. */
 import type { Replication } from "../log/replication.ts";
-import { firstLeaderOf, logNameOf, type Topic } from "./_topics.ts";
+import { firstLeaderOf, logNameOf, type Topic } from "./topics.ts";
 
 export interface ReplicaContext {
   readonly replication: Replication;

@@ -5,7 +5,7 @@ import { METADATA_LOG } from "./_entries.ts";
 import { attempt, eachPartition, type Handlers } from "./_handlers.ts";
 import type { Partitions } from "./_partitions.ts";
 import { type ReplicaContext, replicasOf } from "./_replicas.ts";
-import { logNamesOf } from "./_topics.ts";
+import { logNamesOf } from "./topics.ts";
 import type { Transaction } from "./_transactions.ts";
 import { ERRORS, refusal } from "./protocol/kafka_error.ts";
 

@@ -3,7 +3,7 @@ import { logEntry } from "../../../_internal/log.ts";
 import type { ByteStream } from "../../../_internal/net/byte_stream.ts";
 import { systemClock, type Timer } from "../../../_internal/time.ts";
 import { versionNumber } from "../../../_internal/versions.ts";
-import { Cluster, type Link } from "../client/_cluster.ts";
+import { Cluster, type Link } from "../client/cluster.ts";
 import { KafkaClient } from "../client/kafka_client.ts";
 import { BrokerLogError } from "../log/log_error.ts";
 import type { Marker } from "../log/record_batch.ts";
@@ -17,11 +17,11 @@ import { withNodeId } from "./_node_id.ts";
 import { Partitions } from "./_partitions.ts";
 import { Peers, type Procedure } from "./_peers.ts";
 import { recordApis } from "./_record_apis.ts";
-import { capture, type KafkaSnapshot, restore, type SnapshotContext } from "./_snapshot.ts";
+import { capture, type KafkaSnapshot, restore, type SnapshotContext } from "./snapshot.ts";
 import { toolApis } from "./_tool_apis.ts";
-import { topicApis } from "./_topic_apis.ts";
-import { PROTOCOLS_CONFIG, REAUTH_CONFIG } from "./_topic_config.ts";
-import { logNameOf, Topics } from "./_topics.ts";
+import { topicApis } from "./topic_apis.ts";
+import { PROTOCOLS_CONFIG, REAUTH_CONFIG } from "./topic_config.ts";
+import { logNameOf, Topics } from "./topics.ts";
 import type { Enlistment } from "./_transactions.ts";
 import {
   type BrokerAddress,

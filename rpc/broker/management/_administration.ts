@@ -1,7 +1,7 @@
 /** The routes of virtual hosts, users, permissions, policies, and all definitions at once. */
-import { type Definition, keyOf, type Sections, type Setting } from "../amqp/_definitions.ts";
-import { type Item, readDefinitions, readSetting } from "../amqp/_definitions_file.ts";
-import { EVERYTHING, setting } from "../amqp/_settings.ts";
+import { type Definition, keyOf, type Sections, type Setting } from "../amqp/definitions.ts";
+import { type Item, readDefinitions, readSetting } from "../amqp/definitions_file.ts";
+import { EVERYTHING, setting } from "../amqp/settings.ts";
 import { badRequest, type Call, checked, notAuthorized, type Routes, type Tag } from "./_call.ts";
 import { clusterNameOf, hostsOf, queueItem, totalsOf } from "./_monitoring.ts";
 import { bindingItem, exchangeItem } from "./_resources.ts";

@@ -1,6 +1,6 @@
 /** A request to the management API, and the shape of the table that answers them. */
 import { Failure } from "../../../web/api/internal.ts";
-import type { Item } from "../amqp/_definitions_file.ts";
+import type { Item } from "../amqp/definitions_file.ts";
 import type { AmqpServer } from "../amqp/server.ts";
 
 /** The broker, as the API sees it. */

@@ -2,10 +2,10 @@
 import process from "node:process";
 import { authorityOf } from "../../../_internal/net/address.ts";
 import { systemClock } from "../../../_internal/time.ts";
-import { BRIDGE_TYPE, DELAYED_TYPE, queueTypeOf, ROUTING_TYPES } from "../amqp/_arguments.ts";
-import type { Connection } from "../amqp/_connection.ts";
-import type { QueueDefinition } from "../amqp/_definitions.ts";
-import type { VirtualHost } from "../amqp/_topology.ts";
+import { BRIDGE_TYPE, DELAYED_TYPE, queueTypeOf, ROUTING_TYPES } from "../amqp/arguments.ts";
+import type { Connection } from "../amqp/connection.ts";
+import type { QueueDefinition } from "../amqp/definitions.ts";
+import type { VirtualHost } from "../amqp/topology.ts";
 import { AmqpError } from "../amqp/errors.ts";
 import { type Call, nodeOf, type Routes } from "./_call.ts";
 

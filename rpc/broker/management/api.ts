@@ -5,8 +5,8 @@ import { BASIC_CHALLENGE, isSameSecret, readAuthorization } from "../../../_inte
 import { type Arrival, SiteGuard } from "../../../_internal/net/site_guard.ts";
 import { ApiCall, Failure, Quota } from "../../../web/api/internal.ts";
 import { serveConnection } from "../../../web/server/mod.ts";
-import { DefinitionsError, type Item } from "../amqp/_definitions_file.ts";
-import { isTable } from "../amqp/_fields.ts";
+import { DefinitionsError, type Item } from "../amqp/definitions_file.ts";
+import { isTable } from "../amqp/fields.ts";
 import { AmqpError } from "../amqp/errors.ts";
 import { BrokerLogError } from "../log/mod.ts";
 import { badRequest, type Call, checked, type Managed, notAuthorized, type Tag } from "./_call.ts";

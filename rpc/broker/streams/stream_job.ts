@@ -1,9 +1,9 @@
 import { checkOptions, integer } from "../../../_internal/options.ts";
 import { systemClock } from "../../../_internal/time.ts";
 import type { Database } from "../../../kv/mod.ts";
-import { isTransient } from "../client/_cluster.ts";
-import { isRebalance } from "../client/_membership.ts";
-import { recordError } from "../client/_offsets.ts";
+import { isTransient } from "../client/cluster.ts";
+import { isRebalance } from "../client/membership.ts";
+import { recordError } from "../client/offsets.ts";
 import type { KafkaClient } from "../client/kafka_client.ts";
 import type { KafkaConsumer } from "../client/kafka_consumer.ts";
 import type { KafkaProducer } from "../client/kafka_producer.ts";

@@ -18,7 +18,7 @@ import {
   useComputed,
 } from "../_hits.ts";
 import { INDEX } from "../_index_field.ts";
-import { numberPrinter } from "./_number_format.ts";
+import { numberPrinter } from "./number_format.ts";
 import { dictionary, isObject, type Json, own, type Reader } from "../_reader.ts";
 import { scriptField } from "../fields/scripts.ts";
 

@@ -1,6 +1,6 @@
 /** `composite` and `multi_terms`: buckets for the combinations of some fields' values. */
 import type { CompositeFacet, CompositeSource } from "../../facet.ts";
-import { defined } from "../../query_string/_leaves.ts";
+import { defined } from "../../query_string/leaves.ts";
 import type { FieldValue, QueryValue } from "../../schema.ts";
 import {
   type AggregationReader,

@@ -3,10 +3,10 @@ import { shortestFloat32 } from "../../../../_internal/float_text.ts";
 import { datePrinter } from "../../_dates.ts";
 import { parseExact } from "../../_exact_json.ts";
 import type { FieldFacet } from "../../facet.ts";
-import { customFacet, type FacetScope } from "../../facets/_runner.ts";
-import { FieldValues } from "../../facets/_values.ts";
+import { customFacet, type FacetScope } from "../../facets/runner.ts";
+import { FieldValues } from "../../facets/values.ts";
 import { printNanos } from "../../fields/nanos.ts";
-import { IntList } from "../../storage/_packing.ts";
+import { IntList } from "../../storage/packing.ts";
 import {
   type AggregationReader,
   type FacetContext,
@@ -28,7 +28,7 @@ import {
   type SortKey,
   sortValueOf,
 } from "../_hits.ts";
-import { numberPrinter } from "./_number_format.ts";
+import { numberPrinter } from "./number_format.ts";
 import { type Json, readAll, Reader } from "../_reader.ts";
 
 /** The sizes of samples. Up to them results are exact, and beyond them within about 1 % and 0.1 %. */

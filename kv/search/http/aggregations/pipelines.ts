@@ -4,7 +4,7 @@ import { asBoolean, asDouble, type Value } from "../../painless/values.ts";
 import { javaDouble, type Level, valueAt } from "./aggregation.ts";
 import { illegal } from "../_failure.ts";
 import { PERCENTS, spreadOf } from "./metrics.ts";
-import { numberPrinter } from "./_number_format.ts";
+import { numberPrinter } from "./number_format.ts";
 import { isObject, type Json, own, readAll, Reader } from "../_reader.ts";
 import { readScript } from "../fields/scripts.ts";
 import { compareBuckets } from "./terms.ts";

@@ -5,7 +5,7 @@ import { compareLongs } from "../../_longs.ts";
 import { formatIp, ipTerm } from "../../_values.ts";
 import { blockOf } from "../../fields/ranges.ts";
 import type { HistogramFacet, RangeFacet } from "../../facet.ts";
-import { defined } from "../../query_string/_leaves.ts";
+import { defined } from "../../query_string/leaves.ts";
 import type { QueryValue } from "../../schema.ts";
 import {
   type AggregationReader,

@@ -1,17 +1,17 @@
 /** The aggregations that find unusual values, `rare_terms` and `significant_terms`, and `sampler`, which feeds them. */
 import type { Bucket, Facet, FacetResult, TermsFacet } from "../../facet.ts";
-import { customFacet, type FacetScope, type Runner } from "../../facets/_runner.ts";
+import { customFacet, type FacetScope, type Runner } from "../../facets/runner.ts";
 import {
   compareKeys,
   countDocuments,
   type Documents,
   FieldValues,
   type Key,
-} from "../../facets/_values.ts";
+} from "../../facets/values.ts";
 import { selectionOf } from "../../facets/terms.ts";
 import { TopHits } from "../../query/top_hits.ts";
 import { requireRoom } from "../../_room.ts";
-import { defined } from "../../query_string/_leaves.ts";
+import { defined } from "../../query_string/leaves.ts";
 import type { FieldValue } from "../../schema.ts";
 import {
   type AggregationReader,

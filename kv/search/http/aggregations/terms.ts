@@ -1,6 +1,6 @@
 /** The `terms` aggregation, and the order of buckets. */
 import type { TermsFacet } from "../../facet.ts";
-import { defined } from "../../query_string/_leaves.ts";
+import { defined } from "../../query_string/leaves.ts";
 import type { FieldType, FieldValue, QueryValue } from "../../schema.ts";
 import {
   type AggregationReader,

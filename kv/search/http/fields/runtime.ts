@@ -5,7 +5,7 @@ import { isNumeric, toIndexed } from "../../_values.ts";
 import { DateTime } from "../../painless/dates.ts";
 import { cannotCast, fromJson, ScriptError, type Value } from "../../painless/values.ts";
 import { type ComputedField, ID_FIELD } from "../../query/context.ts";
-import { defined, type FieldLookup } from "../../query_string/_leaves.ts";
+import { defined, type FieldLookup } from "../../query_string/leaves.ts";
 import type { Field } from "../../schema.ts";
 import { compareTerms } from "../../storage/dictionary.ts";
 import { dateParser } from "../../_dates.ts";

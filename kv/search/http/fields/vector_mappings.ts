@@ -1,6 +1,6 @@
 /** The mappings of Elasticsearch's `dense_vector` and OpenSearch's `knn_vector`. */
 import { MAX_DIMENSIONS } from "../../fields/vectors.ts";
-import { defined } from "../../query_string/_leaves.ts";
+import { defined } from "../../query_string/leaves.ts";
 import type { Field } from "../../schema.ts";
 import type { Reader } from "../_reader.ts";
 import type { Settings } from "../_settings.ts";

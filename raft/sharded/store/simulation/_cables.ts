@@ -1,7 +1,7 @@
 import { sleep } from "../../../../_internal/time.ts";
 import { CallError, type Channel, type Greeting, type Network } from "../../../multi/internal.ts";
 import type { Random } from "../../../../_internal/random.ts";
-import type { Process } from "./_process.ts";
+import type { Process } from "./process.ts";
 
 const RESEND_MS = 200;
 

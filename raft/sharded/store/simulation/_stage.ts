@@ -2,7 +2,7 @@ import { Random } from "../../../../_internal/random.ts";
 import { immediate, sleep } from "../../../../_internal/time.ts";
 import { Clock as Agenda } from "../../../simulation/internal.ts";
 import { Cables } from "./_cables.ts";
-import { Process } from "./_process.ts";
+import { Process } from "./process.ts";
 
 /** Promises settle between two immediates, so each event gets one. */
 const STEPS_PER_TURN = 256;

@@ -1,3 +1,3 @@
 /** The parts of this simulator that the broker's uses too. */
-export { Disk } from "./_disk.ts";
+export { Disk } from "./disk.ts";
 export { Stage } from "./_stage.ts";

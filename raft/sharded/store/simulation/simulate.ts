@@ -4,7 +4,7 @@ import type { Commands, Regions } from "../contract.ts";
 import type { Router } from "../router.ts";
 import { keyOf } from "../row_keys.ts";
 import type { StoreSettings } from "../settings.ts";
-import type { Process } from "./_process.ts";
+import type { Process } from "./process.ts";
 import { type Machine, World } from "./world.ts";
 
 const CALM_MS = 500;

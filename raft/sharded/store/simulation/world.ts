@@ -7,8 +7,8 @@ import { Router, type RouterOptions } from "../router.ts";
 import { rowsOf } from "../row_keys.ts";
 import { type StoreSettings, storeSettings } from "../settings.ts";
 import { Store } from "../store.ts";
-import { Disk } from "./_disk.ts";
-import type { Process } from "./_process.ts";
+import { Disk } from "./disk.ts";
+import type { Process } from "./process.ts";
 import { Stage } from "./_stage.ts";
 
 export interface WorldOptions {

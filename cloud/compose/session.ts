@@ -1,0 +1,168 @@
+/** Finds or starts the host of a project for the time of one command. */
+import { join } from "node:path";
+import process from "node:process";
+import { withStopSignal } from "../../_internal/platform.ts";
+import type { VolumeMount } from "../host/container_spec.ts";
+import {
+  connectToHost,
+  HOST_VARIABLE,
+  type HostAddress,
+  parseTemporaryHost,
+} from "../host/project_channel.ts";
+import type {
+  Caller,
+  ProjectEvent,
+  ProjectOperations,
+  ServiceFailure,
+  Storages,
+} from "../host/project_operations.ts";
+import { readRecords, tryReadRecords } from "../host/records.ts";
+import { ComposeError } from "./compose_error.ts";
+import { type Behaviour, type BehaviourFlags, readBehaviour } from "./compose_variables.ts";
+import { findProjectFolder, nameOf, openProject } from "./folders.ts";
+import type { ProjectArguments } from "./options.ts";
+import { type Project, projectOf } from "./project.ts";
+import { ServiceGraph } from "./service_graph.ts";
+import { place, type Placement } from "./store.ts";
+import { readTreatAs, type TreatAs } from "./treat_as.ts";
+
+/** A URL, since Deno reads all that a literal `import()` leads to before the program starts. */
+const FOLDER_HOST = new URL("./folder_host.ts", import.meta.url);
+
+/** How a command was called. */
+export interface Invocation {
+  readonly options: ProjectArguments;
+  /** Whether it is a short form such as `groundwork up`, and not one of `groundwork compose`. */
+  readonly isShort: boolean;
+  readonly flags?: BehaviourFlags;
+}
+
+/** The project of a command. */
+export interface Target extends Invocation, Placement {
+  readonly project: Project;
+  readonly graph: ServiceGraph;
+  readonly behaviour: Behaviour;
+  readonly treatAs: TreatAs;
+  /** The project's name, with only the characters that Compose keeps. */
+  readonly name: string;
+  /** Where its containers have their data, if its files are gone. */
+  readonly storages?: Storages;
+  /** The named volumes of its containers by their services, if its files are gone. */
+  readonly volumes?: Readonly<Record<string, readonly VolumeMount[]>>;
+  /** Whether the command is an `up`. */
+  readonly createsContainers?: boolean;
+  /** The host of `run --docker`, if the command runs under that. */
+  readonly temporaryHost?: HostAddress;
+}
+
+/** The effect of a command: it only looks, changes what is there, or starts services in the background or until it ends. */
+export type Need = "look" | "change" | "background" | "foreground";
+
+/** The work of a command. `signal` is aborted when the user or the host ends it. */
+export type Work = (operations: ProjectOperations, signal: AbortSignal) => Promise<number>;
+
+/** As in Compose, a project whose files are gone can still be named. Its containers then stand for the file. */
+function recallProject(
+  { options }: Invocation,
+): Pick<Target, "project" | "folder" | "storages" | "volumes"> | undefined {
+  if (options.name === undefined || options.files !== undefined) return undefined;
+  const folder = findProjectFolder(options);
+  const specs = (folder === undefined ? [] : readRecords(folder))
+    .map(({ spec }) => spec).filter(({ project }) => project !== undefined);
+  if (specs.length === 0) return undefined;
+
+  const services = Object.fromEntries(specs.map(({ service, image }) => [service, { image }]));
+  const servers = specs.flatMap(({ service, server }) =>
+    server ? [[service!, server] as const] : []
+  );
+  return {
+    project: projectOf({ name: options.name, services }, "."),
+    folder: folder!,
+    storages: Object.fromEntries(servers),
+    volumes: Object.fromEntries(specs.map(({ service, volumes = [] }) => [service, volumes])),
+  };
+}
+
+/**
+ * Returns the images that an earlier `up` was told to use, so that other commands need not be told
+ * again.
+ */
+function recallImages(folder: string): TreatAs {
+  const specs = (tryReadRecords(folder) ?? []).map(({ spec }) => spec);
+  const chosen = specs.filter(({ compose }) => compose?.isImageChosen);
+  return Object.fromEntries(chosen.map(({ service, image }) => [service, image]));
+}
+
+/** Reads the project that a command means. `up` needs its files, and no other command does. */
+export function openTarget(invocation: Invocation, needsFiles = false): Target {
+  const variable = invocation.isShort ? undefined : process.env[HOST_VARIABLE];
+  let found: Pick<Target, "project"> & Partial<Target>;
+  try {
+    found = { project: openProject(invocation.options) };
+  } catch (error) {
+    const isMissing = error instanceof ComposeError && error.code === "not_found";
+    const recalled = isMissing && !needsFiles && !variable ? recallProject(invocation) : undefined;
+    if (recalled === undefined) throw error;
+    found = recalled;
+  }
+
+  const { project } = found;
+  const name = nameOf(project);
+  const graph = new ServiceGraph(project, invocation.options.profiles);
+  const behaviour = readBehaviour(project.file.scope, invocation.flags);
+  const target = { ...invocation, ...found, graph, behaviour, name, treatAs: readTreatAs() };
+  if (!variable) {
+    const placement = found.folder ? { folder: found.folder } : place(name, project.paths);
+    const recalled = needsFiles ? {} : recallImages(placement.folder);
+    return { ...placement, ...target, treatAs: { ...target.treatAs, ...recalled } };
+  }
+
+  const { folder: root, ...temporaryHost } = parseTemporaryHost(variable);
+  return { ...target, folder: join(root, name), temporaryHost };
+}
+
+/** Returns a caller that shows notes, and under `compose` also what happens to each container. */
+export function callerOf(
+  { isShort, behaviour: { progress } }: Target,
+  signal: AbortSignal,
+  show: (event: ProjectEvent) => void = () => {},
+): Caller {
+  return {
+    signal,
+    tell(event): void {
+      if (event.type === "note") console.error(event.text);
+      if (event.type === "change" && !isShort && progress !== "none") {
+        const line = ` ${event.subject ?? "Container"} ${event.name} ${event.word}`;
+        console[progress === "stdout" ? "log" : "error"](line);
+      }
+      show(event);
+    },
+  };
+}
+
+/** Runs a command's work until it is done or interrupted. */
+export function interruptible(operations: ProjectOperations, work: Work): Promise<number> {
+  const reason = new Error("The command was interrupted");
+  return withStopSignal((signal) => work(operations, signal), reason);
+}
+
+/** Runs a command's work on the host of its project. An error that is about a service gets its file and line. */
+export function withHost(target: Target, need: Need, work: Work): Promise<number> {
+  const placed: Work = (operations, signal) =>
+    work(operations, signal).catch((cause: ServiceFailure) => {
+      if (!target.graph.names.includes(cause.service!)) throw cause;
+      throw new Error(`${target.graph.fieldOf(cause.service!).place()}: ${cause.message}`, {
+        cause,
+      });
+    });
+  return target.temporaryHost === undefined
+    ? import(FOLDER_HOST.href).then(({ withFolderHost }) => withFolderHost(target, need, placed))
+    : withTemporaryHost(target.temporaryHost, placed);
+}
+
+/** Runs a command's work on the host of `run --docker`. */
+export async function withTemporaryHost(address: HostAddress, work: Work): Promise<number> {
+  const client = await connectToHost(address);
+  if (client === undefined) throw new Error(`The "run --docker" in ${HOST_VARIABLE} has ended`);
+  return await interruptible(client.operations, work).finally(() => client.release());
+}

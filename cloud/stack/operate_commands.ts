@@ -1,0 +1,310 @@
+/** `status`, `stop`, `logs`, `env`, `reset` and `fork`: commands for a stack that runs in another process. */
+import { existsSync } from "node:fs";
+import { join } from "@std/path";
+import { format as formatBytes } from "@std/fmt/bytes";
+import { UsageError } from "../../_internal/cli/command_line.ts";
+import { commandLine } from "../../_internal/cli/command_name.ts";
+import { writeAll } from "../../_internal/net/byte_stream.ts";
+import { sleep } from "../../_internal/time.ts";
+import { CATALOG, findService, serviceNamed, wordsOf } from "../services/catalog.ts";
+import { idOf } from "./defined_service.ts";
+import { warnOfOtherBuild } from "./other_build.ts";
+import { clearService } from "./ownership.ts";
+import { shellWord } from "./program.ts";
+import {
+  ask,
+  findRunning,
+  FolderLock,
+  type ResetReport,
+  type RunningInfo,
+  type RunningStatus,
+} from "./running.ts";
+import { formatForTerminal } from "./services_table.ts";
+import { isProjectFolder, LOCK_FILE, LOG_FILE } from "./stack_folder.ts";
+import { readServices } from "./start_arguments.ts";
+
+const POLL_MS = 100;
+const STOP_POLL_MS = 20;
+/** Longest that `stop` waits; a stack that was given longer for its requests may need it. */
+const STOP_MS = 90_000;
+const DEFAULT_LINES = 100;
+const TAIL_BYTES = 262_144;
+/** How far back the lines of single services are looked for. */
+const SEARCH_BYTES = 16_777_216;
+/** The service of an entry, as text or as JSON. The lines of a trace have none. */
+const ENTRY = /^\S+ \w+ +([^\s:]+): |^\{.*?"service":"([^"]*)"/;
+
+/** The stack on a folder; says so if there is none. */
+function findOrSay(dataDir: string): RunningInfo | undefined {
+  const running = findRunning(dataDir);
+  if (running === undefined) console.error(`No stack runs on ${dataDir}`);
+  else if (running === "starting") console.error(`The stack on ${dataDir} is starting or stopping`);
+  else return running;
+  return undefined;
+}
+
+/** Exit code 0 if all is well, else 1. */
+export async function status(dataDir: string, isJson = false): Promise<number> {
+  const running = findOrSay(dataDir);
+  if (running === undefined) return 1;
+  let report: RunningStatus;
+  try {
+    report = await (await ask(running, "GET", "/status")).json();
+  } catch (error) {
+    console.error(
+      `The stack (process ${running.pid}) does not answer: ${(error as Error).message}`,
+    );
+    return 1;
+  }
+  const { services, health, uptimeSeconds, requests, memoryBytes } = report;
+  if (isJson) {
+    console.log(JSON.stringify({ pid: running.pid, ...report }, null, 2));
+    return health.ok ? 0 : 1;
+  }
+  console.log(formatForTerminal(running.compose ? services.toReversed() : services));
+  for (const { name, problem } of health.services) {
+    const { displayName = name } = services.find((service) => service.name === name) ?? {};
+    if (problem !== undefined) console.log(`${displayName}: ${problem}`);
+  }
+  console.log(
+    `Process ${running.pid}, up ${formatUptime(uptimeSeconds)}, ` +
+      `${requests.toLocaleString("en-US")} requests, ${formatBytes(memoryBytes, { binary: true })}`,
+  );
+  return health.ok ? 0 : 1;
+}
+
+function formatUptime(seconds: number): string {
+  const units = [[86_400, "d"], [3_600, "h"], [60, "min"], [1, "s"]] as const;
+  const first = units.findIndex(([size]) => seconds >= size);
+  if (first < 0) return "0 s";
+  return units.slice(first, first + 2).map(([size, name], index) => {
+    const whole = index === 0 ? seconds : seconds % units[first]![0];
+    return `${Math.floor(whole / size)} ${name}`;
+  }).join(" ");
+}
+
+export async function stop(dataDir: string): Promise<number> {
+  const running = findOrSay(dataDir);
+  if (running === undefined) return 1;
+  await stopRunning(dataDir, running);
+  console.log("Stopped.");
+  return 0;
+}
+
+/** Stops a stack, and waits until its folder is free. */
+export async function stopRunning(dataDir: string, running: RunningInfo): Promise<void> {
+  try {
+    await (await ask(running, "POST", "/stop")).body?.cancel();
+  } catch {
+    Deno.kill(running.pid, "SIGTERM");
+  }
+  for (let waited = 0; waited < STOP_MS; waited += STOP_POLL_MS) {
+    if (findRunning(dataDir) === undefined) return;
+    await sleep(STOP_POLL_MS);
+  }
+  throw new Error(`The stack (process ${running.pid}) still stops after ${STOP_MS / 1_000} s`);
+}
+
+/** Prints the variables for the clients of a project's services. */
+export function env(dataDir: string, isJson = false): number {
+  const running = findOrSay(dataDir);
+  if (running === undefined) return 1;
+  warnOfOtherBuild(running);
+  const variables = running.compose?.env;
+  if (variables === undefined) {
+    throw new Error(
+      `This stack has no Compose file; "${commandLine("status")}" shows its addresses`,
+    );
+  }
+  const lines = Object.entries(variables).map(([name, value]) =>
+    `export ${name}=${shellWord(value)}`
+  );
+  console.log(isJson ? JSON.stringify(variables, null, 2) : lines.join("\n"));
+  return 0;
+}
+
+/** Asks whether the data of some services may be deleted. */
+export function confirmReset(services: string): boolean {
+  if (Deno.stdin.isTerminal()) return confirm(`Delete the data of ${services}?`);
+  throw new UsageError(`reset deletes the data of ${services}: confirm it with --yes.`);
+}
+
+/**
+ * Deletes the data of some services, or of all. A running stack starts them anew. Returns undefined for a
+ * Compose project that does not run, of whose data only its file tells.
+ */
+export async function reset(
+  dataDir: string,
+  words: readonly string[],
+): Promise<number | undefined> {
+  const running = findRunning(dataDir);
+  if (typeof running === "object") {
+    const query = new URLSearchParams(words.map((word) => ["service", word]));
+    const report: ResetReport | string[] = await (await ask(running, "POST", `/reset?${query}`))
+      .json();
+    // A stack of version 0.1.0 answers with the names alone.
+    const { names, notes } = Array.isArray(report) ? { names: report, notes: [] } : report;
+    console.log(`Started anew, without their earlier data: ${names.join(", ")}.`);
+    for (const note of notes) console.error(note);
+    return 0;
+  }
+  if (isProjectFolder(dataDir)) return undefined;
+  const named = readServices(words);
+  if (!existsSync(join(dataDir, LOCK_FILE))) throw new Error(`No stack has run on ${dataDir}`);
+  using lock = await FolderLock.take(dataDir);
+  if (lock === undefined) throw new Error(`The stack on ${dataDir} is starting or stopping`);
+  const cleared = CATALOG.filter((one) => one.backup)
+    .filter((one) => named.length === 0 || named.includes(idOf(one)))
+    .map((one) => ({ name: one.name, ...clearService(dataDir, idOf(one)) }));
+  const names = cleared.filter(({ hadData }) => hadData).map(({ name }) => name).join(", ");
+  console.log(names ? `Deleted the data of ${names}.` : "There is no data.");
+  for (const { note } of cleared) if (note !== undefined) console.error(note);
+  return 0;
+}
+
+/** Starts a copy of a server, and prints its address. */
+export async function fork(dataDir: string, service: string, name: string): Promise<number> {
+  const running = findOrSay(dataDir);
+  if (running === undefined) return 1;
+  const query = new URLSearchParams({ service, name });
+  console.log(await (await ask(running, "POST", `/fork?${query}`)).text());
+  return 0;
+}
+
+/** Stops a fork, and deletes its data. */
+export async function deleteFork(dataDir: string, name: string): Promise<number> {
+  const running = findOrSay(dataDir);
+  if (running === undefined) return 1;
+  await (await ask(running, "DELETE", `/fork?${new URLSearchParams({ name })}`)).body?.cancel();
+  console.log(`Deleted the fork ${name}.`);
+  return 0;
+}
+
+/** Returns the words that are the names of forks. Only the stack knows those. */
+async function forksAmong(
+  running: RunningInfo | undefined,
+  words: readonly string[],
+): Promise<string[]> {
+  const isService = (word: string) =>
+    running?.compose?.services.includes(word) ?? findService(word) !== undefined;
+  const others = words.filter((word) => !isService(word));
+  if (running === undefined || others.length === 0) return [];
+
+  const { services }: RunningStatus = await (await ask(running, "GET", "/status")).json();
+  return others.filter((word) => services.some(({ name }) => name === word));
+}
+
+/** Returns a function that takes the log piece by piece, and keeps the entries of the named services. */
+async function selectorOf(
+  dataDir: string,
+  running: RunningInfo | undefined,
+  wanted: readonly string[],
+): Promise<(text: string) => string> {
+  if (wanted.length === 0) return (text) => text;
+  const forks = await forksAmong(running, wanted);
+  const words = wanted.filter((word) => !forks.includes(word));
+  const known = running?.compose?.services;
+  const unknown = words.find((word) => known && ![...known, "console"].includes(word));
+  if (unknown !== undefined) {
+    throw new UsageError(`Unknown service "${unknown}". The services are ${known!.join(", ")}.`);
+  }
+  const names = isProjectFolder(dataDir)
+    ? wanted
+    : [...forks, ...readServices(words).flatMap((id) => wordsOf(serviceNamed(id)))];
+
+  let rest = "";
+  let isWanted = false;
+  return (text) => {
+    const lines = (rest + text).split("\n");
+    rest = lines.pop()!;
+    return lines.filter((line) => {
+      const entry = ENTRY.exec(line);
+      if (entry !== null) isWanted = names.includes(entry[1] ?? entry[2]!);
+      return isWanted;
+    }).map((line) => `${line}\n`).join("");
+  };
+}
+
+/** Without a log file, there is only what the host keeps of each server's log. */
+async function printKeptLogs(
+  running: RunningInfo,
+  lines: number,
+  isFollowing: boolean,
+  words: readonly string[],
+): Promise<number> {
+  if (words.length === 0 || isFollowing) {
+    console.error(
+      "This stack logs to standard output: ask what started it, journalctl or docker logs",
+    );
+    return 1;
+  }
+
+  const query = new URLSearchParams(words.map((word) => ["service", word]));
+  await print(await (await ask(running, "GET", `/logs?lines=${lines}&${query}`)).text());
+  return 0;
+}
+
+export async function logs(
+  dataDir: string,
+  lines = DEFAULT_LINES,
+  isFollowing = false,
+  words: readonly string[] = [],
+): Promise<number> {
+  const running = findRunning(dataDir);
+  const known = typeof running === "object" ? running : undefined;
+  if (known !== undefined && known.log === undefined) {
+    return await printKeptLogs(known, lines, isFollowing, words);
+  }
+  const select = await selectorOf(dataDir, known, words);
+  const path = known?.log ?? join(dataDir, LOG_FILE);
+  let file: Deno.FsFile;
+  try {
+    file = await Deno.open(path);
+  } catch (error) {
+    if (!(error instanceof Deno.errors.NotFound)) throw error;
+    console.error(`There is no log at ${path}`);
+    return 1;
+  }
+  try {
+    const { size } = await file.stat();
+    const reach = Math.max(
+      TAIL_BYTES * Math.ceil(lines / 1_000),
+      words.length > 0 ? SEARCH_BYTES : 0,
+    );
+    await file.seek(Math.max(0, size - reach), Deno.SeekMode.Start);
+    const end = select(await new Response(takeFrom(file)).text());
+    // An entry with a trace has several lines; the last ones are shown, entry or not.
+    const shown = end.split("\n").slice(-lines - 1).join("\n");
+    if (lines > 0) await print(shown);
+    while (isFollowing) {
+      await sleep(POLL_MS);
+      await print(select(await new Response(takeFrom(file)).text()));
+      const current = await Deno.stat(path).catch(() => undefined);
+      if (current === undefined || current.ino === (await file.stat()).ino) continue;
+      file.close();
+      file = await Deno.open(path);
+    }
+    return 0;
+  } catch (error) {
+    if (error instanceof Deno.errors.BrokenPipe) return 0;
+    throw error;
+  } finally {
+    file.close();
+  }
+}
+
+/** What a file has from here to its end. */
+function takeFrom(file: Deno.FsFile): ReadableStream<Uint8Array<ArrayBuffer>> {
+  return ReadableStream.from((async function* () {
+    for (;;) {
+      const chunk = new Uint8Array(65_536);
+      const count = await file.read(chunk);
+      if (count === null) return;
+      yield chunk.subarray(0, count);
+    }
+  })());
+}
+
+function print(text: string): Promise<void> {
+  return writeAll(Deno.stdout, new TextEncoder().encode(text));
+}

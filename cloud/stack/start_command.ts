@@ -1,0 +1,146 @@
+/** `start`: reads its arguments and its configuration file into containers for a host. */
+import { statSync } from "node:fs";
+import { join, resolve } from "@std/path";
+import { commandLine } from "../../_internal/cli/command_name.ts";
+import { switchToDeno } from "../../_internal/cli/switch_to_deno.ts";
+import { defined } from "../../_internal/defined.ts";
+import { isWindows } from "../../_internal/platform.ts";
+import { bareSpecOf, type ContainerSpec } from "../host/container_spec.ts";
+import type { FolderServers } from "../host/folder_servers.ts";
+import { runHost, type RunningHost } from "../host/run_host.ts";
+import { CATALOG, findService } from "../services/catalog.ts";
+import { consoleUrlOf } from "./defined_service.ts";
+import type { ServiceDefinition, Settings } from "./definition.ts";
+import { isDetached } from "./detach.ts";
+import { shellWord } from "./program.ts";
+import { readPassword } from "./read_password.ts";
+import type { ResetReport } from "./running.ts";
+import { explainDataDir, FORKS_FOLDER } from "./stack_folder.ts";
+import { selectServices } from "./_selection.ts";
+import type { Service } from "./service.ts";
+import { formatForTerminal, summarize } from "./services_table.ts";
+import { StackError } from "./stack.ts";
+import type { StartArguments } from "./start_arguments.ts";
+
+function specOf({ name, thread }: ServiceDefinition, settings: Settings): ContainerSpec {
+  return {
+    ...bareSpecOf(name),
+    server: {
+      kind: name,
+      settings,
+      storage: { type: "stack", name, subpath: "" },
+      targets: {},
+      moreTargets: {},
+      mainPort: "",
+      isLight: thread === undefined,
+      links: [],
+    },
+  };
+}
+
+/** Folders keep the mode that they were created with, and earlier versions did not make them private. */
+function isExposed(dataDir: string, services: readonly Service[]): boolean {
+  const isOpen = (path: string) =>
+    ((statSync(path, { throwIfNoEntry: false })?.mode ?? 0) & 0o001) !== 0;
+  return !isWindows() && isOpen(dataDir) &&
+    services.some(({ name }) => isOpen(join(dataDir, name)));
+}
+
+/** @throws {StackError} For the first container that cannot start. */
+async function startAll(
+  { host, warn }: RunningHost,
+  specs: readonly ContainerSpec[],
+  dataDir: string,
+): Promise<void> {
+  const containers = specs.map((spec) => host.create(spec));
+  await host.folders.reserve(containers);
+  if (isExposed(dataDir, host.folders.stack.services)) {
+    const remedy = `chmod go= ${shellWord(dataDir)}`;
+    warn(`Warning: other users of this machine can read the data. Run: ${remedy}`);
+  }
+
+  for (const container of containers) {
+    await container.start().catch((cause) => {
+      throw new StackError(container.spec.name, cause);
+    });
+  }
+}
+
+/** Deletes the data of some services, or of all, and starts them anew. */
+async function resetServices(
+  folders: FolderServers,
+  dataDir: string,
+  words: readonly string[],
+): Promise<ResetReport> {
+  const keepers = folders.stack.services.filter(({ backup }) => backup);
+  const shown = ({ name, displayName = name }: Service) => displayName;
+  const chosen = words.map((word) => {
+    const service = keepers.find((service) => shown(service) === findService(word)?.name);
+    if (service !== undefined) return service;
+    throw new Error(
+      `Cannot reset "${word}": the services with data are ${keepers.map(shown).join(", ")}`,
+    );
+  });
+  const all = words.length > 0 ? chosen : keepers;
+
+  const { clearService } = await import("./ownership.ts");
+  const notes: string[] = [];
+  for (const service of all) {
+    // Unlike a container's restart, this one goes on trying if a first-start script fails.
+    await folders.stack.restart(service.name, () => {
+      const { note } = clearService(dataDir, service.name);
+      if (note !== undefined) notes.push(note);
+    });
+    // The console may have stopped it.
+    await folders.find(shown(service))!.start();
+  }
+  return { names: all.map(shown), notes };
+}
+
+function announce({ host, publish, say }: RunningHost, options: StartArguments): void {
+  const { services } = host.folders.stack;
+  const page = consoleUrlOf(services);
+  publish(page === undefined ? {} : { console: page });
+  if (options.log === "-") {
+    for (const { name, displayName = name, endpoints } of services) {
+      for (const { url, loginUrl = url } of endpoints) say(`${displayName} runs at ${loginUrl}`);
+    }
+    return;
+  }
+
+  const stopper = isDetached() ? `"${commandLine("stop")}"` : "Ctrl-C";
+  console.log(formatForTerminal(summarize(services)));
+  console.log(`Data is kept in ${options.dataDir}. ${stopper} stops everything.`);
+}
+
+/** Runs the stack that the arguments of `start` describe, and returns the exit code. */
+export async function start(options: StartArguments): Promise<number> {
+  const { dataDir } = options;
+  const password = readPassword(options);
+  const selection = await selectServices(options);
+  for (const definition of selection.keys()) {
+    const reason = definition.whyUnavailable?.();
+    if (reason !== undefined) await switchToDeno(reason);
+  }
+  const specs = CATALOG.filter((definition) => selection.has(definition))
+    .map((definition) => specOf(definition, selection.get(definition)!));
+
+  const explanation = explainDataDir(dataDir);
+  if (explanation !== undefined) console.error(explanation);
+
+  const scratchDir = resolve(dataDir, FORKS_FOLDER);
+  return await runHost({ ...options, ...defined({ password }), scratchDir }, (running) => {
+    const { folders } = running.host;
+    return {
+      async open(): Promise<void> {
+        await startAll(running, specs, dataDir);
+        announce(running, options);
+      },
+      async backup(): Promise<ReadableStream<Uint8Array<ArrayBuffer>>> {
+        const { backUpFolder } = await import("./_back_up_folder.ts");
+        return await backUpFolder(folders.stack.services, resolve(dataDir));
+      },
+      reset: (words) => resetServices(folders, dataDir, words),
+    };
+  });
+}

@@ -1,0 +1,374 @@
+/**
+ * How commands reach other repositories: the transport for an address, credentials of the user,
+ * hooks of a repository that is pushed to on this machine.
+ *
+ * @module
+ */
+import { type ByteString, decodeText, encodeText, shellQuote, toByteString } from "../_bytes.ts";
+import { isAbsolute, stat } from "../_files.ts";
+import { currentProcess } from "../_process.ts";
+import { isExecutable, runChild, runProgram, shellPath } from "../_program.ts";
+import type { Config } from "../config.ts";
+import { GitError } from "../errors.ts";
+import type { GitIndex } from "../index_file.ts";
+import { commitLinks } from "../merge_base.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
+import { LOCAL_VARIABLES, Repository } from "../repository.ts";
+import { ensureSafe } from "../discovery.ts";
+import { diffTreeIndex } from "../status.ts";
+import { type BundleHeader, isBundle } from "../transport/bundle.ts";
+import { type FetchRequest, isConnected } from "../transport/fetch_pack.ts";
+import { HttpTransport } from "../transport/http_transport.ts";
+import type { PushCommand, PushContext, ReceivePackOptions } from "../transport/receive_pack.ts";
+import { parseRemoteAddress } from "../transport/remote.ts";
+import { receiveSettings, uploadSettings } from "../transport/service_settings.ts";
+import {
+  BundleTransport,
+  DaemonTransport,
+  findServedRepository,
+  LocalTransport,
+  ProcessTransport,
+  type Transport,
+} from "../transport/transport.ts";
+import { SwitchError, switchTree } from "../worktree.ts";
+import { hasPromisor } from "./promisor.ts";
+import { type Context, die, Exit } from "./context.ts";
+import { CommandCredentials } from "./credentials.ts";
+import { traced } from "./_packet_trace.ts";
+
+/** The environment of another repository. */
+function foreignEnvironment(context: Context): { get(name: string): ByteString | undefined } {
+  return { get: (name) => LOCAL_VARIABLES.includes(name) ? undefined : context.env.get(name) };
+}
+
+/** Opens a repository on this machine that a transport serves. */
+export function openServed(context: Context, gitDir: ByteString): Repository {
+  ensureSafe(gitDir, gitDir, foreignEnvironment(context));
+  return Repository.open(decodeText(gitDir), {
+    environment: foreignEnvironment(context),
+    fsync: context.env.get("GIT_TEST_FSYNC") !== "0",
+  });
+}
+
+/** Runs a hook of a repository that is pushed to; its output goes to the client. */
+function runServedHook(
+  repository: Repository,
+  name: string,
+  args: readonly ByteString[],
+  input: ByteString | undefined,
+  push: PushContext,
+  environment: Record<string, string> = {},
+): number {
+  const { gitDir, commonDir } = repository.paths;
+  const directory = repository.config.get("core.hookspath") ?? `${commonDir}/hooks`;
+  const path = isAbsolute(directory) ? `${directory}/${name}` : `${gitDir}/${directory}/${name}`;
+  if (!isExecutable(path)) return 0;
+  const env: Record<string, string | undefined> = {
+    ...Object.fromEntries(LOCAL_VARIABLES.map((name) => [name, undefined])),
+    ...environment,
+    GIT_DIR: ".",
+  };
+  env.GIT_PUSH_OPTION_COUNT = String(push.options.length);
+  push.options.forEach((option, i) => env[`GIT_PUSH_OPTION_${i}`] = decodeText(option));
+  if (push.options.length === 0) delete env.GIT_PUSH_OPTION_COUNT;
+  const { code, stdout } = runProgram([path, ...args], {
+    cwd: gitDir,
+    env,
+    input,
+    stdout: "capture",
+    stderr: "stdout",
+  });
+  if (stdout.length > 0) push.say(toByteString(stdout));
+  return code;
+}
+
+/** The settings and hooks of the serving side of push for a repository. */
+export function receiveOptions(repository: Repository): ReceivePackOptions {
+  const lines = (commands: readonly PushCommand[]): ByteString =>
+    commands.map((one) => `${one.oldId} ${one.newId} ${one.name}\n`).join("");
+  const quarantined = (push: PushContext): Record<string, string> => ({
+    GIT_OBJECT_DIRECTORY: decodeText(push.quarantine),
+    GIT_ALTERNATE_OBJECT_DIRECTORIES: repository.objects.directories().map(decodeText).join(":"),
+    GIT_QUARANTINE_PATH: decodeText(push.quarantine),
+  });
+  return {
+    ...receiveSettings(repository.config, repository.environment.get("GIT_NAMESPACE")),
+    preReceive: (commands, push) =>
+      runServedHook(
+          repository,
+          "pre-receive",
+          [],
+          lines(commands),
+          push,
+          quarantined(push),
+        ) === 0
+        ? undefined
+        : "pre-receive hook declined",
+    update: (command, push) =>
+      runServedHook(
+          repository,
+          "update",
+          [command.name, command.oldId, command.newId],
+          undefined,
+          push,
+        ) === 0
+        ? undefined
+        : "hook declined",
+    postReceive: (commands, push) => {
+      runServedHook(repository, "post-receive", [], lines(commands), push);
+      runServedHook(
+        repository,
+        "post-update",
+        commands.map((command) => command.name),
+        undefined,
+        push,
+      );
+    },
+    updateWorktree: (command) => updateWorktree(repository, command),
+  };
+}
+
+/** Brings the worktree of a branch that was pushed to along. */
+function updateWorktree(repository: Repository, command: PushCommand): string | undefined {
+  const { index, dirty } = worktreeState(repository);
+  if (dirty) return "Working directory has unstaged changes";
+  const before = repository.head();
+  const tree = (id: ByteString): ByteString => commitLinks(repository.objects, id).tree;
+  try {
+    using lock = repository.lockIndex();
+    switchTree(
+      repository,
+      index,
+      before === undefined ? undefined : tree(before),
+      tree(command.newId),
+      {},
+    );
+    repository.writeIndex(index, lock);
+    return undefined;
+  } catch (error) {
+    if (error instanceof SwitchError || error instanceof GitError) {
+      return "Could not update working tree to new HEAD";
+    }
+    throw error;
+  }
+}
+
+function worktreeState(repository: Repository): { index: GitIndex; dirty: boolean } {
+  const index = repository.readIndex();
+  const head = repository.head();
+  const staged = diffTreeIndex(
+    repository,
+    head === undefined ? undefined : commitLinks(repository.objects, head).tree,
+    index,
+    { cached: false },
+  );
+  return { index, dirty: staged.length > 0 };
+}
+
+/** A program's name and arguments for the user's ssh. */
+export function sshCommand(
+  context: Context,
+  config: Config,
+  host: ByteString,
+  port: ByteString | undefined,
+  program: ByteString,
+  path: ByteString,
+  version: number,
+): ByteString[] {
+  const line = context.env.get("GIT_SSH_COMMAND") ?? config.get("core.sshcommand");
+  const single = context.env.get("GIT_SSH");
+  const words = line !== undefined ? [shellPath(), "-c", `${line} "$@"`, line] : [single ?? "ssh"];
+  let variant = context.env.get("GIT_SSH_VARIANT") ?? config.get("ssh.variant") ?? "auto";
+  if (variant === "auto") {
+    const base =
+      (line === undefined ? single ?? "ssh" : /^\s*("[^"]*"|'[^']*'|\S+)/.exec(line)?.[1] ?? "")
+        .replace(/^['"]|['"]$/g, "").replace(/^.*[/\\]/, "").toLowerCase().replace(/\.exe$/, "");
+    if (base === "ssh") variant = "ssh";
+    else if (base === "plink") variant = "plink";
+    else if (base === "tortoiseplink") variant = "tortoiseplink";
+    else {
+      // An unknown program that takes -G prints its settings as OpenSSH does.
+      const probe = [...words, "-G", ...(version > 0 ? ["-o", "SendEnv=GIT_PROTOCOL"] : []), host];
+      const code = runChild(probe, { stdout: "capture", stderr: "capture" });
+      variant = code === 0 ? "ssh" : "simple";
+    }
+  }
+  const args: ByteString[] = [];
+  if (variant === "ssh" && version > 0) args.push("-o", "SendEnv=GIT_PROTOCOL");
+  if (variant === "tortoiseplink") args.push("-batch");
+  if (port !== undefined) {
+    if (variant === "simple") die("Cannot pass a port to this SSH program; set ssh.variant");
+    args.push(variant === "ssh" ? "-p" : "-P", port);
+  }
+  return [...words, ...args, host, `${program} ${shellQuote(path)}`];
+}
+
+/** A program's control over a fetch, push or clone. */
+export interface Exchange {
+  /** Connects in place of the user's settings, credentials and hooks. */
+  open?: ((url: ByteString) => Transport) | undefined;
+  /** Watches or stops the transfer of objects. */
+  transfer?: Pick<FetchRequest, "progress" | "signal">;
+}
+
+/** The options of {@linkcode connect}. */
+export interface ConnectOptions extends Pick<Exchange, "open"> {
+  /** `--upload-pack`, `--receive-pack` or the setting of the remote. */
+  program?: ByteString | undefined;
+  /** Settings, when there is no repository yet. */
+  config?: Config;
+  /** The command's name in traces. Default `fetch`. */
+  command?: string;
+}
+
+function allowed(context: Context, config: Config, scheme: string): void {
+  const list = context.env.get("GIT_ALLOW_PROTOCOL");
+  let yes: boolean;
+  if (list !== undefined) yes = list.split(":").includes(scheme);
+  else {
+    const key = config.has(`protocol.${scheme}.allow`)
+      ? `protocol.${scheme}.allow`
+      : "protocol.allow";
+    // Paths are for users only: what a repository names, such as its submodules, may not use them.
+    const policy = (config.get(key) ?? (scheme === "file" ? "user" : "always")).toLowerCase();
+    if (!["always", "never", "user"].includes(policy)) {
+      die(`The setting '${key}' must be always, never or user, not '${config.get(key)}'`);
+    }
+    yes = policy === "always" ||
+      (policy === "user" && context.env.get("GIT_PROTOCOL_FROM_USER") !== "0");
+  }
+  if (!yes) die(`The settings forbid the transport '${scheme}'; see protocol.allow`);
+}
+
+/** The connection to an address. Throws `GitError` or `Exit`. */
+export function connect(
+  context: Context,
+  url: ByteString,
+  options: ConnectOptions = {},
+): Transport {
+  return options.open?.(url) ??
+    traced(context, connectTo(context, url, options), options.command ?? "fetch");
+}
+
+function connectTo(context: Context, url: ByteString, options: ConnectOptions): Transport {
+  const config = options.config ?? context.config;
+  const address = parseRemoteAddress(url);
+  const custom = (program: ByteString, path: ByteString): Transport =>
+    new ProcessTransport(() => [shellPath(), "-c", `${program} ${shellQuote(path)}`]);
+  switch (address.kind) {
+    case "http":
+      return connectHttp(context, url, config);
+    case "ssh":
+      allowed(context, config, "ssh");
+      return new ProcessTransport((service, version) =>
+        sshCommand(
+          context,
+          config,
+          address.host,
+          address.port,
+          options.program ?? service,
+          address.path,
+          version,
+        )
+      );
+    case "git":
+      allowed(context, config, "git");
+      return new DaemonTransport(address.host, address.port, address.path);
+    case "file": {
+      allowed(context, config, "file");
+      const path = isAbsolute(address.path)
+        ? address.path
+        : `${encodeText(currentProcess().cwd())}/${address.path}`;
+      if (options.program !== undefined && !isOwnProgram(options.program)) {
+        return custom(options.program, address.path);
+      }
+      const found = findServedRepository(path);
+      if (found === undefined && stat(path)?.isFile && isBundle(path)) {
+        const code = options.command === "clone" ? 128 : 1;
+        return new BundleTransport(path, (header) => requirePrerequisites(context, header, code));
+      }
+      if (found === undefined) {
+        // The words name the path as it was given.
+        return new LocalTransport(address.path);
+      }
+      return new LocalTransport(path, {
+        openRepository: (gitDir) => openServed(context, gitDir),
+        upload: ({ config }) => uploadSettings(config, context.env.get("GIT_NAMESPACE")),
+        receive: receiveOptions,
+      });
+    }
+  }
+}
+
+/** The connection to an HTTP address, with the user's credentials. */
+export function connectHttp(
+  context: Context,
+  url: ByteString,
+  config: Config = context.config,
+): HttpTransport {
+  allowed(context, config, /^https:/i.test(url) ? "https" : "http");
+  return new HttpTransport(url, {
+    config,
+    environment: context.env,
+    credentials: new CommandCredentials(context, config, true),
+    warn: (text) => context.warn(text),
+    ...context.http,
+  });
+}
+
+function isOwnProgram(program: ByteString): boolean {
+  return /^(?:git[ -])(?:upload-pack|receive-pack)$/.test(program.trim());
+}
+
+/** The protocol version that the settings ask for. */
+export function protocolVersion(context: Context, config: Config = context.config): number {
+  const text = config.get("protocol.version") ??
+    (context.env.get("GIT_TEST_PROTOCOL_VERSION") || undefined);
+  if (text === undefined) return 2;
+  if (text !== "0" && text !== "1" && text !== "2") {
+    die(`protocol.version must be 0, 1 or 2, not '${text}'`);
+  }
+  return Number(text);
+}
+
+/** Prints what the other side says, each line with `remote: ` in front. */
+export function remoteMessages(context: Context): { write(text: ByteString): void; end(): void } {
+  let line = "";
+  return {
+    write(text) {
+      line += text;
+      for (let end = /[\r\n]/.exec(line); end !== null; end = /[\r\n]/.exec(line)) {
+        const at = end.index;
+        const clear = at === 0 ? "" : currentProcess().isTerminal("stderr") ? "\x1b[K" : "        ";
+        context.err(`remote: ${line.slice(0, at)}${clear}${line[at]}`);
+        line = line.slice(at + 1);
+      }
+    },
+    end() {
+      if (line !== "") context.err(`remote: ${line}\n`);
+      line = "";
+    },
+  };
+}
+
+/** Fails with an exit code unless the repository has the history that a bundle builds on. */
+export function requirePrerequisites({ repo }: Context, header: BundleHeader, code = 1): void {
+  const missing = missingPrerequisites(repo, header);
+  if (missing.length === 0) return;
+
+  const text = "The bundle builds on commits that are missing here:";
+  const lines = missing.map((id) => `error: ${id} \n`).join("");
+  throw new Exit(
+    code,
+    `error: ${text}\n${lines}`,
+    new GitError("not_found", `${text} ${missing.join(" ")}`),
+  );
+}
+
+/** The commits that a bundle builds on and that are not here with their history. */
+export function missingPrerequisites(repository: Repository, header: BundleHeader): ObjectId[] {
+  const promised = header.filter !== undefined || hasPromisor(repository.config);
+  return header.prerequisites.map(({ id }) => id).filter((id) =>
+    !isConnected(repository, [id], { promised })
+  );
+}

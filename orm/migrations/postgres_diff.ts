@@ -1,0 +1,529 @@
+import { keyOf, refuseWithoutValue, renameStatements } from "./schema_diff.ts";
+import {
+  namesIn,
+  normalize,
+  qualified,
+  quote,
+  quoteText,
+  tokensOf,
+  unquote,
+} from "../_sql_tokens.ts";
+import { dropView, ownerOf, reads, RECREATES, withDependents } from "../_views.ts";
+import type { Dialect } from "../dialect.ts";
+import { DatabaseError } from "../errors.ts";
+import type {
+  ColumnDescription,
+  ConstraintDescription,
+  Renames,
+  SchemaDescription,
+  SchemaDiff,
+  TableDescription,
+} from "./schema_description.ts";
+
+/** A column as CREATE TABLE and ADD COLUMN define it. */
+export function columnDefinition(column: ColumnDescription): string {
+  const parts = [quote(column.name), column.type];
+  if (column.collation !== undefined) parts.push(`COLLATE ${column.collation}`);
+  if (column.identity) {
+    parts.push(`GENERATED ${column.always ? "ALWAYS" : "BY DEFAULT"} AS IDENTITY`);
+  } else if (column.generated) {
+    parts.push(`GENERATED ALWAYS AS (${column.default}) ${column.virtual ? "VIRTUAL" : "STORED"}`);
+  } else if (column.default !== null) parts.push(`DEFAULT ${column.default}`);
+  if (column.notNull) parts.push("NOT NULL");
+  return parts.join(" ");
+}
+
+/** The statements that tie the sequences of serial columns to them. */
+export function ownSequences(
+  table: TableDescription,
+  columns: readonly ColumnDescription[],
+): string[] {
+  return columns.filter(({ sequence }) => sequence !== undefined)
+    .map(({ sequence, name }) =>
+      `ALTER SEQUENCE ${sequence} OWNED BY ${qualified(table)}.${quote(name)}`
+    );
+}
+
+/** Creates an enum unless it exists: tables share it, and it outlives them. */
+export function createEnum(sql: string): string {
+  return `DO $enum$ BEGIN ${sql}; EXCEPTION WHEN duplicate_object THEN NULL; END $enum$`;
+}
+
+/** The labels in the definition of an enum; `undefined` for any other definition. */
+export function labelsOf(sql = ""): string[] | undefined {
+  const list = /^CREATE TYPE .*? AS ENUM (.*)$/s.exec(sql)?.[1];
+  if (list === undefined) return undefined;
+  return [...list.matchAll(/'((?:[^']|'')*)'/g)].map(([, label]) =>
+    label!.replaceAll(/(['\\])\1/g, "$1")
+  );
+}
+
+const TEXTS = /^(?:text|character)\b/;
+const NUMBERS = /^(?:bigint|integer|smallint|numeric.*|double precision|real)$/;
+
+/** How the values of a column become those of another type. */
+function conversion(name: string, from: string, to: string): string {
+  if (NUMBERS.test(from) && NUMBERS.test(to)) return `${name}::${to}`;
+  if (from === "boolean" && NUMBERS.test(to)) return `${name}::integer::${to}`;
+  if (NUMBERS.test(from) && to === "boolean") return `${name} <> 0`;
+  return `${name}::text::${to}`;
+}
+
+/** Types of which each holds all values of those before it. */
+const WIDENING = [
+  ["smallint", "integer", "bigint", "numeric"],
+  ["real", "double precision"],
+  ["date", "timestamp without time zone"],
+  ["json", "jsonb"],
+];
+
+/** Whether every value of one type is one of another. */
+function isWider(from: string, to: string): boolean {
+  if (from === to || to === "text") return true;
+  if (WIDENING.some((list) => list.includes(from) && list.indexOf(from) < list.indexOf(to))) {
+    return true;
+  }
+  const [one, other] = [from, to].map((type) =>
+    /^([a-z ]+?)(?:\((\d+)(?:,(\d+))?\))?( with.*)?$/.exec(type)
+  );
+  if (!one || !other || one[1] !== other[1] || one[4] !== other[4]) return false;
+  if (other[2] === undefined) return true;
+  if (one[2] === undefined) return false;
+  const [digits, scale, moreDigits, moreScale] = [one[2], one[3], other[2], other[3]]
+    .map((part) => Number(part ?? 0)) as [number, number, number, number];
+  return moreScale >= scale && moreDigits - moreScale >= digits - scale;
+}
+
+/** A default in a form that is the same for the same: sequences differ in their names only. */
+function defaultOf({ default: content, type }: ColumnDescription): string | null {
+  if (content === null) return null;
+  if (/^nextval\('.*'::regclass\)$/.test(content)) return "nextval";
+  // The text of a constant's type depends on how it was written.
+  return content.replace(`::${type}`, "").replace(/^\((.*)\)$/, "$1").replace(
+    /^'(-?[\d.]+)'$/,
+    "$1",
+  );
+}
+
+/** What changes in one table. */
+interface TableChange {
+  readonly table: string;
+  readonly source: TableDescription | undefined;
+  readonly target: TableDescription | undefined;
+  /** Columns that other things must let go of: their type changes, or they go. */
+  readonly touched: ReadonlySet<string>;
+  /** Columns that are dropped and computed anew. */
+  readonly anew: ReadonlySet<string>;
+}
+
+function changeOf(
+  table: string,
+  source: TableDescription | undefined,
+  target: TableDescription | undefined,
+): TableChange {
+  const touched = new Set<string>();
+  const anew = new Set<string>();
+  const wantedOf = (name: string) => target?.columns.find((one) => one.name === name);
+  // A generated column stops others from changing.
+  const typesChange = source?.columns.some(({ name, type }) => wantedOf(name)?.type !== type);
+  for (const column of source?.columns ?? []) {
+    const wanted = wantedOf(column.name);
+    const isAnew = wanted?.generated && (!column.generated || typesChange ||
+      column.default !== wanted.default);
+    if (isAnew) anew.add(column.name);
+    if (isAnew || wanted?.type !== column.type) touched.add(column.name);
+  }
+  return { table, source, target, touched, anew };
+}
+
+/** A constraint without what models cannot say: it stays as it is. */
+const constraintMeaning = ({ sql }: ConstraintDescription) =>
+  sql.replace(
+    / MATCH FULL\b| NULLS NOT DISTINCT| INCLUDE \(.*?\)|(?<=SET NULL|SET DEFAULT) \(.*?\)/g,
+    "",
+  )
+    .replace(/(?: DEFERRABLE| INITIALLY DEFERRED| NO INHERIT| NOT VALID| NOT ENFORCED)+$/, "");
+
+/** Whether models can declare a constraint; migrations leave the others alone. */
+export const isDeclarable = ({ type, sql }: ConstraintDescription): boolean =>
+  type === "check" || (type !== "exclusion" && !/ WITHOUT OVERLAPS\)|, PERIOD /.test(sql));
+
+/**
+ * PostgreSQL prints `x IN (…)` on a varchar with a cast of the array, and that text, once parsed again,
+ * with a cast of each element. This gives the second form.
+ */
+export function stableText(sql: string): string {
+  const element = /'(?:[^']|'')*'::character varying/g;
+  const list = String.raw`ARRAY\[((?:${element.source}(?:, )?)+)\]`;
+  return sql
+    .replaceAll(
+      new RegExp(String.raw`\(${list}\)::text\[\]`, "g"),
+      (_, all: string) => `ARRAY[${all.replaceAll(element, "($&)::text")}]`,
+    )
+    .replaceAll(
+      new RegExp(String.raw`${list}::text\[\]`, "g"),
+      (_, all: string) => `ARRAY[${all.replaceAll(element, "$&::text")}]`,
+    );
+}
+
+const keysOf = (table: TableDescription | undefined) =>
+  new Set([...table?.constraints.values() ?? []].map(constraintMeaning));
+
+/** What an index is about, whatever its name; whether models can say it; the columns if it is unique. */
+function indexMeaning(
+  sql: string,
+): { meaning: string; isPlain: boolean; unique: string | undefined } {
+  const tokens = tokensOf(sql);
+  const on = tokens.findIndex((token) => token.toUpperCase() === "ON");
+  const isUnique = tokens[1]?.toUpperCase() === "UNIQUE";
+  // A space within a name must not look like the one before an option.
+  const words = tokens.slice(tokens.indexOf("(", on)).map((token) =>
+    token[0] === '"' ? spaceless(token) : token
+  );
+  const rest = normalize(words.join(" "));
+  const method = tokens.slice(on, tokens.indexOf("(", on)).join(" ").toLowerCase();
+  const columns = /^\( ([^()]*) \)$/.exec(rest)?.[1];
+  const isPlain = /using btree$/.test(method) &&
+    /^\( [^() ]+(?: , [^() ]+)* \)(?: where .*)?$/.test(rest);
+  return {
+    meaning: `${isUnique ? "unique " : ""}${method.replace(/^.* using/, "using")} ${rest}`,
+    isPlain,
+    unique: isUnique && isPlain ? columns : undefined,
+  };
+}
+
+const spaceless = (name: string) => name.replaceAll(/[ ()]/g, "\0");
+
+const columnsKey = (columns: readonly string[]) =>
+  columns.map((name) => spaceless(name).toLowerCase()).join(" , ");
+
+/**
+ * The indexes that stay, go and come. What models cannot say stays, and so does what says the same
+ * under another name, or sees to a column that is to be unique.
+ */
+function diffIndexes({ source, target, anew }: TableChange): {
+  kept: Set<string>;
+  added: string[];
+  uniques: Set<string>;
+} {
+  const kept = new Set<string>();
+  const uniques = new Set<string>();
+  if (source === undefined) {
+    return { kept, uniques, added: [...target?.indexes.values() ?? []] };
+  }
+  const free = new Map([...source.indexes].map(([name, sql]) => [name, indexMeaning(sql)]));
+  const added: string[] = [];
+  for (const [name, sql] of target?.indexes ?? []) {
+    const { meaning } = indexMeaning(sql);
+    const same = [...free].filter(([, one]) => one.meaning === meaning).map(([other]) => other);
+    const found = same.includes(name) ? name : same[0];
+    if (found === undefined) added.push(sql);
+    else {
+      free.delete(found);
+      kept.add(found);
+    }
+  }
+  const wanted = new Set(
+    [...target?.constraints.values() ?? []].filter(({ type }) => type === "unique")
+      .map(({ columns }) => columnsKey(columns)),
+  );
+  const gone = source.columns.filter(({ name }) =>
+    !target?.columns.some((one) => one.name === name)
+  );
+  for (const [name, { isPlain, unique }] of free) {
+    const isWanted = unique !== undefined && wanted.has(unique);
+    const usesGone = tokensOf(source.indexes.get(name)!)
+      .some((token) => gone.some((one) => one.name === unquote(token)));
+    if ((isWanted || !isPlain) && !usesGone && !target?.indexes.has(name)) kept.add(name);
+  }
+  for (const name of kept) {
+    const sql = source.indexes.get(name)!;
+    if (namesIn(sql).some((word) => anew.has(word))) {
+      kept.delete(name);
+      added.push(sql);
+    }
+    const { unique } = indexMeaning(sql);
+    if (unique !== undefined) uniques.add(unique);
+  }
+  return { kept, added, uniques };
+}
+
+/** The schemas and enums that the models bring, and the labels that an enum lacks. */
+function diffTypes(from: SchemaDescription, to: SchemaDescription): string[] {
+  return [...to.types ?? []].flatMap(([name, sql]) => {
+    const [there, wanted] = [labelsOf(from.types?.get(name)), labelsOf(sql)];
+    if (sql.startsWith("CREATE SCHEMA") && !from.types?.has(name)) return [sql];
+    if (wanted === undefined) return [];
+    if (there === undefined) return [createEnum(sql)];
+    const gone = there.filter((label) => !wanted.includes(label));
+    if (gone.length > 0) {
+      throw new DatabaseError(
+        "bad_query",
+        `Cannot take ${
+          gone.join(", ")
+        } from the type ${name}: PostgreSQL's enums only grow; write ` +
+          "the migration by hand",
+      );
+    }
+    return wanted.flatMap((label, at) => {
+      if (there.includes(label)) return [];
+      const next = wanted.slice(at).find((later) => there.includes(later));
+      return `ALTER TYPE ${name} ADD VALUE ${quoteText(label)}${
+        next === undefined ? "" : ` BEFORE ${quoteText(next)}`
+      }`;
+    });
+  });
+}
+
+type Changes = ReadonlyMap<string, TableChange>;
+
+/** A constraint of the source that is dropped, permanently or until its columns have changed. */
+interface Drop {
+  readonly change: TableChange;
+  readonly name: string;
+  readonly constraint: ConstraintDescription;
+}
+
+const isForeign = ({ type }: ConstraintDescription) => type === "foreign key";
+
+/** The constraints that go, foreign keys first. */
+function droppedConstraints(changes: Changes): Drop[] {
+  const all = [...changes.values()].flatMap((change) =>
+    [...change.source?.constraints ?? []].map(([name, constraint]) => ({
+      change,
+      name,
+      constraint,
+    }))
+  )
+    .filter(({ constraint }) => isDeclarable(constraint));
+  const isWanted = ({ change, constraint }: Drop) =>
+    keysOf(change.target).has(constraintMeaning(constraint));
+  const own = all.filter((one) => {
+    const { change: { target, touched, anew }, constraint } = one;
+    if (isForeign(constraint) || target === undefined) return false;
+    // The server rebuilds keys for a new type by itself.
+    const blocked = constraint.type === "check" ? touched : anew;
+    return !isWanted(one) || constraint.columns.some((column) => blocked.has(column));
+  });
+  const foreign = all.filter((one) => {
+    const { columns, target, targetColumns = [] } = one.constraint;
+    const parent = target === null ? undefined : changes.get(target);
+    // One to a table that the models do not know stays.
+    if (parent === undefined) return false;
+    return !isWanted(one) || columns.some((column) => one.change.touched.has(column)) ||
+      targetColumns.some((column) => parent.touched.has(column)) ||
+      own.some(({ change, constraint }) =>
+        change === parent && constraint.type !== "check" &&
+        columnsKey(constraint.columns.toSorted()) === columnsKey(targetColumns.toSorted())
+      );
+  });
+  return [...foreign, ...own];
+}
+
+/** The statements that add a table's missing constraints; one that was only lifted returns as it was. */
+function addConstraints(change: TableChange, drops: readonly Drop[], foreign: boolean): string[] {
+  const { source, target } = change;
+  const { uniques } = diffIndexes(change);
+  return [...target?.constraints ?? []].flatMap(([name, constraint]) => {
+    const { type, sql, columns } = constraint;
+    if (isForeign(constraint) !== foreign) return [];
+    const add = `ALTER TABLE ${qualified(target!)} ADD`;
+    const meaning = constraintMeaning(constraint);
+    if (keysOf(source).has(meaning)) {
+      return drops.filter((drop) =>
+        drop.change === change && constraintMeaning(drop.constraint) === meaning
+      )
+        .map((drop) => `${add} CONSTRAINT ${quote(drop.name)} ${drop.constraint.sql}`);
+    }
+    if (type === "unique" && uniques.has(columnsKey(columns))) return [];
+    const isNamed = !/_(?:check|pkey|fkey|key)\d*$/.test(name);
+    const replaced = drops.find((drop) =>
+      drop.change === change && type !== "check" &&
+      drop.constraint.type === type && columnsKey(drop.constraint.columns) === columnsKey(columns)
+    );
+    const kept = isNamed ? name : replaced?.name;
+    return kept === undefined ? `${add} ${sql}` : `${add} CONSTRAINT ${quote(kept)} ${sql}`;
+  });
+}
+
+/** Drops the views, triggers and policies that would keep columns from changing, and creates them again. */
+function liftDependents(
+  schema: SchemaDescription,
+  changes: Changes,
+): { drops: string[]; creates: string[] } {
+  const altered = [...changes.values()].filter(({ target, touched }) => target && touched.size > 0);
+  const uses = (sql: string, { touched }: TableChange) =>
+    namesIn(sql).some((name) => touched.has(name));
+  const views = withDependents(
+    schema,
+    (view) => altered.some((change) => reads(view, change.target!.name) && uses(view.sql, change)),
+  );
+  const drops = views.toReversed().map((view) => RECREATES + dropView(view));
+  const creates = views.map(({ sql }) => sql);
+  for (const other of schema.others.values()) {
+    const what = /^CREATE (?:CONSTRAINT )?((?:TRIGGER|POLICY) (?:"(?:[^"]|"")*"|\S+))/.exec(
+      other.sql,
+    )?.[1];
+    const change = altered.find(({ table }) => table === ownerOf(other));
+    if (what === undefined || change === undefined || !uses(other.sql, change)) continue;
+    drops.unshift(`DROP ${what} ON ${qualified(change.target!)}`);
+    creates.push(other.sql);
+  }
+  return { drops, creates };
+}
+
+function changeTable(
+  dialect: Dialect,
+  { source, target, anew }: TableChange,
+  losses: string[],
+): string[] {
+  if (target === undefined) return [];
+  const serials = target.columns.filter(({ name, sequence }) =>
+    sequence !== undefined &&
+    !source?.columns.some((one) => one.name === name && numbersItself(one))
+  );
+  return [
+    ...serials.map(({ sequence, type }) => `CREATE SEQUENCE IF NOT EXISTS ${sequence} AS ${type}`),
+    ...source === undefined ? [target.sql] : changeColumns(dialect, source, target, anew, losses),
+    ...ownSequences(target, serials),
+    ...source === undefined
+      ? []
+      : serials.map(({ name }) => dialect.advanceIdentity(target.name, name, target.schema)!),
+  ];
+}
+
+/** A sequence numbers a key as well as an identity does. */
+const numbersItself = (column: ColumnDescription) =>
+  column.identity === true || defaultOf(column) === "nextval";
+
+function dropIndexes(change: TableChange): string[] {
+  const { source, target } = change;
+  if (source === undefined || target === undefined) return [];
+  const { kept } = diffIndexes(change);
+  return [...source.indexes.keys()].filter((name) => !kept.has(name)).map((name) =>
+    `DROP INDEX ${qualified({ ...source, name })}`
+  );
+}
+
+/** The statements that turn one schema into another. */
+export async function diff(
+  dialect: Dialect,
+  from: SchemaDescription,
+  to: SchemaDescription,
+  renames: Renames,
+  describeAfter: (statements: readonly string[]) => Promise<SchemaDescription>,
+): Promise<SchemaDiff> {
+  const renaming = renameStatements(dialect, from, to, renames);
+  const middle = renaming.length === 0 ? from : await describeAfter(renaming);
+  const all = [...new Set([...middle.tables.keys(), ...to.tables.keys()])]
+    .map((key) => changeOf(key, middle.tables.get(key), to.tables.get(key)));
+  const changes = new Map(all.map((change) => [change.table, change]));
+  const gone = all.filter(({ target }) => target === undefined);
+  const losses = gone.map(({ table }) => `table ${table}`);
+  const drops = droppedConstraints(changes);
+  const dependents = liftDependents(middle, changes);
+  const statements = [
+    ...renaming,
+    ...diffTypes(middle, to),
+    ...dependents.drops,
+    ...drops.map(({ change, name }) =>
+      `ALTER TABLE ${qualified(change.source!)} DROP CONSTRAINT ${quote(name)}`
+    ),
+    ...gone.map(({ source }) => `DROP TABLE ${qualified(source!)}`),
+    ...all.flatMap(dropIndexes),
+    ...all.flatMap((change) => changeTable(dialect, change, losses)),
+    ...all.flatMap((
+      change,
+    ) => [...addConstraints(change, drops, false), ...diffIndexes(change).added]),
+    ...all.flatMap((change) => addConstraints(change, drops, true)),
+    ...dependents.creates,
+  ];
+  return { statements, losses };
+}
+
+function changeColumns(
+  dialect: Dialect,
+  source: TableDescription,
+  target: TableDescription,
+  anew: ReadonlySet<string>,
+  losses: string[],
+): string[] {
+  const here = qualified(target);
+  const drops: string[] = [];
+  const alters: string[] = [];
+  const adds: string[] = [];
+  const computed: string[] = [];
+  const gone: string[] = [];
+  const drop = (name: string) => `ALTER TABLE ${here} DROP COLUMN ${quote(name)}`;
+  const add = (column: ColumnDescription) =>
+    (column.generated ? computed : adds).push(
+      `ALTER TABLE ${here} ADD COLUMN ${columnDefinition(column)}`,
+    );
+  for (const column of source.columns) {
+    const wanted = target.columns.find((one) => one.name === column.name);
+    if (wanted === undefined || anew.has(column.name)) {
+      if (!column.generated) losses.push(`column ${keyOf(target)}.${column.name}`);
+      if (!column.generated && wanted === undefined) {
+        drops.push(drop(column.name));
+        gone.push(column.name);
+      } else drops.unshift(drop(column.name)); // It goes first: it stops others from changing.
+      if (wanted !== undefined) add(wanted);
+      continue;
+    }
+    if (!isWider(column.type, wanted.type)) {
+      losses.push(`type of ${keyOf(target)}.${column.name}: ${column.type} to ${wanted.type}`);
+    }
+    alters.push(...changeColumn(dialect, source, column, wanted));
+  }
+  for (const column of target.columns) {
+    if (source.columns.some((one) => one.name === column.name)) continue;
+    refuseWithoutValue(keyOf(target), column, gone);
+    add(column);
+  }
+  return [...drops, ...alters, ...adds, ...computed];
+}
+
+function changeColumn(
+  dialect: Dialect,
+  table: TableDescription,
+  from: ColumnDescription,
+  to: ColumnDescription,
+): string[] {
+  const here = qualified(table);
+  const name = quote(to.name);
+  const result: string[] = [];
+  const change = (what: string) => result.push(`ALTER TABLE ${here} ALTER COLUMN ${name} ${what}`);
+  let content = defaultOf(from);
+  if (from.generated && !to.generated) {
+    change("DROP EXPRESSION");
+    content = null;
+  }
+  const isNumbered = numbersItself(from) && numbersItself(to);
+  // Models declare an identity only as the key of one column; any other stays.
+  const wasKey = table.columns.every((column) => column.primaryKey > 0 === (column === from));
+  if (from.identity && !isNumbered && wasKey) change("DROP IDENTITY");
+  if (from.type !== to.type) {
+    if (content !== null && !to.generated && !isNumbered) {
+      change("DROP DEFAULT");
+      content = null;
+    }
+    const { collation } = TEXTS.test(from.type) && TEXTS.test(to.type) ? from : to;
+    const type = collation === undefined ? to.type : `${to.type} COLLATE ${collation}`;
+    change(`TYPE ${type} USING ${conversion(name, from.type, to.type)}`);
+    if (isNumbered && from.sequence) result.push(`ALTER SEQUENCE ${from.sequence} AS ${to.type}`);
+  }
+  if (!to.generated && !isNumbered && content !== defaultOf(to)) {
+    change(to.default === null ? "DROP DEFAULT" : `SET DEFAULT ${to.default}`);
+  }
+  if (to.notNull && !from.notNull) {
+    if (to.default !== null && !to.generated) {
+      result.push(`UPDATE ${here} SET ${name} = ${to.default} WHERE ${name} IS NULL`);
+    }
+    change("SET NOT NULL");
+  } else if (from.notNull && !to.notNull) change("DROP NOT NULL");
+  if (to.identity && !from.identity && !isNumbered) {
+    change("ADD GENERATED BY DEFAULT AS IDENTITY");
+    result.push(dialect.advanceIdentity(table.name, to.name, table.schema)!);
+  }
+  return result;
+}

@@ -1,0 +1,152 @@
+import { introspect } from "./_postgres_catalog.ts";
+import { createEnum, diff, ownSequences } from "./postgres_diff.ts";
+import { scratch } from "./_postgres_scratch.ts";
+import { read, withLabelsFromStart } from "./schema_diff.ts";
+import { createTableSql, indexSql, referenceSql, tablesAmong, viewSql } from "./schema_sql.ts";
+import { namesIn, qualified, quote, quoteText } from "../_sql_tokens.ts";
+import { runStatement, statementsIn } from "../_statements.ts";
+import { RECREATES, viewsOf } from "../_views.ts";
+import type { Dialect, SchemaDialect } from "../dialect.ts";
+import type { DriverConnection } from "../driver.ts";
+import type { SchemaDescription } from "./schema_description.ts";
+import { TABLE, type TableBase } from "../table.ts";
+
+function statementsOf(schema: SchemaDescription): string[] {
+  const tables = [...schema.tables.values()];
+  const constraints = (foreign: boolean) =>
+    tables.flatMap((table) =>
+      [...table.constraints].filter(([, { type }]) => (type === "foreign key") === foreign)
+        .map(([name, { sql }]) =>
+          `ALTER TABLE ${qualified(table)} ADD CONSTRAINT ${quote(name)} ${sql}`
+        )
+    );
+  const types = [...schema.types?.values() ?? []];
+  // A function may take or give the rows of a table or a view. Bodies in quotes are not checked.
+  const needing = (names: readonly string[]) =>
+    types.filter((sql) =>
+      sql.startsWith("CREATE OR REPLACE") &&
+      namesIn(sql.slice(sql.indexOf("("))).some((name) => names.includes(name))
+    );
+  const views = viewsOf(schema);
+  const last = needing(views.map(({ table }) => table));
+  const late = needing(tables.map(({ name }) => name)).filter((sql) => !last.includes(sql));
+  const others = [...schema.others.values()];
+  return [
+    "SET LOCAL check_function_bodies = off",
+    ...types.filter((sql) => !late.includes(sql) && !last.includes(sql)),
+    ...tables.flatMap((table) => [table.sql, ...ownSequences(table, table.columns)]),
+    ...late,
+    ...constraints(false),
+    ...tables.flatMap(({ indexes }) => [...indexes.values()]),
+    ...constraints(true),
+    ...[...others.filter(({ type }) => type === "partition"), ...views].map(({ sql }) => sql),
+    ...last,
+    ...others.filter(({ type }) => type !== "partition" && type !== "view").map(({ sql }) => sql),
+  ];
+}
+
+/** Describes a schema after some statements, by running them on a copy without rows. */
+function describeAfter(
+  connection: DriverConnection,
+  schema: SchemaDescription,
+  statements: readonly string[],
+): Promise<SchemaDescription> {
+  return scratch(connection, async (inner) => {
+    const texts = withLabelsFromStart([...statementsOf(schema), ...statements]);
+    for (const text of texts) await inner.script(text);
+    return await introspect(inner);
+  });
+}
+
+/** The types of enumerations that are to be the database's own; several tables may share one. */
+function enumTypes(tables: readonly TableBase[]): string[] {
+  const types = new Map<string, string>();
+  for (const table of tables) {
+    for (const { definition } of table[TABLE].columns.values()) {
+      const { databaseType, values } = definition;
+      if (databaseType === undefined || values === undefined) continue;
+      const name = databaseType.replace(/\[\]$/, "");
+      types.set(name, `CREATE TYPE ${name} AS ENUM (${values.map(quoteText).join(", ")})`);
+    }
+  }
+  return [...types.values()].map(createEnum);
+}
+
+function create(dialect: Dialect, models: readonly TableBase[]): string[] {
+  const tables = tablesAmong(models);
+  const schemas = new Set(tables.flatMap((table) => table[TABLE].options.schema ?? []));
+  return [
+    ...[...schemas].map((schema) => `CREATE SCHEMA IF NOT EXISTS ${quote(schema)}`),
+    ...enumTypes(tables),
+    ...tables.flatMap((
+      table,
+    ) => [
+      createTableSql(dialect, table, { references: false }),
+      ...indexSql(dialect, table[TABLE]).values(),
+    ]),
+    // Tables may point at each other.
+    ...tables.flatMap((table) => referenceSql(dialect, table)),
+    ...viewSql(dialect, models),
+  ];
+}
+
+/** The statements that make what is attached to each view, its owner first. */
+const ATTACHMENTS = `SELECT c.oid::regclass::text, sql FROM pg_class c, LATERAL (
+  SELECT 0, format('ALTER TABLE %s OWNER TO %s', c.oid::regclass, relowner::regrole)
+  UNION ALL SELECT 1, pg_get_triggerdef(oid, true) FROM pg_trigger WHERE tgrelid = c.oid
+  UNION ALL SELECT 1, pg_get_indexdef(indexrelid, 0, true) FROM pg_index WHERE indrelid = c.oid
+  UNION ALL SELECT 1, pg_get_ruledef(oid, true) FROM pg_rewrite WHERE ev_class = c.oid AND rulename <> '_RETURN'
+  UNION ALL SELECT 1, format('COMMENT ON %sVIEW %s IS %L', CASE relkind WHEN 'm' THEN 'MATERIALIZED ' END,
+    c.oid::regclass, obj_description(c.oid, 'pg_class'))
+  UNION ALL SELECT 1, format('GRANT %s%s ON %s TO %s%s', privilege_type, ' (' || quote_ident(name) || ')',
+    c.oid::regclass, coalesce(nullif(grantee, 0)::regrole::text, 'PUBLIC'),
+    CASE WHEN is_grantable THEN ' WITH GRANT OPTION' END)
+  FROM (SELECT NULL, relacl UNION ALL SELECT attname, attacl FROM pg_attribute WHERE attrelid = c.oid)
+    granted (name, acl), aclexplode(acl) WHERE grantee <> relowner
+) attached (step, sql) WHERE relkind IN ('v', 'm') AND c.oid >= 16384 ORDER BY step`;
+
+async function apply(connection: DriverConnection, text: string): Promise<void> {
+  const attachments = async () => await read(connection, ATTACHMENTS) as [string, string][];
+  const before = text.includes(RECREATES.trim()) ? await attachments() : [];
+  // A trial splits the text by itself.
+  if (connection.copyIn === undefined) await connection.script(text);
+  else {for (const statement of statementsIn(text, "postgres")) {
+      await runStatement(connection, statement);
+    }}
+  if (before.length === 0) return;
+  const after = await attachments();
+  const missing = (from: typeof after, among: typeof after) =>
+    from.filter(([view, sql]) =>
+      among.some((other) => other[0] === view) && !among.some((other) => other[1] === sql)
+    );
+  // Default privileges must not open a view that was closed.
+  for (const [, sql] of missing(after, before)) {
+    const grant = /^GRANT (.*) TO (.*?)(?: WITH GRANT OPTION)?$/s.exec(sql);
+    if (grant !== null) await connection.script(`REVOKE ${grant[1]} FROM ${grant[2]}`);
+  }
+  for (const [, sql] of missing(before, after)) await connection.script(sql);
+}
+
+const LOCK_KEY = "1735551332, hashtext(current_schema())";
+
+/** The part of PostgreSQL's dialect that reads and changes schemas. */
+export const postgresSchema = (dialect: Dialect): SchemaDialect => ({
+  introspect,
+  statements: statementsOf,
+  create: (models) => create(dialect, models),
+  scratch,
+  diff: (connection, from, to, renames) =>
+    diff(dialect, from, to, renames, (statements) => describeAfter(connection, from, statements)),
+
+  // Held by the session: it goes with a client that is killed.
+  async lock(connection) {
+    if (connection.isShared) return () => Promise.resolve();
+    await read(connection, `SELECT pg_advisory_lock(${LOCK_KEY})`);
+    return async () => {
+      await read(connection, `SELECT pg_advisory_unlock(${LOCK_KEY})`);
+    };
+  },
+  // Behind a pooler only a transaction can hold the lock.
+  begin: `BEGIN; SELECT pg_advisory_xact_lock(${LOCK_KEY})`,
+  apply,
+});

@@ -1,0 +1,199 @@
+import { fit } from "../_assignments.ts";
+import { namesIn, qualified } from "../_sql_tokens.ts";
+import { kindComment, RECORDS_KINDS } from "./sqlite_kinds.ts";
+import type { Column, ColumnDefinition, ReferenceOptions } from "../column.ts";
+import type { Dialect, ValueKind } from "../dialect.ts";
+import { Sql } from "../sql.ts";
+import { infoOf, nameOf, primaryKeyOf, TABLE, type TableBase, type TableInfo } from "../table.ts";
+
+const nameText = (dialect: Dialect, info: TableInfo) => nameOf(info).prepare(dialect).text;
+
+function names(dialect: Dialect, columns: readonly Column[]): string {
+  return columns.map((column) => dialect.identifier(column.name)).join(", ");
+}
+
+/** A constant or an expression as text: a definition cannot have parameters. */
+export function inline(dialect: Dialect, content: Sql): string {
+  return withLiterals(dialect, content.unqualified());
+}
+
+function withLiterals(dialect: Dialect, content: Sql): string {
+  const { parameters } = content.compile(dialect);
+  const placeholder = (number: number) => dialect.literal(parameters[number - 1]!);
+  // Other programs evaluate a schema too, and SQLite's own functions cannot sort the keys of JSON.
+  const comparable: Dialect["comparable"] = (kind) =>
+    kind === "json" ? undefined : dialect.comparable(kind);
+  const { text } = content.prepare({ ...dialect, placeholder, comparable });
+  return dialect.schemaText?.(text) ?? text;
+}
+
+function literal(dialect: Dialect, content: Sql): string {
+  const [parameter] = content.compile(dialect).parameters;
+  return dialect.literal(parameter ?? null);
+}
+
+function referenceClause(
+  dialect: Dialect,
+  targets: readonly Column[],
+  { onDelete, onUpdate }: ReferenceOptions,
+): string {
+  const target = qualified({
+    name: targets[0]!.origin?.name ?? targets[0]!.table,
+    // SQLite's foreign keys stay within their file.
+    schema: dialect.name === "sqlite" ? undefined : targets[0]!.origin?.schema,
+  });
+  const clause = (when: string, action: string | undefined) =>
+    action === undefined || action === "no action" ? "" : ` ON ${when} ${action.toUpperCase()}`;
+  const tail = clause("DELETE", onDelete) + clause("UPDATE", onUpdate);
+  return `REFERENCES ${target} (${names(dialect, targets)})${tail}`;
+}
+
+/** SQLite's words for the present moment give a text that does not compare with ours. */
+const PRESENT = /^\s*(?:CURRENT_TIMESTAMP|datetime\s*\(\s*'now'\s*\))\s*$/i;
+
+function defaultText(dialect: Dialect, kind: ValueKind, text: string): string {
+  if (text === dialect.now) return dialect.nowAs?.(kind) ?? text;
+  return kind === "timestamp" && PRESENT.test(text) ? dialect.now : text;
+}
+
+/** A column's type. */
+function typeOf(
+  dialect: Dialect,
+  { kind, precision, scale, length, databaseType, values }: ColumnDefinition,
+): string {
+  // The name of an enum would give SQLite's column a numeric affinity.
+  if (databaseType !== undefined && (values === undefined || dialect.hasEnums)) return databaseType;
+  if (length !== undefined && kind === "text") {
+    return dialect.varchar?.(length) ?? dialect.typeName(kind);
+  }
+  return dialect.typeName(kind, precision, scale);
+}
+
+/** The definition of one column. */
+export function columnSql(dialect: Dialect, column: Column, references: boolean): string {
+  const { definition } = column;
+  const type = typeOf(dialect, definition);
+  const parts = [
+    dialect.identifier(column.name),
+    dialect.name === "sqlite" ? kindComment(definition.kind, type) : "",
+    type,
+  ];
+  const numbered = (definition.kind === "integer" || definition.kind === "bigint") &&
+    (definition.databaseType === undefined || dialect.numbersItself(definition.databaseType));
+  if (definition.primaryKey) parts.push(numbered ? dialect.identity : "PRIMARY KEY");
+  if (definition.notNull && !(definition.primaryKey && numbered)) parts.push("NOT NULL");
+  if (definition.unique) parts.push("UNIQUE");
+  if (definition.default !== undefined) {
+    const { kind, default: given } = definition;
+    const content = given instanceof Sql || given === null ? given : fit(given, definition);
+    parts.push(
+      content instanceof Sql
+        ? `DEFAULT (${defaultText(dialect, kind, inline(dialect, content))})`
+        : `DEFAULT ${literal(dialect, new Sql([{ type: "parameter", value: content, kind }]))}`,
+    );
+  }
+  // An enum of the database's own sees to it by itself.
+  if (
+    definition.values !== undefined && definition.kind === "text" &&
+    !(dialect.hasEnums && definition.databaseType)
+  ) {
+    const allowed = definition.values.map((text) =>
+      literal(dialect, new Sql([{ type: "parameter", value: text, kind: "text" }]))
+    );
+    parts.push(`CHECK (${dialect.identifier(column.name)} IN (${allowed.join(", ")}))`);
+  }
+  if (definition.check) parts.push(`CHECK (${inline(dialect, definition.check)})`);
+  if (definition.generated) {
+    const how = dialect.generated(definition.stored ?? false);
+    parts.push(`GENERATED ALWAYS AS (${inline(dialect, definition.generated)}) ${how}`);
+  }
+  if (definition.references && references) {
+    const options = definition.referenceOptions ?? {};
+    parts.push(referenceClause(dialect, [definition.references()], options));
+  }
+  return parts.filter((part) => part !== "").join(" ");
+}
+
+/** The statement that creates a table; with its foreign keys unless that is said. */
+export function createTableSql(
+  dialect: Dialect,
+  table: TableBase,
+  { references = true }: { references?: boolean } = {},
+): string {
+  const info = table[TABLE];
+  const { options } = info;
+  const lines = [...info.columns.values()].map((column) => columnSql(dialect, column, references));
+  if (options.primaryKey) lines.push(`PRIMARY KEY (${names(dialect, primaryKeyOf(info))})`);
+  for (const unique of options.uniques ?? []) lines.push(`UNIQUE (${names(dialect, unique)})`);
+  for (const [constraint, condition] of Object.entries(options.checks ?? {})) {
+    lines.push(
+      `CONSTRAINT ${dialect.identifier(constraint)} CHECK (${inline(dialect, condition)})`,
+    );
+  }
+  for (const key of references ? options.foreignKeys ?? [] : []) {
+    const clause = referenceClause(dialect, key.references(), key.options ?? {});
+    lines.push(`FOREIGN KEY (${names(dialect, key.columns)}) ${clause}`);
+  }
+  const mark = dialect.name === "sqlite" ? ` ${RECORDS_KINDS}` : "";
+  return `CREATE TABLE ${nameText(dialect, info)} (${mark}\n  ${lines.join(",\n  ")}\n)`;
+}
+
+/** The statements that add a table's foreign keys. */
+export function referenceSql(dialect: Dialect, table: TableBase): string[] {
+  const info = table[TABLE];
+  const add = (columns: readonly Column[], there: readonly Column[], how: ReferenceOptions) =>
+    `ALTER TABLE ${nameText(dialect, info)} ADD FOREIGN KEY (${names(dialect, columns)}) ` +
+    referenceClause(dialect, there, how);
+  const result: string[] = [];
+  for (const column of info.columns.values()) {
+    const { references, referenceOptions = {} } = column.definition;
+    if (references) result.push(add([column], [references()], referenceOptions));
+  }
+  for (const key of info.options.foreignKeys ?? []) {
+    result.push(add(key.columns, key.references(), key.options ?? {}));
+  }
+  return result;
+}
+
+/** The names and the statements of a table's indexes. */
+export function indexSql(dialect: Dialect, info: TableInfo): Map<string, string> {
+  const result = new Map<string, string>();
+  for (const index of info.options.indexes ?? []) {
+    const name = index.name ??
+      [info.name, ...index.columns.map((column) => column.name), "index"].join("_");
+    const unique = index.unique ? "UNIQUE " : "";
+    const where = index.where ? ` WHERE ${inline(dialect, index.where)}` : "";
+    // SQLite names the schema with the index, PostgreSQL with the table.
+    const place = dialect.name === "sqlite"
+      ? `${qualified({ name, schema: info.options.schema })} ON ${dialect.identifier(info.name)}`
+      : `${dialect.identifier(name)} ON ${nameText(dialect, info)}`;
+    result.set(name, `CREATE ${unique}INDEX ${place} (${names(dialect, index.columns)})${where}`);
+  }
+  return result;
+}
+
+/** The models that are tables. */
+export function tablesAmong(models: readonly TableBase[]): TableBase[] {
+  return models.filter((model) => infoOf(model).view === undefined);
+}
+
+/** The statements that create the views among the models, each after those that it reads. */
+export function viewSql(dialect: Dialect, models: readonly TableBase[]): string[] {
+  const left = new Map(
+    models.map(infoOf).filter(({ view }) => view?.query).map((info) => [info.name, info]),
+  );
+  const create = (name: string): string[] => {
+    const info = left.get(name);
+    if (info === undefined) return [];
+    left.delete(name);
+    const query = withLiterals(dialect, info.view!.query!);
+    const columns = [...info.columns].map(([key, column]) =>
+      dialect.identifier(column.name ?? key)
+    );
+    return [
+      ...namesIn(query).flatMap(create),
+      `CREATE VIEW ${nameText(dialect, info)} (${columns.join(", ")}) AS ${query}`,
+    ];
+  };
+  return [...left.keys()].flatMap(create);
+}

@@ -1,0 +1,131 @@
+/** A stream's request as `LazyRequest` reads it. */
+import { HttpError } from "../http_error.ts";
+import { realRequest, wholeBody } from "../server/body_source.ts";
+import type { RequestSource } from "../server/http1_request.ts";
+import type { HeaderField } from "./hpack.ts";
+import { Http2Error } from "./http2_error.ts";
+import type { ExchangeLimits, ExchangeStream } from "./exchange_stream.ts";
+
+function isLength([name]: HeaderField): boolean {
+  return name === "content-length";
+}
+
+export class FetchRequest implements RequestSource {
+  readonly method: string;
+  readonly hasBody: boolean;
+  bodyTaken = false;
+  /** Why the body can't be read to its end. */
+  bodyError: unknown;
+  readonly #stream: ExchangeStream;
+  readonly #limits: ExchangeLimits;
+  #bodyBytes = 0;
+  #trailers: PromiseWithResolvers<Headers> | undefined;
+
+  constructor(stream: ExchangeStream, limits: ExchangeLimits) {
+    this.#stream = stream;
+    this.#limits = limits;
+    const { method, protocol } = stream.request;
+    // Handlers know upgrades as HTTP/1 has them: WebSocket asks with GET.
+    this.method = protocol === undefined ? method : "GET";
+    this.hasBody = method !== "CONNECT" && (!stream.isRemoteDone || stream.hasChunks);
+    if (this.hasBody) stream.readTimeoutMs = limits.bodyTimeoutMs;
+  }
+
+  get signal(): AbortSignal {
+    return this.#stream.signal;
+  }
+
+  get trailers(): Promise<Headers> {
+    if (this.#trailers === undefined) {
+      this.#trailers = Promise.withResolvers();
+      this.#trailers.promise.catch(() => {});
+      if (this.bodyError !== undefined) this.#trailers.reject(this.bodyError);
+      else if (this.#stream.isRemoteDone) this.#bodyDone();
+    }
+    return this.#trailers.promise;
+  }
+
+  url(): string {
+    const { scheme, authority, path, fields } = this.#stream.request;
+    if (path === "") return `http://${authority}/`;
+    const host = authority || fields.find(([name]) => name === "host")?.[1] || "localhost";
+    return `${scheme}://${host}${path === "*" ? "/*" : path}`;
+  }
+
+  makeHeaders(): Headers {
+    const { authority, protocol, fields } = this.#stream.request;
+    const headers = makeHeaders(fields);
+    if (authority !== "") headers.set("host", authority);
+    if (protocol !== undefined) {
+      headers.set("upgrade", protocol);
+      headers.set("connection", "upgrade");
+      // HTTP/2 makes the proof in its response unnecessary: RFC 8441, section 5.
+      if (protocol === "websocket") headers.set("sec-websocket-key", WEBSOCKET_KEY);
+    }
+    return headers;
+  }
+
+  makeRequest(headers: Headers): Request {
+    return realRequest(this, headers, () => this.#stream.discard());
+  }
+
+  readBody(): Promise<Uint8Array<ArrayBuffer>> {
+    return wholeBody(this);
+  }
+
+  async nextChunk(): Promise<Uint8Array<ArrayBuffer> | null> {
+    try {
+      if (this.#bodyBytes === 0) {
+        // The client is spared an upload whose stated length is already too much.
+        this.#checkSize(Number(this.#stream.request.fields.find(isLength)?.[1] ?? 0));
+        this.#stream.sendContinue();
+      }
+      const chunk = this.#stream.readNow() ?? await this.#stream.read();
+      if (this.#stream.isDiscarding) {
+        throw new TypeError("Cannot read a request's body after its response was sent");
+      }
+      if (chunk === null) {
+        this.#bodyDone();
+        return null;
+      }
+      this.#bodyBytes += chunk.length;
+      this.#checkSize(this.#bodyBytes);
+      return chunk;
+    } catch (error) {
+      const isSlow = this.#stream.error === undefined && error instanceof Http2Error;
+      this.bodyError = isSlow ? new HttpError(408, "The request's body took too long") : error;
+      this.#trailers?.reject(this.bodyError);
+      throw this.bodyError;
+    }
+  }
+
+  #checkSize(bytes: number): void {
+    if (bytes > this.#limits.bodyBytes) throw new HttpError(413, "Request body too large");
+  }
+
+  #bodyDone(): void {
+    this.#trailers?.resolve(makeHeaders(this.#stream.trailers));
+  }
+}
+
+/** Any key will do: 16 bytes in base64. */
+const WEBSOCKET_KEY = "aHR0cC8yIGhhcyBub25lIQ==";
+
+/** Joins the pieces that a client may split `cookie` into: RFC 9113, section 8.2.3. */
+export function makeHeaders(fields: readonly HeaderField[]): Headers {
+  const headers = new Headers();
+  let cookie: string | undefined;
+  for (let index = 0; index < fields.length; index++) {
+    const [name, value] = fields[index]!;
+    if (name === "cookie") cookie = cookie === undefined ? value : `${cookie}; ${value}`;
+    else headers.append(name, value);
+  }
+  if (cookie !== undefined) headers.set("cookie", cookie);
+  return headers;
+}
+
+/** Splits a request's URL into its authority and its target, which keeps a `?` without a query. */
+export function splitUrl(url: string): { host: string; target: string } {
+  const { host, href, protocol } = new URL(url);
+  return { host, target: href.slice(href.indexOf("/", protocol.length + 2)).split("#", 1)[0]! };
+}

@@ -1,0 +1,379 @@
+/** Serves connections from any source: limits, deadlines, counts and the shutdown. */
+import { type Clock, sleep, systemClock, type Timer } from "../../_internal/time.ts";
+import { completeNumericLimits, LIST } from "../_options.ts";
+import type { OptionRules } from "../../_internal/options.ts";
+import type { Listener, ListenOptions } from "../../_internal/net/listen.ts";
+import type { ServerTls } from "../../_internal/net/server_tls.ts";
+import { QuicSide } from "./quic_side.ts";
+import { traced } from "./_traced_handler.ts";
+import { type ByteStream, closeStream } from "../../_internal/net/byte_stream.ts";
+import type { Handler, ProtocolHandler, ProtocolHost, QuicProtocol } from "../handler.ts";
+import { HttpError } from "../http_error.ts";
+import { DEFAULT_HTTP1_LIMITS, type Http1Limits } from "./http1_limits.ts";
+import type { HttpServerStats, ServeConnectionOptions } from "./http1.ts";
+import { type Log, logEntry } from "../../_internal/log.ts";
+import { toBodyError } from "../_body_error.ts";
+import { forwarded } from "../_forwarded.ts";
+import { type ConnectionHost, Http1Connection } from "./_http1_connection.ts";
+import type { ByteBuffer } from "./http1_parser.ts";
+import { describeError, escapeControls, formatTime } from "../../_internal/log_text.ts";
+import { pathOf } from "../_path.ts";
+import { isReported } from "../_logged_errors.ts";
+import { CoarseClock, TICK_MS } from "./_server_clock.ts";
+import { TakenStream } from "./taken_stream.ts";
+import { TrustedProxies } from "../_trusted_proxies.ts";
+
+/** The rules of `ServeConnectionOptions`. */
+export const CONNECTION_RULES: OptionRules<ServeConnectionOptions> = {
+  signal: "signal",
+  limits: "object",
+  shutdownTimeoutMs: "nonNegative",
+  onError: "function",
+  log: "log",
+  clock: "clock",
+  tracer: "object",
+  trustedProxies: LIST,
+  http2: "function",
+  connect: "function",
+};
+
+/** A connection as the server holds it. */
+interface Served {
+  /** Whether it could be closed now without a loss. */
+  readonly idle: boolean;
+  close(): void;
+  /** Called now and then, to end what has taken too long. */
+  expire(nowMs: number): void;
+  postpone(lateMs: number): void;
+}
+
+/** A tick that is this late means that the program itself was busy. */
+const LATE_MS = 1_000;
+/** The least time between two warnings of the same kind. */
+const WARN_MS = 60_000;
+/** How long a shutdown that is patient waits for what is on its way to idle connections. */
+const LAST_TURN_MS = 5;
+const LAST_TURNS = 20;
+/** The same for one that only has to read what is there. */
+const QUICK_TURNS = 3;
+const MIN_HANDSHAKES = 1_024;
+
+const BUSY = new TextEncoder().encode(
+  "HTTP/1.1 503 Service Unavailable\r\nContent-Length: 0\r\nRetry-After: 1\r\n" +
+    "Connection: close\r\n\r\n",
+);
+
+/** Completes and checks limits; one that is `undefined` is the default. */
+export function completeLimits(given: Partial<Http1Limits> | undefined): Http1Limits {
+  return completeNumericLimits("the limits of a server", DEFAULT_HTTP1_LIMITS, given);
+}
+
+/** JavaScript callers pass what they like; name the mistake at once. */
+function toHandler(handler: Handler | { fetch: Handler }): Handler {
+  if (typeof handler === "function") return handler;
+  if (typeof handler?.fetch === "function") return (request, info) => handler.fetch(request, info);
+  throw new TypeError("Cannot serve without a handler: it must be a function, or have a fetch()");
+}
+
+export class HttpHost implements ConnectionHost {
+  readonly limits: Http1Limits;
+  readonly handler: Handler;
+  readonly clock: CoarseClock;
+  readonly outputs: ByteBuffer[] = [];
+  readonly http2: ProtocolHandler | undefined;
+  readonly connect: Handler | undefined;
+  readonly trustedProxies: TrustedProxies | undefined;
+  /** Resolves when the last connection has ended after a shutdown. */
+  readonly finished: Promise<void>;
+  draining = false;
+  readonly #application: Handler;
+  readonly #quic: QuicSide | undefined;
+  readonly #tls: ServerTls | undefined;
+  readonly #closing = new AbortController();
+  readonly #time: Clock;
+  readonly #shutdownTimeoutMs: number;
+  readonly #log: Log | undefined;
+  readonly #onError: ServeConnectionOptions["onError"];
+  readonly #connections = new Set<Served>();
+  readonly #perAddress = new Map<string, number>();
+  readonly #warnedAtMs = new Map<string, number>();
+  readonly #done = Promise.withResolvers<void>();
+  #ticker: Timer | undefined;
+  #deadlineMs = Infinity;
+  #active = 0;
+  #requests = 0;
+  #refused = 0;
+
+  /**
+   * @throws {TypeError} If the handler is not a function, or an option is not one.
+   * @throws {RangeError} If a limit is not a positive number.
+   */
+  constructor(
+    options: ServeConnectionOptions & { http3?: QuicProtocol },
+    handler: Handler | { fetch: Handler },
+    tls?: ServerTls,
+  ) {
+    const { http3, tracer, clock = systemClock, shutdownTimeoutMs = 10_000 } = options;
+    const plain = toHandler(handler);
+    this.#application = tracer === undefined ? plain : traced(tracer, plain);
+    this.#tls = tls;
+    this.#quic = http3 && new QuicSide(http3, tls, (message, more) => this.warn(message, more));
+    this.handler = this.#quic?.announcing(this.#application) ?? this.#application;
+    this.#time = clock;
+    this.clock = new CoarseClock(clock);
+    this.#shutdownTimeoutMs = shutdownTimeoutMs;
+    this.limits = completeLimits(options.limits);
+    this.http2 = options.http2;
+    this.connect = options.connect;
+    this.trustedProxies = options.trustedProxies === undefined
+      ? undefined
+      : new TrustedProxies(options.trustedProxies);
+    this.#log = options.log;
+    this.#onError = options.onError;
+    this.finished = this.#done.promise.then(() => this.#quic?.close());
+  }
+
+  get signal(): AbortSignal {
+    return this.#closing.signal;
+  }
+
+  /** This server for other protocols, which know nothing of proxies. */
+  get protocolHost(): ProtocolHost {
+    return this.#hostOf(this.handler);
+  }
+
+  #hostOf(handler: Handler): ProtocolHost {
+    const { trustedProxies } = this;
+    return {
+      handler: trustedProxies === undefined
+        ? handler
+        : (request, info) => handler(...forwarded(trustedProxies, request, info)),
+      clock: this.#time,
+      signal: this.signal,
+      connect: this.connect,
+      onError: (error, request) => this.onError(error, request),
+      requestStarted: () => this.requestStarted(),
+      requestEnded: () => this.requestEnded(),
+    };
+  }
+
+  /** The options of `listen()` that follow from this server's. */
+  get listenOptions(): ListenOptions {
+    return {
+      alpnProtocols: this.http2 === undefined ? ["http/1.1"] : ["h2", "http/1.1"],
+      handshakeTimeoutMs: this.limits.handshakeTimeoutMs,
+      // A small limit on connections is not meant to let a burst of clients drop one another.
+      maxHandshakes: Math.max(this.limits.connections, MIN_HANDSHAKES),
+      clock: this.#time,
+      warn: (message, details) => this.warn(message, details),
+      onTls: (tls) => this.#quic?.setTls(tls),
+    };
+  }
+
+  /**
+   * Opens the UDP port beside a listener, if the server has HTTP/3.
+   *
+   * @throws {ListenError} If it is taken. The listener is closed then.
+   */
+  listenBeside(listener: Listener): void {
+    const { hostname, port } = listener;
+    const admit = (remoteAddr: Deno.Addr, close: () => void): (() => void) | undefined => {
+      const leave = this.#admit(remoteAddr);
+      if (leave === undefined) return undefined;
+      const served = { idle: false, close, expire() {}, postpone() {} };
+      this.#connections.add(served);
+      return () => {
+        this.#connections.delete(served);
+        leave();
+      };
+    };
+    try {
+      this.#quic?.listen({ ...this.#hostOf(this.#application), hostname, port, admit }, this.#tls!);
+    } catch (error) {
+      void listener.close();
+      throw error;
+    }
+  }
+
+  requestStarted(): void {
+    this.#active++;
+    this.#requests++;
+  }
+
+  requestEnded(): void {
+    this.#active--;
+  }
+
+  stats(): HttpServerStats {
+    return {
+      connections: this.#connections.size,
+      active: this.#active,
+      requests: this.#requests,
+      refused: this.#refused,
+    };
+  }
+
+  onError(error: unknown, request: Request): Response | Promise<Response> {
+    if (this.#onError !== undefined) return this.#onError(error, request);
+    // A thrown response is sent as it is.
+    if (error instanceof Response) return error;
+    const known = error instanceof HttpError ? error : toBodyError(error);
+    if (known !== undefined && known.status < 500) return known.toResponse();
+    if (!isReported(error)) this.#reportError(error, request);
+    return known?.toResponse() ?? new Response("Internal Server Error", { status: 500 });
+  }
+
+  #reportError(error: unknown, request: Request): void {
+    const { method } = request;
+    // Without the query, which may hold secrets.
+    const path = pathOf(request.url);
+    if (this.#log !== undefined) {
+      this.#log(logEntry("error", "request failed", { method, path, error }, this.#time));
+    } else {
+      const what = `${method} ${escapeControls(path)}`;
+      console.error(
+        `[${formatTime(new Date(this.#time.now()))}] Cannot answer ${what}: ${
+          describeError(error)
+        }`,
+      );
+    }
+  }
+
+  /** Tells an operator of something that lasts, once a minute. */
+  warn(message: string, details: Record<string, unknown> = {}): void {
+    const nowMs = this.#time.monotonic();
+    if (nowMs - (this.#warnedAtMs.get(message) ?? -Infinity) < WARN_MS) return;
+    this.#warnedAtMs.set(message, nowMs);
+    if (this.#log !== undefined) {
+      this.#log(logEntry("warn", message, details, this.#time));
+    } else {
+      const text = Object.entries(details).map(([name, value]) => `, ${name} ${value}`).join("");
+      console.error(
+        `[${formatTime(new Date(this.#time.now()))}] Warning: ${message}${escapeControls(text)}`,
+      );
+    }
+  }
+
+  /** Serves a connection; resolves when it has ended. One beyond the limits is refused. */
+  async serve(stream: ByteStream): Promise<void> {
+    const leave = this.#admit(stream.remoteAddr);
+    if (leave === undefined) return refuse(stream);
+    try {
+      await this.#run(stream);
+    } finally {
+      leave();
+    }
+  }
+
+  /** Counts a connection if the limits allow it, and returns the function to call at its end. */
+  #admit(remoteAddr: Deno.Addr): (() => void) | undefined {
+    const address = "hostname" in remoteAddr ? remoteAddr.hostname : "";
+    const { connections, connectionsPerAddress } = this.limits;
+    const fromThere = this.#perAddress.get(address) ?? 0;
+    const reached = this.#connections.size >= connections
+      ? "connections"
+      : fromThere >= connectionsPerAddress
+      ? "connectionsPerAddress"
+      : undefined;
+    if (reached !== undefined) {
+      this.#refused++;
+      this.warn(`connections are refused: the limit ${reached} is reached`, {
+        limit: this.limits[reached],
+      });
+      return undefined;
+    }
+    const isCounted = connectionsPerAddress < Infinity;
+    if (isCounted) this.#perAddress.set(address, fromThere + 1);
+    if (this.#ticker === undefined) {
+      this.clock.update();
+      this.#ticker = this.#time.every(TICK_MS, () => this.#tick());
+    }
+    return () => {
+      if (isCounted) {
+        const left = this.#perAddress.get(address)! - 1;
+        if (left === 0) this.#perAddress.delete(address);
+        else this.#perAddress.set(address, left);
+      }
+      if (this.#connections.size === 0) {
+        this.#ticker?.cancel();
+        this.#ticker = undefined;
+        this.#finishIfEmpty();
+      }
+    };
+  }
+
+  async #run(stream: ByteStream): Promise<void> {
+    if (stream.protocol === "h2" && this.http2 !== undefined) {
+      const close = (): void => closeStream(stream);
+      const served = { idle: false, close, expire() {}, postpone() {} };
+      this.#connections.add(served);
+      const taken = new TakenStream(stream, undefined, close);
+      try {
+        await this.http2(taken, this.protocolHost);
+      } catch {
+        // The client broke the connection, or the protocol's rules.
+      }
+      close();
+      this.#connections.delete(served);
+      return;
+    }
+    const connection = new Http1Connection(stream, this);
+    this.#connections.add(connection);
+    await connection.run();
+    this.#connections.delete(connection);
+  }
+
+  /** One timer for all connections: each holds its own deadline. */
+  #tick(): void {
+    const { clock } = this;
+    const beforeMs = clock.nowMs;
+    clock.update();
+    const { nowMs } = clock;
+    const lateMs = nowMs - beforeMs - TICK_MS;
+    const isOver = nowMs >= this.#deadlineMs;
+    for (const connection of this.#connections) {
+      // Input that arrived meanwhile has not been read yet.
+      if (lateMs > LATE_MS) connection.postpone(lateMs);
+      if (isOver || (this.#deadlineMs < Infinity && connection.idle)) connection.close();
+      else connection.expire(nowMs);
+    }
+  }
+
+  /**
+   * Ends idle connections, lets requests that run finish with `Connection: close`, and cuts off what
+   * is left when the time is over. One that is not patient closes idle connections at once: nobody uses
+   * them any more.
+   */
+  async shutdown(isPatient = true): Promise<void> {
+    if (!this.draining) {
+      this.draining = true;
+      this.#closing.abort(new DOMException("The server shuts down", "AbortError"));
+      // A request may lie unread on a connection that looks idle, or be on its way from a proxy.
+      const turns = isPatient ? LAST_TURNS : QUICK_TURNS;
+      for (let turn = 0; turn < turns && this.#hasIdle(); turn++) {
+        await sleep(isPatient ? LAST_TURN_MS : 0);
+      }
+      this.#deadlineMs = this.#time.monotonic() + this.#shutdownTimeoutMs;
+      for (const connection of this.#connections) if (connection.idle) connection.close();
+      this.#finishIfEmpty();
+    }
+    return await this.finished;
+  }
+
+  #finishIfEmpty(): void {
+    // The deadline is set once idle connections have had their last turn.
+    if (this.#deadlineMs < Infinity && this.#connections.size === 0) this.#done.resolve();
+  }
+
+  #hasIdle(): boolean {
+    for (const connection of this.#connections) if (connection.idle) return true;
+    return false;
+  }
+}
+
+/** Says that there is no room, in a protocol where that takes no handshake. */
+function refuse(stream: ByteStream): void {
+  const close = (): void => closeStream(stream);
+  if (stream.protocol === "h2") close();
+  else stream.write(BUSY).then(close, close);
+}

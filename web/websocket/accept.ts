@@ -1,0 +1,171 @@
+/** The server's half of the opening handshake: RFC 6455, section 4.2. */
+import { unawaited } from "../_callbacks.ts";
+import { LIMITS } from "../_options.ts";
+import {
+  checkLimits,
+  checkOptions,
+  either,
+  oneOf,
+  type OptionRules,
+} from "../../_internal/options.ts";
+import type { ConnectionInfo, UpgradedConnection } from "../handler.ts";
+import { HttpError } from "../http_error.ts";
+import type { WebSocketConnection } from "./websocket_connection.ts";
+import { listOf, trimBlanks } from "../_headers.ts";
+import { acceptInDeno, canUpgradeInDeno } from "./deno_upgrade.ts";
+import { Endpoint, type Terms } from "./_endpoint.ts";
+import {
+  acceptOffer,
+  compressionOf,
+  formatExtension,
+  type WebSocketCompression,
+} from "./_extension.ts";
+import { DEFAULT_WEBSOCKET_LIMITS, type WebSocketLimits } from "./_limits.ts";
+import { acceptValue, CloseCode } from "./protocol.ts";
+
+const RULES: OptionRules<WebSocketServerOptions> = {
+  origins: either(oneOf("*"), "strings", "function"),
+  protocols: "strings",
+  compression: either("boolean", "object"),
+  limits: "object",
+  onError: "function",
+};
+
+/** Options of {@linkcode upgradeWebSocket} and `app.ws()`. */
+export interface WebSocketServerOptions {
+  /**
+   * The origins of pages that may connect beside the server's own: a list, a test, or `"*"` for all.
+   * Others get 403. Clients that are not browsers send no `Origin`, and are let in.
+   */
+  origins?: "*" | readonly string[] | ((origin: string) => boolean);
+  /** The subprotocols that the server speaks, the preferred one first. */
+  protocols?: readonly string[];
+  /** Takes permessage-deflate where it is offered, at some 300 KB a connection. @default {false} */
+  compression?: boolean | WebSocketCompression;
+  /** Those not given are {@linkcode DEFAULT_WEBSOCKET_LIMITS}. */
+  limits?: Partial<WebSocketLimits>;
+  /** Takes what the handler or its listener throws. @default {the App's log, else standard error} */
+  onError?: (error: unknown) => void;
+}
+
+const KEY = /^[A-Za-z0-9+/]{22}==$/;
+
+type OnOpen = (socket: WebSocketConnection) => unknown;
+
+/** Checked options, and the handshakes that follow them. */
+export class WebSocketAcceptor {
+  readonly #options: WebSocketServerOptions;
+  readonly #limits: WebSocketLimits;
+  readonly #compression: WebSocketCompression | undefined;
+
+  constructor(options: WebSocketServerOptions) {
+    options = checkOptions("a WebSocket", options, RULES);
+    this.#options = options;
+    this.#limits = checkLimits(
+      "a WebSocket's limits",
+      DEFAULT_WEBSOCKET_LIMITS,
+      options.limits,
+      LIMITS,
+    );
+    this.#compression = compressionOf(options.compression ?? false);
+  }
+
+  accept(
+    request: Request,
+    info: ConnectionInfo,
+    onOpen: OnOpen,
+    onError?: Terms["onError"],
+  ): Response {
+    const field = (name: string) => request.headers.get(name) ?? "";
+    const refusal = this.#refusalOf(request, field);
+    if (refusal !== undefined) return refusal.toResponse();
+    const offered = field("sec-websocket-protocol").split(",").map(trimBlanks);
+    const terms: Terms = {
+      isServer: true,
+      protocol: this.#options.protocols?.find((name) => offered.includes(name)) ?? "",
+      compression: this.#compression &&
+        acceptOffer(this.#compression, field("sec-websocket-extensions")),
+      limits: this.#limits,
+      onError: this.#options.onError ?? onError,
+    };
+    if (info.upgrade === undefined) {
+      this.#checkForDeno();
+      return acceptInDeno(request, info, terms, onOpen);
+    }
+
+    const headers = new Headers({ upgrade: "websocket" });
+    headers.set("sec-websocket-accept", acceptValue(field("sec-websocket-key")));
+    if (terms.protocol !== "") headers.set("sec-websocket-protocol", terms.protocol);
+    if (terms.compression) {
+      headers.set("sec-websocket-extensions", formatExtension(terms.compression));
+    }
+    return info.upgrade(headers, (connection) => run(connection, terms, onOpen, info.closing));
+  }
+
+  /** Throws unless the WebSockets of `Deno.serve` can keep to the options. */
+  #checkForDeno(): void {
+    if (!canUpgradeInDeno()) {
+      throw new TypeError("Cannot accept a WebSocket: this server has no upgrade(), use serve()");
+    }
+    if ((this.#options.limits?.maxFragments ?? Infinity) !== Infinity) {
+      throw new TypeError(
+        "Cannot limit a WebSocket's fragments under Deno.serve: leave out maxFragments, or use serve()",
+      );
+    }
+  }
+
+  #refusalOf(request: Request, field: (name: string) => string): HttpError | undefined {
+    const isAsked = request.method === "GET" && listOf(field("upgrade")).includes("websocket") &&
+      listOf(field("connection")).includes("upgrade");
+    if (!isAsked || field("sec-websocket-version") !== "13") {
+      const headers = { upgrade: "websocket", "sec-websocket-version": "13" };
+      return new HttpError(426, "This is a WebSocket endpoint, version 13", { headers });
+    }
+    if (!KEY.test(field("sec-websocket-key"))) {
+      return new HttpError(400, "Invalid Sec-WebSocket-Key");
+    }
+    return this.#allows(field("origin"), request.url)
+      ? undefined
+      : new HttpError(403, "Origin not allowed");
+  }
+
+  #allows(origin: string, url: string): boolean {
+    const { origins = [] } = this.#options;
+    if (origin === "" || origins === "*") return true;
+    const own = new URL(url);
+    // A proxy in front may have ended TLS.
+    if (origin === own.origin || origin === `https://${own.host}`) return true;
+    return typeof origins === "function"
+      ? unawaited(origins(origin)) === true
+      : origins.includes(origin);
+  }
+}
+
+async function run(
+  connection: UpgradedConnection,
+  terms: Terms,
+  onOpen: OnOpen,
+  closing: AbortSignal | undefined,
+): Promise<void> {
+  const socket = new Endpoint(connection, terms);
+  Promise.resolve(socket).then(onOpen).catch((error) => socket.fail(error));
+  const open = closing && socketsOf(closing).add(socket);
+  if (closing?.aborted) goAway(socket);
+  await socket.closed;
+  open?.delete(socket);
+}
+
+/** One listener for all sockets of a server: each further one on a signal costs O(listeners). */
+const socketsBySignal = new WeakMap<AbortSignal, Set<Endpoint>>();
+
+function socketsOf(closing: AbortSignal): Set<Endpoint> {
+  if (!socketsBySignal.has(closing)) {
+    socketsBySignal.set(closing, new Set());
+    closing.addEventListener("abort", () => socketsOf(closing).forEach(goAway));
+  }
+  return socketsBySignal.get(closing)!;
+}
+
+function goAway(socket: Endpoint): void {
+  socket.close(CloseCode.GoingAway, "The server is shutting down");
+}
