@@ -32,12 +32,18 @@ export function readUntil(p: Parser, ...ends: string[]): Passage {
     (ends.includes(p.keyword()) && !p.at("insert into", -1) && !p.at("merge into", -1));
 
   // Only the actions of a rule have semicolons within parentheses.
-  const isRule = p.at("create");
+  const isCreation = p.at("create");
   let hasSubquery = false;
-  for (let depth = 0; depth > 0 || !isEnd(); p.next()) {
+  /** The open BEGIN ATOMIC of a routine that it creates, and each open CASE within that. */
+  let blocks = 0;
+  for (let depth = 0; depth > 0 || blocks > 0 || !isEnd(); p.next()) {
+    if (depth === 0 && isCreation) {
+      if (p.at("begin atomic") || (blocks > 0 && p.at("case"))) blocks++;
+      else if (blocks > 0 && p.at("end")) blocks--;
+    }
     if (p.at("(") || p.at("[")) depth++;
     else if (p.at(")") || p.at("]")) depth--;
-    if (depth < 0 || (depth > 0 && p.at(";") && !isRule)) {
+    if (depth < 0 || (depth > 0 && p.at(";") && !isCreation)) {
       throw errorAt(p, "mismatched parentheses");
     }
     hasSubquery ||= p.at("select") || p.at("( values") || p.at("( table");

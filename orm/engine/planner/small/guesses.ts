@@ -38,7 +38,8 @@ export function assumedRows(catalog: Catalog, { columns }: Table): number {
 export function listLength(list: Expr): number {
   if (list.kind === "const") return (list.value as t.SqlArray | null)?.values.length || 1;
   if (list.kind === "call" && list.cast) return listLength(list.args[0]!);
-  return list.kind === "call" && list.id === "array" ? list.args.length : LIST_LENGTH;
+  if (list.kind !== "call" || list.id !== "array") return LIST_LENGTH;
+  return list.args.reduce((sum, item) => sum + (item.type.element ? listLength(item) : 1), 0);
 }
 
 /** The number of operators that the conditions run for a row. */
