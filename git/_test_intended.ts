@@ -1,5 +1,5 @@
 /**
- * The cases in which we differ from Git 2.39.5 on purpose. The manual lists each of them.
+ * The cases in which we differ from Git 2.39.5 on purpose. The manual has examples.
  *
  * @module
  */

@@ -145,7 +145,10 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
     return this.#next({ rows: [...this.#state.rows ?? [], ...list] });
   }
 
-  /** The rows of a query, whose fields are named like the columns. */
+  /**
+   * The rows of a query, whose fields are named like the columns. The statement runs in the
+   * database, so `defaultWith()` and `onUpdateWith()` give its rows no values.
+   */
   select(
     query: SqlSource & { as(name: string): TableBase | Subquery<string, never> },
   ): Insert<T, Row> {

@@ -47,6 +47,11 @@ export interface DatabaseOptions {
   /**
    * Whether SQLite's columns are checked for values in other programs' formats before they are compared;
    * `true` by default. The check reads a column of times once in full.
+   *
+   * Commits of other connections are noticed within 1 ms, or 100 ms for columns of numbers. After
+   * writes, a table of up to 100 rows is checked again in full, and a larger table only in its
+   * appended rows. A foreign format in an existing row of a larger table is noticed at the next
+   * full check, which waits 1,000 times as long as the last check took.
    */
   checkStoredValues?: boolean;
   /**

@@ -3,6 +3,7 @@
  * suffixes of Eryiğit and Adalı, "An Affix Stripping Morphological Analyzer for Turkish" (2004). The
  * states have the letters of their figures, as reprinted in Çilden, "Stemming Turkish Words Using
  * Snowball" (2006), whose text gives the rules for vowel harmony, joining letters and final consonants.
+ * It differs from Snowball in rare chains of suffixes, such as `-dakine`.
  *
  * The machines find every reading of a word, and a stemmer needs one. The order of the arcs decides, and
  * was chosen so that the stems are those of Snowball's test vocabulary.

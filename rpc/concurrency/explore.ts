@@ -146,6 +146,11 @@ function install(undo: DisposableStack, onUnhandled: (error: unknown) => void): 
  * fails by throwing. Finding nothing is evidence, not proof. If there was nothing to reorder, the process
  * gets a warning with the code `GROUNDWORK_ONE_SCHEDULE`.
  *
+ * `setTimeout()`, `setInterval()`, `AbortSignal.timeout()`, `Date`, `Temporal.Now` and
+ * `performance.now()` share the virtual clock. Timers of equal delay swap, except that timers of 0
+ * or 1 ms keep their order. Workers, the shared locks, `node:timers`, `process.hrtime()` and
+ * unmarked I/O are outside the schedule, and virtual time does not wait for them.
+ *
  * @throws {ExploreError} With the shortest failing schedule that it found.
  *
  * @example

@@ -78,6 +78,10 @@ function taskObserver(track: Track): Observer {
  * `await using` block it throws if any is left. It wraps globals, so tests that use it must not run at
  * the same time as others.
  *
+ * A resource on which `unref()` was called is not a leak, and neither is an idle connection of
+ * `fetch()`. A pending `fetch()`, a read of standard input, `watch()` of `node:fs/promises` and a
+ * `MessagePort` with `onmessage` are not detected.
+ *
  * @throws {LeakError} At the end of the block.
  *
  * @example

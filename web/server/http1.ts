@@ -83,7 +83,12 @@ export interface ServeOptions {
    * @default {"127.0.0.1"}
    */
   hostname?: string;
-  /** Serves HTTPS instead of HTTP. Files are read again when they change. */
+  /**
+   * Serves HTTPS instead of HTTP. Files are read again when they change. `{ cert, key }` uses
+   * Deno's own TLS, which is faster for small responses. It cannot turn off Nagle's algorithm, so a
+   * response of over 16 KiB may wait 40 ms for an acknowledgement. Files use `node:tls`, which has
+   * no such wait.
+   */
   tls?: TlsOptions | TlsFiles;
   /** Also serves HTTP/3, on the UDP port with the same number. See `@groundwork/std/web/http3`. */
   http3?: QuicProtocol;

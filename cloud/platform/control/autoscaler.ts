@@ -1,4 +1,8 @@
-/** Autoscaling: up at once, down after a minute, and blind to replicas that have only just started. */
+/**
+ * Autoscaling: up at once, down after a minute, and blind to replicas that have only just started.
+ * A step up doubles the replicas that serve, or adds four if that is more. A step down removes half
+ * of the surplus.
+ */
 import { type Action, type App, put, type Replica, type State } from "./state.ts";
 import type { Timers } from "./timers.ts";
 
