@@ -1,7 +1,8 @@
 /**
  * PostgreSQL, Redis, Kafka, RabbitMQ, Elasticsearch and more for tests, on Deno and Node.js.
  * Each server runs on a thread of its own,
- * so fake timers and `execSync()` do not affect it. `docs/guides/testing.md` has the set-up for each runner.
+ * so fake timers and `execSync()` do not affect it.
+ * `docs/guides/test_helpers.md` has the set-up for each runner.
  *
  * @example
  * ```ts
