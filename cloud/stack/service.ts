@@ -133,6 +133,11 @@ export interface ServiceHealth {
  *
  * The stack watches `state`: a service that is `"failed"` is started again, after a second at first and
  * half a minute at last. What is optional here is used where it is there.
+ *
+ * An HTTP service that is built on `serviceApp()` inherits the stack's password, checks of names
+ * and origins, request ids, log and metrics. A service with another protocol must ask for
+ * `context.access.password`, and must end a connection that begins with `POST` or `Host:`, so that
+ * web pages cannot reach it. `context.ports.claim()` gives it a port that the data folder keeps.
  */
 export interface Service {
   /** A short name, unique in the stack. Its folder, JSON and metrics have it. */

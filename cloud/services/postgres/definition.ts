@@ -56,7 +56,11 @@ export interface PostgresSettings {
   ctype?: string;
   /** The time zone of sessions; `UTC` by default. */
   timeZone?: string;
-  /** Settings of the server, like `postgres -c name=value`. */
+  /**
+   * Settings of the server, like `postgres -c name=value`. A setting that the engine cannot change,
+   * such as `listen_addresses`, gives a warning. An unknown name is an error, or a warning if
+   * `version` is not 15.
+   */
   settings?: Readonly<Record<string, string | number | boolean>>;
   /** The folders whose files `COPY`, foreign tables and `CREATE EXTENSION` may read; none by default. */
   readableFolders?: readonly string[];
@@ -66,7 +70,11 @@ export interface PostgresSettings {
   initEnv?: Readonly<Record<string, string | number | boolean>>;
   /** The files and folders that `initScripts` can read, by their paths in the container. */
   initMounts?: Readonly<Record<string, string>>;
-  /** Whether `initScripts` may run programs that are not built in, on this machine and with your rights. */
+  /**
+   * Whether `initScripts` may run programs that are not built in, on this machine and with your
+   * rights. Every script then sees this machine's files and variables, and finds the server through
+   * `PGHOST`, `PGPORT` and `PGDATABASE`.
+   */
   allowShell?: boolean;
   /** SQL files, or folders of numbered ones, that run after `initScripts`, each as one transaction. */
   init?: readonly string[];

@@ -19,7 +19,11 @@ export interface ServiceOutline
   readonly keepsData?: boolean;
 }
 
-/** How a service waits to be loaded. */
+/**
+ * How a service waits to be loaded. Clients that connect while it loads are relayed, so the service
+ * sees this machine as their address. A client that connects in the instant when the port changes
+ * hands has to try again.
+ */
 export interface FirstUse {
   /** The port that it claims. The stack holds it until the first client connects. */
   readonly port?: PortChoice;
