@@ -1,4 +1,12 @@
-/** TinyKV's raw and transactional calls, on the same keys and versions as every other way in. */
+/**
+ * TinyKV's raw and transactional calls, on the same keys and versions as every other way in.
+ *
+ * Calls need the metadata `authorization: Bearer TOKEN`. Any node routes any key, so callers leave
+ * `context` out. Each raw call is a transaction, and its `cf` names a namespace. The transactional
+ * calls give snapshot isolation: take a version from `tinykvpb.Timestamps/Get` for the start, and
+ * another after the prewrites. `KvResolveLock` reads all keys to find the locks, so prefer
+ * `KvCommit` or `KvBatchRollback`.
+ */
 import { checkSizes, type Coordinator } from "./_coordinator.ts";
 import { survey } from "./_collector.ts";
 import { ALL_KEYS, compare, EMPTY, textOf } from "./_keys.ts";

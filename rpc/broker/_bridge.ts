@@ -2,6 +2,16 @@
  * Joins an exchange of the type `x-kafka-topic` and the topic of its name. A message that reaches
  * the exchange is appended to the topic, and a record from Kafka is routed by the exchange's
  * bindings, at least once. A consumer group keeps the position.
+ *
+ * The body is the record's value, and a tombstone becomes an empty body. The routing key is the
+ * record's key; a key that is not UTF-8 of at most 255 bytes becomes empty. Numbers and times in
+ * headers become text, and tables and arrays JSON. `content-type`, `content-encoding`,
+ * `correlation-id`, `message-id` and `reply-to` travel as headers of these names. A message from
+ * Kafka has its place in `x-kafka-partition` and `x-kafka-offset`. Headers beyond 62 KB are
+ * replaced by `x-kafka-headers-dropped`.
+ *
+ * Bindings may run in a circle. The header `x-bridged-by` makes sure that a message still reaches
+ * each queue and topic once.
  */
 import { decodeUtf8 } from "../../_internal/bytes/utf8.ts";
 import { sleep } from "../../_internal/time.ts";

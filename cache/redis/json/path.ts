@@ -1,4 +1,9 @@
-/** The paths of `JSON.*` commands: JSONPath in the dialect of RedisJSON, and the legacy paths of its version 1. */
+/**
+ * The paths of `JSON.*` commands: JSONPath in the dialect of RedisJSON, and the legacy paths of its
+ * version 1.
+ *
+ * Paths may also use the rest of RFC 9535, such as `!` and `length()`, which RedisJSON lacks.
+ */
 import {
   JsonPathError,
   type PathDialect,

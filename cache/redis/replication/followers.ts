@@ -1,6 +1,9 @@
 /**
  * The serving side of replication. `SYNC` and `PSYNC` get a snapshot or a part of the backlog, then the stream:
  * the effects of a primary, or the very bytes that a replica has applied.
+ *
+ * There is no fork. A snapshot is streamed in short steps, and replicas that ask together share it.
+ * It is built whole in memory only for a client that does not announce `capa eof`.
  */
 import { sleep, systemClock } from "../../../_internal/time.ts";
 import type { Client } from "../_client.ts";

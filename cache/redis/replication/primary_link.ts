@@ -1,4 +1,11 @@
-/** The following side of replication: connects, synchronizes, applies the stream, and starts again when it ends. */
+/**
+ * The following side of replication: connects, synchronizes, applies the stream, and starts again
+ * when it ends.
+ *
+ * The snapshot waits in a temporary file, or in memory if the server has no folder, and is then
+ * loaded in steps while clients get `LOADING`. With TLS, the primary's chain is checked but its
+ * name is not, as in Redis.
+ */
 import { turn } from "../../../_internal/event_loop.ts";
 import { authorityOf } from "../../../_internal/net/address.ts";
 import { dial } from "../../../_internal/net/dial.ts";

@@ -1,4 +1,10 @@
-/** Gives each line of one log its time, and decides which times pass on to lines that have none. */
+/**
+ * Gives each line of one log its time, and decides which times pass on to lines that have none.
+ *
+ * An implausible time is not passed on. That is a time over ten minutes before the log's earlier
+ * lines or ahead of the clock, such as a date in a listing. Nor does a time from over ten minutes
+ * ago pass to a line that starts with a level, such as `ERROR`.
+ */
 import { nanosOf } from "../../../_internal/time.ts";
 import { stripEscapes } from "../format_line.ts";
 import type { Stamp } from "./_line_time.ts";

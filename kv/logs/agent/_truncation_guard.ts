@@ -5,6 +5,9 @@
  * far behind the reader is. A rotation shows by a fresh copy, or, sooner than any poll would see it,
  * by the renaming of the previous copy. Watching the live file all the time would cost 13 % of a core
  * at a thousand writes a second. Files that keep this thread too busy for that also have `BusyFiles`.
+ *
+ * Without `BusyFiles`, a quick rotation that renames nothing is missed: the first rotation, and
+ * each one with `dateext`. A write within about 0.1 ms of the truncation is lost either way.
  */
 import * as fs from "node:fs";
 import type { Clock, Timer } from "../../../_internal/time.ts";

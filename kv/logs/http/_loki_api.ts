@@ -1,4 +1,9 @@
-/** The reading side of Loki's API: https://grafana.com/docs/loki/latest/reference/loki-http-api/ */
+/**
+ * The reading side of Loki's API: https://grafana.com/docs/loki/latest/reference/loki-http-api/
+ *
+ * A tail lists up to 1,000 `dropped_entries`, without their labels, and gives their number as
+ * `dropped_total`.
+ */
 import { compareText, formatDecimal } from "../../../_internal/go_text.ts";
 import { Failure } from "../../../web/api/internal.ts";
 import { badParameter, type Parameters } from "../../series/http/internal.ts";

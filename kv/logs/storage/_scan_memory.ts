@@ -1,4 +1,9 @@
-/** The memory that the scans of one store share for the lines that they have read ahead. */
+/**
+ * The memory that the scans of one store share for the lines that they have read ahead.
+ *
+ * Where more chunks overlap than this memory holds, chunks are read several times. A search then
+ * gets slower, but needs no more memory.
+ */
 import { collectGarbage, heapLimitBytes } from "../../../_internal/memory.ts";
 import { isHeapSpent } from "../../series/internal.ts";
 import { LogsError } from "../errors.ts";

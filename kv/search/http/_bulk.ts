@@ -1,6 +1,10 @@
 /**
  * `_bulk`. Its body is read and checked before anything is written, so a request that is refused has no
  * effect. It is then carried out in batches, which bound the heap that it takes.
+ *
+ * The exception is a body of more than half of `maxPendingBytes`, which the default limits rule
+ * out. It is carried out while it arrives, and an error then says how many actions were carried
+ * out.
  */
 import { turnIfDue } from "../../../_internal/event_loop.ts";
 import {

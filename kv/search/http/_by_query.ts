@@ -1,4 +1,9 @@
-/** `_delete_by_query`, `_update_by_query` and `_reindex`: a write for each hit of a snapshot. */
+/**
+ * `_delete_by_query`, `_update_by_query` and `_reindex`: a write for each hit of a snapshot.
+ *
+ * They stop at the first failure, and their counts say what was done. `max_docs` takes documents in
+ * the order of writing, even in a sorted index.
+ */
 import { turnIfDue } from "../../../_internal/event_loop.ts";
 import { defined } from "../query_string/leaves.ts";
 import { type Call, type Context, type Endpoint, Reply } from "./_call.ts";

@@ -1,4 +1,9 @@
-/** A search of several shards: their statistics are added up, and then their results merged. */
+/**
+ * A search of several shards: their statistics are added up, and then their results merged.
+ *
+ * Scores are therefore those of a single index, except where a fuzzy or phrase-prefix query expands
+ * to different terms on each shard.
+ */
 import { parseExact, requireRoomForJson, stringifyExact } from "../_exact_json.ts";
 import { loadAnalysis } from "../analysis/analyzer.ts";
 import type { ScoringStatistics } from "../request.ts";

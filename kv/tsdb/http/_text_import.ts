@@ -1,4 +1,9 @@
-/** Takes samples of any age in Prometheus' text format or in OpenMetrics. */
+/**
+ * Takes samples of any age in Prometheus' text format or in OpenMetrics.
+ *
+ * A line without a time is stored at the current time, and `?extra_label=site=berlin` sets a label
+ * on every line.
+ */
 import { isUtf8 } from "node:buffer";
 import { turnIfDue } from "../../../_internal/event_loop.ts";
 import { badData, badParameter, type Call } from "../../series/http/internal.ts";

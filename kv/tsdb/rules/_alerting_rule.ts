@@ -1,4 +1,9 @@
-/** The life of alerts: pending, firing, resolved. It is recorded in `ALERTS` and `ALERTS_FOR_STATE`. */
+/**
+ * The life of alerts: pending, firing, resolved. It is recorded in `ALERTS` and `ALERTS_FOR_STATE`.
+ *
+ * A restart reads the state back from these series. For two scrape intervals and two evaluation
+ * intervals, a restored alert is not resolved for lack of data.
+ */
 import { turnIfDue } from "../../../_internal/event_loop.ts";
 import { printExponent } from "../../../_internal/float_text.ts";
 import { formatDecimal } from "../../../_internal/go_text.ts";

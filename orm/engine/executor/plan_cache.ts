@@ -1,3 +1,13 @@
+/**
+ * The cache of parsed statements and compiled plans.
+ *
+ * Statements share a plan if they differ only in literals that are stored by INSERT or UPDATE.
+ * Literals that are compared with a column are shared if a unique key finds the row or no table has
+ * more than 300 rows, unless there is a partial index. Other literals may decide the plan.
+ *
+ * Unlike in PostgreSQL, a prepared statement notices at once a new table that hides its own, and a
+ * role that has gained or lost BYPASSRLS.
+ */
 import { heapLimitBytes } from "../../../_internal/memory.ts";
 import type { Names } from "../catalog/names.ts";
 import type { Based } from "./basis.ts";

@@ -1,5 +1,10 @@
 // At READ COMMITTED, a statement that finds a row changed by a later commit goes on with the newest
 // version, if that still meets its conditions (PostgreSQL 15, section 13.2.1).
+//
+// The innermost statement is rolled back and run again with a new snapshot if code that does not
+// yield meets a lock, or if the changed row is on the preserved side of an outer join or has left
+// its partition. The rerun gets the same sequence values and takes no advisory lock twice. If the
+// statement has already sent rows or read an attached source, it fails with 40001 instead.
 import { homeOf } from "../catalog/inherited_tuples.ts";
 import type { Table } from "../catalog/objects.ts";
 import type { Plan, Recheck } from "../plan/plan.ts";

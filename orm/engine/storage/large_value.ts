@@ -11,6 +11,10 @@
 // - A reference names a page of the file that it is in, or for the log, of the file that its record names. Writing
 //   a reference anywhere else copies the page there first.
 // - The page of a value has no references, so it is copied as it is.
+//
+// A statement reads such a value only if it uses the column, or if a row trigger, a CHECK, an index
+// or a generated column does. A commit that stores a new value syncs the page file as well as the
+// log.
 import { Buffer } from "node:buffer";
 import { crc32 } from "node:zlib";
 import { writeFixed32 } from "../../../_internal/bytes/byte_writer.ts";

@@ -1,4 +1,7 @@
 // Pages of rows in a temporary file. A page is JSON, in which an array is a tag and its contents.
+//
+// Spilling needs permission to read and write the system's folder for temporary files, and to read
+// `TMPDIR`, `TMP` and `TEMP`. Without it, data stays in memory up to `maxQueryBytes`.
 import { Buffer } from "node:buffer";
 import { closeSync, openSync, readSync, unlinkSync, writeSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -1,3 +1,11 @@
+/**
+ * The tables of `pg_catalog`.
+ *
+ * Unlike in PostgreSQL, `pg_rewrite.ev_action` has only the origins of a view's columns, which
+ * PostgREST and Supabase read. The `xmin` of all rows changes with any definition, and all columns
+ * count as nullable. A foreign key has a row in `pg_constraint` for each partition that it refers
+ * to, which the information schema, `pg_depend` and `pg_trigger` leave out.
+ */
 import { localeOf, userCollation } from "../catalog/collations.ts";
 import { BOOTSTRAP_ROLE, ownerOf } from "../catalog/acl.ts";
 import { referencesInto } from "../catalog/inheritance.ts";

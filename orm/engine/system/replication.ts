@@ -1,4 +1,6 @@
 // The functions and views of logical replication (PostgreSQL 15, sections 9.27.6 and 54.19).
+//
+// A slot's `restart_lsn` is its confirmed LSN.
 import { type Library, NULLABLE, VOLATILE } from "../functions/library.ts";
 import type { CallSite, Implementation } from "../functions/mod.ts";
 import type { Row } from "../plan/rows.ts";

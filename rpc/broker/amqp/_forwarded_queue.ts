@@ -1,3 +1,9 @@
+/**
+ * Queues that a client reaches through their leader in a cluster.
+ *
+ * Confirms keep their order on a channel, so a queue that is electing a leader delays the confirms
+ * of other queues. `connection.blocked` tells only of the disk of the client's own broker.
+ */
 import { Deque } from "@std/data-structures";
 import { microtask, systemClock, type Timer } from "../../../_internal/time.ts";
 import { PATIENCE_MS, RETRY_MS, type Service } from "./_calls.ts";

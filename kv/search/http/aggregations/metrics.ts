@@ -1,4 +1,10 @@
-/** The aggregations that compute values. */
+/**
+ * The aggregations that compute values.
+ *
+ * `cardinality` and `percentiles` of one index on one server are exact. Otherwise they are exact up
+ * to 10,000 different values and 1,000 values in each shard, and beyond that within about 1 % and
+ * 0.1 % of the rank.
+ */
 import { shortestFloat32 } from "../../../../_internal/float_text.ts";
 import { datePrinter } from "../../_dates.ts";
 import { parseExact } from "../../_exact_json.ts";
