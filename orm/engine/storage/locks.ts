@@ -127,9 +127,9 @@ export class LockManager {
     if (this.#waiting.size > 0) this.#grant();
   }
 
-  /** The sessions that hold any lock on a row. */
-  holdersOfRow(rowId: number): number[] {
-    return this.#holders({ pid: NaN, resource: rowId, mode: ROW_LOCKS.update });
+  /** The sessions whose lock on a row conflicts with a mode. Every lock conflicts with the default. */
+  holdersOfRow(rowId: number, mode: LockMode = ROW_LOCKS.update): number[] {
+    return this.#holders({ pid: NaN, resource: rowId, mode });
   }
 
   /** The sessions that `pid` waits for. */

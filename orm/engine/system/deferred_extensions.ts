@@ -122,6 +122,10 @@ function addStorageInspection(registry: Registry): void {
 
   const pages = "pg_buffercache_pages() -> record";
   new Library(registry, "pg_buffercache").set(pages, binder(pages, load), VOLATILE);
+
+  const locks = "pgrowlocks(relname text) -> " +
+    "(locked_row tid, locker xid, multi bool, xids xid[], modes text[], pids int4[])";
+  new Library(registry, "pgrowlocks").set(locks, binder(locks, load), VOLATILE);
 }
 
 export function addDeferredExtensions({ registry }: Library): void {

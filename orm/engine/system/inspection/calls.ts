@@ -1,4 +1,4 @@
-// The functions of `amcheck`, `pg_prewarm` and `pg_buffercache`, by name.
+// The functions of `amcheck`, `pg_prewarm`, `pg_buffercache` and `pgrowlocks`, by name.
 import { isRelation, type Relation } from "../../catalog/objects.ts";
 import type { CallSite } from "../../functions/mod.ts";
 import { SqlError } from "../../sql_error.ts";
@@ -9,6 +9,7 @@ import type { Value } from "../../types/mod.ts";
 import type { SystemContext } from "../context.ts";
 import { cachedPages, prewarm } from "./cached_pages.ts";
 import { checkIndex, checkTable } from "./checks.ts";
+import { lockedRows } from "./row_locks.ts";
 
 function* lockedRelation(backend: SystemContext, oid: Value): Task<Relation> {
   if (oid === null) throw invalidParameter("relation cannot be null");
@@ -27,6 +28,13 @@ export function* call(
 ): Task<Value | Value[]> {
   const backend = context as SystemContext;
   if (name === "pg_buffercache_pages") return cachedPages(backend, result.fields!);
+  if (name === "pgrowlocks") {
+    const table = yield* lockedRelation(
+      backend,
+      backend.objectNames.parse("regclass", oid as string),
+    );
+    return yield* lockedRows(backend, table, result.fields!);
+  }
 
   const relation = yield* lockedRelation(backend, oid!);
   if (name === "pg_prewarm") return yield* prewarm(backend, relation, options);
