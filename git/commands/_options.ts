@@ -73,48 +73,38 @@ export class Options {
   }
 }
 
-interface Spec {
-  key: string;
-  names: string[];
-  kind: "flag" | "count" | "value" | "list" | "optional" | "number" | "last";
-  negatable: boolean;
-  /** Why the command does not read it: one of the marks `.`, `&` and `^`. */
-  unread: string;
+/** An option that a command takes. */
+export interface OptionSpec {
+  /** Its names without dashes. {@linkcode Options} keeps the value under the last name. */
+  readonly names: readonly string[];
+  /**
+   * What follows the name. The default is `flag`.
+   *
+   * - `flag`: nothing.
+   * - `count`: nothing, and repetitions are counted.
+   * - `value`, `number`: a value, of which the last counts.
+   * - `list`: a value, and all values are kept.
+   * - `optional`: a value only if it is attached, as in `--color=always` or `-M50`.
+   * - `last`: a value, unless the option is the last argument.
+   */
+  readonly kind?: "flag" | "count" | "value" | "number" | "list" | "optional" | "last";
+  /** Whether it has a `--no-` form. The default is `true`. */
+  readonly negatable?: boolean;
+  /**
+   * Set if the command does not read the option. A `harmless` option cannot change the result
+   * (progress, threads), an `ignored` option gets a warning, and a `refused` option is an error.
+   */
+  readonly unread?: "harmless" | "ignored" | "refused";
 }
 
-const cache = new Map<string, Spec[]>();
+/** The options of a command, in the order of its help. */
+export type OptionSpecs = readonly OptionSpec[];
 
-/**
- * The grammar of one spec: names separated by commas, then nothing for a flag, `+` for a count,
- * `=` for a value, `*` for a list of values, `?` for an optional value (only with `=`), `#` for a
- * number, `~` for a value that may be missing where it would be the last argument. The last
- * name is the key. A leading `!` means there is no `--no-` form.
- *
- * An option that the command does not read starts with `.` when it cannot change the result
- * (progress, threads), with `&` when it is ignored with a warning, and with `^` when it is refused.
- */
-function parseSpecs(text: string): Spec[] {
-  const known = cache.get(text);
-  if (known !== undefined) return known;
-  const specs = text.trim().split(/\s+/).filter((word) => word !== "").map((word): Spec => {
-    const negatable = !word.startsWith("!");
-    const unread = /^[.&^]?/.exec(word)![0];
-    const body = word.replace(/^[!.&^]/, "");
-    const mark = body.at(-1)!;
-    const kinds: Record<string, Spec["kind"]> = {
-      "+": "count",
-      "=": "value",
-      "*": "list",
-      "?": "optional",
-      "#": "number",
-      "~": "last",
-    };
-    const kind = kinds[mark] ?? "flag";
-    const names = (kind === "flag" ? body : body.slice(0, -1)).split(",");
-    return { key: names.at(-1)!, names, kind, negatable, unread };
-  });
-  cache.set(text, specs);
-  return specs;
+/** An {@linkcode OptionSpec} with its defaults filled in. */
+type Spec = OptionSpec & Required<Pick<OptionSpec, "kind" | "negatable">> & { key: string };
+
+function withDefaults(spec: OptionSpec): Spec {
+  return { key: spec.names.at(-1)!, kind: "flag", negatable: true, ...spec };
 }
 
 /** How {@linkcode parseOptions} treats what it does not know. */
@@ -157,7 +147,7 @@ export function usageError(text: ByteString, usage: string): Exit {
 
 /** The options of a command, one a line, below its usage. */
 function optionList(specs: readonly Spec[]): string {
-  const lines = specs.filter((spec) => spec.unread !== "^").map((spec) => {
+  const lines = specs.filter((spec) => spec.unread !== "refused").map((spec) => {
     const names = spec.names.map(optionName).join(", ");
     const long = spec.names.some((name) => name.length > 1);
     switch (spec.kind) {
@@ -180,18 +170,18 @@ function optionList(specs: readonly Spec[]): string {
 export function parseOptions(
   cli: Context,
   args: readonly ByteString[],
-  specText: string,
+  table: OptionSpecs,
   usage: string,
   settings: ParseSettings = {},
 ): Options {
-  const specs = parseSpecs(specText);
+  const specs = table.map(withDefaults);
   const help = settings.help ?? (() => `usage: ${usage}\n${optionList(specs)}`);
   const unknown = (text: string): Exit => new Exit(129, `${text}\n${help()}`);
   const out = new Options();
   const set = (spec: Spec, value: ByteString | boolean, shown: string): void => {
     if (value !== false && !/^(no|false|never)$/.test(String(value))) {
-      if (spec.unread === "^") die(`${optionName(spec.key)} is not supported by this Git`);
-      if (spec.unread === "&") {
+      if (spec.unread === "refused") die(`${optionName(spec.key)} is not supported by this Git`);
+      if (spec.unread === "ignored") {
         cli.warn(`${optionName(spec.key)} is not supported by this Git and is ignored`);
       }
     }

@@ -13,7 +13,32 @@ import {
 } from "../verbs/cherry_pick.ts";
 import { die, Exit } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { parseOptions, signingOption, usageError } from "./_options.ts";
+import { type OptionSpecs, parseOptions, signingOption, usageError } from "./_options.ts";
+
+const COMMON_OPTIONS: OptionSpecs = [
+  { names: ["quit"], negatable: false },
+  { names: ["continue"], negatable: false },
+  { names: ["abort"], negatable: false },
+  { names: ["skip"], negatable: false },
+  { names: ["cleanup"], kind: "value" },
+  { names: ["n", "no-commit"] },
+  { names: ["e", "edit"] },
+  { names: ["s", "signoff"] },
+  { names: ["m", "mainline"], kind: "value" },
+  { names: ["rerere-autoupdate"] },
+  { names: ["strategy"], kind: "value" },
+  { names: ["X", "strategy-option"], kind: "list" },
+  { names: ["S", "gpg-sign"], kind: "optional" },
+];
+const REVERT_OPTIONS: OptionSpecs = [...COMMON_OPTIONS, { names: ["reference"] }];
+const PICK_OPTIONS: OptionSpecs = [
+  ...COMMON_OPTIONS,
+  { names: ["x"] },
+  { names: ["ff"] },
+  { names: ["allow-empty"] },
+  { names: ["allow-empty-message"] },
+  { names: ["keep-redundant-commits"] },
+];
 
 function usage(action: PickAction): ByteString {
   return `git ${action} [options] COMMIT...\n` +
@@ -28,11 +53,7 @@ export function pickCommits(cli: Cli, args: ByteString[], action: PickAction): n
   const o = parseOptions(
     cli,
     args.filter((argument) => !isLimit(argument)),
-    `!quit !continue !abort !skip cleanup= n,no-commit e,edit s,signoff m,mainline= rerere-autoupdate strategy= X,strategy-option* S,gpg-sign?${
-      action === "revert"
-        ? " reference"
-        : " x ff allow-empty allow-empty-message keep-redundant-commits"
-    }`,
+    action === "revert" ? REVERT_OPTIONS : PICK_OPTIONS,
     usage(action),
     { keepDashes: true },
   );

@@ -18,7 +18,7 @@ import { aheadBehind } from "../verbs/status_text.ts";
 import { die, Exit } from "../verbs/context.ts";
 import { listWorktrees } from "../worktree_list.ts";
 import type { Cli } from "./cli.ts";
-import type { parseOptions } from "./_options.ts";
+import type { OptionSpecs, parseOptions } from "./_options.ts";
 
 /** A ref with what it points at. */
 export interface RefRow {
@@ -484,8 +484,18 @@ export function compareVersions(a: string, b: string, suffixes: readonly string[
 }
 
 /** Options that choose refs. */
-export const FILTER_SPEC =
-  "sort* !points-at~ !merged~ !no-merged~ !with,contains~ !without,no-contains~ format= count= i,ignore-case color?";
+export const FILTER_OPTIONS: OptionSpecs = [
+  { names: ["sort"], kind: "list" },
+  { names: ["points-at"], kind: "last", negatable: false },
+  { names: ["merged"], kind: "last", negatable: false },
+  { names: ["no-merged"], kind: "last", negatable: false },
+  { names: ["with", "contains"], kind: "last", negatable: false },
+  { names: ["without", "no-contains"], kind: "last", negatable: false },
+  { names: ["format"], kind: "value" },
+  { names: ["count"], kind: "value" },
+  { names: ["i", "ignore-case"] },
+  { names: ["color"], kind: "optional" },
+];
 
 /** Keeps the refs that `--merged`, `--contains` and their kin want. */
 export function filterRows(cli: Cli, rows: RefRow[], o: ReturnType<typeof parseOptions>): RefRow[] {

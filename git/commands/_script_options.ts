@@ -6,7 +6,7 @@
 import { type ByteString, joinLines, shellQuote, trimSpaceStart } from "../_bytes.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { optionName, parseOptions, usageError } from "./_options.ts";
+import { optionName, type OptionSpec, parseOptions, usageError } from "./_options.ts";
 
 const USAGE = "git rev-parse --parseopt [options] -- [ARGUMENT...]";
 
@@ -27,6 +27,11 @@ function parseLine(text: ByteString): Line {
   const [, names = "", flags = "", hint = "", help = ""] = match;
   if (names === "") die("A line of the specification has flags but no option name");
   return { names: names.split(","), flags, hint, help: trimSpaceStart(help) };
+}
+
+function specOf({ names, flags }: Line): OptionSpec {
+  const kind = flags.includes("?") ? "optional" : flags.includes("=") ? "value" : "flag";
+  return { names, kind, negatable: !flags.includes("!") };
 }
 
 function describeLine({ names, flags, hint, help }: Line): ByteString {
@@ -65,7 +70,9 @@ function normalised(
 
 /** Reads a specification from standard input, and prints a `set` command with the parsed arguments. */
 export function parseScriptOptions(cli: Cli, args: readonly ByteString[]): number {
-  const o = parseOptions(cli, args, "keep-dashdash stop-at-non-option stuck-long", USAGE);
+  const o = parseOptions(cli, args, [{ names: ["keep-dashdash"] }, {
+    names: ["stop-at-non-option"],
+  }, { names: ["stuck-long"] }], USAGE);
   if (o.dashes !== 0) throw usageError("", USAGE);
   const input = [...cli.stdinLines()];
   const end = input.indexOf("--");
@@ -75,13 +82,8 @@ export function parseScriptOptions(cli: Cli, args: readonly ByteString[]): numbe
   const options = new Map(
     lines.filter(({ names }) => names.length > 0).map((line) => [line.names.at(-1), line]),
   );
-  const spec = Array.from(
-    options.values(),
-    ({ names, flags }) =>
-      (flags.includes("!") ? "!" : "") + names.join() +
-      (flags.includes("?") ? "?" : flags.includes("=") ? "=" : ""),
-  );
-  const { order, rest } = parseOptions(cli, o.rest, spec.join(" "), input[0]!, {
+  const specs = Array.from(options.values(), specOf);
+  const { order, rest } = parseOptions(cli, o.rest, specs, input[0]!, {
     keepDashes: o.flag("keep-dashdash"),
     stopAtArgument: o.flag("stop-at-non-option"),
     help(asked) {

@@ -18,6 +18,9 @@ function sources(folder: URL): Map<string, string> {
 /** The files that other folders import, and that are not commands. */
 const SHARED = ["cli.ts", "help.ts", "main.ts", "merge_options.ts"];
 
+/** An entry of a table of options. `key` is its last name, with the quotes. */
+const OPTION_SPEC = /\{\s+names: \[[^\]]*(?<key>"[\w-]+")\](?<rest>[^}]*)\}/g;
+
 const FILES = sources(HERE);
 const CODE = [...FILES].filter(([name]) => !name.endsWith("_test.ts"));
 
@@ -48,16 +51,11 @@ Deno.test("every option that a command takes is read, or is marked as not read",
     const readers = [
       text,
       ...imported.filter((code) => /: Options\b|typeof parseOptions/.test(code)),
-    ].join();
-    const specs = Array.from(
-      text.matchAll(
-        /(?:parseOptions\(\s*cli,\s*[^"`;]*?,|\b(?:SPECS?|[A-Z]+T_SPEC|\w+Spec) =|spec:)\s*["`](?!git )([^"`$]*)/g,
-      ),
-      ([, spec]) => spec!,
-    );
-    return specs.join(" ").split(" ").filter((word) => /^[!\w]/.test(word)).map((word) =>
-      /([\w-]+)\W?$/.exec(word)![1]
-    ).filter((key) => !readers.includes(`"${key}"`)).map((key) => `${name}: ${key}`);
+    ].join().replaceAll(OPTION_SPEC, "");
+
+    return Array.from(text.matchAll(OPTION_SPEC), (match) => match.groups!)
+      .filter(({ key, rest }) => !rest!.includes("unread:") && !readers.includes(key!))
+      .map(({ key }) => `${name}: ${key}`);
   });
   assertEquals(unread, []);
 });

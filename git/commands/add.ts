@@ -12,13 +12,32 @@ import { die } from "../verbs/context.ts";
 import { addInteractively } from "./_add_interactive.ts";
 import type { Cli } from "./cli.ts";
 import { parseDiffOptions } from "./_diff_arguments.ts";
-import { type Options, parseOptions } from "./_options.ts";
+import { type Options, type OptionSpecs, parseOptions } from "./_options.ts";
 import { applyChosenHunks } from "./_patch_mode.ts";
 import { pathArguments } from "./_pathspec_file.ts";
 import { applyText } from "./apply.ts";
 
-const SPEC =
-  "n,dry-run v,verbose i,interactive p,patch e,edit f,force u,update renormalize N,intent-to-add A,all ignore-removal refresh ignore-errors ignore-missing sparse chmod= warn-embedded-repo pathspec-from-file= pathspec-file-nul";
+const OPTIONS: OptionSpecs = [
+  { names: ["n", "dry-run"] },
+  { names: ["v", "verbose"] },
+  { names: ["i", "interactive"] },
+  { names: ["p", "patch"] },
+  { names: ["e", "edit"] },
+  { names: ["f", "force"] },
+  { names: ["u", "update"] },
+  { names: ["renormalize"] },
+  { names: ["N", "intent-to-add"] },
+  { names: ["A", "all"] },
+  { names: ["ignore-removal"] },
+  { names: ["refresh"] },
+  { names: ["ignore-errors"] },
+  { names: ["ignore-missing"] },
+  { names: ["sparse"] },
+  { names: ["chmod"], kind: "value" },
+  { names: ["warn-embedded-repo"] },
+  { names: ["pathspec-from-file"], kind: "value" },
+  { names: ["pathspec-file-nul"] },
+];
 
 function editPatch(cli: Cli, paths: ByteString[]): number {
   const file = cli.gitPath("ADD_EDIT.patch");
@@ -35,7 +54,7 @@ function editPatch(cli: Cli, paths: ByteString[]): number {
 
 /** `git add` */
 export function run(cli: Cli, args: ByteString[]): number {
-  const o = parseOptions(cli, args, SPEC, "git add [options] [--] PATH...");
+  const o = parseOptions(cli, args, OPTIONS, "git add [options] [--] PATH...");
   cli.needWorkTree();
   if (o.flag("all") && o.flag("update")) die("Cannot combine -A with -u");
   if (!o.flag("dry-run") && o.flag("ignore-missing")) {

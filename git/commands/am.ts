@@ -39,6 +39,7 @@ import { switchTree } from "../worktree.ts";
 import type { Cli } from "./cli.ts";
 import {
   type Options,
+  type OptionSpecs,
   parseOptions,
   refuseTogether,
   signingOption,
@@ -49,8 +50,41 @@ import { readMailboxes } from "./mailsplit.ts";
 
 const USAGE =
   "git am [options] [MAILBOX...]\n       git am (--continue | --skip | --abort | --quit)";
-const SPEC =
-  "i,interactive 3,3way q,quiet s,signoff u,utf8 k,keep keep-non-patch m,message-id keep-cr c,scissors quoted-cr= whitespace= ignore-space-change ignore-whitespace directory= exclude* include* C= p= patch-format= reject resolvemsg= r,resolved,continue skip abort quit show-current-patch? allow-empty committer-date-is-author-date ignore-date rerere-autoupdate S,gpg-sign? empty=";
+const OPTIONS: OptionSpecs = [
+  { names: ["i", "interactive"] },
+  { names: ["3", "3way"] },
+  { names: ["q", "quiet"] },
+  { names: ["s", "signoff"] },
+  { names: ["u", "utf8"] },
+  { names: ["k", "keep"] },
+  { names: ["keep-non-patch"] },
+  { names: ["m", "message-id"] },
+  { names: ["keep-cr"] },
+  { names: ["c", "scissors"] },
+  { names: ["quoted-cr"], kind: "value" },
+  { names: ["whitespace"], kind: "value" },
+  { names: ["ignore-space-change"] },
+  { names: ["ignore-whitespace"] },
+  { names: ["directory"], kind: "value" },
+  { names: ["exclude"], kind: "list" },
+  { names: ["include"], kind: "list" },
+  { names: ["C"], kind: "value" },
+  { names: ["p"], kind: "value" },
+  { names: ["patch-format"], kind: "value" },
+  { names: ["reject"] },
+  { names: ["resolvemsg"], kind: "value" },
+  { names: ["r", "resolved", "continue"] },
+  { names: ["skip"] },
+  { names: ["abort"] },
+  { names: ["quit"] },
+  { names: ["show-current-patch"], kind: "optional" },
+  { names: ["allow-empty"] },
+  { names: ["committer-date-is-author-date"] },
+  { names: ["ignore-date"] },
+  { names: ["rerere-autoupdate"] },
+  { names: ["S", "gpg-sign"], kind: "optional" },
+  { names: ["empty"], kind: "value" },
+];
 const APPLY_OPTIONS = [
   "whitespace",
   "ignore-space-change",
@@ -416,7 +450,7 @@ class Session {
 
 /** `git am` */
 export function run(cli: Cli, args: ByteString[]): number {
-  const o = parseOptions(cli, args, SPEC, USAGE);
+  const o = parseOptions(cli, args, OPTIONS, USAGE);
   cli.needWorkTree();
   if (!/^(stop|drop|keep)$/.test(o.text("empty") ?? "stop")) {
     return cli.error(`--empty takes stop, drop or keep, not '${o.text("empty")}'`, 129);

@@ -46,7 +46,7 @@ import { wildmatch } from "../wildmatch.ts";
 import { removeWorktreeFile, switchTree } from "../worktree.ts";
 import { smudgeContent } from "../worktree_content.ts";
 import { Cli } from "./cli.ts";
-import { type Options, parseOptions } from "./_options.ts";
+import { type Options, type OptionSpecs, parseOptions } from "./_options.ts";
 
 interface Result {
   patch: FilePatch;
@@ -485,12 +485,42 @@ function warnWhitespace(
 }
 
 const USAGE = "git apply [options] [PATCH...]";
-const SPEC =
-  "exclude* include* p= ^no-add stat numstat summary check index N,intent-to-add cached &unsafe-paths apply 3,3way ^build-fake-ancestor= z C= whitespace= ignore-space-change ignore-whitespace R,reverse unidiff-zero reject allow-overlap v,verbose+ q,quiet ^inaccurate-eof recount directory= allow-empty";
+const OPTIONS: OptionSpecs = [
+  { names: ["exclude"], kind: "list" },
+  { names: ["include"], kind: "list" },
+  { names: ["p"], kind: "value" },
+  { names: ["no-add"], unread: "refused" },
+  { names: ["stat"] },
+  { names: ["numstat"] },
+  { names: ["summary"] },
+  { names: ["check"] },
+  { names: ["index"] },
+  { names: ["N", "intent-to-add"] },
+  { names: ["cached"] },
+  { names: ["unsafe-paths"], unread: "ignored" },
+  { names: ["apply"] },
+  { names: ["3", "3way"] },
+  { names: ["build-fake-ancestor"], kind: "value", unread: "refused" },
+  { names: ["z"] },
+  { names: ["C"], kind: "value" },
+  { names: ["whitespace"], kind: "value" },
+  { names: ["ignore-space-change"] },
+  { names: ["ignore-whitespace"] },
+  { names: ["R", "reverse"] },
+  { names: ["unidiff-zero"] },
+  { names: ["reject"] },
+  { names: ["allow-overlap"] },
+  { names: ["v", "verbose"], kind: "count" },
+  { names: ["q", "quiet"] },
+  { names: ["inaccurate-eof"], unread: "refused" },
+  { names: ["recount"] },
+  { names: ["directory"], kind: "value" },
+  { names: ["allow-empty"] },
+];
 
 /** `git apply` */
 export function run(cli: Cli, args: ByteString[]): number {
-  const o = parseOptions(cli, args, SPEC, USAGE);
+  const o = parseOptions(cli, args, OPTIONS, USAGE);
   cli.findRepository();
   const inputs = (o.rest.length === 0 ? ["-"] : o.rest).map((name) => ({
     name: name === "-" ? "<stdin>" : name,
@@ -507,7 +537,7 @@ export function applyText(
   name = "<stdin>",
 ): number {
   try {
-    return applyInputs(cli, parseOptions(cli, args, SPEC, USAGE), [{ name, text }], "");
+    return applyInputs(cli, parseOptions(cli, args, OPTIONS, USAGE), [{ name, text }], "");
   } catch (error) {
     if (!(error instanceof Exit)) throw error;
     cli.err(error.text);

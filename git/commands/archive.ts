@@ -30,9 +30,22 @@ import { makePathspec } from "../verbs/revisions.ts";
 import { die } from "../verbs/context.ts";
 import { bigBlobPieces, smudgeContent, useAttributes } from "../worktree_content.ts";
 import type { Cli } from "./cli.ts";
-import { type Options, parseOptions, usageError } from "./_options.ts";
+import { type Options, type OptionSpecs, parseOptions, usageError } from "./_options.ts";
 
 const FORMATS = ["tar", "tgz", "tar.gz", "zip"];
+
+const OPTIONS: OptionSpecs = [
+  { names: ["format"], kind: "value" },
+  { names: ["prefix"], kind: "list" },
+  { names: ["add-file"], kind: "list" },
+  { names: ["add-virtual-file"], kind: "list" },
+  { names: ["o", "output"], kind: "value" },
+  { names: ["worktree-attributes"] },
+  { names: ["v", "verbose"] },
+  { names: ["l", "list"] },
+  { names: ["remote"], kind: "value" },
+  { names: ["exec"], kind: "value" },
+];
 
 /** `git archive` */
 export function run(cli: Cli, args: ByteString[]): number | Promise<number> {
@@ -41,7 +54,7 @@ export function run(cli: Cli, args: ByteString[]): number | Promise<number> {
   const o = parseOptions(
     cli,
     args.filter((word) => !/^-\d$/.test(word)),
-    "format= prefix* add-file* add-virtual-file* o,output= worktree-attributes v,verbose l,list remote= exec=",
+    OPTIONS,
     usage,
   );
   const level = args.map((word) => /^-(\d)$/.exec(word)?.[1]).filter((one) => one !== undefined)

@@ -29,8 +29,14 @@ import { wildmatch } from "../wildmatch.ts";
 import { listWorktrees } from "../worktree_list.ts";
 import type { Cli } from "./cli.ts";
 import { printColumns } from "./_columns.ts";
-import { type Options, parseOptions, usageError } from "./_options.ts";
-import { expandRefFormat, FILTER_SPEC, filterRows, type RefRow, sortRows } from "./_ref_format.ts";
+import { type Options, type OptionSpecs, parseOptions, usageError } from "./_options.ts";
+import {
+  expandRefFormat,
+  FILTER_OPTIONS,
+  filterRows,
+  type RefRow,
+  sortRows,
+} from "./_ref_format.ts";
 import { trackOption } from "./_switch_options.ts";
 
 const USAGE = "git branch [options] [--list PATTERN...]\n" +
@@ -39,9 +45,30 @@ const USAGE = "git branch [options] [--list PATTERN...]\n" +
   "       git branch (-d | -D) [-r] NAME...\n" +
   "       git branch (-u UPSTREAM | --unset-upstream | --edit-description) [NAME]";
 
-const SPEC = "v,verbose+ q,quiet t,track? u,set-upstream-to= unset-upstream r,remotes abbrev? " +
-  "a,all d,delete D m,move M c,copy C l,list show-current create-reflog edit-description " +
-  `f,force column? ^recurse-submodules ${FILTER_SPEC}`;
+const OPTIONS: OptionSpecs = [
+  { names: ["v", "verbose"], kind: "count" },
+  { names: ["q", "quiet"] },
+  { names: ["t", "track"], kind: "optional" },
+  { names: ["u", "set-upstream-to"], kind: "value" },
+  { names: ["unset-upstream"] },
+  { names: ["r", "remotes"] },
+  { names: ["abbrev"], kind: "optional" },
+  { names: ["a", "all"] },
+  { names: ["d", "delete"] },
+  { names: ["D"] },
+  { names: ["m", "move"] },
+  { names: ["M"] },
+  { names: ["c", "copy"] },
+  { names: ["C"] },
+  { names: ["l", "list"] },
+  { names: ["show-current"] },
+  { names: ["create-reflog"] },
+  { names: ["edit-description"] },
+  { names: ["f", "force"] },
+  { names: ["column"], kind: "optional" },
+  { names: ["recurse-submodules"], unread: "refused" },
+  ...FILTER_OPTIONS,
+];
 
 const FILTERS = ["merged", "no-merged", "contains", "no-contains", "points-at"];
 
@@ -338,7 +365,7 @@ const ACTIONS: readonly Action[] = [
 
 /** `git branch` */
 export function run(cli: Cli, args: ByteString[]): number {
-  const o = parseOptions(cli, args, SPEC, USAGE);
+  const o = parseOptions(cli, args, OPTIONS, USAGE);
   // A wrong setting must stop the command before it has changed anything.
   rebaseSetting(cli.config);
 

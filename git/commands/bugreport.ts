@@ -16,7 +16,10 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const o = parseOptions(
     cli,
     args,
-    "o,output-directory= s,suffix=",
+    [{ names: ["o", "output-directory"], kind: "value" }, {
+      names: ["s", "suffix"],
+      kind: "value",
+    }],
     "git bugreport [options]",
   );
   const suffix = formatDate(

@@ -22,7 +22,7 @@ import { missingPrerequisites, requirePrerequisites } from "../verbs/connect.ts"
 import { parseRevs } from "../verbs/revisions.ts";
 import { die, Exit } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { parseOptions, subcommandError, usageError } from "./_options.ts";
+import { type OptionSpecs, parseOptions, subcommandError, usageError } from "./_options.ts";
 import { timeArgument } from "./_revision_arguments.ts";
 
 const USAGE = "git bundle create [options] FILE REVISION...\n" +
@@ -73,11 +73,19 @@ function headerRefs(
     .map(([name, { id }]) => ({ id, name: name! }));
 }
 
+const CREATE_OPTIONS: OptionSpecs = [
+  { names: ["q", "quiet"] },
+  { names: ["progress"] },
+  { names: ["all-progress"], unread: "harmless" },
+  { names: ["all-progress-implied"], unread: "harmless" },
+  { names: ["version"], kind: "value" },
+];
+
 function create(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,
-    "q,quiet progress .all-progress .all-progress-implied version=",
+    CREATE_OPTIONS,
     USAGE,
     { stopAtArgument: true },
   );
@@ -217,7 +225,7 @@ function listed(
 }
 
 function verify(cli: Cli, args: ByteString[]): number {
-  const o = parseOptions(cli, args, "q,quiet", USAGE);
+  const o = parseOptions(cli, args, [{ names: ["q", "quiet"] }], USAGE);
   const [file] = o.rest;
   if (file === undefined) throw usageError("", USAGE);
   if (cli.findRepository() === undefined) {
@@ -249,7 +257,7 @@ function verify(cli: Cli, args: ByteString[]): number {
 }
 
 function unbundle(cli: Cli, args: ByteString[]): number {
-  const o = parseOptions(cli, args, "progress", USAGE);
+  const o = parseOptions(cli, args, [{ names: ["progress"] }], USAGE);
   const [file, ...names] = o.rest;
   if (file === undefined) throw usageError("", USAGE);
   if (file === "-") {
@@ -302,7 +310,7 @@ export function run(cli: Cli, args: ByteString[]): number {
     case "verify":
       return verify(cli, rest);
     case "list-heads": {
-      const o = parseOptions(cli, rest, "", USAGE);
+      const o = parseOptions(cli, rest, [], USAGE);
       if (o.rest[0] === undefined) throw usageError("", USAGE);
       listed(cli, open(cli, o.rest[0]).header.refs, o.rest.slice(1));
       return 0;

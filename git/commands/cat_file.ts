@@ -20,6 +20,7 @@ import type { Cli } from "./cli.ts";
 import {
   optionName,
   type Options,
+  type OptionSpecs,
   parseOptions,
   refuseSeveralModes,
   usageError,
@@ -93,12 +94,32 @@ function formOf(o: Options): { mode: string | undefined; batch: string | undefin
   return { mode, batch };
 }
 
+const OPTIONS: OptionSpecs = [
+  { names: ["e"], negatable: false },
+  { names: ["p"], negatable: false },
+  { names: ["t"], negatable: false },
+  { names: ["s"], negatable: false },
+  { names: ["allow-unknown-type"] },
+  { names: ["textconv"], negatable: false },
+  { names: ["filters"], negatable: false },
+  { names: ["path"], kind: "value" },
+  { names: ["buffer"] },
+  { names: ["batch"], kind: "optional", negatable: false },
+  { names: ["batch-check"], kind: "optional", negatable: false },
+  { names: ["batch-command"], kind: "optional", negatable: false },
+  { names: ["batch-all-objects"] },
+  { names: ["unordered"], unread: "harmless" },
+  { names: ["follow-symlinks"] },
+  { names: ["use-mailmap", "mailmap"], unread: "ignored" },
+  { names: ["z"] },
+];
+
 /** `git cat-file` */
 export function run(cli: Cli, args: ByteString[]): number | Promise<number> {
   const o = parseOptions(
     cli,
     args,
-    "!e !p !t !s allow-unknown-type !textconv !filters path= buffer !batch? !batch-check? !batch-command? batch-all-objects .unordered follow-symlinks &use-mailmap,mailmap z",
+    OPTIONS,
     CAT_FILE_USAGE,
   );
   const { mode, batch } = formOf(o);

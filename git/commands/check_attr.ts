@@ -7,12 +7,20 @@ import type { ByteString } from "../_bytes.ts";
 import { quotePath } from "../quote.ts";
 import { attributesFrom, attributesOf, stagedContent } from "../worktree_content.ts";
 import type { Cli } from "./cli.ts";
-import { parseOptions, usageError } from "./_options.ts";
+import { type OptionSpecs, parseOptions, usageError } from "./_options.ts";
+
+const OPTIONS: OptionSpecs = [
+  { names: ["a", "all"] },
+  { names: ["cached"] },
+  { names: ["stdin"] },
+  { names: ["z"] },
+  { names: ["source"], kind: "value", unread: "refused" },
+];
 
 /** `git check-attr` */
 export function run(cli: Cli, args: ByteString[]): number {
   const usage = "git check-attr [options] (--all | ATTRIBUTE...) [--] PATH...";
-  const o = parseOptions(cli, args, "a,all cached stdin z ^source=", usage);
+  const o = parseOptions(cli, args, OPTIONS, usage);
   const { repo } = cli;
   // Where the worktree lacks a `.gitattributes`, the one of the index that was read counts.
   repo.readIndex();

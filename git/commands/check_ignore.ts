@@ -10,7 +10,7 @@ import { ignoreRulesOf } from "../status.ts";
 import { refuseIndirectPath } from "../verbs/add_path.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { type Options, parseOptions } from "./_options.ts";
+import { type Options, type OptionSpecs, parseOptions } from "./_options.ts";
 
 /** The command lines that git-check-ignore rules out. */
 const MISUSES: readonly [applies: (o: Options) => boolean, message: string][] = [
@@ -22,12 +22,21 @@ const MISUSES: readonly [applies: (o: Options) => boolean, message: string][] = 
   [(o) => o.rest.length > 1 && o.flag("quiet"), "--quiet answers for one path only"],
 ];
 
+const OPTIONS: OptionSpecs = [
+  { names: ["q", "quiet"] },
+  { names: ["v", "verbose"] },
+  { names: ["stdin"] },
+  { names: ["z"] },
+  { names: ["n", "non-matching"] },
+  { names: ["no-index"] },
+];
+
 /** `git check-ignore` */
 export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,
-    "q,quiet v,verbose stdin z n,non-matching no-index",
+    OPTIONS,
     "git check-ignore [options] (--stdin | PATH...)",
   );
   cli.needWorkTree();

@@ -12,7 +12,7 @@ import { parseOptions } from "./_options.ts";
 /** `git check-mailmap` */
 export function run(cli: Cli, args: ByteString[]): number {
   const usage = "git check-mailmap [--stdin] [CONTACT...]";
-  const o = parseOptions(cli, args, "stdin", usage);
+  const o = parseOptions(cli, args, [{ names: ["stdin"] }], usage);
   if (o.rest.length === 0 && !o.flag("stdin")) die("Name a contact, or pass --stdin");
   const map = readMailmap(cli.repo);
   const one = (contact: ByteString): void => {

@@ -9,18 +9,40 @@ import { mergeBaseOrRevision } from "../verbs/head_tree.ts";
 import { die, refuse } from "../verbs/context.ts";
 import { guessStart, switchBranch, type SwitchRequest } from "../verbs/switch.ts";
 import type { Cli } from "./cli.ts";
-import { type Options, parseOptions, refuseTogether } from "./_options.ts";
+import { type Options, type OptionSpecs, parseOptions, refuseTogether } from "./_options.ts";
 import { pathArguments } from "./_pathspec_file.ts";
 import { restorePaths } from "./_restore_options.ts";
 import { switchRequest } from "./_switch_options.ts";
 
-const CHECKOUT_SPEC =
-  "b= B= l guess overlay q,quiet recurse-submodules? .progress m,merge conflict= d,detach t,track? f,force orphan= overwrite-ignore ignore-other-worktrees 2,ours 3,theirs p,patch ignore-skip-worktree-bits pathspec-from-file= pathspec-file-nul";
+const CHECKOUT_OPTIONS: OptionSpecs = [
+  { names: ["b"], kind: "value" },
+  { names: ["B"], kind: "value" },
+  { names: ["l"] },
+  { names: ["guess"] },
+  { names: ["overlay"] },
+  { names: ["q", "quiet"] },
+  { names: ["recurse-submodules"], kind: "optional" },
+  { names: ["progress"], unread: "harmless" },
+  { names: ["m", "merge"] },
+  { names: ["conflict"], kind: "value" },
+  { names: ["d", "detach"] },
+  { names: ["t", "track"], kind: "optional" },
+  { names: ["f", "force"] },
+  { names: ["orphan"], kind: "value" },
+  { names: ["overwrite-ignore"] },
+  { names: ["ignore-other-worktrees"] },
+  { names: ["2", "ours"] },
+  { names: ["3", "theirs"] },
+  { names: ["p", "patch"] },
+  { names: ["ignore-skip-worktree-bits"] },
+  { names: ["pathspec-from-file"], kind: "value" },
+  { names: ["pathspec-file-nul"] },
+];
 
 /** `git checkout` */
 export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const usage = "git checkout [options] BRANCH\n       git checkout [options] [COMMIT] -- PATH...";
-  const o = parseOptions(cli, args, CHECKOUT_SPEC, usage);
+  const o = parseOptions(cli, args, CHECKOUT_OPTIONS, usage);
   cli.needWorkTree();
   refuseTogether(o, "b", "B");
   if (o.dashes > 1) die(`Only one commit may come before '--', not ${o.dashes}`);

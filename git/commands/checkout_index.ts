@@ -22,7 +22,7 @@ import { WorktreeComparer } from "../status.ts";
 import { die } from "../verbs/context.ts";
 import { checkoutFile, writeBlobTo } from "../worktree.ts";
 import type { Cli } from "./cli.ts";
-import { type Options, parseOptions } from "./_options.ts";
+import { type Options, type OptionSpecs, parseOptions } from "./_options.ts";
 
 /** Writes stages of a path to files of their own, and prints their names. */
 function writeTemporary(
@@ -93,12 +93,26 @@ function checkOutPath(
   return undefined;
 }
 
+const OPTIONS: OptionSpecs = [
+  { names: ["a", "all"] },
+  { names: ["f", "force"] },
+  { names: ["q", "quiet"] },
+  { names: ["n", "no-create"] },
+  { names: ["u", "index"] },
+  { names: ["z"] },
+  { names: ["stdin"] },
+  { names: ["temp"] },
+  { names: ["prefix"], kind: "value" },
+  { names: ["stage"], kind: "value" },
+  { names: ["ignore-skip-worktree-bits"] },
+];
+
 /** `git checkout-index` */
 export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,
-    "a,all f,force q,quiet n,no-create u,index z stdin temp prefix= stage= ignore-skip-worktree-bits",
+    OPTIONS,
     "git checkout-index [options] [--] [PATH...]",
   );
   cli.needWorkTree();

@@ -26,7 +26,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,
-    "v,verbose abbrev?",
+    [{ names: ["v", "verbose"] }, { names: ["abbrev"], kind: "optional" }],
     "git cherry [-v] [UPSTREAM [BRANCH [SINCE]]]",
   );
   const { objects } = cli.repo;

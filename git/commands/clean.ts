@@ -16,14 +16,25 @@ import { makePathspec } from "../verbs/revisions.ts";
 import { die } from "../verbs/context.ts";
 import { confirmRemoval } from "./_clean_interactive.ts";
 import type { Cli } from "./cli.ts";
-import { parseOptions } from "./_options.ts";
+import { type OptionSpecs, parseOptions } from "./_options.ts";
+
+const OPTIONS: OptionSpecs = [
+  { names: ["q", "quiet"] },
+  { names: ["n", "dry-run"] },
+  { names: ["f", "force"], kind: "count" },
+  { names: ["i", "interactive"] },
+  { names: ["d"] },
+  { names: ["e", "exclude"], kind: "list" },
+  { names: ["x"] },
+  { names: ["X"] },
+];
 
 /** `git clean` */
 export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,
-    "q,quiet n,dry-run f,force+ i,interactive d e,exclude* x X",
+    OPTIONS,
     "git clean [options] [--] [PATH...]",
   );
 

@@ -6,16 +6,54 @@
 import type { ByteString } from "../_bytes.ts";
 import { cloneAndCheckOut, type CloneRequest, leaveRepository } from "../verbs/clone.ts";
 import type { Cli } from "./cli.ts";
-import { type Options, parseOptions, usageError } from "./_options.ts";
+import { type Options, type OptionSpecs, parseOptions, usageError } from "./_options.ts";
 
 const USAGE = "git clone [options] [--] REPOSITORY [FOLDER]";
+
+const OPTIONS: OptionSpecs = [
+  { names: ["v", "verbose"], kind: "count", unread: "harmless" },
+  { names: ["q", "quiet"] },
+  { names: ["progress"] },
+  { names: ["reject-shallow"] },
+  { names: ["n", "no-checkout"] },
+  { names: ["bare"] },
+  { names: ["mirror"] },
+  { names: ["l", "local"] },
+  { names: ["no-hardlinks"] },
+  { names: ["s", "shared"] },
+  { names: ["recursive", "recurse-submodules"], kind: "optional" },
+  { names: ["j", "jobs"], kind: "value", unread: "harmless" },
+  { names: ["template"], kind: "value" },
+  { names: ["reference"], kind: "list" },
+  { names: ["reference-if-able"], kind: "list" },
+  { names: ["dissociate"] },
+  { names: ["o", "origin"], kind: "value" },
+  { names: ["b", "branch"], kind: "value" },
+  { names: ["u", "upload-pack"], kind: "value" },
+  { names: ["depth"], kind: "value" },
+  { names: ["shallow-since"], kind: "value" },
+  { names: ["shallow-exclude"], kind: "list" },
+  { names: ["single-branch"] },
+  { names: ["tags"] },
+  { names: ["shallow-submodules"] },
+  { names: ["separate-git-dir"], kind: "value" },
+  { names: ["c", "config"], kind: "list" },
+  { names: ["server-option"], kind: "list" },
+  { names: ["4", "ipv4"], unread: "ignored" },
+  { names: ["6", "ipv6"], unread: "ignored" },
+  { names: ["filter"], kind: "value" },
+  { names: ["also-filter-submodules"] },
+  { names: ["remote-submodules"] },
+  { names: ["sparse"] },
+  { names: ["bundle-uri"], kind: "value", unread: "ignored" },
+];
 
 /** `git clone` */
 export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const o = parseOptions(
     cli,
     args,
-    ".v,verbose+ q,quiet progress reject-shallow n,no-checkout bare mirror l,local no-hardlinks s,shared recursive,recurse-submodules? .j,jobs= template= reference* reference-if-able* dissociate o,origin= b,branch= u,upload-pack= depth= shallow-since= shallow-exclude* single-branch tags shallow-submodules separate-git-dir= c,config* server-option* &4,ipv4 &6,ipv6 filter= also-filter-submodules remote-submodules sparse &bundle-uri=",
+    OPTIONS,
     USAGE,
   );
   if (o.rest.length > 2) throw usageError("fatal: Expected only a repository and a folder", USAGE);

@@ -8,14 +8,23 @@ import { formatColumns } from "../columns.ts";
 import { columnLayout } from "../verbs/column_layout.ts";
 import { terminalColumns } from "../verbs/diff_output.ts";
 import type { Cli } from "./cli.ts";
-import { parseOptions } from "./_options.ts";
+import { type OptionSpecs, parseOptions } from "./_options.ts";
+
+const OPTIONS: OptionSpecs = [
+  { names: ["command"], kind: "value" },
+  { names: ["mode", "column"], kind: "optional" },
+  { names: ["width"], kind: "number" },
+  { names: ["indent"], kind: "value" },
+  { names: ["nl"], kind: "value" },
+  { names: ["padding"], kind: "number" },
+];
 
 /** `git column` */
 export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,
-    "command= mode,column? width# indent= nl= padding#",
+    OPTIONS,
     "git column [options]",
   );
   const { layout, active } = columnLayout(cli, o.text("command") ?? "ui", o.every("column"));

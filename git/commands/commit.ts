@@ -7,7 +7,7 @@ import type { ByteString } from "../_bytes.ts";
 import { makeCommit, type MakeCommitOptions } from "../verbs/commit.ts";
 import { addInteractively } from "./_add_interactive.ts";
 import type { Cli } from "./cli.ts";
-import { type Options, parseOptions } from "./_options.ts";
+import { type Options, type OptionSpecs, parseOptions } from "./_options.ts";
 import { applyChosenHunks } from "./_patch_mode.ts";
 import { pathArguments } from "./_pathspec_file.ts";
 import { run as addCommand } from "./add.ts";
@@ -15,12 +15,53 @@ import { statusReportOptions } from "./status.ts";
 
 const USAGE = "git commit [options] [--] [PATH...]";
 
+const OPTIONS: OptionSpecs = [
+  { names: ["q", "quiet"] },
+  { names: ["v", "verbose"], kind: "count" },
+  { names: ["F", "file"], kind: "value" },
+  { names: ["author"], kind: "value" },
+  { names: ["date"], kind: "value" },
+  { names: ["m", "message"], kind: "list" },
+  { names: ["c", "reedit-message"], kind: "value" },
+  { names: ["C", "reuse-message"], kind: "value" },
+  { names: ["fixup"], kind: "value" },
+  { names: ["squash"], kind: "value" },
+  { names: ["reset-author"] },
+  { names: ["trailer"], kind: "list" },
+  { names: ["s", "signoff"] },
+  { names: ["t", "template"], kind: "value" },
+  { names: ["e", "edit"] },
+  { names: ["cleanup"], kind: "value" },
+  { names: ["status"] },
+  { names: ["S", "gpg-sign"], kind: "optional" },
+  { names: ["a", "all"] },
+  { names: ["i", "include"] },
+  { names: ["interactive"] },
+  { names: ["p", "patch"] },
+  { names: ["o", "only"] },
+  { names: ["n", "no-verify"] },
+  { names: ["dry-run"] },
+  { names: ["short"] },
+  { names: ["branch"] },
+  { names: ["ahead-behind"] },
+  { names: ["porcelain"], negatable: false },
+  { names: ["long"] },
+  { names: ["z", "null"] },
+  { names: ["amend"] },
+  { names: ["no-post-rewrite"] },
+  { names: ["u", "untracked-files"], kind: "optional" },
+  { names: ["pathspec-from-file"], kind: "value" },
+  { names: ["pathspec-file-nul"] },
+  { names: ["allow-empty"] },
+  { names: ["allow-empty-message"] },
+];
+
 /** `git commit` */
 export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,
-    "q,quiet v,verbose+ F,file= author= date= m,message* c,reedit-message= C,reuse-message= fixup= squash= reset-author trailer* s,signoff t,template= e,edit cleanup= status S,gpg-sign? a,all i,include interactive p,patch o,only n,no-verify dry-run short branch ahead-behind !porcelain long z,null amend no-post-rewrite u,untracked-files? pathspec-from-file= pathspec-file-nul allow-empty allow-empty-message",
+    OPTIONS,
     USAGE,
   );
   const paths = pathArguments(cli, o);

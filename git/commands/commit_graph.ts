@@ -13,9 +13,25 @@ import { peelTo, readCommit } from "../objects/object_store.ts";
 import { parseSignature } from "../objects/objects.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { parseOptions, subcommandError } from "./_options.ts";
+import { type OptionSpecs, parseOptions, subcommandError } from "./_options.ts";
 
 const GRAPH_USAGE = "git commit-graph write [options]\n       git commit-graph verify [options]";
+
+const OPTIONS: OptionSpecs = [
+  { names: ["object-dir"], kind: "value" },
+  { names: ["append"] },
+  { names: ["split"], kind: "optional", unread: "harmless" },
+  { names: ["reachable"] },
+  { names: ["stdin-packs"] },
+  { names: ["stdin-commits"] },
+  { names: ["changed-paths"], unread: "harmless" },
+  { names: ["max-new-filters"], kind: "value", unread: "harmless" },
+  { names: ["size-multiple"], kind: "value", unread: "harmless" },
+  { names: ["max-commits"], kind: "value", unread: "harmless" },
+  { names: ["expire-time"], kind: "value", unread: "harmless" },
+  { names: ["progress"], unread: "harmless" },
+  { names: ["shallow"], unread: "harmless" },
+];
 
 /** `git commit-graph` */
 export function run(cli: Cli, args: ByteString[]): number {
@@ -24,7 +40,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     rest,
-    "object-dir= append .split? reachable stdin-packs stdin-commits .changed-paths .max-new-filters= .size-multiple= .max-commits= .expire-time= .progress .shallow",
+    OPTIONS,
     GRAPH_USAGE,
   );
   if (["reachable", "stdin-commits", "stdin-packs"].filter((name) => o.flag(name)).length > 1) {

@@ -10,12 +10,19 @@ import { encodingHeader } from "../verbs/record_commit.ts";
 import { storeCommit } from "../verbs/signing.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { parseOptions, signingOption, usageError } from "./_options.ts";
+import { type OptionSpecs, parseOptions, signingOption, usageError } from "./_options.ts";
+
+const OPTIONS: OptionSpecs = [
+  { names: ["p"], kind: "list", negatable: false },
+  { names: ["m"], kind: "list", negatable: false },
+  { names: ["F"], kind: "list", negatable: false },
+  { names: ["S", "gpg-sign"], kind: "optional" },
+];
 
 /** `git commit-tree` */
 export function run(cli: Cli, args: ByteString[]): number {
   const usage = "git commit-tree [options] TREE";
-  const o = parseOptions(cli, args, "!p* !m* !F* S,gpg-sign?", usage);
+  const o = parseOptions(cli, args, OPTIONS, usage);
   if (args.length === 0) throw usageError("", usage);
   if (o.rest.length !== 1) die("Name one tree");
   const { repo } = cli;

@@ -30,7 +30,7 @@ import { settingsForUrl } from "../transport/url_match.ts";
 import { die, Exit } from "../verbs/context.ts";
 import { listWorktrees } from "../worktree_list.ts";
 import type { Cli } from "./cli.ts";
-import { type Options, parseOptions, usageError } from "./_options.ts";
+import { type Options, type OptionSpecs, parseOptions, usageError } from "./_options.ts";
 
 const TYPES = ["bool", "int", "bool-or-int", "bool-or-str", "path", "expiry-date", "color"];
 
@@ -45,13 +45,50 @@ const PATTERN_ARGUMENTS: Record<string, number> = {
   "replace-all": 3,
 };
 
+const OPTIONS: OptionSpecs = [
+  { names: ["global"] },
+  { names: ["system"] },
+  { names: ["local"] },
+  { names: ["worktree"] },
+  { names: ["f", "file"], kind: "value" },
+  { names: ["blob"], kind: "value" },
+  { names: ["get"] },
+  { names: ["get-all"] },
+  { names: ["get-regexp"] },
+  { names: ["get-urlmatch"] },
+  { names: ["replace-all"] },
+  { names: ["add"] },
+  { names: ["unset"] },
+  { names: ["unset-all"] },
+  { names: ["rename-section"] },
+  { names: ["remove-section"] },
+  { names: ["l", "list"] },
+  { names: ["fixed-value"] },
+  { names: ["e", "edit"] },
+  { names: ["get-color"] },
+  { names: ["get-colorbool"] },
+  { names: ["t", "type"], kind: "value" },
+  { names: ["bool"] },
+  { names: ["int"] },
+  { names: ["bool-or-int"] },
+  { names: ["bool-or-str"] },
+  { names: ["path"] },
+  { names: ["expiry-date"] },
+  { names: ["z", "null"] },
+  { names: ["name-only"] },
+  { names: ["includes"] },
+  { names: ["show-origin"] },
+  { names: ["show-scope"] },
+  { names: ["default"], kind: "value" },
+];
+
 /** The action, the type of values and the file, by the command line. */
 function readRequest(cli: Cli, args: ByteString[]) {
   const usage = "git config [options] [KEY [VALUE [PATTERN]]]";
   const o = parseOptions(
     cli,
     args,
-    "global system local worktree f,file= blob= get get-all get-regexp get-urlmatch replace-all add unset unset-all rename-section remove-section l,list fixed-value e,edit get-color get-colorbool t,type= bool int bool-or-int bool-or-str path expiry-date z,null name-only includes show-origin show-scope default=",
+    OPTIONS,
     usage,
     { stopAtArgument: true },
   );

@@ -13,7 +13,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,
-    "v,verbose &H,human-readable",
+    [{ names: ["v", "verbose"] }, { names: ["H", "human-readable"], unread: "ignored" }],
     "git count-objects [options]",
   );
   const { objects } = cli.repo;

@@ -68,7 +68,7 @@ function urlOf(attributes: Attributes): URL {
 /** `git credential (fill|approve|reject)` */
 export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const usage = "git credential (fill | approve | reject) < DESCRIPTION";
-  const o = parseOptions(cli, args, "", usage);
+  const o = parseOptions(cli, args, [], usage);
   const action = o.rest[0];
   if (o.rest.length !== 1 || !/^(fill|approve|reject)$/.test(action!)) throw usageError("", usage);
   const attributes = readAttributes(cli);

@@ -22,7 +22,7 @@ function escapePart(text: string): string {
 /** `git credential-store (get|store|erase)` */
 export function run(cli: Cli, args: ByteString[]): number {
   const usage = "git credential-store [--file FILE] (get | store | erase)";
-  const o = parseOptions(cli, args, "file=", usage);
+  const o = parseOptions(cli, args, [{ names: ["file"], kind: "value" }], usage);
   const action = o.rest[0];
   if (o.rest.length !== 1) throw usageError("", usage);
   const wanted = readAttributes(cli);

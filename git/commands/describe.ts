@@ -15,11 +15,25 @@ import { die, Exit } from "../verbs/context.ts";
 import { wildmatch } from "../wildmatch.ts";
 import type { Cli } from "./cli.ts";
 import { type Landmark, landmarksOf } from "./_commit_names.ts";
-import { type Options, parseOptions, usageError } from "./_options.ts";
+import { type Options, type OptionSpecs, parseOptions, usageError } from "./_options.ts";
 import { run as nameRev } from "./name_rev.ts";
 
-const SPEC =
-  "contains .debug all tags long first-parent abbrev? exact-match candidates# match* exclude* always dirty? broken?";
+const OPTIONS: OptionSpecs = [
+  { names: ["contains"] },
+  { names: ["debug"], unread: "harmless" },
+  { names: ["all"] },
+  { names: ["tags"] },
+  { names: ["long"] },
+  { names: ["first-parent"] },
+  { names: ["abbrev"], kind: "optional" },
+  { names: ["exact-match"] },
+  { names: ["candidates"], kind: "number" },
+  { names: ["match"], kind: "list" },
+  { names: ["exclude"], kind: "list" },
+  { names: ["always"] },
+  { names: ["dirty"], kind: "optional" },
+  { names: ["broken"], kind: "optional" },
+];
 const USAGE = "git describe [<options>] [--dirty[=<mark>] | <commit>... | <blob>]";
 const DEFAULT_CANDIDATES = 10;
 const SHORTEST_ID = 4;
@@ -158,7 +172,7 @@ function describeByDescendant(cli: Cli, o: Options, names: ByteString[]): number
 /** Returns the description of a commit with the options `args`, or "" if it has none. */
 export function describeText(cli: Cli, commit: ObjectId, args: ByteString[]): ByteString {
   try {
-    return describer(cli, parseOptions(cli, args, SPEC, USAGE))(commit);
+    return describer(cli, parseOptions(cli, args, OPTIONS, USAGE))(commit);
   } catch (error) {
     if (error instanceof Exit) return "";
     throw error;
@@ -167,7 +181,7 @@ export function describeText(cli: Cli, commit: ObjectId, args: ByteString[]): By
 
 /** `git describe` */
 export function run(cli: Cli, args: ByteString[]): number {
-  const o = parseOptions(cli, args, SPEC, USAGE);
+  const o = parseOptions(cli, args, OPTIONS, USAGE);
   const names = o.rest.length > 0 ? o.rest : ["HEAD"];
   if (o.flag("contains")) return describeByDescendant(cli, o, names);
 

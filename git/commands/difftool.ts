@@ -18,15 +18,24 @@ import { outputOf } from "../verbs/nested.ts";
 import { die } from "../verbs/context.ts";
 import { writeBlobTo } from "../worktree.ts";
 import type { Cli } from "./cli.ts";
-import { parseOptions } from "./_options.ts";
+import { type OptionSpecs, parseOptions } from "./_options.ts";
 import { chooseTool, runTool } from "./_tools.ts";
+
+const OPTIONS: OptionSpecs = [
+  { names: ["g", "gui"] },
+  { names: ["d", "dir-diff"] },
+  { names: ["y", "no-prompt"] },
+  { names: ["t", "tool"], kind: "value" },
+  { names: ["trust-exit-code"] },
+  { names: ["x", "extcmd"], kind: "value" },
+];
 
 /** `git difftool` */
 export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const o = parseOptions(
     cli,
     args,
-    "g,gui d,dir-diff y,no-prompt t,tool= trust-exit-code x,extcmd=",
+    OPTIONS,
     "git difftool [options] [COMMIT [COMMIT]] [-- PATH...]",
     { keepUnknown: true, keepDashes: true },
   );

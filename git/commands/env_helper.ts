@@ -14,7 +14,9 @@ export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,
-    "type= default= exit-code",
+    [{ names: ["type"], kind: "value" }, { names: ["default"], kind: "value" }, {
+      names: ["exit-code"],
+    }],
     "git env--helper --type=(bool | ulong) [options] VARIABLE",
   );
   const name = o.rest[0];

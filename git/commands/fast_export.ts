@@ -24,7 +24,7 @@ import { makePathspec, parseRevs, requireFileName, type RevArguments } from "../
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
 import { parseDiffOptions } from "./_diff_arguments.ts";
-import { type Options, parseOptions } from "./_options.ts";
+import { type Options, type OptionSpecs, parseOptions } from "./_options.ts";
 
 function quoted(path: ByteString): ByteString {
   // Spaces end a path where another follows.
@@ -32,6 +32,26 @@ function quoted(path: ByteString): ByteString {
   if (/[\x00-\x20"\\\x7f-\xff]/.test(path)) return `"${quoteBody(path)}"`;
   return path;
 }
+
+const OPTIONS: OptionSpecs = [
+  { names: ["progress"], kind: "value" },
+  { names: ["signed-tags"], kind: "value" },
+  { names: ["tag-of-filtered-object"], kind: "value" },
+  { names: ["reencode"], kind: "value" },
+  { names: ["export-marks"], kind: "value" },
+  { names: ["import-marks"], kind: "value" },
+  { names: ["import-marks-if-exists"], kind: "value" },
+  { names: ["fake-missing-tagger"] },
+  { names: ["full-tree"] },
+  { names: ["use-done-feature"] },
+  { names: ["no-data"] },
+  { names: ["data"] },
+  { names: ["refspec"], kind: "list" },
+  { names: ["anonymize"], unread: "refused" },
+  { names: ["reference-excluded-parents"] },
+  { names: ["show-original-ids"] },
+  { names: ["mark-tags"] },
+];
 
 /** `git fast-export` */
 export function run(cli: Cli, args: ByteString[]): number {
@@ -58,7 +78,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     mine,
-    "progress= signed-tags= tag-of-filtered-object= reencode= export-marks= import-marks= import-marks-if-exists= fake-missing-tagger full-tree use-done-feature no-data data refspec* ^anonymize reference-excluded-parents show-original-ids mark-tags",
+    OPTIONS,
     usage,
   );
   const { repo } = cli;

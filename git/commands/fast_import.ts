@@ -24,7 +24,7 @@ import { quotePath, unquotePath } from "../quote.ts";
 import { isRefName } from "../refs/ref_name.ts";
 import { die, Exit } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { parseOptions } from "./_options.ts";
+import { type OptionSpecs, parseOptions } from "./_options.ts";
 
 /** A tree that is being changed; parts that are not touched stay ids. */
 interface Node {
@@ -672,12 +672,33 @@ class Importer {
   }
 }
 
+const OPTIONS: OptionSpecs = [
+  { names: ["force"] },
+  { names: ["quiet"], unread: "harmless" },
+  { names: ["stats"], unread: "harmless" },
+  { names: ["date-format"], kind: "value" },
+  { names: ["done"] },
+  { names: ["export-marks"], kind: "value" },
+  { names: ["import-marks"], kind: "value" },
+  { names: ["import-marks-if-exists"], kind: "value" },
+  { names: ["relative-marks"] },
+  { names: ["cat-blob-fd"], kind: "value", unread: "refused" },
+  { names: ["export-pack-edges"], kind: "value", unread: "refused" },
+  { names: ["max-pack-size"], kind: "value", unread: "harmless" },
+  { names: ["big-file-threshold"], kind: "value", unread: "harmless" },
+  { names: ["depth"], kind: "value", unread: "harmless" },
+  { names: ["active-branches"], kind: "value", unread: "harmless" },
+  { names: ["allow-unsafe-features"] },
+  { names: ["rewrite-submodules-from"], kind: "list", unread: "refused" },
+  { names: ["rewrite-submodules-to"], kind: "list", unread: "refused" },
+];
+
 /** `git fast-import` */
 export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,
-    "force .quiet .stats date-format= done export-marks= import-marks= import-marks-if-exists= relative-marks ^cat-blob-fd= ^export-pack-edges= .max-pack-size= .big-file-threshold= .depth= .active-branches= allow-unsafe-features ^rewrite-submodules-from* ^rewrite-submodules-to*",
+    OPTIONS,
     "git fast-import [options] < STREAM",
   );
   const run = new Importer(cli);

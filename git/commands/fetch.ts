@@ -7,17 +7,60 @@ import { type ByteString, trimSpace } from "../_bytes.ts";
 import { anonymousUrl } from "../transport/remote.ts";
 import { type FetchOptions, fetchRefs } from "../verbs/fetch.ts";
 import type { Cli } from "./cli.ts";
-import { type Options, parseOptions } from "./_options.ts";
+import { type Options, type OptionSpecs, parseOptions } from "./_options.ts";
 
 const USAGE = "git fetch [options] [REMOTE [REFSPEC...]]\n" +
   "       git fetch [options] (GROUP | --all | --multiple REMOTE...)";
 
-const SPECS =
-  "v,verbose+ q,quiet all set-upstream a,append atomic upload-pack= f,force m,multiple t,tags n .j,jobs= prefetch p,prune P,prune-tags recurse-submodules? submodule-prefix= recurse-submodules-default= dry-run ^porcelain write-fetch-head k,keep u,update-head-ok progress depth= shallow-since= shallow-exclude* deepen= unshallow refetch update-shallow refmap* o,server-option* &4,ipv4 &6,ipv6 negotiation-tip* negotiate-only filter= auto-maintenance auto-gc show-forced-updates write-commit-graph stdin";
+const OPTIONS: OptionSpecs = [
+  { names: ["v", "verbose"], kind: "count" },
+  { names: ["q", "quiet"] },
+  { names: ["all"] },
+  { names: ["set-upstream"] },
+  { names: ["a", "append"] },
+  { names: ["atomic"] },
+  { names: ["upload-pack"], kind: "value" },
+  { names: ["f", "force"] },
+  { names: ["m", "multiple"] },
+  { names: ["t", "tags"] },
+  { names: ["n"] },
+  { names: ["j", "jobs"], kind: "value", unread: "harmless" },
+  { names: ["prefetch"] },
+  { names: ["p", "prune"] },
+  { names: ["P", "prune-tags"] },
+  { names: ["recurse-submodules"], kind: "optional" },
+  { names: ["submodule-prefix"], kind: "value" },
+  { names: ["recurse-submodules-default"], kind: "value" },
+  { names: ["dry-run"] },
+  { names: ["porcelain"], unread: "refused" },
+  { names: ["write-fetch-head"] },
+  { names: ["k", "keep"] },
+  { names: ["u", "update-head-ok"] },
+  { names: ["progress"] },
+  { names: ["depth"], kind: "value" },
+  { names: ["shallow-since"], kind: "value" },
+  { names: ["shallow-exclude"], kind: "list" },
+  { names: ["deepen"], kind: "value" },
+  { names: ["unshallow"] },
+  { names: ["refetch"] },
+  { names: ["update-shallow"] },
+  { names: ["refmap"], kind: "list" },
+  { names: ["o", "server-option"], kind: "list" },
+  { names: ["4", "ipv4"], unread: "ignored" },
+  { names: ["6", "ipv6"], unread: "ignored" },
+  { names: ["negotiation-tip"], kind: "list" },
+  { names: ["negotiate-only"] },
+  { names: ["filter"], kind: "value" },
+  { names: ["auto-maintenance"] },
+  { names: ["auto-gc"] },
+  { names: ["show-forced-updates"] },
+  { names: ["write-commit-graph"] },
+  { names: ["stdin"] },
+];
 
 /** `git fetch` */
 export async function run(cli: Cli, args: ByteString[]): Promise<number> {
-  const o = parseOptions(cli, args, SPECS, USAGE);
+  const o = parseOptions(cli, args, OPTIONS, USAGE);
   const lines = o.flag("stdin") ? [...cli.stdinLines()].map(trimSpace).filter(Boolean) : [];
   const action = ["fetch", ...args.map(anonymousUrl)].join(" ");
   return await fetchRefs(cli, o.rest.concat(lines), {

@@ -9,7 +9,32 @@ import { FetchSession } from "../transport/fetch_pack.ts";
 import { connect, protocolVersion, remoteMessages } from "../verbs/connect.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { parseOptions, usageError } from "./_options.ts";
+import { type OptionSpecs, parseOptions, usageError } from "./_options.ts";
+
+const OPTIONS: OptionSpecs = [
+  { names: ["all"] },
+  { names: ["stdin"] },
+  { names: ["q", "quiet"] },
+  { names: ["k", "keep"], kind: "count" },
+  { names: ["thin"], unread: "harmless" },
+  { names: ["include-tag"] },
+  { names: ["upload-pack"], kind: "value" },
+  { names: ["exec"], kind: "value" },
+  { names: ["depth"], kind: "value" },
+  { names: ["shallow-since"], kind: "value", unread: "refused" },
+  { names: ["shallow-exclude"], kind: "list", unread: "refused" },
+  { names: ["deepen-relative"] },
+  { names: ["progress"] },
+  { names: ["v", "verbose"], unread: "harmless" },
+  { names: ["check-self-contained-and-connected"], unread: "refused" },
+  { names: ["cloning"] },
+  { names: ["update-shallow"] },
+  { names: ["filter"], kind: "value" },
+  { names: ["stateless-rpc"], unread: "refused" },
+  { names: ["refetch"] },
+  { names: ["lock-pack"], unread: "refused" },
+  { names: ["from-promisor"], unread: "refused" },
+];
 
 /** `git fetch-pack` */
 export async function run(cli: Cli, args: ByteString[]): Promise<number> {
@@ -17,7 +42,7 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const o = parseOptions(
     cli,
     args,
-    "all stdin q,quiet k,keep+ .thin include-tag upload-pack= exec= depth= ^shallow-since= ^shallow-exclude* deepen-relative progress .v,verbose ^check-self-contained-and-connected cloning update-shallow filter= ^stateless-rpc refetch ^lock-pack ^from-promisor",
+    OPTIONS,
     usage,
   );
   const [url, ...names] = o.rest;

@@ -22,11 +22,26 @@ import { requireClean } from "../verbs/stash_commit.ts";
 import { die } from "../verbs/context.ts";
 import { switchTree } from "../worktree.ts";
 import type { Cli } from "./cli.ts";
-import { type Options, parseOptions } from "./_options.ts";
+import { type Options, type OptionSpecs, parseOptions } from "./_options.ts";
 import { excludedCommits, startingCommits } from "./_walk.ts";
 
-const SPEC =
-  "setup= subdirectory-filter= env-filter= tree-filter= index-filter= parent-filter= msg-filter= commit-filter= tag-name-filter= prune-empty original= .d= f,force .remap-to-ancestor ^state-branch=";
+const OPTIONS: OptionSpecs = [
+  { names: ["setup"], kind: "value" },
+  { names: ["subdirectory-filter"], kind: "value" },
+  { names: ["env-filter"], kind: "value" },
+  { names: ["tree-filter"], kind: "value" },
+  { names: ["index-filter"], kind: "value" },
+  { names: ["parent-filter"], kind: "value" },
+  { names: ["msg-filter"], kind: "value" },
+  { names: ["commit-filter"], kind: "value" },
+  { names: ["tag-name-filter"], kind: "value" },
+  { names: ["prune-empty"] },
+  { names: ["original"], kind: "value" },
+  { names: ["d"], kind: "value", unread: "harmless" },
+  { names: ["f", "force"] },
+  { names: ["remap-to-ancestor"], unread: "harmless" },
+  { names: ["state-branch"], kind: "value", unread: "refused" },
+];
 /** The functions that filters may call. */
 const FUNCTIONS = `map() { cat "$GIT_FILTER_MAP/$1" 2>/dev/null || echo "$1"; }
 skip_commit() { shift; for word; do [ "$word" = -p ] || map "$word"; done; }
@@ -216,7 +231,7 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const o = parseOptions(
     cli,
     args,
-    SPEC,
+    OPTIONS,
     "git filter-branch [options] [--] [REVISION...]",
     { stopAtArgument: true },
   );

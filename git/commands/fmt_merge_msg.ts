@@ -13,14 +13,21 @@ import {
   tagMessages,
 } from "../verbs/merging/merge_message.ts";
 import type { Cli } from "./cli.ts";
-import { parseOptions } from "./_options.ts";
+import { type OptionSpecs, parseOptions } from "./_options.ts";
+
+const OPTIONS: OptionSpecs = [
+  { names: ["summary", "log"], kind: "optional" },
+  { names: ["m", "message"], kind: "value" },
+  { names: ["F", "file"], kind: "value" },
+  { names: ["into-name"], kind: "value" },
+];
 
 /** `git fmt-merge-msg` */
 export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,
-    "summary,log? m,message= F,file= into-name=",
+    OPTIONS,
     "git fmt-merge-msg [options] < FETCH_HEAD",
   );
   const heads = fetchedHeads(cli, cli.readArgument(o.text("file") ?? "-"));

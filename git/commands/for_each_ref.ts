@@ -8,13 +8,27 @@ import { currentProcess } from "../_process.ts";
 import { die } from "../verbs/context.ts";
 import { wildmatch } from "../wildmatch.ts";
 import type { Cli } from "./cli.ts";
-import { parseOptions, usageError } from "./_options.ts";
-import { expandRefFormat, FILTER_SPEC, filterRows, type RefRow, sortRows } from "./_ref_format.ts";
+import { type OptionSpecs, parseOptions, usageError } from "./_options.ts";
+import {
+  expandRefFormat,
+  FILTER_OPTIONS,
+  filterRows,
+  type RefRow,
+  sortRows,
+} from "./_ref_format.ts";
+
+const OPTIONS: OptionSpecs = [
+  { names: ["s", "shell"] },
+  { names: ["p", "perl"] },
+  { names: ["python"] },
+  { names: ["tcl"] },
+  ...FILTER_OPTIONS,
+];
 
 /** `git for-each-ref` */
 export function run(cli: Cli, args: ByteString[]): number {
   const usage = "git for-each-ref [options] [PATTERN...]";
-  const o = parseOptions(cli, args, `s,shell p,perl python tcl ${FILTER_SPEC}`, usage);
+  const o = parseOptions(cli, args, OPTIONS, usage);
   const { repo } = cli;
   const quoting = ["shell", "perl", "python", "tcl"].filter((name) => o.flag(name));
   if (quoting.length > 1) {

@@ -15,7 +15,7 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const o = parseOptions(
     cli,
     args,
-    "config=",
+    [{ names: ["config"], kind: "value" }],
     "git for-each-repo --config=KEY [--] COMMAND...",
     { stopAtArgument: true },
   );

@@ -30,7 +30,7 @@ import {
 } from "./_fsck_census.ts";
 import { type Examiner, looseFindings, packFindings } from "./_fsck_files.ts";
 import { indexRoots, reflogRoots, refRoots, type Root } from "./_fsck_roots.ts";
-import { type Options, parseOptions } from "./_options.ts";
+import { type Options, type OptionSpecs, parseOptions } from "./_options.ts";
 import { run as commitGraphCommand } from "./commit_graph.ts";
 import { run as multiPackIndexCommand } from "./multi_pack_index.ts";
 
@@ -325,13 +325,29 @@ class Audit {
   }
 }
 
+const OPTIONS: OptionSpecs = [
+  { names: ["v", "verbose"], unread: "harmless" },
+  { names: ["unreachable"] },
+  { names: ["dangling"] },
+  { names: ["tags"] },
+  { names: ["root"] },
+  { names: ["cache"] },
+  { names: ["reflogs"] },
+  { names: ["full"] },
+  { names: ["connectivity-only"] },
+  { names: ["strict"] },
+  { names: ["lost-found"] },
+  { names: ["progress"], unread: "harmless" },
+  { names: ["name-objects"] },
+];
+
 /** `git fsck` */
 export function run(cli: Cli, args: ByteString[]): number {
   cli.findRepository()?.objects.setReplacements(undefined);
   const options = parseOptions(
     cli,
     args,
-    ".v,verbose unreachable dangling tags root cache reflogs full connectivity-only strict lost-found .progress name-objects",
+    OPTIONS,
     "git fsck [options] [OBJECT...]",
   );
 

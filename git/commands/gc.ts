@@ -8,7 +8,7 @@ import { type ByteString, encodeText, fromByteString } from "../_bytes.ts";
 import { listDirectory, nativePath, readTextIfAny, removeFile, stat, writeAll } from "../_files.ts";
 import { Exit } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { parseOptions, usageError } from "./_options.ts";
+import { type OptionSpecs, parseOptions, usageError } from "./_options.ts";
 import { run as packRefs } from "./pack_refs.ts";
 import { run as prune } from "./prune.ts";
 import { run as reflog } from "./reflog.ts";
@@ -80,13 +80,23 @@ function isAlive(pid: number): boolean {
   }
 }
 
+const OPTIONS: OptionSpecs = [
+  { names: ["q", "quiet"] },
+  { names: ["prune"], kind: "optional" },
+  { names: ["cruft"], unread: "harmless" },
+  { names: ["aggressive"] },
+  { names: ["auto"] },
+  { names: ["force"] },
+  { names: ["keep-largest-pack"], unread: "harmless" },
+];
+
 /** `git gc` */
 export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const usage = "git gc [options]";
   const o = parseOptions(
     cli,
     args,
-    "q,quiet prune? .cruft aggressive auto force .keep-largest-pack",
+    OPTIONS,
     usage,
   );
   const { repo } = cli;

@@ -19,7 +19,7 @@ import { hasWildcard } from "../wildmatch.ts";
 import { attributesOf } from "../worktree_content.ts";
 import type { Cli } from "./cli.ts";
 import { type Candidate, indexFiles, type Scope, splitLines, treeFiles } from "./_grep_files.ts";
-import { type Options, parseOptions, refuseTogether } from "./_options.ts";
+import { type Options, type OptionSpecs, parseOptions, refuseTogether } from "./_options.ts";
 import {
   compilePattern,
   configuredPatternType,
@@ -259,8 +259,54 @@ class Grep {
   }
 }
 
-const SPEC =
-  "!and !or !not ( ) cached no-index untracked exclude-standard all-match v,invert-match i,ignore-case w,word-regexp a,text I r,recursive max-depth# E,extended-regexp G,basic-regexp F,fixed-strings P,perl-regexp n,line-number column h H full-name l,name-only,files-with-matches L,files-without-match z,null o,only-matching c,count break heading C,context# B,before-context# A,after-context# p,show-function W,function-context q,quiet m,max-count# e= f= .threads# &color? &textconv recurse-submodules";
+const OPTIONS: OptionSpecs = [
+  { names: ["and"], negatable: false },
+  { names: ["or"], negatable: false },
+  { names: ["not"], negatable: false },
+  { names: ["("] },
+  { names: [")"] },
+  { names: ["cached"] },
+  { names: ["no-index"] },
+  { names: ["untracked"] },
+  { names: ["exclude-standard"] },
+  { names: ["all-match"] },
+  { names: ["v", "invert-match"] },
+  { names: ["i", "ignore-case"] },
+  { names: ["w", "word-regexp"] },
+  { names: ["a", "text"] },
+  { names: ["I"] },
+  { names: ["r", "recursive"] },
+  { names: ["max-depth"], kind: "number" },
+  { names: ["E", "extended-regexp"] },
+  { names: ["G", "basic-regexp"] },
+  { names: ["F", "fixed-strings"] },
+  { names: ["P", "perl-regexp"] },
+  { names: ["n", "line-number"] },
+  { names: ["column"] },
+  { names: ["h"] },
+  { names: ["H"] },
+  { names: ["full-name"] },
+  { names: ["l", "name-only", "files-with-matches"] },
+  { names: ["L", "files-without-match"] },
+  { names: ["z", "null"] },
+  { names: ["o", "only-matching"] },
+  { names: ["c", "count"] },
+  { names: ["break"] },
+  { names: ["heading"] },
+  { names: ["C", "context"], kind: "number" },
+  { names: ["B", "before-context"], kind: "number" },
+  { names: ["A", "after-context"], kind: "number" },
+  { names: ["p", "show-function"] },
+  { names: ["W", "function-context"] },
+  { names: ["q", "quiet"] },
+  { names: ["m", "max-count"], kind: "number" },
+  { names: ["e"], kind: "value" },
+  { names: ["f"], kind: "value" },
+  { names: ["threads"], kind: "number", unread: "harmless" },
+  { names: ["color"], kind: "optional", unread: "ignored" },
+  { names: ["textconv"], unread: "ignored" },
+  { names: ["recurse-submodules"] },
+];
 
 function readSettings(cli: Cli, o: Options): Settings {
   const limit = (name: string) => Number(o.text(name) ?? -1) < 0 ? Infinity : Number(o.text(name));
@@ -318,7 +364,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   const words = args.map((word, i) =>
     /^[()]$/.test(word) && args[i - 1] !== "-e" && args[i - 1] !== "--" ? `-${word}` : word
   );
-  const o = parseOptions(cli, words, SPEC, USAGE, { numberKey: "context" });
+  const o = parseOptions(cli, words, OPTIONS, USAGE, { numberKey: "context" });
   const s = readSettings(cli, o), tokens = readTokens(cli, o), { rest } = o;
   const cached = o.flag("cached"),
     untracked = o.flag("untracked"),

@@ -11,7 +11,7 @@ import { isObjectType, parseCommit, parseTag, parseTree } from "../objects/objec
 import { die } from "../verbs/context.ts";
 import { cleanWorktreeContent } from "../worktree_content.ts";
 import type { Cli } from "./cli.ts";
-import { type Options, parseOptions, usageError } from "./_options.ts";
+import { type Options, type OptionSpecs, parseOptions, usageError } from "./_options.ts";
 
 /** Files from this size on (bytes) are stored piece by piece. */
 const BIG_FILE = 16 * 1024 * 1024;
@@ -37,10 +37,20 @@ function checkSources(o: Options, usage: string): void {
   if (o.count("stdin") > 1) throw usageError("error: Standard input can be read only once", usage);
 }
 
+const OPTIONS: OptionSpecs = [
+  { names: ["t"], kind: "value" },
+  { names: ["w"] },
+  { names: ["stdin"], kind: "count" },
+  { names: ["stdin-paths"] },
+  { names: ["no-filters"] },
+  { names: ["literally"] },
+  { names: ["path"], kind: "value" },
+];
+
 /** `git hash-object` */
 export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const usage = "git hash-object [options] (--stdin | --stdin-paths | FILE...)";
-  const o = parseOptions(cli, args, "t= w stdin+ stdin-paths no-filters literally path=", usage);
+  const o = parseOptions(cli, args, OPTIONS, usage);
   const type = o.text("t") ?? "blob";
   const write = o.flag("w");
   const repository = write ? cli.repo : cli.findRepository();

@@ -11,7 +11,7 @@ import { parseOptions, subcommandError, usageError } from "./_options.ts";
 export function run(cli: Cli, [word, ...args]: ByteString[]): number {
   const usage = "git hook run [--ignore-missing] HOOK [-- ARGUMENT...]";
   if (word !== "run") throw subcommandError(word, usage);
-  const o = parseOptions(cli, args, "ignore-missing", usage);
+  const o = parseOptions(cli, args, [{ names: ["ignore-missing"] }], usage);
   const [name, ...rest] = o.rest;
   if (
     name === undefined || (rest.length > 0 && o.dashes < 0 && !args.includes("--end-of-options"))

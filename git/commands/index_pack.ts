@@ -18,7 +18,7 @@ import type { Repository } from "../repository.ts";
 import { PackReceiver } from "../transport/pack_receiver.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { parseOptions, usageError } from "./_options.ts";
+import { type OptionSpecs, parseOptions, usageError } from "./_options.ts";
 
 /** A thin pack with the bases that it lacks. */
 function completed(repository: Repository, data: Uint8Array): Uint8Array {
@@ -35,6 +35,28 @@ function completed(repository: Repository, data: Uint8Array): Uint8Array {
   }
 }
 
+const OPTIONS: OptionSpecs = [
+  { names: ["v"], unread: "harmless" },
+  { names: ["o"], kind: "value" },
+  { names: ["keep"], kind: "optional" },
+  { names: ["verify"] },
+  { names: ["verify-stat"], unread: "refused" },
+  { names: ["verify-stat-only"], unread: "refused" },
+  { names: ["stdin"] },
+  { names: ["fix-thin"] },
+  { names: ["strict"], kind: "optional" },
+  { names: ["fsck-objects"] },
+  { names: ["check-self-contained-and-connected"] },
+  { names: ["threads"], kind: "value", unread: "harmless" },
+  { names: ["index-version"], kind: "value" },
+  { names: ["rev-index"], unread: "harmless" },
+  { names: ["max-input-size"], kind: "value" },
+  { names: ["object-format"], kind: "value", unread: "ignored" },
+  { names: ["progress-title"], kind: "value", unread: "harmless" },
+  { names: ["show-resolving-progress"], unread: "harmless" },
+  { names: ["promisor"], kind: "optional" },
+];
+
 /** `git index-pack` */
 export function run(cli: Cli, args: ByteString[]): number {
   cli.findRepository()?.objects.setReplacements(undefined);
@@ -42,7 +64,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,
-    ".v o= keep? verify ^verify-stat ^verify-stat-only stdin fix-thin strict? fsck-objects check-self-contained-and-connected .threads= index-version= .rev-index max-input-size= &object-format= .progress-title= .show-resolving-progress promisor?",
+    OPTIONS,
     usage,
   );
   const repository = cli.findRepository();

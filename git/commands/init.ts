@@ -6,7 +6,18 @@
 import type { ByteString } from "../_bytes.ts";
 import { init, type InitRequest } from "../verbs/init.ts";
 import type { Cli } from "./cli.ts";
-import { type Options, parseOptions, usageError } from "./_options.ts";
+import { type Options, type OptionSpecs, parseOptions, usageError } from "./_options.ts";
+
+const OPTIONS: OptionSpecs = [
+  { names: ["template"], kind: "value" },
+  { names: ["bare"] },
+  { names: ["shared"], kind: "optional" },
+  { names: ["q", "quiet"] },
+  { names: ["separate-git-dir"], kind: "value" },
+  { names: ["b", "initial-branch"], kind: "value" },
+  { names: ["object-format"], kind: "value" },
+  { names: ["ref-format"], kind: "value" },
+];
 
 /** `git init` */
 export function run(cli: Cli, args: ByteString[]): number {
@@ -14,7 +25,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,
-    "template= bare shared? q,quiet separate-git-dir= b,initial-branch= object-format= ref-format=",
+    OPTIONS,
     usage,
   );
   if (o.rest.length > 1) throw usageError("", usage);

@@ -8,7 +8,21 @@ import { stat, writeFileAtomically } from "../_files.ts";
 import { CHOICES, interpretTrailers, type NewTrailer, type Policy } from "../verbs/add_trailers.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { parseOptions, usageError } from "./_options.ts";
+import { type OptionSpecs, parseOptions, usageError } from "./_options.ts";
+
+const OPTIONS: OptionSpecs = [
+  { names: ["in-place"] },
+  { names: ["trim-empty"] },
+  { names: ["where"], kind: "value" },
+  { names: ["if-exists"], kind: "value" },
+  { names: ["if-missing"], kind: "value" },
+  { names: ["only-trailers"] },
+  { names: ["only-input"] },
+  { names: ["unfold"] },
+  { names: ["parse"], negatable: false },
+  { names: ["no-divider"] },
+  { names: ["trailer"], kind: "list" },
+];
 
 /** `git interpret-trailers` */
 export function run(cli: Cli, args: ByteString[]): number {
@@ -16,7 +30,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,
-    "in-place trim-empty where= if-exists= if-missing= only-trailers only-input unfold !parse no-divider trailer*",
+    OPTIONS,
     usage,
   );
   const additions: NewTrailer[] = [];

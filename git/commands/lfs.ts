@@ -29,7 +29,13 @@ import {
 } from "../verbs/lfs.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { type Options, parseOptions, subcommandError, usageError } from "./_options.ts";
+import {
+  type Options,
+  type OptionSpecs,
+  parseOptions,
+  subcommandError,
+  usageError,
+} from "./_options.ts";
 import { currentBranch, trackingRef } from "../revision.ts";
 import { type DiffPair, diffTrees } from "../diff/tree_diff.ts";
 import { isOwnLfsPath } from "../worktree_content.ts";
@@ -191,6 +197,17 @@ async function locking(cli: Cli, o: Options, word: string): Promise<void> {
   }
 }
 
+const OPTIONS: OptionSpecs = [
+  { names: ["lockable"] },
+  { names: ["l", "long"] },
+  { names: ["n", "name-only"] },
+  { names: ["d", "dry-run"] },
+  { names: ["all"] },
+  { names: ["f", "force"] },
+  { names: ["r", "remote"], kind: "value" },
+  { names: ["local"], unread: "harmless" },
+];
+
 /** `git lfs` */
 export async function run(cli: Cli, [word, ...args]: ByteString[]): Promise<number> {
   if (word !== "-h" && !usesOwnLfs(cli.config)) {
@@ -202,7 +219,7 @@ export async function run(cli: Cli, [word, ...args]: ByteString[]): Promise<numb
   const o = parseOptions(
     cli,
     args,
-    "lockable l,long n,name-only d,dry-run all f,force r,remote= .local",
+    OPTIONS,
     USAGE,
   );
   if (word === "install") cli.out("Git LFS is built in.\n");

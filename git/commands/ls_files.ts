@@ -18,7 +18,7 @@ import { makePathspec, refuseUnmatched } from "../verbs/revisions.ts";
 import { die } from "../verbs/context.ts";
 import { attributesOf, lineEndings } from "../worktree_content.ts";
 import type { Cli } from "./cli.ts";
-import { type Options, parseOptions, usageError } from "./_options.ts";
+import { type Options, type OptionSpecs, parseOptions, usageError } from "./_options.ts";
 
 /** The rules that the options `--exclude*` give. */
 function excludeRules(cli: Cli, o: Options, index: GitIndex): IgnoreRules {
@@ -121,12 +121,44 @@ function entriesWithSubmodules(repository: Repository): IndexEntry[] {
   });
 }
 
+const OPTIONS: OptionSpecs = [
+  { names: ["z"] },
+  { names: ["t"] },
+  { names: ["v"] },
+  { names: ["f"] },
+  { names: ["deduplicate"] },
+  { names: ["c", "cached"] },
+  { names: ["d", "deleted"] },
+  { names: ["m", "modified"] },
+  { names: ["o", "others"] },
+  { names: ["i", "ignored"] },
+  { names: ["s", "stage"] },
+  { names: ["k", "killed"] },
+  { names: ["directory"] },
+  { names: ["eol"] },
+  { names: ["empty-directory"] },
+  { names: ["u", "unmerged"] },
+  { names: ["resolve-undo"] },
+  { names: ["x", "exclude"], kind: "list" },
+  { names: ["X", "exclude-from"], kind: "list" },
+  { names: ["exclude-per-directory"], kind: "value" },
+  { names: ["exclude-standard"] },
+  { names: ["full-name"] },
+  { names: ["recurse-submodules"] },
+  { names: ["error-unmatch"] },
+  { names: ["with-tree"], kind: "value" },
+  { names: ["abbrev"], kind: "optional" },
+  { names: ["debug"] },
+  { names: ["sparse"] },
+  { names: ["format"], kind: "value" },
+];
+
 /** `git ls-files` */
 export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,
-    "z t v f deduplicate c,cached d,deleted m,modified o,others i,ignored s,stage k,killed directory eol empty-directory u,unmerged resolve-undo x,exclude* X,exclude-from* exclude-per-directory= exclude-standard full-name recurse-submodules error-unmatch with-tree= abbrev? debug sparse format=",
+    OPTIONS,
     "git ls-files [options] [PATH...]",
   );
   const fixesFormat = ["stage", "others", "killed", "t", "resolve-undo", "deduplicate", "eol"];

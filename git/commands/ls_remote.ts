@@ -12,7 +12,21 @@ import { connect, protocolVersion } from "../verbs/connect.ts";
 import { die, Exit } from "../verbs/context.ts";
 import { wildmatch } from "../wildmatch.ts";
 import type { Cli } from "./cli.ts";
-import { parseOptions } from "./_options.ts";
+import { type OptionSpecs, parseOptions } from "./_options.ts";
+
+const OPTIONS: OptionSpecs = [
+  { names: ["q", "quiet"] },
+  { names: ["upload-pack"], kind: "value" },
+  { names: ["exec"], kind: "value" },
+  { names: ["t", "tags"] },
+  { names: ["h", "heads"] },
+  { names: ["refs"] },
+  { names: ["get-url"] },
+  { names: ["sort"], kind: "list" },
+  { names: ["exit-code"] },
+  { names: ["symref"] },
+  { names: ["o", "server-option"], kind: "list" },
+];
 
 /** `git ls-remote` */
 export async function run(cli: Cli, args: ByteString[]): Promise<number> {
@@ -20,7 +34,7 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const o = parseOptions(
     cli,
     args,
-    "q,quiet upload-pack= exec= t,tags h,heads refs get-url sort* exit-code symref o,server-option*",
+    OPTIONS,
     usage,
     { stopAtArgument: true },
   );

@@ -10,7 +10,22 @@ import { isTreeMode, type TreeEntry } from "../objects/objects.ts";
 import { quotePath, relativeToPrefix } from "../quote.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { parseOptions, refuseSeveralModes, usageError } from "./_options.ts";
+import { type OptionSpecs, parseOptions, refuseSeveralModes, usageError } from "./_options.ts";
+
+const OPTIONS: OptionSpecs = [
+  { names: ["d"] },
+  { names: ["r"] },
+  { names: ["t"] },
+  { names: ["z"] },
+  { names: ["l", "long"] },
+  { names: ["name-only"] },
+  { names: ["name-status"] },
+  { names: ["object-only"] },
+  { names: ["full-name"] },
+  { names: ["full-tree"] },
+  { names: ["format"], kind: "value" },
+  { names: ["abbrev"], kind: "optional" },
+];
 
 /** `git ls-tree` */
 export function run(cli: Cli, args: ByteString[]): number {
@@ -18,7 +33,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,
-    "d r t z l,long name-only name-status object-only full-name full-tree format= abbrev?",
+    OPTIONS,
     usage,
   );
   refuseSeveralModes(o, "long", "name-only", "name-status", "object-only");

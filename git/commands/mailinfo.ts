@@ -7,12 +7,23 @@ import { type ByteString, joinLines } from "../_bytes.ts";
 import { writeFile } from "../_files.ts";
 import { parseMail } from "../mail.ts";
 import type { Cli } from "./cli.ts";
-import { parseOptions, usageError } from "./_options.ts";
+import { type OptionSpecs, parseOptions, usageError } from "./_options.ts";
+
+const OPTIONS: OptionSpecs = [
+  { names: ["k"] },
+  { names: ["b"] },
+  { names: ["m", "message-id"] },
+  { names: ["u"] },
+  { names: ["n"] },
+  { names: ["encoding"], kind: "value" },
+  { names: ["scissors"] },
+  { names: ["quoted-cr"], kind: "value" },
+];
 
 /** `git mailinfo` */
 export function run(cli: Cli, args: ByteString[]): number {
   const usage = "git mailinfo [options] MESSAGE_FILE PATCH_FILE < MAIL";
-  const o = parseOptions(cli, args, "k b m,message-id u n encoding= scissors quoted-cr=", usage);
+  const o = parseOptions(cli, args, OPTIONS, usage);
   if (o.rest.length !== 2) throw usageError("", usage);
   const { config } = cli;
   const { name, email, subject, date, body, patch } = parseMail(cli.readArgument("-"), {

@@ -8,7 +8,7 @@ import { isDirectory, listDirectory, writeFile } from "../_files.ts";
 import { isFromLine, splitMailbox } from "../mail.ts";
 import { Exit } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { parseOptions, usageError } from "./_options.ts";
+import { type OptionSpecs, parseOptions, usageError } from "./_options.ts";
 
 /** The texts of files and Maildirs; of standard input for no names. */
 export function readMailboxes(cli: Cli, names: readonly ByteString[]): ByteString[] {
@@ -22,10 +22,19 @@ export function readMailboxes(cli: Cli, names: readonly ByteString[]): ByteStrin
   ).map((name) => cli.readArgument(name));
 }
 
+const OPTIONS: OptionSpecs = [
+  { names: ["d"], kind: "number" },
+  { names: ["f"], kind: "number" },
+  { names: ["b"] },
+  { names: ["keep-cr"] },
+  { names: ["mboxrd"] },
+  { names: ["o"], kind: "value" },
+];
+
 /** `git mailsplit` */
 export function run(cli: Cli, args: ByteString[]): number {
   const usage = "git mailsplit [options] -oFOLDER [MAILBOX...]";
-  const o = parseOptions(cli, args, "d# f# b keep-cr mboxrd o=", usage);
+  const o = parseOptions(cli, args, OPTIONS, usage);
   if (!o.given("o")) throw usageError("", usage);
   const mails = readMailboxes(cli, o.rest).flatMap((text) =>
     splitMailbox(text, { keepCr: o.flag("keep-cr"), mboxrd: o.flag("mboxrd") })

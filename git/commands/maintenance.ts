@@ -6,18 +6,25 @@
 import type { ByteString } from "../_bytes.ts";
 import { Exit } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { parseOptions, subcommandError } from "./_options.ts";
+import { type OptionSpecs, parseOptions, subcommandError } from "./_options.ts";
 import { run as commitGraph } from "./commit_graph.ts";
 import { run as gc } from "./gc.ts";
 import { run as packRefs } from "./pack_refs.ts";
 import { run as repack } from "./repack.ts";
+
+const OPTIONS: OptionSpecs = [
+  { names: ["auto"] },
+  { names: ["schedule"], kind: "value", unread: "ignored" },
+  { names: ["quiet"] },
+  { names: ["task"], kind: "list" },
+];
 
 /** `git maintenance run` */
 export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const usage = "git maintenance SUBCOMMAND [options]";
   const [word, ...rest] = args;
   if (word !== "run") throw subcommandError(word, usage);
-  const o = parseOptions(cli, rest, "auto &schedule= quiet task*", usage);
+  const o = parseOptions(cli, rest, OPTIONS, usage);
   for (const task of o.list("task").length > 0 ? o.list("task") : ["gc"]) {
     if (task === "gc") {
       const code = await gc(cli, [

@@ -6,12 +6,12 @@
 import type { ByteString } from "../_bytes.ts";
 import { endMerge, mergeRevisions } from "../verbs/merge.ts";
 import type { Cli } from "./cli.ts";
-import { MERGE_SPEC, MERGE_USAGE, mergeOptions } from "./merge_options.ts";
+import { MERGE_OPTIONS, MERGE_USAGE, mergeOptions } from "./merge_options.ts";
 import { parseOptions, usageError } from "./_options.ts";
 
 /** `git merge` */
 export function run(cli: Cli, args: ByteString[]): number {
-  const o = parseOptions(cli, args, MERGE_SPEC, MERGE_USAGE);
+  const o = parseOptions(cli, args, MERGE_OPTIONS, MERGE_USAGE);
   const action = o.lastOf("abort", "quit", "continue");
   cli.needWorkTree();
   if (action !== undefined && args.length > 1) {

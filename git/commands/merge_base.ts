@@ -10,7 +10,7 @@ import { peelTo } from "../objects/object_store.ts";
 import { forkPoint } from "../verbs/merging/fork_point.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { parseOptions, refuseTogether, usageError } from "./_options.ts";
+import { type OptionSpecs, parseOptions, refuseTogether, usageError } from "./_options.ts";
 
 function commitArgument(cli: Cli, name: ByteString): ObjectId {
   const id = cli.tryRevision(name, { prefer: "committish" });
@@ -18,12 +18,20 @@ function commitArgument(cli: Cli, name: ByteString): ObjectId {
   return peelTo(cli.repo.objects, id, "commit") ?? die(`Cannot find a commit named '${name}'`);
 }
 
+const OPTIONS: OptionSpecs = [
+  { names: ["a", "all"] },
+  { names: ["octopus"] },
+  { names: ["independent"] },
+  { names: ["is-ancestor"] },
+  { names: ["fork-point"] },
+];
+
 /** `git merge-base` */
 export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,
-    "a,all octopus independent is-ancestor fork-point",
+    OPTIONS,
     "git merge-base [options] COMMIT COMMIT...",
   );
   if (o.flag("all")) refuseTogether(o, "is-ancestor", "independent", "all");

@@ -8,14 +8,26 @@ import { nativePath, readFileIfAny } from "../_files.ts";
 import { mergeFile } from "../diff/merge_file.ts";
 import { Exit } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { parseOptions, usageError } from "./_options.ts";
+import { type OptionSpecs, parseOptions, usageError } from "./_options.ts";
+
+const OPTIONS: OptionSpecs = [
+  { names: ["p", "stdout"] },
+  { names: ["diff3"] },
+  { names: ["zdiff3"] },
+  { names: ["ours"] },
+  { names: ["theirs"] },
+  { names: ["union"] },
+  { names: ["marker-size"], kind: "value" },
+  { names: ["q", "quiet"], unread: "harmless" },
+  { names: ["L"], kind: "list" },
+];
 
 /** `git merge-file` */
 export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,
-    "p,stdout diff3 zdiff3 ours theirs union marker-size= .q,quiet L*",
+    OPTIONS,
     "git merge-file [options] OURS BASE THEIRS",
   );
   if (o.list("L").length > 3) return cli.error("-L can be given three times at most", 129);

@@ -14,7 +14,7 @@ import { parseOptions, usageError } from "./_options.ts";
 /** `git merge-index` */
 export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const usage = "git merge-index [-o] [-q] PROGRAM (-a | [--] PATH...)";
-  const o = parseOptions(cli, args, "o q a", usage);
+  const o = parseOptions(cli, args, [{ names: ["o"] }, { names: ["q"] }, { names: ["a"] }], usage);
   const [program, ...paths] = o.rest;
   if (program === undefined) throw usageError("", usage);
   const index = cli.repo.readIndex();

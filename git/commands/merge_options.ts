@@ -7,14 +7,43 @@ import type { ByteString } from "../_bytes.ts";
 import { splitWords } from "../_program.ts";
 import type { Context } from "../verbs/context.ts";
 import type { MergeRevisionsOptions } from "../verbs/merge.ts";
-import { type Options, parseOptions } from "./_options.ts";
+import { type Options, type OptionSpecs, parseOptions } from "./_options.ts";
 
 /** The usage of `git merge`. */
 export const MERGE_USAGE =
   "git merge [options] [COMMIT...]\n       git merge (--continue | --abort | --quit)";
 /** Its options. */
-export const MERGE_SPEC =
-  "n stat summary log? squash commit e,edit cleanup= ff !ff-only rerere-autoupdate verify-signatures s,strategy* X,strategy-option* m,fetched-message,message* F,file= into-name= v,verbose+ q,quiet !abort !quit !continue allow-unrelated-histories .progress S,gpg-sign? autostash overwrite-ignore signoff no-verify";
+export const MERGE_OPTIONS: OptionSpecs = [
+  { names: ["n"] },
+  { names: ["stat"] },
+  { names: ["summary"] },
+  { names: ["log"], kind: "optional" },
+  { names: ["squash"] },
+  { names: ["commit"] },
+  { names: ["e", "edit"] },
+  { names: ["cleanup"], kind: "value" },
+  { names: ["ff"] },
+  { names: ["ff-only"], negatable: false },
+  { names: ["rerere-autoupdate"] },
+  { names: ["verify-signatures"] },
+  { names: ["s", "strategy"], kind: "list" },
+  { names: ["X", "strategy-option"], kind: "list" },
+  { names: ["m", "fetched-message", "message"], kind: "list" },
+  { names: ["F", "file"], kind: "value" },
+  { names: ["into-name"], kind: "value" },
+  { names: ["v", "verbose"], kind: "count" },
+  { names: ["q", "quiet"] },
+  { names: ["abort"], negatable: false },
+  { names: ["quit"], negatable: false },
+  { names: ["continue"], negatable: false },
+  { names: ["allow-unrelated-histories"] },
+  { names: ["progress"], unread: "harmless" },
+  { names: ["S", "gpg-sign"], kind: "optional" },
+  { names: ["autostash"] },
+  { names: ["overwrite-ignore"] },
+  { names: ["signoff"] },
+  { names: ["no-verify"] },
+];
 
 /** The options that `merge` and `pull` share. */
 export function mergeOptions(o: Options): MergeRevisionsOptions {
@@ -47,5 +76,5 @@ export function mergeOptions(o: Options): MergeRevisionsOptions {
 
 /** The options in the text of a setting. */
 export function parseMergeOptions(context: Context, text: ByteString): MergeRevisionsOptions {
-  return mergeOptions(parseOptions(context, splitWords(text), MERGE_SPEC, MERGE_USAGE));
+  return mergeOptions(parseOptions(context, splitWords(text), MERGE_OPTIONS, MERGE_USAGE));
 }

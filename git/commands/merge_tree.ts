@@ -13,7 +13,17 @@ import { showMerge } from "../verbs/merging/apply_merge.ts";
 import { mergeSettings } from "../verbs/merging/merge_settings.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { type Options, parseOptions, usageError } from "./_options.ts";
+import { type Options, type OptionSpecs, parseOptions, usageError } from "./_options.ts";
+
+const OPTIONS: OptionSpecs = [
+  { names: ["write-tree"] },
+  { names: ["trivial-merge"] },
+  { names: ["messages"] },
+  { names: ["z"] },
+  { names: ["name-only"], negatable: false },
+  { names: ["allow-unrelated-histories"], negatable: false },
+  { names: ["stdin"], negatable: false },
+];
 
 /** `git merge-tree --write-tree` */
 export function run(cli: Cli, args: ByteString[]): number {
@@ -21,7 +31,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,
-    "write-tree trivial-merge messages z !name-only !allow-unrelated-histories !stdin",
+    OPTIONS,
     usage,
   );
   if (o.flag("trivial-merge") && o.order.some(([key]) => key !== "trivial-merge")) {

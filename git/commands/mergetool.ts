@@ -111,7 +111,9 @@ export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,
-    "t,tool= g,gui y,no-prompt",
+    [{ names: ["t", "tool"], kind: "value" }, { names: ["g", "gui"] }, {
+      names: ["y", "no-prompt"],
+    }],
     "git mergetool [options] [PATH...]",
   );
   cli.needWorkTree();

@@ -12,7 +12,7 @@ import { parseOptions } from "./_options.ts";
 
 /** `git mktag` */
 export function run(cli: Cli, args: ByteString[]): number {
-  const o = parseOptions(cli, args, "strict", "git mktag < TAG");
+  const o = parseOptions(cli, args, [{ names: ["strict"] }], "git mktag < TAG");
   const data = cli.readStdin();
   for (const { id, severity, message } of checkObject("tag", data, cli.repo.algorithm)) {
     const text = `The tag fails the check ${id}: ${message}`;

@@ -13,14 +13,23 @@ import {
   MultiPackIndex,
 } from "../objects/multi_pack_index.ts";
 import type { Cli } from "./cli.ts";
-import { parseOptions, subcommandError } from "./_options.ts";
+import { type OptionSpecs, parseOptions, subcommandError } from "./_options.ts";
 
 const MIDX_USAGE = "git multi-pack-index [options] (write | verify | expire)";
 
+const OPTIONS: OptionSpecs = [
+  { names: ["object-dir"], kind: "value" },
+  { names: ["progress"] },
+  { names: ["preferred-pack"], kind: "value" },
+  { names: ["bitmap"] },
+  { names: ["stdin-packs"] },
+  { names: ["refs-snapshot"], kind: "value" },
+  { names: ["batch-size"], kind: "value" },
+];
+
 /** `git multi-pack-index` */
 export function run(cli: Cli, args: ByteString[]): number {
-  const spec = "object-dir= progress preferred-pack= bitmap stdin-packs refs-snapshot= batch-size=";
-  const o = parseOptions(cli, args, spec, MIDX_USAGE);
+  const o = parseOptions(cli, args, OPTIONS, MIDX_USAGE);
   const [command] = o.rest;
   const { repo } = cli;
   const store = repo.objects;

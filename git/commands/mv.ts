@@ -22,14 +22,22 @@ import { reportOutsideSparse, sparseLimit } from "../verbs/stage.ts";
 import { die } from "../verbs/context.ts";
 import { checkoutFile, linkAbove, removeWorktreeFile } from "../worktree.ts";
 import type { Cli } from "./cli.ts";
-import { parseOptions, usageError } from "./_options.ts";
+import { type OptionSpecs, parseOptions, usageError } from "./_options.ts";
+
+const OPTIONS: OptionSpecs = [
+  { names: ["v", "verbose"] },
+  { names: ["n", "dry-run"] },
+  { names: ["f", "force"] },
+  { names: ["k"] },
+  { names: ["sparse"] },
+];
 
 /** `git mv` */
 export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,
-    "v,verbose n,dry-run f,force k sparse",
+    OPTIONS,
     "git mv [options] SOURCE... DESTINATION",
   );
   cli.needWorkTree();

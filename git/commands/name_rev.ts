@@ -12,9 +12,20 @@ import { die } from "../verbs/context.ts";
 import { wildmatch } from "../wildmatch.ts";
 import type { Cli } from "./cli.ts";
 import { landmarksOf, nameCommits, type NamedRef } from "./_commit_names.ts";
-import { type Options, parseOptions, usageError } from "./_options.ts";
+import { type Options, type OptionSpecs, parseOptions, usageError } from "./_options.ts";
 
-const SPEC = "name-only tags refs* exclude* all stdin annotate-stdin undefined always peel-tag";
+const OPTIONS: OptionSpecs = [
+  { names: ["name-only"] },
+  { names: ["tags"] },
+  { names: ["refs"], kind: "list" },
+  { names: ["exclude"], kind: "list" },
+  { names: ["all"] },
+  { names: ["stdin"] },
+  { names: ["annotate-stdin"] },
+  { names: ["undefined"] },
+  { names: ["always"] },
+  { names: ["peel-tag"] },
+];
 const USAGE = "git name-rev [<options>] (<commit>... | --all | --annotate-stdin)";
 /** How much older than a commit its descendants may claim to be, and still be searched. */
 const CLOCK_ERROR_SECONDS = 7 * 86_400;
@@ -103,7 +114,7 @@ function nameArguments(cli: Cli, o: Options): void {
 
 /** `git name-rev` */
 export function run(cli: Cli, args: ByteString[]): number {
-  const o = parseOptions(cli, args, SPEC, USAGE);
+  const o = parseOptions(cli, args, OPTIONS, USAGE);
   const readsInput = o.flag("annotate-stdin") || o.flag("stdin");
   if (o.flag("stdin")) cli.warn("--stdin is the old name of --annotate-stdin");
   if ([readsInput, o.flag("all"), o.rest.length > 0].filter(Boolean).length > 1) {

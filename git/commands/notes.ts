@@ -12,7 +12,7 @@ import { commitNotes } from "../verbs/commit_notes.ts";
 import { die, Exit } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
 import { defaultNotesRef } from "./_log_tree.ts";
-import { type Options, parseOptions, usageError } from "./_options.ts";
+import { type Options, type OptionSpecs, parseOptions, usageError } from "./_options.ts";
 
 const USAGE =
   "git notes [--ref REF] (add | append | edit | show | remove | list) [options] [OBJECT]\n" +
@@ -54,10 +54,25 @@ function clean(text: ByteString): ByteString {
   return body === "" ? "" : `${body}\n`;
 }
 
+const OPTIONS: OptionSpecs = [
+  { names: ["m", "message"], kind: "list" },
+  { names: ["F", "file"], kind: "list" },
+  { names: ["c", "reedit-message"], kind: "list" },
+  { names: ["C", "reuse-message"], kind: "list" },
+  { names: ["f", "force"] },
+  { names: ["allow-empty"] },
+  { names: ["stdin"] },
+  { names: ["ignore-missing"] },
+  { names: ["n", "dry-run"] },
+  { names: ["v", "verbose"] },
+];
+
 /** `git notes` */
 export function run(cli: Cli, args: ByteString[]): number {
   const { repo } = cli;
-  const outer = parseOptions(cli, args, "ref=", USAGE, { stopAtArgument: true });
+  const outer = parseOptions(cli, args, [{ names: ["ref"], kind: "value" }], USAGE, {
+    stopAtArgument: true,
+  });
   const given = outer.text("ref");
   const ref = given === undefined
     ? defaultNotesRef(cli)
@@ -88,9 +103,7 @@ export function run(cli: Cli, args: ByteString[]): number {
     notes.set(target, store.write("blob", fromByteString(text)));
     save(notes, `Notes added by 'git notes ${word}'`);
   };
-  const specs =
-    "m,message* F,file* c,reedit-message* C,reuse-message* f,force allow-empty stdin ignore-missing n,dry-run v,verbose";
-  const o = parseOptions(cli, rest, specs, USAGE);
+  const o = parseOptions(cli, rest, OPTIONS, USAGE);
   if (o.rest.length > (MAX_ARGUMENTS.get(command) ?? Infinity)) {
     throw usageError("error: There are more arguments than this subcommand takes", USAGE);
   }

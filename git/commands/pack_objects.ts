@@ -18,7 +18,7 @@ import { parseFilter, walkObjects } from "../rev_list.ts";
 import { parseRevs } from "../verbs/revisions.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { parseOptions, usageError } from "./_options.ts";
+import { type OptionSpecs, parseOptions, usageError } from "./_options.ts";
 
 /** The objects of the packs that lines name, without those of packs with `^` in front. */
 function objectsOfPacks(cli: Cli, lines: readonly ByteString[]): ObjectId[] {
@@ -64,13 +64,52 @@ function leftOut(
     (own !== undefined && !own.has(id) && objects.packed(id) === undefined);
 }
 
+const OPTIONS: OptionSpecs = [
+  { names: ["q", "quiet"], unread: "harmless" },
+  { names: ["progress"] },
+  { names: ["all-progress"] },
+  { names: ["all-progress-implied"], unread: "harmless" },
+  { names: ["no-reuse-delta"] },
+  { names: ["no-reuse-object"] },
+  { names: ["window"], kind: "value" },
+  { names: ["depth"], kind: "value" },
+  { names: ["window-memory"], kind: "value", unread: "harmless" },
+  { names: ["delta-base-offset"] },
+  { names: ["threads"], kind: "value", unread: "harmless" },
+  { names: ["revs"] },
+  { names: ["unpacked"] },
+  { names: ["all"] },
+  { names: ["reflog"], unread: "refused" },
+  { names: ["indexed-objects"], unread: "refused" },
+  { names: ["stdout"] },
+  { names: ["include-tag"], unread: "ignored" },
+  { names: ["thin"] },
+  { names: ["shallow"], unread: "harmless" },
+  { names: ["local"] },
+  { names: ["incremental"] },
+  { names: ["honor-pack-keep"] },
+  { names: ["keep-true-parents"], unread: "harmless" },
+  { names: ["compression"], kind: "value" },
+  { names: ["index-version"], kind: "value" },
+  { names: ["filter"], kind: "value" },
+  { names: ["missing"], kind: "value", unread: "ignored" },
+  { names: ["sparse"], unread: "harmless" },
+  { names: ["non-empty"] },
+  { names: ["max-pack-size"], kind: "value" },
+  { names: ["use-bitmap-index"], unread: "harmless" },
+  { names: ["write-bitmap-index"], unread: "ignored" },
+  { names: ["name-hash-version"], kind: "value", unread: "harmless" },
+  { names: ["stdin-packs"] },
+  { names: ["cruft"], unread: "refused" },
+];
+
 /** `git pack-objects` */
 export function run(cli: Cli, args: ByteString[]): number {
   cli.findRepository()?.objects.setReplacements(undefined);
   const o = parseOptions(
     cli,
     args,
-    ".q,quiet progress all-progress .all-progress-implied no-reuse-delta no-reuse-object window= depth= .window-memory= delta-base-offset .threads= revs unpacked all ^reflog ^indexed-objects stdout &include-tag thin .shallow local incremental honor-pack-keep .keep-true-parents compression= index-version= filter= &missing= .sparse non-empty max-pack-size= .use-bitmap-index &write-bitmap-index .name-hash-version= stdin-packs ^cruft",
+    OPTIONS,
     "git pack-objects [options] (--stdout | PREFIX) < OBJECTS",
   );
   const { repo } = cli;

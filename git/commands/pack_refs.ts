@@ -9,7 +9,12 @@ import { parseOptions } from "./_options.ts";
 
 /** `git pack-refs` */
 export function run(cli: Cli, args: ByteString[]): number {
-  const o = parseOptions(cli, args, "all prune", "git pack-refs [options]");
+  const o = parseOptions(
+    cli,
+    args,
+    [{ names: ["all"] }, { names: ["prune"] }],
+    "git pack-refs [options]",
+  );
   cli.repo.refs.pack({ all: o.flag("all"), prune: !o.negated("prune") });
   return 0;
 }

@@ -31,7 +31,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   const mode = parseOptions(
     cli,
     args,
-    "stable unstable verbatim",
+    [{ names: ["stable"] }, { names: ["unstable"] }, { names: ["verbatim"] }],
     "git patch-id [options] < PATCH",
   ).lastOf("stable", "unstable", "verbatim") ??
     (cli.config.bool("patchid.verbatim")

@@ -9,7 +9,7 @@ import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { walkObjects } from "../rev_list.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { parseOptions } from "./_options.ts";
+import { type OptionSpecs, parseOptions } from "./_options.ts";
 import { objectsInUse } from "./_reachable.ts";
 import { timeArgument } from "./_revision_arguments.ts";
 
@@ -19,6 +19,14 @@ function limitOf(cli: Cli, text: ByteString): number {
   return timeArgument(cli, text);
 }
 
+const OPTIONS: OptionSpecs = [
+  { names: ["n", "dry-run"] },
+  { names: ["v", "verbose"] },
+  { names: ["progress"], unread: "harmless" },
+  { names: ["expire"], kind: "value" },
+  { names: ["exclude-promisor-objects"], unread: "ignored" },
+];
+
 /** `git prune`: removes loose objects that nothing leads to. */
 export function run(cli: Cli, args: ByteString[]): number {
   cli.findRepository()?.objects.setReplacements(undefined);
@@ -26,7 +34,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,
-    "n,dry-run v,verbose .progress expire= &exclude-promisor-objects",
+    OPTIONS,
     usage,
   );
   const { repo } = cli;

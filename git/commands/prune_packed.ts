@@ -13,7 +13,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,
-    "n,dry-run .q,quiet",
+    [{ names: ["n", "dry-run"] }, { names: ["q", "quiet"], unread: "harmless" }],
     "git prune-packed [options]",
   );
   const { objects } = cli.repo;

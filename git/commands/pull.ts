@@ -8,8 +8,56 @@ import { anonymousUrl } from "../transport/remote.ts";
 import { pull } from "../verbs/pull.ts";
 import type { Cli } from "./cli.ts";
 import { mergeOptions } from "./merge_options.ts";
-import { parseOptions } from "./_options.ts";
+import { type OptionSpecs, parseOptions } from "./_options.ts";
 import { fetchOptions } from "./fetch.ts";
+
+const OPTIONS: OptionSpecs = [
+  { names: ["v", "verbose"], kind: "count" },
+  { names: ["q", "quiet"] },
+  { names: ["progress"] },
+  { names: ["recurse-submodules"], kind: "optional" },
+  { names: ["r", "rebase"], kind: "optional" },
+  { names: ["n"] },
+  { names: ["stat"] },
+  { names: ["summary"] },
+  { names: ["log"], kind: "optional" },
+  { names: ["signoff"] },
+  { names: ["squash"] },
+  { names: ["commit"] },
+  { names: ["e", "edit"] },
+  { names: ["cleanup"], kind: "value" },
+  { names: ["ff"] },
+  { names: ["ff-only"] },
+  { names: ["no-verify"] },
+  { names: ["verify-signatures"] },
+  { names: ["autostash"] },
+  { names: ["s", "strategy"], kind: "list" },
+  { names: ["X", "strategy-option"], kind: "list" },
+  { names: ["S", "gpg-sign"], kind: "optional" },
+  { names: ["allow-unrelated-histories"] },
+  { names: ["all"] },
+  { names: ["a", "append"] },
+  { names: ["upload-pack"], kind: "value" },
+  { names: ["f", "force"] },
+  { names: ["t", "tags"] },
+  { names: ["p", "prune"] },
+  { names: ["j", "jobs"], kind: "value", unread: "harmless" },
+  { names: ["dry-run"] },
+  { names: ["k", "keep"] },
+  { names: ["depth"], kind: "value" },
+  { names: ["shallow-since"], kind: "value" },
+  { names: ["shallow-exclude"], kind: "list" },
+  { names: ["deepen"], kind: "value" },
+  { names: ["unshallow"] },
+  { names: ["update-shallow"] },
+  { names: ["refmap"], kind: "list" },
+  { names: ["o", "server-option"], kind: "list" },
+  { names: ["4", "ipv4"], unread: "ignored" },
+  { names: ["6", "ipv6"], unread: "ignored" },
+  { names: ["negotiation-tip"], kind: "list" },
+  { names: ["show-forced-updates"] },
+  { names: ["set-upstream"] },
+];
 
 /** `git pull` */
 export async function run(cli: Cli, args: ByteString[]): Promise<number> {
@@ -17,7 +65,7 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const o = parseOptions(
     cli,
     args,
-    "v,verbose+ q,quiet progress recurse-submodules? r,rebase? n stat summary log? signoff squash commit e,edit cleanup= ff ff-only no-verify verify-signatures autostash s,strategy* X,strategy-option* S,gpg-sign? allow-unrelated-histories all a,append upload-pack= f,force t,tags p,prune .j,jobs= dry-run k,keep depth= shallow-since= shallow-exclude* deepen= unshallow update-shallow refmap* o,server-option* &4,ipv4 &6,ipv6 negotiation-tip* show-forced-updates set-upstream",
+    OPTIONS,
     usage,
   );
   return await pull(cli, o.rest, {

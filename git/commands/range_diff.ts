@@ -15,7 +15,7 @@ import type { DiffOutput } from "../verbs/diff_output.ts";
 import { makePathspec, parseRevs } from "../verbs/revisions.ts";
 import type { Cli } from "./cli.ts";
 import { parseDiffOptions } from "./_diff_arguments.ts";
-import { parseOptions, refuseTogether, usageError } from "./_options.ts";
+import { type OptionSpecs, parseOptions, refuseTogether, usageError } from "./_options.ts";
 import { excludedCommits, startingCommits } from "./_walk.ts";
 
 const USAGE = "git range-diff [options] OLD_RANGE NEW_RANGE\n" +
@@ -102,12 +102,22 @@ function pairUp(before: Patch[], after: Patch[], creationFactor: number): void {
   }
 }
 
+const OPTIONS: OptionSpecs = [
+  { names: ["creation-factor"], kind: "number" },
+  { names: ["left-only"] },
+  { names: ["right-only"] },
+  { names: ["s", "no-patch"] },
+  { names: ["color"], kind: "optional", unread: "ignored" },
+  { names: ["dual-color"], unread: "ignored" },
+  { names: ["notes"], kind: "optional", unread: "ignored" },
+];
+
 /** `git range-diff` */
 export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,
-    "creation-factor# left-only right-only s,no-patch &color? &dual-color &notes?",
+    OPTIONS,
     USAGE,
   );
   refuseTogether(o, "left-only", "right-only");

@@ -25,7 +25,7 @@ import {
 } from "../worktree.ts";
 import { prepareCheckout } from "../worktree_content.ts";
 import type { Cli } from "./cli.ts";
-import { type Options, parseOptions } from "./_options.ts";
+import { type Options, type OptionSpecs, parseOptions } from "./_options.ts";
 import { isGitlinkMode } from "../objects/objects.ts";
 
 /** A file as trees and the index name it. */
@@ -184,13 +184,31 @@ function readTrees(cli: Cli, o: Options, index: GitIndex, trees: ObjectId[]): vo
   }
 }
 
+const OPTIONS: OptionSpecs = [
+  { names: ["m"] },
+  { names: ["reset"] },
+  { names: ["u"] },
+  { names: ["i"] },
+  { names: ["n", "dry-run"] },
+  { names: ["v"], unread: "harmless" },
+  { names: ["aggressive"] },
+  { names: ["trivial"] },
+  { names: ["empty"] },
+  { names: ["prefix"], kind: "value" },
+  { names: ["index-output"], kind: "value" },
+  { names: ["exclude-per-directory"], kind: "value", unread: "harmless" },
+  { names: ["no-sparse-checkout"] },
+  { names: ["q", "quiet"] },
+  { names: ["recurse-submodules"], kind: "optional" },
+];
+
 /** `git read-tree` */
 export function run(cli: Cli, args: ByteString[]): number {
   const usage = "git read-tree [options] (--empty | TREE [TREE [TREE]])";
   const o = parseOptions(
     cli,
     args,
-    "m reset u i n,dry-run .v aggressive trivial empty prefix= index-output= .exclude-per-directory= no-sparse-checkout q,quiet recurse-submodules?",
+    OPTIONS,
     usage,
   );
   const { repo } = cli;

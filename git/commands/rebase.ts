@@ -12,6 +12,7 @@ import { rebase, type RebaseOptions, resumeRebase } from "../verbs/rebase.ts";
 import type { Cli } from "./cli.ts";
 import {
   type Options,
+  type OptionSpecs,
   parseOptions,
   refuseSeveralModes,
   refuseTogether,
@@ -23,12 +24,56 @@ const USAGE = "git rebase [options] [--onto BASE] [(UPSTREAM | --root) [BRANCH]]
 
 const STEPS = ["continue", "skip", "abort", "quit", "edit-todo", "show-current-patch"] as const;
 
+const OPTIONS: OptionSpecs = [
+  { names: ["onto"], kind: "value" },
+  { names: ["keep-base"] },
+  { names: ["no-verify"] },
+  { names: ["q", "quiet"] },
+  { names: ["v", "verbose"] },
+  { names: ["n", "no-stat"], unread: "harmless" },
+  { names: ["stat"], unread: "ignored" },
+  { names: ["signoff"] },
+  { names: ["committer-date-is-author-date"] },
+  { names: ["reset-author-date"] },
+  { names: ["ignore-date"] },
+  { names: ["C"], kind: "value", unread: "ignored" },
+  { names: ["ignore-whitespace"] },
+  { names: ["whitespace"], kind: "value", unread: "ignored" },
+  { names: ["f", "force-rebase"] },
+  { names: ["no-ff"] },
+  { names: ["ff"] },
+  { names: ["continue"] },
+  { names: ["skip"] },
+  { names: ["abort"] },
+  { names: ["quit"] },
+  { names: ["edit-todo"] },
+  { names: ["show-current-patch"] },
+  { names: ["apply"], unread: "harmless" },
+  { names: ["m", "merge"], unread: "harmless" },
+  { names: ["i", "interactive"] },
+  { names: ["rerere-autoupdate"] },
+  { names: ["empty"], kind: "value" },
+  { names: ["keep-empty"] },
+  { names: ["autosquash"] },
+  { names: ["update-refs"] },
+  { names: ["S", "gpg-sign"], kind: "optional" },
+  { names: ["autostash"] },
+  { names: ["x", "exec"], kind: "list" },
+  { names: ["r", "rebase-merges"], kind: "optional" },
+  { names: ["fork-point"] },
+  { names: ["s", "strategy"], kind: "value" },
+  { names: ["X", "strategy-option"], kind: "list" },
+  { names: ["root"] },
+  { names: ["reschedule-failed-exec"] },
+  { names: ["reapply-cherry-picks"] },
+];
+
 /** `git rebase` */
 export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const o = parseOptions(
     cli,
     args,
-    "onto= keep-base no-verify q,quiet v,verbose .n,no-stat &stat signoff committer-date-is-author-date reset-author-date ignore-date &C= ignore-whitespace &whitespace= f,force-rebase no-ff ff continue skip abort quit edit-todo show-current-patch .apply .m,merge i,interactive rerere-autoupdate empty= keep-empty autosquash update-refs S,gpg-sign? autostash x,exec* r,rebase-merges? fork-point s,strategy= X,strategy-option* root reschedule-failed-exec reapply-cherry-picks",
+    OPTIONS,
     USAGE,
   );
   refuseSeveralModes(o, ...STEPS);

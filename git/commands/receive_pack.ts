@@ -9,7 +9,7 @@ import { pushOffers } from "../transport/service_settings.ts";
 import { advertise } from "../transport/upload_pack.ts";
 import { openServed, receiveOptions } from "../verbs/connect.ts";
 import type { Cli } from "./cli.ts";
-import { parseOptions, usageError } from "./_options.ts";
+import { type OptionSpecs, parseOptions, usageError } from "./_options.ts";
 import { askedVersion, served } from "./_serve_pack.ts";
 
 async function* stdinChunks(): AsyncGenerator<Uint8Array> {
@@ -21,13 +21,21 @@ async function* stdinChunks(): AsyncGenerator<Uint8Array> {
   }
 }
 
+const OPTIONS: OptionSpecs = [
+  { names: ["q", "quiet"], unread: "harmless" },
+  { names: ["stateless-rpc"] },
+  { names: ["http-backend-info-refs", "advertise-refs"] },
+  { names: ["skip-connectivity-check"], unread: "harmless" },
+  { names: ["reject-thin-pack-for-testing"], unread: "refused" },
+];
+
 /** `git receive-pack` */
 export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const usage = "git receive-pack [options] REPOSITORY";
   const o = parseOptions(
     cli,
     args,
-    ".q,quiet stateless-rpc http-backend-info-refs,advertise-refs .skip-connectivity-check ^reject-thin-pack-for-testing",
+    OPTIONS,
     usage,
   );
   if (o.rest.length !== 1) throw usageError("fatal: Name the repository's folder", usage);

@@ -18,7 +18,7 @@ import { isConnected } from "../transport/fetch_pack.ts";
 import { wildmatch } from "../wildmatch.ts";
 import { listWorktrees } from "../worktree_list.ts";
 import type { Cli } from "./cli.ts";
-import { type Options, parseOptions, usageError } from "./_options.ts";
+import { type Options, type OptionSpecs, parseOptions, usageError } from "./_options.ts";
 import { expiryTime, timeArgument } from "./_revision_arguments.ts";
 import { run as logCommand } from "./log.ts";
 
@@ -65,11 +65,15 @@ function prune(
   }
 }
 
+const DELETE_ENTRIES_OPTIONS: OptionSpecs = [{ names: ["rewrite"] }, { names: ["updateref"] }, {
+  names: ["n", "dry-run"],
+}, { names: ["verbose"] }];
+
 function deleteEntries(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,
-    "rewrite updateref n,dry-run verbose",
+    DELETE_ENTRIES_OPTIONS,
     "git reflog delete [options] REF@{N}...",
   );
   if (o.rest.length === 0) return cli.error("Name the entry to delete, as REF@{N}", 255);
@@ -121,11 +125,23 @@ function expireLog(cli: Cli, o: Options, refs: FileRefStore, name: ByteString): 
   });
 }
 
+const EXPIRE_OPTIONS: OptionSpecs = [
+  { names: ["expire"], kind: "value" },
+  { names: ["expire-unreachable"], kind: "value" },
+  { names: ["rewrite"] },
+  { names: ["updateref"] },
+  { names: ["stale-fix"] },
+  { names: ["n", "dry-run"] },
+  { names: ["verbose"] },
+  { names: ["all"] },
+  { names: ["single-worktree"] },
+];
+
 function expire(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,
-    "expire= expire-unreachable= rewrite updateref stale-fix n,dry-run verbose all single-worktree",
+    EXPIRE_OPTIONS,
     "git reflog expire [options] (--all | REF...)",
   );
   for (const option of ["expire", "expire-unreachable"]) {

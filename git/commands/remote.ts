@@ -10,7 +10,7 @@ import { prettyRef } from "../refspec.ts";
 import { readRemote, type Remote, remoteNames } from "../transport/remote.ts";
 import { die, Exit, withExitCode } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { type Options, parseOptions, usageError } from "./_options.ts";
+import { type Options, type OptionSpecs, parseOptions, usageError } from "./_options.ts";
 import { run as fetchCommand } from "./fetch.ts";
 import { appending, applyEdits } from "./remote/edits.ts";
 import { erasing, footprintOf, renaming } from "./remote/footprint.ts";
@@ -27,8 +27,7 @@ const USAGE = "git remote [-v]\n" +
   "       git remote update [--prune] [NAME...]";
 
 interface Subcommand {
-  /** In the notation of `parseOptions()`. */
-  options: string;
+  options: OptionSpecs;
   /** The fewest and the most operands. */
   operands: readonly [number, number];
   /** Fails by throwing. `verbose` is the option before the subcommand's name. */
@@ -277,16 +276,42 @@ function update(cli: Cli, o: Options, verbose: boolean): Promise<void> {
 }
 
 const SUBCOMMANDS = new Map<ByteString, Subcommand>([
-  ["add", { options: "f,fetch tags t,track* m,master= mirror?", operands: [2, 2], run: add }],
-  ["get-url", { options: "push all", operands: [1, 1], run: getUrl }],
-  ["prune", { options: "n,dry-run", operands: [1, Infinity], run: prune }],
-  ["remove", { options: "", operands: [1, 1], run: remove }],
-  ["rename", { options: "progress", operands: [2, 2], run: rename }],
-  ["set-branches", { options: "add", operands: [1, Infinity], run: setBranches }],
-  ["set-head", { options: "a,auto d,delete", operands: [1, 2], run: setHead }],
-  ["set-url", { options: "push add delete", operands: [2, 3], run: setUrl }],
-  ["show", { options: "n", operands: [0, Infinity], run: show }],
-  ["update", { options: "p,prune v,verbose", operands: [0, Infinity], run: update }],
+  ["add", {
+    options: [
+      { names: ["f", "fetch"] },
+      { names: ["tags"] },
+      { names: ["t", "track"], kind: "list" },
+      { names: ["m", "master"], kind: "value" },
+      { names: ["mirror"], kind: "optional" },
+    ],
+    operands: [2, 2],
+    run: add,
+  }],
+  ["get-url", {
+    options: [{ names: ["push"] }, { names: ["all"] }],
+    operands: [1, 1],
+    run: getUrl,
+  }],
+  ["prune", { options: [{ names: ["n", "dry-run"] }], operands: [1, Infinity], run: prune }],
+  ["remove", { options: [], operands: [1, 1], run: remove }],
+  ["rename", { options: [{ names: ["progress"] }], operands: [2, 2], run: rename }],
+  ["set-branches", { options: [{ names: ["add"] }], operands: [1, Infinity], run: setBranches }],
+  ["set-head", {
+    options: [{ names: ["a", "auto"] }, { names: ["d", "delete"] }],
+    operands: [1, 2],
+    run: setHead,
+  }],
+  ["set-url", {
+    options: [{ names: ["push"] }, { names: ["add"] }, { names: ["delete"] }],
+    operands: [2, 3],
+    run: setUrl,
+  }],
+  ["show", { options: [{ names: ["n"] }], operands: [0, Infinity], run: show }],
+  ["update", {
+    options: [{ names: ["p", "prune"] }, { names: ["v", "verbose"] }],
+    operands: [0, Infinity],
+    run: update,
+  }],
 ]);
 
 /** `git remote` */

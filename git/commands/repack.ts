@@ -11,7 +11,7 @@ import { type PackWriterOptions, writePackFile } from "../objects/pack_writer.ts
 import { walkObjects } from "../rev_list.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { type Options, parseOptions } from "./_options.ts";
+import { type Options, type OptionSpecs, parseOptions } from "./_options.ts";
 import { rootsInUse } from "./_reachable.ts";
 import { timeArgument } from "./_revision_arguments.ts";
 import { run as prunePacked } from "./prune_packed.ts";
@@ -52,13 +52,34 @@ function loosenUnreachable(
   }
 }
 
+const OPTIONS: OptionSpecs = [
+  { names: ["a"] },
+  { names: ["A"] },
+  { names: ["d"] },
+  { names: ["f"] },
+  { names: ["F"] },
+  { names: ["n"] },
+  { names: ["q", "quiet"] },
+  { names: ["l", "local"] },
+  { names: ["b", "write-bitmap-index"], unread: "ignored" },
+  { names: ["window"], kind: "value" },
+  { names: ["window-memory"], kind: "value", unread: "harmless" },
+  { names: ["depth"], kind: "value" },
+  { names: ["threads"], kind: "value", unread: "harmless" },
+  { names: ["k", "keep-unreachable"] },
+  { names: ["keep-pack"], kind: "list" },
+  { names: ["pack-kept-objects"] },
+  { names: ["unpack-unreachable"], kind: "value" },
+  { names: ["cruft"], unread: "refused" },
+];
+
 /** `git repack` */
 export function run(cli: Cli, args: ByteString[]): number {
   cli.findRepository()?.objects.setReplacements(undefined);
   const o = parseOptions(
     cli,
     args,
-    "a A d f F n q,quiet l,local &b,write-bitmap-index window= .window-memory= depth= .threads= k,keep-unreachable keep-pack* pack-kept-objects unpack-unreachable= ^cruft",
+    OPTIONS,
     "git repack [options]",
   );
   if (o.flag("d") && cli.config.bool("extensions.preciousobjects", false)) {

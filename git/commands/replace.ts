@@ -10,7 +10,7 @@ import { formatCommit } from "../objects/objects.ts";
 import { die, Exit } from "../verbs/context.ts";
 import { wildmatch } from "../wildmatch.ts";
 import type { Cli } from "./cli.ts";
-import { parseOptions, usageError } from "./_options.ts";
+import { type OptionSpecs, parseOptions, usageError } from "./_options.ts";
 
 const USAGE = "git replace [-f] OBJECT REPLACEMENT\n" +
   "       git replace [-f] --graft COMMIT [PARENT...]\n" +
@@ -18,9 +18,18 @@ const USAGE = "git replace [-f] OBJECT REPLACEMENT\n" +
   "       git replace [--format=FORMAT] [-l PATTERN]";
 const PREFIX = "refs/replace/";
 
+const OPTIONS: OptionSpecs = [
+  { names: ["l", "list"], negatable: false },
+  { names: ["d", "delete"], negatable: false },
+  { names: ["g", "graft"] },
+  { names: ["f", "force"] },
+  { names: ["raw"], unread: "refused" },
+  { names: ["format"], kind: "value" },
+];
+
 /** `git replace` */
 export function run(cli: Cli, args: ByteString[]): number {
-  const o = parseOptions(cli, args, "!l,list !d,delete g,graft f,force ^raw format=", USAGE);
+  const o = parseOptions(cli, args, OPTIONS, USAGE);
   const { repo } = cli;
   repo.objects.setReplacements(undefined);
   const { objects, refs } = repo;

@@ -43,7 +43,7 @@ function findPublished(
 /** `git request-pull` */
 export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const usage = "git request-pull [-p] START URL [END]";
-  const o = parseOptions(cli, args, "p", usage);
+  const o = parseOptions(cli, args, [{ names: ["p"] }], usage);
   const [start, url, end = ""] = o.rest;
   if (start === undefined || url === undefined) {
     cli.out(`usage: ${usage}\n`);

@@ -75,7 +75,7 @@ function forget(cli: Cli, spec: Pathspec): void {
 
 /** `git rerere` */
 export function run(cli: Cli, args: ByteString[]): number {
-  const o = parseOptions(cli, args, "rerere-autoupdate", USAGE);
+  const o = parseOptions(cli, args, [{ names: ["rerere-autoupdate"] }], USAGE);
   const [word, ...paths] = o.rest;
   if (
     word !== undefined && !["clear", "forget", "diff", "status", "remaining", "gc"].includes(word)

@@ -8,16 +8,31 @@ import { exists } from "../_files.ts";
 import { refuseFileName } from "../verbs/revisions.ts";
 import { reset } from "../verbs/reset.ts";
 import type { Cli } from "./cli.ts";
-import { type Options, parseOptions, refuseTogether } from "./_options.ts";
+import { type Options, type OptionSpecs, parseOptions, refuseTogether } from "./_options.ts";
 import { applyChosenHunks } from "./_patch_mode.ts";
 import { pathArguments } from "./_pathspec_file.ts";
+
+const OPTIONS: OptionSpecs = [
+  { names: ["q", "quiet"] },
+  { names: ["refresh"] },
+  { names: ["mixed"] },
+  { names: ["soft"] },
+  { names: ["hard"] },
+  { names: ["merge"] },
+  { names: ["keep"] },
+  { names: ["p", "patch"] },
+  { names: ["N", "intent-to-add"] },
+  { names: ["recurse-submodules"], kind: "optional" },
+  { names: ["pathspec-from-file"], kind: "value" },
+  { names: ["pathspec-file-nul"] },
+];
 
 /** `git reset` */
 export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,
-    "q,quiet refresh mixed soft hard merge keep p,patch N,intent-to-add recurse-submodules? pathspec-from-file= pathspec-file-nul",
+    OPTIONS,
     "git reset [options] [COMMIT]\n       git reset [options] [TREE] [--] PATH...",
   );
   const mode = o.lastOf("soft", "hard", "merge", "keep", "mixed") ?? "mixed";

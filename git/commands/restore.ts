@@ -6,16 +6,35 @@
 import type { ByteString } from "../_bytes.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { parseOptions } from "./_options.ts";
+import { type OptionSpecs, parseOptions } from "./_options.ts";
 import { pathArguments } from "./_pathspec_file.ts";
 import { restorePaths } from "./_restore_options.ts";
+
+const OPTIONS: OptionSpecs = [
+  { names: ["s", "source"], kind: "value" },
+  { names: ["S", "staged"] },
+  { names: ["W", "worktree"] },
+  { names: ["ignore-unmerged"] },
+  { names: ["overlay"] },
+  { names: ["q", "quiet"] },
+  { names: ["progress"], unread: "harmless" },
+  { names: ["m", "merge"] },
+  { names: ["conflict"], kind: "value" },
+  { names: ["2", "ours"] },
+  { names: ["3", "theirs"] },
+  { names: ["p", "patch"] },
+  { names: ["recurse-submodules"], kind: "optional" },
+  { names: ["pathspec-from-file"], kind: "value" },
+  { names: ["pathspec-file-nul"] },
+  { names: ["ignore-skip-worktree-bits"] },
+];
 
 /** `git restore` */
 export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const o = parseOptions(
     cli,
     args,
-    "s,source= S,staged W,worktree ignore-unmerged overlay q,quiet .progress m,merge conflict= 2,ours 3,theirs p,patch recurse-submodules? pathspec-from-file= pathspec-file-nul ignore-skip-worktree-bits",
+    OPTIONS,
     "git restore [options] [--] PATH...",
   );
   cli.needWorkTree();

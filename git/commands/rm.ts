@@ -6,15 +6,27 @@
 import type { ByteString } from "../_bytes.ts";
 import { remove, type RemoveOptions } from "../verbs/remove.ts";
 import type { Cli } from "./cli.ts";
-import { type Options, parseOptions } from "./_options.ts";
+import { type Options, type OptionSpecs, parseOptions } from "./_options.ts";
 import { pathArguments } from "./_pathspec_file.ts";
+
+const OPTIONS: OptionSpecs = [
+  { names: ["n", "dry-run"] },
+  { names: ["q", "quiet"] },
+  { names: ["cached"] },
+  { names: ["f", "force"] },
+  { names: ["r"] },
+  { names: ["ignore-unmatch"] },
+  { names: ["sparse"] },
+  { names: ["pathspec-from-file"], kind: "value" },
+  { names: ["pathspec-file-nul"] },
+];
 
 /** `git rm` */
 export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,
-    "n,dry-run q,quiet cached f,force r ignore-unmatch sparse pathspec-from-file= pathspec-file-nul",
+    OPTIONS,
     "git rm [options] [--] PATH...",
   );
   return remove(cli, pathArguments(cli, o), removeOptions(o));

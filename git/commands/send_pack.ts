@@ -6,15 +6,22 @@
 import type { ByteString } from "../_bytes.ts";
 import { pushRefs } from "../verbs/push.ts";
 import type { Cli } from "./cli.ts";
-import { parseOptions, usageError } from "./_options.ts";
-import { PUSH_SPECS, pushRequest } from "./push.ts";
+import { type OptionSpecs, parseOptions, usageError } from "./_options.ts";
+import { PUSH_OPTIONS, pushRequest } from "./push.ts";
 
 const USAGE = "git send-pack [options] REPOSITORY (--all | REF...)";
 
+const OPTIONS: OptionSpecs = [
+  ...PUSH_OPTIONS,
+  { names: ["stdin"] },
+  { names: ["remote"], kind: "value", unread: "refused" },
+  { names: ["stateless-rpc"], unread: "refused" },
+  { names: ["helper-status"], unread: "refused" },
+];
+
 /** `git send-pack`: a push without our hooks, and without the settings that add to one. */
 export async function run(cli: Cli, args: ByteString[]): Promise<number> {
-  const specs = `${PUSH_SPECS} stdin ^remote= ^stateless-rpc ^helper-status`;
-  const o = parseOptions(cli, args, specs, USAGE);
+  const o = parseOptions(cli, args, OPTIONS, USAGE);
   const [url, ...refspecs] = o.rest;
   if (o.flag("stdin")) refspecs.push(...[...cli.stdinLines()].filter((line) => line !== ""));
   const choices = [refspecs.length > 0, o.flag("all"), o.flag("mirror")].filter(Boolean).length;

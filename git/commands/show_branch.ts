@@ -14,7 +14,7 @@ import { walkCommits, type WalkedCommit } from "../rev_list.ts";
 import { die } from "../verbs/context.ts";
 import { hasWildcard, wildmatch } from "../wildmatch.ts";
 import type { Cli } from "./cli.ts";
-import { type Options, parseOptions, refuseTogether } from "./_options.ts";
+import { type Options, type OptionSpecs, parseOptions, refuseTogether } from "./_options.ts";
 
 interface Branch {
   name: ByteString;
@@ -66,12 +66,30 @@ function nameCommits(
   return names;
 }
 
+const OPTIONS: OptionSpecs = [
+  { names: ["a", "all"] },
+  { names: ["r", "remotes"] },
+  { names: ["current"] },
+  { names: ["topo-order"], unread: "harmless" },
+  { names: ["date-order"] },
+  { names: ["sparse"] },
+  { names: ["more"], kind: "optional" },
+  { names: ["list"] },
+  { names: ["merge-base"] },
+  { names: ["independent"] },
+  { names: ["no-name"] },
+  { names: ["sha1-name"] },
+  { names: ["topics"] },
+  { names: ["color"], kind: "optional", unread: "ignored" },
+  { names: ["g", "reflog"], kind: "optional", unread: "refused" },
+];
+
 /** `git show-branch` */
 export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args.length > 0 ? args : cli.config.all("showbranch.default"),
-    "a,all r,remotes current .topo-order date-order sparse more? list merge-base independent no-name sha1-name topics &color? ^g,reflog?",
+    OPTIONS,
     "git show-branch [options] [BRANCH...]",
   );
   const { objects } = cli.repo;

@@ -11,7 +11,12 @@ import { parseOptions } from "./_options.ts";
 
 /** `git show-index` */
 export function run(cli: Cli, args: ByteString[]): number {
-  parseOptions(cli, args, "&object-format=", "git show-index [options] < PACK_INDEX");
+  parseOptions(
+    cli,
+    args,
+    [{ names: ["object-format"], kind: "value", unread: "ignored" }],
+    "git show-index [options] < PACK_INDEX",
+  );
   const data = cli.readStdin();
   const index = new PackIndex(data, data.length, SHA1);
   for (let i = 0; i < index.count; i++) {

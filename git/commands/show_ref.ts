@@ -8,14 +8,26 @@ import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo } from "../objects/object_store.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { parseOptions } from "./_options.ts";
+import { type OptionSpecs, parseOptions } from "./_options.ts";
+
+const OPTIONS: OptionSpecs = [
+  { names: ["tags"] },
+  { names: ["heads"] },
+  { names: ["verify"] },
+  { names: ["head"] },
+  { names: ["d", "dereference"] },
+  { names: ["s", "hash"], kind: "optional" },
+  { names: ["abbrev"], kind: "optional" },
+  { names: ["q", "quiet"] },
+  { names: ["exclude-existing"], kind: "optional", unread: "refused" },
+];
 
 /** `git show-ref` */
 export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,
-    "tags heads verify head d,dereference s,hash? abbrev? q,quiet ^exclude-existing?",
+    OPTIONS,
     "git show-ref [options] [--] [PATTERN...]",
   );
   const { repo } = cli;

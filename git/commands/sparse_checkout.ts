@@ -13,7 +13,7 @@ import { type SparseFilter, sparseFilterOf } from "../sparse_checkout.ts";
 import { die } from "../verbs/context.ts";
 import { applySparsity, linkAbove } from "../worktree.ts";
 import type { Cli } from "./cli.ts";
-import { type Options, parseOptions, subcommandError } from "./_options.ts";
+import { type Options, type OptionSpecs, parseOptions, subcommandError } from "./_options.ts";
 import type { GitIndex } from "../index_file.ts";
 import { isGitlinkMode } from "../objects/objects.ts";
 import { Pathspec } from "../pathspec.ts";
@@ -124,12 +124,17 @@ function removeLeftOutDirectories(cli: Cli, index: GitIndex, includes: SparseFil
   }
 }
 
+const OPTIONS: OptionSpecs = [{ names: ["cone"] }, { names: ["sparse-index"] }, {
+  names: ["skip-checks"],
+  negatable: false,
+}, { names: ["stdin"] }];
+
 /** `git sparse-checkout` */
 export function run(cli: Cli, [word, ...args]: ByteString[]): number {
   if (!["init", "list", "set", "add", "reapply", "disable"].includes(word!)) {
     throw subcommandError(word, USAGE);
   }
-  const o = parseOptions(cli, args, "cone sparse-index !skip-checks stdin", USAGE);
+  const o = parseOptions(cli, args, OPTIONS, USAGE);
   cli.needWorkTree();
   const file = cli.gitPath("info/sparse-checkout");
   const old = readTextIfAny(file);

@@ -24,7 +24,7 @@ import {
 } from "../verbs/stash.ts";
 import type { Cli } from "./cli.ts";
 import { parseDiffOptions } from "./_diff_arguments.ts";
-import { type Options, parseOptions } from "./_options.ts";
+import { type Options, type OptionSpecs, parseOptions } from "./_options.ts";
 import { chooseHunks } from "./_patch_mode.ts";
 import { pathArguments } from "./_pathspec_file.ts";
 import { applyText, patchedTree } from "./apply.ts";
@@ -105,11 +105,21 @@ async function show(cli: Cli, args: ByteString[]): Promise<number> {
   return await diffCommand(cli, [...options, parents[0]!, stash.id]);
 }
 
+const PUSH_OPTIONS: OptionSpecs = [
+  { names: ["k", "keep-index"] },
+  { names: ["p", "patch"] },
+  { names: ["S", "staged"] },
+  { names: ["q", "quiet"] },
+  { names: ["u", "include-untracked"] },
+  { names: ["a", "all"] },
+  { names: ["m", "message"], kind: "value" },
+  { names: ["pathspec-from-file"], kind: "value" },
+  { names: ["pathspec-file-nul"] },
+];
+
 /** `git stash` */
 export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const { repo } = cli;
-  const pushSpec =
-    "k,keep-index p,patch S,staged q,quiet u,include-untracked a,all m,message= pathspec-from-file= pathspec-file-nul";
   const word = args[0];
   const rest = args.slice(1);
   switch (word) {
@@ -131,12 +141,12 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
       }
       return 0;
     case "drop": {
-      const o = parseOptions(cli, rest, "q,quiet", USAGE);
+      const o = parseOptions(cli, rest, [{ names: ["q", "quiet"] }], USAGE);
       return dropStash(cli, oneStash(cli, o.rest), o.flag("quiet"));
     }
     case "apply":
     case "pop": {
-      const o = parseOptions(cli, rest, "index q,quiet", USAGE);
+      const o = parseOptions(cli, rest, [{ names: ["index"] }, { names: ["q", "quiet"] }], USAGE);
       const stash = oneStash(cli, o.rest);
       const options = { index: o.flag("index"), quiet: o.flag("quiet") };
       if (word === "pop") return popStash(cli, stash, options);
@@ -158,7 +168,9 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
       return 0;
     }
     case "store": {
-      const o = parseOptions(cli, rest, "m,message= q,quiet", USAGE);
+      const o = parseOptions(cli, rest, [{ names: ["m", "message"], kind: "value" }, {
+        names: ["q", "quiet"],
+      }], USAGE);
       if (o.rest.length !== 1) {
         throw new Exit(1, "Name one commit to store\n");
       }
@@ -172,11 +184,11 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
       return 0;
     }
     case "save": {
-      const o = parseOptions(cli, rest, pushSpec, USAGE, { stopAtArgument: true });
+      const o = parseOptions(cli, rest, PUSH_OPTIONS, USAGE, { stopAtArgument: true });
       return push(cli, o, o.rest.length > 0 ? o.rest.join(" ") : o.text("message"), []);
     }
     case "push": {
-      const o = parseOptions(cli, rest, pushSpec, USAGE);
+      const o = parseOptions(cli, rest, PUSH_OPTIONS, USAGE);
       return push(cli, o, o.text("message"), pathArguments(cli, o));
     }
     case "-h":
@@ -191,7 +203,7 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
             "PATH'\n",
         );
       }
-      const o = parseOptions(cli, args, pushSpec, USAGE);
+      const o = parseOptions(cli, args, PUSH_OPTIONS, USAGE);
       if (o.rest.length > 0 && o.dashes !== 0 && !o.flag("patch")) {
         throw new Exit(
           128,

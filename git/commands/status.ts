@@ -6,14 +6,31 @@
 import type { ByteString } from "../_bytes.ts";
 import { showStatus, type StatusReportOptions } from "../verbs/status.ts";
 import type { Cli } from "./cli.ts";
-import { type Options, parseOptions } from "./_options.ts";
+import { type Options, type OptionSpecs, parseOptions } from "./_options.ts";
+
+const OPTIONS: OptionSpecs = [
+  { names: ["v", "verbose"], kind: "count" },
+  { names: ["s", "short"] },
+  { names: ["b", "branch"] },
+  { names: ["show-stash"] },
+  { names: ["ahead-behind"] },
+  { names: ["porcelain"], kind: "optional", negatable: false },
+  { names: ["long"] },
+  { names: ["z", "null"] },
+  { names: ["u", "untracked-files"], kind: "optional" },
+  { names: ["ignored"], kind: "optional" },
+  { names: ["ignore-submodules"], kind: "optional" },
+  { names: ["column"], kind: "optional" },
+  { names: ["no-renames"] },
+  { names: ["M", "find-renames"], kind: "optional" },
+];
 
 /** `git status` */
 export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,
-    "v,verbose+ s,short b,branch show-stash ahead-behind !porcelain? long z,null u,untracked-files? ignored? ignore-submodules? column? no-renames M,find-renames?",
+    OPTIONS,
     "git status [options] [--] [PATH...]",
   );
   showStatus(cli, o.rest, statusReportOptions(o));

@@ -13,7 +13,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,
-    "s,strip-comments c,comment-lines",
+    [{ names: ["s", "strip-comments"] }, { names: ["c", "comment-lines"] }],
     "git stripspace [-s | -c] < TEXT",
   );
   refuseSeveralModes(o, "strip-comments", "comment-lines");

@@ -33,7 +33,13 @@ import { submoduleSummary } from "../verbs/submodule_summary.ts";
 import { cloneDirectory } from "../verbs/clone.ts";
 import { die, Exit, withExitCode } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { type Options, parseOptions, refuseTogether, usageError } from "./_options.ts";
+import {
+  type Options,
+  type OptionSpecs,
+  parseOptions,
+  refuseTogether,
+  usageError,
+} from "./_options.ts";
 import {
   cloneSubmodule,
   type Gitlink,
@@ -54,7 +60,12 @@ function usage(): Exit {
 }
 
 /** Parses options, and fails with the exit code of that script. */
-function parseWords(cli: Cli, args: ByteString[], spec: string, stopAtArgument: boolean): Options {
+function parseWords(
+  cli: Cli,
+  args: ByteString[],
+  spec: OptionSpecs,
+  stopAtArgument: boolean,
+): Options {
   try {
     return parseOptions(cli, args, spec, USAGE, { stopAtArgument });
   } catch (error) {
@@ -282,35 +293,72 @@ function absorb(top: Superproject, paths: ByteString[]): void {
 
 const SUBCOMMANDS = new Map<
   string,
-  { spec: string; action(top: Superproject, words: ByteString[]): void | Promise<void> }
+  { spec: OptionSpecs; action(top: Superproject, words: ByteString[]): void | Promise<void> }
 >([
-  ["add", { spec: "b,branch= f,force name= reference= dissociate depth= progress", action: add }],
-  ["status", { spec: "cached recursive", action: showStatus }],
-  ["init", { spec: "", action: initSubmodules }],
-  ["deinit", { spec: "f,force all", action: deinit }],
+  ["add", {
+    spec: [
+      { names: ["b", "branch"], kind: "value" },
+      { names: ["f", "force"] },
+      { names: ["name"], kind: "value" },
+      { names: ["reference"], kind: "value" },
+      { names: ["dissociate"] },
+      { names: ["depth"], kind: "value" },
+      { names: ["progress"] },
+    ],
+    action: add,
+  }],
+  ["status", { spec: [{ names: ["cached"] }, { names: ["recursive"] }], action: showStatus }],
+  ["init", { spec: [], action: initSubmodules }],
+  ["deinit", { spec: [{ names: ["f", "force"] }, { names: ["all"] }], action: deinit }],
   ["update", {
-    spec:
-      "i,require-init,init remote N,no-fetch f,force checkout r,rebase m,merge recommend-shallow reference= dissociate depth= recursive .j,jobs= single-branch filter= progress .v,verbose",
+    spec: [
+      { names: ["i", "require-init", "init"] },
+      { names: ["remote"] },
+      { names: ["N", "no-fetch"] },
+      { names: ["f", "force"] },
+      { names: ["checkout"] },
+      { names: ["r", "rebase"] },
+      { names: ["m", "merge"] },
+      { names: ["recommend-shallow"] },
+      { names: ["reference"], kind: "value" },
+      { names: ["dissociate"] },
+      { names: ["depth"], kind: "value" },
+      { names: ["recursive"] },
+      { names: ["j", "jobs"], kind: "value", unread: "harmless" },
+      { names: ["single-branch"] },
+      { names: ["filter"], kind: "value" },
+      { names: ["progress"] },
+      { names: ["v", "verbose"], unread: "harmless" },
+    ],
     action: updateSubmodules,
   }],
-  ["set-branch", { spec: "d,default b,branch=", action: setBranch }],
-  ["set-url", { spec: "", action: setUrl }],
-  ["summary", { spec: "cached files n,summary-limit#", action: summary }],
-  ["foreach", { spec: "recursive", action: forEach }],
-  ["sync", { spec: "recursive", action: sync }],
-  ["absorbgitdirs", { spec: "", action: absorb }],
+  ["set-branch", {
+    spec: [{ names: ["d", "default"] }, { names: ["b", "branch"], kind: "value" }],
+    action: setBranch,
+  }],
+  ["set-url", { spec: [], action: setUrl }],
+  ["summary", {
+    spec: [{ names: ["cached"] }, { names: ["files"] }, {
+      names: ["n", "summary-limit"],
+      kind: "number",
+    }],
+    action: summary,
+  }],
+  ["foreach", { spec: [{ names: ["recursive"] }], action: forEach }],
+  ["sync", { spec: [{ names: ["recursive"] }], action: sync }],
+  ["absorbgitdirs", { spec: [], action: absorb }],
 ]);
 
 /** `git submodule` */
 export async function run(cli: Cli, args: ByteString[]): Promise<number> {
-  const leading = parseWords(cli, args, "q,quiet cached", true);
+  const leading = parseWords(cli, args, [{ names: ["q", "quiet"] }, { names: ["cached"] }], true);
   const [word = "status", ...rest] = leading.rest;
   const subcommand = SUBCOMMANDS.get(word);
   if (subcommand === undefined) throw usage();
   const o = parseWords(
     cli,
     [...leading.forward("quiet", "cached"), ...rest],
-    `q,quiet ${subcommand.spec}`,
+    [{ names: ["q", "quiet"] }, ...subcommand.spec],
     word === "foreach",
   );
   cli.needWorkTree();

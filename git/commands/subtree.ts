@@ -21,7 +21,7 @@ import { requireClean } from "../verbs/stash_commit.ts";
 import { die, Exit } from "../verbs/context.ts";
 import { resetTo } from "../verbs/reset.ts";
 import type { Cli } from "./cli.ts";
-import { type Options, parseOptions, refuseTogether } from "./_options.ts";
+import { type Options, type OptionSpecs, parseOptions, refuseTogether } from "./_options.ts";
 
 const USAGE =
   "git subtree (add | merge | pull | split | push) --prefix=FOLDER [options] [REPOSITORY] " +
@@ -219,12 +219,24 @@ function updateBranch(cli: Cli, o: Options, branch: ByteString, commit: ObjectId
   }
 }
 
+const OPTIONS: OptionSpecs = [
+  { names: ["q", "quiet"] },
+  { names: ["P", "prefix"], kind: "value" },
+  { names: ["annotate"], kind: "value" },
+  { names: ["b", "branch"], kind: "value" },
+  { names: ["ignore-joins"], unread: "refused" },
+  { names: ["onto"], kind: "value", unread: "refused" },
+  { names: ["rejoin"] },
+  { names: ["squash"] },
+  { names: ["m", "message"], kind: "value" },
+];
+
 /** `git subtree` */
 export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const o = parseOptions(
     cli,
     args,
-    "q,quiet P,prefix= annotate= b,branch= ^ignore-joins ^onto= rejoin squash m,message=",
+    OPTIONS,
     USAGE,
   );
   const [word = "", ...words] = o.rest;

@@ -9,15 +9,32 @@ import { interpretBranchName } from "../revision.ts";
 import { die, refuse } from "../verbs/context.ts";
 import { guessStart, switchBranch } from "../verbs/switch.ts";
 import type { Cli } from "./cli.ts";
-import { parseOptions } from "./_options.ts";
+import { type OptionSpecs, parseOptions } from "./_options.ts";
 import { switchRequest } from "./_switch_options.ts";
+
+const OPTIONS: OptionSpecs = [
+  { names: ["c", "create"], kind: "value" },
+  { names: ["C", "force-create"], kind: "value" },
+  { names: ["guess"] },
+  { names: ["f", "discard-changes", "force"] },
+  { names: ["q", "quiet"] },
+  { names: ["d", "detach"] },
+  { names: ["t", "track"], kind: "optional" },
+  { names: ["m", "merge"] },
+  { names: ["conflict"], kind: "value" },
+  { names: ["orphan"], kind: "value" },
+  { names: ["progress"], unread: "harmless" },
+  { names: ["overwrite-ignore"] },
+  { names: ["ignore-other-worktrees"] },
+  { names: ["recurse-submodules"], kind: "optional" },
+];
 
 /** `git switch` */
 export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,
-    "c,create= C,force-create= guess f,discard-changes,force q,quiet d,detach t,track? m,merge conflict= orphan= .progress overwrite-ignore ignore-other-worktrees recurse-submodules?",
+    OPTIONS,
     "git switch [options] [BRANCH | START]",
   );
   cli.needWorkTree();

@@ -8,14 +8,22 @@ import { shortenRef } from "../ref_filter.ts";
 import { isRefName } from "../refs/ref_name.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { parseOptions, usageError } from "./_options.ts";
+import { type OptionSpecs, parseOptions, usageError } from "./_options.ts";
+
+const OPTIONS: OptionSpecs = [
+  { names: ["q", "quiet"] },
+  { names: ["d", "delete"] },
+  { names: ["short"] },
+  { names: ["recurse"] },
+  { names: ["m"], kind: "value" },
+];
 
 /** `git symbolic-ref` */
 export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,
-    "q,quiet d,delete short recurse m=",
+    OPTIONS,
     "git symbolic-ref [options] NAME [TARGET]\n       git symbolic-ref --delete NAME",
   );
   const { refs } = cli.repo;

@@ -11,8 +11,14 @@ import { deleteTags, makeTag, type TagOptions } from "../verbs/tag.ts";
 import { wildmatch } from "../wildmatch.ts";
 import type { Cli } from "./cli.ts";
 import { printColumns } from "./_columns.ts";
-import { type Options, parseOptions, usageError } from "./_options.ts";
-import { expandRefFormat, FILTER_SPEC, filterRows, type RefRow, sortRows } from "./_ref_format.ts";
+import { type Options, type OptionSpecs, parseOptions, usageError } from "./_options.ts";
+import {
+  expandRefFormat,
+  FILTER_OPTIONS,
+  filterRows,
+  type RefRow,
+  sortRows,
+} from "./_ref_format.ts";
 
 const USAGE = "git tag [options] NAME [OBJECT]\n" +
   "       git tag [options] [--list PATTERN...]\n" +
@@ -21,12 +27,30 @@ const USAGE = "git tag [options] NAME [OBJECT]\n" +
 /** Options that belong to the list only, in the order in which they are complained about. */
 const LIST_ONLY = ["n", "contains", "no-contains", "points-at", "merged", "no-merged"];
 
+const OPTIONS: OptionSpecs = [
+  { names: ["l", "list"] },
+  { names: ["n"], kind: "optional" },
+  { names: ["d", "delete"] },
+  { names: ["v", "verify"] },
+  { names: ["a", "annotate"] },
+  { names: ["m", "message"], kind: "list" },
+  { names: ["F", "file"], kind: "value" },
+  { names: ["e", "edit"] },
+  { names: ["s", "sign"] },
+  { names: ["u", "local-user"], kind: "value" },
+  { names: ["f", "force"] },
+  { names: ["cleanup"], kind: "value" },
+  { names: ["create-reflog"] },
+  { names: ["column"], kind: "optional" },
+  ...FILTER_OPTIONS,
+];
+
 /** `git tag` */
 export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,
-    `l,list n? d,delete v,verify a,annotate m,message* F,file= e,edit s,sign u,local-user= f,force cleanup= create-reflog column? ${FILTER_SPEC}`,
+    OPTIONS,
     USAGE,
   );
   const modes = ["list", "delete", "verify"].filter((name) => o.flag(name));

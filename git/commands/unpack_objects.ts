@@ -9,7 +9,15 @@ import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { indexPack } from "../objects/index_pack.ts";
 import { MemorySource, PackFile } from "../objects/pack_file.ts";
 import type { Cli } from "./cli.ts";
-import { parseOptions } from "./_options.ts";
+import { type OptionSpecs, parseOptions } from "./_options.ts";
+
+const OPTIONS: OptionSpecs = [
+  { names: ["n"] },
+  { names: ["q"], unread: "harmless" },
+  { names: ["r"], unread: "ignored" },
+  { names: ["strict"], kind: "optional" },
+  { names: ["max-input-size"], kind: "value", unread: "refused" },
+];
 
 /** `git unpack-objects` */
 export function run(cli: Cli, args: ByteString[]): number {
@@ -17,7 +25,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,
-    "n .q &r strict? ^max-input-size=",
+    OPTIONS,
     "git unpack-objects [options] < PACK",
   );
   const { repo } = cli;

@@ -12,14 +12,23 @@ import type { RefUpdate } from "../refs/ref_store.ts";
 import { RefTransaction } from "../refs/ref_transaction.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { parseOptions, usageError } from "./_options.ts";
+import { type OptionSpecs, parseOptions, usageError } from "./_options.ts";
+
+const OPTIONS: OptionSpecs = [
+  { names: ["m"], kind: "value" },
+  { names: ["d"] },
+  { names: ["no-deref"] },
+  { names: ["z"] },
+  { names: ["stdin"] },
+  { names: ["create-reflog"] },
+];
 
 /** `git update-ref` */
 export function run(cli: Cli, args: ByteString[]): number {
   const usage = "git update-ref [options] REF NEW [EXPECTED]\n" +
     "       git update-ref [options] -d REF [EXPECTED]\n" +
     "       git update-ref [options] --stdin";
-  const o = parseOptions(cli, args, "m= d no-deref z stdin create-reflog", usage);
+  const o = parseOptions(cli, args, OPTIONS, usage);
   const { repo } = cli;
   const message = o.text("m");
   if (message === "") die("The message of -m may not be empty");

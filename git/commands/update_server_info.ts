@@ -17,7 +17,12 @@ import { parseOptions } from "./_options.ts";
 
 /** `git update-server-info` */
 export function run(cli: Cli, args: ByteString[]): number {
-  const o = parseOptions(cli, args, "f,force", "git update-server-info [options]");
+  const o = parseOptions(
+    cli,
+    args,
+    [{ names: ["f", "force"] }],
+    "git update-server-info [options]",
+  );
   const { refs, objects, paths } = cli.repo;
   const update = (path: ByteString, lines: ByteString[]): void => {
     makeDirectories(directoryName(path));

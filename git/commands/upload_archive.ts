@@ -11,7 +11,7 @@ import { openServed } from "../verbs/connect.ts";
 import { mustRun } from "../verbs/nested.ts";
 import { die, Exit } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { parseOptions, usageError } from "./_options.ts";
+import { type OptionSpecs, parseOptions, usageError } from "./_options.ts";
 import { served, StdinPackets } from "./_serve_pack.ts";
 
 const MAX_ARGUMENTS = 64;
@@ -22,6 +22,13 @@ function isOffered({ config }: Repository, format: ByteString): boolean {
   return config.bool(`tar.${format}.remote`, format === "tgz" || format === "tar.gz");
 }
 
+const OPTIONS: OptionSpecs = [
+  { names: ["format"], kind: "value" },
+  { names: ["prefix"], kind: "value" },
+  { names: ["l", "list"] },
+  { names: ["v", "verbose"], unread: "harmless" },
+];
+
 /** The client's arguments, as far as they reach neither files of this machine nor unpublished objects. */
 function permitted(
   cli: Cli,
@@ -31,7 +38,7 @@ function permitted(
   const o = parseOptions(
     cli,
     words,
-    "format= prefix= l,list .v,verbose",
+    OPTIONS,
     "git archive --remote=REPOSITORY [options] TREE [PATH...]",
     { numberKey: "level" },
   );

@@ -10,8 +10,15 @@ import { uploadSettings } from "../transport/service_settings.ts";
 import { advertise, errorPacket, serveV0, serveV2 } from "../transport/upload_pack.ts";
 import { openServed } from "../verbs/connect.ts";
 import type { Cli } from "./cli.ts";
-import { parseOptions, usageError } from "./_options.ts";
+import { type OptionSpecs, parseOptions, usageError } from "./_options.ts";
 import { askedVersion, served, StdinPackets } from "./_serve_pack.ts";
+
+const OPTIONS: OptionSpecs = [
+  { names: ["stateless-rpc"] },
+  { names: ["http-backend-info-refs", "advertise-refs"] },
+  { names: ["strict"] },
+  { names: ["timeout"], kind: "value", unread: "ignored" },
+];
 
 /** `git upload-pack` */
 export function run(cli: Cli, args: ByteString[]): number {
@@ -19,7 +26,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,
-    "stateless-rpc http-backend-info-refs,advertise-refs strict &timeout=",
+    OPTIONS,
     usage,
   );
   if (o.rest.length !== 1) throw usageError("", usage);

@@ -12,7 +12,7 @@ import { parseOptions, usageError } from "./_options.ts";
 /** `git verify-commit` */
 export function run(cli: Cli, args: ByteString[]): number {
   const usage = "git verify-commit [options] COMMIT...";
-  const o = parseOptions(cli, args, "v,verbose raw", usage);
+  const o = parseOptions(cli, args, [{ names: ["v", "verbose"] }, { names: ["raw"] }], usage);
   if (o.rest.length === 0) throw usageError("", usage);
   let failed = 0;
   for (const name of o.rest) {

@@ -35,6 +35,7 @@ import { checkedOutAt, listWorktrees, type WorktreeInfo } from "../worktree_list
 import { Cli } from "./cli.ts";
 import {
   type Options,
+  type OptionSpecs,
   parseOptions,
   refuseTogether,
   subcommandError,
@@ -153,11 +154,25 @@ function register(cli: Cli, workTree: ByteString, lockReason: ByteString): ByteS
   return gitDir;
 }
 
+const ADD_OPTIONS: OptionSpecs = [
+  { names: ["f", "force"], kind: "count" },
+  { names: ["b"], kind: "value" },
+  { names: ["B"], kind: "value" },
+  { names: ["orphan"], unread: "refused" },
+  { names: ["d", "detach"] },
+  { names: ["checkout"] },
+  { names: ["lock"] },
+  { names: ["reason"], kind: "value" },
+  { names: ["q", "quiet"] },
+  { names: ["track"] },
+  { names: ["guess-remote"] },
+];
+
 async function add(cli: Cli, args: ByteString[]): Promise<number> {
   const o = parseOptions(
     cli,
     args,
-    "f,force+ b= B= ^orphan d,detach checkout lock reason= q,quiet track guess-remote",
+    ADD_OPTIONS,
     USAGE,
   );
   const { repo } = cli;
@@ -227,8 +242,12 @@ async function add(cli: Cli, args: ByteString[]): Promise<number> {
   });
 }
 
+const LIST_OPTIONS: OptionSpecs = [{ names: ["porcelain"] }, { names: ["z"] }, {
+  names: ["v", "verbose"],
+}, { names: ["expire"], kind: "value" }];
+
 function list(cli: Cli, args: ByteString[]): number {
-  const o = parseOptions(cli, args, "porcelain z v,verbose expire=", USAGE);
+  const o = parseOptions(cli, args, LIST_OPTIONS, USAGE);
   if (o.flag("z") && !o.flag("porcelain")) die("-z works only with --porcelain");
   if (o.flag("verbose") && o.flag("porcelain")) {
     die("Cannot combine --verbose with --porcelain");
@@ -274,7 +293,10 @@ function list(cli: Cli, args: ByteString[]): number {
 }
 
 function prune(cli: Cli, args: ByteString[]): number {
-  const o = parseOptions(cli, args, "n,dry-run v,verbose expire=", USAGE);
+  const o = parseOptions(cli, args, [{ names: ["n", "dry-run"] }, { names: ["v", "verbose"] }, {
+    names: ["expire"],
+    kind: "value",
+  }], USAGE);
   const root = `${cli.repo.paths.commonDir}/worktrees`;
   for (const { name } of listDirectory(root)) {
     const why = prunable(cli, o, name);
@@ -306,7 +328,7 @@ function linked(cli: Cli, name: ByteString, verb: string): WorktreeInfo & { id: 
 }
 
 function remove(cli: Cli, args: ByteString[]): number {
-  const o = parseOptions(cli, args, "f,force+", USAGE);
+  const o = parseOptions(cli, args, [{ names: ["f", "force"], kind: "count" }], USAGE);
   if (o.rest.length !== 1) throw usageError("", USAGE);
   const one = linked(cli, o.rest[0]!, "remove");
   const force = o.count("force");
@@ -331,7 +353,7 @@ function remove(cli: Cli, args: ByteString[]): number {
 }
 
 function lockTree(cli: Cli, args: ByteString[]): number {
-  const o = parseOptions(cli, args, "reason=", USAGE);
+  const o = parseOptions(cli, args, [{ names: ["reason"], kind: "value" }], USAGE);
   if (o.rest.length !== 1) throw usageError("", USAGE);
   const one = linked(cli, o.rest[0]!, "lock");
   if (one.locked !== undefined) {
@@ -347,7 +369,7 @@ function lockTree(cli: Cli, args: ByteString[]): number {
 }
 
 function unlock(cli: Cli, args: ByteString[]): number {
-  const o = parseOptions(cli, args, "", USAGE);
+  const o = parseOptions(cli, args, [], USAGE);
   if (o.rest.length !== 1) throw usageError("", USAGE);
   const one = linked(cli, o.rest[0]!, "unlock");
   if (one.locked === undefined) die(`'${o.rest[0]}' is not locked`);
@@ -356,7 +378,7 @@ function unlock(cli: Cli, args: ByteString[]): number {
 }
 
 function move(cli: Cli, args: ByteString[]): number {
-  const o = parseOptions(cli, args, "f,force+", USAGE);
+  const o = parseOptions(cli, args, [{ names: ["f", "force"], kind: "count" }], USAGE);
   if (o.rest.length !== 2) throw usageError("", USAGE);
   const one = linked(cli, o.rest[0]!, "move");
   let target = absolutePath(cli.fileArgument(o.rest[1]!));
@@ -379,7 +401,7 @@ function move(cli: Cli, args: ByteString[]): number {
 }
 
 function repair(cli: Cli, args: ByteString[]): number {
-  const o = parseOptions(cli, args, "", USAGE);
+  const o = parseOptions(cli, args, [], USAGE);
   const { commonDir } = cli.repo.paths;
   for (const one of listWorktrees(cli.repo)) {
     if (one.id === undefined || !isDirectory(one.path)) continue;

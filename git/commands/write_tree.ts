@@ -15,7 +15,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,
-    "missing-ok prefix=",
+    [{ names: ["missing-ok"] }, { names: ["prefix"], kind: "value" }],
     "git write-tree [options]",
   );
   const { repo } = cli;
