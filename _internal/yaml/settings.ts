@@ -103,38 +103,65 @@ export function originOf(path: string, view?: ContainerView): Origin {
   return { name: path, folder: view?.folderOf(path) ?? dirname(resolve(path)), view };
 }
 
+/** A key of another program's file that is accepted, but has no effect here. */
+interface IgnoredKey {
+  readonly ignored: string;
+}
+
+/** A key of another program's file that is refused, except with an empty value or `unless`. */
+interface UnsupportedKey {
+  readonly unsupported: string;
+  readonly unless?: string;
+}
+
+/** The keys that a mapping may have. A plain name is a key that is read. */
+export type Keys = readonly (string | IgnoredKey | UnsupportedKey)[];
+
 /** One mapping of a file. All methods throw a `SettingsError`. */
 export class Settings {
   readonly origin: Origin;
   readonly #path: string;
   readonly #values: Mapping;
 
-  /**
-   * @param keys The keys that it may have, with spaces between them; any if `undefined`. Two marks are
-   * for the keys of another program: `~key` has no effect here, and `key=default` is not supported
-   * unless it is empty or has that value.
-   */
-  constructor(tree: Tree | undefined, keys: string | undefined, origin: Origin, path = "") {
+  /** @param keys The keys that it may have; any if `undefined`. */
+  constructor(tree: Tree | undefined, keys: Keys | undefined, origin: Origin, path = "") {
     this.origin = origin;
     this.#path = path;
     this.#values = isMapping(tree) ? tree : {};
+
     if (!isMapping(tree) && !isNull(tree)) this.fail("", "expected a mapping");
-    const all = keys?.split(" ") ?? [], known = all.filter((key) => !/^~|=/.test(key));
-    for (const [key, value] of Object.entries(this.#values)) {
-      if (keys === undefined || known.includes(key)) continue;
-      const usual = all.find((it) => it.startsWith(`${key}=`))?.slice(key.length + 1);
-      const isEmpty = isNull(value) || Object.keys(value!).length === 0;
-      const isIdle = all.includes(`~${key}`);
-      if (isIdle && !isEmpty) origin.ignored?.push(this.#pathOf(key));
-      if (isIdle || (usual !== undefined && (isEmpty || value === usual))) continue;
-      const hint = usual === undefined
-        ? didYouMean(key, known) || ` The keys here are ${known.join(", ")}.`
-        : usual && ` It can only be ${usual}.`;
-      this.collect(() => this.fail("", `the key ${quote(key)} is not supported.${hint}`));
+    if (keys === undefined) return;
+    for (const name of this.keys()) {
+      if (!keys.includes(name)) this.#checkUnread(name, keys);
     }
   }
 
-  static fromFile(path: string, keys: string): Settings {
+  /** Notes or refuses a key that nothing reads. */
+  #checkUnread(name: string, keys: Keys): void {
+    const value = this.#values[name];
+    const isEmpty = isNull(value) || Object.keys(value!).length === 0;
+    const foreign = keys.filter((key) => typeof key !== "string");
+
+    if (foreign.some((key) => "ignored" in key && key.ignored === name)) {
+      if (!isEmpty) this.origin.ignored?.push(this.#pathOf(name));
+      return;
+    }
+
+    const rule = foreign.filter((key) => "unsupported" in key)
+      .find((key) => key.unsupported === name);
+    if (rule !== undefined && (isEmpty || value === rule.unless)) return;
+
+    let hint = "";
+    if (rule === undefined) {
+      const known = keys.filter((key) => typeof key === "string");
+      hint = didYouMean(name, known) || ` The keys here are ${known.join(", ")}.`;
+    } else if (rule.unless !== undefined) {
+      hint = ` It can only be ${rule.unless}.`;
+    }
+    this.collect(() => this.fail("", `the key ${quote(name)} is not supported.${hint}`));
+  }
+
+  static fromFile(path: string, keys: Keys): Settings {
     return new Settings(toTree(readText(path), path), keys, originOf(path));
   }
 
@@ -285,11 +312,11 @@ export class Settings {
     });
   }
 
-  child(key: string, keys: string | undefined): Settings {
+  child(key: string, keys: Keys | undefined): Settings {
     return new Settings(this.#get(key), keys, this.origin, this.#pathOf(key));
   }
 
-  children(key: string, keys: string | undefined): Settings[] {
+  children(key: string, keys: Keys | undefined): Settings[] {
     const path = this.#pathOf(key);
     return this.#list(key).map((item, i) => new Settings(item, keys, this.origin, `${path}[${i}]`));
   }

@@ -2,7 +2,7 @@
 import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
 import { anySignal } from "../../_internal/any_signal.ts";
-import type { Settings } from "../../_internal/yaml/settings.ts";
+import type { Keys, Settings } from "../../_internal/yaml/settings.ts";
 import { quote } from "../../_internal/go_text.ts";
 import { timeoutSignal } from "../../_internal/time.ts";
 import { title } from "../../parser/go_template/internal.ts";
@@ -19,14 +19,62 @@ type Format = (message: Message) => unknown;
 /** The way to a receiver that takes JSON. */
 export type Post = { url(): URL; endpoint: Endpoint; timeoutMs?: number };
 
-const SMTP_KEYS = "from hello smarthost auth_username auth_password auth_password_file " +
-  "auth_identity require_tls tls_config force_implicit_tls auth_secret= auth_secret_file=";
-const SLACK_MESSAGE = "channel username icon_emoji icon_url message_text link_names";
-const SLACK_ATTACHMENT = "title title_link pretext text fallback footer callback_id color " +
-  "image_url thumb_url fields actions mrkdwn_in";
-export const GLOBAL_KEYS = "resolve_timeout http_config slack_api_url slack_api_url_file " +
-  "pagerduty_url ~opsgenie_api_url ~wechat_api_url ~victorops_api_url ~telegram_api_url " +
-  SMTP_KEYS.replace(/\w+/g, "smtp_$&");
+/** The keys of a mail server. In `global` they have a prefix. */
+function smtpKeys(prefix = ""): Keys {
+  const supported = [
+    "from",
+    "hello",
+    "smarthost",
+    "auth_username",
+    "auth_password",
+    "auth_password_file",
+    "auth_identity",
+    "require_tls",
+    "tls_config",
+    "force_implicit_tls",
+  ];
+  const unsupported = ["auth_secret", "auth_secret_file"];
+  return [
+    ...supported.map((name) => prefix + name),
+    ...unsupported.map((name) => ({ unsupported: prefix + name })),
+  ];
+}
+
+const SLACK_MESSAGE = [
+  "channel",
+  "username",
+  "icon_emoji",
+  "icon_url",
+  "message_text",
+  "link_names",
+];
+const SLACK_ATTACHMENT = [
+  "title",
+  "title_link",
+  "pretext",
+  "text",
+  "fallback",
+  "footer",
+  "callback_id",
+  "color",
+  "image_url",
+  "thumb_url",
+  "fields",
+  "actions",
+  "mrkdwn_in",
+];
+export const GLOBAL_KEYS: Keys = [
+  "resolve_timeout",
+  "http_config",
+  "slack_api_url",
+  "slack_api_url_file",
+  "pagerduty_url",
+  { ignored: "opsgenie_api_url" },
+  { ignored: "wechat_api_url" },
+  { ignored: "victorops_api_url" },
+  { ignored: "telegram_api_url" },
+  ...smtpKeys("smtp_"),
+];
 const PAGERDUTY_URL = "https://events.pagerduty.com/v2/enqueue";
 const PAGERDUTY_V1_PATH = "/generic/2010-04-15/create_event.json";
 const PAGERDUTY_DETAILS = {
@@ -95,11 +143,11 @@ function jsonOrText(text: string): unknown {
 }
 
 function readSlack(settings: Settings, compile: Compile): Delivery {
-  const pick = (keys: string) =>
-    Object.fromEntries(keys.split(" ").map((key) => [key, settings.tree(key) ?? NOT_GIVEN + key]));
+  const pick = (keys: string[]) =>
+    Object.fromEntries(keys.map((key) => [key, settings.tree(key) ?? NOT_GIVEN + key]));
   const short = String(settings.flag("short_fields", false));
   const { message_text: text, ...top } = pick(SLACK_MESSAGE), attachment = pick(SLACK_ATTACHMENT);
-  const fields = settings.children("fields", "title value short");
+  const fields = settings.children("fields", ["title", "value", "short"]);
   attachment.fields = fields.map((it) => ({
     short,
     ...Object.fromEntries(it.keys().map((key) => [key, it.text(key)])),
@@ -185,7 +233,7 @@ function readAttachments(
   names: string[],
   compile: Compile,
 ): Format {
-  const all = settings.children(key, names.join(" "))
+  const all = settings.children(key, names)
     .map((one) => Object.fromEntries(names.map((name) => [name, one.text(name, "")])));
   const render = compileTree(all, (source) => compile(source));
   return (message) => {
@@ -265,16 +313,45 @@ function readPagerDuty(settings: Settings, compile: Compile): Delivery {
   });
 }
 
-const PAGERDUTY_KEYS =
-  "service_key service_key_file routing_key routing_key_file url http_config timeout " +
-  "client client_url description details images links source severity class component group";
-const SLACK_KEYS =
-  `${SLACK_MESSAGE} ${SLACK_ATTACHMENT} http_config timeout api_url api_url_file ` +
-  "short_fields update_message=false";
+const PAGERDUTY_KEYS: Keys = [
+  "service_key",
+  "service_key_file",
+  "routing_key",
+  "routing_key_file",
+  "url",
+  "http_config",
+  "timeout",
+  "client",
+  "client_url",
+  "description",
+  "details",
+  "images",
+  "links",
+  "source",
+  "severity",
+  "class",
+  "component",
+  "group",
+];
+const SLACK_KEYS: Keys = [
+  ...SLACK_MESSAGE,
+  ...SLACK_ATTACHMENT,
+  "http_config",
+  "timeout",
+  "api_url",
+  "api_url_file",
+  "short_fields",
+  { unsupported: "update_message", unless: "false" },
+];
 /** For each integration: its reader, its keys, and their prefix in `global`. */
 const KINDS = [
-  ["webhook", readWebhook, "http_config timeout url url_file max_alerts payload", ""],
-  ["email", readEmail, `to headers html text ${SMTP_KEYS}`, "smtp_"],
+  [
+    "webhook",
+    readWebhook,
+    ["http_config", "timeout", "url", "url_file", "max_alerts", "payload"],
+    "",
+  ],
+  ["email", readEmail, ["to", "headers", "html", "text", ...smtpKeys()], "smtp_"],
   ["slack", readSlack, SLACK_KEYS, "slack_"],
   ["pagerduty", readPagerDuty, PAGERDUTY_KEYS, "pagerduty_"],
 ] as const;
@@ -312,13 +389,13 @@ function readIntegration(
 /** Reads the integrations of each receiver. */
 export function readReceivers(root: Settings, global: Settings): Map<string, Integration[]> {
   const compile = readTemplates(root), receivers = new Map<string, Integration[]>();
-  const keys = KINDS.map(([kind]) => `${kind}_configs`).join(" ");
-  for (const own of root.children("receivers", `name ${keys}`)) {
+  const keys = KINDS.map(([kind]) => `${kind}_configs`);
+  for (const own of root.children("receivers", ["name", ...keys])) {
     const name = own.text("name");
     if (receivers.has(name)) own.fail("name", `${JSON.stringify(name)} is repeated`);
     const integrations = KINDS.flatMap((entry) => {
       const [kind, , keys, prefix] = entry;
-      return own.children(`${kind}_configs`, `send_resolved ${keys}`).map((one, i) =>
+      return own.children(`${kind}_configs`, ["send_resolved", ...keys]).map((one, i) =>
         readIntegration(`${name}/${kind}[${i}]`, entry, one.withDefaults(global, prefix), compile)
       );
     });

@@ -51,7 +51,7 @@ function readInterval(settings: Settings): TimeInterval {
     findTimeZone(it === "Local" ? Intl.DateTimeFormat().resolvedOptions().timeZone : it);
   const zone = settings.value("location", findTimeZone("UTC")!, "a time zone", find);
   const lists = Object.keys(UNITS).map((key) => readRanges(settings, key));
-  lists.push(settings.children("times", "start_time end_time").map(readTimes));
+  lists.push(settings.children("times", ["start_time", "end_time"]).map(readTimes));
   return (timeMs) => {
     const local = new Date(timeMs + zone.offsetAt(timeMs));
     return lists.every((tests) => tests.length === 0 || tests.some((test) => test(local)));
@@ -60,9 +60,9 @@ function readInterval(settings: Settings): TimeInterval {
 
 /** Reads the named intervals, each of which holds when one of its parts does. */
 export function readTimeIntervals(root: Settings): Map<string, TimeInterval[]> {
-  const keys = `times location ${Object.keys(UNITS).join(" ")}`;
+  const keys = ["times", "location", ...Object.keys(UNITS)];
   const all = ["time_intervals", "mute_time_intervals"]
-    .flatMap((key) => root.children(key, "name time_intervals"));
+    .flatMap((key) => root.children(key, ["name", "time_intervals"]));
   return new Map(
     all.map((it) => [it.text("name"), it.children("time_intervals", keys).map(readInterval)]),
   );

@@ -3,6 +3,7 @@ import { resolve } from "@std/path";
 import { stringify } from "@std/yaml";
 import type { ContainerView } from "../../_internal/cli/container_view.ts";
 import {
+  type Keys,
   originOf,
   readText,
   Settings,
@@ -25,13 +26,45 @@ export type Route = typeof DEFAULTS & {
 type Defined = { receivers: ReadonlyMap<string, unknown>; intervals: Map<string, TimeInterval[]> };
 export type Routing = ReturnType<typeof loadRouting>;
 
-const KEYS = "global route receivers inhibit_rules templates time_intervals " +
-  "mute_time_intervals ~tracing event_recorder=";
-const ROOT_KEYS = "receiver group_by group_wait group_interval repeat_interval routes labels=";
-const ROUTE_KEYS =
-  `${ROOT_KEYS} matchers match match_re continue mute_time_intervals active_time_intervals`;
-const INHIBITION_KEYS = "name equal source_matchers source_match source_match_re " +
-  "target_matchers target_match target_match_re";
+const KEYS: Keys = [
+  "global",
+  "route",
+  "receivers",
+  "inhibit_rules",
+  "templates",
+  "time_intervals",
+  "mute_time_intervals",
+  { ignored: "tracing" },
+  { unsupported: "event_recorder" },
+];
+const ROOT_KEYS: Keys = [
+  "receiver",
+  "group_by",
+  "group_wait",
+  "group_interval",
+  "repeat_interval",
+  "routes",
+  { unsupported: "labels" },
+];
+const ROUTE_KEYS: Keys = [
+  ...ROOT_KEYS,
+  "matchers",
+  "match",
+  "match_re",
+  "continue",
+  "mute_time_intervals",
+  "active_time_intervals",
+];
+const INHIBITION_KEYS: Keys = [
+  "name",
+  "equal",
+  "source_matchers",
+  "source_match",
+  "source_match_re",
+  "target_matchers",
+  "target_match",
+  "target_match_re",
+];
 /** The settings that routes inherit. `key` has the matchers on the way, for the keys of groups. */
 const DEFAULTS = {
   key: "",

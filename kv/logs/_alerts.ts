@@ -38,8 +38,8 @@ const DEFAULT_INTERVAL_MS = 60_000;
 
 /** Reads our `alerts`, and the `groups` of a rule file of Loki. */
 function readRules(path: string): LogAlertRule[] {
-  const origin = { name: path, folder: "." }, keys = "for labels annotations";
-  const file = new Settings(toTree(readText(path), path), "alerts groups", origin);
+  const origin = { name: path, folder: "." }, keys = ["for", "labels", "annotations"];
+  const file = new Settings(toTree(readText(path), path), ["alerts", "groups"], origin);
   if (!file.has("alerts") && !file.has("groups")) file.fail("alerts", "expected a list");
   const read = (rule: Settings, group = rule): LogAlertRule => ({
     name: rule.text(group === rule ? "name" : "alert"),
@@ -50,10 +50,12 @@ function readRules(path: string): LogAlertRule[] {
     labels: Object.fromEntries(rule.pairs("labels")),
     annotations: Object.fromEntries(rule.pairs("annotations")),
   });
-  const own = file.children("alerts", `name query webhook interval ${keys}`).map((it) => read(it));
+  const own = file.children("alerts", ["name", "query", "webhook", "interval", ...keys]).map((it) =>
+    read(it)
+  );
   return own.concat(
-    ...file.children("groups", "name interval rules").map((group) =>
-      group.children("rules", `alert expr ${keys}`).map((rule) => read(rule, group))
+    ...file.children("groups", ["name", "interval", "rules"]).map((group) =>
+      group.children("rules", ["alert", "expr", ...keys]).map((rule) => read(rule, group))
     ),
   );
 }

@@ -13,7 +13,7 @@ import {
   readServerFlags,
   serverFlags,
 } from "../../_internal/cli/server_options.ts";
-import { readText, Settings, toTree } from "../../_internal/yaml/settings.ts";
+import { type Keys, readText, Settings, toTree } from "../../_internal/yaml/settings.ts";
 import { logEntry } from "../../_internal/log.ts";
 import { systemClock } from "../../_internal/time.ts";
 import { announce, type CommandContext, formatCount, formatSize } from "./_cli_context.ts";
@@ -55,7 +55,7 @@ function readRetained(text: string): [source: string, ageMs: number] {
   throw new UsageError("--retain needs SOURCE=DURATION, such as 'debug-*=1d'.");
 }
 
-function readSettings(path: string, keys: string | undefined): Settings {
+function readSettings(path: string, keys: Keys | undefined): Settings {
   return new Settings(toTree(readText(path), path), keys, { name: path, folder: "." });
 }
 

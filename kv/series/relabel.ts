@@ -1,6 +1,6 @@
 /** https://prometheus.io/docs/prometheus/latest/configuration/configuration/#relabel_config */
 import { createHash } from "node:crypto";
-import type { Settings } from "../../_internal/yaml/settings.ts";
+import type { Keys, Settings } from "../../_internal/yaml/settings.ts";
 import { messageOf } from "../../_internal/message_of.ts";
 import { Re2 } from "../../parser/regexp/mod.ts";
 import { getLabel, type LabelList, setLabel } from "./labels.ts";
@@ -8,7 +8,15 @@ import { getLabel, type LabelList, setLabel } from "./labels.ts";
 /** Returns the new labels, or nothing to drop their owner. */
 export type Relabeller = (labels: LabelList) => LabelList | undefined;
 
-const KEYS = "source_labels separator target_label regex modulus replacement action";
+const KEYS: Keys = [
+  "source_labels",
+  "separator",
+  "target_label",
+  "regex",
+  "modulus",
+  "replacement",
+  "action",
+];
 const ACTIONS = [
   "replace",
   "keep",

@@ -27,7 +27,7 @@ Deno.test("Each relabelling action does what Prometheus documents", () => {
     ["source_labels: [a], target_label: a, action: uppercase", { ...given, a: "FOO" }],
   ];
   for (const [step, expected] of cases) {
-    const settings = new Settings(toTree(`steps: [{ ${step} }]`, ""), "steps", {
+    const settings = new Settings(toTree(`steps: [{ ${step} }]`, ""), ["steps"], {
       name: "",
       folder: "",
     });

@@ -2,6 +2,7 @@
 import { stringify } from "@std/yaml";
 import type { ContainerView } from "../../_internal/cli/container_view.ts";
 import {
+  type Keys,
   loadSettings,
   originOf,
   readText,
@@ -40,17 +41,37 @@ export interface MonitorConfig extends RuleSettings {
   readonly unmatched: readonly string[];
 }
 
-const KEYS = "global scrape_configs rule_files groups alerting remote_write otlp storage " +
-  "~tracing ~runtime remote_read= scrape_config_files";
-const TSDB_KEYS =
-  "out_of_order_time_window retention ~stale_series_compaction_threshold ~chunk_encoding";
-const OTLP_KEYS = "promote_resource_attributes promote_all_resource_attributes=false " +
-  "ignore_resource_attributes= translation_strategy=UnderscoreEscapingWithSuffixes " +
-  "keep_identifying_resource_attributes=false convert_histograms_to_nhcb=false " +
-  "promote_scope_metadata=false label_name_underscore_sanitization=true " +
-  "label_name_preserve_multiple_underscores=true";
-const GLOBAL_KEYS =
-  `evaluation_interval rule_query_offset external_labels ~query_log_file ${INHERITED_KEYS}`;
+const KEYS: Keys = [
+  "global",
+  "scrape_configs",
+  "rule_files",
+  "groups",
+  "alerting",
+  "remote_write",
+  "otlp",
+  "storage",
+  { ignored: "tracing" },
+  { ignored: "runtime" },
+  { unsupported: "remote_read" },
+  "scrape_config_files",
+];
+const TSDB_KEYS: Keys = ["out_of_order_time_window", "retention", {
+  ignored: "stale_series_compaction_threshold",
+}, { ignored: "chunk_encoding" }];
+const OTLP_KEYS: Keys = [
+  "promote_resource_attributes",
+  { unsupported: "promote_all_resource_attributes", unless: "false" },
+  { unsupported: "ignore_resource_attributes" },
+  { unsupported: "translation_strategy", unless: "UnderscoreEscapingWithSuffixes" },
+  { unsupported: "keep_identifying_resource_attributes", unless: "false" },
+  { unsupported: "convert_histograms_to_nhcb", unless: "false" },
+  { unsupported: "promote_scope_metadata", unless: "false" },
+  { unsupported: "label_name_underscore_sanitization", unless: "true" },
+  { unsupported: "label_name_preserve_multiple_underscores", unless: "true" },
+];
+const GLOBAL_KEYS: Keys = ["evaluation_interval", "rule_query_offset", "external_labels", {
+  ignored: "query_log_file",
+}, ...INHERITED_KEYS];
 
 /** @throws {TimeSeriesError} With the code `bad_data`, and the file and key in its message. */
 export function loadConfig(
@@ -66,14 +87,17 @@ function jobsOf(root: Settings): Settings[] {
   const key = "scrape_config_files";
   const files = root.texts(key).flatMap((written) => root.files(key, written)).map((name) => {
     const origin = { ...root.origin, ...originOf(name, root.origin.view) };
-    return new Settings(toTree(readText(name), name), "scrape_configs", origin);
+    return new Settings(toTree(readText(name), name), ["scrape_configs"], origin);
   });
   return [root, ...files].flatMap((file) => file.children("scrape_configs", JOB_KEYS));
 }
 
 function readStorage(root: Settings): object {
-  const tsdb = root.child("storage", "tsdb ~exemplars").child("tsdb", TSDB_KEYS);
-  const retention = tsdb.child("retention", "time size percentage=0");
+  const tsdb = root.child("storage", ["tsdb", { ignored: "exemplars" }]).child("tsdb", TSDB_KEYS);
+  const retention = tsdb.child("retention", ["time", "size", {
+    unsupported: "percentage",
+    unless: "0",
+  }]);
   const lateWindowMs = tsdb.durationMs("out_of_order_time_window");
   const retentionMs = retention.durationMs("time"), retentionBytes = retention.sizeBytes("size");
   const all = Object.entries({ lateWindowMs, retentionMs, retentionBytes });

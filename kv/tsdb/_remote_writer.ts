@@ -8,7 +8,7 @@
 import { createHash } from "node:crypto";
 import { backoffMs } from "../../_internal/backoff.ts";
 import { ProtobufWriter } from "../../_internal/bytes/protobuf_writer.ts";
-import type { Settings } from "../../_internal/yaml/settings.ts";
+import type { Keys, Settings } from "../../_internal/yaml/settings.ts";
 import { turnIfDue } from "../../_internal/event_loop.ts";
 import { logEntry } from "../../_internal/log.ts";
 import { messageOf } from "../../_internal/message_of.ts";
@@ -21,11 +21,35 @@ import { withTargetLabels } from "./scrape/series_labels.ts";
 import type { LogPlace, WriteAheadLog } from "./storage/log.ts";
 import type { RecordHandler } from "./storage/log_records.ts";
 
-const KEYS = "url name remote_timeout headers write_relabel_configs send_native_histograms " +
-  "queue_config ~metadata_config ~send_exemplars ~round_robin_dns ~failed_request_logging " +
-  `protobuf_message=prometheus.WriteRequest sigv4= azuread= google_iam= ${ENDPOINT_KEYS}`;
-const QUEUE_KEYS = "max_samples_per_send batch_send_deadline ~min_backoff ~max_backoff " +
-  "~capacity ~max_shards ~min_shards ~retry_on_http_429 sample_age_limit=0s";
+const KEYS: Keys = [
+  "url",
+  "name",
+  "remote_timeout",
+  "headers",
+  "write_relabel_configs",
+  "send_native_histograms",
+  "queue_config",
+  { ignored: "metadata_config" },
+  { ignored: "send_exemplars" },
+  { ignored: "round_robin_dns" },
+  { ignored: "failed_request_logging" },
+  { unsupported: "protobuf_message", unless: "prometheus.WriteRequest" },
+  { unsupported: "sigv4" },
+  { unsupported: "azuread" },
+  { unsupported: "google_iam" },
+  ...ENDPOINT_KEYS,
+];
+const QUEUE_KEYS: Keys = [
+  "max_samples_per_send",
+  "batch_send_deadline",
+  { ignored: "min_backoff" },
+  { ignored: "max_backoff" },
+  { ignored: "capacity" },
+  { ignored: "max_shards" },
+  { ignored: "min_shards" },
+  { ignored: "retry_on_http_429" },
+  { unsupported: "sample_age_limit", unless: "0s" },
+];
 const HEADERS = [["content-type", "application/x-protobuf"], ["content-encoding", "snappy"]];
 /** The statuses that blame the samples. Any other failure, a wrong password too, is waited out. */
 const FINAL_STATUSES = [400, 409, 413, 422];

@@ -1,14 +1,24 @@
 /** The connection to a server that takes Loki's push: its settings, and one request. */
 import { Buffer } from "node:buffer";
 import { VERSION } from "../../../_internal/cli/command_line.ts";
-import { readSecret, type Settings } from "../../../_internal/yaml/settings.ts";
+import { type Keys, readSecret, type Settings } from "../../../_internal/yaml/settings.ts";
 import { HttpClient } from "../../../web/http_client/mod.ts";
 import { parseServerUrl } from "../_server_url.ts";
 import { HEADERS, PUSH_PATH } from "../protocol.ts";
 import { isGzip } from "./_batch.ts";
 import type { Batch } from "./_journal.ts";
 
-export const AGGREGATOR_KEYS = "url id token token_file username tenant ca_file cert_file key_file";
+export const AGGREGATOR_KEYS: Keys = [
+  "url",
+  "id",
+  "token",
+  "token_file",
+  "username",
+  "tenant",
+  "ca_file",
+  "cert_file",
+  "key_file",
+];
 
 export interface AggregatorSettings {
   /** The name of its folder in the state. */

@@ -3,6 +3,7 @@ import { dirname, join, resolve } from "@std/path";
 import { hostname } from "node:os";
 import { parseSize } from "../../../_internal/cli/units.ts";
 import {
+  type Keys,
   type Origin,
   readText,
   Settings,
@@ -76,17 +77,44 @@ export interface AgentConfig {
   readonly ignored?: readonly string[];
 }
 
-const KEYS = "name state_dir labels sources aggregators limits";
-const COMMON_KEYS = "labels parser time time_zone time_format";
+const KEYS: Keys = ["name", "state_dir", "labels", "sources", "aggregators", "limits"];
+const COMMON_KEYS: Keys = ["labels", "parser", "time", "time_zone", "time_format"];
 const SOURCE_KEYS = {
-  path: `path exclude start_at read_rotated rotated_dir encoding multiline ${COMMON_KEYS}`,
-  stdin: `stdin encoding journal_labels journal_fields multiline ${COMMON_KEYS}`,
-  journal: `journal matches max_age journal_labels journal_fields multiline ${COMMON_KEYS}`,
-  docker: `docker filters multiline ${COMMON_KEYS}`,
-  syslog: `syslog protocol ${COMMON_KEYS}`,
-} as const;
-const LIMIT_KEYS = "max_line_size max_batch_size max_spool_size max_open_files poll_interval " +
-  "line_timeout idle_timeout deleted_timeout request_timeout max_backoff";
+  path: [
+    "path",
+    "exclude",
+    "start_at",
+    "read_rotated",
+    "rotated_dir",
+    "encoding",
+    "multiline",
+    ...COMMON_KEYS,
+  ],
+  stdin: ["stdin", "encoding", "journal_labels", "journal_fields", "multiline", ...COMMON_KEYS],
+  journal: [
+    "journal",
+    "matches",
+    "max_age",
+    "journal_labels",
+    "journal_fields",
+    "multiline",
+    ...COMMON_KEYS,
+  ],
+  docker: ["docker", "filters", "multiline", ...COMMON_KEYS],
+  syslog: ["syslog", "protocol", ...COMMON_KEYS],
+} satisfies Record<string, Keys>;
+const LIMIT_KEYS: Keys = [
+  "max_line_size",
+  "max_batch_size",
+  "max_spool_size",
+  "max_open_files",
+  "poll_interval",
+  "line_timeout",
+  "idle_timeout",
+  "deleted_timeout",
+  "request_timeout",
+  "max_backoff",
+];
 /** A multi-line pattern sees a line without its colours, unless it asks for them. */
 // deno-lint-ignore no-control-regex
 const NAMES_ESCAPE = /\\x\{?0*1b|\\033|\x1b|\\\[[\d;]+m/i;
@@ -142,7 +170,7 @@ export function readPattern(settings: Settings, key: string): Re2 {
 
 function readMultiline(source: Settings): MultilineRule | undefined {
   if (!source.mentions("multiline")) return undefined;
-  const rule = source.child("multiline", "start continue max_lines timeout");
+  const rule = source.child("multiline", ["start", "continue", "max_lines", "timeout"]);
   rule.atMostOne("start", "continue");
   const isStart = !rule.mentions("continue");
   const key = isStart ? "start" : "continue", pattern = readPattern(rule, key);
@@ -157,11 +185,18 @@ function readMultiline(source: Settings): MultilineRule | undefined {
 
 function readParser(source: Settings): LineParser | undefined {
   if (!source.mentions("parser")) return undefined;
-  const parser = source.child("parser", "format pattern time_field line_field labels fields");
+  const parser = source.child("parser", [
+    "format",
+    "pattern",
+    "time_field",
+    "line_field",
+    "labels",
+    "fields",
+  ]);
   if (!parser.has("pattern")) parser.text("format");
   const format = parser.choice("format", ["regexp", "json", "logfmt", "syslog", "docker", "cri"]);
   if (format === "docker" || format === "cri") {
-    source.child("parser", "format");
+    source.child("parser", ["format"]);
     return WRAPPERS[format];
   }
   if (format !== "regexp" && parser.mentions("pattern")) {
@@ -215,7 +250,7 @@ function readKept(source: Settings, kind: KeptSource["kind"]) {
 }
 
 export function readSource(tree: Tree, place: string, top: Settings, stateDir: string): Source {
-  const all = new Settings(tree, Object.values(SOURCE_KEYS).join(" "), top.origin, place);
+  const all = new Settings(tree, Object.values(SOURCE_KEYS).flat(), top.origin, place);
   const kinds = Object.keys(SOURCE_KEYS) as Source["kind"][];
   all.atMostOne(...kinds);
   const kind = kinds.find((key) => all.mentions(key)) ??

@@ -2,41 +2,149 @@
 import { existsSync } from "node:fs";
 import { hostname } from "node:os";
 import { resolve } from "@std/path";
-import { Settings, SettingsError, type Tree } from "../../../_internal/yaml/settings.ts";
+import { type Keys, Settings, SettingsError, type Tree } from "../../../_internal/yaml/settings.ts";
 import { readRelabeller, toLabelList, toLabelObject } from "../../series/internal.ts";
 import { AGGREGATOR_KEYS, readAggregator } from "./_aggregator.ts";
 import { type AgentConfig, loadTree, readLimits, readSource, type Source } from "./_config.ts";
 import type { Details, Pairs } from "./_entries.ts";
 import { readStages, StagedEntry } from "./_stages.ts";
 
-const HTTP = "~follow_redirects ~enable_http2 oauth2= proxy_url= no_proxy= http_headers=";
-const DISCOVERY = "kubernetes file dns consul consulagent digitalocean dockerswarm serverset " +
-  "nerve marathon gce ec2 openstack azure triton";
-/** `~key` only tunes Promtail's insides, and `key=default` is not supported with another value. */
+const HTTP: Keys = [
+  { ignored: "follow_redirects" },
+  { ignored: "enable_http2" },
+  { unsupported: "oauth2" },
+  { unsupported: "proxy_url" },
+  { unsupported: "no_proxy" },
+  { unsupported: "http_headers" },
+];
+const DISCOVERY = [
+  "kubernetes",
+  "file",
+  "dns",
+  "consul",
+  "consulagent",
+  "digitalocean",
+  "dockerswarm",
+  "serverset",
+  "nerve",
+  "marathon",
+  "gce",
+  "ec2",
+  "openstack",
+  "azure",
+  "triton",
+];
+/** The ignored keys only tune Promtail's insides. */
 const KEYS = {
-  top: "client clients positions scrape_configs limits_config target_config ~server ~global " +
-    "~options ~tracing ~wal",
-  positions: "filename ~sync_period ~ignore_invalid_yaml",
-  target_config: "~sync_period stdin=false",
-  limits_config: "~readline_rate ~readline_burst ~readline_rate_drop ~max_line_size_truncate " +
-    "readline_rate_enabled=false max_streams=0 max_line_size=0",
-  client: "url tenant_id external_labels basic_auth bearer_token bearer_token_file authorization " +
-    "tls_config ~name ~batchwait ~batchsize ~backoff_config ~timeout ~drop_rate_limited_batches " +
-    `~stream_lag_labels headers= ${HTTP}`,
-  basic_auth: "username password password_file username_file=",
-  authorization: "credentials credentials_file type=Bearer",
-  tls_config: "ca_file cert_file key_file ~min_version ~max_version insecure_skip_verify=false " +
-    "server_name= ca= cert= key=",
-  job: "job_name pipeline_stages relabel_configs static_configs journal syslog docker_sd_configs " +
-    "encoding decompression gcplog= loki_push_api= windows_events= kafka= azure_event_hubs= " +
-    `gelf= cloudflare= heroku_drain= ${DISCOVERY.replace(/\w+/g, "$&_sd_configs=")}`,
-  decompression: "~enabled ~initial_delay format=gz",
-  journal: "max_age json labels path matches",
-  syslog: "listen_address listen_protocol label_structured_data labels use_incoming_timestamp " +
-    "~idle_timeout ~max_message_length ~syslog_format use_rfc5424_message=false tls_config=",
-  docker: "host filters ~refresh_interval ~port ~host_networking_host ~match_first_network " +
-    `basic_auth= authorization= bearer_token= bearer_token_file= tls_config= ${HTTP}`,
-} as const;
+  top: [
+    "client",
+    "clients",
+    "positions",
+    "scrape_configs",
+    "limits_config",
+    "target_config",
+    { ignored: "server" },
+    { ignored: "global" },
+    { ignored: "options" },
+    { ignored: "tracing" },
+    { ignored: "wal" },
+  ],
+  positions: ["filename", { ignored: "sync_period" }, { ignored: "ignore_invalid_yaml" }],
+  target_config: [{ ignored: "sync_period" }, { unsupported: "stdin", unless: "false" }],
+  limits_config: [
+    { ignored: "readline_rate" },
+    { ignored: "readline_burst" },
+    { ignored: "readline_rate_drop" },
+    { ignored: "max_line_size_truncate" },
+    { unsupported: "readline_rate_enabled", unless: "false" },
+    { unsupported: "max_streams", unless: "0" },
+    { unsupported: "max_line_size", unless: "0" },
+  ],
+  client: [
+    "url",
+    "tenant_id",
+    "external_labels",
+    "basic_auth",
+    "bearer_token",
+    "bearer_token_file",
+    "authorization",
+    "tls_config",
+    { ignored: "name" },
+    { ignored: "batchwait" },
+    { ignored: "batchsize" },
+    { ignored: "backoff_config" },
+    { ignored: "timeout" },
+    { ignored: "drop_rate_limited_batches" },
+    { ignored: "stream_lag_labels" },
+    { unsupported: "headers" },
+    ...HTTP,
+  ],
+  basic_auth: ["username", "password", "password_file", { unsupported: "username_file" }],
+  authorization: ["credentials", "credentials_file", { unsupported: "type", unless: "Bearer" }],
+  tls_config: [
+    "ca_file",
+    "cert_file",
+    "key_file",
+    { ignored: "min_version" },
+    { ignored: "max_version" },
+    { unsupported: "insecure_skip_verify", unless: "false" },
+    { unsupported: "server_name" },
+    { unsupported: "ca" },
+    { unsupported: "cert" },
+    { unsupported: "key" },
+  ],
+  job: [
+    "job_name",
+    "pipeline_stages",
+    "relabel_configs",
+    "static_configs",
+    "journal",
+    "syslog",
+    "docker_sd_configs",
+    "encoding",
+    "decompression",
+    { unsupported: "gcplog" },
+    { unsupported: "loki_push_api" },
+    { unsupported: "windows_events" },
+    { unsupported: "kafka" },
+    { unsupported: "azure_event_hubs" },
+    { unsupported: "gelf" },
+    { unsupported: "cloudflare" },
+    { unsupported: "heroku_drain" },
+    ...DISCOVERY.map((kind) => ({ unsupported: `${kind}_sd_configs` })),
+  ],
+  decompression: [{ ignored: "enabled" }, { ignored: "initial_delay" }, {
+    unsupported: "format",
+    unless: "gz",
+  }],
+  journal: ["max_age", "json", "labels", "path", "matches"],
+  syslog: [
+    "listen_address",
+    "listen_protocol",
+    "label_structured_data",
+    "labels",
+    "use_incoming_timestamp",
+    { ignored: "idle_timeout" },
+    { ignored: "max_message_length" },
+    { ignored: "syslog_format" },
+    { unsupported: "use_rfc5424_message", unless: "false" },
+    { unsupported: "tls_config" },
+  ],
+  docker: [
+    "host",
+    "filters",
+    { ignored: "refresh_interval" },
+    { ignored: "port" },
+    { ignored: "host_networking_host" },
+    { ignored: "match_first_network" },
+    { unsupported: "basic_auth" },
+    { unsupported: "authorization" },
+    { unsupported: "bearer_token" },
+    { unsupported: "bearer_token_file" },
+    { unsupported: "tls_config" },
+    ...HTTP,
+  ],
+} satisfies Record<string, Keys>;
 /** The first part of the labels that `relabel_configs` see, by the kind of source. */
 const PREFIXES = { journal: "__journal_", syslog: "__syslog_", docker: "__meta_docker_container_" };
 const PRIORITIES = "emerg alert crit error warning notice info debug".split(" ");
@@ -77,7 +185,7 @@ function readJob(job: Settings, place: string, stateDir: string, external: Pairs
   const relabeller = readRelabeller(job, "relabel_configs");
   const relabel = (labels: Pairs) => toLabelObject(relabeller(toLabelList(labels)) ?? []);
   const sourceOf = (tree: Tree, rest: object): Source => {
-    const source = readSource(tree, place, new Settings(null, "", job.origin), stateDir);
+    const source = readSource(tree, place, new Settings(null, [], job.origin), stateDir);
     return { ...source, multiline: rule, job: job.text("job_name", ""), ...rest } as Source;
   };
   const input = (kind: keyof typeof PREFIXES, settings: Settings, tree: Tree) => {
@@ -114,11 +222,11 @@ function readJob(job: Settings, place: string, stateDir: string, external: Pairs
   }
   job.child("decompression", KEYS.decompression);
   const sources = job.children("docker_sd_configs", KEYS.docker).map((own) => {
-    const filters = own.children("filters", "name values")
+    const filters = own.children("filters", ["name", "values"])
       .flatMap((it) => it.texts("values").map((value) => `${it.text("name")}=${value}`));
     return input("docker", own, { docker: own.text("host"), filters });
   });
-  for (const group of job.children("static_configs", "targets labels")) {
+  for (const group of job.children("static_configs", ["targets", "labels"])) {
     const target = relabel({ __address__: group.texts("targets")[0] ?? "", ...pairsOf(group) });
     const { __path__: path, __path_exclude__: exclude, __host__: host = hostname() } = target;
     if (!path || host !== hostname()) continue;
@@ -152,6 +260,6 @@ export function readPromtail(tree: Tree, { name }: Settings["origin"]): AgentCon
   if (sources.length + problems.length === 0) problems.push("no job has anything to read");
   const lines = problems.map((it) => `\n  ${it.replace(`Cannot load ${name}: `, "")}`);
   if (lines.length > 0) throw new SettingsError(`Cannot load ${name}:${lines.join("")}`);
-  const limits = readLimits(new Settings(null, "", origin));
+  const limits = readLimits(new Settings(null, [], origin));
   return { name: hostname(), stateDir, sources, aggregators, limits, inherited, ignored };
 }

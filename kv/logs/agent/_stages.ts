@@ -4,7 +4,7 @@
  */
 import { Buffer } from "node:buffer";
 import { parseSize } from "../../../_internal/cli/units.ts";
-import type { Settings } from "../../../_internal/yaml/settings.ts";
+import type { Keys, Settings } from "../../../_internal/yaml/settings.ts";
 import { findTimeZone, UTC } from "../../../_internal/time_zone.ts";
 import { matchesAll, toLabelList } from "../../series/internal.ts";
 import { compileLayout, type Stamp } from "../../../_internal/go_time_layout.ts";
@@ -24,7 +24,14 @@ export type Step = ((entry: StagedEntry) => void) & { readonly rule?: MultilineR
 /** Compiles a stage, whose settings `owner` has under `name`. */
 type Compile = (owner: Settings, name: string) => Step | Step[];
 
-const UNSUPPORTED = "metrics= tenant= limit= sampling= geoip= eventlogmessage=";
+const UNSUPPORTED: Keys = [
+  { unsupported: "metrics" },
+  { unsupported: "tenant" },
+  { unsupported: "limit" },
+  { unsupported: "sampling" },
+  { unsupported: "geoip" },
+  { unsupported: "eventlogmessage" },
+];
 const PATH_STEP = /(?:^|\.)(?:([a-zA-Z_]\w*)|"([^"\\]*)")|\[(\d+)\]/gy;
 
 /** A line with the labels and values that the steps so far have given it. */
@@ -277,6 +284,6 @@ function readStage(owner: Settings): Step | Step[] {
 }
 
 export function readStages(settings: Settings, key: string): Step[] {
-  const names = [...Object.keys({ ...STAGES, ...PLAIN_STAGES }), UNSUPPORTED].join(" ");
+  const names = [...Object.keys({ ...STAGES, ...PLAIN_STAGES }), ...UNSUPPORTED];
   return settings.children(key, names).flatMap((it) => it.collect(() => readStage(it)) ?? []);
 }

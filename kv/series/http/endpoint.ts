@@ -4,18 +4,39 @@ import { unescape } from "node:querystring";
 import { anySignal } from "../../../_internal/any_signal.ts";
 import { VERSION } from "../../../_internal/cli/command_line.ts";
 import type { ContainerView } from "../../../_internal/cli/container_view.ts";
-import { readSecret, Settings } from "../../../_internal/yaml/settings.ts";
+import { type Keys, readSecret, Settings } from "../../../_internal/yaml/settings.ts";
 import { formatDuration, quote } from "../../../_internal/go_text.ts";
 import { dial, type DialTls } from "../../../_internal/net/dial.ts";
 import { timeoutSignal } from "../../../_internal/time.ts";
 import { HttpClient, type HttpClientResponse } from "../../../web/http_client/mod.ts";
 
-export const ENDPOINT_KEYS = "basic_auth authorization bearer_token bearer_token_file " +
-  "tls_config http_headers follow_redirects enable_http2 oauth2= proxy_url= ~no_proxy " +
-  "proxy_from_environment=false proxy_connect_header=";
-const TLS_KEYS =
-  "ca ca_file cert cert_file key key_file server_name insecure_skip_verify min_version " +
-  "max_version=TLS13";
+export const ENDPOINT_KEYS: Keys = [
+  "basic_auth",
+  "authorization",
+  "bearer_token",
+  "bearer_token_file",
+  "tls_config",
+  "http_headers",
+  "follow_redirects",
+  "enable_http2",
+  { unsupported: "oauth2" },
+  { unsupported: "proxy_url" },
+  { ignored: "no_proxy" },
+  { unsupported: "proxy_from_environment", unless: "false" },
+  { unsupported: "proxy_connect_header" },
+];
+const TLS_KEYS: Keys = [
+  "ca",
+  "ca_file",
+  "cert",
+  "cert_file",
+  "key",
+  "key_file",
+  "server_name",
+  "insecure_skip_verify",
+  "min_version",
+  { unsupported: "max_version", unless: "TLS13" },
+];
 const RESERVED_HEADER =
   /^(?:authorization|host|connection|user-agent|accept-encoding|content-(?:type|length|encoding))$/i;
 const MAX_REDIRECTS = 10;
@@ -62,14 +83,19 @@ function basicOf(login: string): string {
 function authorizationOf(settings: Settings): Lazy<string> | undefined {
   settings.atMostOne("basic_auth", "authorization", "bearer_token", "bearer_token_file");
   if (settings.mentions("basic_auth")) {
-    const basic = settings.child("basic_auth", "username username_file password password_file");
+    const basic = settings.child("basic_auth", [
+      "username",
+      "username_file",
+      "password",
+      "password_file",
+    ]);
     const user = textOrFile(basic, "username", false),
       password = textOrFile(basic, "password", true);
     if (!user && !password) basic.fail("", "expected a username and a password");
     return () => basicOf(`${user?.() ?? ""}:${password?.() ?? ""}`);
   }
   if (settings.mentions("authorization")) {
-    const given = settings.child("authorization", "type credentials credentials_file");
+    const given = settings.child("authorization", ["type", "credentials", "credentials_file"]);
     const type = given.text("type", "Bearer");
     const credentials = textOrFile(given, "credentials", true) ??
       given.fail("credentials", "a value is required");
@@ -85,7 +111,8 @@ function headersOf(settings: Settings): [name: string, value: Lazy<string>][] {
     if (!/^[\w!#$%&'*+.^`|~-]+$/.test(name) || RESERVED_HEADER.test(name)) {
       headers.fail("", `the header ${quote(name)} cannot be set`);
     }
-    const header = headers.child(name, "values secrets files"), paths = header.paths("files");
+    const header = headers.child(name, ["values", "secrets", "files"]),
+      paths = header.paths("files");
     const values = [...header.texts("values"), ...header.secrets("secrets")];
     return [name, () => [...values, ...paths.map(readSecret)].join(", ")];
   });
@@ -116,7 +143,7 @@ export class Endpoint {
 
   /** Reads the `ENDPOINT_KEYS`. With `socketPath`, all requests go to that Unix socket. */
   constructor(
-    settings = new Settings({}, "", { name: "", folder: "" }),
+    settings = new Settings({}, [], { name: "", folder: "" }),
     readonly socketPath?: string,
   ) {
     const authorization = authorizationOf(settings);

@@ -1,5 +1,5 @@
 /** The contents of a file of unit tests for rules. */
-import { Settings } from "../../../_internal/yaml/settings.ts";
+import { type Keys, Settings } from "../../../_internal/yaml/settings.ts";
 import { parseFloat64 } from "../../../_internal/go_text.ts";
 import { messageOf } from "../../../_internal/message_of.ts";
 import { parseTime } from "../../series/http/internal.ts";
@@ -60,9 +60,23 @@ export interface Suite {
   readonly scenarios: readonly Scenario[];
 }
 
-const KEYS = "rule_files evaluation_interval fuzzy_compare group_eval_order tests";
-const SCENARIO_KEYS = "name interval start_timestamp input_series alert_rule_test " +
-  "promql_expr_test external_labels external_url";
+const KEYS: Keys = [
+  "rule_files",
+  "evaluation_interval",
+  "fuzzy_compare",
+  "group_eval_order",
+  "tests",
+];
+const SCENARIO_KEYS: Keys = [
+  "name",
+  "interval",
+  "start_timestamp",
+  "input_series",
+  "alert_rule_test",
+  "promql_expr_test",
+  "external_labels",
+  "external_url",
+];
 
 function parsed<Value>(settings: Settings, key: string, parse: (text: string) => Value): Value {
   const text = settings.text(key, "");
@@ -86,7 +100,7 @@ function readSample(settings: Settings): ExpectedSample {
 
 function readAlertCase(settings: Settings): AlertCase {
   const name = settings.text("alertname");
-  const expected = settings.children("exp_alerts", "exp_labels exp_annotations").map((it) => ({
+  const expected = settings.children("exp_alerts", ["exp_labels", "exp_annotations"]).map((it) => ({
     labels: setLabel(toLabelList(Object.fromEntries(it.pairs("exp_labels"))), ALERT_NAME, name),
     annotations: toLabelList(Object.fromEntries(it.pairs("exp_annotations"))),
   }));
@@ -98,18 +112,20 @@ function readScenario(settings: Settings, index: number, stepMs: number): Scenar
     name: settings.text("name", "") || `test ${index + 1}`,
     startMs: settings.value("start_timestamp", 0, "seconds or an RFC 3339 time", parseTime),
     intervalMs: settings.durationMs("interval") || stepMs,
-    input: settings.children("input_series", "series values").map((it) => ({
+    input: settings.children("input_series", ["series", "values"]).map((it) => ({
       labels: parsed(it, "series", parseSeriesLabels),
       values: parsed(it, "values", parseSeriesValues),
     })),
     externalLabels: toLabelList(Object.fromEntries(settings.pairs("external_labels"))),
     externalUrl: settings.text("external_url", ""),
-    alertCases: settings.children("alert_rule_test", "eval_time alertname exp_alerts")
+    alertCases: settings.children("alert_rule_test", ["eval_time", "alertname", "exp_alerts"])
       .map(readAlertCase),
-    queryCases: settings.children("promql_expr_test", "expr eval_time exp_samples").map((it) => ({
+    queryCases: settings.children("promql_expr_test", ["expr", "eval_time", "exp_samples"]).map((
+      it,
+    ) => ({
       atMs: it.durationMs("eval_time"),
       query: it.text("expr"),
-      expected: it.children("exp_samples", "labels value histogram").map(readSample),
+      expected: it.children("exp_samples", ["labels", "value", "histogram"]).map(readSample),
     })),
   };
 }

@@ -1,5 +1,5 @@
 /** The key `alerting`: the Alertmanagers and webhooks that get alerts as they come. */
-import type { Settings } from "../../../_internal/yaml/settings.ts";
+import type { Keys, Settings } from "../../../_internal/yaml/settings.ts";
 import { messageOf } from "../../../_internal/message_of.ts";
 import { type Destination, destinationOf, type Notice } from "../../alerts/internal.ts";
 import { Endpoint, ENDPOINT_KEYS, readUrl, urlOf } from "../../series/http/internal.ts";
@@ -9,10 +9,17 @@ import { ADDRESS, Discovery, DISCOVERY_KEYS } from "../scrape/discovery.ts";
 
 export type Alerting = ReturnType<typeof readAlerting>;
 
-const COMMON_KEYS = `timeout alert_relabel_configs ${ENDPOINT_KEYS}`;
-const ALERTMANAGER_KEYS =
-  `scheme path_prefix api_version relabel_configs sigv4= ${DISCOVERY_KEYS} ${COMMON_KEYS}`;
-const WEBHOOK_KEYS = `url send_resolved repeat_interval ${COMMON_KEYS}`;
+const COMMON_KEYS: Keys = ["timeout", "alert_relabel_configs", ...ENDPOINT_KEYS];
+const ALERTMANAGER_KEYS: Keys = [
+  "scheme",
+  "path_prefix",
+  "api_version",
+  "relabel_configs",
+  { unsupported: "sigv4" },
+  ...DISCOVERY_KEYS,
+  ...COMMON_KEYS,
+];
+const WEBHOOK_KEYS: Keys = ["url", "send_resolved", "repeat_interval", ...COMMON_KEYS];
 
 function readSelect(settings: Settings, externalLabels: LabelList = []) {
   const relabel = readRelabeller(settings, "alert_relabel_configs");
@@ -57,7 +64,7 @@ function readAlertmanagers(settings: Settings) {
 }
 
 export function readAlerting(root: Settings, externalLabels: LabelList) {
-  const settings = root.child("alerting", "alert_relabel_configs alertmanagers webhooks");
+  const settings = root.child("alerting", ["alert_relabel_configs", "alertmanagers", "webhooks"]);
   return {
     select: readSelect(settings, externalLabels),
     alertmanagers: settings.children("alertmanagers", ALERTMANAGER_KEYS).map(readAlertmanagers),

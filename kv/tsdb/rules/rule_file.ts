@@ -1,14 +1,14 @@
 /** Rule files: https://prometheus.io/docs/prometheus/latest/configuration/recording_rules/ */
-import { Settings } from "../../../_internal/yaml/settings.ts";
+import { type Keys, Settings } from "../../../_internal/yaml/settings.ts";
 import { quote } from "../../../_internal/go_text.ts";
 import { type LabelList, METRIC_NAME, toLabelList } from "../../series/internal.ts";
 import { parseQuery, printQuery, TYPE_NAMES } from "../../series/promql/internal.ts";
 import { resolve } from "@std/path";
 import { Template } from "../../alerts/internal.ts";
 
-const GROUP_KEYS = "name interval query_offset limit labels rules";
+const GROUP_KEYS: Keys = ["name", "interval", "query_offset", "limit", "labels", "rules"];
 const ALERT_KEYS = ["for", "keep_firing_for", "annotations"];
-const RULE_KEYS = `record alert expr labels ${ALERT_KEYS.join(" ")}`;
+const RULE_KEYS: Keys = ["record", "alert", "expr", "labels", ...ALERT_KEYS];
 
 export type Templates = readonly (readonly [name: string, template: Template])[];
 
@@ -114,5 +114,7 @@ export function readRuleFiles(
     if (found.length === 0) onNoMatch(resolve(settings.origin.folder, written));
     return found;
   });
-  return [...new Set(paths)].flatMap((it) => readGroups(Settings.fromFile(it, "groups"), defaults));
+  return [...new Set(paths)].flatMap((it) =>
+    readGroups(Settings.fromFile(it, ["groups"]), defaults)
+  );
 }

@@ -84,7 +84,7 @@ function readDocker(settings: Settings): TargetSource {
   const intervalMs = settings.durationMs("refresh_interval") || 60_000;
   const hostAddress = settings.text("host_networking_host", "localhost");
   const maxNetworks = settings.flag("match_first_network", true) ? 1 : Infinity;
-  const pairs = settings.children("filters", "name values").map((
+  const pairs = settings.children("filters", ["name", "values"]).map((
     it,
   ) => [it.text("name"), it.texts("values")]);
   const filters = encodeURIComponent(JSON.stringify(Object.fromEntries(pairs)));
@@ -117,11 +117,20 @@ function readDocker(settings: Settings): TargetSource {
 }
 
 export function readSources(settings: Settings, parse: ParseTargets): TargetSource[] {
-  const common = `refresh_interval ${ENDPOINT_KEYS}`;
-  const docker = `host port host_networking_host match_first_network filters ${common}`;
+  const common = ["refresh_interval", ...ENDPOINT_KEYS];
+  const docker = [
+    "host",
+    "port",
+    "host_networking_host",
+    "match_first_network",
+    "filters",
+    ...common,
+  ];
   return [
-    ...settings.children("dns_sd_configs", "names type port refresh_interval").flatMap(readDns),
-    ...settings.children("http_sd_configs", `url ${common}`).map((it) => readHttp(it, parse)),
+    ...settings.children("dns_sd_configs", ["names", "type", "port", "refresh_interval"]).flatMap(
+      readDns,
+    ),
+    ...settings.children("http_sd_configs", ["url", ...common]).map((it) => readHttp(it, parse)),
     ...settings.children("docker_sd_configs", docker).map(readDocker),
   ];
 }

@@ -1,7 +1,7 @@
 /** The targets of a job or a set of Alertmanagers: listed, in files, or from a source on the network. */
 import { dirname } from "@std/path";
 import { findFiles } from "../../../_internal/cli/find_files.ts";
-import { readText, Settings, toTree } from "../../../_internal/yaml/settings.ts";
+import { type Keys, readText, Settings, toTree } from "../../../_internal/yaml/settings.ts";
 import { messageOf } from "../../../_internal/message_of.ts";
 import { type Clock, sleep } from "../../../_internal/time.ts";
 import { JsonNumber, parse } from "../../../parser/json/mod.ts";
@@ -9,18 +9,50 @@ import { type LabelList, setLabel, toLabelList } from "../../series/internal.ts"
 import { readSources, type TargetSource } from "./_target_sources.ts";
 
 /** The kinds of discovery that Prometheus has beside ours. */
-const OTHERS =
-  "aws azure consul digitalocean dockerswarm ec2 eureka gce hetzner ionos kubernetes " +
-  "kuma lightsail linode marathon nerve nomad oci openstack outscale ovhcloud puppetdb scaleway " +
-  "serverset stackit triton uyuni vultr";
-export const DISCOVERY_KEYS = "static_configs file_sd_configs dns_sd_configs http_sd_configs " +
-  `docker_sd_configs ${OTHERS.replace(/\w+/g, "$&_sd_configs=")}`;
+const OTHERS = [
+  "aws",
+  "azure",
+  "consul",
+  "digitalocean",
+  "dockerswarm",
+  "ec2",
+  "eureka",
+  "gce",
+  "hetzner",
+  "ionos",
+  "kubernetes",
+  "kuma",
+  "lightsail",
+  "linode",
+  "marathon",
+  "nerve",
+  "nomad",
+  "oci",
+  "openstack",
+  "outscale",
+  "ovhcloud",
+  "puppetdb",
+  "scaleway",
+  "serverset",
+  "stackit",
+  "triton",
+  "uyuni",
+  "vultr",
+];
+export const DISCOVERY_KEYS: Keys = [
+  "static_configs",
+  "file_sd_configs",
+  "dns_sd_configs",
+  "http_sd_configs",
+  "docker_sd_configs",
+  ...OTHERS.map((kind) => ({ unsupported: `${kind}_sd_configs` })),
+];
 export const ADDRESS = "__address__";
 /** Files are polled, since watching misses mounted volumes and replaced links. */
 const POLL_MS = 5000;
 
 function targetsOf(settings: Settings, key: string): LabelList[] {
-  return settings.children(key, "targets labels").flatMap((group) => {
+  return settings.children(key, ["targets", "labels"]).flatMap((group) => {
     const labels = toLabelList(Object.fromEntries(group.pairs("labels")));
     return group.texts("targets").map((address) => setLabel(labels, ADDRESS, address));
   });
@@ -38,7 +70,7 @@ export class Discovery {
   #problems = new Set<string>();
 
   constructor(settings: Settings) {
-    const configs = settings.children("file_sd_configs", "files refresh_interval");
+    const configs = settings.children("file_sd_configs", ["files", "refresh_interval"]);
     this.staticTargets = targetsOf(settings, "static_configs");
     this.#patterns = configs.flatMap((config) => {
       const paths = config.paths("files");
@@ -136,5 +168,5 @@ function parseTargets(path: string, text: string, isJson: boolean): LabelList[] 
   } catch (error) {
     throw new Error(`Cannot load ${path}: ${messageOf(error)}`);
   }
-  return targetsOf(new Settings({ groups: toTree(source, path) }, "groups", origin), "groups");
+  return targetsOf(new Settings({ groups: toTree(source, path) }, ["groups"], origin), "groups");
 }

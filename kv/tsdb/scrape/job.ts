@@ -1,5 +1,5 @@
 /** One of the `scrape_configs`, and the targets that it makes of discovered labels. */
-import type { Settings } from "../../../_internal/yaml/settings.ts";
+import type { Keys, Settings } from "../../../_internal/yaml/settings.ts";
 import { formatDuration, parsePrometheusDuration, quote } from "../../../_internal/go_text.ts";
 import { Endpoint, ENDPOINT_KEYS, urlOf } from "../../series/http/internal.ts";
 import {
@@ -14,15 +14,43 @@ import { ADDRESS, Discovery, DISCOVERY_KEYS } from "./discovery.ts";
 import type { ExpositionFormat } from "./exposition.ts";
 
 /** The keys that a job inherits from `global`. */
-export const INHERITED_KEYS = "scrape_interval scrape_timeout scrape_protocols body_size_limit " +
-  "sample_limit label_limit label_name_length_limit label_value_length_limit target_limit " +
-  "keep_dropped_targets ~scrape_native_histograms ~always_scrape_classic_histograms " +
-  "~scrape_failure_log_file convert_classic_histograms_to_nhcb=false extra_scrape_metrics=false " +
-  "metric_name_validation_scheme=utf8 metric_name_escaping_scheme=allow-utf-8";
-export const JOB_KEYS = "job_name metrics_path scheme params honor_labels honor_timestamps " +
-  "track_timestamps_staleness enable_compression fallback_scrape_protocol relabel_configs " +
-  "~native_histogram_bucket_limit ~native_histogram_min_bucket_factor " +
-  `metric_relabel_configs ${INHERITED_KEYS} ${DISCOVERY_KEYS} ${ENDPOINT_KEYS}`;
+export const INHERITED_KEYS: Keys = [
+  "scrape_interval",
+  "scrape_timeout",
+  "scrape_protocols",
+  "body_size_limit",
+  "sample_limit",
+  "label_limit",
+  "label_name_length_limit",
+  "label_value_length_limit",
+  "target_limit",
+  "keep_dropped_targets",
+  { ignored: "scrape_native_histograms" },
+  { ignored: "always_scrape_classic_histograms" },
+  { ignored: "scrape_failure_log_file" },
+  { unsupported: "convert_classic_histograms_to_nhcb", unless: "false" },
+  { unsupported: "extra_scrape_metrics", unless: "false" },
+  { unsupported: "metric_name_validation_scheme", unless: "utf8" },
+  { unsupported: "metric_name_escaping_scheme", unless: "allow-utf-8" },
+];
+export const JOB_KEYS: Keys = [
+  "job_name",
+  "metrics_path",
+  "scheme",
+  "params",
+  "honor_labels",
+  "honor_timestamps",
+  "track_timestamps_staleness",
+  "enable_compression",
+  "fallback_scrape_protocol",
+  "relabel_configs",
+  { ignored: "native_histogram_bucket_limit" },
+  { ignored: "native_histogram_min_bucket_factor" },
+  "metric_relabel_configs",
+  ...INHERITED_KEYS,
+  ...DISCOVERY_KEYS,
+  ...ENDPOINT_KEYS,
+];
 
 const PROTOCOLS = new Map([
   ["OpenMetricsText1.0.0", "application/openmetrics-text;version=1.0.0;escaping=allow-utf-8"],
