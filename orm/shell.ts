@@ -1,7 +1,7 @@
 import { systemClock } from "../_internal/time.ts";
 import { drawTree } from "./draw_tree.ts";
 import { drawBox, printable } from "./_box.ts";
-import { END_OF_DATA, splitStatements } from "./_statements.ts";
+import { ScriptReader, type ScriptStep } from "./_script_reader.ts";
 import type { DriverConnection, DriverResult } from "./driver.ts";
 import { DatabaseError } from "./errors.ts";
 import type { Database } from "./database.ts";
@@ -53,11 +53,11 @@ function explained(statement: string): string | undefined {
  */
 export class Shell implements AsyncDisposable {
   readonly #database: Database;
+  readonly #reader: ScriptReader;
   /** Held while a transaction is open, or once a setting was made that ends with it. */
   #connection: DriverConnection | undefined;
   #isSet = false;
   #inTransaction = false;
-  #pending = "";
   #timing = false;
   /** The COPY that takes the next lines. */
   #copy: { writer: WritableStreamDefaultWriter<string>; rowCount: Promise<number> } | undefined;
@@ -65,11 +65,16 @@ export class Shell implements AsyncDisposable {
   /** Works on a database, which stays the caller's to close. */
   constructor(database: Database) {
     this.#database = database;
+    this.#reader = new ScriptReader({
+      dialect: database.dialect.name,
+      commands: /^\\/,
+      maxCharacters: MAX_PENDING_CHARACTERS,
+    });
   }
 
   /** Whether a statement was begun and not ended. */
   get pending(): boolean {
-    return this.#copy !== undefined || this.#pending.trim() !== "";
+    return this.#reader.pending;
   }
 
   /**
@@ -80,45 +85,49 @@ export class Shell implements AsyncDisposable {
   async feed(text: string): Promise<{ output: string; failed: number; left: boolean }> {
     let output = "";
     let failed = 0;
-    const attempt = async (run: () => Promise<string>) => {
+
+    for (const step of this.#reader.read(text)) {
+      if (step.kind === "command" && /^\\q(?:\s|$)/.test(step.text)) {
+        return { output, failed, left: true };
+      }
+      if (step.kind === "tooLong") {
+        failed++;
+        output += `error: a statement may have ${MAX_PENDING_CHARACTERS} characters\n`;
+        continue;
+      }
+
       try {
-        output += `${await run()}\n`;
+        const answer = await this.#take(step);
+        if (answer !== undefined) output += `${answer}\n`;
       } catch (error) {
+        // No data is expected for a COPY that could not start.
+        if (step.kind === "copy") this.#reader.forget();
         if (!(error instanceof DatabaseError)) throw error;
         failed++;
         output += `error (${error.code}): ${error.message}\n`;
       }
-    };
-    for (const line of text.split(/(?<=\n)/)) {
-      if (this.#copy !== undefined) {
-        if (END_OF_DATA.test(line)) await attempt(() => this.#endCopy());
-        // A COPY that failed says so at its end: its remaining lines are not statements.
-        else await this.#copy.writer.write(line).catch(() => {});
-        continue;
-      }
-      // Comments, and the lines with which pg_dump guards psql's own commands.
-      if (!this.pending && /^(?:\s*--|\\(?:un)?restrict )/.test(line)) continue;
-      if (!this.pending && line.startsWith("\\")) {
-        const [command, ...words] = line.trim().split(/\s+/);
-        if (command === "\\q") return { output, failed, left: true };
-        await attempt(() => this.#command(command!, words.join(" ")));
-        continue;
-      }
-      this.#pending += line;
-      if (this.#pending.length > MAX_PENDING_CHARACTERS) {
-        this.#pending = "";
-        failed++;
-        output += `error: a statement may have ${MAX_PENDING_CHARACTERS} characters\n`;
-      }
-      // Only a semicolon can end a statement: long ones are not read again at each line.
-      if (!line.includes(";")) continue;
-      const { statements, rest } = splitStatements(this.#pending, this.#database.dialect.name);
-      this.#pending = rest;
-      for (const { text, data } of statements) {
-        await attempt(() => data === undefined ? this.#run(text) : this.#startCopy(text));
-      }
     }
     return { output, failed, left: false };
+  }
+
+  /** Carries out a step, and returns what to print. */
+  async #take(step: Exclude<ScriptStep, { kind: "tooLong" }>): Promise<string | undefined> {
+    switch (step.kind) {
+      case "command": {
+        const [command, ...words] = step.text.split(/\s+/);
+        return await this.#command(command!, words.join(" "));
+      }
+      case "statement":
+        return await this.#run(step.text);
+      case "copy":
+        return await this.#startCopy(step.text);
+      case "data":
+        // A COPY that failed says so at its end: its remaining lines are not statements.
+        await this.#copy?.writer.write(step.text).catch(() => {});
+        return undefined;
+      case "endOfData":
+        return await this.#endCopy();
+    }
   }
 
   async #startCopy(text: string): Promise<string> {
@@ -140,7 +149,7 @@ export class Shell implements AsyncDisposable {
   forget(): void {
     this.#copy?.writer.abort();
     this.#copy = undefined;
-    this.#pending = "";
+    this.#reader.forget();
   }
 
   /** Runs what waits for its semicolon, at the end of the input. */

@@ -1,4 +1,4 @@
-import { END_OF_DATA, printable, splitStatements } from "../../internal.ts";
+import { printable, ScriptReader, type ScriptStep } from "../../internal.ts";
 import { clusters } from "../engine.ts";
 import { quoteLiteral } from "../functions/mod.ts";
 import { LocalSession } from "../local_session.ts";
@@ -7,6 +7,9 @@ import { parseStatements } from "../syntax/statements.ts";
 import { countRows, formatError, formatPlan, FORMATS } from "./output.ts";
 
 const MAX_PENDING_CHARACTERS = 64 * 1024 * 1024;
+/** The lines that the shell answers itself. */
+const COMMANDS = /^\s*(?:\\|(?:help|exit|quit);?\s*$)/i;
+const EXIT = /^(?:exit|quit|\\q);?$/i;
 
 const HELP = `help       show this text
 exit       quit
@@ -35,9 +38,13 @@ type Status = { output: string; failed: number; left: boolean };
 /** The SQL shell of the engine, without its terminal. Errors and notices go to `console.error`. */
 export class EngineShell implements AsyncDisposable {
   readonly #session: EngineSession & Pick<LocalSession, "backend">;
-  #pending = "";
-  /** The COPY whose data is pending. */
-  #copy: string | undefined;
+  readonly #reader: ScriptReader = new ScriptReader({
+    dialect: "postgres",
+    commands: COMMANDS,
+    maxCharacters: MAX_PENDING_CHARACTERS,
+  });
+  /** The COPY whose data is being read. */
+  #copy: { readonly sql: string; data: string } | undefined;
   /** The rows of consecutive INSERTs, which are reported together. */
   #inserted: number | undefined;
   #failed = 0;
@@ -54,7 +61,7 @@ export class EngineShell implements AsyncDisposable {
   }
 
   get pending(): boolean {
-    return this.#copy !== undefined || this.#pending.trim() !== "";
+    return this.#reader.pending;
   }
 
   /** Decodes input if the session's `client_encoding` is a single-byte encoding. */
@@ -66,12 +73,14 @@ export class EngineShell implements AsyncDisposable {
   async feed(text: string, ahead = ""): Promise<Status> {
     this.#failed = 0;
     let left = false;
-    for (const line of text.split(/(?<=\n)/)) {
-      left = !this.pending && /^(exit|quit|\\q);?$/i.test(line.trim());
+    for (const step of this.#reader.read(text)) {
+      left = step.kind === "command" && EXIT.test(step.text);
       if (left) break;
-      await this.#take(line);
+      await this.#take(step);
     }
-    const insertFollows = ahead !== "" && /^\s*insert\b/i.test(this.#pending + ahead);
+
+    const next = (this.#copy?.data ?? this.#reader.unfinished) + ahead;
+    const insertFollows = ahead !== "" && /^\s*insert\b/i.test(next);
     if (left || !insertFollows) this.#reportInserts();
     return { output: "", failed: this.#failed, left };
   }
@@ -89,7 +98,7 @@ export class EngineShell implements AsyncDisposable {
   }
 
   forget(): void {
-    this.#pending = "";
+    this.#reader.forget();
     this.#copy = undefined;
   }
 
@@ -97,39 +106,36 @@ export class EngineShell implements AsyncDisposable {
     return this.#session.close();
   }
 
-  async #take(line: string): Promise<void> {
-    if (!this.pending && /^\s*(--|\\|help;?\s*$)/i.test(line)) {
-      return await this.#command(line.trim());
-    }
-    if (this.#copy !== undefined && END_OF_DATA.test(line)) return await this.#runPending();
-    this.#pending += line;
-    if (this.#pending.length > MAX_PENDING_CHARACTERS) {
-      throw new SqlError(
-        "54000",
-        `a statement is longer than ${MAX_PENDING_CHARACTERS} characters`,
-      );
-    }
-    if (this.#copy !== undefined || !line.includes(";")) return;
-    const { statements, rest } = splitStatements(this.#pending, "postgres");
-    this.#pending = rest;
-    for (const { text, data } of statements) {
-      if (data === undefined) await this.#run(text);
-      else [this.#copy, this.#pending] = [text, data];
+  async #take(step: ScriptStep): Promise<void> {
+    switch (step.kind) {
+      case "command":
+        return await this.#command(step.text);
+      case "statement":
+        return await this.#run(step.text);
+      case "copy":
+        this.#copy = { sql: step.text, data: "" };
+        return;
+      case "data":
+        this.#copy!.data += step.text;
+        if (this.#copy!.data.length > MAX_PENDING_CHARACTERS) throw tooLong();
+        return;
+      case "endOfData":
+        return await this.#runPending();
+      case "tooLong":
+        throw tooLong();
     }
   }
 
   async #command(line: string): Promise<void> {
-    // Comments, and the lines with which pg_dump guards psql's own commands.
-    if (/^(--|\\(un)?restrict )/.test(line)) return;
     if (/^(help|\\\?)/i.test(line)) return this.#print(HELP);
     const describe = /^\\dt?(?:\s+(.+))?$/.exec(line);
     await this.#run(!describe ? line : describe[1] ? listColumns(describe[1]) : LIST_TABLES);
   }
 
   #runPending(): Promise<void> {
-    const [copy, text] = [this.#copy, this.#pending];
+    const { sql, data } = this.#copy ?? { sql: this.#reader.unfinished, data: "" };
     this.forget();
-    return copy === undefined ? this.#run(text) : this.#run(copy, text);
+    return this.#run(sql, data);
   }
 
   async #run(sql: string, copyData = ""): Promise<void> {
@@ -161,6 +167,10 @@ export class EngineShell implements AsyncDisposable {
     this.#reportInserts();
     this.console.log(this.format === "table" ? `${text}\n` : text);
   }
+}
+
+function tooLong(): SqlError {
+  return new SqlError("54000", `a statement is longer than ${MAX_PENDING_CHARACTERS} characters`);
 }
 
 function acknowledgment(sql: string, command: string, count: number): string {
