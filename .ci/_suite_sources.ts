@@ -1,4 +1,4 @@
-/** Where the published suites come from. `CONTRIBUTING.md` says what each one is. */
+/** Where the published suites come from. `_suites.ts` lists the tests that read them. */
 
 /** A part of a suite, from a commit on GitHub or a package on npm. */
 export interface Source {

@@ -1,18 +1,18 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { SOURCES } from "./_suite_sources.ts";
 import { listFiles } from "./_project.ts";
-import { readSuites } from "./_suites.ts";
+import { SUITE_USES } from "./_suites.ts";
 
 const SET_UP_BY_HAND = ["cache-tests", "etcd3", "grpc-node", "sample_databases", "compose"];
 
-Deno.test("CONTRIBUTING.md lists the suite of every test that reads one, and no other", () => {
+Deno.test("`SUITE_USES` lists the suite of every test that reads one, and no other", () => {
   const readers = listFiles().filter((path) =>
     /_conformance_test\.ts$/.test(path) &&
     /\bSUITE\b|suites\.ts"|_test_cranfield\.ts"/.test(
       Deno.readTextFileSync(new URL(`../${path}`, import.meta.url)),
     )
   );
-  const listed = readSuites().map(({ usedBy }) => usedBy).filter((path) =>
+  const listed = SUITE_USES.map(({ usedBy }) => usedBy).filter((path) =>
     !path.startsWith("bench/")
   );
   assertEquals([...new Set(listed)].sort(), readers.sort());
@@ -21,7 +21,7 @@ Deno.test("CONTRIBUTING.md lists the suite of every test that reads one, and no 
 Deno.test("`deno task suites` fetches every suite but those that the manual sets up by hand", () => {
   const isFetched = (folder: string) =>
     SOURCES.some((source) => `${source.folder}/`.startsWith(`${folder}/`));
-  const others = readSuites().map(({ folder }) => folder).filter((folder) => !isFetched(folder));
+  const others = SUITE_USES.map(({ folder }) => folder).filter((folder) => !isFetched(folder));
   assertEquals(others, SET_UP_BY_HAND);
 });
 
