@@ -1,4 +1,5 @@
-/** Compaction in a worker: this side of it. */
+/** Starts compactions in a worker, and receives their results. */
+import { messageOf } from "../_internal/message_of.ts";
 import type { CompactionPlan } from "./_compaction.ts";
 import type { CompactionReply, CompactionRequest } from "./_compaction_worker.ts";
 import { newTable, type Table } from "./_version.ts";
@@ -9,38 +10,27 @@ export class WorkerUnavailable extends Error {}
 
 /** A worker that runs one compaction at a time. */
 export class CompactionWorker {
-  path: string;
-  worker: Worker;
-  settle: { resolve: (tables: Table[]) => void; reject: (error: unknown) => void } | undefined;
-  failed: unknown;
+  readonly #path: string;
+  readonly #worker: Worker;
+  /** The result of the compaction that is running. */
+  #running: PromiseWithResolvers<Table[]> | undefined;
+  /** Set once the worker has died. */
+  #failure: WorkerUnavailable | undefined;
 
   constructor(path: string) {
-    this.path = path;
+    this.#path = path;
     const script = new URL("./_compaction_worker.ts", import.meta.url);
     try {
-      this.worker = new Worker(script, { type: "module" });
+      this.#worker = new Worker(script, { type: "module" });
     } catch (error) {
-      throw new WorkerUnavailable((error as Error).message, { cause: error });
+      throw new WorkerUnavailable(messageOf(error), { cause: error });
     }
-    this.worker.onmessage = ({ data }: MessageEvent<CompactionReply>) => {
-      const { settle } = this;
-      this.settle = undefined;
-      if ("added" in data) {
-        settle?.resolve(
-          data.added.map(({ number, sizeBytes, smallest, largest }) =>
-            newTable(number, sizeBytes, smallest, largest)
-          ),
-        );
-      } else if (data.file !== undefined && data.offset !== undefined) {
-        const reason = data.message.slice(data.message.lastIndexOf(": ") + 2);
-        settle?.reject(new CorruptionError(data.file, data.offset, reason));
-      } else settle?.reject(new Error(data.message));
-    };
-    this.worker.onerror = (event) => {
+
+    this.#worker.onmessage = ({ data }: MessageEvent<CompactionReply>) => this.#receive(data);
+    this.#worker.onerror = (event) => {
       event.preventDefault();
-      this.failed = new WorkerUnavailable(event.message);
-      this.settle?.reject(this.failed);
-      this.settle = undefined;
+      this.#failure = new WorkerUnavailable(event.message);
+      this.#reject(this.#failure);
     };
   }
 
@@ -50,18 +40,36 @@ export class CompactionWorker {
     inputs: readonly { number: number; name: string }[],
     numbers: readonly number[],
   ): Promise<Table[]> {
-    if (this.failed !== undefined) return Promise.reject(this.failed);
-    const { promise, resolve, reject } = Promise.withResolvers<Table[]>();
-    this.settle = { resolve, reject };
-    const request: CompactionRequest = { path: this.path, plan, inputs, numbers };
-    this.worker.postMessage(request);
-    return promise;
+    if (this.#failure !== undefined) return Promise.reject(this.#failure);
+
+    const running = Promise.withResolvers<Table[]>();
+    this.#running = running;
+    const request: CompactionRequest = { path: this.#path, plan, inputs, numbers };
+    this.#worker.postMessage(request);
+    return running.promise;
   }
 
-  /** Ends it; a compaction that runs is given up. */
+  /** Ends the worker, and gives up a compaction that is running. */
   stop(): void {
-    this.worker.terminate();
-    this.settle?.reject(new WorkerUnavailable("the worker was stopped"));
-    this.settle = undefined;
+    this.#worker.terminate();
+    this.#reject(new WorkerUnavailable("the worker was stopped"));
+  }
+
+  #receive(reply: CompactionReply): void {
+    if (reply.kind === "failed") return this.#reject(new Error(reply.message));
+    if (reply.kind === "corrupt") {
+      return this.#reject(new CorruptionError(reply.file, reply.offset, reply.reason));
+    }
+
+    const tables = reply.added.map(({ number, sizeBytes, smallest, largest }) =>
+      newTable(number, sizeBytes, smallest, largest)
+    );
+    this.#running?.resolve(tables);
+    this.#running = undefined;
+  }
+
+  #reject(error: Error): void {
+    this.#running?.reject(error);
+    this.#running = undefined;
   }
 }

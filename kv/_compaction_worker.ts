@@ -2,6 +2,8 @@
 import { CompactionJob, type CompactionPlan } from "./_compaction.ts";
 import { TableReader } from "./_table_reader.ts";
 import { RealFileSystem } from "../_internal/disk/file_system.ts";
+import { messageOf } from "../_internal/message_of.ts";
+import { CorruptionError } from "./errors.ts";
 
 /** One compaction to run. */
 export interface CompactionRequest {
@@ -22,8 +24,9 @@ export interface WrittenTable {
 
 /** How it went; damage keeps its place, so that it can be thrown again on the other side. */
 export type CompactionReply =
-  | { readonly added: readonly WrittenTable[] }
-  | { readonly message: string; readonly file?: string; readonly offset?: number };
+  | { readonly kind: "done"; readonly added: readonly WrittenTable[] }
+  | ({ readonly kind: "corrupt" } & Pick<CorruptionError, "file" | "offset" | "reason">)
+  | { readonly kind: "failed"; readonly message: string };
 
 function compact({ path, plan, inputs, numbers }: CompactionRequest): WrittenTable[] {
   const fs = new RealFileSystem();
@@ -61,6 +64,15 @@ function compact({ path, plan, inputs, numbers }: CompactionRequest): WrittenTab
   }
 }
 
+function replyTo(request: CompactionRequest): CompactionReply {
+  try {
+    return { kind: "done", added: compact(request) };
+  } catch (error) {
+    if (!(error instanceof CorruptionError)) return { kind: "failed", message: messageOf(error) };
+    return { kind: "corrupt", file: error.file, offset: error.offset, reason: error.reason };
+  }
+}
+
 /** What a worker has and a page has not. */
 const scope = globalThis as unknown as {
   onmessage: (event: MessageEvent<CompactionRequest>) => void;
@@ -68,15 +80,5 @@ const scope = globalThis as unknown as {
 };
 
 if (typeof scope.postMessage === "function") {
-  scope.onmessage = ({ data }) => {
-    let reply: CompactionReply;
-    try {
-      reply = { added: compact(data) };
-    } catch (error) {
-      const { message } = error as Error;
-      const { file, offset } = error as { file?: string; offset?: number };
-      reply = file === undefined || offset === undefined ? { message } : { message, file, offset };
-    }
-    scope.postMessage(reply);
-  };
+  scope.onmessage = ({ data }) => scope.postMessage(replyTo(data));
 }
