@@ -3,8 +3,7 @@
  *
  * @module
  */
-import { readU32 } from "../_internal/bytes/big_endian.ts";
-import { toByteString } from "./_bytes.ts";
+import { fromByteString, toByteString } from "./_bytes.ts";
 import { corrupt, GitError } from "./errors.ts";
 import type { FileObjectStore } from "./objects/file_object_store.ts";
 import type { HashAlgorithm, ObjectId } from "./objects/hash_algorithm.ts";
@@ -21,19 +20,66 @@ export interface CommitLinks {
   readonly time: number;
 }
 
-const TREE = 0x74726565, PARE = 0x70617265, COMM = 0x636f6d6d, ITTE = 0x69747465;
+const TREE = fromByteString("tree ");
+const PARENT = fromByteString("parent ");
+const COMMITTER = fromByteString("committer ");
 
-/** The time in a signature line, as `parseSignature()` finds it. */
+const TAB = 0x09;
+const LINE_FEED = 0x0a;
+const CARRIAGE_RETURN = 0x0d;
+const SPACE = 0x20;
+const ZERO = 0x30;
+const NINE = 0x39;
+const LESS_THAN = 0x3c;
+const GREATER_THAN = 0x3e;
+
+function hasPrefixAt(data: Uint8Array, start: number, prefix: Uint8Array): boolean {
+  for (let i = 0; i < prefix.length; i++) {
+    if (data[start + i] !== prefix[i]) return false;
+  }
+  return true;
+}
+
+function isSpace(byte: number): boolean {
+  return byte === SPACE || (byte >= TAB && byte <= CARRIAGE_RETURN);
+}
+
+/** Reads an object's ID that ends its line. */
+function idAt(data: Uint8Array, start: number, hexSize: number): ObjectId | undefined {
+  const end = start + hexSize;
+  if (data[end] !== LINE_FEED && end !== data.length) return undefined;
+
+  const text = toByteString(data, start, end);
+  return isHex(text, hexSize) ? text : undefined;
+}
+
+/** The time in a signature line, which follows the last `>`, as `parseSignature()` finds it. */
 function lineTime(data: Uint8Array, start: number, end: number): number {
-  let at = end - 1;
-  while (at >= start && data[at] !== 0x3e) at--;
-  const open = data.indexOf(0x3c, start);
-  if (at < start || open < 0 || open > at) return 0;
-  at++;
-  while (at < end && (data[at] === 32 || (data[at]! >= 9 && data[at]! <= 13))) at++;
+  let emailEnd = end - 1;
+  while (emailEnd >= start && data[emailEnd] !== GREATER_THAN) emailEnd--;
+  const emailStart = data.indexOf(LESS_THAN, start);
+  if (emailStart < 0 || emailStart > emailEnd) return 0;
+
+  let at = emailEnd + 1;
+  while (at < end && isSpace(data[at]!)) at++;
+
   let time = 0;
-  for (; at < end && data[at]! >= 48 && data[at]! <= 57; at++) time = time * 10 + data[at]! - 48;
+  for (; at < end && data[at]! >= ZERO && data[at]! <= NINE; at++) {
+    time = time * 10 + data[at]! - ZERO;
+  }
   return time;
+}
+
+/** Finds the committer among the headers from `start` on, and returns its time, or else 0. */
+function committerTime(data: Uint8Array, start: number): number {
+  let at = start;
+  while (at < data.length && data[at] !== LINE_FEED) {
+    const lineFeed = data.indexOf(LINE_FEED, at);
+    const end = lineFeed < 0 ? data.length : lineFeed;
+    if (hasPrefixAt(data, at, COMMITTER)) return lineTime(data, at + COMMITTER.length, end);
+    at = end + 1;
+  }
+  return 0;
 }
 
 /**
@@ -41,37 +87,20 @@ function lineTime(data: Uint8Array, start: number, end: number): number {
  * that cannot be read counts as time 0.
  */
 export function parseCommitLinks(data: Uint8Array, algorithm: HashAlgorithm): CommitLinks {
-  const hex = algorithm.hexSize;
-  const id = (from: number): ObjectId | undefined => {
-    if (data[from + hex] !== 10 && from + hex !== data.length) return undefined;
-    const text = toByteString(data, from, from + hex);
-    return isHex(text, hex) ? text : undefined;
-  };
-  const word = (from: number): number => from + 4 <= data.length ? readU32(data, from) : 0;
-  const tree = word(0) === TREE && data[4] === 32 ? id(5) : undefined;
+  const { hexSize } = algorithm;
+  const tree = hasPrefixAt(data, 0, TREE) ? idAt(data, TREE.length, hexSize) : undefined;
   if (tree === undefined) throw corrupt("The commit does not begin with its tree");
+
   const parents: ObjectId[] = [];
-  let at = 6 + hex;
-  while (
-    word(at) === PARE && data[at + 4] === 0x6e && data[at + 5] === 0x74 && data[at + 6] === 32
-  ) {
-    const parent = id(at + 7);
+  let at = TREE.length + hexSize + 1;
+  while (hasPrefixAt(data, at, PARENT)) {
+    const parent = idAt(data, at + PARENT.length, hexSize);
     if (parent === undefined) throw corrupt("The commit has a malformed parent line");
     parents.push(parent);
-    at += 8 + hex;
+    at += PARENT.length + hexSize + 1;
   }
-  // Further headers, up to the committer's; its time stands behind the last `>`.
-  while (at < data.length && data[at] !== 10) {
-    let end = data.indexOf(10, at);
-    if (end < 0) end = data.length;
-    if (
-      word(at) === COMM && word(at + 4) === ITTE && data[at + 8] === 0x72 && data[at + 9] === 32
-    ) {
-      return { tree, parents, time: lineTime(data, at + 10, end) };
-    }
-    at = end + 1;
-  }
-  return { tree, parents, time: 0 };
+
+  return { tree, parents, time: committerTime(data, at) };
 }
 
 /** A store that may have a commit-graph. */
@@ -95,22 +124,34 @@ export function shallowCommits(store: ObjectStore): ReadonlySet<ObjectId> {
 
 const NONE: ReadonlySet<ObjectId> = new Set();
 
+function knownLinks(store: ObjectStore): Map<ObjectId, CommitLinks> {
+  let known = cache.get(store);
+  if (known === undefined) {
+    known = new Map();
+    cache.set(store, known);
+  }
+  return known;
+}
+
+function readLinks(store: ObjectStore, id: ObjectId): CommitLinks {
+  // A commit-graph does not know where a shallow history ends.
+  const shallow = shallowCommits(store);
+  const listed = shallow.size > 0 ? undefined : (store as GraphedStore).commitGraph?.()?.find(id);
+  if (listed !== undefined) {
+    return { parents: listed.parents, tree: listed.tree, time: listed.time };
+  }
+
+  const links = parseCommitLinks(readTyped(store, id, "commit"), store.algorithm);
+  return shallow.has(id) ? { ...links, parents: [] } : links;
+}
+
 /** Parents, tree and committer time of a commit, remembered. */
 export function commitLinks(store: ObjectStore, id: ObjectId): CommitLinks {
-  let map = cache.get(store);
-  if (map === undefined) cache.set(store, map = new Map());
-  let links = map.get(id);
+  const known = knownLinks(store);
+  let links = known.get(id);
   if (links === undefined) {
-    const shallow = ends.get(store);
-    const known = shallow !== undefined && shallow.size > 0
-      ? undefined
-      : (store as GraphedStore).commitGraph?.()?.find(id);
-    if (known !== undefined) links = { parents: known.parents, tree: known.tree, time: known.time };
-    else {
-      links = parseCommitLinks(readTyped(store, id, "commit"), store.algorithm);
-      if (shallow?.has(id)) links = { parents: [], tree: links.tree, time: links.time };
-    }
-    map.set(id, links);
+    links = readLinks(store, id);
+    known.set(id, links);
   }
   return links;
 }
@@ -120,61 +161,70 @@ let virtualCommits = 0;
 
 /** Makes up a commit that only walks over this store's history see, and names it. */
 export function rememberLinks(store: ObjectStore, links: CommitLinks): ObjectId {
-  let map = cache.get(store);
-  if (map === undefined) cache.set(store, map = new Map());
-  const id: ObjectId = `virtual-${++virtualCommits}`;
-  map.set(id, links);
+  virtualCommits++;
+  const id: ObjectId = `virtual-${virtualCommits}`;
+  knownLinks(store).set(id, links);
   return id;
+}
+
+/** A commit in a {@linkcode TimeQueue}. `order` counts the commits that were added before it. */
+interface Waiting {
+  readonly id: ObjectId;
+  readonly time: number;
+  readonly order: number;
+}
+
+function goesBefore(first: Waiting, second: Waiting): boolean {
+  return first.time === second.time ? first.order < second.order : first.time > second.time;
 }
 
 /** A priority queue, largest time first, first in first out among equals. */
 export class TimeQueue {
-  #heap: { id: ObjectId; time: number; order: number }[] = [];
-  #order = 0;
+  /** A binary heap: the children of the entry at `i` are at `2i + 1` and `2i + 2`. */
+  readonly #heap: Waiting[] = [];
+  #added = 0;
 
   /** How many are waiting. */
   get size(): number {
     return this.#heap.length;
   }
 
-  #before(a: number, b: number): boolean {
-    const x = this.#heap[a]!, y = this.#heap[b]!;
-    return x.time !== y.time ? x.time > y.time : x.order < y.order;
-  }
-
   /** Adds a commit. */
   push(id: ObjectId, time: number): void {
     const heap = this.#heap;
-    heap.push({ id, time, order: this.#order++ });
-    let at = heap.length - 1;
+    const entry = { id, time, order: this.#added };
+    this.#added++;
+
+    let at = heap.length;
     while (at > 0) {
-      const up = (at - 1) >> 1;
-      if (!this.#before(at, up)) break;
-      [heap[at], heap[up]] = [heap[up]!, heap[at]!];
-      at = up;
+      const parent = (at - 1) >> 1;
+      if (!goesBefore(entry, heap[parent]!)) break;
+      heap[at] = heap[parent]!;
+      at = parent;
     }
+    heap[at] = entry;
   }
 
   /** Takes the newest. */
   pop(): ObjectId | undefined {
+    const newest = this.#heap[0];
+    const last = this.#heap.pop();
+    if (this.#heap.length > 0) this.#replaceRoot(last!);
+    return newest?.id;
+  }
+
+  #replaceRoot(entry: Waiting): void {
     const heap = this.#heap;
-    if (heap.length === 0) return undefined;
-    const top = heap[0]!;
-    const last = heap.pop()!;
-    if (heap.length > 0) {
-      heap[0] = last;
-      let at = 0;
-      for (;;) {
-        const left = 2 * at + 1;
-        if (left >= heap.length) break;
-        const right = left + 1;
-        const child = right < heap.length && this.#before(right, left) ? right : left;
-        if (!this.#before(child, at)) break;
-        [heap[at], heap[child]] = [heap[child]!, heap[at]!];
-        at = child;
-      }
+
+    let at = 0;
+    for (let left = 1; left < heap.length; left = 2 * at + 1) {
+      const right = left + 1;
+      const child = right < heap.length && goesBefore(heap[right]!, heap[left]!) ? right : left;
+      if (!goesBefore(heap[child]!, entry)) break;
+      heap[at] = heap[child]!;
+      at = child;
     }
-    return top.id;
+    heap[at] = entry;
   }
 }
 
@@ -351,12 +401,16 @@ export function isFastForward(store: ObjectStore, from: ObjectId, to: ObjectId):
   return before !== undefined && after !== undefined && isAncestor(store, before, after);
 }
 
-/** Ignores `refs/replace` until the result is disposed of: what is sent, checked or kept is the real history. */
+/**
+ * Ignores `refs/replace` until the result is disposed of: what is sent, checked or kept is the real
+ * history.
+ */
 export function realHistory(
   store: ObjectStore & Partial<Pick<FileObjectStore, "suspendReplacements">>,
 ): Disposable | undefined {
   const suspension = store.suspendReplacements?.();
   if (suspension === undefined) return undefined;
+
   cache.delete(store);
   return {
     [Symbol.dispose]() {

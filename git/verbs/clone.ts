@@ -24,7 +24,6 @@ import { GitError } from "../errors.ts";
 import { hashAlgorithm, type ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo } from "../objects/object_store.ts";
 import { isRefName } from "../refs/ref_name.ts";
-import type { RefUpdate } from "../refs/ref_store.ts";
 import { parseRefspec, prettyRef, refPrefixes } from "../refspec.ts";
 import { initRepository, LOCAL_VARIABLES, type Repository } from "../repository.ts";
 import { loadConfig } from "../config_files.ts";
@@ -289,7 +288,7 @@ function checkDestination(
   };
 }
 
-/** Returns a function that makes each path of a destination missing or empty again, as it is now. */
+/** Returns a function that makes each path of a destination missing or empty again. */
 function rememberVacancy({ folder, workTree, separateGitDir }: Destination): () => void {
   const paths = [folder, workTree, separateGitDir].filter((path) => path !== undefined);
   const existing = new Set(paths.filter(isDirectory));
@@ -320,24 +319,23 @@ export async function cloneAndCheckOut(
   const { origin, populated } = await copyRepository(context, url, directory, options);
   // From here on a failure leaves the repository in place.
   if (options.bare || options.mirror) return 0;
-
   if (!populated || options.noCheckout) return 0;
-  return await checkOut(context, origin, options.quiet === true) ||
-    await cloneSubmodules(context, options);
+
+  const code = await checkOut(context, origin, options.quiet === true);
+  return code === 0 ? await cloneSubmodules(context, options) : code;
 }
 
 async function cloneSubmodules(context: Context, options: CloneRequest): Promise<number> {
   if (!options.submodules?.length) return 0;
-  return (await nested(context, [
-    "submodule",
-    "update",
-    "--init",
-    "--recursive",
-    ...asArguments({ quiet: options.quiet, singleBranch: options.singleBranch }),
-    ...(options.shallowSubmodules ? ["--depth=1"] : []),
-    ...(options.remoteSubmodules ? ["--remote", "--no-fetch"] : []),
-    ...(options.alsoFilterSubmodules ? asArguments({ filter: options.filter }) : []),
-  ])).code;
+
+  const args = ["submodule", "update", "--init", "--recursive"];
+  args.push(...asArguments({ quiet: options.quiet, singleBranch: options.singleBranch }));
+  if (options.shallowSubmodules) args.push("--depth=1");
+  if (options.remoteSubmodules) args.push("--remote", "--no-fetch");
+  if (options.alsoFilterSubmodules) args.push(...asArguments({ filter: options.filter }));
+
+  const { code } = await nested(context, args);
+  return code;
 }
 
 /** The Git directory that a plain path leads to. */
@@ -396,7 +394,7 @@ async function build(context: Context, job: CloneJob, session: FetchSession): Pr
 
   createRepository(context, job, session.objectFormat);
   writeSettings(context, job, plan);
-  addReferences(context, context.repo, options.reference ?? [], options.referenceIfAble ?? []);
+  addReferences(context, options);
   context.reopen();
 
   if (source.folder !== undefined) takeObjects(context, source.folder, options);
@@ -414,16 +412,35 @@ async function build(context: Context, job: CloneJob, session: FetchSession): Pr
     refuse("protocol", "The remote's history is incomplete");
   }
 
+  writeRefs(context, job, plan, tags);
+  return tips.length > 0;
+}
+
+/** Writes the refs of the plan, those of its incidental tags whose objects came, and `HEAD`. */
+function writeRefs(
+  context: Context,
+  { shape, source }: CloneJob,
+  plan: ClonePlan,
+  tags: readonly [name: ByteString, id: ObjectId][],
+): void {
+  const { refs } = context.repo;
   const message = `clone: from ${anonymousUrl(source.url)}`;
-  writeClonedRefs(repo, [...plan.refs].map(([name, newId]) => ({ name, newId })));
-  for (const [name, newId] of tags) {
-    if (!plan.refs.has(name)) repo.refs.update({ name, newId, skipReflog: true });
+
+  // Many refs at once go into `packed-refs`, as a fresh repository has no others.
+  if (plan.refs.size > 0) {
+    refs.rewritePacked((packed) => {
+      for (const [name, id] of plan.refs) packed.set(name, { id });
+      return true;
+    });
   }
+  for (const [name, newId] of tags) {
+    if (!plan.refs.has(name)) refs.update({ name, newId, skipReflog: true });
+  }
+
   if (plan.remoteHead !== undefined) {
-    repo.refs.setSymbolic(`refs/remotes/${shape.origin}/HEAD`, plan.remoteHead, message);
+    refs.setSymbolic(`refs/remotes/${shape.origin}/HEAD`, plan.remoteHead, message);
   }
   placeHead(context, shape, plan.start, message);
-  return tips.length > 0;
 }
 
 /** Makes an empty repository, and gives it to the context. */
@@ -543,7 +560,7 @@ async function dissociate(context: Context): Promise<void> {
   removeFile(alternates);
 }
 
-/** Moves the setting of the hash behind those of the remote, where Git writes it once it knows it. */
+/** Moves the setting of the hash after those of the remote, which is where Git writes it. */
 function restateObjectFormat({ paths, algorithm }: Repository): void {
   const file = `${paths.commonDir}/config`;
   const put = (text: ByteString, value?: ByteString) =>
@@ -551,6 +568,7 @@ function restateObjectFormat({ paths, algorithm }: Repository): void {
   updateConfigFile(file, (text) => put(put(text), algorithm.name));
 }
 
+/** The folder that all worktrees of a Git directory share. */
 function commonOf(gitDir: ByteString): ByteString {
   const text = readTextIfAny(`${gitDir}/commondir`);
   return text === undefined ? gitDir : absolutePath(`${gitDir}/${text.trim()}`);
@@ -558,96 +576,88 @@ function commonOf(gitDir: ByteString): ByteString {
 
 /** The environment without what names a repository. */
 function withoutRepository(context: Context): Context["env"] {
-  return {
-    get: (name) =>
-      name === "GIT_OBJECT_DIRECTORY" || name === "GIT_INDEX_FILE" || name === "GIT_COMMON_DIR"
-        ? undefined
-        : context.env.get(name),
-  };
+  const hidden = ["GIT_OBJECT_DIRECTORY", "GIT_INDEX_FILE", "GIT_COMMON_DIR"];
+  return { get: (name) => hidden.includes(name) ? undefined : context.env.get(name) };
 }
 
-/** Many refs at once go into `packed-refs`, as a fresh repository has no others. */
-function writeClonedRefs(repo: Repository, updates: RefUpdate[]): void {
-  if (updates.length === 0) return;
-  repo.refs.rewritePacked((map) => {
-    for (const update of updates) map.set(update.name, { id: update.newId! });
-    return true;
-  });
+function appendLine(file: ByteString, line: ByteString): void {
+  Deno.writeFileSync(nativePath(file), fromByteString(`${line}\n`), { append: true });
 }
 
 function appendAlternate(repo: Repository, directory: ByteString): void {
   makeDirectories(`${repo.objects.directory}/info`);
-  Deno.writeFileSync(
-    nativePath(`${repo.objects.directory}/info/alternates`),
-    fromByteString(`${directory}\n`),
-    { append: true },
-  );
+  appendLine(`${repo.objects.directory}/info/alternates`, directory);
 }
 
-function addReferences(
-  context: Context,
-  repo: Repository,
-  required: readonly ByteString[],
-  optional: readonly ByteString[],
-): void {
-  for (const [list, must] of [[required, true], [optional, false]] as const) {
-    for (const name of list) {
-      const gitDir = findServedRepository(absolutePath(name));
-      if (gitDir === undefined) {
-        const text = `Cannot borrow objects from '${name}': there is no repository in that folder`;
-        if (must) die(text);
-        context.err(`info: Cloning without '${name}'. ${text}\n`);
-        continue;
-      }
-      const common = commonOf(gitDir);
-      if (stat(`${common}/shallow`) !== undefined) {
-        const text = `Cannot borrow objects from '${name}': it is shallow`;
-        if (must) die(text);
-        context.err(`info: Cloning without '${name}'. ${text}\n`);
-        continue;
-      }
-      appendAlternate(repo, `${common}/objects`);
-    }
+/** Borrows the objects of the repositories that `--reference` and `--reference-if-able` name. */
+function addReferences(context: Context, options: CloneRequest): void {
+  for (const name of options.reference ?? []) {
+    const problem = borrowObjects(context.repo, name);
+    if (problem !== undefined) die(problem);
+  }
+
+  for (const name of options.referenceIfAble ?? []) {
+    const problem = borrowObjects(context.repo, name);
+    if (problem !== undefined) context.err(`info: Cloning without '${name}'. ${problem}\n`);
   }
 }
 
-/** Copies an object directory, by links where the file system allows. */
-function copyObjects(from: ByteString, to: ByteString, link: boolean): void {
-  const visit = (source: ByteString, target: ByteString, relative: ByteString): void => {
-    makeDirectories(target);
-    for (const entry of listDirectory(source)) {
-      if (entry.name.startsWith(".") && relative === "") continue;
-      const at = `${source}/${entry.name}`, into = `${target}/${entry.name}`;
-      const path = relative === "" ? entry.name : `${relative}/${entry.name}`;
-      if (entry.isSymlink) {
-        die(`Cannot copy the repository: '${path}' is a symbolic link; pass --no-local`);
-      }
-      if (entry.isDirectory) {
-        visit(at, into, path);
-        continue;
-      }
-      if (entry.name.endsWith(".lock") || /^tmp_/.test(entry.name)) continue;
-      if (path === "info/alternates") {
-        for (const line of (readTextIfAny(at) ?? "").split("\n")) {
-          if (line === "" || line.startsWith("#")) continue;
-          const absolute = isAbsolute(line) ? line : absolutePath(`${from}/${line}`);
-          Deno.writeFileSync(nativePath(into), fromByteString(`${absolute}\n`), { append: true });
-        }
-        continue;
-      }
-      if (link) {
-        try {
-          Deno.linkSync(nativePath(at), nativePath(into));
-          continue;
-        } catch (error) {
-          if (error instanceof Deno.errors.AlreadyExists) continue;
-          // Another file system, or one without links.
-        }
-      }
-      Deno.copyFileSync(nativePath(at), nativePath(into));
+/** Makes another repository an alternate, or returns the reason why it cannot be one. */
+function borrowObjects(repo: Repository, name: ByteString): ByteString | undefined {
+  const gitDir = findServedRepository(absolutePath(name));
+  if (gitDir === undefined) {
+    return `Cannot borrow objects from '${name}': there is no repository in that folder`;
+  }
+
+  const common = commonOf(gitDir);
+  if (stat(`${common}/shallow`) !== undefined) {
+    return `Cannot borrow objects from '${name}': it is shallow`;
+  }
+
+  appendAlternate(repo, `${common}/objects`);
+  return undefined;
+}
+
+/** Copies a folder of an object directory. `folder` is its path there. */
+function copyObjects(from: ByteString, to: ByteString, mayLink: boolean, folder = ""): void {
+  makeDirectories(`${to}/${folder}`);
+
+  for (const entry of listDirectory(`${from}/${folder}`)) {
+    const path = folder === "" ? entry.name : `${folder}/${entry.name}`;
+    if (path.startsWith(".")) continue;
+    if (entry.isSymlink) {
+      die(`Cannot copy the repository: '${path}' is a symbolic link; pass --no-local`);
     }
-  };
-  visit(from, to, "");
+
+    const isTemporary = entry.name.endsWith(".lock") || entry.name.startsWith("tmp_");
+    if (entry.isDirectory) copyObjects(from, to, mayLink, path);
+    else if (path === "info/alternates") copyAlternates(from, to);
+    else if (!isTemporary) linkOrCopy(`${from}/${path}`, `${to}/${path}`, mayLink);
+  }
+}
+
+/** Adds the alternates of one object directory to those of another, as absolute paths. */
+function copyAlternates(from: ByteString, to: ByteString): void {
+  const lines = (readTextIfAny(`${from}/info/alternates`) ?? "").split("\n");
+  for (const line of lines) {
+    if (line === "" || line.startsWith("#")) continue;
+
+    const directory = isAbsolute(line) ? line : absolutePath(`${from}/${line}`);
+    appendLine(`${to}/info/alternates`, directory);
+  }
+}
+
+function linkOrCopy(source: ByteString, target: ByteString, mayLink: boolean): void {
+  if (mayLink) {
+    try {
+      Deno.linkSync(nativePath(source), nativePath(target));
+      return;
+    } catch (error) {
+      if (error instanceof Deno.errors.AlreadyExists) return;
+      // The target is on another file system, or on one without links.
+    }
+  }
+  Deno.copyFileSync(nativePath(source), nativePath(target));
 }
 
 async function checkOut(context: Context, origin: ByteString, quiet: boolean): Promise<number> {
@@ -658,16 +668,20 @@ async function checkOut(context: Context, origin: ByteString, quiet: boolean): P
     return 0;
   }
   if (repo.headBranch() === undefined && !quiet) adviseDetached(context, head);
+
   const { workTree } = repo.paths;
   if (workTree !== undefined) {
     makeDirectories(workTree);
     currentProcess().chdir(nativePath(workTree));
   }
+
   await withLazyFetch(context, async () => {
     await prefetchLfs(context, origin, head);
     populateWorktree(repo);
   });
-  return context.runHook("post-checkout", [repo.algorithm.zero, head, "1"]) === 0 ? 0 : 1;
+
+  const hookCode = context.runHook("post-checkout", [repo.algorithm.zero, head, "1"]);
+  return hookCode === 0 ? 0 : 1;
 }
 
 /** Unsets the variables of the repository in which a clone is started, say from a hook. */
