@@ -81,7 +81,7 @@ function traced<T>(words: Words, server: Settings, run: () => Promise<T>): Promi
   }, run);
 }
 
-/** Sends a command, in a span if a trace is active. */
+/** Sends a command, in a span if a trace is active. A raw command is checked first. */
 export function execute<T>(
   words: Words,
   decode: Decode<T> | undefined,
@@ -89,6 +89,12 @@ export function execute<T>(
   server: Settings,
   send: (command: Pending) => void,
 ): Promise<T> {
+  try {
+    if (decode === undefined) checkCommand(words);
+  } catch (error) {
+    return Promise.reject(error);
+  }
+
   if (server.keyPrefix !== "") words = withKeyPrefix(words, server.keyPrefix);
   if (activeSpan() === undefined) return sendCommand(words, decode, options, send);
   // Bound, since a closure would make every call allocate a context.
@@ -163,11 +169,6 @@ export class ClientCore implements UnitExecutor {
     decode: Decode<T> | undefined,
     options: RedisCommandOptions,
   ): Promise<T> {
-    try {
-      if (decode === undefined) checkCommand(words);
-    } catch (error) {
-      return Promise.reject(error);
-    }
     return execute(words, decode, options, this.settings, this.#send);
   }
 

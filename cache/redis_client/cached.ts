@@ -190,12 +190,14 @@ class CachingExecutor implements RedisExecutor {
         this.#send,
       );
     }
+    if (isReadOnly(words)) return execute(words, decode, options, this.#settings, this.#send);
+
     try {
       if (decode === undefined) checkCommand(words);
     } catch (error) {
       return Promise.reject(error);
     }
-    if (isReadOnly(words)) return execute(words, decode, options, this.#settings, this.#send);
+
     // A caller reads its own writes, even before the invalidation arrives. Any word may be a key.
     const forget = (): void => {
       for (let i = 1; i < words.length && this.#byKey.size > 0; i++) this.#remove(keyOf(words[i]));

@@ -1,6 +1,6 @@
 import type { Decode, Pending } from "./_command.ts";
 import type { Connection } from "./_connection.ts";
-import { checkCommand, execute, executeUnit, type UnitExecutor } from "./_core.ts";
+import { execute, executeUnit, type UnitExecutor } from "./_core.ts";
 import type { Words } from "./_encode.ts";
 import { nothing } from "./_replies.ts";
 import { type RedisCommandOptions, RedisCommands } from "./commands.ts";
@@ -21,11 +21,6 @@ class SessionExecutor implements UnitExecutor {
     decode: Decode<T> | undefined,
     options: RedisCommandOptions,
   ): Promise<T> {
-    try {
-      if (decode === undefined) checkCommand(words);
-    } catch (error) {
-      return Promise.reject(error);
-    }
     return execute(words, decode, options, this.#connection.settings, this.#send);
   }
 

@@ -1,6 +1,6 @@
 /** A host's container as the Engine API records it. */
 import { formatPreciseTime } from "../../_internal/time.ts";
-import { type ContainerRecord, NEVER } from "../container/api/internal.ts";
+import { type ContainerRecord, createdState, NEVER } from "../container/api/internal.ts";
 import { type ContainerSpec, HOSTNAME, volumeNameOf } from "../host/container_spec.ts";
 import type { Health } from "../host/health.ts";
 import type { HostedContainer } from "../host/hosted_container.ts";
@@ -91,15 +91,7 @@ export function recordOf(
     Id: hosted.id,
     Created: timeOf(hosted.record.createdMs),
     Image: imageId,
-    State: {
-      Status: "created",
-      ExitCode: 0,
-      OOMKilled: false,
-      TimedOut: false,
-      Error: "",
-      StartedAt: NEVER,
-      FinishedAt: NEVER,
-    },
+    State: createdState(),
     RestartCount: 0,
     isOwned: false,
     isStopped: false,

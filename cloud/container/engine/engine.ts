@@ -31,7 +31,7 @@ import { Events, nowText } from "./events.ts";
 import { KEPT_FILE, ManagedContainer, type Surroundings } from "./managed_container.ts";
 import { ANONYMOUS, type Volume } from "./mounts.ts";
 import { filterOf, resourcesOf } from "./oci_spec.ts";
-import { type ContainerRecord, NEVER } from "./record.ts";
+import { type ContainerRecord, createdState } from "./record.ts";
 import { Volumes } from "./volumes.ts";
 
 export interface CreateRequest extends Config {
@@ -273,15 +273,7 @@ export class Engine implements Surroundings {
       HostConfig: host,
       Networks,
       Mounts: [],
-      State: {
-        Status: "created",
-        ExitCode: 0,
-        OOMKilled: false,
-        TimedOut: false,
-        Error: "",
-        StartedAt: NEVER,
-        FinishedAt: NEVER,
-      },
+      State: createdState(),
       RestartCount: 0,
       isOwned,
       isStopped: false,

@@ -36,6 +36,19 @@ export interface State {
   Health?: Health | undefined;
 }
 
+/** Returns the state of a container that has never run. */
+export function createdState(): State {
+  return {
+    Status: "created",
+    ExitCode: 0,
+    OOMKilled: false,
+    TimedOut: false,
+    Error: "",
+    StartedAt: NEVER,
+    FinishedAt: NEVER,
+  };
+}
+
 /** All that must be undone if the supervisor dies. It is stored before any of it is made. */
 export interface Run {
   tag: string;
