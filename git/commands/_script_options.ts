@@ -70,9 +70,11 @@ function normalised(
 
 /** Reads a specification from standard input, and prints a `set` command with the parsed arguments. */
 export function parseScriptOptions(cli: Cli, args: readonly ByteString[]): number {
-  const o = parseOptions(cli, args, [{ names: ["keep-dashdash"] }, {
-    names: ["stop-at-non-option"],
-  }, { names: ["stuck-long"] }], USAGE);
+  const o = parseOptions(cli, args, [
+    { names: ["keep-dashdash"] },
+    { names: ["stop-at-non-option"] },
+    { names: ["stuck-long"] },
+  ], USAGE);
   if (o.dashes !== 0) throw usageError("", USAGE);
   const input = [...cli.stdinLines()];
   const end = input.indexOf("--");

@@ -16,10 +16,10 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const o = parseOptions(
     cli,
     args,
-    [{ names: ["o", "output-directory"], kind: "value" }, {
-      names: ["s", "suffix"],
-      kind: "value",
-    }],
+    [
+      { names: ["o", "output-directory"], kind: "value" },
+      { names: ["s", "suffix"], kind: "value" },
+    ],
     "git bugreport [options]",
   );
   const suffix = formatDate(

@@ -14,9 +14,11 @@ export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,
-    [{ names: ["type"], kind: "value" }, { names: ["default"], kind: "value" }, {
-      names: ["exit-code"],
-    }],
+    [
+      { names: ["type"], kind: "value" },
+      { names: ["default"], kind: "value" },
+      { names: ["exit-code"] },
+    ],
     "git env--helper --type=(bool | ulong) [options] VARIABLE",
   );
   const name = o.rest[0];

@@ -111,9 +111,11 @@ export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,
-    [{ names: ["t", "tool"], kind: "value" }, { names: ["g", "gui"] }, {
-      names: ["y", "no-prompt"],
-    }],
+    [
+      { names: ["t", "tool"], kind: "value" },
+      { names: ["g", "gui"] },
+      { names: ["y", "no-prompt"] },
+    ],
     "git mergetool [options] [PATH...]",
   );
   cli.needWorkTree();

@@ -12,9 +12,11 @@ import { parseOptions } from "./_options.ts";
 
 /** `git mktree` */
 export function run(cli: Cli, args: ByteString[]): number {
-  const o = parseOptions(cli, args, [{ names: ["z"] }, { names: ["missing"] }, {
-    names: ["batch"],
-  }], "git mktree [options] < ENTRIES");
+  const o = parseOptions(cli, args, [
+    { names: ["z"] },
+    { names: ["missing"] },
+    { names: ["batch"] },
+  ], "git mktree [options] < ENTRIES");
   const { repo } = cli;
   let entries: TreeEntry[] = [];
   const finish = (): void => {

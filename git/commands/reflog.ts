@@ -65,9 +65,12 @@ function prune(
   }
 }
 
-const DELETE_ENTRIES_OPTIONS: OptionSpecs = [{ names: ["rewrite"] }, { names: ["updateref"] }, {
-  names: ["n", "dry-run"],
-}, { names: ["verbose"] }];
+const DELETE_ENTRIES_OPTIONS: OptionSpecs = [
+  { names: ["rewrite"] },
+  { names: ["updateref"] },
+  { names: ["n", "dry-run"] },
+  { names: ["verbose"] },
+];
 
 function deleteEntries(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(

@@ -124,10 +124,12 @@ function removeLeftOutDirectories(cli: Cli, index: GitIndex, includes: SparseFil
   }
 }
 
-const OPTIONS: OptionSpecs = [{ names: ["cone"] }, { names: ["sparse-index"] }, {
-  names: ["skip-checks"],
-  negatable: false,
-}, { names: ["stdin"] }];
+const OPTIONS: OptionSpecs = [
+  { names: ["cone"] },
+  { names: ["sparse-index"] },
+  { names: ["skip-checks"], negatable: false },
+  { names: ["stdin"] },
+];
 
 /** `git sparse-checkout` */
 export function run(cli: Cli, [word, ...args]: ByteString[]): number {

@@ -168,9 +168,10 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
       return 0;
     }
     case "store": {
-      const o = parseOptions(cli, rest, [{ names: ["m", "message"], kind: "value" }, {
-        names: ["q", "quiet"],
-      }], USAGE);
+      const o = parseOptions(cli, rest, [
+        { names: ["m", "message"], kind: "value" },
+        { names: ["q", "quiet"] },
+      ], USAGE);
       if (o.rest.length !== 1) {
         throw new Exit(1, "Name one commit to store\n");
       }

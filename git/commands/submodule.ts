@@ -338,10 +338,11 @@ const SUBCOMMANDS = new Map<
   }],
   ["set-url", { spec: [], action: setUrl }],
   ["summary", {
-    spec: [{ names: ["cached"] }, { names: ["files"] }, {
-      names: ["n", "summary-limit"],
-      kind: "number",
-    }],
+    spec: [
+      { names: ["cached"] },
+      { names: ["files"] },
+      { names: ["n", "summary-limit"], kind: "number" },
+    ],
     action: summary,
   }],
   ["foreach", { spec: [{ names: ["recursive"] }], action: forEach }],

@@ -17,11 +17,11 @@ export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,
-    [{ names: ["v", "verbose"] }, { names: ["s", "stat-only"] }, {
-      names: ["object-format"],
-      kind: "value",
-      unread: "ignored",
-    }],
+    [
+      { names: ["v", "verbose"] },
+      { names: ["s", "stat-only"] },
+      { names: ["object-format"], kind: "value", unread: "ignored" },
+    ],
     "git verify-pack [options] [--] PACK...",
   );
   const algorithm = cli.findRepository()?.algorithm ?? SHA1;

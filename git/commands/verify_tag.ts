@@ -12,10 +12,11 @@ import { expandRefFormat } from "./_ref_format.ts";
 /** `git verify-tag` */
 export function run(cli: Cli, args: ByteString[]): number {
   const usage = "git verify-tag [options] TAG...";
-  const o = parseOptions(cli, args, [{ names: ["v", "verbose"] }, { names: ["raw"] }, {
-    names: ["format"],
-    kind: "value",
-  }], usage);
+  const o = parseOptions(cli, args, [
+    { names: ["v", "verbose"] },
+    { names: ["raw"] },
+    { names: ["format"], kind: "value" },
+  ], usage);
   if (o.rest.length === 0) throw usageError("", usage);
   const format = o.text("format");
   let failed = 0;

@@ -242,9 +242,12 @@ async function add(cli: Cli, args: ByteString[]): Promise<number> {
   });
 }
 
-const LIST_OPTIONS: OptionSpecs = [{ names: ["porcelain"] }, { names: ["z"] }, {
-  names: ["v", "verbose"],
-}, { names: ["expire"], kind: "value" }];
+const LIST_OPTIONS: OptionSpecs = [
+  { names: ["porcelain"] },
+  { names: ["z"] },
+  { names: ["v", "verbose"] },
+  { names: ["expire"], kind: "value" },
+];
 
 function list(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(cli, args, LIST_OPTIONS, USAGE);
@@ -293,10 +296,11 @@ function list(cli: Cli, args: ByteString[]): number {
 }
 
 function prune(cli: Cli, args: ByteString[]): number {
-  const o = parseOptions(cli, args, [{ names: ["n", "dry-run"] }, { names: ["v", "verbose"] }, {
-    names: ["expire"],
-    kind: "value",
-  }], USAGE);
+  const o = parseOptions(cli, args, [
+    { names: ["n", "dry-run"] },
+    { names: ["v", "verbose"] },
+    { names: ["expire"], kind: "value" },
+  ], USAGE);
   const root = `${cli.repo.paths.commonDir}/worktrees`;
   for (const { name } of listDirectory(root)) {
     const why = prunable(cli, o, name);

@@ -55,9 +55,12 @@ const KEYS: Keys = [
   { unsupported: "remote_read" },
   "scrape_config_files",
 ];
-const TSDB_KEYS: Keys = ["out_of_order_time_window", "retention", {
-  ignored: "stale_series_compaction_threshold",
-}, { ignored: "chunk_encoding" }];
+const TSDB_KEYS: Keys = [
+  "out_of_order_time_window",
+  "retention",
+  { ignored: "stale_series_compaction_threshold" },
+  { ignored: "chunk_encoding" },
+];
 const OTLP_KEYS: Keys = [
   "promote_resource_attributes",
   { unsupported: "promote_all_resource_attributes", unless: "false" },
@@ -69,9 +72,13 @@ const OTLP_KEYS: Keys = [
   { unsupported: "label_name_underscore_sanitization", unless: "true" },
   { unsupported: "label_name_preserve_multiple_underscores", unless: "true" },
 ];
-const GLOBAL_KEYS: Keys = ["evaluation_interval", "rule_query_offset", "external_labels", {
-  ignored: "query_log_file",
-}, ...INHERITED_KEYS];
+const GLOBAL_KEYS: Keys = [
+  "evaluation_interval",
+  "rule_query_offset",
+  "external_labels",
+  { ignored: "query_log_file" },
+  ...INHERITED_KEYS,
+];
 
 /** @throws {TimeSeriesError} With the code `bad_data`, and the file and key in its message. */
 export function loadConfig(
@@ -94,10 +101,11 @@ function jobsOf(root: Settings): Settings[] {
 
 function readStorage(root: Settings): object {
   const tsdb = root.child("storage", ["tsdb", { ignored: "exemplars" }]).child("tsdb", TSDB_KEYS);
-  const retention = tsdb.child("retention", ["time", "size", {
-    unsupported: "percentage",
-    unless: "0",
-  }]);
+  const retention = tsdb.child("retention", [
+    "time",
+    "size",
+    { unsupported: "percentage", unless: "0" },
+  ]);
   const lateWindowMs = tsdb.durationMs("out_of_order_time_window");
   const retentionMs = retention.durationMs("time"), retentionBytes = retention.sizeBytes("size");
   const all = Object.entries({ lateWindowMs, retentionMs, retentionBytes });

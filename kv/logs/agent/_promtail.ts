@@ -113,10 +113,11 @@ const KEYS = {
     { unsupported: "heroku_drain" },
     ...DISCOVERY.map((kind) => ({ unsupported: `${kind}_sd_configs` })),
   ],
-  decompression: [{ ignored: "enabled" }, { ignored: "initial_delay" }, {
-    unsupported: "format",
-    unless: "gz",
-  }],
+  decompression: [
+    { ignored: "enabled" },
+    { ignored: "initial_delay" },
+    { unsupported: "format", unless: "gz" },
+  ],
   journal: ["max_age", "json", "labels", "path", "matches"],
   syslog: [
     "listen_address",
