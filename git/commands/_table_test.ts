@@ -48,8 +48,13 @@ Deno.test("every option that a command takes is read, or is marked as not read",
       text.matchAll(/from "\.\/(\w+\.ts)"/g),
       ([, file]) => FILES.get(file!)!,
     );
+    // A table that is exported is also read by the commands that import it.
+    const importers = /^export const \w+: OptionSpecs/m.test(text)
+      ? CODE.map(([, code]) => code).filter((code) => code.includes(`from "./${name}"`))
+      : [];
     const readers = [
       text,
+      ...importers,
       ...imported.filter((code) => /: Options\b|typeof parseOptions/.test(code)),
     ].join().replaceAll(OPTION_SPEC, "");
 

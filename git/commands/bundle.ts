@@ -75,7 +75,7 @@ function headerRefs(
 
 const CREATE_OPTIONS: OptionSpecs = [
   { names: ["q", "quiet"] },
-  { names: ["progress"] },
+  { names: ["progress"], unread: "harmless" },
   { names: ["all-progress"], unread: "harmless" },
   { names: ["all-progress-implied"], unread: "harmless" },
   { names: ["version"], kind: "value" },
@@ -257,7 +257,7 @@ function verify(cli: Cli, args: ByteString[]): number {
 }
 
 function unbundle(cli: Cli, args: ByteString[]): number {
-  const o = parseOptions(cli, args, [{ names: ["progress"] }], USAGE);
+  const o = parseOptions(cli, args, [{ names: ["progress"], unread: "harmless" }], USAGE);
   const [file, ...names] = o.rest;
   if (file === undefined) throw usageError("", USAGE);
   if (file === "-") {

@@ -31,7 +31,7 @@ export const MERGE_OPTIONS: OptionSpecs = [
   { names: ["m", "fetched-message", "message"], kind: "list" },
   { names: ["F", "file"], kind: "value" },
   { names: ["into-name"], kind: "value" },
-  { names: ["v", "verbose"], kind: "count" },
+  { names: ["v", "verbose"], kind: "count", unread: "harmless" },
   { names: ["q", "quiet"] },
   { names: ["abort"], negatable: false },
   { names: ["quit"], negatable: false },

@@ -19,12 +19,12 @@ const MIDX_USAGE = "git multi-pack-index [options] (write | verify | expire)";
 
 const OPTIONS: OptionSpecs = [
   { names: ["object-dir"], kind: "value" },
-  { names: ["progress"] },
+  { names: ["progress"], unread: "harmless" },
   { names: ["preferred-pack"], kind: "value" },
-  { names: ["bitmap"] },
+  { names: ["bitmap"], unread: "harmless" },
   { names: ["stdin-packs"] },
-  { names: ["refs-snapshot"], kind: "value" },
-  { names: ["batch-size"], kind: "value" },
+  { names: ["refs-snapshot"], kind: "value", unread: "harmless" },
+  { names: ["batch-size"], kind: "value", unread: "harmless" },
 ];
 
 /** `git multi-pack-index` */
