@@ -10,8 +10,10 @@ const settingsOf = perVersion((version) =>
 /** The default in the form that SHOW prints. */
 export function listedDefault(name: string, version: number): string | undefined {
   const setting = settingsOf(version).get(name);
-  return setting &&
-    new ServerSetting(setting.context, setting.initial, setting.unit ?? undefined).initial;
+  if (!setting) return undefined;
+
+  const { context, initial, unit } = setting;
+  return new ServerSetting(context, { initial, unit: unit ?? undefined }).initial;
 }
 
 /** The rows of `pg_settings` for the settings that are not `defined`. `read` gives a value as SHOW does. */
@@ -23,7 +25,7 @@ export function listedSettingRows(
   return recorded("settings", version).filter(({ name }) => !defined.has(name)).map((setting) => {
     const { name, unit, context, vartype, initial } = setting;
     const value = unit
-      ? String(new ServerSetting(context, initial, unit).amountOf(read(name)))
+      ? String(new ServerSetting(context, { initial, unit }).amountOf(read(name)))
       : read(name);
     return {
       name,

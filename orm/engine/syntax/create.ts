@@ -62,9 +62,15 @@ import {
 } from "./table_elements.ts";
 import { createSearchConfiguration, createSearchDictionary } from "./text_search.ts";
 
-const UNSUPPORTED_OBJECTS = ("access method,foreign," +
-  "subscription,tablespace,text search parser,text search template,transform")
-  .split(",");
+const UNSUPPORTED_OBJECTS = [
+  "access method",
+  "foreign",
+  "subscription",
+  "tablespace",
+  "text search parser",
+  "text search template",
+  "transform",
+];
 
 const REPLACEABLE = words(
   "view recursive function procedure aggregate trigger rule language procedural trusted transform",
