@@ -20,6 +20,7 @@ interface Conversion {
   volatility?: "stable" | "volatile" | undefined;
 }
 
+/** A cast is allowed in its own context and in those of a higher rank. */
 const RANKS = { implicit: 0, assignment: 1, explicit: 2 };
 const RELABEL: Conversion = { run: unchanged };
 
@@ -32,10 +33,11 @@ function rowConversion(backend: AnalyzerContext, target: t.Type): Convert {
   return (value) => {
     const row = value as t.SqlRow;
     if (row.values.length !== fields.length) throw rowMismatch(target, row.values.length);
-    return new t.SqlRow(
-      fields,
-      fields.map((field, i) => assignValue(backend, row.values[i]!, row.fields[i]!.type, field)),
+
+    const values = fields.map((field, i) =>
+      assignValue(backend, row.values[i]!, row.fields[i]!.type, field)
     );
+    return new t.SqlRow(fields, values);
   };
 }
 
@@ -45,44 +47,44 @@ function parentConversion(
   source: t.Type,
   target: t.Type,
 ): Conversion | undefined {
-  const [child, parent] = [source, target].map(({ oid }) => catalog.typeOwner(oid));
-  if (parent?.kind !== "table" || !withDescendants(catalog, parent).some((one) => one === child)) {
-    return undefined;
-  }
-  const map = target.fields!.map(({ name }) =>
-    source.fields!.findIndex((one) => one.name === name)
+  const child = catalog.typeOwner(source.oid);
+  const parent = catalog.typeOwner(target.oid);
+  if (parent?.kind !== "table") return undefined;
+  if (!withDescendants(catalog, parent).some((table) => table === child)) return undefined;
+
+  const fields = target.fields!;
+  const positions = fields.map(({ name }) =>
+    source.fields!.findIndex((field) => field.name === name)
   );
-  return {
-    run: (row) => new t.SqlRow(target.fields!, map.map((i) => (row as t.SqlRow).values[i]!)),
-  };
+  return { run: (row) => new t.SqlRow(fields, positions.map((i) => (row as t.SqlRow).values[i]!)) };
 }
 
 function rowMismatch(target: t.Type, count: number, position?: number): SqlError {
+  const amount = count < target.fields!.length ? "few" : "many";
   return new SqlError("42846", `cannot cast type record to ${target.sqlName}`, {
     position,
-    detail: `The row has too ${
-      count < target.fields!.length ? "few" : "many"
-    } fields for this type.`,
+    detail: `The row has too ${amount} fields for this type.`,
   });
 }
 
+/** `source` and `target` are the types of the elements. */
 function arrayConversion(
   backend: AnalyzerContext,
   source: t.Type,
   target: t.Type,
   context: Context,
 ): Conversion | undefined {
-  const each = findConversion(backend, source, target, context);
-  if (!each || (each === RELABEL && !target.base)) return each;
+  const ofElement = findConversion(backend, source, target, context);
+  if (!ofElement) return undefined;
+  if (ofElement === RELABEL && !target.base) return RELABEL;
+
+  const convert = (element: t.Value) =>
+    constrain(backend, target, element === null ? null : ofElement.run(element));
   const run = (value: t.Value) => {
     const { values, lengths, lowerBounds } = value as t.SqlArray;
-    return new t.SqlArray(
-      values.map((one) => constrain(backend, target, one === null ? null : each.run(one))),
-      lengths,
-      lowerBounds,
-    );
+    return new t.SqlArray(values.map(convert), lengths, lowerBounds);
   };
-  return { run, volatility: each.volatility };
+  return { run, volatility: ofElement.volatility };
 }
 
 /** A vector has one dimension that starts at 0, and no NULL. */
@@ -92,19 +94,25 @@ function vectorConversion(
   target: t.Type,
   context: Context,
 ): Conversion | undefined {
-  const each = context === "explicit"
-    ? findConversion(backend, source, target.element!, context)
-    : undefined;
+  if (context !== "explicit") return undefined;
+  const ofElement = findConversion(backend, source, target.element!, context);
+  if (!ofElement) return undefined;
+
   const run = (value: t.Value) => {
     const { values } = value as t.SqlArray;
     if (values.includes(null)) throw new SqlError("42804", `array is not a valid ${target.name}`);
-    return new t.SqlArray(values.map(each!.run), [values.length], [0]);
+    return new t.SqlArray(values.map(ofElement.run), [values.length], [0]);
   };
-  return each && { run };
+  return { run };
+}
+
+/** Whether the text form of a type's values may depend on settings or on the catalog. */
+function hasVaryingText(type: t.Type): boolean {
+  return t.inCategory(type, "datetime", "timespan", "array", "composite", "enum");
 }
 
 function throughText(backend: AnalyzerContext, source: t.Type, target: t.Type): Conversion {
-  const isStable = [source, target].some(({ category }) => "DTACE".includes(category));
+  const isStable = hasVaryingText(source) || hasVaryingText(target);
   return {
     run: (value) => parseValue(backend, target, source.format(value, backend)),
     volatility: isStable ? "stable" : undefined,
@@ -118,10 +126,9 @@ function definedConversion(
   target: t.Type,
 ): Conversion {
   if (!cast.routine) return throughText(backend, source, target);
-  const { catalog } = backend;
-  const { bind, volatility } = backend.routineFunction(
-    catalog.get<Routine>(cast.routine),
-  ) as ScalarFunction;
+
+  const routine = backend.catalog.get<Routine>(cast.routine);
+  const { bind, volatility } = backend.routineFunction(routine) as ScalarFunction;
   return { run: bind({ args: [source], result: target, context: backend }), volatility };
 }
 
@@ -135,48 +142,80 @@ export function findConversion(
   const source = baseType(from);
   const target = baseType(to);
   if (source.oid === target.oid || (target === t.record && source.fields)) return RELABEL;
-  const cast = builtins().findCast(source, target) ??
+
+  const builtin = builtins().findCast(source, target) ??
     backend.systemFunctions().findCast(source, target);
-  if (cast && (cast.since ?? 0) <= backend.version) {
-    if (RANKS[cast.context] > RANKS[context]) return undefined;
-    const { convert, volatility } = cast;
+  if (builtin && (builtin.since ?? 0) <= backend.version) {
+    if (!isAllowed(builtin, context)) return undefined;
+    const { convert, volatility } = builtin;
     return convert ? { run: (value) => convert(value, backend), volatility } : RELABEL;
   }
+
   const defined = backend.catalog.findCast(source, target);
-  if (defined) {
-    return RANKS[defined.context] > RANKS[context]
-      ? undefined
-      : definedConversion(backend, defined, source, target);
-  }
-  if (source.oid === t.record.oid && target.fields) return { run: rowConversion(backend, target) };
-  const inherited = source.fields && target.fields && parentConversion(backend, source, target);
-  if (inherited) return inherited;
-  if (source.element && (target === t.oidvector || target === t.int2vector)) {
-    return vectorConversion(backend, source.element, target, context);
-  }
-  if (source.element && target.element?.arrayOid === target.oid) {
-    return arrayConversion(backend, source.element, target.element, context);
-  }
-  const isTextual = source === t.unknown || (target.category === "S" && context !== "implicit") ||
-    (source.category === "S" && context === "explicit");
-  return isTextual ? throughText(backend, source, target) : undefined;
+  if (!defined) return conversionWithoutCast(backend, source, target, context);
+  if (!isAllowed(defined, context)) return undefined;
+  return definedConversion(backend, defined, source, target);
 }
 
-/** Applies the constraints of the domains in a type, and refuses uncommitted enum labels, at any depth. */
-export function constrain(backend: AnalyzerContext, type: t.Type, value: t.Value): t.Value {
-  if (type.base) {
-    return backend.domainCheck(type)(constrain(backend, type.base, value));
+function isAllowed(cast: { context: Context }, context: Context): boolean {
+  return RANKS[cast.context] <= RANKS[context];
+}
+
+/** The conversions that `pg_cast` does not list: of rows, of arrays, and through text. */
+function conversionWithoutCast(
+  backend: AnalyzerContext,
+  source: t.Type,
+  target: t.Type,
+  context: Context,
+): Conversion | undefined {
+  if (target.fields) {
+    if (source.oid === t.record.oid) return { run: rowConversion(backend, target) };
+    const inherited = source.fields && parentConversion(backend, source, target);
+    if (inherited) return inherited;
   }
+
+  if (source.element) {
+    const isVector = target === t.oidvector || target === t.int2vector;
+    if (isVector) return vectorConversion(backend, source.element, target, context);
+    if (target.element?.arrayOid === target.oid) {
+      return arrayConversion(backend, source.element, target.element, context);
+    }
+  }
+
+  return goesThroughText(source, target, context)
+    ? throughText(backend, source, target)
+    : undefined;
+}
+
+/** Any value can be assigned to a string, but a string becomes another type only on request. */
+function goesThroughText(source: t.Type, target: t.Type, context: Context): boolean {
+  if (source === t.unknown) return true;
+  if (context === "implicit") return false;
+  if (t.inCategory(target, "string")) return true;
+  return context === "explicit" && t.inCategory(source, "string");
+}
+
+/** Applies the constraints of domains, and refuses uncommitted enum labels, at any depth. */
+export function constrain(backend: AnalyzerContext, type: t.Type, value: t.Value): t.Value {
+  if (type.base) return backend.domainCheck(type)(constrain(backend, type.base, value));
   if (type.labels && value !== null) checkCommitted(backend, type, value as string);
-  if (!(value instanceof t.SqlRow || value instanceof t.SqlArray && type.element)) return value;
+
   // A domain may pad or round a part.
-  const parts = value.values.map((part, i) =>
-    constrain(backend, value instanceof t.SqlRow ? value.fields[i]!.type : type.element!, part)
-  );
-  if (parts.every((part, i) => Object.is(part, value.values[i]))) return value;
-  return value instanceof t.SqlRow
-    ? new t.SqlRow(value.fields, parts)
-    : new t.SqlArray(parts, value.lengths, value.lowerBounds);
+  if (value instanceof t.SqlRow) {
+    const parts = value.values.map((part, i) => constrain(backend, value.fields[i]!.type, part));
+    return areSame(parts, value.values) ? value : new t.SqlRow(value.fields, parts);
+  }
+  if (value instanceof t.SqlArray && type.element) {
+    const parts = value.values.map((part) => constrain(backend, type.element!, part));
+    if (!areSame(parts, value.values)) {
+      return new t.SqlArray(parts, value.lengths, value.lowerBounds);
+    }
+  }
+  return value;
+}
+
+function areSame(values: readonly t.Value[], others: readonly t.Value[]): boolean {
+  return values.every((value, i) => Object.is(value, others[i]));
 }
 
 export function applyModifier(type: t.Type, value: t.Value, typmod: number): t.Value {
@@ -192,11 +231,10 @@ export function parseValue(
   text: string | null,
   typmod = -1,
 ): t.Value {
-  return constrain(
-    backend,
-    type,
-    text === null ? null : applyModifier(type, type.parse(text, backend, typmod), typmod),
-  );
+  if (text === null) return constrain(backend, type, null);
+
+  const value = type.parse(text, backend, typmod);
+  return constrain(backend, type, applyModifier(type, value, typmod));
 }
 
 /** Converts a value at run time as PL/pgSQL does: by an assignment cast, or else through text. */
@@ -207,6 +245,7 @@ export function assignValue(
   { type, typmod }: Omit<t.Field, "name">,
 ): t.Value {
   if (source.oid === type.oid) return applyModifier(type, value, typmod);
+
   const { run } = findConversion(backend, source, type, "assignment") ??
     throughText(backend, source, type);
   return constrain(backend, type, value === null ? null : applyModifier(type, run(value), typmod));
@@ -230,8 +269,9 @@ function castNode(
     print,
     ...conversion,
   });
-  const { lifted } = scope.analysis;
+
   // PostgreSQL casts a constant while it plans, and so fails even if no row needs the value.
+  const { lifted } = scope.analysis;
   if (lifted && arg.kind === "param" && !node.volatility && !type.base && !taskOf(node.run)) {
     const run = (value: t.Value) => value === null ? null : conversion.run(value);
     return { ...lifted.derive(arg, node.type, `${cast} ${typmod}`, run), typmod };
@@ -244,14 +284,44 @@ function typeLiteral(scope: Scope, text: string, type: t.Type, typmod: number): 
 }
 
 function typeParameter(scope: Scope, expr: Expr & { index: number }, type: t.Type): Expr {
-  const known = scope.analysis.parameters.types[expr.index] ??= type;
+  const { types } = scope.analysis.parameters;
+  const known = types[expr.index] ?? type;
+  types[expr.index] = known;
   if (known.oid === type.oid) return { ...expr, type };
+
   throw new SqlError("42P08", `inconsistent types deduced for parameter $${expr.index + 1}`, {
     detail: `${known.sqlName} versus ${type.sqlName}`,
     position: expr.pos,
   });
 }
 
+function convertToDomain(
+  scope: Scope,
+  expr: Expr,
+  domain: t.Type,
+  context: Context,
+): Expr | undefined {
+  const { backend } = scope;
+  const { typmod } = backend.catalog.get<Domain>(domain.oid).value;
+  const asBase = tryCoerce(scope, expr, domain.base!, context, typmod);
+  if (!asBase) return undefined;
+
+  return castNode(scope, asBase, domain, -1, context, { run: backend.domainCheck(domain) });
+}
+
+/** Converts each argument of `ROW(…)`, so that an untyped literal gets the type of its field. */
+function convertRowConstructor(scope: Scope, row: Expr, type: t.Type, context: Context): Expr {
+  const fields = type.fields!;
+  if (row.args.length !== fields.length) throw rowMismatch(type, row.args.length, row.pos);
+
+  const columns = fields.map((field, i) => ({
+    name: field.name,
+    expr: coerce(scope, row.args[i]!, field.type, context, field.typmod),
+  }));
+  return castNode(scope, rowOf(columns, type), type, -1, context, RELABEL);
+}
+
+/** Gives an expression a type. Applying the modifier is left to the caller. */
 function convertType(
   scope: Scope,
   expr: Expr,
@@ -260,48 +330,30 @@ function convertType(
   typmod: number,
 ): Expr | undefined {
   if (expr.type.oid === type.oid || (type === t.anyarray && expr.type.element)) return expr;
+
   const { backend, analysis: { lifted } } = scope;
-  const isUntyped = expr.type === t.unknown && expr.kind === "param";
-  if (isUntyped && !lifted) return typeParameter(scope, expr, type);
-  if (type.base) {
-    const inner = tryCoerce(
-      scope,
-      expr,
-      type.base,
-      context,
-      scope.backend.catalog.get<Domain>(type.oid).value.typmod,
-    );
-    return inner &&
-      castNode(scope, inner, type, -1, context, {
-        run: scope.backend.domainCheck(type),
-      });
-  }
-  if (isUntyped) {
+  const isUntypedParameter = expr.type === t.unknown && expr.kind === "param";
+  if (isUntypedParameter && !lifted) return typeParameter(scope, expr, type);
+  if (type.base) return convertToDomain(scope, expr, type, context);
+
+  if (isUntypedParameter) {
     const read = (text: t.Value) =>
       constrain(backend, type, type.parse(text as string, backend, typmod));
     return lifted!.derive(expr, type, `input ${typmod}`, read);
   }
+
   if (expr.type === t.unknown && expr.kind === "const") {
-    return {
-      ...expr,
-      type,
-      value: expr.value === null
-        ? null
-        : located(expr.pos, () => typeLiteral(scope, expr.value as string, type, typmod)),
-    };
+    if (expr.value === null) return { ...expr, type };
+    const value = located(expr.pos, () => typeLiteral(scope, expr.value as string, type, typmod));
+    return { ...expr, type, value };
   }
+
   if (expr.kind === "call" && expr.id === "row" && type.fields) {
-    if (expr.args.length !== type.fields.length) {
-      throw rowMismatch(type, expr.args.length, expr.pos);
-    }
-    const columns = type.fields.map((field, i) => ({
-      name: field.name,
-      expr: coerce(scope, expr.args[i]!, field.type, context, field.typmod),
-    }));
-    return castNode(scope, rowOf(columns, type), type, -1, context, RELABEL);
+    return convertRowConstructor(scope, expr, type, context);
   }
-  if (scope.recording) scope.use(scope.backend.catalog.findCast(expr.type, type));
-  const conversion = findConversion(scope.backend, expr.type, type, context);
+
+  if (scope.recording) scope.use(backend.catalog.findCast(expr.type, type));
+  const conversion = findConversion(backend, expr.type, type, context);
   return conversion && castNode(scope, expr, type, -1, context, conversion);
 }
 
@@ -313,11 +365,15 @@ export function tryCoerce(
   typmod = -1,
 ): Expr | undefined {
   const converted = convertType(scope, expr, type, context, typmod);
-  if (converted === expr && context === "explicit" && typmod < 0 && (expr.typmod ?? -1) >= 0) {
-    return castNode(scope, expr, type, typmod, context, RELABEL);
+  if (!converted) return undefined;
+
+  if (typmod < 0) {
+    const losesModifier = converted === expr && context === "explicit" && (expr.typmod ?? -1) >= 0;
+    return losesModifier ? castNode(scope, expr, type, typmod, context, RELABEL) : converted;
   }
+
   const { modifier } = type;
-  if (!converted || typmod < 0 || !modifier || converted.typmod === typmod) return converted;
+  if (!modifier || converted.typmod === typmod) return converted;
   return castNode(scope, converted, type, typmod, context, {
     run: (value) => modifier.apply(value, typmod, context === "explicit"),
   });
@@ -380,26 +436,36 @@ export function isImplicit(backend: AnalyzerContext, source: t.Type, target: t.T
   return findConversion(backend, source, target, "implicit") !== undefined;
 }
 
-/** The best type for all of `types`, and the index of the first of another category, or -1. */
-function selectType(backend: AnalyzerContext, types: readonly t.Type[]): [t.Type, number] {
-  if (types[0] && types[0] !== t.unknown && types.every(({ oid }) => oid === types[0]!.oid)) {
-    return [types[0], -1];
+interface TypeChoice {
+  type: t.Type;
+  /** The index of the first type of another category, at which the search has stopped. */
+  mismatch?: number;
+}
+
+/** Chooses the best type for all of `types`. A domain is kept only if all are that domain. */
+function selectType(backend: AnalyzerContext, types: readonly t.Type[]): TypeChoice {
+  const [first] = types;
+  if (first && first !== t.unknown && types.every(({ oid }) => oid === first.oid)) {
+    return { type: first };
   }
+
   let best: t.Type | undefined;
   for (const [index, type] of types.map(baseType).entries()) {
     if (type === t.unknown || type.oid === best?.oid) continue;
-    if (best && best.category !== type.category) return [best, index];
-    if (
-      !best ||
-      (!best.preferred && isImplicit(backend, best, type) && !isImplicit(backend, type, best))
-    ) best = type;
+    if (best && best.category !== type.category) return { type: best, mismatch: index };
+    if (!best || givesWayTo(backend, best, type)) best = type;
   }
-  return [best ?? t.text, -1];
+  return { type: best ?? t.text };
+}
+
+function givesWayTo(backend: AnalyzerContext, type: t.Type, rival: t.Type): boolean {
+  return !type.preferred && isImplicit(backend, type, rival) && !isImplicit(backend, rival, type);
 }
 
 export function commonType(backend: AnalyzerContext, types: readonly t.Type[]): t.Type | undefined {
-  const [best, mismatch] = selectType(backend, types);
-  return mismatch < 0 && types.every((type) => isImplicit(backend, type, best)) ? best : undefined;
+  const { type: best, mismatch } = selectType(backend, types);
+  if (mismatch !== undefined) return undefined;
+  return types.every((type) => isImplicit(backend, type, best)) ? best : undefined;
 }
 
 /** Coerces the branches of a construct such as CASE or UNION to one type. */
@@ -408,15 +474,16 @@ export function unify(
   exprs: readonly Expr[],
   construct: string,
 ): { type: t.Type; typmod: number; args: Expr[] } {
-  const [type, mismatch] = selectType(scope.backend, exprs.map((expr) => expr.type));
-  const odd = exprs[mismatch];
-  if (odd) {
+  const { type, mismatch } = selectType(scope.backend, exprs.map((expr) => expr.type));
+  if (mismatch !== undefined) {
+    const odd = exprs[mismatch]!;
     throw new SqlError(
       "42804",
       `${construct} types ${type.sqlName} and ${odd.type.sqlName} cannot be matched`,
       { position: odd.pos },
     );
   }
+
   const args = exprs.map((expr) => {
     const result = tryCoerce(scope, expr, type, "implicit");
     if (result) return result;
@@ -426,7 +493,10 @@ export function unify(
       { position: expr.pos },
     );
   });
-  const typmod = args.every((arg) => arg.typmod === args[0]!.typmod) ? args[0]?.typmod ?? -1 : -1;
+
+  const firstTypmod = args[0]?.typmod;
+  const sharesTypmod = args.every((arg) => arg.typmod === firstTypmod);
+  const typmod = sharesTypmod ? firstTypmod ?? -1 : -1;
   return { type: t.deriveCollation(type, args), typmod, args };
 }
 
@@ -434,6 +504,7 @@ export function unify(
 export function comparable(scope: Scope, expr: Expr, purpose: "ordering" | "equality"): Expr {
   const typed = resolveUnknown(scope, expr);
   if (typed.type.compare) return typed;
+
   const hint = purpose === "ordering"
     ? "Sort by a value that has an order, or name an operator with USING."
     : undefined;

@@ -107,7 +107,7 @@ export function checkCollation(
     const message = `collation "${collation}" for encoding "UTF8" does not exist`;
     throw needsVersion(new SqlError("42704", message, { position }), since);
   }
-  if (!"SX".includes((type.element ?? type).category)) {
+  if (!t.inCategory(type.element ?? type, "string", "unknown")) {
     throw new SqlError("42804", `collations are not supported by type ${type.sqlName}`, {
       position,
     });

@@ -104,7 +104,13 @@ export function returningText(
 
 /** Whether the JSON text of its values depends on settings. */
 export function isStableInJson(type: t.Type): boolean {
-  return "CDET".includes(baseType(baseType(type).element ?? type).category);
+  return t.inCategory(
+    baseType(baseType(type).element ?? type),
+    "composite",
+    "datetime",
+    "enum",
+    "timespan",
+  );
 }
 
 /** A form as a function. Its last argument has its clauses, so that only calls that agree in them are equal. */

@@ -102,7 +102,7 @@ function defaultExpr(scope: Scope, node: Expression, { type, typmod }: t.Field):
     scope,
     given,
     base,
-    "SV".includes(base.category) ? "assignment" : "explicit",
+    t.inCategory(base, "string", "bit string") ? "assignment" : "explicit",
     modifier,
   );
   if (expr) return expr;

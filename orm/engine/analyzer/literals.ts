@@ -22,7 +22,9 @@ function isContextual(type: t.Type): boolean {
   // A domain may get further constraints.
   if (type.base) return true;
   const part = type.element ?? type.subtype;
-  return part ? isContextual(part) : "CDET".includes(type.category) || isAlias(type);
+  return part
+    ? isContextual(part)
+    : t.inCategory(type, "composite", "datetime", "enum", "timespan") || isAlias(type);
 }
 
 /** The session as the input function of a type sees it, with some of its members replaced. */
@@ -135,7 +137,7 @@ export function readLiteral(
       : type.parse(text, inputContext(scope), typmod),
   );
   if (recording) recording.literals[key] = type.format(value, neutralContext(backend));
-  if (!stored && "DE".includes(type.category)) {
+  if (!stored && t.inCategory(type, "datetime", "enum")) {
     (scope.analysis.literals ??= new Map()).set(`${type.oid} ${text}`, { type, value });
   }
   return value;

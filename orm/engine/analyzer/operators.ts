@@ -139,11 +139,13 @@ export function applyOperator(
     strict: found.strict ?? true,
     // Concatenation is only as mutable as the text forms of its operands.
     volatility: found.args.includes(t.anynonarray) && args.every(({ type }) =>
-        "NSBU".includes(type.category) && !type.name.startsWith("reg")
+        t.inCategory(type, "numeric", "string", "boolean", "user-defined") &&
+        !type.name.startsWith("reg")
       )
       ? undefined
       : found.volatility,
-    print: (texts) => `(${texts.toSpliced(-1, 0, printOperator(scope, found)).join(" ")})`,
+    print: (texts) =>
+      `(${texts.toSpliced(-1, 0, printOperator(scope, found)).join(" ")})`,
   });
 }
 

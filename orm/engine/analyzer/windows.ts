@@ -90,7 +90,7 @@ export function rowIndependent(scope: Scope, node: Expression, construct: string
 function rangeTypes(key: t.Type): [key: t.Type, offset: t.Type] | undefined {
   if (familyOf(key) === t.int8) return [t.numeric, t.int8];
   if (key.category === "N") return key === t.numeric ? [key, key] : [t.float8, t.float8];
-  if ("DT".includes(key.category)) {
+  if (t.inCategory(key, "datetime", "timespan")) {
     return [key === t.date ? t.timestamp : key === t.time ? t.interval : key, t.interval];
   }
 }

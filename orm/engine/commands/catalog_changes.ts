@@ -346,7 +346,85 @@ function findByTypes(
     );
 }
 
-/** A reference to one kind of relation matches every kind. `noun` names a missing one in the error. */
+/** The kinds of object whose names are unique in a database. */
+const KINDS_WITHOUT_SCHEMA = [
+  "extension",
+  "publication",
+  "event trigger",
+  "foreign-data wrapper",
+  "server",
+];
+
+/** The kinds of object that each have their own set of names in a schema. */
+const KINDS_WITH_OWN_NAMES = [
+  "statistics object",
+  "collation",
+  "conversion",
+  "operator class",
+  "operator family",
+];
+
+/** The table or domain after ON, as in `DROP TRIGGER audit ON orders`. */
+function findParent(
+  backend: CatalogContext,
+  { table, ofDomain }: ObjectReference,
+): CatalogObject | undefined {
+  if (!table) return undefined;
+  if (ofDomain) return findObject(backend, { kind: "domain", name: table });
+  return backend.names.relation({ ...table, pos: undefined });
+}
+
+/** Looks for an object by its name alone. `word` is what an error calls it if it is missing. */
+function lookUpByName(
+  { names, catalog }: CatalogContext,
+  { kind, name }: ObjectReference,
+  parent: CatalogObject | undefined,
+  relationNoun: string,
+): { found: CatalogObject | undefined; word: string } {
+  const hasKind = (object: CatalogObject): object is CatalogObject => object.kind === kind;
+
+  if (parent || KINDS_WITHOUT_SCHEMA.includes(kind)) {
+    const parentOid = parent?.oid ?? 0;
+    const found = catalog.named(name.name).find((object) =>
+      object.parent === parentOid && hasKind(object)
+    );
+    return { found, word: kind };
+  }
+
+  if (KINDS_WITH_OWN_NAMES.includes(kind)) {
+    return { found: names.lookUp(name, hasKind)[0], word: kind };
+  }
+  if (kind === "type" || kind === "domain") {
+    return { found: names.lookUp(name, isType)[0], word: "type" };
+  }
+  return { found: names.lookUp(name, isRelation)[0], word: relationNoun };
+}
+
+function findByName(
+  backend: CatalogContext,
+  reference: ObjectReference,
+  noun: string,
+): CatalogObject {
+  const parent = findParent(backend, reference);
+  const { found, word } = lookUpByName(backend, reference, parent, noun);
+  if (found) return found;
+
+  // A missing schema is reported first.
+  const { schema, name } = reference.name;
+  if (schema !== undefined && noun !== "relation") backend.names.schema(schema);
+
+  const isMissingRelation = word === noun && /relation|table|view|sequence/.test(noun);
+  const place = parent ? ` for table "${parent.name}"` : "";
+  throw new SqlError(
+    isMissingRelation ? "42P01" : "42704",
+    `${word} "${name}"${place} does not exist`,
+  );
+}
+
+/**
+ * Finds the object that a statement names. A reference to one kind of relation matches every kind.
+ * `noun` names a missing relation in the error.
+ */
 export function findObject(
   backend: CatalogContext,
   reference: ObjectReference,
@@ -354,38 +432,29 @@ export function findObject(
 ): CatalogObject {
   const { names, catalog } = backend;
   const { kind, name } = reference;
-  if (kind === "role" || kind === "database") return names.shared[kind](name.name);
-  if (kind === "function" || kind === "procedure" || kind === "routine") {
-    return findRoutine(backend, reference);
+
+  switch (kind) {
+    case "role":
+    case "database":
+      return names.shared[kind](name.name);
+    case "function":
+    case "procedure":
+    case "routine":
+      return findRoutine(backend, reference);
+    case "operator":
+    case "cast":
+      return findByTypes(backend, reference);
+    case "text search configuration":
+    case "text search dictionary":
+      return findSearchObject(names, kind, name);
+    case "language":
+    case "tablespace":
+      throw unsupported(`changing a ${kind}`);
+    case "schema":
+      return catalog.get(names.schema(name.name));
+    default:
+      return findByName(backend, reference, noun);
   }
-  if (kind === "operator" || kind === "cast") return findByTypes(backend, reference);
-  if (kind === "text search configuration" || kind === "text search dictionary") {
-    return findSearchObject(names, kind, name);
-  }
-  if (kind === "language" || kind === "tablespace") throw unsupported(`changing a ${kind}`);
-  if (kind === "schema") return catalog.get(names.schema(name.name));
-  const table = reference.table &&
-    (reference.ofDomain
-      ? findObject(backend, { kind: "domain", name: reference.table })
-      : names.relation({ ...reference.table, pos: undefined }));
-  const [found, word] = table ||
-      ["extension", "publication", "event trigger", "foreign-data wrapper", "server"].includes(kind)
-    ? [
-      catalog.named(name.name).find((one) => one.kind === kind && one.parent === (table?.oid ?? 0)),
-      kind,
-    ]
-    : ["statistics object", "collation", "conversion", "operator class", "operator family"]
-        .includes(kind)
-    ? [names.lookUp(name, (one): one is CatalogObject => one.kind === kind)[0], kind]
-    : kind === "type" || kind === "domain"
-    ? [names.lookUp(name, isType)[0], "type"]
-    : [names.lookUp(name, isRelation)[0], noun];
-  if (found) return found;
-  if (name.schema !== undefined && noun !== "relation") names.schema(name.schema);
-  throw new SqlError(
-    word === noun && /relation|table|view|sequence/.test(noun) ? "42P01" : "42704",
-    `${word} "${name.name}"${table ? ` for table "${table.name}"` : ""} does not exist`,
-  );
 }
 
 /** With IF EXISTS, turns the error for a missing object into a notice. */

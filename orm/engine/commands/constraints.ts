@@ -50,6 +50,7 @@ import {
   saveObject,
   skipping,
 } from "./catalog_changes.ts";
+import { inCategory } from "../types/categories.ts";
 import type { CommandContext } from "./context.ts";
 import { admitWriters, awaitUsers } from "./lock_levels.ts";
 import { changedOptions } from "./options.ts";
@@ -128,7 +129,8 @@ function checkMethod(backend: CommandContext, index: Index): void {
     backend.catalog.provides({ extension: `btree_${method}` })
   ) return;
   const scalar = indexAccess(backend, index).keys.find(({ type }, i) =>
-    "BDENST".includes(type.category) && !keys[i]!.operatorClass
+    inCategory(type, "boolean", "datetime", "enum", "numeric", "string", "timespan") &&
+    !keys[i]!.operatorClass
   );
   if (scalar) {
     throw new SqlError(

@@ -38,33 +38,73 @@ export function* declareCursor(
   if (hold || !compiled.isStreamable) yield* cursor.readUpTo(Infinity);
 }
 
-export function* fetch(
-  backend: CommandContext,
-  { name, mode, count, move }: Of<Statement, "fetch">,
-): Task<Result> {
-  const cursor = backend.cursors.require(name);
-  const { position: from, fields } = cursor;
-  const origin = mode !== "absolute"
-    ? from
-    : count < 0
-    ? (yield* cursor.readUpTo(Infinity)) + 1
-    : 0;
+type Fetch = Of<Statement, "fetch">;
+
+/** The positions of a cursor before and after a FETCH or MOVE. Rows count from 1. */
+interface Movement {
+  from: number;
+  to: number;
+  /** The number of rows that the cursor has read so far. */
+  known: number;
+}
+
+/** Reads as many rows as it takes to find where a statement leaves the cursor. */
+function* findMovement(cursor: OpenCursor, { mode, count }: Fetch): Task<Movement> {
+  const from = cursor.position;
+
+  let origin = from;
+  if (mode === "absolute") {
+    // A negative position counts from the end.
+    origin = count < 0 ? (yield* cursor.readUpTo(Infinity)) + 1 : 0;
+  }
+
   const known = yield* cursor.readUpTo(origin + count);
   const to = Math.max(0, Math.min(known + 1, origin + count));
-  if (
-    (to < from || (mode === "absolute" && count < -1) ||
-      to === from && mode !== "scan" && !move && from > 0 && from <= known) &&
-    !cursor.traits.scroll
-  ) {
+  return { from, to, known };
+}
+
+function needsScroll({ mode, count, move }: Fetch, { from, to, known }: Movement): boolean {
+  if (to < from) return true;
+  if (mode === "absolute" && count < -1) return true;
+
+  // Fetching the current row again takes a step back.
+  const isOnRow = from > 0 && from <= known;
+  return to === from && isOnRow && mode !== "scan" && !move;
+}
+
+/** The rows of the result: all that a scan passes, or else the row at which the cursor stops. */
+function rowsReached(
+  { mode }: Fetch,
+  { from, to, known }: Movement,
+): { first: number; length: number } {
+  let low = to;
+  let high = to;
+  if (mode === "scan") {
+    if (to >= from) low = from + 1;
+    else high = from - 1;
+  }
+
+  const first = Math.max(low, 1);
+  const last = Math.min(high, known);
+  return { first, length: Math.max(0, last - first + 1) };
+}
+
+export function* fetch(backend: CommandContext, statement: Fetch): Task<Result> {
+  const cursor = backend.cursors.require(statement.name);
+  const { fields } = cursor;
+
+  const movement = yield* findMovement(cursor, statement);
+  if (needsScroll(statement, movement) && !cursor.traits.scroll) {
     throw new SqlError("55000", "cursor can only scan forward", {
       hint: "Only a cursor declared with SCROLL can move backward.",
     });
   }
-  const [low, high] = mode !== "scan" ? [to, to] : to >= from ? [from + 1, to] : [to, from - 1];
-  const first = Math.max(low, 1), length = Math.max(0, Math.min(high, known) - first + 1);
-  const rows = move ? [] : cursor.rows(first, length);
-  cursor.moveTo(to);
-  return move
-    ? { command: "MOVE", count: length, rows }
-    : { command: "FETCH", count: length, fields, rows: to < from ? rows.reverse() : rows };
+
+  const { first, length } = rowsReached(statement, movement);
+  const rows = statement.move ? [] : cursor.rows(first, length);
+  cursor.moveTo(movement.to);
+  if (statement.move) return { command: "MOVE", count: length, rows };
+
+  if (movement.to < movement.from) rows.reverse();
+  return { command: "FETCH", count: length, fields, rows };
 }

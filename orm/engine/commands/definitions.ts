@@ -279,34 +279,56 @@ export function runDefinition(
   return hasEvents(backend, statement) ? withEvents(backend, statement, work) : work;
 }
 
+function* performAlter(backend: CommandContext, definition: Of<Definition, "alter">): Task {
+  const { object, ifExists, alterations: [first] } = definition;
+
+  if (first?.kind === "detach" && first.mode === "concurrently") {
+    if (ifExists && !unlessMissing(backend, true, () => findObject(backend, object))) return;
+    yield* startDetaching(backend, object.name, first.other);
+    yield* backend.retrying(() => backend.complete(alter(backend, definition)));
+    return;
+  }
+
+  // Dumps of old servers give PL/pgSQL to the first role, whose it is.
+  if (object.kind === "language" && first?.kind === "owner") return;
+  yield* alter(backend, definition);
+}
+
 function* perform(
   scope: Scope<CommandContext>,
   definition: Definition,
   params: Row,
 ): Task<Result | undefined> {
-  if (definition.kind === "changeCatalog") return yield* changeCatalog(scope, definition, params);
-  if (definition.kind === "createTableAs") return yield* createTableAs(scope, definition, params);
-  const [first] = definition.kind === "alter" ? definition.alterations : [];
-  if (definition.kind === "alter" && first?.kind === "detach" && first.mode === "concurrently") {
-    const { backend } = scope;
-    if (
-      definition.ifExists &&
-      !unlessMissing(backend, true, () => findObject(backend, definition.object))
-    ) return;
-    yield* startDetaching(backend, definition.object.name, first.other);
-    yield* backend.retrying(() => backend.complete(alter(backend, definition)));
-  } else if (definition.kind === "alter") {
-    // Dumps of old servers give PL/pgSQL to the first role, whose it is.
-    if (definition.object.kind === "language" && first?.kind === "owner") return;
-    yield* alter(scope.backend, definition);
-  } else if (definition.kind === "refresh") yield* refresh(scope.backend, definition);
-  else if (definition.kind === "cluster") yield* clusterTables(scope.backend, definition);
-  else if (definition.kind === "reindex") yield* reindex(scope.backend, definition);
-  else if (definition.kind === "createIndex") {
-    const index = defineIndex(scope.backend, definition);
-    if (index) yield* fillIndex(scope.backend, index, definition.concurrently);
-  } else define(scope.backend, definition);
-  if (definition.kind === "createIndex" || definition.kind === "createTrigger") {
-    yield* handDown(scope.backend, scope.relation(definition.table).oid);
+  const { backend } = scope;
+
+  switch (definition.kind) {
+    case "changeCatalog":
+      return yield* changeCatalog(scope, definition, params);
+    case "createTableAs":
+      return yield* createTableAs(scope, definition, params);
+    case "alter":
+      yield* performAlter(backend, definition);
+      break;
+    case "refresh":
+      yield* refresh(backend, definition);
+      break;
+    case "cluster":
+      yield* clusterTables(backend, definition);
+      break;
+    case "reindex":
+      yield* reindex(backend, definition);
+      break;
+    case "createIndex": {
+      const index = defineIndex(backend, definition);
+      if (index) yield* fillIndex(backend, index, definition.concurrently);
+      yield* handDown(backend, scope.relation(definition.table).oid);
+      break;
+    }
+    case "createTrigger":
+      define(backend, definition);
+      yield* handDown(backend, scope.relation(definition.table).oid);
+      break;
+    default:
+      define(backend, definition);
   }
 }

@@ -128,7 +128,7 @@ export function createDomain(
   { name, definition }: Of<Definition, "createDomain">,
 ): void {
   const value = bareColumn(backend, definition);
-  if ("PX".includes(backend.catalog.type(value.type).category)) {
+  if (t.inCategory(backend.catalog.type(value.type), "pseudo", "unknown")) {
     throw new SqlError("42804", `"${definition.type.name}" is not a valid base type for a domain`);
   }
   if (definition.generated || definition.identity) {

@@ -1,5 +1,5 @@
 // DROP and TRUNCATE.
-import type { CatalogContext } from "../catalog/context.ts";
+import type { Catalog } from "../catalog/catalog.ts";
 import {
   type Dependency,
   dependentsOf,
@@ -12,6 +12,7 @@ import { refuseForeign } from "../catalog/foreign.ts";
 import { attachedTree, referencesInto } from "../catalog/inheritance.ts";
 import {
   type CatalogObject,
+  type Column,
   isOfKind,
   isTable,
   type LingeringFlag,
@@ -21,6 +22,7 @@ import { Effects } from "../executor/effects.ts";
 import { TableTriggers } from "../executor/triggers.ts";
 import { SqlError } from "../sql_error.ts";
 import { noteSize } from "../state/relation_activity.ts";
+import type { Transaction } from "../state/transaction.ts";
 import { heapOf } from "../storage/versions.ts";
 import type { Of } from "../syntax/ast.ts";
 import type { Definition, ObjectKind } from "../syntax/statement_ast.ts";
@@ -46,170 +48,241 @@ interface Doomed {
   cause: Part | undefined;
 }
 
-function closure({ catalog }: CatalogContext, roots: Part[]): Doomed[] {
+/** A flag of `pg_class` that stays set after the object that set it is dropped. */
+interface RelationFlag {
+  relation: number;
+  flag: LingeringFlag;
+}
+
+/** The order in which the dependents of a part are dropped and reported. */
+const RANKS = { columnOfRowType: 0, normal: 1, automatic: 2 };
+
+const TYPE_KINDS = ["enum", "composite", "range", "base type"];
+
+/** A table's row type is older than all else that depends on the table, so its columns lead. */
+function rankOf(catalog: Catalog, { part, on, automatic }: Dependency): number {
+  if (automatic) return RANKS.automatic;
+
+  const [oid, column, isDefault] = part;
+  const [neededOid] = on;
+  const isColumnElsewhere = column !== undefined && !isDefault && oid !== neededOid;
+  const hasRowType = isColumnElsewhere && catalog.get(neededOid).kind === "table";
+  return hasRowType ? RANKS.columnOfRowType : RANKS.normal;
+}
+
+function keyOf([oid, column, isDefault]: Part): string {
+  if (column === undefined) return String(oid);
+  return isDefault ? `${oid} ${column} default` : `${oid} ${column}`;
+}
+
+/** The roots and all that depends on them, without the parts that go with a larger part. */
+function findDoomed(catalog: Catalog, roots: Part[]): Doomed[] {
   const doomed = new Map<string, Doomed>();
-  // Columns of a table's row type come first, as that type is older than all else that depends on the table.
-  const rank = ({ part: [oid, column, isDefault], on, automatic }: Dependency) => {
-    if (automatic) return 2;
-    const isColumn = column !== undefined && !isDefault && oid !== on[0];
-    return isColumn && catalog.get(on[0]).kind === "table" ? 0 : 1;
-  };
-  const visit = (part: Part, cause?: Part) => {
-    const key = `${part[0]} ${part[1] ?? ""} ${part[2] || ""}`.trim();
+
+  const visit = (part: Part, cause?: Part): void => {
+    const key = keyOf(part);
     const known = doomed.get(key);
-    if (known) return void (known.cause = cause && known.cause);
+    if (known) {
+      // A part needs no CASCADE if any path reaches it without.
+      if (!cause) known.cause = undefined;
+      return;
+    }
     doomed.set(key, { part, cause });
-    for (const next of dependentsOf(catalog, part).sort((a, b) => rank(a) - rank(b))) {
-      visit(next.part, next.automatic ? undefined : part);
+
+    const dependents = dependentsOf(catalog, part);
+    dependents.sort((a, b) => rankOf(catalog, a) - rankOf(catalog, b));
+    for (const dependent of dependents) {
+      visit(dependent.part, dependent.automatic ? undefined : part);
     }
   };
   for (const root of roots) visit(root);
-  return [...doomed.values()].filter(({ part: [oid, column, isDefault] }) =>
-    column === undefined ||
-    !(doomed.has(String(oid)) || isDefault && doomed.has(`${oid} ${column}`))
+
+  const goesWithLargerPart = ([oid, column, isDefault]: Part) => {
+    if (column === undefined) return false;
+    return doomed.has(keyOf([oid])) || (isDefault && doomed.has(keyOf([oid, column])));
+  };
+  return [...doomed.values()].filter(({ part }) => !goesWithLargerPart(part));
+}
+
+function stillNeeded({ names }: CommandContext, roots: Part[], cascaded: Doomed[]): SqlError {
+  const message = roots.length === 1
+    ? `cannot drop ${describePart(names, roots[0]!)} because other objects depend on it`
+    : "cannot drop desired object(s) because other objects depend on them";
+  const lines = cascaded.map(({ part, cause }) =>
+    `${describePart(names, part)} depends on ${describePart(names, cause!)}`
   );
+
+  return new SqlError("2BP01", message, {
+    detail: lines.join("\n"),
+    hint: "Add CASCADE to drop these as well.",
+  });
 }
 
-function report(
-  backend: CommandContext,
-  roots: Part[],
-  cascaded: Doomed[],
-  cascade: boolean,
-): void {
-  const describe = (part: Part) => describePart(backend.names, part);
-  if (!cascade) {
-    const message = roots.length === 1
-      ? `cannot drop ${describe(roots[0]!)} because other objects depend on it`
-      : "cannot drop desired object(s) because other objects depend on them";
-    throw new SqlError("2BP01", message, {
-      detail: cascaded.map(({ part, cause }) => `${describe(part)} depends on ${describe(cause!)}`)
-        .join("\n"),
-      hint: "Add CASCADE to drop these as well.",
-    });
+function reportCascade(backend: CommandContext, cascaded: Doomed[]): void {
+  const lines = cascaded.map(({ part }) => `drop cascades to ${describePart(backend.names, part)}`);
+  if (lines.length === 1) {
+    backend.notice("NOTICE", "00000", lines[0]!);
+    return;
   }
-  const lines = cascaded.map(({ part }) => `drop cascades to ${describe(part)}`);
-  if (lines.length === 1) backend.notice("NOTICE", "00000", lines[0]!);
-  else {backend.notice("NOTICE", "00000", `drop cascades to ${lines.length} other objects`, {
-      detail: lines.join("\n"),
-    });}
+
+  const summary = `drop cascades to ${lines.length} other objects`;
+  backend.notice("NOTICE", "00000", summary, { detail: lines.join("\n") });
 }
 
-/** The flags of `pg_class` that an object has set, each with the OID of its relation. */
-function flagsSetBy(object: CatalogObject): [number, LingeringFlag][] {
-  if (object.kind === "index") return [[object.parent, "hasindex"]];
-  if (object.kind === "rule") return [[object.parent, "hasrules"]];
-  if (object.kind === "trigger") return [[object.parent, "hastriggers"]];
+function flagsSetBy(object: CatalogObject): RelationFlag[] {
+  if (object.kind === "index") return [{ relation: object.parent, flag: "hasindex" }];
+  if (object.kind === "rule") return [{ relation: object.parent, flag: "hasrules" }];
+  if (object.kind === "trigger") return [{ relation: object.parent, flag: "hastriggers" }];
   if (object.kind !== "constraint" || object.type !== "foreign") return [];
-  return [[object.parent, "hastriggers"], [object.target, "hastriggers"]];
+
+  return [
+    { relation: object.parent, flag: "hastriggers" },
+    { relation: object.target, flag: "hastriggers" },
+  ];
 }
 
-function keepFlags(backend: CommandContext, flags: [number, LingeringFlag][]): void {
-  for (const [oid, flag] of flags) {
-    const table = backend.catalog.find(oid);
+function keepFlags(backend: CommandContext, flags: RelationFlag[]): void {
+  for (const { relation, flag } of flags) {
+    const table = backend.catalog.find(relation);
     if (!table || !isTable(table) || table.lingering?.[flag]) continue;
     saveObject(backend, { ...table, lingering: { ...table.lingering, [flag]: true } });
   }
 }
 
+/** A copy, such as a partition's index, goes only with its original. */
+function refuseCopy({ catalog, names }: CommandContext, part: Part): void {
+  const [oid] = part;
+  const { copyOf } = catalog.get(oid);
+  if (!copyOf) return;
+
+  const copy = describePart(names, part);
+  const original = describePart(names, [copyOf]);
+  throw new SqlError("2BP01", `cannot drop ${copy} because ${original} requires it`);
+}
+
+/** Locks the table, other than its own, that the removal of an object changes. */
+function lockRelatedTable(transaction: Transaction, catalog: Catalog, object: CatalogObject): void {
+  if (object.kind === "constraint" && object.type === "foreign") {
+    transaction.lockTable(catalog.get(object.target), "access exclusive");
+  } else if (object.kind === "statistics object") {
+    transaction.lockTable(catalog.get(object.table), "share update exclusive");
+  } else if (object.kind === "table" && object.bound) {
+    transaction.lockTable(catalog.get(object.inherits![0]!), "access exclusive");
+  }
+}
+
+/** Puts a placeholder in the column's position. The rows keep its values; see missing_values.ts. */
+function removeColumn(backend: CommandContext, oid: number, column: number): void {
+  const table = backend.catalog.get(oid);
+  const hasRows = backend.transaction.latest(heapOf(oid)) !== undefined;
+  const placeholder: Column = {
+    name: `........pg.dropped.${column + 1}........`,
+    type: t.int4.oid,
+    typmod: -1,
+    dropped: true,
+    formerType: table.columns[column]!.type,
+  };
+
+  saveObject(backend, {
+    ...table,
+    ...hasRows && { missing: { ...table.missing, [column]: null } },
+    columns: table.columns.with(column, placeholder),
+  });
+}
+
+function removeWithData(backend: CommandContext, object: CatalogObject): void {
+  const { transaction } = backend;
+  const { oid, kind } = object;
+  removeObject(backend, object);
+
+  if (kind === "index") transaction.writes.clearIndex(oid);
+  if (kind === "table" || kind === "materialized view") transaction.writes.clear(oid);
+  if (backend.database.activity.has(oid)) transaction.countsOf(oid).isRedefined = true;
+}
+
+/** Drops parts with their dependents. `"silent"` is CASCADE without a notice. */
 export function dropObjects(
   backend: CommandContext,
   roots: Part[],
   cascade: boolean | "silent",
 ): void {
+  // This catalog keeps all objects, while `backend.catalog` loses them one by one.
   const { catalog, transaction } = backend;
-  for (const root of roots) {
-    const { copyOf } = catalog.get(root[0]);
-    if (copyOf) {
-      throw new SqlError(
-        "2BP01",
-        `cannot drop ${describePart(backend.names, root)} because ${
-          describePart(backend.names, [copyOf])
-        } requires it`,
-      );
-    }
-  }
-  const doomed = closure(backend, roots);
+  for (const root of roots) refuseCopy(backend, root);
+
+  const doomed = findDoomed(catalog, roots);
   const cascaded = doomed.filter(({ cause }) => cause);
-  if (cascaded.length > 0 && cascade !== "silent") report(backend, roots, cascaded, cascade);
+  if (cascaded.length > 0) {
+    if (!cascade) throw stillNeeded(backend, roots, cascaded);
+    if (cascade !== "silent") reportCascade(backend, cascaded);
+  }
+
   // Event triggers see the latest drop of a statement first.
   backend.definitionLog?.dropped.unshift(...doomed.map(({ part, cause }) => ({
     part,
     original: roots.includes(part),
     normal: cause !== undefined,
   })));
+
+  const narrowedTables = new Set<number>();
   for (const { part: [oid, column, isDefault] } of doomed) {
     const object = catalog.find(oid)!;
-    if (object.kind === "constraint" && object.type === "foreign") {
-      transaction.lockTable(catalog.get(object.target), "access exclusive");
-    } else if (object.kind === "statistics object") {
-      transaction.lockTable(catalog.get(object.table), "share update exclusive");
-    } else if (object.kind === "table" && object.bound) {
-      transaction.lockTable(catalog.get(object.inherits![0]!), "access exclusive");
-    }
+    lockRelatedTable(transaction, catalog, object);
     claimTable(backend, catalog.find(object.parent) ?? object, "DROP TABLE");
-    if (isDefault) changeColumn(backend, oid, column!, { default: undefined });
-    else if (column !== undefined) {
-      const table = backend.catalog.get(oid);
-      // The rows keep their values; see missing_values.ts.
-      const hasRows = transaction.latest(heapOf(oid)) !== undefined;
-      saveObject(backend, {
-        ...table,
-        ...hasRows && { missing: { ...table.missing, [column]: null } },
-        columns: table.columns.with(column, {
-          name: `........pg.dropped.${column + 1}........`,
-          type: t.int4.oid,
-          typmod: -1,
-          dropped: true,
-          formerType: table.columns[column]!.type,
-        }),
-      });
+
+    if (isDefault) {
+      changeColumn(backend, oid, column!, { default: undefined });
+    } else if (column !== undefined) {
+      removeColumn(backend, oid, column);
+      narrowedTables.add(oid);
     } else {
-      removeObject(backend, object);
-      if (object.kind === "index") transaction.writes.clearIndex(oid);
-      if (["table", "materialized view"].includes(object.kind)) transaction.writes.clear(oid);
-      if (backend.database.activity.has(oid)) transaction.countsOf(oid).isRedefined = true;
+      removeWithData(backend, object);
     }
   }
-  const columns = doomed.map(({ part }) => part).filter(([, column, isDefault]) =>
-    column !== undefined && !isDefault
-  );
-  for (const oid of new Set(columns.map(([oid]) => oid))) reshapeStored(backend, catalog, oid);
+
+  for (const oid of narrowedTables) reshapeStored(backend, catalog, oid);
   keepFlags(backend, doomed.flatMap(({ part: [oid] }) => flagsSetBy(catalog.find(oid)!)));
 }
 
-function checkDroppable(
-  { catalog, names, creatingExtension }: CommandContext,
+/** The constraint, extension or identity column that an object cannot be dropped without. */
+function ownerPartOf(
+  { catalog, creatingExtension }: CommandContext,
   object: CatalogObject,
-  kind: ObjectKind,
-): void {
-  const actual = ["enum", "composite", "range", "base type"].includes(object.kind)
-    ? "type"
-    : object.kind;
-  if (!isOfKind(object, kind)) {
-    throw wrongKind(object, kind, `It is removed with DROP ${actual.toUpperCase()}.`);
+): Part | undefined {
+  if (object.kind === "index") {
+    const key = catalog.children(object.parent, "constraint").find((constraint) =>
+      constraint.type !== "foreign" && "index" in constraint && constraint.index === object.oid
+    );
+    if (key) return [key.oid];
   }
-  if (!object.schema || !names.rights.owns(catalog.get(object.schema))) {
-    names.rights.requireOwner(object);
-  }
-  const siblings = object.kind === "index" ? catalog.children(object.parent, "constraint") : [];
-  const key = siblings.find((one) =>
-    one.type !== "foreign" && "index" in one && one.index === object.oid
-  );
-  const isIdentity = object.kind === "sequence" && object.parent &&
-    catalog.get(object.parent).columns[object.column!]!.identity;
+
   // An extension's own script may drop its members.
   const extension = object.installed?.by;
-  const whole = key?.oid ?? (extension === creatingExtension ? undefined : extension);
-  const owner = whole
-    ? describePart(names, [whole])
-    : isIdentity && describePart(names, [object.parent, object.column]);
-  if (owner) {
-    throw new SqlError(
-      "2BP01",
-      `cannot drop ${describePart(names, [object.oid])} because ${owner} requires it`,
-      { hint: `It goes away when you drop ${owner}.` },
-    );
+  if (extension && extension !== creatingExtension) return [extension];
+
+  if (object.kind !== "sequence" || !object.parent) return undefined;
+  const { identity } = catalog.get(object.parent).columns[object.column!]!;
+  return identity ? [object.parent, object.column] : undefined;
+}
+
+function checkDroppable(backend: CommandContext, object: CatalogObject, kind: ObjectKind): void {
+  const { catalog, names } = backend;
+  if (!isOfKind(object, kind)) {
+    const actual = TYPE_KINDS.includes(object.kind) ? "type" : object.kind;
+    throw wrongKind(object, kind, `It is removed with DROP ${actual.toUpperCase()}.`);
   }
+
+  const ownsSchema = object.schema && names.rights.owns(catalog.get(object.schema));
+  if (!ownsSchema) names.rights.requireOwner(object);
+
+  const ownerPart = ownerPartOf(backend, object);
+  if (!ownerPart) return;
+  const owner = describePart(names, ownerPart);
+  throw new SqlError(
+    "2BP01",
+    `cannot drop ${describePart(names, [object.oid])} because ${owner} requires it`,
+    { hint: `It goes away when you drop ${owner}.` },
+  );
 }
 
 export function drop(
@@ -217,31 +290,27 @@ export function drop(
   { objects, ifExists, cascade, concurrently }: Of<Definition, "drop">,
 ): void {
   if (concurrently) refuseInBlock(backend, "DROP INDEX CONCURRENTLY");
+
   const roots: Part[] = [];
   for (const reference of objects) {
     refuseDroppingBuiltin(backend, reference);
-    const object = unlessMissing(
-      backend,
-      ifExists,
-      () => findObject(backend, reference, reference.kind),
-      reference.table?.schema,
-    );
+    const find = () => findObject(backend, reference, reference.kind);
+    const object = unlessMissing(backend, ifExists, find, reference.table?.schema);
     if (!object) continue;
-    checkDroppable(
-      backend,
-      object,
-      reference.kind,
-    );
+
+    checkDroppable(backend, object, reference.kind);
     if (concurrently) awaitUsers(backend, backend.catalog.get(object.parent), "all");
     roots.push([object.oid]);
   }
+
   dropObjects(backend, roots, cascade);
 }
 
-function empty(backend: CommandContext, table: Table): void {
+function emptyTable(backend: CommandContext, table: Table): void {
   const { catalog, transaction } = backend;
   transaction.writes.clear(table.oid);
   noteSize(backend, table.oid, undefined);
+
   for (const { oid } of catalog.children(table.oid, "index")) {
     transaction.writes.clearIndex(oid);
     noteSize(backend, oid, undefined);
@@ -252,63 +321,81 @@ function empty(backend: CommandContext, table: Table): void {
 export function applyOnCommit(backend: CommandContext): void {
   const schema = backend.names.findSchema("pg_temp");
   if (schema === undefined) return;
+
   const tables = objectsIn(backend.catalog, schema).filter(isTable);
-  for (const table of tables) if (table.onCommit === "delete rows") empty(backend, table);
-  dropObjects(
-    backend,
-    tables.filter(({ onCommit }) => onCommit === "drop").map(({ oid }) => [oid]),
-    "silent",
-  );
+  for (const table of tables) {
+    if (table.onCommit === "delete rows") emptyTable(backend, table);
+  }
+
+  const dropped = tables.filter(({ onCommit }) => onCommit === "drop");
+  dropObjects(backend, dropped.map(({ oid }) => [oid]), "silent");
 }
 
-export function truncate(
-  backend: CommandContext,
-  { tables: names, cascade, restart }: Of<Definition, "truncate">,
-): void {
+/** The tables that TRUNCATE names, and without ONLY the tables below them. */
+function namedTables(backend: CommandContext, statement: Of<Definition, "truncate">): Table[] {
   const { catalog } = backend;
-  const tables = new Set(names.flatMap((name) => {
+  return statement.tables.flatMap((name) => {
     const table = findTable(backend, name, "table");
     backend.names.rights.require(table, "truncate");
     refuseForeign(table, "truncating");
-    if (!name.only || !table.partitionKey) {
-      return name.only ? table : attachedTree(catalog, table);
+    if (!name.only) return attachedTree(catalog, table);
+
+    if (table.partitionKey) {
+      throw new SqlError("42809", "cannot truncate only a partitioned table", {
+        hint: "A partitioned table has no rows of its own. Leave out ONLY, or name the partitions.",
+      });
     }
-    throw new SqlError("42809", "cannot truncate only a partitioned table", {
-      hint: "A partitioned table has no rows of its own. Leave out ONLY, or name the partitions.",
-    });
-  }));
+    return table;
+  });
+}
+
+function stillReferenced(table: Table, referrer: Table): SqlError {
+  return new SqlError("0A000", "cannot truncate a table referenced in a foreign key constraint", {
+    detail: `"${referrer.name}" has a foreign key to "${table.name}".`,
+    hint: `Add "${referrer.name}" to the same TRUNCATE, or add CASCADE.`,
+  });
+}
+
+/** Locks and returns the tables to empty, with those that CASCADE reaches by foreign keys. */
+function claimTruncated(backend: CommandContext, statement: Of<Definition, "truncate">): Table[] {
+  const { catalog } = backend;
+  const tables = new Set(namedTables(backend, statement));
+
+  // The loop also visits the tables that it adds.
   for (const table of tables) {
     claimTable(backend, table, "TRUNCATE");
-    for (const child of referencesInto(catalog, table).map(({ parent }) => catalog.get(parent))) {
-      if (tables.has(child)) continue;
-      if (!cascade) {
-        throw new SqlError(
-          "0A000",
-          "cannot truncate a table referenced in a foreign key constraint",
-          {
-            detail: `"${child.name}" has a foreign key to "${table.name}".`,
-            hint: `Add "${child.name}" to the same TRUNCATE, or add CASCADE.`,
-          },
-        );
-      }
-      backend.notice("NOTICE", "00000", `truncate cascades to table "${child.name}"`);
-      backend.names.rights.require(child, "truncate");
-      tables.add(child);
+    for (const key of referencesInto(catalog, table)) {
+      const referrer = catalog.get(key.parent);
+      if (tables.has(referrer)) continue;
+      if (!statement.cascade) throw stillReferenced(table, referrer);
+
+      backend.notice("NOTICE", "00000", `truncate cascades to table "${referrer.name}"`);
+      backend.names.rights.require(referrer, "truncate");
+      tables.add(referrer);
     }
   }
+  return [...tables];
+}
+
+export function truncate(backend: CommandContext, statement: Of<Definition, "truncate">): void {
+  const { catalog } = backend;
+  const { cascade, restart } = statement;
+  const tables = claimTruncated(backend, statement);
+
   const effects = new Effects(backend);
-  const triggers = [...tables].map((table) => new TableTriggers(backend, table));
-  for (const each of triggers) backend.complete(each.beforeStatement("truncate"));
+  const triggersByTable = tables.map((table) => new TableTriggers(backend, table));
+  for (const triggers of triggersByTable) backend.complete(triggers.beforeStatement("truncate"));
+
   for (const table of tables) {
-    empty(backend, table);
-    if (restart) {
-      for (const sequence of catalog.children(table.oid, "sequence")) {
-        backend.names.rights.requireOwner(sequence);
-        alterSequence(backend, sequence, { restart: null });
-      }
+    emptyTable(backend, table);
+    if (!restart) continue;
+    for (const sequence of catalog.children(table.oid, "sequence")) {
+      backend.names.rights.requireOwner(sequence);
+      alterSequence(backend, sequence, { restart: null });
     }
   }
-  if (backend.database.feed.isRecording) backend.recordTruncation([...tables], cascade, restart);
-  for (const each of triggers) each.afterStatement(effects, "truncate");
+  if (backend.database.feed.isRecording) backend.recordTruncation(tables, cascade, restart);
+
+  for (const triggers of triggersByTable) triggers.afterStatement(effects, "truncate");
   backend.complete(effects.finish());
 }

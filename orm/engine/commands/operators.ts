@@ -6,6 +6,7 @@ import { builtins } from "../functions/mod.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
 import type { Of } from "../syntax/ast.ts";
 import type { Definition, ObjectReference } from "../syntax/statement_ast.ts";
+import { inCategory } from "../types/categories.ts";
 import type * as t from "../types/mod.ts";
 import { findObject, newPlace, placeFor, saveObject } from "./catalog_changes.ts";
 import type { CommandContext } from "./context.ts";
@@ -56,7 +57,7 @@ export function defineCast(backend: CommandContext, node: Of<Definition, "create
     );
   }
   for (const [side, type] of Object.entries({ source, target })) {
-    if ("PX".includes(type.category)) {
+    if (inCategory(type, "pseudo", "unknown")) {
       throw new SqlError("42809", `${side} data type ${type.sqlName} is a pseudo-type`);
     }
   }

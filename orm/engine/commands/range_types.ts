@@ -4,6 +4,7 @@ import type { Of } from "../syntax/ast.ts";
 import { truncateName } from "../syntax/lexer.ts";
 import { quoteIdentifier } from "../syntax/quote.ts";
 import type { Definition } from "../syntax/statement_ast.ts";
+import { inCategory } from "../types/categories.ts";
 import { isCollatable, withDefaultOrder } from "../types/collation.ts";
 import { placeFor, saveObject } from "./catalog_changes.ts";
 import type { CommandContext } from "./context.ts";
@@ -13,7 +14,7 @@ export function createRange(backend: CommandContext, node: Of<Definition, "creat
   const { schema, name } = node.name;
   const subtype = backend.names.type(node.subtype);
   if (backend.catalog.typeOwner(subtype.oid)) throw unsupported("a range of a user-defined type");
-  if (!subtype.compare || "PX".includes(subtype.category)) {
+  if (!subtype.compare || inCategory(subtype, "pseudo", "unknown")) {
     throw new SqlError("42804", `range subtype cannot be ${subtype.sqlName}`);
   }
   if (node.collation && !isCollatable(subtype)) {

@@ -23,14 +23,25 @@ import { admitReaders, awaitUsers, lockIndex } from "./lock_levels.ts";
 import { replaceRows } from "./tables.ts";
 import { refuseInBlock } from "./transactions.ts";
 
-function ownIndex({ catalog }: CatalogContext, table: Table, name: string): Index {
-  const index = catalog.children(table.oid, "index").find((one) => one.name === name);
+function indexNamed({ catalog }: CatalogContext, table: Table, name: string): Index {
+  const index = catalog.children(table.oid, "index").find((index) => index.name === name);
   if (!index) {
     throw new SqlError("42704", `index "${name}" for table "${table.name}" does not exist`);
   }
   return index;
 }
 
+function refusePublished({ catalog }: CatalogContext, { oid, name }: Table | Sequence): void {
+  const isPublished = catalog.ofKind("publication member").some(({ target }) => target === oid);
+  if (!isPublished) return;
+
+  const message = `cannot change table "${name}" to unlogged because it is part of a publication`;
+  throw new SqlError("55000", message, {
+    detail: "An unlogged table writes no changes that could be published.",
+  });
+}
+
+/** Carries out SET LOGGED and SET UNLOGGED. The sequences that a table owns follow it. */
 export function setLogging(
   backend: CommandContext,
   object: Table | Sequence,
@@ -43,59 +54,59 @@ export function setLogging(
       `cannot change logged status of table "${object.name}" because it is temporary`,
     );
   }
+
   if (object.kind === "table" && object.partitionKey) {
     if (backend.version < 18) return;
-    const message = `ALTER action SET ${
-      unlogged ? "UN" : ""
-    }LOGGED cannot be performed on relation "${object.name}"`;
-    throw new SqlError("42809", message, {
-      detail: "A partitioned table does not allow this.",
-    });
+    const action = unlogged ? "SET UNLOGGED" : "SET LOGGED";
+    const message = `ALTER action ${action} cannot be performed on relation "${object.name}"`;
+    throw new SqlError("42809", message, { detail: "A partitioned table does not allow this." });
   }
-  if (
-    unlogged && catalog.ofKind("publication member").some(({ target }) => target === object.oid)
-  ) {
-    const message =
-      `cannot change table "${object.name}" to unlogged because it is part of a publication`;
-    throw new SqlError("55000", message, {
-      detail: "An unlogged table writes no changes that could be published.",
-    });
+  if (unlogged) refusePublished(backend, object);
+
+  for (const relation of [object, ...catalog.children(object.oid, "sequence")]) {
+    saveObject(backend, { ...relation, unlogged });
   }
-  for (const each of [object, ...catalog.children(object.oid, "sequence")]) {
-    saveObject(backend, { ...each, unlogged });
-  }
+
+  // Unlike `catalog`, `backend.catalog` has the relations as they were just saved.
   const keys = [...catalog.children(object.oid, "constraint"), ...catalog.referencesTo(object.oid)];
-  for (const key of keys.sort((a, b) => a.oid - b.oid)) {
-    if (key.type === "foreign") {
-      checkPersistence(backend, backend.catalog.get(key.parent), backend.catalog.get(key.target));
-    }
+  keys.sort((a, b) => a.oid - b.oid);
+  for (const key of keys) {
+    if (key.type !== "foreign") continue;
+    checkPersistence(backend, backend.catalog.get(key.parent), backend.catalog.get(key.target));
   }
+}
+
+/** Whether an index has an entry for every row, and no two of them are alike. */
+function identifiesRows({ unique, where, keys }: Index, table: Table): boolean {
+  if (!unique || where) return false;
+  return keys.every(({ source }) => typeof source === "number" && table.columns[source]!.notNull);
 }
 
 export function setReplicaIndex(backend: CommandContext, table: Table, name: string): void {
-  const { oid, unique, where, keys } = ownIndex(backend, table, name);
-  if (
-    !unique || where ||
-    !keys.every(({ source }) => typeof source === "number" && table.columns[source]!.notNull)
-  ) {
+  const index = indexNamed(backend, table, name);
+  if (!identifiesRows(index, table)) {
     throw new SqlError("42809", `index "${name}" cannot be used as replica identity`);
   }
-  saveObject(backend, { ...table, replicaIdentity: oid });
+
+  saveObject(backend, { ...table, replicaIdentity: index.oid });
 }
 
 export function setClusterIndex(backend: CommandContext, table: Table, name: string): Table {
-  const { oid, where, method } = ownIndex(backend, table, name);
+  const { oid, where, method } = indexNamed(backend, table, name);
   if (where) throw new SqlError("0A000", `cannot cluster on partial index "${name}"`);
   if (method !== "btree" || table.partitionKey) throw unsupported(`clustering on index "${name}"`);
+
   return saveObject(backend, { ...table, clusteredOn: oid });
 }
 
+/** Stores the rows of a table in the order of the index that it is clustered on. */
 function* sortRows(backend: CommandContext, table: Table): Task {
   const index = backend.catalog.find(table.clusteredOn ?? 0);
   if (index?.kind !== "index") {
     throw new SqlError("42704", `there is no previously clustered index for table "${table.name}"`);
   }
   claimTable(backend, table, "CLUSTER");
+
   const { keys, keyOf } = indexAccess(backend, index);
   const compare = rowComparator(keys.map((expr, i) => ({ ...index.keys[i]!, expr })));
 
@@ -106,6 +117,7 @@ function* sortRows(backend: CommandContext, table: Table): Task {
     items.push({ key: keyOf(row)!, row });
     if (--scheduler.fuel < 0) yield* scheduler.pause();
   }
+
   const sorted = yield* sortWithPauses(scheduler, items, (a, b) => compare(a.key, b.key));
   yield* replaceRows(backend, table.oid, sorted.values().map(({ row }) => row));
 }
@@ -116,20 +128,24 @@ export function* clusterTables(
 ): Task {
   const { catalog, rights } = backend.names;
   if (!name) refuseInBlock(backend, "CLUSTER");
+
+  const isClustered = (table: Table) => catalog.find(table.clusteredOn ?? 0) !== undefined;
   const tables = name
     ? [findTable(backend, name, "table", "materialized view")]
-    : catalog.objects.filter(isTable).filter((one) =>
-      catalog.find(one.clusteredOn ?? 0) && rights.owns(one)
-    );
+    : catalog.objects.filter(isTable).filter((table) => isClustered(table) && rights.owns(table));
+
   for (const { oid } of tables) {
     // Other sessions have run during the tables before it.
     const table = backend.catalog.find(oid) as Table | undefined;
     if (!table) continue;
+
     rights.requireMaintainer(table);
-    yield* sortRows(backend, index ? setClusterIndex(backend, table, index) : table);
+    const clustered = index ? setClusterIndex(backend, table, index) : table;
+    yield* sortRows(backend, clustered);
   }
 }
 
+/** The indexes that REINDEX rebuilds for an index, a table, a schema or a database. */
 function indexesIn({ catalog }: CatalogContext, object: CatalogObject): readonly Index[] {
   if (object.kind === "index") return [object];
   if (isTable(object)) return catalog.children(object.oid, "index");
@@ -138,39 +154,53 @@ function indexesIn({ catalog }: CatalogContext, object: CatalogObject): readonly
   );
 }
 
-export function* reindex(
+function checkReindexable(
   backend: CommandContext,
+  object: CatalogObject,
   { object: reference, concurrently }: Of<Definition, "reindex">,
-): Task {
+): void {
+  if (concurrently) refuseInBlock(backend, "REINDEX CONCURRENTLY");
+  else if (!isRelation(object)) refuseInBlock(backend, `REINDEX ${object.kind.toUpperCase()}`);
+
+  const kind = object.kind === "materialized view" ? "table" : object.kind;
+  if (kind !== reference.kind) throw wrongKind(object, reference.kind);
+
+  if (object.kind === "database" && object.name !== backend.database.config.database) {
+    throw new SqlError("0A000", "can only reindex the currently open database");
+  }
+}
+
+function lacksIndexes({ catalog }: CatalogContext, object: CatalogObject): boolean {
+  if (object.kind !== "table" || object.partitionKey) return false;
+  if (catalog.children(object.oid, "index").length > 0) return false;
+
+  // In PostgreSQL, a table whose values can be long has the index of its TOAST table.
+  return object.columns.every(({ type }) => catalog.type(type).length > 0);
+}
+
+export function* reindex(backend: CommandContext, statement: Of<Definition, "reindex">): Task {
+  const { object: reference, concurrently } = statement;
   const { catalog, rights } = backend.names;
+
   // REINDEX DATABASE needs no name since version 16.
   const object = reference.name.name
     ? findObject(backend, reference)
     : rights.shared.currentDatabase;
   rights.requireMaintainer(object);
-  if (concurrently || !isRelation(object)) {
-    refuseInBlock(backend, `REINDEX ${concurrently ? "CONCURRENTLY" : object.kind.toUpperCase()}`);
+  checkReindexable(backend, object, statement);
+
+  if (lacksIndexes(backend, object)) {
+    const purpose = concurrently ? "that can be reindexed concurrently" : "to reindex";
+    backend.notice("NOTICE", "00000", `table "${object.name}" has no indexes ${purpose}`);
   }
-  if (object.kind.replace("materialized view", "table") !== reference.kind) {
-    throw wrongKind(object, reference.kind);
-  }
-  if (object.kind === "database" && object.name !== backend.database.config.database) {
-    throw new SqlError("0A000", "can only reindex the currently open database");
-  }
-  if (
-    object.kind === "table" && !object.partitionKey && !catalog.children(object.oid, "index")[0]
-  ) {
-    // In PostgreSQL, a table whose values can be long has the index of its TOAST table.
-    if (object.columns.every(({ type }) => catalog.type(type).length > 0)) {
-      const message = concurrently ? "that can be reindexed concurrently" : "to reindex";
-      backend.notice("NOTICE", "00000", `table "${object.name}" has no indexes ${message}`);
-    }
-  }
+
   for (const index of indexesIn(backend, object)) {
-    if (concurrently) awaitUsers(backend, catalog.get(index.parent), "all");
-    claimTable(backend, catalog.get(index.parent), "REINDEX", "share");
+    const table = catalog.get(index.parent);
+    if (concurrently) awaitUsers(backend, table, "all");
+    claimTable(backend, table, "REINDEX", "share");
     if (concurrently) admitReaders(backend, index.parent);
-    if (!concurrently) lockIndex(backend, index);
+    else lockIndex(backend, index);
+
     const repaired = saveIndex(backend, { ...index, unbuilt: undefined, assumed: undefined });
     yield* fillIndex(backend, repaired, false);
   }

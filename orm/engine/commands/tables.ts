@@ -160,7 +160,7 @@ export function checkColumns(backend: CatalogContext, table: Table): Table {
     if (table.kind === "table" && SYSTEM_COLUMNS.has(name)) {
       throw new SqlError("42701", `column name "${name}" conflicts with a system column name`);
     }
-    if ("PX".includes((type.element ?? type).category)) {
+    if (t.inCategory(type.element ?? type, "pseudo", "unknown")) {
       throw new SqlError("42P16", `column "${name}" has pseudo-type ${type.sqlName}`);
     }
     if (holdsType(type, typeOidOf(table))) {

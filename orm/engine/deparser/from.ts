@@ -65,45 +65,69 @@ export class FromPrinter {
   /** `joined` are the columns that the joins above refer to by name. */
   #item(item: FromItem, joined: string[]): Printed {
     if (item.kind === "join" && !item.alias) return this.#join(item, joined);
-    const { text, outputs: own } = this.#source(item);
-    const [relation, entry] = [this.#names.get(item)!, this.#entry(item)];
-    const aliases = item.alias?.columns ?? [];
-    const fixed = own.map(({ expr }) =>
-      entry.columns.find((column, i) =>
-        expr && columnKey(column.expr) === columnKey(expr) &&
-        (i < aliases.length || joined.includes(column.name))
-      )?.name
-    );
-    const taken = new Set([...joined, ...aliases.map(({ name }) => name)]);
-    const outputs = own.map(({ name, expr }, i) => ({
-      expr,
-      name: fixed[i] && fixed.indexOf(fixed[i]) === i ? fixed[i] : claimName(taken, name),
-    }));
+
+    const source = this.#source(item);
+    const outputs = this.#nameOutputs(item, source.outputs, joined);
+
+    const relation = this.#names.get(item)!;
     for (const { name, expr } of outputs) this.p.label(expr, relation, name);
-    if (item.kind === "table") this.p.label(entry.presence, relation, "");
-    // XMLTABLE defines its columns inside its parentheses.
-    const isXmlTable = item.kind === "functions" &&
-      text.replace(/^LATERAL /, "").startsWith("XMLTABLE(");
-    const isJsonTable = item.kind === "functions" && (item.calls[0] as Call).json?.rows;
-    const declared = isXmlTable ? xmlTableShape(item.calls[0] as Call).columns : own;
-    const isRenamed = outputs.some(({ name }, i) => name !== declared[i]!.name) ||
-      !isXmlTable &&
-        (item.kind === "functions" && !isJsonTable || !entry.table && aliases.length > 0);
-    const list = outputs.map(({ name, expr }, i) =>
-      clauses(
-        quoteIdentifier(name),
-        !isXmlTable && aliases[i]?.type && this.p.backend.names.printType(expr!.type, expr!.typmod),
-      )
+    if (item.kind === "table") this.p.label(this.#entry(item).presence, relation, "");
+
+    const alias = this.#alias(item, source, outputs);
+    const sample = item.kind === "table" && item.sample && this.#sample(item.sample);
+    return { outputs, text: clauses(source.text, alias, sample) };
+  }
+
+  /** A column keeps a name that an alias gave it or a join uses. The others get free names. */
+  #nameOutputs(item: FromItem, outputs: Output[], joined: string[]): Output[] {
+    const { columns } = this.#entry(item);
+    const aliases = item.alias?.columns ?? [];
+    const pinned = columns.filter(({ name }, i) => i < aliases.length || joined.includes(name));
+    const pinnedNames = outputs.map(({ expr }) =>
+      expr && pinned.find((column) => columnKey(column.expr) === columnKey(expr))?.name
     );
-    const needsAlias = item.alias || isRenamed || relation !== (entry.table ?? entry).name;
-    return {
-      outputs,
-      text: clauses(
-        text,
-        needsAlias && quoteIdentifier(relation) + (isRenamed ? `(${list.join(", ")})` : ""),
-        item.kind === "table" && item.sample && this.#sample(item.sample),
-      ),
-    };
+
+    const taken = new Set([...joined, ...aliases.map(({ name }) => name)]);
+    return outputs.map(({ name, expr }, i) => {
+      const pinnedName = pinnedNames[i];
+      const keepsName = pinnedName && pinnedNames.indexOf(pinnedName) === i;
+      return { expr, name: keepsName ? pinnedName : claimName(taken, name) };
+    });
+  }
+
+  /** The alias of an item, with its columns if they must be listed; `undefined` for none. */
+  #alias(item: FromItem, source: Printed, outputs: Output[]): string | undefined {
+    const relation = this.#names.get(item)!;
+    const entry = this.#entry(item);
+
+    const list = this.#columnList(item, source, outputs);
+    if (list) return quoteIdentifier(relation) + list;
+
+    const isRenamed = relation !== (entry.table ?? entry).name;
+    return item.alias || isRenamed ? quoteIdentifier(relation) : undefined;
+  }
+
+  #columnList(item: FromItem, source: Printed, outputs: Output[]): string | undefined {
+    const call = item.kind === "functions" ? item.calls[0] as Call : undefined;
+    const differsFrom = (declared: readonly { name: string }[]) =>
+      outputs.some(({ name }, i) => name !== declared[i]!.name);
+
+    // XMLTABLE defines its columns inside its parentheses.
+    if (call && /^(?:LATERAL )?XMLTABLE\(/.test(source.text)) {
+      if (!differsFrom(xmlTableShape(call).columns)) return undefined;
+      return `(${outputs.map(({ name }) => quoteIdentifier(name)).join(", ")})`;
+    }
+
+    const aliases = item.alias?.columns ?? [];
+    const isPlainFunction = call && !call.json?.rows;
+    const keepsAliases = !this.#entry(item).table && aliases.length > 0;
+    if (!differsFrom(source.outputs) && !isPlainFunction && !keepsAliases) return undefined;
+
+    const columns = outputs.map(({ name, expr }, i) => {
+      const type = aliases[i]?.type && this.p.backend.names.printType(expr!.type, expr!.typmod);
+      return clauses(quoteIdentifier(name), type);
+    });
+    return `(${columns.join(", ")})`;
   }
 
   #sample({ method, percent, seed }: TableSample): string {

@@ -23,6 +23,7 @@ import { IndexEntry } from "../storage/items.ts";
 import { ROW_LOCKS } from "../storage/locks.ts";
 import { leavesOf } from "../storage/tree_pages.ts";
 import { heapOf, keptKeysOf, type TreeHandle, type Tuple, tupleAt } from "../storage/versions.ts";
+import { inCategory } from "../types/categories.ts";
 import type { Type } from "../types/mod.ts";
 import { compareText } from "../types/text.ts";
 import { compiledOnce } from "./basis.ts";
@@ -96,8 +97,9 @@ interface FillOptions {
 function isPlain(expr: Expr): boolean {
   // It follows quote_all_identifiers.
   if (expr.kind === "call" && expr.id === "function quote_ident") return false;
-  const { category, name } = baseType(expr.type);
-  return "BDES".includes(category) || /^(?:int[248]|numeric|uuid|jsonb?)$/.test(name);
+  const type = baseType(expr.type);
+  return inCategory(type, "boolean", "datetime", "enum", "string") ||
+    /^(?:int[248]|numeric|uuid|jsonb?)$/.test(type.name);
 }
 
 /** Whether computing the key of a row again might give another result, or fail. */

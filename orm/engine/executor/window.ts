@@ -25,7 +25,21 @@ interface Peers extends Pick<Partition, "groups" | "groupStarts"> {
   nullsFirst: boolean;
 }
 
-/** Returns a function that gives a row's first frame index, or with `past` = 1 that after its last. */
+/** Checks the offset of a bound, and returns it as a number of rows or groups. */
+function distanceOf(bound: WindowBound, offset: Value, past: 0 | 1): number {
+  const subject = past ? "frame ending offset" : "frame starting offset";
+  if (offset === null) throw new SqlError("22004", `${subject} must not be null`);
+
+  // The offset of RANGE is a difference of keys, which `locate` applies.
+  const distance = bound.locate ? 0 : Number(offset);
+  if (distance < 0) throw new SqlError("22013", `${subject} must not be negative`);
+  return distance;
+}
+
+/**
+ * Returns a function that gives the index of the first row of a row's frame, or with `past` = 1 the
+ * index after the last row.
+ */
 function edge(
   { groups, groupStarts, keys, nullsFirst }: Peers,
   unit: WindowFrame["unit"],
@@ -34,23 +48,24 @@ function edge(
   past: 0 | 1,
 ): (row: number) => number {
   const { side, locate } = bound;
-  if (side !== 0 && !bound.offset) return () => side < 0 ? 0 : groups.length;
-  const subject = `frame ${past ? "ending" : "starting"} offset`;
-  if (offset === null) throw new SqlError("22004", `${subject} must not be null`);
-  const distance = locate ? 0 : Number(offset);
-  if (distance < 0) throw new SqlError("22013", `${subject} must not be negative`);
-  const move = (index: number, last: number) =>
-    Math.max(0, Math.min(last, index + side * distance + past));
+  const isUnbounded = side !== 0 && !bound.offset;
+  if (isUnbounded) return () => side < 0 ? 0 : groups.length;
+
+  const shift = side * distanceOf(bound, offset, past) + past;
+  const move = (index: number, last: number) => Math.max(0, Math.min(last, index + shift));
   if (unit === "rows") return (row) => move(row, groups.length);
+
+  const byGroups = (row: number) => groupStarts[move(groups[row]!, groupStarts.length - 1)]!;
+  if (!locate) return byGroups;
+
+  const sideOfNulls = nullsFirst ? -1 : 1;
   return (row) => {
-    if (!locate || keys[row] === null) {
-      return groupStarts[move(groups[row]!, groupStarts.length - 1)]!;
-    }
-    return search(
-      keys,
-      (key) => key === null ? nullsFirst ? -1 : 1 : Math.sign(locate(key, keys[row]!, offset)),
-      past,
-    );
+    const current = keys[row]!;
+    if (current === null) return byGroups(row);
+
+    const sideOf = (key: Value) =>
+      key === null ? sideOfNulls : Math.sign(locate(key, current, offset));
+    return search(keys, sideOf, past);
   };
 }
 

@@ -8,14 +8,53 @@ import { compareRows } from "../types/row.ts";
 
 type Compare = Implementation<number>;
 
-/** The symbol, the suffix of the function's name, the test of primitives, and the test by an order. */
-const OPERATORS: [string, string, Implementation, (compare: Compare) => Implementation][] = [
-  ["=", "eq", (a, b) => a === b, (compare) => (a, b) => compare(a, b) === 0],
-  ["<>", "ne", (a, b) => a !== b, (compare) => (a, b) => compare(a, b) !== 0],
-  ["<", "lt", (a, b) => a < b, (compare) => (a, b) => compare(a, b) < 0],
-  ["<=", "le", (a, b) => a <= b, (compare) => (a, b) => compare(a, b) <= 0],
-  [">", "gt", (a, b) => a > b, (compare) => (a, b) => compare(a, b) > 0],
-  [">=", "ge", (a, b) => a >= b, (compare) => (a, b) => compare(a, b) >= 0],
+interface Comparison {
+  symbol: string;
+  /** The end of its function's name, as in `int4lt`. */
+  suffix: string;
+  /** The test for values that JavaScript's own operator compares correctly. */
+  primitive: Implementation;
+  /** Makes the test from an order. */
+  ordered: (compare: Compare) => Implementation;
+}
+
+const OPERATORS: Comparison[] = [
+  {
+    symbol: "=",
+    suffix: "eq",
+    primitive: (a, b) => a === b,
+    ordered: (compare) => (a, b) => compare(a, b) === 0,
+  },
+  {
+    symbol: "<>",
+    suffix: "ne",
+    primitive: (a, b) => a !== b,
+    ordered: (compare) => (a, b) => compare(a, b) !== 0,
+  },
+  {
+    symbol: "<",
+    suffix: "lt",
+    primitive: (a, b) => a < b,
+    ordered: (compare) => (a, b) => compare(a, b) < 0,
+  },
+  {
+    symbol: "<=",
+    suffix: "le",
+    primitive: (a, b) => a <= b,
+    ordered: (compare) => (a, b) => compare(a, b) <= 0,
+  },
+  {
+    symbol: ">",
+    suffix: "gt",
+    primitive: (a, b) => a > b,
+    ordered: (compare) => (a, b) => compare(a, b) > 0,
+  },
+  {
+    symbol: ">=",
+    suffix: "ge",
+    primitive: (a, b) => a >= b,
+    ordered: (compare) => (a, b) => compare(a, b) >= 0,
+  },
 ];
 
 /** Types that JavaScript's own operators order correctly. */
@@ -37,6 +76,38 @@ export function orderOf(type: t.Type): Compare {
   return type.compare ?? ((a, b) => compareMembers(type.element ?? type, a, b));
 }
 
+/** Types whose values are equal only if they are identical, unless a collation is lenient. */
+const EQUAL_IF_IDENTICAL = new Set<t.Type>([t.text, t.name, t.anyenum]);
+
+/** The types whose comparisons can also be called as functions, such as `int4lt`. */
+const HAS_FUNCTIONS = /^(bool|(int|float)\d|oid|name|bpchar|text)$/;
+
+function testsEquality({ symbol }: Comparison): boolean {
+  return symbol === "=" || symbol === "<>";
+}
+
+/** The test by the order of a type, under the collation of the arguments. */
+function bindByType(comparison: Comparison, type: t.Type, { args }: CallSite): Implementation {
+  if (PRIMITIVE.has(type)) return comparison.primitive;
+
+  const inputs = args.map((type) => ({ type }));
+  const isIdentity = EQUAL_IF_IDENTICAL.has(type) && testsEquality(comparison) &&
+    !inputs.some((input) => t.isLenient(input));
+  if (isIdentity) return comparison.primitive;
+
+  return comparison.ordered(orderOf(t.deriveCollation(args[0]!, inputs)));
+}
+
+function operatorName(comparison: Comparison, type: t.Type): string {
+  const { symbol } = comparison;
+  return type === t.hstore && !testsEquality(comparison) ? `#${symbol}#` : symbol;
+}
+
+function functionName(comparison: Comparison, type: t.Type): string {
+  const separator = type === t.text && !testsEquality(comparison) ? "_" : "";
+  return type.name + separator + comparison.suffix;
+}
+
 /** Defines the operators by `order`, or else by the order of the left type. */
 export function defineComparisons(
   library: Library,
@@ -44,28 +115,24 @@ export function defineComparisons(
   right: t.Type,
   order?: (site: CallSite) => Compare,
 ): void {
+  const dependsOnZone = order && (left === t.timestamptz || right === t.timestamptz);
+  const hasFunctions = left === right && HAS_FUNCTIONS.test(left.name);
   const shared = {
     kind: "scalar" as const,
     args: [left, right],
     result: t.bool,
     ...left.extension && { extension: left.extension },
-    ...order && (left === t.timestamptz || right === t.timestamptz) &&
-      { volatility: "stable" as const },
+    ...dependsOnZone && { volatility: "stable" as const },
   };
-  for (const [symbol, suffix, primitive, ordered] of OPERATORS) {
-    const bind: ScalarFunction["bind"] = (site) => {
-      if (order) return ordered(order(site));
-      const identical = (left === t.text || left === t.name || left === t.anyenum) &&
-        (suffix === "eq" || suffix === "ne") && !site.args.some((type) => t.isLenient({ type }));
-      if (PRIMITIVE.has(left) || identical) return primitive;
-      const inputs = site.args.map((type) => ({ type }));
-      return ordered(orderOf(t.deriveCollation(site.args[0]!, inputs)));
-    };
-    const name = left === t.hstore && suffix !== "eq" && suffix !== "ne" ? `#${symbol}#` : symbol;
+
+  for (const comparison of OPERATORS) {
+    const bind: ScalarFunction["bind"] = (site) =>
+      order ? comparison.ordered(order(site)) : bindByType(comparison, left, site);
+
+    const name = operatorName(comparison, left);
     library.registry.operators.add(name, () => [{ name, bind, ...shared }]);
-    if (left === right && /^(bool|(int|float)\d|oid|name|bpchar|text)$/.test(left.name)) {
-      const separator = left === t.text && suffix !== "eq" && suffix !== "ne" ? "_" : "";
-      library.registry.addFunction({ name: left.name + separator + suffix, bind, ...shared });
+    if (hasFunctions) {
+      library.registry.addFunction({ name: functionName(comparison, left), bind, ...shared });
     }
   }
 }
@@ -91,7 +158,7 @@ export function defineComparisonFunctions(library: Library): void {
       defineComparisons(library, left, right);
     }
   }
-  for (const [symbol, , primitive, byOrder] of OPERATORS) {
+  for (const { symbol, primitive, ordered: byOrder } of OPERATORS) {
     library.generic(
       `record *${symbol} record -> bool`,
       (site) => byOrder(imageOrder(site.context)),

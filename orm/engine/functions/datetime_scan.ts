@@ -61,10 +61,17 @@ const SEPARATOR = /[\s!-/:-@[-`{-~]/y;
 /** The separators that SQL/JSON allows outside quotes. */
 const STANDARD_SEPARATORS = "-./,':; ";
 const ZONE_KEYS = ["TZH", "TZ", "OF"];
+const ISO_WEEK_KEY = /^I/;
+const CALENDAR_KEY = /^(Y|MM|MON|RM|D+$|W)/;
+const MICROSECOND_DIGITS = 6;
 const NOT_FIXED_WIDTH = "Put FM before a field whose width varies.";
 
 function fail(message: string, detail?: string, hint?: string): never {
   throw new SqlError("22007", message, { detail, hint });
+}
+
+function onlyForOutput(field: string): SqlError {
+  return new SqlError("0A000", `formatting field "${field}" is only supported in to_char`);
 }
 
 function beginsWithDigit({ key, text }: TemplateItem): boolean {
@@ -206,9 +213,38 @@ export class TemplateReader extends Scanner {
     return this.#keys.some((key) => pattern.test(key));
   }
 
-  #field({ key, text }: TemplateItem, fixedWidth: boolean): void {
+  #field(item: TemplateItem, isFixedWidth: boolean): void {
+    const { key, text } = item;
+    this.#noteKey(key);
+    const readInteger = (width = key.length) =>
+      this.#integer(text, isFixedWidth ? width : undefined);
+
+    const word = WORDS.find(([pattern]) => pattern.test(key));
+    const number = NUMBERS.find(([pattern]) => pattern.test(key));
+
+    if (word) {
+      const [, field, choices] = word;
+      this.#set(field, this.#word(text, choices), text);
+    } else if (number) {
+      const [, field, width] = number;
+      this.#numericField(item, field, () => readInteger(width));
+    } else if (FRACTION_DIGITS.has(key)) {
+      this.#fractionField(item, readInteger);
+    } else if (key === "Y,YYY") {
+      this.#yearWithComma(text);
+    } else if (key === "TZH") {
+      this.#zoneHour(() => readInteger(2));
+    } else if (key === "TZ" || key === "OF") {
+      this.#zoneField(item, () => readInteger(2));
+    } else if (key !== "FX") {
+      throw onlyForOutput(text);
+    }
+  }
+
+  #noteKey(key: string): void {
     if (!this.#keys.includes(key)) this.#keys.push(key);
-    if (this.#saw(/^I/) && this.#saw(/^(Y|MM|MON|RM|D+$|W)/)) {
+
+    if (this.#saw(ISO_WEEK_KEY) && this.#saw(CALENDAR_KEY)) {
       fail(
         "invalid combination of date conventions",
         undefined,
@@ -216,40 +252,47 @@ export class TemplateReader extends Scanner {
           "and MM.",
       );
     }
-    const integer = (width = key.length) => this.#integer(text, fixedWidth ? width : undefined);
-    const number = NUMBERS.find(([pattern]) => pattern.test(key));
-    const word = WORDS.find(([pattern]) => pattern.test(key));
+  }
+
+  #numericField({ key, text }: TemplateItem, field: string, read: () => number): void {
     const start = this.at;
-    if (word) this.#set(word[1], this.#word(text, word[2]), text);
-    else if (number) {
-      const value = integer(number[2]);
-      const isPartialYear = number[1] === "year" && key.length < 4 && this.at - start < 4;
-      this.#set(
-        number[1],
-        isPartialYear ? yearNear2020(value) : key === "ID" ? value % 7 + 1 : value,
-        text,
-      );
-    } else if (FRACTION_DIGITS.has(key)) {
-      const digits = FRACTION_DIGITS.get(key)!;
-      const micros = integer(digits) * 10 ** (6 - Math.min(this.at - start, key === "MS" ? 3 : 6));
-      if (micros >= SECOND || micros < 0) throw fieldOutOfRange(this.text);
-      this.#set(
-        key === "MS" ? "coarseMicros" : "micros",
-        Math.round(micros / 10 ** (6 - digits)) * 10 ** (6 - digits),
-        text,
-      );
-    } else if (key === "TZH") this.#zoneHour(() => integer(2));
-    else if ((key === "TZ" || key === "OF") && this.context && this.context.version >= 17) {
-      if (key === "TZ" && this.#abbreviation(text, this.context)) return;
-      this.#zoneHour(() => integer(2));
-      if (this.accept(":")) this.#fields.zoneMinute = integer(2);
-    } else if (key === "Y,YYY") {
-      const [, thousands, rest] = this.match(/(\d{1,6}),(\d{1,3})/y) ??
-        fail('invalid input string for "Y,YYY"');
-      this.#set("year", Number(thousands) * 1000 + Number(rest), text);
-    } else if (key !== "FX") {
-      throw new SqlError("0A000", `formatting field "${text}" is only supported in to_char`);
-    }
+    let value = read();
+
+    const isPartialYear = field === "year" && key.length < 4 && this.at - start < 4;
+    if (isPartialYear) value = yearNear2020(value);
+    // ISO counts the days of the week from Monday, and the field counts them from Sunday.
+    if (key === "ID") value = value % 7 + 1;
+
+    this.#set(field, value, text);
+  }
+
+  #fractionField({ key, text }: TemplateItem, read: (width: number) => number): void {
+    const digits = FRACTION_DIGITS.get(key)!;
+    const start = this.at;
+    const value = read(digits);
+
+    const isMilliseconds = key === "MS";
+    const digitsRead = Math.min(this.at - start, isMilliseconds ? 3 : MICROSECOND_DIGITS);
+    const micros = value * 10 ** (MICROSECOND_DIGITS - digitsRead);
+    if (micros >= SECOND || micros < 0) throw fieldOutOfRange(this.text);
+
+    const unit = 10 ** (MICROSECOND_DIGITS - digits);
+    this.#set(isMilliseconds ? "coarseMicros" : "micros", Math.round(micros / unit) * unit, text);
+  }
+
+  #yearWithComma(text: string): void {
+    const [, thousands, rest] = this.match(/(\d{1,6}),(\d{1,3})/y) ??
+      fail('invalid input string for "Y,YYY"');
+    this.#set("year", Number(thousands) * 1000 + Number(rest), text);
+  }
+
+  #zoneField({ key, text }: TemplateItem, read: () => number): void {
+    const { context } = this;
+    if (!context || context.version < 17) throw onlyForOutput(text);
+    if (key === "TZ" && this.#abbreviation(text, context)) return;
+
+    this.#zoneHour(read);
+    if (this.accept(":")) this.#fields.zoneMinute = read();
   }
 
   #zoneHour(read: () => number): void {

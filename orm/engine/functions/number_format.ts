@@ -59,6 +59,24 @@ function anchoredSigns(
   return [keys.has("MI") || keys.has("SG") ? "" : negative ? "-" : blank, ""];
 }
 
+const ROMAN_WIDTH = 15;
+const MAX_ROMAN = 3999;
+
+/** The output of `RN`, in the case in which the template has written it. */
+function layOutRoman(digits: string, negative: boolean, written: string, blank: string): string {
+  const value = Math.round(Number(digits));
+  const fits = !negative && value >= 1 && value <= MAX_ROMAN;
+  if (!fits) return "#".repeat(ROMAN_WIDTH);
+  return inCaseOf(written, romanNumeral(value)).padStart(ROMAN_WIDTH, blank);
+}
+
+/** The output of the patterns for the currency and for a sign in a fixed position. */
+function symbolsOf(negative: boolean, currency: string, blank: string): Record<string, string> {
+  return negative
+    ? { L: currency, MI: "-", PL: blank, SG: "-" }
+    : { L: currency, MI: blank, PL: "+", SG: "+" };
+}
+
 function layOut(
   digits: string,
   negative: boolean,
@@ -68,31 +86,34 @@ function layOut(
   const { items, keys } = template;
   const blank = keys.has("FM") ? "" : " ";
   const places = keys.has("RN") ? [] : placesOf(digits, template);
-  const first = places.findIndex((place) => place !== " ");
-  const [before, after] = anchoredSigns(negative, template, blank);
-  const symbols: Record<string, string> = {
-    L: currency,
-    MI: negative ? "-" : blank,
-    PL: negative ? blank : "+",
-    SG: negative ? "-" : "+",
-  };
+  const firstShown = places.findIndex((place) => place !== " ");
+  const [signBefore, signAfter] = anchoredSigns(negative, template, blank);
+  const symbols = symbolsOf(negative, currency, blank);
+
+  let output = "";
+  // The index of the place that was written last.
   let at = -1;
-  return items.map(({ key, text }) => {
-    if (key === "") return text;
-    if (isPlace(key)) {
-      return (++at === first ? before : "") + (at < first ? blank : places[at] ?? "") +
-        (at === places.length - 1 ? after : "");
+  for (const { key, text } of items) {
+    if (key === "") {
+      output += text;
+    } else if (isPlace(key)) {
+      at++;
+      if (at === firstShown) output += signBefore;
+      output += at < firstShown ? blank : places[at] ?? "";
+      if (at === places.length - 1) output += signAfter;
+    } else if (key === ",") {
+      const followsDigit = /[^ .]/.test(places[at] ?? "");
+      output += followsDigit ? "," : blank;
+    } else if (key === "TH") {
+      const isOrdinal = !negative && !keys.has(".") && /\d/.test(places.at(-1) ?? "");
+      if (isOrdinal) output += inCaseOf(text, ordinalSuffix(digits));
+    } else if (key === "RN") {
+      output += layOutRoman(digits, negative, text, blank);
+    } else {
+      output += symbols[key] ?? "";
     }
-    if (key === ",") return /[^ .]/.test(places[at] ?? "") ? "," : blank;
-    if (key === "TH" && !negative && !keys.has(".") && /\d/.test(places.at(-1) ?? "")) {
-      return inCaseOf(text, ordinalSuffix(digits));
-    }
-    if (key !== "RN") return symbols[key] ?? "";
-    const value = Math.round(Number(digits));
-    return !negative && value >= 1 && value < 4000
-      ? inCaseOf(text, romanNumeral(value)).padStart(15, blank)
-      : "#".repeat(15);
-  }).join("");
+  }
+  return output;
 }
 
 /** `floatDigits` is the number of significant digits if the value comes from a float. */

@@ -27,39 +27,67 @@ const PROPERTIES: Record<string, (span: Span) => boolean> = {
   upper_inf: ([, upper]) => upper.value === null,
 };
 
-function defineTests(library: Library, family: RangeFamily, written = family): void {
-  const [names, element] = [[written.range.name, written.multirange.name], written.subtype.name];
-  const contains = (a: Spans, b: Spans) => family.difference(b, a).length === 0;
-  const holds = (spans: Spans, value: Value) => {
-    const cut = { value, isAbove: false };
-    return spans.some(([lower, upper]) =>
-      family.compare(lower, cut) <= 0 && family.compare(cut, upper) < 0
-    );
-  };
-  const byEnds = (test: (a: Span, b: Span) => boolean) => (a: Spans, b: Spans) =>
-    a.length > 0 && b.length > 0 && test(hull(a)[0]!, hull(b)[0]!);
-  const mayOverlap = byEnds((a, b) =>
-    family.compare(a[0], b[1]) < 0 && family.compare(b[0], a[1]) < 0
-  );
-  const tests = Object.entries<typeof contains>({
+type SpansTest = (a: Spans, b: Spans) => boolean;
+
+/** Applies a test to the hulls of two values. It is false if either is empty. */
+function byHulls(test: (a: Span, b: Span) => boolean): SpansTest {
+  return (a, b) => a.length > 0 && b.length > 0 && test(hull(a)[0]!, hull(b)[0]!);
+}
+
+const lowerOf = (span: Span) => span[0];
+const upperOf = (span: Span) => span[1];
+
+/** The operators that test two ranges or multiranges, by their symbols. */
+function testsOfTwo(family: RangeFamily): Record<string, SpansTest> {
+  const contains: SpansTest = (a, b) => family.difference(b, a).length === 0;
+  const startsBeforeEnd = (a: Span, b: Span) => family.compare(lowerOf(a), upperOf(b)) < 0;
+  const endsAtStart = (a: Span, b: Span) => family.compare(upperOf(a), lowerOf(b)) === 0;
+  const mayOverlap = byHulls((a, b) => startsBeforeEnd(a, b) && startsBeforeEnd(b, a));
+
+  return {
     "@>": contains,
     "<@": (a, b) => contains(b, a),
     "&&": (a, b) => mayOverlap(a, b) && family.intersection(a, b).length > 0,
-    "<<": byEnds((a, b) => family.compare(a[1], b[0]) <= 0),
-    ">>": byEnds((a, b) => family.compare(a[0], b[1]) >= 0),
-    "&<": byEnds((a, b) => family.compare(a[1], b[1]) <= 0),
-    "&>": byEnds((a, b) => family.compare(a[0], b[0]) >= 0),
-    "-|-": byEnds((a, b) => family.compare(a[1], b[0]) === 0 || family.compare(b[1], a[0]) === 0),
-  });
-  for (const type of names) {
+    "<<": byHulls((a, b) => family.compare(upperOf(a), lowerOf(b)) <= 0),
+    ">>": byHulls((a, b) => family.compare(lowerOf(a), upperOf(b)) >= 0),
+    "&<": byHulls((a, b) => family.compare(upperOf(a), upperOf(b)) <= 0),
+    "&>": byHulls((a, b) => family.compare(lowerOf(a), lowerOf(b)) >= 0),
+    "-|-": byHulls((a, b) => endsAtStart(a, b) || endsAtStart(b, a)),
+  };
+}
+
+function holdsElement(family: RangeFamily, spans: Spans, value: Value): boolean {
+  const cut = { value, isAbove: false };
+  return spans.some(([lower, upper]) =>
+    family.compare(lower, cut) <= 0 && family.compare(cut, upper) < 0
+  );
+}
+
+function lowestValue(spans: Spans): Value {
+  return spans.length > 0 ? lowerOf(spans[0]!).value : null;
+}
+
+function highestValue(spans: Spans): Value {
+  return spans.length > 0 ? upperOf(spans.at(-1)!).value : null;
+}
+
+/** `written` is the family whose type names appear in the signatures. */
+function defineTests(library: Library, family: RangeFamily, written = family): void {
+  const types = [written.range.name, written.multirange.name];
+  const element = written.subtype.name;
+  const tests = Object.entries(testsOfTwo(family));
+  const holds = (spans: Spans, value: Value) => holdsElement(family, spans, value);
+
+  for (const type of types) {
     for (const [symbol, test] of tests) {
-      for (const other of names) library.scalar(`${type} ${symbol} ${other} -> bool`, test);
+      for (const other of types) library.scalar(`${type} ${symbol} ${other} -> bool`, test);
     }
     library.scalar(`${type} @> ${element} -> bool`, holds);
     library.scalar(`${element} <@ ${type} -> bool`, (value, spans) => holds(spans, value));
+
     library.scalar(`isempty(${type}) -> bool`, ({ length }) => length === 0);
-    library.scalar(`lower(${type}) -> ${element}`, (spans) => spans[0]?.[0].value ?? null);
-    library.scalar(`upper(${type}) -> ${element}`, (spans) => spans.at(-1)?.[1].value ?? null);
+    library.scalar(`lower(${type}) -> ${element}`, lowestValue);
+    library.scalar(`upper(${type}) -> ${element}`, highestValue);
     for (const [name, test] of Object.entries(PROPERTIES)) {
       library.scalar(`${name}(${type}) -> bool`, (spans) => hull(spans).some(test));
     }

@@ -4,7 +4,7 @@ import type { JsonBehavior, JsonOutput } from "../syntax/ast.ts";
 import { decodeText } from "../syntax/lexer.ts";
 import { formatJsonb, isContainer, JSON_NULL, type Jsonb, parseJsonb } from "../types/json.ts";
 import { JsonParser } from "../types/json_parser.ts";
-import type { JsonPath, PathNode } from "../types/jsonpath_syntax.ts";
+import type { JsonPath, PathNode, PathStep } from "../types/jsonpath_syntax.ts";
 import * as t from "../types/mod.ts";
 import { baseOf } from "../types/identity.ts";
 import { parseField } from "../types/row.ts";
@@ -44,36 +44,69 @@ export function variableItem(type: t.Type, value: t.Value, context: t.CallContex
   return isDateTime ? DateTimeItem.of(type, value) : parseJsonb(toJson(type, value, context));
 }
 
-/** Whether a path compares times with and without a zone, or may do so. `variables` has their types. */
-export function dependsOnZone({ root }: JsonPath, variables: ReadonlyMap<string, t.Type>): boolean {
-  type Zoning = "zoned" | "local" | "unknown" | undefined;
-  let depends = false;
-  const visit = (node: PathNode, current: Zoning): Zoning => {
+/** Whether the times that a part of a path yields have a zone; `undefined` if it yields no time. */
+type Zoning = "zoned" | "local" | "unknown" | undefined;
+
+function zoningOfType(type: t.Type | undefined): Zoning {
+  if (!type || !t.inCategory(type, "datetime")) return undefined;
+  return type.name.endsWith("tz") ? "zoned" : "local";
+}
+
+function zoningOfTemplate(template: string | undefined): Zoning {
+  if (template === undefined) return "unknown";
+  return /TZ|OF/i.test(template) ? "zoned" : "local";
+}
+
+function mayMixZonings(left: Zoning, right: Zoning): boolean {
+  if (!left || !right) return false;
+  return left === "unknown" || left !== right;
+}
+
+/** Searches a path for what needs the session's time zone. `current` is the zoning of `@`. */
+class ZoneSearch {
+  isFound = false;
+
+  constructor(readonly variables: ReadonlyMap<string, t.Type>) {}
+
+  visit(node: PathNode, current: Zoning): Zoning {
     if (node.kind === "@") return current;
-    if (node.kind === "variable") {
-      const type = variables.get(node.name);
-      if (type?.category !== "D") return undefined;
-      return type.name.endsWith("tz") ? "zoned" : "local";
+    if (node.kind === "variable") return zoningOfType(this.variables.get(node.name));
+    if (node.kind === "access") {
+      return this.#visitStep(node.step, this.visit(node.operand, current), current);
     }
+
     if ("left" in node) {
-      const [left, right] = [visit(node.left, current), visit(node.right, current)];
-      if (node.kind === "comparison" && left && right) {
-        depends ||= left === "unknown" || left !== right;
-      }
+      const left = this.visit(node.left, current);
+      const right = this.visit(node.right, current);
+      if (node.kind === "comparison" && mayMixZonings(left, right)) this.isFound = true;
+    } else if ("operand" in node) {
+      this.visit(node.operand, current);
     }
-    const operand = "operand" in node ? visit(node.operand, current) : undefined;
-    if (node.kind !== "access") return undefined;
-    const { step } = node;
-    if (step.kind === "filter") visit(step.predicate, operand);
-    if (step.kind === "subscripts") step.ranges.flat().forEach((index) => visit(index, current));
-    if (step.kind !== "method") return step.kind === "filter" ? operand : undefined;
-    depends ||= step.name in DATE_TIME_METHODS;
-    if (step.name !== "datetime") return undefined;
-    if (step.template === undefined) return "unknown";
-    return /TZ|OF/i.test(step.template) ? "zoned" : "local";
-  };
-  visit(root, undefined);
-  return depends;
+    return undefined;
+  }
+
+  #visitStep(step: PathStep, operand: Zoning, current: Zoning): Zoning {
+    switch (step.kind) {
+      case "filter":
+        this.visit(step.predicate, operand);
+        return operand;
+      case "subscripts":
+        for (const index of step.ranges.flat()) this.visit(index, current);
+        return undefined;
+      case "method":
+        if (step.name in DATE_TIME_METHODS) this.isFound = true;
+        return step.name === "datetime" ? zoningOfTemplate(step.template) : undefined;
+      default:
+        return undefined;
+    }
+  }
+}
+
+/** Whether a path may compare times with and without a zone. `variables` has their types. */
+export function dependsOnZone({ root }: JsonPath, variables: ReadonlyMap<string, t.Type>): boolean {
+  const search = new ZoneSearch(variables);
+  search.visit(root, undefined);
+  return search.isFound;
 }
 
 /** The document's variables, and the arguments of the call, among which are the values of DEFAULT clauses. */

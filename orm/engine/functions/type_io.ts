@@ -36,7 +36,10 @@ export function typeIoFunctions(): Registry {
   if (registry !== undefined) return registry;
   const library = new Library(new Registry());
   for (const type of t.BUILTIN_TYPES) {
-    if (type.extension || "PXR".includes(type.category) || type.name === "refcursor") continue;
+    if (
+      type.extension || t.inCategory(type, "pseudo", "unknown", "range") ||
+      type.name === "refcursor"
+    ) continue;
     defineFor(library, type);
   }
   for (const kind of ["array", "enum", "range", "multirange", "record"]) {

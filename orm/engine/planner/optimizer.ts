@@ -1,6 +1,6 @@
-// Turns the analyzer's naive plan into one to execute: first the rules that rewrite it, then the choices
-// by cost. A hash join is a nested loop whose inner side is a lookup in a hash table, so a correlated
-// subquery can use one too.
+// Turns the analyzer's naive plan into one to execute: first the rules that rewrite it, then the
+// choices by cost. A hash join is a nested loop whose inner side is a lookup in a hash table, so a
+// correlated subquery can use one too.
 import { conjuncts, constant, contains, type Expr, hasSubquery } from "../plan/expr.ts";
 import {
   filter,
@@ -39,7 +39,7 @@ const ZERO = constant(t.int8, 0);
 function isInner(plan: Join, conditions: Expr[]): boolean {
   if (plan.type === "inner") return true;
   const right = outputsOf(plan.inputs[1]!);
-  return conditions.some((one) => rejectsNulls(one, right));
+  return conditions.some((condition) => rejectsNulls(condition, right));
 }
 
 /** The operands of nested inner joins. Their conditions are added to `conditions`. */
@@ -56,10 +56,31 @@ function isCostly(condition: Expr): boolean {
 
 /** Whether a condition is an operand's only link to the others, as in `a.id = (SELECT … b.x)`. */
 function isJoinKey(condition: Expr, operands: Plan[], others: Expr[]): boolean {
-  return operands.map(outputsOf).some((slots) =>
-    hashKeys([condition], slots).keys.length > 0 &&
-    !others.some((one) => !isCostly(one) && readsAny(one, slots) && !readsOnly(one, slots))
-  );
+  return operands.map(outputsOf).some((slots) => {
+    const isLink = (other: Expr) =>
+      !isCostly(other) && readsAny(other, slots) && !readsOnly(other, slots);
+    return hashKeys([condition], slots).keys.length > 0 && !others.some(isLink);
+  });
+}
+
+function isAlwaysTrue(condition: Expr): boolean {
+  return condition.kind === "const" && condition.value === true;
+}
+
+function isNeverTrue(condition: Expr): boolean {
+  return condition.kind === "const" && condition.value !== true;
+}
+
+/** A plan with the outputs of `input` and no rows. */
+function withoutRows(input: Plan): Plan {
+  return { kind: "limit", inputs: [input], slots: [], count: ZERO, offset: ZERO, ties: undefined };
+}
+
+/** The step that leaves the fewest rows, among those after which a condition can be tested. */
+function bestStepFor(condition: Expr, steps: readonly JoinStep[]): JoinStep {
+  const earliest = steps.findLastIndex(({ access }) => readsAny(condition, access.operand.outputs));
+  const candidates = steps.slice(Math.max(0, earliest));
+  return candidates.reduce((best, step) => step.rows < best.rows ? step : best);
 }
 
 export class Optimizer implements Planner {
@@ -82,7 +103,8 @@ export class Optimizer implements Planner {
   }
 
   get followsPostgres(): boolean {
-    return this.#followsPostgres ??= PLANNER_SWITCHES.every((name) => this.enabled(name));
+    this.#followsPostgres ??= PLANNER_SWITCHES.every((name) => this.enabled(name));
+    return this.#followsPostgres;
   }
 
   scan(plan: Of<Plan, "scan">, conditions: Expr[], order?: ScanOrder): Plan {
@@ -98,44 +120,55 @@ export class Optimizer implements Planner {
   }
 
   optimize(plan: Plan): Plan {
-    const top = plan.kind === "project" && plan.inputs[0]!.kind === "modify"
-      ? plan.inputs[0]!
-      : plan;
-    const exprs = top.kind === "modify"
-      ? top.actions.flatMap(({ values }) => [...values.values()])
-      : top.kind === "project" && top.exprs;
-    if (exprs) this.unfolded.push(...failingOver(top.inputs[0]!, exprs, this.backend));
+    this.#noteFailingOutputs(plan);
     const rewritten = this.#rewrite(plan);
     return planCatalogsAsPostgres(this, rewritten) ?? this.#plan(rewritten, []);
   }
 
-  /** `needed` returns conditions that a row must meet to be of use. Only a partitioned table asks. */
+  /** Adds the failing constants among the values that a statement writes, or else returns. */
+  #noteFailingOutputs(plan: Plan): void {
+    const isReturning = plan.kind === "project" && plan.inputs[0]!.kind === "modify";
+    const top = isReturning ? plan.inputs[0]! : plan;
+    if (top.kind !== "modify" && top.kind !== "project") return;
+
+    const outputs = top.kind === "modify"
+      ? top.actions.flatMap(({ values }) => [...values.values()])
+      : top.exprs;
+    this.unfolded.push(...failingOver(top.inputs[0]!, outputs, this.backend));
+  }
+
+  /** `needed` returns conditions that a row must meet to be of use. Only partitioned tables ask. */
   #rewrite(given: Plan, needed = (): Expr[] => []): Plan {
     const inlined = inlineCommonTables(given);
     const naive = isPartitionScan(inlined) ? withPartitions(this, inlined, needed()) : inlined;
+
     const inputs = naive.inputs.map((input, i) =>
       this.#rewrite(input, () => neededOfInput(naive, i, needed()))
     );
     const plan = { ...naive, inputs };
     this.estimates.register(plan);
-    if ("conditions" in plan) {
-      plan.conditions = plan.conditions.flatMap((one) => conjuncts(this.fold(one))).flatMap(factor)
-        .filter((one) => one.kind !== "const" || one.value !== true);
-      if (!plan.conditions.some(({ kind }) => kind === "const")) {
-        this.unfolded.push(...unfoldedParts(plan.conditions));
-      }
-    }
+
+    if ("conditions" in plan) plan.conditions = this.#simplify(plan.conditions);
     if (plan.kind === "lock" || plan.kind === "modify") {
       plan.recheck = recheckOf(plan.inputs[0]!, plan.tuple);
     }
     if (plan.kind !== "filter") return plan;
-    return joinLists(
-      plan,
-      (list, test) =>
-        lookupCost(this, plan.inputs[0]!, [test]) < Infinity && this.enabled("decorrelation")
-          ? this.#rewrite(list)
-          : undefined,
-    );
+
+    return joinLists(plan, (list, test) => {
+      const hasLookup = lookupCost(this, plan.inputs[0]!, [test]) < Infinity;
+      return hasLookup && this.enabled("decorrelation") ? this.#rewrite(list) : undefined;
+    });
+  }
+
+  /** Folds conditions, splits them at AND, and leaves out those that always hold. */
+  #simplify(conditions: Expr[]): Expr[] {
+    const simplified = conditions
+      .flatMap((condition) => conjuncts(this.fold(condition)))
+      .flatMap(factor)
+      .filter((condition) => !isAlwaysTrue(condition));
+
+    if (!simplified.some(isNeverTrue)) this.unfolded.push(...unfoldedParts(simplified));
+    return simplified;
   }
 
   /** A plan for the rows of `plan` that meet the conditions. */
@@ -143,11 +176,14 @@ export class Optimizer implements Planner {
     if (plan.kind === "scan") {
       return scanAsPostgres(this, plan, conditions) ?? this.scan(plan, conditions);
     }
-    const usual = conditions.length === 0 && planAsPostgres(this, plan);
-    if (usual) return usual;
-    if (conditions.length > 0 && !this.enabled("pushdown")) {
+
+    if (conditions.length === 0) {
+      const asPostgres = planAsPostgres(this, plan);
+      if (asPostgres) return asPostgres;
+    } else if (!this.enabled("pushdown")) {
       return this.filter(this.#plan(plan, []), conditions);
     }
+
     if (plan.kind === "filter") {
       return this.#restrict(plan.inputs[0]!, [...plan.conditions, ...conditions]);
     }
@@ -156,21 +192,21 @@ export class Optimizer implements Planner {
         ? this.#innerJoin(plan, [...conditions])
         : this.#leftJoin(plan, conditions);
     }
+
     const { kept, pushed } = pushThrough(plan, conditions);
     const node = this.#node(plan, pushed);
     const isPartitioned = isPartitionScan(plan) && isPartitionScan(node);
     return this.filter(isPartitioned ? withSelection(this, node, conditions) : node, kept);
   }
 
+  /** Plans a node other than a scan, filter or join. `pushed` has the conditions of each input. */
   #node(naive: Plan, pushed: Expr[][]): Plan {
     const [first] = naive.inputs;
     if (naive.kind === "distinct" && first?.kind === "sort") {
-      return deduplicated(
-        this,
-        { ...naive, inputs: [this.#plan(first.inputs[0]!, pushed[0] ?? [])] },
-        first.keys,
-      );
+      const unsorted = this.#plan(first.inputs[0]!, pushed[0] ?? []);
+      return deduplicated(this, { ...naive, inputs: [unsorted] }, first.keys);
     }
+
     const inputs = naive.inputs.map((input, i) => this.#plan(input, pushed[i] ?? []));
     const plan = { ...naive, inputs };
     switch (plan.kind) {
@@ -193,39 +229,41 @@ export class Optimizer implements Planner {
 
   filter(input: Plan, conditions: Expr[]): Plan {
     if (conditions.length === 0) return input;
-    if (conditions.some((one) => one.kind === "const" && one.value !== true)) {
-      return {
-        kind: "limit",
-        inputs: [input],
-        slots: [],
-        count: ZERO,
-        offset: ZERO,
-        ties: undefined,
-      };
-    }
+    if (conditions.some(isNeverTrue)) return withoutRows(input);
+
+    // The cheapest conditions are tested first.
     const [costly, cheap] = partition(conditions, isCostly);
-    return costly.reduce((plan, condition) => {
-      const semi = asSemiJoin(condition);
-      return semi && this.enabled("decorrelation")
-        ? join(semi.type, plan, this.optimize(semi.inner))
+    const [withSubquery, plain] = partition(cheap, hasSubquery);
+    let plan = filter(input, [...plain, ...withSubquery]);
+
+    for (const condition of costly) {
+      const semiJoin = asSemiJoin(condition);
+      plan = semiJoin && this.enabled("decorrelation")
+        ? join(semiJoin.type, plan, this.optimize(semiJoin.inner))
         : filter(plan, [condition]);
-    }, filter(input, partition(cheap, (one) => !hasSubquery(one)).flat()));
+    }
+    return plan;
   }
 
   /** Like `#plan` for conditions that may be volatile or read the rows of an outer query. */
-  #restrict(plan: Plan, all: Expr[]): Plan {
-    const [volatile, conditions] = partition(all, isVolatile);
+  #restrict(plan: Plan, conditions: Expr[]): Plan {
+    const [volatile, stable] = partition(conditions, isVolatile);
+    if (!this.#mayHash(plan, stable)) return filter(this.#plan(plan, stable), volatile);
+
+    const access = Access.of(this, plan, stable);
+    const { method } = access.choose(CORRELATED_RUNS, ["hash"]);
+    return filter(this.#inner(access, method), volatile);
+  }
+
+  /** Whether the runs of a correlated subquery may share a hash table of the rows of `plan`. */
+  #mayHash(plan: Plan, conditions: Expr[]): boolean {
+    if (plan.kind === "join") return false;
+
     const outputs = outputsOf(plan);
-    const mayHash = plan.kind !== "join" && conditions.some((one) => !readsOnly(one, outputs)) &&
-      !this.#isSmallLookup(plan, conditions.filter((one) => !readsOnly(one, outputs))) &&
-      this.enabled("decorrelation") && this.enabled("hashjoin") && !isVolatile(plan);
-    const access = mayHash && Access.of(this, plan, conditions);
-    return filter(
-      access
-        ? this.#inner(access, access.choose(CORRELATED_RUNS, ["hash"]).method)
-        : this.#plan(plan, conditions),
-      volatile,
-    );
+    const correlated = conditions.filter((condition) => !readsOnly(condition, outputs));
+    if (correlated.length === 0 || this.#isSmallLookup(plan, correlated)) return false;
+
+    return this.enabled("decorrelation") && this.enabled("hashjoin") && !isVolatile(plan);
   }
 
   /** Whether an index of a small table finds the rows, whose order is then PostgreSQL's. */
@@ -239,6 +277,7 @@ export class Optimizer implements Planner {
     if (method === "rescan") {
       return this.#plan(operand.plan, [...operand.conditions, ...conditions]);
     }
+
     const stored = materialize(this.#plan(operand.plan, operand.conditions));
     const { keys, probes, rest } = equalities;
     return method === "hash"
@@ -250,51 +289,57 @@ export class Optimizer implements Planner {
     if (method !== "merge" && method !== "hashOuter") {
       return join(type, outer, this.#inner(access, method));
     }
+
     const { operand, equalities: { keys, probes, rest } } = access;
     const inner = this.#plan(operand.plan, operand.conditions);
     if (method === "hashOuter") {
       const table = { ...materialize(outer), keys: probes, probes: keys };
       return join(type, inner, this.filter(table, rest));
     }
+
     const inputs = [ordered(this, outer, ascending(probes)), ordered(this, inner, ascending(keys))];
     return { kind: "mergeJoin", type, inputs, slots: [], keys, probes, conditions: rest };
   }
 
   #leftJoin({ inputs: [left, right], conditions: on }: Join, conditions: Expr[]): Plan {
     const nullable = outputsOf(right!);
-    const [after, before] = partition(conditions, (one) => readsAny(one, nullable));
+    const [after, before] = partition(conditions, (condition) => readsAny(condition, nullable));
     const [volatile, stable] = partition(on, isVolatile);
-    const outer = this.#restrict(left!, before), access = Access.of(this, right!, stable);
+
+    const outer = this.#restrict(left!, before);
+    const access = Access.of(this, right!, stable);
+
     const runs = isCorrelated(outer) ? CORRELATED_RUNS : 1;
+    const lookups = Math.max(1, runs * this.estimates.rows(outer));
+    const mayMerge = runs === 1 && volatile.length === 0;
     const { method } = access.choose(
-      Math.max(1, runs * this.estimates.rows(outer)),
-      runs > 1 || volatile.length > 0 ? ["hash", "materialize"] : ["hash", "materialize", "merge"],
+      lookups,
+      mayMerge ? ["hash", "materialize", "merge"] : ["hash", "materialize"],
     );
+
     const joined = this.#join("left", outer, access, method);
     joined.inputs[1] = filter(joined.inputs[1]!, volatile);
     return this.filter(joined, after);
   }
 
   /** A costly condition is tested after the join that leaves the fewest rows. */
-  #innerJoin(root: Join, all: Expr[]): Plan {
-    const operands = flatten(root, all);
-    const [volatile, stable] = partition(all, isVolatile);
+  #innerJoin(root: Join, conditions: Expr[]): Plan {
+    const operands = flatten(root, conditions);
+    const [volatile, stable] = partition(conditions, isVolatile);
     const [costly, cheap] = partition(
       stable,
-      (one) => isCostly(one) && !isJoinKey(one, operands, stable),
+      (condition) => isCostly(condition) && !isJoinKey(condition, operands, stable),
     );
+
     const steps = new JoinOrder(this, operands, cheap).best();
-    const placed = Map.groupBy(costly, (condition) => {
-      const ready = steps.findLastIndex(({ access }) =>
-        readsAny(condition, access.operand.outputs)
-      );
-      return steps.slice(Math.max(0, ready)).reduce((a, b) => b.rows < a.rows ? b : a);
-    });
-    const add = (outer: Plan | undefined, step: JoinStep) => {
+    const costlyByStep = Map.groupBy(costly, (condition) => bestStepFor(condition, steps));
+
+    let plan: Plan | undefined;
+    for (const step of steps) {
       const { access, method } = step;
-      const plan = outer ? this.#join("inner", outer, access, method) : this.#inner(access, method);
-      return this.filter(plan, placed.get(step) ?? []);
-    };
-    return filter(steps.reduce(add, undefined)!, volatile);
+      const joined = plan ? this.#join("inner", plan, access, method) : this.#inner(access, method);
+      plan = this.filter(joined, costlyByStep.get(step) ?? []);
+    }
+    return filter(plan!, volatile);
   }
 }

@@ -126,34 +126,65 @@ function testOf(conditions: readonly Expr[], slots: number[]): Test {
   };
 }
 
-function filterOf({ bounds, keys }: Level, key: number, terms: Term[], values: Values): KeyFilter {
-  const filter: KeyFilter = { excluded: [] };
-  const type = bounds.types[key]!;
-  const ownOrder = hasOwnOrder({ type }) ? type.collation!.order : undefined;
-  const narrower = (old: Limit | undefined, limit: Limit, inward: number) =>
-    old && inward * bounds.compareKey(key, limit.value, old.value) < Number(!limit.isStrict)
-      ? old
-      : limit;
+/** Whether a term says something about a key that the bounds of the partitions can answer. */
+function restrictsKey({ bounds, keys }: Level, key: number, term: Term): boolean {
+  const { left, operator, order } = term;
+  if (operator === "@>") return false;
 
-  for (const { left, operator, right, order } of terms) {
-    const isInequality = INEQUALITY.test(operator);
-    const isOrdered = bounds.strategy !== "hash" && order === ownOrder;
-    if (operator === "@>" || (isInequality && !isOrdered) || !sameExpr(left, keys[key])) continue;
-    const value = values(right);
+  if (INEQUALITY.test(operator)) {
+    const type = bounds.types[key]!;
+    const orderOfBounds = hasOwnOrder({ type }) ? type.collation!.order : undefined;
+    if (bounds.strategy === "hash" || order !== orderOfBounds) return false;
+  }
+  return sameExpr(left, keys[key]);
+}
+
+/** Moves the lower or upper limit of a filter, if an inequality is narrower. */
+function narrowLimits(
+  filter: KeyFilter,
+  { bounds }: Level,
+  key: number,
+  operator: string,
+  value: Value,
+): void {
+  const limit: Limit = { value, isStrict: operator === "<" || operator === ">" };
+  const side = operator.startsWith(">") ? "lower" : "upper";
+
+  const old = filter[side];
+  if (old) {
+    const order = bounds.compareKey(key, value, old.value);
+    const inward = side === "lower" ? order : -order;
+    if (inward < 0 || (inward === 0 && !limit.isStrict)) return;
+  }
+  filter[side] = limit;
+}
+
+/** Adds the values that an equality allows, or that `<>` excludes, to a filter. */
+function narrowValues(filter: KeyFilter, operator: string, value: Value): void {
+  const isList = operator === "any" || operator === "<> ALL";
+  const list = isList
+    ? (value as SqlArray).values.filter((element) => element !== null)
+    : [value === NULL_KEY ? null : value];
+
+  if (operator === "=" || operator === "any") {
+    if (!filter.allowed || list.length < filter.allowed.length) filter.allowed = list;
+  } else if (list.length > 0) {
+    // Only an empty list lets NULL pass.
+    filter.excluded = filter.excluded.concat(list, [null]);
+  }
+}
+
+function filterOf(level: Level, key: number, terms: Term[], values: Values): KeyFilter {
+  const filter: KeyFilter = { excluded: [] };
+
+  for (const term of terms) {
+    if (!restrictsKey(level, key, term)) continue;
+    const value = values(term.right);
     if (value === undefined) continue;
     if (value === null) return { allowed: [], excluded: [] };
 
-    const list = operator === "any" || operator === "<> ALL"
-      ? (value as SqlArray).values.filter((one) => one !== null)
-      : [value === NULL_KEY ? null : value];
-    const limit = { value, isStrict: operator.length === 1 };
-    if (operator === "=" || operator === "any") {
-      if (list.length < (filter.allowed?.length ?? Infinity)) filter.allowed = list;
-    } else if (!isInequality) {
-      // Only an empty list lets NULL pass.
-      filter.excluded = filter.excluded.concat(list, list.length > 0 ? [null] : []);
-    } else if (operator[0] === ">") filter.lower = narrower(filter.lower, limit, 1);
-    else filter.upper = narrower(filter.upper, limit, -1);
+    if (INEQUALITY.test(term.operator)) narrowLimits(filter, level, key, term.operator, value);
+    else narrowValues(filter, term.operator, value);
   }
   return filter;
 }

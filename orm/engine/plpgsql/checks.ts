@@ -20,7 +20,7 @@ export const ERROR_VARIABLES: readonly Variable[] = ["sqlstate", "sqlerrm"].map(
 }));
 
 export function isPseudoType(type: t.Type): boolean {
-  return "PX".includes((type.element ?? type).category);
+  return t.inCategory(type.element ?? type, "pseudo", "unknown");
 }
 
 function checkReturn(

@@ -2,6 +2,7 @@
 import { detach } from "../../../_internal/detach.ts";
 import type { Table } from "../catalog/objects.ts";
 import type { StateContext } from "../state/context.ts";
+import { inCategory } from "../types/categories.ts";
 import type { CallContext, Type, Value } from "../types/mod.ts";
 
 const MAX_SHARED_VALUES = 1000;
@@ -24,7 +25,7 @@ function splitRow(json: string): (string | null)[] {
 function columnReader(type: Type, context: CallContext): (text: string) => Value {
   const known = new Map<string, Value>();
   // Numbers, times and booleans keep none of their text.
-  const keepsText = !"NDTB".includes(type.category);
+  const keepsText = !inCategory(type, "numeric", "datetime", "timespan", "boolean");
   const parse = (text: string) => type.parse(keepsText ? detach(text) : text, context);
   return (text) => {
     if (known.size === MAX_SHARED_VALUES || text.length > MAX_SHARED_LENGTH) return parse(text);

@@ -476,34 +476,57 @@ export class Settings {
   }
 
   #lookUp(name: string): string | undefined {
+    const fact = this.#serverFact(name) ?? this.#localeSetting(name);
+    if (fact !== undefined) return fact;
+
     const { current } = this.state;
-    if (name === "ssl" && this.backend.client.offersTls) return "on";
-    if (name === "port" && this.backend.client.link) {
-      return String(this.backend.client.link.server.port);
+    const initial = definitionOf(name, this.#version)?.[0];
+    if (initial === undefined) return this.#withoutDefinition(name);
+    if (current.size === 0) return initial;
+
+    const value = current.get(name);
+    if (value !== undefined) return value;
+    return isOfTransaction(name) ? current.get(`default_${name}`) ?? initial : initial;
+  }
+
+  /** The settings that describe the server, if it differs from their initial values. */
+  #serverFact(name: string): string | undefined {
+    const { backend } = this;
+    switch (name) {
+      case "ssl":
+        return backend.client.offersTls ? "on" : undefined;
+      case "port":
+        return backend.client.link ? String(backend.client.link.server.port) : undefined;
+      case "max_connections":
+        return backend.client.maxConnections ? String(backend.client.maxConnections) : undefined;
+      case "server_version":
+        return `${this.#version}.0`;
+      case "server_version_num":
+        return `${this.#version}0000`;
+      default:
+        return undefined;
     }
-    if (name === "max_connections" && this.backend.client.maxConnections) {
-      return String(this.backend.client.maxConnections);
-    }
-    if (name === "server_version") return `${this.#version}.0`;
-    if (name === "server_version_num") return `${this.#version}0000`;
+  }
+
+  /** The settings that follow from the locale of the database. */
+  #localeSetting(name: string): string | undefined {
+    if (!name.startsWith("lc_")) return undefined;
+
     if (name === "lc_collate" || name === "lc_ctype") {
       const { provider, locale, ctype = locale } = this.backend.names.shared.defaultLocale;
       if (provider === "libc") return name === "lc_ctype" ? ctype : locale;
     }
-    if (name.startsWith("lc_") && !current.has(name)) {
-      // As after initdb, the other categories follow the locale too, where the engine has its formats.
-      const { locale } = this.backend.database.config;
-      if (locale?.startsWith("en_US") && FORMAT_LOCALES.includes(name)) return locale;
-    }
-    const initial = definitionOf(name, this.#version)?.[0];
-    if (initial === undefined) {
-      return NOT_FOR_SERVERS.test(name)
-        ? this.#roleSetting(name) ?? current.get(name)
-        : current.get(name) ?? this.#roleSetting(name) ?? listedDefault(name, this.#version);
-    }
-    if (current.size === 0) return initial;
-    return current.get(name) ??
-      (isOfTransaction(name) ? current.get(`default_${name}`) : undefined) ?? initial;
+
+    // As after initdb, the other categories follow the locale too, if the engine has its formats.
+    if (this.state.current.has(name) || !FORMAT_LOCALES.includes(name)) return undefined;
+    const { locale } = this.backend.database.config;
+    return locale?.startsWith("en_US") ? locale : undefined;
+  }
+
+  #withoutDefinition(name: string): string | undefined {
+    const { current } = this.state;
+    if (NOT_FOR_SERVERS.test(name)) return this.#roleSetting(name) ?? current.get(name);
+    return current.get(name) ?? this.#roleSetting(name) ?? listedDefault(name, this.#version);
   }
 
   get(name: string): string {

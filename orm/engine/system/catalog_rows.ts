@@ -480,7 +480,7 @@ export function typeRows(backend: SystemContext, types: t.Type[]): SystemRow[] {
         ? "e"
         : type.category === "R"
         ? isMultirange(type) ? "m" : "r"
-        : "PX".includes(type.category)
+        : t.inCategory(type, "pseudo", "unknown")
         ? "p"
         : "b",
       relid: domain ? 0 : type.fields && owner?.oid,

@@ -15,6 +15,7 @@ import { notNullsOf } from "../catalog/not_null.ts";
 import {
   type CatalogObject,
   FIRST_USER_OID,
+  type Index,
   isRoutine,
   isTable,
   isType,
@@ -93,41 +94,65 @@ function referencedPlaces(
 function isUnlisted(
   catalog: Catalog,
   object: CatalogObject,
-  one: Dependency,
+  dependency: Dependency,
   all: Dependency[],
 ): boolean {
-  const [oid, column] = one.on;
+  const [dependentOid, dependentColumn] = dependency.part;
+  const [oid, column] = dependency.on;
   const target = catalog.find(oid);
-  if (!target || one.part[0] !== object.oid || oid === object.installed?.by) return true;
+  if (!target || dependentOid !== object.oid || oid === object.installed?.by) return true;
   if (oid < FIRST_USER_OID && isRoutine(target)) return true;
-  if (target === object) return one.part[1] === undefined || column === undefined;
-  if (isTable(object) && object.query && target.kind !== "schema" && target.kind !== "extension") {
-    // The types of a view's columns are needed by the columns, not by the rule.
-    if (!object.query.uses.includes(one.on)) return true;
-  }
-  if (object.kind === "range" && target.kind === "range") return true;
-  if (object.kind === "constraint" && ownsIndex(object) && oid === object.index) return true;
+  if (target === object) return dependentColumn === undefined || column === undefined;
 
+  if (isOfViewColumn(object, target, dependency) || isInternalPart(object, target)) return true;
   if (object.kind === "index" && oid === object.parent) {
-    const isOwned = catalog.children(oid, "constraint").some((key) =>
-      ownsIndex(key) && key.index === object.oid
-    );
-    const plain = [...object.keys.map(({ source }) => source), ...object.include]
-      .filter((source) => typeof source === "number");
-    return column === undefined ? isOwned || plain.length > 0 : isOwned && plain.includes(column);
+    return isUnlistedForIndex(catalog, object, column);
   }
 
-  const isDeclared = declaredTypes(object, one.part[1]).some((type) =>
+  const isDeclared = declaredTypes(object, dependentColumn).some((type) =>
     catalog.typeOwner(type) === target
   );
-  if (isDeclared) return false;
+  return !isDeclared && isCoveredByColumns(object, dependency, all);
+}
 
-  // Whatever depends on columns does not also depend on their table, unless it goes with the table.
-  const goesWithTable = one.automatic && object.kind !== "constraint" &&
-    object.kind !== "sequence" &&
-    object.kind !== "statistics object";
-  return column === undefined && !goesWithTable &&
-    all.some(({ on }) => on[0] === oid && on[1] !== undefined);
+/** The types of a view's columns are needed by the columns, not by the rule. */
+function isOfViewColumn(object: CatalogObject, target: CatalogObject, { on }: Dependency): boolean {
+  if (!isTable(object) || !object.query) return false;
+  if (target.kind === "schema" || target.kind === "extension") return false;
+  return !object.query.uses.includes(on);
+}
+
+/** Whether the two are a range and its multirange, or a constraint and its index. */
+function isInternalPart(object: CatalogObject, target: CatalogObject): boolean {
+  if (object.kind === "range") return target.kind === "range";
+  return object.kind === "constraint" && ownsIndex(object) && target.oid === object.index;
+}
+
+/** Whether an index has no row for a column of its table, or without `column` for the table. */
+function isUnlistedForIndex(catalog: Catalog, index: Index, column: number | undefined): boolean {
+  const isOfConstraint = catalog.children(index.parent, "constraint").some((key) =>
+    ownsIndex(key) && key.index === index.oid
+  );
+  const plainColumns = [...index.keys.map(({ source }) => source), ...index.include]
+    .filter((source) => typeof source === "number");
+
+  if (column === undefined) return isOfConstraint || plainColumns.length > 0;
+  return isOfConstraint && plainColumns.includes(column);
+}
+
+/** What depends on columns does not also depend on their table, unless it goes with the table. */
+function isCoveredByColumns(
+  { kind }: CatalogObject,
+  { on: [table, column], automatic }: Dependency,
+  all: Dependency[],
+): boolean {
+  if (column !== undefined) return false;
+
+  const goesWithColumns = kind === "constraint" || kind === "sequence" ||
+    kind === "statistics object";
+  if (automatic && !goesWithColumns) return false;
+
+  return all.some(({ on: [oid, otherColumn] }) => oid === table && otherColumn !== undefined);
 }
 
 function typeOfLink(
@@ -266,7 +291,7 @@ export function dependencyRows(backend: CatalogContext, object: CatalogObject): 
   const { catalog } = backend;
   if (object.kind === "system privileges") return [];
   const all = dependenciesOf(catalog, object);
-  const stated = all.filter((one) => !isUnlisted(catalog, object, one, all))
+  const stated = all.filter((dependency) => !isUnlisted(catalog, object, dependency, all))
     .filter(({ on }) => on[0] !== object.copyOf || isPartitionCopy(catalog, object))
     .flatMap((one) =>
       referencedPlaces(catalog, object, one).map((to): Link => [

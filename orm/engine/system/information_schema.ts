@@ -191,10 +191,11 @@ export function typeFacts(backend: SystemContext, oid: number, declared = -1): S
     ...identify(backend, "udt", owner ?? backend.catalog.extension(type.extension), type.name),
     data_type: type.element ? "ARRAY" : owner || type.extension ? "USER-DEFINED" : type.sqlName,
     ...(type.oid !== oid && identify(backend, "domain", backend.catalog.find(oid))),
-    ...("SV".includes(type.category) && { character_maximum_length: first }),
+    ...(t.inCategory(type, "string", "bit string") && { character_maximum_length: first }),
     ...(type.category === "S" && type !== t.name &&
       { character_octet_length: first ? 4 * first : 2 ** 30 }),
-    ...("DT".includes(type.category) && { datetime_precision: type === t.date ? 0 : first ?? 6 }),
+    ...(t.inCategory(type, "datetime", "timespan") &&
+      { datetime_precision: type === t.date ? 0 : first ?? 6 }),
     interval_type: type === t.interval ? intervalFields(backend, typmod) : null,
     ...(type === t.numeric &&
       { numeric_precision: first, numeric_precision_radix: 10, numeric_scale: second }),

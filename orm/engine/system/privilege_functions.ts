@@ -64,48 +64,70 @@ function unrecognized(privilege: string): SqlError {
   return new SqlError("22023", `unrecognized privilege type: "${privilege}"`);
 }
 
+function languageOrTablespace(
+  { catalog }: SystemContext,
+  kind: "language" | "tablespace",
+  key: Key,
+): CatalogObject | undefined {
+  if (typeof key === "string") return namedPrivileges(catalog, kind, key);
+
+  const oids = Object.entries(kind === "language" ? LANGUAGES : TABLESPACES);
+  const [name] = oids.find(([, oid]) => oid === key) ?? [];
+  return name === undefined ? undefined : namedPrivileges(catalog, kind, name);
+}
+
+function routineAt(backend: SystemContext, oid: number): CatalogObject | undefined {
+  const { catalog } = backend;
+  const object = catalog.find(oid);
+  if (object) return isRoutine(object) ? object : undefined;
+
+  const builtin = findBuiltin(backend, oid);
+  if (!builtin || !isRoutine(builtin)) return undefined;
+  return systemPrivileges(catalog, "function", routineKey(catalog, builtin));
+}
+
+function typeAt({ catalog }: SystemContext, oid: number): CatalogObject | undefined {
+  const object = catalog.typeOwner(oid);
+  if (object && aclClassOf(object) === "type") return object;
+
+  const type = catalog.findType(oid);
+  if (!type) return undefined;
+  if (!object) return systemPrivileges(catalog, "type", (type.element ?? type).name);
+
+  // Row types are as open as the schema pg_catalog.
+  return catalog.find(PG_CATALOG);
+}
+
+/** The object that holds the privileges for a name or an OID. */
 function objectOf(
   backend: SystemContext,
   kind: InquiredClass,
   key: Key,
 ): CatalogObject | undefined {
   const { names, catalog, objectNames } = backend;
-  if (kind === "language" || kind === "tablespace") {
-    const oids = Object.entries(
-      kind === "language" ? LANGUAGES : TABLESPACES,
-    );
-    const name = typeof key === "string" ? key : oids.find(([, oid]) => oid === key)?.[0];
-    return name === undefined ? name : namedPrivileges(catalog, kind, name);
+  const isName = typeof key === "string";
+
+  switch (kind) {
+    case "language":
+    case "tablespace":
+      return languageOrTablespace(backend, kind, key);
+    case "foreign-data wrapper":
+    case "server":
+      return isName ? findObject(backend, { kind, name: { name: key } }) : catalog.find(key);
+    case "database":
+      return isName ? names.shared.database(key) : names.shared.findDatabase(key);
+    case "schema": {
+      const object = catalog.find(isName ? names.schema(key) : key);
+      return object?.kind === "schema" ? object : undefined;
+    }
   }
-  if (kind === "foreign-data wrapper" || kind === "server") {
-    return typeof key === "string"
-      ? findObject(backend, { kind, name: { name: key } })
-      : catalog.find(key);
-  }
-  if (kind === "database") {
-    return typeof key === "string" ? names.shared.database(key) : names.shared.findDatabase(key);
-  }
-  const oid = typeof key === "number"
-    ? key
-    : kind === "schema"
-    ? names.schema(key)
-    : objectNames.parse(NAME_TYPES[kind], key);
-  const builtin = kind === "function" && !catalog.find(oid) && findBuiltin(backend, oid);
-  if (builtin && isRoutine(builtin)) {
-    return systemPrivileges(catalog, kind, routineKey(catalog, builtin));
-  }
-  if (kind !== "type") {
-    const object = catalog.find(oid);
-    const isOfClass = kind === "schema"
-      ? object?.kind === kind
-      : object && (kind === "function" ? isRoutine : isRelation)(object);
-    return isOfClass ? object : undefined;
-  }
-  const object = catalog.typeOwner(oid);
-  const type = catalog.findType(oid);
-  if (type && !object) return systemPrivileges(catalog, kind, (type.element ?? type).name);
-  // Row types are as open as the schema pg_catalog.
-  return object && aclClassOf(object) === "type" ? object : type && catalog.find(PG_CATALOG);
+
+  const oid = isName ? objectNames.parse(NAME_TYPES[kind], key) : key;
+  if (kind === "function") return routineAt(backend, oid);
+  if (kind === "type") return typeAt(backend, oid);
+
+  const object = catalog.find(oid);
+  return object && isRelation(object) ? object : undefined;
 }
 
 function inquiry(kind: InquiredClass): Inquiry {

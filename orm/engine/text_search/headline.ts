@@ -149,6 +149,35 @@ function findCovers(words: Word[], query: TsQuery, options: Options, context: Ca
   return covers.filter(([, last], i) => context.version < 16 || covers[i + 1]?.[1] !== last);
 }
 
+/** The tokens of a document, each with the terms of the query that it matches. */
+function matchTokens(configuration: Configuration, document: string, query: TsQuery): Word[] {
+  const terms = termsOf(query);
+  return Array.from(configuration.tokens(document), (token, index): Word => ({
+    ...token,
+    index,
+    at: token.position ?? 0,
+    terms: terms.filter((term) => token.lexeme !== undefined && hasLexeme(term, token.lexeme)),
+  }));
+}
+
+/** The text of a token in a headline. A compound or a URL is printed by the tokens of its parts. */
+function markUp({ kind, text, terms }: Word, options: Options): string {
+  if (kind === "compound" || kind === "url") return "";
+  if (kind === "tag" && !options.highlightall) return " ";
+  return terms.length > 0 ? options.startsel + text + options.stopsel : text;
+}
+
+function isShownWord({ kind }: Word): boolean {
+  return !["blank", "tag", "compound", "url"].includes(kind);
+}
+
+/** The text of a span of `words`, with what lies between them. `texts` has that of each token. */
+function textOfSpan(texts: string[], words: Word[], [first, last, isCut]: Span): string {
+  const start = words[first]?.index;
+  const end = isCut ? words[last + 1]?.index : (words[last]?.index ?? Infinity) + 1;
+  return texts.slice(start, end).join("");
+}
+
 export function headline(
   configuration: Configuration,
   document: string,
@@ -156,32 +185,20 @@ export function headline(
   optionList = "",
 ): string {
   const options = parseOptions(optionList, configuration.context);
-  const all = termsOf(query);
-  const tokens = Array.from(configuration.tokens(document), (token, index): Word => ({
-    ...token,
-    index,
-    at: token.position ?? 0,
-    terms: all.filter((term) => token.lexeme !== undefined && hasLexeme(term, token.lexeme)),
-  }));
-  const texts = tokens.map(({ kind, text, terms }) => {
-    if (kind === "compound" || kind === "url") return "";
-    if (kind === "tag" && !options.highlightall) return " ";
-    return terms.length > 0 ? options.startsel + text + options.stopsel : text;
-  });
-  checkLength(texts.reduce((sum, { length }) => sum + length, 0));
-  const isShown = ({ kind }: Word) => !["blank", "tag", "compound", "url"].includes(kind);
-  const words = tokens.filter((token) => token.terms.length > 0 || isShown(token));
   const { highlightall, maxfragments, minwords } = options;
+
+  const tokens = matchTokens(configuration, document, query);
+  const texts = tokens.map((token) => markUp(token, options));
+  checkLength(texts.reduce((sum, { length }) => sum + length, 0));
   if (highlightall) return texts.join("");
+
+  const words = tokens.filter((token) => token.terms.length > 0 || isShownWord(token));
   const covers = findCovers(words, query, options, configuration.context);
-  const textOf = (...[first, last, isCut]: Span) => {
-    const end = isCut ? words[last + 1]?.index : (words[last]?.index ?? Infinity) + 1;
-    return texts.slice(words[first]?.index, end).join("");
-  };
-  if (covers.length === 0) return textOf(-1, minwords - 1);
-  if (maxfragments === 0 && words.filter(isShown).length < minwords) return texts.join("");
-  const end = words.length - Number(words.at(-1) === tokens.at(-1));
-  const excerpts = new Excerpts(words, end, options);
+  if (covers.length === 0) return textOfSpan(texts, words, [-1, minwords - 1]);
+  if (maxfragments === 0 && words.filter(isShownWord).length < minwords) return texts.join("");
+
+  const endsWithWord = words.at(-1) === tokens.at(-1);
+  const excerpts = new Excerpts(words, endsWithWord ? words.length - 1 : words.length, options);
   const spans = maxfragments > 0 ? excerpts.fragments(covers) : excerpts.best(covers);
-  return spans.map((span) => textOf(...span)).join(options.fragmentdelimiter);
+  return spans.map((span) => textOfSpan(texts, words, span)).join(options.fragmentdelimiter);
 }

@@ -282,36 +282,72 @@ const UTC = fixedZone(0);
 const ISO_TIMESTAMP =
   /^[1-9]\d{3}-\d\d-\d\d[ T](?:[01]\d|2[0-3]):[0-5]\d:[0-5]\d(?:\.\d{1,6})?(?:Z|[+-](?:0\d|1[0-5])(?::[0-5]\d)?)?$/;
 
+/** Where the fields of an ISO timestamp start. A fraction or a zone may follow at `rest`. */
+const ISO_OFFSETS = {
+  century: 0,
+  year: 2,
+  month: 5,
+  day: 8,
+  hour: 11,
+  minute: 14,
+  second: 17,
+  rest: 19,
+} as const;
+const DIGIT_ZERO = 0x30;
+const SHORTEST_MONTH_DAYS = 28;
+
 function twoDigits(text: string, at: number): number {
-  return text.charCodeAt(at) * 10 + text.charCodeAt(at + 1) - 11 * 0x30;
+  return text.charCodeAt(at) * 10 + text.charCodeAt(at + 1) - 11 * DIGIT_ZERO;
 }
 
-/** Reads `YYYY-MM-DD HH:MM:SS[.ffffff][Z|±HH[:MM]]` without the general parser, which reports all errors. */
+/** The day of an ISO timestamp, unless the calendar has no such date. */
+function isoDays(input: string): number | undefined {
+  const year = twoDigits(input, ISO_OFFSETS.century) * 100 + twoDigits(input, ISO_OFFSETS.year);
+  const month = twoDigits(input, ISO_OFFSETS.month);
+  const day = twoDigits(input, ISO_OFFSETS.day);
+
+  if (month < 1 || month > 12 || day < 1) return undefined;
+  if (day > SHORTEST_MONTH_DAYS && day > daysInMonth(year, month)) return undefined;
+  return daysOf(year, month, day);
+}
+
+/** Reads the `Z` or `±HH[:MM]` that starts at `at`. */
+function isoZone(input: string, at: number): typeof UTC {
+  if (input[at] === "Z") return UTC;
+
+  const colonAt = at + "+HH".length;
+  const hours = twoDigits(input, at + 1);
+  const minutes = colonAt < input.length ? twoDigits(input, colonAt + 1) : 0;
+  const seconds = (hours * 60 + minutes) * 60;
+
+  if (seconds === 0) return UTC;
+  return fixedZone(input[at] === "-" ? -seconds : seconds);
+}
+
+/**
+ * Reads `YYYY-MM-DD HH:MM:SS[.ffffff][Z|±HH[:MM]]` without the general parser, which reports all
+ * errors.
+ */
 export function parseIsoTimestamp(input: string): DateTimeParts | undefined {
   if (!ISO_TIMESTAMP.test(input)) return undefined;
-  const year = twoDigits(input, 0) * 100 + twoDigits(input, 2);
-  const month = twoDigits(input, 5), day = twoDigits(input, 8);
-  if (month < 1 || month > 12 || day < 1 || day > 28 && day > daysInMonth(year, month)) {
-    return undefined;
-  }
-  let time = twoDigits(input, 11) * HOUR + twoDigits(input, 14) * MINUTE +
-    twoDigits(input, 17) * SECOND;
-  let at = 19;
+  const days = isoDays(input);
+  if (days === undefined) return undefined;
+
+  let time = twoDigits(input, ISO_OFFSETS.hour) * HOUR +
+    twoDigits(input, ISO_OFFSETS.minute) * MINUTE +
+    twoDigits(input, ISO_OFFSETS.second) * SECOND;
+
+  let at: number = ISO_OFFSETS.rest;
   if (input[at] === ".") {
-    for (let unit = SECOND / 10; ++at < input.length; unit /= 10) {
-      const digit = input.charCodeAt(at) - 0x30;
+    at++;
+    for (let unit = SECOND / 10; at < input.length; unit /= 10) {
+      const digit = input.charCodeAt(at) - DIGIT_ZERO;
       if (digit < 0 || digit > 9) break;
       time += digit * unit;
+      at++;
     }
   }
-  const days = daysOf(year, month, day);
+
   if (at === input.length) return { days, time };
-  const minutes = input[at] === "Z"
-    ? 0
-    : twoDigits(input, at + 1) * 60 + (at + 3 < input.length ? twoDigits(input, at + 4) : 0);
-  return {
-    days,
-    time,
-    zone: minutes === 0 ? UTC : fixedZone((input[at] === "-" ? -60 : 60) * minutes),
-  };
+  return { days, time, zone: isoZone(input, at) };
 }

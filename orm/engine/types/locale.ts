@@ -87,38 +87,78 @@ export function languageTag(locale: string): string {
   return `${language}-u-${settings.sort().join("-")}`;
 }
 
-function icuOrder(locale: string, isLenient: boolean): Comparison {
-  const [tag = "", extension = ""] = locale.split(/@|-u-/);
+/** The collation settings of an ICU locale, which are the values of its `KEYS`. */
+interface IcuSettings {
+  /** A variant of the language's order, such as `phonebk`. */
+  variant: string | undefined;
+  strength: string | undefined;
+  hasCaseLevel: boolean;
+  caseFirst: Intl.CollatorOptions["caseFirst"];
+  ignorePunctuation: boolean;
+  numeric: boolean;
+}
+
+/** Reads the part of a locale after `-u-` or `@`. */
+function parseIcuSettings(extension: string): IcuSettings {
   const words = extension.toLowerCase().split(/[-;=]/).map((word) => KEYWORDS[word] ?? word);
-  const stray = words.find((word) => word.length === 2 && !KEYS.includes(word));
+  const isKey = (word: string) => word.length === 2;
+  const stray = words.find((word) => isKey(word) && !KEYS.includes(word));
   if (stray) throw unsupported(`the setting "${stray}" of an ICU locale`);
+
   const valueOf = (key: string) => {
-    const at = words.indexOf(key), value = words[at + 1];
-    return at < 0 ? undefined : value === undefined || value.length === 2 ? "true" : value;
+    const at = words.indexOf(key);
+    if (at < 0) return undefined;
+    const next = words[at + 1];
+    return next === undefined || isKey(next) ? "true" : next;
   };
-  const [strength, hasCase, kind] = [valueOf("ks"), valueOf("kc") === "true", valueOf("co")];
-  const sensitivity = strength === "level1"
-    ? hasCase ? "case" : "base"
-    : strength === "level2" && !hasCase
-    ? "accent"
-    : "variant";
-  const ignorePunctuation = valueOf("ka") === "shifted";
-  const { compare } = collatorOf(kind ? `${tag}-u-co-${kind}` : tag, locale, {
-    sensitivity,
-    ignorePunctuation,
+
+  return {
+    variant: valueOf("co"),
+    strength: valueOf("ks"),
+    hasCaseLevel: valueOf("kc") === "true",
+    caseFirst: valueOf("kf") as IcuSettings["caseFirst"],
+    ignorePunctuation: valueOf("ka") === "shifted",
     numeric: valueOf("kn") === "true",
-    caseFirst: valueOf("kf") as Intl.CollatorOptions["caseFirst"],
-  });
-  const total = (a: string, b: string) => a === b ? 0 : compare(a, b) || compareText(a, b);
-  if (!isLenient) return { compare: total };
-  // `Intl` has no sort keys, which hashing needs. So equality is that of this form.
-  const fold = (text: string) => {
-    text = text.normalize(sensitivity === "variant" ? "NFD" : "NFKD");
-    if (sensitivity === "base" || sensitivity === "accent") text = text.toLowerCase();
-    if (strength === "level1") text = text.replaceAll("ß", "ss").replace(/\p{Mn}/gu, "");
-    return ignorePunctuation ? text.replace(/[\p{P}\s]/gu, "") : text;
   };
-  return { compare: (a, b) => total(fold(a), fold(b)), fold };
+}
+
+function sensitivityOf(
+  { strength, hasCaseLevel }: IcuSettings,
+): Intl.CollatorOptions["sensitivity"] {
+  if (strength === "level1") return hasCaseLevel ? "case" : "base";
+  return strength === "level2" && !hasCaseLevel ? "accent" : "variant";
+}
+
+/** `Intl` has no sort keys, which hashing needs. So equality is that of this folded form. */
+function icuFolding(settings: IcuSettings): (text: string) => string {
+  const sensitivity = sensitivityOf(settings);
+  const form = sensitivity === "variant" ? "NFD" : "NFKD";
+  const ignoresCase = sensitivity === "base" || sensitivity === "accent";
+  const ignoresAccents = settings.strength === "level1";
+
+  return (text) => {
+    let folded = text.normalize(form);
+    if (ignoresCase) folded = folded.toLowerCase();
+    if (ignoresAccents) folded = folded.replaceAll("ß", "ss").replace(/\p{Mn}/gu, "");
+    if (settings.ignorePunctuation) folded = folded.replace(/[\p{P}\s]/gu, "");
+    return folded;
+  };
+}
+
+function icuOrder(locale: string, isLenient: boolean): Comparison {
+  const [language = "", extension = ""] = locale.split(/@|-u-/);
+  const settings = parseIcuSettings(extension);
+
+  const { variant, ignorePunctuation, numeric, caseFirst } = settings;
+  const tag = variant ? `${language}-u-co-${variant}` : language;
+  const options = { sensitivity: sensitivityOf(settings), ignorePunctuation, numeric, caseFirst };
+  const { compare } = collatorOf(tag, locale, options);
+
+  const totalOrder = (a: string, b: string) => a === b ? 0 : compare(a, b) || compareText(a, b);
+  if (!isLenient) return { compare: totalOrder };
+
+  const fold = icuFolding(settings);
+  return { compare: (a, b) => totalOrder(fold(a), fold(b)), fold };
 }
 
 const orders = memoize((key: string): Order => {

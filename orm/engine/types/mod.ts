@@ -15,6 +15,7 @@
 export { arrayOf } from "./array.ts";
 export * from "./builtin.ts";
 export { BUILTIN_TYPES } from "./builtin_list.ts";
+export { inCategory } from "./categories.ts";
 export { deriveCollation, hasOwnOrder, isLenient } from "./collation.ts";
 export { compositeType } from "./row.ts";
 export { canonicalSetting } from "./settings.ts";

@@ -68,6 +68,14 @@ function rejectLimitOf(options: ReadonlyMap<string, string>): number {
   throw new SqlError("22023", `REJECT_LIMIT (${limit}) must be greater than zero`);
 }
 
+const ESCAPE_OR_RETURN = /[\\\r]/g;
+
+/** Where the next backslash or carriage return is, or else the end of the data. */
+function endOfPlainText(data: string, start: number): number {
+  ESCAPE_OR_RETURN.lastIndex = start;
+  return ESCAPE_OR_RETURN.test(data) ? ESCAPE_OR_RETURN.lastIndex - 1 : data.length;
+}
+
 export class CopyFormat {
   readonly rejectLimit: number;
   readonly verbosity: string;
@@ -229,19 +237,21 @@ export class CopyFormat {
     this.#record.end = end;
   }
 
-  /** Returns where a record starts that may go on in the next part, or `undefined` at the end marker. */
+  /**
+   * Returns where a record starts that may go on in the next part, or `undefined` at the end
+   * marker.
+   */
   *#readPart(
     data: string,
     isLast: boolean,
   ): Generator<(string | null | undefined)[], number | undefined> {
-    const special = this.#csv || this.#default !== undefined ? undefined : /[\\\r]/g;
+    const maySplit = !this.#csv && this.#default === undefined;
     // Up to here, lines are simply split.
     let plainEnd = 0;
-    for (let at = 0; at < data.length;) {
-      if (special && plainEnd <= at) {
-        special.lastIndex = at;
-        plainEnd = special.test(data) ? special.lastIndex - 1 : data.length;
-      }
+    let at = 0;
+
+    while (at < data.length) {
+      if (maySplit && plainEnd <= at) plainEnd = endOfPlainText(data, at);
       const lineEnd = plainEnd > at ? data.indexOf("\n", at) : -1;
       if (lineEnd >= 0 && lineEnd < plainEnd) {
         this.#noteRecord(data, at, lineEnd);
@@ -249,24 +259,46 @@ export class CopyFormat {
         at = lineEnd + 1;
         continue;
       }
+
       END_MARKER.lastIndex = at;
-      if (END_MARKER.test(data)) return;
-      const fields: (string | null | undefined)[] = [], start = at;
-      do {
-        const [text, end] = this.#csv ? this.#readCsv(data, at, isLast) : this.#readText(data, at);
-        if (!isLast && end >= data.length) return start;
-        const isNull = data.slice(at, end) === this.#null
-          ? !this.#forceNotNull[fields.length]
-          : text === this.#null && this.#forceNull[fields.length];
-        const isDefault = this.#default !== undefined && data.slice(at, end) === this.#default;
-        fields.push(isNull ? null : isDefault ? undefined : text);
-        at = end;
-      } while (data[at++] === this.#delimiter);
-      this.#noteRecord(data, start, at - 1);
-      if (data.startsWith("\r\n", at - 1)) at++;
+      if (END_MARKER.test(data)) return undefined;
+
+      const fields: (string | null | undefined)[] = [];
+      const end = this.#readFields(data, at, isLast, fields);
+      if (end === undefined) return at;
+
+      this.#noteRecord(data, at, end);
+      at = end + (data.startsWith("\r\n", end) ? 2 : 1);
       yield fields;
     }
     return data.length;
+  }
+
+  /** Adds a record's fields to `fields`. Returns its end, unless it may go on in the next part. */
+  #readFields(
+    data: string,
+    start: number,
+    isLast: boolean,
+    fields: (string | null | undefined)[],
+  ): number | undefined {
+    let at = start;
+    while (true) {
+      const [text, end] = this.#csv ? this.#readCsv(data, at, isLast) : this.#readText(data, at);
+      if (!isLast && end >= data.length) return undefined;
+
+      fields.push(this.#fieldValue(data.slice(at, end), text, fields.length));
+      if (data[end] !== this.#delimiter) return end;
+      at = end + 1;
+    }
+  }
+
+  /** `raw` is a field as it is written, and `text` is the same without quotes and escapes. */
+  #fieldValue(raw: string, text: string, column: number): string | null | undefined {
+    const isNull = raw === this.#null
+      ? !this.#forceNotNull[column]
+      : text === this.#null && this.#forceNull[column];
+    if (isNull) return null;
+    return raw === this.#default ? undefined : text;
   }
 
   /** The fields of a line of text without escapes. */

@@ -22,6 +22,7 @@ import type { Task } from "../../state/wait.ts";
 import type { Of } from "../../syntax/ast.ts";
 import { tableQuery } from "../../syntax/queries.ts";
 import type { Statement } from "../../syntax/statement_ast.ts";
+import { inCategory } from "../../types/categories.ts";
 import { type Field, int2, int4, int8, type Value } from "../../types/mod.ts";
 import { decodeClientText, decodeValue } from "../client_values.ts";
 import type { CommandContext } from "../context.ts";
@@ -150,7 +151,7 @@ function columnParser(
 ): (text: string) => Value {
   const known = new Map<string, Value>();
   // A field is a slice of the whole input. Numbers, times and booleans keep none of their text.
-  const keepsText = !"NDTB".includes(type.category) && !isPassing;
+  const keepsText = !inCategory(type, "numeric", "datetime", "timespan", "boolean") && !isPassing;
   if (type === int2 || type === int4 || type === int8) return (text) => type.parse(text, backend);
   const parse = (text: string) =>
     parseValue(backend, type, keepsText ? detach(text) : text, typmod);

@@ -73,31 +73,68 @@ export function plain(bytes: Buffer, { physical, width }: Storage): () => Stored
   }
 }
 
-/** Leaves the reader after the last block. */
-function deltas(reader: ByteReader, bits: number): () => bigint {
-  const [blockSize, parts, total] = [reader.count(), reader.count(), reader.count()];
-  const size = blockSize / parts;
-  if (!(size > 0 && size % 8 === 0)) throw damaged("a delta block has an invalid size");
-  let value = reader.zigzag();
-  const miniblocks: { least: bigint; width: number; start: number }[] = [];
-  const isComplete = () => miniblocks.length * size >= total - 1;
+/** A run of deltas, each stored in `width` bits as its distance from `least`. */
+interface Miniblock {
+  least: bigint;
+  width: number;
+  /** The offset of its first byte. */
+  start: number;
+}
+
+/** Finds the miniblocks of `count` deltas. A block has `parts` miniblocks of `size` deltas each. */
+function findMiniblocks(
+  reader: ByteReader,
+  count: number,
+  parts: number,
+  size: number,
+): Miniblock[] {
+  const miniblocks: Miniblock[] = [];
+  const isComplete = () => miniblocks.length * size >= count;
+
   while (!isComplete()) {
     const least = reader.zigzag();
     for (const width of reader.take(parts)) {
-      if (!isComplete()) miniblocks.push({ least, width, start: reader.skip(size * width / 8) });
+      // The last block lists widths for miniblocks that it does not store.
+      if (isComplete()) break;
+      const start = reader.skip(size * width / 8);
+      miniblocks.push({ least, width, start });
     }
   }
+  return miniblocks;
+}
+
+function deltaAt(bytes: Buffer, { least, width, start }: Miniblock, index: number): bigint {
+  const firstBit = start * 8 + index * width;
+  let delta = least;
+  for (let done = 0; done < width; done += 32) {
+    const word = bitsAt(bytes, firstBit + done, Math.min(32, width - done));
+    delta += BigInt(word) << BigInt(done);
+  }
+  return delta;
+}
+
+/** Leaves the reader after the last block. */
+function deltas(reader: ByteReader, bits: number): () => bigint {
+  const blockSize = reader.count();
+  const parts = reader.count();
+  const total = reader.count();
+  const size = blockSize / parts;
+  if (!(size > 0 && size % 8 === 0)) throw damaged("a delta block has an invalid size");
+
+  // The header has the first value, and each further value has a delta.
+  let value = reader.zigzag();
+  const miniblocks = findMiniblocks(reader, total - 1, parts, size);
+
   let count = 0;
   return () => {
     if (count === total) throw damaged("data is cut short");
-    const index = count++ - 1;
+    const index = count - 1;
+    count++;
+
     if (index < 0) return BigInt.asIntN(bits, value);
-    const { least, width, start } = miniblocks[Math.floor(index / size)]!;
-    for (let done = 0; done < width; done += 32) {
-      const bit = start * 8 + index % size * width + done;
-      value += BigInt(bitsAt(reader.bytes, bit, Math.min(32, width - done))) << BigInt(done);
-    }
-    return value = BigInt.asIntN(bits, value + least);
+    const miniblock = miniblocks[Math.floor(index / size)]!;
+    value = BigInt.asIntN(bits, value + deltaAt(reader.bytes, miniblock, index % size));
+    return value;
   };
 }
 
