@@ -140,7 +140,7 @@ class Parser {
     const offset = scanner.at;
     const pairs: [YamlNode, YamlNode][] = [];
     do {
-      if (!this.#isAtKey()) scanner.fail('expected a key with ":" and a space');
+      if (!this.#isAtKey()) scanner.failForKey();
       if (scanner.hasIndicator("?")) {
         scanner.at++;
         const key = this.#block(column, "-");

@@ -17,6 +17,8 @@ export class YamlError extends Error {
 }
 
 const ODD_SPACE = "a tab or a no-break space, where YAML needs plain spaces";
+/** A no-break space at the start of a scalar, or where it was meant to follow `key:` or `-`. */
+const MISPLACED_NO_BREAK = /^(?:[\w-]+:|-)?\u00a0/;
 const FLOW_INDICATORS = ",[]{}";
 const RESERVED_STARTS = ",[]{}#&*!|>'\"%@`";
 const BLOCK_HEADER = /[|>](?:[-+][1-9]?|[1-9][-+]?)?/y;
@@ -105,6 +107,12 @@ export class Scanner {
     throw new YamlError(`not YAML: ${reason}`, offset);
   }
 
+  /** Fails where a key must begin, but none does. */
+  failForKey(): never {
+    if (MISPLACED_NO_BREAK.test(this.#text.slice(this.at))) throw new YamlError(ODD_SPACE, this.at);
+    this.fail('expected a key with ":" and a space');
+  }
+
   /** Whether an indicator such as `-` is here, with a blank after it. */
   hasIndicator(indicator: string, isInFlow = false): boolean {
     return this.#text.startsWith(indicator, this.at) &&
@@ -163,7 +171,7 @@ export class Scanner {
     }
     this.at = this.plainEnd(start, isInFlow);
     let text = this.#text.slice(start, this.at);
-    if (/^(?:[\w-]+:|-)?\u00a0/.test(text)) throw new YamlError(ODD_SPACE, start);
+    if (MISPLACED_NO_BREAK.test(text)) throw new YamlError(ODD_SPACE, start);
 
     for (;;) {
       const { end, breaks, spaces } = this.#gap(this.at);

@@ -268,7 +268,7 @@ Deno.test("LogAgent.start() names what is wrong with a configuration", async () 
     );
   }
   for (const config of ["labels:\n\tname: a", "labels:\nname:\u00a0a"]) {
-    await assertRejects(() => LogAgent.start({ config }), LogsError, "line 2 has a tab");
+    await assertRejects(() => LogAgent.start({ config }), LogsError, "line 2: a tab");
   }
   await assertRejects(() => LogAgent.start({}), TypeError, "either");
 });
