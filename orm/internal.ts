@@ -1,9 +1,16 @@
 /** The parts of `orm` that other units of the package use. Users cannot import this file. */
 export { drawBox, printable } from "./_box.ts";
-export { ScriptReader, type ScriptStep } from "./_script_reader.ts";
 export { operationOf } from "./_spans.ts";
 export { quote, quoteText, unquote } from "./_sql_tokens.ts";
-export { commentEnd, Nesting, splitStatements, statementsIn, tokenPattern } from "./_statements.ts";
+export {
+  commentEnd,
+  Nesting,
+  ScriptReader,
+  type ScriptStep,
+  splitStatements,
+  statementsIn,
+  tokenPattern,
+} from "./_statements.ts";
 export { drawTree } from "./draw_tree.ts";
 export { DatabaseError } from "./errors.ts";
 export { preparePassword } from "./postgres/saslprep.ts";

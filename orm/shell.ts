@@ -1,7 +1,7 @@
 import { systemClock } from "../_internal/time.ts";
 import { drawTree } from "./draw_tree.ts";
 import { drawBox, printable } from "./_box.ts";
-import { ScriptReader, type ScriptStep } from "./_script_reader.ts";
+import { ScriptReader, type ScriptStep } from "./_statements.ts";
 import type { DriverConnection, DriverResult } from "./driver.ts";
 import { DatabaseError } from "./errors.ts";
 import type { Database } from "./database.ts";
