@@ -46,8 +46,7 @@ function skipping<Definition extends Deno.TestStepDefinition>(definition: Defini
     const abandoned = Promise.withResolvers<never>();
     abandon = abandoned.reject;
     const giveUp = () => {
-      // Many tests that pass have asked for an optional variable.
-      if (deniedFlag !== undefined && deniedFlag !== "--allow-env") abandoned.reject();
+      if (deniedFlag !== undefined) abandoned.reject();
     };
     const timer = setInterval(giveUp, PATIENCE_MS);
     try {
@@ -74,7 +73,11 @@ function declaredAndLacking({ permissions }: Deno.TestDefinition): string | unde
 /** Changes `Deno.test()` for the running file of tests. Does nothing under `-A`. */
 export function skipWithoutPermissions(): void {
   if (!PERMISSIONS.some(lacks) || !Deno.mainModule?.endsWith("_test.ts")) return;
-  watchDenials((message) => deniedFlag = flagIn(message) ?? "-A");
+  watchDenials((message) => {
+    const flag = flagIn(message) ?? "-A";
+    // Many tests that pass have asked for an optional variable, so that denial explains no failure.
+    if (flag !== "--allow-env") deniedFlag = flag;
+  });
 
   const register = Deno.test;
   const ignore = (name: string, flag: string) =>

@@ -130,15 +130,23 @@ let leadMs = 0;
 /** The last reading under a fake `Date`, while one is in place. */
 let faked: { epochMs: number; monotonicMs: number } | undefined;
 
-/** Some fake timers, such as `FakeTime`, replace only `Date`. Its steps forward then count. */
+/** Whether `Date` and the timers are fakes and `performance` is not, as under `FakeTime`. */
+function followsFakeDate(): boolean {
+  if (Date === LoadedDate || performance !== loadedPerformance) return false;
+  // A date that is merely pinned, beside real timers, must not stop the time.
+  const timers = globalThis.process?.getBuiltinModule?.("node:timers");
+  return globalThis.setTimeout as unknown !== timers?.setTimeout;
+}
+
+/** Under a fake `Date`, its steps forward count, from the first reading on. */
 function callerMonotonic(): number {
-  if (Date === LoadedDate || performance !== loadedPerformance) {
+  if (!followsFakeDate()) {
     faked = undefined;
     return performance.now() + leadMs;
   }
 
-  faked ??= { epochMs: systemClock.now(), monotonicMs: performance.now() + leadMs };
   const epochMs = Date.now();
+  faked ??= { epochMs, monotonicMs: performance.now() + leadMs };
   faked.monotonicMs += Math.max(0, epochMs - faked.epochMs);
   faked.epochMs = epochMs;
   leadMs = Math.max(leadMs, faked.monotonicMs - performance.now());

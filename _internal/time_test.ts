@@ -85,3 +85,17 @@ Deno.test("`nowMicros()` stays within the clock's millisecond, and follows a clo
 Deno.test("`formatPreciseTime()` has nine digits after the second", () => {
   assertEquals(formatPreciseTime(Date.UTC(2030, 0, 1) + 7.0625), "2030-01-01T00:00:00.007062500Z");
 });
+
+Deno.test("a pinned `Date` beside real timers does not stop `callerClock`", async () => {
+  const RealDate = Date;
+  globalThis.Date = class extends RealDate {
+    static override now = () => 0;
+  } as DateConstructor;
+  try {
+    const startMs = callerClock.monotonic();
+    await sleep(2);
+    assert(callerClock.monotonic() > startMs);
+  } finally {
+    globalThis.Date = RealDate;
+  }
+});

@@ -7,6 +7,9 @@ function isEmpty(node: YamlNode): boolean {
 }
 
 function typedValueOf(scalar: YamlScalar): unknown {
+  // Compose reads these as numbers, but they are more often passwords or codes.
+  if (scalar.tag === undefined && /^0(?:o\d|\d*[89]\d*$)/.test(scalar.text)) return scalar.text;
+
   const value = valueOf(scalar);
   return value === undefined ? scalar.text : value;
 }

@@ -11,6 +11,7 @@ Deno.test("`readYaml()` gives typed values, or keeps their text", () => {
     day: "2024-01-02",
     none: null,
   });
+  assertEquals(readYaml("[089, 0o17, 017]"), ["089", "0o17", 15]);
   assertEquals(readYaml("# nothing\n"), null);
 });
 

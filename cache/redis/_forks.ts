@@ -8,6 +8,7 @@ import type { Db } from "./_db.ts";
 import type { Engine } from "./_engine.ts";
 import { ENGINES } from "./_engines.ts";
 import type { HashValue } from "./data/hash.ts";
+import { StreamValue } from "./data/values.ts";
 import { dumpLibraries, dumpValue } from "./rdb/dump.ts";
 
 /** Addresses and files, which no two servers can share. */
@@ -114,13 +115,22 @@ function moveExpiries(db: Db, move: (at: number) => number): void {
   }
 }
 
-/** Calls `setClock`, which returns how far it has gone back. Keys and fields keep their TTLs. */
+/**
+ * Calls `setClock`, which returns how far it has gone back. Keys and fields keep their TTLs,
+ * and the pending entries of streams their idle times.
+ */
 export async function setClockBack(server: object, setClock: () => number): Promise<void> {
   const engine = await settled(server);
   const backMs = setClock();
   engine.now = engine.clock.now();
 
   // What was overdue stays so, but a time that is not positive would mean no expiry at all.
-  for (const db of engine.dbs) moveExpiries(db, (at) => Math.max(1, at - backMs));
+  const move = (at: number) => Math.max(1, at - backMs);
+  for (const db of engine.dbs) {
+    moveExpiries(db, move);
+    for (const value of db.dict.values) {
+      if (value instanceof StreamValue) value.groups.forEach((group) => group.moveTimes(move));
+    }
+  }
   latest.delete(engine);
 }

@@ -79,7 +79,7 @@ export function infoSections(
   extras: InfoExtras,
 ): Record<string, Record<string, string | number>> {
   const { stats, config } = engine;
-  const uptime = Math.floor((engine.now - engine.started) / 1000);
+  const uptime = Math.max(0, Math.floor((engine.now - engine.started) / 1000));
   const used = engine.memory.used();
   const process = processMemory(engine.now);
   const { user, system } = cpuUsage();

@@ -93,6 +93,11 @@ export class Instance<Data> {
     await this.#backend.afterJump?.();
   }
 
+  /** Rejects as `setTime()` would, and changes nothing. */
+  async checkTime(timeMs: number): Promise<void> {
+    if (timeMs < this.#clock.now()) await this.#backend.goBack?.(timeMs, () => 0);
+  }
+
   async setReadOnly(isReadOnly: boolean): Promise<void> {
     if (isReadOnly !== this.#isReadOnly) await this.#backend.setReadOnly(isReadOnly);
     this.#isReadOnly = isReadOnly;

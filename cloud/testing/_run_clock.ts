@@ -4,6 +4,7 @@ import { systemClock } from "../../_internal/time.ts";
 import { serve } from "../../web/server/mod.ts";
 import { type Descriptor, HOSTNAME, send } from "./control.ts";
 import { Handle } from "./_handle.ts";
+import { readTime } from "./_read_time.ts";
 import { TestServiceError } from "./test_service_error.ts";
 
 const MAX_BODY_BYTES = 256;
@@ -48,6 +49,11 @@ export function serveClock(servers: readonly Descriptor[]): { url: string } & As
 
     const body = (await request.text()).trim();
     try {
+      // A time that one server refuses must move no other.
+      if (action !== ACTIONS.get("advance") && body !== "") {
+        const timeMs = readTime(valueOf(body));
+        for (const server of servers) await send(server, { name: "checkTime", timeMs });
+      }
       for (const server of servers) await action(new Handle(server), body);
       return new Response(null, { status: 204 });
     } catch (error) {

@@ -29,6 +29,7 @@ export type Command =
   | { name: "reset" | "keepAsBaseline" | "cutConnections" | "goDown" | "comeUp" | "stop" }
   | { name: "claim"; worker: string }
   | { name: "advanceTime"; durationMs: number }
+  | { name: "checkTime"; timeMs: number }
   | { name: "setTime"; timeMs?: number | undefined; isFrozen: boolean }
   | { name: "setLatency"; latencyMs: number }
   | { name: "setReadOnly"; isReadOnly: boolean };

@@ -176,6 +176,8 @@ class ServiceThread<Data> {
         return await instance.keepAsBaseline();
       case "advanceTime":
         return await instance.advanceTime(command.durationMs);
+      case "checkTime":
+        return await instance.checkTime(command.timeMs);
       case "setTime":
         return await instance.setTime(command.timeMs, command.isFrozen);
       case "cutConnections":

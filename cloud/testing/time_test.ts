@@ -82,6 +82,9 @@ Deno.test("Redis keeps its TTLs when its clock goes back, also through the URL o
   assertEquals(await post(`${clock.url}/freeze`, ""), 204);
   await redis.command("SET", "key", "v", "EX", 60);
   await redis.command("HSETEX", "hash", "EX", 30, "FIELDS", 1, "field", "v");
+  await redis.command("XADD", "jobs", "1-1", "n", 1);
+  await redis.command("XGROUP", "CREATE", "jobs", "workers", "0");
+  await redis.command("XREADGROUP", "GROUP", "workers", "first", "STREAMS", "jobs", ">");
   assertEquals(await post(`${clock.url}/freeze`, PAST), 204);
   assertEquals(await redis.command("TIME"), [String(PAST_MS / 1_000), "0"]);
   assertEquals(await ttls(), [60_000, [30_000]]);
@@ -89,6 +92,9 @@ Deno.test("Redis keeps its TTLs when its clock goes back, also through the URL o
 
   assertEquals(await post(`${clock.url}/advance`, "30001"), 204);
   assertEquals(await ttls(), [29_999, [-2]]);
+  assertEquals(await redis.command("XPENDING", "jobs", "workers", "-", "+", 1), [
+    ["1-1", "first", 30_001, 1],
+  ]);
   assertEquals(await post(`${clock.url}/set`, String(PAST_MS + DAY_MS)), 204);
   assertEquals(await ttls(), [-2, [-2]]);
 

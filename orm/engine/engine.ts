@@ -262,11 +262,11 @@ export class Engine implements AsyncDisposable {
     if (path !== undefined) {
       const { Folder } = await loadFolders();
       cluster.folder = await Folder.open(path, cluster, { cacheBytes });
-      const { renewOids } = await import("./session/former_oids.ts");
-      for (const database of cluster.databases.values()) {
-        dropTemporary(database);
-        renewOids(database);
-      }
+      for (const database of cluster.databases.values()) dropTemporary(database);
+      await cluster.folder.upgrade(async () => {
+        const { upgrade } = await import("./session/upgrade.ts");
+        return [...cluster.databases.values()].map(upgrade).every(Boolean);
+      });
     }
     const engine = Engine.#of(cluster);
     try {

@@ -114,6 +114,18 @@ export class Group {
     return ids;
   }
 
+  /** Changes the times of its deliveries and consumers, for a clock that is set back. */
+  moveTimes(move: (timeMs: number) => number): void {
+    for (const [, entry] of this.pending) {
+      if (entry.time > 0) entry.time = move(entry.time);
+    }
+    for (const consumer of this.consumers.values()) {
+      consumer.seen = move(consumer.seen);
+      if (consumer.active > 0) consumer.active = move(consumer.active);
+    }
+    this.#byDelivery = undefined;
+  }
+
   /** Returns an independent copy. */
   clone(): Group {
     const copy = new Group(this.lastId, this.read);

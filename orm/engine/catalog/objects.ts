@@ -223,6 +223,8 @@ export type Routine = Base<"function" | "procedure"> & Omit<RoutineTraits, "aggr
   transitions?: Map<string, { table: Table; rows(): t.SqlRow[] }>;
   /** For BEGIN ATOMIC and RETURN, the body with the meanings of its names. */
   boundBody?: StoredSql | undefined;
+  /** Whether it is from before format 10, whose bodies in PL/pgSQL may have mistakes that never run. */
+  isUnchecked?: true;
 };
 export type Trigger = Base<"trigger"> & TriggerTraits & {
   routine: number;

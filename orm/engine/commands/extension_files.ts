@@ -17,6 +17,8 @@ interface Step {
   to: string;
 }
 
+type UpdatePath = [source: string, target: string, path: string | null];
+
 /** The names in a folder, which need not exist. */
 function listFolder(folder: string): string[] {
   try {
@@ -86,11 +88,11 @@ export class ExtensionFiles {
   }
 
   /** For each pair of versions, the versions on the shortest way between them, if there is one. */
-  updatePaths(): [source: string, target: string, path: string | null][] {
+  updatePaths(): UpdatePath[] {
     const versions = new Set(this.#steps().flatMap(({ from, to }) => from ? [from, to] : [to]));
     return [...versions].flatMap((source) => {
       const paths = this.#pathsFrom(source);
-      return [...versions].filter((target) => target !== source).map((target) => {
+      return [...versions].filter((target) => target !== source).map((target): UpdatePath => {
         const later = paths.get(target)?.map(({ to }) => to);
         return [source, target, later ? [source, ...later].join("--") : null];
       });

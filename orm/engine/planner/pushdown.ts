@@ -22,7 +22,7 @@ function substituting({ slots }: Plan, exprs: Expr[][], conditions: Expr[]): Spl
 }
 
 /** Whether a condition can reveal nothing about the rows that it is tried on, not even by an error. */
-function isLeakproof(condition: Expr): boolean {
+export function isLeakproof(condition: Expr): boolean {
   const [found] = comparisons(condition);
   return found !== undefined && condition.kind === "call" && !taskOf(condition.run) &&
     [found.left, found.right].every(({ kind }) => ["slot", "const", "param"].includes(kind));

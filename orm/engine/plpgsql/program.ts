@@ -62,7 +62,17 @@ function readProgram(backend: PlpgsqlContext, routine: Routine, isNew = false): 
   variables.push({ name: "found", type: t.bool, typmod: -1 });
 
   const program = parseProgram(routine.body, backend.version);
-  checkProgram(backend, routine, program.root, variables.map((one) => ({ ...one, label })), isNew);
+  try {
+    checkProgram(
+      backend,
+      routine,
+      program.root,
+      variables.map((one) => ({ ...one, label })),
+      isNew,
+    );
+  } catch (error) {
+    if (isNew || !routine.isUnchecked || !(error instanceof SqlError)) throw error;
+  }
   return program;
 }
 

@@ -243,6 +243,39 @@ folderTest("stored functions and operators with their former OIDs mean the same"
   await assertFails(db.query("insert into hooks values ('lower(text)')"), "23505");
 });
 
+async function markAsFormat9(path: string): Promise<void> {
+  await using store = await Database.open(path);
+  const header = parseJson(store.getSync(keyOf(HEADER))!);
+  await store.write([operation(keyOf(HEADER), { ...header, format: 9 })]);
+}
+
+folderTest(
+  "routines and privileges of format 9 mean the same, and are upgraded once",
+  async (path) => {
+    await reopened(
+      path,
+      `create role app; create extension pgcrypto;
+    revoke execute on function pg_catalog.gen_random_uuid() from public;
+    set check_function_bodies = off;
+    create function lax() returns int language plpgsql
+      as 'begin if false then unknown := 1; end if; return 1; end'`,
+    );
+    await markAsFormat9(path);
+    {
+      await using db = await Engine.open(path);
+      assertEquals(await valuesOf(db, "select lax()"), [1]);
+      await assertFails(
+        db.session().query("set role app; select public.gen_random_uuid()"),
+        "42501",
+      );
+    }
+
+    await using store = await Database.open(path);
+    const { format, needsUpgrade } = parseJson(store.getSync(keyOf(HEADER))!);
+    assertEquals([format, needsUpgrade], [10, undefined]);
+  },
+);
+
 folderTest(
   "pages with the former OIDs of an extension's functions get the new ones",
   async (path) => {
@@ -254,6 +287,7 @@ folderTest(
     create table hooks (f regprocedure primary key, o regoperator[]);
     insert into hooks values (${digest}, array[${arrow}]), (4294967295, null)`,
     );
+    await markAsFormat9(path);
 
     await using db = await Engine.open(path);
     assertEquals(

@@ -11,10 +11,12 @@
 // header lists it as `garbage: [from, to][]` in hexadecimal until it has been deleted in parts, which opening
 // completes after a crash.
 //
-// This is format 9. A folder of format 7 or 8 is a valid one of format 9, and opening it changes only that number:
+// This is format 10. Opening a folder of any earlier format adds `needsUpgrade` to its header, which stays until
+// upgrade.ts has brought its definitions and rows up to date. Formats 7 to 9 need no other change:
 //
 //   7  has large values within their rows, no values of dropped columns, and has had no replication slot
 //   8  may have had a replication slot
+//   9  may have large values on pages of their own, but has no base types or conversions
 //
 // Opening converts the earlier ones, which have a key for each row and no pages:
 //
@@ -130,6 +132,7 @@ export class Folder {
   #hasFailedSync = false;
   /** It is an earlier one only until the folder has been converted. */
   #format: number = FORMATS.latest;
+  #needsUpgrade = false;
   /** The LSN in the latest header that has been queued. */
   #savedLsn = 0;
   /** The state of each database before the commits that are queued. */
@@ -288,6 +291,13 @@ export class Folder {
     this.flushed = this.flushed.then(() => this.#flush(batch));
     // Sessions report the failure when they wait for it.
     this.flushed.catch(() => {});
+  }
+
+  /** Runs `upgrade` if the folder is from an earlier format, and at each start until it returns `true`. */
+  async upgrade(upgrade: () => Promise<boolean>): Promise<void> {
+    if (!this.#needsUpgrade || !await upgrade()) return;
+    this.#needsUpgrade = false;
+    this.enqueue([]);
   }
 
   /** It ends with a checkpoint, so that the next start has no log to apply. */
@@ -537,7 +547,9 @@ export class Folder {
     const loggedBytes = this.cluster.next.loggedBytes || undefined;
     const garbage = this.#garbage.length > 0 ? this.#garbage : undefined;
     const format = Math.max(this.#format, garbage ? FORMATS.garbage : FORMATS.first);
-    return operation(keyOf(HEADER), { format, oid, position, transaction, loggedBytes, garbage });
+    const needsUpgrade = this.#needsUpgrade && format >= FORMATS.currentOids || undefined;
+    const next = { oid, position, transaction, loggedBytes };
+    return operation(keyOf(HEADER), { format, ...next, garbage, needsUpgrade });
   }
 
   #clusterOperation(): Operation {
@@ -560,7 +572,9 @@ export class Folder {
       key.length % KEY_BYTES === 0;
     if (hasLostHeader) throw new SqlError("XX001", "its header is missing");
     const isHeader = Buffer.compare(key, keyOf(HEADER)) === 0;
-    const { format, garbage, ...next } = parseJson(isHeader ? entry[1] : Buffer.from("{}"));
+    const { format, garbage, needsUpgrade, ...next } = parseJson(
+      isHeader ? entry[1] : Buffer.from("{}"),
+    );
     const isKnown = format >= FORMATS.shortRows && format <= FORMATS.latest;
     if (!isKnown && format !== (garbage ? FORMATS.garbage : FORMATS.first)) {
       const reason = format
@@ -569,6 +583,7 @@ export class Folder {
       throw new SqlError("55000", `cannot open "${path}": ${reason}`);
     }
     this.#format = isKnown ? format : FORMATS.first;
+    this.#needsUpgrade = needsUpgrade === true || this.#format < FORMATS.currentOids;
     Object.assign(this.cluster.next, next);
     this.cluster.aborted.firstKnown = this.cluster.next.transaction;
     this.#garbage = garbage ?? [];

@@ -14,7 +14,8 @@ export const FORMATS = {
   shortRows: 3,
   lastWithRows: 6,
   pages: 7,
-  latest: 9,
+  currentOids: 10,
+  latest: 10,
 } as const;
 
 const decoder = new TextDecoder();

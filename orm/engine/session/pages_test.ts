@@ -295,7 +295,7 @@ Deno.test("a folder of format 8 with large values in its rows and a slot opens w
       ),
       [false, true, false],
     );
-    assertEquals(parseJson(folderOf(db).store.getSync(keyOf(HEADER))!).format, 9);
+    assertEquals(parseJson(folderOf(db).store.getSync(keyOf(HEADER))!).format, 10);
     await db.query("update t set n = 1");
   }
   await using db = await openOn(files);

@@ -3,8 +3,9 @@ import { inDefaultOrder } from "../../analyzer/collations.ts";
 import type { Expr } from "../../plan/expr.ts";
 import { type Plan, sort, type SortKey } from "../../plan/plan.ts";
 import type { Of } from "../../syntax/ast.ts";
+import { partition } from "../conditions.ts";
 import { ascending } from "../ordering.ts";
-import { pushThrough } from "../pushdown.ts";
+import { isLeakproof, pushThrough, type Split } from "../pushdown.ts";
 import { type Candidate, cheapest, OPERATOR_COST, ROW_COST } from "./candidates.ts";
 import { type JoinContext, restricted } from "./joins.ts";
 
@@ -146,6 +147,15 @@ function compared(context: JoinContext, given: SetOperation, found: Operand[]): 
   ]);
 }
 
+/** A condition goes below the removal of duplicates only if it treats equal values alike. */
+function splitConditions(plan: SetOperation, conditions: Expr[]): Split {
+  if (plan.kind !== "union" || plan.all) return pushThrough(plan, conditions);
+
+  const [comparisons, others] = partition(conditions, isLeakproof);
+  const { kept, pushed } = pushThrough({ ...plan, all: true }, comparisons);
+  return { kept: [...kept, ...others], pushed };
+}
+
 /** The candidates for the rows of a set operation that meet the conditions. */
 export function combined(
   context: JoinContext,
@@ -153,7 +163,7 @@ export function combined(
   conditions: Expr[],
 ): Candidate[] | undefined {
   const isUnion = plan.kind === "union";
-  const { kept, pushed } = pushThrough(isUnion ? { ...plan, all: true } : plan, conditions);
+  const { kept, pushed } = splitConditions(plan, conditions);
 
   // Only UNION ALL can stop early, so the others ignore a limit above them.
   const { search } = context;
