@@ -138,7 +138,7 @@ export function refuseIncomplete(service: Field, { obstacles }: Plan): void {
     if (!isAwaited || !obstacles.has(name)) continue;
     service.fail(
       `${service.key} needs ${name} to complete, but ${obstacles.get(name)}. ` +
-        `Run that step yourself, and start ${service.key} with --no-deps`,
+        `Run that step yourself, and then \`up --no-deps ${service.key}\``,
       "unsupported",
     );
   }

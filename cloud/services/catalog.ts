@@ -73,6 +73,6 @@ export function serviceNamed(word: string, among = CATALOG): ServiceDefinition {
   const definition = findService(word);
   if (definition !== undefined) return definition;
   const hint = didYouMean(word, among.flatMap(wordsOf)) ||
-    ` The services are ${among.map(({ name }) => name).join(", ")}.`;
+    ` The services are ${among.flatMap(wordsOf).join(", ")}.`;
   throw new TypeError(`Unknown service ${JSON.stringify(word)}.${hint}`);
 }

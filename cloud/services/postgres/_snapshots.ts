@@ -72,7 +72,7 @@ export class Snapshots {
       throw new Error(`Every restore replaces "${BEFORE_RESTORE}". Choose another name.`);
     }
     if (!replace && this.#store.has(name)) {
-      throw new Error(`The snapshot "${name}" exists. Choose another name, or replace it.`);
+      throw new Error(`The snapshot "${name}" exists. Choose another name, or add --replace.`);
     }
     await this.#store.add(name, (folder) => this.#host.engine().backup(folder));
   }
