@@ -2,7 +2,9 @@
 import { dirname, join } from "@std/path/posix";
 import { INTERNAL, SCOPE, STD } from "./_jsr_packages.ts";
 
-/** The target of a relative link. JSR shows a page of the manual as source, which has no anchors. */
+/**
+ * The target of a relative link. JSR shows a page of the manual as source, which has no anchors.
+ */
 const RELATIVE_TARGET = /(?<=\]\()(?![a-z]+:|#)(?<path>[^)#\s]+)(?:#[^)]*)?(?=\))/g;
 
 export const INTERNAL_README: string = `# ${SCOPE}/${INTERNAL}\n\n` +
@@ -27,7 +29,9 @@ function firstSentenceOf(doc: string): string {
   return sentence.replaceAll(/\{@link(?:code)? ([^}]+)\}/g, "`$1`");
 }
 
-/** Returns the last section of a module's page. `docs` has the comment of each public entry point. */
+/**
+ * Returns the last section of a module's page. `docs` has the comment of each public entry point.
+ */
 export function listOfEntries(name: string, docs: ReadonlyMap<string, string>): string {
   const entries = [...docs].sort().map(([entry, doc]) => {
     const url = `https://jsr.io/${SCOPE}/${name}/doc${entry.slice(1)}`;

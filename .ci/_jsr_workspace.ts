@@ -156,13 +156,19 @@ class Workspace {
     files.set("README.md", readme);
   }
 
-  /** Returns a module's README. In the repository it uses `@groundwork/std`, so that its examples run. */
+  /**
+   * Returns a module's README. In the repository it uses `@groundwork/std`, so that its examples
+   * run.
+   */
   #readmeOf(name: string): string {
     return this.#withOwnNames(this.#pageOf(`${name}/README.md`), ANY_PATH)
       .replace(`deno add jsr:${SCOPE}/${STD}`, `deno add jsr:${SCOPE}/${name}`);
   }
 
-  /** Returns a page whose links lead to JSR: to a package, to an entry point's symbols, or to a file. */
+  /**
+   * Returns a page whose links lead to JSR: to a package, to an entry point's symbols, or to a
+   * file.
+   */
   #pageOf(page: string): string {
     return withAbsoluteLinks(page, this.#sources.get(page)!, (path) => {
       if (!this.#sources.has(path)) throw new Error(`${page} links to the unpublished ${path}`);

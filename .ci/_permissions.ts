@@ -1,8 +1,8 @@
 /**
  * Lets plain `deno test` skip the tests that lack a permission, and say which flag they need.
  *
- * Only running a test shows what it needs, and Deno cannot ignore a test that has begun. Such a test
- * therefore ends with an ignored step, and Deno's summary counts it as passed.
+ * Only running a test shows what it needs, and Deno cannot ignore a test that has begun. Such a
+ * test therefore ends with an ignored step, and Deno's summary counts it as passed.
  */
 import { DENIAL, watchDenials } from "../_internal/cli/denials.ts";
 import { definitionOf } from "./_test_definition.ts";
@@ -10,7 +10,10 @@ import { definitionOf } from "./_test_definition.ts";
 const PERMISSIONS = ["read", "write", "net", "env", "run", "sys", "ffi"] as const;
 /** All that Deno tells of a thread that may not read its file. */
 const FAILED_THREAD = "Unhandled error in child worker";
-/** How often to give up on a test that has had a denial. It may be waiting for a server that could not start. */
+/**
+ * How often to give up on a test that has had a denial. It may be waiting for a server that could
+ * not start.
+ */
 const PATIENCE_MS = 5_000;
 
 // Before a test replaces them with fake timers.
@@ -29,7 +32,9 @@ function flagIn(text: string): string | undefined {
   return DENIAL.exec(text)?.groups?.["flag"];
 }
 
-/** Returns the flag that explains a failure, if one does. A denial in a thread arrives only as text. */
+/**
+ * Returns the flag that explains a failure, if one does. A denial in a thread arrives only as text.
+ */
 function flagFor(error: unknown): string | undefined {
   const text = Deno.inspect(error);
   if (text.includes(FAILED_THREAD) && lacks("read")) return "--allow-read";

@@ -1,6 +1,6 @@
 /**
- * Fails if a function or class of a library's main entry has no example that runs as a test. A member
- * of a family may say `@see {@linkcode NAME} for an example.` instead.
+ * Fails if a function or class of a library's main entry has no example that runs as a test. A
+ * member of a family may say `@see {@linkcode NAME} for an example.` instead.
  *
  * Takes the argument that `.ci/std.ts` printed, if any.
  */

@@ -7,8 +7,9 @@ import { importsOf, unitOf } from "./layers.ts";
 const WEBSOCKET_SERVER = { "web": 9, "web/server": 6, "web/websocket": 17, "web/http2": 1 };
 
 /**
- * What a main entry may bring besides the floor and its own unit: folders, each with its most files.
- * Whoever raises a number should first look for a lighter entrance, such as an `internal.ts`.
+ * What a main entry may bring besides the floor and its own unit: folders, each with its most
+ * files. Whoever raises a number should first look for a lighter entrance, such as an
+ * `internal.ts`.
  */
 const ALLOWED: Readonly<Record<string, Record<string, number>>> = {
   parser: { "parser/json": Infinity, "parser/regexp": 8 },
@@ -25,7 +26,9 @@ const ALLOWED: Readonly<Record<string, Record<string, number>>> = {
   git: { "parser/regexp": 6 },
 };
 
-/** Lists the files that `deno cache` fetches for an entry: with its types, and what it loads late. */
+/**
+ * Lists the files that `deno cache` fetches for an entry: with its types, and what it loads late.
+ */
 function filesOf(entry: string): string[] {
   const files = new Set([entry]);
   for (const file of files) {

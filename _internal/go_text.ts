@@ -52,7 +52,10 @@ const DURATION = new RegExp(`^${UNITS.map(([name]) => `(?:\\d+${name})?`).join("
 /** The longest duration that Go can hold, about 292 years. */
 export const MAX_DURATION_MS = 2 ** 63 / 1e6;
 
-/** Reads a duration as milliseconds. Prometheus takes only whole numbers, from the largest unit down. */
+/**
+ * Reads a duration as milliseconds. Prometheus takes only whole numbers, from the largest unit
+ * down.
+ */
 export function parsePrometheusDuration(text: string): number | undefined {
   const totalMs = text === "0" || DURATION.test(text) ? parseDuration(text) : undefined;
   return totalMs !== undefined && totalMs <= MAX_DURATION_MS ? totalMs : undefined;

@@ -27,8 +27,8 @@ export interface HealthRules {
 }
 
 /**
- * Runs a check once and returns its exit code. When it is ready to start, it calls `begin()` for the
- * signal that ends it, so that its preparation does not count against the time limit.
+ * Runs a check once and returns its exit code. When it is ready to start, it calls `begin()` for
+ * the signal that ends it, so that its preparation does not count against the time limit.
  */
 export type Probe = (begin: () => AbortSignal, print: (text: string) => void) => Promise<number>;
 

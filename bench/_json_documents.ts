@@ -1,4 +1,7 @@
-/** The documents of the JSON benchmark: simdjson's, or without that suite made-up ones of the same kinds. */
+/**
+ * The documents of the JSON benchmark: simdjson's, or without that suite made-up ones of the same
+ * kinds.
+ */
 import { randomIntegers } from "../_internal/testing/random.ts";
 import { findSuite } from "../_internal/testing/suites.ts";
 

@@ -3,11 +3,11 @@
  * the same files), and against isomorphic-git and just-git, which are libraries and run in this
  * process, without a start to pay for.
  *
- * `GROUNDWORK_GIT_REPOSITORY` names the repository: a bare one or a worktree's `.git`, complete, which
- * is only read. Without it, a history of 2,000 commits is generated. Worktrees of 3,000 and 100,000 files
- * are made in a temporary folder. The group "start" is what `status` takes in an empty repository: subtract it from
- * the others to see the work alone. `GROUNDWORK_GIT_BLAME` names the file that is blamed, the file
- * with the most commits of the last 500 if unset.
+ * `GROUNDWORK_GIT_REPOSITORY` names the repository: a bare one or a worktree's `.git`, complete,
+ * which is only read. Without it, a history of 2,000 commits is generated. Worktrees of 3,000 and
+ * 100,000 files are made in a temporary folder. The group "start" is what `status` takes in an
+ * empty repository: subtract it from the others to see the work alone. `GROUNDWORK_GIT_BLAME` names
+ * the file that is blamed, the file with the most commits of the last 500 if unset.
  *
  * A line of JSON before the report gives the sizes of packs made from scratch.
  *

@@ -260,7 +260,9 @@ for (const open of opens) {
   }
 }
 
-/** The stores that are filled before their first workload, so that the earlier rows need not wait. */
+/**
+ * The stores that are filled before their first workload, so that the earlier rows need not wait.
+ */
 const empty = new Set(stores);
 
 function group(

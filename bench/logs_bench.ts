@@ -2,7 +2,8 @@
  * The log server, as a program of its own, beside `gzip -6` and `zgrep` on the same 1,000,000 lines
  * (59 MB) from four hosts: intake by Loki's JSON push with fsync, the size on disk, three searches
  * through `LogClient`, a metric query, and 100 tails at 1,000 lines a second. Times are wall-clock.
- * It prints one row of `deno task bench` for the intake and each figure that has a peer, and the others to stderr.
+ * It prints one row of `deno task bench` for the intake and each figure that has a peer, and the
+ * others to stderr.
  */
 import { join } from "@std/path";
 import { STD_FLAGS } from "../_internal/testing/deno.ts";

@@ -32,7 +32,8 @@ function plainView({ buffer, byteOffset, length }: Uint8Array): Uint8Array {
 }
 
 /**
- * The bytes of `data` as a byte string. Throws `GitError` ("corrupt") when `data` ends before `end`.
+ * The bytes of `data` as a byte string. Throws `GitError` ("corrupt") when `data` ends before
+ * `end`.
  *
  * @see {@linkcode encodeText} for an example.
  */

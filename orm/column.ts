@@ -547,7 +547,8 @@ export function json<T>(...given: [name?: string]): ColumnBuilder<T | null, "opt
 }
 
 /**
- * A column of SQLite's whose values differ in type. Integers are `bigint`, so each is written back as it was.
+ * A column of SQLite's whose values differ in type. Integers are `bigint`, so each is written back
+ * as it was.
  *
  * @see {@linkcode ColumnBuilder} for an example.
  */

@@ -308,7 +308,8 @@ export function placeholder<T = unknown>(name: string, kind?: ValueKind): Sql<T>
 }
 
 /**
- * A name in the statement's text, quoted for the dialect: a table or a column that is not a model's.
+ * A name in the statement's text, quoted for the dialect: a table or a column that is not a
+ * model's.
  *
  * @example
  * ```ts

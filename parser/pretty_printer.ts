@@ -49,7 +49,8 @@ export function indent(...body: Document[]): DocumentNode {
 }
 
 /**
- * One document where the group around it is broken, another where it is flat (a trailing comma, say).
+ * One document where the group around it is broken, another where it is flat (a trailing comma,
+ * say).
  *
  * @example
  * ```ts

@@ -48,7 +48,8 @@ export function encodeConfChange(change: ConfChange): Uint8Array {
 }
 
 /**
- * Encodes a change of one member as the data of an `EntryConfChange`, the form that etcd itself uses.
+ * Encodes a change of one member as the data of an `EntryConfChange`, the form that etcd itself
+ * uses.
  *
  * @see {@linkcode encodeConfChange} for an example.
  */
@@ -65,7 +66,8 @@ export function encodeConfChangeV1(
 }
 
 /**
- * Decodes the change in an `EntryConfChange` or `EntryConfChangeV2`. Throws a `RaftError` (`corrupted`).
+ * Decodes the change in an `EntryConfChange` or `EntryConfChangeV2`. Throws a `RaftError`
+ * (`corrupted`).
  *
  * @see {@linkcode encodeConfChange} for an example.
  */

@@ -72,7 +72,8 @@ function placeOf(address: string): Address {
 }
 
 /**
- * Connects members by `rpc`, over TCP, Unix sockets or any byte stream. Needs `--allow-net` for their addresses.
+ * Connects members by `rpc`, over TCP, Unix sockets or any byte stream. Needs `--allow-net` for
+ * their addresses.
  *
  * @example
  * ```ts

@@ -37,7 +37,8 @@ export function random(next: Random = Math.random): BalancePolicy {
 }
 
 /**
- * One after another. Clients begin at different places, so that they don't all call the first one first.
+ * One after another. Clients begin at different places, so that they don't all call the first one
+ * first.
  *
  * @example
  * ```ts
@@ -73,7 +74,8 @@ export function roundRobin(next: Random = Math.random): BalancePolicy {
 }
 
 /**
- * One after another by their weights, evenly mixed: weights of 5, 1 and 1 give a a b a c a a (as nginx does it).
+ * One after another by their weights, evenly mixed: weights of 5, 1 and 1 give a a b a c a a (as
+ * nginx does it).
  *
  * @see {@linkcode roundRobin} for an example.
  */
@@ -108,7 +110,8 @@ export function leastLoaded(next: Random = Math.random): BalancePolicy {
 }
 
 /**
- * The less loaded of two endpoints taken by chance: nearly as even as looking at all, without the rush to the least loaded one.
+ * The less loaded of two endpoints taken by chance: nearly as even as looking at all, without the
+ * rush to the least loaded one.
  *
  * @see {@linkcode roundRobin} for an example.
  */

@@ -1,7 +1,8 @@
 import { CodecError } from "./codec_error.ts";
 import type { CodecMessage, RpcCodec } from "./codec.ts";
 
-// These name only what the codec needs, so that `rpc` does not download `rpc/protobuf` for its types.
+// These name only what the codec needs, so that `rpc` does not download `rpc/protobuf` for its
+// types.
 
 /** The part of a `MessageType` of `rpc/protobuf` that {@linkcode protobufCodec} uses. */
 export interface ProtobufMessageType {

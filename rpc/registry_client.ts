@@ -164,7 +164,8 @@ class RestartGrace {
 }
 
 /**
- * The endpoints that an `RpcRegistry` knows for a service, with each change. While the registry is away the last list stays.
+ * The endpoints that an `RpcRegistry` knows for a service, with each change. While the registry is
+ * away the last list stays.
  *
  * @see {@linkcode RpcRegistry} for an example.
  */

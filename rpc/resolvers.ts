@@ -89,7 +89,8 @@ export interface DnsResolverOptions {
 }
 
 /**
- * Endpoints by DNS: one for each record. Of SRV records those with the lowest priority count. Needs `--allow-net`.
+ * Endpoints by DNS: one for each record. Of SRV records those with the lowest priority count. Needs
+ * `--allow-net`.
  *
  * @example
  * ```ts

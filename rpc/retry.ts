@@ -17,7 +17,8 @@ export interface RetryBudgetOptions {
 }
 
 /**
- * Keeps retries and hedges to a small part of the calls, so that a service in trouble does not get more of it.
+ * Keeps retries and hedges to a small part of the calls, so that a service in trouble does not get
+ * more of it.
  *
  * @example
  * ```ts
@@ -79,7 +80,8 @@ export interface BackoffOptions {
 }
 
 /**
- * The time before the next try: any between nothing and a bound that doubles, so that clients don't come back together.
+ * The time before the next try: any between nothing and a bound that doubles, so that clients don't
+ * come back together.
  *
  * @example
  * ```ts

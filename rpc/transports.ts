@@ -114,7 +114,8 @@ export function fromMessagePort(port: MessagePort | Worker): RpcStream {
 }
 
 /**
- * A stream over a WebSocket of `web`, or one of the platform that is open or opening. The socket belongs to the stream then.
+ * A stream over a WebSocket of `web`, or one of the platform that is open or opening. The socket
+ * belongs to the stream then.
  *
  * @example
  * ```ts

@@ -4,8 +4,9 @@
 export const DENIAL: RegExp = /Requires \w+ access.*?(?<flag>--allow-[\w-]+) flag/;
 
 /**
- * Calls back with the message of every `NotCapable` error as it is made: its constructor assigns its
- * name. This changes a built-in class, so it is for a program's entry point, never for a library.
+ * Calls back with the message of every `NotCapable` error as it is made: its constructor assigns
+ * its name. This changes a built-in class, so it is for a program's entry point, never for a
+ * library.
  */
 export function watchDenials(onDenial: (message: string) => void): void {
   Object.defineProperty(Deno.errors.NotCapable.prototype, "name", {

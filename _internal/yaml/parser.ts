@@ -1,6 +1,7 @@
 /**
- * The parser of all YAML files. It keeps tags, positions and the spelling of scalars, which `@std/yaml`
- * drops. Aliases and `<<` are resolved. As in Go's parser, which Compose and Prometheus use, a key is a scalar, and lines inside brackets or quotes have any indentation.
+ * The parser of all YAML files. It keeps tags, positions and the spelling of scalars, which
+ * `@std/yaml` drops. Aliases and `<<` are resolved. As in Go's parser, which Compose and Prometheus
+ * use, a key is a scalar, and lines inside brackets or quotes have any indentation.
  */
 import { Scanner } from "./scanner.ts";
 

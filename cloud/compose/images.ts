@@ -43,7 +43,9 @@ const DOCKER_HUB = /^(?:(?:index|registry-1)\.)?docker\.io\//;
 /** These only end in the name of a known image, in whichever registry they are. */
 const OTHER_PRODUCT = /(?:^|\/)supabase\/postgres$/;
 
-/** Returns an image's repository and tag, without its registry and the prefix of official images. */
+/**
+ * Returns an image's repository and tag, without its registry and the prefix of official images.
+ */
 export function referenceOf(text: string): Reference {
   const { path, tag = "latest" } = splitImageName(text);
   return { repository: path.replace(/^(?:docker\/)?library\//, ""), tag };

@@ -104,7 +104,10 @@ function definitionOf(column: DraftColumn, all: readonly DatabaseObject[]): stri
   ].filter(Boolean).join(" ");
 }
 
-/** Creates the table, and returns its name in the list. Rows of the form without a name are left out. */
+/**
+ * Creates the table, and returns its name in the list. Rows of the form without a name are left
+ * out.
+ */
 export async function createTable(view: DatabaseView, draft: Draft): Promise<string> {
   const columns = draft.columns.filter(({ name }) => name !== "");
   if (draft.name === "" || columns.length === 0) {

@@ -12,7 +12,8 @@
  * folder, such as `sql`. A volume may also have a folder `files`, with what programs have written into it.
  * No project's name begins with `_`.
  *
- * Version 3 is the same below the user's data folder, but for the mounted folders of `bind_places.ts`.
+ * Version 3 is the same below the user's data folder, but for the mounted folders of
+ * `bind_places.ts`.
  *
  * Version 1 has `PROJECT/TYPE/NAME/sql`, where TYPE is `volume`, `bind`, `container` or `tmpfs`. Such a
  * folder is moved when its service is first used.

@@ -80,8 +80,8 @@ export class JumpingClock implements TestClock {
   }
 
   /**
-   * Sets the date at once. A later one is then reached as by `advance()`. For an earlier one, timers
-   * keep the time that they have left.
+   * Sets the date at once. A later one is then reached as by `advance()`. For an earlier one,
+   * timers keep the time that they have left.
    */
   setTime(timeMs: number, isFrozen: boolean): Promise<void> {
     const durationMs = timeMs - this.now();

@@ -5,7 +5,9 @@ const END_MS = Date.UTC(3_000, 0, 1);
 const ISO_TIME =
   /^(?<day>\d{4}-\d\d-\d\d)(?:T\d\d:\d\d(?::\d\d(?:\.\d{1,3}0*)?)?(?:Z|[+-]\d\d:\d\d))?$/;
 
-/** Returns `NaN` also for what `Date.parse()` would guess, round or carry over, such as 30 February. */
+/**
+ * Returns `NaN` also for what `Date.parse()` would guess, round or carry over, such as 30 February.
+ */
 function parse(text: string): number {
   const day = ISO_TIME.exec(text)?.groups?.["day"];
   const isRealDay = day !== undefined && new Date(day).getUTCDate() === Number(day.slice(-2));

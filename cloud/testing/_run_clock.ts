@@ -1,4 +1,6 @@
-/** The clock of all servers of `groundwork run --time`, and the URL by which any language moves it. */
+/**
+ * The clock of all servers of `groundwork run --time`, and the URL by which any language moves it.
+ */
 import { messageOf } from "../../_internal/message_of.ts";
 import { systemClock } from "../../_internal/time.ts";
 import { serve } from "../../web/server/mod.ts";

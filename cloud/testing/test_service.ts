@@ -74,9 +74,9 @@ export interface TestService extends AsyncDisposable {
    */
   advanceTime(durationMs: number): Promise<void>;
   /**
-   * Sets the server's clock to a `Date`, epoch milliseconds or an ISO 8601 string, from which it runs
-   * on. A later time has the effect of {@linkcode TestService.advanceTime}. With an earlier one, TTLs
-   * and leases keep the time that they have left.
+   * Sets the server's clock to a `Date`, epoch milliseconds or an ISO 8601 string, from which it
+   * runs on. A later time has the effect of {@linkcode TestService.advanceTime}. With an earlier
+   * one, TTLs and leases keep the time that they have left.
    *
    * The time must be in the years 1970 to 2999, and a string needs a zone. Stored dates do not
    * move, and neither do deadlines that clients compute, as for Deno KV's entries and presigned
@@ -87,8 +87,8 @@ export interface TestService extends AsyncDisposable {
    */
   setTime(time: Date | number | string): Promise<void>;
   /**
-   * Like {@linkcode TestService.setTime}, but the clock then stands still, by default at its present
-   * time. Nothing expires by itself, but timeouts and sleeps still end in real time.
+   * Like {@linkcode TestService.setTime}, but the clock then stands still, by default at its
+   * present time. Nothing expires by itself, but timeouts and sleeps still end in real time.
    */
   freezeTime(time?: Date | number | string): Promise<void>;
   /** Closes all open connections without notice. New ones are accepted. */

@@ -32,12 +32,15 @@ const HELP = "usage: git [options] COMMAND [ARGUMENT...]\n\n" +
   "    -p, -P                     Use a pager, or none\n" +
   "    -v, --version              Print the version\n";
 
-/** Deno's message about the latest permission that it denied, once {@linkcode explainDenials} has run. */
+/**
+ * Deno's message about the latest permission that it denied, once {@linkcode explainDenials} has
+ * run.
+ */
 let denial: string | undefined;
 
 /**
- * Makes a failure name the permission that the process lacked. Like Git, the commands take a file that
- * they cannot reach for an absent one in many places, and so lose Deno's message.
+ * Makes a failure name the permission that the process lacked. Like Git, the commands take a file
+ * that they cannot reach for an absent one in many places, and so lose Deno's message.
  */
 export function explainDenials(): void {
   watchDenials((message) => denial = message);

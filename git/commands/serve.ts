@@ -94,7 +94,8 @@ async function host({ text, flags }: Given<typeof OPTIONS>, cli: Cli): Promise<v
     return (isBrowser ? guard.refuse(request, info) : undefined) ?? handler(request);
   };
 
-  // Loaded here, so that the library, which can run every command, does not download an HTTP server.
+  // Loaded here, so that the library, which can run every command, does not download an HTTP
+  // server.
   const { serve } = await import("../../web/server/mod.ts");
   const server = await startOnFreePort(
     port ?? DEFAULT_PORT,

@@ -25,8 +25,9 @@ function message(type: string, ...parts: Buffer[]): Buffer {
 }
 
 /**
- * Encodes a type and its fields: `"text"` ends in a zero byte, `'text'` and `x00ff` follow their length,
- * `1h` has 16 bits, `1` has 32, and any other word is its letters. Between backticks, `\n` is a line feed.
+ * Encodes a type and its fields: `"text"` ends in a zero byte, `'text'` and `x00ff` follow their
+ * length, `1h` has 16 bits, `1` has 32, and any other word is its letters. Between backticks, `\n`
+ * is a line feed.
  */
 function encodeMessage(text: string): Buffer {
   const [type, ...fields] = text.match(/"[^"]*"|'[^']*'|\S+/g)!;

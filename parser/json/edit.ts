@@ -70,9 +70,9 @@ interface Route {
  * notation. It needs little memory besides the text; the time grows with the text.
  *
  * @param text The text. One without a value, such as an empty file, gets one.
- * @param path A JSON Pointer, or the keys and indices on the way. The last step may be a new key, or
- * the index after the last item, for which `-` and `-1` stand. A value that is missing on the way is
- * created: an array if the next step is `-` or the number 0 or -1, and otherwise an object.
+ * @param path A JSON Pointer, or the keys and indices on the way. The last step may be a new key,
+ * or the index after the last item, for which `-` and `-1` stand. A value that is missing on the
+ * way is created: an array if the next step is `-` or the number 0 or -1, and otherwise an object.
  * @param value The new value; undefined removes the member (all of a repeated key) or item, with its comma and the comment
  * that ends its line.
  * @returns The changed text.

@@ -3,7 +3,9 @@ import { BaseRpcClient, type BaseRpcClientOptions } from "../base_client.ts";
 
 /** A client like that of `RpcClient.over()`, without the code that opens URLs. */
 export class StreamRpcClient extends BaseRpcClient {
-  /** Makes a client over streams that `open` gives: one now, and another after each lost connection. */
+  /**
+   * Makes a client over streams that `open` gives: one now, and another after each lost connection.
+   */
   static over(
     open: () => Promise<RpcStream>,
     options: BaseRpcClientOptions,

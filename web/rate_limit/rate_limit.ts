@@ -47,7 +47,8 @@ export class LeakyBucket extends MemoryRateLimiter {
 }
 
 /**
- * The generic cell rate algorithm: the decisions of a token bucket, from a theoretical arrival time.
+ * The generic cell rate algorithm: the decisions of a token bucket, from a theoretical arrival
+ * time.
  *
  * @see {@linkcode MemoryRateLimiter} for an example.
  */
@@ -72,7 +73,8 @@ export class FixedWindow extends MemoryRateLimiter {
 }
 
 /**
- * Estimates a sliding window from two counts, as if the previous window's requests had arrived evenly.
+ * Estimates a sliding window from two counts, as if the previous window's requests had arrived
+ * evenly.
  *
  * @see {@linkcode MemoryRateLimiter} for an example.
  */

@@ -3,9 +3,10 @@ import type { WebSocketConnection } from "./websocket_connection.ts";
 import { WebSocketAcceptor, type WebSocketServerOptions } from "./accept.ts";
 
 /**
- * Accepts a WebSocket over HTTP/1.1 (RFC 6455) or HTTP/2 (RFC 8441), also under `Deno.serve`. The handler returns the response
- * that this returns, and `onOpen` gets the socket, which stays open until either end closes it. A
- * request that is not a valid handshake gets 426 or 400, one from a foreign origin 403.
+ * Accepts a WebSocket over HTTP/1.1 (RFC 6455) or HTTP/2 (RFC 8441), also under `Deno.serve`. The
+ * handler returns the response that this returns, and `onOpen` gets the socket, which stays open
+ * until either end closes it. A request that is not a valid handshake gets 426 or 400, one from a
+ * foreign origin 403.
  *
  * @example
  * ```ts

@@ -44,7 +44,9 @@ export function encodingOf(client: Caller, value: Value): string {
   return value.type === "array" ? "sliced-array" : "stream";
 }
 
-/** Notes whether a hash has outgrown a listpack by getting the fields and values from `first` on. */
+/**
+ * Notes whether a hash has outgrown a listpack by getting the fields and values from `first` on.
+ */
 export function noteGrowth(
   { engine: { config } }: Caller,
   hash: HashValue,

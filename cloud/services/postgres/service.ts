@@ -59,7 +59,10 @@ async function fill(
   });
 }
 
-/** Without usable files the server starts without TLS, since only a running one can change its settings. */
+/**
+ * Without usable files the server starts without TLS, since only a running one can change its
+ * settings.
+ */
 async function storedTlsOf(
   engine: Engine,
   settings: PostgresSettings,

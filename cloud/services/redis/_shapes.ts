@@ -68,7 +68,9 @@ async function look(session: RedisSession, ...command: string[]): Promise<RespVa
   return reply!;
 }
 
-/** Reads a page by a cursor. A search may end a page early, so that it does not hold up the server. */
+/**
+ * Reads a page by a cursor. A search may end a page early, so that it does not hold up the server.
+ */
 async function scan(
   session: RedisSession,
   command: string,

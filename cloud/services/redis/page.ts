@@ -159,7 +159,10 @@ function mountCommands(console: ConsoleMount, address: () => OpenRedis | undefin
   });
 }
 
-/** Registers the routes that pass over all keys or listen to channels. They respond with JSON lines, and end if the client leaves. */
+/**
+ * Registers the routes that pass over all keys or listen to channels. They respond with JSON lines,
+ * and end if the client leaves.
+ */
 function mountStreams(console: ConsoleMount, address: () => OpenRedis | undefined): void {
   type Pass = (session: RedisSession, range: KeyRange) => AsyncIterable<object> | Promise<object>;
 

@@ -58,7 +58,10 @@ import { rowOf } from "./rows.ts";
 import { located, type NamedExpr, type Scope } from "./scope.ts";
 import { needsVersion } from "../versions.ts";
 
-/** Bind can give only 65,535, but PostgreSQL prepares a statement with more, and drivers test for that. */
+/**
+ * Bind can give only 65,535, but PostgreSQL prepares a statement with more, and drivers test for
+ * that.
+ */
 const MAX_PARAMETERS = 2 ** 20;
 const INTERNAL_OID = 2_281;
 
@@ -229,7 +232,10 @@ function compareWithQuery(
     }));
 }
 
-/** The other side of `= NULL`, if `transform_null_equals` makes that IS NULL. Stored SQL keeps its first meaning. */
+/**
+ * The other side of `= NULL`, if `transform_null_equals` makes that IS NULL. Stored SQL keeps its
+ * first meaning.
+ */
 function comparedWithNull(
   { backend, stored, recording }: Scope,
   left: Expression,
@@ -243,14 +249,19 @@ function comparedWithNull(
   return isNull(left) ? right : left;
 }
 
-/** The opposite of the comparisons that BETWEEN stands for, which is how PostgreSQL prints NOT BETWEEN. */
+/**
+ * The opposite of the comparisons that BETWEEN stands for, which is how PostgreSQL prints NOT
+ * BETWEEN.
+ */
 function outside(node: Expression): Expression {
   if (node.kind === "operator") return { ...node, operator: node.operator === ">=" ? "<" : ">" };
   const { kind, args, pos } = node as Expression & { args: Expression[] };
   return { kind: kind === "and" ? "or" : "and", pos, args: args.map(outside) };
 }
 
-/** Stored SQL knows only the user's operators that it was written with, and so not their opposites. */
+/**
+ * Stored SQL knows only the user's operators that it was written with, and so not their opposites.
+ */
 function hasOwnOperators({ stored }: Scope): boolean {
   return Object.keys(stored?.names ?? {}).some((key) => key.startsWith("operator "));
 }

@@ -153,7 +153,8 @@ function viewScan(scope: Scope, view: Table, name: string, slots: Slot[], isTarg
     }
     : viewScope(scope, view).analyzeQuery(withLocking(scope, name, storedTree(view.query!)));
   if (hasOption(view, "security_barrier")) inner.plan = securityBarrier(inner.plan);
-  // Earlier releases had `text` for the catalogs' columns of `regproc`, and their views keep that type.
+  // Earlier releases had `text` for the catalogs' columns of `regproc`, and their views keep that
+  // type.
   const exprs = inner.columns.map(({ expr }, i) =>
     expr.type === t.regproc && slots[i]!.type === t.text
       ? coerce(scope, expr, t.text, "explicit")

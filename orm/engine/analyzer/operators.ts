@@ -321,7 +321,8 @@ export function inList(
   if (list.length === 1) return binary(scope, operator, left, list[0]!, position);
   const columns = scope.trace ? list.filter((item) => freeReferences(item).length > 0) : [];
   if (columns.length > 0) {
-    // PostgreSQL prints an array only for several items without columns, and a comparison for each other.
+    // PostgreSQL prints an array only for several items without columns, and a comparison for each
+    // other.
     const constants = list.filter((item) => !columns.includes(item));
     const compare = (item: Expr) => binary(scope, operator, left, item, position);
     const parts = constants.length > 1

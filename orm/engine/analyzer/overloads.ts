@@ -111,8 +111,9 @@ function byUnknownCategories<T extends Candidate>(candidates: T[], actual: reado
 }
 
 /**
- * Sorts overloads by the place of their schemas in the search path. A built-in one is in `pg_catalog`, or in the
- * schema of its extension. Stored SQL has only those of the catalog that it chose, so these come first.
+ * Sorts overloads by the place of their schemas in the search path. A built-in one is in
+ * `pg_catalog`, or in the schema of its extension. Stored SQL has only those of the catalog that it
+ * chose, so these come first.
  */
 export function inSearchOrder<T extends { extension?: string }>(
   { backend: { names, catalog }, stored }: Scope,

@@ -77,7 +77,10 @@ export function storedExpr(
   return scope.with({ entries: entries(scope) }).analyzeExpr(parsed(stored, expression));
 }
 
-/** A row of a table in the given slots, under the column names of `scope`. A stored row has a `tuple`. */
+/**
+ * A row of a table in the given slots, under the column names of `scope`. A stored row has a
+ * `tuple`.
+ */
 export function rowEntry(
   scope: Scope,
   table: Table,

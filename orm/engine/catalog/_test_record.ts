@@ -5,8 +5,8 @@
  * deno task script orm/engine/catalog/_test_record.ts URL15 URL16 URL17 URL18
  * ```
  *
- * It needs `psql`, and changes nothing. OIDs from 10,000 on that `initdb` gives to functions and types are
- * left out, since the engine has its own objects there.
+ * It needs `psql`, and changes nothing. OIDs from 10,000 on that `initdb` gives to functions and
+ * types are left out, since the engine has its own objects there.
  *
  * @module
  */

@@ -183,7 +183,9 @@ export function routineKey(
   return functionKey({ name: routine.name, args, extension: routine.extension });
 }
 
-/** The object that holds the comment on a built-in function, operator, cast or type, if it has one. */
+/**
+ * The object that holds the comment on a built-in function, operator, cast or type, if it has one.
+ */
 export function commentHolder(catalog: Catalog, oid: number): SystemPrivileges | undefined {
   return catalog.definedAs(String(oid)).filter((one) => one.kind === "system privileges")
     .find(({ describes }) => describes);

@@ -6,9 +6,14 @@ import { lazy } from "./lazy.ts";
 import { recorded, type RecordedTables } from "./recorded.ts";
 import { systemTypes } from "./builtin_types.ts";
 
-/** Derived OIDs are far above those of users' objects, and end where those of defaults and labels begin. */
+/**
+ * Derived OIDs are far above those of users' objects, and end where those of defaults and labels
+ * begin.
+ */
 const FIRST_DERIVED_OID = 2 ** 29;
-/** Earlier releases had them from here on, which clients that read an OID as an `int4` cannot hold. */
+/**
+ * Earlier releases had them from here on, which clients that read an OID as an `int4` cannot hold.
+ */
 export const FIRST_FORMER_OID = 2 ** 31;
 
 function formerOid(text: string): number {

@@ -24,7 +24,10 @@ export interface Extension {
 interface Bundled extends Pick<Extension, "comment" | "requires" | "script" | "operatorClasses"> {
   /** Without one, it has the default version of the server's PostgreSQL. */
   version?: string;
-  /** Whether the functions that the engine lacks are created all the same, and fail when they are called. */
+  /**
+   * Whether the functions that the engine lacks are created all the same, and fail when they are
+   * called.
+   */
   declaresFunctions?: true;
   /** The members other than functions that the engine lacks. */
   lacks?: string[];
@@ -262,7 +265,10 @@ export function versionsOf(name: string, serverVersion: number): string[] {
   return (latest ?? factsOf(name, serverVersion))?.choices ?? (version ? [version] : []);
 }
 
-/** The installed extension that has a member of this name in PostgreSQL. The engine must not have found one. */
+/**
+ * The installed extension that has a member of this name in PostgreSQL. The engine must not have
+ * found one.
+ */
 export function extensionLacking(catalog: Catalog, noun: string, name: string): string | undefined {
   const installed = catalog.ofKind("extension").filter((one) => EXTENSIONS.has(one.name));
   if (installed.length === 0) return undefined;

@@ -1,4 +1,5 @@
-// PostgreSQL runs the action of a foreign key as an SQL statement, which the context of a message quotes.
+// PostgreSQL runs the action of a foreign key as an SQL statement, which the context of a message
+// quotes.
 import { baseOf } from "../types/identity.ts";
 import * as t from "../types/mod.ts";
 import type { Catalog } from "./catalog.ts";

@@ -223,7 +223,9 @@ export type Routine = Base<"function" | "procedure"> & Omit<RoutineTraits, "aggr
   transitions?: Map<string, { table: Table; rows(): t.SqlRow[] }>;
   /** For BEGIN ATOMIC and RETURN, the body with the meanings of its names. */
   boundBody?: StoredSql | undefined;
-  /** Whether it is from before format 10, whose bodies in PL/pgSQL may have mistakes that never run. */
+  /**
+   * Whether it is from before format 10, whose bodies in PL/pgSQL may have mistakes that never run.
+   */
   isUnchecked?: true;
 };
 export type Trigger = Base<"trigger"> & TriggerTraits & {
@@ -256,7 +258,10 @@ export type Enum = Base<"enum"> & {
   /** Whether it only holds a name for a type that is defined later. Nothing can use it. */
   isShell?: boolean;
 };
-/** A type that reads and writes its values as the built-in type `like` does. Its array has the next OID. */
+/**
+ * A type that reads and writes its values as the built-in type `like` does. Its array has the next
+ * OID.
+ */
 export type BaseType = Base<"base type"> & {
   like: number;
   /** The OIDs of its functions. */
@@ -390,7 +395,10 @@ export type SystemPrivileges = Base<"system privileges"> & {
   extension?: number | undefined;
   /** The clauses that ALTER FUNCTION has set. */
   traits?: Partial<Pick<Routine, "volatility" | "parallel" | "cost" | "rows" | "leakproof">>;
-  /** The catalog that lists the built-in object whose comment it holds. Its name is that object's OID. */
+  /**
+   * The catalog that lists the built-in object whose comment it holds. Its name is that object's
+   * OID.
+   */
   describes?: number;
 };
 

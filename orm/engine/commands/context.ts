@@ -28,8 +28,8 @@ export interface CommandCluster {
 }
 
 /**
- * A row of `pg_event_trigger_ddl_commands()`. A change of privileges has only the class of its objects.
- * A change of a composite type's attributes is one of its relation.
+ * A row of `pg_event_trigger_ddl_commands()`. A change of privileges has only the class of its
+ * objects. A change of a composite type's attributes is one of its relation.
  */
 export type FinishedCommand =
   & { tag: string }
@@ -49,7 +49,10 @@ export type DefinitionEvent =
   | { name: "sql_drop"; catalog: Catalog; dropped: DroppedPart[] }
   | { name: "table_rewrite"; table: number; reason: number };
 
-/** A built-in function, operator, cast or type. The catalog holds only what statements have changed about it. */
+/**
+ * A built-in function, operator, cast or type. The catalog holds only what statements have changed
+ * about it.
+ */
 export interface Builtin {
   oid: number;
   name: string;
@@ -58,7 +61,10 @@ export interface Builtin {
   /** Its kind and name, as messages have them. */
   description: string;
   extension: string | undefined;
-  /** For a function, the names of its privileges, and of those of the engine's forms that stand for it. */
+  /**
+   * For a function, the names of its privileges, and of those of the engine's forms that stand for
+   * it.
+   */
   privilegeKeys: string[];
 }
 

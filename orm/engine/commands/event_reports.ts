@@ -33,7 +33,10 @@ export function subjectOf(backend: CommandContext, node: Definition): CatalogObj
   }
 }
 
-/** The objects that a statement has added, and then those that it has changed, each in the order of their OIDs. */
+/**
+ * The objects that a statement has added, and then those that it has changed, each in the order of
+ * their OIDs.
+ */
 function changes({ catalog }: CommandContext, before: Catalog): CatalogObject[][] {
   const all = catalog.changedSince(before).filter((one) => !one.copyOf && !isTemporarySchema(one));
   return [all.filter(({ oid }) => !before.find(oid)), all.filter(({ oid }) => before.find(oid))];
@@ -153,7 +156,10 @@ export function commandsOf(
   return [{ tag, part: [subject.oid, column ? columnIndex(subject as Table, column) : undefined] }];
 }
 
-/** Adds the parts that only PostgreSQL drops as objects, and leaves out those that it does not report. */
+/**
+ * Adds the parts that only PostgreSQL drops as objects, and leaves out those that it does not
+ * report.
+ */
 export function correctDrops(
   { catalog }: CommandContext,
   { definition: node }: Tagged,

@@ -46,7 +46,10 @@ export function filesOf(backend: CommandContext, name: string): ExtensionFiles |
   return ExtensionFiles.list(backend).get(name);
 }
 
-/** The rows of `pg_extension_update_paths()`. A built-in extension goes to any later version in one step. */
+/**
+ * The rows of `pg_extension_update_paths()`. A built-in extension goes to any later version in one
+ * step.
+ */
 export function updatePaths(backend: CommandContext, name: string): (string | null)[][] {
   if (!bundledExtension(name, backend.version)) return findFiles(backend, name).updatePaths();
 
@@ -109,7 +112,10 @@ function createMembers(
 const VOLATILITIES: Record<string, string> = { i: "IMMUTABLE", s: "STABLE", v: "VOLATILE" };
 const PARALLEL_MODES: Record<string, string> = { s: "SAFE", r: "RESTRICTED", u: "UNSAFE" };
 
-/** The statements that create the functions which a built-in extension has in PostgreSQL, and lacks here. */
+/**
+ * The statements that create the functions which a built-in extension has in PostgreSQL, and lacks
+ * here.
+ */
 function declarations(backend: CommandContext, extension: string): string[] {
   if (!EXTENSIONS.get(extension)!.declaresFunctions) return [];
   const isBuiltIn = (name: string) =>

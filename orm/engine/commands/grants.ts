@@ -231,7 +231,10 @@ function grantOnBuiltin(
   saveHolder(backend, { ...holder, acl });
 }
 
-/** The holders for a language, a tablespace, a large object or a built-in function or type, which are not in the catalog. */
+/**
+ * The holders for a language, a tablespace, a large object or a built-in function or type, which
+ * are not in the catalog.
+ */
 function builtinHolders(backend: CommandContext, reference: ObjectReference): SystemPrivileges[] {
   const { kind, name } = reference;
   if (kind === "language" || kind === "tablespace") {
@@ -248,7 +251,10 @@ function builtinHolders(backend: CommandContext, reference: ObjectReference): Sy
   return [{ ...systemPrivileges(backend.catalog, kind, builtin.name), extension }];
 }
 
-/** Dumps grant all functions of an extension. Nobody can call one that the engine lacks, whatever they may. */
+/**
+ * Dumps grant all functions of an extension. Nobody can call one that the engine lacks, whatever
+ * they may.
+ */
 function isLackingFunction(backend: CommandContext, { kind, name }: ObjectReference): boolean {
   const { catalog } = backend;
   if (kind !== "function" && kind !== "routine") return false;

@@ -40,7 +40,10 @@ function invalid(message: string): SqlError {
   return new SqlError("42P13", message);
 }
 
-/** Only the functions that read and write a base type can be declared with its shell, or with `internal`. */
+/**
+ * Only the functions that read and write a base type can be declared with its shell, or with
+ * `internal`.
+ */
 function declaredType(
   backend: CommandContext,
   name: TypeName,
@@ -194,7 +197,10 @@ function bindBody(backend: CommandContext, routine: Routine): StoredSql {
   return { ...scope.recording, table: routine.name };
 }
 
-/** Makes the position of an error in a routine's body refer to the whole statement, if that has the body. */
+/**
+ * Makes the position of an error in a routine's body refer to the whole statement, if that has the
+ * body.
+ */
 export function inBody<T>(backend: CommandContext, body: string, work: () => T): T {
   try {
     return work();
@@ -273,7 +279,10 @@ function checkRangeResults({ catalog }: CommandContext, routine: Routine): void 
   });
 }
 
-/** The arguments must determine a polymorphic result, and each family of types is apart from the other. */
+/**
+ * The arguments must determine a polymorphic result, and each family of types is apart from the
+ * other.
+ */
 function checkResultTypes({ catalog }: CommandContext, routine: Routine): void {
   const inputs = inputsOf(routine).map(({ type }) => catalog.type(type));
   const results = [routine.returns, ...outputsOf(routine).map(({ type }) => type)]

@@ -317,7 +317,10 @@ function valueSource(
   return given && { default: storeColumnDefault(backend, table.columns[index]!, given) };
 }
 
-/** Saves a table with more columns, without their constraints. Their sequences use up `sequenceOids` first. */
+/**
+ * Saves a table with more columns, without their constraints. Their sequences use up `sequenceOids`
+ * first.
+ */
 export function appendColumns(
   backend: CommandContext,
   old: Table,
@@ -355,7 +358,8 @@ export function createTable(backend: CommandContext, node: Of<Definition, "creat
   );
   const columns = elements.filter((element) => element.kind === "column");
 
-  // As in PostgreSQL, the sequences are older than their table. Tools list and restore objects by OID.
+  // As in PostgreSQL, the sequences are older than their table. Tools list and restore objects by
+  // OID.
   const oids = [first.oid, ...columns.filter(hasSequence).map(() => backend.database.newOid())];
   const place = { ...first, oid: oids.pop()! };
   appendColumns(

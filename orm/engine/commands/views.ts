@@ -71,7 +71,9 @@ function checkReplacement({ names, catalog }: CatalogContext, old: Table, column
   });
 }
 
-/** The relation that a view reads, and for each of its columns, the one there that it stands for. */
+/**
+ * The relation that a view reads, and for each of its columns, the one there that it stands for.
+ */
 interface ViewSource {
   oid: number;
   columns: (number | undefined)[];

@@ -1,4 +1,6 @@
-/** Compares the order of rows on small tables that were never analyzed, where SQL leaves it open. */
+/**
+ * Compares the order of rows on small tables that were never analyzed, where SQL leaves it open.
+ */
 import { EagerLoads } from "./row_order_eager_loads.ts";
 import { LibraryQueries } from "./row_order_queries.ts";
 
@@ -30,7 +32,9 @@ export interface OrderReport {
   wrong: string[];
 }
 
-/** Runs 25 queries of a kind for each seed on both sides. `inspect` is called for each that differs. */
+/**
+ * Runs 25 queries of a kind for each seed on both sides. `inspect` is called for each that differs.
+ */
 export async function compareOrders(
   ours: Ask,
   theirs: Ask,

@@ -189,7 +189,9 @@ export class PlanDescriber {
     this.#printer = new PlanPrinter(compiler.backend, [...nodes], onlyPartitions, values);
   }
 
-  /** `ofJoin` has the conditions that the join above shows; it also shows the keys of a hash table. */
+  /**
+   * `ofJoin` has the conditions that the join above shows; it also shows the keys of a hash table.
+   */
   describe(plan: Plan = this.root, ofJoin?: readonly Expr[]): PlanNode {
     const shown = shownNodeOf(plan);
     const filters = filtersOf(plan).filter((condition) => !ofJoin?.includes(condition));

@@ -16,7 +16,10 @@ export interface TypeFunction {
   type: Type;
 }
 
-/** The built-in type whose values a function in the language `internal` reads or writes, if there is one. */
+/**
+ * The built-in type whose values a function in the language `internal` reads or writes, if there is
+ * one.
+ */
 export function typeFunction(
   { language, body }: Routine,
   version: number,

@@ -169,8 +169,9 @@ export class Prepared {
   }
 
   /**
-   * A query that only reads may stop after `maxRows`, and then its result has `more`. One that changes no rows
-   * calls `started` before it computes the first, and again if it has to start anew.
+   * A query that only reads may stop after `maxRows`, and then its result has `more`. One that
+   * changes no rows calls `started` before it computes the first, and again if it has to start
+   * anew.
    */
   execute(params: Row = [], maxRows = Infinity, started?: StartListener): Task<Result> {
     const { statement, backend } = this;

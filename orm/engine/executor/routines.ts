@@ -83,8 +83,8 @@ export function resultValue(
 }
 
 /**
- * Whether PostgreSQL would put the body in the place of the call, as far as its syntax tells. Such a
- * function has no line in a context.
+ * Whether PostgreSQL would put the body in the place of the call, as far as its syntax tells. Such
+ * a function has no line in a context.
  */
 function isInlined(routine: Routine, statements: readonly Prepared[]): boolean {
   const { statement } = statements.length === 1 ? statements[0]! : {};

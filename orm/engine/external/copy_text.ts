@@ -1,4 +1,5 @@
-// Files in the text format of COPY, which `file_fdw` reads by default. Columns are matched by position.
+// Files in the text format of COPY, which `file_fdw` reads by default. Columns are matched by
+// position.
 import { parseValue } from "../analyzer/coercion.ts";
 import { unsupported } from "../sql_error.ts";
 import { unescapeCopyText } from "../syntax/lexer.ts";

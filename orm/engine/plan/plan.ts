@@ -147,7 +147,9 @@ export type Plan =
   & {
     inputs: Plan[];
     slots: number[];
-    /** For EXPLAIN, the name that the statement has for the relation that the node reads or changes. */
+    /**
+     * For EXPLAIN, the name that the statement has for the relation that the node reads or changes.
+     */
     alias?: string | undefined;
   }
   & (

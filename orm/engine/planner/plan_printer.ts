@@ -1,5 +1,5 @@
-// The names and expressions in the output of EXPLAIN. A plan passes values on through slots, whereas PostgreSQL
-// prints every expression over the columns of the relations that it comes from.
+// The names and expressions in the output of EXPLAIN. A plan passes values on through slots,
+// whereas PostgreSQL prints every expression over the columns of the relations that it comes from.
 import type { CatalogContext } from "../catalog/context.ts";
 import { call, comparisons, constant, type Expr, junction, rewrite } from "../plan/expr.ts";
 import { type AggregateCall, freeSlots, type Plan, type SortKey } from "../plan/plan.ts";
@@ -36,7 +36,8 @@ export class PlanPrinter {
 
   /**
    * @param nodes All nodes that are shown.
-   * @param onlyPartitions The one scan that stands for a partitioned table, by the union that it replaces.
+   * @param onlyPartitions The one scan that stands for a partitioned table, by the union that it
+   * replaces.
    * @param params The values to print in place of `$n`, unless the plan is generic.
    */
   constructor(
@@ -125,7 +126,10 @@ export class PlanPrinter {
     }
   }
 
-  /** `outer` has the slots that are being replaced, since a node may compute a slot from its earlier value. */
+  /**
+   * `outer` has the slots that are being replaced, since a node may compute a slot from its earlier
+   * value.
+   */
   #resolve(expr: Expr, outer: readonly number[] = []): Expr {
     return rewrite(expr, (part) => {
       if (part.kind !== "slot") return this.#boundValue(part);

@@ -9,14 +9,22 @@ import type { Estimates } from "./estimates.ts";
 export interface Planner {
   readonly backend: PlannerContext;
   readonly estimates: Estimates;
-  /** Whether small tables are read in PostgreSQL's order. Discouraging any method turns that off. */
+  /**
+   * Whether small tables are read in PostgreSQL's order. Discouraging any method turns that off.
+   */
   readonly followsPostgres: boolean;
-  /** Whether a plan for the values of the parameters could be another, whatever the sizes of the tables. */
+  /**
+   * Whether a plan for the values of the parameters could be another, whatever the sizes of the
+   * tables.
+   */
   needsValues: boolean;
   enabled(name: PlannerSwitch): boolean;
   /** Computes the constant parts of an expression. */
   fold(expr: Expr): Expr;
-  /** The rows of a table that meet the conditions, found in the cheapest way, and in `order` if one is given. */
+  /**
+   * The rows of a table that meet the conditions, found in the cheapest way, and in `order` if one
+   * is given.
+   */
   scan(plan: Of<Plan, "scan">, conditions: Expr[], order?: ScanOrder): Plan;
   /** Applies conditions to a finished plan, those with subqueries last. */
   filter(input: Plan, conditions: Expr[]): Plan;

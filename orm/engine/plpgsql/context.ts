@@ -13,7 +13,10 @@ export interface PlpgsqlContext extends ExecutorContext {
   checkDomain(type: Type, value: Value): void;
   /** Runs a task within which no procedure may end the transaction. */
   atomically<T>(task: Task<T>): Task<T>;
-  /** `guardedBlocks` of the enclosing calls of `atomically()` are the routine's own blocks with handlers. */
+  /**
+   * `guardedBlocks` of the enclosing calls of `atomically()` are the routine's own blocks with
+   * handlers.
+   */
   endTransactionInRoutine(
     action: "commit" | "rollback",
     chain?: boolean,

@@ -52,7 +52,10 @@ interface RunOptions {
   statement?: Statement | undefined;
 }
 
-/** A statement's plan, with the variables that it was made for and the indexes of those that it reads. */
+/**
+ * A statement's plan, with the variables that it was made for and the indexes of those that it
+ * reads.
+ */
 interface StatementPlan {
   prepared: Prepared;
   variables: Variable[];
@@ -191,7 +194,10 @@ export class Environment {
     this.activity.query = undefined;
   }
 
-  /** An error that points into the current query quotes it in a field of its own, not in the context. */
+  /**
+   * An error that points into the current query quotes it in a field of its own, not in the
+   * context.
+   */
   placeInQuery(error: SqlError): void {
     const { query } = this.activity, { fields } = error;
     placeWithin(error, query?.text);
@@ -278,7 +284,9 @@ export class Environment {
     return true;
   }
 
-  /** A record that takes other fields must not cost the plans of the statements that do not read it. */
+  /**
+   * A record that takes other fields must not cost the plans of the statements that do not read it.
+   */
   #suits({ variables, used, hasRun }: StatementPlan): boolean {
     if (!hasRun) return this.#hasTypesOf(variables);
     for (const i of used) if (!sameType(variables[i]!.type, this.variables[i]!.type)) return false;

@@ -52,7 +52,10 @@ function checkAllowed(statement: Statement, isDynamic: boolean): void {
   }
 }
 
-/** A text has the plans that a client's would, unless it depends on transition tables or on users' types. */
+/**
+ * A text has the plans that a client's would, unless it depends on transition tables or on users'
+ * types.
+ */
 function prepareAll(backend: PlpgsqlContext, text: string, params: Typed[]): Prepared[] {
   // A parameter of EXECUTE has the default collation.
   const types = params.map(([, type]) => type.collation ? backend.catalog.type(type.oid) : type);

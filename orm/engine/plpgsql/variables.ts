@@ -39,7 +39,9 @@ export function lookUp(variables: readonly Variable[], name: string, label?: str
   return -1;
 }
 
-/** The variable of a target, which may start with the label of its block, and the path within it. */
+/**
+ * The variable of a target, which may start with the label of its block, and the path within it.
+ */
 export function locate(
   variables: readonly Variable[],
   { name, path }: Pick<ColumnTarget, "name" | "path">,

@@ -11,8 +11,9 @@
 // header lists it as `garbage: [from, to][]` in hexadecimal until it has been deleted in parts, which opening
 // completes after a crash.
 //
-// This is format 10. Opening a folder of any earlier format adds `needsUpgrade` to its header, which stays until
-// upgrade.ts has brought its definitions and rows up to date. Formats 7 to 9 need no other change:
+// This is format 10. Opening a folder of any earlier format adds `needsUpgrade` to its header,
+// which stays until upgrade.ts has brought its definitions and rows up to date. Formats 7 to 9 need
+// no other change:
 //
 //   7  has large values within their rows, no values of dropped columns, and has had no replication slot
 //   8  may have had a replication slot
@@ -293,7 +294,10 @@ export class Folder {
     this.flushed.catch(() => {});
   }
 
-  /** Runs `upgrade` if the folder is from an earlier format, and at each start until it returns `true`. */
+  /**
+   * Runs `upgrade` if the folder is from an earlier format, and at each start until it returns
+   * `true`.
+   */
   async upgrade(upgrade: () => Promise<boolean>): Promise<void> {
     if (!this.#needsUpgrade || !await upgrade()) return;
     this.#needsUpgrade = false;

@@ -49,7 +49,9 @@ function* renewTable(backend: Backend, table: Table): Task {
   if (hasFormer) yield* rewriteRows(backend, table.oid, convert);
 }
 
-/** Routines were checked less strictly, and one with a mistake in a dead branch must keep running. */
+/**
+ * Routines were checked less strictly, and one with a mistake in a dead branch must keep running.
+ */
 function markRoutines(backend: Backend): void {
   const { catalog } = backend;
   for (const routine of [...catalog.ofKind("function"), ...catalog.ofKind("procedure")]) {

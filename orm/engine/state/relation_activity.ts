@@ -1,5 +1,5 @@
-// The work on tables and indexes, for the statistics views. As in PostgreSQL, a transaction counts for
-// itself, and adds its counts to those of the database when it ends, even by a rollback.
+// The work on tables and indexes, for the statistics views. As in PostgreSQL, a transaction counts
+// for itself, and adds its counts to those of the database when it ends, even by a rollback.
 import type { StateContext } from "./context.ts";
 
 /** The work on a table, on an index, or on all of a database. */
@@ -69,7 +69,10 @@ export class RelationActivity {
   /** The commands that have given the planner its statistics. No reset changes these members. */
   runs: { ANALYZE: number; VACUUM: number } = { ANALYZE: 0, VACUUM: 0 };
   size: MeasuredSize | undefined;
-  /** A table with more rows than this is from an earlier run of the engine, whose sizes were not kept. */
+  /**
+   * A table with more rows than this is from an earlier run of the engine, whose sizes were not
+   * kept.
+   */
   everInserted = 0;
 
   static of({ activity }: StateContext["database"], oid: number): RelationActivity {
@@ -111,7 +114,9 @@ export function noteSize(
   transaction.onRollback(() => activity.size = before);
 }
 
-/** Adds the counts of a transaction that has ended, and forgets the relations that it has dropped. */
+/**
+ * Adds the counts of a transaction that has ended, and forgets the relations that it has dropped.
+ */
 export function addCounts(
   database: StateContext["database"],
   pending: ReadonlyMap<number, PendingCounts>,

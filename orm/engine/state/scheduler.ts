@@ -60,7 +60,10 @@ export class Scheduler {
     this.#deadline = Infinity;
   }
 
-  /** Lets the timeout of the last step run on, as after Parse, Bind or a suspended portal, or ends that. */
+  /**
+   * Lets the timeout of the last step run on, as after Parse, Bind or a suspended portal, or ends
+   * that.
+   */
   carryDeadline(isCarried: boolean): void {
     this.#carried = isCarried && this.#lastDeadline < Infinity ? this.#lastDeadline : undefined;
   }

@@ -226,7 +226,10 @@ export class Transaction {
     return hasTuple(this.peek(heapOf(table.oid)), tuple);
   }
 
-  /** `cmin`: how many statements had stored rows before that of a version. Only its own transaction knows. */
+  /**
+   * `cmin`: how many statements had stored rows before that of a version. Only its own transaction
+   * knows.
+   */
   commandOf({ xmin, position }: RowVersion): number {
     if (xmin !== this.id) return 0;
     return Math.max(0, this.#commandStarts?.findLastIndex((start) => start <= position) ?? 0);

@@ -127,7 +127,9 @@ export class LockManager {
     if (this.#waiting.size > 0) this.#grant();
   }
 
-  /** The sessions whose lock on a row conflicts with a mode. Every lock conflicts with the default. */
+  /**
+   * The sessions whose lock on a row conflicts with a mode. Every lock conflicts with the default.
+   */
   holdersOfRow(rowId: number, mode: LockMode = ROW_LOCKS.update): number[] {
     return this.#holders({ pid: NaN, resource: rowId, mode });
   }

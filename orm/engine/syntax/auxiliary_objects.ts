@@ -21,7 +21,10 @@ export type Published =
   | { schema: string | undefined };
 
 export type AuxiliaryDefinition =
-  /** An attribute without a value is `true`, and one that is a string or a number has that as its name. */
+  /**
+   * An attribute without a value is `true`, and one that is a string or a number has that as its
+   * name.
+   */
   | { kind: "createBaseType"; name: Name; attributes: Record<string, Name> }
   | {
     kind: "createConversion";

@@ -290,7 +290,9 @@ function language(p: Parser, replace: boolean): Definition {
   };
 }
 
-/** PostgreSQL creates the elements of a schema in this order, so that they can refer to later ones. */
+/**
+ * PostgreSQL creates the elements of a schema in this order, so that they can refer to later ones.
+ */
 const ELEMENT_ORDER = [
   "createSequence",
   "createTable",

@@ -199,8 +199,8 @@ export function overloadsNamed<T extends Routine | UserOperator>(
 }
 
 /**
- * The functions or operators that a name can mean, built in or not, in the order of the search path.
- * One hides those after it that take the same types.
+ * The functions or operators that a name can mean, built in or not, in the order of the search
+ * path. One hides those after it that take the same types.
  */
 export function overloadsOnPath<T extends Routine | UserOperator>(
   backend: AnalyzerContext,
@@ -222,7 +222,10 @@ export function overloadsOnPath<T extends Routine | UserOperator>(
   return [...visible.values()];
 }
 
-/** Whether the search path finds a function or an operator by its name and types, or by its name alone. */
+/**
+ * Whether the search path finds a function or an operator by its name and types, or by its name
+ * alone.
+ */
 export function isOverloadVisible(
   backend: AnalyzerContext,
   object: Routine | UserOperator,

@@ -137,7 +137,10 @@ export function memberOwners(catalog: Catalog, oid: number): CatalogObject[] {
 const MEMBERS_PER_TABLE = 3 * MEMBER_STRIDE - 2;
 const FIRST_NOT_NULL = 900;
 
-/** Some tools tell objects apart by OID alone, so this is not that of a default, in all but the widest tables. */
+/**
+ * Some tools tell objects apart by OID alone, so this is not that of a default, in all but the
+ * widest tables.
+ */
 export function notNullOid(table: number, column: number): number {
   return memberOid(table, (FIRST_NOT_NULL + column) % MEMBERS_PER_TABLE);
 }

@@ -1,5 +1,5 @@
-// The signatures of `dblink` and of the extensions that inspect storage. Their code is loaded at the first call,
-// as most engines never need it.
+// The signatures of `dblink` and of the extensions that inspect storage. Their code is loaded at
+// the first call, as most engines never need it.
 import { Library, VOLATILE } from "../functions/library.ts";
 import type { CallSite, Implementation, Registry } from "../functions/mod.ts";
 import { pausing, type Task } from "../state/wait.ts";

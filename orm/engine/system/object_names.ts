@@ -24,7 +24,10 @@ function typeList(p: Parser): TypeName[] {
 
 type Overload = Routine | UserOperator;
 
-/** A function or an operator as an OID alias type prints it: with its schema, unless the rest finds only it. */
+/**
+ * A function or an operator as an OID alias type prints it: with its schema, unless the rest finds
+ * only it.
+ */
 function overloadText(backend: SystemContext, object: Overload, hasTypes: boolean): string {
   const { names, catalog } = backend;
   const name = names.print(object, !isOverloadVisible(backend, object, hasTypes));

@@ -86,7 +86,10 @@ export interface SystemTable {
    * Without this, the columns are as recorded from PostgreSQL.
    */
   columns?: SystemColumns;
-  /** For a view of statistics, in which a missing number is zero: what it counts does not happen here. */
+  /**
+   * For a view of statistics, in which a missing number is zero: what it counts does not happen
+   * here.
+   */
   hasCounters?: boolean;
   /** The first version of PostgreSQL that has it, if that is later than 15. */
   since?: number;

@@ -30,8 +30,8 @@ function handledEvents({ catalog }: SystemContext, { oid }: Table, withTriggers:
 }
 
 /**
- * A bit for each kind of statement that can change a relation. With `columns`, an insert or an update must be
- * able to set one of those.
+ * A bit for each kind of statement that can change a relation. With `columns`, an insert or an
+ * update must be able to set one of those.
  */
 export function updatableEvents(
   backend: SystemContext,

@@ -94,7 +94,10 @@ export const int8: Type<exact.Exact> = {
 const C_INTEGER = /^\s*(?<sign>[+-]?)(?<digits>0x[\da-f]+|0[0-7]*|\d+)(?<rest>.*)$/is;
 const MAX_UINT64 = 2n ** 64n - 1n;
 
-/** Before version 16, text that is not a number reads as 0, and one that is too large as the largest. */
+/**
+ * Before version 16, text that is not a number reads as 0, and one that is too large as the
+ * largest.
+ */
 function parseXid8(input: string, { version }: CallContext): exact.Exact {
   const { sign, digits = "0", rest } = C_INTEGER.exec(input)?.groups ?? {};
   if (version >= 16 && rest?.trim() !== "") throw invalidSyntax("xid8", input);

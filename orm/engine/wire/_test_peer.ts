@@ -25,7 +25,10 @@ export class Peer implements Disposable {
     return peer;
   }
 
-  /** Sends a cancel request with the body of BackendKeyData, and waits until the server has handled it. */
+  /**
+   * Sends a cancel request with the body of BackendKeyData, and waits until the server has handled
+   * it.
+   */
   static async cancel(socket: Duplex, key: string): Promise<void> {
     socket.write(frame("", CANCEL_REQUEST + key));
     await Array.fromAsync(socket);

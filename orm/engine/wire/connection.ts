@@ -633,7 +633,10 @@ export class Connection {
     });
   }
 
-  /** Adds the data that has arrived, and waits only if there is none. Returns whether it is complete. */
+  /**
+   * Adds the data that has arrived, and waits only if there is none. Returns whether it is
+   * complete.
+   */
   *#receiveCopy(data: CopyData): Task<boolean> {
     for (let receivedBytes = 0; receivedBytes < CHUNK_BYTES;) {
       // The message stays in the channel until it is complete, so that a cancellation loses nothing.

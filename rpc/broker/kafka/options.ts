@@ -95,7 +95,9 @@ export interface KafkaServiceOptions {
 export interface KafkaListener {
   /** Returns a user's password. With it, clients must log in; without it, they cannot. */
   passwordOf?: ((user: string, mechanism: SaslMechanism) => string | undefined) | undefined;
-  /** Whether its streams are encrypted, which decides only the name that clients are told for it. */
+  /**
+   * Whether its streams are encrypted, which decides only the name that clients are told for it.
+   */
   isSecure?: boolean | undefined;
   /** Turns the address of a broker's first listener into that of this kind. */
   mapAddress?: ((address: BrokerAddress) => BrokerAddress) | undefined;

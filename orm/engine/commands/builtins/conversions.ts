@@ -1,4 +1,5 @@
-// CREATE CONVERSION, with the function of a built-in one. Text is therefore converted the same with or without it.
+// CREATE CONVERSION, with the function of a built-in one. Text is therefore converted the same with
+// or without it.
 import { functionOid, recorded } from "../../catalog/recorded.ts";
 import { SqlError } from "../../sql_error.ts";
 import { nameText, type Of } from "../../syntax/ast.ts";

@@ -4,7 +4,10 @@ import { insufficientPrivilege } from "../../catalog/rights.ts";
 import { SqlError, unsupported } from "../../sql_error.ts";
 import type { CommandContext } from "../context.ts";
 
-/** No result depends on these. `auto_explain` writes plans to PostgreSQL's log, and here it writes none. */
+/**
+ * No result depends on these. `auto_explain` writes plans to PostgreSQL's log, and here it writes
+ * none.
+ */
 const HARMLESS = ["auto_explain", "pgoutput", "test_decoding", "_int", "pgxml"];
 /** PostgreSQL's other libraries, whose effect the engine lacks. */
 const LACKING = [

@@ -204,8 +204,8 @@ export class CopyFormat {
   }
 
   /**
-   * A field that asks for its column's default is `undefined`. All parts but the last must end in a line feed. A
-   * part that has yet to arrive is `undefined`, and is passed on.
+   * A field that asks for its column's default is `undefined`. All parts but the last must end in a
+   * line feed. A part that has yet to arrive is `undefined`, and is passed on.
    */
   *read(parts: Iterable<string | undefined>): Generator<(string | null | undefined)[] | undefined> {
     let rest = "", triedLength = 0;

@@ -18,7 +18,10 @@ import { leavesOf, Model } from "./model.ts";
 const MAX_OBJECTS = 1000;
 
 class CatalogModel extends Model {
-  /** A column of a subquery has the statistics of the column that it repeats, or else only a number of rows. */
+  /**
+   * A column of a subquery has the statistics of the column that it repeats, or else only a number
+   * of rows.
+   */
   override candidatesOf(
     plan: Plan,
     conditions: Expr[],

@@ -119,7 +119,10 @@ export class Guesses {
     return column ? distinctIn(column) : DEFAULT_DISTINCT;
   }
 
-  /** Whether the number of an expression's values is only the default, with nothing to derive it from. */
+  /**
+   * Whether the number of an expression's values is only the default, with nothing to derive it
+   * from.
+   */
   isUnknown(expr: Expr): boolean {
     return this.distinct(expr) === DEFAULT_DISTINCT && !this.columnOf(expr)?.isUnique;
   }
@@ -156,7 +159,10 @@ export class Guesses {
     return facts.find((column, i) => column?.isUnique && facts[1 - i]?.isReference)?.source.rows;
   }
 
-  /** The share of a table's rows that one outer row finds, for which its columns are unknown constants. */
+  /**
+   * The share of a table's rows that one outer row finds, for which its columns are unknown
+   * constants.
+   */
   lookupShare(conditions: readonly Expr[], slots: readonly number[]): number {
     if (conditions.length === 0) return 1;
 

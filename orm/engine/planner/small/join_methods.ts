@@ -49,10 +49,15 @@ export type InnerAccess =
   /** It reads the inner side again, or a stored copy of its rows. */
   | "plain"
   | "stored"
-  /** The inner side finds them itself. A cache may answer all but the share `misses` of its runs. */
+  /**
+   * The inner side finds them itself. A cache may answer all but the share `misses` of its runs.
+   */
   | { isIndexed: boolean; misses?: number };
 
-/** The costs of the inner side's runs: before the first row and after it, for the first run and for each other. */
+/**
+ * The costs of the inner side's runs: before the first row and after it, for the first run and for
+ * each other.
+ */
 function costsOfRuns(
   inner: Candidate,
   how: InnerAccess,

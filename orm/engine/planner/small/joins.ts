@@ -371,7 +371,9 @@ export class JoinSearch {
     );
   }
 
-  /** The conditions that PostgreSQL tests. Before version 16, an outer join keeps the implied ones. */
+  /**
+   * The conditions that PostgreSQL tests. Before version 16, an outer join keeps the implied ones.
+   */
   #testedOf({ outerJoin, conditions }: Split): Expr[] {
     const keepsAll = outerJoin && this.context.search.planner.backend.version < 16;
     return keepsAll ? conditions : conditions.filter((one) => !this.#isImplied(one));
@@ -400,7 +402,10 @@ export class JoinSearch {
     return wholeRows(Math.max(matched, kept) * guesses.share(after));
   }
 
-  /** The ways to join two sets. The set `bound` is already restricted to the matches of an outer row. */
+  /**
+   * The ways to join two sets. The set `bound` is already restricted to the matches of an outer
+   * row.
+   */
   #candidatesOf(split: Split, rows: number, bound?: Relation): Candidate[] {
     const { sides: [a, b], outerJoin, conditions, after } = split;
     const tested = this.#testedOf(split);

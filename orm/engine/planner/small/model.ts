@@ -41,7 +41,10 @@ import { combined, isSetOperation } from "./set_operations.ts";
 
 /** The guess for a LIMIT that is a parameter. */
 const USUAL_LIMIT = 10;
-/** PostgreSQL allows 8 kB for each list of an aggregate, and more would not fit its hash table's memory. */
+/**
+ * PostgreSQL allows 8 kB for each list of an aggregate, and more would not fit its hash table's
+ * memory.
+ */
 const MAX_HASHED_LISTS = 1000;
 
 type Node<Kind extends Plan["kind"]> = Of<Plan, Kind>;
@@ -73,7 +76,9 @@ function findsGroups(node: Plan): boolean {
   return node.kind === "distinct" || (isSetOperation(node) && !(node.kind === "union" && node.all));
 }
 
-/** Functions and lists give their rows in the same order under any plan, until these are grouped. */
+/**
+ * Functions and lists give their rows in the same order under any plan, until these are grouped.
+ */
 function hasChoices(plan: Plan): boolean {
   const isComputed = readsNoTable(plan) || hasNode(plan, ({ kind }) => kind === "functions");
   return isComputed ? hasNode(plan, findsGroups) : !isLookup(plan);

@@ -1,4 +1,5 @@
-// `testdata/cases/statistics.cases` compares the counters with PostgreSQL's. These tests need a clock or a folder.
+// `testdata/cases/statistics.cases` compares the counters with PostgreSQL's. These tests need a
+// clock or a folder.
 import { assertEquals } from "@std/assert";
 import { ManualClock } from "../../../../_internal/manual_clock.ts";
 import { MemoryFileSystem } from "../../../../kv/mod.ts";

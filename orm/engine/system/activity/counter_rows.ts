@@ -1,5 +1,6 @@
-// The rows of the views that count scans and changes. The engine has no buffers: each batch, row or search that it
-// visits counts as a hit, and nothing as a read, so that the usual ratios can be computed.
+// The rows of the views that count scans and changes. The engine has no buffers: each batch, row or
+// search that it visits counts as a hit, and nothing as a read, so that the usual ratios can be
+// computed.
 import type { Index, Table } from "../../catalog/objects.ts";
 import { Counts, RelationCounts } from "../../state/relation_activity.ts";
 import { heapOf } from "../../storage/versions.ts";
@@ -33,7 +34,9 @@ export function storedIndexes({ catalog }: SystemContext, among: Candidates): In
   return among.ofKind("index").filter(({ parent }) => !catalog.get(parent).partitionKey);
 }
 
-/** The columns that the views of tables share. Those about indexes are NULL for a table without any. */
+/**
+ * The columns that the views of tables share. Those about indexes are NULL for a table without any.
+ */
 function workColumns(
   backend: SystemContext,
   table: Table,

@@ -32,8 +32,8 @@ function isAnalysisDue(backend: SystemContext, table: Table, activity: RelationA
 }
 
 /**
- * Stands in for autovacuum when somebody looks, so that nothing runs in the background. The planner keeps its own
- * statistics current, and is left alone.
+ * Stands in for autovacuum when somebody looks, so that nothing runs in the background. The planner
+ * keeps its own statistics current, and is left alone.
  */
 export function analyzeIfDue(backend: SystemContext, table: Table): void {
   const { database } = backend;

@@ -1,4 +1,5 @@
-// The comments on the languages, and on the parser and the templates of text search, which psql lists.
+// The comments on the languages, and on the parser and the templates of text search, which psql
+// lists.
 import { SEARCH_TEMPLATES } from "../../catalog/text_search.ts";
 import { DEFAULT_PARSER } from "../../text_search/token_types.ts";
 

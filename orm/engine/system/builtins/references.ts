@@ -33,7 +33,10 @@ function mayBeBuiltin(backend: SystemContext, { kind, name }: ObjectReference): 
   return TYPE_FUNCTION.test(name.name) || recordedFunctions(backend.version).has(name.name);
 }
 
-/** The OIDs of the types that a reference lists. If one is missing, the search of the catalog reports that. */
+/**
+ * The OIDs of the types that a reference lists. If one is missing, the search of the catalog
+ * reports that.
+ */
 function typesOf({ names }: SystemContext, { args }: ObjectReference): string | undefined {
   return args?.map((arg) => {
     const isKnown = arg.column || names.findType(arg) || isMissing("type", arg.name);
@@ -66,7 +69,10 @@ function findCast(backend: SystemContext, reference: ObjectReference): BuiltinEn
   return builtinEntries(backend).find((one) => one.kind === "cast" && one.types.join() === types);
 }
 
-/** The engine may have several forms for one of PostgreSQL's, such as `lower(int4range)` for `lower(anyrange)`. */
+/**
+ * The engine may have several forms for one of PostgreSQL's, such as `lower(int4range)` for
+ * `lower(anyrange)`.
+ */
 function privilegeKeys(backend: SystemContext, routine: BuiltinRoutine): string[] {
   const { catalog } = backend;
   const listed = overloadsNamed(backend, routine.name, isRoutine)

@@ -1,5 +1,5 @@
-// The extensions `pg_prewarm` and `pg_buffercache` (PostgreSQL 15, appendices F.30 and F.27). The engine caches
-// the nodes of trees, and counts them in the pages that `pg_relation_size()` gives.
+// The extensions `pg_prewarm` and `pg_buffercache` (PostgreSQL 15, appendices F.30 and F.27). The
+// engine caches the nodes of trees, and counts them in the pages that `pg_relation_size()` gives.
 import type { CatalogObject, Relation } from "../../catalog/objects.ts";
 import { indexAccess } from "../../executor/indexes.ts";
 import { SqlError } from "../../sql_error.ts";
@@ -35,7 +35,9 @@ function blockNumber(given: Value | undefined, end: string, pages: number): numb
   throw invalidParameter(`${end} block number must be between 0 and ${pages - 1}`);
 }
 
-/** Reads the share of a relation that the blocks stand for into the cache, and returns their number. */
+/**
+ * Reads the share of a relation that the blocks stand for into the cache, and returns their number.
+ */
 export function* prewarm(
   backend: SystemContext,
   relation: Relation,
@@ -76,7 +78,10 @@ export function* prewarm(
   return end - first;
 }
 
-/** A row for each of `shared_buffers`. Those in use have the pages of this database that are in memory. */
+/**
+ * A row for each of `shared_buffers`. Those in use have the pages of this database that are in
+ * memory.
+ */
 export function cachedPages(backend: SystemContext, fields: readonly Field[]): SqlRow[] {
   if (fields.length < BUFFER_COLUMNS - 1 || fields.length > BUFFER_COLUMNS) {
     throw new SqlError("XX000", "incorrect number of output arguments");

@@ -46,7 +46,10 @@ function* checkOrder(
   }
 }
 
-/** Fails unless the entries are in order, and on request, unless they are unique and each row has one. */
+/**
+ * Fails unless the entries are in order, and on request, unless they are unique and each row has
+ * one.
+ */
 export function* checkIndex(
   backend: SystemContext,
   relation: Relation,
@@ -77,7 +80,9 @@ export function* checkIndex(
   }
 }
 
-/** Reads the pages of a table, and returns a row for each that is damaged. It has only a message. */
+/**
+ * Reads the pages of a table, and returns a row for each that is damaged. It has only a message.
+ */
 export function* checkTable(
   { scheduler, transaction }: SystemContext,
   relation: Relation,

@@ -1,7 +1,7 @@
 /**
  * Kafka's requests and responses in the notation of codec.ts, after the specifications in
- * `clients/src/main/resources/common/message` of Apache Kafka 3.9 to 4.1. Fields that mean the same have the
- * same name in every message here.
+ * `clients/src/main/resources/common/message` of Apache Kafka 3.9 to 4.1. Fields that mean the same
+ * have the same name in every message here.
  */
 import type { Decoded, Encodable } from "./codec.ts";
 
