@@ -58,7 +58,8 @@ export function pushThrough(plan: Plan, conditions: Expr[]): Split {
     case "distinct":
       return byGroup(plan, plan.keys, conditions);
     case "functions": {
-      if (!plan.inSelectList || plan.calls.some(({ volatile }) => volatile)) break;
+      // In FROM, such a condition decides whether the function is called at all.
+      if (plan.inSelectList && plan.calls.some(({ volatile }) => volatile)) break;
       const [kept, moved] = partition(conditions, (one) => readsAny(one, plan.slots));
       return { kept, pushed: [moved] };
     }

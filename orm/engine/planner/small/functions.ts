@@ -3,8 +3,8 @@ import type { Expr } from "../../plan/expr.ts";
 import type { Plan, SetCall } from "../../plan/plan.ts";
 import type { Of } from "../../syntax/ast.ts";
 import { SqlArray } from "../../types/mod.ts";
-import { partition, readsAny } from "../conditions.ts";
 import { isConstant, tryEvaluate } from "../folding.ts";
+import { pushThrough } from "../pushdown.ts";
 import { type Candidate, cheapest, OPERATOR_COST, ROW_COST } from "./candidates.ts";
 import { operatorCount } from "./guesses.ts";
 import { type JoinContext, restricted } from "./joins.ts";
@@ -44,7 +44,7 @@ export function expanded(
   const rowsEach = Math.max(1, ...plan.calls.map(rowsOfCall));
   if (rowsEach > DEFAULT_ROWS) return undefined;
 
-  const [kept, pushed] = partition(conditions, (one) => readsAny(one, plan.slots));
+  const { kept, pushed: [pushed = []] } = pushThrough(plan, conditions);
   const inputs = context.candidatesOf(plan.inputs[0]!, pushed);
   if (!inputs) return undefined;
 
