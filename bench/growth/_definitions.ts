@@ -30,6 +30,12 @@ const DEFINITIONS: Record<Exclude<Definition["kind"], "alter">, string> = {
   createSchema: "CREATE SCHEMA x CREATE TABLE t (a int); DROP SCHEMA x CASCADE",
   createExtension: "CREATE EXTENSION citext; DROP EXTENSION citext",
   createRange: "CREATE TYPE x AS RANGE (subtype = int); DROP TYPE x",
+  createBaseType: `CREATE TYPE x;
+    CREATE FUNCTION x_in(cstring) RETURNS x LANGUAGE internal IMMUTABLE STRICT AS 'int4in';
+    CREATE FUNCTION x_out(x) RETURNS cstring LANGUAGE internal IMMUTABLE STRICT AS 'int4out';
+    CREATE TYPE x (input = x_in, output = x_out, like = int4); DROP TYPE x CASCADE`,
+  createConversion:
+    "CREATE CONVERSION x FOR 'latin1' TO 'utf8' FROM iso8859_1_to_utf8; DROP CONVERSION x",
   createEnum: "CREATE TYPE x AS ENUM ('a'); DROP TYPE x",
   createComposite: "CREATE TYPE x AS (a int); DROP TYPE x",
   createDomain: "CREATE DOMAIN x AS int NOT NULL CHECK (VALUE > 0); DROP DOMAIN x",
