@@ -2,6 +2,13 @@
 import { parseYaml, valueOf, type YamlNode, type YamlScalar } from "./parser.ts";
 import { YamlError } from "./scanner.ts";
 
+const SPECIAL_NUMBERS = new Map([
+  [".inf", Infinity],
+  ["+.inf", Infinity],
+  ["-.inf", -Infinity],
+  [".nan", NaN],
+]);
+
 function isEmpty(node: YamlNode): boolean {
   return node.kind === "scalar" && node.isPlain && node.text === "";
 }
@@ -9,6 +16,10 @@ function isEmpty(node: YamlNode): boolean {
 function typedValueOf(scalar: YamlScalar): unknown {
   // Compose reads these as numbers, but they are more often passwords or codes.
   if (scalar.tag === undefined && /^0(?:o\d|\d*[89]\d*$)/.test(scalar.text)) return scalar.text;
+
+  const special = scalar.isPlain && scalar.tag === undefined &&
+    SPECIAL_NUMBERS.get(scalar.text.toLowerCase());
+  if (typeof special === "number") return special;
 
   const value = valueOf(scalar);
   return value === undefined ? scalar.text : value;

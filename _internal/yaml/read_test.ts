@@ -12,6 +12,7 @@ Deno.test("`readYaml()` gives typed values, or keeps their text", () => {
     none: null,
   });
   assertEquals(readYaml("[089, 0o17, 017]"), ["089", "0o17", 15]);
+  assertEquals(readYaml("[.inf, -.Inf, '.inf']"), [Infinity, -Infinity, ".inf"]);
   assertEquals(readYaml("# nothing\n"), null);
 });
 
