@@ -20,7 +20,8 @@ function partitions(n: number): string {
 
 /** Each is planned anew, or runs a plan that has been made before the count starts. */
 const OF_FEW = {
-  "by key": "SELECT dynamic(20)",
+  // A statement gets a lasting plan only after some runs, which must be over before the count.
+  "by key": "SELECT dynamic(20), dynamic(20), dynamic(20)",
   "by literal": "SELECT * FROM r WHERE id = 20; SELECT * FROM l WHERE tenant = 't2'",
   "by range": "EXPLAIN ANALYZE SELECT * FROM r WHERE id >= 10 AND id < 25",
   "by list": "EXPLAIN ANALYZE SELECT * FROM l WHERE tenant IN ('t1', 't2') OR tenant IS NULL",
