@@ -127,3 +127,21 @@ Deno.test("Prometheus refuses a time before its newest sample", async () => {
   const { data } = await (await fetch(`${server.url}/api/v1/query?query=timestamp(up)`)).json();
   assertEquals(data.result[0].value, [PAST_MS / 1_000, String(PAST_MS / 1_000)]);
 });
+
+Deno.test("a time that one server of a run refuses moves no other server", async () => {
+  await using cache = await startRedis();
+  await using metrics = await startPrometheus();
+  const servers = [cache, metrics];
+  for (const server of servers) await server.freezeTime(PAST);
+  const sample = { method: "POST", body: "up 1\n" };
+  await (await fetch(`${metrics.url}/api/v1/import/prometheus`, sample)).text();
+  await using clock = serveClock(servers.map((server) => Handle.descriptorOf(server as Handle)));
+
+  const earlier = { method: "POST", body: String(PAST_MS - DAY_MS) };
+  const response = await fetch(`${clock.url}/freeze`, earlier);
+  await response.body?.cancel();
+
+  await using redis = await RedisClient.connect(cache.url);
+  assertEquals(response.status, 409);
+  assertEquals(await redis.command("TIME"), [String(PAST_MS / 1_000), "0"]);
+});
