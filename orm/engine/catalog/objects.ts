@@ -202,6 +202,8 @@ export type Constraint =
       targetColumns: number[];
       /** The columns of ON DELETE SET NULL or SET DEFAULT, if not all. */
       resetColumns?: number[] | undefined;
+      /** By the OID of a partition of the target, what statements have set on its constraint. */
+      partitionTraits?: Record<number, Optional<{ name: string; comment: string }>>;
     } & ForeignKeyRules
   );
 export type ForeignKey = Constraint & { type: "foreign" };

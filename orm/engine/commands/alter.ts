@@ -79,6 +79,7 @@ import { addLabel, renameLabel } from "./types.ts";
 import { checkViewOptions } from "./views.ts";
 import { asColumnChange, keepNotNullNames, refuseInheritedNotNull } from "./not_null.ts";
 import { alterBuiltin } from "./builtins/changes.ts";
+import { alterDerivedKey, refuseDerivedName } from "./derived_keys.ts";
 
 export function checkSchemaName(name: string): void {
   if (name.startsWith("pg_")) {
@@ -558,7 +559,11 @@ function* alterAll(
   const original = new Snapshot(backend.database.forest, backend.transaction.writes.freeze());
   const parts = alterations[1] ? alterations.flatMap(withSeparateConstraints) : alterations;
   for (const change of parts.toSorted((a, b) => pass(a) - pass(b))) {
-    const part = asColumnChange(backend, backend.catalog.get(object.oid), change);
+    const current = backend.catalog.get(object.oid);
+    refuseDerivedName(backend, current, change);
+    if (alterDerivedKey(backend, current, change)) continue;
+
+    const part = asColumnChange(backend, current, change);
     if (!part) continue;
     for (
       const { oid } of [object, ...typedTablesFor(backend, backend.catalog.get(object.oid), part)]

@@ -68,6 +68,7 @@ import { changeNotNull, findNotNull } from "./not_null.ts";
 import { createBaseType } from "./builtins/base_types.ts";
 import { commentOnBuiltin } from "./builtins/changes.ts";
 import { createConversion } from "./builtins/conversions.ts";
+import { changeDerivedKey, findDerivedKey } from "./derived_keys.ts";
 
 function createSchema(
   backend: CommandContext,
@@ -111,6 +112,11 @@ function comment(
   if (notNull) {
     backend.names.rights.requireOwner(table);
     return changeNotNull(backend, table.oid, notNull.column, { comment: text });
+  }
+  const derived = table && findDerivedKey(backend, table, reference.name.name);
+  if (derived) {
+    backend.names.rights.requireOwner(derived.key);
+    return changeDerivedKey(backend, derived, { comment: text });
   }
   if (reference.kind === "large object") {
     const { definition } = namedLargeObject(backend, reference.name.name);

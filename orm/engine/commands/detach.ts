@@ -10,6 +10,7 @@ import { validateForeignKey } from "./constraints.ts";
 import type { CommandContext } from "./context.ts";
 import { awaitUsers } from "./lock_levels.ts";
 import { refuseInBlock } from "./transactions.ts";
+import { forgetDerivedKeys } from "./derived_keys.ts";
 
 /** Runs `remove`, after which no row may refer to the partition. The tables that could are locked in `lock`. */
 export function* removingPartition(
@@ -25,6 +26,7 @@ export function* removingPartition(
   remove();
   for (const [i, key] of keys.entries()) {
     backend.transaction.lockTable(catalog.get(key.parent), lock);
+    forgetDerivedKeys(backend, key, partition);
     try {
       yield* validateForeignKey(backend, key);
     } catch (error) {

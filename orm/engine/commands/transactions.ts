@@ -1,17 +1,21 @@
 // Transaction control, SET and LOCK.
 import { hasOption } from "../analyzer/privileges.ts";
 import type { Privilege } from "../catalog/acl.ts";
-import { childrenOf } from "../catalog/inheritance.ts";
-import type { CatalogObject } from "../catalog/objects.ts";
+import { childrenOf, descendsFrom, withDescendants } from "../catalog/inheritance.ts";
+import type { CatalogObject, Constraint, Table, Trigger } from "../catalog/objects.ts";
 import { SqlError } from "../sql_error.ts";
 import { checkSessionSetting } from "../state/settings.ts";
-import { ALL_CONSTRAINTS } from "../state/transaction.ts";
+import { ALL_CONSTRAINTS, type ConstraintMode } from "../state/transaction.ts";
 import type { Task } from "../state/wait.ts";
 import { TABLE_LOCKS } from "../storage/locks.ts";
-import type { Of, TableLockMode } from "../syntax/ast.ts";
+import type { Name, Of, TableLockMode } from "../syntax/ast.ts";
 import type { SettingChanges, Statement, TransactionControl } from "../syntax/statement_ast.ts";
 import type { CommandContext } from "./context.ts";
 import { finishPrepared, prepareTransaction } from "./two_phase.ts";
+import { mentioning } from "../catalog/mentions.ts";
+import { tablesWithNotNull } from "../catalog/not_null.ts";
+import { findDerivedKey } from "./derived_keys.ts";
+import { findNotNull } from "./not_null.ts";
 
 const SAVEPOINT_COMMANDS = {
   savepoint: "SAVEPOINT",
@@ -145,24 +149,76 @@ export function* controlTransaction(
   return SAVEPOINT_COMMANDS[kind].split(" ")[0]!;
 }
 
+/** A constraint of the table or domain `parent`. A NOT NULL has no `source`. */
+interface NamedConstraint {
+  parent: number;
+  source?: Constraint | Trigger;
+  /** The partition of a foreign key's target, if the name means only that part of the key. */
+  partition?: Table;
+}
+
+/** The constraints with a name, in the first schema that has any. */
+function constraintsNamed(backend: CommandContext, { schema, name }: Name): NamedConstraint[] {
+  const { catalog, names } = backend;
+  const all: NamedConstraint[] = catalog.named(name).filter((object) => "deferrable" in object)
+    .map((source) => ({ parent: source.parent, source }));
+  for (
+    const parent of new Set(mentioning(catalog, "key into partitions").map((key) => key.parent))
+  ) {
+    const derived = findDerivedKey(backend, catalog.get(parent), name);
+    if (derived) all.push({ parent, source: derived.key, partition: derived.partition });
+  }
+  for (const table of tablesWithNotNull(catalog, name)) {
+    if (findNotNull(backend, table, name)) all.push({ parent: table.oid });
+  }
+
+  for (const oid of schema === undefined ? names.path : [names.schema(schema)]) {
+    const found = all.filter(({ parent }) => catalog.get(parent).schema === oid);
+    if (found.length > 0) return found;
+  }
+  throw new SqlError("42704", `constraint "${name}" does not exist`);
+}
+
+/** Sets the mode of a constraint, and of its copies on the partitions of its table. */
+function setMode(
+  { catalog }: CommandContext,
+  modes: Map<number, ConstraintMode>,
+  { parent, source, partition }: NamedConstraint,
+  deferred: boolean,
+): void {
+  if (!source?.deferrable) return;
+  const copies = withDescendants(catalog, catalog.get(parent))
+    .flatMap(({ oid }) => catalog.children(oid, source.kind))
+    .filter(({ oid }) => descendsFrom(catalog, oid, [source.oid]));
+
+  for (const { oid } of copies) {
+    if (partition) {
+      const byPartition = new Map(modes.get(oid)?.byPartition);
+      for (const table of withDescendants(catalog, partition)) byPartition.set(table.oid, deferred);
+      modes.set(oid, { ...modes.get(oid), byPartition });
+    } else modes.set(oid, { deferred });
+  }
+}
+
 export function* setConstraints(
   backend: CommandContext,
   { names, deferred }: Of<Statement, "setConstraints">,
 ): Task {
-  const { transaction, catalog } = backend;
+  const { transaction } = backend;
   warnOutsideBlock(backend, "SET CONSTRAINTS");
-  const deferrals = new Map(names ? transaction.deferrals : [[ALL_CONSTRAINTS, deferred]]);
-  for (const { schema, name } of names ?? []) {
-    const path = schema === undefined ? backend.names.path : [backend.names.schema(schema)];
-    const found = catalog.named(name).filter((object) => "deferrable" in object).filter((
-      { parent },
-    ) => path.includes(catalog.get(parent).schema));
-    if (found.length === 0) throw new SqlError("42704", `constraint "${name}" does not exist`);
-    if (deferred && found.some(({ deferrable }) => !deferrable)) {
-      throw new SqlError("42809", `constraint "${name}" is not deferrable`);
+
+  const deferrals = new Map<number, ConstraintMode>(
+    names ? transaction.deferrals : [[ALL_CONSTRAINTS, { deferred }]],
+  );
+  for (const name of names ?? []) {
+    for (const constraint of constraintsNamed(backend, name)) {
+      if (deferred && !constraint.source?.deferrable) {
+        throw new SqlError("42809", `constraint "${name.name}" is not deferrable`);
+      }
+      setMode(backend, deferrals, constraint, deferred);
     }
-    for (const { oid } of found) deferrals.set(oid, deferred);
   }
+
   transaction.deferrals = deferrals;
   yield* transaction.runDeferred(false);
 }

@@ -10,6 +10,7 @@ export interface DerivedKey {
   key: ForeignKey;
   partition: Table;
   name: string;
+  comment?: string | undefined;
 }
 
 /** All partitions under a table in the order of their bounds, each followed by its own. */
@@ -34,6 +35,11 @@ export function derivedKeys(backend: ExecutorContext, table: Table): DerivedKey[
     );
 
     const taken = new Set(constraints.map(({ name }) => name));
+    for (const { key, partition } of pairs) {
+      const given = key.partitionTraits?.[partition.oid]?.name;
+      if (given !== undefined) taken.add(given);
+    }
+
     const isTaken = (name: string) => taken.has(name);
     const counts = new Map<ForeignKey, number>();
     return pairs.map(({ key, partition }) => {
@@ -44,7 +50,8 @@ export function derivedKeys(backend: ExecutorContext, table: Table): DerivedKey[
         : freeName(table.name, columns, "fkey", isTaken, count);
       taken.add(name);
       counts.set(key, count + 1);
-      return { key, partition, name };
+      const traits = key.partitionTraits?.[partition.oid];
+      return { key, partition, name: traits?.name ?? name, comment: traits?.comment };
     });
   });
 }

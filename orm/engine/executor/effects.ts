@@ -12,8 +12,16 @@ export class Effects {
 
   constructor(readonly backend: StateContext) {}
 
-  /** Queues work, for the end of the transaction if `source` is deferred. `table` is where the row changed. */
-  after(run: () => Task<unknown>, source?: Constraint | Trigger, table = source?.parent): void {
+  /**
+   * Queues work, for the end of the transaction if `source` is deferred. `table` is where the row changed.
+   * For a row that a foreign key refers to, `partition` is the part of that table which held it.
+   */
+  after(
+    run: () => Task<unknown>,
+    source?: Constraint | Trigger,
+    table = source?.parent,
+    partition?: number,
+  ): void {
     const { transaction, settings, version } = this.backend;
     // Since version 18, a trigger runs with the role that has queued it.
     if (source?.kind === "trigger" && version >= 18) {
@@ -21,8 +29,8 @@ export class Effects {
       run = () => settings.asRole(role, fire);
     }
 
-    if (source && transaction.isDeferred(source)) {
-      transaction.deferred.push({ source, table: table!, run });
+    if (source && transaction.isDeferred(source, partition)) {
+      transaction.deferred.push({ source, table: table!, partition, run });
     } else this.#queue.push(run);
   }
 

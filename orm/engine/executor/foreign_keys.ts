@@ -292,6 +292,7 @@ export class ForeignKeyGuard {
       () => this.#enforce(effects, action, home, old, values),
       action === "no action" ? this.key : undefined,
       this.key.target,
+      home.oid,
     );
   }
 

@@ -42,7 +42,15 @@ import { type Task, Wait } from "./wait.ts";
 interface Deferred {
   source: Constraint | Trigger;
   table: number;
+  partition: number | undefined;
   run(): Task<unknown>;
+}
+
+/** The mode that SET CONSTRAINTS has given a constraint. */
+export interface ConstraintMode {
+  deferred?: boolean;
+  /** For a foreign key, the partitions of its target that have their own modes, by OID. */
+  byPartition?: ReadonlyMap<number, boolean>;
 }
 
 /** Returns a transaction to an earlier point. With `keepLocks`, its later locks last until the statement ends. */
@@ -55,7 +63,7 @@ export type RowVersion = Pick<Tuple, "position" | "rowId" | "xmin"> & { readonly
 export const ALL_CONSTRAINTS = 0;
 const MIN_EXACT_LOCKS = 1_000, LOCK_BYTES = 256;
 const DEFERRAL_POLL_MS = 10;
-const NO_DEFERRALS: ReadonlyMap<number, boolean> = new Map();
+const NO_DEFERRALS: ReadonlyMap<number, ConstraintMode> = new Map();
 
 function concurrentUpdate(): SqlError {
   return new SqlError("40001", "could not serialize access due to concurrent update");
@@ -440,16 +448,17 @@ export class Transaction {
     this.#provisional = undefined;
   }
 
-  isDeferred({ oid, copyOf = oid, deferrable, deferred }: Constraint | Trigger): boolean {
-    return deferrable &&
-      (this.deferrals.get(oid) ?? this.deferrals.get(copyOf) ??
-        this.deferrals.get(ALL_CONSTRAINTS) ?? deferred);
+  isDeferred({ oid, deferrable, deferred }: Constraint | Trigger, partition = 0): boolean {
+    if (!deferrable) return false;
+    const mode = this.deferrals.get(oid);
+    return mode?.byPartition?.get(partition) ?? mode?.deferred ??
+      this.deferrals.get(ALL_CONSTRAINTS)?.deferred ?? deferred;
   }
 
   /** Runs the deferred work that is now immediate, or with `all` all of it. */
   *runDeferred(all: boolean): Task {
     if (this.deferred.length === 0) return;
-    const isDue = ({ source }: Deferred) => all || !this.isDeferred(source);
+    const isDue = ({ source, partition }: Deferred) => all || !this.isDeferred(source, partition);
     for (let due; (due = this.deferred.filter(isDue)).length > 0;) {
       this.deferred = this.deferred.filter((one) => !isDue(one));
       for (const { source, run } of due) if (this.backend.catalog.find(source.oid)) yield* run();

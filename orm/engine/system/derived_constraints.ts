@@ -29,7 +29,7 @@ export function derivedConstraints(backend: SystemContext, key: Constraint): For
     const derived = derivedKeys(backend, catalog.get(key.parent))
       .filter((one) => one.key.oid === key.oid);
     const oids = new Map(derived.map(({ partition }, i) => [partition.oid, derivedOid(key, i)]));
-    return derived.map(({ partition, name }) => {
+    return derived.map(({ partition, name, comment }) => {
       const positions = columnMap(partition, catalog.get(key.target));
       const index = catalog.children(partition.oid, "index")
         .find(({ oid }) => descendsFrom(catalog, oid, [key.index]));
@@ -37,6 +37,7 @@ export function derivedConstraints(backend: SystemContext, key: Constraint): For
         ...key,
         oid: oids.get(partition.oid)!,
         name,
+        comment,
         copyOf: oids.get(partition.inherits![0]!) ?? key.oid,
         target: partition.oid,
         targetColumns: key.targetColumns.map((i) => positions[i]!),
