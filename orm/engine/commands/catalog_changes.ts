@@ -121,6 +121,37 @@ export function removeObject(
   for (const tree of CATALOG_TREES) transaction.writes.remove(tree, object);
 }
 
+/** The kinds of object that stay outside the extension whose script creates them. */
+const NEVER_MEMBERS = [
+  "extension",
+  "system privileges",
+  "default privileges",
+  "statistics object",
+  "publication",
+  "user mapping",
+];
+
+/** An index, a trigger and their like go with their table. The sequence of a column is a member itself. */
+function canBeMember({ catalog }: CatalogContext, object: CatalogObject): boolean {
+  if (isShared(object) || isTemporarySchema(object) || catalog.isTemporary(object)) return false;
+  return object.parent ? object.kind === "sequence" : !NEVER_MEMBERS.includes(object.kind);
+}
+
+/** An extension's script makes its new objects members, and sets the privileges that dumps leave out. */
+function withMembership<T extends CatalogObject>(
+  backend: CommandContext,
+  object: T,
+  old: CatalogObject | undefined,
+): T {
+  const by = backend.creatingExtension;
+  if (by === undefined) return object;
+
+  const isAffected = old
+    ? object.installed?.by === by && object.acl !== old.acl
+    : canBeMember(backend, object);
+  return isAffected ? { ...object, installed: { by, acl: object.acl } } : object;
+}
+
 /** Adds or replaces an object. It locks the name, and keeps the object's dependencies from being dropped. */
 export function saveObject<T extends CatalogObject>(
   backend: CommandContext,
@@ -137,6 +168,12 @@ export function saveObject<T extends CatalogObject>(
       ? ownerOf(catalog, object)
       : object.owner ?? backend.settings.currentRole;
     object = { ...object, owner, acl: initialAcl(catalog, object, owner) };
+  }
+  object = withMembership(backend, object, old);
+  if (!old && object.schema === PG_CATALOG && isRelation(object) && object.kind !== "index") {
+    throw insufficientPrivilege(`permission denied to create "pg_catalog.${object.name}"`, {
+      detail: "This schema takes functions, operators and types, but no new relations.",
+    });
   }
   for (const role of [object.owner ?? 0, ...granteesOf(object)]) {
     if (role >= FIRST_USER_OID) transaction.lock(-role, TABLE_LOCKS["access share"]);
@@ -182,6 +219,16 @@ export function isCreatingBundled({ catalog, creatingExtension }: CommandContext
   return extension?.kind === "extension" && extension.version === undefined;
 }
 
+/** The schema that a new object goes into. */
+export function creationSchema({ names }: CatalogContext, { schema, pos }: Name): number {
+  const oid = schema === undefined ? names.explicitPath[0] : names.schema(schema, pos);
+  if (oid === undefined) {
+    throw new SqlError("3F000", "no schema has been selected to create in", { position: pos });
+  }
+  if (oid !== PG_CATALOG) checkChangeable(names.catalog.get(oid));
+  return oid;
+}
+
 /** The identity of a new object in a schema. */
 export function placeFor(backend: CommandContext, written: Name, temporary = false): Place {
   const { names } = backend, { schema, name, pos } = names.local(written);
@@ -210,13 +257,8 @@ export function placeFor(backend: CommandContext, written: Name, temporary = fal
         }).oid,
     );
   }
-  const oid = schema === undefined ? names.explicitPath[0] : names.schema(schema, pos);
-  if (oid === undefined) {
-    throw new SqlError("3F000", "no schema has been selected to create in", { position: pos });
-  }
-  // The extension `adminpack` has its functions in `pg_catalog`.
-  if (oid !== PG_CATALOG || !isCreatingBundled(backend)) checkChangeable(names.catalog.get(oid));
-  if (!names.rights.has(names.catalog.get(oid), "create")) {
+  const oid = creationSchema(backend, written);
+  if (!names.rights.has(names.catalog.get(oid), "create") && !isCreatingBundled(backend)) {
     throw permissionDenied(names.catalog.get(oid), pos);
   }
   return newPlace(backend, name, oid);

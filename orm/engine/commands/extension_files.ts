@@ -64,6 +64,7 @@ export class ExtensionFiles {
       comment: control.get("comment") ?? "",
       requires: control.get("requires")?.match(/[^\s,]+/g) ?? [],
       schema: control.get("schema"),
+      isRelocatable: flag("relocatable", "false"),
       needsSuperuser: flag("superuser", "true") && !flag("trusted", "false"),
     };
   }

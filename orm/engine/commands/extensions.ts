@@ -10,7 +10,14 @@ import { Prepared } from "../executor/prepared.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
 import type { Of } from "../syntax/ast.ts";
 import type { Alteration, Definition } from "../syntax/statement_ast.ts";
-import { findObject, newPlace, placeFor, saveObject, skipping } from "./catalog_changes.ts";
+import {
+  creationSchema,
+  findObject,
+  newPlace,
+  placeFor,
+  saveObject,
+  skipping,
+} from "./catalog_changes.ts";
 import type { CommandContext } from "./context.ts";
 import { ExtensionFiles } from "./extension_files.ts";
 import { recorded } from "../catalog/recorded.ts";
@@ -69,16 +76,16 @@ export function installedVersion(
   return version ?? chosenVersion ?? EXTENSIONS.get(name)?.version;
 }
 
-/** Runs an extension's script in its schema, and marks the objects that it creates as members. */
+/** Runs an extension's script in its schema. The objects that it creates become members. */
 function createMembers(
   backend: CommandContext,
   extension: InstalledExtension,
   script: string,
 ): void {
-  const before = backend.catalog;
-  const path = [extension, ...extension.requires?.map((name) => before.extension(name)!) ?? []]
+  const { catalog } = backend;
+  const path = [extension, ...extension.requires?.map((name) => catalog.extension(name)!) ?? []]
     .filter((one) => one === extension || one.schema !== PG_CATALOG)
-    .map(({ schema }) => quoteIdentifier(before.get(schema).name));
+    .map(({ schema }) => quoteIdentifier(catalog.get(schema).name));
   const leave = backend.settings.enter({
     ...extension,
     securityDefiner: false,
@@ -101,11 +108,6 @@ function createMembers(
   } finally {
     backend.creatingExtension = outer;
     leave();
-  }
-  for (
-    const member of backend.catalog.changedSince(before).filter(({ oid }) => !before.find(oid))
-  ) {
-    saveObject(backend, { ...member, installed: { by: extension.oid, acl: member.acl } });
   }
 }
 
@@ -177,7 +179,10 @@ export function createExtension(
     throw unsupported(`version ${version} of extension "${name}"`);
   }
   checkCreatable(backend, name, extension);
-  const { requires = [], comment, schema = node.schema } = extension;
+  const { requires = [], comment, schema = node.schema, isRelocatable } = extension;
+  if (node.schema !== undefined && node.schema !== schema && !cascade) {
+    throw new SqlError("0A000", `extension "${name}" must be installed in schema "${schema}"`);
+  }
   for (const required of requires) {
     if (backend.catalog.extension(required)) continue;
     if (!cascade) {
@@ -192,14 +197,14 @@ export function createExtension(
     const [statement] = parseStatements(`CREATE SCHEMA ${quoteIdentifier(extension.schema)}`);
     backend.complete(new Prepared(backend, statement).runNested([]));
   }
-  const place = bundled?.schema === "pg_catalog"
-    ? newPlace(backend, name, PG_CATALOG)
+  const place = bundled && schema !== "pg_temp"
+    ? newPlace(backend, name, creationSchema(backend, { schema, name }))
     : placeFor(backend, { schema, name });
   const saved = saveObject(backend, {
     kind: "extension",
     ...place,
     comment,
-    ...files ? { version, requires } : { chosenVersion: version },
+    ...files ? { version, requires, isRelocatable } : { chosenVersion: version },
   });
   const script = files?.script(undefined, version) ??
     [...declarations(backend, name), ...extension.script ? [extension.script] : []].join(";");
@@ -285,12 +290,19 @@ export function changeMembership(
     );
   }
 
-  // The sequence of a column is a member of its own, unlike an index or a constraint.
-  const parts = catalog.allChildren(object.oid).filter(({ kind }) => kind !== "sequence");
-  for (const part of [object, ...parts]) {
+  const installed = isAdded ? { by: extension.oid, acl: object.acl } : undefined;
+  saveObject(backend, { ...object, installed });
+  if (isAdded) return;
+
+  // Earlier releases also marked the indexes, constraints and triggers of a member.
+  for (const part of catalog.allChildren(object.oid)) {
+    if (part.installed && part.kind !== "sequence") saveObject(backend, { ...part, installed });
+  }
+  if (extension.kind === "extension" && extension.dumped?.[object.oid] !== undefined) {
+    const { [object.oid]: _, ...others } = extension.dumped;
     saveObject(backend, {
-      ...part,
-      installed: isAdded ? { by: extension.oid, acl: part.acl } : undefined,
+      ...extension,
+      dumped: Object.keys(others).length > 0 ? others : undefined,
     });
   }
 }
