@@ -2,6 +2,7 @@ import { unsupported } from "../sql_error.ts";
 import { BASE_VERSION, LATEST_VERSION } from "../versions.ts";
 import type { Catalog } from "./catalog.ts";
 import { recorded } from "./recorded.ts";
+import type { InstalledExtension } from "./objects.ts";
 
 /** An extension that can be installed. */
 export interface Extension {
@@ -256,6 +257,11 @@ export function bundledExtension(name: string, serverVersion: number): Extension
     needsSuperuser: !facts.trusted,
     isRelocatable: facts.relocatable,
   };
+}
+
+/** Whether ALTER EXTENSION can move an extension to another schema. */
+export function isRelocatable(extension: InstalledExtension, serverVersion: number): boolean {
+  return (bundledExtension(extension.name, serverVersion) ?? extension).isRelocatable ?? true;
 }
 
 /** The versions under which a built-in extension can be installed, the oldest first. All have the same members. */

@@ -296,6 +296,8 @@ export type InstalledExtension =
     /** The version that was asked of a built-in one. */
     chosenVersion: string;
     requires: string[];
+    /** From its control file. Earlier releases did not store it, and could move any extension. */
+    isRelocatable: boolean;
     /** The tables whose rows dumps include, each with its WHERE clause. */
     dumped: Record<number, string>;
   }>;

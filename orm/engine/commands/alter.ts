@@ -80,6 +80,7 @@ import { checkViewOptions } from "./views.ts";
 import { asColumnChange, keepNotNullNames, refuseInheritedNotNull } from "./not_null.ts";
 import { alterBuiltin } from "./builtins/changes.ts";
 import { alterDerivedKey, refuseDerivedName } from "./derived_keys.ts";
+import { isRelocatable } from "../catalog/extensions.ts";
 
 export function checkSchemaName(name: string): void {
   if (name.startsWith("pg_")) {
@@ -127,18 +128,22 @@ function moveToSchema(backend: CommandContext, object: CatalogObject, name: stri
   }
   checkNotInAggregate(backend, object);
   const { schema } = placeFor(backend, { schema: name, name: object.name });
-  for (
-    const each of [
-      object,
-      ...catalog.children(object.oid, "index"),
-      ...catalog.children(object.oid, "sequence"),
-      ...object.kind === "extension"
-        ? mentioning(catalog, "extension member").filter(({ installed }) =>
-          installed!.by === object.oid
-        )
-        : [],
-    ]
-  ) saveObject(backend, { ...each, schema });
+  const isExtension = object.kind === "extension";
+  if (isExtension && schema !== object.schema && !isRelocatable(object, backend.version)) {
+    throw new SqlError("0A000", `extension "${object.name}" does not support SET SCHEMA`);
+  }
+
+  const members = isExtension
+    ? mentioning(catalog, "extension member").filter((member) =>
+      member.installed!.by === object.oid && member.schema !== 0
+    )
+    : [];
+  const moved = [object, ...members].flatMap((whole) => [
+    whole,
+    ...catalog.children(whole.oid, "index"),
+    ...catalog.children(whole.oid, "sequence"),
+  ]);
+  for (const each of moved) saveObject(backend, { ...each, schema });
 }
 
 function setFiring(

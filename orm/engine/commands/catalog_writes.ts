@@ -92,6 +92,13 @@ const UPDATES = new Map(Object.entries<Change>({
   datdba: databaseField("owner"),
 }));
 
+function nullInCatalog({ name }: Table, column: string): SqlError {
+  return new SqlError(
+    "23502",
+    `null value in column "${column}" of relation "${name}" violates not-null constraint`,
+  );
+}
+
 /** As in PostgreSQL, existing rows are not checked against the new definition. */
 export function* changeCatalog(
   scope: Scope<CommandContext>,
@@ -114,14 +121,63 @@ export function* changeCatalog(
     if (columns.length === 0) removeLabel(backend, backend.catalog.get<Enum>(oid), key);
     fields.forEach((field, i) => {
       const value = assignValue(backend, row[i + 2]!, compiled.fields[i + 2]!.type, field);
-      if (value === null) {
-        throw new SqlError(
-          "23502",
-          `null value in column "${field.name}" of relation "${name}" violates not-null constraint`,
-        );
-      }
+      if (value === null) throw nullInCatalog(table, field.name);
       UPDATES.get(field.name)!(backend, oid, key, value);
     });
   }
   return { command: columns.length > 0 ? "UPDATE" : "DELETE", count: rows.size, rows: [] };
+}
+
+/** A row of `pg_description`. */
+type Description = [oid: number, listedIn: number, columnNumber: number, comment: string];
+
+function addComment(
+  backend: CommandContext,
+  [oid, listedIn, columnNumber, comment]: Description,
+): void {
+  const object = backend.objectAt(listedIn, oid);
+  const column = object && isTable(object) ? object.columns[columnNumber - 1] : undefined;
+  if (!object || !backend.catalog.find(object.oid) || columnNumber !== 0 && !column) {
+    throw unsupported("a row of pg_description for anything but an object of your own");
+  }
+  if ((column ?? object).comment) {
+    const constraint = "pg_description_o_c_o_index";
+    throw new SqlError("23505", `duplicate key value violates unique constraint "${constraint}"`, {
+      constraint,
+      detail:
+        `Key (objoid, classoid, objsubid)=(${oid}, ${listedIn}, ${columnNumber}) already exists.`,
+    });
+  }
+
+  if (column) changeColumn(backend, object.oid, columnNumber - 1, { comment });
+  else saveObject(backend, { ...object, comment }, "share update exclusive");
+}
+
+/** INSERT INTO `pg_description`, with which scripts comment on many objects at once. */
+export function* insertComments(
+  scope: Scope<CommandContext>,
+  { columns, query }: Of<Definition, "insertComments">,
+  params: Row,
+): Task<Result> {
+  const { backend, backend: { names, catalog } } = scope;
+  const table = names.relation({ schema: "pg_catalog", name: "pg_description" }) as Table;
+  if (!names.rights.role.superuser) throw permissionDenied(table);
+
+  const targets = columns?.map((name) => columnIndex(table, name)) ?? [...table.columns.keys()];
+  const compiled = new CompiledQuery(scope, analyzeQuery(scope, query));
+  if (compiled.fields.length > targets.length) {
+    throw new SqlError("42601", "INSERT has more expressions than target columns");
+  }
+
+  const rows = yield* compiled.execute(params);
+  for (const row of rows) {
+    const values = table.columns.map((column, index) => {
+      const at = targets.indexOf(index);
+      const value = row[at] ?? null;
+      if (value === null) throw nullInCatalog(table, column.name);
+      return assignValue(backend, value, compiled.fields[at]!.type, catalog.field(column));
+    });
+    addComment(backend, values as Description);
+  }
+  return { command: "INSERT", count: rows.length, rows: [] };
 }

@@ -1,6 +1,6 @@
 import type { Catalog } from "../catalog/catalog.ts";
 import type { Part } from "../catalog/dependencies.ts";
-import type { Table } from "../catalog/objects.ts";
+import type { CatalogObject, Table } from "../catalog/objects.ts";
 import type { ExecutorContext } from "../executor/context.ts";
 import type { Prepared } from "../executor/prepared.ts";
 import type { PlpgsqlContext } from "../plpgsql/context.ts";
@@ -90,6 +90,8 @@ export interface CommandContext extends PlpgsqlContext {
   definitionLog: { dropped: DroppedPart[]; nested: FinishedCommand[] } | undefined;
   /** The built-in object that a statement means, unless it means one of the catalog, or none. */
   findBuiltin(reference: ObjectReference): Builtin | undefined;
+  /** The object that a system catalog lists under an OID. */
+  objectAt(listedIn: number, oid: number): CatalogObject | undefined;
   /** Runs the checks and triggers that were put off until the commit. */
   beforeCommit(): Task;
   /** Runs work that cannot be suspended, again after each wait. */

@@ -24,7 +24,7 @@ import {
   skipping,
   unlessMissing,
 } from "./catalog_changes.ts";
-import { changeCatalog } from "./catalog_writes.ts";
+import { changeCatalog, insertComments } from "./catalog_writes.ts";
 import { defineIndex, fillIndex } from "./constraints.ts";
 import type { CommandContext } from "./context.ts";
 import { alterDatabase, createDatabase, dropDatabase, renameDatabase } from "./databases.ts";
@@ -190,6 +190,7 @@ function define(
         | "createTableAs"
         | "refresh"
         | "changeCatalog"
+        | "insertComments"
         | "createIndex"
         | "reindex"
         | "cluster"
@@ -308,6 +309,8 @@ function* perform(
   const { backend } = scope;
 
   switch (definition.kind) {
+    case "insertComments":
+      return yield* insertComments(scope, definition, params);
     case "changeCatalog":
       return yield* changeCatalog(scope, definition, params);
     case "createTableAs":

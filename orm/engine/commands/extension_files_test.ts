@@ -1,6 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { assertFails, valuesOf } from "../_test_helpers.ts";
 import { Engine } from "../mod.ts";
+import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 
 const FILES = {
   "greet.control": `# A comment.
@@ -123,4 +124,40 @@ Deno.test("an update of an extension may replace and drop its members", async ()
   } finally {
     await Deno.remove(folder, { recursive: true });
   }
+});
+
+Deno.test("objects are members while the script runs, which may be in pg_catalog", async () => {
+  using folder = temporaryFolder();
+  const files = {
+    "own.control": "default_version = '1'\nschema = pg_catalog",
+    "own--1.sql": `CREATE ROLE keeper;
+      CREATE FUNCTION answer() RETURNS int RETURN 42;
+      CREATE TABLE public.jobs (id serial PRIMARY KEY);
+      CREATE TABLE public.kept (member text);
+      SELECT pg_extension_config_dump('public.kept', '');
+      ALTER EXTENSION own DROP TABLE public.kept;
+      INSERT INTO public.kept SELECT pg_describe_object(classid, objid, 0) FROM pg_depend
+        JOIN pg_extension e ON e.oid = refobjid WHERE deptype = 'e' AND extname = 'own'`,
+  };
+  for (const [name, text] of Object.entries(files)) {
+    await Deno.writeTextFile(`${folder.path}/${name}`, text);
+  }
+  await using db = await Engine.open(undefined, { readableFolders: [folder.path] });
+
+  await assertFails(db.query("create extension own schema public"), "0A000");
+  await db.query("create extension own");
+  await assertFails(db.query("alter extension own set schema public"), "0A000");
+  assertEquals(
+    await valuesOf(
+      db,
+      "select pg_catalog.answer(), extconfig from pg_extension where extname = 'own'",
+    ),
+    [42, null],
+  );
+
+  await db.query("drop extension own; drop role keeper");
+  assertEquals(
+    await valuesOf(db, "table kept order by 1"),
+    ["function answer()", "sequence public.jobs_id_seq", "table public.jobs"],
+  );
 });

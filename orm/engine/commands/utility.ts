@@ -220,7 +220,11 @@ export function describeUtility(
   ) {
     analyzePlannable(scope, statement.definition.query.node);
   }
-  if (statement.kind === "definition" && statement.definition.kind === "changeCatalog") {
+  if (
+    statement.kind === "definition" &&
+    (statement.definition.kind === "changeCatalog" ||
+      statement.definition.kind === "insertComments")
+  ) {
     analyzePlannable(scope, statement.definition.query);
   }
   switch (statement.kind) {

@@ -9,6 +9,7 @@ import { BY_OID, Catalog } from "../catalog/catalog.ts";
 import type { Home } from "../catalog/inherited_tuples.ts";
 import { Names } from "../catalog/names.ts";
 import {
+  type CatalogObject,
   isSearchObject,
   isTemporarySchema,
   type Routine,
@@ -72,6 +73,7 @@ import { originOfCall } from "./origin.ts";
 import { currentModes } from "../commands/transactions.ts";
 import type { Builtin } from "../commands/context.ts";
 import { statementsOf } from "./statements.ts";
+import { objectAt } from "../system/object_addresses.ts";
 
 const MAX_CACHED_NAMES = 32;
 const IDLE_TIMEOUTS = {
@@ -576,6 +578,10 @@ export class Backend implements SystemContext {
 
   findBuiltin(reference: ObjectReference): Builtin | undefined {
     return referencedBuiltin(this, reference);
+  }
+
+  objectAt(listedIn: number, oid: number): CatalogObject | undefined {
+    return objectAt(this, listedIn, oid);
   }
 
   statementsOf(text: string, parameters: Parameters): Prepared[] {

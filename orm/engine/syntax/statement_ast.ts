@@ -289,6 +289,8 @@ export type Definition =
   | SearchCreation
   /** The query gives the key of each row to change, then the new values of `columns`. Without any, it deletes. */
   | { kind: "changeCatalog"; table: string; columns: string[]; query: Query }
+  /** An INSERT into `pg_description`. */
+  | { kind: "insertComments"; columns: string[] | undefined; query: Query }
   | { kind: "createOperator"; name: Name; hints: Record<string, string> }
     & Optional<{ left: TypeName; right: TypeName; routine: Name }>
   | {

@@ -471,10 +471,24 @@ function catalogChange(node: Plannable): Statement | undefined {
   };
 }
 
+/** Turns a plain INSERT into `pg_description` into a definition. */
+function commentInsertion(node: Plannable): Statement | undefined {
+  if (node.kind !== "insert" || node.with || node.returning || node.onConflict) return undefined;
+  const { table: { schema = "pg_catalog", name }, source: query } = node;
+  if (schema !== "pg_catalog" || name !== "pg_description" || !query) return undefined;
+
+  const columns = node.columns?.map(({ name }) => name);
+  return {
+    kind: "definition",
+    tag: "INSERT",
+    definition: { kind: "insertComments", columns, query },
+  };
+}
+
 function queryStatement(p: Parser): Statement {
   const { pos } = p;
   const query = plannable(p);
-  const change = catalogChange(query);
+  const change = catalogChange(query) ?? commentInsertion(query);
   if (change) return change;
   let first = query;
   while (first.kind === "setOperation") first = first.left;

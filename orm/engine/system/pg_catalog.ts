@@ -48,7 +48,7 @@ import {
   withOid,
 } from "./system_table.ts";
 import { physical } from "./builtin_functions.ts";
-import { bundledExtension } from "../catalog/extensions.ts";
+import { isRelocatable } from "../catalog/extensions.ts";
 import { functionOid } from "../catalog/recorded.ts";
 import { FIXED_COMMENTS } from "./builtins/comments.ts";
 
@@ -577,7 +577,7 @@ export const CATALOGS: Record<string, SystemTable> = {
       rows.allOfKind(backend, "extension").map((one) => ({
         ...rows.named(backend, one),
         version: installedVersion(one as InstalledExtension),
-        relocatable: bundledExtension(one.name, backend.version)?.isRelocatable ?? true,
+        relocatable: isRelocatable(one as InstalledExtension, backend.version),
         ..."dumped" in one && one.dumped &&
           { config: Object.keys(one.dumped).map(Number), condition: Object.values(one.dumped) },
       })),
