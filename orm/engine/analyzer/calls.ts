@@ -99,20 +99,21 @@ function checkDecorations(node: Call, { fn, args }: ResolvedCall): void {
   }
 }
 
-function resolveOrdinary(scope: Scope, node: Call): ResolvedCall {
+function resolveOrdinary(scope: Scope, node: Call, analyzed?: Expr[]): ResolvedCall {
   const nodes = node.withinGroup
     ? [...node.args, ...node.order!.map(({ expr }) => expr)]
     : node.args;
   // JDBC holds the places of a function's results with parameters of type void.
-  const given = nodes.map((arg) => scope.analyzeExpr(arg)).filter(({ kind, type }) =>
+  const given = (analyzed ?? nodes.map((arg) => scope.analyzeExpr(arg))).filter(({ kind, type }) =>
     kind !== "param" || type !== t.voidType
   );
   return resolveHypothetical(scope, node, given) ?? resolveFunction(scope, node, given);
 }
 
-export function resolveCall(scope: Scope, node: Call): ResolvedCall {
+/** `analyzed` are the arguments, if the caller has analyzed them. */
+export function resolveCall(scope: Scope, node: Call, analyzed?: Expr[]): ResolvedCall {
   const resolved = !node.json
-    ? resolveOrdinary(scope, node)
+    ? resolveOrdinary(scope, node, analyzed)
     : (node.json.passing ? resolveJsonQuery : resolveJsonConstructor)(scope, node, node.json);
   checkDecorations(node, resolved);
   scope.trace?.calls.set(node, resolved);
@@ -284,10 +285,17 @@ export function analyzeCall(scope: Scope, node: Call): Expr {
     const resolved = resolveCall(scope, node);
     return { ...buildCall(scope, node, resolved), typmod: resolved.fn.typmod };
   }
-  const type = castByName(scope, node);
-  return type
-    ? callOfCast(scope, scope.analyzeExpr(node.args[0]!), type)
-    : buildCall(scope, node, resolveCall(scope, node));
+  const resolved = resolveCallOrCast(scope, node);
+  return "fn" in resolved ? buildCall(scope, node, resolved) : resolved.cast;
+}
+
+/** A call with one argument may be a cast to the type of its name. */
+export function resolveCallOrCast(scope: Scope, node: Call): ResolvedCall | { cast: Expr } {
+  if (node.args.length !== 1 || node.json || node.withinGroup) return resolveCall(scope, node);
+
+  const arg = scope.analyzeExpr(node.args[0]!);
+  const type = castByName(scope, node, arg);
+  return type ? { cast: callOfCast(scope, arg, type) } : resolveCall(scope, node, [arg]);
 }
 
 /** Where PostgreSQL has a function for a cast, as `date(timestamp)`, it prints the call as written. */

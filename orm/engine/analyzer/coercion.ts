@@ -1,7 +1,7 @@
 // Casts and the choice of a common type (PostgreSQL 15, chapter 10).
 import type { CatalogContext } from "../catalog/context.ts";
 import { withDescendants } from "../catalog/inheritance.ts";
-import type { Domain, Routine, UserCast } from "../catalog/objects.ts";
+import { type Domain, FIRST_USER_OID, type Routine, type UserCast } from "../catalog/objects.ts";
 import { builtins, type Cast, type ScalarFunction } from "../functions/mod.ts";
 import { baseType, call, constant, type Expr, unchanged } from "../plan/expr.ts";
 import { SqlError } from "../sql_error.ts";
@@ -12,12 +12,14 @@ import type { AnalyzerContext } from "./context.ts";
 import { checkCommitted, readLiteral } from "./literals.ts";
 import { rowOf } from "./rows.ts";
 import { located, type Scope } from "./scope.ts";
+import { mapBounds, type Spans } from "../types/range.ts";
 
 type Context = Cast["context"];
 type Convert = (value: t.Value) => t.Value;
 interface Conversion {
   run: Convert;
   volatility?: "stable" | "volatile" | undefined;
+  isThroughText?: true;
 }
 
 /** A cast is allowed in its own context and in those of a higher rank. */
@@ -116,6 +118,7 @@ function throughText(backend: AnalyzerContext, source: t.Type, target: t.Type): 
   return {
     run: (value) => parseValue(backend, target, source.format(value, backend)),
     volatility: isStable ? "stable" : undefined,
+    isThroughText: true,
   };
 }
 
@@ -155,6 +158,12 @@ export function findConversion(
   if (!defined) return conversionWithoutCast(backend, source, target, context);
   if (!isAllowed(defined, context)) return undefined;
   return definedConversion(backend, defined, source, target);
+}
+
+/** Whether a cast only relabels a value, or reads its text as another type. A row's text does not count. */
+export function isCastWithoutFunction(backend: AnalyzerContext, from: t.Type, to: t.Type): boolean {
+  const conversion = findConversion(backend, from, to, "explicit");
+  return conversion === RELABEL || (conversion?.isThroughText === true && !isRow(from));
 }
 
 function isAllowed(cast: { context: Context }, context: Context): boolean {
@@ -201,6 +210,9 @@ export function constrain(backend: AnalyzerContext, type: t.Type, value: t.Value
   if (type.labels && value !== null) checkCommitted(backend, type, value as string);
 
   // A domain may pad or round a part.
+  if (type.subtype && type.subtype.oid >= FIRST_USER_OID && value !== null) {
+    return mapBounds(value as Spans, (bound) => constrain(backend, type.subtype!, bound));
+  }
   if (value instanceof t.SqlRow) {
     const parts = value.values.map((part, i) => constrain(backend, value.fields[i]!.type, part));
     return areSame(parts, value.values) ? value : new t.SqlRow(value.fields, parts);

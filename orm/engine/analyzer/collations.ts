@@ -1,14 +1,46 @@
-// The database's default collation. It is applied where strings are ordered, and not to columns, so
-// that stored indexes never depend on it.
-import { withCollation } from "../catalog/collations.ts";
+// COLLATE clauses, and the database's default collation. That is applied where strings are ordered,
+// and not to columns, so that stored indexes never depend on it.
+import {
+  collationKey,
+  findCollation,
+  userCollation,
+  withCollation,
+} from "../catalog/collations.ts";
 import { call, type Expr } from "../plan/expr.ts";
 import { SqlError } from "../sql_error.ts";
-import type { SortItem } from "../syntax/ast.ts";
+import { type Name, nameText, type SortItem } from "../syntax/ast.ts";
 import { bringsCollation, isCollatable, withDefaultOrder } from "../types/collation.ts";
-import type { Type } from "../types/mod.ts";
-import type { Scope } from "./scope.ts";
+import { inCategory, type Type } from "../types/mod.ts";
+import { located, type Scope } from "./scope.ts";
+import type { CatalogContext } from "../catalog/context.ts";
+import type { Collation } from "../catalog/objects.ts";
 
 const ID = "default collation";
+
+/** Returns the key of the collation that a COLLATE clause gives to a type. */
+export function checkCollation(context: CatalogContext, name: Name, type: Type): string {
+  if (!inCategory(type.element ?? type, "string", "unknown")) {
+    throw new SqlError("42804", `collations are not supported by type ${type.sqlName}`);
+  }
+  const key = findCollation(context, name);
+  withCollation(context, type, key);
+  return key;
+}
+
+/** Like {@linkcode checkCollation}, but stored SQL keeps the collation that it was written for. */
+export function bindCollation(scope: Scope, name: Name, type: Type, position?: number): string {
+  const { backend, backend: { catalog }, stored } = scope;
+  const binding = `collation ${nameText(name)}`;
+  const oid = stored?.names[binding];
+  // Stored SQL has no binding for a collation whose key is its name.
+  const storedKey = oid ? collationKey(catalog.get<Collation>(oid)) : name.name;
+  const key = stored ? storedKey : located(position, () => checkCollation(backend, name, type));
+
+  const defined = userCollation(catalog, key);
+  if (defined) scope.bind(binding, () => defined.oid);
+  scope.use(defined);
+  return key;
+}
 
 /** Gives the strings in a value the database's collation, unless they have one. */
 export function inDefaultOrder(scope: Pick<Scope, "backend">, expr: Expr): Expr {

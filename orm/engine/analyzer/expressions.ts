@@ -1,11 +1,6 @@
 import { inDefaultOrder } from "./collations.ts";
 import type { CatalogContext } from "../catalog/context.ts";
-import {
-  LATER_COLLATIONS,
-  printCollation,
-  userCollation,
-  withCollation,
-} from "../catalog/collations.ts";
+import { printCollation, withCollation } from "../catalog/collations.ts";
 import {
   baseType,
   call,
@@ -57,6 +52,7 @@ import type { Relation } from "./relations.ts";
 import { rowOf } from "./rows.ts";
 import { located, type NamedExpr, type Scope } from "./scope.ts";
 import { needsVersion } from "../versions.ts";
+import { bindCollation } from "./collations.ts";
 
 /**
  * Bind can give only 65,535, but PostgreSQL prepares a statement with more, and drivers test for
@@ -95,27 +91,6 @@ function parameter(scope: Scope, number: number, position: number): Expr {
   }
   while (types.length < number) types.push(undefined);
   return { kind: "param", index: number - 1, type: types[number - 1] ?? t.unknown, args: [] };
-}
-
-export function checkCollation(
-  context: CatalogContext,
-  collation: string | undefined,
-  type: t.Type,
-  position?: number,
-  version = context.version,
-): void {
-  if (collation === undefined) return;
-  const since = LATER_COLLATIONS.get(collation)?.since ?? 0;
-  if (since > version && !userCollation(context.catalog, collation)) {
-    const message = `collation "${collation}" for encoding "UTF8" does not exist`;
-    throw needsVersion(new SqlError("42704", message, { position }), since);
-  }
-  if (!t.inCategory(type.element ?? type, "string", "unknown")) {
-    throw new SqlError("42804", `collations are not supported by type ${type.sqlName}`, {
-      position,
-    });
-  }
-  located(position, () => withCollation(context, type, collation));
 }
 
 function caseExpression(scope: Scope, node: Of<Expression, "case">): Expr {
@@ -397,18 +372,17 @@ function analyzeNode(scope: Scope, node: Expression): Expr {
     }
     case "collate": {
       const value = resolveUnknown(scope, analyze(node.arg));
-      checkCollation(scope.backend, node.collation, value.type, pos, scope.version);
-      scope.use(userCollation(scope.backend.catalog, node.collation));
-      const id = `COLLATE ${quoteIdentifier(node.collation)}`;
+      const key = bindCollation(scope, node.collation, value.type, pos);
+      const id = `COLLATE ${quoteIdentifier(key)}`;
       const marked = call(value.type, [value], {
         id,
         strict: true,
         run: (text) => text,
-        print: ([text]) => `(${text} COLLATE ${printCollation(scope.backend, node.collation)})`,
+        print: ([text]) => `(${text} COLLATE ${printCollation(scope.backend, key)})`,
       });
       return {
         ...marked,
-        type: withCollation(scope.backend, value.type, node.collation, true),
+        type: withCollation(scope.backend, value.type, key, true),
         typmod: value.typmod,
       };
     }

@@ -13,14 +13,15 @@ import {
 } from "../plan/plan.ts";
 import { SqlError } from "../sql_error.ts";
 import type { PolicyCommand } from "../syntax/access_ast.ts";
-import type { Alias, Expression, FromItem, Name, Of, Query } from "../syntax/ast.ts";
+import type { Alias, AliasColumn, Expression, FromItem, Name, Of, Query } from "../syntax/ast.ts";
 import { syntaxError } from "../syntax/parser.ts";
 import * as t from "../types/mod.ts";
-import { buildCall, resolveCall, setCall } from "./calls.ts";
+import { buildCall, resolveCallOrCast, setCall } from "./calls.ts";
 import { coerce, condition, NULL, resolveUnknown, unify } from "./coercion.ts";
 import { reference, tableEntry } from "./columns.ts";
 import { columnName } from "./expressions.ts";
-import { castByName } from "./functions.ts";
+import { bindCollation } from "./collations.ts";
+import { withCollation } from "../catalog/collations.ts";
 import { applyOperator } from "./operators.ts";
 import { guardColumn, hasOption, requirePrivilege, viewScope } from "./privileges.ts";
 import { project, type Relation, slotNumbers } from "./relations.ts";
@@ -275,6 +276,69 @@ function guarded(scope: Scope, table: Table, source: Source): Source {
   return source;
 }
 
+/** Refuses a column definition list for a function whose columns are known. */
+function checkDefinable(result: t.Type, hasOutputs: boolean, position: number): void {
+  const refuse = (problem: string) =>
+    syntaxError(`a column definition list is ${problem}`, position);
+  if (result.oid === t.record.oid) {
+    if (hasOutputs) throw refuse("redundant for a function with OUT parameters");
+  } else if (result.fields) {
+    throw refuse("redundant for a function returning a named composite type");
+  } else throw refuse('only allowed for functions returning "record"');
+}
+
+function definedFields(scope: Scope, columns: AliasColumn[]): t.Field[] {
+  return columns.map(({ name, type: written, collation }, i) => {
+    if (!scope.stored && columns.findIndex((column) => column.name === name) < i) {
+      throw new SqlError("42701", `column name "${name}" specified more than once`);
+    }
+    const { type, typmod } = scope.type(written!);
+    const key = collation && bindCollation(scope, collation, type);
+    return { name, type: withCollation(scope.backend, type, key), typmod };
+  });
+}
+
+/** Refuses a column definition list in the alias where it would not describe all columns of one call. */
+function checkAliasDefinitions(item: Of<FromItem, "functions">, callCount: number): void {
+  const hint = "Write each list after its own function, within ROWS FROM (...).";
+  if (callCount > 1) {
+    const form = item.calls.length > 1
+      ? "ROWS FROM() with multiple functions"
+      : "UNNEST() with multiple arguments";
+    throw new SqlError("42601", `${form} cannot have a column definition list`, { hint });
+  }
+  if (item.definitions?.[0]!.length) {
+    throw syntaxError("multiple column definition lists are not allowed for the same function");
+  }
+  if (item.ordinality) {
+    throw new SqlError("42601", "WITH ORDINALITY cannot be used with a column definition list", {
+      hint,
+    });
+  }
+}
+
+/** The calls of an item, each with its column definitions. UNNEST is called once for each array. */
+function callsOf(
+  scope: Scope,
+  item: Of<FromItem, "functions">,
+): { node: Expression; columns: AliasColumn[] }[] {
+  const calls = item.calls.flatMap((node, i) => {
+    const columns = item.definitions?.[i] ?? [];
+    const isSplit = node.kind === "call" && node.name.name === "unnest" && node.args.length > 1 &&
+      columns.length === 0;
+    const nodes: Expression[] = isSplit
+      ? node.args.map((arg) => ({ ...node, args: [arg] }))
+      : [node];
+    return nodes.map((node) => ({ node, columns }));
+  });
+
+  const columns = item.alias?.columns.filter(({ type }) => type) ?? [];
+  if (columns.length === 0) return calls;
+  // Earlier releases have stored views with the forms that are refused.
+  if (!scope.stored) checkAliasDefinitions(item, calls.length);
+  return calls.map(({ node }) => ({ node, columns }));
+}
+
 function tableFunction(
   scope: Scope,
   node: Expression,
@@ -288,17 +352,20 @@ function tableFunction(
     args: [expr],
     slots: [],
   });
-  if (node.kind !== "call" || castByName(scope, node)) {
-    const expr = resolveUnknown(scope, scope.analyzeExpr(node));
+  const ofValue = (expr: Expr) => {
+    if (defined.length > 0 && !scope.stored) checkDefinable(expr.type, false, node.pos);
     return { call: single(expr), type: expr.type, output: undefined };
+  };
+  if (node.kind !== "call") return ofValue(resolveUnknown(scope, scope.analyzeExpr(node)));
+  const resolved = resolveCallOrCast(scope, node);
+  if ("cast" in resolved) {
+    scope.trace?.exprs.set(node, resolved.cast);
+    return ofValue(resolved.cast);
   }
-  const resolved = resolveCall(scope, node);
+
   const { result } = resolved.site;
-  if (defined.length > 0 && result.oid !== t.record.oid) {
-    throw syntaxError(
-      'a column definition list is only allowed for functions returning "record"',
-      node.pos,
-    );
+  if (defined.length > 0 && !scope.stored) {
+    checkDefinable(result, resolved.fn.columns !== undefined, node.pos);
   }
   if (defined.length === 0 && result === t.record) {
     throw syntaxError(
@@ -338,17 +405,11 @@ function asColumnsOf(scope: Scope, type: t.Type, slots: Slot[]): Slot[] {
 }
 
 function functionsItem(scope: Scope, item: Of<FromItem, "functions">): Source {
-  const nodes = item.calls.flatMap((node): Expression[] =>
-    node.kind === "call" && node.name.name === "unnest" && node.args.length > 1
-      ? node.args.map((arg) => ({ ...node, args: [arg] }))
-      : [node]
-  );
-  const defined =
-    item.alias?.columns.flatMap(({ name, type }) => type ? { name, ...scope.type(type) } : []) ??
-      [];
+  const nodes = callsOf(scope, item);
   const outputs: Slot[] = [];
   let rowType: t.Type | undefined;
-  const calls = nodes.map((node) => {
+  const calls = nodes.map(({ node, columns }) => {
+    const defined = definedFields(scope, columns);
     const { call, type, output } = tableFunction(scope.in("functions in FROM"), node, defined);
     if (nodes.length === 1 && type.fields && type.oid !== t.record.oid) rowType = type;
     const fields = type.fields ??

@@ -11,7 +11,7 @@ import { baseType, constant, type Expr } from "../plan/expr.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
 import { type Call, nameText } from "../syntax/ast.ts";
 import * as t from "../types/mod.ts";
-import { coerce } from "./coercion.ts";
+import { coerce, isCastWithoutFunction } from "./coercion.ts";
 import {
   bestMatches,
   type Candidate,
@@ -222,20 +222,36 @@ export function resolveFunction(scope: Scope, node: Call, given: Expr[]): Resolv
   };
 }
 
+/**
+ * Whether a call is a cast although functions have the type's name: none takes the argument exactly, and the cast
+ * needs no function (PostgreSQL 15, section 10.3).
+ */
+function prefersCast(scope: Scope, node: Call, arg: Expr, type: t.Type): boolean {
+  const [written] = node.args;
+  if (written!.kind === "literal" && written!.type === "string" && !node.argNames) return true;
+  const overloads = overloadsNamed(scope, node).flatMap((fn) => arrange(fn, node, 1) ?? []);
+  if (overloads.length === 0) return true;
+
+  // SQL that earlier releases have stored keeps the function that it was bound to.
+  const key = `cast ${nameText(node.name)}`;
+  if (scope.stored && !scope.stored.names[key]) return false;
+  if (exactMatch(overloads, [arg.type])) return false;
+
+  const isCast = arg.type === t.unknown
+    ? arg.kind === "const"
+    : isCastWithoutFunction(scope.backend, arg.type, type);
+  if (isCast) scope.bind(key, () => type.oid);
+  return isCast;
+}
+
 /** Whether a name with one argument is a cast, as in `int4(x)`, and to which type. */
-export function castByName(scope: Scope, node: Call): t.Type | undefined {
-  if (node.args.length !== 1 || node.json) return undefined;
+export function castByName(scope: Scope, node: Call, arg: Expr): t.Type | undefined {
+  if (node.argNames?.[0] && !scope.stored) return undefined;
   const { names, catalog } = scope.backend;
   const bound = scope.stored?.names[`type ${nameText(node.name)}`];
   const type = bound
     ? catalog.type(bound)
     : names.findType(scope.stored ? { ...node.name, schema: undefined } : node.name);
-  if (!type || type.fields) return undefined;
-  // No function takes a literal of unknown type exactly, so the cast comes first.
-  const [arg] = node.args;
-  const isUntyped = arg!.kind === "literal" && arg!.type === "string" && !node.argNames;
-  if (!isUntyped && overloadsNamed(scope, node).some((fn) => arrange(fn, node, 1))) {
-    return undefined;
-  }
+  if (!type || type.fields || !prefersCast(scope, node, arg, type)) return undefined;
   return scope.type({ ...node.name, modifiers: [], array: false }).type;
 }

@@ -353,8 +353,10 @@ export class Catalog {
   }
 
   #collated(type: t.Type, name: string | undefined): t.Type {
-    const locale = name !== undefined && (userCollation(this, name) ?? builtinLocale(name));
-    return locale ? collated(type, { name, order: orderOfLocale(locale), explicit: false }) : type;
+    const defined = userCollation(this, name);
+    const locale = name !== undefined && (defined ?? builtinLocale(name));
+    if (!locale) return type;
+    return collated(type, { name, defined, order: orderOfLocale(locale), explicit: false });
   }
 
   #typeNames(object: CatalogObject, oid = object.oid): TypeNames {
@@ -377,7 +379,12 @@ export class Catalog {
       ] as const;
       const plain = this.type(subtype);
       const bounds = collation
-        ? collated(plain, { ...collation, order: orderOfLocale(collation.locale), explicit: false })
+        ? collated(plain, {
+          ...collation,
+          defined: userCollation(this, collation.name),
+          order: orderOfLocale(collation.locale),
+          explicit: false,
+        })
         : plain;
       return new RangeFamily(names, bounds);
     });

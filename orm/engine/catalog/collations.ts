@@ -1,4 +1,5 @@
-// Finds collations by name. Columns and stored SQL keep only the name, which is unique in a database.
+// Finds collations. Columns and types refer to one by a key that never changes: the name of a built-in collation, or
+// `#` and the OID of a user's. One from before format 11 has its first name as its key, since names were unique then.
 import { SqlError } from "../sql_error.ts";
 import { quoteIdentifier } from "../syntax/quote.ts";
 import { collated } from "../types/collation.ts";
@@ -6,15 +7,33 @@ import { type Locale, orderOfLocale } from "../types/locale.ts";
 import type { Type } from "../types/type.ts";
 import type { Catalog } from "./catalog.ts";
 import type { CatalogContext } from "./context.ts";
-import type { Collation } from "./objects.ts";
+import { type CatalogObject, type Collation, PG_CATALOG } from "./objects.ts";
+import { type Name, nameText } from "../syntax/ast.ts";
+import { needsVersion } from "../versions.ts";
 
-export function userCollation(catalog: Catalog, name: string | undefined): Collation | undefined {
-  if (name === undefined) return undefined;
-  return catalog.named(name).find((one) => one.kind === "collation");
+function isCollation(object: CatalogObject): object is Collation {
+  return object.kind === "collation";
 }
 
+export function newCollationKey(oid: number): string {
+  return `#${oid}`;
+}
+
+export function collationKey({ key, name }: Collation): string {
+  return key ?? name;
+}
+
+export function userCollation(catalog: Catalog, key: string | undefined): Collation | undefined {
+  if (key === undefined) return undefined;
+  const byOid = /^#\d+$/.test(key) && catalog.find(Number(key.slice(1)));
+  if (byOid && isCollation(byOid)) return byOid;
+  return catalog.ofKind("collation").find((collation) => collationKey(collation) === key);
+}
+
+const FIXED_NAMES = ["default", "C", "POSIX", "ucs_basic"];
+
 /** The collations that later versions have added, each with its version. */
-export const LATER_COLLATIONS: ReadonlyMap<string, Locale & { since: number }> = new Map([
+const LATER_COLLATIONS: ReadonlyMap<string, Locale & { since: number }> = new Map([
   ["unicode", { since: 16, provider: "icu", locale: "und" }],
   ["pg_c_utf8", { since: 17, provider: "libc", locale: "C.UTF-8" }],
   ["pg_unicode_fast", { since: 18, provider: "libc", locale: "C.UTF-8" }],
@@ -42,28 +61,80 @@ export function builtinLocale(name: string): Locale | undefined {
   }
 }
 
+/** The key of the collation that a name means on the search path. */
+function lookUpCollation({ names, version }: CatalogContext, written: Name): string | undefined {
+  const { schema, name } = written;
+  const [defined] = names.lookUp(written, isCollation);
+  if (defined && (schema !== undefined || names.hidesBuiltins(defined))) {
+    return collationKey(defined);
+  }
+
+  const isBuiltin = (schema ?? "pg_catalog") === "pg_catalog" &&
+    (name === "default" || builtinLocale(name)) &&
+    (LATER_COLLATIONS.get(name)?.since ?? 0) <= version;
+  // Locales are accepted by their form, so PostgreSQL may have no collation of such a name.
+  const isCertain = FIXED_NAMES.includes(name) || name.endsWith("-x-icu");
+  if (isBuiltin && (isCertain || !defined)) return name;
+  return defined && collationKey(defined);
+}
+
+/**
+ * Returns the key of a collation.
+ *
+ * @throws {SqlError} 42704 if there is no such collation, or 3F000 if there is no such schema.
+ */
+export function findCollation(context: CatalogContext, name: Name): string {
+  const key = lookUpCollation(context, name);
+  if (key !== undefined) return key;
+
+  if (name.schema !== undefined) context.names.schema(name.schema);
+  const error = missingCollation(nameText(name));
+  const since = LATER_COLLATIONS.get(name.name)?.since ?? 0;
+  throw since > context.version ? needsVersion(error, since) : error;
+}
+
+function missingCollation(name: string): SqlError {
+  return new SqlError("42704", `collation "${name}" for encoding "UTF8" does not exist`);
+}
+
+/** The name and the schema that a collation has now. */
+export function collationName(catalog: Catalog, key: string): { schema: string; name: string } {
+  const { schema = PG_CATALOG, name = key } = userCollation(catalog, key) ?? {};
+  return { schema: catalog.get(schema).name, name };
+}
+
+export function isCollationVisible(context: CatalogContext, key: string): boolean {
+  return lookUpCollation(context, { name: collationName(context.catalog, key).name }) === key;
+}
+
 /** @throws {SqlError} 42704 if there is no such collation. */
-export function localeOf({ catalog, names }: CatalogContext, name: string): Locale {
-  const locale = name === "default"
+export function localeOf({ catalog, names }: CatalogContext, key: string): Locale {
+  const locale = key === "default"
     ? names.shared.defaultLocale
-    : userCollation(catalog, name) ?? builtinLocale(name);
+    : userCollation(catalog, key) ?? builtinLocale(key);
   if (locale) return locale;
-  throw new SqlError("42704", `collation "${name}" for encoding "UTF8" does not exist`);
+  throw missingCollation(key);
 }
 
 /** The type under a collation: that of a column, or with `explicit` that of a COLLATE clause. */
 export function withCollation(
   context: CatalogContext,
   type: Type,
-  name: string | undefined,
+  key: string | undefined,
   explicit = false,
 ): Type {
-  if (name === undefined || (name === "default" && !explicit)) return type;
-  const order = orderOfLocale(localeOf(context, name));
-  return collated(type, { name, order, explicit });
+  if (key === undefined || (key === "default" && !explicit)) return type;
+  const order = orderOfLocale(localeOf(context, key));
+  return collated(type, {
+    name: key,
+    defined: userCollation(context.catalog, key),
+    order,
+    explicit,
+  });
 }
 
-export function printCollation({ catalog, names }: CatalogContext, name: string): string {
-  const own = userCollation(catalog, name);
-  return own ? names.print(own) : quoteIdentifier(name);
+export function printCollation(context: CatalogContext, key: string): string {
+  const { schema, name } = collationName(context.catalog, key);
+  const prefix = isCollationVisible(context, key) ? "" : `${quoteIdentifier(schema)}.`;
+  return prefix + quoteIdentifier(name);
 }

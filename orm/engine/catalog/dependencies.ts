@@ -93,7 +93,11 @@ function directNeeds(catalog: Catalog, object: CatalogObject): Address[] {
     case "table":
       return [[object.foreign?.declared?.server ?? 0], [object.ofType ?? 0]];
     case "range":
-      return [[object.difference ?? 0]];
+      // The multirange goes with its range.
+      if (object.oid !== object.family[0]) return [];
+      return [[object.difference ?? 0], ...typeAddress(catalog, object.subtype), [
+        userCollation(catalog, object.collation?.name)?.oid ?? 0,
+      ]];
     case "base type":
       return Object.values(object.functions).map((oid) => [oid ?? 0]);
     case "server":
@@ -115,7 +119,9 @@ function directNeeds(catalog: Catalog, object: CatalogObject): Address[] {
     case "cast":
       return [[object.routine ?? 0], ...object.types.flatMap((oid) => typeAddress(catalog, oid))];
     case "domain":
-      return typeAddress(catalog, object.value.type);
+      return [...typeAddress(catalog, object.value.type), [
+        userCollation(catalog, object.value.collation)?.oid ?? 0,
+      ]];
     case "function":
     case "procedure":
       return [object.returns, ...object.parameters.map(({ type }) => type)].flatMap((oid) =>

@@ -15,7 +15,7 @@ import {
 
 /** The objects that each key finds. A number is an OID, and those of types are of users' types only. */
 type Mention =
-  /** Those with a column of the type, or a domain over it. */
+  /** Those with a column of the type, or a domain or a range over it. */
   | `type ${number}`
   /** Those whose SQL has a literal of the type. */
   | `literal ${number}`
@@ -77,6 +77,7 @@ function* mentionsOf(catalog: Catalog, object: CatalogObject): Iterable<Mention>
 
   if (isTable(object)) yield* mentionsOfTable(object);
   else if (object.kind === "domain") yield `type ${object.value.type}`;
+  else if (object.kind === "range") yield `type ${object.subtype}`;
   else if (object.kind === "function" && object.aggregate) yield "aggregate";
   else if (object.kind === "index") {
     if (object.keys.some(({ source }) => usesMoreThan(object.parent, source))) yield "open key";

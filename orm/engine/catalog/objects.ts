@@ -92,6 +92,7 @@ export type Column =
     foreignOptions: Record<string, string>;
     /** The table has the column only because a parent has it. */
     inherited: boolean;
+    /** The key of its collation. */
     collation: string;
     comment: string;
     identity: Identity;
@@ -109,7 +110,14 @@ export type Column =
 
 /** The traits of a column's NOT NULL, which version 18 treats as a constraint. */
 export type NotNullTraits = Optional<
-  { name: string; notValid: boolean; noInherit: boolean; comment: string }
+  {
+    name: string;
+    notValid: boolean;
+    noInherit: boolean;
+    comment: string;
+    /** Whether a child table has it by its own definition, whatever its parents have. */
+    isLocal: boolean;
+  }
 >;
 
 /** Anything with columns. Its row type has the next OID, and the array of that type the one after. */
@@ -147,6 +155,8 @@ export type IndexKey = Direction & {
   source: number | StoredSql;
   operatorClass?: string | undefined;
   classOptions?: string[];
+  /** The statistics target of an expression, which is a hint. */
+  statistics?: number;
 };
 export type Index = Base<"index"> & {
   method: string;
@@ -312,6 +322,8 @@ export type Membership =
 /** `password` is in its stored form, and `validUntil` in epoch milliseconds. */
 export type Role = Base<"role"> & Record<RoleFlag, boolean> & LoginRules & {
   memberOf: Membership[];
+  /** The settings of ALTER ROLE ALL. The first role, which cannot be dropped, holds them. */
+  settingsOfAll?: Record<string, string>;
 } & Optional<{ password: string; validUntil: number }>;
 export type DatabaseEntry = Base<"database"> & LoginRules & {
   allowsConnections: boolean;
@@ -337,7 +349,8 @@ export type UserCast = Base<"cast"> & {
   context: CastContext;
 };
 
-export type Collation = Base<"collation"> & Locale;
+/** `key` is how columns refer to it; see collations.ts. */
+export type Collation = Base<"collation"> & Locale & { key?: string };
 
 /** Extended statistics, which the planner does not use. `kinds` are the letters of `stxkind`. */
 export type StatisticsObject = Base<"statistics object"> & {

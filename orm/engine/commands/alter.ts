@@ -81,6 +81,8 @@ import { asColumnChange, keepNotNullNames, refuseInheritedNotNull } from "./not_
 import { alterBuiltin } from "./builtins/changes.ts";
 import { alterDerivedKey, refuseDerivedName } from "./derived_keys.ts";
 import { isRelocatable } from "../catalog/extensions.ts";
+import { collationKey } from "../catalog/collations.ts";
+import { refreshVersion } from "./collations.ts";
 
 export function checkSchemaName(name: string): void {
   if (name.startsWith("pg_")) {
@@ -115,6 +117,7 @@ function rename(backend: CommandContext, object: CatalogObject, name: string): v
     clash(backend, { ...object, oid: 0 }, object);
   if (taken) throw taken;
 
+  if (object.kind === "collation") object = { ...object, key: collationKey(object) };
   const twin = object.kind === "index"
     ? indexAccess(backend, object).constraint
     : "index" in object && object.type !== "foreign" && backend.catalog.find(object.index);
@@ -503,6 +506,7 @@ export function* alter(
   if (reference.kind === "large object" && first?.kind === "owner") {
     return changeLargeObjectOwner(backend, reference.name.name, roleOf(backend, first.role));
   }
+  if (first?.kind === "refreshVersion") return refreshVersion(backend, reference.name);
   const builtin = backend.findBuiltin(reference);
   if (builtin) return alterBuiltin(backend, builtin, alterations);
 

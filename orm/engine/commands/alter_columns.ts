@@ -1,6 +1,6 @@
 import { NULL, tryCoerce } from "../analyzer/coercion.ts";
 import { tableEntry } from "../analyzer/columns.ts";
-import { analyzeExpr, checkCollation } from "../analyzer/expressions.ts";
+import { analyzeExpr } from "../analyzer/expressions.ts";
 import { columnDefault, rootScope, storedExpr } from "../analyzer/stored.ts";
 import { Catalog } from "../catalog/catalog.ts";
 import type { CatalogContext } from "../catalog/context.ts";
@@ -47,6 +47,7 @@ import {
   storeGeneration,
 } from "./tables.ts";
 import { checkVirtualType } from "./generated_columns.ts";
+import { checkCollation } from "../analyzer/collations.ts";
 
 export function duplicateColumn(table: Table, name: string): SqlError | undefined {
   if (table.columns.some((column) => column.name === name)) {
@@ -173,7 +174,7 @@ function* changeType(
     clause: "transform expressions",
   });
   const { type, typmod } = scope.type(change.type);
-  checkCollation(backend, change.collation, type);
+  const collation = change.collation && checkCollation(backend, change.collation, type);
   checkVirtualType(column, type);
   const problem = `column "${column.name}" cannot be cast automatically to type ${type.sqlName}`;
   const value = tryCoerce(
@@ -223,7 +224,7 @@ function* changeType(
       type: type.oid,
       typmod,
       dimensions: change.type.dimensions,
-      collation: change.collation,
+      collation,
       default: kept,
       storage: undefined,
       compression: undefined,

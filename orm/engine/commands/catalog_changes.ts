@@ -78,6 +78,10 @@ export function clash(
   if (kind !== other.kind || kind === "system privileges" || object.parent !== other.parent) {
     return undefined;
   }
+  if (kind === "collation") {
+    const schema = catalog.get(object.schema).name;
+    return new SqlError("42710", `collation "${name}" already exists in schema "${schema}"`);
+  }
   return new SqlError(
     kind === "schema" ? "42P06" : "42710",
     `${kind} "${name}"${

@@ -1,19 +1,22 @@
-// CREATE COLLATION.
+// CREATE COLLATION, and ALTER COLLATION … REFRESH VERSION.
 import {
-  builtinLocale,
   builtinProviderLocale,
+  findCollation,
   localeOf,
+  newCollationKey,
   userCollation,
 } from "../catalog/collations.ts";
-import { SqlError, unsupported } from "../sql_error.ts";
+import { SqlError } from "../sql_error.ts";
 import { isOn } from "../state/settings.ts";
-import type { Of } from "../syntax/ast.ts";
+import type { Name, Of } from "../syntax/ast.ts";
 import { syntaxError } from "../syntax/parser.ts";
 import type { Definition } from "../syntax/statement_ast.ts";
 import type { Options } from "../syntax/storage_clauses.ts";
 import { languageTag, type Locale, orderOfLocale } from "../types/locale.ts";
 import { placeFor, saveObject, skipping } from "./catalog_changes.ts";
 import type { CommandContext } from "./context.ts";
+import { BOOTSTRAP_ROLE } from "../catalog/acl.ts";
+import { insufficientPrivilege } from "../catalog/rights.ts";
 
 function localeFrom(options: Options, version: number): Locale {
   const {
@@ -52,29 +55,47 @@ export function createCollation(
   node: Of<Definition, "createCollation">,
 ): void {
   const place = placeFor(backend, node.name), { name } = place;
-  const other = userCollation(backend.catalog, name);
-  if (other?.schema === place.schema) {
+  const other = backend.catalog.named(name).filter((object) => object.kind === "collation").find((
+    { schema },
+  ) => schema === place.schema);
+  if (other) {
     const message = `collation "${name}"${
       other.provider === "libc" ? ' for encoding "UTF8"' : ""
     } already exists`;
     if (node.ifNotExists) return skipping(backend, "42710", message);
     throw new SqlError("42710", message);
   }
-  const source = typeof node.source === "string" ? node.source : node.source.from ?? node.source;
-  const { provider, locale, ctype, isLenient = false } = typeof source === "string"
-    ? localeOf(backend, source)
-    : localeFrom(source, backend.version);
-  const order = orderOfLocale({ provider, locale, ctype, isLenient }),
-    builtin = builtinLocale(name);
-  if (other || name === "default" || (builtin && orderOfLocale(builtin) !== order)) {
-    throw unsupported(`a second collation named "${name}"`);
-  }
 
-  const tag = provider === "icu" && backend.version >= 16 && typeof source !== "string"
+  const { source } = node;
+  const { provider, locale, ctype, isLenient = false } = "from" in source
+    ? localeOf(backend, findCollation(backend, source.from))
+    : localeFrom(source.options, backend.version);
+  // It refuses an unknown locale.
+  orderOfLocale({ provider, locale, ctype, isLenient });
+
+  const tag = provider === "icu" && backend.version >= 16 && "options" in source
     ? languageTag(locale)
     : locale;
   if (tag !== locale) {
     backend.notice("NOTICE", "00000", `using standard form "${tag}" for ICU locale "${locale}"`);
   }
-  saveObject(backend, { kind: "collation", ...place, provider, locale: tag, ctype, isLenient });
+  saveObject(backend, {
+    kind: "collation",
+    ...place,
+    key: newCollationKey(place.oid),
+    provider,
+    locale: tag,
+    ctype,
+    isLenient,
+  });
+}
+
+/** No version is ever out of date, since opening a folder rebuilds the indexes whose order has changed. */
+export function refreshVersion(backend: CommandContext, name: Name): void {
+  const { owner = BOOTSTRAP_ROLE } = userCollation(backend.catalog, findCollation(backend, name)) ??
+    {};
+  if (!backend.names.rights.hasPrivilegesOf(owner)) {
+    throw insufficientPrivilege(`must be owner of collation ${name.name}`);
+  }
+  backend.notice("NOTICE", "00000", "version has not changed");
 }

@@ -53,7 +53,7 @@ export function refuseDerivedName(
   change: Alteration,
 ): void {
   if (change.kind !== "renameConstraint" && change.kind !== "addConstraint") return;
-  const name = change.kind === "renameConstraint" ? change.to : change.constraint.name;
+  const name = change.kind === "addConstraint" ? change.constraint.name : change.to;
   const derived = findDerivedKey(backend, table, name);
   if (derived) throw nameTaken(table, derived.name);
 }

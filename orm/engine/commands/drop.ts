@@ -78,22 +78,25 @@ function keyOf([oid, column, isDefault]: Part): string {
 /** The roots and all that depends on them, without the parts that go with a larger part. */
 function findDoomed(catalog: Catalog, roots: Part[]): Doomed[] {
   const doomed = new Map<string, Doomed>();
+  const path = new Set<string>();
 
   const visit = (part: Part, cause?: Part): void => {
     const key = keyOf(part);
     const known = doomed.get(key);
     if (known) {
-      // A part needs no CASCADE if any path reaches it without.
-      if (!cause) known.cause = undefined;
+      // A part needs no CASCADE if any path reaches it without, other than through the part itself.
+      if (!cause && !path.has(key)) known.cause = undefined;
       return;
     }
     doomed.set(key, { part, cause });
 
     const dependents = dependentsOf(catalog, part);
     dependents.sort((a, b) => rankOf(catalog, a) - rankOf(catalog, b));
+    path.add(key);
     for (const dependent of dependents) {
       visit(dependent.part, dependent.automatic ? undefined : part);
     }
+    path.delete(key);
   };
   for (const root of roots) visit(root);
 

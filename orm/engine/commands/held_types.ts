@@ -1,4 +1,4 @@
-// Where the values of a type are stored, also within arrays, domains and rows.
+// Where the values of a type are stored, also within arrays, domains, ranges and rows.
 import type { Catalog } from "../catalog/catalog.ts";
 import type { CatalogContext } from "../catalog/context.ts";
 import { mentioning } from "../catalog/mentions.ts";
@@ -6,15 +6,17 @@ import {
   type CatalogObject,
   type Domain,
   isTable,
+  type RangeType,
   type Table,
   typeOidOf,
 } from "../catalog/objects.ts";
 import { SqlError } from "../sql_error.ts";
 import * as t from "../types/mod.ts";
+import { mapBounds, type Spans } from "../types/range.ts";
 
 export function holdsType(type: t.Type | undefined, oid: number): boolean {
   return type !== undefined &&
-    (type.oid === oid || holdsType(type.base ?? type.element, oid) ||
+    (type.oid === oid || holdsType(type.base ?? type.element ?? type.subtype, oid) ||
       (type.fields ?? []).some((field) => holdsType(field.type, oid)));
 }
 
@@ -26,7 +28,7 @@ export function typesHolding(
   const oids = new Set([oid, catalog.findType(oid)?.arrayOid ?? oid]);
   const owners = new Set<CatalogObject>();
   for (const held of oids) {
-    for (const owner of mentioning<Table | Domain>(catalog, `type ${held}`)) {
+    for (const owner of mentioning<Table | Domain | RangeType>(catalog, `type ${held}`)) {
       owners.add(owner);
       // The type of its arrays has the next OID.
       oids.add(typeOidOf(owner)).add(typeOidOf(owner) + 1);
@@ -68,6 +70,9 @@ export function changeParts(
 ): t.Value {
   if (type.base) return changeParts(given, type.base, oid, change);
   const value = type.oid === oid && given !== null ? change(given) : given;
+  if (type.subtype && value !== null) {
+    return mapBounds(value as Spans, (bound) => changeParts(bound, type.subtype!, oid, change));
+  }
   if (value instanceof t.SqlArray) {
     return new t.SqlArray(
       value.values.map((one) => changeParts(one, type.element!, oid, change)),

@@ -27,6 +27,7 @@ import { notNullsOf } from "../catalog/not_null.ts";
 import { quoteIdentifier } from "../syntax/quote.ts";
 import { createStatistics, STATISTICS_KINDS } from "./statistics_objects.ts";
 import { rowDefinition } from "../deparser/stored.ts";
+import { collationName } from "../catalog/collations.ts";
 
 type Like = Of<TableElement, "like">;
 
@@ -47,7 +48,7 @@ export function copyColumn(
     kind: "column",
     name,
     notNull,
-    collation,
+    collation: collation === undefined ? undefined : collationName(catalog, collation),
     type: parseWhole(names.printType(catalog.type(type), typmod), typeName),
     constraints: [],
   };

@@ -1,5 +1,5 @@
-import { localeOf } from "../catalog/collations.ts";
-import { SqlError, unsupported } from "../sql_error.ts";
+import { findCollation, localeOf } from "../catalog/collations.ts";
+import { SqlError } from "../sql_error.ts";
 import type { Of } from "../syntax/ast.ts";
 import { truncateName } from "../syntax/lexer.ts";
 import { quoteIdentifier } from "../syntax/quote.ts";
@@ -13,7 +13,6 @@ import type { CommandContext } from "./context.ts";
 export function createRange(backend: CommandContext, node: Of<Definition, "createRange">): void {
   const { schema, name } = node.name;
   const subtype = backend.names.type(node.subtype);
-  if (backend.catalog.typeOwner(subtype.oid)) throw unsupported("a range of a user-defined type");
   if (!subtype.compare || inCategory(subtype, "pseudo", "unknown")) {
     throw new SqlError("42804", `range subtype cannot be ${subtype.sqlName}`);
   }
@@ -23,7 +22,9 @@ export function createRange(backend: CommandContext, node: Of<Definition, "creat
   // The type keeps the default order of today, in which the bounds of its stored values are.
   const isDefault = isCollatable(subtype) &&
     withDefaultOrder(subtype, backend.names.shared.defaultOrder) !== subtype;
-  const collationName = node.collation ?? (isDefault ? "default" : undefined);
+  const collationName = node.collation
+    ? findCollation(backend, node.collation)
+    : subtype.collation?.name ?? (isDefault ? "default" : undefined);
   const collation = collationName === undefined
     ? undefined
     : { name: collationName, locale: localeOf(backend, collationName) };

@@ -1,7 +1,7 @@
 // Creating tables, and the changes of columns and rows that other commands build on.
 import { coerceToColumn } from "../analyzer/coercion.ts";
 import { SYSTEM_COLUMNS } from "../analyzer/system_columns.ts";
-import { analyzeExpr, checkCollation } from "../analyzer/expressions.ts";
+import { analyzeExpr } from "../analyzer/expressions.ts";
 import { requireImmutable } from "../analyzer/immutability.ts";
 import { isPolymorphic } from "../analyzer/overloads.ts";
 import { definitionScope, recordingScope, rootScope, storedExpr } from "../analyzer/stored.ts";
@@ -48,6 +48,7 @@ import { changedOptions } from "./options.ts";
 import { alterSequence, INTEGER_TYPES } from "./sequences.ts";
 import { checkVirtualExpression, checkVirtualType } from "./generated_columns.ts";
 import { findComposite } from "./typed_tables.ts";
+import { checkCollation } from "../analyzer/collations.ts";
 
 const MAX_COLUMNS = 1600;
 const SERIALS = new Map(
@@ -191,7 +192,7 @@ export function bareColumn(
 ): Column {
   const serial = written.array ? undefined : SERIALS.get(written.name);
   const { type, typmod } = rootScope(backend).type(serial ? builtinType(serial) : written);
-  checkCollation(backend, collation, type);
+  const collationKey = collation && checkCollation(backend, collation, type);
   const definition = backend.catalog.typeOwner(type.oid);
   if (definition && aclClassOf(definition) === "type") {
     backend.names.rights.require(definition, "usage");
@@ -205,7 +206,7 @@ export function bareColumn(
     ...foreignOptions && { foreignOptions },
     typmod,
     dimensions: written.dimensions,
-    collation,
+    collation: collationKey,
     notNull: notNull || serial !== undefined || identity !== undefined,
   };
 }

@@ -26,6 +26,7 @@ import { NewRows, recordNewRows } from "./new_rows.ts";
 import { dropObjects } from "./drop.ts";
 import { changedOptions } from "./options.ts";
 import { checkColumns, replaceRows, storeRows } from "./tables.ts";
+import { collationName } from "../catalog/collations.ts";
 
 function columnsOf({ columns }: Relation, names: string[] = []): Column[] {
   if (names.length > columns.length) throw syntaxError("too many column names were specified");
@@ -55,8 +56,8 @@ function checkReplacement({ names, catalog }: CatalogContext, old: Table, column
       throw new SqlError(
         "42P16",
         `cannot change collation of view column "${before.name}" from "${
-          before.collation ?? "default"
-        }" to "${after.collation ?? "default"}"`,
+          collationName(names.catalog, before.collation ?? "default").name
+        }" to "${collationName(names.catalog, after.collation ?? "default").name}"`,
       );
     }
     const [from, to] = [before, after].map(({ type, typmod }) =>

@@ -10,6 +10,17 @@ import { quoteIdentifier } from "../syntax/quote.ts";
 import { claimName, columnKey, identifiers, type Printer } from "./printer.ts";
 import { clauses } from "./text.ts";
 import { xmlTableShape } from "../analyzer/xml_text.ts";
+import { printCollation } from "../catalog/collations.ts";
+import type { Field } from "../types/mod.ts";
+
+/** Whether an item's calls are printed within ROWS FROM, each with its own column definitions. */
+function needsRowsFrom(item: Of<FromItem, "functions">): boolean {
+  return item.calls.length > 1 || (item.ordinality && definesColumns(item, 0));
+}
+
+function definesColumns({ definitions, alias }: Of<FromItem, "functions">, call: number): boolean {
+  return (definitions?.[call]?.[0] ?? alias?.columns[0])?.type !== undefined;
+}
 
 /** A column under the name that it has without an alias. A column that is newer than the SQL has no `expr`. */
 interface Output {
@@ -123,9 +134,24 @@ export class FromPrinter {
     const keepsAliases = !this.#entry(item).table && aliases.length > 0;
     if (!differsFrom(source.outputs) && !isPlainFunction && !keepsAliases) return undefined;
 
-    const columns = outputs.map(({ name, expr }, i) => {
-      const type = aliases[i]?.type && this.p.backend.names.printType(expr!.type, expr!.typmod);
-      return clauses(quoteIdentifier(name), type);
+    if (item.kind === "functions" && definesColumns(item, 0) && !needsRowsFrom(item)) {
+      return this.#definitions(
+        outputs.map(({ name, expr }) => ({ name, type: expr!.type, typmod: expr!.typmod ?? -1 })),
+      );
+    }
+    return `(${identifiers(outputs.map(({ name }) => name))})`;
+  }
+
+  #definitions(fields: readonly Field[]): string {
+    const { backend } = this.p;
+    const columns = fields.map(({ name, type, typmod }) => {
+      const key = type.collation?.name;
+      const hasClause = key !== undefined && key !== backend.catalog.type(type.oid).collation?.name;
+      return clauses(
+        quoteIdentifier(name),
+        backend.names.printType(type, typmod),
+        hasClause && `COLLATE ${printCollation(backend, key)}`,
+      );
     });
     return `(${columns.join(", ")})`;
   }
@@ -166,12 +192,23 @@ export class FromPrinter {
     }
   }
 
-  #functions({ calls, ordinality }: Of<FromItem, "functions">): string {
+  #functions(item: Of<FromItem, "functions">): string {
     const { p } = this;
-    const texts = calls.map((node) => {
-      if (node.kind === "call" && p.trace.calls.has(node)) return p.call(node);
+    const { calls, ordinality } = item;
+    const texts = calls.map((node, i) => {
+      if (node.kind === "call" && p.trace.calls.has(node)) {
+        if (!needsRowsFrom(item) || !definesColumns(item, i)) return p.call(node);
+        return `${p.call(node)} AS ${
+          this.#definitions(p.trace.calls.get(node)!.site.result.fields!)
+        }`;
+      }
       const expr = p.trace.exprs.get(node);
-      if (!expr) return `UNNEST(${(node as Call).args.map((arg) => p.node(arg)).join(", ")})`;
+      if (!expr) {
+        const arrays = (node as Call).args.map((arg) => p.node(arg));
+        return calls.length > 1
+          ? arrays.map((array) => `unnest(${array})`).join(", ")
+          : `UNNEST(${arrays.join(", ")})`;
+      }
       return node.kind === "cast" || node.kind === "call"
         ? `CAST(${p.expr(expr)} AS ${p.backend.names.printCastTarget(expr.type, expr.typmod)})`
         : p.expr(expr);
@@ -183,7 +220,7 @@ export class FromPrinter {
       );
     return clauses(
       isLateral && "LATERAL",
-      texts.length > 1 ? `ROWS FROM(${texts.join(", ")})` : texts[0],
+      needsRowsFrom(item) ? `ROWS FROM(${texts.join(", ")})` : texts[0],
       ordinality && "WITH ORDINALITY",
     );
   }

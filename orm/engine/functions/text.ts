@@ -213,14 +213,15 @@ function defineCases(library: Library): void {
   });
 }
 
-function collationFor({ args: [type] }: CallSite): () => string | null {
+function collationFor({ args: [type], context }: CallSite): () => string | null {
   if (type !== t.unknown && !isCollatable(type!)) {
     throw new SqlError("42804", `collations are not supported by type ${type!.sqlName}`);
   }
-  const name = type === t.unknown
-    ? null
-    : quoteIdentifier(inputCollation([type!])?.name ?? "default");
-  return () => name;
+  if (type === t.unknown) return () => null;
+
+  const { name = "default", defined } = inputCollation([type!]) ?? {};
+  return () =>
+    (defined && context.objectNames?.format("regcollation", defined.oid)) ?? quoteIdentifier(name);
 }
 
 function defineSearches(library: Library): void {

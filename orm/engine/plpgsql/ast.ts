@@ -1,6 +1,6 @@
 // The syntax tree of PL/pgSQL. An expression is kept as the SELECT that computes it.
 import type { VariableConflict } from "../analyzer/scope.ts";
-import type { ColumnTarget, Of, Optional, TypeName } from "../syntax/ast.ts";
+import type { ColumnTarget, Name, Of, Optional, TypeName } from "../syntax/ast.ts";
 import type { Statement } from "../syntax/statement_ast.ts";
 
 /** A piece of SQL in a routine, as messages quote it. */
@@ -39,7 +39,7 @@ export type Declaration =
   & (
     | { kind: "alias"; original: string[] }
     | { kind: "variable"; type: DeclaredType; constant: boolean; notNull: boolean }
-      & Optional<{ collation: string; initial: Query; cursor: BoundCursor }>
+      & Optional<{ collation: Name; initial: Query; cursor: BoundCursor }>
   );
 
 export interface BoundCursor {

@@ -8,6 +8,7 @@ import {
   identifier,
   label,
   type Parser,
+  qualifiedName,
   signedNumber,
   syntaxError,
   words,
@@ -124,7 +125,7 @@ function declaration(p: Parser): Declaration {
   return {
     ...variable,
     type: declaredType(p),
-    collation: p.optional("collate", dottedNames)?.at(-1),
+    collation: p.optional("collate", qualifiedName),
     notNull: p.accept("not null"),
     initial: p.choose(":=", "=", "default") && expression(p),
   };

@@ -1,6 +1,6 @@
 // The variables of a routine: how names find them, and which types they are declared with.
 import { arrayTypeOf } from "../analyzer/constructors.ts";
-import { checkCollation } from "../analyzer/expressions.ts";
+import { checkCollation } from "../analyzer/collations.ts";
 import { rootScope } from "../analyzer/stored.ts";
 import { withCollation } from "../catalog/collations.ts";
 import { columnIndex } from "../catalog/names.ts";
@@ -120,10 +120,9 @@ export function variableOf(
 ): Variable {
   const { name, constant, notNull, cursor } = declaration;
   const { type: declared, typmod } = resolveType(backend, variables, declaration.type);
-  checkCollation(backend, declaration.collation, declared);
 
   const type = declaration.collation === undefined
     ? withImplicitCollation(declared, collation)
-    : withCollation(backend, declared, declaration.collation);
+    : withCollation(backend, declared, checkCollation(backend, declaration.collation, declared));
   return { name, label, type, typmod, constant, notNull, cursor };
 }

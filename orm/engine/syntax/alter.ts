@@ -128,7 +128,7 @@ function columnChange(p: Parser): ColumnChange {
     return {
       kind: "type",
       type: typeName(p),
-      collation: p.optional("collate", qualifiedName)?.name,
+      collation: p.optional("collate", qualifiedName),
       using: p.optional("using", expression),
     };
   }
@@ -229,7 +229,10 @@ function alteration(p: Parser, kind: ObjectKind): Alteration {
     (p.at("rename") && (kind === "operator" || kind === "extension"))
   ) p.fail();
   if (kind === "large object" && !p.at("owner to")) p.fail();
-  if (kind === "collation") p.refuse("rename to", "refresh version");
+  if (kind === "collation" && p.accept("refresh")) {
+    p.expect("version");
+    return { kind: "refreshVersion" };
+  }
   if (p.accept("rename to")) return { kind: "rename", name: identifier(p) };
   if (p.accept("set schema")) return { kind: "setSchema", name: identifier(p) };
   if (p.accept("owner to")) return { kind: "owner", role: roleSpec(p) };

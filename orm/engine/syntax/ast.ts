@@ -138,7 +138,7 @@ export type Expression =
       }
       | { kind: "indirection"; arg: Expression; step: Indirection }
       | { kind: "expand"; arg: Expression }
-      | { kind: "collate"; arg: Expression; collation: string }
+      | { kind: "collate"; arg: Expression; collation: Name }
       | { kind: "default" | "mergeAction" }
     );
 
@@ -182,9 +182,16 @@ export interface Target {
   expr: Expression;
   alias?: string | undefined;
 }
+/** A column of an alias. In a column definition list it has a type. */
+export interface AliasColumn {
+  name: string;
+  type: TypeName | undefined;
+  collation?: Name | undefined;
+}
+
 export interface Alias {
   name: string | undefined;
-  columns: { name: string; type: TypeName | undefined }[];
+  columns: AliasColumn[];
 }
 export type JoinType = "inner" | "left" | "right" | "full";
 
@@ -199,7 +206,13 @@ export type FromItem =
   & (
     | { kind: "table"; name: Name; sample?: TableSample | undefined }
     | { kind: "subquery"; query: Query; lateral: boolean }
-    | { kind: "functions"; calls: Expression[]; ordinality: boolean }
+    | {
+      kind: "functions";
+      calls: Expression[];
+      ordinality: boolean;
+      /** In ROWS FROM, the column definition list of each call, which may be empty. */
+      definitions?: AliasColumn[][];
+    }
     | { kind: "join"; type: JoinType; left: FromItem; right: FromItem; natural: boolean }
       & Optional<{ on: Expression; using: string[]; usingAlias: string }>
   );

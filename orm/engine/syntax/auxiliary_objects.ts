@@ -33,7 +33,12 @@ export type AuxiliaryDefinition =
     encodings: [from: string, to: string];
     routine: Name;
   }
-  | { kind: "createCollation"; name: Name; ifNotExists: boolean; source: string | Options }
+  | {
+    kind: "createCollation";
+    name: Name;
+    ifNotExists: boolean;
+    source: { from: Name } | { options: Options };
+  }
   | {
     kind: "createStatistics";
     name: Name | undefined;
@@ -57,12 +62,18 @@ export type AuxiliaryDefinition =
     routine: Name;
   };
 
+function collationSource(p: Parser): { from: Name } | { options: Options } {
+  if (p.accept("from")) return { from: qualifiedName(p) };
+  if (!p.at("( from")) return { options: optionTuple(p) };
+  return { from: p.parenthesized(() => p.required("from", attributeValue)) };
+}
+
 export function createCollation(p: Parser): AuxiliaryDefinition {
   return {
     kind: "createCollation",
     ifNotExists: p.accept("if not exists"),
     name: qualifiedName(p),
-    source: p.optional("from", qualifiedName)?.name ?? optionTuple(p),
+    source: collationSource(p),
   };
 }
 

@@ -124,7 +124,7 @@ function infix(p: Parser, arg: Expression, power: number): Expression {
     return { kind, pos, args };
   }
   if (p.accept("::")) return { kind: "cast", pos, arg, type: typeName(p) };
-  if (p.accept("collate")) return { kind: "collate", pos, arg, collation: qualifiedName(p).name };
+  if (p.accept("collate")) return { kind: "collate", pos, arg, collation: qualifiedName(p) };
   if (p.accept("at time zone")) return builtinCall("timezone", [expression(p, power), arg], pos);
   if (p.accept("at local")) return builtinCall("timezone", [arg], pos);
   if (p.accept("overlaps")) {

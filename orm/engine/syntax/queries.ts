@@ -1,6 +1,7 @@
 import { SqlError, unsupported } from "../sql_error.ts";
 import type {
   Alias,
+  AliasColumn,
   CommonTable,
   Expression,
   FromItem,
@@ -255,13 +256,19 @@ export function tableName(p: Parser): Name {
   return { ...name, only };
 }
 
+function definedColumn(p: Parser): AliasColumn {
+  return {
+    name: identifier(p),
+    type: typeName(p),
+    collation: p.optional("collate", qualifiedName),
+  };
+}
+
 function alias(p: Parser): Alias | undefined {
   if (!p.accept("as") && !p.atIdentifier()) return undefined;
   const name = p.at("(") ? undefined : identifier(p);
-  const column = () => ({
-    name: identifier(p),
-    type: p.at(",") || p.at(")") ? undefined : typeName(p),
-  });
+  const column = () =>
+    p.at(",", 1) || p.at(")", 1) ? { name: identifier(p), type: undefined } : definedColumn(p);
   return { name, columns: p.at("(") ? p.tuple(column) : [] };
 }
 
@@ -274,10 +281,12 @@ function parenthesizedItem(p: Parser, lateral: boolean): FromItem {
   return item.kind === "join" ? item : p.fail();
 }
 
-function rowsFromItem(p: Parser): Expression {
-  const call = primary(p);
-  if (p.at("as (")) throw unsupported("a column definition list within ROWS FROM", p.pos);
-  return call;
+function rowsFrom(p: Parser): { calls: Expression[]; definitions: AliasColumn[][] } {
+  const items = p.tuple(() => ({
+    call: primary(p),
+    columns: p.accept("as") ? p.tuple(definedColumn) : [],
+  }));
+  return { calls: items.map(({ call }) => call), definitions: items.map(({ columns }) => columns) };
 }
 
 function sample(p: Parser): TableSample {
@@ -303,9 +312,14 @@ function tablePrimary(p: Parser, nested = false): FromItem {
   if (p.at("xmltable (")) return xmlTable(p, alias);
   const isCall = !p.at("only") && p.at("(", p.at(".", 1) ? 3 : 1);
   const call = isCall ? jsonTable(p) ?? primary(p) : specialFunction(p);
-  const calls = call ? [call] : p.optional("rows from", () => p.tuple(rowsFromItem));
-  if (calls) {
-    return { kind: "functions", calls, ordinality: p.accept("with ordinality"), alias: alias(p) };
+  const functions = call ? { calls: [call] } : p.optional("rows from", rowsFrom);
+  if (functions) {
+    return {
+      kind: "functions",
+      ...functions,
+      ordinality: p.accept("with ordinality"),
+      alias: alias(p),
+    };
   }
   return {
     kind: "table",

@@ -6,12 +6,12 @@ import { typeName } from "./type_names.ts";
 /** The attributes after CREATE TYPE … AS RANGE. */
 export function rangeType(p: Parser, name: Name): Definition {
   let subtype: TypeName | undefined, multirange: Name | undefined;
-  let collation: string | undefined;
+  let collation: Name | undefined;
   let difference: Name | undefined;
   p.tuple(() => {
     p.refuse("subtype_opclass", "canonical");
     if (p.accept("subtype =")) subtype = typeName(p);
-    else if (p.accept("collation =")) collation = qualifiedName(p).name;
+    else if (p.accept("collation =")) collation = qualifiedName(p);
     else if (p.accept("subtype_diff =")) difference = qualifiedName(p);
     else multirange = p.required("multirange_type_name =", qualifiedName);
   });

@@ -99,7 +99,7 @@ export type ColumnDefinition =
     foreignOptions: Record<string, string>;
     /** It only adds to a column of the partitioned table, and has no type. */
     isOption: boolean;
-    collation: string;
+    collation: Name;
     default: Sourced<Expression>;
     generated: Sourced<Expression>;
     virtual: boolean;
@@ -168,7 +168,7 @@ export type ColumnChange =
   | { kind: "options"; options: Options }
   | ForeignAlteration
   | { kind: "notNull"; notNull: boolean }
-  | { kind: "type"; type: TypeName; collation: string | undefined; using: Expression | undefined }
+  | { kind: "type"; type: TypeName; collation: Name | undefined; using: Expression | undefined }
   | { kind: "addIdentity"; identity: Identity; options: SequenceOptions }
   | { kind: "setIdentity"; identity: Identity | undefined; options: SequenceOptions }
   | { kind: "dropIdentity" | "dropExpression"; ifExists: boolean };
@@ -192,6 +192,8 @@ type PlainAlteration =
     bound?: Lineage["bound"];
     mode?: "concurrently" | "finalize" | undefined;
   }
+  | { kind: "refreshVersion" }
+  | { kind: "keyStatistics"; column: number; target: number }
   | { kind: "statisticsTarget"; target: number }
   | { kind: "publish"; verb: "add" | "set" | "drop"; members: Published[] }
   | { kind: "firing"; enabled: Firing }
@@ -369,7 +371,7 @@ export type Definition =
   | {
     kind: "createRange";
     difference: Name | undefined;
-    collation: string | undefined;
+    collation: Name | undefined;
     name: Name;
     subtype: TypeName;
     multirange: Name | undefined;

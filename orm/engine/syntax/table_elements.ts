@@ -293,7 +293,7 @@ function columnAttribute(p: Parser): Partial<ColumnDefinition> | undefined {
   if (p.accept("compression")) return { compression: compression(p) };
   if (p.acceptSince(16, "storage")) return { storage: storageKind(p) };
   if (p.accept("null")) return { notNull: false };
-  if (p.accept("collate")) return { collation: qualifiedName(p).name };
+  if (p.accept("collate")) return { collation: qualifiedName(p) };
   if (p.accept("default")) return defaultClause(p);
   if (p.accept("generated always as (")) {
     const generated = sourcedExpression(p);
@@ -370,7 +370,7 @@ export function attributeDefinition(p: Parser): ColumnDefinition {
     kind: "column",
     name: identifier(p),
     type: typeName(p),
-    collation: p.optional("collate", qualifiedName)?.name,
+    collation: p.optional("collate", qualifiedName),
     constraints: [],
   };
 }

@@ -60,6 +60,7 @@ import { hierarchyFacts } from "./hierarchy.ts";
 import type { BuiltinRoutine } from "./recorded_entries.ts";
 import { type Finder, nodeTree, type SystemRow, type SystemTable } from "./system_table.ts";
 import { notNullsOf } from "../catalog/not_null.ts";
+import { collationKey } from "../catalog/collations.ts";
 
 export const LANGUAGES: Record<string, number> = {
   internal: 12,
@@ -339,16 +340,20 @@ const usedCollations = new CatalogIndex<string, true>({
   },
 });
 
-/** The OIDs of the built-in collations and of the others that columns use. */
+/** The OIDs of the built-in collations and of the others that columns use, by key. */
 export function collations({ catalog, names }: CatalogContext): Record<string, number> {
   return names.cached(collations, () => {
     const used = usedCollations.keys(catalog).sort();
     return {
       ...Object.fromEntries(used.map((name, i) => [name, 15_000 + i])),
-      ...Object.fromEntries(catalog.ofKind("collation").map(({ name, oid }) => [name, oid])),
+      ...Object.fromEntries(catalog.ofKind("collation").map((one) => [collationKey(one), one.oid])),
       ...COLLATIONS,
     };
   });
+}
+
+export function collationKeyOf(backend: CatalogContext, oid: number): string | undefined {
+  return Object.entries(collations(backend)).find(([, listed]) => listed === oid)?.[0];
 }
 
 /** The column `collation`, if a column or a domain has another one than its built-in type. */
@@ -618,7 +623,9 @@ export function indexRow(backend: SystemContext, index: Index): SystemRow {
       ...index.keys.map(({ source }) => typeof source === "number" ? source : -1),
       ...index.include,
     ]),
-    collation: keys.map(({ type }) => physical(backend, type).collation),
+    collation: keys.map(({ type }) =>
+      collations(backend)[type.collation?.name ?? ""] ?? physical(backend, type).collation
+    ),
     class: indexClasses(backend, index).map(({ oid }) => oid),
     option: index.keys.map((key) => Number(key.descending) + 2 * Number(key.nullsFirst)),
     exprs: nodeTree((pretty) =>

@@ -108,6 +108,11 @@ export function identify(
   };
 }
 
+export function identifyCollation(backend: SystemContext, key: string): SystemRow {
+  const defined = userCollation(backend.catalog, key);
+  return identify(backend, "collation", defined, defined?.name ?? key);
+}
+
 /** The objects that the current role owns or has any privilege on. */
 function accessible(
   { names: { rights } }: CatalogContext,
@@ -313,8 +318,7 @@ function columnRow(backend: SystemContext, table: Table, index: number): SystemR
     column_name: name,
     ordinal_position: index + 1,
     is_nullable: yesOrNo(!notNull && !(domain?.kind === "domain" && domain.value.notNull)),
-    ...collation &&
-      identify(backend, "collation", userCollation(backend.catalog, collation), collation),
+    ...collation && collation !== "default" && identifyCollation(backend, collation),
     is_self_referencing: "NO",
     [generated ? "generation_expression" : "column_default"]: defaultDefinition(
       backend,
@@ -513,12 +517,19 @@ export const INFORMATION_VIEWS: Record<string, SystemTable> = {
       })),
   },
   domains: {
-    columns: { ...path("domain"), ...TYPE_COLUMNS, domain_default: "varchar", ...UDT_COLUMNS },
+    columns: {
+      ...path("domain"),
+      ...TYPE_COLUMNS,
+      ...path("collation"),
+      domain_default: "varchar",
+      ...UDT_COLUMNS,
+    },
     keys: { domain_name: withName },
     rows: (backend, among) =>
       among.ofKind("domain").map((one) => ({
         ...typeFacts(backend, one.oid, one.value.typmod),
         dtd_identifier: "1",
+        ...one.value.collation && identifyCollation(backend, one.value.collation),
         domain_default: defaultDefinition(backend, one),
       })),
   },

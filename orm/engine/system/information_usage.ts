@@ -1,11 +1,11 @@
 // The views of the information schema about types, and about what objects use (PostgreSQL 15, chapter 37).
-import { userCollation } from "../catalog/collations.ts";
 import { isTable, liveColumns, type Table } from "../catalog/objects.ts";
 import { collations, domainNotNullRows, withDomainConstraint } from "./catalog_rows.ts";
 import type { SystemContext } from "./context.ts";
 import {
   constraintView,
   identify,
+  identifyCollation,
   path,
   tablesAndViews,
   TYPE_COLUMNS,
@@ -48,8 +48,8 @@ function attributeRows(backend: SystemContext, type: Table): SystemRow[] {
 }
 
 function collationRows(backend: SystemContext): SystemRow[] {
-  return Object.keys(collations(backend)).map((name) => ({
-    ...identify(backend, "collation", userCollation(backend.catalog, name), name),
+  return Object.keys(collations(backend)).map((key) => ({
+    ...identifyCollation(backend, key),
     pad_attribute: "NO PAD",
     character_set_name: "UTF8",
   }));

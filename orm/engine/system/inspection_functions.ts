@@ -13,13 +13,13 @@ import { int8Value } from "../state/sequences.ts";
 import { encodeUtf8 } from "../types/binary.ts";
 import { SqlArray, SqlRow } from "../types/mod.ts";
 import { definer } from "./catalog_functions.ts";
-import { collations } from "./catalog_rows.ts";
+import { collationKeyOf } from "./catalog_rows.ts";
 import type { SystemContext } from "./context.ts";
 import { isUpdatable, updatableEvents } from "./updatable.ts";
 import { SYSTEM_VIEWS } from "./pg_views.ts";
 import { checkFork, PAGE_BYTES, pagesOf } from "./relation_pages.ts";
 import { versions } from "node:process";
-import { localeOf } from "../catalog/collations.ts";
+import { isCollationVisible, localeOf } from "../catalog/collations.ts";
 import type { Locale } from "../types/locale.ts";
 import { DEFAULT_TABLESPACE } from "./access_catalogs.ts";
 import type { SystemRow } from "./system_table.ts";
@@ -51,9 +51,9 @@ function collationVersion({ locale }: Locale): string | undefined {
 function addCollationFunctions(library: Library): void {
   const define = definer(library, VOLATILE);
   define("pg_collation_actual_version(oid) -> text", (backend, oid) => {
-    const [name] = Object.entries(collations(backend)).find(([, id]) => id === oid) ?? [];
-    if (!name) throw new SqlError("42704", `collation with OID ${oid} does not exist`);
-    return collationVersion(localeOf(backend, name));
+    const key = collationKeyOf(backend, oid);
+    if (!key) throw new SqlError("42704", `collation with OID ${oid} does not exist`);
+    return collationVersion(localeOf(backend, key));
   });
   define("pg_database_collation_actual_version(oid) -> text", ({ names: { shared } }, oid) => {
     const entry = shared.findDatabase(oid);
@@ -218,9 +218,8 @@ export function addInspectionFunctions(library: Library): void {
   define(
     "pg_collation_is_visible(oid) -> bool",
     (backend, oid) => {
-      const own = backend.catalog.find(oid);
-      if (own?.kind === "collation") return backend.names.isVisible(own);
-      return Object.values(collations(backend)).includes(oid) || null;
+      const key = collationKeyOf(backend, oid);
+      return key === undefined ? null : isCollationVisible(backend, key);
     },
   );
   define(

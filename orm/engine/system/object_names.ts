@@ -14,9 +14,10 @@ import {
   isOverloadVisible,
   overloadsOnPath,
 } from "./builtin_entries.ts";
-import { collations } from "./catalog_rows.ts";
+import { collationKeyOf, collations } from "./catalog_rows.ts";
 import type { SystemContext } from "./context.ts";
 import { dottedName, simpleName, splitSignature } from "./text_names.ts";
+import { findCollation, printCollation } from "../catalog/collations.ts";
 
 function typeList(p: Parser): TypeName[] {
   return p.tupleOrEmpty(() => p.accept("none") ? [] : typeName(p)).flat();
@@ -61,9 +62,8 @@ export class ObjectNames {
     }
     if (type === "regtype") return catalog.findType(oid) && names.printType(catalog.type(oid));
     if (type === "regcollation") {
-      return Object.entries(collations(this.backend)).flatMap(([name, own]) =>
-        own === oid ? quoteIdentifier(name) : []
-      )[0];
+      const key = collationKeyOf(this.backend, oid);
+      return key && printCollation(this.backend, key);
     }
     if (!/^reg(?:proc|oper)/.test(type)) {
       const object = catalog.find(oid);
@@ -96,9 +96,7 @@ export class ObjectNames {
       case "regproc":
         return this.#findOverload(text, { kind, name: dottedName(text) });
       case "regcollation": {
-        const oid = new Map(Object.entries(collations(backend))).get(
-          dottedName(text).name,
-        );
+        const oid = collations(backend)[findCollation(backend, dottedName(text))];
         if (oid) return oid;
         throw new SqlError(
           "42704",

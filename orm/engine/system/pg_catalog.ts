@@ -645,7 +645,7 @@ export const CATALOGS: Record<string, SystemTable> = {
         const { provider, locale, ctype = locale, isLenient } = localeOf(backend, name);
         return {
           oid,
-          name,
+          name: own?.name ?? name,
           namespace: own?.schema ?? PG_CATALOG,
           owner: own ? ownerOf(backend.catalog, own) : BOOTSTRAP_ROLE,
           provider: name === "default" ? "d" : provider === "icu" ? "i" : "c",

@@ -130,8 +130,8 @@ export function deriveCollation(type: Type, inputs: readonly { type: Type }[]): 
   if (!rival) return type.collation === chosen ? type : collated(type, chosen);
   throw new SqlError(
     "42P21",
-    `collation mismatch between ${
-      chosen.explicit ? "ex" : "im"
-    }plicit collations "${chosen.name}" and "${rival.name}"`,
+    `collation mismatch between ${chosen.explicit ? "ex" : "im"}plicit collations "${
+      (chosen.defined ?? chosen).name
+    }" and "${(rival.defined ?? rival).name}"`,
   );
 }

@@ -27,6 +27,12 @@ const [EMPTY, LOWER_INCLUSIVE, UPPER_INCLUSIVE, NO_LOWER, NO_UPPER] = [1, 2, 4, 
 export const includesLower = ([lower]: Span): boolean => lower.value !== null && !lower.isAbove;
 export const includesUpper = ([, upper]: Span): boolean => upper.value !== null && upper.isAbove;
 
+/** Changes each bound that has a value. The change must keep their order. */
+export function mapBounds(spans: Spans, change: (bound: Value) => Value): Spans {
+  const changed = (cut: Cut) => cut.value === null ? cut : { ...cut, value: change(cut.value) };
+  return spans.map(([lower, upper]) => [changed(lower), changed(upper)]);
+}
+
 function quoteBound(text: string): string {
   return /^$|[ \t-\r"\\()[\],]/.test(text) ? `"${text.replace(/["\\]/g, "$&$&")}"` : text;
 }

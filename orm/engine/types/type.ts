@@ -102,7 +102,10 @@ export interface Modifier<T> {
 }
 
 export interface TypeCollation {
+  /** The name of a built-in collation, or the key of a user's. */
   readonly name: string;
+  /** The collation, if a user has defined it. */
+  readonly defined?: { readonly oid: number; readonly name: string } | undefined;
   /** Whether it comes from a COLLATE clause, and not from a column. */
   readonly explicit: boolean;
   readonly order: Order;
