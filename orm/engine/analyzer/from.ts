@@ -103,7 +103,10 @@ function partitionedScan(scope: Scope, table: Table, slots: number[], alias: str
 /** Fills the slots of a scan of `table` from it and from the tables below it. */
 function hierarchyScan(scope: Scope, table: Table, slots: number[], alias: string): Plan {
   if (table.partitionKey) return partitionedScan(scope, table, slots, alias);
-  const members = withDescendants(scope.backend.catalog, table);
+  const { catalog, names } = scope.backend;
+  const members = withDescendants(catalog, table).filter((member) =>
+    member === table || !names.isOfOtherSession(member)
+  );
   if (members.length === 1) return { kind: "scan", table, alias, inputs: [], slots };
 
   for (const member of members) scope.analysis.locks.push([member, "access share"]);
@@ -307,7 +310,7 @@ function checkAliasDefinitions(item: Of<FromItem, "functions">, callCount: numbe
       : "UNNEST() with multiple arguments";
     throw new SqlError("42601", `${form} cannot have a column definition list`, { hint });
   }
-  if (item.definitions?.[0]!.length) {
+  if (item.definitions?.[0]?.length) {
     throw syntaxError("multiple column definition lists are not allowed for the same function");
   }
   if (item.ordinality) {

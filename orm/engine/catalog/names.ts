@@ -109,6 +109,11 @@ export class Names {
     return schema.name === this.temporarySchema || this.rights.has(schema, "usage");
   }
 
+  /** Whether an object is a temporary one of another session. */
+  isOfOtherSession(object: CatalogObject): boolean {
+    return this.catalog.isTemporary(object) && object.schema !== this.findSchema("pg_temp");
+  }
+
   /** Keeps something for one session, until a definition, the role or a setting changes. */
   cached<T>(key: unknown, compile: () => T): T {
     this.catalog.noteUnrecorded();

@@ -56,12 +56,13 @@ export function notNullsOf(catalog: Catalog, table: Table): NotNull[] {
   return table.columns.flatMap(({ name, notNull, dropped, notNullTraits: traits }, column) => {
     if (!notNull || dropped) return [];
     const inherited = above.filter(({ columnName }) => columnName === name);
+    const isLocal = traits?.isLocal || inherited.length === 0;
     return {
       ...traits,
-      name: traits?.name ?? inherited[0]?.name ?? newName(name),
+      name: traits?.name ?? (isLocal ? newName(name) : inherited[0]!.name),
       column,
       inheritedCount: inherited.length,
-      isLocal: inherited.length === 0,
+      isLocal,
     };
   });
 }

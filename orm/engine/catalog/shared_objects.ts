@@ -170,6 +170,11 @@ export class SharedObjects {
     return this.#defaultOrder ??= orderOfLocale(this.defaultLocale);
   }
 
+  /** The settings that ALTER ROLE ALL has given to every session. */
+  get settingsOfAll(): Record<string, string> | undefined {
+    return this.findRole(BOOTSTRAP_ROLE)!.settingsOfAll;
+  }
+
   get currentDatabase(): DatabaseEntry {
     this.catalog.noteUnrecorded();
     return this.database(this.host.config.database);

@@ -32,6 +32,7 @@ import {
   addColumn,
   alterColumn,
   duplicateColumn,
+  setKeyStatistics,
   statisticsTarget,
   type TypeChange,
 } from "./alter_columns.ts";
@@ -59,6 +60,7 @@ import {
   checkColumnChange,
   handDown,
   keepNewIndexes,
+  refuseOtherSession,
   releaseChecks,
   releaseChecksOn,
 } from "./inheritance.ts";
@@ -77,7 +79,13 @@ import { changeMappings } from "./text_search.ts";
 import { setTableType, typedTablesFor } from "./typed_tables.ts";
 import { addLabel, renameLabel } from "./types.ts";
 import { checkViewOptions } from "./views.ts";
-import { asColumnChange, keepNotNullNames, refuseInheritedNotNull } from "./not_null.ts";
+import {
+  asColumnChange,
+  keepNotNullNames,
+  makeNotNullLocal,
+  notNullColumnOf,
+  refuseInheritedNotNull,
+} from "./not_null.ts";
 import { alterBuiltin } from "./builtins/changes.ts";
 import { alterDerivedKey, refuseDerivedName } from "./derived_keys.ts";
 import { isRelocatable } from "../catalog/extensions.ts";
@@ -277,6 +285,11 @@ function* alterObject(backend: CommandContext, object: CatalogObject, change: Al
         ...object as StatisticsObject,
         target: statisticsTarget(backend, change.target),
       });
+    case "keyStatistics":
+      if (object.kind !== "index") {
+        throw new SqlError("0A000", "cannot refer to non-index column by number");
+      }
+      return setKeyStatistics(backend, object, change.column, change.target);
     case "foreignOptions":
       return alterForeign(backend, object, change);
     case "firing":
@@ -347,6 +360,11 @@ function changesColumn(change: Alteration): change is Of<Alteration, "addColumn"
 }
 
 function* alterPart(backend: CommandContext, object: CatalogObject, change: Alteration): Task {
+  if (object.kind === "index" && change.kind === "alterColumn" && change.change.kind === "hints") {
+    const { statistics } = change.change.hints;
+    if (statistics !== undefined) return setKeyStatistics(backend, object, change.name, statistics);
+  }
+
   if (!changesColumn(change) || !isTable(object) || !appliesTo(object, change)) {
     yield* alterObject(backend, object, change);
   } else if (change.kind === "addColumn") yield* addColumn(backend, object, change);
@@ -413,6 +431,7 @@ function* alterHierarchy(
   const object = backend.catalog.get(oid);
   const children = childrenOf(backend.catalog, object);
   backend.names.rights.requireOwner(object);
+  refuseOtherSession(backend, object);
   checkColumnChange(backend, object, change, backend.catalog.get(target!));
   if (change.kind === "dropConstraint") releaseChecks(backend, object, change.name, only);
   const added = change.kind === "addConstraint" ? change.constraint : undefined;
@@ -579,6 +598,8 @@ function* alterAll(
     ) {
       yield* alterHierarchy(backend, oid, withOriginal(part, original), only);
     }
+    const declared = notNullColumnOf(change);
+    if (declared !== undefined) makeNotNullLocal(backend, object.oid, declared);
   }
   if (object.kind === "trigger") yield* handDown(backend, object.parent);
   if (object.kind !== "table") return;

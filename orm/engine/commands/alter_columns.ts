@@ -8,6 +8,7 @@ import { dependentsOf, describePart } from "../catalog/dependencies.ts";
 import {
   type Column,
   FIRST_USER_OID,
+  type Index,
   isRoutine,
   type Sequence,
   type Table,
@@ -48,6 +49,7 @@ import {
 } from "./tables.ts";
 import { checkVirtualType } from "./generated_columns.ts";
 import { checkCollation } from "../analyzer/collations.ts";
+import { indexColumnNames } from "../deparser/definitions.ts";
 
 export function duplicateColumn(table: Table, name: string): SqlError | undefined {
   if (table.columns.some((column) => column.name === name)) {
@@ -94,6 +96,33 @@ export function statisticsTarget(backend: CommandContext, target: number): numbe
   if (target <= MAX_STATISTICS_TARGET) return target;
   backend.notice("WARNING", "22023", `lowering statistics target to ${MAX_STATISTICS_TARGET}`);
   return MAX_STATISTICS_TARGET;
+}
+
+/** Sets the statistics target of an index's column, which is given by name or by its number from 1. */
+export function setKeyStatistics(
+  backend: CommandContext,
+  index: Index,
+  column: string | number,
+  target: number,
+): void {
+  const names = indexColumnNames(backend, index);
+  const at = typeof column === "number" ? column - 1 : names.indexOf(column);
+  if (names[at] === undefined) {
+    const written = typeof column === "number" ? `number ${column}` : `"${column}"`;
+    throw new SqlError("42703", `column ${written} of relation "${index.name}" does not exist`);
+  }
+
+  const key = index.keys[at];
+  const subject = `column "${names[at]}" of index "${index.name}"`;
+  if (!key) throw new SqlError("0A000", `cannot alter statistics on included ${subject}`);
+  if (typeof key.source === "number") {
+    throw new SqlError("0A000", `cannot alter statistics on non-expression ${subject}`, {
+      hint: "Set the target on the table's column.",
+    });
+  }
+
+  const statistics = statisticsTarget(backend, target);
+  saveObject(backend, { ...index, keys: index.keys.with(at, { ...key, statistics }) });
 }
 
 function isNullConstant(node: Expression): boolean {

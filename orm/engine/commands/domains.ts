@@ -20,7 +20,7 @@ import {
 } from "./catalog_changes.ts";
 import type { CommandContext } from "./context.ts";
 import { holdsType, tablesHolding } from "./held_types.ts";
-import { bareColumn, storeDefault } from "./tables.ts";
+import { bareColumn, storeColumnDefault } from "./tables.ts";
 
 function addCheck(backend: CommandContext, domain: Domain, node: ConstraintDefinition): void {
   if (node.kind !== "check") throw syntaxError("key constraints not possible for domains");
@@ -114,7 +114,7 @@ export function* alterDomain(backend: CommandContext, domain: Domain, node: Alte
   }
   const [{ change }, value] = [node, { ...domain.value }];
   if (change.kind === "default") {
-    value.default = change.expr && storeDefault(backend, value, change.expr);
+    value.default = change.expr && storeColumnDefault(backend, value, change.expr);
   } else if (change.kind === "notNull") value.notNull = change.notNull;
   else throw wrongKind(domain, "table");
   if (value.notNull && !domain.value.notNull) {
@@ -134,7 +134,7 @@ export function createDomain(
   if (definition.generated || definition.identity) {
     throw syntaxError("GENERATED is not possible for domains");
   }
-  value.default = definition.default && storeDefault(backend, value, definition.default);
+  value.default = definition.default && storeColumnDefault(backend, value, definition.default);
   const domain = saveObject<Domain>(backend, { kind: "domain", ...placeFor(backend, name), value });
   for (const node of definition.constraints) addCheck(backend, domain, node);
 }

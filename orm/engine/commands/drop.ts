@@ -341,7 +341,11 @@ function namedTables(backend: CommandContext, statement: Of<Definition, "truncat
     const table = findTable(backend, name, "table");
     backend.names.rights.require(table, "truncate");
     refuseForeign(table, "truncating");
-    if (!name.only) return attachedTree(catalog, table);
+    if (!name.only) {
+      return attachedTree(catalog, table).filter((member) =>
+        member === table || !backend.names.isOfOtherSession(member)
+      );
+    }
 
     if (table.partitionKey) {
       throw new SqlError("42809", "cannot truncate only a partitioned table", {

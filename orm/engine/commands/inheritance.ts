@@ -39,7 +39,7 @@ import { copyColumn, copyIndex } from "./like.ts";
 import { checkUniqueKeys, storeBound, storeKey, validateBounds } from "./partitions.ts";
 import { storeRowCondition } from "./rules.ts";
 import { differentKind } from "./generated_columns.ts";
-import { keepNotNullNames } from "./not_null.ts";
+import { keepNotNullNames, keepsNotNull, yieldNotNulls } from "./not_null.ts";
 import { findComposite } from "./typed_tables.ts";
 import { claimName } from "../deparser/printer.ts";
 
@@ -214,6 +214,35 @@ function checkColumnsMatch(
   }
 }
 
+/** A temporary table may inherit from a permanent one, but partitions are all of one kind. */
+function checkPersistence(
+  { catalog }: CatalogContext,
+  parent: Table,
+  child: Table,
+  verb: "create" | "attach" | "inherit",
+): void {
+  const [ofParent, ofChild] = [parent, child].map((table) =>
+    catalog.isTemporary(table) ? "temporary" : "permanent"
+  );
+  if (ofParent === ofChild) return;
+
+  if (verb !== "inherit") {
+    throw new SqlError(
+      "42809",
+      `cannot ${verb} a ${ofChild} relation as partition of ${ofParent} relation "${parent.name}"`,
+    );
+  }
+  if (ofParent === "temporary") {
+    throw new SqlError("42809", `cannot inherit from temporary relation "${parent.name}"`);
+  }
+}
+
+export function refuseOtherSession({ names }: CatalogContext, table: Table): void {
+  if (names.isOfOtherSession(table)) {
+    throw new SqlError("0A000", "cannot alter temporary tables of other sessions");
+  }
+}
+
 function* link(backend: CommandContext, parent: Table, child: Table, node: Lineage["bound"]): Task {
   const { catalog } = backend;
   const parentLock = node ? backend.definitionLock : "share update exclusive";
@@ -232,9 +261,6 @@ function* link(backend: CommandContext, parent: Table, child: Table, node: Linea
       : parent.partitionKey || parent.bound || child.partitionKey
   ) {
     throw new SqlError("42809", "cannot mix partitioning and inheritance");
-  }
-  if (catalog.isTemporary(parent) !== catalog.isTemporary(child)) {
-    throw unsupported("a hierarchy of temporary and permanent tables");
   }
   const identity = node && backend.version >= 17 &&
     child.columns.find((one) => one.identity && !one.dropped);
@@ -315,9 +341,9 @@ export function applyLineage(
     saveObject(backend, { ...table, partitionKey: storeKey(backend, table, partitionKey) });
   }
   for (const name of parents) {
-    backend.complete(
-      link(backend, findOwnTable(backend, name, "table"), backend.catalog.get(oid), bound),
-    );
+    const parent = findOwnTable(backend, name, "table");
+    checkPersistence(backend, parent, table, bound ? "create" : "inherit");
+    backend.complete(link(backend, parent, backend.catalog.get(oid), bound));
   }
 }
 
@@ -376,7 +402,9 @@ export function* changeLineage(
     one.type === "check" && !one.noInherit && !own!.some(({ name }) => name === one.name)
   );
   if (missing) throw new SqlError("42804", `child table is missing constraint "${missing.name}"`);
+  checkPersistence(backend, parent, child, kind);
   yield* link(backend, parent, child, bound);
+  if (bound) yieldNotNulls(backend, child.oid);
 }
 
 /** A definition without the names of the object and its table. */
@@ -504,6 +532,7 @@ function* handDownTo(
   if (original.kind === "trigger") {
     if (original.forEachRow) copyTrigger(backend, original, child, copy as Trigger | undefined);
   } else if (!copy) {
+    refuseOtherSession(backend, child);
     if (!isIncomplete(backend, original)) {
       saveObject(backend, {
         ...yield* counterpart(backend, original, child),
@@ -671,6 +700,10 @@ export function changeForChild(
         : undefined;
     }
     case "alterColumn":
+      if (
+        change.change.kind === "notNull" && !change.change.notNull &&
+        keepsNotNull(backend, child, change.name)
+      ) return undefined;
       return change.change.kind.endsWith("Identity") ? undefined : change;
     case "renameColumn":
       return change;

@@ -25,6 +25,7 @@ function levelOf({ kind }: CatalogObject, change: Alteration): TableLockMode {
     case "attach":
     case "attachIndex":
     case "statisticsTarget":
+    case "keyStatistics":
     case "publish":
       return "share update exclusive";
     case "detach":

@@ -70,21 +70,58 @@ export function addNotNull(
   }
 }
 
-/** Stores the names that are still derived, so that no later change of the schema gives them others. */
+/** Stores the names that are still derived, and which constraints are local, so that no later change of the schema affects that. */
 export function keepNotNullNames(backend: CommandContext, oid: number): void {
   if (backend.version < 18 || backend.catalog.get(oid).kind !== "table") return;
   for (const table of withDescendants(backend.catalog, backend.catalog.get(oid))) {
     const columns = [...table.columns];
-    for (const { name, column } of notNullsOf(backend.catalog, table)) {
+    for (const { name, column, isLocal } of notNullsOf(backend.catalog, table)) {
       const old = columns[column]!;
-      if (old.notNullTraits?.name === undefined) {
-        columns[column] = { ...old, notNullTraits: { ...old.notNullTraits, name } };
+      if (old.notNullTraits?.name === undefined || (isLocal && !old.notNullTraits.isLocal)) {
+        columns[column] = { ...old, notNullTraits: { ...old.notNullTraits, name, isLocal } };
       }
     }
     if (columns.some((one, i) => one !== table.columns[i])) {
       saveObject(backend, { ...table, columns });
     }
   }
+}
+
+/** The column that a change declares NOT NULL in so many words. */
+export function notNullColumnOf(change: Alteration): string | undefined {
+  if (change.kind === "addConstraint" && change.constraint.kind === "notNull") {
+    return change.constraint.column;
+  }
+  const isSet = change.kind === "alterColumn" && change.change.kind === "notNull" &&
+    change.change.notNull;
+  return isSet ? change.name : undefined;
+}
+
+/** Notes that a child table has declared a NOT NULL itself, which it may also inherit. */
+export function makeNotNullLocal(backend: CommandContext, oid: number, columnName: string): void {
+  const table = backend.catalog.get(oid);
+  if (backend.version < 18 || !table.inherits?.length) return;
+  const column = table.columns.findIndex(({ name, notNull }) => notNull && name === columnName);
+  if (column >= 0) changeNotNull(backend, oid, column, { isLocal: true });
+}
+
+/** The constraints of a table that has been attached as a partition become those of its parent. */
+export function yieldNotNulls(backend: CommandContext, oid: number): void {
+  for (const { column, inheritedCount } of notNullsOf(backend.catalog, backend.catalog.get(oid))) {
+    if (inheritedCount > 0) changeNotNull(backend, oid, column, { isLocal: false });
+  }
+}
+
+/** Whether a child keeps a NOT NULL that a parent has just dropped. */
+export function keepsNotNull(
+  { catalog }: CommandContext,
+  child: Table,
+  columnName: string,
+): boolean {
+  const index = columnIndex(child, columnName);
+  const found = notNullsOf(catalog, child).find(({ column }) => column === index);
+  if (!found) return false;
+  return child.columns[index]!.notNullTraits?.isLocal || found.inheritedCount > 0;
 }
 
 /** The children that have the constraint under the same name follow. */

@@ -344,7 +344,19 @@ export function setSessionDefault(
   const { rights, shared } = backend.names;
   const database = node.database === undefined ? undefined : shared.database(node.database);
   const holder = node.role ? roleOf(backend, node.role) : database;
-  if (!holder) throw unsupported("ALTER ROLE ALL without IN DATABASE");
+  if (!holder) {
+    if (!rights.role.superuser) {
+      throw backend.version < 16
+        ? insufficientPrivilege("must be superuser to alter settings globally")
+        : insufficientPrivilege("permission denied to alter setting", {
+          detail: "ALTER ROLE ALL needs a superuser.",
+        });
+    }
+    const settingsOfAll = backend.settings.amend(shared.settingsOfAll, node.setting);
+    saveObject(backend, { ...shared.findRole(BOOTSTRAP_ROLE)!, settingsOfAll });
+    return;
+  }
+
   if (holder.kind === "role") checkRoleChange(backend, holder, true);
   else rights.requireOwner(holder);
   const key = holder === database ? 0 : database?.oid ?? 0;

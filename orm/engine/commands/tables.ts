@@ -31,7 +31,12 @@ import { cellsOf, rowOfCells } from "../storage/lazy_row.ts";
 import { find } from "../storage/btree.ts";
 import type { Expression, Of, Sourced, TableLockMode } from "../syntax/ast.ts";
 import { parseWhole } from "../syntax/grammar.ts";
-import type { ColumnDefinition, Definition, SequenceOptions } from "../syntax/statement_ast.ts";
+import type {
+  ColumnDefinition,
+  ConstraintDefinition,
+  Definition,
+  SequenceOptions,
+} from "../syntax/statement_ast.ts";
 import { sourcedExpression } from "../syntax/table_elements.ts";
 import { builtinType } from "../syntax/type_names.ts";
 import * as t from "../types/mod.ts";
@@ -43,7 +48,7 @@ import { rewriteLiterals } from "./held_literals.ts";
 import { changeParts, holdsType, tablesHolding } from "./held_types.ts";
 import { applyLineage, handDown, mergeColumns } from "./inheritance.ts";
 import { copyIndexes, copyStatistics, expandLike } from "./like.ts";
-import { keepNotNullNames } from "./not_null.ts";
+import { keepNotNullNames, makeNotNullLocal } from "./not_null.ts";
 import { changedOptions } from "./options.ts";
 import { alterSequence, INTEGER_TYPES } from "./sequences.ts";
 import { checkVirtualExpression, checkVirtualType } from "./generated_columns.ts";
@@ -351,6 +356,21 @@ export function appendColumns(
   });
 }
 
+/** The columns that the elements of CREATE TABLE make NOT NULL. */
+function declaredNotNull(
+  columns: ColumnDefinition[],
+  constraints: ConstraintDefinition[],
+): string[] {
+  const names = columns.filter((column) => column.notNull || hasSequence(column)).map(({ name }) =>
+    name
+  );
+  for (const constraint of constraints) {
+    if (constraint.kind === "notNull") names.push(constraint.column);
+    if (constraint.kind === "key" && constraint.primary) names.push(...constraint.columns);
+  }
+  return names;
+}
+
 export function createTable(backend: CommandContext, node: Of<Definition, "createTable">): void {
   const first = placeRelation(backend, node);
   if (!first) return;
@@ -381,6 +401,9 @@ export function createTable(backend: CommandContext, node: Of<Definition, "creat
   const constraints = elements.flatMap((element) =>
     element.kind === "column" ? element.constraints : { ...element, notValid: false }
   );
+  for (const name of declaredNotNull(columns, constraints)) {
+    makeNotNullLocal(backend, place.oid, name);
+  }
   backend.complete(addConstraints(backend, place.oid, constraints));
   for (const element of node.elements) {
     if (element.kind !== "like") continue;

@@ -141,6 +141,26 @@ export function indexColumns(backend: ExecutorContext, index: Index, pretty: boo
   }).concat(index.include.map((column) => columnList(backend, index.parent, [column])));
 }
 
+/** The name that an index gives to the column of an expression. */
+function calledName(expression: string): string {
+  return /^(?:\w+\.)?(\w+)\(/.exec(expression)?.[1]?.toLowerCase() ?? "expr";
+}
+
+/** The names of an index's own columns. A name that is taken gets a number. */
+export function indexColumnNames(backend: ExecutorContext, index: Index): string[] {
+  const { columns } = backend.catalog.get(index.parent);
+  const keys = indexAccess(backend, index).keys.map((key) => collationOf(key) ? key.args[0]! : key)
+    .map((key) => key.kind === "slot" ? key.name : calledName(printExpr(key, backend)));
+
+  const taken = new Set<string>();
+  for (const stem of [...keys, ...index.include.map((i) => columns[i]!.name)]) {
+    let name = stem;
+    for (let number = 1; taken.has(name); number++) name = stem + number;
+    taken.add(name);
+  }
+  return [...taken];
+}
+
 function indexKeys(backend: ExecutorContext, index: Index, pretty: boolean): string[] {
   const texts = indexColumns(backend, index, pretty);
   const classText = (name?: string) => {

@@ -109,6 +109,7 @@ function guessSettings(backend: Backend, index: Index): void {
     search_path: "public",
     ...Object.fromEntries(cluster.storedSettings),
     ...Object.fromEntries(cluster.config.settings),
+    ...shared.settingsOfAll,
     ...own[0],
     ...role.settings[0],
     ...role.settings[oid],

@@ -47,6 +47,7 @@ export function logIn(backend: Backend, name: string): void {
   backend.settings.restart(
     role.oid,
     Object.entries({
+      ...shared.settingsOfAll,
       ...database.settings[0],
       ...role.settings[0],
       ...role.settings[database.oid],

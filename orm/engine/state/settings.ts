@@ -12,6 +12,7 @@ import { MEMORY_SETTINGS, normalSize, PLANNER_SWITCHES, sizeInBytes } from "./pl
 import { type ServerSetting, serverSettings } from "./server_settings.ts";
 import { BASE_VERSION, needsVersion } from "../versions.ts";
 import type { Task } from "./wait.ts";
+import { raise } from "../types/errors.ts";
 
 /** Returns the form that SHOW prints, or `undefined` for an invalid value. */
 type Normalize = (value: string, name: string, current: string) => string | undefined;
@@ -372,6 +373,10 @@ function unknownSetting(name: string, version: number): SqlError {
   return later ? needsVersion(error, later[0]) : error;
 }
 
+function invalidValue(name: string, value: string): SqlError {
+  return new SqlError("22023", `invalid value for parameter "${name}": "${value}"`);
+}
+
 type Values = ReadonlyMap<string, string>;
 type Entries = Iterable<readonly [string, string]>;
 
@@ -381,6 +386,7 @@ export interface SettingsState {
   readonly current: Values;
 }
 
+const SEARCH_CONFIG = "default_text_search_config";
 const NONE: Values = new Map();
 /** The key of the role that a SECURITY DEFINER routine runs as. No name in SQL can be it. */
 const DEFINER = "\0definer";
@@ -406,6 +412,7 @@ export class Settings {
   loginRole = BOOTSTRAP_ROLE;
   #initial = NONE;
   #isStarting = true;
+  #isConstructed = false;
   #signature: { source: Values; text: string } | undefined;
   #found: { source: Values; values: Map<string, string> } | undefined;
   #timeouts: { source: Values; limits: Timeouts } | undefined;
@@ -420,6 +427,7 @@ export class Settings {
     }
     this.#initial = this.state.session;
     this.#isStarting = false;
+    this.#isConstructed = true;
   }
 
   get #version(): number {
@@ -563,7 +571,12 @@ export class Settings {
 
   /** Without a value, resets the setting. */
   set(name: string, value: string | undefined, local: boolean): void {
-    this.#store(name, this.#check(name, value), local);
+    let checked = this.#check(name, value);
+    // The catalog cannot be read while the session is being constructed.
+    if (name === SEARCH_CONFIG && value !== undefined && this.#isConstructed) {
+      checked = this.#searchConfigName(value) ?? raise(invalidValue(name, value));
+    }
+    this.#store(name, checked, local);
     if (name === "session_authorization") this.#store("role", "", local);
   }
 
@@ -579,6 +592,11 @@ export class Settings {
     if (fromCurrent) value = this.get(name);
     if (!isSystem) checkSessionSetting(name);
     this.#check(name, value);
+    if (name === SEARCH_CONFIG && value !== undefined && !this.#searchConfigName(value)) {
+      // Another database may have it.
+      this.backend.notice("NOTICE", "42704", `text search configuration "${value}" does not exist`);
+    }
+
     const { [name]: _, ...others } = old;
     return value === undefined ? others : { ...old, [name]: value };
   }
@@ -693,10 +711,20 @@ export class Settings {
     const normal = value === undefined
       ? this.resetValue(name)
       : normalize(value, name, this.get(name));
-    if (normal === undefined) {
-      throw new SqlError("22023", `invalid value for parameter "${name}": "${value}"`);
-    }
+    if (normal === undefined) throw invalidValue(name, value!);
     return normal;
+  }
+
+  /** The name of a text search configuration with its schema, which makes it independent of the search path. */
+  #searchConfigName(value: string): string | undefined {
+    const { names, catalog, objectNames } = this.backend;
+    try {
+      return names.print(catalog.get(objectNames!.parse("regconfig", value)), true);
+    } catch (error) {
+      if (!(error instanceof SqlError)) throw error;
+      // A language that only PostgreSQL has is refused where it is used.
+      return error.code === "0A000" ? value : undefined;
+    }
   }
 
   #store(name: string, value: string, local: boolean): void {

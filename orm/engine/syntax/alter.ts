@@ -66,6 +66,14 @@ const TABLE_TRAITS: Record<string, TableTraits> = {
   "set without oids": {},
 };
 
+/** The first words of the forms of ALTER that only PostgreSQL has. */
+const UNSUPPORTED_FORMS: Partial<Record<ObjectKind, string[]>> = {
+  "operator family": ["add", "drop"],
+  "text search dictionary": ["("],
+  "foreign-data wrapper": ["handler", "no handler", "validator", "no validator"],
+};
+const MAX_COLUMN_NUMBER = 32_767;
+
 function columnHints(p: Parser): ColumnHints | undefined {
   if (p.accept("set storage")) {
     return { storage: storageKind(p) };
@@ -169,7 +177,7 @@ function typeAlteration(p: Parser): Alteration {
   if (p.accept("rename value")) {
     return { kind: "renameValue", name: stringLiteral(p), to: p.required("to", stringLiteral) };
   }
-  if (!p.accept("add value")) throw unsupported("this form of ALTER TYPE", p.pos);
+  if (!p.accept("add value")) refuseAlteration(p, "type");
   const head = { ifNotExists: p.accept("if not exists"), name: stringLiteral(p) };
   const side = p.choose("before", "after");
   return {
@@ -201,6 +209,7 @@ function tableAlteration(p: Parser): Alteration {
     };
   }
   if (p.choose("alter column", "alter")) {
+    if (p.peek().kind === "number") return keyStatistics(p);
     return { kind: "alterColumn", name: identifier(p), change: columnChange(p) };
   }
   if (p.choose("add column", "add")) {
@@ -219,8 +228,48 @@ function tableAlteration(p: Parser): Alteration {
   if (p.accept("not of")) return { kind: "ofType", type: undefined };
   if (p.accept("inherit")) return { kind: "inherit", other: qualifiedName(p) };
   if (p.accept("no inherit")) return { kind: "disinherit", other: qualifiedName(p) };
-  if (p.peek().kind !== "word") p.fail();
-  throw unsupported(`ALTER TABLE ... ${p.keyword().toUpperCase()}`, p.pos);
+  return refuseAlteration(p, "table");
+}
+
+/** SET STATISTICS for the column of an index with this number. */
+function keyStatistics(p: Parser): Alteration {
+  const position = p.pos;
+  const column = Number(signedNumber(p));
+  if (!Number.isInteger(column) || column < 1 || column > MAX_COLUMN_NUMBER) {
+    throw new SqlError("22023", `column number must be in range from 1 to ${MAX_COLUMN_NUMBER}`, {
+      position,
+    });
+  }
+  return { kind: "keyStatistics", column, target: columnHints(p)?.statistics ?? p.fail() };
+}
+
+/** Fails with 0A000 for a form that PostgreSQL has, and otherwise at the first word that no form has. */
+function refuseAlteration(p: Parser, kind: ObjectKind): never {
+  const forms = [
+    "depends on extension",
+    "no depends on extension",
+    ...UNSUPPORTED_FORMS[kind] ?? [],
+  ];
+  if (forms.some((form) => p.at(form))) {
+    throw unsupported(`this form of ALTER ${kind.toUpperCase()}`, p.pos);
+  }
+
+  if (kind === "table") {
+    p.choose(
+      "replica identity",
+      "replica",
+      "no force",
+      "no",
+      "not",
+      "force",
+      "cluster",
+      "validate",
+      "attach",
+      "detach",
+    );
+  } else if (kind === "type") p.choose("add", "drop", "alter");
+  p.choose("set", "rename", "owner");
+  return p.fail();
 }
 
 function alteration(p: Parser, kind: ObjectKind): Alteration {
@@ -286,7 +335,8 @@ function alteration(p: Parser, kind: ObjectKind): Alteration {
     return change.kind.endsWith("Column") ? { cascade: cascade(p), ...change } : change;
   }
   if (kind === "table" || kind.endsWith("view")) return switchAlteration(p) ?? tableAlteration(p);
-  throw unsupported(`this form of ALTER ${kind.toUpperCase()}`, p.pos);
+  if (kind === "index" && p.at("alter")) return tableAlteration(p);
+  return refuseAlteration(p, kind);
 }
 
 export function alter(p: Parser): Tagged {

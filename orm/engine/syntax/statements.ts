@@ -1,6 +1,6 @@
 import { SqlError, unsupported } from "../sql_error.ts";
 import { alter, comment, drop } from "./alter.ts";
-import type { Expression, Plannable, Query } from "./ast.ts";
+import type { Expression, Of, Plannable, Query } from "./ast.ts";
 import { functionCall } from "./calls.ts";
 import { create, execute, withData } from "./create.ts";
 import { expression } from "./expressions.ts";
@@ -28,7 +28,6 @@ import { settingAssignment, settingName } from "./setting_clauses.ts";
 import { objectReference } from "./signatures.ts";
 import type { SettingChanges, Statement, TransactionControl } from "./statement_ast.ts";
 import { typeName } from "./type_names.ts";
-import type { Of } from "./ast.ts";
 import type { Token } from "./lexer.ts";
 
 /** The most characters in the text of a query. */
@@ -106,7 +105,7 @@ function optionList(p: Parser, isStrict = false): Map<string, string> {
   p.tuple(() => {
     const { pos } = p;
     if (p.peek().kind !== "word") p.fail();
-    const name = label(p);
+    const name = p.accept("analyse") ? "analyze" : label(p);
     if (isStrict && options.has(name)) throw syntaxError("conflicting or redundant options", pos);
     const isList = /^force_(?:quote|null|not_null)$/.test(name);
     const value = () => p.at(",") || p.at(")") ? "true" : optionValue(p);
@@ -259,9 +258,10 @@ const VACUUM_OPTIONS_OF_16 = words(
 function maintain(p: Parser, tag: "ANALYZE" | "VACUUM"): Statement {
   const { pos } = p;
   const options = optionList(p);
-  for (const word of ["full", "freeze", "verbose", "analyze"]) {
+  for (const word of ["full", "freeze", "verbose"]) {
     if (p.accept(word)) options.set(word, "true");
   }
+  if (p.choose("analyze", "analyse")) options.set("analyze", "true");
   for (const name of options.keys()) {
     if (p.version >= 16 && VACUUM_OPTIONS_OF_16.has(name)) continue;
     if (

@@ -188,9 +188,9 @@ export const ACCESS_CATALOGS: Record<string, SystemTable> = {
           [kind]: oid,
           config: optionTexts(values),
         }))
-      ).filter(({ config, database }) =>
-        config && (!database || names.shared.findDatabase(database))
-      ),
+      ).concat({ database: 0, config: optionTexts(names.shared.settingsOfAll) }).filter((
+        { config, database },
+      ) => config && (!database || names.shared.findDatabase(database))),
   },
   pg_database: {
     oid: 1262,

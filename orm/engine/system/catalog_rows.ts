@@ -40,7 +40,7 @@ import {
 import { recorded, recordedTypes } from "../catalog/recorded.ts";
 import { ACTION_CODES } from "../commands/catalog_writes.ts";
 import { INDEX_METHODS } from "../commands/constraints.ts";
-import { checkExpression, defaultDefinition } from "../deparser/definitions.ts";
+import { checkExpression, defaultDefinition, indexColumnNames } from "../deparser/definitions.ts";
 import { viewTree } from "../deparser/stored.ts";
 import { optionTexts } from "../deparser/text.ts";
 import { indexAccess } from "../executor/indexes.ts";
@@ -205,35 +205,29 @@ export function addressOf(catalog: Catalog, object: CatalogObject): [catalog: nu
   ];
 }
 
-/** The name that an index gives to the column of an expression. */
-function calledName(expression: string): string {
-  return /^(?:\w+\.)?(\w+)\(/.exec(expression)?.[1]?.toLowerCase() ?? "expr";
-}
-
 function columnsOf(backend: SystemContext, relation: Relation): readonly Column[] {
   if (relation.kind !== "index") {
     return (relation.kind === "sequence" ? backend.sequences.asTable(relation) : relation).columns;
   }
   const classes = indexClasses(backend, relation);
   const keys = indexAccess(backend, relation).keys.map((key, i) => {
-    const name = key.kind === "slot" ? key.name : calledName(printExpr(key, backend));
     const stored = relation.method === "hash" ? t.int4.oid : classes[i]!.keytype;
-    if (!stored) return { name, type: key.type.oid, typmod: key.typmod ?? -1 };
+    if (!stored) return { type: key.type.oid, typmod: key.typmod ?? -1 };
     const isElement = stored === t.anyelement.oid;
-    return { name, type: isElement ? baseOf(key.type).element!.oid : stored, typmod: -1 };
+    return { type: isElement ? baseOf(key.type).element!.oid : stored, typmod: -1 };
   });
   const { columns } = backend.catalog.get(relation.parent);
-  const included = relation.include.map((i) => columns[i]!)
-    .map(({ name, type, typmod }) => ({ name, type, typmod }));
+  const included = relation.include.map((i) => columns[i]!).map(({ type, typmod }) => ({
+    type,
+    typmod,
+  }));
 
-  // A name that is taken gets a number.
-  const taken = new Set<string>();
-  return [...keys, ...included].map((column) => {
-    let { name } = column;
-    for (let number = 1; taken.has(name); number++) name = column.name + number;
-    taken.add(name);
-    return { ...column, name };
-  });
+  const names = indexColumnNames(backend, relation);
+  return [...keys, ...included].map((column, i) => ({
+    ...column,
+    name: names[i]!,
+    statistics: relation.keys[i]?.statistics,
+  }));
 }
 
 /** Types such as `internal` are only listed. Arrays of the system relations' rows are not. */
