@@ -1,5 +1,4 @@
-import { inDefaultOrder } from "./collations.ts";
-import type { CatalogContext } from "../catalog/context.ts";
+import { bindCollation, inDefaultOrder } from "./collations.ts";
 import { printCollation, withCollation } from "../catalog/collations.ts";
 import {
   baseType,
@@ -51,8 +50,6 @@ import {
 import type { Relation } from "./relations.ts";
 import { rowOf } from "./rows.ts";
 import { located, type NamedExpr, type Scope } from "./scope.ts";
-import { needsVersion } from "../versions.ts";
-import { bindCollation } from "./collations.ts";
 
 /**
  * Bind can give only 65,535, but PostgreSQL prepares a statement with more, and drivers test for

@@ -184,11 +184,18 @@ export function routineKey(
 }
 
 /**
- * The object that holds the comment on a built-in function, operator, cast or type, if it has one.
+ * The object that holds the comment on something that is not stored, if COMMENT has named that.
  */
-export function commentHolder(catalog: Catalog, oid: number): SystemPrivileges | undefined {
+export function commentHolder(
+  catalog: Catalog,
+  oid: number,
+  listedIn: number | undefined,
+  column?: number,
+): SystemPrivileges | undefined {
   return catalog.definedAs(String(oid)).filter((one) => one.kind === "system privileges")
-    .find(({ describes }) => describes);
+    .find(({ describes, columnNumber }) =>
+      describes && describes === (listedIn ?? describes) && columnNumber === column
+    );
 }
 
 function sameParties(a: AclItem, b: AclItem): boolean {

@@ -92,8 +92,7 @@ export function listedType(oid: number, version: number): t.Type | undefined {
   };
 }
 
-/** Finds a listed type that has no values in PostgreSQL either. */
-export function listedPseudoType(name: string, version: number): t.Type | undefined {
+export function listedTypeNamed(name: string, version: number): t.Type | undefined {
   const row = [...recordedTypes(version).values()].find((row) => row.name === name);
-  return row?.category === "P" ? listedType(row.oid, version) : undefined;
+  return row && listedType(row.oid, version);
 }

@@ -143,9 +143,9 @@ function directNeeds(catalog: Catalog, object: CatalogObject): Address[] {
 
 export function dependenciesOf(catalog: Catalog, object: CatalogObject): Dependency[] {
   const { oid, parent } = object;
-  if (object.kind === "system privileges" && object.extension) {
-    return [{ part: [oid], on: [object.extension], automatic: true }];
-  }
+  const whole = object.kind === "system privileges" && (object.partOf ?? object.extension);
+  if (whole) return [{ part: [oid], on: [whole], automatic: true }];
+
   const found: Dependency[] = [];
   const isKey = object.kind === "constraint" &&
     ownsIndex(object);

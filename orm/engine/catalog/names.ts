@@ -3,7 +3,7 @@ import { type Name, nameText, type TypeName } from "../syntax/ast.ts";
 import { quoteIdentifier, quoteIfNeeded } from "../syntax/quote.ts";
 import { memoize } from "../types/memoize.ts";
 import * as t from "../types/mod.ts";
-import { listedPseudoType, systemTypes } from "./builtin_types.ts";
+import { listedTypeNamed, systemTypes } from "./builtin_types.ts";
 import type { Catalog } from "./catalog.ts";
 import { isMissing } from "./missing.ts";
 import {
@@ -209,6 +209,13 @@ export class Names {
     return element && t.arrayOf(element);
   }
 
+  /** Finds a type that `pg_type` lists but that has no values here, such as `internal`. */
+  findListedType({ schema = "pg_catalog", name }: Name): t.Type | undefined {
+    return schema === "pg_catalog"
+      ? listedTypeNamed(name, this.catalog.builtins.version)
+      : undefined;
+  }
+
   /** @param mayBePseudo Whether a type such as `internal` counts. No routine here can have one. */
   type(name: TypeName, mayBePseudo = false): t.Type {
     if (name.column) {
@@ -227,9 +234,9 @@ export class Names {
     if (type && (!name.array || type.arrayOid)) return name.array ? t.arrayOf(type) : type;
     refuseLackingMember(this.catalog, "type", name);
     if (isMissing("type", name.name)) {
-      const { version } = this.catalog.builtins;
-      const pseudo = mayBePseudo && !name.array && listedPseudoType(name.name, version);
-      if (pseudo) return pseudo;
+      const listed = mayBePseudo &&
+        this.findListedType(name.array ? { ...name, name: `_${name.name}` } : name);
+      if (listed) return listed;
       throw unsupported(`type "${name.name}"`, name.pos);
     }
     throw new SqlError(

@@ -417,6 +417,10 @@ export type SystemPrivileges = Base<"system privileges"> & {
    * OID.
    */
   describes?: number;
+  /** The number of the column that the comment is on. */
+  columnNumber?: number | undefined;
+  /** The user's object that implies what the comment is on, such as the table of a row type. */
+  partOf?: number | undefined;
 };
 
 export type SearchObject = Base<SearchDefinition["kind"]> & SearchDefinition;

@@ -50,8 +50,8 @@ export type DefinitionEvent =
   | { name: "table_rewrite"; table: number; reason: number };
 
 /**
- * A built-in function, operator, cast or type. The catalog holds only what statements have changed
- * about it.
+ * A built-in object, or an implied part of a user's. The catalog holds only what statements have
+ * changed about it.
  */
 export interface Builtin {
   oid: number;
@@ -66,6 +66,10 @@ export interface Builtin {
    * it.
    */
   privilegeKeys: string[];
+  /** The user's object that implies it. */
+  partOf?: CatalogObject;
+  /** For a column, its number in the relation `oid`. */
+  columnNumber?: number;
 }
 
 /** The session as the statements without a plan need it: mainly definitions and transaction control. */
@@ -90,6 +94,8 @@ export interface CommandContext extends PlpgsqlContext {
   definitionLog: { dropped: DroppedPart[]; nested: FinishedCommand[] } | undefined;
   /** The built-in object that a statement means, unless it means one of the catalog, or none. */
   findBuiltin(reference: ObjectReference): Builtin | undefined;
+  /** Like `findBuiltin()`, for all else that the system catalogs list and that is not stored. */
+  findListed(reference: ObjectReference, column: string | undefined): Builtin | undefined;
   /** The object that a system catalog lists under an OID. */
   objectAt(listedIn: number, oid: number): CatalogObject | undefined;
   /** Runs the checks and triggers that were put off until the commit. */

@@ -4,7 +4,7 @@ import type { Scope } from "../analyzer/scope.ts";
 import { rootScope } from "../analyzer/stored.ts";
 import { wrongKind } from "../catalog/find_table.ts";
 import { columnIndex } from "../catalog/names.ts";
-import { FIRST_USER_OID, isOfKind, isTable } from "../catalog/objects.ts";
+import { isOfKind, isTable } from "../catalog/objects.ts";
 import type { Result } from "../executor/result.ts";
 import type { Row } from "../plan/rows.ts";
 import type { Task } from "../state/wait.ts";
@@ -124,17 +124,17 @@ function comment(
     const oid = definition.oid || backend.database.newOid();
     return void saveObject(backend, { ...definition, oid, comment: text });
   }
-  const builtin = backend.findBuiltin(reference);
+  const builtin = backend.findListed(reference, column);
   if (builtin) return commentOnBuiltin(backend, builtin, text);
 
   const object = findObject(backend, reference);
   if (column === undefined && !isOfKind(object, reference.kind)) {
     throw wrongKind(object, reference.kind);
   }
-  if (object.kind === "role") checkRoleChange(backend, object, false);
-  else backend.names.rights.requireOwner(object);
-  // Dumps of old servers repeat the comment of a built-in extension.
-  if (object.oid < FIRST_USER_OID && column === undefined && object.comment === text) return;
+  const { rights } = backend.names;
+  if (object.kind !== "role") rights.requireOwner(object);
+  else if (!rights.role.superuser) checkRoleChange(backend, object, false);
+
   if (column === undefined) {
     saveObject(backend, { ...object, comment: text }, "share update exclusive");
   } else if (isTable(object)) {

@@ -221,11 +221,14 @@ export function dropObjects(
   }
 
   // Event triggers see the latest drop of a statement first.
-  backend.definitionLog?.dropped.unshift(...doomed.map(({ part, cause }) => ({
-    part,
-    original: roots.includes(part),
-    normal: cause !== undefined,
-  })));
+  const isReported = ({ part: [oid] }: Doomed) => !("describes" in catalog.get(oid));
+  backend.definitionLog?.dropped.unshift(
+    ...doomed.filter(isReported).map(({ part, cause }) => ({
+      part,
+      original: roots.includes(part),
+      normal: cause !== undefined,
+    })),
+  );
 
   const narrowedTables = new Set<number>();
   for (const { part: [oid, column, isDefault] } of doomed) {

@@ -27,6 +27,7 @@ const PERSISTENCE = 1, DEFAULT = 2, COLUMN_TYPE = 4;
 export function subjectOf(backend: CommandContext, node: Definition): CatalogObject | undefined {
   try {
     if (node.kind === "refresh") return backend.names.relation(node.name);
+    if (node.kind === "comment" && backend.findListed(node.object, node.column)) return undefined;
     return "object" in node ? findObject(backend, node.object) : undefined;
   } catch (error) {
     if (!(error instanceof SqlError)) throw error;

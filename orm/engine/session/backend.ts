@@ -1,10 +1,9 @@
 import { turnIfDue } from "../../../_internal/event_loop.ts";
 import { type Clock, nowMicros, type Timer } from "../../../_internal/time.ts";
 import { constrain } from "../analyzer/coercion.ts";
-import type { Parameters } from "../analyzer/scope.ts";
+import type { Parameters, Scope } from "../analyzer/scope.ts";
 import { ANALYZER } from "../analyzer/entry_points.ts";
 import type { Relation } from "../analyzer/relations.ts";
-import type { Scope } from "../analyzer/scope.ts";
 import { BY_OID, Catalog } from "../catalog/catalog.ts";
 import type { Home } from "../catalog/inherited_tuples.ts";
 import { Names } from "../catalog/names.ts";
@@ -18,7 +17,7 @@ import {
 } from "../catalog/objects.ts";
 import { Rights } from "../catalog/rights.ts";
 import { SharedObjects } from "../catalog/shared_objects.ts";
-import type { DefinitionEvent } from "../commands/context.ts";
+import type { Builtin, DefinitionEvent } from "../commands/context.ts";
 import { applyOnCommit, dropObjects } from "../commands/drop.ts";
 import { describeUtility, runUtility } from "../commands/utility.ts";
 import { Basis } from "../executor/basis.ts";
@@ -71,9 +70,9 @@ import type { Field, Type, Value } from "../types/mod.ts";
 import type { Database } from "./database.ts";
 import { originOfCall } from "./origin.ts";
 import { currentModes } from "../commands/transactions.ts";
-import type { Builtin } from "../commands/context.ts";
 import { statementsOf } from "./statements.ts";
 import { objectAt } from "../system/object_addresses.ts";
+import { findListedRow } from "../system/builtins/listed_rows.ts";
 
 const MAX_CACHED_NAMES = 32;
 const IDLE_TIMEOUTS = {
@@ -574,6 +573,10 @@ export class Backend implements SystemContext {
 
   systemFunctions(): Registry {
     return systemFunctions();
+  }
+
+  findListed(reference: ObjectReference, column: string | undefined): Builtin | undefined {
+    return findListedRow(this, reference, column);
   }
 
   findBuiltin(reference: ObjectReference): Builtin | undefined {

@@ -72,6 +72,13 @@ const UNSUPPORTED_FORMS: Partial<Record<ObjectKind, string[]>> = {
   "text search dictionary": ["("],
   "foreign-data wrapper": ["handler", "no handler", "validator", "no validator"],
 };
+/** The kinds of object that no statement here creates, alters or drops. */
+const ONLY_COMMENTED = [
+  "access method",
+  "tablespace",
+  "text search parser",
+  "text search template",
+] as const;
 const MAX_COLUMN_NUMBER = 32_767;
 
 function columnHints(p: Parser): ColumnHints | undefined {
@@ -386,7 +393,7 @@ export function comment(p: Parser): Definition {
   const column = names?.pop();
   const object: ObjectReference = names
     ? { kind: "table", name: toName(names) }
-    : objectReference(p, objectKind(p, "COMMENT ON"));
+    : objectReference(p, p.choose(...ONLY_COMMENTED) ?? objectKind(p, "COMMENT ON"));
   p.expect("is");
   return {
     kind: "comment",

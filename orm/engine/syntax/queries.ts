@@ -1,4 +1,4 @@
-import { SqlError, unsupported } from "../sql_error.ts";
+import { SqlError } from "../sql_error.ts";
 import type {
   Alias,
   AliasColumn,

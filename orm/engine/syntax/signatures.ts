@@ -15,7 +15,7 @@ export function parameter(p: Parser): ParameterDefinition {
 
   const unnamed = p.attempt(() => {
     const type = routineType(p);
-    return [",", ")", "default", "="].includes(p.keyword()) ? type : undefined;
+    return [",", ")", "default", "=", "order"].includes(p.keyword()) ? type : undefined;
   });
   const name = unnamed ? "" : label(p);
   const mode = leadingMode ?? chooseMode();
@@ -26,6 +26,14 @@ export function parameter(p: Parser): ParameterDefinition {
     type: unnamed ?? routineType(p),
     default: p.choose("default", "=") && sourcedExpression(p),
   };
+}
+
+/** The parameters of a routine. An ordered-set aggregate has some of them after ORDER BY. */
+function signature(p: Parser): ParameterDefinition[] {
+  const direct = p.at("order by") ? [] : p.list(parameter);
+  const ordered = p.accept("order by") ? p.list(parameter) : [];
+  // One variadic parameter stands for both lists.
+  return direct.at(-1)?.mode === "variadic" ? direct : [...direct, ...ordered];
 }
 
 export function objectReference(p: Parser, kind: ObjectKind): ObjectReference {
@@ -45,7 +53,9 @@ export function objectReference(p: Parser, kind: ObjectKind): ObjectReference {
   }
   if (kind === "large object") return { kind, name: { name: signedNumber(p) } };
   const name = { ...tableName(p), pos: undefined };
-  if (kind === "operator class" || kind === "operator family") p.required("using", label);
+  if (kind === "operator class" || kind === "operator family") {
+    return { kind, name, method: p.required("using", label) };
+  }
   if (kind === "constraint" && !p.at("is", 2) && p.accept("on domain")) {
     return { kind, name, table: qualifiedName(p), ofDomain: true };
   }
@@ -54,7 +64,7 @@ export function objectReference(p: Parser, kind: ObjectKind): ObjectReference {
   }
   if (!p.at("(") || !["function", "procedure", "routine"].includes(kind)) return { kind, name };
 
-  const parameters = p.accept("( * )") ? [] : p.tupleOrEmpty(parameter);
+  const parameters = p.choose("( * )", "( )") ? [] : p.parenthesized(signature);
   return {
     kind,
     name,

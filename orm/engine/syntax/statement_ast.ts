@@ -145,6 +145,9 @@ export type ObjectKind =
   | "operator family"
   | "language"
   | "tablespace"
+  | "access method"
+  | "text search parser"
+  | "text search template"
   | "large object"
   | "role"
   | "database";
@@ -155,6 +158,8 @@ export type ObjectReference =
       table: Name;
       args: TypeName[];
       ofDomain: boolean;
+      /** The access method of an operator class or family. */
+      method: string;
       isAggregate: boolean;
       /** Whether `args` has no modes, and so may include the OUT parameters of a procedure. */
       mayListOutputs: boolean;

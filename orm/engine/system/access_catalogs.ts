@@ -7,7 +7,7 @@ import { expiryOf } from "../commands/roles.ts";
 import { rowDefinition } from "../deparser/stored.ts";
 import { optionTexts } from "../deparser/text.ts";
 import { aclTexts } from "./acl_text.ts";
-import { descriptionRows, memberOid, named } from "./catalog_rows.ts";
+import { memberOid, named } from "./catalog_rows.ts";
 import type { SystemContext } from "./context.ts";
 import { located } from "./pg_views.ts";
 import {
@@ -18,6 +18,7 @@ import {
   withName,
   withOid,
 } from "./system_table.ts";
+import { sharedCommentRows } from "./builtins/comments.ts";
 
 const UTF8_ENCODING = 6;
 export const DEFAULT_TABLESPACE = 1663;
@@ -236,7 +237,7 @@ export const ACCESS_CATALOGS: Record<string, SystemTable> = {
   pg_shdescription: {
     oid: 2396,
     columns: { objoid: "oid", classoid: "oid", description: "text" },
-    rows: ({ catalog }) => sharedObjects(catalog).flatMap((one) => descriptionRows(catalog, one)),
+    rows: sharedCommentRows,
   },
   pg_default_acl: {
     oid: 826,

@@ -1,5 +1,5 @@
 // PostgreSQL 15, section 9.26.
-import { commentHolder, systemPrivileges } from "../catalog/acl.ts";
+import { commentHolder } from "../catalog/acl.ts";
 import { describeObject } from "../catalog/dependencies.ts";
 import { columnIndex } from "../catalog/names.ts";
 import {
@@ -35,6 +35,7 @@ import {
   memberOwners,
   notNullOid,
   PG_CLASS,
+  PG_CONSTRAINT,
   PG_TYPE,
 } from "./catalog_rows.ts";
 import type { SystemContext } from "./context.ts";
@@ -44,9 +45,8 @@ import { partitionAncestors, partitionKeyDefinition, partitionTree } from "./hie
 import { notNullDefinition, notNullsOf } from "../catalog/not_null.ts";
 import { pgNodeTree, STATISTICS_TYPES } from "../catalog/builtin_types.ts";
 import { encodeUtf8 } from "../types/binary.ts";
-import { isShared } from "../catalog/shared_objects.ts";
 import { TABLESPACES } from "./access_catalogs.ts";
-import { FIXED_COMMENTS } from "./builtins/comments.ts";
+import { commentOn } from "./builtins/comments.ts";
 
 type Arguments = Parameters<Implementation>;
 
@@ -129,25 +129,6 @@ function addObjectIds(library: Library): void {
     library.cast(`${long} -> ${short}`, "implicit");
   }
   library.cast("text varchar -> regclass", "implicit", relationNamed);
-}
-
-/** The comments on roles and databases are kept apart from those on the objects of one database. */
-function commentOn(
-  { catalog }: SystemContext,
-  oid: number,
-  catalogName: string | undefined,
-  ofShared: boolean,
-): string | undefined {
-  const isWanted = (listedIn: number) => !catalogName || catalog.get(listedIn).name === catalogName;
-  const fixed = ofShared ? undefined : FIXED_COMMENTS.find(({ objoid }) => objoid === oid);
-  if (fixed && isWanted(fixed.classoid)) return fixed.description;
-
-  const object = catalogName === "pg_largeobject"
-    ? systemPrivileges(catalog, "large object", String(oid))
-    : catalog.find(oid) ?? catalog.typeOwner(oid) ?? commentHolder(catalog, oid);
-  if (!object?.comment || isShared(object) !== ofShared) return undefined;
-  const [listedIn, listedAs] = addressOf(catalog, object);
-  return listedAs === oid && isWanted(listedIn) ? object.comment : undefined;
 }
 
 function addDefinitions(library: Library): void {
@@ -246,7 +227,8 @@ function addDefinitions(library: Library): void {
         return catalog.findType(oid) &&
           `type ${names.printType(catalog.type(oid))}`;
       }
-      const object = catalog.find(oid) ?? findBuiltin(backend, oid);
+      const object = catalog.find(oid) ?? findBuiltin(backend, oid) ??
+        (listedIn === PG_CONSTRAINT && findDerivedConstraint(backend, oid));
       if (!object) return describeMember(backend, listedIn, oid);
       if (isTable(object)) {
         return listedIn === PG_CLASS ? describeRelation(backend, object, column) : null;
@@ -257,7 +239,10 @@ function addDefinitions(library: Library): void {
   );
   about(
     "col_description(oid, int4)",
-    (_, one, number) => isTable(one) && one.columns[number - 1]?.comment,
+    ({ catalog }, one, number) =>
+      isTable(one) &&
+      (one.columns[number - 1]?.comment ??
+        commentHolder(catalog, one.oid, PG_CLASS, number)?.comment),
   );
   about("pg_get_serial_sequence(text, text)", ({ catalog, names }, one, name) => {
     const index = isTable(one) && columnIndex(one, name);

@@ -268,6 +268,8 @@ function findAddress(
     : [toName(path.slice(0, -1)), path.at(-1)!];
   if (part) {
     const reference = { kind: part[1] as ObjectKind, name: { name }, table, ofDomain };
+    const implied = backend.findListed(reference, undefined);
+    if (implied) return [implied.listedIn, implied.oid, 0];
     return [...addressOf(catalog, findObject(backend, reference)), 0];
   }
   const relation = names.relation(table);

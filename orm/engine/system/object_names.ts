@@ -1,7 +1,13 @@
-import { isOperator, isRoutine, type Routine, type UserOperator } from "../catalog/objects.ts";
+import {
+  isOperator,
+  isRelation,
+  isRoutine,
+  type Routine,
+  type UserOperator,
+} from "../catalog/objects.ts";
 import { findSearchObject } from "../catalog/text_search.ts";
 import { SqlError } from "../sql_error.ts";
-import type { TypeName } from "../syntax/ast.ts";
+import type { Name, TypeName } from "../syntax/ast.ts";
 import { parseWhole } from "../syntax/grammar.ts";
 import type { Parser } from "../syntax/parser.ts";
 import { quoteIdentifier, withQuoting } from "../syntax/quote.ts";
@@ -14,7 +20,7 @@ import {
   isOverloadVisible,
   overloadsOnPath,
 } from "./builtin_entries.ts";
-import { collationKeyOf, collations } from "./catalog_rows.ts";
+import { collationKeyOf, collations, toastOwner, toastRows } from "./catalog_rows.ts";
 import type { SystemContext } from "./context.ts";
 import { dottedName, simpleName, splitSignature } from "./text_names.ts";
 import { findCollation, printCollation } from "../catalog/collations.ts";
@@ -67,6 +73,8 @@ export class ObjectNames {
     }
     if (!/^reg(?:proc|oper)/.test(type)) {
       const object = catalog.find(oid);
+      const toasted = !object && type === "regclass" && toastOwner(catalog, oid);
+      if (toasted) return `pg_toast.pg_toast_${toasted.oid}`;
       return object && names.print(object);
     }
 
@@ -83,13 +91,13 @@ export class ObjectNames {
       case "aclitem":
         return parseAclItem(backend, text).grantee;
       case "regclass":
-        return names.relation(dottedName(text, "relation")).oid;
+        return this.#findRelation(dottedName(text, "relation"));
       case "regconfig":
         return findSearchObject(names, "text search configuration", dottedName(text)).oid;
       case "regdictionary":
         return findSearchObject(names, "text search dictionary", dottedName(text)).oid;
       case "regtype":
-        return names.type(parseWhole(text, typeName)).oid;
+        return names.type(parseWhole(text, typeName), true).oid;
       case "regnamespace":
         return names.schema(simpleName(text));
       case "regoper":
@@ -110,6 +118,14 @@ export class ObjectNames {
         return this.#findOverload(text, { kind, name, args: parseWhole(types, typeList) });
       }
     }
+  }
+
+  #findRelation(name: Name): number {
+    const { names, catalog } = this.backend;
+    const owner = name.schema === "pg_toast" &&
+      catalog.find(Number(/^pg_toast_(\d+)$/.exec(name.name)?.[1] ?? 0));
+    const [toast] = owner && isRelation(owner) ? toastRows(owner) : [];
+    return toast ? toast.oid as number : names.relation(name).oid;
   }
 
   #findOverload(text: string, { kind, name, args }: ObjectReference): number {

@@ -21,7 +21,6 @@ import {
   type Sequence,
   typeOidOf,
 } from "../catalog/objects.ts";
-import { isShared } from "../catalog/shared_objects.ts";
 import { hasIndexMethod, INDEX_METHODS } from "../commands/constraints.ts";
 import { installedVersion } from "../commands/extensions.ts";
 import { defaultDefinition } from "../deparser/definitions.ts";
@@ -50,7 +49,7 @@ import {
 import { physical } from "./builtin_functions.ts";
 import { isRelocatable } from "../catalog/extensions.ts";
 import { functionOid } from "../catalog/recorded.ts";
-import { FIXED_COMMENTS } from "./builtins/comments.ts";
+import { commentRows, initialCommentRows } from "./builtins/comments.ts";
 
 export function sequenceRow(one: Sequence): SystemRow {
   const numbers = (["start", "increment", "min", "max", "cache"] as const).map((
@@ -543,22 +542,9 @@ export const CATALOGS: Record<string, SystemTable> = {
   pg_description: {
     oid: 2609,
     columns: { objoid: "oid", classoid: "oid", objsubid: "int4", description: "text" },
-    // The fixed comments count as rows of the catalogs that list their objects.
-    keys: {
-      objoid: anyOf(
-        rows.withAddress,
-        (catalog, oid) =>
-          FIXED_COMMENTS.filter(({ objoid }) => objoid === oid).map((row) =>
-            catalog.get(row.classoid)
-          ),
-      ),
-    },
-    listsBuiltins: true,
-    rowsOf: ({ catalog }, one) =>
-      isShared(one) || !(one.comment || isTable(one)) ? [] : [
-        ...rows.descriptionRows(catalog, one),
-        ...FIXED_COMMENTS.filter(({ classoid }) => classoid === one.oid),
-      ],
+    keys: { objoid: rows.withAddress },
+    rowsOf: commentRows,
+    builtinRows: initialCommentRows,
   },
   pg_extension: {
     oid: 3079,

@@ -1,10 +1,9 @@
-// COMMENT and ALTER for built-in functions, operators, casts and types.
+// COMMENT and ALTER for built-in objects.
 import { BOOTSTRAP_ROLE, commentHolder } from "../../catalog/acl.ts";
 import { insufficientPrivilege } from "../../catalog/rights.ts";
 import { unsupported } from "../../sql_error.ts";
 import type { Of } from "../../syntax/ast.ts";
 import type { Alteration } from "../../syntax/statement_ast.ts";
-import { removeObject } from "../catalog_changes.ts";
 import type { Builtin, CommandContext } from "../context.ts";
 import { changeOwner } from "../ownership.ts";
 import { roleOf } from "../roles.ts";
@@ -21,9 +20,9 @@ export function commentOnBuiltin(
 ): void {
   const { catalog } = backend;
   requireOwner(backend, builtin);
-  const old = commentHolder(catalog, builtin.oid);
-  if (!comment) return old && removeObject(backend, old);
+  const old = commentHolder(catalog, builtin.oid, builtin.listedIn, builtin.columnNumber);
 
+  // A holder without a comment hides the one that the object came with.
   saveHolder(backend, {
     kind: "system privileges",
     on: "type",
@@ -34,6 +33,8 @@ export function commentOnBuiltin(
     owner: BOOTSTRAP_ROLE,
     describes: builtin.listedIn,
     extension: catalog.extension(builtin.extension)?.oid,
+    partOf: builtin.partOf?.oid,
+    columnNumber: builtin.columnNumber,
     comment,
   });
 }

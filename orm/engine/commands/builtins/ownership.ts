@@ -12,6 +12,7 @@ export function holdersOf(backend: CommandContext, builtin: Builtin): SystemPriv
 }
 
 export function requireOwner(backend: CommandContext, builtin: Builtin): void {
+  if (builtin.partOf) return backend.names.rights.requireOwner(builtin.partOf);
   const [{ owner = BOOTSTRAP_ROLE } = {}] = holdersOf(backend, builtin);
   if (backend.names.rights.hasPrivilegesOf(owner)) return;
   const { description, name } = builtin;

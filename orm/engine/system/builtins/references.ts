@@ -21,16 +21,23 @@ import { addressOf, PG_TYPE } from "../catalog_rows.ts";
 import type { SystemContext } from "../context.ts";
 import type { BuiltinEntry, BuiltinRoutine } from "../recorded_entries.ts";
 import { recordedFunctions } from "../../catalog/recorded.ts";
+import { findNamedRow } from "./listed_rows.ts";
+import { systemTypes } from "../../catalog/builtin_types.ts";
 
 /** The names of the functions that read and write types, which no registry lists. */
 const TYPE_FUNCTION = /(?:in|out|recv|send)$/;
 
 /** It spares statements about users' objects the list of all built-in ones. */
 function mayBeBuiltin(backend: SystemContext, { kind, name }: ObjectReference): boolean {
-  if (kind === "operator") return builtins().operators.get(name.name) !== undefined;
+  if (kind === "operator") {
+    return builtins().operators.get(name.name) !== undefined ||
+      backend.names.lookUp(name, isOperator).length === 0;
+  }
   if (builtinFunctions(backend, name.name).length > 0) return true;
   if (backend.names.lookUp(name, isRoutine).length > 0) return false;
-  return TYPE_FUNCTION.test(name.name) || recordedFunctions(backend.version).has(name.name);
+  // The function of a cast has the name of its type.
+  return TYPE_FUNCTION.test(name.name) || systemTypes().byName.has(name.name.replace(/^_/, "")) ||
+    recordedFunctions(backend.version).has(name.name);
 }
 
 /**
@@ -100,7 +107,7 @@ function findType(
   { names, catalog }: SystemContext,
   { name }: ObjectReference,
 ): Builtin | undefined {
-  const type = names.findType(name);
+  const type = names.findType(name) ?? names.findListedType(name);
   if (!type || catalog.typeOwner(type.oid)) return undefined;
   return {
     oid: type.oid,
@@ -118,6 +125,9 @@ export function referencedBuiltin(
 ): Builtin | undefined {
   const { kind } = reference;
   if (kind === "type") return findType(backend, reference);
+  if (["collation", "conversion", "operator class", "operator family"].includes(kind)) {
+    return findNamedRow(backend, reference);
+  }
 
   const isOverload = kind === "function" || kind === "routine" || kind === "operator";
   const entry = kind === "cast"
