@@ -19,11 +19,11 @@ import { openOn } from "./session/_test_folders.ts";
 const LATEST = "18";
 /** The files that always run in that variant too. The others do in a soak test. */
 const SENSITIVE =
-  /^(?:catalog_rows|collations|event_reports|feed_pgoutput|feed_slots|locales|migrations|not_null|partition_pruning|queries|retyping|routine_context|schema|system_columns|text_names)\b/;
+  /^(?:catalog_rows|collations|event_reports|feed_pgoutput|feed_slots|listed_objects|locales|migrations|not_null|partition_pruning|queries|rare_definitions|retyping|routine_context|schema|system_columns|text_names)\b/;
 /** The variant with a folder and a cache of a few pages, which has no answers of its own. */
 const PAGES = "pages";
 const PAGED =
-  /^(?:changes|feed_slots|feed_text|indexes_and_types|large_objects|retyping|row_types|sessions|vectors)\b/;
+  /^(?:changes|feed_slots|feed_text|indexes_and_types|large_objects|rare_definitions|retyping|row_types|sessions|vectors)\b/;
 
 function versionOf(file: string): number {
   return Number(file.split(".")[1] ?? 15);

@@ -24,8 +24,8 @@ import { SqlError } from "../sql_error.ts";
 import { noteSize } from "../state/relation_activity.ts";
 import type { Transaction } from "../state/transaction.ts";
 import { heapOf } from "../storage/versions.ts";
-import type { Of } from "../syntax/ast.ts";
-import type { Definition, ObjectKind } from "../syntax/statement_ast.ts";
+import { nameText, type Of } from "../syntax/ast.ts";
+import type { Definition, ObjectKind, ObjectReference } from "../syntax/statement_ast.ts";
 import * as t from "../types/mod.ts";
 import {
   changeColumn,
@@ -291,6 +291,23 @@ function checkDroppable(backend: CommandContext, object: CatalogObject, kind: Ob
   );
 }
 
+/** Finds the object of DROP IF EXISTS, whose notice names a missing routine as it was written. */
+function findOptional(backend: CommandContext, reference: ObjectReference): CatalogObject {
+  const { kind, name, args = [], isAggregate } = reference;
+  try {
+    return findObject(backend, reference, kind);
+  } catch (error) {
+    if (!(error instanceof SqlError) || error.code !== "42883" || kind === "operator") throw error;
+    if (name.schema !== undefined) backend.names.schema(name.schema);
+
+    const types = args.map((type) => nameText(type) + (type.array ? "[]" : ""));
+    throw new SqlError(
+      "42883",
+      `${isAggregate ? "aggregate" : kind} ${nameText(name)}(${types}) does not exist`,
+    );
+  }
+}
+
 export function drop(
   backend: CommandContext,
   { objects, ifExists, cascade, concurrently }: Of<Definition, "drop">,
@@ -300,7 +317,8 @@ export function drop(
   const roots: Part[] = [];
   for (const reference of objects) {
     refuseDroppingBuiltin(backend, reference);
-    const find = () => findObject(backend, reference, reference.kind);
+    const find = () =>
+      ifExists ? findOptional(backend, reference) : findObject(backend, reference, reference.kind);
     const object = unlessMissing(backend, ifExists, find, reference.table?.schema);
     if (!object) continue;
 

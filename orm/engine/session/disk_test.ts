@@ -348,3 +348,23 @@ folderTest("rows move to their hash partitions when their functions get new OIDs
     await assertFails(db.query(`insert into hooks values ('${oid}')`), "23505");
   }
 });
+
+folderTest(
+  "ranges of enums and the settings of all roles last, and temporary children do not",
+  async (path) => {
+    await reopened(
+      path,
+      `create type size as enum ('s', 'm', 'l'); create type sizes as range (subtype = size);
+    create table stock (fits sizes primary key); insert into stock values ('[m,l]'), ('[s,m]');
+    create temp table scratch () inherits (stock); insert into scratch values ('empty');
+    alter role all set app.mode = 'test'`,
+    );
+
+    await using db = await Engine.open(path);
+    assertEquals(await valuesOf(db, "table stock order by 1"), ["[s,m]", "[m,l]"]);
+    assertEquals(await valuesOf(db, "table pg_inherits"), []);
+    assertEquals(await valuesOf(db, "select setconfig from pg_db_role_setting"), [[
+      "app.mode=test",
+    ]]);
+  },
+);
