@@ -19,6 +19,10 @@ export function commentOnBuiltin(
   comment: string | undefined,
 ): void {
   const { catalog } = backend;
+  const { partOf } = builtin;
+  if (partOf && builtin.columnNumber && !backend.names.rights.owns(partOf)) {
+    throw insufficientPrivilege(`must be owner of relation ${partOf.name}`);
+  }
   requireOwner(backend, builtin);
   const old = commentHolder(catalog, builtin.oid, builtin.listedIn, builtin.columnNumber);
 
