@@ -54,7 +54,10 @@ function bind<R>(
     const rest = array?.values ?? [];
     return fn.bind({
       ...site,
-      args: [...site.args.slice(0, -1), ...fn.routine ? [element] : rest.map(() => element)],
+      args: [
+        ...site.args.slice(0, -1),
+        ...fn.routine && rest.length === 0 ? [element] : rest.map(() => element),
+      ],
     })(
       ...values,
       ...rest,

@@ -1,7 +1,7 @@
 // Casts and the choice of a common type (PostgreSQL 15, chapter 10).
 import type { CatalogContext } from "../catalog/context.ts";
 import { withDescendants } from "../catalog/inheritance.ts";
-import { type Domain, FIRST_USER_OID, type Routine, type UserCast } from "../catalog/objects.ts";
+import { type Domain, FIRST_USER_OID, type UserCast } from "../catalog/objects.ts";
 import { builtins, type Cast, type ScalarFunction } from "../functions/mod.ts";
 import { baseType, call, constant, type Expr, unchanged } from "../plan/expr.ts";
 import { SqlError } from "../sql_error.ts";
@@ -130,8 +130,7 @@ function definedConversion(
 ): Conversion {
   if (!cast.routine) return throughText(backend, source, target);
 
-  const routine = backend.catalog.get<Routine>(cast.routine);
-  const { bind, volatility } = backend.routineFunction(routine) as ScalarFunction;
+  const { bind, volatility } = backend.functionByOid(cast.routine) as ScalarFunction;
   return { run: bind({ args: [source], result: target, context: backend }), volatility };
 }
 

@@ -34,6 +34,10 @@ export interface AnalyzerContext extends CatalogContext {
   tick(): void;
   /** The built-in functions that need a session. */
   systemFunctions(): Registry;
+  /** The built-in functions that stand for an operator or the like, and are in no registry. */
+  derivedFunctions(name: string): SqlFunction[];
+  /** A function of `pg_proc`, built in or not. It takes an array for a variadic parameter. */
+  functionByOid(oid: number): SqlFunction & { routine?: Routine };
   /** A routine as overload resolution sees it. */
   routineFunction(routine: Routine): SqlFunction & { routine: Routine };
   /** Returns a function that passes on the values that meet a domain's own constraints. */

@@ -5,7 +5,6 @@ import { systemTypes } from "../catalog/builtin_types.ts";
 import { mayLackOverload, refuseMissingFunction } from "../catalog/missing.ts";
 import { inputsOf, isRoutine, type Routine } from "../catalog/objects.ts";
 import { builtins, type CallSite, type SqlFunction } from "../functions/mod.ts";
-import { typeIoFunctions } from "../functions/type_io.ts";
 import { WINDOW_SIGNATURES, type WindowSignature } from "../functions/window.ts";
 import { baseType, constant, type Expr } from "../plan/expr.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
@@ -30,7 +29,7 @@ import { refuseLackingMember } from "../catalog/extensions.ts";
 
 const MAX_ARGUMENTS = 100;
 /** The built-in functions that compare their arguments, or parts of them, by order. */
-const ORDERING_FUNCTIONS =
+export const ORDERING_FUNCTIONS =
   /^(?:min|max|array_sort|width_bucket|(?:text|bpchar|array|record|jsonb|citext)_?(?:[lg][te]|larger|smaller|cmp)|bt(?:text|array|record)cmp)$/;
 
 export type Callable = (SqlFunction | WindowSignature) & {
@@ -66,9 +65,7 @@ function overloadsNamed(scope: Scope, { name, pos }: Call, version = scope.versi
   ].flatMap((
     byName,
   ): Callable[] => byName.get(name.name) ?? []);
-  if (provided.length === 0 && /(?:in|out)$/.test(name.name)) {
-    provided.push(...typeIoFunctions().functions.get(name.name) ?? []);
-  }
+  if (provided.length === 0) provided.push(...scope.backend.derivedFunctions(name.name));
   const reached = provided.filter((fn) => names.reaches(schema, fn) && (fn.since ?? 0) <= version);
   const defined = routines.map((routine) => scope.backend.routineFunction(routine));
   const all = [...reached, ...defined];
@@ -152,7 +149,7 @@ function choose(scope: Scope, node: Call, given: Expr[]): Overload {
     });
   }
   if (overloadsNamed(scope, node).length === 0) {
-    refuseMissingFunction(node.name);
+    refuseMissingFunction(node.name, scope.version);
     refuseLackingMember(scope.backend.catalog, "function", node.name);
   }
   if (

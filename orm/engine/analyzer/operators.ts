@@ -16,6 +16,8 @@ import { requireExecute } from "./privileges.ts";
 import type { Scope } from "./scope.ts";
 import { freeReferences } from "../plan/plan.ts";
 import { refuseLackingMember } from "../catalog/extensions.ts";
+import { functionKey, systemPrivileges } from "../catalog/acl.ts";
+import { ORDERING_FUNCTIONS } from "./functions.ts";
 
 type Overload = ScalarFunction & Optional<{ definition: UserOperator; routine: Routine }>;
 
@@ -36,7 +38,7 @@ function overloadsOf(scope: Scope, operator: string): Overload[] {
   const all: Overload[] = [
     ...provided.filter((one) => names.reaches(name.schema, one)),
     ...defined.map((definition) => ({
-      ...backend.routineFunction(catalog.get<Routine>(definition.routine)) as ScalarFunction,
+      ...backend.functionByOid(definition.routine) as ScalarFunction,
       definition,
     })),
   ];
@@ -116,7 +118,8 @@ export function applyOperator(
 ): Of<Expr, "call"> {
   const found = findOperator(scope, operator, operands.map(({ type }) => type), position);
   const { args: typed, resolve } = instantiate(scope, found.args, operands);
-  const isOrdering = !found.routine && ORDERING.has(found.name);
+  const isOrdering = !found.routine &&
+    (found.definition ? ORDERING_FUNCTIONS.test(found.name) : ORDERING.has(found.name));
   const args = isOrdering ? allInDefaultOrder(scope, typed) : typed;
   const isLenient = args.some(t.isLenient);
   const result = resolve(found.result);
@@ -124,7 +127,10 @@ export function applyOperator(
   if (definition) {
     scope.bindOverload(`operator ${operator}`, definition);
     scope.use(definition);
-    requireExecute(scope, routine!);
+    requireExecute(
+      scope,
+      routine ?? systemPrivileges(scope.backend.catalog, "function", functionKey(found)),
+    );
   }
   const run = found.bind({
     args: args.map(({ type }) => routine ? type : baseType(type)),

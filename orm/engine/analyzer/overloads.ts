@@ -7,6 +7,7 @@ import { arrayTypeOf } from "./constructors.ts";
 import type { AnalyzerContext } from "./context.ts";
 import type { Scope } from "./scope.ts";
 import { type CatalogObject, PG_CATALOG } from "../catalog/objects.ts";
+import { builtins } from "../functions/mod.ts";
 
 /** An overload, with the declared type of each argument of the call. */
 export interface Candidate {
@@ -29,6 +30,23 @@ export function rangePlaceholder(type: t.Type): "range" | "multirange" | undefin
 
 export function isCompatiblePlaceholder(type: t.Type): boolean {
   return type.name.startsWith("anycompatible");
+}
+
+/** Whether a value of one type serves as a value of another without a conversion. */
+export function isBinaryCoercible(from: t.Type, to: t.Type): boolean {
+  const base = baseType(from);
+  if (from.oid === to.oid || base.oid === to.oid || to === t.any) return true;
+  if (to === t.record) return base.fields !== undefined;
+  if (isPolymorphic(to)) {
+    const kind = rangePlaceholder(to);
+    if (kind) return base.rangeTypes?.()[kind].oid === base.oid;
+    if (to === t.anyenum) return base.labels !== undefined;
+    return !to.name.endsWith("array") || isArrayPlaceholder(to) === (base.element !== undefined);
+  }
+
+  // Numbers of several types are the same value here, but not in PostgreSQL.
+  const cast = builtins().findCast(base, to);
+  return cast?.context === "implicit" && !cast.convert && base.length === to.length;
 }
 
 /** Returns a function from declared to actual types, unless the arguments contradict each other. */

@@ -16,6 +16,9 @@ import { coerceArgument, condition, findConversion, tryCoerce } from "./coercion
 import type { ResolvedCall } from "./functions.ts";
 import { applyOperator } from "./operators.ts";
 import type { Scope } from "./scope.ts";
+import type { CallSite, Implementation } from "../functions/mod.ts";
+import type { AnalyzerContext } from "./context.ts";
+import { rootScope } from "./stored.ts";
 
 const DEFAULT_FRAME: Frame = {
   unit: "range",
@@ -95,7 +98,12 @@ function rangeTypes(key: t.Type): [key: t.Type, offset: t.Type] | undefined {
   }
 }
 
-function rangeBound(scope: Scope, side: number, given: Expr, key: SortKey): WindowBound {
+function rangeBound(
+  scope: Scope,
+  side: number,
+  given: Expr,
+  key: Pick<SortKey, "expr" | "descending">,
+): WindowBound {
   const { backend } = scope;
   const refusal =
     `RANGE with offset PRECEDING/FOLLOWING is not supported for column type ${key.expr.type.sqlName}`;
@@ -127,6 +135,22 @@ function rangeBound(scope: Scope, side: number, given: Expr, key: SortKey): Wind
     return direction * wide.compare!(widen(value), edge);
   };
   return { side, offset, locate };
+}
+
+/** `in_range()`: whether a value is on one side of the bound of a RANGE frame. */
+export function bindInRange({ args: [type, , offsetType], context }: CallSite): Implementation {
+  const scope = rootScope(context as AnalyzerContext);
+  const key = { expr: constant(type!, null), descending: false };
+  const [preceding, following] = [-1, 1].map((side) =>
+    rangeBound(scope, side, constant(offsetType!, null), key)
+  );
+  const widen =
+    findConversion(scope.backend, offsetType!, preceding!.offset!.type, "implicit")!.run;
+
+  return (value, base, offset, subtracts, isLess) => {
+    const order = (subtracts ? preceding : following)!.locate!(value, base, widen(offset));
+    return isLess ? order <= 0 : order >= 0;
+  };
 }
 
 function analyzeFrame(

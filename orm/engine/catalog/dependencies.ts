@@ -117,7 +117,10 @@ function directNeeds(catalog: Catalog, object: CatalogObject): Address[] {
       return [[object.routine], ...columns(object.columns)];
     case "operator":
     case "cast":
-      return [[object.routine ?? 0], ...object.types.flatMap((oid) => typeAddress(catalog, oid))];
+      return [
+        [object.provider ?? object.routine ?? 0],
+        ...object.types.flatMap((oid) => typeAddress(catalog, oid)),
+      ];
     case "domain":
       return [...typeAddress(catalog, object.value.type), [
         userCollation(catalog, object.value.collation)?.oid ?? 0,

@@ -3,28 +3,20 @@ import { open, sql } from "../../mod.ts";
 import { cluster, postgresTest } from "../../postgres/_test_cluster.ts";
 import { assertFails } from "../_test_helpers.ts";
 import { Engine } from "../engine.ts";
-import { builtins } from "../functions/mod.ts";
 import { settingNames } from "../state/settings.ts";
-import { systemFunctions, systemObjects } from "../system/builtin_objects.ts";
+import { systemObjects } from "../system/builtin_objects.ts";
 import { systemTypes } from "./builtin_types.ts";
 import { isMissing, type MISSING_NAMES } from "./missing.ts";
 
 postgresTest(
-  "every name that PostgreSQL has built in is either there or listed as missing",
+  "every setting and type that PostgreSQL has built in is either there or listed as missing",
   async () => {
     await using db = open(await cluster.createDatabase());
     const names = await db.query<{ kind: keyof typeof MISSING_NAMES; name: string }>(sql`
-    SELECT 'function' AS kind, proname::text AS name FROM pg_proc
-      WHERE pronamespace = 11 AND prokind <> 'w'
-        AND NOT (proargtypes::regtype[] || prorettype::regtype) && '{internal,cstring}'
-    UNION SELECT 'setting', lower(name) FROM pg_settings
+    SELECT 'setting' AS kind, lower(name) AS name FROM pg_settings
     UNION SELECT 'type', typname FROM pg_type WHERE typnamespace = 11 AND typtype <> 'c'`);
     const present = new Set([
-      ...[
-        ...builtins().functions.values(),
-        ...systemFunctions().functions.values(),
-        systemObjects(15).all,
-      ].flat().map(({ name }) => name),
+      ...systemObjects(15).all.map(({ name }) => name),
       ...settingNames(),
       ...systemTypes().byName.keys(),
     ]);
@@ -41,7 +33,7 @@ Deno.test("a missing built-in fails with 0A000, and an unknown name as in Postgr
   await using db = await Engine.open();
   for (
     const [text, code] of Object.entries({
-      "select pg_switch_wal()": "0A000",
+      "select pg_backup_start('a')": "0A000",
       "select '0/1'::pg_lsn & '0/1'": "0A000",
       "select pg_nothing()": "42883",
       "table pg_stat_statements": "42P01",

@@ -224,8 +224,16 @@ export interface Parameter {
   type: number;
   default?: StoredSql | undefined;
 }
-/** `uses` has the user-defined functions and types among the parts. */
-export type StoredAggregate = AggregateParts & { uses?: Address[] };
+export type StoredAggregate =
+  & AggregateParts
+  & Optional<{
+    /** The objects of the catalog among the parts. */
+    uses: Address[];
+    /** The parts by the names of their options. Without this, as before format 11, they are found by name. */
+    oids: Record<string, number>;
+    /** The built-in aggregate that does the work, if the state is of the type `internal`. */
+    model: number;
+  }>;
 export type Routine = Base<"function" | "procedure"> & Omit<RoutineTraits, "aggregate"> & {
   aggregate?: StoredAggregate;
   parameters: Parameter[];
@@ -340,12 +348,16 @@ export type Policy = Base<"policy"> & {
 export type UserOperator = Base<"operator"> & {
   types: number[];
   routine: number;
+  /** The built-in extension that has the routine. */
+  provider?: number | undefined;
   hints: Record<string, string>;
 };
 /** Its name is its two `types`. Without a routine it goes through text. */
 export type UserCast = Base<"cast"> & {
   types: number[];
   routine: number | undefined;
+  /** The built-in extension that has the routine. */
+  provider?: number | undefined;
   context: CastContext;
 };
 

@@ -6,6 +6,7 @@ import { Buffer } from "node:buffer";
 import { brotliDecompressSync } from "node:zlib";
 import { BASE_VERSION } from "../versions.ts";
 import { RECORDED_DATA } from "./recorded_data.ts";
+import { lazy } from "./lazy.ts";
 
 type Numbers<Name extends string> = Record<Name, number>;
 type Texts<Name extends string> = Record<Name, string>;
@@ -18,7 +19,7 @@ export interface RecordedTables {
     & Texts<"name" | "kind" | "volatile" | "parallel">
     & Flags<"leakproof" | "isstrict" | "retset">
     & { types: number[]; argmodes: string[] | null; argnames: string[] | null; src: string | null };
-  aggregates: Numbers<"fnoid">;
+  aggregates: Numbers<"fnoid" | "transfn" | "finalfn" | "transtype"> & Texts<"kind">;
   operators: Numbers<"oid" | "left" | "right" | "result" | "code"> & Texts<"name">;
   casts: Numbers<"oid" | "source" | "target" | "func"> & Texts<"context">;
   conversions: Numbers<"oid" | "proc" | "forencoding" | "toencoding"> & Texts<"name">;
@@ -34,8 +35,8 @@ export interface RecordedTables {
     & { arguments: string | null; executors: string[] };
   classes: Numbers<"oid" | "method" | "intype" | "keytype"> & Texts<"name"> & Flags<"default">;
   families: Numbers<"oid">;
-  familyOperators: Numbers<"oid">;
-  familyFunctions: Numbers<"oid" | "routine">;
+  familyOperators: Numbers<"oid" | "family" | "method" | "strategy" | "opr">;
+  familyFunctions: Numbers<"oid" | "family" | "num" | "routine">;
   types:
     & Numbers<"oid" | "len" | "relid" | "elem" | "array" | "collation">
     & Numbers<"input" | "output" | "receive" | "send" | "subscript" | "analyze">
@@ -53,9 +54,12 @@ export interface RecordedTables {
     & { choices: string[] | null };
 }
 
+function columnsOf(table: keyof RecordedTables): Record<string, unknown[]> {
+  return JSON.parse(brotliDecompressSync(Buffer.from(RECORDED_DATA[table], "base64")).toString());
+}
+
 function decode(table: keyof RecordedTables, version: number): object[] {
-  const json = brotliDecompressSync(Buffer.from(RECORDED_DATA[table], "base64")).toString();
-  const { versions, ...values } = JSON.parse(json) as Record<string, unknown[]>;
+  const { versions, ...values } = columnsOf(table);
   const columns = Object.entries(values);
   return (versions as number[][]).flatMap((havingIt, i) =>
     havingIt.includes(version)
@@ -89,6 +93,13 @@ export const recordedFunctions: (
 ) => ReadonlyMap<string, RecordedTables["functions"][]> = perVersion((version) =>
   Map.groupBy(recorded("functions", version), ({ name }) => name)
 );
+
+const functionNames = lazy(() => new Set(columnsOf("functions").name));
+
+/** Whether any version has a function of this name. It is asked of users' functions, so it builds no rows. */
+export function isRecordedFunction(name: string): boolean {
+  return functionNames().has(name);
+}
 
 /** The OID of a function of PostgreSQL that has one form, or 0. */
 export function functionOid(name: string, version: number): number {

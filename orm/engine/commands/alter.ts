@@ -100,10 +100,10 @@ export function checkSchemaName(name: string): void {
   }
 }
 
-/** An aggregate finds its parts by name. */
+/** An aggregate from an older folder finds its parts by name. */
 function checkNotInAggregate({ catalog }: CatalogContext, { oid, name }: CatalogObject): void {
   const parts = mentioning<Routine>(catalog, "aggregate").flatMap(({ aggregate }) =>
-    aggregate!.uses ?? []
+    aggregate!.oids ? [] : aggregate!.uses ?? []
   );
   if (parts.some(([part]) => part === oid || catalog.get(part).schema === oid)) {
     throw unsupported(`renaming "${name}" while an aggregate uses it`);

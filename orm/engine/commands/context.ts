@@ -1,6 +1,6 @@
 import type { Catalog } from "../catalog/catalog.ts";
 import type { Part } from "../catalog/dependencies.ts";
-import type { CatalogObject, Table } from "../catalog/objects.ts";
+import type { CatalogObject, Routine, Table, UserOperator } from "../catalog/objects.ts";
 import type { ExecutorContext } from "../executor/context.ts";
 import type { Prepared } from "../executor/prepared.ts";
 import type { PlpgsqlContext } from "../plpgsql/context.ts";
@@ -8,7 +8,7 @@ import type { AbortedTransactions, DatabaseState } from "../state/database_state
 import type { Sequences } from "../state/sequences.ts";
 import type { Task } from "../state/wait.ts";
 import type { Lock } from "../storage/locks.ts";
-import type { TableLockMode } from "../syntax/ast.ts";
+import type { Name, TableLockMode } from "../syntax/ast.ts";
 import type { ObjectReference } from "../syntax/statement_ast.ts";
 
 /** A database as the commands of any session see it. */
@@ -98,6 +98,11 @@ export interface CommandContext extends PlpgsqlContext {
   findListed(reference: ObjectReference, column: string | undefined): Builtin | undefined;
   /** The object that a system catalog lists under an OID. */
   objectAt(listedIn: number, oid: number): CatalogObject | undefined;
+  /** The rows of `pg_proc` or `pg_operator` that a name can mean, in the order of the search path. */
+  overloadsOnPath<T extends Routine | UserOperator>(
+    name: Name,
+    test: (object: CatalogObject) => object is T,
+  ): T[];
   /** Runs the checks and triggers that were put off until the commit. */
   beforeCommit(): Task;
   /** Runs work that cannot be suspended, again after each wait. */

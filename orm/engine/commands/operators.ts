@@ -7,41 +7,121 @@ import { SqlError, unsupported } from "../sql_error.ts";
 import type { Of } from "../syntax/ast.ts";
 import type { Definition, ObjectReference } from "../syntax/statement_ast.ts";
 import { inCategory } from "../types/categories.ts";
-import type * as t from "../types/mod.ts";
+import * as t from "../types/mod.ts";
 import { findObject, newPlace, placeFor, saveObject } from "./catalog_changes.ts";
 import type { CommandContext } from "./context.ts";
+import { isBinaryCoercible } from "../analyzer/overloads.ts";
+import { recorded, recordedFunctions } from "../catalog/recorded.ts";
+import { extensionOf, isPlainFunction, requireExecutable } from "./builtins/functions.ts";
 
-function implementation(backend: CatalogContext, reference: ObjectReference): Routine {
-  if (
-    !backend.names.lookUp(reference.name, isRoutine)[0] &&
-    builtins().functions.get(reference.name.name)
-  ) throw unsupported("an operator or a cast on a built-in function");
-  const routine = findObject(backend, reference) as Routine;
-  backend.names.rights.require(routine, "execute");
-  if (routine.kind !== "function" || routine.returnsSet || routine.aggregate) {
+/** The arguments of the functions that estimate an operator's selectivity. */
+const ESTIMATOR_ARGUMENTS = {
+  restrict: "internal, oid, internal, integer",
+  join: "internal, oid, internal, smallint, internal",
+};
+
+/** The options that need two operands and a boolean result, with their words in the messages. */
+const PREDICATE_OPTIONS = [
+  { option: "commutator", ability: "have commutators", needs: ["binary"] },
+  { option: "negator", ability: "have negators", needs: ["boolean"] },
+  { option: "restrict", ability: "have restriction selectivity", needs: ["boolean"] },
+  { option: "join", ability: "have join selectivity", needs: ["binary", "boolean"] },
+  { option: "merges", ability: "merge join", needs: ["binary", "boolean"] },
+  { option: "hashes", ability: "hash", needs: ["binary", "boolean"] },
+];
+
+function implementation(backend: CommandContext, reference: ObjectReference): Routine {
+  const types = reference.args?.map((arg) => backend.names.type(arg).oid).join();
+  const [listed, rival] = backend.overloadsOnPath(reference.name, isRoutine).filter((routine) =>
+    types === undefined || inputsOf(routine).map(({ type }) => type).join() === types
+  );
+  // The search of the catalog reports a missing or an ambiguous name.
+  const routine = listed && !rival ? listed : findObject(backend, reference) as Routine;
+
+  requireExecutable(backend, routine);
+  if (!isPlainFunction(routine) || routine.returnsSet) {
     throw unsupported("an operator or a cast on anything but a scalar function");
   }
   return routine;
 }
 
+/** The planner here ignores these options, but a dump has to load where it does not. */
+function checkHints(
+  backend: CommandContext,
+  { name, left, hints }: Of<Definition, "createOperator">,
+  routine: Routine,
+): void {
+  for (const [option, args] of Object.entries(ESTIMATOR_ARGUMENTS)) {
+    const estimator = hints[option];
+    if (estimator === undefined) continue;
+    const [row] = recordedFunctions(backend.version).get(estimator) ?? [];
+    const exists = row
+      ? row.types.map((oid) => backend.catalog.type(oid).sqlName).join(", ") === args
+      : backend.catalog.definedAs(estimator).some(isRoutine) ||
+        recorded("extensionFunctions", backend.version).some(({ name }) => name === estimator);
+    if (!exists) throw new SqlError("42883", `function ${estimator}(${args}) does not exist`);
+  }
+
+  const traits = { binary: left !== undefined, boolean: routine.returns === t.bool.oid };
+  for (const [trait, isMet] of Object.entries(traits)) {
+    const misplaced = !isMet &&
+      PREDICATE_OPTIONS.find(({ option, needs }) => option in hints && needs.includes(trait));
+    if (misplaced) throw new SqlError("42P13", `only ${trait} operators can ${misplaced.ability}`);
+  }
+  if (hints.negator === name.name) {
+    const suffix = backend.version < 17 ? " or sort operator" : "";
+    throw new SqlError("42P13", `operator cannot be its own negator${suffix}`);
+  }
+}
+
 export function defineOperator(
   backend: CommandContext,
-  { name, left, right, routine, hints }: Of<Definition, "createOperator">,
+  node: Of<Definition, "createOperator">,
 ): void {
-  if (!routine || !right) {
+  const { name, left, right, hints } = node;
+  if (!node.routine || !right) {
     throw new SqlError(
       "42P13",
-      `operator ${routine ? "right argument type" : "function"} must be specified`,
+      `operator ${node.routine ? "right argument type" : "function"} must be specified`,
     );
   }
+
+  const place = placeFor(backend, name);
   const args = left ? [left, right] : [right];
+  const routine = implementation(backend, { kind: "function", name: node.routine, args });
+  checkHints(backend, node, routine);
   saveObject(backend, {
     kind: "operator",
-    ...placeFor(backend, name),
+    ...place,
     hints,
     types: args.map((one) => backend.names.type(one).oid),
-    routine: implementation(backend, { kind: "function", name: routine, args }).oid,
+    routine: routine.oid,
+    provider: extensionOf(backend, routine)?.oid,
   });
+}
+
+function checkCastFunction(
+  { catalog }: CatalogContext,
+  routine: Routine,
+  source: t.Type,
+  target: t.Type,
+): void {
+  const [input, ...modifiers] = inputsOf(routine).map(({ type }) => catalog.type(type));
+  const invalid = (message: string) => new SqlError("42P17", message);
+  if (!input || modifiers.length > 2) {
+    throw invalid("cast function must take one to three arguments");
+  }
+  if (!isBinaryCoercible(source, input)) {
+    throw invalid(
+      "argument of cast function must match or be binary-coercible from source data type",
+    );
+  }
+  if (modifiers.length > 0) throw unsupported("a cast by a function of several arguments");
+  if (!isBinaryCoercible(catalog.type(routine.returns), target)) {
+    throw invalid(
+      "return data type of cast function must match or be binary-coercible to target data type",
+    );
+  }
 }
 
 export function defineCast(backend: CommandContext, node: Of<Definition, "createCast">): void {
@@ -72,10 +152,7 @@ export function defineCast(backend: CommandContext, node: Of<Definition, "create
   if (source.oid === target.oid) {
     throw new SqlError("42P17", "source data type and target data type are the same");
   }
-  if (
-    routine &&
-    [...inputsOf(routine).map(({ type }) => type), routine.returns].join() !== types.join()
-  ) throw unsupported("a cast by a function of other types");
+  if (routine) checkCastFunction(backend, routine, source, target);
   if (builtins().findCast(source, target) ?? catalog.findCast(source, target)) {
     throw new SqlError(
       "42710",
@@ -87,6 +164,7 @@ export function defineCast(backend: CommandContext, node: Of<Definition, "create
     ...newPlace(backend, types.join()),
     types,
     routine: routine?.oid,
+    provider: routine && extensionOf(backend, routine)?.oid,
     context: node.context,
   });
 }

@@ -6,28 +6,23 @@ import { namedPrivileges } from "../catalog/acl.ts";
 import type { CatalogContext } from "../catalog/context.ts";
 import { describePart } from "../catalog/dependencies.ts";
 import {
-  type Address,
-  type CatalogObject,
   inputsOf,
   isRoutine,
-  isType,
   outputsOf,
   type Parameter,
   type Routine,
-  type StoredAggregate,
   type StoredSql,
 } from "../catalog/objects.ts";
 import { insufficientPrivilege } from "../catalog/rights.ts";
-import { isNative, nativeFunction, typeFunction } from "../executor/native_routines.ts";
+import { isNative, nativeFunction, typeFunction, withSymbol } from "../executor/native_routines.ts";
 import { validateSql } from "../executor/routines.ts";
-import { aggregateResult } from "../executor/user_aggregates.ts";
 import { isPseudoType } from "../plpgsql/checks.ts";
 import { validateProgram } from "../plpgsql/program.ts";
 import { placeWithin, SqlError, unsupported } from "../sql_error.ts";
-import type { AggregateParts } from "../syntax/aggregates.ts";
-import { type Name, nameText, type Of, type TypeName } from "../syntax/ast.ts";
+import { nameText, type Of, type TypeName } from "../syntax/ast.ts";
 import type { Alteration, Definition, ParameterDefinition } from "../syntax/statement_ast.ts";
 import * as t from "../types/mod.ts";
+import { defineAggregate } from "./aggregates.ts";
 import { isCreatingBundled, placeFor, sameInputs, saveObject } from "./catalog_changes.ts";
 import type { CommandContext } from "./context.ts";
 import { storeDefault } from "./tables.ts";
@@ -83,7 +78,7 @@ function parameterOf(
 ): Parameter {
   const { name, mode } = node;
   const type = parameterType(backend, node.type, traits);
-  if (mode === "variadic" && !type.element && !type.name.endsWith("array")) {
+  if (mode === "variadic" && !type.element && !type.name.endsWith("array") && type !== t.any) {
     throw invalid("VARIADIC parameter must be an array");
   }
   if (node.default && mode === "out") {
@@ -139,6 +134,12 @@ function checkReplacement({ names }: CatalogContext, old: Routine, routine: Rout
     const kind = old.aggregate ? "an aggregate function" : `a ${old.kind}`;
     throw new SqlError("42809", "cannot change routine kind", {
       detail: `"${old.name}" is ${kind}.`,
+    });
+  }
+
+  if (old.aggregate?.directArgs !== routine.aggregate?.directArgs) {
+    throw new SqlError("42809", "cannot change routine kind", {
+      detail: `"${old.name}" has other arguments before and after ORDER BY.`,
     });
   }
 
@@ -241,30 +242,6 @@ export function withRoutineClauses(
   };
 }
 
-/** Gives the names in an aggregate their schemas, so that they mean the same on any search path. */
-function qualifyParts({ names, catalog }: CatalogContext, parts: AggregateParts): StoredAggregate {
-  const uses: Address[] = [];
-  const qualify = <T extends Name>(name: T): T => {
-    const [object, overload] = names.lookUp<CatalogObject>(
-      name,
-      "array" in name ? isType : isRoutine,
-    );
-    if (object && !overload) uses.push([object.oid]);
-    return object ? { ...name, schema: catalog.get(object.schema).name } : name;
-  };
-  return {
-    ...parts,
-    uses,
-    state: qualify(parts.state),
-    transition: qualify(parts.transition),
-    final: parts.final && qualify(parts.final),
-    movingState: parts.movingState && qualify(parts.movingState),
-    functions: Object.fromEntries(
-      Object.entries(parts.functions ?? {}).map(([role, name]) => [role, qualify(name)]),
-    ),
-  };
-}
-
 /** Several range types may share a subtype, so only a range determines a range. */
 function checkRangeResults({ catalog }: CommandContext, routine: Routine): void {
   const ranges = (oids: number[]) => oids.map((oid) => catalog.type(oid)).filter(rangePlaceholder);
@@ -344,6 +321,14 @@ function validateBody(backend: CommandContext, routine: Routine): void {
   }
 }
 
+function validateNative(backend: CommandContext, routine: Routine): void {
+  const { language, body } = routine;
+  if (language === "internal" && withSymbol(body, backend.version).length === 0) {
+    throw new SqlError("42883", `there is no built-in function named "${body}"`);
+  }
+  if (!typeFunction(routine, backend.version)) nativeFunction(backend, routine);
+}
+
 export function createRoutine(
   backend: CommandContext,
   node: Of<Definition, "createRoutine">,
@@ -374,15 +359,14 @@ export function createRoutine(
     ...placeFor(backend, node.name),
     ...traits,
     parameters,
-    ...traits.aggregate && { aggregate: qualifyParts(backend, traits.aggregate) },
     returnsSet,
-    returns: traits.aggregate
-      ? aggregateResult(
+    ...traits.aggregate
+      ? defineAggregate(
         backend,
         traits.aggregate,
         parameters.map(({ type }) => backend.catalog.type(type)),
-      ).oid
-      : resultType(backend, node, outputsOf({ parameters })),
+      )
+      : { returns: resultType(backend, node, outputsOf({ parameters })) },
   }, node);
   const old = node.replace &&
     backend.catalog.named(routine.name).filter(isRoutine).find((other) =>
@@ -400,7 +384,7 @@ export function createRoutine(
       : routine,
   );
   if (!traits.aggregate && isNative(traits)) {
-    if (!isCreatingBundled(backend) && !typeFunction(saved, backend.version)) nativeFunction(saved);
+    if (!isCreatingBundled(backend)) validateNative(backend, saved);
   } else if (!traits.aggregate && traits.language !== "typescript") {
     inBody(backend, saved.body, () => validateBody(backend, saved));
   }

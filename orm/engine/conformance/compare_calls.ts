@@ -12,13 +12,17 @@
  */
 import { randomIntegers } from "../../../_internal/testing/random.ts";
 import { PostgresConnection } from "../../postgres/mod.ts";
+import { systemTypes } from "../catalog/builtin_types.ts";
+import { recorded } from "../catalog/recorded.ts";
+import { isDerived } from "../system/builtins/derived_functions.ts";
 import { testContext } from "../functions/_test_context.ts";
 import { ARGUMENTS, SAMPLED_TYPES, SAMPLES, validSamples } from "../functions/_test_samples.ts";
-import { builtins, quoteLiteral, type SqlFunction } from "../functions/mod.ts";
+import { builtins, quoteLiteral, type Signature } from "../functions/mod.ts";
 import * as t from "../types/mod.ts";
 import type { Target } from "./suite.ts";
 import { openDatabase, openEngine } from "./targets.ts";
 
+type Definition = Signature & { kind?: string; directArgs?: number };
 type Pick = <T>(choices: readonly T[]) => T;
 
 /** These hide built-in operators, use the platform's trigonometry or are not part of PostgreSQL. */
@@ -81,10 +85,12 @@ function casts(version: number): string[] {
 }
 
 /** Only an aggregate uses more than the first row of arguments. */
-function callOf(definition: SqlFunction, rows: string[][]): string {
+function callOf(definition: Definition, rows: string[][]): string {
   const { name } = definition;
   const args = rows[0]!;
   if (definition.kind !== "aggregate") {
+    // Only the sign of a comparison has a meaning.
+    if (name.endsWith("cmp")) return `SELECT sign(${name}(${args}))`;
     const isOperator = !/\w/.test(name);
     return `SELECT ${isOperator ? args.toSpliced(-1, 0, name).join(" ") : `"${name}"(${args})`}`;
   }
@@ -99,11 +105,14 @@ function callOf(definition: SqlFunction, rows: string[][]): string {
 function concreteType(type: t.Type, functionName: string, pick: Pick): t.Type {
   const takesAll = type === t.any || (type === t.anyelement && functionName.includes("json"));
   if (takesAll) return pick(SAMPLED_TYPES);
+  if (/^any(?:multi)?range/.test(type.name)) {
+    return systemTypes().byName.get(type.name.replace("any", "int4"))!;
+  }
   if (/^any(?:compatible)?array/.test(type.name)) return t.arrayOf(t.int4);
   return /^any(?!enum)/.test(type.name) ? t.int4 : type;
 }
 
-function* callsOf(definition: SqlFunction, rounds: number, pick: Pick): Iterable<string> {
+function* callsOf(definition: Definition, rounds: number, pick: Pick): Iterable<string> {
   const { name, variadic, strict = true } = definition;
   const declared = variadic ? [...definition.args, definition.args.at(-1)!] : definition.args;
   const specialPools = declared.map((type, at) => {
@@ -126,10 +135,20 @@ function* callsOf(definition: SqlFunction, rounds: number, pick: Pick): Iterable
 }
 
 /** Whether a function can be called here, and its result depends on neither chance nor the clock. */
-function isComparable({ name, args, volatility, extension }: SqlFunction): boolean {
+function isComparable({ name, args, volatility, extension }: Definition): boolean {
   const readsClock = args.length === 0 || (name === "age" && args.length === 1);
   return !readsClock && volatility !== "volatile" &&
     !OTHER_EXTENSIONS.includes(extension!) && !UNCALLABLE.test(name);
+}
+
+/** The functions that no registry has, since the engine derives them from the catalogs. */
+function derivedSignatures(version: number): Definition[] {
+  const typeOf = (oid: number) => systemTypes().byOid.get(oid)!;
+  return recorded("functions", version)
+    .filter((row) => isDerived(row, version) && !row.retset && !builtins().functions.get(row.name))
+    .map(({ name, types, rettype, isstrict }) => (
+      { name, args: types.map(typeOf), result: typeOf(rettype), strict: isstrict }
+    ));
 }
 
 function regexpMatch(pick: Pick): string {
@@ -174,7 +193,8 @@ async function compare(url: string, seed: number, rounds: number): Promise<numbe
   const below = randomIntegers(seed);
   const pick: Pick = (choices) => choices[below(choices.length)]!;
   const { operators, functions } = builtins();
-  const calls = [...operators.values(), ...functions.values()].flat().filter(isComparable)
+  const calls = [...operators.values(), ...functions.values(), derivedSignatures(version)].flat()
+    .filter(isComparable)
     .filter(({ since = 0 }) => since <= version)
     .flatMap((definition) => [...callsOf(definition, rounds, pick)]);
   const matches = Array.from({ length: 50 * rounds }, () => regexpMatch(pick));

@@ -1,10 +1,28 @@
 // Functions in the languages C and `internal`, which give one of the engine's own functions another name.
+import { instantiate, isBinaryCoercible, isPolymorphic } from "../analyzer/overloads.ts";
+import { rootScope } from "../analyzer/stored.ts";
 import { inputsOf, type Routine } from "../catalog/objects.ts";
-import { functionOid, recordedTypes } from "../catalog/recorded.ts";
-import { builtins, type Implementation, type ScalarFunction } from "../functions/mod.ts";
+import { functionOid, recorded, type RecordedTables, recordedTypes } from "../catalog/recorded.ts";
+import {
+  builtins,
+  type Implementation,
+  type ScalarFunction,
+  type SqlFunction,
+} from "../functions/mod.ts";
 import { unsupported } from "../sql_error.ts";
-import { BUILTIN_TYPES, type Type } from "../types/mod.ts";
+import { baseType, constant } from "../plan/expr.ts";
+import { taskOf } from "../state/wait.ts";
+import {
+  any,
+  BUILTIN_TYPES,
+  type Field,
+  type SqlArray,
+  type Type,
+  type Value,
+} from "../types/mod.ts";
 import type { ExecutorContext, RoutineBody } from "./context.ts";
+
+const INTERNAL_LANGUAGE = 12;
 
 export function isNative({ language }: Pick<Routine, "language">): boolean {
   return language === "c" || language === "internal";
@@ -53,9 +71,58 @@ function bindTypeFunction(
   throw unsupported(`function "${routine.body}" with these types`);
 }
 
-/** A symbol is the name of its function, perhaps with a suffix for the overload: `unaccent_dict`. */
-export function nativeFunction(routine: Routine): ScalarFunction {
+/** Makes a variadic function take its last arguments as one array. */
+export function spreading(bind: ScalarFunction["bind"]): ScalarFunction["bind"] {
+  return (site) => (...values) => {
+    const array: SqlArray | null = values.pop();
+    if (array === null) return null;
+    const rest = array.values.map(() => site.args.at(-1)!.element!);
+    return bind({ ...site, args: [...site.args.slice(0, -1), ...rest] })(
+      ...values,
+      ...array.values,
+    );
+  };
+}
+
+/** The rows of `pg_proc` whose code has this name. */
+export function withSymbol(symbol: string, version: number): RecordedTables["functions"][] {
+  return recorded("functions", version).filter(({ lang, name, src }) =>
+    lang === INTERNAL_LANGUAGE && (src ?? name) === symbol
+  );
+}
+
+/** The built-in type whose values a type holds. */
+function heldType({ catalog }: ExecutorContext, type: Type): Type {
+  return type.like ? catalog.type(type.like) : baseType(type);
+}
+
+/** PostgreSQL trusts the declaration. Here its types must hold the same values as the function's. */
+function internalFunction(backend: ExecutorContext, routine: Routine): SqlFunction | undefined {
+  const typeOf = (oid: number) => heldType(backend, backend.catalog.type(oid));
+  const types = inputsOf(routine).map(({ type }) => typeOf(type));
+
+  return withSymbol(routine.body, backend.version)
+    .filter(({ kind, retset }) => kind === "f" && retset === routine.returnsSet)
+    .map(({ oid }) => backend.functionByOid(oid))
+    .find(({ args, variadic, result }) => {
+      if (variadic ? types.length < args.length : types.length !== args.length) return false;
+      const declared = types.map((_, at) => args[at] ?? any);
+      if (!types.every((type, at) => isBinaryCoercible(type, declared[at]!))) return false;
+      if (types.some(isPolymorphic)) return routine.returns === result.oid;
+
+      const given = types.map((type) => constant(type, null));
+      const { resolve } = instantiate(rootScope(backend), declared, given);
+      return isBinaryCoercible(typeOf(routine.returns), resolve(result));
+    });
+}
+
+/** A symbol may be the name of its function, perhaps with a suffix for the overload: `unaccent_dict`. */
+export function nativeFunction(backend: ExecutorContext, routine: Routine): SqlFunction {
   const { body, library, returns, returnsSet } = routine;
+  const internal = routine.language === "internal" && !library &&
+    internalFunction(backend, routine);
+  if (internal) return internal;
+
   const extension = library?.replace("$libdir/", "");
   const types = inputsOf(routine).map(({ type }) => type).join();
   const found = [body, body.replace(/_[^_]+$/, "")].flatMap((name) =>
@@ -76,15 +143,32 @@ export function nativeFunction(routine: Routine): ScalarFunction {
 export function compileNative(
   backend: ExecutorContext,
   routine: Routine,
+  inputs: readonly Field[],
   result: Type,
 ): RoutineBody {
   const ofType = typeFunction(routine, backend.version);
-  const native = ofType ? undefined : nativeFunction(routine);
+  const native = ofType ? undefined : nativeFunction(backend, routine);
   const strict = native?.strict ?? true;
-  const run = native?.bind({ args: native.args, result, context: backend }) ??
-    bindTypeFunction(backend, routine, ofType!);
-  // deno-lint-ignore require-yield
+
+  const isPacked = native?.variadic &&
+    routine.parameters.some(({ mode, type }) => mode === "variadic" && type !== any.oid);
+  const bind = isPacked ? spreading(native.bind) : native?.bind;
+  const args = inputs.map(({ type }) => heldType(backend, type));
+  const run: Implementation =
+    bind?.({ args, result: heldType(backend, result), context: backend }) ??
+      bindTypeFunction(backend, routine, ofType!);
+  const task = taskOf(run);
+
   return function* (values) {
-    return [strict && values.includes(null) ? null : run(...values)];
+    if (strict && values.includes(null)) return [];
+    const value = task ? yield* task(...values) : run(...values);
+    if (!routine.returnsSet) return [value];
+
+    const rows: Value[] = [];
+    for (const row of value as Iterable<Value>) {
+      backend.tick();
+      rows.push(row);
+    }
+    return rows;
   };
 }

@@ -187,7 +187,7 @@ export function compileRoutine(
   const compile = (shared: ExecutorContext) => {
     Basis.current?.grow(routine.body.length * BODY_BYTES_PER_CHARACTER);
     if (routine.language === "sql") return compileSql(shared, routine, inputs, result);
-    if (isNative(routine)) return compileNative(shared, routine, result);
+    if (isNative(routine)) return compileNative(shared, routine, inputs, result);
     return routine.language === "typescript"
       ? compileHostFunction(shared, routine, inputs, result)
       : shared.compileProgram(routine, inputs, result);
@@ -196,7 +196,8 @@ export function compileRoutine(
 }
 
 function inputFields(routine: Routine, types: readonly t.Type[]): t.Field[] {
-  return inputsOf(routine).map(({ name }, i) => ({ name, type: types[i]!, typmod: -1 }));
+  const inputs = inputsOf(routine);
+  return types.map((type, i) => ({ name: inputs[i]?.name ?? "", type, typmod: -1 }));
 }
 
 /** Analyzes the body of a new SQL function, as far as its types are known. */
@@ -224,7 +225,8 @@ function bindRoutine(routine: Routine, { args, result, context }: CallSite): Rou
     throw new SqlError("0A000", "trigger functions can only be called as triggers");
   }
   const inputs = inputsOf(routine);
-  const rest = inputs.findIndex(({ mode }) => mode === "variadic");
+  // The arguments for VARIADIC "any" have several types, and so are not made an array.
+  const rest = inputs.findIndex(({ mode, type }) => mode === "variadic" && type !== t.any.oid);
   const declared = rest < 0 ? args : [
     ...args.slice(0, rest),
     args[rest] ? t.arrayOf(args[rest]) : backend.catalog.type(inputs[rest]!.type),
@@ -261,7 +263,7 @@ export function routineFunction(
     strict: routine.strict,
     result: catalog.type(routine.returns),
     args: inputs.map(({ type, mode }) =>
-      mode === "variadic" ? elementOf(catalog.type(type)) : catalog.type(type)
+      mode === "variadic" && type !== t.any.oid ? elementOf(catalog.type(type)) : catalog.type(type)
     ),
     argNames: inputs.map(({ name }) => name),
     variadic: inputs.at(-1)?.mode === "variadic",
@@ -279,7 +281,8 @@ export function routineFunction(
     return {
       ...signature,
       kind: "aggregate",
-      bind: (site) => bindAggregate(aggregate, signature.args, site),
+      ...aggregate.directArgs !== undefined && { directArgs: aggregate.directArgs },
+      bind: (site) => bindAggregate(routine, site),
     };
   }
   const binder = <T>(pick: (values: t.Value[]) => T) => (site: CallSite) => {

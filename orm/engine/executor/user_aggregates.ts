@@ -1,111 +1,118 @@
 // Aggregates that CREATE AGGREGATE has defined (PostgreSQL 15, section 38.12).
 import { parseValue } from "../analyzer/coercion.ts";
-import { resolveFunction } from "../analyzer/functions.ts";
-import { instantiate, isPolymorphic } from "../analyzer/overloads.ts";
+import { allInDefaultOrder } from "../analyzer/collations.ts";
+import { ORDERING_FUNCTIONS, type ResolvedCall, resolveFunction } from "../analyzer/functions.ts";
+import { instantiate } from "../analyzer/overloads.ts";
+import type { Scope } from "../analyzer/scope.ts";
 import { rootScope } from "../analyzer/stored.ts";
-import { isRoutine } from "../catalog/objects.ts";
-import { type Accumulator, builtins, type CallSite } from "../functions/mod.ts";
-import { constant, withoutRelabeling } from "../plan/expr.ts";
-import { SqlError, unsupported } from "../sql_error.ts";
-import type { AggregateParts } from "../syntax/aggregates.ts";
+import type { Routine } from "../catalog/objects.ts";
+import type {
+  Accumulator,
+  AggregateFunction,
+  Implementation,
+  ScalarFunction,
+} from "../functions/mod.ts";
+import { constant, type Expr } from "../plan/expr.ts";
 import type { Name } from "../syntax/ast.ts";
-import type { Type, Value } from "../types/mod.ts";
+import * as t from "../types/mod.ts";
 import type { ExecutorContext } from "./context.ts";
 
-function supportFunction(backend: ExecutorContext, name: Name, types: readonly Type[]) {
-  const given = types.map((type) => constant(type, null));
-  const { fn, args, site } = resolveFunction(rootScope(backend), {
-    kind: "call",
-    name,
-    args: [],
-    pos: 0,
-  }, given);
-  if (fn.kind !== "scalar") throw new SqlError("42804", `function ${name.name} returns a set`);
-  if (args.some((arg, i) => withoutRelabeling(arg) !== given[i])) {
-    throw new SqlError("42804", `function ${name.name} requires run-time type coercion`);
-  }
-  return { run: fn.bind(site), strict: fn.strict ?? true, result: site.result };
+interface BoundPart {
+  run: Implementation;
+  strict: boolean;
 }
 
-function resolveParts(
-  backend: ExecutorContext,
-  parts: AggregateParts,
-  state: Type,
-  args: readonly Type[],
-) {
-  const transition = supportFunction(backend, parts.transition, [state, ...args]);
-  if (transition.result.oid !== state.oid) {
-    throw new SqlError(
-      "42804",
-      `return type of transition function ${parts.transition.name} is not ${state.sqlName}`,
+function placeholders(types: readonly t.Type[]): Expr[] {
+  return types.map((type) => constant(type, null));
+}
+
+/** Binds the transition or the final function. An older folder has only its name. */
+function bindPart(scope: Scope, part: number | Name, types: t.Type[], result: t.Type): BoundPart {
+  const given = placeholders(types);
+  if (typeof part !== "number") {
+    const { fn, site } = resolveFunction(
+      scope,
+      { kind: "call", name: part, args: [], pos: 0 },
+      given,
     );
+    return { run: (fn as ScalarFunction).bind(site), strict: fn.strict ?? true };
   }
-  if (transition.strict && parts.initial === undefined && args[0]?.oid !== state.oid) {
-    throw new SqlError(
-      "42P13",
-      "must not omit initial value when transition function is strict and transition type is not compatible with input type",
-    );
-  }
+
+  const fn = scope.backend.functionByOid(part);
+  const { args: typed } = instantiate(scope, fn.args, given);
+  const isOrdering = !fn.routine && ORDERING_FUNCTIONS.test(fn.name);
+  const args = isOrdering ? allInDefaultOrder(scope, typed) : typed;
+  const run = fn.bind({
+    args: args.map(({ type }) => type),
+    result: t.deriveCollation(result, args),
+    context: scope.backend,
+  });
+  return { run, strict: fn.strict ?? true };
+}
+
+/** `extra` are the NULLs that FINALFUNC_EXTRA adds to the final function's arguments. */
+function accumulator(
+  transition: BoundPart,
+  final: BoundPart | undefined,
+  initial: t.Value,
+  extra: null[],
+): Accumulator {
+  let state = initial;
+  let started = initial !== null;
   return {
-    transition,
-    final: parts.final && supportFunction(backend, parts.final, [state]),
-    initial: parseValue(backend, state, parts.initial ?? null),
+    add(...values) {
+      if (transition.strict && values.includes(null)) return;
+      if (!transition.strict || state !== null) state = transition.run(state, ...values);
+      else if (!started) state = values[0];
+      started = true;
+    },
+    result(...direct) {
+      if (!final) return state;
+      const args = [state, ...direct, ...extra];
+      return final.strict && args.includes(null) ? null : final.run(...args);
+    },
   };
 }
 
-/** Checks a new aggregate, as far as its types are known, and returns its result type. */
-export function aggregateResult(
-  backend: ExecutorContext,
-  parts: AggregateParts,
-  args: readonly Type[],
-): Type {
-  const state = backend.names.type(parts.state);
-  if (!args.some(isPolymorphic)) {
-    return resolveParts(backend, parts, state, args).final?.result ?? state;
-  }
-  const { transition } = parts;
-  const exists = backend.names.lookUp(transition, isRoutine).length > 0 ||
-    [builtins(), backend.systemFunctions(), ...backend.catalog.rangeRegistries].some((
-      { functions },
-    ) => functions.get(transition.name));
-  if (!exists) {
-    const types = [state, ...args].map(({ sqlName }) => sqlName).join(", ");
-    throw new SqlError("42883", `function ${transition.name}(${types}) does not exist`);
-  }
-  if (parts.final && isPolymorphic(state)) {
-    throw unsupported("a final function for a polymorphic state");
-  }
-  return parts.final ? supportFunction(backend, parts.final, [state]).result : state;
-}
+export function bindAggregate(routine: Routine, site: ResolvedCall["site"]): () => Accumulator {
+  const backend = site.context as ExecutorContext;
+  const { oids, model, directArgs = 0, ...parts } = routine.aggregate!;
+  if (model) return (backend.functionByOid(model) as AggregateFunction).bind(site);
 
-export function bindAggregate(
-  parts: AggregateParts,
-  declared: readonly Type[],
-  { args, context }: CallSite,
-): () => Accumulator {
-  const backend = context as ExecutorContext;
-  const { resolve } = instantiate(
-    rootScope(backend),
-    args.map((_, i) => declared[i] ?? declared.at(-1)!),
-    args.map((type) => constant(type, null)),
+  const scope = rootScope(backend);
+  const declared = routine.parameters.map(({ type }) => backend.catalog.type(type));
+  const last = declared.length - 1;
+  const hasRest = routine.parameters[last]?.mode === "variadic" && !site.isSpread;
+  const packed = hasRest ? [...site.args.slice(0, last), t.arrayOf(site.args[last]!)] : site.args;
+  // A function that is found by name takes variadic arguments one by one, as in a call.
+  const packs = hasRest && oids !== undefined;
+  const args = packs ? packed : site.args;
+
+  const given = placeholders(packed);
+  const { resolve } = instantiate(scope, declared, given);
+  const stateType = oids ? backend.catalog.type(oids.stype!) : backend.names.type(parts.state);
+  const state = t.deriveCollation(resolve(stateType), given);
+  const initial = parseValue(backend, state, parts.initial ?? null);
+
+  const aggregated = args.slice(directArgs);
+  const extra = parts.hints?.finalfunc_extra ? aggregated : [];
+  const transition = bindPart(
+    scope,
+    oids?.sfunc ?? parts.transition,
+    [state, ...aggregated],
+    state,
   );
-  const { transition, final, initial } = resolveParts(
-    backend,
-    parts,
-    resolve(backend.names.type(parts.state)),
-    args,
-  );
+  const finalTypes = [state, ...args.slice(0, directArgs), ...extra];
+  const final = parts.final &&
+    bindPart(scope, oids?.finalfunc ?? parts.final, finalTypes, site.result);
+
+  const nulls = extra.map(() => null);
   return () => {
-    let state: Value = initial;
-    let started = initial !== null;
+    const { add, result } = accumulator(transition, final, initial, nulls);
+    if (!packs) return { add, result };
     return {
-      add(...values) {
-        if (transition.strict && values.includes(null)) return;
-        if (!transition.strict || state !== null) state = transition.run(state, ...values);
-        else if (!started) state = values[0];
-        started = true;
-      },
-      result: () => final && (state !== null || !final.strict) ? final.run(state) : state,
+      add: (...values) => add(...values.slice(0, last), new t.SqlArray(values.slice(last))),
+      result,
     };
   };
 }

@@ -13,7 +13,21 @@ import { SqlError } from "../sql_error.ts";
 import type { ExternalContext } from "./context.ts";
 
 function isWithin(path: string, folder: string): boolean {
-  return path.startsWith(folder.endsWith(sep) ? folder : folder + sep);
+  return path === folder || path.startsWith(folder.endsWith(sep) ? folder : folder + sep);
+}
+
+function notReadable(name: string): SqlError {
+  return new SqlError("42501", `permission denied to read file "${name}"`, {
+    hint: "List its folder in the engine's readableFolders option, or with --folder.",
+  });
+}
+
+/** The real path of a name in a readable folder. For a missing file there, it throws the system's error. */
+export function allowedPath({ database }: ExternalContext, name: string): string {
+  const folders = database.config.readableFolders.filter((one) => isWithin(resolve(name), one));
+  const path = folders.length > 0 ? realpathSync(resolve(name)) : "";
+  if (!folders.some((one) => isWithin(path, realpathSync(one)))) throw notReadable(name);
+  return path;
 }
 
 /** A file under one of the engine's readable folders. It is open only during a read, so nothing closes it. */
@@ -22,17 +36,9 @@ export class AllowedFile {
   readonly #stats: Stats;
 
   constructor(readonly backend: ExternalContext, readonly name: string) {
-    const folders = backend.database.config.readableFolders.filter((one) =>
-      isWithin(resolve(name), one)
-    );
-    [this.#path, this.#stats] = this.#attempt(() => {
-      const path = folders.length > 0 ? realpathSync(resolve(name)) : "";
-      const stats = folders.some((one) => isWithin(path, realpathSync(one))) && statSync(path);
-      if (stats && stats.isFile()) return [path, stats] as const;
-      throw new SqlError("42501", `permission denied to read file "${name}"`, {
-        hint: "List its folder in the engine's readableFolders option, or with --folder.",
-      });
-    });
+    this.#path = this.#attempt(() => allowedPath(backend, name));
+    this.#stats = this.#attempt(() => statSync(this.#path));
+    if (!this.#stats.isFile()) throw notReadable(name);
   }
 
   get size(): number {

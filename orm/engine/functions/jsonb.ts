@@ -12,7 +12,7 @@ import {
 } from "../types/json.ts";
 import * as t from "../types/mod.ts";
 import { flatTexts } from "./jsonb_edit.ts";
-import type { Library } from "./library.ts";
+import { type Library, NULLABLE } from "./library.ts";
 
 const asArray = (value: Jsonb) => Array.isArray(value) ? value : [value];
 
@@ -77,6 +77,11 @@ export function defineJsonbFunctions(library: Library): void {
     (value, key) => withoutKeys(value, [key]),
   );
   library.scalar("jsonb - text[] -> jsonb", (value, keys) => withoutKeys(value, flatTexts(keys)));
+  library.scalar(
+    "jsonb_delete(from_json jsonb, ...path_elems text) -> jsonb",
+    (value, ...keys) => value === null ? null : withoutKeys(value, keys),
+    NULLABLE,
+  );
   library.scalar("jsonb - int4 as jsonb_delete -> jsonb", withoutIndex);
   library.scalar("jsonb_pretty(jsonb) -> text", (value) => formatJsonb(value, "pretty"));
   library.cast("json -> jsonb", "assignment", parseJsonb);

@@ -9,7 +9,7 @@ import type { Accumulator } from "./registry.ts";
 import { squareRoot } from "./transcendental.ts";
 
 /** Sums, and sums of products of deviations, by the stable update of Youngs and Cramer (1971). */
-class Moments implements Accumulator {
+export class Moments implements Accumulator {
   n = 0;
   x = 0;
   y = 0;
@@ -31,6 +31,23 @@ class Moments implements Accumulator {
     this.xx = bounded(this.xx + dx * dx * (1 / pairs), this.x);
     this.yy = bounded(this.yy + dy * dy * (1 / pairs), this.y);
     this.xy += dx * dy * (1 / pairs);
+  }
+
+  /** Takes in the values of another set, by the formula of Chan, Golub and LeVeque (1979). */
+  merge(other: Moments): Moments {
+    if (this.n === 0) return other;
+    if (other.n === 0) return this;
+
+    const pairs = this.n * other.n;
+    const dx = this.x / this.n - other.x / other.n;
+    const dy = this.y / this.n - other.y / other.n;
+    this.n += other.n;
+    this.x = addFloats(this.x, other.x);
+    this.y = addFloats(this.y, other.y);
+    this.xx = bounded(this.xx + other.xx + pairs * dx * dx / this.n, this.xx, other.xx);
+    this.yy = bounded(this.yy + other.yy + pairs * dy * dy / this.n, this.yy, other.yy);
+    this.xy = bounded(this.xy + other.xy + pairs * dx * dy / this.n, this.xy, other.xy);
+    return this;
   }
 
   result(): Value {
@@ -68,7 +85,7 @@ function exactVariance(lost: number, root: boolean, isNumeric: boolean): Accumul
   };
 }
 
-const REGRESSION: Record<string, Moments["finish"]> = {
+export const REGRESSION: Record<string, Moments["finish"]> = {
   regr_avgx: ({ x, n }) => x / n,
   regr_avgy: ({ y, n }) => y / n,
   regr_sxx: ({ xx }) => xx,
@@ -82,6 +99,13 @@ const REGRESSION: Record<string, Moments["finish"]> = {
   regr_intercept: ({ n, x, y, xx, xy }) => xx === 0 ? null : (y - x * xy / xx) / n,
 };
 
+/** The variance or the standard deviation of floats, by the name of its aggregate. */
+export function spreadOf(name: string): Moments["finish"] {
+  const lost = name.endsWith("pop") ? 0 : 1;
+  const root = name.startsWith("stddev");
+  return ({ n, yy }) => n <= lost ? null : root ? Math.sqrt(yy / (n - lost)) : yy / (n - lost);
+}
+
 export function defineStatistics(library: Library): void {
   for (const name of ["var_pop", "var_samp|variance", "stddev_pop", "stddev_samp|stddev"]) {
     const lost = name.endsWith("pop") ? 0 : 1;
@@ -92,8 +116,7 @@ export function defineStatistics(library: Library): void {
         () => () => exactVariance(lost, root, type === "numeric"),
       );
     }
-    const finish = ({ n, yy }: Moments) =>
-      n <= lost ? null : root ? Math.sqrt(yy / (n - lost)) : yy / (n - lost);
+    const finish = spreadOf(name);
     for (const type of ["float4", "float8"]) {
       library.aggregate(`${name}(${type}) -> float8`, () => () => new Moments(finish));
     }

@@ -14,6 +14,7 @@ import {
   type Routine,
   type SearchObject,
   type Table,
+  type UserOperator,
 } from "../catalog/objects.ts";
 import { Rights } from "../catalog/rights.ts";
 import { SharedObjects } from "../catalog/shared_objects.ts";
@@ -57,7 +58,7 @@ import { cannotRestart, ReplayLog, type Task, Wait } from "../state/wait.ts";
 import type { Lock } from "../storage/locks.ts";
 import { rowBytes } from "../storage/sizes.ts";
 import { NO_WRITES, Snapshot, type Tuple } from "../storage/versions.ts";
-import type { TableLockMode } from "../syntax/ast.ts";
+import type { Name, TableLockMode } from "../syntax/ast.ts";
 import type { ObjectReference, Utility } from "../syntax/statement_ast.ts";
 import { referencedBuiltin } from "../system/builtins/references.ts";
 import { systemFunctions, systemObjects } from "../system/builtin_objects.ts";
@@ -73,6 +74,8 @@ import { currentModes } from "../commands/transactions.ts";
 import { statementsOf } from "./statements.ts";
 import { objectAt } from "../system/object_addresses.ts";
 import { findListedRow } from "../system/builtins/listed_rows.ts";
+import { overloadsOnPath } from "../system/builtin_entries.ts";
+import { derivedFunctions, functionByOid } from "../system/builtins/derived_functions.ts";
 
 const MAX_CACHED_NAMES = 32;
 const IDLE_TIMEOUTS = {
@@ -577,6 +580,21 @@ export class Backend implements SystemContext {
 
   findListed(reference: ObjectReference, column: string | undefined): Builtin | undefined {
     return findListedRow(this, reference, column);
+  }
+
+  derivedFunctions(name: string): SqlFunction[] {
+    return derivedFunctions(this, name);
+  }
+
+  functionByOid(oid: number): SqlFunction {
+    return functionByOid(this, oid);
+  }
+
+  overloadsOnPath<T extends Routine | UserOperator>(
+    name: Name,
+    test: (object: CatalogObject) => object is T,
+  ): T[] {
+    return overloadsOnPath(this, name, test);
   }
 
   findBuiltin(reference: ObjectReference): Builtin | undefined {

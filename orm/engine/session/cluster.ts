@@ -38,6 +38,8 @@ export class Cluster {
   /** The last LSN that it or any engine of the same origin has sent to a client of a slot. */
   sent = { lsn: 0 };
   readonly startMicros: number;
+  /** When `pg_stat_reset_shared()` was last called for each target. */
+  readonly resetMicros = new Map<string, number>();
   /** The `system_identifier` of `pg_control_system()`. */
   identifier = Math.floor(Math.random() * 2 ** 53);
   /** The values of ALTER SYSTEM. */

@@ -2,7 +2,7 @@
 import { unsupported } from "../sql_error.ts";
 import type { Of } from "./ast.ts";
 import { label, operatorReference, type Parser, qualifiedName } from "./parser.ts";
-import { objectReference } from "./signatures.ts";
+import { functionOption, objectReference } from "./signatures.ts";
 import type { Definition } from "./statement_ast.ts";
 import { typeName } from "./type_names.ts";
 
@@ -20,13 +20,11 @@ export function createOperator(p: Parser): Definition {
     const hasValue = p.accept("=");
     if (option === "leftarg") node.left = typeName(p);
     else if (option === "rightarg") node.right = typeName(p);
-    else if (option === "function" || option === "procedure") node.routine = qualifiedName(p);
+    else if (option === "function" || option === "procedure") node.routine = functionOption(p);
     else if (!HINTS.includes(option)) throw unsupported(`operator attribute "${option}"`);
-    else {node.hints[option] = !hasValue
-        ? "true"
-        : p.accept("operator")
-        ? p.parenthesized(operatorReference).name
-        : p.next().text;}
+    else if (!hasValue) node.hints[option] = "true";
+    else if (p.accept("operator")) node.hints[option] = p.parenthesized(operatorReference).name;
+    else node.hints[option] = p.at(".", 1) ? qualifiedName(p).name : p.next().text;
   });
   return node;
 }

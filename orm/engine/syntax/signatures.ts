@@ -5,6 +5,7 @@ import type { ObjectKind, ObjectReference, ParameterDefinition } from "./stateme
 import { sourcedExpression } from "./table_elements.ts";
 import { routineType, typeName } from "./type_names.ts";
 import { SqlError } from "../sql_error.ts";
+import type { Name } from "./ast.ts";
 
 export function parameter(p: Parser): ParameterDefinition {
   const chooseMode = () => p.choose("inout", "in", "out", "variadic");
@@ -28,12 +29,25 @@ export function parameter(p: Parser): ParameterDefinition {
   };
 }
 
-/** The parameters of a routine. An ordered-set aggregate has some of them after ORDER BY. */
-function signature(p: Parser): ParameterDefinition[] {
-  const direct = p.at("order by") ? [] : p.list(parameter);
-  const ordered = p.accept("order by") ? p.list(parameter) : [];
-  // One variadic parameter stands for both lists.
-  return direct.at(-1)?.mode === "variadic" ? direct : [...direct, ...ordered];
+/** A function as the value of an option, where its name may be a string. */
+export function functionOption(p: Parser): Name {
+  if (p.peek().kind === "string") return { name: p.next().text };
+  return { ...qualifiedName(p), pos: undefined };
+}
+
+/** For an ordered-set aggregate, `directArgs` counts the parameters before ORDER BY. */
+export function parameterList(
+  p: Parser,
+): { parameters: ParameterDefinition[]; directArgs?: number } {
+  if (p.accept("( * )")) return { parameters: [] };
+  return p.parenthesized(() => {
+    const direct = p.at(")") || p.at("order by") ? [] : p.list(parameter);
+    if (!p.accept("order by")) return { parameters: direct };
+    const ordered = p.list(parameter);
+    // One variadic parameter stands for both lists.
+    const parameters = direct.at(-1)?.mode === "variadic" ? direct : [...direct, ...ordered];
+    return { parameters, directArgs: direct.length };
+  });
 }
 
 export function objectReference(p: Parser, kind: ObjectKind): ObjectReference {
@@ -64,7 +78,7 @@ export function objectReference(p: Parser, kind: ObjectKind): ObjectReference {
   }
   if (!p.at("(") || !["function", "procedure", "routine"].includes(kind)) return { kind, name };
 
-  const parameters = p.choose("( * )", "( )") ? [] : p.parenthesized(signature);
+  const { parameters } = parameterList(p);
   return {
     kind,
     name,

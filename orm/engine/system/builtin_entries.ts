@@ -23,7 +23,7 @@ import {
   recordedEntries,
 } from "./recorded_entries.ts";
 import type { Name } from "../syntax/ast.ts";
-import { perVersion } from "../catalog/recorded.ts";
+import { isRecordedFunction, perVersion } from "../catalog/recorded.ts";
 import { permissionDenied } from "../catalog/rights.ts";
 
 /** `pg_dump` takes a cast below the OIDs of users for built in. PostgreSQL's own end before this one. */
@@ -190,8 +190,10 @@ export function overloadsNamed<T extends Routine | UserOperator>(
   name: string,
   test: (object: CatalogObject) => object is T,
 ): T[] {
+  // A user's function is found without building the recorded entries.
+  const mayBeRecorded = !/\w/.test(name) || isRecordedFunction(name);
   const all: CatalogObject[] = [
-    ...recordedByName(backend.version).get(name) ?? [],
+    ...mayBeRecorded && recordedByName(backend.version).get(name) || [],
     ...extensionMembers(backend, name),
     ...backend.catalog.definedAs(name),
   ];

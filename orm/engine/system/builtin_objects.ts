@@ -50,6 +50,8 @@ import { RECORDED_CATALOGS, recordedColumns } from "./recorded_relations.ts";
 import { addIndexFunctions } from "./index_properties.ts";
 import { addAddressFunctions } from "./object_addresses.ts";
 import { addDeferredExtensions } from "./deferred_extensions.ts";
+import { addFileFunctions } from "./file_functions.ts";
+import { addWalFunctions } from "./wal_functions.ts";
 
 const PLPGSQL_EXTENSION = 13003;
 
@@ -74,6 +76,8 @@ export const systemFunctions: () => Registry = lazy(() => {
   addStatementFunctions(library);
   addStatisticsFunctions(library);
   addTableFunctions(library);
+  addFileFunctions(library);
+  addWalFunctions(library);
   addXmlFunctions(library);
   return library.registry;
 });

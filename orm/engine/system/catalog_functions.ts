@@ -147,14 +147,14 @@ function addDefinitions(library: Library): void {
       const text = object && withQuoting(backend, () => print(backend, object, ...args));
       return text === false ? null : text;
     });
-  const argumentList = (withDefaults: boolean) => (backend: SystemContext, one: CatalogObject) =>
-    isRoutine(one) &&
-    parameterList(
-      backend,
-      one.parameters.filter(({ mode }) => mode !== "table"),
-      withDefaults,
-      one.kind,
-    );
+  const argumentList = (withDefaults: boolean) => (backend: SystemContext, one: CatalogObject) => {
+    if (!isRoutine(one)) return false;
+    const parameters = one.parameters.filter(({ mode }) => mode !== "table");
+    const list = (from: number, to?: number) =>
+      parameterList(backend, parameters.slice(from, to), withDefaults, one.kind);
+    const direct = one.aggregate?.directArgs;
+    return direct === undefined ? list(0) : `${list(0, direct)} ORDER BY ${list(direct)}`.trim();
+  };
   definer(library)(
     "pg_get_constraintdef(oid [, bool]) -> text",
     (backend, oid, pretty) =>

@@ -23,6 +23,8 @@ export interface SystemContext extends ReplicationContext {
 interface SystemCluster {
   /** When the engine was opened. */
   readonly startMicros: number;
+  /** When `pg_stat_reset_shared()` was last called for each target. */
+  readonly resetMicros: Map<string, number>;
   /** The `system_identifier` of `pg_control_system()`. */
   readonly identifier: number;
   readonly databases: ReadonlyMap<

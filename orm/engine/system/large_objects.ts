@@ -10,6 +10,7 @@ import { aclTexts } from "./acl_text.ts";
 import { definer } from "./catalog_functions.ts";
 import type { SystemContext } from "./context.ts";
 import type { SystemTable } from "./system_table.ts";
+import { readServerFile } from "./file_functions.ts";
 
 const WRITE = 0x20000, READ = 0x40000;
 
@@ -135,6 +136,10 @@ export function addLargeObjectFunctions(library: Library): void {
   writing("lo_creat(int4) -> oid", (backend) => create(backend, 0));
   writing("lo_create(oid) -> oid", create);
   writing("lo_from_bytea(oid, bytea) -> oid", create);
+  writing(
+    "lo_import(text [, oid]) -> oid",
+    (backend, name, oid = 0) => create(backend, oid, readServerFile(backend, name)),
+  );
   writing("lo_unlink(oid) -> int4", unlink);
   writing("lo_put(oid, int8, bytea) -> void", (backend, oid, offset, bytes) => {
     existing(backend, oid, true).write(Number(offset), bytes);

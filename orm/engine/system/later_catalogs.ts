@@ -1,5 +1,5 @@
 // How PostgreSQL 16, 17 and 18 have changed the catalogs of 15.
-import { sinceStart } from "./activity/counter_rows.ts";
+import { sinceReset } from "./activity/counter_rows.ts";
 import type { SystemColumnType, SystemTable } from "./system_table.ts";
 import { waitEventRows } from "./activity/waits.ts";
 
@@ -229,7 +229,7 @@ export const LATER_VIEWS: Record<string, SystemTable> = {
       stats_reset: "timestamptz",
     },
     hasCounters: true,
-    rows: sinceStart,
+    rows: sinceReset("checkpointer"),
   },
   pg_wait_events: {
     since: 17,

@@ -1,6 +1,5 @@
 // The catalogs of the objects that are based on functions.
 import { BOOTSTRAP_ROLE } from "../catalog/acl.ts";
-import type { CatalogContext } from "../catalog/context.ts";
 import { mentioning } from "../catalog/mentions.ts";
 import {
   FIRST_USER_OID,
@@ -48,39 +47,60 @@ function partOid(backend: SystemContext, name: Name | undefined, types: number[]
   return (best ?? candidates[0])?.oid ?? 0;
 }
 
-function aggregateRow(backend: SystemContext, routine: Routine): SystemRow[] {
+/** The parts of an aggregate from an older folder, which has only their names. */
+function partsByName(backend: SystemContext, routine: Routine): Record<string, number | undefined> {
   const { names } = backend;
-  const { oid, aggregate } = routine;
-  if (!aggregate) return [];
-
+  const { functions = {}, ...aggregate } = routine.aggregate!;
   const typeOf = (name?: TypeName) => name && names.findType(name) && names.type(name).oid;
-  const { functions = {}, hints = {} } = aggregate;
   const inputs = inputsOf(routine).map(({ type }) => type);
   const state = typeOf(aggregate.state) ?? unknown.oid;
   const movingState = typeOf(aggregate.movingState) ?? state;
+  return {
+    stype: typeOf(aggregate.state),
+    mstype: typeOf(aggregate.movingState),
+    sfunc: partOid(backend, aggregate.transition, [state, ...inputs]),
+    finalfunc: partOid(backend, aggregate.final, [state]),
+    combinefunc: partOid(backend, functions.combinefunc, [state, state]),
+    msfunc: partOid(backend, functions.msfunc, [movingState, ...inputs]),
+    minvfunc: partOid(backend, functions.minvfunc, [movingState, ...inputs]),
+    mfinalfunc: partOid(backend, functions.mfinalfunc, [movingState]),
+  };
+}
+
+function aggregateRow(backend: SystemContext, routine: Routine): SystemRow[] {
+  if (!routine.aggregate) return [];
+  const { oids = partsByName(backend, routine), hints = {}, directArgs, initial } =
+    routine.aggregate;
+  const usualMode = directArgs === undefined ? "read_only" : "read_write";
   return [{
-    fnoid: oid,
-    kind: "n",
-    transfn: partOid(backend, aggregate.transition, [state, ...inputs]),
-    finalfn: partOid(backend, aggregate.final, [state]),
-    combinefn: partOid(backend, functions.combinefunc, [state, state]),
-    mtransfn: partOid(backend, functions.msfunc, [movingState, ...inputs]),
-    minvtransfn: partOid(backend, functions.minvfunc, [movingState, ...inputs]),
-    mfinalfn: partOid(backend, functions.mfinalfunc, [movingState]),
-    finalmodify: MODIFY_CODES[hints.finalfunc_modify ?? "read_only"],
-    mfinalmodify: MODIFY_CODES[hints.mfinalfunc_modify ?? "read_only"],
-    transtype: typeOf(aggregate.state),
+    fnoid: routine.oid,
+    kind: directArgs === undefined ? "n" : "o",
+    numdirectargs: directArgs,
+    transfn: oids.sfunc,
+    finalfn: oids.finalfunc,
+    combinefn: oids.combinefunc,
+    serialfn: oids.serialfunc,
+    deserialfn: oids.deserialfunc,
+    mtransfn: oids.msfunc,
+    minvtransfn: oids.minvfunc,
+    mfinalfn: oids.mfinalfunc,
+    finalextra: "finalfunc_extra" in hints,
+    mfinalextra: "mfinalfunc_extra" in hints,
+    finalmodify: MODIFY_CODES[hints.finalfunc_modify ?? usualMode],
+    mfinalmodify: MODIFY_CODES[hints.mfinalfunc_modify ?? usualMode],
+    sortop: oids.sortop,
+    transtype: oids.stype,
     transspace: Number(hints.sspace) | 0,
-    mtranstype: typeOf(aggregate.movingState),
+    mtranstype: oids.mstype,
     mtransspace: Number(hints.msspace) | 0,
-    initval: aggregate.initial,
+    initval: initial,
     minitval: hints.minitcond,
   }];
 }
 
 const MODIFY_CODES: Record<string, string> = { read_only: "r", shareable: "s", read_write: "w" };
 
-function operatorRow(backend: CatalogContext, operator: UserOperator | BuiltinOperator): SystemRow {
+function operatorRow(backend: SystemContext, operator: UserOperator | BuiltinOperator): SystemRow {
   const { types, hints, routine } = operator;
   const sibling = (name: string | undefined, operands: number[]) =>
     backend.catalog.ofKind("operator").find((one) =>
@@ -93,7 +113,7 @@ function operatorRow(backend: CatalogContext, operator: UserOperator | BuiltinOp
     canhash: "hashes" in hints,
     left: types.at(-2),
     right: types.at(-1),
-    result: "result" in operator ? operator.result : backend.catalog.get<Routine>(routine).returns,
+    result: "result" in operator ? operator.result : backend.functionByOid(routine).result.oid,
     com: sibling(hints.commutator, types.toReversed()),
     negate: sibling(hints.negator, types),
     code: routine,

@@ -10,7 +10,7 @@ import { LATEST_VERSION } from "../versions.ts";
 import { addressOf, withAddress } from "./catalog_rows.ts";
 import { slotStatistics } from "./replication.ts";
 import type { SystemContext } from "./context.ts";
-import { sinceStart, storedTables, transactionRow } from "./activity/counter_rows.ts";
+import { sinceReset, storedTables, transactionRow } from "./activity/counter_rows.ts";
 import { DEPENDENCY_VIEWS } from "./information_dependencies.ts";
 import { located } from "./pg_views.ts";
 import { type SystemRow, type SystemTable, withName, withOid } from "./system_table.ts";
@@ -101,11 +101,11 @@ export const RECORDED_CATALOGS: Record<string, SystemTable> = {
   pg_stat_progress_basebackup: {},
   pg_stat_progress_cluster: {},
   pg_stat_progress_copy: {},
-  pg_stat_recovery_prefetch: { hasCounters: true, rows: sinceStart },
+  pg_stat_recovery_prefetch: { hasCounters: true, rows: sinceReset("recovery_prefetch") },
   pg_stat_replication_slots: { rows: slotStatistics },
   pg_stat_slru: {},
   pg_stat_subscription_stats: {},
-  pg_stat_wal: { hasCounters: true, rows: sinceStart },
+  pg_stat_wal: { hasCounters: true, rows: sinceReset("wal") },
   pg_stat_xact_all_tables: TRANSACTION_TABLES,
   pg_stat_xact_sys_tables: {},
   pg_stat_xact_user_functions: {},

@@ -190,12 +190,10 @@ export function addServerFunctions(library: Library): void {
   for (const name of ["pg_postmaster_start_time", "pg_conf_load_time"]) {
     stable(`${name}() -> timestamptz`, ({ database }) => database.cluster.startMicros + UNIX_EPOCH);
   }
-  definer(library, VOLATILE)(
-    "pg_current_wal_lsn|pg_current_wal_insert_lsn|pg_current_wal_flush_lsn() -> pg_lsn",
-    ({ database }) => BigInt(database.feed.currentLsn),
-  );
-  stable("pg_last_wal_receive_lsn|pg_last_wal_replay_lsn() -> pg_lsn", () => null);
-  stable("pg_last_xact_replay_timestamp() -> timestamptz", () => null);
+  definer(library, VOLATILE)("pg_rotate_logfile() -> bool", (backend) => {
+    backend.notice("WARNING", "01000", "rotation not possible because log collection not active");
+    return false;
+  });
   definer(library, VOLATILE)(
     "pg_extension_config_dump(regclass, text) -> void",
     (backend, table, condition) => {

@@ -1,5 +1,5 @@
 // The functions behind the statistics views. Each gives one column of a view.
-import { type Library, VOLATILE } from "../functions/library.ts";
+import { type Library, NULLABLE, VOLATILE } from "../functions/library.ts";
 import { Counts, DatabaseCounts, RelationCounts } from "../state/relation_activity.ts";
 import { definer } from "./catalog_functions.ts";
 import type { SystemContext } from "./context.ts";
@@ -12,6 +12,9 @@ import {
 } from "./activity/counter_rows.ts";
 import { activityRow } from "./pg_views.ts";
 import type { SystemRow } from "./system_table.ts";
+import type { SetFunction } from "../functions/mod.ts";
+import { SqlError } from "../sql_error.ts";
+import { SqlRow } from "../types/mod.ts";
 
 /** By the end of a function's name, the column that it gives and its type. */
 type Getters = Record<string, [column: string, type: string]>;
@@ -160,9 +163,84 @@ function addFolderListings(library: Library): void {
   }
 }
 
+/** The targets of `pg_stat_reset_shared()`, with the first version that has each. */
+const SHARED_TARGETS = {
+  archiver: 15,
+  bgwriter: 15,
+  recovery_prefetch: 15,
+  wal: 15,
+  io: 16,
+  checkpointer: 17,
+  slru: 17,
+};
+
+/** Since version 17, NULL stands for all targets. */
+function resetShared(
+  { database, version, statementMicros }: SystemContext,
+  target: string | null = null,
+): string | null {
+  if (target === null && version < 17) return null;
+  const known = Object.entries(SHARED_TARGETS).flatMap(([name, since]) =>
+    since <= version ? name : []
+  );
+  if (target !== null && !known.includes(target)) {
+    throw new SqlError("22023", `unrecognized reset target: "${target}"`, {
+      hint: `Choose one of these: ${known.join(", ")}.`,
+    });
+  }
+
+  for (const name of target === null ? known : [target]) {
+    database.cluster.resetMicros.set(name, statementMicros);
+  }
+  return "";
+}
+
+function addOtherResets(library: Library): void {
+  const define = definer(library, { ...VOLATILE, ...NULLABLE });
+  const since17 = definer(library.since(17), VOLATILE);
+  define("pg_stat_reset_shared(target text) -> void", resetShared);
+  since17("pg_stat_reset_shared() -> void", resetShared);
+
+  // The views of these counters have no rows, so only the database's time of reset can change.
+  define("pg_stat_reset_single_function_counters(oid) -> void", ({ database, statementMicros }) => {
+    database.counts.resetMicros = statementMicros;
+    return "";
+  }, VOLATILE);
+  define("pg_stat_reset_slru(target text) -> void", () => "");
+  since17("pg_stat_reset_slru() -> void", () => "");
+  define("pg_stat_reset_subscription_stats(oid) -> void", (_, oid) => {
+    if (oid === 0) throw new SqlError("22023", "invalid subscription OID 0");
+    return "";
+  });
+}
+
+/** `pg_stat_get_activity()`, whose columns differ between versions. NULL stands for all sessions. */
+export const bindActivity: SetFunction["bind"] = ({ context, result }) => (pid) => {
+  const { database, names } = context as SystemContext;
+  const sessions = database.cluster.backends().filter((one) => pid === null || one.pid === pid);
+  return sessions.map((session) => {
+    const row = activityRow(names, session);
+    const tls = session.client.link?.tls;
+    // Only a role that may see the session's state sees how it is connected.
+    if (row.state !== undefined) {
+      Object.assign(row, {
+        ssl: Boolean(tls),
+        sslversion: tls?.version,
+        sslcipher: tls?.cipher,
+        sslbits: tls?.bits,
+      });
+      Object.assign(row, { gss_auth: false, gss_enc: false, gss_delegation: false });
+    }
+    return new SqlRow(result.fields!, result.fields!.map(({ name }) => row[name] ?? null));
+  });
+};
+
 export function addStatisticsFunctions(library: Library): void {
   addGetters(library);
   addFolderListings(library);
+  addOtherResets(library);
+  // Statistics are always read as they are now, and never from a snapshot.
+  definer(library)("pg_stat_get_snapshot_timestamp() -> timestamptz", () => null);
 
   const define = definer(library, VOLATILE);
   define("pg_stat_clear_snapshot|pg_stat_force_next_flush() -> void", () => "");

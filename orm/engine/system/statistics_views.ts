@@ -6,7 +6,7 @@ import type { SystemContext } from "./context.ts";
 import {
   databaseRows,
   indexRow,
-  sinceStart,
+  sinceReset,
   storedIndexes,
   storedTables,
   tableRow,
@@ -224,7 +224,7 @@ export const STATISTICS_VIEWS: Record<string, SystemTable> = {
       stats_reset: "timestamptz",
     },
     hasCounters: true,
-    rows: sinceStart,
+    rows: sinceReset("archiver"),
   },
   pg_stat_bgwriter: {
     columns: {
@@ -242,7 +242,7 @@ export const STATISTICS_VIEWS: Record<string, SystemTable> = {
     },
     // The engine has neither a background writer nor shared buffers, so none of this has happened.
     hasCounters: true,
-    rows: sinceStart,
+    rows: sinceReset("bgwriter"),
   },
   pg_stat_gssapi: {
     columns: { pid: "int4", gss_authenticated: "bool", principal: "text", encrypted: "bool" },

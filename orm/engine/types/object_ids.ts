@@ -14,8 +14,11 @@ function alias(name: string, oids: [number, number]): Type<number> {
       const value = oid.parse(text, context);
       return context.currentOid?.(name, value) ?? value;
     },
-    format: (value, context) =>
-      value === 0 ? "-" : context.objectNames?.format(name, value) ?? String(value),
+    format(value, context) {
+      // A dash would be the name of an operator.
+      if (value === 0) return name.startsWith("regoper") ? "0" : "-";
+      return context.objectNames?.format(name, value) ?? String(value);
+    },
   };
 }
 

@@ -1,6 +1,6 @@
 // The built-in functions as statements see them.
-import { systemPrivileges } from "../../catalog/acl.ts";
-import type { SystemPrivileges } from "../../catalog/objects.ts";
+import { routineKey, systemPrivileges } from "../../catalog/acl.ts";
+import type { CatalogObject, Routine, SystemPrivileges } from "../../catalog/objects.ts";
 import { builtins, type SqlFunction } from "../../functions/mod.ts";
 import { WINDOW_SIGNATURES } from "../../functions/window.ts";
 import { saveObject } from "../catalog_changes.ts";
@@ -33,4 +33,27 @@ export function saveHolder(backend: CommandContext, holder: SystemPrivileges): S
   // Saving a new object gives it the default privileges.
   if (!holder.oid) saveObject(backend, { ...holder, oid });
   return saveObject(backend, { ...holder, oid }, "share update exclusive");
+}
+
+/** A row of `pg_proc`. A built-in one has its `prokind` as `form`. */
+type Listed = Routine & { form?: string; extension?: string };
+
+/** Whether a routine is not a procedure, an aggregate or a window function. */
+export function isPlainFunction({ kind, aggregate, form = "f" }: Listed): boolean {
+  return kind === "function" && !aggregate && form === "f";
+}
+
+/** The built-in extension that has a function. */
+export function extensionOf(
+  { catalog }: CommandContext,
+  routine: Listed,
+): CatalogObject | undefined {
+  return catalog.extension(routine.extension);
+}
+
+export function requireExecutable({ catalog, names }: CommandContext, routine: Listed): void {
+  const holder = routine.form
+    ? systemPrivileges(catalog, "function", routineKey(catalog, routine))
+    : routine;
+  names.rights.require(holder, "execute");
 }

@@ -139,6 +139,8 @@ export function databaseRows(
 }
 
 /** The one row of a view about a process that the engine does not have. */
-export function sinceStart({ database }: SystemContext): SystemRow[] {
-  return [{ stats_reset: timestampOf(database.cluster.startMicros) }];
+export function sinceReset(target: string): (backend: SystemContext) => SystemRow[] {
+  return ({ database: { cluster } }) => [
+    { stats_reset: timestampOf(cluster.resetMicros.get(target) ?? cluster.startMicros) },
+  ];
 }
