@@ -36,7 +36,7 @@ export interface RecordedTables {
   classes: Numbers<"oid" | "method" | "intype" | "keytype"> & Texts<"name"> & Flags<"default">;
   families: Numbers<"oid">;
   familyOperators: Numbers<"oid" | "family" | "method" | "strategy" | "opr">;
-  familyFunctions: Numbers<"oid" | "family" | "num" | "routine">;
+  familyFunctions: Numbers<"oid" | "family" | "num" | "routine" | "lefttype">;
   types:
     & Numbers<"oid" | "len" | "relid" | "elem" | "array" | "collation">
     & Numbers<"input" | "output" | "receive" | "send" | "subscript" | "analyze">

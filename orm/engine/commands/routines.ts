@@ -276,7 +276,9 @@ function checkResultTypes({ catalog }: CommandContext, routine: Routine): void {
 
   const isInternal = ({ sqlName }: t.Type) => sqlName === "internal";
   if (results.some(isInternal) && !inputs.some(isInternal)) {
-    throw invalid('unsafe use of pseudo-type "internal"');
+    throw new SqlError("42P13", 'unsafe use of pseudo-type "internal"', {
+      detail: "To return internal, take an argument of that type.",
+    });
   }
 }
 

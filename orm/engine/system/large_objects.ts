@@ -65,7 +65,7 @@ function unlink(backend: SystemContext, oid: number): number {
   return 1;
 }
 
-function create(backend: SystemContext, oid: number, bytes = new Uint8Array()): number {
+function create(backend: SystemContext, oid: number, bytes: Uint8Array = new Uint8Array()): number {
   const object = new LargeObject(backend, oid || backend.database.newOid(), true);
   if (object.owner !== undefined) {
     if (oid === 0) return create(backend, 0, bytes);

@@ -227,7 +227,6 @@ export const bindActivity: SetFunction["bind"] = ({ context, result }) => (pid) 
         ssl: Boolean(tls),
         sslversion: tls?.version,
         sslcipher: tls?.cipher,
-        sslbits: tls?.bits,
       });
       Object.assign(row, { gss_auth: false, gss_enc: false, gss_delegation: false });
     }

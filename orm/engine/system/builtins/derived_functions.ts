@@ -4,7 +4,7 @@
 import { findConversion } from "../../analyzer/coercion.ts";
 import { bestMatches, exactMatch } from "../../analyzer/overloads.ts";
 import { bindInRange } from "../../analyzer/windows.ts";
-import { systemTypes } from "../../catalog/builtin_types.ts";
+import { aclitem, systemTypes } from "../../catalog/builtin_types.ts";
 import { inputsOf, isRoutine } from "../../catalog/objects.ts";
 import {
   functionOid,
@@ -30,6 +30,7 @@ import { baseType } from "../../plan/expr.ts";
 import { SqlError, unsupported } from "../../sql_error.ts";
 import { raise } from "../../types/errors.ts";
 import * as exact from "../../types/exact.ts";
+import { tid } from "../../types/handles.ts";
 import * as t from "../../types/mod.ts";
 import { findBuiltin } from "../builtin_entries.ts";
 import type { SystemContext } from "../context.ts";
@@ -45,6 +46,9 @@ const HASH = 405;
 /** The numbers of a B-tree's operators and support functions (PostgreSQL 15, section 38.16). */
 const STRATEGIES = { less: 1, greater: 5 };
 const SUPPORT = { compare: 1, inRange: 3 };
+
+/** The types that PostgreSQL hashes by their layout in memory, which the engine does not have. */
+const UNHASHED = [tid.oid, t.oidvector.oid, aclitem.oid];
 
 /** The functions that PostgreSQL runs only for an aggregate, with their names in its message. */
 const ONLY_IN_AGGREGATES: Record<string, string> = {
@@ -162,13 +166,13 @@ function* fromOperatorFamilies(version: number): Iterable<Derivation> {
   const operators = byOid(recorded("operators", version));
   const families = Map.groupBy(recorded("familyOperators", version), ({ family }) => family);
 
-  for (const { family, num, routine } of recorded("familyFunctions", version)) {
+  for (const { family, num, routine, lefttype } of recorded("familyFunctions", version)) {
     const members = families.get(family)!;
     const symbol = (wanted: number) =>
       operators.get(members.find(({ strategy }) => strategy === wanted)!.opr)!.name;
     const { method } = members[0]!;
 
-    if (method === HASH) yield [routine, bindHash];
+    if (method === HASH && !UNHASHED.includes(lefttype)) yield [routine, bindHash];
     if (method === BTREE && num === SUPPORT.inRange) yield [routine, bindInRange];
     if (method === BTREE && num === SUPPORT.compare) {
       yield [routine, asComparison(symbol(STRATEGIES.less), symbol(STRATEGIES.greater))];
