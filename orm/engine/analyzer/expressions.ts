@@ -43,6 +43,7 @@ import {
   isDistinct,
   isRowConstructor,
   isTest,
+  isWholeNull,
   not,
   quantify,
   sharing,
@@ -306,6 +307,7 @@ function analyzeNode(scope: Scope, node: Expression): Expr {
       }
       return not(condition(scope, node.args[0]!, "NOT"));
     case "is":
+      if (node.isOfWhole) return isWholeNull(scope, analyze(node.arg), node.negated);
       return isTest(scope, analyze(node.arg), node.test, node.negated);
     case "distinct":
       return isDistinct(scope, analyze(node.args[0]!), analyze(node.args[1]!), pos);

@@ -268,6 +268,18 @@ export function isTest(
   });
 }
 
+/** IS [NOT] DISTINCT FROM NULL. Unlike IS NULL, it does not look at the fields of a row. */
+export function isWholeNull(scope: Scope, arg: Expr, negated: boolean): Expr {
+  if (!isRow(arg.type)) return isTest(scope, arg, "null", negated);
+  const id = `IS ${negated ? "" : "NOT "}DISTINCT FROM NULL`;
+  return call(t.bool, [arg], {
+    id,
+    strict: false,
+    run: (value) => (value === null) !== negated,
+    print: ([text]) => `(${text} ${id})`,
+  });
+}
+
 /** `left operator ANY (array)`, or ALL. */
 export function quantify(
   scope: Scope,

@@ -389,14 +389,21 @@ function claimTruncated(backend: CommandContext, statement: Of<Definition, "trun
   const { catalog } = backend;
   const tables = new Set(namedTables(backend, statement));
 
-  // The loop also visits the tables that it adds.
-  for (const table of tables) {
-    claimTable(backend, table, "TRUNCATE");
-    for (const key of referencesInto(catalog, table)) {
-      const referrer = catalog.get(key.parent);
-      if (tables.has(referrer)) continue;
-      if (!statement.cascade) throw stillReferenced(table, referrer);
+  // Each round adds the tables that refer to those of the last, oldest first.
+  for (let round = [...tables]; round.length > 0;) {
+    const referrers = new Set<Table>();
+    for (const table of round) {
+      claimTable(backend, table, "TRUNCATE");
+      for (const key of referencesInto(catalog, table)) {
+        const referrer = catalog.get(key.parent);
+        if (tables.has(referrer)) continue;
+        if (!statement.cascade) throw stillReferenced(table, referrer);
+        referrers.add(referrer);
+      }
+    }
 
+    round = [...referrers].sort((a, b) => a.oid - b.oid);
+    for (const referrer of round) {
       backend.notice("NOTICE", "00000", `truncate cascades to table "${referrer.name}"`);
       backend.names.rights.require(referrer, "truncate");
       tables.add(referrer);

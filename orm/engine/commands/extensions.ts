@@ -22,6 +22,7 @@ import type { CommandContext } from "./context.ts";
 import { ExtensionFiles } from "./extension_files.ts";
 import { recorded } from "../catalog/recorded.ts";
 import { builtinFunctions } from "./builtins/functions.ts";
+import { applyDefaultPrivileges } from "./builtins/functions.ts";
 
 /** The trigger function of the extension `moddatetime`. */
 const STAMP_TIME = `BEGIN
@@ -206,6 +207,7 @@ export function createExtension(
     comment,
     ...files ? { version, requires, isRelocatable } : { chosenVersion: version },
   });
+  if (!files) applyDefaultPrivileges(backend, saved);
   const script = files?.script(undefined, version) ??
     [...declarations(backend, name), ...extension.script ? [extension.script] : []].join(";");
   if (script) createMembers(backend, saved, script);

@@ -94,6 +94,7 @@ export function expandLike(
     })),
     ...constraints.map((one) => ({
       ...parseWhole(constraintDefinition(backend, one), tableConstraint, backend.version)!,
+      isCopied: true,
       name: one.type === "check" ? one.name : undefined,
       comment: one.type === "check" && like.including.has("comments") ? one.comment : undefined,
     })),

@@ -120,6 +120,8 @@ export type Expression =
       | { kind: "coalesce" | "nullif" | "greatest" | "least" | "grouping"; args: Expression[] }
       | {
         kind: "is";
+        /** It was written as IS [NOT] DISTINCT FROM NULL. */
+        isOfWhole?: boolean;
         test: "null" | "true" | "false" | "unknown";
         negated: boolean;
         arg: Expression;

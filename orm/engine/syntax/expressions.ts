@@ -165,7 +165,17 @@ function isTest(p: Parser, arg: Expression): Expression {
   const test = p.choose("null", "true", "false", "unknown");
   if (test) return { kind: "is", pos, arg, test, negated };
   if (p.accept("distinct from")) {
-    return negate(negated, { kind: "distinct", pos, args: [arg, expression(p, IS)] });
+    const args = [arg, expression(p, IS)];
+    const nullAt = args.findLastIndex((side) => side.kind === "literal" && side.type === "null");
+    if (nullAt < 0) return negate(negated, { kind: "distinct", pos, args });
+    return {
+      kind: "is",
+      pos,
+      arg: args[1 - nullAt]!,
+      test: "null",
+      negated: !negated,
+      isOfWhole: true,
+    };
   }
   if (p.accept("document")) return negate(negated, builtinCall("xmlisdocument", [arg], pos));
   const json = jsonPredicate(p, arg, pos);

@@ -71,6 +71,8 @@ export type ConstraintDefinition = ConstraintBody & Deferral & {
   notEnforced?: boolean;
   notValid: boolean;
   comment?: string | undefined;
+  /** Whether LIKE has taken it from another table. */
+  isCopied?: boolean;
 };
 
 /** `null` stands for NO MINVALUE, NO MAXVALUE and RESTART without a value. */

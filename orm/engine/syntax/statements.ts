@@ -227,7 +227,7 @@ function explain(p: Parser): Statement {
 
 function lock(p: Parser): Statement {
   p.accept("table");
-  const tables = p.list(tableName);
+  const tables = p.list(tableName).map((name) => ({ ...name, pos: undefined }));
   const mode = p.optional(
     "in",
     () =>

@@ -1,5 +1,13 @@
 // The built-in functions as statements see them.
-import { routineKey, systemPrivileges } from "../../catalog/acl.ts";
+import {
+  BOOTSTRAP_ROLE,
+  EVERYBODY,
+  functionKey,
+  initialAcl,
+  routineKey,
+  systemPrivileges,
+  withGrant,
+} from "../../catalog/acl.ts";
 import type { CatalogObject, Routine, SystemPrivileges } from "../../catalog/objects.ts";
 import { builtins, type SqlFunction } from "../../functions/mod.ts";
 import { WINDOW_SIGNATURES } from "../../functions/window.ts";
@@ -33,6 +41,34 @@ export function saveHolder(backend: CommandContext, holder: SystemPrivileges): S
   // Saving a new object gives it the default privileges.
   if (!holder.oid) saveObject(backend, { ...holder, oid });
   return saveObject(backend, { ...holder, oid }, "share update exclusive");
+}
+
+/** Gives the functions of a new built-in extension the default privileges of their creator. */
+export function applyDefaultPrivileges(
+  backend: CommandContext,
+  { name, schema }: CatalogObject,
+): void {
+  // The functions of a trusted extension belong to the first role, unless a superuser creates it.
+  const { role } = backend.names.rights;
+  const creator = role.superuser ? role.oid : BOOTSTRAP_ROLE;
+  const acl = initialAcl(
+    backend.catalog,
+    { ...functionHolder(backend, "", name), schema },
+    creator,
+  );
+  if (!acl) return;
+
+  const members = builtinFunctions(backend).filter(({ extension }) => extension === name);
+  for (const key of new Set(members.map(functionKey))) {
+    const holder = functionHolder(backend, key, name);
+    // The extension's script would take the right away from PUBLIC afterwards.
+    const granted = acl.filter(({ grantee }) => !holder.isRestricted || grantee !== EVERYBODY);
+    saveHolder(backend, {
+      ...holder,
+      owner: creator,
+      acl: granted.reduce(withGrant, holder.acl ?? []),
+    });
+  }
 }
 
 /** A row of `pg_proc`. A built-in one has its `prokind` as `form`. */
