@@ -24,6 +24,7 @@ import { NPM, run } from "../_programs.ts";
 import { describeSize, measure } from "./package_size.ts";
 import { listPublished, readConfig, ROOT } from "../_project.ts";
 import { NODE_FOLDER, relativeSpecifier } from "./rewrite.ts";
+import { withoutCloning } from "./_spreads.ts";
 
 /** Exports that need Deno itself: elsewhere their import says so. */
 export const NEEDS_DENO = /^\.\/cloud\/(?:container|platform)/;
@@ -177,7 +178,8 @@ export async function bundleModules(
   const paths = listPublished().filter((path) => path.endsWith(".ts") && path !== `${LOADER}.ts`);
   const scripts = new Map<string, string>();
   for (const [index, path] of paths.entries()) {
-    scripts.set(scriptOf(path), compileScript(path, readPublished(path), "_std"));
+    const code = compileScript(path, readPublished(path), "_std");
+    scripts.set(scriptOf(path), withoutCloning(code, path));
     showCount(index + 1, paths.length);
   }
   stampBuild(scripts);

@@ -2,6 +2,7 @@
 import { assertEquals } from "@std/assert";
 import { usedGaps } from "./node_gaps.ts";
 import { redirectBuiltIns } from "./rewrite.ts";
+import { withoutCloning } from "./_spreads.ts";
 
 const withoutImports = (code: string) =>
   redirectBuiltIns(code, "kv/a.js").replaceAll(/^import .*\n/gm, "");
@@ -21,6 +22,16 @@ Deno.test("redirectBuiltIns() wraps receivers, also nested ones and those in opt
   for (const [code, expected] of Object.entries(cases)) {
     assertEquals(withoutImports(code), expected);
   }
+});
+
+Deno.test("withoutCloning() changes only the literals of system catalogs that extend a spread", () => {
+  const rest = "({ ...a } = { b, ...c }); '{ ...a, b }'";
+  const code = `f({ ...a, b: { ...c, ...d } }); ${rest}`;
+  assertEquals(
+    withoutCloning(code, "orm/engine/system/a.ts"),
+    `f({ ...null, ...a, b: { ...null, ...c, ...d } }); ${rest}`,
+  );
+  assertEquals(withoutCloning(code, "kv/a.ts"), code);
 });
 
 Deno.test("redirectBuiltIns() imports a global only where the file does not declare it", () => {
