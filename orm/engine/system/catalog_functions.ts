@@ -114,6 +114,9 @@ function addObjectIds(library: Library): void {
         return backend.objectNames.parse(type.name, text);
       } catch (error) {
         if (!(error instanceof SqlError)) throw error;
+        // Version 15 forgives only the absence of the object itself, not that of an argument's type.
+        const hasArguments = type.name === "regprocedure" || type.name === "regoperator";
+        if (backend.version < 16 && hasArguments && error.code === "42704") throw error;
         const isMalformed = backend.version >= 16 && MALFORMED_NAME.includes(error.code);
         // What only PostgreSQL has is missing here. A name in another database stays an error.
         const isLacking = error.code === "0A000" && text.split(".").length < 3;
