@@ -42,12 +42,24 @@ import {
 /** The fields of a timestamp or an interval, with years as they are printed. */
 interface Fields extends CivilDate, ClockTime {
   days: number;
-  dayOfYear: number;
-  isoYear: number;
-  century: number;
   offset: number;
   /** Absent for an interval. */
   abbreviation?: () => string;
+}
+
+// Few templates need the next three, so they are not fields. An interval has no era and months of 30 days.
+
+function dayOfYear({ abbreviation, days, year, month, day }: Fields): number {
+  return abbreviation ? DATE_FIELDS.doy!(days) : (year * 12 + month) * 30 + day;
+}
+
+function isoYear({ abbreviation, days }: Fields): number {
+  const { year } = isoWeekOf(days);
+  return abbreviation ? yearOfEra(year) : year;
+}
+
+function century({ abbreviation, days, year }: Fields): number {
+  return abbreviation ? DATE_FIELDS.century!(days) : year / 100 | 0;
 }
 
 /** Patterns by their names, which are separated by spaces. */
@@ -68,18 +80,18 @@ const NUMBERS = byName<{ width?: number; of(fields: Fields, key: string): number
   "SSSS SSSSS": { width: 0, of: ({ hour, minute, second }) => hour * 3600 + minute * 60 + second },
   YYYY: { of: ({ year }) => year },
   "YYY YY Y": { of: ({ year }, key) => year % 10 ** key.length },
-  IYYY: { of: ({ isoYear }) => isoYear },
-  "IYY IY I": { of: ({ isoYear }, key) => isoYear % 10 ** key.length },
+  IYYY: { of: isoYear },
+  "IYY IY I": { of: (fields, key) => isoYear(fields) % 10 ** key.length },
   MM: { of: ({ month }) => month },
-  DDD: { of: ({ dayOfYear }) => dayOfYear },
+  DDD: { of: dayOfYear },
   IDDD: { width: 3, of: ({ days }) => isoWeekOf(days).week * 7 - 6 + days - mondayOf(days) },
   DD: { of: ({ day }) => day },
   D: { of: ({ days }) => weekdayOf(days) + 1 },
   ID: { width: 1, of: ({ days }) => weekdayOf(days) || 7 },
   W: { of: ({ day }) => Math.trunc((day - 1) / 7) + 1 },
-  WW: { of: ({ dayOfYear }) => Math.trunc((dayOfYear - 1) / 7) + 1 },
+  WW: { of: (fields) => Math.trunc((dayOfYear(fields) - 1) / 7) + 1 },
   IW: { of: ({ days }) => isoWeekOf(days).week },
-  CC: { of: ({ century }) => century },
+  CC: { of: century },
   J: { of: ({ days }) => days + JULIAN_EPOCH },
 });
 
@@ -98,7 +110,7 @@ const dotted = (word: string, key: string) => key.includes(".") ? word.replace(/
 /** The other patterns. `fill` is the padding, or nothing. */
 const WORDS = byName<(fields: Fields, key: string, fill: string) => string>({
   "AM PM A.M. P.M.": ({ hour }, key) => dotted(hour % 24 >= 12 ? "PM" : "AM", key),
-  "AD BC A.D. B.C.": ({ century }, key) => dotted(century < 0 ? "BC" : "AD", key),
+  "AD BC A.D. B.C.": (fields, key) => dotted(century(fields) < 0 ? "BC" : "AD", key),
   MONTH: ({ month }, _, fill) => MONTH_NAMES[month - 1]!.padEnd(9, fill),
   MON: ({ month }) => MONTH_NAMES[month - 1]!.slice(0, 3),
   DAY: ({ days }, _, fill) => DAY_NAMES[weekdayOf(days)]!.padEnd(9, fill),
@@ -136,48 +148,56 @@ function signedPad(value: number, width: number): string {
   return pad(value, value < 0 ? width - 1 : width);
 }
 
-function formatItem({ key, text, prefix }: TemplateItem, fields: Fields): string {
-  if (key === "") return text;
-  if (!fields.abbreviation && CALENDAR_ONLY.test(key)) {
-    throw new SqlError("22007", "invalid format specification for an interval value", {
-      hint: "An interval has no place in the calendar.",
-    });
-  }
+type Printer = (fields: Fields) => string;
+
+function printerOf({ key, text, prefix }: TemplateItem): Printer {
+  if (key === "") return () => text;
+
   const number = NUMBERS.get(key);
   if (number) {
-    return (/^(DDD?|WW)$/.test(key) ? signedPad : pad)(
-      number.of(fields, key),
-      prefix === "FM" ? 0 : number.width ?? key.length,
-    );
+    const padded = /^(DDD?|WW)$/.test(key) ? signedPad : pad;
+    const width = prefix === "FM" ? 0 : number.width ?? key.length;
+    return (fields) => padded(number.of(fields, key), width);
   }
+
   const digits = FRACTION_DIGITS.get(key);
-  if (digits) return signedPad(Math.trunc(fields.micros / 10 ** (6 - digits)), digits);
-  return inCaseOf(text, WORDS.get(key)!(fields, key, prefix ? "" : " "));
+  if (digits) return ({ micros }) => signedPad(Math.trunc(micros / 10 ** (6 - digits)), digits);
+  const word = WORDS.get(key)!;
+  return (fields) => inCaseOf(text, word(fields, key, prefix ? "" : " "));
 }
 
+function withSuffix(print: Printer, suffix: string | undefined): Printer {
+  if (!suffix || suffix === "SP") return print;
+  return (fields) => {
+    const text = print(fields);
+    return /\d$/.test(text) ? text + inCaseOf(suffix, ordinalSuffix(text)) : text;
+  };
+}
+
+const printersOf = memoize((template: string) =>
+  parseDateTemplate(template).map((item) => withSuffix(printerOf(item), item.suffix))
+);
+
 function format(template: string, fields: Fields): string | null {
-  if (template === "") return null;
-  return parseDateTemplate(template).map((item) => {
-    const text = formatItem(item, fields);
-    return item.suffix && item.suffix !== "SP" && /\d$/.test(text)
-      ? text + inCaseOf(item.suffix, ordinalSuffix(text))
-      : text;
-  }).join("");
+  return template === "" ? null : printersOf(template).map((print) => print(fields)).join("");
 }
 
 function formatTimestamp(value: Timestamp, template: string, zone?: TimeZone): string | null {
   if (isInfinite(value)) return null;
   const local = zone ? toLocal(value, zone) : value;
   const days = dayOf(local);
-  const date = civilOf(days);
+  const { year, month, day } = civilOf(days);
+  const { hour, minute, second, micros } = clockOf(timeOf(local));
+  // Spreading the two objects would take longer than all the rest.
   return format(template, {
-    ...date,
-    ...clockOf(timeOf(local)),
+    year: yearOfEra(year),
+    month,
+    day,
+    hour,
+    minute,
+    second,
+    micros,
     days,
-    year: yearOfEra(date.year),
-    isoYear: yearOfEra(isoWeekOf(days).year),
-    dayOfYear: DATE_FIELDS.doy!(days),
-    century: DATE_FIELDS.century!(days),
     offset: zone?.offsetAt(instantOf(value)) ?? 0,
     abbreviation: () => zone?.abbreviationAt(instantOf(value)) ?? "",
   });
@@ -185,15 +205,16 @@ function formatTimestamp(value: Timestamp, template: string, zone?: TimeZone): s
 
 function formatInterval(value: Interval, template: string): string | null {
   if (infinitySign(value)) return null;
+  if (parseDateTemplate(template).some(({ key }) => CALENDAR_ONLY.test(key))) {
+    throw new SqlError("22007", "invalid format specification for an interval value", {
+      hint: "An interval has no place in the calendar.",
+    });
+  }
+
   const { months, days: day, micros } = value;
   const [year, month] = [months / 12 | 0, months % 12];
   const days = daysOf(year, month, day);
-  const derived = {
-    isoYear: isoWeekOf(days).year,
-    dayOfYear: months * 30 + day,
-    century: year / 100 | 0,
-  };
-  return format(template, { ...clockOf(micros), ...derived, year, month, day, days, offset: 0 });
+  return format(template, { ...clockOf(micros), year, month, day, days, offset: 0 });
 }
 
 export function defineDateTimeFormatting(library: Library): void {
