@@ -24,6 +24,9 @@ export interface Token {
 
 export const MAX_NAME_BYTES = 63;
 const BLANK = /[ \t\n\r\f]+|--[^\n\r]*/y;
+/** Most tokens are words in ASCII that are neither too long nor the prefix of a string. */
+const PLAIN_WORD = /[A-Za-z_][\w$]{0,62}(?![\w$'&\x80-\uffff])/y;
+const PLAIN_QUOTED_NAME = /"[ !#-~]{1,63}"(?!")/y;
 const WORD = /[A-Za-z_\x80-\uffff][\w$\x80-\uffff]*/y;
 const NUMBER = /(?:\d+(?:\.(?!\.)\d*)?|\.\d+)(?:[eE][+-]?\d+)?/y;
 /** Since version 16, digits may be grouped by underscores, and integers may have another base. */
@@ -61,7 +64,7 @@ export function decodeText(bytes: Uint8Array): string {
 
 /** Cuts a name to the length that PostgreSQL keeps. */
 export function truncateName(name: string): string {
-  if (name.length * 3 <= MAX_NAME_BYTES) return name;
+  if (name.length * 3 <= MAX_NAME_BYTES || Buffer.byteLength(name) <= MAX_NAME_BYTES) return name;
   return name.slice(0, new TextEncoder().encodeInto(name, new Uint8Array(MAX_NAME_BYTES)).read);
 }
 
@@ -192,7 +195,6 @@ function readToken(source: string, start: number, version: number): Token {
     start,
     end: start + raw.length,
   });
-  if ("(),".includes(source[start]!)) return token("punctuation", source[start]!);
   let raw;
   if ((raw = match(OPENING_QUOTE, source, start))) {
     return readQuoted(source, start, raw.toLowerCase());
@@ -231,15 +233,31 @@ function readToken(source: string, start: number, version: number): Token {
   return token("punctuation", match(PUNCTUATION, source, start)!);
 }
 
+/** A shortcut of `readToken()` for the commonest tokens, which tries one pattern at most. */
+function readPlainToken(source: string, start: number): Token | undefined {
+  const first = source[start]!;
+  if (first === "(" || first === ")" || first === "," || first === ";") {
+    return { kind: "punctuation", text: first, start, end: start + 1 };
+  }
+
+  const raw = match(first === '"' ? PLAIN_QUOTED_NAME : PLAIN_WORD, source, start);
+  if (raw === undefined) return undefined;
+  const end = start + raw.length;
+  return first === '"'
+    ? { kind: "quoted", text: raw.slice(1, -1), start, end }
+    : { kind: "word", text: raw.toLowerCase(), start, end };
+}
+
 /** The tokens of `source`; the last has the kind `end`. */
 export function tokenize(source: string, version = LATEST_VERSION): Token[] {
   const tokens: Token[] = [];
   for (let at = 0; at < source.length;) {
-    const blank = match(BLANK, source, at);
-    if (blank) at += blank.length;
-    else if (source.startsWith("/*", at)) at = skipComment(source, at);
+    const first = source[at];
+    if (first === " " || first === "\n" || first === "\t" || first === "\r" || first === "\f") at++;
+    else if (first === "-" && source[at + 1] === "-") at += match(BLANK, source, at)!.length;
+    else if (first === "/" && source[at + 1] === "*") at = skipComment(source, at);
     else {
-      const token = readToken(source, at, version);
+      const token = readPlainToken(source, at) ?? readToken(source, at, version);
       tokens.push(token);
       at = token.end;
     }

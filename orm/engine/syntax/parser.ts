@@ -1,4 +1,5 @@
 import { tooDeep } from "../types/errors.ts";
+import { memoize } from "../types/memoize.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
 import type { Expression, Name } from "./ast.ts";
 import { type Token, tokenize } from "./lexer.ts";
@@ -25,9 +26,13 @@ export const FUNCTION_OR_TYPE_ONLY = words(
   tablesample verbose`,
 );
 
+const partsOf = memoize((phrase: string) => phrase.split(" "), 1024);
+
 /** A cursor over the tokens of SQL text. A phrase is keywords or symbols separated by blanks. */
 export class Parser {
   readonly #tokens: Token[];
+  /** The result of `keyword()` for each token, which the grammar asks for dozens of times. */
+  readonly #keywords: string[] = [];
   /** The names that were too long, and that no statement has taken yet. */
   readonly cutNames: Token[] = [];
   /** The index of the next token. */
@@ -41,6 +46,8 @@ export class Parser {
     let depth = 0;
     for (const token of this.#tokens) {
       const { kind, text } = token;
+      const isKeyword = kind === "word" || kind === "punctuation" || kind === "operator";
+      this.#keywords.push(isKeyword ? text : "");
       if (token.uncut) this.cutNames.push(token);
       if (
         kind === "punctuation" && (depth += text === "(" ? 1 : text === ")" ? -1 : 0) > MAX_NESTING
@@ -64,15 +71,19 @@ export class Parser {
 
   /** The keyword or symbol ahead, or "" for any other token. */
   keyword(ahead = 0): string {
-    const { kind, text } = this.peek(ahead);
-    return kind === "word" || kind === "punctuation" || kind === "operator" ? text : "";
+    return this.#keywords[this.index + ahead] ?? "";
   }
 
   at(phrase: string, ahead = 0): boolean {
     const first = this.keyword(ahead);
-    return first === phrase ||
-      (phrase[first.length] === " " && phrase.startsWith(first) &&
-        this.at(phrase.slice(first.length + 1), ahead + 1));
+    if (first.length >= phrase.length) return first === phrase;
+    return phrase[first.length] === " " && this.#atWords(phrase, ahead);
+  }
+
+  #atWords(phrase: string, ahead: number): boolean {
+    const parts = partsOf(phrase);
+    for (let i = 0; i < parts.length; i++) if (this.keyword(ahead + i) !== parts[i]) return false;
+    return true;
   }
 
   atStatementEnd(): boolean {
@@ -81,7 +92,7 @@ export class Parser {
 
   accept(phrase: string): boolean {
     if (!this.at(phrase)) return false;
-    this.index += phrase.includes(" ") ? phrase.split(" ").length : 1;
+    this.index += phrase.length === this.keyword().length ? 1 : partsOf(phrase).length;
     return true;
   }
 
@@ -92,7 +103,7 @@ export class Parser {
 
   /** Consumes the first of the phrases that matches. */
   choose<const T extends string>(...phrases: readonly T[]): T | undefined {
-    return phrases.find((phrase) => this.accept(phrase));
+    for (let i = 0; i < phrases.length; i++) if (this.accept(phrases[i]!)) return phrases[i];
   }
 
   expect(phrase: string): void {
