@@ -25,7 +25,7 @@ import { indexAccess } from "../executor/indexes.ts";
 import { tableWriter } from "../executor/table_writer.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
 import type { Task } from "../state/wait.ts";
-import { Snapshot } from "../storage/versions.ts";
+import { heapOf, Snapshot } from "../storage/versions.ts";
 import type { Of } from "../syntax/ast.ts";
 import type { Alteration, Definition } from "../syntax/statement_ast.ts";
 import {
@@ -615,6 +615,7 @@ function* alterAll(
     if (
       !alterations.some(({ kind }) => /^(?:add|alterColumn|validate|attach|inherit)/.test(kind))
     ) continue;
+    if (!backend.transaction.latest(heapOf(table.oid))) continue;
     const old = Catalog.of(original, backend.catalog.builtins), before = old.get(table.oid);
     // Columns that were added without a rewrite have one value, which has been checked.
     const additions = alterations.filter(({ kind }) => kind !== "dropColumn");

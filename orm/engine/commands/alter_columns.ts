@@ -43,6 +43,7 @@ import {
   checkToastable,
   replaceRows,
   reshapeStored,
+  rewriteEmptyTable,
   rewriteRows,
   storeColumnDefault,
   storeGeneration,
@@ -78,10 +79,7 @@ function hasStableText(type: Type): boolean {
 /** Records the value of a new last column for all stored rows, unless it has to be written to each. */
 function recordMissing(backend: CommandContext, table: Table, initial: Expr): boolean {
   const column = table.columns.at(-1)!, type = backend.catalog.type(column.type);
-  if (
-    column.generated || hasConstraints(backend, type) || isVolatile(initial) ||
-    !backend.transaction.latest(heapOf(table.oid))
-  ) return false;
+  if (column.generated || hasConstraints(backend, type) || isVolatile(initial)) return false;
   const value = rowFunction(rootScope(backend), [], [initial])([])[0]!;
   if (value === null ? column.notNull : !hasStableText(type)) return false;
   const text = value === null ? null : type.format(value, neutralContext(backend));
@@ -145,7 +143,8 @@ export function* addColumn(
   reshapeStored(backend, before, old.oid);
   const [table, scope] = [backend.catalog.get(old.oid), rootScope(backend)];
   const initial = columnDefault(scope, table, old.columns.length);
-  if (!recordMissing(backend, table, initial)) {
+  if (!backend.transaction.latest(heapOf(table.oid))) rewriteEmptyTable(backend, table.oid);
+  else if (!recordMissing(backend, table, initial)) {
     const compute = rowFunction(scope, [], [initial]), { generate } = tableWriter(backend, table);
     const fill = (values: Row) => generate(withValue(values, -1, compute([])[0]!));
     yield* rewriteRows(backend, table.oid, fill);

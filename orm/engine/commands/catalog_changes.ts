@@ -200,7 +200,7 @@ export function saveObject<T extends CatalogObject>(
   }
   checkForeign(catalog, object);
   if (object.parent) checkChangeable(catalog.get(object.parent));
-  for (const { on } of dependenciesOf(catalog, object)) {
+  for (const { on } of dependenciesOf(catalog, withChangedColumns(object, old))) {
     transaction.lock(-on[0], TABLE_LOCKS["access share"]);
   }
   if (old) {
@@ -208,9 +208,15 @@ export function saveObject<T extends CatalogObject>(
     object = successorOf(old, object);
   }
   // Its names and definitions are slices of a script, which may be a whole dump.
-  detachMembers(object);
+  detachMembers(object, old);
   for (const tree of CATALOG_TREES) transaction.writes.put(tree, object);
   return object;
+}
+
+/** Whoever drops what an unchanged column depends on already finds that column, and waits for its table. */
+function withChangedColumns(object: CatalogObject, old: CatalogObject | undefined): CatalogObject {
+  if (object.kind !== "table" || old?.kind !== "table") return object;
+  return { ...object, columns: object.columns.filter((column, i) => column !== old.columns[i]) };
 }
 
 export function newPlace(backend: CommandContext, name: string, schema = 0, parent = 0): Place {

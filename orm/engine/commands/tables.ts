@@ -77,12 +77,25 @@ export function* replaceRows(
   // The rows have been taken from a version of the table that must stay the latest during the pauses.
   backend.transaction.lockTable(backend.catalog.get(oid), mode);
   const rows = given instanceof NewRows ? given : yield* NewRows.of(backend, given);
-  saveObject(
-    backend,
-    { ...backend.catalog.get(oid), layout: backend.database.newOid(), missing: undefined },
-    mode,
-  );
+  renewLayout(backend, oid, mode);
   yield* storeRows(backend, oid, rows);
+}
+
+function renewLayout(backend: CommandContext, oid: number, mode: TableLockMode): void {
+  const layout = backend.database.newOid();
+  saveObject(backend, { ...backend.catalog.get(oid), layout, missing: undefined }, mode);
+}
+
+/** Like `rewriteRows()` for a table without rows whose keys keep their types. It compiles no index. */
+export function rewriteEmptyTable(backend: CommandContext, oid: number): void {
+  const { catalog, transaction: { writes } } = backend;
+  renewLayout(backend, oid, "access exclusive");
+  writes.clear(oid);
+  noteSize(backend, oid, undefined);
+  for (const index of catalog.children(oid, "index")) {
+    writes.clearIndex(index.oid);
+    noteSize(backend, index.oid, undefined);
+  }
 }
 
 /** Replaces all rows without a change of layout, so that older snapshots can still be read. */

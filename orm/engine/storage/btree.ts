@@ -296,11 +296,19 @@ export class Cursor<T> {
   }
 }
 
-/** The items of the probe's range, or of the whole tree. */
-export function collect<T>(tree: Tree<T>, probe?: Probe<T>): T[] {
-  const items = [];
-  for (let cursor = new Cursor(tree, probe), item; (item = cursor.next()) !== undefined;) {
-    items.push(item);
+function collectInto<T>(found: T[], node: Node<T>, probe: Probe<T>): void {
+  const items = node.items(), { children } = node;
+  for (let i = search(items, probe); i < items.length; i++) {
+    if (children) collectInto(found, children[i]!, probe);
+    // An inner node has the last item of each child.
+    if (probe(items[i]!) !== 0) return;
+    if (!children) found.push(items[i]!);
   }
+}
+
+/** The items of the probe's range, or of the whole tree. */
+export function collect<T>(tree: Tree<T>, probe: Probe<T> = () => 0): T[] {
+  const items: T[] = [];
+  if (tree) collectInto(items, tree, probe);
   return items;
 }

@@ -61,8 +61,16 @@ export function detachRow(row: readonly Value[], like: readonly Value[] | undefi
   }
 }
 
-/** Detaches the strings in an object of the catalog. */
-export function detachMembers(object: object): void {
+/** Detaches the strings in an object of the catalog, except in the parts that it shares with its earlier version. */
+export function detachMembers(object: object, earlier: object = {}): void {
+  const members = object as Record<string, Value>;
   visits = 0;
-  detachProperties(object, 0);
+  for (const name of Object.keys(object)) {
+    const value = members[name]!, known = (earlier as typeof members)[name];
+    if (value === known) {
+      // An equal string may still be another slice.
+      if (typeof known === "string") members[name] = known;
+    } else if (Array.isArray(value) && Array.isArray(known)) detachMembers(value, known);
+    else members[name] = detached(value, 1);
+  }
 }
