@@ -189,7 +189,6 @@ export function located<T>(position: number | undefined, run: () => T): T {
 /** The visible names and the allowed constructs at one place in a statement. */
 export class Scope<Host extends AnalyzerContext = AnalyzerContext> {
   parent: Scope | undefined;
-  level = new QueryLevel();
   entries: readonly RangeEntry[] = [];
   commonTables: ReadonlyMap<string, CommonTableSource> | undefined;
   /** The name of the clause, for messages. */
@@ -215,7 +214,7 @@ export class Scope<Host extends AnalyzerContext = AnalyzerContext> {
   /** Whether columns are only handed on by a view that is written to, which does not read them. */
   passesColumns = false;
 
-  constructor(readonly analysis: Analysis<Host>) {
+  constructor(readonly analysis: Analysis<Host>, public level: QueryLevel = new QueryLevel()) {
     this.stored = analysis.parameters.stored;
   }
 
@@ -234,7 +233,7 @@ export class Scope<Host extends AnalyzerContext = AnalyzerContext> {
   }
 
   with(changes: Partial<Omit<Scope, "analysis" | "backend" | "version">>): Scope<Host> {
-    return Object.assign(new Scope(this.analysis), this, changes);
+    return Object.assign(new Scope(this.analysis, this.level), this, changes);
   }
 
   in(clause: string, ...allowed: Construct[]): Scope<Host> {

@@ -117,6 +117,7 @@ export class Catalog {
   readonly #families = new Map<number, Derived<RangeFamily>>();
   #rangeRegistries: Registry[] | undefined;
   #tracksStatements: boolean | undefined;
+  #temporarySchemas: Set<number> | undefined;
   #all: CatalogObject[] | undefined;
   #reads: CatalogReads | undefined;
 
@@ -192,6 +193,15 @@ export class Catalog {
   /** Whether `pg_stat_statements` is installed. Every statement asks. */
   get tracksStatements(): boolean {
     return this.#tracksStatements ??= this.extension("pg_stat_statements") !== undefined;
+  }
+
+  /** The OIDs of all sessions' temporary schemas. This search is not recorded. */
+  get temporarySchemas(): ReadonlySet<number> {
+    if (this.#temporarySchemas) return this.#temporarySchemas;
+    const probe = ({ name }: CatalogObject) =>
+      name.startsWith("pg_temp_") ? 0 : compareNames(name, "pg_temp_");
+    const schemas = collect(this.#byName, probe).filter(isTemporarySchema);
+    return this.#temporarySchemas = new Set(schemas.map(({ oid }) => oid));
   }
 
   /** The user-defined range types, without their multiranges. */

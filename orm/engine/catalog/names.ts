@@ -53,7 +53,7 @@ export class Names {
   readonly compiled = new Map<unknown, unknown>();
   readonly #cache = new Map<unknown, unknown>();
   #paths: { explicit: number[]; whole: number[] } | undefined;
-  #environment: number | undefined;
+  #environments: { whole: number; common: number } | undefined;
 
   constructor(
     readonly catalog: Catalog,
@@ -93,14 +93,23 @@ export class Names {
 
   /** All that SQL is compiled for apart from definitions, as one number. */
   get environment(): number {
-    if (this.#environment !== undefined) return this.#environment;
+    return (this.#environments ??= this.#resolveEnvironments()).whole;
+  }
+
+  /** The same without the session's temporary schema. */
+  get commonEnvironment(): number {
+    return (this.#environments ??= this.#resolveEnvironments()).common;
+  }
+
+  #resolveEnvironments(): { whole: number; common: number } {
     const { shared } = this;
     const database = shared.findDatabase(shared.host.config.database);
-    // Only a session that has a temporary schema can tell it from those of others.
     const temporary = this.findSchema("pg_temp");
-    return this.#environment = environmentOf(JSON.stringify(
-      [this.settings, this.path, temporary, database?.owner, shared.localeOf(database)],
-    ));
+    const path = this.path.filter((oid) => oid !== temporary);
+    const common = environmentOf(
+      JSON.stringify([this.settings, path, database?.owner, shared.localeOf(database)]),
+    );
+    return { common, whole: temporary ? environmentOf(`${common} ${temporary}`) : common };
   }
 
   /** Whether the current role may look into a schema. */
@@ -163,6 +172,7 @@ export class Names {
     if (schema !== undefined && path[0] && !this.mayUse(path[0])) {
       throw permissionDenied(this.catalog.get(path[0]), pos);
     }
+    if (found.length === 1) return path.includes(found[0]!.schema) ? found : [];
     return path.flatMap((oid) => found.filter((object) => object.schema === oid));
   }
 

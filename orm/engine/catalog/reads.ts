@@ -54,6 +54,20 @@ export class CatalogReads {
     this.isIncomplete ||= part.isIncomplete;
   }
 
+  /** Whether any search has found an object that passes a test. */
+  hasFound(test: (object: CatalogObject) => boolean): boolean {
+    const all = new Set<CatalogReads>([this]);
+    for (const reads of all) {
+      for (const answers of reads.#searches.values()) {
+        for (const found of answers.values()) {
+          if (found && ("oid" in found ? test(found) : found.some(test))) return true;
+        }
+      }
+      for (const part of reads.#parts) all.add(part);
+    }
+    return false;
+  }
+
   /** Takes time in proportion to the searches, however many definitions have changed. */
   holdIn(catalog: Catalog): boolean {
     if (catalog.id === this.#heldIn || catalog.id === this.#heldInBefore) return true;

@@ -1,3 +1,4 @@
+import type { Catalog } from "../catalog/catalog.ts";
 import type { Names } from "../catalog/names.ts";
 import { CatalogReads } from "../catalog/reads.ts";
 import {
@@ -33,11 +34,14 @@ export class Basis {
   /** Told about what is added to the size later, when a constant is first computed. */
   onGrowth: ((bytes: number) => void) | undefined;
   readonly #environment: number;
+  readonly #commonEnvironment: number;
   readonly #namesId: number;
+  #involvesTemporary: boolean | undefined;
 
-  private constructor({ catalog, environment, id }: Names) {
+  private constructor({ catalog, environment, commonEnvironment, id }: Names) {
     this.reads = new CatalogReads(catalog);
     this.#environment = environment;
+    this.#commonEnvironment = commonEnvironment;
     this.#namesId = id;
   }
 
@@ -77,8 +81,20 @@ export class Basis {
 
   holdsIn(names: Names): boolean {
     if (names.id === this.#namesId) return true;
-    return this.isShared && names.environment === this.#environment &&
-      this.reads.holdIn(names.catalog);
+    return this.isShared && names.commonEnvironment === this.#commonEnvironment &&
+      this.reads.holdIn(names.catalog) &&
+      (names.environment === this.#environment || !this.involvesTemporary(names.catalog));
+  }
+
+  /**
+   * Whether its searches, which must hold in `catalog`, have met a temporary object. A search for a name
+   * finds those of all sessions, so without one the name means the same to all.
+   */
+  involvesTemporary(catalog: Catalog): boolean {
+    if (this.#involvesTemporary !== undefined) return this.#involvesTemporary;
+    const schemas = catalog.temporarySchemas;
+    return this.#involvesTemporary = schemas.size > 0 &&
+      this.reads.hasFound(({ oid, schema }) => schemas.has(schema) || schemas.has(oid));
   }
 
   grow(bytes: number): void {
@@ -112,7 +128,7 @@ export function compiledOnce<Session extends CompilingSession, T>(
 
   let found = names.compiled.get(key) as Based<T> | undefined;
   if (!found) {
-    const text = `${typeof key === "string" ? key : idOf(key)} ${names.environment}`;
+    const text = `${typeof key === "string" ? key : idOf(key)} ${names.commonEnvironment}`;
     found = plans.find<T>(text, names) ?? plans.keep(text, Basis.record(session, compile), names);
     names.compiled.set(key, found);
   }

@@ -26,6 +26,7 @@ class Frame {
 
 /** These are parameters, which V8 folds into optimized code. The rest is read from an array. */
 const MAX_NAMED_CONSTANTS = 1000;
+const MAX_SHORT_SOURCE_LENGTH = 1000;
 const MAX_CACHED_SOURCE_LENGTH = 20_000;
 
 /** The memory that the plan, its closures and V8's code take for each character of source. */
@@ -48,7 +49,13 @@ function evaluate(source: Code): Factory {
 }
 
 /** Statements that differ only in tables and constants have the same source. */
-const evaluateCached = memoize(evaluate);
+const evaluateShort = memoize(evaluate, 1024);
+const evaluateLong = memoize(evaluate);
+
+function factoryOf(source: Code): Factory {
+  if (source.length <= MAX_SHORT_SOURCE_LENGTH) return evaluateShort(source);
+  return source.length <= MAX_CACHED_SOURCE_LENGTH ? evaluateLong(source) : evaluate(source);
+}
 
 /** Collects the functions and constants of one statement. */
 export class CodeBuilder {
@@ -156,7 +163,7 @@ export class CodeBuilder {
     return `${name}(x, ${inputs.map((slot) => this.read(slot))})`;
   }
 
-  /** Evaluates the source, and returns one of its functions. */
+  /** Evaluates the source, and returns one of its functions. It ends the use of the builder. */
   link<T>({ name, inputs }: Subroutine): T {
     if (inputs.length > 0) throw new Error(`No plan node fills the slots ${inputs}`);
     const named = this.#constants.slice(0, MAX_NAMED_CONSTANTS);
@@ -164,9 +171,11 @@ export class CodeBuilder {
       ${this.#functions.join("\n")} return ${name};
     });`;
     this.#basis?.grow(source.length * BYTES_PER_CHARACTER);
-    const make = source.length > MAX_CACHED_SOURCE_LENGTH
-      ? evaluate(source)
-      : evaluateCached(source);
+    // A plan keeps its builder, and these take several times the memory of the joined source.
+    this.#functions.length = 0;
+    this.#names.clear();
+
+    const make = factoryOf(source);
     return make(this.#constants, ...named) as T;
   }
 }

@@ -13,7 +13,7 @@ import type { Names } from "../catalog/names.ts";
 import type { Based } from "./basis.ts";
 
 /** The estimated memory that all plans and parsed statements of an engine and its forks may take. */
-export const MAX_CACHE_BYTES: number = Math.min(32 * 1024 * 1024, heapLimitBytes() / 32);
+export const MAX_CACHE_BYTES: number = Math.min(64 * 1024 * 1024, heapLimitBytes() / 32);
 /** The plans under one key, for forks and transactions whose definitions or table sizes differ. */
 const MAX_VARIANTS = 4;
 
@@ -106,17 +106,19 @@ export class PlanCache {
     uncached: 0,
   };
   /** Syntax trees and templates by their texts. They depend on no definition. */
-  readonly parsed = new BoundedMap<unknown>(MAX_CACHE_BYTES / 4);
+  readonly parsed = new BoundedMap<unknown>(MAX_CACHE_BYTES / 8);
+  /** The syntax trees of PL/pgSQL by their texts. A body is compiled for each role and each trigger. */
+  readonly programs = new BoundedMap<unknown>(MAX_CACHE_BYTES / 8);
   /** The entries of `parsed` that were last found by their keys. */
   readonly recent: Entry<unknown>[] = [];
   readonly #compiled = new BoundedMap<Based<unknown>[]>(MAX_CACHE_BYTES * 3 / 4);
 
   get sizeBytes(): number {
-    return this.parsed.sizeBytes + this.#compiled.sizeBytes;
+    return this.parsed.sizeBytes + this.programs.sizeBytes + this.#compiled.sizeBytes;
   }
 
   get evictions(): number {
-    return this.parsed.evictions + this.#compiled.evictions;
+    return this.parsed.evictions + this.programs.evictions + this.#compiled.evictions;
   }
 
   /** Everything under one key has the same type. */

@@ -67,6 +67,11 @@ export interface PlanSource {
   plan(parameters: Parameters, mayLift: boolean): BoundPlan;
 }
 
+function isValid(bound: BoundPlan | undefined, backend: ExecutorContext): boolean {
+  return bound !== undefined && bound.plan.basis.holdsIn(backend.names) &&
+    bound.plan.value.suits(backend);
+}
+
 function sameTypes(a: readonly ResultField[], b: readonly ResultField[]): boolean {
   return a.length === b.length &&
     a.every(({ name, type, typmod }, i) =>
@@ -86,7 +91,11 @@ export class Prepared {
   runs = 0;
   /** Whether the client keeps it under a name. Its literals then keep their values when settings change. */
   isNamed = false;
+  /** The basis of the cached routine that it is part of, until its first plan has been counted there. */
+  keeper: Basis | undefined;
   #bound: BoundPlan | undefined;
+  /** In a routine that sessions share, the plan of each for its own temporary objects. */
+  #temporaryPlans: WeakMap<ExecutorContext, BoundPlan> | undefined;
   /** The columns that the client has been told. */
   #promised: readonly ResultField[] | undefined;
 
@@ -107,7 +116,7 @@ export class Prepared {
 
   /** Makes the next run read the clock again for literals such as `'now'`. */
   forgetClock(): void {
-    if (this.#compiled?.analysis.hasClockLiteral) this.#bound = undefined;
+    if (this.#compiled?.analysis.hasClockLiteral) this.#bound = this.#temporaryPlans = undefined;
   }
 
   /** The types of the parameters, once it has been described. */
@@ -141,9 +150,9 @@ export class Prepared {
       return statement && backend.describeUtility(this.#scope(backend), statement);
     }
 
-    const plan = this.#bound?.plan;
-    if (!plan?.basis.holdsIn(backend.names) || !plan.value.suits(backend)) {
-      const bound = this.#plan(backend, statement.query);
+    if (!isValid(this.#bound, backend)) {
+      const kept = this.#temporaryPlans?.get(backend);
+      const bound = kept && isValid(kept, backend) ? kept : this.#plan(backend, statement.query);
       if (this.#promised && !sameTypes(this.#promised, bound.plan.value.fields)) {
         throw new SqlError("0A000", "cached plan must not change result type", {
           routine: "RevalidateCachedQuery",
@@ -266,7 +275,13 @@ export class Prepared {
       backend.database.plans.compilations.uncached++;
       const literals = earlier && new Map(earlier);
       const plan = compileShared(backend, source?.query ?? query, parameters, { literals });
-      return { plan, literals: undefined };
+      const bound = { plan, literals: undefined };
+      this.keeper?.grow(plan.basis.sizeBytes);
+      this.keeper = undefined;
+      if (backend !== this.backend && plan.basis.involvesTemporary(backend.catalog)) {
+        (this.#temporaryPlans ??= new WeakMap()).set(backend, bound);
+      }
+      return bound;
     }
 
     // A Describe message comes between statements, and reading a literal may run the check of a domain.

@@ -20,8 +20,8 @@ import { Prepared } from "./prepared.ts";
 import type { Result } from "./result.ts";
 import { bindAggregate } from "./user_aggregates.ts";
 
-/** The memory that the syntax tree of a body and the plans of its statements take. */
-const BODY_BYTES_PER_CHARACTER = 200;
+/** The memory that the syntax tree of a body takes. Its plans are counted as they are made. */
+export const BODY_BYTES_PER_CHARACTER = 20;
 
 function isWholeResult(fields: readonly t.Field[], result: t.Type): boolean {
   return !isRow(result) || (fields.length === 1 && isRow(fields[0]!.type));
@@ -138,6 +138,7 @@ function compileSql(
   let statements: Prepared[] = [];
   try {
     statements = sqlStatements(backend, routine, inputs);
+    for (const statement of statements) statement.keeper = Basis.current;
     if (result !== t.voidType) checkResult(backend, statements.at(-1)?.describe(), result);
   } catch (error) {
     if (!(error instanceof SqlError)) throw error;

@@ -15,6 +15,7 @@ import {
 } from "../plan/plan.ts";
 import { PLANNER_SWITCHES, type PlannerSwitch } from "../state/planner_settings.ts";
 import type { Of } from "../syntax/ast.ts";
+import { memoize } from "../types/memoize.ts";
 import * as t from "../types/mod.ts";
 import { Access, type JoinMethod, lookupCost } from "./access.ts";
 import { factor, hashKeys, partition, readsAny, readsOnly, rejectsNulls } from "./conditions.ts";
@@ -35,6 +36,9 @@ import { planAsPostgres, planCatalogsAsPostgres, scanAsPostgres } from "./small/
 type Join = Of<Plan, "join">;
 
 const ZERO = constant(t.int8, 0);
+
+/** The switches that have been looked up, for each value of `Names.settings`. */
+const switchesUnder = memoize((_settings: string) => new Map<PlannerSwitch, boolean>());
 
 function isInner(plan: Join, conditions: Expr[]): boolean {
   if (plan.type === "inner") return true;
@@ -88,7 +92,7 @@ export class Optimizer implements Planner {
   /** The constant expressions that folding has left, since they fail. */
   readonly unfolded: Expr[] = [];
   needsValues = false;
-  readonly #switches = new Map<PlannerSwitch, boolean>();
+  #switches: Map<PlannerSwitch, boolean> | undefined;
   #followsPostgres: boolean | undefined;
 
   constructor(readonly backend: PlannerContext) {
@@ -96,6 +100,7 @@ export class Optimizer implements Planner {
   }
 
   enabled(name: PlannerSwitch): boolean {
+    this.#switches ??= switchesUnder(this.backend.names.settings);
     if (!this.#switches.has(name)) {
       this.#switches.set(name, this.backend.setting(`enable_${name}`) === "on");
     }

@@ -75,6 +75,9 @@ interface PartAssignment {
 export class RoutinePlans {
   readonly statements = new Map<Statement, StatementPlan>();
   readonly assignments = new Map<ColumnTarget, Based<PartAssignment>>();
+
+  /** `keeper` is the basis of the routine, towards whose size they count. */
+  constructor(readonly keeper: Basis | undefined) {}
 }
 
 /** Whether a plan that was made for one type serves the other. A type that was altered is another object. */
@@ -302,6 +305,8 @@ export class Environment {
     const isByNumber = (one: Variable) => one.number && text.includes(one.number);
     const used = new Set(variables.flatMap((one, i) => isByNumber(one) ? i : []));
     const prepared = new Prepared(this.owner, statement, this.#parameters(variables, used));
+    // One that replaces another takes about the same memory.
+    if (!known) prepared.keeper = this.plans.keeper;
     const plan = { variables, prepared, used, hasRun: false };
     this.plans.statements.set(statement, plan);
     return plan;
@@ -367,6 +372,7 @@ export class Environment {
     let known = assignments.get(target);
     if (!known?.basis.holdsIn(backend.names) || !this.#hasTypesOf(known.value.variables)) {
       known = Basis.record(backend, (shared) => this.#compileAssignment(shared, index, path));
+      if (!assignments.has(target)) this.plans.keeper?.grow(known.basis.sizeBytes);
       assignments.set(target, known);
     }
 

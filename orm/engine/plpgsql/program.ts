@@ -1,7 +1,9 @@
 import { isPolymorphic } from "../analyzer/overloads.ts";
 import type { VariableConflict } from "../analyzer/scope.ts";
 import { outputsOf, type Routine } from "../catalog/objects.ts";
+import { Basis } from "../executor/basis.ts";
 import type { RoutineBody } from "../executor/context.ts";
+import { BODY_BYTES_PER_CHARACTER } from "../executor/routines.ts";
 import { EVENT_TRIGGER_VARIABLES, triggerVariables } from "../executor/triggers.ts";
 import { placeWithin, SqlError } from "../sql_error.ts";
 import { sessionOf } from "../state/running_session.ts";
@@ -47,6 +49,16 @@ function predefinedVariables(
   return [...all, { variable: { name: "found", label, type: t.bool, typmod: -1 }, initial: false }];
 }
 
+function sharedProgram({ database, version }: PlpgsqlContext, { body }: Routine): Program {
+  const { programs } = database.plans;
+  const known = programs.get(body)?.use() as Program | undefined;
+  if (known) return known;
+
+  const program = parseProgram(body, version);
+  programs.set(body, program, body.length * BODY_BYTES_PER_CHARACTER);
+  return program;
+}
+
 /** Parses and checks the body of a routine, whose types may still be polymorphic. */
 function readProgram(backend: PlpgsqlContext, routine: Routine, isNew = false): Program {
   const { catalog } = backend, { returns } = routine, label = routine.name;
@@ -61,7 +73,10 @@ function readProgram(backend: PlpgsqlContext, routine: Routine, isNew = false): 
   }
   variables.push({ name: "found", type: t.bool, typmod: -1 });
 
-  const program = parseProgram(routine.body, backend.version);
+  // A new routine may never be called, and the body of DO runs once.
+  const program = isNew || routine.oid === 0
+    ? parseProgram(routine.body, backend.version)
+    : sharedProgram(backend, routine);
   try {
     checkProgram(
       backend,
@@ -89,13 +104,14 @@ function bodyOf(
   result: t.Type,
 ): RoutineBody {
   const plans: Partial<Record<VariableConflict, RoutinePlans>> = {};
+  const keeper = Basis.current;
   const predefined = predefinedVariables(routine, inputs, result);
   const collation = inputCollation(inputs.map(({ type }) => type));
   const outputs = outputsOf(routine).map((output) => routine.parameters.indexOf(output));
   return (args) => {
     const conflict = given ??
       sessionOf(backend).setting("plpgsql.variable_conflict") as VariableConflict;
-    const env = new Environment(backend, plans[conflict] ??= new RoutinePlans(), {
+    const env = new Environment(backend, plans[conflict] ??= new RoutinePlans(keeper), {
       conflict,
       printsParameters,
     });

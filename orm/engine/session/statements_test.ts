@@ -225,6 +225,56 @@ Deno.test("the cache stays within its bytes, and keeps the plans that are in use
   assert(plans.sizeBytes > MAX_CACHE_BYTES / 2, "the constants are counted");
 });
 
+Deno.test("sessions with temporary tables share a routine, and keep their own plans for those tables", async () => {
+  const first = await shop();
+  await first.rows(`
+    CREATE FUNCTION items() RETURNS text LANGUAGE plpgsql AS 'BEGIN RETURN (SELECT max(name) FROM item); END';
+    CREATE FUNCTION notes() RETURNS text LANGUAGE plpgsql AS 'BEGIN RETURN (SELECT max(n) FROM notes); END'`);
+  const second = new Fixture(first.cluster), third = new Fixture(first.cluster);
+  await second.rows("CREATE TEMP TABLE notes AS SELECT 'second' AS n");
+  await third.rows("CREATE TEMP TABLE notes AS SELECT 'third' AS n");
+
+  const { compilations } = first.cluster.first.plans;
+  await first.rows("SELECT items()");
+  const { uncached } = compilations;
+  assertEquals(await second.rows("SELECT items()"), "a");
+  assertEquals(compilations.uncached, uncached);
+
+  assertEquals(await second.rows("SELECT notes()"), "second");
+  assertEquals(await third.rows("SELECT notes()"), "third");
+  assertEquals(await second.cached("SELECT notes()"), "second");
+  assertEquals(await third.cached("SELECT notes()"), "third");
+  await assertRejects(() => first.rows("SELECT notes()"), SqlError, "does not exist");
+
+  await third.rows("CREATE TEMP TABLE item AS SELECT 'hiding' AS name");
+  assertEquals(await second.rows("SELECT items()"), "a");
+  assertEquals(await third.rows("SELECT items()"), "hiding");
+  assertEquals(await first.rows("SELECT items()"), "a");
+});
+
+Deno.test("a function with SECURITY DEFINER is planned once for all callers", async () => {
+  const fixture = await shop();
+  await fixture.rows(`
+    CREATE ROLE ann; CREATE ROLE bob;
+    CREATE FUNCTION who() RETURNS text LANGUAGE plpgsql SECURITY DEFINER SET search_path = ''
+      AS $$ BEGIN RETURN current_user || ' for ' || current_setting('role'); END $$`);
+  assertEquals(await fixture.rows("SET ROLE ann; SELECT who()"), "postgres for ann");
+
+  await fixture.rows("SET ROLE bob");
+  const { compilations } = fixture.cluster.first.plans;
+  const { uncached } = compilations;
+  assertEquals(await fixture.rows("SELECT who(), current_user"), "postgres for bob,bob");
+  assertEquals(compilations.uncached, uncached);
+});
+
+Deno.test("adding columns and checks to an empty table compiles no writer and no index", async () => {
+  const fixture = new Fixture();
+  await fixture.rows("CREATE TABLE t (id int PRIMARY KEY, name text UNIQUE)");
+  await fixture.cached("ALTER TABLE t ADD n int NOT NULL DEFAULT 7, ADD CHECK (id > 0)");
+  assertEquals(await fixture.rows("INSERT INTO t VALUES (1, 'a') RETURNING *"), "1,a,7");
+  await assertRejects(() => fixture.rows("INSERT INTO t VALUES (2, 'a')"), SqlError, "duplicate");
+});
+
 const SCHEMA = `
   CREATE TABLE team (id serial PRIMARY KEY, name text UNIQUE CHECK (name <> ''));
   CREATE TABLE member (

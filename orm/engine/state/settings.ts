@@ -2,6 +2,7 @@ import { BOOTSTRAP_ROLE, ownerOf } from "../catalog/acl.ts";
 import { isMissing } from "../catalog/missing.ts";
 import type { CatalogObject, Routine } from "../catalog/objects.ts";
 import { insufficientPrivilege } from "../catalog/rights.ts";
+import { memoize } from "../types/memoize.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
 import type { SettingClause } from "../syntax/access_ast.ts";
 import { encodingName } from "../types/encodings.ts";
@@ -394,14 +395,25 @@ const DEFINER = "\0definer";
 const ROLE_KEYS = ["session_authorization", "role", DEFINER];
 
 /** The settings that differ between sessions or transactions, and that no compilation should read. */
-const PERSONAL = /\.|^(?:default_)?transaction_|_timeout$|^application_name$|^client_min_messages$/;
+const PERSONAL =
+  /\.|^(?:default_)?transaction_|_timeout$|^application_name$|^client_min_messages$|^role$/;
 
 /** The settings that statements and rows ask for all the time, and that depend on nothing but the set values. */
 const FREQUENT =
   /^(?:transaction_|enable_|session_replication_role$|timezone$|datestyle$|work_mem$|client_|array_nulls$|plpgsql\.)/;
 
-export function affectsPlans(name: string): boolean {
-  return !PERSONAL.test(name);
+/** Plans depend on the current role, but not on how the session came to have it. */
+export const affectsPlans: (name: string) => boolean = memoize((name: string) =>
+  name !== DEFINER && !PERSONAL.test(name)
+);
+
+/** The same object if nothing changes, so that what was derived from it stays valid. */
+function withValue(values: Values, name: string, value: string | undefined): Values {
+  if (values.get(name) === value) return values;
+  const changed = new Map(values);
+  if (value === undefined) changed.delete(name);
+  else changed.set(name, value);
+  return changed;
 }
 
 /** The settings of a session, by lower-case name, and the roles that it acts as. */
@@ -548,8 +560,8 @@ export class Settings {
     const { current } = this.state;
     if (this.#signature?.source === current) return this.#signature.text;
     let text = "";
-    for (const [name, value] of current) {
-      if (affectsPlans(name)) text += `${name}\0${value}\0`;
+    for (const name of [...current.keys()].filter(affectsPlans).sort()) {
+      text += `${name}\0${current.get(name)}\0`;
     }
     this.#signature = { source: current, text };
     return text;
@@ -618,10 +630,15 @@ export class Settings {
   enter(routine: CatalogObject & Pick<Routine, "settings" | "securityDefiner">): () => void {
     const { settings, securityDefiner } = routine;
     if (!securityDefiner && settings.length === 0) return () => {};
-    const before = this.state.current;
+    const before = this.state;
     if (securityDefiner) this.#store(DEFINER, String(ownerOf(this.backend.catalog, routine)), true);
     for (const [name, value] of settings) this.set(name, value, true);
-    return () => this.#restore([DEFINER, ...settings.map(([name]) => name)], before);
+
+    const entered = this.state;
+    return () => {
+      if (this.state === entered && entered.session === before.session) this.state = before;
+      else this.#restore([DEFINER, ...settings.map(([name]) => name)], before.current);
+    };
   }
 
   /** Runs a task with the rights of another role, as a function with SECURITY DEFINER would. */
@@ -651,12 +668,14 @@ export class Settings {
   }
 
   #restore(names: string[], before: Values): void {
-    const current = new Map(this.state.current);
-    for (const name of names) {
-      if (before.has(name)) current.set(name, before.get(name)!);
-      else current.delete(name);
-    }
-    this.state = { ...this.state, current };
+    let { current } = this.state;
+    for (const name of names) current = withValue(current, name, before.get(name));
+    this.#change(this.state.session, current);
+  }
+
+  #change(session: Values, current: Values): void {
+    const { state } = this;
+    if (session !== state.session || current !== state.current) this.state = { session, current };
   }
 
   #roleSetting(name: string): string | undefined {
@@ -734,9 +753,9 @@ export class Settings {
       : name.includes(".") && !DEFINITIONS.has(name)
       ? session.get(name) ?? ""
       : undefined;
-    this.state = {
-      session: lasting === undefined ? session : new Map(session).set(name, lasting),
-      current: new Map(current).set(name, value),
-    };
+    this.#change(
+      lasting === undefined ? session : withValue(session, name, lasting),
+      withValue(current, name, value),
+    );
   }
 }

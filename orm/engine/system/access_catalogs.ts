@@ -87,8 +87,11 @@ function policyText(
   clause: "using" | "check",
   pretty = false,
 ): string | undefined {
-  return policy[clause] &&
-    rowDefinition(backend, policy[clause], backend.catalog.get(policy.parent), pretty);
+  const condition = policy[clause];
+  return condition && backend.names.cached(
+    `policy ${policy.oid} ${clause} ${pretty}`,
+    () => rowDefinition(backend, condition, backend.catalog.get(policy.parent), pretty),
+  );
 }
 
 function localeColumns({ provider, locale, ctype }: Locale): Record<string, string> {
