@@ -10,6 +10,8 @@ import ts from "npm:typescript@5.9.3";
 import { parseScript } from "./rewrite.ts";
 
 const CATALOG_FOLDER = "orm/engine/system/";
+/** Rolldown would remove a plain `...undefined`. */
+const EMPTY_SPREAD = "...globalThis.undefined, ";
 
 /** In the modules of system catalogs, starts such literals with an empty spread. */
 export function withoutCloning(code: string, path: string): string {
@@ -21,5 +23,5 @@ export function withoutCloning(code: string, path: string): string {
     if (first && second && ts.isSpreadAssignment(first)) starts.push(first.getStart());
     ts.forEachChild(node, visit);
   })(parseScript(code));
-  return starts.map((start, i) => code.slice(start, starts[i + 1])).join("...null, ");
+  return starts.map((start, i) => code.slice(start, starts[i + 1])).join(EMPTY_SPREAD);
 }

@@ -1,5 +1,6 @@
 // Slow: it loads the TypeScript compiler.
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertStringIncludes } from "@std/assert";
+import { bundle } from "./_bundle.ts";
 import { usedGaps } from "./node_gaps.ts";
 import { redirectBuiltIns } from "./rewrite.ts";
 import { withoutCloning } from "./_spreads.ts";
@@ -29,9 +30,16 @@ Deno.test("withoutCloning() changes only the literals of system catalogs that ex
   const code = `f({ ...a, b: { ...c, ...d } }); ${rest}`;
   assertEquals(
     withoutCloning(code, "orm/engine/system/a.ts"),
-    `f({ ...null, ...a, b: { ...null, ...c, ...d } }); ${rest}`,
+    `f({ ...globalThis.undefined, ...a, b: { ...globalThis.undefined, ...c, ...d } }); ${rest}`,
   );
   assertEquals(withoutCloning(code, "kv/a.ts"), code);
+});
+
+Deno.test("withoutCloning() adds a spread that bundling keeps", async () => {
+  const path = "orm/engine/system/a.js";
+  const code = withoutCloning("export const f = (a) => ({ ...a, b: 1 });", path);
+  const chunks = await bundle(new Map([[path, code]]), [path]);
+  assertStringIncludes(chunks.get(path)!.code, "...globalThis.undefined");
 });
 
 Deno.test("redirectBuiltIns() imports a global only where the file does not declare it", () => {
