@@ -51,6 +51,7 @@ import { defineXmlQueries } from "./xml/queries.ts";
 import { defineRandomFunctions } from "./random.ts";
 import { defineArrayOrder } from "./array_order.ts";
 import { defineSpecialFunctions } from "./special_functions.ts";
+import { defineOperatorFunctions } from "./extensions/operator_functions.ts";
 
 let registry: Registry | undefined;
 
@@ -74,6 +75,7 @@ export function builtins(): Registry {
   defineHstore(library);
   defineLtree(library);
   defineVectors(library);
+  defineOperatorFunctions(library);
   defineComparisonFunctions(library);
   defineDateTimeFunctions(library);
   defineDateTimeCasts(library);

@@ -80,7 +80,8 @@ export function orderOf(type: t.Type): Compare {
 const EQUAL_IF_IDENTICAL = new Set<t.Type>([t.text, t.name, t.anyenum]);
 
 /** The types whose comparisons can also be called as functions, such as `int4lt`. */
-const HAS_FUNCTIONS = /^(bool|(int|float)\d|oid|name|bpchar|text)$/;
+const HAS_FUNCTIONS =
+  /^(bool|(int|float)\d|oid|name|bpchar|text|citext|cube|hstore|ltree|vector|\w+vec)$/;
 
 function testsEquality({ symbol }: Comparison): boolean {
   return symbol === "=" || symbol === "<>";
@@ -104,7 +105,7 @@ function operatorName(comparison: Comparison, type: t.Type): string {
 }
 
 function functionName(comparison: Comparison, type: t.Type): string {
-  const separator = type === t.text && !testsEquality(comparison) ? "_" : "";
+  const separator = type.extension || (type === t.text && !testsEquality(comparison)) ? "_" : "";
   return type.name + separator + comparison.suffix;
 }
 

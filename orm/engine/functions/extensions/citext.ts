@@ -1,5 +1,5 @@
 /** The extension `citext`: text that ignores case (PostgreSQL 15, appendix F.10). */
-import { lowerCase, trimBlanks, upperCase } from "../../types/text.ts";
+import { compareText, lowerCase, trimBlanks, upperCase } from "../../types/text.ts";
 import type { CallContext } from "../../types/type.ts";
 import { defineExtremes } from "../aggregates.ts";
 import { Library } from "../library.ts";
@@ -13,6 +13,14 @@ import {
 } from "../regexp.ts";
 import { CHARACTERS } from "../sequence.ts";
 import { translate } from "../text.ts";
+
+/** The comparisons by code point, with the signs of the order for which each holds. */
+const PATTERN_COMPARISONS: [symbol: string, suffix: string, signs: number[]][] = [
+  ["~<~", "lt", [-1]],
+  ["~<=~", "le", [-1, 0]],
+  ["~>=~", "ge", [0, 1]],
+  ["~>~", "gt", [1]],
+];
 
 function splitPart(
   context: CallContext,
@@ -35,7 +43,19 @@ export function defineCitext({ registry }: Library): void {
     for (const symbol of ["~~", "~~*"]) defineLike(library, "citext", symbol, right, bindIlike);
   }
   defineRegexSearches(library, "citext", "i");
+  for (const [symbol, suffix, signs] of PATTERN_COMPARISONS) {
+    library.scalar(
+      `citext ${symbol} citext as citext_pattern_${suffix} -> bool`,
+      (a, b) => signs.includes(Math.sign(compareText(lowerCase(a), lowerCase(b)))),
+    );
+  }
   defineExtremes(library, "citext");
+  for (const [name, sign] of [["smaller", -1], ["larger", 1]] as const) {
+    library.generic(
+      `citext_${name}(citext, citext) -> citext`,
+      ({ result }) => (a, b) => result.compare!(a, b) * sign > 0 ? a : b,
+    );
+  }
   library.scalar(
     "strpos(citext, citext) -> int4",
     (text, part) => CHARACTERS.position(lowerCase(text), lowerCase(part)),
