@@ -39,7 +39,7 @@ Deno.test("a missing built-in fails with 0A000, and an unknown name as in Postgr
       "table pg_stat_statements": "42P01",
       "set xmlbinary = hex": "0A000",
       "set nothing = on": "42704",
-      "select null::gtsvector": "0A000",
+      "select 'a'::gtsvector": "0A000",
     })
   ) await assertFails(db.query(text), code);
 });

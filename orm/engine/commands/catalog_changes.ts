@@ -466,10 +466,13 @@ function findByName(
   if (schema !== undefined && noun !== "relation") backend.names.schema(schema);
 
   const isMissingRelation = word === noun && /relation|table|view|sequence/.test(noun);
+  const shown = word === "type" || KINDS_WITH_OWN_NAMES.includes(word)
+    ? nameText(reference.name)
+    : name;
   const place = parent ? ` for table "${parent.name}"` : "";
   throw new SqlError(
     isMissingRelation ? "42P01" : "42704",
-    `${word} "${name}"${place} does not exist`,
+    `${word} "${shown}"${place} does not exist`,
   );
 }
 

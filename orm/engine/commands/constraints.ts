@@ -688,6 +688,25 @@ function mergesWithInherited(
   return true;
 }
 
+/** Keeps the first of the keys that would have the same index, under the first name that any has. */
+function mergeEqualKeys(nodes: ConstraintDefinition[]): ConstraintDefinition[] {
+  const keys = new Map<string, ConstraintDefinition>();
+  return nodes.flatMap((node) => {
+    if (node.kind !== "key") return node;
+    const flags = [node.nullsNotDistinct, node.deferrable, node.deferred, node.period].map(Boolean);
+    const signature = JSON.stringify([node.columns, node.include, flags]);
+
+    const first = keys.get(signature);
+    if (first && !node.primary) {
+      first.name ??= node.name;
+      return [];
+    }
+    const copy = { ...node };
+    keys.set(signature, copy);
+    return copy;
+  });
+}
+
 /** Adds constraints, the primary key first and foreign keys last. The caller checks existing rows for CHECK and NOT NULL. */
 export function* addConstraints(
   backend: CommandContext,
@@ -702,24 +721,13 @@ export function* addConstraints(
       : node.kind === "key" && node.primary
       ? 1
       : 2;
-  const keys = new Set<string>();
-  for (const node of nodes.toSorted((a, b) => rank(a) - rank(b))) {
+  for (const node of mergeEqualKeys(nodes.toSorted((a, b) => rank(a) - rank(b)))) {
     const table = backend.catalog.get(oid);
     if (node.kind === "notNull") {
       addNotNull(backend, table, node);
       continue;
     }
     if (node.kind === "check" && mergesWithInherited(backend, table, node)) continue;
-    if (node.kind === "key") {
-      const signature = JSON.stringify([
-        node.columns,
-        node.include,
-        node.nullsNotDistinct,
-        node.deferrable,
-      ]);
-      if (keys.has(signature) && !node.primary && node.name === undefined) continue;
-      keys.add(signature);
-    }
     saveObject(
       backend,
       node.kind === "check"

@@ -9,7 +9,7 @@ import { viewTarget } from "../analyzer/view_targets.ts";
 import { directTarget } from "../analyzer/write_target.ts";
 import type { CatalogContext } from "../catalog/context.ts";
 import { findTable, wrongKind } from "../catalog/find_table.ts";
-import type { Column, StoredSql, Table } from "../catalog/objects.ts";
+import { type Column, INFORMATION_SCHEMA, type StoredSql, type Table } from "../catalog/objects.ts";
 import { CompiledQuery } from "../executor/query.ts";
 import { BATCH_ROWS } from "../executor/query_run.ts";
 import type { Result } from "../executor/result.ts";
@@ -52,7 +52,10 @@ function checkReplacement({ names, catalog }: CatalogContext, old: Table, column
         { hint: "A column of a view is renamed with ALTER VIEW ... RENAME COLUMN." },
       );
     }
-    if (before.type === after.type && before.collation !== after.collation) {
+    // In the views of earlier releases, the strings of the information schema have no collation.
+    const isCatchingUp = !before.collation && after.collation === "C" &&
+      old.query!.uses.some(([oid]) => names.catalog.find(oid)?.schema === INFORMATION_SCHEMA);
+    if (before.type === after.type && before.collation !== after.collation && !isCatchingUp) {
       throw new SqlError(
         "42P16",
         `cannot change collation of view column "${before.name}" from "${

@@ -32,6 +32,7 @@ function domain(
     name: "value",
     type: base.oid,
     typmod,
+    collation: base === t.varchar ? "C" : undefined,
     default: initial ? stored(initial) : undefined,
   };
   const type = { kind: "domain", oid, name, schema: INFORMATION_SCHEMA, parent: 0, value } as const;
