@@ -165,6 +165,10 @@ function setFiring(
   const { catalog, rights } = backend.names;
   const found = catalog.children(table.oid, what).filter((one) => one.name === (name ?? one.name));
   if (name && !found[0]) {
+    const parent = { schema: catalog.get(table.schema).name, name: table.name };
+    if (backend.findListed({ kind: what, name: { name }, table: parent }, undefined)) {
+      throw unsupported(`enabling or disabling a single internal ${what}`);
+    }
     throw new SqlError("42704", `${what} "${name}" for table "${table.name}" does not exist`);
   }
   for (const object of found) saveObject(backend, { ...object, enabled });

@@ -2,8 +2,14 @@
 import { childrenOf, withDescendants } from "../catalog/inheritance.ts";
 import { columnIndex } from "../catalog/names.ts";
 import { type NotNull, notNullsOf } from "../catalog/not_null.ts";
-import { type CatalogObject, isTable, type NotNullTraits, type Table } from "../catalog/objects.ts";
-import { SqlError } from "../sql_error.ts";
+import {
+  type CatalogObject,
+  type Domain,
+  isTable,
+  type NotNullTraits,
+  type Table,
+} from "../catalog/objects.ts";
+import { SqlError, unsupported } from "../sql_error.ts";
 import type { Of } from "../syntax/ast.ts";
 import type { Alteration, ConstraintDefinition } from "../syntax/statement_ast.ts";
 import { changeColumn, saveObject } from "./catalog_changes.ts";
@@ -134,6 +140,16 @@ function renameNotNull(backend: CommandContext, table: Table, from: string, to: 
   }
 }
 
+/** Since version 17, `pg_constraint` lists the NOT NULL of a domain. A check of the same name comes first. */
+function isDomainNotNull(
+  { version, catalog }: CommandContext,
+  domain: Domain,
+  name: string,
+): boolean {
+  if (version < 17 || !domain.value.notNull || name !== `${domain.name}_not_null`) return false;
+  return !catalog.children(domain.oid, "constraint").some((check) => check.name === name);
+}
+
 /** Translates a change that names a NOT NULL constraint into one of its column, or makes it at once. */
 export function asColumnChange(
   backend: CommandContext,
@@ -144,6 +160,13 @@ export function asColumnChange(
     change.kind !== "dropConstraint" && change.kind !== "validate" &&
     change.kind !== "renameConstraint"
   ) return change;
+  if (table.kind === "domain" && isDomainNotNull(backend, table, change.name)) {
+    if (change.kind !== "dropConstraint") {
+      throw unsupported("renaming or validating a domain's NOT NULL");
+    }
+    return { kind: "alterColumn", name: "value", change: { kind: "notNull", notNull: false } };
+  }
+
   const found = findNotNull(backend, table, change.name);
   if (!found || !isTable(table)) return change;
   if (change.kind === "renameConstraint") {
