@@ -688,16 +688,25 @@ function mergesWithInherited(
   return true;
 }
 
+/** A text that is equal for constraints with the same index. Those that LIKE copies are never merged. */
+function indexSignature(node: ConstraintDefinition): string | undefined {
+  if (node.isCopied || (node.kind !== "key" && node.kind !== "exclusion")) return undefined;
+  const keys = node.kind === "key"
+    ? [node.columns, node.nullsNotDistinct, node.period]
+    : [node.method, node.keys, node.operators, node.where];
+  const parts = [...keys, node.include, node.deferrable, node.deferred].map((part) => part || null);
+  return JSON.stringify(parts, (member, value) => member === "pos" ? undefined : value);
+}
+
 /** Keeps the first of the keys that would have the same index, under the first name that any has. */
 function mergeEqualKeys(nodes: ConstraintDefinition[]): ConstraintDefinition[] {
   const keys = new Map<string, ConstraintDefinition>();
   return nodes.flatMap((node) => {
-    if (node.kind !== "key") return node;
-    const flags = [node.nullsNotDistinct, node.deferrable, node.deferred, node.period].map(Boolean);
-    const signature = JSON.stringify([node.columns, node.include, flags]);
+    const signature = indexSignature(node);
+    if (signature === undefined) return node;
 
     const first = keys.get(signature);
-    if (first && !node.primary) {
+    if (first && !(node.kind === "key" && node.primary)) {
       first.name ??= node.name;
       return [];
     }
