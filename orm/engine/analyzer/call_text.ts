@@ -5,6 +5,7 @@ import { quoteIdentifier } from "../syntax/quote.ts";
 import type { Field } from "../types/mod.ts";
 import type { Callable } from "./functions.ts";
 import { XML_FORMS } from "./xml_text.ts";
+import { PG_CATALOG } from "../catalog/objects.ts";
 
 function trimmed(side: string) {
   return ([text, characters]: string[]) =>
@@ -47,7 +48,12 @@ export function functionName(
   { routine, extension, name }: Callable,
 ): string {
   const owner = routine ?? catalog.ofKind("extension").find((one) => one.name === extension);
-  return owner ? names.print({ ...owner, name }) : quoteIdentifier(name);
+  if (!owner) return quoteIdentifier(name);
+
+  // This is the only function of an extension that `pg_catalog` has too.
+  const isHidden = extension !== undefined && name === "gen_random_uuid" &&
+    names.path.indexOf(PG_CATALOG) < names.path.indexOf(owner.schema);
+  return names.print({ ...owner, name }, isHidden || undefined);
 }
 
 /** The arguments that the call gives, from the texts of all parameters. */

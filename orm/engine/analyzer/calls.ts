@@ -65,12 +65,12 @@ function bind<R>(
   };
 }
 
-function checkDecorations(node: Call, { fn, args }: ResolvedCall): void {
+function checkDecorations(scope: Scope, node: Call, { fn, args }: ResolvedCall): void {
   const name = nameText(node.name);
   const wrong = (message: string, hint?: string) =>
     new SqlError("42809", message, { position: node.pos, hint });
   if (fn.routine?.kind === "procedure") {
-    throw wrong(`${describeCall(node, args)} is a procedure`, "Run it with CALL.");
+    throw wrong(`${describeCall(scope, node, args)} is a procedure`, "Run it with CALL.");
   }
   if (fn.kind === "window" && !node.over) {
     throw wrong(`window function ${name} requires an OVER clause`);
@@ -118,7 +118,7 @@ export function resolveCall(scope: Scope, node: Call, analyzed?: Expr[]): Resolv
   const resolved = !node.json
     ? resolveOrdinary(scope, node, analyzed)
     : (node.json.passing ? resolveJsonQuery : resolveJsonConstructor)(scope, node, node.json);
-  checkDecorations(node, resolved);
+  checkDecorations(scope, node, resolved);
   scope.trace?.calls.set(node, resolved);
   return resolved;
 }
@@ -306,6 +306,10 @@ function callOfCast(scope: Scope, arg: Expr, type: t.Type): Expr {
   const expr = coerce(scope, arg, type, "explicit");
   const cast = builtins().findCast(arg.type, type);
   if (expr.kind !== "call" || !cast || (!cast.convert && type.category !== "N")) return expr;
+  if (cast.functionName) return expr;
+
   const { cast: _, ...plain } = expr;
-  return { ...plain, print: ([text]) => `${quoteIdentifier(type.name)}(${text})` };
+  const name = () =>
+    type.extension ? scope.backend.names.printType(type) : quoteIdentifier(type.name);
+  return { ...plain, print: ([text]) => `${name()}(${text})` };
 }

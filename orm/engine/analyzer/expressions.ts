@@ -51,6 +51,7 @@ import {
 import type { Relation } from "./relations.ts";
 import { rowOf } from "./rows.ts";
 import { located, type NamedExpr, type Scope } from "./scope.ts";
+import { unqualifiedScope } from "./printed_sql.ts";
 
 /**
  * Bind can give only 65,535, but PostgreSQL prepares a statement with more, and drivers test for
@@ -98,7 +99,7 @@ function caseExpression(scope: Scope, node: Of<Expression, "case">): Expr {
   const build = (subject?: Expr): Expr => {
     const conditions = node.branches.map(([when]) =>
       subject
-        ? binary(inner, "=", subject, analyzeExpr(inner, when), when.pos)
+        ? binary(unqualifiedScope(inner, node), "=", subject, analyzeExpr(inner, when), when.pos)
         : condition(inner, when, "CASE/WHEN")
     );
     const results = node.branches.map(([, then]) => analyzeExpr(inner, then));
@@ -310,7 +311,12 @@ function analyzeNode(scope: Scope, node: Expression): Expr {
       if (node.isOfWhole) return isWholeNull(scope, analyze(node.arg), node.negated);
       return isTest(scope, analyze(node.arg), node.test, node.negated);
     case "distinct":
-      return isDistinct(scope, analyze(node.args[0]!), analyze(node.args[1]!), pos);
+      return isDistinct(
+        unqualifiedScope(scope, node),
+        analyze(node.args[0]!),
+        analyze(node.args[1]!),
+        pos,
+      );
     case "in":
       return inList(scope, analyze(node.arg), node.list.map(analyze), node.negated, pos);
     case "anyArray":
@@ -339,7 +345,7 @@ function analyzeNode(scope: Scope, node: Expression): Expr {
     case "coalesce":
       return { kind: "coalesce", ...unify(scope, node.args.map(analyze), "COALESCE") };
     case "nullif":
-      return nullIf(scope, node.args.map(analyze), pos);
+      return nullIf(unqualifiedScope(scope, node), node.args.map(analyze), pos);
     case "greatest":
     case "least":
       return extreme(scope, node.kind, node.args.map(analyze));

@@ -30,6 +30,7 @@ import { recordOf } from "./rows.ts";
 import { type NamedExpr, type RangeEntry, type Scope, visibleNames } from "./scope.ts";
 import { storedTree } from "./stored.ts";
 import { sampled } from "./table_sample.ts";
+import { unqualifiedScope } from "./printed_sql.ts";
 
 /** A plan with the names that it brings into scope. */
 export interface Source {
@@ -481,7 +482,7 @@ function joinColumns(scope: Scope, item: Of<FromItem, "join">, sides: Source[]) 
       throw new SqlError("42701", `column name "${name}" appears more than once in USING clause`);
     }
     const unified = unify(scope, pair, "JOIN/USING");
-    conditions.push(applyOperator(scope, "=", pair));
+    conditions.push(applyOperator(unqualifiedScope(scope, item), "=", pair));
     return {
       name,
       expr: item.type === "full" ? { kind: "coalesce", ...unified } : unified

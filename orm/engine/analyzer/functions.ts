@@ -18,6 +18,7 @@ import {
   inSearchOrder,
   instantiate,
   isPolymorphic,
+  reachable,
 } from "./overloads.ts";
 import { requireExecute } from "./privileges.ts";
 import { recordOf } from "./rows.ts";
@@ -66,7 +67,7 @@ function overloadsNamed(scope: Scope, { name, pos }: Call, version = scope.versi
     byName,
   ): Callable[] => byName.get(name.name) ?? []);
   if (provided.length === 0) provided.push(...scope.backend.derivedFunctions(name.name));
-  const reached = provided.filter((fn) => names.reaches(schema, fn) && (fn.since ?? 0) <= version);
+  const reached = reachable(scope, schema, provided).filter((fn) => (fn.since ?? 0) <= version);
   const defined = routines.map((routine) => scope.backend.routineFunction(routine));
   const all = [...reached, ...defined];
   const isMixed = reached.length > 0 &&
@@ -113,9 +114,9 @@ function defaultArgument(scope: Scope, fn: Callable, place: number): Expr {
   return constant(t.unknown, fn.defaults!.at(place - fn.args.length)!);
 }
 
-export function describeCall(node: Call, args: readonly Expr[]): string {
+export function describeCall({ backend }: Scope, node: Call, args: readonly Expr[]): string {
   const types = args.map(({ type }, i) =>
-    (node.argNames?.[i] ? `${node.argNames[i]} => ` : "") + type.sqlName
+    (node.argNames?.[i] ? `${node.argNames[i]} => ` : "") + backend.names.printType(type)
   );
   return `${nameText(node.name)}(${types.join(", ")})`;
 }
@@ -143,25 +144,29 @@ function choose(scope: Scope, node: Call, given: Expr[]): Overload {
   if (matches.length === 1 && rivals.length <= 1) return matches[0]!;
   const advice = "Check the name and the arguments' types; a cast may be missing.";
   if (matches.length > 0) {
-    throw new SqlError("42725", `function ${describeCall(node, given)} is not unique`, {
+    throw new SqlError("42725", `function ${describeCall(scope, node, given)} is not unique`, {
       position,
       hint: `Several functions fit equally well. ${advice}`,
     });
   }
   if (overloadsNamed(scope, node).length === 0) {
     refuseMissingFunction(node.name, scope.version);
-    refuseLackingMember(scope.backend.catalog, "function", node.name);
+    refuseLackingMember(scope.backend.names, "function", node.name);
   }
   if (
     (overloadsNamed(scope, node).some((fn) => !fn.routine) ||
       systemTypes().byName.has(node.name.name)) && mayLackOverload(node.name.name, types)
   ) {
-    throw unsupported(`function ${describeCall(node, given)}`, position);
+    throw unsupported(`function ${describeCall(scope, node, given)}`, position);
   }
-  const error = new SqlError("42883", `function ${describeCall(node, given)} does not exist`, {
-    position,
-    hint: `No function fits this call. ${advice}`,
-  });
+  const error = new SqlError(
+    "42883",
+    `function ${describeCall(scope, node, given)} does not exist`,
+    {
+      position,
+      hint: `No function fits this call. ${advice}`,
+    },
+  );
   const later = overloadsNamed(scope, node, LATEST_VERSION)
     .flatMap((fn) => arrange(fn, node, given.length) ?? []);
   const since = bestMatches(scope.backend, later, types)[0]?.fn.since ??

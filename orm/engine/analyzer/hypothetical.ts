@@ -57,7 +57,7 @@ export function resolveHypothetical(
   if (directArgs !== order.length) {
     const hint = `${name} needs one argument for each ORDER BY column, but has ${directArgs} for ` +
       `${order.length}.`;
-    throw new SqlError("42883", `function ${describeCall(node, given)} does not exist`, {
+    throw new SqlError("42883", `function ${describeCall(scope, node, given)} does not exist`, {
       position: node.pos,
       hint,
     });

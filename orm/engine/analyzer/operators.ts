@@ -5,15 +5,22 @@ import { builtins, type ScalarFunction } from "../functions/mod.ts";
 import { baseType, call, constant, type Expr, junction, withoutRelabeling } from "../plan/expr.ts";
 import { operatorText } from "../plan/print.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
-import type { Of, Optional } from "../syntax/ast.ts";
+import type { Name, Of, Optional } from "../syntax/ast.ts";
 import { parseWhole } from "../syntax/grammar.ts";
 import { operatorReference, syntaxError } from "../syntax/parser.ts";
 import * as t from "../types/mod.ts";
 import { coerce, coerceArgument, commonType, isRow } from "./coercion.ts";
 import { arrayFrom, arrayTypeOf } from "./constructors.ts";
-import { bestMatches, exactMatch, inSearchOrder, instantiate } from "./overloads.ts";
+import {
+  bestMatches,
+  exactMatch,
+  inSearchOrder,
+  instantiate,
+  isPolymorphic,
+  reachable,
+} from "./overloads.ts";
 import { requireExecute } from "./privileges.ts";
-import type { Scope } from "./scope.ts";
+import { Scope } from "./scope.ts";
 import { freeReferences } from "../plan/plan.ts";
 import { refuseLackingMember } from "../catalog/extensions.ts";
 import { functionKey, systemPrivileges } from "../catalog/acl.ts";
@@ -22,11 +29,13 @@ import { ORDERING_FUNCTIONS } from "./functions.ts";
 type Overload = ScalarFunction & Optional<{ definition: UserOperator; routine: Routine }>;
 
 /** `operator` may have a schema. */
+function nameOf(operator: string): Name {
+  return operator.includes(".") ? parseWhole(operator, operatorReference) : { name: operator };
+}
+
 function overloadsOf(scope: Scope, operator: string): Overload[] {
-  const { backend, backend: { names, catalog } } = scope;
-  const name = operator.includes(".")
-    ? parseWhole(operator, operatorReference)
-    : { name: operator };
+  const { backend, backend: { catalog } } = scope;
+  const name = nameOf(operator);
   const defined = scope.overloads(`operator ${operator}`, name, isOperator);
   const provided = catalog.rangeRegistries.reduce(
     (all, { operators }) => all.concat(operators.get(name.name) ?? []),
@@ -34,40 +43,46 @@ function overloadsOf(scope: Scope, operator: string): Overload[] {
     (builtins().operators.get(name.name) ?? [])
       .concat(name.name === "@>" ? backend.systemFunctions().operators.get("@>")! : []),
   );
-  if (defined.length === 0 && !name.schema) return provided;
+  const reached = reachable(scope, name.schema, provided);
+  if (defined.length === 0) return reached;
+
   const all: Overload[] = [
-    ...provided.filter((one) => names.reaches(name.schema, one)),
+    ...reached,
     ...defined.map((definition) => ({
       ...backend.functionByOid(definition.routine) as ScalarFunction,
       definition,
     })),
   ];
-  if (defined.length === 0) return all;
 
   // An operator hides the later ones with the same operands.
   const ordered = inSearchOrder(scope, name.schema, all, ({ definition }) => definition);
   return ordered.filter((one) => exactMatch(ordered, one.args) === one);
 }
 
-function findOperator(
+/** None if no operator fits, and several if the choice is ambiguous. */
+function matchingOperators(scope: Scope, operator: string, types: t.Type[]): Overload[] {
+  const overloads = overloadsOf(scope, operator);
+  const known = types.find((type) => type !== t.unknown) ?? t.unknown;
+  const assumed = types.map((type) => type === t.unknown ? known : type);
+  const exact = exactMatch(overloads, assumed) ?? exactMatch(overloads, assumed.map(baseType));
+  if (exact) return [exact];
+  return bestMatches(
+    scope.backend,
+    overloads.filter(({ args }) => args.length === types.length),
+    types,
+  );
+}
+
+export function findOperator(
   scope: Scope,
   operator: string,
   types: t.Type[],
   position?: number,
 ): Overload {
-  const { backend } = scope;
-  const overloads = overloadsOf(scope, operator);
-  const known = types.find((type) => type !== t.unknown) ?? t.unknown;
-  const assumed = types.map((type) => type === t.unknown ? known : type);
-  const exact = exactMatch(overloads, assumed) ?? exactMatch(overloads, assumed.map(baseType));
-  if (exact && backend.catalog.provides(exact)) return exact;
-  const matches = bestMatches(
-    backend,
-    overloads.filter((one) => one.args.length === types.length && backend.catalog.provides(one)),
-    types,
-  );
+  const { names } = scope.backend;
+  const matches = matchingOperators(scope, operator, types);
   if (matches.length === 1) return matches[0]!;
-  const text = types.map(({ sqlName }) => sqlName).toSpliced(-1, 0, operator).join(" ");
+  const text = types.map((type) => names.printType(type)).toSpliced(-1, 0, operator).join(" ");
   if (matches.length > 1) {
     throw new SqlError("42725", `operator is not unique: ${text}`, {
       position,
@@ -75,7 +90,7 @@ function findOperator(
     });
   }
   if (types[0] === types[1]) {
-    refuseLackingMember(backend.catalog, "operator", { name: operator, pos: position });
+    refuseLackingMember(names, "operator", { ...nameOf(operator), pos: position });
   }
   if (mayLackOverload(operator, types)) {
     throw unsupported(`operator ${text}`, position);
@@ -89,16 +104,21 @@ function findOperator(
   });
 }
 
-function printOperator(
-  { backend: { names, catalog } }: Scope,
-  { name, definition, extension }: Overload,
-): string {
+/** An operator's name, with its schema unless the search path finds it for these operands. */
+export function printOperator(scope: Scope, operator: Overload, types: t.Type[]): string {
+  const { names, catalog } = scope.backend;
+  const { name, definition, extension } = operator;
   const owner = definition ?? catalog.ofKind("extension").find((one) => one.name === extension);
-  return owner
-    ? operatorText(
+  if (owner) {
+    return operatorText(
       names.print({ ...owner, kind: "operator", name: definition?.name ?? name } as UserOperator),
-    )
-    : name;
+    );
+  }
+
+  // The operands of a polymorphic operator are printed without casts, so an extension's may fit too.
+  const isContested = operator.args.some(isPolymorphic) &&
+    matchingOperators(new Scope(scope.analysis), name, types).some((rival) => rival.extension);
+  return isContested ? operatorText(`pg_catalog.${name}`) : name;
 }
 
 const ORDERING = new Set(["<", "<=", ">", ">="]);
@@ -132,6 +152,7 @@ export function applyOperator(
       routine ?? systemPrivileges(scope.backend.catalog, "function", functionKey(found)),
     );
   }
+  if (scope.recording) scope.use(scope.backend.catalog.extension(found.extension));
   const run = found.bind({
     args: args.map(({ type }) => routine ? type : baseType(type)),
     result,
@@ -151,7 +172,19 @@ export function applyOperator(
       ? undefined
       : found.volatility,
     print: (texts) =>
-      `(${texts.toSpliced(-1, 0, printOperator(scope, found)).join(" ")})`,
+      `(${
+        texts.toSpliced(
+          -1,
+          0,
+          printOperator(
+            scope,
+            found,
+            args.map(({ type }) =>
+              type
+            ),
+          ),
+        ).join(" ")
+      })`,
   });
 }
 
@@ -198,7 +231,8 @@ export function binary(
   }
   const compare = (symbol: string, pair: Expr[]): Expr =>
     applyOperator(scope, symbol, pair, position);
-  const symbol = operator.replace(/^pg_catalog\./, "");
+  const symbol = nameOf(operator).name;
+  const qualifier = operator.slice(0, -symbol.length);
   if (symbol === "=" || symbol === "<>") {
     return junction(
       symbol === "=" ? "and" : "or",
@@ -215,7 +249,10 @@ export function binary(
   const last = compare(operator, pairs.pop()!);
   return pairs.reduceRight(
     (rest, pair) =>
-      junction("or", [compare(symbol[0]!, pair), junction("and", [compare("=", pair), rest])]),
+      junction("or", [
+        compare(qualifier + symbol[0], pair),
+        junction("and", [compare(`${qualifier}=`, pair), rest]),
+      ]),
     last,
   );
 }

@@ -8,6 +8,7 @@ import type { AnalyzerContext } from "./context.ts";
 import type { Scope } from "./scope.ts";
 import { type CatalogObject, PG_CATALOG } from "../catalog/objects.ts";
 import { builtins } from "../functions/mod.ts";
+import { CORE } from "../catalog/names.ts";
 
 /** An overload, with the declared type of each argument of the call. */
 export interface Candidate {
@@ -128,21 +129,34 @@ function byUnknownCategories<T extends Candidate>(candidates: T[], actual: reado
   return kept.length > 0 ? kept : candidates;
 }
 
+/** The built-in overloads that a name with this schema can mean. */
+export function reachable<T extends { extension?: string }>(
+  scope: Scope,
+  schema: string | undefined,
+  overloads: readonly T[],
+): T[] {
+  if (overloads.length === 0) return [];
+  const providers = scope.providers(schema);
+  return overloads.filter(({ extension = CORE }) => providers.includes(extension));
+}
+
 /**
  * Sorts overloads by the place of their schemas in the search path. A built-in one is in
  * `pg_catalog`, or in the schema of its extension. Stored SQL has only those of the catalog that it
  * chose, so these come first.
  */
 export function inSearchOrder<T extends { extension?: string }>(
-  { backend: { names, catalog }, stored }: Scope,
+  scope: Scope,
   schema: string | undefined,
   overloads: readonly T[],
   definitionOf: (overload: T) => CatalogObject | undefined,
 ): T[] {
+  const { backend: { names, catalog }, stored } = scope;
+  const kept = stored && scope.providers(schema);
   const path = schema === undefined ? names.path : [names.findSchema(schema)];
   const rank = (overload: T) => {
     const definition = definitionOf(overload);
-    if (stored && !overload.extension) return definition ? -2 : -1;
+    if (kept) return definition ? -1 : kept.indexOf(overload.extension ?? CORE);
     const owner = definition ?? catalog.extension(overload.extension);
     const at = path.indexOf(owner?.schema ?? PG_CATALOG);
     return at < 0 ? path.length : at;

@@ -33,6 +33,7 @@ import type { AnalyzerContext } from "./context.ts";
 import type { LiftedLiterals } from "./lifted_literals.ts";
 import type { Relation } from "./relations.ts";
 import type { Trace } from "./trace.ts";
+import { CORE } from "../catalog/names.ts";
 
 /** The meaning of a name that is both a column and a variable. */
 export type VariableConflict = "error" | "use_variable" | "use_column";
@@ -213,6 +214,8 @@ export class Scope<Host extends AnalyzerContext = AnalyzerContext> {
   expanding: readonly object[] = [];
   /** Whether columns are only handed on by a view that is written to, which does not read them. */
   passesColumns = false;
+  /** Whether names are from a definition that does not say which extensions they meant. */
+  seesAllExtensions = false;
 
   constructor(readonly analysis: Analysis<Host>, public level: QueryLevel = new QueryLevel()) {
     this.stored = analysis.parameters.stored;
@@ -307,6 +310,23 @@ export class Scope<Host extends AnalyzerContext = AnalyzerContext> {
       );
   }
 
+  /** Like `Names.providers()`. Stored SQL keeps those that it was written for, wherever they are now. */
+  providers(schema: string | undefined): readonly string[] {
+    const { stored, backend: { names, catalog } } = this;
+    if (!stored && !this.seesAllExtensions) {
+      const found = names.providers(schema);
+      const record = this.recording?.providers;
+      if (record && schema !== undefined) record.schemas = { ...record.schemas, [schema]: found };
+      return found;
+    }
+
+    const installed = catalog.ofKind("extension").map(({ name }) => name);
+    const record = this.seesAllExtensions ? undefined : stored?.providers;
+    const kept = schema === undefined ? record?.path : record?.schemas?.[schema];
+    if (kept) return kept.filter((name) => name === CORE || installed.includes(name));
+    return schema === undefined || schema === "pg_catalog" ? [CORE, ...installed] : installed;
+  }
+
   bindOverload(key: string, { oid }: CatalogObject): void {
     if (this.recording) this.recording.names[`${key}\0${oid}`] = oid;
   }
@@ -324,7 +344,7 @@ export class Scope<Host extends AnalyzerContext = AnalyzerContext> {
     const { names, catalog } = this.backend;
     const key = `${name.array ? "array" : "type"} ${nameText(name)}`;
     const type = catalog.type(this.bind(key, () => names.type(name, true).oid));
-    if (this.recording) this.use(catalog.typeOwner(type.oid));
+    if (this.recording) this.use(catalog.typeOwner(type.oid) ?? catalog.extension(type.extension));
     if (name.modifiers.length === 0) return { type, typmod: -1 };
     if (!type.modifier) {
       throw new SqlError("42601", `type modifier is not allowed for type "${name.name}"`, {

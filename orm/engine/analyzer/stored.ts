@@ -51,8 +51,17 @@ export function recordingScope<Host extends AnalyzerContext>(
   parameters?: Parameters,
 ): Scope<Host> & { recording: StoredSql } {
   const version = backend.version > BASE_VERSION ? backend.version : undefined;
+  const providers = { path: backend.names.providers(undefined) };
   return Object.assign(definitionScope(backend, parameters), {
-    recording: { sql: detach(sql), names: {}, columns: {}, uses: [], literals: {}, version },
+    recording: {
+      sql: detach(sql),
+      names: {},
+      columns: {},
+      uses: [],
+      literals: {},
+      providers,
+      version,
+    },
   });
 }
 

@@ -3,12 +3,14 @@ import { homeOf } from "../catalog/inherited_tuples.ts";
 import { FIRST_USER_OID } from "../catalog/objects.ts";
 import { call, constant, type Expr } from "../plan/expr.ts";
 import { SqlError } from "../sql_error.ts";
-import type { Expression, TableSample } from "../syntax/ast.ts";
+import { type Expression, nameText, type TableSample } from "../syntax/ast.ts";
 import * as t from "../types/mod.ts";
 import { coerceArgument } from "./coercion.ts";
 import type { RangeEntry, Scope } from "./scope.ts";
 import { filter, type Plan, sort } from "../plan/plan.ts";
 import { refuseLackingMember } from "../catalog/extensions.ts";
+import { unqualifiedScope } from "./printed_sql.ts";
+import { CORE } from "../catalog/names.ts";
 
 const bits = new DataView(new ArrayBuffer(16));
 
@@ -75,21 +77,24 @@ function countedSample(
 /** The rows of a scan that are in the sample. */
 export function sampled(scope: Scope, input: Plan, entry: RangeEntry, sample: TableSample): Plan {
   const { table, presence } = entry;
-  const { method, percent, seed } = sample;
+  const { schema, method, percent, seed } = sample;
   if (!table || table.kind === "view" || table.foreign || table.oid < FIRST_USER_OID) {
     throw new SqlError(
       "0A000",
       "TABLESAMPLE clause can only be applied to tables and materialized views",
     );
   }
-  refuseLackingMember(scope.backend.catalog, "tablesample method", { name: method });
-  const extension = method === "system_rows" && scope.backend.catalog.extension("tsm_system_rows");
-  if (extension) {
-    scope.use(extension);
+  const name = { schema, name: method };
+  refuseLackingMember(scope.backend.names, "tablesample method", name);
+
+  // The dumps of earlier releases name the method without its schema.
+  const providers = unqualifiedScope(scope, sample).providers(schema);
+  if (method === "system_rows" && providers.includes("tsm_system_rows")) {
+    scope.use(scope.backend.catalog.extension("tsm_system_rows"));
     return countedSample(scope, input, entry, sample);
   }
-  if (method !== "system" && method !== "bernoulli") {
-    throw new SqlError("42704", `tablesample method ${method} does not exist`);
+  if (method !== "system" && method !== "bernoulli" || !providers.includes(CORE)) {
+    throw new SqlError("42704", `tablesample method ${nameText(name)} does not exist`);
   }
 
   const args = (seed ? [percent, seed] : [percent]).map((node) => argument(scope, node, t.float8));

@@ -259,6 +259,11 @@ export class Catalog {
     return extension === undefined || this.extension(extension) !== undefined;
   }
 
+  /** The schema of a built-in type, function or operator, unless its extension is not installed. */
+  schemaOf({ extension }: { extension?: string | undefined }): number | undefined {
+    return extension === undefined ? PG_CATALOG : this.extension(extension)?.schema;
+  }
+
   ofKind<K extends CatalogObject["kind"]>(kind: K): readonly Of<CatalogObject, K>[] {
     if (!this.#kinds.has(kind)) {
       this.#kinds.set(kind, collect(this.#byKind, (object) => compareNames(object.kind, kind)));
@@ -439,7 +444,7 @@ export class Catalog {
     if (object.kind === "enum") return t.enumType(identity, object.labels);
     if (object.kind === "base type") return this.#baseType(object, identity);
     const base = this.type(object.value.type);
-    const { modifier: _, ...methods } = base;
+    const { modifier: _modifier, extension: _extension, ...methods } = base;
     const { typmod, collation } = object.value;
     return this.#collated({
       ...methods,

@@ -1,7 +1,7 @@
 import { builtinLocale, userCollation } from "./collations.ts";
 import type { Catalog } from "./catalog.ts";
 import { CatalogIndex } from "./catalog_index.ts";
-import { extensionOfClass, EXTENSIONS } from "./extensions.ts";
+import { EXTENSIONS } from "./extensions.ts";
 import { indexCopies, referencesInto } from "./inheritance.ts";
 import type { Names } from "./names.ts";
 import {
@@ -16,6 +16,7 @@ import {
   type Relation,
   type StoredSql,
 } from "./objects.ts";
+import { classOwner } from "./extension_classes.ts";
 
 /** An object, a column, or a column's default. */
 export type Part = readonly [
@@ -72,9 +73,7 @@ function directNeeds(catalog: Catalog, object: CatalogObject): Address[] {
     case "index":
       return [
         ...columns([...object.keys.map(({ source }) => source), ...object.include]),
-        ...object.keys.flatMap((key) => extensions(extensionOfClass(key.operatorClass))),
-        ...object.keys.flatMap((key) => catalog.named(key.operatorClass ?? ""))
-          .filter(({ kind }) => kind === "operator class").map(({ oid }): Address => [oid]),
+        ...object.keys.map((key): Address => [classOwner(catalog, object.method, key)?.oid ?? 0]),
       ];
     case "extension":
       return (object.requires ?? EXTENSIONS.get(object.name)?.requires ?? []).flatMap((name) =>

@@ -3,6 +3,8 @@ import { BASE_VERSION, LATEST_VERSION } from "../versions.ts";
 import type { Catalog } from "./catalog.ts";
 import { recorded } from "./recorded.ts";
 import type { InstalledExtension } from "./objects.ts";
+import type { Name, TypeName } from "../syntax/ast.ts";
+import { systemTypes } from "./builtin_types.ts";
 
 /** An extension that can be installed. */
 export interface Extension {
@@ -17,12 +19,10 @@ export interface Extension {
   isRelocatable?: boolean;
   /** The statements that create those of its members which are not built in. */
   script?: string;
-  /** The operator classes that it adds. They are hints, like all others. */
-  operatorClasses?: string[];
 }
 
 /** One of the engine's own extensions, apart from the facts that are recorded from PostgreSQL. */
-interface Bundled extends Pick<Extension, "comment" | "requires" | "script" | "operatorClasses"> {
+interface Bundled extends Pick<Extension, "comment" | "requires" | "script"> {
   /** Without one, it has the default version of the server's PostgreSQL. */
   version?: string;
   /**
@@ -68,35 +68,6 @@ function crosstabScript(count: number): string {
     BEGIN ATOMIC SELECT * FROM crosstab($1) AS pivot ${columns}; END`;
 }
 
-const BTREE_GIST_TYPES = [
-  "int2",
-  "int4",
-  "int8",
-  "float4",
-  "float8",
-  "numeric",
-  "cash",
-  "oid",
-  "bool",
-  "enum",
-  "uuid",
-  "timestamp",
-  "timestamptz",
-  "time",
-  "timetz",
-  "date",
-  "interval",
-  "text",
-  "bpchar",
-  "bytea",
-  "bit",
-  "vbit",
-  "macaddr",
-  "macaddr8",
-  "inet",
-  "cidr",
-];
-
 /** The trigger removes the large object that a row no longer refers to. */
 const LO_SCRIPT = `CREATE DOMAIN lo AS oid;
   CREATE FUNCTION lo_oid(lo) RETURNS oid IMMUTABLE STRICT PARALLEL SAFE RETURN $1::oid;
@@ -131,7 +102,6 @@ export const EXTENSIONS = new Map(Object.entries<Bundled>({
   btree_gist: {
     version: "1.7",
     comment: "GiST indexes on ordinary scalar types",
-    operatorClasses: BTREE_GIST_TYPES.map((type) => `gist_${type}_ops`),
     lacks: ["<->"],
   },
   bloom: {
@@ -147,13 +117,13 @@ export const EXTENSIONS = new Map(Object.entries<Bundled>({
   cube: {
     version: "1.5",
     comment: "points and boxes in any number of dimensions",
-    operatorClasses: ["gist_cube_ops"],
   },
   dblink: {
     version: "1.2",
     comment: "runs queries in another database",
     declaresFunctions: true,
-    script: "CREATE FOREIGN DATA WRAPPER dblink_fdw",
+    script: `CREATE TYPE dblink_pkey_results AS (position int4, colname text);
+      CREATE FOREIGN DATA WRAPPER dblink_fdw`,
   },
   earthdistance: {
     version: "1.1",
@@ -176,19 +146,16 @@ export const EXTENSIONS = new Map(Object.entries<Bundled>({
   hstore: {
     version: "1.8",
     comment: "maps from text to text",
-    operatorClasses: ["btree_hstore_ops", "hash_hstore_ops", "gist_hstore_ops", "gin_hstore_ops"],
   },
   intarray: {
     version: "1.5",
     comment: "treats arrays of integers as sets",
-    operatorClasses: ["gin__int_ops", "gist__int_ops", "gist__intbig_ops"],
     lacks: ["query_int"],
   },
   isn: { version: "1.2", comment: "ISBN, ISSN, EAN-13 and related numbers" },
   ltree: {
     version: "1.2",
     comment: "paths of labels in a tree",
-    operatorClasses: ["gist_ltree_ops", "gist__ltree_ops"],
   },
   moddatetime: {
     version: "1.0",
@@ -205,7 +172,6 @@ export const EXTENSIONS = new Map(Object.entries<Bundled>({
   pg_trgm: {
     version: "1.6",
     comment: "fuzzy text matching by trigrams",
-    operatorClasses: ["gin_trgm_ops", "gist_trgm_ops"],
   },
   pgcrypto: { version: "1.3", comment: "hashes, passwords and encryption" },
   pgstattuple: { version: "1.5", comment: "counts live and dead rows" },
@@ -229,16 +195,8 @@ export const EXTENSIONS = new Map(Object.entries<Bundled>({
   vector: {
     version: "0.8.0",
     comment: "vectors, and indexes for their nearest neighbours",
-    operatorClasses: ["vector", "halfvec", "sparsevec"]
-      .flatMap((type) => ["l2", "ip", "cosine", "l1"].map((distance) => `${type}_${distance}_ops`))
-      .concat("bit_hamming_ops", "bit_jaccard_ops"),
   },
 }));
-
-/** The name of the extension that has an operator class. */
-export function extensionOfClass(name: string | undefined): string | undefined {
-  return [...EXTENSIONS].find(([, one]) => one.operatorClasses?.includes(name!))?.[0];
-}
 
 function factsOf(name: string, serverVersion: number) {
   return recorded("extensions", serverVersion).find((row) => row.name === name);
@@ -257,6 +215,15 @@ export function bundledExtension(name: string, serverVersion: number): Extension
     needsSuperuser: !facts.trusted,
     isRelocatable: facts.relocatable,
   };
+}
+
+/**
+ * Gives a type's name its extension's schema. An aggregate from before format 11 has only the name
+ * of its state's type, which found an extension's under any schema.
+ */
+export function withExtensionSchema(catalog: Catalog, name: TypeName): TypeName {
+  const extension = catalog.extension(systemTypes().byName.get(name.name)?.extension);
+  return extension ? { ...name, schema: catalog.get(extension.schema).name } : name;
 }
 
 /** Whether ALTER EXTENSION can move an extension to another schema. */
@@ -286,11 +253,14 @@ export function extensionLacking(catalog: Catalog, noun: string, name: string): 
   return installed.find((one) => owners.includes(one.name))?.name;
 }
 
+/** Fails if a name would find such a member in PostgreSQL. */
 export function refuseLackingMember(
-  catalog: Catalog,
+  names: { catalog: Catalog; providers(schema: string | undefined): readonly string[] },
   noun: string,
-  { name, pos }: { name: string; pos?: number | undefined },
+  { schema, name, pos }: Name,
 ): void {
-  const owner = extensionLacking(catalog, noun, name);
-  if (owner) throw unsupported(`${noun} ${name} of extension "${owner}"`, pos);
+  const owner = extensionLacking(names.catalog, noun, name);
+  if (owner && names.providers(schema).includes(owner)) {
+    throw unsupported(`${noun} ${name} of extension "${owner}"`, pos);
+  }
 }

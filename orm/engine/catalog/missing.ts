@@ -32,8 +32,8 @@ export const MISSING_NAMES = {
     pg_brin_minmax_multi_summary pg_ddl_command table_am_handler tsm_handler`,
 };
 
-/** Functions of the grammar and of extensions, which a new database does not list. */
-const UNLISTED_FUNCTIONS = /^(?:xmlconcat|(?:set|show)_limit)$/;
+/** Functions of the grammar, which a new database does not list. */
+const UNLISTED_FUNCTIONS = /^xmlconcat$/;
 
 export function isMissing(kind: keyof typeof MISSING_NAMES, name: string): boolean {
   return MISSING_NAMES[kind].trim().split(/\s+/).includes(name);

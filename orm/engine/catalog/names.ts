@@ -41,6 +41,9 @@ const schemasOf = memoize((searchPath: string) =>
 /** The grammar reads these names as the built-in types, whatever the search path finds. */
 const KEYWORD_TYPES = ["bit", "interval", "numeric"];
 
+/** The provider of the built-in objects that belong to no extension. */
+export const CORE = "";
+
 let nextEnvironment = 0;
 /** A text that is forgotten gets another number, which costs its sessions their plans and nothing else. */
 const environmentOf = memoize((_text: string) => nextEnvironment++, 4096);
@@ -54,6 +57,7 @@ export class Names {
   readonly #cache = new Map<unknown, unknown>();
   #paths: { explicit: number[]; whole: number[] } | undefined;
   #environments: { whole: number; common: number } | undefined;
+  #pathProviders: readonly string[] | undefined;
 
   constructor(
     readonly catalog: Catalog,
@@ -160,18 +164,24 @@ export class Names {
     );
   }
 
+  /** The schemas in which a name is looked for, in search order. */
+  schemasFor({ schema, pos }: Name): number[] {
+    if (schema === undefined) return this.path;
+    const oid = this.findSchema(schema);
+    if (oid === undefined) return [];
+    if (!this.mayUse(oid)) throw permissionDenied(this.catalog.get(oid), pos);
+    return [oid];
+  }
+
   /** The objects that a name can mean, in search order. */
   lookUp<T extends CatalogObject>(
     written: Name,
     test: (object: CatalogObject) => object is T,
   ): T[] {
-    const { schema, name, pos } = this.local(written);
+    const { schema, name } = this.local(written);
     const found = this.catalog.named(name).filter(test);
     if (found.length === 0 && schema === undefined) return found;
-    const path = schema === undefined ? this.path : [this.findSchema(schema)];
-    if (schema !== undefined && path[0] && !this.mayUse(path[0])) {
-      throw permissionDenied(this.catalog.get(path[0]), pos);
-    }
+    const path = this.schemasFor(written);
     if (found.length === 1) return path.includes(found[0]!.schema) ? found : [];
     return path.flatMap((oid) => found.filter((object) => object.schema === oid));
   }
@@ -179,7 +189,7 @@ export class Names {
   relation(name: Name): Relation {
     const [found] = this.lookUp(name, isRelation);
     if (found) return found;
-    if (name.name.startsWith("pg_")) refuseLackingMember(this.catalog, "view", name);
+    if (name.name.startsWith("pg_")) refuseLackingMember(this, "view", name);
     const error = new SqlError("42P01", `relation "${nameText(name)}" does not exist`, {
       position: name.pos,
     });
@@ -198,20 +208,35 @@ export class Names {
     return at >= 0 && at < this.explicitPath.indexOf(PG_CATALOG);
   }
 
-  /** Whether a built-in type or function can be meant by a name with this schema. */
-  reaches(schema: string | undefined, builtin: { extension?: string }): boolean {
-    return builtin.extension
-      ? this.catalog.provides(builtin)
-      : schema === undefined || schema === "pg_catalog";
+  /**
+   * The providers of the built-in objects that a name with this schema can mean, in search order.
+   * Each is `CORE` or the name of an extension.
+   */
+  providers(schema: string | undefined): readonly string[] {
+    // A compilation records this search, so it is made even if the result is known.
+    const extensions = this.catalog.ofKind("extension");
+    const within = (oid: number | undefined) => {
+      const installed = extensions.filter((entry) => entry.schema === oid).map(({ name }) => name);
+      return oid === PG_CATALOG ? [CORE, ...installed] : installed;
+    };
+    if (schema !== undefined) return within(this.findSchema(schema));
+    return this.#pathProviders ??= this.path.flatMap(within);
   }
 
   findType(name: Name): t.Type | undefined {
     const builtin = systemTypes().byName.get(name.name);
-    const isReached = builtin !== undefined && this.reaches(name.schema, builtin);
-    if (isReached && (builtin.extension || name.schema || !this.putsCatalogLater)) return builtin;
+    const isCatalogFirst = name.schema === undefined
+      ? !this.putsCatalogLater
+      : name.schema === "pg_catalog";
+    if (builtin && !builtin.extension && isCatalogFirst) return builtin;
 
     const [object] = this.lookUp(name, isType);
-    if (isReached && !(object && this.hidesBuiltins(object))) return builtin;
+    const home = builtin && this.catalog.schemaOf(builtin);
+    if (
+      home && this.schemasFor(name).find((oid) => oid === home || oid === object?.schema) === home
+    ) {
+      return builtin;
+    }
     if (object) return this.catalog.type(typeOidOf(object));
     const element = name.name[0] === "_"
       ? this.findType({ ...name, name: name.name.slice(1) })
@@ -242,7 +267,7 @@ export class Names {
       });
     }
     if (type && (!name.array || type.arrayOid)) return name.array ? t.arrayOf(type) : type;
-    refuseLackingMember(this.catalog, "type", name);
+    refuseLackingMember(this, "type", name);
     if (isMissing("type", name.name)) {
       const listed = mayBePseudo &&
         this.findListedType(name.array ? { ...name, name: `_${name.name}` } : name);
@@ -306,7 +331,11 @@ export class Names {
       return type.extension ? text.replace(type.name, () => this.printType(type)) : text;
     }
     const extension = this.catalog.extension(type.extension);
-    const owner = extension ? { ...extension, name: type.name } : this.catalog.typeOwner(type.oid);
+    if (extension) {
+      const isFound = this.findType({ name: type.name })?.oid === type.oid;
+      return this.print({ ...extension, name: type.name }, !isFound);
+    }
+    const owner = this.catalog.typeOwner(type.oid);
     if (owner) return this.print(owner);
     if (type.sqlName !== quoteIfNeeded(type.name)) return type.sqlName;
     const isHidden = this.putsCatalogLater && !KEYWORD_TYPES.includes(type.name) &&

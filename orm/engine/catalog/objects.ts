@@ -36,6 +36,15 @@ export const FIRST_USER_OID = 16384;
 /** An object, or one of its columns by index. */
 export type Address = readonly [oid: number, column?: number];
 
+/** The providers of built-in functions and operators that stored SQL could see; see `Names.providers()`. */
+interface StoredProviders {
+  readonly path: readonly string[];
+  /** For names with a schema, by that schema as written. */
+  schemas?: Record<string, readonly string[]>;
+  /** Whether it is from a dump or a copy of a definition; see `analyzer/printed_sql.ts`. */
+  isPrinted?: true;
+}
+
 /** SQL text with what its names meant when it was written, so that it survives renames. */
 export interface StoredSql {
   readonly sql: string;
@@ -44,6 +53,8 @@ export interface StoredSql {
   /** The column names of each relation at the time; "" for a dropped column. */
   readonly columns: Record<number, string[]>;
   readonly uses: Address[];
+  /** Absent before format 11, whose SQL sees every extension under any schema. */
+  readonly providers?: StoredProviders;
 
   /** The literals that depend on settings or names, by type OID and text, in their neutral text form. */
   readonly literals: Record<string, string>;
@@ -154,6 +165,8 @@ export type Table =
 export type IndexKey = Direction & {
   source: number | StoredSql;
   operatorClass?: string | undefined;
+  /** The OID of the user's class or of its extension, or 0. Before format 11, the name alone decides. */
+  classOwner?: number;
   classOptions?: string[];
   /** The statistics target of an expression, which is a hint. */
   statistics?: number;

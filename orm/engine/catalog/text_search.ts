@@ -23,6 +23,6 @@ export function findSearchObject<Kind extends SearchObject["kind"]>(
     (one): one is SearchObject & { kind: Kind } => one.kind === kind,
   );
   if (found) return found;
-  refuseLackingMember(names.catalog, kind, name);
+  refuseLackingMember(names, kind, name);
   throw missingSearchObject(kind, nameText(name));
 }

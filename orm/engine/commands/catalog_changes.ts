@@ -39,6 +39,7 @@ import { heapOf, type Snapshot } from "../storage/versions.ts";
 import { type Name, nameText, type TableLockMode } from "../syntax/ast.ts";
 import type { NewRelation, ObjectReference } from "../syntax/statement_ast.ts";
 import type { CommandContext } from "./context.ts";
+import { checkBuiltinNames } from "./builtins/clashes.ts";
 
 export type Place = Pick<CatalogObject, "oid" | "name" | "schema" | "parent">;
 
@@ -183,6 +184,7 @@ export function saveObject<T extends CatalogObject>(
     if (role >= FIRST_USER_OID) transaction.lock(-role, TABLE_LOCKS["access share"]);
   }
   if (old?.name !== object.name || old.schema !== object.schema) {
+    checkBuiltinNames(backend, object, old?.name === object.name);
     transaction.lock(
       `name ${object.schema || object.parent} ${object.name}`,
       TABLE_LOCKS.exclusive,

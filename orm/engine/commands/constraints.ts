@@ -8,7 +8,6 @@ import { SYSTEM_COLUMNS, systemColumnIndexed } from "../analyzer/system_columns.
 import { recordingScope, rootScope } from "../analyzer/stored.ts";
 import type { CatalogContext } from "../catalog/context.ts";
 import { persistenceOf } from "../catalog/dependencies.ts";
-import { extensionOfClass } from "../catalog/extensions.ts";
 import { findTable } from "../catalog/find_table.ts";
 import { childrenOf } from "../catalog/inheritance.ts";
 import { columnIndex } from "../catalog/names.ts";
@@ -58,21 +57,8 @@ import { refuseInBlock } from "./transactions.ts";
 import { refuseVirtual, refuseVirtualKeys } from "./generated_columns.ts";
 import { addNotNull, refuseInvalidNotNull } from "./not_null.ts";
 import { needsVersion } from "../versions.ts";
-
-/** All are kept as B-trees, which serve equality and order. */
-export const INDEX_METHODS = new Map(
-  Object.entries({
-    btree: 403,
-    hash: 405,
-    gist: 783,
-    gin: 2742,
-    brin: 3580,
-    spgist: 4000,
-    ivfflat: 16230,
-    hnsw: 16231,
-    bloom: 16232,
-  }),
-);
+import { checkExclusionOperator, INDEX_METHODS, resolveClass } from "./key_classes.ts";
+import { classOwner } from "../catalog/extension_classes.ts";
 
 /** Whether an index method is built in, or belongs to an extension that is installed. */
 export function hasIndexMethod(
@@ -83,9 +69,6 @@ export function hasIndexMethod(
   return extension ? catalog.provides({ extension }) : INDEX_METHODS.has(method);
 }
 const MAX_INDEX_KEYS = 32;
-/** What the name of a built-in operator class has beside that of its type. */
-const OPERATOR_CLASS_AFFIXES =
-  /^(?:quad|kd)_|(?:_pattern|_path|_minmax(?:_multi)?|_bloom|_inclusion)?_ops$/g;
 
 /** The scope of a stored expression over one row of a table. `kind` names it in messages. */
 export function rowScope(
@@ -154,10 +137,8 @@ export function saveIndex(backend: CommandContext, index: Index): Index {
     { ...backend.catalog.get(index.parent), layout: backend.database.newOid() },
     "share",
   );
-  const classes = index.keys.flatMap(({ operatorClass = "" }) =>
-    backend.catalog.named(operatorClass)
-  );
-  if (index.unique && classes.some(({ kind }) => kind === "operator class")) {
+  const owners = index.keys.map((key) => classOwner(backend.catalog, index.method, key));
+  if (index.unique && owners.some((owner) => owner?.kind === "operator class")) {
     throw unsupported("a unique index with an operator class of your own");
   }
   indexAccess(backend, saveObject(backend, index)).checkKeyTypes();
@@ -189,7 +170,7 @@ function indexKey(
   backend: CommandContext,
   table: Table,
   method: string,
-  { expr: { sql, node }, orderOption, ...rest }: IndexKeyDefinition,
+  { expr: { sql, node }, orderOption, operatorClass, ...rest }: IndexKeyDefinition,
 ): IndexKey {
   if (orderOption && method !== "btree") {
     throw new SqlError(
@@ -200,34 +181,11 @@ function indexKey(
   const [scope, stored] = rowScope(backend, table, sql, "index expression");
   const expr = analyzeExpr(scope, node);
   requireImmutable(backend, expr, "functions in index expression must be marked IMMUTABLE");
-  const family = rest.operatorClass?.replace(OPERATOR_CLASS_AFFIXES, "");
-  const extension = extensionOfClass(rest.operatorClass);
-  const isAdded = backend.catalog.extension(extension);
-  if (extension && !isAdded) {
-    throw new SqlError(
-      "42704",
-      `operator class "${rest.operatorClass}" does not exist for access method "${method}"`,
-      {
-        hint: `It comes with the extension ${extension}.`,
-      },
-    );
-  }
-  const isOwn = backend.catalog.named(rest.operatorClass ?? "").some(({ kind }) =>
-    kind === "operator class"
-  );
-  if (isOwn) return { ...rest, source: expr.kind === "slot" ? expr.origin![1] : stored };
-  if (
-    family && !isAdded && !/^(?:(?:multi)?range|array|enum|poly|network)$/.test(family) &&
-    !backend.names.findType({ name: family })
-  ) throw unsupported(`operator class "${rest.operatorClass}"`);
-  const accepted = family && backend.names.findType({ name: family });
-  if (accepted && accepted.category !== expr.type.category) {
-    throw new SqlError(
-      "42804",
-      `operator class "${rest.operatorClass}" does not accept data type ${expr.type.sqlName}`,
-    );
-  }
-  return { ...rest, source: expr.kind === "slot" ? expr.origin![1] : stored };
+
+  const key = { ...rest, source: expr.kind === "slot" ? expr.origin![1] : stored };
+  if (!operatorClass) return key;
+  const owner = resolveClass(backend, method, operatorClass, expr.type);
+  return { ...key, operatorClass: operatorClass.name, classOwner: owner };
 }
 
 /** Numbers the names of an index's columns that repeat: `lower`, `lower1`. */
@@ -487,7 +445,8 @@ function* exclusion(
       17,
     );
   }
-  const odd = node.operators.find((one) => !["=", "<>", "&&", "-|-", "~="].includes(one));
+  const symbols = node.operators.map(({ name }) => name);
+  const odd = symbols.find((one) => !["=", "<>", "&&", "-|-", "~="].includes(one));
   if (odd) throw new SqlError("42809", `operator ${odd} is not commutative`);
   const head = common(
     backend,
@@ -506,7 +465,10 @@ function* exclusion(
     ifNotExists: false,
     nullsNotDistinct: false,
   })!;
-  const index = saveObject(backend, { ...plain, exclusion: node.operators });
+  for (const [i, { type }] of indexAccess(backend, plain).keys.entries()) {
+    checkExclusionOperator(backend, node.method, node.operators[i]!, type);
+  }
+  const index = saveObject(backend, { ...plain, exclusion: symbols });
   yield* indexAccess(backend, index).fill();
   yield* exclusionGuard(indexAccess(backend, index))!.validate();
   return {

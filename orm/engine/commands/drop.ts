@@ -230,11 +230,19 @@ export function dropObjects(
     })),
   );
 
+  // Columns go first: saving a table reads the types of its other columns, which may be doomed too.
+  const isWhole = ({ part: [, column] }: Doomed) => column === undefined;
+  const ordered = doomed.toSorted((a, b) => Number(isWhole(a)) - Number(isWhole(b)));
+
   const narrowedTables = new Set<number>();
-  for (const { part: [oid, column, isDefault] } of doomed) {
+  for (const { part: [oid, column, isDefault] } of ordered) {
     const object = catalog.find(oid)!;
     lockRelatedTable(transaction, catalog, object);
-    claimTable(backend, catalog.find(object.parent) ?? object, "DROP TABLE");
+    const table = catalog.find(object.parent) ?? object;
+    // The pending events of a table are never those of a trigger that cannot be deferred.
+    if (object.kind === "trigger" && !object.deferrable) {
+      transaction.lockTable(table, "access exclusive");
+    } else claimTable(backend, table, "DROP TABLE");
 
     if (isDefault) {
       changeColumn(backend, oid, column!, { default: undefined });

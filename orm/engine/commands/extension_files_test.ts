@@ -161,3 +161,24 @@ Deno.test("objects are members while the script runs, which may be in pg_catalog
     ["function answer()", "sequence public.jobs_id_seq", "table public.jobs"],
   );
 });
+
+Deno.test("an extension's script and a routine copy from a readable file", async () => {
+  using folder = temporaryFolder();
+  const copy = `COPY codes FROM '${folder.path}/codes.txt'`;
+  const files = {
+    "codes.control": "default_version = '1'",
+    "codes--1.sql": `CREATE TABLE codes (code int); ${copy}`,
+    "codes.txt": "1\n2\n",
+  };
+  for (const [name, text] of Object.entries(files)) {
+    await Deno.writeTextFile(`${folder.path}/${name}`, text);
+  }
+  await using db = await Engine.open(undefined, { readableFolders: [folder.path] });
+
+  await db.query(`create extension codes; do $$ begin ${copy}; end $$`);
+  assertEquals(await valuesOf(db, "table codes"), [1, 2, 1, 2]);
+  await assertFails(
+    db.query(`do $$ begin COPY codes FROM '${folder.path}/../codes.txt'; end $$`),
+    "42501",
+  );
+});

@@ -27,7 +27,6 @@ import { sameStructure } from "../plan/expr.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
 import type { Task } from "../state/wait.ts";
 import type { Name, Of } from "../syntax/ast.ts";
-import { parseWhole } from "../syntax/grammar.ts";
 import type { Lineage } from "../syntax/partitions.ts";
 import type { Alteration, ColumnDefinition } from "../syntax/statement_ast.ts";
 import { sourcedExpression, tableConstraint } from "../syntax/table_elements.ts";
@@ -42,6 +41,7 @@ import { differentKind } from "./generated_columns.ts";
 import { keepNotNullNames, keepsNotNull, yieldNotNulls } from "./not_null.ts";
 import { findComposite } from "./typed_tables.ts";
 import { claimName } from "../deparser/printer.ts";
+import { parsePrinted } from "../analyzer/printed_sql.ts";
 
 export function inheritedColumn(
   backend: CommandContext,
@@ -390,7 +390,7 @@ export function* changeLineage(
     );
     if (check) {
       yield* addConstraints(backend, child.oid, [
-        parseWhole(`CHECK (${check})`, tableConstraint, backend.version)!,
+        parsePrinted(`CHECK (${check})`, tableConstraint, backend.version)!,
       ]);
     }
     return;
@@ -445,7 +445,7 @@ function* counterpart(
   if (original.kind === "index") yield* copyIndex(backend, original, child.oid);
   else {
     yield* addConstraints(backend, child.oid, [{
-      ...parseWhole(define(original), tableConstraint, backend.version)!,
+      ...parsePrinted(define(original), tableConstraint, backend.version)!,
       notValid: !original.valid,
       name: isCheck ? name : nameOfCopy(backend, name, candidates()),
     }]);
@@ -506,7 +506,7 @@ function copyTrigger(
       backend,
       child,
       RULE_ROWS.update,
-      parseWhole(
+      parsePrinted(
         rowDefinition(backend, original.when, parent, false, RULE_ROWS.update),
         sourcedExpression,
         backend.version,

@@ -11,7 +11,6 @@ import { indexAccess } from "../executor/indexes.ts";
 import type { Task } from "../state/wait.ts";
 import type { Of } from "../syntax/ast.ts";
 import { create } from "../syntax/create.ts";
-import { parseWhole } from "../syntax/grammar.ts";
 import type {
   ColumnDefinition,
   ConstraintDefinition,
@@ -28,6 +27,7 @@ import { quoteIdentifier } from "../syntax/quote.ts";
 import { createStatistics, STATISTICS_KINDS } from "./statistics_objects.ts";
 import { rowDefinition } from "../deparser/stored.ts";
 import { collationName } from "../catalog/collations.ts";
+import { parsePrinted } from "../analyzer/printed_sql.ts";
 
 type Like = Of<TableElement, "like">;
 
@@ -49,13 +49,13 @@ export function copyColumn(
     name,
     notNull,
     collation: collation === undefined ? undefined : collationName(catalog, collation),
-    type: parseWhole(names.printType(catalog.type(type), typmod), typeName),
+    type: parsePrinted(names.printType(catalog.type(type), typmod), typeName),
     constraints: [],
   };
   const sql = including.has(generated ? "generated" : "defaults") &&
     defaultDefinition(backend, table, index);
   if (sql) {
-    column[generated ? "generated" : "default"] = parseWhole(
+    column[generated ? "generated" : "default"] = parsePrinted(
       sql,
       sourcedExpression,
       backend.version,
@@ -93,7 +93,7 @@ export function expandLike(
       notValid: false,
     })),
     ...constraints.map((one) => ({
-      ...parseWhole(constraintDefinition(backend, one), tableConstraint, backend.version)!,
+      ...parsePrinted(constraintDefinition(backend, one), tableConstraint, backend.version)!,
       isCopied: true,
       name: one.type === "check" ? one.name : undefined,
       comment: one.type === "check" && like.including.has("comments") ? one.comment : undefined,
@@ -103,7 +103,7 @@ export function expandLike(
 
 export function* copyIndex(backend: CommandContext, index: Index, oid: number): Task<Index> {
   const { name, schema } = backend.catalog.get(oid);
-  const { definition } = parseWhole(
+  const { definition } = parsePrinted(
     indexDefinition(backend, index),
     (p) => p.required("create", create),
     backend.version,
@@ -133,7 +133,7 @@ export function copyStatistics(backend: CommandContext, like: Like, oid: number)
       name: undefined,
       ifNotExists: false,
       kinds: [...STATISTICS_KINDS].flatMap(([kind, code]) => one.kinds.includes(code) ? kind : []),
-      keys: keys.map((key) => parseWhole(key, sourcedExpression, version)),
+      keys: keys.map((key) => parsePrinted(key, sourcedExpression, version)),
       table: { name, schema: catalog.get(schema).name },
     })!;
     if (like.including.has("comments")) saveObject(backend, { ...copy, comment: one.comment });

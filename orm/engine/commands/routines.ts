@@ -26,6 +26,7 @@ import { defineAggregate } from "./aggregates.ts";
 import { isCreatingBundled, placeFor, sameInputs, saveObject } from "./catalog_changes.ts";
 import type { CommandContext } from "./context.ts";
 import { storeDefault } from "./tables.ts";
+import { checkBuiltinSignature } from "./builtins/clashes.ts";
 
 const MAX_PARAMETERS = 100;
 /** The languages that PostgreSQL comes with, besides those that the engine has. */
@@ -375,6 +376,7 @@ export function createRoutine(
       other.schema === routine.schema && sameInputs(other, routine)
     );
   if (old) checkReplacement(backend, old, routine);
+  else checkBuiltinSignature(backend, routine, node.replace);
   checkRangeResults(backend, routine);
   checkResultTypes(backend, routine);
   routine.boundBody = traits.standardBody &&

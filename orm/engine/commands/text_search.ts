@@ -11,6 +11,7 @@ import { invalidParameter } from "../types/errors.ts";
 import { placeFor, saveObject, skipping } from "./catalog_changes.ts";
 import type { CommandContext } from "./context.ts";
 import { refuseLackingMember } from "../catalog/extensions.ts";
+import { CORE } from "../catalog/names.ts";
 
 const oneOf = (names: readonly string[]) => new RegExp(`^(?:${names.join("|")})$`);
 
@@ -43,11 +44,11 @@ export function createSearchDictionary(
   if (!written) throw new SqlError("42P17", "text search template is required");
   const subject = `text search template "${nameText(written)}"`;
   if (["ispell", "synonym", "thesaurus"].includes(written.name)) throw unsupported(subject);
-  refuseLackingMember(backend.catalog, "text search template", written);
+  refuseLackingMember(backend.names, "text search template", written);
   const template = written.name as keyof typeof PARAMETERS;
   if (
     !Object.hasOwn(PARAMETERS, template) ||
-    (template === "unaccent" && !backend.catalog.extension("unaccent"))
+    !backend.names.providers(written.schema).includes(template === "unaccent" ? template : CORE)
   ) throw new SqlError("42704", `${subject} does not exist`);
   const allowed = new Map(Object.entries(PARAMETERS[template]));
   for (const [key, value] of Object.entries(parameters)) {

@@ -138,7 +138,7 @@ function withoutOutputs(scope: Scope<CommandContext>, node: Call): Call {
     (parameters.find(({ name }) => name === node.argNames?.[i]) ?? parameters[i])?.mode !== "out";
   const outputs = parameters.filter(({ mode }) => mode === "out");
   if (node.args.length - node.args.filter(isInput).length < outputs.length) {
-    const call = describeCall(node, node.args.map((arg) => analyzeExpr(scope, arg)));
+    const call = describeCall(scope, node, node.args.map((arg) => analyzeExpr(scope, arg)));
     throw new SqlError("42883", `procedure ${call} does not exist`, {
       position: node.pos,
       hint: "No procedure fits this call. Check the name and the arguments' types; a cast may be " +
@@ -160,7 +160,7 @@ function procedureCall(
   const resolved = resolveFunction(scope, node, node.args.map((arg) => analyzeExpr(scope, arg)));
   const { routine } = resolved.fn;
   if (routine?.kind === "procedure") return { expr: buildCall(scope, node, resolved), routine };
-  throw new SqlError("42809", `${describeCall(node, resolved.args)} is not a procedure`, {
+  throw new SqlError("42809", `${describeCall(scope, node, resolved.args)} is not a procedure`, {
     position: node.pos,
     hint: "Run it with SELECT.",
   });

@@ -3,14 +3,20 @@ import { printCollation } from "../catalog/collations.ts";
 import { coerceToColumn } from "../analyzer/coercion.ts";
 import { tableEntry } from "../analyzer/columns.ts";
 import { RULE_ROWS } from "../analyzer/rules.ts";
-import { definitionScope, domainEntry, rowExpr, storedExpr } from "../analyzer/stored.ts";
+import {
+  definitionScope,
+  domainEntry,
+  rootScope,
+  rowExpr,
+  storedExpr,
+} from "../analyzer/stored.ts";
 import type { CatalogContext } from "../catalog/context.ts";
-import { extensionOfClass } from "../catalog/extensions.ts";
 import type {
   Constraint,
   Domain,
   ForeignKey,
   Index,
+  IndexKey,
   Parameter,
   Routine,
   Table,
@@ -20,11 +26,14 @@ import type { ExecutorContext } from "../executor/context.ts";
 import { indexAccess } from "../executor/indexes.ts";
 import { quoteLiteral } from "../functions/mod.ts";
 import { baseType, type Expr } from "../plan/expr.ts";
-import { layOut, operatorText, printExpr } from "../plan/print.ts";
+import { layOut, printExpr } from "../plan/print.ts";
 import { quoteIdentifier } from "../syntax/quote.ts";
 import { printerFor } from "./statements.ts";
 import { bodyDefinition, rowDefinition } from "./stored.ts";
 import { clauses, directionText, optionTexts } from "./text.ts";
+import { classOwner, extensionClass } from "../catalog/extension_classes.ts";
+import type { Type } from "../types/mod.ts";
+import { findOperator, printOperator } from "../analyzer/operators.ts";
 
 function columnList({ catalog }: CatalogContext, table: number, columns: number[]): string {
   return columns.map((i) => quoteIdentifier(catalog.get(table).columns[i]!.name)).join(", ");
@@ -161,12 +170,23 @@ export function indexColumnNames(backend: ExecutorContext, index: Index): string
   return [...taken];
 }
 
+/** An extension's default class is left out. */
+function classText(
+  { names, catalog }: ExecutorContext,
+  method: string,
+  key: IndexKey,
+  type: Type,
+): string | undefined {
+  const owner = classOwner(catalog, method, key);
+  if (owner?.kind !== "extension") return owner ? names.print(owner) : key.operatorClass;
+
+  const { name, isDefault, type: accepted } = extensionClass(method, key.operatorClass!)!;
+  const isImplied = isDefault && accepted === baseType(type).oid && !key.classOptions;
+  return isImplied ? undefined : names.print({ ...owner, name });
+}
+
 function indexKeys(backend: ExecutorContext, index: Index, pretty: boolean): string[] {
   const texts = indexColumns(backend, index, pretty);
-  const classText = (name?: string) => {
-    const extension = backend.catalog.extension(extensionOfClass(name));
-    return extension && name ? backend.names.print({ ...extension, name }) : name;
-  };
   const { keys } = indexAccess(backend, index);
   const collationText = (key: Expr) => {
     const [inner] = key.args;
@@ -180,9 +200,7 @@ function indexKeys(backend: ExecutorContext, index: Index, pretty: boolean): str
     clauses(
       texts[i],
       collationText(keys[i]!),
-      // The default class of a method is left out.
-      (index.method !== "ivfflat" || key.operatorClass !== "vector_l2_ops") &&
-        classText(key.operatorClass),
+      classText(backend, index.method, key, keys[i]!.type),
       key.classOptions && `(${key.classOptions.join(", ")})`,
       directionText(key),
     )
@@ -191,16 +209,11 @@ function indexKeys(backend: ExecutorContext, index: Index, pretty: boolean): str
 
 function exclusionDefinition(backend: ExecutorContext, index: Index, pretty: boolean): string {
   const { where, keys } = indexAccess(backend, index);
+  const scope = rootScope(backend).with({ seesAllExtensions: true });
   const pairs = indexKeys(backend, index, pretty).map((key, i) => {
-    const { type } = keys[i]!, name = index.exclusion![i]!;
-    const extension = backend.catalog.extension(
-      type.element ? undefined : baseType(type).extension,
-    );
-    const isVisible = !extension || backend.names.isVisible(extension);
-    const schema = isVisible
-      ? ""
-      : `${quoteIdentifier(backend.catalog.get(extension.schema).name)}.`;
-    return `${key} WITH ${operatorText(schema + name)}`;
+    const types = [keys[i]!.type, keys[i]!.type];
+    const operator = findOperator(scope, index.exclusion![i]!, types);
+    return `${key} WITH ${printOperator(scope, operator, types)}`;
   });
   return clauses(
     `EXCLUDE USING ${quoteIdentifier(index.method)} (${pairs.join(", ")})`,

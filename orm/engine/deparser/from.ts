@@ -157,8 +157,11 @@ export class FromPrinter {
   }
 
   #sample({ method, percent, seed }: TableSample): string {
+    const { names, catalog } = this.p.scope.backend;
+    const extension = method === "system_rows" && catalog.extension("tsm_system_rows");
+    const name = extension ? names.print({ ...extension, name: method }) : method;
     return clauses(
-      `TABLESAMPLE ${method} (${this.p.node(percent)})`,
+      `TABLESAMPLE ${name} (${this.p.node(percent)})`,
       seed && `REPEATABLE (${this.p.node(seed)})`,
     );
   }

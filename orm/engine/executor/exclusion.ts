@@ -29,7 +29,8 @@ export class ExclusionGuard {
   readonly #prefixLength: number;
 
   constructor(readonly backend: ExecutorContext, readonly access: IndexAccess) {
-    const [scope, operators] = [rootScope(backend), access.index.exclusion!];
+    const scope = rootScope(backend).with({ seesAllExtensions: true });
+    const operators = access.index.exclusion!;
     const [left, right] = [0, 1].map(() => access.keys.map(({ type }) => scope.newSlot(type)));
     this.#compare = rowFunction(
       scope,

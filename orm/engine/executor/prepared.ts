@@ -254,7 +254,8 @@ export class Prepared {
   ): Task<Result> {
     const kind = this.statement?.kind;
     if (kind === "transaction") throw unsupported("transaction control in a routine");
-    if (kind === "copyFrom" || kind === "copyTo") throw unsupported("COPY in a routine");
+    const readsClient = this.statement?.kind === "copyFrom" && this.statement.file === undefined;
+    if (readsClient || kind === "copyTo") throw unsupported("COPY with the client in a routine");
     const { scheduler } = this.backend;
     // Planning and definitions count no work of their own, and may take milliseconds.
     if (!this.#bound || --scheduler.fuel < 0) yield* scheduler.pause();

@@ -16,6 +16,7 @@ import { constant, type Expr } from "../plan/expr.ts";
 import type { Name } from "../syntax/ast.ts";
 import * as t from "../types/mod.ts";
 import type { ExecutorContext } from "./context.ts";
+import { withExtensionSchema } from "../catalog/extensions.ts";
 
 interface BoundPart {
   run: Implementation;
@@ -31,7 +32,7 @@ function bindPart(scope: Scope, part: number | Name, types: t.Type[], result: t.
   const given = placeholders(types);
   if (typeof part !== "number") {
     const { fn, site } = resolveFunction(
-      scope,
+      scope.with({ seesAllExtensions: true }),
       { kind: "call", name: part, args: [], pos: 0 },
       given,
     );
@@ -90,7 +91,9 @@ export function bindAggregate(routine: Routine, site: ResolvedCall["site"]): () 
 
   const given = placeholders(packed);
   const { resolve } = instantiate(scope, declared, given);
-  const stateType = oids ? backend.catalog.type(oids.stype!) : backend.names.type(parts.state);
+  const stateType = oids
+    ? backend.catalog.type(oids.stype!)
+    : backend.names.type(withExtensionSchema(backend.catalog, parts.state));
   const state = t.deriveCollation(resolve(stateType), given);
   const initial = parseValue(backend, state, parts.initial ?? null);
 

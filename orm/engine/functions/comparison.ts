@@ -87,6 +87,9 @@ function testsEquality({ symbol }: Comparison): boolean {
   return symbol === "=" || symbol === "<>";
 }
 
+/** The comparisons other than `=` and `<>`. */
+export const ORDERINGS: Comparison[] = OPERATORS.filter((comparison) => !testsEquality(comparison));
+
 /** The test by the order of a type, under the collation of the arguments. */
 function bindByType(comparison: Comparison, type: t.Type, { args }: CallSite): Implementation {
   if (PRIMITIVE.has(type)) return comparison.primitive;

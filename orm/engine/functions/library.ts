@@ -115,13 +115,25 @@ export class Library {
   }
 
   /** Casts from each type on the left of `a b -> c d` to each on the right. One that takes the session is stable. */
-  cast(types: string, context: Cast["context"], convert?: Cast["convert"]): void {
+  cast(
+    types: string,
+    context: Cast["context"],
+    convert?: Cast["convert"],
+    functionName?: string,
+  ): void {
     const [sources, targets] = types.split(" -> ").map((names) => names.split(" ").map(typeNamed));
     const conversion = convert &&
       (convert.length > 1 ? { convert, volatility: "stable" as const } : { convert });
     for (const source of sources!) {
       for (const target of targets!) {
-        this.registry.addCast({ source, target, context, since: this.version, ...conversion });
+        this.registry.addCast({
+          source,
+          target,
+          context,
+          since: this.version,
+          functionName,
+          ...conversion,
+        });
       }
     }
   }

@@ -73,6 +73,8 @@ export interface Cast {
   readonly volatility?: "stable";
   /** The first version of PostgreSQL that has it, if that is later than 15. */
   readonly since?: number | undefined;
+  /** The function that does the same, unless that is named after the target and takes only the value. */
+  readonly functionName?: string | undefined;
   /** Absent if the representation stays the same. It never sees NULL. */
   // deno-lint-ignore no-explicit-any
   readonly convert?: (value: any, context: CallContext) => Value;

@@ -11,13 +11,14 @@
 // header lists it as `garbage: [from, to][]` in hexadecimal until it has been deleted in parts, which opening
 // completes after a crash.
 //
-// This is format 10. Opening a folder of any earlier format adds `needsUpgrade` to its header,
-// which stays until upgrade.ts has brought its definitions and rows up to date. Formats 7 to 9 need
+// This is format 11. Opening a folder from before format 10 adds `needsUpgrade` to its header,
+// which stays until upgrade.ts has brought its definitions and rows up to date. Formats 7 to 10 need
 // no other change:
 //
 //   7  has large values within their rows, no values of dropped columns, and has had no replication slot
 //   8  may have had a replication slot
 //   9  may have large values on pages of their own, but has no base types or conversions
+//  10  has definitions that see every extension, whatever its schema
 //
 // Opening converts the earlier ones, which have a key for each row and no pages:
 //

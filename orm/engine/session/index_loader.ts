@@ -114,12 +114,16 @@ function guessSettings(backend: Backend, index: Index): void {
     ...role.settings[0],
     ...role.settings[oid],
   };
-  const schemas = [...routinesOf(backend, index), index].map(({ schema }) =>
-    quoteIdentifier(catalog.get(schema).name)
-  );
+  const schemaName = ({ schema }: { schema: number }) => quoteIdentifier(catalog.get(schema).name);
+  const schemas = [...routinesOf(backend, index), index].map(schemaName);
   settings.restart(BOOTSTRAP_ROLE, [
     ...Object.entries(configured).filter(([name]) => FORMAT_SETTINGS.test(name)),
-    ["search_path", [...schemas, configured.search_path].join(", ")],
+    [
+      "search_path",
+      [...schemas, configured.search_path, ...catalog.ofKind("extension").map(schemaName)].join(
+        ", ",
+      ),
+    ],
     ["transaction_read_only", "on"],
   ]);
 }

@@ -283,6 +283,36 @@ async function earlierFolder(name: string): Promise<{ files: MemoryFileSystem; r
   return { files, row };
 }
 
+Deno.test("definitions of format 10 keep the members of extensions outside the search path", async () => {
+  const { files } = await earlierFolder("format_10.json");
+  await using db = await openOn(files);
+  assertEquals(await valuesOf(db, "table v"), [true, "xnn", 1, "a "]);
+  assertEquals(await valuesOf(db, "select is_ann(mail), mail = 'ann' from t"), [true, false]);
+
+  await db.query(
+    "create table copied (like t including all); insert into copied select mail, tags, path from t",
+  );
+  for (const table of ["t", "copied"]) {
+    const insert = (values: string) =>
+      db.query(`insert into ${table} (mail, path) values (${values})`);
+    await assertFails(insert("'ROOT', 'b'"), "23514");
+    await assertFails(insert("'ANNE', 'b'"), "23505");
+    await assertFails(insert("'Bob', 'a'"), "23P01");
+    await insert("'Bob', 'b.c'");
+    assertEquals(await valuesOf(db, `select merged(tags)::text, max(depth) from ${table}`), [
+      '"k"=>"v"',
+      2,
+    ]);
+  }
+  assertEquals(
+    await valuesOf(
+      db,
+      "select aggtranstype::regtype::text, pg_get_indexdef('patterns'::regclass) from pg_aggregate where aggfnoid = 'merged'::regproc",
+    ),
+    ["ext.hstore", "CREATE INDEX patterns ON public.t USING btree (mail ext.citext_pattern_ops)"],
+  );
+});
+
 Deno.test("a folder of format 8 with large values in its rows and a slot opens whole", async () => {
   const { files } = await earlierFolder("format_8.json");
   const rows = "select id, n, body = repeat('v' || id, 4200) from t order by id";
@@ -296,7 +326,7 @@ Deno.test("a folder of format 8 with large values in its rows and a slot opens w
       ),
       [false, true, false],
     );
-    assertEquals(parseJson(folderOf(db).store.getSync(keyOf(HEADER))!).format, 10);
+    assertEquals(parseJson(folderOf(db).store.getSync(keyOf(HEADER))!).format, 11);
     await db.query("update t set n = 1");
   }
   await using db = await openOn(files);

@@ -198,6 +198,7 @@ export interface Alias {
 export type JoinType = "inner" | "left" | "right" | "full";
 
 export interface TableSample {
+  schema: string | undefined;
   method: string;
   percent: Expression;
   seed: Expression | undefined;

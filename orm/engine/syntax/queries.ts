@@ -290,8 +290,10 @@ function rowsFrom(p: Parser): { calls: Expression[]; definitions: AliasColumn[][
 }
 
 function sample(p: Parser): TableSample {
+  const { schema, name: method } = qualifiedName(p);
   return {
-    method: identifier(p),
+    schema,
+    method,
     percent: p.parenthesized(expression),
     seed: p.optional("repeatable", () => p.parenthesized(expression)),
   };

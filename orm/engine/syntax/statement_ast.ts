@@ -37,7 +37,7 @@ export type ConstraintBody =
     kind: "exclusion";
     method: string;
     keys: IndexKeyDefinition[];
-    operators: string[];
+    operators: Name[];
     include: string[];
     options: Options | undefined;
     where: Sourced<Expression> | undefined;
@@ -271,7 +271,7 @@ export interface TriggerTraits extends Deferral {
 }
 export interface IndexKeyDefinition extends Direction {
   expr: Sourced<Expression>;
-  operatorClass?: string | undefined;
+  operatorClass?: Name | undefined;
   classOptions?: string[];
   /** The first option of order that was written, even if it says the default. */
   orderOption?: "ASC/DESC" | "NULLS FIRST/LAST" | undefined;

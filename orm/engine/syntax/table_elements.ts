@@ -1,6 +1,6 @@
 // Columns, constraints and sequence options, as CREATE and ALTER share them.
 import { SqlError } from "../sql_error.ts";
-import type { Expression, Sourced } from "./ast.ts";
+import type { Expression, Name, Sourced } from "./ast.ts";
 import { direction } from "./calls.ts";
 import {
   distinctOptions,
@@ -154,7 +154,7 @@ export function nullsNotDistinct(p: Parser): boolean {
 
 export function indexElement(p: Parser): IndexKeyDefinition {
   const expr = sourcedExpression(p);
-  const operatorClass = p.atIdentifier() && !p.at("nulls") ? qualifiedName(p).name : undefined;
+  const operatorClass = p.atIdentifier() && !p.at("nulls") ? qualifiedName(p) : undefined;
   const classOptions = operatorClass && p.at("(") &&
     p.tuple(() => `${label(p)}='${p.required("=", optionValue)}'`);
   const orderOption = p.at("asc") || p.at("desc")
@@ -174,8 +174,8 @@ function indexParameters(p: Parser): { include: string[]; options: Options | und
   return parameters;
 }
 
-function exclusionOperator(p: Parser): string {
-  return (p.accept("operator") ? p.parenthesized(operatorReference) : operatorReference(p)).name;
+function exclusionOperator(p: Parser): Name {
+  return p.accept("operator") ? p.parenthesized(operatorReference) : operatorReference(p);
 }
 
 function exclusion(p: Parser): ConstraintBody {

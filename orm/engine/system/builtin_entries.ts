@@ -74,7 +74,12 @@ function routineOf(fn: Listed): BuiltinRoutine {
 }
 
 /** The function that a cast stands for, such as `int8(integer)`, unless it only changes the type. */
-function castFunction({ source, target, convert, volatility }: Cast): Signature[] {
+function castFunction({ source, target, convert, volatility, functionName }: Cast): Signature[] {
+  if (functionName) {
+    return builtins().functions.get(functionName)!.filter(({ args }) =>
+      args[0]!.oid === source.oid
+    );
+  }
   const isNumeric = [source, target].every((type) =>
     type.category === "N" && !/^(?:oid|reg)/.test(type.name)
   );

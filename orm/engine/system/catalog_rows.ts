@@ -39,7 +39,6 @@ import {
 } from "../catalog/objects.ts";
 import { recorded, recordedTypes } from "../catalog/recorded.ts";
 import { ACTION_CODES } from "../commands/catalog_writes.ts";
-import { INDEX_METHODS } from "../commands/constraints.ts";
 import { checkExpression, defaultDefinition, indexColumnNames } from "../deparser/definitions.ts";
 import { viewTree } from "../deparser/stored.ts";
 import { optionTexts } from "../deparser/text.ts";
@@ -61,6 +60,7 @@ import type { BuiltinRoutine } from "./recorded_entries.ts";
 import { type Finder, nodeTree, type SystemRow, type SystemTable } from "./system_table.ts";
 import { notNullsOf } from "../catalog/not_null.ts";
 import { collationKey } from "../catalog/collations.ts";
+import { INDEX_METHODS } from "../commands/key_classes.ts";
 
 export const LANGUAGES: Record<string, number> = {
   internal: 12,

@@ -37,6 +37,7 @@ import {
   PG_TYPE,
 } from "./catalog_rows.ts";
 import type { Finder, SystemRow } from "./system_table.ts";
+import { extensionClassAt, PG_OPCLASS } from "./builtin_classes.ts";
 
 export const PG_LANGUAGE = 2612;
 
@@ -335,6 +336,11 @@ export function describeMember(
   if (listedIn === PG_LANGUAGE) {
     const name = Object.keys(LANGUAGES).find((one) => LANGUAGES[one] === oid);
     return name && `language ${name}`;
+  }
+  if (listedIn === PG_OPCLASS) {
+    const added = extensionClassAt(catalog, oid);
+    const name = added && names.print({ ...catalog.extension(added.extension)!, name: added.name });
+    return added && `operator class ${name} for access method ${added.method}`;
   }
   if (listedIn === PG_REWRITE) {
     const view = memberOwner(catalog, oid + 1);

@@ -8,6 +8,8 @@ import type { SystemContext } from "./context.ts";
 import { type Link, linkRow, PG_LANGUAGE, type Place } from "./dependency_rows.ts";
 import type { BuiltinEntry } from "./recorded_entries.ts";
 import type { SystemRow } from "./system_table.ts";
+import { extensionClasses } from "../catalog/extension_classes.ts";
+import { derivedClassOid, PG_OPCLASS } from "./builtin_classes.ts";
 
 const PG_TS_TEMPLATE = 3764;
 
@@ -48,6 +50,9 @@ export function memberRows(backend: SystemContext): SystemRow[] {
     }
   }
 
+  for (const entry of extensionClasses(catalog)) {
+    addMember(entry.extension, [PG_OPCLASS, derivedClassOid(entry)], true);
+  }
   addMember("unaccent", [PG_TS_TEMPLATE, SEARCH_TEMPLATES.unaccent!], true);
   return links.map(linkRow);
 }

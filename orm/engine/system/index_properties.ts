@@ -1,12 +1,12 @@
 // What indexes can do in PostgreSQL (15, section 9.26.3), and their upkeep (9.27.8). Here each is a B-tree.
 import type { CatalogContext } from "../catalog/context.ts";
 import { wrongKind } from "../catalog/find_table.ts";
-import { INDEX_METHODS } from "../commands/constraints.ts";
 import { indexAccess } from "../executor/indexes.ts";
 import { type Library, VOLATILE } from "../functions/library.ts";
 import { SqlError } from "../sql_error.ts";
 import { definer } from "./catalog_functions.ts";
 import type { SystemContext } from "./context.ts";
+import { INDEX_METHODS } from "../commands/key_classes.ts";
 
 /** For each property, the methods that have it. */
 type Properties = Record<string, string[]>;

@@ -23,6 +23,8 @@ import { isCollationVisible, localeOf } from "../catalog/collations.ts";
 import type { Locale } from "../types/locale.ts";
 import { DEFAULT_TABLESPACE } from "./access_catalogs.ts";
 import type { SystemRow } from "./system_table.ts";
+import { SEARCH_TEMPLATES } from "../catalog/text_search.ts";
+import { extensionClassAt } from "./builtin_classes.ts";
 
 const LENGTH_HEADER_BYTES = 4;
 const GLOBAL_TABLESPACE = 1664;
@@ -169,17 +171,17 @@ export function addInspectionFunctions(library: Library): void {
   addViewFunctions(library);
   addSizes(library);
   addCollationFunctions(library);
-  // Users cannot create these, and the built-in ones are in pg_catalog.
-  for (
-    const kind of [
-      "ts_parser",
-      "ts_template",
-    ]
-  ) define(`pg_${kind}_is_visible(oid) -> bool`, () => true);
+  // Users cannot create parsers and templates.
+  define("pg_ts_parser_is_visible(oid) -> bool", () => true);
+  define(
+    "pg_ts_template_is_visible(oid) -> bool",
+    ({ names }, oid) =>
+      oid !== SEARCH_TEMPLATES.unaccent || names.providers(undefined).includes("unaccent"),
+  );
   define(
     "pg_opclass_is_visible|pg_opfamily_is_visible|pg_conversion_is_visible(oid) -> bool",
     ({ catalog, names }, oid) => {
-      const own = catalog.find(oid);
+      const own = catalog.find(oid) ?? catalog.extension(extensionClassAt(catalog, oid)?.extension);
       return !own || names.isVisible(own);
     },
   );

@@ -26,6 +26,7 @@ import {
 import { bestMatches } from "../analyzer/overloads.ts";
 import { unknown } from "../types/mod.ts";
 import type { SystemContext } from "./context.ts";
+import { withExtensionSchema } from "../catalog/extensions.ts";
 
 /** The state of an extension's aggregate is private, so it names no functions. */
 function builtinAggregateRow({ oid, form, directArgs, extension }: BuiltinRoutine): SystemRow[] {
@@ -51,7 +52,10 @@ function partOid(backend: SystemContext, name: Name | undefined, types: number[]
 function partsByName(backend: SystemContext, routine: Routine): Record<string, number | undefined> {
   const { names } = backend;
   const { functions = {}, ...aggregate } = routine.aggregate!;
-  const typeOf = (name?: TypeName) => name && names.findType(name) && names.type(name).oid;
+  const typeOf = (written?: TypeName) => {
+    const name = written && withExtensionSchema(backend.catalog, written);
+    return name && names.findType(name) && names.type(name).oid;
+  };
   const inputs = inputsOf(routine).map(({ type }) => type);
   const state = typeOf(aggregate.state) ?? unknown.oid;
   const movingState = typeOf(aggregate.movingState) ?? state;

@@ -5,17 +5,18 @@ import { mentioning } from "../catalog/mentions.ts";
 import { type CatalogObject, PG_CATALOG } from "../catalog/objects.ts";
 import type { Index } from "../catalog/objects.ts";
 import { recorded } from "../catalog/recorded.ts";
-import { INDEX_METHODS } from "../commands/constraints.ts";
-import { FIRST_DERIVED_CLASS, indexClasses, keyClass } from "./builtin_classes.ts";
+import { derivedClassOid, FIRST_DERIVED_CLASS, indexClasses, keyClass } from "./builtin_classes.ts";
 import { addressOf, memberOid, named } from "./catalog_rows.ts";
 import type { SystemContext } from "./context.ts";
 import { amongBuiltins, type SystemRow, type SystemTable } from "./system_table.ts";
 import { currentOid } from "../catalog/derived_oids.ts";
+import { INDEX_METHODS } from "../commands/key_classes.ts";
+import { extensionClasses } from "../catalog/extension_classes.ts";
 
 const MEMBER_CATALOGS = { operator: 2602, function: 2603 };
 const BUILT_IN = { namespace: PG_CATALOG, owner: BOOTSTRAP_ROLE };
 
-/** The classes of extensions that indexes and range types use. */
+/** The classes of extensions, and stand-ins for any others that indexes and range types use. */
 function derivedClasses(backend: SystemContext): SystemRow[] {
   const { catalog } = backend;
   const used = [
@@ -32,7 +33,17 @@ function derivedClasses(backend: SystemContext): SystemRow[] {
       default: true,
     })),
   ].filter(({ oid }) => oid >= FIRST_DERIVED_CLASS);
-  return [...new Map(used.map((one) => [one.oid, { ...one, ...BUILT_IN }])).values()];
+  const added = extensionClasses(catalog).map((entry) => ({
+    oid: derivedClassOid(entry),
+    name: entry.name,
+    namespace: catalog.schemaOf(entry)!,
+    method: INDEX_METHODS.get(entry.method),
+    intype: entry.type,
+    default: entry.isDefault,
+  }));
+  return [
+    ...new Map([...used, ...added].map((row) => [row.oid, { ...BUILT_IN, ...row }])).values(),
+  ];
 }
 
 function classRows(backend: CatalogContext): SystemRow[] {

@@ -21,7 +21,7 @@ import {
   type Sequence,
   typeOidOf,
 } from "../catalog/objects.ts";
-import { hasIndexMethod, INDEX_METHODS } from "../commands/constraints.ts";
+import { hasIndexMethod } from "../commands/constraints.ts";
 import { installedVersion } from "../commands/extensions.ts";
 import { defaultDefinition } from "../deparser/definitions.ts";
 import { int8Value } from "../state/sequences.ts";
@@ -50,6 +50,7 @@ import { physical } from "./builtin_functions.ts";
 import { isRelocatable } from "../catalog/extensions.ts";
 import { functionOid } from "../catalog/recorded.ts";
 import { commentRows, initialCommentRows } from "./builtins/comments.ts";
+import { INDEX_METHODS } from "../commands/key_classes.ts";
 
 export function sequenceRow(one: Sequence): SystemRow {
   const numbers = (["start", "increment", "min", "max", "cache"] as const).map((

@@ -13,6 +13,7 @@ import {
 } from "../regexp.ts";
 import { CHARACTERS } from "../sequence.ts";
 import { translate } from "../text.ts";
+import { ORDERINGS } from "../comparison.ts";
 
 /** The comparisons by code point, with the signs of the order for which each holds. */
 const PATTERN_COMPARISONS: [symbol: string, suffix: string, signs: number[]][] = [
@@ -41,6 +42,12 @@ export function defineCitext({ registry }: Library): void {
   for (const right of ["citext", "text"]) {
     defineRegexOperators(library, "citext", right, "i");
     for (const symbol of ["~~", "~~*"]) defineLike(library, "citext", symbol, right, bindIlike);
+  }
+  for (const { symbol, ordered } of ORDERINGS) {
+    library.scalar(
+      `citext ~${symbol}~ citext -> bool`,
+      ordered((a, b) => compareText(lowerCase(a), lowerCase(b))),
+    );
   }
   defineRegexSearches(library, "citext", "i");
   for (const [symbol, suffix, signs] of PATTERN_COMPARISONS) {

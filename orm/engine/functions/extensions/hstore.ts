@@ -125,8 +125,13 @@ function defineConversions(library: Library): void {
     library.scalar(`hstore_to_jsonb${suffix}(hstore) -> jsonb`, (value) => parseJsonb(json(value)));
   }
   library.cast("text[] -> hstore", "explicit", fromFlatArray);
-  library.cast("hstore -> json", "explicit", (value) => hstoreToJson(value));
-  library.cast("hstore -> jsonb", "explicit", (value) => parseJsonb(hstoreToJson(value)));
+  library.cast("hstore -> json", "explicit", (value) => hstoreToJson(value), "hstore_to_json");
+  library.cast(
+    "hstore -> jsonb",
+    "explicit",
+    (value) => parseJsonb(hstoreToJson(value)),
+    "hstore_to_jsonb",
+  );
   library.scalar(
     "%% hstore as hstore_to_array -> text[]",
     (value) => new SqlArray([...value].flat()),

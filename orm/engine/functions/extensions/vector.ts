@@ -6,12 +6,15 @@ import {
   checkDimensions,
   dataError,
   denseVector,
+  halfvec,
   rounded,
+  sparsevec,
   type SparseVector,
   sparseVector,
+  vector,
 } from "../../types/vector.ts";
 import { Library } from "../library.ts";
-import type { Accumulator } from "../registry.ts";
+import type { Accumulator, Cast, Implementation } from "../registry.ts";
 
 const { fround } = Math;
 
@@ -157,22 +160,55 @@ function toDense({ length, indexes, values }: SparseVector, name: string): Float
   return denseVector(dense, name);
 }
 
+/** A cast and its function, which also takes the target's modifier and whether the cast is explicit. */
+function defineCast(
+  library: Library,
+  source: string,
+  target: t.Type,
+  context: Cast["context"],
+  convert: Implementation,
+): void {
+  const stem = (target.element ?? target).name;
+  const result = target.element ? `${stem}[]` : stem;
+  const name = source === result ? stem : `${source.endsWith("[]") ? "array" : source}_to_${stem}`;
+
+  library.cast(`${source} -> ${result}`, context, convert, name);
+  library.scalar(`${name}(${source}, int4, bool) -> ${result}`, (given, typmod, isExplicit) => {
+    const value = convert(given);
+    return target.modifier && typmod !== -1
+      ? target.modifier.apply(value, typmod, isExplicit)
+      : value;
+  });
+}
+
 function defineCasts(library: Library): void {
-  const arrays = "int4[] float4[] float8[] numeric[]";
-  for (const name of ["vector", "halfvec"]) {
-    library.cast(
-      `${arrays} -> ${name}`,
-      "assignment",
-      (array) => denseVector(numbersOf(array), name),
-    );
-    library.cast(`sparsevec -> ${name}`, "assignment", (value) => toDense(value, name));
-    const context = name === "vector" ? "implicit" : "assignment";
-    library.cast(`${name} -> float4[]`, context, (value) => new t.SqlArray([...value]));
+  const arrays = ["int4[]", "float4[]", "float8[]", "numeric[]"];
+  for (const type of [vector, halfvec]) {
+    const { name } = type;
+    for (const source of arrays) {
+      defineCast(
+        library,
+        source,
+        type,
+        "assignment",
+        (array) => denseVector(numbersOf(array), name),
+      );
+    }
+    defineCast(library, "sparsevec", type, "assignment", (value) => toDense(value, name));
+    const context = type === vector ? "implicit" : "assignment";
+    defineCast(library, name, t.arrayOf(t.float4), context, (value) => new t.SqlArray([...value]));
   }
-  library.cast(`${arrays} -> sparsevec`, "assignment", (array) => toSparse(numbersOf(array)));
-  library.cast("vector halfvec -> sparsevec", "implicit", toSparse);
-  library.cast("vector -> halfvec", "implicit", (value) => denseVector(value, "halfvec"));
-  library.cast("halfvec -> vector", "assignment");
+
+  for (const source of arrays) {
+    defineCast(library, source, sparsevec, "assignment", (array) => toSparse(numbersOf(array)));
+  }
+  defineCast(library, "vector", sparsevec, "implicit", toSparse);
+  defineCast(library, "halfvec", sparsevec, "implicit", toSparse);
+  defineCast(library, "vector", halfvec, "implicit", (value) => denseVector(value, "halfvec"));
+  defineCast(library, "halfvec", vector, "assignment", (value) => value);
+  for (const type of [vector, halfvec, sparsevec]) {
+    defineCast(library, type.name, type, "implicit", (value) => value);
+  }
 }
 
 /** Counts the positions where two bit strings differ, and those where both have a one. */

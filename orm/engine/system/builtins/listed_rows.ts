@@ -10,7 +10,6 @@ import {
   PUBLIC,
   type Table,
 } from "../../catalog/objects.ts";
-import { extensionOfClass } from "../../catalog/extensions.ts";
 import { findObject } from "../../commands/catalog_changes.ts";
 import type { Builtin } from "../../commands/context.ts";
 import { SqlError } from "../../sql_error.ts";
@@ -20,6 +19,7 @@ import type { ObjectKind, ObjectReference } from "../../syntax/statement_ast.ts"
 import type { Value } from "../../types/mod.ts";
 import { addressOf, memberOwners, PG_CLASS, PG_TYPE } from "../catalog_rows.ts";
 import type { SystemContext } from "../context.ts";
+import { extensionClass } from "../../catalog/extension_classes.ts";
 
 /** A catalog, and the prefix of its columns `name`, `namespace` and `method`. */
 type NamedList = [catalog: string, prefix: string];
@@ -134,7 +134,7 @@ export function findNamedRow(
     description: `${kind} ${quoteIdentifier(name.name)}${
       method ? ` for access method ${method}` : ""
     }`,
-    extension: method && extensionOfClass(name.name),
+    extension: method && extensionClass(method, name.name)?.extension,
     privilegeKeys: [],
   };
 }
