@@ -57,7 +57,12 @@ import { refuseInBlock } from "./transactions.ts";
 import { refuseVirtual, refuseVirtualKeys } from "./generated_columns.ts";
 import { addNotNull, refuseInvalidNotNull } from "./not_null.ts";
 import { needsVersion } from "../versions.ts";
-import { checkExclusionOperator, INDEX_METHODS, resolveClass } from "./key_classes.ts";
+import {
+  checkExclusionOperator,
+  INDEX_METHODS,
+  isDefaultClass,
+  resolveClass,
+} from "./key_classes.ts";
 import { classOwner } from "../catalog/extension_classes.ts";
 
 /** Whether an index method is built in, or belongs to an extension that is installed. */
@@ -185,6 +190,9 @@ function indexKey(
   const key = { ...rest, source: expr.kind === "slot" ? expr.origin![1] : stored };
   if (!operatorClass) return key;
   const owner = resolveClass(backend, method, operatorClass, expr.type);
+  const isImplied = owner === 0 && !key.classOptions &&
+    isDefaultClass(backend, method, operatorClass.name, expr.type);
+  if (isImplied) return key;
   return { ...key, operatorClass: operatorClass.name, classOwner: owner };
 }
 

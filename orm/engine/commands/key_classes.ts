@@ -94,6 +94,24 @@ export function resolveClass(
   return found.owner;
 }
 
+/** Whether a built-in class is the one that a key of this type has if it names none. */
+export function isDefaultClass(
+  { catalog, version }: CatalogContext,
+  method: string,
+  name: string,
+  keyType: Type,
+): boolean {
+  const defaults = recorded("classes", version)
+    .filter((row) => row.default && row.method === INDEX_METHODS.get(method));
+  const { oid, extension } = baseOf(keyType);
+  const exact = defaults.find(({ intype }) => intype === oid);
+  if (exact || extension) return exact?.name === name;
+
+  const named = defaults.find((row) => row.name === name);
+  const accepted = named && catalog.type(named.intype);
+  return accepted !== undefined && (accepted.preferred || accepted.category === "P");
+}
+
 /** An exclusion constraint compares an extension's type by that extension's operators, which must be visible. */
 export function checkExclusionOperator(
   backend: AnalyzerContext,
