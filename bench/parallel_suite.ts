@@ -1,8 +1,8 @@
 /**
  * The time of a project's own test command: serially on real servers with their default settings, under
- * `run --parallel`, and with `--reuse-workers` too. Each run has fresh servers. Ours are those of the built
- * package on Node.js, so run `deno task pack --build` first. The CPU time is that of the whole machine,
- * which must be otherwise idle.
+ * `run --parallel`, and then with `--reuse-workers` or with `--real` added. Each run has fresh servers. Ours
+ * are those of the built package on Node.js, so run `deno task pack --build` first. The CPU time is that of
+ * the whole machine, which must be otherwise idle.
  *
  *     parallel_suite.ts [OPTIONS] SERVICE… -- COMMAND…
  *
@@ -10,7 +10,7 @@
  *
  *     --folder FOLDER    the project, in which the command runs
  *     --name NAME        the name of its row [default: that of the folder]
- *     --only PATTERN     only the runs that match, of `serial`, `parallel` and `reuse`
+ *     --only PATTERN     only the runs that match, of `serial`, `parallel`, `reuse` and `real`
  *     --workers COUNT    [default: one for each core]
  *     --results FILE     adds the runs to this file, and prints all of its projects and their medians
  *     --logs FOLDER      keeps the output of each run
@@ -26,7 +26,9 @@ import { freePort } from "../_internal/testing/free_port.ts";
 import { startPostgres } from "./sql/servers.ts";
 
 const GROUNDWORK = fromFileUrl(new URL("../dist/cloud/_bin.cjs", import.meta.url));
-const WAYS = ["serial", "parallel", "reuse"] as const;
+const WAYS = ["serial", "parallel", "reuse", "real"] as const;
+/** The flags that each way adds to `run --parallel`. */
+const FLAGS = { parallel: [], reuse: ["--reuse-workers"], real: ["--real"] };
 /** The line in which Vitest, Jest or Mocha counts the tests. */
 const TOTALS = /^\s*(?:Tests:?\s+(?<counts>\d.*)|(?<passing>\d+ passing))/gm;
 
@@ -92,8 +94,7 @@ function busySeconds(): number {
 function commandFor(way: Way): string[] {
   if (way === "serial") return command;
   const parallel = options.workers === undefined ? "--parallel" : `--parallel=${options.workers}`;
-  const flags = way === "reuse" ? [parallel, "--reuse-workers"] : [parallel];
-  return ["node", GROUNDWORK, "run", ...services, ...flags, "--", ...command];
+  return ["node", GROUNDWORK, "run", ...services, parallel, ...FLAGS[way], "--", ...command];
 }
 
 async function measure(way: Way): Promise<Result> {
@@ -148,12 +149,14 @@ function formatResults(results: readonly Result[]): string {
     runs.map((run) => format(run?.cpuSeconds, 0)).join(" / "),
     [...new Set(runs.flatMap((run) => run?.verdict ?? []))].join("  BUT  "),
   ]);
-  const medians = [0, 1].map((index) => median(projects.map(({ ratios }) => ratios[index]!)));
+  const compared = WAYS.slice(1);
+  const medians = compared.map((_, index) => median(projects.map(({ ratios }) => ratios[index]!)));
+  const figures = [...WAYS, ...compared.map((way) => `${way}/serial`), "CPU"];
   return formatTable([
-    ["project", "real servers", "--parallel", "--reuse-workers", "ratio", "ratio", "CPU", "result"],
+    ["project", ...figures, "result"],
     ...rows,
-    ["median", "", "", "", ...medians.map((ratio) => format(ratio, 2))],
-  ], [1, 2, 3, 4, 5, 6]);
+    ["median", ...WAYS.map(() => ""), ...medians.map((ratio) => format(ratio, 2))],
+  ], figures.map((_, index) => index + 1));
 }
 
 if (
