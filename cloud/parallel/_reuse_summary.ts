@@ -7,7 +7,7 @@ const OUTCOMES: Readonly<Record<Outcome, string>> = {
   failed: "failed in a reused worker, and again in a new process.",
   misfit: "failed only because its worker was reused, so its result is that of a new process.",
   unsteady:
-    "failed in a reused worker, but not in the same way when it ran there again on new forks. " +
+    "failed in a reused worker, but further runs on new forks did not show the reuse to be the cause. " +
     "So its first failure counts: it may be flaky, or depend on an earlier file's data.",
   crash: "ended the process of a reused worker, and got no second try.",
 };

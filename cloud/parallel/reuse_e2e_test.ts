@@ -207,7 +207,8 @@ test("a package's state fails a file only in the reused worker", [3], async (pac
   ];
   const { code, output, runs } = await run(packages, REUSE, tests);
   assertEquals(code, 0, output);
-  assertEquals(runs, ["first 0", "second 0", "second 1", "second 0", "reads 1"], output);
+  const tries = [0, 1, 0, 0, 2].map((process) => `second ${process}`);
+  assertEquals(runs, ["first 0", ...tries, "reads 1"], output);
   assertMatch(
     output,
     /^groundwork: test\/01_second.test.mjs failed only because its worker was reused.*: expected 2 to be 1/m,
@@ -219,7 +220,7 @@ test("reuse ends when many files have failed because of it", [], async (packages
   const tests = [..."abcdef"].map((name) => [name, "expect(++counter.count).toBe(1);", COUNTER]);
   const { code, output, runs } = await run(packages, REUSE, tests);
   assertEquals(code, 0, output);
-  assertEquals(runs.slice(-3), ["d 2", "e 4", "f 5"], output);
+  assertEquals(runs.slice(-3), ["d 6", "e 7", "f 8"], output);
   assertStringIncludes(output, "were not reused: too many files had failed in a reused worker.");
 });
 
@@ -264,6 +265,17 @@ test("the second try hides no failure of the serial run", [4], async (packages) 
     );
     assertEquals(output.match(/So its first failure counts/g).length, 6, output);
   }
+});
+
+test("a flaky test's failure is not put down to the reused worker", [3], async (packages) => {
+  const failsInRuns = (name, numbers) => [
+    name,
+    `const number = [1, 2, 3, 4, 5].find((number) => kit.isFirstCall("${name}" + number));
+    if ([${numbers}].includes(number)) throw new Error("Flaky");`,
+  ];
+  const tests = [["first", ""], failsInRuns("odd", [1, 3, 5]), failsInRuns("most", [1, 3, 4, 5])];
+  const { code, output, failed } = await run(packages, REUSE, tests);
+  assertEquals([code, failed], [1, ["odd", "most"]], output);
 });
 
 test("a crash of a reused worker stays a failure", [3], async (packages) => {

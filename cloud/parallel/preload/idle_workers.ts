@@ -3,7 +3,7 @@ import type { RunFolder, SecondTry } from "./run_folder.ts";
 import type { Work } from "./vitest_messages.ts";
 import type { WorkerProcess } from "./worker_process.ts";
 
-/** Each such file costs three runs, so a suite that has many is faster in new processes. */
+/** Each such file costs five runs, so a suite that has many is faster in new processes. */
 const MAX_MISFITS = 3;
 const MAX_MISFIT_SHARE = 0.2;
 

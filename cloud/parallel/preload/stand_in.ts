@@ -1,7 +1,7 @@
 import type { ChildProcess, ForkOptions } from "node:child_process";
 import { EventEmitter } from "node:events";
 import { relative } from "node:path";
-import { Attempt, type Report } from "./attempt.ts";
+import { Attempt, type Failure, type Report } from "./attempt.ts";
 import { exitCodeOf } from "./children.ts";
 import type { IdleWorkers } from "./idle_workers.ts";
 import type { Outcome, RunFolder } from "./run_folder.ts";
@@ -20,6 +20,8 @@ import {
 import { type Exit, WorkerProcess } from "./worker_process.ts";
 
 const { process } = globalThis;
+
+const CONTROL_RUNS = 2;
 
 /** The parts of a runner that all of its stand-ins use. */
 export interface Pool {
@@ -178,8 +180,7 @@ export class StandIn extends EventEmitter {
    * Runs a file that has failed in a new process, and returns the attempt that counts.
    *
    * A failure may be gone for many reasons besides the new process: the test is flaky, it has stumbled over
-   * an earlier file's data, or the first attempt has left what it needs. So the reused process runs the file
-   * once more, on the same data as the new one. Only if the failure comes back there is it that process's fault.
+   * an earlier file's data, or the first attempt has left what it needs.
    */
   async #tryAgain(first: Attempt, task: Message): Promise<Attempt> {
     this.#slot!.useSpareForks();
@@ -187,17 +188,32 @@ export class StandIn extends EventEmitter {
     const gone = second.reply === undefined ? [] : second.lacks(first.failures);
 
     let outcome: Outcome = gone.length === 0 ? "failed" : "unsteady";
-    if (outcome === "unsteady" && !this.#isCancelled) {
-      this.#slot!.useSpareForks();
-      const control = await this.#attempt(first.process, task);
-      if (control.lacks(gone).length === 0) outcome = "misfit";
-    }
+    if (gone.length > 0 && await this.#isToBlame(first.process, gone, task)) outcome = "misfit";
 
     first.process.retire();
     this.#process = second.process;
     const error = outcome === "misfit" ? gone[0]!.text : undefined;
     this.#pool.idle.noteSecondTry({ file: this.#nameOf(task), outcome, error });
     return outcome === "unsteady" ? first : second;
+  }
+
+  /**
+   * Tells whether some failures follow a reused process, with the same data each time: they come back in it twice,
+   * and then stay away in another new one. A test that fails by chance does all that in at most one case of 16.
+   */
+  async #isToBlame(reused: WorkerProcess, failures: Failure[], task: Message): Promise<boolean> {
+    for (let count = 0; count < CONTROL_RUNS; count++) {
+      if (this.#isCancelled) return false;
+      this.#slot!.useSpareForks();
+      const control = await this.#attempt(reused, task);
+      if (control.reply === undefined || control.lacks(failures).length > 0) return false;
+    }
+    if (this.#isCancelled) return false;
+
+    this.#slot!.useSpareForks();
+    const fresh = await this.#attempt(this.#start(true), task);
+    fresh.process.retire();
+    return fresh.reply !== undefined && fresh.lacks(failures).length === failures.length;
   }
 
   #attempt(worker: WorkerProcess, task: Message): Promise<Attempt> {
