@@ -267,6 +267,31 @@ test("the second try hides no failure of the serial run", [4], async (packages) 
   }
 });
 
+test("a package's own client learns of its closed connection when used", [4], async (packages) => {
+  const client = `let socket;
+    exports.connect = () => new Promise((resolve) => {
+      socket = require("node:net").connect(new URL(process.env.REDIS_URL).port, "127.0.0.1", resolve);
+      socket.on("close", () => exports.closeCount++);
+    });
+    exports.closeCount = 0;
+    exports.use = (run) => run(socket);`;
+  const head = 'import client from "client";';
+  const uses = ["end()", 'write("PING")', "destroy()", "writable"].map((use, index) => [
+    `use${index}`,
+    `await kit.sleep(5);
+    expect(client.closeCount).toBe(${index});
+    client.use((socket) => socket.${use});
+    await kit.sleep(5);
+    expect(client.closeCount).toBe(${index + 1});
+    await client.connect();`,
+    head,
+  ]);
+  const tests = [["first", "await client.connect();", head], ...uses];
+  const files = packageOf("client", client);
+  const { code, output, runs } = await run(packages, REUSE, tests, { files });
+  assertEquals([code, runs], [0, tests.map(([name]) => `${name} 0`)], output);
+});
+
 test("a flaky test's failure is not put down to the reused worker", [3], async (packages) => {
   const failsInRuns = (name, numbers) => [
     name,

@@ -4,11 +4,11 @@ import { subscribe } from "node:diagnostics_channel";
 import { readdirSync, readlinkSync } from "node:fs";
 import { Server, Socket } from "node:net";
 import type { Worker } from "node:worker_threads";
-import { type Caller, findCaller } from "./calling_files.ts";
+import { type Caller, callingFiles, findCaller, isProjectFile } from "./calling_files.ts";
 import { readFileSync } from "./real_files.ts";
 
 const { clearTimeout, process, setTimeout } = globalThis;
-const { getActiveResourcesInfo, platform } = process;
+const { getActiveResourcesInfo, nextTick, platform } = process;
 
 /** The handles that we close, by their types in `node:async_hooks`. */
 const CLOSED_TYPES = new Set(["TCPWRAP", "PIPEWRAP", "TCPSERVERWRAP", "PIPESERVERWRAP"]);
@@ -24,6 +24,8 @@ const LAST_STANDARD_STREAM = 2;
 const PASSING_WORK = /Req|Immediate/;
 const MAX_PAUSES = 50;
 const PAUSE_MS = 1;
+/** The members of a socket that a client reads before it waits for a reply, or for the end. */
+const USES = ["writable", "write", "end", "destroy"];
 
 interface Handle {
   readonly fd?: number;
@@ -49,6 +51,27 @@ function isOpen(handle: Handle): boolean {
 /** A package's timer that fires once, and lets the process exit, is how it looks after its own state. */
 function belongsToFile(timer: Timer, caller: Caller): boolean {
   return caller === "project" || timer.hasRef() || timer._repeat !== null;
+}
+
+/**
+ * Tells a client that its socket is closed, once a later file uses the client. Only one that a package keeps for
+ * itself can be reached from there, and it would otherwise wait for ever.
+ */
+function reportCloseOnUse(socket: Socket, listeners: readonly CallableFunction[]): void {
+  function report(): void {
+    for (const name of USES) Reflect.deleteProperty(socket, name);
+    for (const listener of listeners) socket.on("close", listener as () => void);
+    nextTick(() => socket.emit("close", false));
+  }
+
+  for (const name of USES) {
+    const value: unknown = Reflect.get(socket, name);
+    const get = (): unknown => {
+      if (callingFiles().some(isProjectFile)) report();
+      return value;
+    };
+    Object.defineProperty(socket, name, { configurable: true, get, set() {} });
+  }
 }
 
 /** Returns the inodes of this process's sockets. Only Linux tells, and only there do native clients get forks. */
@@ -82,6 +105,8 @@ export class Leftovers {
   readonly #others = new Map<Handle, string>();
   readonly #threads = new Set<Worker>();
   readonly #socketsOfFetch = new WeakSet<Socket>();
+  /** The sockets that were closed without a word to their clients, with the listeners for that. */
+  readonly #silenced = new Map<Socket, CallableFunction[]>();
   #knownSockets = listSockets();
 
   /** Begins to follow what the process opens. */
@@ -114,6 +139,9 @@ export class Leftovers {
 
       const isWorking = getActiveResourcesInfo().some((name) => PASSING_WORK.test(name));
       if (isWorking || this.#timers.size + this.#closed.size > 0) continue;
+
+      for (const [socket, listeners] of this.#silenced) reportCloseOnUse(socket, listeners);
+      this.#silenced.clear();
       return doubt ?? this.#findOthers() ?? this.#findNativeClient();
     }
     return doubt ?? "a file's work went on after its end";
@@ -149,7 +177,10 @@ export class Leftovers {
     if (!(owner instanceof Socket) || owner.destroyed) return;
 
     const isShared = this.#socketsOfFetch.has(owner) || owner.listenerCount("agentRemove") > 0;
-    if (!isShared) owner.removeAllListeners();
+    if (!isShared) {
+      this.#silenced.set(owner, owner.listeners("close"));
+      owner.removeAllListeners();
+    }
     owner.on("error", () => {}).destroy();
   }
 
