@@ -292,6 +292,15 @@ test("a package's own client learns of its closed connection when used", [4], as
   assertEquals([code, runs], [0, tests.map(([name]) => `${name} 0`)], output);
 });
 
+test("a file that fails twice still reports the retries of its first run", [], async (packages) => {
+  const head =
+    `test("flaky", () => { if (kit.isFirstCall("flaky")) throw new Error("Retried"); });`;
+  const tests = [["first", ""], ["fails", 'throw new Error("Always");', head]];
+  const { output, texts, failed } = await run(packages, REUSE, tests, { flags: "--retry 1" });
+  assertEquals(failed, ["fails"], output);
+  assertStringIncludes(texts["report.json"], "Retried");
+});
+
 test("a flaky test's failure is not put down to the reused worker", [3], async (packages) => {
   const failsInRuns = (name, numbers) => [
     name,

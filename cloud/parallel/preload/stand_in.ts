@@ -194,7 +194,11 @@ export class StandIn extends EventEmitter {
     this.#process = second.process;
     const error = outcome === "misfit" ? gone[0]!.text : undefined;
     this.#pool.idle.noteSecondTry({ file: this.#nameOf(task), outcome, error });
-    return outcome === "unsteady" ? first : second;
+
+    // With the same failures, the first report is the closer to a serial run: it shows which tests needed retries.
+    const isSame = outcome === "failed" && second.reply !== undefined &&
+      first.lacks(second.failures).length === 0;
+    return outcome === "unsteady" || isSame ? first : second;
   }
 
   /**
