@@ -102,11 +102,6 @@ function listDifferences(events: readonly RunEvent[], run: Circumstances): strin
   const addIfAny = (items: readonly (string | number)[], line: (items: string) => string) =>
     items.length > 0 && lines.push(line(list(items)));
 
-  if (eventsOf(events, "bail").length > 0) {
-    lines.push(
-      "The runner stops after a failure, so other tests may have run than in a serial run.",
-    );
-  }
   addIfAny(sharedPorts(events), (ports) => `Several workers used the server on port ${ports}.`);
   addIfAny(portsOf("busyPort"), (ports) => `A test could not listen on port ${ports}.`);
   addIfAny(
@@ -157,6 +152,12 @@ function listFindings(events: readonly RunEvent[], run: Circumstances): string[]
     lines.push("No worker used a service that we could fork.");
   }
   lines.push(...listWarnings(events, run), ...listReuseLines(events));
+  // Even one worker stops at another place than a runner that had all files in one process.
+  if (run.hasFailed && mostWorkers(events) > 0 && eventsOf(events, "bail").length > 0) {
+    lines.push(
+      "The runner stops after a failure, so other tests may have run than in a serial run.",
+    );
+  }
   if (isParallel && run.hasFailed) lines.push(...listDifferences(events, run));
   return lines;
 }
