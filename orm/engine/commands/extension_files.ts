@@ -1,6 +1,6 @@
 // Extensions in SQL that are read from their own files (PostgreSQL 15, section 38.17).
 import { readdirSync } from "node:fs";
-import { join } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import type { Extension } from "../catalog/extensions.ts";
 import { AllowedFile } from "../external/allowed_file.ts";
 import type { ExternalContext } from "../external/context.ts";
@@ -52,12 +52,7 @@ export class ExtensionFiles {
 
   /** What the control file says. */
   describe(): Extension {
-    const control = new Map(
-      Array.from(
-        this.#read(`${this.name}.control`).matchAll(CONTROL_LINE),
-        ([, key, quoted, bare]) => [key, bare ?? quoted!.replaceAll("''", "'")],
-      ),
-    );
+    const control = this.#readControl();
     const flag = (name: string, otherwise: string) => isOn(control.get(name) ?? otherwise, name);
     return {
       version: control.get("default_version") ?? "",
@@ -100,11 +95,30 @@ export class ExtensionFiles {
     });
   }
 
+  #readControl(): Map<string, string> {
+    return new Map(
+      Array.from(
+        this.#read(`${this.name}.control`).matchAll(CONTROL_LINE),
+        ([, key, quoted, bare]) => [key!, bare ?? quoted!.replaceAll("''", "'")],
+      ),
+    );
+  }
+
+  /** Scripts beside the control file come first, so that one folder can hold all of an extension. */
   #steps(): Step[] {
-    return this.#knownSteps ??= listFolder(this.folder).flatMap((file) => {
+    if (this.#knownSteps) return this.#knownSteps;
+
+    const beside = this.#stepsIn(this.folder);
+    const directory = beside.length === 0 && this.#readControl().get("directory");
+    this.#knownSteps = directory ? this.#stepsIn(resolve(dirname(this.folder), directory)) : beside;
+    return this.#knownSteps;
+  }
+
+  #stepsIn(folder: string): Step[] {
+    return listFolder(folder).flatMap((file) => {
       const [name, ...versions] = file.endsWith(".sql") ? file.slice(0, -4).split("--") : [];
       const [from, to] = [versions.at(-2), versions.at(-1)];
-      return name === this.name && to ? { file, from, to } : [];
+      return name === this.name && to ? { file: join(folder, file), from, to } : [];
     });
   }
 
@@ -120,6 +134,6 @@ export class ExtensionFiles {
   }
 
   #read(file: string): string {
-    return decodeText(new AllowedFile(this.backend, join(this.folder, file)).read());
+    return decodeText(new AllowedFile(this.backend, resolve(this.folder, file)).read());
   }
 }

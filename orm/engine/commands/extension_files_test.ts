@@ -182,3 +182,21 @@ Deno.test("an extension's script and a routine copy from a readable file", async
     "42501",
   );
 });
+
+Deno.test("a control file's directory has the scripts, if that folder is readable too", async () => {
+  using share = temporaryFolder();
+  const [controls, scripts] = [`${share.path}/extension`, `${share.path}/apart`];
+  for (const folder of [controls, scripts]) await Deno.mkdir(folder);
+  await Deno.writeTextFile(
+    `${controls}/apart.control`,
+    "default_version = '1'\ndirectory = 'apart'",
+  );
+  await Deno.writeTextFile(`${scripts}/apart--1.sql`, "CREATE VIEW seven AS SELECT 7");
+
+  await using db = await Engine.open(undefined, { readableFolders: [controls, scripts] });
+  await db.query("create extension apart");
+  assertEquals(await valuesOf(db, "table seven"), [7]);
+
+  await using narrow = await Engine.open(undefined, { readableFolders: [controls] });
+  await assertFails(narrow.query("create extension apart"), "42501");
+});
