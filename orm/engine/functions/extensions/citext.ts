@@ -15,14 +15,6 @@ import { CHARACTERS } from "../sequence.ts";
 import { translate } from "../text.ts";
 import { ORDERINGS } from "../comparison.ts";
 
-/** The comparisons by code point, with the signs of the order for which each holds. */
-const PATTERN_COMPARISONS: [symbol: string, suffix: string, signs: number[]][] = [
-  ["~<~", "lt", [-1]],
-  ["~<=~", "le", [-1, 0]],
-  ["~>=~", "ge", [0, 1]],
-  ["~>~", "gt", [1]],
-];
-
 function splitPart(
   context: CallContext,
   text: string,
@@ -43,19 +35,13 @@ export function defineCitext({ registry }: Library): void {
     defineRegexOperators(library, "citext", right, "i");
     for (const symbol of ["~~", "~~*"]) defineLike(library, "citext", symbol, right, bindIlike);
   }
-  for (const { symbol, ordered } of ORDERINGS) {
+  for (const { symbol, suffix, ordered } of ORDERINGS) {
     library.scalar(
-      `citext ~${symbol}~ citext -> bool`,
+      `citext ~${symbol}~ citext as citext_pattern_${suffix} -> bool`,
       ordered((a, b) => compareText(lowerCase(a), lowerCase(b))),
     );
   }
   defineRegexSearches(library, "citext", "i");
-  for (const [symbol, suffix, signs] of PATTERN_COMPARISONS) {
-    library.scalar(
-      `citext ${symbol} citext as citext_pattern_${suffix} -> bool`,
-      (a, b) => signs.includes(Math.sign(compareText(lowerCase(a), lowerCase(b)))),
-    );
-  }
   defineExtremes(library, "citext");
   for (const [name, sign] of [["smaller", -1], ["larger", 1]] as const) {
     library.generic(
