@@ -15,8 +15,8 @@ Deno.test("the xmin of a catalog's rows changes with the definitions, and only t
 
 Deno.test("a function or a setting that is only listed fails by name when it is used", async () => {
   await using db = await engineWith("select");
-  assertEquals(await valuesOf(db, "select 'pg_switch_wal'::regproc::oid"), [2848]);
-  await assertFails(db.query("select pg_switch_wal()"), "0A000");
+  assertEquals(await valuesOf(db, "select 'pg_backup_stop'::regproc::oid"), [2739]);
+  await assertFails(db.query("select pg_backup_stop()"), "0A000");
   assertEquals(await valuesOf(db, "show xmlbinary"), ["base64"]);
   await assertFails(db.query("set xmlbinary = hex"), "0A000");
 });
