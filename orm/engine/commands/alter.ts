@@ -71,7 +71,7 @@ import { savePolicy } from "./policies.ts";
 import { changeMembers, withPublicationOptions } from "./publications.ts";
 import { prepareRebinding } from "./retyping.ts";
 import { roleOf } from "./roles.ts";
-import { withRoutineClauses } from "./routines.ts";
+import { withRoutineClauses } from "./routines/routines.ts";
 import { alterSequence } from "./sequences.ts";
 import { setClusterIndex, setLogging, setReplicaIndex } from "./table_storage.ts";
 import { checkColumns, reshapeStored } from "./tables.ts";

@@ -38,7 +38,7 @@ import { createForeignTable } from "./foreign_tables.ts";
 import { alterDefaultPrivileges, grantPrivileges } from "./grants.ts";
 import { handDown } from "./inheritance.ts";
 import { withLock } from "./lock_levels.ts";
-import { defineCast, defineOperator } from "./operators.ts";
+import { defineCast, defineOperator } from "./routines/operators.ts";
 import { dropOwnedObjects, reassignObjects } from "./ownership.ts";
 import { createPolicy } from "./policies.ts";
 import { createPublication } from "./publications.ts";
@@ -53,7 +53,7 @@ import {
   roleOf,
   setSessionDefault,
 } from "./roles.ts";
-import { createRoutine } from "./routines.ts";
+import { createRoutine } from "./routines/routines.ts";
 import { createRule } from "./rules.ts";
 import { alterSequence } from "./sequences.ts";
 import { defineServerObject } from "./server_objects.ts";

@@ -29,7 +29,7 @@ import { dropObjects } from "./drop.ts";
 import { explain, explainFields } from "./explain.ts";
 import { maintain } from "./maintenance.ts";
 import { findPrepared, storePrepared } from "./prepared_statements.ts";
-import { inBody } from "./routines.ts";
+import { inBody } from "./routines/routines.ts";
 import {
   changeSettings,
   controlTransaction,

@@ -1,18 +1,18 @@
 // CREATE OPERATOR and CREATE CAST.
-import type { CatalogContext } from "../catalog/context.ts";
-import { inputsOf, isRoutine, PG_CATALOG, type Routine } from "../catalog/objects.ts";
-import { insufficientPrivilege } from "../catalog/rights.ts";
-import { builtins } from "../functions/mod.ts";
-import { SqlError, unsupported } from "../sql_error.ts";
-import type { Of } from "../syntax/ast.ts";
-import type { Definition, ObjectReference } from "../syntax/statement_ast.ts";
-import { inCategory } from "../types/categories.ts";
-import * as t from "../types/mod.ts";
-import { findObject, newPlace, placeFor, saveObject } from "./catalog_changes.ts";
-import type { CommandContext } from "./context.ts";
-import { isBinaryCoercible } from "../analyzer/overloads.ts";
-import { recorded, recordedFunctions } from "../catalog/recorded.ts";
-import { extensionOf, isPlainFunction, requireExecutable } from "./builtins/functions.ts";
+import type { CatalogContext } from "../../catalog/context.ts";
+import { inputsOf, isRoutine, PG_CATALOG, type Routine } from "../../catalog/objects.ts";
+import { insufficientPrivilege } from "../../catalog/rights.ts";
+import { builtins } from "../../functions/mod.ts";
+import { SqlError, unsupported } from "../../sql_error.ts";
+import type { Of } from "../../syntax/ast.ts";
+import type { Definition, ObjectReference } from "../../syntax/statement_ast.ts";
+import { inCategory } from "../../types/categories.ts";
+import * as t from "../../types/mod.ts";
+import { findObject, newPlace, placeFor, saveObject } from "../catalog_changes.ts";
+import type { CommandContext } from "../context.ts";
+import { isBinaryCoercible } from "../../analyzer/overloads.ts";
+import { recorded, recordedFunctions } from "../../catalog/recorded.ts";
+import { extensionOf, isPlainFunction, requireExecutable } from "../builtins/functions.ts";
 
 /** The arguments of the functions that estimate an operator's selectivity. */
 const ESTIMATOR_ARGUMENTS = {

@@ -1,5 +1,5 @@
 // Finds and checks the parts of a new aggregate.
-import { parseValue } from "../analyzer/coercion.ts";
+import { parseValue } from "../../analyzer/coercion.ts";
 import {
   bestMatches,
   exactMatch,
@@ -7,8 +7,8 @@ import {
   isBinaryCoercible,
   isCompatiblePlaceholder,
   isPolymorphic,
-} from "../analyzer/overloads.ts";
-import { rootScope } from "../analyzer/stored.ts";
+} from "../../analyzer/overloads.ts";
+import { rootScope } from "../../analyzer/stored.ts";
 import {
   type Address,
   inputsOf,
@@ -16,16 +16,16 @@ import {
   isRoutine,
   type Routine,
   type StoredAggregate,
-} from "../catalog/objects.ts";
-import { recorded } from "../catalog/recorded.ts";
-import { constant } from "../plan/expr.ts";
-import { isPseudoType } from "../plpgsql/checks.ts";
-import { SqlError, unsupported } from "../sql_error.ts";
-import type { AggregateParts } from "../syntax/aggregates.ts";
-import { type Name, nameText, type TypeName } from "../syntax/ast.ts";
-import * as t from "../types/mod.ts";
-import { extensionOf, isPlainFunction, requireExecutable } from "./builtins/functions.ts";
-import type { CommandContext } from "./context.ts";
+} from "../../catalog/objects.ts";
+import { recorded } from "../../catalog/recorded.ts";
+import { constant } from "../../plan/expr.ts";
+import { isPseudoType } from "../../plpgsql/checks.ts";
+import { SqlError, unsupported } from "../../sql_error.ts";
+import type { AggregateParts } from "../../syntax/aggregates.ts";
+import { type Name, nameText, type TypeName } from "../../syntax/ast.ts";
+import * as t from "../../types/mod.ts";
+import { extensionOf, isPlainFunction, requireExecutable } from "../builtins/functions.ts";
+import type { CommandContext } from "../context.ts";
 
 /** A function of an aggregate, and the type that it returns there. */
 interface Part {

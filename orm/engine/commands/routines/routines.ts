@@ -1,10 +1,14 @@
 // CREATE FUNCTION, PROCEDURE and AGGREGATE.
-import { isCompatiblePlaceholder, isPolymorphic, rangePlaceholder } from "../analyzer/overloads.ts";
-import { analyzeBoundBody, routineParameters } from "../analyzer/routine_bodies.ts";
-import { recordingScope } from "../analyzer/stored.ts";
-import { namedPrivileges } from "../catalog/acl.ts";
-import type { CatalogContext } from "../catalog/context.ts";
-import { describePart } from "../catalog/dependencies.ts";
+import {
+  isCompatiblePlaceholder,
+  isPolymorphic,
+  rangePlaceholder,
+} from "../../analyzer/overloads.ts";
+import { analyzeBoundBody, routineParameters } from "../../analyzer/routine_bodies.ts";
+import { recordingScope } from "../../analyzer/stored.ts";
+import { namedPrivileges } from "../../catalog/acl.ts";
+import type { CatalogContext } from "../../catalog/context.ts";
+import { describePart } from "../../catalog/dependencies.ts";
 import {
   inputsOf,
   isRoutine,
@@ -12,21 +16,26 @@ import {
   type Parameter,
   type Routine,
   type StoredSql,
-} from "../catalog/objects.ts";
-import { insufficientPrivilege } from "../catalog/rights.ts";
-import { isNative, nativeFunction, typeFunction, withSymbol } from "../executor/native_routines.ts";
-import { validateSql } from "../executor/routines.ts";
-import { isPseudoType } from "../plpgsql/checks.ts";
-import { validateProgram } from "../plpgsql/program.ts";
-import { placeWithin, SqlError, unsupported } from "../sql_error.ts";
-import { nameText, type Of, type TypeName } from "../syntax/ast.ts";
-import type { Alteration, Definition, ParameterDefinition } from "../syntax/statement_ast.ts";
-import * as t from "../types/mod.ts";
+} from "../../catalog/objects.ts";
+import { insufficientPrivilege } from "../../catalog/rights.ts";
+import {
+  isNative,
+  nativeFunction,
+  typeFunction,
+  withSymbol,
+} from "../../executor/native_routines.ts";
+import { validateSql } from "../../executor/routines.ts";
+import { isPseudoType } from "../../plpgsql/checks.ts";
+import { validateProgram } from "../../plpgsql/program.ts";
+import { placeWithin, SqlError, unsupported } from "../../sql_error.ts";
+import { nameText, type Of, type TypeName } from "../../syntax/ast.ts";
+import type { Alteration, Definition, ParameterDefinition } from "../../syntax/statement_ast.ts";
+import * as t from "../../types/mod.ts";
 import { defineAggregate } from "./aggregates.ts";
-import { isCreatingBundled, placeFor, sameInputs, saveObject } from "./catalog_changes.ts";
-import type { CommandContext } from "./context.ts";
-import { storeDefault } from "./tables.ts";
-import { checkBuiltinSignature } from "./builtins/clashes.ts";
+import { isCreatingBundled, placeFor, sameInputs, saveObject } from "../catalog_changes.ts";
+import type { CommandContext } from "../context.ts";
+import { storeDefault } from "../tables.ts";
+import { checkBuiltinSignature } from "../builtins/clashes.ts";
 
 const MAX_PARAMETERS = 100;
 /** The languages that PostgreSQL comes with, besides those that the engine has. */
