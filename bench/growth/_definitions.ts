@@ -83,6 +83,8 @@ const DEFINITIONS: Record<Exclude<Definition["kind"], "alter">, string> = {
     ALTER DEFAULT PRIVILEGES REVOKE SELECT ON TABLES FROM reader`,
   alterSystem: "ALTER SYSTEM SET work_mem = 10000; ALTER SYSTEM RESET work_mem",
   changeCatalog: "UPDATE pg_index SET indisvalid = true WHERE indexrelid = 'i1'::regclass",
+  insertComments: `COMMENT ON INDEX i1 IS NULL;
+    INSERT INTO pg_description VALUES ('i1'::regclass, 'pg_class'::regclass, 0, 'x')`,
   cluster: "CLUSTER t1 USING i1",
   reindex: "REINDEX TABLE t1; REINDEX INDEX i1",
   drop: "BEGIN; DROP TABLE t1 CASCADE; DROP TYPE e1; DROP TABLE p1; ROLLBACK",
@@ -141,6 +143,9 @@ const ALTERATIONS: Record<Exclude<Alteration["kind"], "alterColumn">, string> = 
   foreignOptions: "ALTER SERVER remote OPTIONS (ADD x '1'); ALTER SERVER remote OPTIONS (DROP x)",
   statisticsTarget:
     "CREATE STATISTICS x ON id, a FROM t1; ALTER STATISTICS x SET STATISTICS 9; DROP STATISTICS x",
+  keyStatistics:
+    "CREATE INDEX x ON t1 (lower(note)); ALTER INDEX x ALTER 1 SET STATISTICS 9; DROP INDEX x",
+  refreshVersion: `ALTER COLLATION "C" REFRESH VERSION`,
   publish: "CREATE PUBLICATION x; ALTER PUBLICATION x ADD TABLE t1; DROP PUBLICATION x",
   firing: `CREATE EVENT TRIGGER x ON sql_drop EXECUTE FUNCTION notice();
     ALTER EVENT TRIGGER x DISABLE; DROP EVENT TRIGGER x`,
