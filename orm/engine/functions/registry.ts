@@ -96,8 +96,12 @@ export class Overloads<T> {
     return entry?.made;
   }
 
+  names(): string[] {
+    return [...this.#entries.keys()];
+  }
+
   values(): T[][] {
-    return Array.from(this.#entries.keys(), (name) => this.get(name)!);
+    return this.names().map((name) => this.get(name)!);
   }
 }
 

@@ -5,6 +5,7 @@ import { systemTypes } from "../../catalog/builtin_types.ts";
 import {
   type CatalogObject,
   inputsOf,
+  isRoutine,
   isType,
   PG_CATALOG,
   type Routine,
@@ -57,7 +58,12 @@ export function checkBuiltinNames(
   if (object.name === "pgcrypto" && object.schema === PG_CATALOG) {
     throw functionExists("gen_random_uuid");
   }
-  const rival = catalog.ofKind("function").find((routine) =>
+
+  // The built-in names are a fixed number, unlike the user's functions.
+  const names = [builtins(), backend.systemFunctions()].flatMap(({ functions }) =>
+    functions.names()
+  );
+  const rival = names.flatMap((name) => catalog.definedAs(name)).filter(isRoutine).find((routine) =>
     routine.schema === object.schema &&
     twinsOf(backend, routine).some(({ extension }) => extension === object.name)
   );
