@@ -1,6 +1,6 @@
 // @ts-nocheck: tests need no type annotations
 /** Compares serial and parallel runs of generated projects. `GROUNDWORK_SEEDS=100-200` picks the projects. */
-import { assert, assertEquals, equal } from "@std/assert";
+import { assert, assertEquals, assertMatch, equal } from "@std/assert";
 import { Random } from "../../_internal/random.ts";
 import { IS_SOAK, setting } from "../../_internal/testing/settings.ts";
 import { generateProject } from "./_test_generator.ts";
@@ -51,6 +51,9 @@ async function compare(project, modules, options) {
   const serial = await readVerdict(project, modules);
   const parallel = await readVerdict(project, modules, options);
   const story = `${options.join(" ")} -- ${project.script}\n${serial.output}\n${parallel.output}`;
+  // Two runs that cannot start would agree too.
+  assertMatch(parallel.output, /^groundwork: \d+ workers?, /m, story);
+
   const [expected, actual] = [serial, parallel].map((run) => withoutRepeats(run, parallel.output));
   const reuse = /\d+ of \d+ files ran in a reused worker/.exec(parallel.output) ?? [];
   const size = [`${expected.results.length} results`, `exit code ${expected.code}`, ...reuse].join(
