@@ -22,6 +22,9 @@ import {
 import type { Context } from "./_context.ts";
 import { isArithmetic, operationOf } from "./_operations.ts";
 
+/** The result of a comparison that holds. */
+const TRUE = 1;
+
 function matchedLabels({ isOn, labels: names }: Matching, labels: LabelList): LabelList {
   return filterLabels(labels, isOn ? names : [...names, METRIC_NAME], isOn);
 }
@@ -34,48 +37,93 @@ function isFilter({ operator, matching }: Binary): boolean {
   return COMPARISONS.includes(operator) && !matching.isBool;
 }
 
+function hasSample(column: Column, step: number): boolean {
+  return column.kinds[step] !== 0;
+}
+
 async function* withScalar(context: Context, expr: Binary, grid: Grid): Columns {
-  const isSwapped = expr.left.type === "scalar", filters = isFilter(expr);
-  const scalars = await context.scalar(isSwapped ? expr.left : expr.right, grid);
+  const isScalarFirst = expr.left.type === "scalar";
+  const [scalar, vector] = isScalarFirst ? [expr.left, expr.right] : [expr.right, expr.left];
+  const scalars = await context.scalar(scalar, grid);
+
   const operate = operationOf(expr, context.annotations);
+  const filters = isFilter(expr);
   const dropsName = isArithmetic(expr.operator) || expr.matching.isBool;
-  for await (const column of context.columns(isSwapped ? expr.right : expr.left, grid)) {
-    for (let i = 0; i < grid.count; i++) {
-      const value = column.get(i);
+
+  for await (const column of context.columns(vector, grid)) {
+    for (let step = 0; step < grid.count; step++) {
+      const value = column.get(step);
       if (value === undefined) continue;
-      const result = isSwapped ? operate(scalars[i]!, value) : operate(value, scalars[i]!);
-      column.set(i, !filters ? result : result === 1 ? value : undefined);
+
+      const operand = scalars[step]!;
+      const result = isScalarFirst ? operate(operand, value) : operate(value, operand);
+      if (!filters) column.set(step, result);
+      else if (result !== TRUE) column.set(step, undefined);
     }
+
     column.dropsName ||= dropsName;
     if (!column.isEmpty) yield column;
   }
 }
 
-async function* setOperation(
-  context: Context,
-  { operator, left, right, matching }: Binary,
-  grid: Grid,
-): Columns {
-  using holding = context.hold();
-  const isUnion = operator === "or", union = new ColumnSet(grid.count, holding);
-  // At which steps the deciding side has a series with each signature.
-  const present = new Map<string, Uint8Array>();
-  for await (const column of context.columns(isUnion ? left : right, grid)) {
-    const key = signatureOf(matching, column);
-    if (!present.has(key)) holding.add(grid.count);
-    const steps = present.get(key) ?? present.set(key, new Uint8Array(grid.count)).get(key)!;
-    for (let i = 0; i < grid.count; i++) steps[i]! |= column.kinds[i]!;
-    if (isUnion) union.merge(column);
-  }
-  for await (const column of context.columns(isUnion ? right : left, grid)) {
-    const steps = present.get(signatureOf(matching, column));
-    for (let i = 0; i < grid.count; i++) {
-      if (Boolean(steps?.[i]) !== (operator === "and")) column.set(i, undefined);
+/** The steps at which one side of a set operator has a series with each signature. */
+class Presence {
+  readonly #steps = new Map<string, Uint8Array>();
+
+  constructor(readonly matching: Matching, readonly count: number, readonly holding: Holding) {}
+
+  add(column: Column): void {
+    const signature = signatureOf(this.matching, column);
+    let steps = this.#steps.get(signature);
+    if (steps === undefined) {
+      this.holding.add(this.count);
+      steps = new Uint8Array(this.count);
+      this.#steps.set(signature, steps);
     }
-    if (isUnion) union.merge(column);
-    else if (!column.isEmpty) yield column;
+
+    for (let step = 0; step < this.count; step++) {
+      if (hasSample(column, step)) steps[step] = 1;
+    }
   }
-  yield* union.columns;
+
+  /** Keeps those samples of the other side's series that have a partner here, or that lack one. */
+  keep(column: Column, wanted: "matched" | "unmatched"): void {
+    const steps = this.#steps.get(signatureOf(this.matching, column));
+    const keepsMatched = wanted === "matched";
+    for (let step = 0; step < this.count; step++) {
+      const isMatched = steps?.[step] === 1;
+      if (isMatched !== keepsMatched) column.set(step, undefined);
+    }
+  }
+}
+
+/** Evaluates `and` and `unless`. */
+async function* filterByPresence(context: Context, expr: Binary, grid: Grid): Columns {
+  using holding = context.hold();
+  const right = new Presence(expr.matching, grid.count, holding);
+  for await (const column of context.columns(expr.right, grid)) right.add(column);
+
+  for await (const column of context.columns(expr.left, grid)) {
+    right.keep(column, expr.operator === "and" ? "matched" : "unmatched");
+    if (!column.isEmpty) yield column;
+  }
+}
+
+/** Evaluates `or`. */
+async function* union(context: Context, expr: Binary, grid: Grid): Columns {
+  using holding = context.hold();
+  const results = new ColumnSet(grid.count, holding);
+  const left = new Presence(expr.matching, grid.count, holding);
+  for await (const column of context.columns(expr.left, grid)) {
+    left.add(column);
+    results.merge(column);
+  }
+
+  for await (const column of context.columns(expr.right, grid)) {
+    left.keep(column, "unmatched");
+    results.merge(column);
+  }
+  yield* results.columns;
 }
 
 /** The series of the side that must be unique, for one signature. They may take turns over time. */
@@ -86,6 +134,34 @@ interface Match {
   readonly met: Uint8Array;
 }
 
+/** Two series of the unique side that have the same signature at one step. */
+interface Clash {
+  readonly labels: LabelList;
+  readonly columns: readonly [Column, Column];
+}
+
+function formatSeries({ labels, dropsName }: Column): string {
+  return formatLabels(dropsName ? filterLabels(labels, SCHEMA_LABELS, false) : labels);
+}
+
+function clashError({ group }: Matching, { labels, columns }: Clash): Error {
+  const side = group === "right" ? "left" : "right";
+  const series = columns.map(formatSeries).sort().join(", ");
+  return executionError(
+    `found duplicate series for the match group ${formatLabels(labels)} ` +
+      `on the ${side} hand-side of the operation: [${series}];` +
+      "many-to-many matching not allowed: matching labels must be unique on one side",
+  );
+}
+
+function multipleMatchesError({ group }: Matching): Error {
+  const reason = group
+    ? "grouping labels must ensure unique matches"
+    : "many-to-one matching must be explicit (group_left/group_right)";
+  return executionError(`multiple matches for labels: ${reason}`);
+}
+
+/** Pairs the series of two vectors. All series of the unique side are added first. */
 class Join {
   readonly #expr: Binary;
   readonly #operate: (a: Value, b: Value) => Value | undefined;
@@ -94,7 +170,7 @@ class Join {
   /** At which steps each result has had a pair, kept or filtered out. */
   readonly #paired = new Map<Column, Uint8Array>();
   /** Steps at which two series of the unique side meet, which is an error if the other side has any. */
-  readonly #clashes = new Map<number, () => Error>();
+  readonly #clashes = new Map<number, Clash>();
 
   constructor(context: Context, expr: Binary, readonly count: number, readonly holding: Holding) {
     this.#expr = expr;
@@ -102,110 +178,110 @@ class Join {
     this.#results = new ColumnSet(count, holding);
   }
 
-  addOne(column: Column): void {
-    const { matching } = this.#expr,
-      labels = matchedLabels(matching, column.labels),
-      key = labelsKey(labels);
-    const match = this.#matches.get(key) ??
-      { labels, columns: [], met: new Uint8Array(this.count) };
+  addUnique(column: Column): void {
     this.holding.add(this.count);
-    this.#matches.set(key, match);
-    for (let i = 0; i < this.count && match.columns.length > 0; i++) {
-      const other = column.kinds[i] !== 0 && match.columns.find(({ kinds }) => kinds[i] !== 0);
-      if (other && !this.#clashes.has(i)) {
-        this.#clashes.set(i, () => this.#clash(labels, column, other));
-      }
+    const labels = matchedLabels(this.#expr.matching, column.labels);
+    const signature = labelsKey(labels);
+    const match = this.#matches.get(signature);
+    if (match === undefined) {
+      this.#matches.set(signature, { labels, columns: [column], met: new Uint8Array(this.count) });
+      return;
+    }
+
+    for (let step = 0; step < this.count; step++) {
+      if (!hasSample(column, step) || this.#clashes.has(step)) continue;
+      const rival = match.columns.find((earlier) => hasSample(earlier, step));
+      if (rival) this.#clashes.set(step, { labels, columns: [column, rival] });
     }
     match.columns.push(column);
   }
 
-  #clash(labels: LabelList, ...columns: Column[]): Error {
-    const side = this.#expr.matching.group === "right" ? "left" : "right";
-    const series = columns.map((column) =>
-      formatLabels(
-        column.dropsName ? filterLabels(column.labels, SCHEMA_LABELS, false) : column.labels,
-      )
-    );
-    return executionError(
-      `found duplicate series for the match group ${
-        formatLabels(labels)
-      } on the ${side} hand-side of the operation: ` +
-        `[${
-          series.sort().join(", ")
-        }];many-to-many matching not allowed: matching labels must be unique on one side`,
-    );
-  }
-
   addMany(column: Column): void {
-    for (const [step, clash] of this.#clashes) if (column.kinds[step] !== 0) throw clash();
-    const { matching } = this.#expr, match = this.#matches.get(signatureOf(matching, column));
-    for (const one of match?.columns ?? []) this.#pair(column, one, match!.met);
-    if (matching.fillRight === undefined) return;
-    const isAlone = (step: number) => !match?.columns.some(({ kinds }) => kinds[step] !== 0);
-    const filler = this.#filler(
-      matchedLabels(matching, column.labels),
-      matching.fillRight,
-      isAlone,
-    );
-    this.#pair(column, filler, new Uint8Array(this.count));
+    const { matching } = this.#expr;
+    for (const [step, clash] of this.#clashes) {
+      if (hasSample(column, step)) throw clashError(matching, clash);
+    }
+
+    const labels = matchedLabels(matching, column.labels);
+    const match = this.#matches.get(labelsKey(labels));
+    if (match !== undefined) {
+      for (const unique of match.columns) this.#pair(column, unique, match.met);
+    }
+
+    if (matching.fillRight !== undefined) {
+      const isAlone = (step: number) => !match?.columns.some((unique) => hasSample(unique, step));
+      const filler = this.#filler(labels, matching.fillRight, isAlone);
+      this.#pair(column, filler, new Uint8Array(this.count));
+    }
   }
 
   finish(): Column[] {
-    const { fillLeft } = this.#expr.matching;
-    for (const clash of fillLeft === undefined ? [] : this.#clashes.values()) throw clash();
-    for (const { labels, columns, met } of fillLeft === undefined ? [] : this.#matches.values()) {
-      const filler = this.#filler(labels, fillLeft!, (step) => met[step] === 0);
-      for (const one of columns) this.#pair(filler, one, met);
+    const { matching } = this.#expr;
+    if (matching.fillLeft === undefined) return this.#results.columns;
+
+    // With a value to fill in, the other side has a sample at every step.
+    const [clash] = this.#clashes.values();
+    if (clash !== undefined) throw clashError(matching, clash);
+
+    for (const { labels, columns, met } of this.#matches.values()) {
+      const filler = this.#filler(labels, matching.fillLeft, (step) => met[step] === 0);
+      for (const unique of columns) this.#pair(filler, unique, met);
     }
     return this.#results.columns;
   }
 
+  /** A series that stands in for a missing partner. */
   #filler(labels: LabelList, value: number, isMissing: (step: number) => boolean): Column {
     const filler = new Column(labels, this.count);
-    for (let i = 0; i < this.count; i++) if (isMissing(i)) filler.set(i, value);
+    for (let step = 0; step < this.count; step++) {
+      if (isMissing(step)) filler.set(step, value);
+    }
     return filler;
   }
 
-  #resultLabels(many: LabelList, one: LabelList): LabelList {
-    const { operator, matching: { group, isOn, labels: names, include } } = this.#expr;
+  #resultLabels(many: LabelList, unique: LabelList): LabelList {
+    const { operator, matching } = this.#expr;
     let labels = isArithmetic(operator) ? filterLabels(many, SCHEMA_LABELS, false) : many;
-    if (!group) labels = filterLabels(labels, names, isOn);
-    return include.reduce((all, name) => setLabel(all, name, getLabel(one, name)), labels);
+    if (!matching.group) labels = filterLabels(labels, matching.labels, matching.isOn);
+    for (const name of matching.include) labels = setLabel(labels, name, getLabel(unique, name));
+    return labels;
   }
 
-  #pair(many: Column, one: Column, met: Uint8Array): void {
-    const { group, isBool } = this.#expr.matching, filters = isFilter(this.#expr);
-    const [left, right] = group === "right" ? [one, many] : [many, one];
-    const result = this.#results.find(
-      this.#resultLabels(many.labels, one.labels),
-      isBool || many.dropsName,
-    );
+  #pair(many: Column, unique: Column, met: Uint8Array): void {
+    const { matching } = this.#expr;
+    const filters = isFilter(this.#expr);
+    const [left, right] = matching.group === "right" ? [unique, many] : [many, unique];
+
+    const labels = this.#resultLabels(many.labels, unique.labels);
+    const result = this.#results.find(labels, matching.isBool || many.dropsName);
     const paired = this.#paired.get(result) ?? new Uint8Array(this.count);
     this.#paired.set(result, paired);
-    for (let i = 0; i < this.count; i++) {
-      if (many.kinds[i] === 0 || one.kinds[i] === 0) continue;
-      const value = this.#operate(left.get(i)!, right.get(i)!);
+    // With grouping, a series may have many partners, as long as their results differ in labels.
+    const taken = matching.group ? paired : met;
+
+    for (let step = 0; step < this.count; step++) {
+      if (!hasSample(many, step) || !hasSample(unique, step)) continue;
+      const value = this.#operate(left.get(step)!, right.get(step)!);
       if (value === undefined) continue;
-      if (group ? paired[i] : met[i]) {
-        const reason = group
-          ? "grouping labels must ensure unique matches"
-          : "many-to-one matching must be explicit (group_left/group_right)";
-        throw executionError(`multiple matches for labels: ${reason}`);
-      }
-      paired[i] = met[i] = 1;
-      if (!filters || value === 1) result.set(i, filters ? left.get(i) : value);
+
+      if (taken[step]) throw multipleMatchesError(matching);
+      paired[step] = 1;
+      met[step] = 1;
+
+      if (!filters) result.set(step, value);
+      else if (value === TRUE) result.set(step, left.get(step));
     }
   }
 }
 
 /** Keeps the side that must be unique, and lets the other pass series by series. */
 async function* join(context: Context, expr: Binary, grid: Grid): Columns {
-  const [many, one] = expr.matching.group === "right"
-    ? [expr.right, expr.left]
-    : [expr.left, expr.right];
+  const { left, right, matching } = expr;
+  const [many, unique] = matching.group === "right" ? [right, left] : [left, right];
+
   using holding = context.hold();
   const join = new Join(context, expr, grid.count, holding);
-  for await (const column of context.columns(one, grid)) join.addOne(column);
+  for await (const column of context.columns(unique, grid)) join.addUnique(column);
   for await (const column of context.columns(many, grid)) join.addMany(column);
   yield* join.finish();
 }
@@ -215,5 +291,7 @@ export function binary(context: Context, expr: Binary, grid: Grid): Columns {
   if (expr.left.type === "scalar" || expr.right.type === "scalar") {
     return withScalar(context, expr, grid);
   }
-  return (SET_OPERATORS.includes(expr.operator) ? setOperation : join)(context, expr, grid);
+  if (expr.operator === "or") return union(context, expr, grid);
+  if (SET_OPERATORS.includes(expr.operator)) return filterByPresence(context, expr, grid);
+  return join(context, expr, grid);
 }

@@ -24,10 +24,14 @@ import { type IndexedSeries, writeIndex } from "./_index_file.ts";
 import type { Interval } from "./sample_edits.ts";
 import { encodeTombstones } from "./_tombstones.ts";
 
-const MAGIC = 0x85bd_40dd, VERSION = 1;
+const MAGIC = 0x85bd_40dd;
+const VERSION = 1;
+const BUFFER_BYTES = 1 << 16;
 /** A file is ended before the chunk after this size, which leaves room for that one. */
 const SEGMENT_BYTES = 500 * 2 ** 20;
 const BASE_32 = "0123456789ABCDEFGHJKMNPQRSTVWXYZ";
+const ULID_TIME_DIGITS = 10;
+const ULID_RANDOM_DIGITS = 16;
 
 export interface BlockContent {
   /** The series in the order of their labels. One without chunks is left out. */
@@ -41,41 +45,60 @@ export interface BlockContent {
   readonly signal?: AbortSignal | undefined;
 }
 
+/** What the index and the metadata say about a block's chunks. */
+interface WrittenChunks {
+  readonly series: IndexedSeries[];
+  readonly stats: BlockMeta["stats"];
+  readonly interval: Interval;
+}
+
+/** A name that sorts by the time of its creation. */
 function newUlid(): string {
-  const time = [...Math.floor(systemClock.now()).toString(32).padStart(10, "0")].map((digit) =>
-    parseInt(digit, 32)
-  );
-  return [...time, ...crypto.getRandomValues(new Uint8Array(16))].map((digit) =>
-    BASE_32[digit % 32]
-  ).join("");
+  const time = Math.floor(systemClock.now()).toString(32).padStart(ULID_TIME_DIGITS, "0");
+  const timeDigits = Array.from(time, (digit) => parseInt(digit, 32));
+  const randomBytes = crypto.getRandomValues(new Uint8Array(ULID_RANDOM_DIGITS));
+  const randomDigits = randomBytes.map((byte) => byte % 32);
+  return [...timeDigits, ...randomDigits].map((digit) => BASE_32[digit]).join("");
 }
 
 class ChunkFiles implements Disposable {
-  readonly #out = new FieldWriter(1 << 16);
+  readonly #out = new FieldWriter(BUFFER_BYTES);
   readonly #open: StorageFile[] = [];
-  #writtenBytes = SEGMENT_BYTES;
+  /** The size of the last file, without the buffer. */
+  #writtenBytes = 0;
 
   constructor(readonly files: FileSystem, readonly folder: string) {}
 
+  /** The place of the next chunk, which combines the number of a file with an offset in it. */
   nextPlace(): number {
-    if (this.#writtenBytes >= SEGMENT_BYTES) {
-      this.#flush();
-      this.#open.push(this.files.create(`${this.folder}/${segmentName(this.#open.length)}`));
-      this.#writtenBytes = 0;
-      this.#out.u32(MAGIC);
-      this.#out.u32(VERSION << 24);
-    }
-    return (this.#open.length - 1) * SEGMENT_PLACES + this.#writtenBytes + this.#out.length;
+    if (this.#open.length === 0 || this.#writtenBytes >= SEGMENT_BYTES) this.#startFile();
+
+    const offset = this.#writtenBytes + this.#out.length;
+    return (this.#open.length - 1) * SEGMENT_PLACES + offset;
   }
 
+  /** Appends a chunk, and returns its place. */
   add({ encoding, bytes }: Chunk): number {
-    const place = this.nextPlace(), out = this.#out;
+    const place = this.nextPlace();
+    const out = this.#out;
     out.varint(bytes.length);
+
+    const checkedFrom = out.length;
     out.byte(encoding);
     out.append(bytes);
-    out.checksum(out.length - bytes.length - 1);
-    if (out.length >= 1 << 16) this.#flush();
+    out.checksum(checkedFrom);
+
+    if (out.length >= BUFFER_BYTES) this.#flush();
     return place;
+  }
+
+  #startFile(): void {
+    this.#flush();
+    this.#open.push(this.files.create(`${this.folder}/${segmentName(this.#open.length)}`));
+    this.#writtenBytes = 0;
+
+    this.#out.u32(MAGIC);
+    this.#out.u32(VERSION << 24); // one byte, and three of padding
   }
 
   #flush(): void {
@@ -95,6 +118,35 @@ class ChunkFiles implements Disposable {
   }
 }
 
+async function writeChunks(chunkFiles: ChunkFiles, content: BlockContent): Promise<WrittenChunks> {
+  const indexed: IndexedSeries[] = [];
+  const stats = { numSamples: 0, numSeries: 0, numChunks: 0 };
+  let minMs = Infinity;
+  let maxMs = -Infinity;
+
+  for (const series of content.series(() => chunkFiles.nextPlace())) {
+    const chunks: number[] = [];
+    for (const chunk of series.chunks) {
+      const place = chunkFiles.add(chunk);
+      chunks.push(chunk.minMs, chunk.maxMs, place);
+      stats.numChunks++;
+      minMs = Math.min(minMs, chunk.minMs);
+      maxMs = Math.max(maxMs, chunk.maxMs);
+    }
+
+    if (chunks.length > 0) {
+      indexed.push({ labels: series.labels, chunks });
+      stats.numSeries++;
+      stats.numSamples += series.samples;
+    }
+
+    await turnIfDue(1 + series.samples / 64);
+    content.signal?.throwIfAborted();
+  }
+  return { series: indexed, stats, interval: [minMs, maxMs] };
+}
+
+/** Fills a block's folder, and returns whether there was any sample. */
 async function writeFiles(
   files: FileSystem,
   path: string,
@@ -103,33 +155,23 @@ async function writeFiles(
 ): Promise<boolean> {
   files.create(`${path}/${UNFINISHED}`).close();
   files.syncDirectory(path);
+
   files.makeDirectory(`${path}/chunks`);
   using chunkFiles = new ChunkFiles(files, `${path}/chunks`);
-  const all: IndexedSeries[] = [], stats = { numSamples: 0, numSeries: 0, numChunks: 0 };
-  let minMs = Infinity, maxMs = -Infinity;
-  for (const series of content.series(() => chunkFiles.nextPlace())) {
-    const chunks: number[] = [];
-    for (const chunk of series.chunks) chunks.push(chunk.minMs, chunk.maxMs, chunkFiles.add(chunk));
-    if (chunks.length > 0) {
-      stats.numSeries = all.push({ labels: series.labels, chunks });
-      stats.numChunks += chunks.length / 3;
-      stats.numSamples += series.samples;
-      [minMs, maxMs] = [Math.min(minMs, chunks[0]!), Math.max(maxMs, chunks.at(-2)!)];
-    }
-    await turnIfDue(1 + series.samples / 64);
-    content.signal?.throwIfAborted();
-  }
-  if (all.length === 0) return false;
+  const { series, stats, interval } = await writeChunks(chunkFiles, content);
+  if (series.length === 0) return false;
   await chunkFiles.finish();
+
   const index = files.create(`${path}/index`);
   try {
-    await writeIndex(index, all);
+    await writeIndex(index, series);
     await index.syncLater();
   } finally {
     index.close();
   }
   replaceContents(`${path}/tombstones`, encodeTombstones(new Map()), files);
-  const [minTime, lastTime] = content.interval ?? [minMs, maxMs];
+
+  const [minTime, lastTime] = content.interval ?? interval;
   const compaction = { sources: [ulid], ...content.compaction };
   const meta: BlockMeta = { ulid, minTime, maxTime: lastTime + 1, stats, compaction, version: 1 };
   // The temporary file is what marks the block as unfinished.
@@ -145,9 +187,11 @@ export async function writeBlock(
   parent: string,
   content: BlockContent,
 ): Promise<string | undefined> {
-  const ulid = newUlid(), path = `${parent}/${ulid}`;
-  let isWritten = false;
+  const ulid = newUlid();
+  const path = `${parent}/${ulid}`;
   files.makeDirectory(path);
+
+  let isWritten = false;
   try {
     isWritten = await writeFiles(files, path, ulid, content);
   } finally {
