@@ -172,8 +172,8 @@ export const truthy: CustomRule = {
   convert: (value) => value === 1 || value === "true" ? true : value === 0 ? false : value,
 };
 
-/** The fault of an option: its name, the type of its value, or a number's range. */
-export type OptionFault = "name" | "type" | "range";
+/** The fault of an option: its name, the lack of a value, its type, or a number's range. */
+export type OptionFault = "name" | "missing" | "type" | "range";
 
 /** How one module or call differs from the default check. */
 export interface OptionPolicy {
@@ -247,7 +247,7 @@ export function checkOptions<Options extends object | undefined>(
     throw refusal(
       owner,
       `its options must be an object, not ${options === null ? null : typeof options}`,
-      "type",
+      "missing",
       policy,
     );
   }
@@ -259,7 +259,7 @@ export function checkOptions<Options extends object | undefined>(
       throw refusal(
         owner,
         `"${name}" is ${value}; give it a value or leave it out`,
-        "type",
+        "missing",
         policy,
       );
     }
@@ -279,7 +279,7 @@ export function checkOptions<Options extends object | undefined>(
   if (policy.required === undefined) return checked as Options;
   for (const name of policy.required) {
     if (checked?.[name] === undefined) {
-      throw refusal(owner, `"${name}" is required`, "type", policy);
+      throw refusal(owner, `"${name}" is required`, "missing", policy);
     }
   }
   return checked as Options;

@@ -10,8 +10,8 @@ import type { LoadOptions } from "./cache.ts";
 /** Reports a wrong value with this class, and an unknown name or a missing object as a `TypeError`. */
 export function valueErrors(ValueError: new (message: string) => Error): OptionPolicy {
   return {
-    error: (message) =>
-      message.includes('" must be ') ? new ValueError(message) : new TypeError(message),
+    error: (message, fault) =>
+      fault === "type" || fault === "range" ? new ValueError(message) : new TypeError(message),
   };
 }
 

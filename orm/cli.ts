@@ -79,7 +79,7 @@ function lookAt(url: string | undefined, mustExist: boolean): Database {
     return openDatabase(url);
   } catch (error) {
     const isMissing = error instanceof DatabaseError &&
-      /there is no such file$/.test(error.message);
+      error.cause instanceof Deno.errors.NotFound;
     if (!isMissing || mustExist) throw error;
     return open("sqlite::memory:");
   }

@@ -43,6 +43,8 @@ export interface TestPlan extends Disposable {
   readonly others: readonly ContainerSpec[];
   /** The lines that name what is skipped and what has no effect. */
   readonly omissions: readonly string[];
+  /** The services that do not run, each with the reason. */
+  readonly skipped: readonly string[];
   /** The ports of the servers and of the skipped services, as the file has them. */
   readonly ports: readonly DeclaredPort[];
   /** Returns further variables for the tests, given the ports of the servers by their names. */
@@ -136,6 +138,7 @@ export async function planForTests(
     servers,
     others,
     omissions: [...claimed?.notes ?? [], ...describeOmissions({ ...plan, notes }, true)],
+    skipped: plan.skipped,
     ports: [...ports, ...portsOfSkipped(set.services, [...plan.obstacles.keys()])],
     [Symbol.dispose]: close,
   };

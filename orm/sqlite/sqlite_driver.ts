@@ -390,5 +390,7 @@ function refuseMissing(path: string): void {
   } catch (error) {
     if (!(error instanceof Deno.errors.NotFound)) throw error;
   }
-  throw new DatabaseError("connection", `Cannot open ${path}: there is no such file`);
+
+  const cause = new Deno.errors.NotFound(path);
+  throw new DatabaseError("connection", `Cannot open ${path}: there is no such file`, { cause });
 }

@@ -21,7 +21,7 @@ export interface SourceOptions {
 
 /** Returns a plan without servers. */
 export function emptyPlan(): TestPlan {
-  return { servers: [], others: [], omissions: [], ports: [], [Symbol.dispose]() {} };
+  return { servers: [], others: [], omissions: [], skipped: [], ports: [], [Symbol.dispose]() {} };
 }
 
 /** Returns the reason for each service that cannot run as the job has it. */
@@ -121,9 +121,11 @@ export async function planJob(job: FoundJob, source: SourceOptions): Promise<Tes
     !(name in known) && job.variables[name]!.includes("\0")
   );
   const unknown = [...job.unknown, ...unserved].filter((name) => process.env[name] === undefined);
+  const refused = [...refusals].map(([name, reason]) => `${name} (${reason})`);
   return {
     ...plan,
     ports,
+    skipped: [...refused, ...plan.skipped],
     omissions: [
       ...describeChoice(job),
       ...unknown.length > 0 ? [`not set, since only CI knows them: ${unknown.join(", ")}`] : [],
@@ -131,7 +133,7 @@ export async function planJob(job: FoundJob, source: SourceOptions): Promise<Tes
       ...findServerSteps(job.choice).map((name) =>
         `not run: the step "${name}", which may start a server`
       ),
-      ...[...refusals].map(([name, reason]) => `skipped ${name} (${reason})`),
+      ...refused.map((service) => `skipped ${service}`),
       ...plan.omissions,
     ],
     variablesFor: (running) => variablesOfJob(job, ports, running),

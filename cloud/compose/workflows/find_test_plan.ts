@@ -108,8 +108,8 @@ function* otherSources(command: string, options: SourceOptions): Generator<Sourc
   yield* findElsewhere(command).map((files) => ofFiles(...files));
 }
 
-function skipsOf({ omissions }: TestPlan): string[] {
-  return omissions.filter((line) => line.startsWith("skipped "));
+function skipsOf({ skipped }: TestPlan): string[] {
+  return skipped.length > 0 ? [`skipped ${skipped.join(", ")}`] : [];
 }
 
 /** Says why a job is of no use, and how it could be. */

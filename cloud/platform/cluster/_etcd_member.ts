@@ -8,6 +8,7 @@ import { authorityOf } from "../../../_internal/net/address.ts";
 import { deadline, sleep, systemClock } from "../../../_internal/time.ts";
 import type { EtcdClient } from "../../../raft/etcd/client.ts";
 import { EtcdServer, type EtcdServerOptions } from "../../../raft/etcd/server.ts";
+import { GrpcError, status } from "../../../rpc/grpc/mod.ts";
 import { PlatformError } from "../platform_error.ts";
 import { ANY_NODE } from "./dial.ts";
 import type { MemberRecord, NodeFile } from "./folder.ts";
@@ -199,12 +200,15 @@ export function promoteSoon(server: EtcdServer, file: NodeFile): Promise<void> {
   return retry(() => promote(server, file));
 }
 
+/** Accepts etcd's answer to adding a user who exists, or to deleting one who does not. */
+function allowRepeat(error: unknown): void {
+  if (!(error instanceof GrpcError) || error.code !== status.FAILED_PRECONDITION) throw error;
+}
+
 /** Adds a user who signs in by the common name of a certificate. */
 export function addUser(etcd: Caller, name: string, role = "root"): Promise<void> {
   return retry(async () => {
-    await etcd.call("Auth", "userAdd", { name, options: { noPassword: true } }).catch((error) => {
-      if (!/already exists/.test(error.message)) throw error;
-    });
+    await etcd.call("Auth", "userAdd", { name, options: { noPassword: true } }).catch(allowRepeat);
     await etcd.call("Auth", "userGrantRole", { user: name, role });
   });
 }
@@ -221,8 +225,6 @@ export function expel(etcd: Caller, name: string, record: MemberRecord): Promise
       await etcd.call("Cluster", "memberPromote", { ID: staying[0]?.ID });
     }
     if (leaving) await etcd.call("Cluster", "memberRemove", { ID: leaving.ID });
-    await etcd.call("Auth", "userDelete", { name }).catch((error) => {
-      if (!/not found/.test(error.message)) throw error;
-    });
+    await etcd.call("Auth", "userDelete", { name }).catch(allowRepeat);
   });
 }
