@@ -62,6 +62,8 @@ function colorParameters(word: string): number[] | undefined {
  *
  * assertEquals(colorSequence("bold red"), "\x1b[1;31m");
  * ```
+ *
+ * @internal
  */
 export function colorSequence(text: string): string {
   const words = text.match(/\S+/g) ?? [];

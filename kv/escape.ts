@@ -9,7 +9,11 @@ import { EncodingError } from "./errors.ts";
 
 export { escapeBytes } from "../_internal/bytes/escape_bytes.ts";
 
-/** The bytes that a text stands for. Throws `EncodingError` for a backslash before anything else. */
+/**
+ * The bytes that a text stands for. Throws `EncodingError` for a backslash before anything else.
+ *
+ * @internal
+ */
 export function unescapeBytes(text: string): Uint8Array<ArrayBuffer> {
   const plain = codecs.utf8.encode(text);
   const bytes = new Uint8Array(plain.length);

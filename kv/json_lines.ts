@@ -74,6 +74,8 @@ function fieldOf(bytes: Uint8Array): string | { base64: string } {
 /**
  * An entry as a line of text without its end. Throws `LimitError` for a value over 256 MiB, whose
  * line would be too long for a string; texts over 64 MiB stand as base64.
+ *
+ * @internal
  */
 export function toJsonLine(key: Uint8Array, value: Uint8Array, expires?: number): string {
   if (value.length > MAX_VALUE_BYTES) {
@@ -118,7 +120,11 @@ function parseLine(line: string): unknown {
   }
 }
 
-/** Parses a line into a put. Throws `EncodingError` if it is invalid. */
+/**
+ * Parses a line into a put. Throws `EncodingError` if it is invalid.
+ *
+ * @internal
+ */
 export function fromJsonLine(line: string): PutOperation {
   const parsed = parseLine(line) as Record<string, unknown> | null;
   if (typeof parsed !== "object" || parsed === null || Array.isArray(parsed)) {

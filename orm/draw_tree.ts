@@ -1,4 +1,8 @@
-/** Draws lines that are indented by depth, two spaces a level, as a tree: a plan, for one. */
+/**
+ * Draws lines that are indented by depth, two spaces a level, as a tree: a plan, for one.
+ *
+ * @internal
+ */
 export function drawTree(lines: readonly string[]): string {
   const depths = lines.map((line) => (line.length - line.trimStart().length) / 2);
   return lines.map((line, index) => {

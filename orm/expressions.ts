@@ -74,7 +74,11 @@ function text(render: (dialect: Dialect) => string): DialectText {
   return { type: "dialect", render };
 }
 
-/** An expression in the form in which the database compares it as the kind demands. */
+/**
+ * An expression in the form in which the database compares it as the kind demands.
+ *
+ * @internal
+ */
 export function comparable(
   expression: Sql,
   kind: ValueKind | undefined = expressionOf(expression).kind,
@@ -113,6 +117,8 @@ export function desc(expression: Sql): Order {
  * Sorts in a direction that a user chose.
  *
  * @throws {DatabaseError} With code `bad_query` if it is neither `asc` nor `desc`.
+ *
+ * @internal
  */
 export function orderOf(expression: Sql, direction: string): Order {
   const upper = direction.toUpperCase();
@@ -1045,7 +1051,11 @@ function whole(number: number, least: number): number {
   return number;
 }
 
-/** The terms of an ORDER BY; `nullable` says that an outer join may make NULL of any column. */
+/**
+ * The terms of an ORDER BY; `nullable` says that an outer join may make NULL of any column.
+ *
+ * @internal
+ */
 export function orderList(orders: readonly (Sql | Order)[], nullable = true): Sql {
   return join(
     orders.map((one) => (one instanceof Order ? one : asc(one)).toSql(undefined, nullable)),

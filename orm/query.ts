@@ -921,7 +921,11 @@ function checkCount(what: string, rows: number | Sql): number | Sql {
   return rows;
 }
 
-/** Turns rows of a statement that was written by hand into objects; a repeated name is refused. */
+/**
+ * Turns rows of a statement that was written by hand into objects; a repeated name is refused.
+ *
+ * @internal
+ */
 export function rowsByName(result: DriverResult, dialect: Dialect): Record<string, unknown>[] {
   const { columns, rows } = result;
   const repeated = columns.find((name, index) => columns.indexOf(name) !== index);

@@ -2,6 +2,7 @@
  * Text encodings.
  *
  * @deprecated Import these from `@groundwork/std/parser`.
+ * @internal
  * @module
  */
 export {

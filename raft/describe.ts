@@ -24,7 +24,11 @@ const CHANGE_VERBS: Record<ConfChangeType, string> = {
   ConfChangeUpdateNode: "update",
 };
 
-/** Quotes text, and bytes that are not text as `\x` sequences. */
+/**
+ * Quotes text, and bytes that are not text as `\x` sequences.
+ *
+ * @internal
+ */
 export function quoteBytes(data: Uint8Array): string {
   try {
     return JSON.stringify(STRICT_UTF8.decode(data));

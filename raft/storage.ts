@@ -11,17 +11,29 @@ import {
 /** Bytes that an entry counts for in limits of size, besides its data. */
 const ENTRY_OVERHEAD_BYTES = 24;
 
-/** The size of an entry, as limits count it. */
+/**
+ * The size of an entry, as limits count it.
+ *
+ * @internal
+ */
 export function entryBytes(entry: Entry): number {
   return ENTRY_OVERHEAD_BYTES + entry.data.length;
 }
 
-/** The sum of {@linkcode entryBytes}. */
+/**
+ * The sum of {@linkcode entryBytes}.
+ *
+ * @internal
+ */
 export function entriesBytes(entries: readonly Entry[]): number {
   return entries.reduce((sum, entry) => sum + entryBytes(entry), 0);
 }
 
-/** Like `entries.slice(start, end)`, but only as many as fit into `maxBytes`; the first always does. */
+/**
+ * Like `entries.slice(start, end)`, but only as many as fit into `maxBytes`; the first always does.
+ *
+ * @internal
+ */
 export function sliceWithin(
   entries: readonly Entry[],
   start: number,

@@ -153,7 +153,11 @@ export interface Message {
 // Not frozen: that is another kind of array, which would slow down every loop over these fields.
 const NO_ENTRIES: readonly Entry[] = [];
 const NO_MESSAGES: readonly Message[] = [];
-/** No bytes. */
+/**
+ * No bytes.
+ *
+ * @internal
+ */
 export const NO_BYTES: Uint8Array = new Uint8Array(0);
 
 /**

@@ -44,6 +44,9 @@ export const HELPERS: Readonly<Record<string, readonly string[]>> = {
   "raft/mod.ts": ["entriesBytes", "entryBytes", "NO_BYTES", "quoteBytes", "sliceWithin"],
 };
 
+/** How the comment of an entry point ends if the reference leaves it out. */
+export const INTERNAL_MODULE = " * @internal\n * @module";
+
 /** Deprecated entry points. */
 const DEPRECATED: ReadonlySet<string> = new Set([
   "parser/bcrypt.ts",

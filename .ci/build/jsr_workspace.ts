@@ -7,6 +7,7 @@ import { type Linker, parse, rewriteModule } from "./_jsr_module.ts";
 import {
   HELPERS,
   INTERNAL,
+  INTERNAL_MODULE,
   MODULES,
   ON_DEMAND,
   ownerOf,
@@ -193,7 +194,11 @@ class Workspace {
   #addEntryOfStd(entry: string, path: string): void {
     const { exports, files } = this.#packages.get(STD)!;
     exports[entry] = `./${path}`;
-    if (ownerOf(path) === STD) return;
+    if (ownerOf(path) === STD) {
+      // Only `@ignore` hides a whole module. In the source it would also exempt the module from checks.
+      files.set(path, files.get(path)!.replace(INTERNAL_MODULE, " * @ignore\n * @module"));
+      return;
+    }
 
     const specifier = this.#specifierOf(path);
     const names = exportsOf(path, this.#read);

@@ -1,6 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { join } from "@std/path";
-import { listFiles, ROOT } from "../_project.ts";
+import { INTERNAL_MODULE } from "../build/jsr_packages.ts";
+import { listFiles, readConfig, ROOT } from "../_project.ts";
 
 const PAGES = listFiles().filter((path) => path.endsWith(".md"));
 
@@ -23,4 +24,15 @@ Deno.test("ARCHITECTURE.md is short, and names files that exist", () => {
   const missing = [...text.matchAll(/`([\w./]+(?:\.ts|\/))`/g)].map(([, path]) => path!)
     .filter((path) => !path.includes("NAME") && !files.some((file) => file.includes(`/${path}`)));
   assertEquals(missing, []);
+});
+
+Deno.test("each entry point has a module comment, and the manual links to the visible ones", () => {
+  const page = Deno.readTextFileSync(join(ROOT, "docs/reference/imports.md"));
+  for (const path of Object.values(readConfig().exports)) {
+    const source = Deno.readTextFileSync(join(ROOT, path));
+    assert(source.includes(" * @module\n"), `${path} has no module comment`);
+
+    const isLinked = page.includes(`](../../${path.slice("./".length)})`);
+    assertEquals(isLinked, !source.includes(INTERNAL_MODULE), path);
+  }
 });

@@ -1,11 +1,12 @@
 /**
  * Fails if a function or class of a library's main entry has no example that runs as a test. A
- * member of a family may say `@see {@linkcode NAME} for an example.` instead.
+ * member of a family may say `@see {@linkcode NAME} for an example.` instead, and the reference
+ * hides what is `@internal`.
  *
  * Takes the argument that `.ci/std.ts` printed, if any.
  */
 import { join, toFileUrl } from "@std/path";
-import { HELPERS, LIBRARIES } from "../build/jsr_packages.ts";
+import { LIBRARIES } from "../build/jsr_packages.ts";
 import { ROOT } from "../_project.ts";
 
 /** The part of the output of `deno doc --json` that is read here. */
@@ -35,6 +36,7 @@ export function findUnexplained(symbols: readonly DocumentedSymbol[]): string[] 
   return symbols.filter((symbol) => {
     const is = (wanted: string) => symbol.declarations.some(({ kind }) => kind === wanted);
     if (!is("function") && !is("class")) return false;
+    if (tagsOf(symbol, "internal").length > 0) return false;
     if (runningExamplesOf(symbol).length > 0) return false;
 
     const linked = tagsOf(symbol, "see")
@@ -55,7 +57,6 @@ if (import.meta.main) {
 
   const problems = entries.flatMap((entry) =>
     findUnexplained(nodes[toFileUrl(join(ROOT, entry)).href].symbols)
-      .filter((name) => !HELPERS[entry]?.includes(name))
       .map((name) =>
         `${entry}: give ${name} an @example, or "@see {@linkcode NAME} for an example."`
       )

@@ -26,6 +26,8 @@ function hexOf(bytes: Uint8Array): string {
  * assertEquals(escapeBytes(bytes), "kü\\x00");
  * assertEquals(unescapeBytes("kü\\x00"), bytes);
  * ```
+ *
+ * @internal
  */
 export function escapeBytes(bytes: Uint8Array): string {
   let text: string;

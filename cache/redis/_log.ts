@@ -27,7 +27,11 @@ export function redisLogEntry(
 const MONTHS = "Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec".split(" ");
 const MARKS = { debug: ".", verbose: "-", notice: "*", warning: "#" } as const;
 
-/** The line of an entry as Redis writes it: `4312:M 18 Dec 2026 16:43:12.345 # message`. */
+/**
+ * The line of an entry as Redis writes it: `4312:M 18 Dec 2026 16:43:12.345 # message`.
+ *
+ * @internal
+ */
 export function formatLogEntry(
   { level, timeMs, message }: Omit<RedisLogEntry, "time">,
   pid: number,

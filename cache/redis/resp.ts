@@ -452,6 +452,8 @@ function unescaped(text: string): string {
 /**
  * Splits a line as a shell-like tool does: blanks separate, double quotes take `\n`, `\xff` and the
  * like, single quotes take `\'`. Returns null when quotes do not balance.
+ *
+ * @internal
  */
 export function splitArguments(line: string): string[] | null {
   const words: string[] = [];
@@ -503,7 +505,11 @@ export function encodeRequest(args: readonly (string | Uint8Array)[]): Uint8Arra
   return buffer.subarray(0, at + text.length);
 }
 
-/** Text as the byte string of its UTF-8 form. */
+/**
+ * Text as the byte string of its UTF-8 form.
+ *
+ * @internal
+ */
 export function utf8ByteString(text: string): string {
   for (let i = 0; i < text.length; i++) {
     if (text.charCodeAt(i) > 127) {

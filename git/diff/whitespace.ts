@@ -24,7 +24,11 @@ export interface WhitespaceRule {
   tabWidth: number;
 }
 
-/** Reads `core.whitespace`; what it does not mention is as Git has it without a setting. */
+/**
+ * Reads `core.whitespace`; what it does not mention is as Git has it without a setting.
+ *
+ * @internal
+ */
 export function parseWhitespaceRule(text: ByteString): WhitespaceRule {
   const rule: WhitespaceRule = {
     blankAtEol: true,

@@ -561,7 +561,11 @@ export function indexPack(
   }
 }
 
-/** {@linkcode indexPack} in steps of about 20 ms, so that others can work in between. */
+/**
+ * {@linkcode indexPack} in steps of about 20 ms, so that others can work in between.
+ *
+ * @internal
+ */
 export function indexPackSteps(
   source: ByteSource,
   algorithm: HashAlgorithm,

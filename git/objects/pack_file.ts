@@ -49,7 +49,11 @@ export interface ByteSource {
   close(): void;
 }
 
-/** A file read through windows. */
+/**
+ * A file read through windows.
+ *
+ * @internal
+ */
 export class WindowedFile implements ByteSource {
   readonly size: number;
   readonly #file: Deno.FsFile;

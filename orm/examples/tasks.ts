@@ -4,6 +4,7 @@
  *
  * Usage: `deno task tasks`
  *
+ * @internal
  * @module
  */
 import { parseArgs } from "@std/cli";

@@ -123,7 +123,11 @@ export function describeMigrations(
   });
 }
 
-/** The tables of a description in a form to compare: the same text for the same schema. */
+/**
+ * The tables of a description in a form to compare: the same text for the same schema.
+ *
+ * @internal
+ */
 export function fingerprint(schema: SchemaDescription): string {
   const lines: string[] = [];
   for (const table of schema.tables.values()) {

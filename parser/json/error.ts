@@ -93,6 +93,8 @@ const AFTER_UNITS = 20;
 /**
  * The excerpt for a place: `before` is text that ends there, `after` text that starts there. Both may be longer than
  * the line. Control characters show as pictures, so that a hostile document cannot drive the terminal.
+ *
+ * @internal
  */
 export function excerptOf(before: string, after: string): string {
   let from = Math.max(before.lastIndexOf("\n"), before.lastIndexOf("\r")) + 1;

@@ -168,7 +168,11 @@ function syntax(pointer: string, why: string): JsonPointerError {
   );
 }
 
-/** The array index that a token stands for, or -1. */
+/**
+ * The array index that a token stands for, or -1.
+ *
+ * @internal
+ */
 export function indexOf(token: string): number {
   return INDEX.test(token) ? Number(token) : -1;
 }

@@ -5,7 +5,11 @@ import { JsonNumber, RepeatedMembers } from "./value.ts";
 /** The type of a JSON value as people call it. */
 export type JsonTypeName = "Object" | "Array" | "String" | "Number" | "Boolean" | "Null";
 
-/** Names the type of a JSON value; bigints and `JsonNumber` are numbers. */
+/**
+ * Names the type of a JSON value; bigints and `JsonNumber` are numbers.
+ *
+ * @internal
+ */
 export function typeName(value: unknown): JsonTypeName {
   if (value === null || value === undefined) return "Null";
   if (Array.isArray(value) || value instanceof RepeatedMembers) return "Array";
@@ -58,6 +62,8 @@ const SCALAR_PART: Record<JsonTypeName, TreePart> = {
  *   "}",
  * ]);
  * ```
+ *
+ * @internal
  */
 export function* treeLines(value: unknown, options: TreeOptions = {}): Generator<string> {
   checkOptions("treeLines()", options, { paint: "function" });

@@ -1,3 +1,9 @@
+/**
+ * The client of etcd's API by itself, for a program that should not load the server.
+ * `@groundwork/std/raft/etcd` has both.
+ *
+ * @module
+ */
 import { JsonNumber, parse } from "../../parser/json/mod.ts";
 import { checkOptions, checkValue, either } from "../../_internal/options.ts";
 import { deadline, sleep } from "../../_internal/time.ts";

@@ -5,6 +5,7 @@
  *
  * Usage: `deno task script web/examples/shop.ts`
  *
+ * @internal
  * @module
  */
 import { join } from "@std/path";

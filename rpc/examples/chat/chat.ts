@@ -4,6 +4,7 @@
  *
  * Usage: `deno task chat connect`
  *
+ * @internal
  * @module
  */
 import {

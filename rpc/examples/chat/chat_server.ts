@@ -4,6 +4,7 @@
  *
  * Usage: `deno task chat-server`
  *
+ * @internal
  * @module
  */
 import {
