@@ -6,7 +6,7 @@ const IMPORT = /^(?<before>(?:import|\}) (?:[^"\n]*from )?)"\.\/(?<name>\w+)\.ts
 
 /** Nothing but this origin's own files; no inline script or style, no frame around it. */
 export const CONTENT_POLICY: string =
-  "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; " +
+  "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; media-src 'self'; " +
   "frame-src 'self'; connect-src 'self'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'";
 
 /**

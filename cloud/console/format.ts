@@ -17,6 +17,11 @@ export function formatSize(sizeBytes: number): string {
   return `${NUMBERS.format(value)} ${UNITS[unit]}`;
 }
 
+/** Writes a time in UTC to the minute, as the text of a `time` element. */
+export function formatTime(timeMs: number): string {
+  return new Date(timeMs).toISOString().slice(0, 16).replace("T", " ");
+}
+
 export function formatDuration(ms: number): string {
   if (ms >= 1_000) return `${NUMBERS.format(ms / 1_000)} s`;
   return `${ms < 10 ? Number(ms.toPrecision(2)) : Math.round(ms)} ms`;

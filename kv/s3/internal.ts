@@ -5,4 +5,5 @@ export { parseXml, type XmlElement } from "./_xml.ts";
 export { ANONYMOUS_LEVELS, withAnonymousLevel } from "./anonymous_access.ts";
 export { HTTP_LIMITS, S3Handler } from "./handler.ts";
 export { ObjectStore, type StoreImage } from "./object_store.ts";
+export { presignedUrl } from "./presigned_url.ts";
 export { type Credentials, signedHeaders } from "./signed_headers.ts";

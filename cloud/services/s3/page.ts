@@ -1,228 +1,195 @@
 /** The console's page for S3: it browses buckets, and uploads, downloads and deletes objects. */
-import { encode, encodePath, listObjects } from "../../../kv/s3/internal.ts";
+import { encode, listObjects, presignedUrl } from "../../../kv/s3/internal.ts";
+import type { S3Options } from "../../../kv/s3/mod.ts";
 import { readMultipart } from "../../../web/internal.ts";
-import { contentDisposition, type Context, HttpError } from "../../../web/mod.ts";
-import { SANDBOX_POLICY } from "../../console/assets.ts";
-import { formatSize } from "../../console/format.ts";
-import type { ConsoleMount, ConsolePage, Endpoint } from "../../stack/service.ts";
+import { type Context, HttpError } from "../../../web/mod.ts";
+import type { ConsolePage } from "../../stack/service.ts";
+import { type LinkTo, listBuckets, listFolder, type Place } from "./_page_listing.ts";
+import { STYLE, TEMPLATE } from "./_page_markup.ts";
+import { describeObject, serveObject, targetOf } from "./_page_object.ts";
 import { type OpenS3, problemOf } from "./_settings.ts";
-import { S3 } from "./definition.ts";
+import { DEFAULT_KEY, S3 } from "./definition.ts";
 
-const PAGE_ENTRIES = 200;
+/** Signature Version 4 allows a week at most. */
+const LINK_LIFETIMES = [
+  { label: "1 hour", seconds: 3_600 },
+  { label: "1 day", seconds: 86_400 },
+  { label: "7 days", seconds: 604_800 },
+];
 
-const TEMPLATE = `
-<div class="page-head">
-<h1>S3</h1>
-{{with .endpoint}}<p class="muted small"><span class="code">{{.url}}</span> with {{.hint}}</p>{{end}}
-</div>
-{{if .problem}}<p class="banner" role="alert">{{.problem}} <a href="{{.back}}">Back</a></p>{{else}}
-<section class="panel" aria-label="Objects">
-<div class="panel-head">
-<nav aria-label="Prefix"><ol class="crumbs">
-{{- range .crumbs}}<li>{{if .href}}<a href="{{.href}}">{{.name}}</a>{{else}}<strong>{{.name}}</strong>{{end}}</li>{{end -}}
-</ol></nav>
-{{with .next}}<a class="small" href="{{.}}">Next page</a>{{end}}
-</div>
-<div class="table-wrap">
-{{- if .rows}}
-<table>
-<thead><tr><th scope="col">Name</th><th scope="col" class="num">Size</th><th scope="col" class="num wide">{{if .bucket}}Modified{{else}}Created{{end}}</th><th scope="col"><span class="sr">Actions</span></th></tr></thead>
-<tbody>
-{{- range .rows}}
-<tr><td class="file"><a href="{{.href}}"><span>{{.name}}</span></a></td><td class="num muted">{{.size}}</td><td class="num muted wide">{{with .time}}<time>{{.}}</time>{{end}}</td>
-<td class="num">{{if .download}}<a class="button plain" href="{{.download}}">Download<span class="sr"> {{.name}}</span></a>{{end}}
-{{- if .id}}<button class="button plain" form="change" name="delete" value="{{.id}}" data-confirm="Delete {{.name}}?">Delete<span class="sr"> {{.name}}</span></button>{{end}}</td></tr>
-{{- end}}
-</tbody>
-</table>
-{{- else if .bucket}}
-<div class="empty"><strong>No objects here</strong><p>Upload files below, or with any S3 client.</p></div>
-{{- else}}
-<div class="empty"><strong>No buckets yet</strong><p>Create one below, or with any S3 client.</p></div>
-{{- end}}
-</div>
-{{- if .bucket}}
-<form class="row upload" method="post" enctype="multipart/form-data">
-<input class="field" id="upload" type="file" name="file" multiple required aria-label="Files to upload">
-<button class="button primary" type="submit">Upload</button>
-</form>
-{{- else}}
-<form class="row upload" method="post"><input class="field" id="create" name="create" required aria-label="Name of a new bucket" placeholder="Name of a new bucket" autocomplete="off"><button class="button primary">Create bucket</button></form>
-{{- end}}
-<form id="change" method="post" hidden></form>
-</section>{{end}}
-`;
-
-/** A folder of a bucket. Without a bucket, it is the list of buckets. */
-interface Place {
-  readonly bucket: string;
-  readonly prefix: string;
+/** A store, with the address and the options of its server. */
+interface RunningS3 extends OpenS3 {
+  readonly endpoint: string;
+  readonly options: S3Options;
 }
 
-function formatTime(timeMs: number): string {
-  return new Date(timeMs).toISOString().slice(0, 16).replace("T", " ");
+/** The parameters of the page's addresses. Those that are missing are empty. */
+type Query = Place & Readonly<Record<"key" | "search" | "after", string>>;
+
+function queryOf({ url }: Context): Query {
+  const { bucket = "", prefix = "", key = "", search = "", after = "" } = Object.fromEntries(
+    url.searchParams,
+  );
+  return { bucket, prefix, key, search, after };
 }
 
-function targetOf(bucket: string, key: string): string {
-  return `/${encode(bucket)}/${encodePath(key)}`;
-}
-
-/** The page in one console. */
-class BucketBrowser {
-  readonly #console: ConsoleMount;
-  readonly #s3: OpenS3;
-
-  constructor(console: ConsoleMount, s3: OpenS3) {
-    this.#console = console;
-    this.#s3 = s3;
-  }
-
-  /** Keys are in the query, since a browser would resolve the dots in a path. */
-  link(query: Record<string, string>, below = ""): string {
+/** Keys are in the query, since a browser would resolve the dots in a path. */
+function linker(path: string): LinkTo {
+  return (query, route = "") => {
     const given = Object.entries(query).filter(([, value]) => value !== "");
-    return `${this.#console.path}${below}${given.length > 0 ? "?" : ""}${new URLSearchParams(
-      given,
-    )}`;
-  }
-
-  #crumbs({ bucket, prefix }: Place): object[] {
-    const crumbs = [{ name: "buckets", href: this.link({}) }];
-    if (bucket !== "") crumbs.push({ name: bucket, href: this.link({ bucket }) });
-
-    let above = "";
-    for (const folder of prefix.match(/[^/]*\/|[^/]+$/g) ?? []) {
-      above += folder;
-      crumbs.push({
-        name: folder.replace(/(?<=.)\/$/, ""),
-        href: this.link({ bucket, prefix: above }),
-      });
-    }
-    crumbs.at(-1)!.href = "";
-    return crumbs;
-  }
-
-  describe(place: Place, marker: string): object {
-    const { store } = this.#s3;
-    const { bucket, prefix } = place;
-    const crumbs = this.#crumbs(place);
-    if (bucket === "") {
-      const rows = store.buckets().map(({ name, createdMs }) => (
-        { name, id: name, href: this.link({ bucket: name }), time: formatTime(createdMs), size: "" }
-      ));
-      return { crumbs, rows };
-    }
-
-    if (store.findBucket(bucket) === undefined) {
-      throw new HttpError(404, "There is no such bucket.");
-    }
-    const page = listObjects(store, { ...place, delimiter: "/", marker, maxEntries: PAGE_ENTRIES });
-    const folders = page.prefixes.map((folder) => (
-      { name: folder.slice(prefix.length), href: this.link({ bucket, prefix: folder }), size: "" }
-    ));
-    const objects = page.items.map(({ name: key, item }) => ({
-      name: key.slice(prefix.length) || key,
-      // A form would change the line breaks in a key.
-      id: encode(key),
-      href: this.link({ bucket, key }, "/object"),
-      download: this.link({ bucket, key }, "/download"),
-      size: formatSize(item.sizeBytes),
-      time: formatTime(item.modifiedMs),
-    }));
-    const next = page.last && this.link({ bucket, prefix, after: page.last.name });
-    return { bucket, crumbs, next, rows: [...folders, ...objects] };
-  }
-
-  async #ask(target: string, init: RequestInit): Promise<void> {
-    const response = await this.#s3.handler.asOwner(target, init);
-    const problem = await problemOf(response);
-    if (problem !== undefined) throw new HttpError(response.status, problem);
-  }
-
-  async change(request: Request, { bucket, prefix }: Place): Promise<void> {
-    if (request.headers.get("content-type")?.startsWith("multipart/")) {
-      for await (const { filename, type, body } of readMultipart(request)) {
-        if (!filename || bucket === "") continue;
-        const init = { method: "PUT", headers: { "content-type": type }, body };
-        await this.#ask(targetOf(bucket, prefix + filename), init);
-      }
-      return;
-    }
-
-    const form = new URLSearchParams(await request.text());
-    const [created, deleted] = [form.get("create"), form.get("delete")];
-    if (created) await this.#ask(targetOf(created, ""), { method: "PUT" });
-    if (!deleted) return;
-    const target = bucket === "" ? targetOf(deleted, "") : targetOf(bucket, "") + deleted;
-    await this.#ask(target, { method: "DELETE" });
-  }
-
-  /** Only the fields that describe the bytes pass: the others are the uploader's choice too. */
-  async object(request: Request, query: URLSearchParams, isDownload: boolean): Promise<Response> {
-    const [bucket, key] = [query.get("bucket"), query.get("key")];
-    if (!bucket || !key) throw new HttpError(404, "There is no such object.");
-    const range = request.headers.get("range");
-    const found = await this.#s3.handler.asOwner(targetOf(bucket, key), {
-      headers: range ? { range } : {},
-    });
-    if (!found.ok) throw new HttpError(found.status, await problemOf(found));
-
-    const filename = key.slice(key.lastIndexOf("/") + 1) || bucket;
-    const headers = new Headers({
-      "content-security-policy": SANDBOX_POLICY,
-      "content-disposition": contentDisposition(isDownload ? "attachment" : "inline", filename),
-      "cache-control": "no-store",
-    });
-    for (const name of ["content-type", "content-length", "content-encoding", "content-range"]) {
-      const value = found.headers.get(name);
-      if (value !== null) headers.set(name, value);
-    }
-    // Otherwise the console's own pages could load an object as a script.
-    if (/script/i.test(headers.get("content-type") ?? "")) {
-      headers.set("content-type", "text/plain");
-    }
-    return new Response(found.body, { status: found.status, headers });
-  }
+    return given.length === 0 ? path + route : `${path}${route}?${new URLSearchParams(given)}`;
+  };
 }
 
-/** The page `/s3`. `opened` returns the store while the service runs. */
-export function s3Page(
-  opened: () => OpenS3 | undefined,
-  endpoint: () => Endpoint | undefined,
-): ConsolePage {
+function crumbsOf({ bucket, prefix }: Place, linkTo: LinkTo): object[] {
+  const crumbs = [{ name: "Buckets", href: linkTo({}) }];
+  if (bucket !== "") crumbs.push({ name: bucket, href: linkTo({ bucket }) });
+
+  let above = "";
+  for (const folder of prefix.match(/[^/]*\/|[^/]+$/g) ?? []) {
+    above += folder;
+    crumbs.push({ name: folder.replace(/(?<=.)\/$/, ""), href: linkTo({ bucket, prefix: above }) });
+  }
+  crumbs.at(-1)!.href = "";
+  return crumbs;
+}
+
+async function describeList({ store }: OpenS3, query: Query, linkTo: LinkTo): Promise<object> {
+  const { bucket, prefix, search, after } = query;
+  if (bucket !== "" && store.findBucket(bucket) === undefined) {
+    throw new HttpError(404, "There is no such bucket.");
+  }
+
+  const { rows, last } = await (bucket === "" ? listBuckets : listFolder)(store, query, linkTo);
+  return {
+    ...query,
+    rows,
+    crumbs: crumbsOf(query, linkTo),
+    here: linkTo({ bucket, prefix }),
+    first: after && linkTo({ bucket, prefix, search }),
+    next: last && linkTo({ bucket, prefix, search, after: last }),
+  };
+}
+
+function signLink(s3: RunningS3, { bucket, key }: Query, expiresSeconds: number): string {
+  if (!LINK_LIFETIMES.some(({ seconds }) => seconds === expiresSeconds)) {
+    throw new HttpError(400, "Choose how long the link is valid.");
+  }
+  const { accessKey = DEFAULT_KEY, password: secretKey = DEFAULT_KEY, region } = s3.options;
+  const grant = { endpoint: s3.endpoint, region, bucket, key, expiresSeconds };
+  return presignedUrl({ accessKey, secretKey }, grant);
+}
+
+/** With `linkSeconds`, the details include a signed link. */
+async function describeDetails(
+  s3: RunningS3,
+  query: Query,
+  linkTo: LinkTo,
+  linkSeconds?: number,
+): Promise<object> {
+  const { bucket, key } = query;
+  const prefix = key.slice(0, key.lastIndexOf("/") + 1);
+  return {
+    crumbs: crumbsOf({ bucket, prefix: key }, linkTo),
+    here: linkTo({ bucket, prefix }),
+    object: {
+      ...await describeObject(s3, query),
+      name: key.slice(prefix.length) || key,
+      id: encode(key),
+      source: linkTo({ bucket, key }, "/object"),
+      download: linkTo({ bucket, key }, "/download"),
+      lifetimes: LINK_LIFETIMES.map(({ label, seconds }) => (
+        { label, seconds, isChosen: seconds === linkSeconds }
+      )),
+      signedUrl: linkSeconds !== undefined && signLink(s3, query, linkSeconds),
+    },
+  };
+}
+
+async function ask({ handler }: OpenS3, target: string, init: RequestInit): Promise<void> {
+  const response = await handler.asOwner(target, init);
+  const problem = await problemOf(response);
+  if (problem !== undefined) throw new HttpError(response.status, problem);
+}
+
+/** A folder is an empty object whose key ends with a slash. */
+async function createFolder(s3: OpenS3, { bucket, prefix }: Place, name: string): Promise<void> {
+  const parts = name.replace(/\/$/, "").split("/");
+  if (bucket === "" || parts.some((part) => ["", ".", ".."].includes(part.trim()))) {
+    throw new HttpError(400, `"${name}" is not a valid name for a folder.`);
+  }
+
+  const key = `${prefix}${parts.join("/")}/`;
+  const below = { bucket, prefix: key, delimiter: "", marker: "", maxEntries: 1 };
+  if (listObjects(s3.store, below).items.length > 0) {
+    throw new HttpError(409, `The folder "${name}" already exists.`);
+  }
+  await ask(s3, targetOf(bucket, key), { method: "PUT", body: new Uint8Array() });
+}
+
+async function change(s3: OpenS3, request: Request, place: Place): Promise<void> {
+  const { bucket, prefix } = place;
+  if (request.headers.get("content-type")?.startsWith("multipart/")) {
+    for await (const { filename, type, body } of readMultipart(request)) {
+      if (!filename || bucket === "") continue;
+      const init = { method: "PUT", headers: { "content-type": type }, body };
+      await ask(s3, targetOf(bucket, prefix + filename), init);
+    }
+    return;
+  }
+
+  const form = new URLSearchParams(await request.text());
+  const [created, folder, deleted] = [form.get("create"), form.get("folder"), form.get("delete")];
+  if (created) await ask(s3, targetOf(created, ""), { method: "PUT" });
+  if (folder !== null) await createFolder(s3, place, folder);
+  if (!deleted) return;
+  const target = bucket === "" ? targetOf(deleted, "") : targetOf(bucket, "") + deleted;
+  await ask(s3, target, { method: "DELETE" });
+}
+
+/** The page `/s3`. `running` returns the store while the service runs. */
+export function s3Page(running: () => RunningS3 | undefined): ConsolePage {
   return {
     ...S3.page,
     mount(console) {
       console.template(TEMPLATE);
-      type Answer = (browser: BucketBrowser, c: Context, place: Place) => Promise<Response>;
+      const styles = [console.asset("s3.css", STYLE)];
+      const linkTo = linker(console.path);
+
+      const show = (c: Context, data: object, status = 200): Response => {
+        const { endpoint, options } = running() ?? {};
+        const accessKey = options?.password !== undefined && (options.accessKey ?? DEFAULT_KEY);
+        const title = queryOf(c).bucket || "S3";
+        return console.render(c, { ...data, endpoint, accessKey }, { title, status, styles });
+      };
 
       // Through `handle`, since an upload is larger than a form may be.
+      type Answer = (s3: RunningS3, c: Context, query: Query) => Promise<Response>;
       const route = (pattern: string, answer: Answer) =>
         console.handle(pattern, async (_, c) => {
-          const query = c.url.searchParams;
-          const place = { bucket: query.get("bucket") ?? "", prefix: query.get("prefix") ?? "" };
           try {
-            const s3 = opened();
+            const s3 = running();
             if (s3 === undefined) throw new HttpError(503, "The object store is not running.");
-            return await answer(new BucketBrowser(console, s3), c, place);
+            return await answer(s3, c, queryOf(c));
           } catch (error) {
             if (!(error instanceof HttpError)) throw error;
             const back = console.path + (c.method === "POST" ? c.url.search : "");
-            return console.render(c, { problem: error.message, back }, { status: error.status });
+            return show(c, { problem: error.message, back }, error.status);
           }
         });
 
-      route("/", async (browser, c, place) => {
-        if (c.method === "POST") {
-          await browser.change(c.req, place);
-          return c.redirect(browser.link({ ...place }), 303);
-        }
-        const data = browser.describe(place, c.url.searchParams.get("after") ?? "");
-        return console.render(c, { ...data, endpoint: endpoint() }, {
-          title: place.bucket || "S3",
-        });
+      route("/", async (s3, c, query) => {
+        if (c.method !== "POST") return show(c, await describeList(s3, query, linkTo));
+        await change(s3, c.req, query);
+        return c.redirect(linkTo(query), 303);
       });
-      route("/object", (browser, c) => browser.object(c.req, c.url.searchParams, false));
-      route("/download", (browser, c) => browser.object(c.req, c.url.searchParams, true));
+      route("/details", async (s3, c, query) => {
+        const form = c.method === "POST" ? new URLSearchParams(await c.req.text()) : undefined;
+        const linkSeconds = form && Number(form.get("seconds"));
+        return show(c, await describeDetails(s3, query, linkTo, linkSeconds));
+      });
+      route("/object", (s3, c, query) => serveObject(s3, query, c.req, "inline"));
+      route("/download", (s3, c, query) => serveObject(s3, query, c.req, "attachment"));
     },
   };
 }

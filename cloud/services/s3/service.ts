@@ -1,11 +1,11 @@
 import type { StoreImage } from "../../../kv/s3/internal.ts";
 import { DriverService } from "../../runtime/driver_service.ts";
 import type { HttpServer } from "../../runtime/http_driver.ts";
-import type { ConsolePage, Service } from "../../stack/service.ts";
+import type { ConsolePage, Endpoint, Service, ServiceContext } from "../../stack/service.ts";
 import type { S3Settings } from "./definition.ts";
 import { driver } from "./driver.ts";
 import { s3Page } from "./page.ts";
-import type { OpenS3 } from "./_settings.ts";
+import { type OpenS3, optionsOf } from "./_settings.ts";
 
 /** Options of {@linkcode s3Service}. */
 export interface S3ServiceOptions extends S3Settings {
@@ -23,5 +23,21 @@ export function s3Service(options: S3ServiceOptions = {}): Service {
 
 class S3Service
   extends DriverService<S3Settings, StoreImage, HttpServer<StoreImage, { open: OpenS3 }>> {
-  readonly page: ConsolePage = s3Page(() => this.server?.store.open, () => this.endpoints[0]);
+  /** The stack's password. That of the console differs under `up`, so the page cannot use it. */
+  #password: string | undefined;
+
+  readonly page: ConsolePage = s3Page(() => {
+    const endpoint = this.endpoints[0]?.url;
+    if (this.server === undefined || endpoint === undefined) return undefined;
+    return {
+      ...this.server.store.open,
+      endpoint,
+      options: optionsOf(this.options, this.#password),
+    };
+  });
+
+  protected override open(context: ServiceContext): Promise<Endpoint[]> {
+    this.#password = context.access?.password;
+    return super.open(context);
+  }
 }
