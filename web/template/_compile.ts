@@ -5,12 +5,11 @@
 import { Buffer } from "node:buffer";
 import { messageOf } from "../../_internal/message_of.ts";
 import {
+  afterEither,
   type Context,
   ContextError,
   contextKey,
   describe,
-  join,
-  nudge,
   scanText,
   TEXT,
 } from "./_context.ts";
@@ -214,19 +213,20 @@ class Compiler {
       const signal = node.keyword === "break" ? BREAK : CONTINUE;
       return { run: () => signal, end: context };
     }
-    const { context: start, text } = this.#environment.escapes
-      ? nudge(context)
-      : { context, text: "" };
+
+    // A value without quotes gets them, so that white space in it cannot begin another attribute.
+    const needsQuote = context.html === "beforeValue";
+    const start: Context = needsQuote ? { ...context, html: "value", delimiter: "space" } : context;
     const compiled = node.kind === "action"
       ? this.#action(node, start, frame)
       : node.kind === "template"
       ? this.#call(node, start, frame)
       : this.#branch(node, start, frame);
-    if (text === "") return compiled;
+    if (!needsQuote) return compiled;
     const { run } = compiled;
     return {
       run: (state, dot) => {
-        state.output += text;
+        state.output += '"';
         return run(state, dot);
       },
       end: compiled.end,
@@ -329,7 +329,7 @@ class Compiler {
   }
 
   #join(a: Context, b: Context, offset: number, { definition }: Frame): Context {
-    const joined = join(a, b);
+    const joined = afterEither(a, b);
     if (joined === undefined) {
       this.#fail(definition, offset, `branches end in ${describe(a)} and in ${describe(b)}`);
     }

@@ -7,6 +7,7 @@
  * Text is the template author's and trusted to mean what it says; what is refused is text of which
  * this scanner and a browser might see different structure.
  */
+import { scanScript } from "./_script.ts";
 
 /** Where the HTML tokenizer is. */
 export type HtmlState =
@@ -110,7 +111,6 @@ export class ContextError extends Error {
   }
 }
 
-const MAX_TEMPLATE_LITERALS = 16;
 const MAX_PREFIX = 64;
 const RAW_ELEMENTS = new Set([
   "script",
@@ -123,7 +123,7 @@ const RAW_ELEMENTS = new Set([
   "noframes",
   "plaintext",
 ]);
-const URL_ATTRIBUTES = new Set([
+const URL_ATTRIBUTES = [
   "action",
   "archive",
   "background",
@@ -143,11 +143,7 @@ const URL_ATTRIBUTES = new Set([
   "src",
   "usemap",
   "xmlns",
-]);
-const ANIMATIONS = new Set(["animate", "set", "animatemotion", "animatetransform"]);
-const ANIMATION_VALUES = new Set(["to", "from", "by", "values"]);
-/** Attributes that change what others mean: never written by a dynamic name or value. */
-const STRUCTURAL = new Set(["http-equiv", "attributename"]);
+];
 const NOT_DYNAMIC = new Set([
   "accept-charset",
   "charset",
@@ -166,27 +162,51 @@ const NOT_DYNAMIC = new Set([
   "type",
 ]);
 
-/** Returns the kind of the value of `name` on `element`. */
+interface AttributeRule {
+  readonly kind: AttributeKind;
+  readonly name: RegExp;
+  /** The elements on which the name has that meaning; by default all. */
+  readonly element?: RegExp;
+}
+
+/** A prefix such as `xlink:` in SVG, or that of a framework's binding, if the name has one. */
+const NAMESPACE = "(?!data-)[^:]*:|(?!.*:)";
+
+/** Matches the names in any namespace. */
+function named(names: string): RegExp {
+  return new RegExp(`^(?:${NAMESPACE})(?:${names})$`);
+}
+
+/** Also matches `data-NAME`, whose value scripts tend to move to `NAME`, as lazy loaders do. */
+function namedOrDeferred(names: string): RegExp {
+  return new RegExp(`^(?:data-|${NAMESPACE})(?:${names})$`);
+}
+
+/** The attributes whose values are more than text. The first rule that matches applies. */
+const ATTRIBUTE_RULES: readonly AttributeRule[] = [
+  { kind: "url", name: /^xmlns:/ },
+  { kind: "js", name: namedOrDeferred("on.*") },
+  { kind: "css", name: namedOrDeferred("style") },
+  { kind: "srcset", name: namedOrDeferred("srcset|imagesrcset") },
+  { kind: "srcdoc", name: namedOrDeferred("srcdoc") },
+  { kind: "url", name: namedOrDeferred(URL_ATTRIBUTES.join("|")) },
+  { kind: "url", name: /^data-.*(?:src|ur[il])/ },
+  // These change what other attributes mean.
+  { kind: "forbidden", name: named("http-equiv|attributename") },
+  { kind: "metaContent", name: named("content"), element: /^meta$/ },
+  { kind: "scriptType", name: named("type|language"), element: /^script$/ },
+  {
+    kind: "animation",
+    name: named("to|from|by|values"),
+    element: /^(?:set|animate|animatemotion|animatetransform)$/,
+  },
+];
+
+/** Returns the kind of the value of `name` on `element`. Both are in lower case. */
 export function attributeKind(element: string, name: string): AttributeKind {
-  let bare = name;
-  const isData = bare.startsWith("data-");
-  if (isData) bare = bare.slice(5);
-  else if (bare.includes(":")) {
-    const [namespace, rest] = [bare.slice(0, bare.indexOf(":")), bare.slice(bare.indexOf(":") + 1)];
-    if (namespace === "xmlns") return "url";
-    bare = rest;
-  }
-  if (bare.startsWith("on")) return "js";
-  if (bare === "style") return "css";
-  if (bare === "srcset" || bare === "imagesrcset") return "srcset";
-  if (bare === "srcdoc") return "srcdoc";
-  if (URL_ATTRIBUTES.has(bare)) return "url";
-  if (isData) return /src|uri|url/.test(bare) ? "url" : "plain";
-  if (STRUCTURAL.has(bare)) return "forbidden";
-  if (element === "meta" && bare === "content") return "metaContent";
-  if (ANIMATIONS.has(element) && ANIMATION_VALUES.has(bare)) return "animation";
-  if (element === "script" && (bare === "type" || bare === "language")) return "scriptType";
-  return "plain";
+  const applies = (rule: AttributeRule) =>
+    rule.name.test(name) && (rule.element?.test(element) ?? true);
+  return ATTRIBUTE_RULES.find(applies)?.kind ?? "plain";
 }
 
 /** Whether an action may write `name` as an attribute's name. */
@@ -196,21 +216,17 @@ export function isSafeAttributeName(element: string, name: string): boolean {
     attributeKind(element, lower) === "plain";
 }
 
+/** The parts of a context in which all branches must agree. */
+function structureKey(c: Context): string {
+  const { html, element, attribute, delimiter, content, code, braces, scriptType } = c;
+  return [html, element, attribute, delimiter, content, code, braces.join("."), scriptType].join(
+    "|",
+  );
+}
+
 /** A string that is equal for equal contexts. */
 export function contextKey(c: Context): string {
-  return [
-    c.html,
-    c.element,
-    c.attribute,
-    c.delimiter,
-    c.content,
-    c.code,
-    c.slash,
-    c.braces.join("."),
-    c.urlPart,
-    c.prefix,
-    c.scriptType,
-  ].join("|");
+  return [structureKey(c), c.slash, c.urlPart, c.prefix].join("|");
 }
 
 const NAME_STATES = new Set<HtmlState>([
@@ -222,20 +238,21 @@ const NAME_STATES = new Set<HtmlState>([
 ]);
 
 /** The context after two branches that end in `a` and `b`, or undefined when there is none. */
-export function join(a: Context, b: Context): Context | undefined {
+export function afterEither(a: Context, b: Context): Context | undefined {
   if (contextKey(a) === contextKey(b)) return a;
   if (NAME_STATES.has(a.html) && NAME_STATES.has(b.html)) {
     if (a.element !== b.element || a.scriptType !== b.scriptType) return undefined;
     const mustEnd = [a, b].some((c) => c.html !== "tag" && c.html !== "afterName");
     return { ...a, html: mustEnd ? "nameEnd" : "tag", attribute: "plain" };
   }
-  let joined = a;
-  if (a.slash !== b.slash) joined = { ...joined, slash: "ambiguous" };
-  if (a.urlPart !== b.urlPart || a.prefix !== b.prefix) {
-    joined = { ...joined, urlPart: joinUrlParts(a.urlPart, b.urlPart), prefix: "" };
-  }
-  const other = { ...b, slash: joined.slash, urlPart: joined.urlPart, prefix: joined.prefix };
-  return contextKey(joined) === contextKey(other) ? joined : undefined;
+  if (structureKey(a) !== structureKey(b)) return undefined;
+
+  return {
+    ...a,
+    slash: a.slash === b.slash ? a.slash : "ambiguous",
+    urlPart: joinUrlParts(a.urlPart, b.urlPart),
+    prefix: a.urlPart === b.urlPart && a.prefix === b.prefix ? a.prefix : "",
+  };
 }
 
 function joinUrlParts(a: UrlPart, b: UrlPart): UrlPart {
@@ -245,16 +262,6 @@ function joinUrlParts(a: UrlPart, b: UrlPart): UrlPart {
   if (parts.has("query") || parts.has("ambiguous")) return "ambiguous";
   // Text that is safe in a scheme is safe in a path.
   return parts.has("scheme") && parts.has("path") ? "scheme" : "unsettled";
-}
-
-/**
- * The context in which a branch or an action starts when `c` is where the text before it ends, and
- * what must be written first: a value that begins here gets its opening quote.
- */
-export function nudge(c: Context): { context: Context; text: string } {
-  return c.html === "beforeValue"
-    ? { context: { ...c, html: "value", delimiter: "space" }, text: '"' }
-    : { context: c, text: "" };
 }
 
 /** A sentence part for messages: where `c` is. */
@@ -593,111 +600,6 @@ function scanUrl(c: Context, text: string): Partial<Context> {
 }
 
 type Fail = (message: string) => never;
-
-const WORDS_BEFORE_REGEXP = new Set([
-  "return",
-  "typeof",
-  "case",
-  "in",
-  "of",
-  "delete",
-  "void",
-  "throw",
-  "new",
-  "else",
-  "do",
-  "instanceof",
-  "yield",
-  "await",
-]);
-
-/** Where in JavaScript `text` ends. */
-function scanScript(c: Context, text: string, fail: Fail): Partial<Context> {
-  let { code, slash } = c;
-  const braces = [...c.braces];
-  let inClass = false;
-  let at = 0;
-  while (at < text.length) {
-    const char = text[at]!;
-    switch (code) {
-      case "double":
-      case "single":
-      case "template":
-      case "regexp":
-        if (char === "\\") {
-          if (at + 1 === text.length) fail("an action cannot follow a backslash");
-          // The two characters of a CRLF continue a line as one.
-          at += text.startsWith("\r\n", at + 1) ? 3 : 2;
-          continue;
-        }
-        if (code === "template") {
-          if (char === "`") [code, slash] = ["code", "divide"];
-          else if (char === "$" && at + 1 === text.length) {
-            fail("an action cannot follow $ in a template literal");
-          } else if (char === "$" && text[at + 1] === "{") {
-            if (braces.length === MAX_TEMPLATE_LITERALS) fail("template literals nest too deeply");
-            braces.push(0);
-            [code, slash] = ["code", "regexp"];
-            at++;
-          }
-        } else if (/[\n\r]/.test(char)) fail("a line ends inside a string or regular expression");
-        else if (code === "regexp") {
-          if (char === "[") inClass = true;
-          else if (char === "]") inClass = false;
-          else if (char === "/" && !inClass) [code, slash] = ["code", "divide"];
-        } else if (char === (code === "double" ? '"' : "'")) [code, slash] = ["code", "divide"];
-        at++;
-        continue;
-      case "lineComment":
-        if (/[\n\r\u2028\u2029]/.test(char)) code = "code";
-        at++;
-        continue;
-      case "blockComment": {
-        const end = text.indexOf("*/", at);
-        at = end < 0 ? text.length : end + 2;
-        if (end >= 0) code = "code";
-        continue;
-      }
-      default:
-    }
-    if (char === '"') code = "double";
-    else if (char === "'") code = "single";
-    else if (char === "`") code = "template";
-    else if (char === "/") {
-      if (at + 1 === text.length && slash !== "regexp") fail("an action cannot follow /");
-      if (text[at + 1] === "/") code = "lineComment";
-      else if (text[at + 1] === "*") {
-        code = "blockComment";
-        at++;
-      } else if (slash === "ambiguous") fail("/ may divide or begin a regular expression here");
-      else if (slash === "regexp") code = "regexp";
-      else slash = "regexp";
-    } else if (/[\p{ID_Continue}$\\]/u.test(char) || char > "\u007f") {
-      const pattern = /[\p{ID_Continue}$\\\u0080-\uffff]+/uy;
-      pattern.lastIndex = at;
-      const word = pattern.exec(text)?.[0] ?? char;
-      slash = WORDS_BEFORE_REGEXP.has(word) ? "regexp" : "divide";
-      at += word.length;
-      continue;
-    } else if (char === "-" && /^-->/.test(text.slice(at, at + 3))) {
-      if (/(?:^|[\n\r])[^\S\n\r]*$/.test(text.slice(Math.max(0, at - 200), at))) {
-        fail("--> at the start of a line is a comment");
-      }
-      at += 2;
-      continue;
-    } else if (!/\s/.test(char)) {
-      if (char === "{" && braces.length > 0) braces[braces.length - 1]!++;
-      if (char === "}" && braces.length > 0 && braces[braces.length - 1]!-- === 0) {
-        braces.pop();
-        code = "template";
-      }
-      slash = char === ")" || char === "]" ? "divide" : "regexp";
-    }
-    at++;
-  }
-  if (inClass) fail("an action cannot stand in a character class");
-  return { code, slash, braces };
-}
 
 /** Where in CSS `text` ends. */
 function scanStyle(c: Context, text: string, fail: Fail): Partial<Context> {

@@ -30,7 +30,7 @@ export type SafeKind = "html" | "attribute" | "url" | "srcset" | "js" | "css";
  * };
  *
  * assertEquals(render("<p>{{.}}</p>", safeHtml("<b>Hi</b>")), "<p><b>Hi</b></p>");
- * assertEquals(render("<p {{.}}>", safeAttribute('dir="ltr"')), '<p dir="ltr">');
+ * assertEquals(render("<p {{.}}>", safeAttribute('lang="en"')), '<p lang="en">');
  * assertEquals(render('<p style="{{.}}">', safeCss("color: red")), '<p style="color: red">');
  * assertEquals(render("<script>{{.}}</script>", safeJs("go()")), "<script>go()</script>");
  * assertEquals(render('<a href="{{.}}">', safeUrl("sms:112")), '<a href="sms:112">');
@@ -53,6 +53,10 @@ export class SafeContent {
   toString(): string {
     return this.text;
   }
+}
+
+function isTrusted(value: unknown, kind: SafeKind): value is SafeContent {
+  return value instanceof SafeContent && value.kind === kind;
 }
 
 /** Turns a value into what is written. */
@@ -156,21 +160,26 @@ function jsValue(isJson: boolean): Escaper {
   };
 }
 
+/** All but the characters of ordinary prose. */
+const ESCAPED_IN_CSS = /[^\w .,#%!?\-\u0080-\uffff]|[\u2028\u2029]/g;
+
+/** Any character of a CSS string may be written as its code (CSS Syntax Level 3, section 2.1). */
 function escapeCssString(value: unknown): string {
-  return toText(value).replace(
-    // deno-lint-ignore no-control-regex
-    /[\u0000-\u001f"&'()+/:;<>\\{}\u007f\u2028\u2029]/g,
-    (char) => char === "\0" ? "\ufffd" : `\\${char.charCodeAt(0).toString(16)} `,
-  );
+  const text = toText(value).replaceAll("\0", "\ufffd");
+  return text.replace(ESCAPED_IN_CSS, (char) => `\\${char.charCodeAt(0).toString(16)} `);
 }
 
+/**
+ * The characters of names, numbers, colours and operators. With these alone, a value can neither end
+ * its declaration nor begin a function, a block, a string or a comment.
+ */
+const FLAT_CSS = /^[\w\s#%.,!?+*=~|^$\-\u0080-\uffff]*$/;
+
 function filterCss(value: unknown): string {
-  if (value instanceof SafeContent && value.kind === "css") return value.text;
   const text = toText(value);
-  // deno-lint-ignore no-control-regex
-  if (/[\u0000"'()/;@[\\\]`{}<>:&]|--/.test(text)) return BLOCKED_CSS;
-  const letters = text.toLowerCase().replace(/[^a-z]/g, "");
-  return /expression|mozbinding|behavior/.test(letters) ? BLOCKED_CSS : text;
+  // Two hyphens would name one of the page's custom properties.
+  const isFlat = FLAT_CSS.test(text) && !text.includes("--");
+  return isFlat || isTrusted(value, "css") ? text : BLOCKED_CSS;
 }
 
 function percentEncode(char: string): string {
@@ -192,7 +201,7 @@ function schemeIsSafe(text: string): boolean {
 }
 
 function urlStart(value: unknown): string {
-  if (value instanceof SafeContent && value.kind === "url") return normalizeUrl(value.text);
+  if (isTrusted(value, "url")) return normalizeUrl(value.text);
   const text = toText(value);
   return schemeIsSafe(text) ? normalizeUrl(text) : BLOCKED_URL;
 }
@@ -209,7 +218,7 @@ function urlPath(value: unknown): string {
 }
 
 function urlQuery(value: unknown): string {
-  if (value instanceof SafeContent && value.kind === "url") return normalizeUrl(value.text);
+  if (isTrusted(value, "url")) return normalizeUrl(value.text);
   return queryEscape(toText(value));
 }
 
@@ -218,17 +227,21 @@ export function queryEscape(text: string): string {
   return encodeURIComponent(text.toWellFormed()).replace(/[!'()*]/g, percentEncode);
 }
 
+/** One image of a `srcset` (WHATWG HTML, "Srcset attributes"), in which a comma would begin the next. */
+function imageCandidate(url: string, descriptors: readonly string[] = []): string {
+  return [normalizeUrl(url).replaceAll(",", "%2C"), ...descriptors].join(" ");
+}
+
+function filterImageCandidate(text: string): string {
+  const [url = "", ...descriptors] = text.trim().split(/\s+/);
+  const isSafe = schemeIsSafe(url) && descriptors.every((word) => /^[\d.]{1,16}[wxh]$/.test(word));
+  return isSafe ? imageCandidate(url, descriptors) : BLOCKED_URL;
+}
+
 function filterSrcset(value: unknown): string {
-  if (value instanceof SafeContent) {
-    if (value.kind === "srcset") return value.text;
-    if (value.kind === "url") return normalizeUrl(value.text).replaceAll(",", "%2C");
-  }
-  return toText(value).split(",").map((candidate) => {
-    const [url = "", ...descriptors] = candidate.trim().split(/\s+/);
-    if (!schemeIsSafe(url)) return BLOCKED_URL;
-    if (!descriptors.every((word) => /^[\d.]{1,16}[wxh]$/.test(word))) return BLOCKED_URL;
-    return [normalizeUrl(url), ...descriptors].join(" ");
-  }).join(", ");
+  const text = toText(value);
+  if (isTrusted(value, "url")) return imageCandidate(text);
+  return isTrusted(value, "srcset") ? text : text.split(",").map(filterImageCandidate).join(", ");
 }
 
 function filterMetaContent(value: unknown): string {
@@ -244,20 +257,18 @@ function filterAnimation(value: unknown): string {
 }
 
 function srcdoc(value: unknown): string {
-  return value instanceof SafeContent && value.kind === "html"
-    ? value.text
-    : escapeMarkup(toText(value));
+  return isTrusted(value, "html") ? value.text : escapeMarkup(toText(value));
 }
 
 function htmlText(value: unknown): string {
   if (typeof value === "string") return escapeMarkup(value);
-  if (value instanceof SafeContent && value.kind === "html") return value.text;
+  if (isTrusted(value, "html")) return value.text;
   return escapeMarkup(toText(value));
 }
 
 function attributeName(element: string): Escaper {
   return (value) => {
-    if (value instanceof SafeContent && value.kind === "attribute") return value.text;
+    if (isTrusted(value, "attribute")) return value.text;
     const text = toText(value).trim();
     if (text === "" || value === false) return "";
     return isSafeAttributeName(element, text) ? text : "data-blocked";

@@ -29,11 +29,11 @@ export function println(...values: unknown[]): string {
 }
 
 interface Flags {
-  minus: boolean;
-  plus: boolean;
-  sharp: boolean;
-  space: boolean;
-  zero: boolean;
+  alignsLeft: boolean;
+  showsSign: boolean;
+  showsBase: boolean;
+  addsSpace: boolean;
+  padsWithZeros: boolean;
   precision: number | undefined;
 }
 
@@ -54,11 +54,11 @@ export function printf(format: unknown, ...args: unknown[]): string {
       const precision = takeSize(precise, MAX_PRECISION);
       if (next >= args.length) return `%!${verb}(MISSING)`;
       const flags: Flags = {
-        minus: given.includes("-") || size < 0,
-        plus: given.includes("+"),
-        sharp: given.includes("#"),
-        space: given.includes(" "),
-        zero: given.includes("0"),
+        alignsLeft: given.includes("-") || size < 0,
+        showsSign: given.includes("+"),
+        showsBase: given.includes("#"),
+        addsSpace: given.includes(" "),
+        padsWithZeros: given.includes("0"),
         precision,
       };
       return pad(formatOne(verb, args[next++], flags), Math.abs(size), flags, verb);
@@ -69,9 +69,11 @@ export function printf(format: unknown, ...args: unknown[]): string {
 }
 
 function pad(text: string, width: number, flags: Flags, verb: string): string {
-  if (flags.minus) return text.padEnd(width);
+  if (flags.alignsLeft) return text.padEnd(width);
   const isNumber = /^[+ -]?(?:0[xXbo])?[\da-fA-F]/.test(text) && !"sqvtcT".includes(verb);
-  if (!flags.zero || (!isNumber && verb !== "s" && verb !== "v")) return text.padStart(width);
+  if (!flags.padsWithZeros || (!isNumber && verb !== "s" && verb !== "v")) {
+    return text.padStart(width);
+  }
   const sign = isNumber ? /^[+ -]?(?:0[xXbo])?/.exec(text)![0] : "";
   return sign + text.slice(sign.length).padStart(width - sign.length, "0");
 }
@@ -147,24 +149,24 @@ function cased(text: string, verb: string): string {
   return verb === verb.toLowerCase() ? text : text.toUpperCase();
 }
 
-function signed(text: string, value: number | bigint, { plus, space }: Flags): string {
+function signed(text: string, value: number | bigint, { showsSign, addsSpace }: Flags): string {
   if (value < 0 || text.startsWith("-")) return text;
-  return plus ? `+${text}` : space ? ` ${text}` : text;
+  return showsSign ? `+${text}` : addsSpace ? ` ${text}` : text;
 }
 
 const PREFIXES: Readonly<Record<number, string>> = { 2: "0b", 8: "0", 16: "0x" };
 
 function integer(value: number | bigint, base: number, flags: Flags): string {
   const digits = (value < 0 ? -value : value).toString(base).padStart(flags.precision ?? 0, "0");
-  const prefix = flags.sharp ? PREFIXES[base] ?? "" : "";
+  const prefix = flags.showsBase ? PREFIXES[base] ?? "" : "";
   return signed((value < 0 ? "-" : "") + prefix + digits, value, flags);
 }
 
-function hex(text: string, { precision, sharp, space }: Flags): string {
+function hex(text: string, { precision, showsBase, addsSpace }: Flags): string {
   const bytes = new TextEncoder().encode(text).subarray(0, precision);
   const pairs = Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0"));
-  if (space) return pairs.map((pair) => (sharp ? "0x" : "") + pair).join(" ");
-  return (sharp && pairs.length > 0 ? "0x" : "") + pairs.join("");
+  if (addsSpace) return pairs.map((pair) => (showsBase ? "0x" : "") + pair).join(" ");
+  return (showsBase && pairs.length > 0 ? "0x" : "") + pairs.join("");
 }
 
 function float(verb: string, value: number, precision: number | undefined): string {

@@ -387,7 +387,7 @@ export function safeHtml(text: string): SafeContent {
 }
 
 /**
- * States that `text` is a whole attribute, such as ` dir="ltr"`, that may stand in a tag.
+ * States that `text` is a whole attribute, such as `lang="en"`, that may stand in a tag.
  *
  * @see {@linkcode SafeContent} for an example.
  */

@@ -452,3 +452,20 @@ Deno.test("after branches inside a tag, a name can begin only if both have ended
     assertStringIncludes(message, "white space, / or > must follow an attribute here");
   }
 });
+
+Deno.test("a slash after `++` divides, so what follows it is escaped as code", () => {
+  assertEquals(
+    render("<script>n = i++ / 2 + {{.}} / 3</script>", "name"),
+    '<script>n = i++ / 2 + "name" / 3</script>',
+  );
+});
+
+Deno.test("a value in CSS may have names, numbers and colours, but no structure", () => {
+  const inStyle = (value: string) => render("<style>{{.}}</style>", value).slice(7, -8);
+  for (const value of ["scroll-behavior", "-1.5em 50% !important", "#fff", "Noto Sans, 宋体"]) {
+    assertEquals(inStyle(value), value);
+  }
+  for (const value of ["a;b", "a:b", "f(1)", "a}", "@a", "\\61", "/*", "'", "<", "--", "a\x01"]) {
+    assertEquals(inStyle(value), "blocked", value);
+  }
+});
