@@ -28,6 +28,7 @@ function lazy(url: URL, name: string): Program {
   return async (process) => await (await import(url.href))[name](process);
 }
 
+const aws = lazy(new URL("./s3/aws.ts", import.meta.url), "aws");
 const gzip = lazy(new URL("./programs/gzip.ts", import.meta.url), "gzip");
 const redisCli = lazy(new URL("./redis/redis_cli.ts", import.meta.url), "redisCli");
 const rabbitmqctl = lazy(new URL("./broker/rabbitmqctl.ts", import.meta.url), "rabbitmqctl");
@@ -50,6 +51,8 @@ const PROGRAMS: Readonly<Record<ProgramName, Program>> = {
   "valkey-cli": redisCli,
   ash: sh,
   awk,
+  aws,
+  awslocal: aws,
   bash: sh,
   createdb: lazy(POSTGRES_TOOLS, "createdb"),
   createuser: lazy(POSTGRES_TOOLS, "createuser"),

@@ -11,7 +11,8 @@ import { parseFind } from "./programs/find.ts";
 import { commandOf } from "./programs/inner_command.ts";
 import { parseSed } from "./programs/sed.ts";
 import { readRedisOptions } from "./redis/options.ts";
-import { readMcCall } from "./s3/syntax.ts";
+import { checkAwsCall } from "./s3/aws_syntax.ts";
+import { checkMcCall } from "./s3/syntax.ts";
 import { applyOptions } from "./shell/options.ts";
 import { parseScript } from "./shell/parser.ts";
 import { type Command, literalOf, type SimpleCommand } from "./shell/syntax.ts";
@@ -78,7 +79,8 @@ class Checker {
     else if (SHELLS.some((shell) => shell === name)) this.#shell(args, depth);
     else if (name.endsWith("-cli")) readRedisOptions({ name, args });
     else if (isBrokerClient(name)) refuseUnknownCommand(name, args, UNKNOWN);
-    else if (name === "mc") this.#mc(args);
+    else if (name === "mc") checkMcCall(args, UNKNOWN);
+    else if (name === "aws" || name === "awslocal") checkAwsCall(name, args, UNKNOWN);
     else if (name === "find") parseFind({ args });
     else if (name === "awk" || name === "sed") {
       if (!args.includes(UNKNOWN)) (name === "awk" ? parseAwk : parseSed)({ name, args });
@@ -86,10 +88,6 @@ class Checker {
       const inner = commandOf({ name, args });
       if (inner.length > 0) this.#command(inner, depth + 1);
     }
-  }
-
-  #mc(args: readonly string[]): void {
-    if (args[0] !== UNKNOWN) readMcCall(args);
   }
 
   #builtin(name: string, args: readonly string[], depth: number): void {

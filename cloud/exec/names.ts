@@ -38,6 +38,8 @@ export const BROKER_CLIENTS = [
 export const CLIENTS = [
   ...DATABASE_CLIENTS,
   ...BROKER_CLIENTS,
+  "aws",
+  "awslocal",
   "mc",
   "nc",
   "curl",

@@ -1,7 +1,7 @@
 /** The parts of `kv/s3` that other units of the package use. Users cannot import this file. */
 export { listObjects } from "./_listing.ts";
 export { encode, encodePath } from "./_signing.ts";
-export { parseXml, type XmlElement } from "./_xml.ts";
+export { parseXml, writeXml, type XmlElement, type XmlValue } from "./_xml.ts";
 export { ANONYMOUS_LEVELS, withAnonymousLevel } from "./anonymous_access.ts";
 export { HTTP_LIMITS, S3Handler } from "./handler.ts";
 export { ObjectStore, type StoreImage } from "./object_store.ts";

@@ -15,7 +15,7 @@ export interface Alias extends Credentials {
 
 export function aliasOf(address: string, accessKey?: string, secretKey?: string): Alias {
   const url = URL.parse(address);
-  if (url?.protocol === "https:") throw new Unsupported("mc with https");
+  if (url?.protocol === "https:") throw new Unsupported("an S3 endpoint with https");
   if (url?.protocol !== "http:") throw new Failure("the URL must be http://HOST:PORT");
 
   return {

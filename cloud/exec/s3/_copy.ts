@@ -4,6 +4,7 @@ import { posix } from "node:path";
 import type { Output } from "../_io.ts";
 import type { Process } from "../_process.ts";
 import { Failure, Unsupported } from "../errors.ts";
+import { writeContent } from "./_place.ts";
 import { Refusal, Remote } from "./_remote.ts";
 import type { McCall } from "./syntax.ts";
 
@@ -33,11 +34,7 @@ async function upload({ files, stdout }: Process, path: string, target: Remote):
 
 async function download(source: Remote, output: () => Output): Promise<void> {
   if (source.key === "") throw new Failure(`${source.bucket} is a bucket, and not an object`);
-  const body = await source.open("GET");
-  const target = output();
-  for (let bytes = await body.read(); bytes !== undefined; bytes = await body.read()) {
-    await target.write(bytes);
-  }
+  await writeContent(await source.read(), output());
 }
 
 function requireBucket(process: Process, path: string): Remote {

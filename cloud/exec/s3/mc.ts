@@ -80,7 +80,7 @@ async function mb(process: Process, { operands, options }: McCall): Promise<void
 
 async function removeAll(target: Remote): Promise<void> {
   for await (const object of target.list(true)) {
-    await target.at(object.textOf("Key")!).send("DELETE");
+    await target.at(object.key).send("DELETE");
   }
 }
 
@@ -143,8 +143,8 @@ async function ls(process: Process, { operands, options }: McCall): Promise<void
 
     const folderLength = target.key.lastIndexOf("/") + 1;
     for await (const entry of target.list(options.has("recursive"))) {
-      const name = entry.textOf("Key") ?? entry.textOf("Prefix")!;
-      await print(entry.textOf("LastModified"), entry.textOf("Size"), name.slice(folderLength));
+      const name = entry.key;
+      await print(entry.time, String(entry.sizeBytes), name.slice(folderLength));
     }
   }
 }

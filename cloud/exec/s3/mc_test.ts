@@ -35,7 +35,7 @@ Deno.test("`mc` copies files to buckets and back, and removes them", async () =>
 Deno.test("`mc` fails for a wrong secret, an unknown alias and a bucket that exists", async () => {
   await using minio = await startMinio();
   const cases: [script: string, message: string][] = [
-    ["mc alias set s http://minio:9000 app wrong", "403"],
+    ["mc alias set s http://minio:9000 app wrong", "Forbidden"],
     ["mc mb other/box", "does not begin with an alias"],
     [`${LOGIN}; mc mb s/box; mc mb s/box`, "you already own it"],
   ];

@@ -1,5 +1,5 @@
 /** The commands and options of `mc`. They are apart from it, so that checking a script loads no client. */
-import { getopt, type OptionName, type Options } from "../_getopt.ts";
+import { getopt, type OptionName, type Options, type OptionTable } from "../_getopt.ts";
 import { Unsupported } from "../errors.ts";
 
 const OPTIONS = {
@@ -48,6 +48,15 @@ export interface McCall {
   readonly options: McOptions;
 }
 
+/** Returns the arguments that are neither options nor the values of those in a table. */
+export function wordsOf(args: readonly string[], table: OptionTable): string[] {
+  const takesValue = (arg = "") =>
+    Object.entries(table).some(([key, letter]) =>
+      key.endsWith("=") && (arg.length > 2 ? `--${key}`.startsWith(arg) : arg === `-${letter}`)
+    ) && !arg.endsWith("=");
+  return args.filter((arg, index) => !arg.startsWith("-") && !takesValue(args[index - 1]));
+}
+
 /** @throws {Unsupported} For a command or an option that `mc` lacks here. */
 export function readMcCall(args: readonly string[]): McCall {
   // The rest of a command that is missing may well have options that are missing too.
@@ -66,4 +75,9 @@ export function readMcCall(args: readonly string[]): McCall {
     if (found) return { command: found[0] as McCommand, operands: words.slice(count), options };
   }
   throw new Unsupported(`mc ${words.slice(0, 2).join(" ")}`.trim());
+}
+
+/** Like {@linkcode readMcCall}, where `unknown` stands for an argument that is computed. */
+export function checkMcCall(args: readonly string[], unknown: string): void {
+  if (args[0] !== unknown) readMcCall(args);
 }
