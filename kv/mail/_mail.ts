@@ -4,6 +4,7 @@ import { type MailAddress, parseAddresses } from "./_fields.ts";
 import { linksInText, readHtml } from "./_html.ts";
 import { LongText } from "./_long_text.ts";
 import { type Field, Part, valuesOf, withoutBrackets } from "./_mime.ts";
+import { isAttached, isText, PRODUCTS } from "./products/products.ts";
 
 /** The client's statements about a message in SMTP. */
 export interface Envelope {
@@ -88,7 +89,9 @@ export class Mail extends MailHeader {
   readonly defects: readonly string[];
   readonly textPart: Part | undefined;
   readonly htmlPart: Part | undefined;
-  /** All other parts: attachments and inline images. */
+  /** The plain parts that are read one after the other. `textPart` is the first. */
+  readonly #textParts: readonly Part[];
+  /** All other parts: attachments, inline images and further alternatives. */
   readonly files: readonly Part[];
 
   constructor(entry: Entry, envelope: Envelope, source: Uint8Array) {
@@ -98,10 +101,20 @@ export class Mail extends MailHeader {
     this.defects = defects;
 
     const leaves = this.root.leaves();
-    const shown = leaves.filter(({ disposition }) => disposition.value !== "attachment");
-    this.textPart = shown.find(({ type }) => type === "text/plain");
+    const shown = leaves.filter((part) => !isAttached(part));
+    const plain = shown.filter(({ type }) => type === "text/plain");
+    this.#textParts = root.type === "multipart/alternative" ? plain.slice(0, 1) : plain;
+    this.textPart = plain[0];
     this.htmlPart = shown.find(({ type }) => type === "text/html");
-    this.files = leaves.filter((part) => part !== this.textPart && part !== this.htmlPart);
+
+    const unnamed = this.#textParts.filter(({ filename }) => filename === "");
+    const bodies = new Set([this.textPart, this.htmlPart, ...unnamed]);
+    this.files = leaves.filter((part) => !bodies.has(part));
+  }
+
+  /** Returns the part without children that has an ID. */
+  findPart(id: string): Part | undefined {
+    return this.root.leaves().find((part) => part.id === id);
   }
 
   /** Returns its HTML, which may be empty. */
@@ -127,20 +140,46 @@ export class Mail extends MailHeader {
     });
   }
 
-  /** Returns its plain text, or else the text of its HTML. */
-  text(): LongText {
-    return this.textPart?.text() ?? readHtml(this.html());
+  /** Returns its plain parts with a separator between them, or else the text of its HTML. */
+  text(separator = "\n"): LongText {
+    return joinTexts(this.#textParts, separator) ?? readHtml(this.html());
   }
 
   /** Returns the targets of the links in its HTML, and then the URLs in its text, each once. */
   links(): string[] {
     const links = new Set<string>();
     for (const _ of readHtml(this.html(), (target) => links.add(target)));
-    for (const piece of this.textPart?.text() ?? []) {
+    for (const piece of this.textPart ? this.text() : []) {
       for (const url of linksInText(piece)) links.add(url);
     }
     return [...links];
   }
+}
+
+/** Returns the texts of some parts as one, or undefined if there are none. */
+export function joinTexts(parts: readonly Part[], separator: string): LongText | undefined {
+  if (parts.length === 0) return undefined;
+  return new LongText(function* () {
+    for (const [index, part] of parts.entries()) {
+      if (index > 0) yield separator;
+      yield* part.text();
+    }
+  });
+}
+
+/** Tells whether a part has a file name or a `Content-ID`. Mailpit lists no other. */
+export function isNamed({ filename, contentId }: Part): boolean {
+  return filename !== "" || contentId !== "";
+}
+
+/** Sorts a message's files as Mailpit does, whose lists and searches the inbox shares. */
+export function sortFiles({ files }: Mail): { attachments: Part[]; inline: Part[] } {
+  const { isAttachment } = PRODUCTS.mailpit;
+  const others = files.filter((part) => !isAttachment(part) && isNamed(part));
+  return {
+    attachments: files.filter(isAttachment),
+    inline: others.filter((part) => !isText(part) || part.disposition.value === "inline"),
+  };
 }
 
 /** Tells whether a file is shown within the message, and not offered beside it. */

@@ -5,8 +5,9 @@ import type { App, Context } from "../../web/mod.ts";
 import { decodeWords, withLf } from "./_decode.ts";
 import { parseDate } from "./_fields.ts";
 import { LongText } from "./_long_text.ts";
-import { dataUrlOf, isInline, type Mail } from "./_mail.ts";
+import { dataUrlOf, isInline, joinTexts, type Mail } from "./_mail.ts";
 import { type Part, withoutBrackets } from "./_mime.ts";
+import { PRODUCTS } from "./products/products.ts";
 import {
   contentResponse,
   countOf,
@@ -28,6 +29,8 @@ const NOT_FOUND = "Email was not found";
 interface Dialect {
   readonly prefix: string;
   readonly version: string;
+  /** The response to the deletion of a message that does not exist. */
+  readonly failedDeletion: { readonly status: number; readonly error: string };
   /** Returns the members of a message that have this version's form. */
   describe(mail: Mail): object;
 }
@@ -74,19 +77,45 @@ function formatSize(sizeBytes: number): string {
   return `${Number((sizeBytes / unit).toFixed(2))} ${name}`;
 }
 
+/** Returns the texts and files of a message as version 2 sorts them. */
+function sortedPartsOf({ root }: Mail): object {
+  const { isAttachment, textSeparator } = PRODUCTS.maildev;
+  const leaves = root.leaves();
+  const shown = (type: string) =>
+    leaves.filter((part) => part.type === type && !isAttachment(part));
+  const text = joinTexts(shown("text/plain"), textSeparator);
+  const html = joinTexts(shown("text/html"), textSeparator);
+
+  const alternatives = shown("text/calendar").map((part) => ({
+    contentType: part.type,
+    fileName: part.filename || undefined,
+    method: part.parameters.get("method"),
+    content: withLf(part.text()),
+  }));
+  const attachments = leaves.filter(isAttachment).map((part) => ({
+    ...attachmentOf(part),
+    contentDisposition: part.disposition.value || undefined,
+  }));
+  return {
+    text: text && withLf(text),
+    html: html && withLf(html),
+    alternatives: unlessEmpty(alternatives),
+    attachments: unlessEmpty(attachments) ?? null,
+  };
+}
+
 const VERSION_2: Dialect = {
   prefix: "",
   version: "2.2.1",
+  failedDeletion: { status: 500, error: "Email not found" },
   describe(mail) {
     const idsIn = (name: string) => mail.root.field(name)?.split(/\s+/).map(withoutBrackets);
     return {
       from: unlessEmpty(mail.addresses("from")),
       to: unlessEmpty(mail.addresses("to")),
-      text: mail.textPart && withLf(mail.text()),
-      html: mail.htmlPart && withLf(mail.html()),
       inReplyTo: idsIn("in-reply-to"),
       references: idsIn("references"),
-      attachments: unlessEmpty(mail.files.map(attachmentOf)) ?? null,
+      ...sortedPartsOf(mail),
     };
   },
 };
@@ -94,6 +123,7 @@ const VERSION_2: Dialect = {
 const VERSION_3: Dialect = {
   prefix: "/api",
   version: "3.0.0",
+  failedDeletion: { status: 404, error: NOT_FOUND },
   describe: (mail) => ({
     from: mail.addresses("from"),
     to: mail.addresses("to"),
@@ -199,8 +229,10 @@ function addRoutes(app: App, store: MailStore, dialect: Dialect): void {
     return c.json(await store.mark(store.entries().map(({ id }) => id), { isRead: true }));
   });
   app.delete(`${email}/:id`, async (c) => {
-    await store.delete(c.param("id") === "all" ? "all" : [read(c).entry.id]);
-    return c.json(true);
+    const id = c.param("id");
+    const count = await store.delete(id === "all" ? id : [id]);
+    const { status, error } = dialect.failedDeletion;
+    return id === "all" || count > 0 ? c.json(true) : c.json({ error }, status);
   });
 
   app.all(`${email}/:id/relay`, NEVER_SENDS);

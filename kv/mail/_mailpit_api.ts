@@ -4,11 +4,20 @@ import { createHash } from "node:crypto";
 import { Failure } from "../../web/api/internal.ts";
 import type { App, Context } from "../../web/mod.ts";
 import { type MailAddress, parseDate } from "./_fields.ts";
-import { type Entry, formatAddresses, isInline, type Mail, type MailHeader } from "./_mail.ts";
+import {
+  type Entry,
+  formatAddresses,
+  isNamed,
+  type Mail,
+  type MailHeader,
+  sortFiles,
+} from "./_mail.ts";
 import { compileSearch } from "./_mailpit_search.ts";
 import type { Field, Part } from "./_mime.ts";
+import { type Product, PRODUCTS } from "./products/products.ts";
 import {
   announceMessages,
+  capitalize,
   contentResponse,
   countOf,
   fileResponse,
@@ -17,6 +26,7 @@ import {
   HTML,
   jsonResponse,
   listResponse,
+  Members,
   NEVER_SENDS,
   PLAIN_TEXT,
   refusing,
@@ -29,6 +39,25 @@ import type { Summary } from "./_summary.ts";
 const VERSION = "1.30.1";
 const PAGE_SIZE = 50;
 const NOT_FOUND = "404 page not found";
+const { textSeparator } = PRODUCTS.mailpit;
+/** The features that a user interface asks about. This server has none of them. */
+const WEB_UI = {
+  Label: "",
+  MessageRelay: {
+    Enabled: false,
+    SMTPServer: "",
+    ReturnPath: "",
+    AllowedRecipients: "",
+    BlockedRecipients: "",
+    OverrideFrom: "",
+    PreserveMessageIDs: false,
+    RecipientAllowlist: "",
+  },
+  SpamAssassin: false,
+  ChaosEnabled: false,
+  DuplicatesIgnored: false,
+  HideDeleteAllButton: false,
+};
 
 function mailboxesOf(addresses: readonly MailAddress[]): object[] {
   return addresses.map(({ name, address }) => ({ Name: name, Address: address }));
@@ -89,15 +118,11 @@ function summaryOf(mail: Summary): object {
   };
 }
 
-function partIdOf({ path }: Part): string {
-  return path || "0";
-}
-
 function attachmentOf(part: Part): object {
   const content = part.content();
   const digest = (algorithm: string) => createHash(algorithm).update(content).digest("hex");
   return {
-    PartID: partIdOf(part),
+    PartID: part.id,
     FileName: part.filename || part.contentId,
     ContentType: part.type,
     ContentID: part.contentId,
@@ -118,6 +143,7 @@ function dateOf({ root, entry }: Mail): string {
 }
 
 function messageOf(mail: Mail): object {
+  const { attachments, inline } = sortFiles(mail);
   const unsubscribe = mail.root.field("list-unsubscribe") ?? "";
   return {
     ...outlineOf(mail),
@@ -132,10 +158,10 @@ function messageOf(mail: Mail): object {
       HeaderPost: mail.root.field("list-unsubscribe-post") ?? "",
     },
     Date: dateOf(mail),
-    Text: mail.text(),
+    Text: mail.text(textSeparator),
     HTML: mail.html(),
-    Inline: mail.files.filter(isInline).map(attachmentOf),
-    Attachments: mail.files.filter((part) => !isInline(part)).map(attachmentOf),
+    Inline: inline.map(attachmentOf),
+    Attachments: attachments.filter(isNamed).map(attachmentOf),
   };
 }
 
@@ -177,39 +203,6 @@ function respondWithPage(c: Context, store: MailStore, entries: Entry[]): Promis
   });
 }
 
-/** The body of a request that changes messages. */
-interface Change {
-  readonly ids: string[];
-  readonly tags: string[];
-  readonly isRead: boolean;
-  readonly search: string;
-}
-
-/** Mailpit takes the names of members in any case. */
-async function readChange(c: Context): Promise<Change> {
-  const members = new Map<string, unknown>();
-  const text = await c.req.text();
-  try {
-    for (const [name, value] of Object.entries(JSON.parse(text.trim() || "{}") ?? {})) {
-      members.set(name.toLowerCase(), value);
-    }
-  } catch {
-    throw new Failure(400, "bad_data", "Error: the body is not JSON");
-  }
-
-  const strings = (name: string): string[] => {
-    const list = members.get(name) ?? [];
-    if (Array.isArray(list) && list.every((item) => typeof item === "string")) return list;
-    throw new Failure(400, "bad_data", `Error: ${name} is not a list of strings`);
-  };
-  return {
-    ids: strings("ids"),
-    tags: strings("tags"),
-    isRead: members.get("read") === true,
-    search: String(members.get("search") ?? ""),
-  };
-}
-
 function search(c: Context, store: MailStore, query = c.query("query", "")): Promise<Entry[]> {
   if (/^(?!UTC$)./.test(c.query("tz", "")) && /\b(?:after|before):/i.test(query)) {
     throw new Failure(501, "unsupported", "tz is not supported: give the date with its offset");
@@ -220,6 +213,7 @@ function search(c: Context, store: MailStore, query = c.query("query", "")): Pro
 function addListRoutes(app: App, store: MailStore): void {
   app.get("/api/v1/search", async (c) => await respondWithPage(c, store, await search(c, store)));
   app.get("/api/v1/tags", (c) => c.json([...countTags(store).keys()]));
+  app.get("/api/v1/webui", (c) => c.json(WEB_UI));
   app.get("/api/v1/info", (c) =>
     c.json({
       Version: VERSION,
@@ -236,11 +230,11 @@ function addListRoutes(app: App, store: MailStore): void {
   );
 }
 
-function addChangeRoutes(app: App, store: MailStore): void {
+function addChangeRoutes(app: App, store: MailStore, product: Product): void {
   app.delete("/api/v1/messages", async (c) => {
-    const { ids } = await readChange(c);
+    const ids = (await Members.read(c)).texts("IDs");
     await store.delete(ids.length > 0 ? ids : "all");
-    return c.text("ok");
+    return c.text(product.deletionReply);
   });
   app.delete("/api/v1/search", async (c) => {
     await store.delete(idsOf(await search(c, store)));
@@ -248,14 +242,15 @@ function addChangeRoutes(app: App, store: MailStore): void {
   });
 
   app.put("/api/v1/messages", async (c) => {
-    const { ids, isRead, search: query } = await readChange(c);
+    const change = await Members.read(c);
+    const [ids, query] = [change.texts("IDs"), change.text("Search")];
     const matching = query === "" ? store.entries() : await search(c, store, query);
-    await store.mark(ids.length > 0 ? ids : idsOf(matching), { isRead });
+    await store.mark(ids.length > 0 ? ids : idsOf(matching), { isRead: change.isTrue("Read") });
     return c.text("ok");
   });
   app.put("/api/v1/tags", async (c) => {
-    const { ids, tags } = await readChange(c);
-    await store.mark(ids, { tags: normalizeTags(tags) });
+    const change = await Members.read(c);
+    await store.mark(change.texts("IDs"), { tags: normalizeTags(change.texts("Tags")) });
     return c.text("ok");
   });
 }
@@ -264,7 +259,7 @@ function addMessageRoutes(app: App, store: MailStore): void {
   const read = async (c: Context, id: string): Promise<Mail> => {
     if (id !== "latest") return found(store.read(id), NOT_FOUND);
     const entries = c.query("query") ? await search(c, store) : store.entries();
-    return found(store.read(entries.at(-1)?.id ?? ""), NOT_FOUND);
+    return found(store.read(entries.at(-1)?.id ?? ""), "Message not found");
   };
 
   app.get("/api/v1/message/:id", async (c) => {
@@ -274,8 +269,6 @@ function addMessageRoutes(app: App, store: MailStore): void {
   });
   app.get("/api/v1/message/:id/headers", async (c) => {
     const mail = await read(c, c.param("id"));
-    const capitalize = (name: string) =>
-      name.toLowerCase().replace(/(?:^|-)[a-z]/g, (start) => start.toUpperCase());
     return c.json(groupFields([...addedFields(mail), ...mail.root.fields], capitalize));
   });
   app.get("/api/v1/message/:id/raw", async (c) => {
@@ -283,32 +276,31 @@ function addMessageRoutes(app: App, store: MailStore): void {
     return contentResponse(Buffer.concat([addedHeader(mail), mail.root.source]), PLAIN_TEXT);
   });
   app.get("/api/v1/message/:id/part/:part", async (c) => {
-    const { files } = await read(c, c.param("id"));
-    return fileResponse(found(files.find((part) => partIdOf(part) === c.param("part")), NOT_FOUND));
+    const mail = await read(c, c.param("id"));
+    return fileResponse(found(mail.findPart(c.param("part")), NOT_FOUND));
   });
 
   app.get("/view/:file", async (c) => {
     const [id = "", extension] = c.param("file").split(".");
     const mail = await read(c, id);
     if (extension === undefined) return c.redirect(`/?id=${mail.entry.id}`);
-    if (extension === "txt") return contentResponse(mail.text(), PLAIN_TEXT);
+    if (extension === "txt") return contentResponse(mail.text(textSeparator), PLAIN_TEXT);
 
     found(mail.htmlPart, "This message does not contain a HTML part");
-    const urlOf = (image: Part) => `/api/v1/message/${mail.entry.id}/part/${partIdOf(image)}`;
+    const urlOf = (image: Part) => `/api/v1/message/${mail.entry.id}/part/${image.id}`;
     return contentResponse(mail.htmlWith(urlOf), HTML);
   });
 }
 
 /** Adds Mailpit's routes, except for the list that MailHog has at the same path. */
-export function addMailpitRoutes(app: App, store: MailStore): void {
+export function addMailpitRoutes(app: App, store: MailStore, product: Product): void {
   addListRoutes(app, store);
-  addChangeRoutes(app, store);
+  addChangeRoutes(app, store, product);
   addMessageRoutes(app, store);
 
   app.all("/api/v1/message/:id/release", NEVER_SENDS);
-  app.all("/api/v1/send", refusing("send the message by SMTP"));
   app.all("/api/v1/chaos", refusing("use the faults of startMail()"));
-  const others = ["message/:id/:check", "message/:id/part/:part/thumb", "tags/:tag", "webui"];
+  const others = ["message/:id/:check", "message/:id/part/:part/thumb", "tags/:tag"];
   for (const path of others) {
     app.all(`/api/v1/${path}`, refusing("this server only lists, searches, reads and deletes"));
   }

@@ -7,7 +7,7 @@ import type { Summary } from "./_summary.ts";
 type Test = (mail: Summary) => boolean;
 
 const TERM = /(?:"[^"]*"?|[^\s"])+/g;
-const DATE = /^(?<year>\d{4})[/-](?<month>\d\d?)[/-](?<day>\d\d?)(?:[ T](?<time>.+))?$/;
+const DATE = /^(?<year>\d{4})[/-](?<month>\d\d?)[/-](?<day>\d\d?)(?:[ t](?<time>.+))?$/;
 
 /** The prefixes that look for a text, each with the place. */
 const TEXTS: ReadonlyMap<string, (mail: Summary) => string> = new Map([

@@ -172,6 +172,11 @@ export class Part {
     return this.values(name)[0];
   }
 
+  /** Its name in URLs: its path, or `0` for the message. */
+  get id(): string {
+    return this.path || "0";
+  }
+
   /** Its file name, or an empty string. */
   get filename(): string {
     return (this.disposition.parameters.get("filename") ?? this.parameters.get("name") ?? "")

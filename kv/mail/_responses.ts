@@ -69,6 +69,68 @@ export function countOf(c: Context, name: string, defaultValue: number): number 
   return /^\d{1,15}$/.test(text) ? Number(text) : defaultValue;
 }
 
+/** Fails with 400. */
+export function badRequest(reason: string): never {
+  throw new Failure(400, "bad_data", `Error: ${reason}`);
+}
+
+/**
+ * A JSON object in a request. Its names are taken in any case, a missing member is empty, and one
+ * of the wrong type fails with 400.
+ */
+export class Members {
+  /** The names as they were sent. */
+  readonly names: readonly string[];
+  readonly #values: ReadonlyMap<string, unknown>;
+
+  private constructor(label: string, value: unknown) {
+    if (typeof value !== "object" || Array.isArray(value)) badRequest(`${label} is not an object`);
+    const entries = Object.entries(value ?? {});
+    this.names = entries.map(([name]) => name);
+    this.#values = new Map(entries.map(([name, member]) => [name.toLowerCase(), member]));
+  }
+
+  /** Reads a request's body, which may be empty. */
+  static async read(c: Context): Promise<Members> {
+    const text = await c.req.text();
+    let value: unknown;
+    try {
+      value = JSON.parse(text.trim() || "{}");
+    } catch {
+      badRequest("the body is not JSON");
+    }
+    return new Members("the body", value);
+  }
+
+  isTrue(name: string): boolean {
+    return this.#values.get(name.toLowerCase()) === true;
+  }
+
+  text(name: string): string {
+    const value = this.#values.get(name.toLowerCase()) ?? "";
+    return typeof value === "string" ? value : badRequest(`${name} is not a string`);
+  }
+
+  texts(name: string): string[] {
+    const list = this.#list(name);
+    if (list.every((item) => typeof item === "string")) return list;
+    return badRequest(`${name} is not a list of strings`);
+  }
+
+  object(name: string): Members {
+    return new Members(name, this.#values.get(name.toLowerCase()) ?? {});
+  }
+
+  objects(name: string): Members[] {
+    return this.#list(name).map((item) => new Members(`an item of ${name}`, item));
+  }
+
+  #list(name: string): unknown[] {
+    const value = this.#values.get(name.toLowerCase()) ?? [];
+    return Array.isArray(value) ? value : badRequest(`${name} is not a list`);
+  }
+}
+
 /** The form of a list of messages. */
 interface ListForm<Item> {
   /** Returns a message's JSON value. */
@@ -132,10 +194,20 @@ export function groupFields(
   return grouped;
 }
 
+/** Spells a field's name as in `Message-Id`. */
+export function capitalize(name: string): string {
+  return name.toLowerCase().replace(/(?:^|-)[a-z]/g, (start) => start.toUpperCase());
+}
+
+/** Writes a time for a header field (RFC 5322, section 3.3). */
+export function formatDate(timeMs: number): string {
+  return new Date(timeMs).toUTCString().replace("GMT", "+0000");
+}
+
 /** Returns the fields that the last server adds to a message (RFC 5321, section 4.4). */
 export function traceFields({ envelope, entry }: MailHeader): Field[] {
   const { from, clientName, clientAddress } = envelope;
-  const date = new Date(entry.receivedMs).toUTCString().replace("GMT", "+0000");
+  const date = formatDate(entry.receivedMs);
   return [
     ["Return-Path", `<${from}>`],
     ["Received", `from ${clientName} ([${clientAddress}]) by localhost with SMTP; ${date}`],

@@ -9,8 +9,10 @@ import { turnIfDue } from "../../_internal/event_loop.ts";
 import { type Log, logEntry } from "../../_internal/log.ts";
 import { messageOf } from "../../_internal/message_of.ts";
 import type { TlsAcceptor } from "../../_internal/net/tls_acceptor.ts";
+import type { Clock } from "../../_internal/time.ts";
 import type { Logins } from "./_logins.ts";
 import type { Envelope } from "./_mail.ts";
+import type { Product } from "./products/products.ts";
 import { Disconnect, type SmtpConnection } from "./_smtp_connection.ts";
 import type { MailStore } from "./_store.ts";
 import type { MailLimits } from "./limits.ts";
@@ -19,6 +21,8 @@ import type { MailEncryption } from "./options.ts";
 /** The parts that all sessions of a server share. */
 export interface SmtpHost {
   readonly store: MailStore;
+  readonly product: Product;
+  readonly clock: Clock;
   readonly limits: MailLimits;
   readonly logins: Logins;
   readonly tls: { readonly acceptor: TlsAcceptor; readonly mode: MailEncryption } | undefined;
@@ -28,28 +32,78 @@ export interface SmtpHost {
 }
 
 /** Ends a command. The message is its reply. */
-class Refusal extends Error {}
+export class Refusal extends Error {}
 
 const SERVER_NAME = "localhost";
 const OK = "250 2.0.0 OK";
 const MAX_NAME_LENGTH = 320;
 const MAX_FAILED_LOGINS = 10;
 const PATH =
-  /^(?<word>FROM|TO): *(?:<(?:@[^:>]*:)?(?<bracketed>(?:"(?:[^"\\]|\\.)*")?[^\s<>"]*)>|(?<bare>[^\s<>]+))(?<parameters>(?: .*)?)$/i;
-const MAIL_PARAMETER = /^(?:SIZE=\d+|BODY=(?:7BIT|8BITMIME)|SMTPUTF8|AUTH=.+)$/i;
+  /^(?<word>FROM|TO): *(?:<(?<bracketed>(?:"(?:[^"\\]|\\.)*")?[^<>]*)>|(?<bare>[^\s<>]+))(?<parameters>(?: .*)?)$/i;
+const SOURCE_ROUTE = /^@[^:]*:/;
 const BASE64 = /^[a-z0-9+/]*={0,2}$/i;
 /** A web page can post commands to any port, but they come after such a line. */
 const HTTP_LINE = /^(?:(?:GET|HEAD|POST|PUT|DELETE|OPTIONS|PATCH) |host:)/i;
 
-function readPath(word: "FROM" | "TO", argument: string): [address: string, parameters: string[]] {
+function readPath(
+  word: "FROM" | "TO",
+  argument: string,
+  product: Product,
+): [address: string, parameters: string[]] {
   const path = PATH.exec(argument)?.groups;
-  const address = path?.["bracketed"] ?? path?.["bare"];
+  const address = path?.["bracketed"] ?? (product.needsBrackets ? undefined : path?.["bare"]);
   if (address === undefined || path!["word"]!.toUpperCase() !== word) {
     throw new Refusal(`501 5.5.4 Expected ${word}:<address>`);
   }
 
   if (address.length > MAX_NAME_LENGTH) throw new Refusal("501 5.1.3 The address is too long");
-  return [address, path!["parameters"]!.split(" ").filter(Boolean)];
+  if (address !== "" && !product.address.test(address)) {
+    throw new Refusal(
+      `${product.badAddressCode} 5.1.3 Expected an address such as ada@example.com`,
+    );
+  }
+  return [address.replace(SOURCE_ROUTE, ""), path!["parameters"]!.toUpperCase().split(" ")];
+}
+
+function refuseMessage({ counters, log }: SmtpHost, reply: string): never {
+  counters.refused++;
+  log?.(logEntry("warn", "a message was refused", { reply }));
+  throw new Refusal(reply);
+}
+
+function checkSize(host: SmtpHost, sizeBytes: number): void {
+  const limit = host.limits.maxMessageBytes;
+  if (sizeBytes <= limit) return;
+  refuseMessage(host, `552 5.3.4 The message is larger than maxMessageBytes, ${limit} bytes`);
+}
+
+/**
+ * Stores a message, and returns its ID.
+ *
+ * @throws {Refusal} If it is too large, or the store fails.
+ */
+export async function keepMessage(
+  host: SmtpHost,
+  envelope: Envelope,
+  source: Uint8Array,
+): Promise<string> {
+  const { store, product, counters, log } = host;
+  checkSize(host, source.length);
+
+  const copies = product.hasMailboxes ? envelope.to.map((address) => [address]) : [envelope.to];
+  let id = "";
+  try {
+    for (const to of copies) id = (await store.add({ ...envelope, to }, source)).id;
+  } catch (error) {
+    const isFull = error instanceof CodedError && error.kind === "disk_full";
+    if (isFull) refuseMessage(host, "452 4.3.1 The disk is full");
+    log?.(logEntry("error", "a message cannot be stored", { reason: messageOf(error) }));
+    refuseMessage(host, "451 4.3.0 The message cannot be stored");
+  }
+
+  counters.accepted++;
+  log?.(logEntry("info", "a message has arrived", { id, sizeBytes: source.length }));
+  return id;
 }
 
 /** One client's session. */
@@ -102,6 +156,9 @@ export class SmtpSession {
   #execute(line: string): string | Promise<string | undefined> {
     const [verb = ""] = line.split(/\s/, 1);
     const argument = line.slice(verb.length).trim();
+    if (this.#host.product.missingCommands.includes(verb.toUpperCase())) {
+      return "502 5.5.1 This command is not supported";
+    }
 
     switch (verb.toUpperCase()) {
       case "EHLO":
@@ -150,7 +207,9 @@ export class SmtpSession {
   }
 
   #greet(clientName: string, extensions: readonly string[]): string {
-    if (clientName === "") throw new Refusal("501 5.5.4 Expected the client's name");
+    if (!this.#host.product.clientName.test(clientName)) {
+      throw new Refusal("501 5.5.4 Expected the client's name");
+    }
     this.#clientName = clientName.slice(0, MAX_NAME_LENGTH).split(/\s/)[0];
     this.#transaction = undefined;
 
@@ -220,39 +279,32 @@ export class SmtpSession {
   }
 
   #begin(argument: string): string {
+    const { product } = this.#host;
+    if (product.restartsAtMail) this.#transaction = undefined;
     this.#checkReady();
     if (this.#host.logins.areRequired && this.#username === undefined) {
       throw new Refusal("530 5.7.0 Authentication required");
     }
 
-    const [from, parameters] = readPath("FROM", argument);
-    if (!parameters.every((parameter) => MAIL_PARAMETER.test(parameter))) {
-      throw new Refusal("555 5.5.4 The parameters are SIZE, BODY, SMTPUTF8 and AUTH");
+    // Mailpit and MailDev ignore other parameters, such as those of delivery notifications.
+    const [from, parameters] = readPath("FROM", argument, product);
+    const size = parameters.find((word) => word.startsWith("SIZE="))?.split("=")[1] ?? "0";
+    if (!/^\d+$/.test(size)) throw new Refusal("501 5.5.4 SIZE needs a number");
+    checkSize(this.#host, Number(size));
+
+    const needsTls = product.honorsRequireTls && parameters.includes("REQUIRETLS");
+    if (needsTls && !this.#connection.isSecure) {
+      throw new Refusal("530 5.7.10 REQUIRETLS needs TLS");
     }
-    const [, size = "0"] = / SIZE=(\d+)/i.exec(argument) ?? [];
-    this.#checkSize(Number(size));
 
     this.#transaction = { from, to: [] };
     return "250 2.1.0 OK";
   }
 
-  #checkSize(sizeBytes: number): void {
-    const { maxMessageBytes } = this.#host.limits;
-    if (sizeBytes <= maxMessageBytes) return;
-    this.#refuse(`552 5.3.4 The message is larger than maxMessageBytes, ${maxMessageBytes} bytes`);
-  }
-
-  #refuse(reply: string): never {
-    this.#host.counters.refused++;
-    this.#host.log?.(logEntry("warn", "a message was refused", { reply }));
-    throw new Refusal(reply);
-  }
-
   #addRecipient(argument: string): string {
     if (this.#transaction === undefined) throw new Refusal("503 5.5.1 Send MAIL first");
-    const [address, parameters] = readPath("TO", argument);
+    const [address] = readPath("TO", argument, this.#host.product);
     if (address === "") throw new Refusal("501 5.1.3 The address is empty");
-    if (parameters.length > 0) throw new Refusal("555 5.5.4 RCPT has no parameters here");
 
     const { to } = this.#transaction;
     if (to.length >= this.#host.limits.maxRecipients) {
@@ -290,26 +342,14 @@ export class SmtpSession {
         counters.pendingBytes += piece.length;
       });
 
-      this.#checkSize(sizeBytes);
-      if (keptBytes < sizeBytes) this.#refuse("452 4.3.1 The messages exceed maxPendingBytes");
-      return await this.#keep(envelope, source.view());
+      checkSize(this.#host, sizeBytes);
+      if (keptBytes < sizeBytes) {
+        refuseMessage(this.#host, "452 4.3.1 The messages exceed maxPendingBytes");
+      }
+      // Tests read the ID from this wording, which the other mail catchers share.
+      return `250 2.0.0 Ok: queued as ${await keepMessage(this.#host, envelope, source.view())}`;
     } finally {
       counters.pendingBytes -= keptBytes;
     }
-  }
-
-  async #keep(envelope: Envelope, source: Uint8Array): Promise<string> {
-    const { store, counters, log } = this.#host;
-    const { id, sizeBytes } = await store.add(envelope, source).catch((error) => {
-      const isFull = error instanceof CodedError && error.kind === "disk_full";
-      if (isFull) this.#refuse("452 4.3.1 The disk is full");
-      log?.(logEntry("error", "a message cannot be stored", { reason: messageOf(error) }));
-      return this.#refuse("451 4.3.0 The message cannot be stored");
-    });
-
-    counters.accepted++;
-    log?.(logEntry("info", "a message has arrived", { id, sizeBytes }));
-    // Tests read the ID from this wording, which the other mail catchers share.
-    return `250 2.0.0 Ok: queued as ${id}`;
   }
 }

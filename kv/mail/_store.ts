@@ -7,8 +7,8 @@
  * - `mail1/search1/ID`: the text that searches read.
  * - `mail1/summary1/ID`: its `SummaryRecord` as JSON.
  *
- * The last two follow from the message, and have a version of their own. Where they are missing, as
- * in the folders of earlier releases, the first list or search adds them.
+ * The last two follow from the message, and have a version of their own. Where they are missing or
+ * outdated, as in the folders of earlier releases, the first list or search adds them.
  */
 import { Buffer } from "node:buffer";
 import { randomBytes } from "node:crypto";
@@ -20,7 +20,7 @@ import { Mutex } from "../../_internal/sync/mutex.ts";
 import type { Clock, Timer } from "../../_internal/time.ts";
 import { Database, MemoryFileSystem, type Operation } from "../mod.ts";
 import { type Entry, type Envelope, Mail } from "./_mail.ts";
-import { type Digest, digestOf, Summary } from "./_summary.ts";
+import { type Digest, DIGEST_REVISION, digestOf, Summary, type SummaryRecord } from "./_summary.ts";
 import type { MailLimits } from "./limits.ts";
 
 /** A copy of a store's contents, which survives a structured clone. */
@@ -217,9 +217,12 @@ export class MailStore {
     const value = entry && this.database.getSync(digestKeyOf("summary1", id));
     if (entry === undefined || value === undefined) return undefined;
 
+    const record: SummaryRecord = JSON.parse(Buffer.from(value).toString());
+    if (record.revision !== DIGEST_REVISION) return undefined;
+
     // The message may have been deleted by the time of a search.
     const readText = () => this.database.getSync(digestKeyOf("search1", id)) ?? new Uint8Array();
-    return new Summary(entry, JSON.parse(Buffer.from(value).toString()), readText);
+    return new Summary(entry, record, readText);
   }
 
   /** Makes the summary that a stored message lacks, unless another request was first. */

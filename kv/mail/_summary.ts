@@ -4,8 +4,12 @@ import { ByteWriter } from "../../_internal/bytes/byte_writer.ts";
 import { turnIfDue } from "../../_internal/event_loop.ts";
 import { readHtml } from "./_html.ts";
 import { WordWriter } from "./_long_text.ts";
-import { type Entry, type Envelope, isInline, type Mail, MailHeader } from "./_mail.ts";
+import { type Entry, type Envelope, type Mail, MailHeader, sortFiles } from "./_mail.ts";
 import type { Field } from "./_mime.ts";
+import { PRODUCTS } from "./products/products.ts";
+
+/** It grows when the same message gives another digest. Stored digests are then made anew. */
+export const DIGEST_REVISION = 2;
 
 const SNIPPET_LENGTH = 200;
 const LINK_TARGET = / \( \S+ \)/g;
@@ -13,6 +17,8 @@ const LISTED_FIELD = /^(?:from|to|cc|bcc|reply-to|subject|message-id|return-path
 
 /** A summary as it is stored. */
 export interface SummaryRecord {
+  /** Missing in revision 1. */
+  readonly revision?: number;
   readonly envelope: Envelope;
   /** The header fields with the addresses, the subject and the ID. */
   readonly fields: readonly Field[];
@@ -67,7 +73,8 @@ export async function digestOf(mail: Mail): Promise<Digest> {
   const startWords = new WordWriter();
   let start = "";
   addToSearch(`${mail.addressLine("from", "to", "cc", "bcc", "reply-to")} ${mail.subject} `);
-  for (const piece of mail.htmlPart ? readHtml(mail.html()) : mail.text()) {
+  const text = mail.htmlPart ? readHtml(mail.html()) : mail.text(PRODUCTS.mailpit.textSeparator);
+  for (const piece of text) {
     addToSearch(piece);
     if (start.length <= SNIPPET_LENGTH) {
       startWords.write(mail.htmlPart ? piece.replace(LINK_TARGET, "") : piece);
@@ -77,13 +84,14 @@ export async function digestOf(mail: Mail): Promise<Digest> {
   }
   for (const { filename } of mail.files) addToSearch(` ${filename}`);
 
-  const inlineCount = mail.files.filter(isInline).length;
+  const { attachments, inline } = sortFiles(mail);
   const record = {
+    revision: DIGEST_REVISION,
     envelope: mail.envelope,
     fields: mail.root.fields.filter(([name]) => LISTED_FIELD.test(name)),
     snippet: start.length > SNIPPET_LENGTH ? `${start.slice(0, SNIPPET_LENGTH)}...` : start,
-    attachmentCount: mail.files.length - inlineCount,
-    inlineCount,
+    attachmentCount: attachments.length,
+    inlineCount: inline.length,
   };
   return { record, searchText: searchText.view() };
 }

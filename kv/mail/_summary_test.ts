@@ -38,6 +38,22 @@ Deno.test("a folder without summaries opens whole, and gets them from the first 
   assertEquals(new Set(await kindsOfKeys(folder.path)).size, 4);
 });
 
+Deno.test("a summary of revision 1 is made anew", async () => {
+  using folder = temporaryFolder();
+  const source = "Content-Type: multipart/mixed; boundary=m\n\n--m\n\none\n--m\n\ntwo\n--m--";
+  await storeInFormat1(folder.path, [source]);
+  {
+    await using database = await Database.open(folder.path);
+    const envelope = { from: "ada@a.test", to: ["bob@b.test"] };
+    const record = { envelope, fields: [], snippet: "one", attachmentCount: 1, inlineCount: 0 };
+    await database.put(Buffer.from("mail1/summary1/id1"), Buffer.from(JSON.stringify(record)));
+    await database.put(Buffer.from("mail1/search1/id1"), Buffer.from("one"));
+  }
+
+  await using server = await MailServer.start({ port: 0, dataDir: folder.path });
+  assertEquals(await found(server, "two -has:attachment"), 1);
+});
+
 Deno.test("lists and searches do not read messages, and a summary goes with its message", async () => {
   using folder = temporaryFolder();
   const start = () => MailServer.start({ port: 0, dataDir: folder.path });

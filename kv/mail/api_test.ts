@@ -171,6 +171,77 @@ Deno.test("MailCatcher's API numbers messages, from 1 again once all are gone", 
   assertEquals(await text("/messages/1.plain"), "again\r\n");
 });
 
+Deno.test("in MailHog's place, emptying the inbox has no response body", async () => {
+  await using it = await startFilled({ api: "mailhog" });
+  assertObjectMatch(await it.call("DELETE /api/v1/messages"), { status: 200, text: "" });
+  assertEquals(await it.json("/api/v1/messages"), []);
+});
+
+Deno.test("Mailpit's send keeps to the logins and the limits", async () => {
+  const body = (length) =>
+    JSON.stringify({ From: { Email: "a@a.test" }, Bcc: ["b@b.test"], Text: "x".repeat(length) });
+  await using it = await startFilled({ limits: { maxMessageBytes: 2_000_000 } });
+  assertEquals((await it.call("POST /api/v1/send", body(1_500_000))).status, 200);
+  assertMatch(await it.text("POST /api/v1/send", body(2_000_000)), /larger than maxMessageBytes/);
+  assertObjectMatch(it.server.stats(), { messages: 3, accepted: 3, refused: 1 });
+
+  await using closed = await startFilled({ inboxUsers: { ada: "secret" } });
+  assertEquals((await closed.call("POST /api/v1/send", body(1))).status, 401);
+});
+
+Deno.test("Inbucket's API gives each recipient a mailbox", async () => {
+  await using it = await startFilled({ api: "inbucket" });
+  const { json, text, call } = it;
+  const subjectsOf = async (name) =>
+    (await json(`/api/v1/mailbox/${name}`)).map(({ subject }) => subject);
+  assertEquals(await subjectsOf("Bob@b.test"), ["Plain one", "Grüße"]);
+  assertEquals(await subjectsOf("nobody"), []);
+
+  const { id, from, body, attachments: [file, other] } = await json("/api/v1/mailbox/bob/latest");
+  assertEquals([from, body.text], ["Zoë <zoe@a.test>", "Café (see https://a.test/plain)."]);
+  assertEquals([await text(new URL(file["download-link"]).pathname), other], ["PDF", undefined]);
+  assertStringIncludes(await text(`/api/v1/mailbox/bob/${id}/source`), "Caf=E9");
+  await call(`PATCH /api/v1/mailbox/bob/${id}`, '{"seen":true}');
+  assertEquals((await json("/api/v1/mailbox/bob")).map(({ seen }) => seen), [false, true]);
+
+  assertEquals((await call(`DELETE /api/v1/mailbox/carl/${id}`)).status, 404);
+  assertEquals(await json(`DELETE /api/v1/mailbox/bob/${id}`), "OK");
+  assertEquals(await json("DELETE /api/v1/mailbox/hidden"), "OK");
+  assertEquals(await Promise.all(["bob", "carl", "hidden"].map(subjectsOf)), [["Plain one"], [
+    "Grüße",
+  ], []]);
+  assertMatch(await text("/api/v2/monitor/messages"), /monitor\/messages is not supported/);
+});
+
+Deno.test("smtp4dev's API lists, reads, marks and deletes", async () => {
+  await using it = await startFilled({ api: "smtp4dev" });
+  const { json, text, call } = it;
+  const page = await json("/api/Messages?page=2&pageSize=1");
+  assertObjectMatch(page, { rowCount: 2, pageCount: 2, results: [{ subject: "Plain one" }] });
+  assertEquals((await call(`/api/messages/${page.results[0].id}/html`)).status, 404);
+
+  const { rowCount, results: [{ id }] } = await json("/api/messages?searchTerms=CARL");
+  assertMatch(id, /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/);
+  const { parts: [{ attachments: [file] }] } = await json(`/api/messages/${id}`);
+  assertEquals([rowCount, file.fileName, await text(`/${file.url}`)], [1, "ä.pdf", "PDF"]);
+  assertEquals(await text(`/api/messages/${id}/plaintext`), "Café (see https://a.test/plain).");
+  await call(`POST /api/messages/${id}/markRead`);
+  assertEquals((await json("/api/messages")).results.map(({ isUnread }) => isUnread), [
+    false,
+    true,
+  ]);
+
+  for (
+    const route of ["/api/sessions", "/api/messages/new", "DELETE /api/messages/*?mailboxName=a"]
+  ) {
+    assertEquals((await call(route)).status, 501, route);
+  }
+  await call(`DELETE /api/messages/${id}`);
+  assertEquals(it.server.stats().messages, 1);
+  await call("DELETE /api/messages/*");
+  assertObjectMatch(await json("/api/messages"), { rowCount: 0, pageCount: 0 });
+});
+
 Deno.test("no API sends mail on, or lets a message run in its origin", async () => {
   await using it = await startFilled();
   const { rich } = it;

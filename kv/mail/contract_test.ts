@@ -29,9 +29,9 @@ async function connect(url: string, ca?: string, password?: string) {
   };
   return {
     request,
-    put: (key: string, value: string) => client.send(`\n${value}`, [key]),
+    put: (key: string, value: string) => client.send(`\n${value}`, [`${key}@b.test`]),
     async get(key: string): Promise<string | undefined> {
-      const messages = await (await request(`/inbox/v1/messages?to=${key}`)).json();
+      const messages = await (await request(`/inbox/v1/messages?to=${key}@b.test`)).json();
       return messages.at(-1)?.text.slice(0, -1);
     },
     [Symbol.asyncDispose]: () => client[Symbol.asyncDispose](),

@@ -5,14 +5,18 @@ import { BASIC_CHALLENGE, readAuthorization } from "../../_internal/net/secret.t
 import { checkServerTls } from "../../_internal/net/server_tls.ts";
 import { TlsAcceptor } from "../../_internal/net/tls_acceptor.ts";
 import { checkLimits, checkOptions } from "../../_internal/options.ts";
-import { type Clock, systemClock } from "../../_internal/time.ts";
+import { systemClock } from "../../_internal/time.ts";
 import { Failure } from "../../web/api/internal.ts";
 import { App, bodyLimit, type Handler } from "../../web/mod.ts";
+import { addInbucketRoutes } from "./_inbucket_api.ts";
 import { Logins } from "./_logins.ts";
 import { addMailCatcherRoutes } from "./_mailcatcher_api.ts";
 import { addMailDevRoutes } from "./_maildev_api.ts";
 import { addMailHogRoutes, listForMailHog } from "./_mailhog_api.ts";
 import { addMailpitRoutes, listForMailpit } from "./_mailpit_api.ts";
+import { addSendRoute } from "./_mailpit_send.ts";
+import { PRODUCTS } from "./products/products.ts";
+import { addSmtp4devRoutes } from "./_smtp4dev_api.ts";
 import { SmtpConnection } from "./_smtp_connection.ts";
 import { type SmtpHost, SmtpSession } from "./_smtp_session.ts";
 import { MailStore } from "./_store.ts";
@@ -54,7 +58,6 @@ export class Inbox implements AsyncDisposable {
   readonly store: MailStore;
   readonly #host: SmtpHost;
   readonly #options: InboxOptions;
-  readonly #clock: Clock;
   readonly #sessions = new Map<Socket, Promise<void>>();
   readonly #closing = new AbortController();
 
@@ -62,7 +65,6 @@ export class Inbox implements AsyncDisposable {
     this.store = host.store;
     this.#host = host;
     this.#options = options;
-    this.#clock = options.clock ?? systemClock;
     setMaxListeners(0, this.#closing.signal);
   }
 
@@ -76,6 +78,7 @@ export class Inbox implements AsyncDisposable {
     const { dataDir, users, password, hiddenExtensions = [], log, clock = systemClock } = options;
     const limits = checkLimits(`the limits of ${owner}`, DEFAULT_MAIL_LIMITS, options.limits);
     const tls = tlsOf(owner, options);
+    const product = PRODUCTS[options.api ?? "mailpit"];
 
     const logins = new Logins(users, password);
     const counters = { accepted: 0, refused: 0, pendingBytes: 0 };
@@ -83,7 +86,7 @@ export class Inbox implements AsyncDisposable {
     const hidden = hiddenExtensions.filter((name) => name !== "AUTH" || !logins.areRequired);
     const store = await MailStore.open(dataDir, { limits, clock, log });
     return new Inbox(
-      { store, limits, logins, tls, hiddenExtensions: hidden, log, counters },
+      { store, product, clock, limits, logins, tls, hiddenExtensions: hidden, log, counters },
       options,
     );
   }
@@ -91,7 +94,7 @@ export class Inbox implements AsyncDisposable {
   /** Speaks SMTP on a socket, which belongs to it from then on. */
   serveSmtp(socket: Socket): void {
     const { maxConnections, idleTimeoutMs } = this.#host.limits;
-    const connection = new SmtpConnection(socket, this.#clock, idleTimeoutMs);
+    const connection = new SmtpConnection(socket, this.#host.clock, idleTimeoutMs);
     if (this.#closing.signal.aborted) return connection.close();
     if (this.#sessions.size >= maxConnections) {
       return connection.close("421 4.3.2 There are too many connections");
@@ -120,18 +123,23 @@ export class Inbox implements AsyncDisposable {
     }
 
     const logins = new Logins(inboxUsers, password);
-    app.use(bodyLimit({ maxBytes: MAX_BODY_BYTES }), (c, next) => {
+    app.use((c, next) => {
       const { username = "", secret = "" } = readAuthorization(c.req.header("authorization")) ?? {};
       if (logins.accept(username, secret)) return next();
       return c.text("Unauthorized", 401, { "www-authenticate": BASIC_CHALLENGE });
     });
 
+    addSendRoute(app, this.#host);
+    app.use(bodyLimit({ maxBytes: MAX_BODY_BYTES }));
+
     const list = api === "mailhog" ? listForMailHog : listForMailpit;
     app.get("/api/v1/messages", (c) => list(c, store));
-    addMailpitRoutes(app, store);
+    addMailpitRoutes(app, store, this.#host.product);
     addMailHogRoutes(app, store);
     addMailDevRoutes(app, store);
     addMailCatcherRoutes(app, store);
+    if (api === "inbucket") addInbucketRoutes(app, store);
+    if (api === "smtp4dev") addSmtp4devRoutes(app, store);
     addWaitingRoutes(app, store, this.#closing.signal);
     if (pages !== undefined) app.all("/*", (c) => pages(c.req, c.info));
     return app.fetch;

@@ -2,6 +2,7 @@ import type { Log } from "../../_internal/log.ts";
 import type { TlsCertificate, TlsFiles } from "../../_internal/net/server_tls.ts";
 import { type CustomRule, oneOf, type OptionRules } from "../../_internal/options.ts";
 import type { Clock } from "../../_internal/time.ts";
+import { PRODUCT_NAMES } from "./products/products.ts";
 import type { MailLimits } from "./limits.ts";
 
 /**
@@ -26,8 +27,11 @@ export interface InboxOptions {
   encryption?: MailEncryption | undefined;
   /** The extensions that SMTP does not announce, such as `SMTPUTF8`. `AUTH` is then also refused. */
   hiddenExtensions?: readonly string[] | undefined;
-  /** Whose form `GET /api/v1/messages` has, the only route that two APIs share. Default: `mailpit`. */
-  api?: "mailpit" | "mailhog" | undefined;
+  /**
+   * The mail catcher to follow where they differ: in the addresses that SMTP takes, and in the
+   * routes that two APIs share. `smtp4dev` and `inbucket` also add their APIs. Default: `mailpit`.
+   */
+  api?: "mailpit" | "mailhog" | "maildev" | "mailcatcher" | "smtp4dev" | "inbucket" | undefined;
   /** Bounds in place of the defaults. */
   limits?: Partial<MailLimits> | undefined;
   /** Receives log entries. */
@@ -59,7 +63,7 @@ export const INBOX_RULES: OptionRules<InboxOptions> = {
     expected: `a list of some of ${EXTENSIONS.join(", ")}`,
     test: (names) => Array.isArray(names) && names.every((name) => EXTENSIONS.includes(name)),
   },
-  api: oneOf("mailpit", "mailhog"),
+  api: oneOf(...PRODUCT_NAMES),
   limits: "object",
   log: "log",
   clock: "clock",

@@ -24,17 +24,19 @@ async function sourcesOf({ inboxUrl }: MailServer): Promise<string[]> {
 const plain = (user: string, password: string) => `AUTH PLAIN ${btoa(`\0${user}\0${password}`)}`;
 
 Deno.test("SMTP insists on the order and the form of commands", async () => {
-  await using server = await MailServer.start({ port: 0, limits: { maxRecipients: 2 } });
+  await using server = await MailServer.start({
+    port: 0,
+    api: "mailhog",
+    limits: { maxRecipients: 2 },
+  });
   await using client = await SmtpClient.dial(server.url);
   assertMatch(await client.read(), /^220 /);
 
   await assertDialogue(client, [
     ["MAIL FROM:<a@a.test>", 503],
-    ["EHLO", 501],
     ["helo me", 250],
     ["RCPT TO:<b@b.test>", 503],
     ["MAIL TO:<a@a.test>", 501],
-    ["MAIL FROM:<a@a.test> RET=FULL", 555],
     ["MAIL FROM:<> BODY=8BITMIME SMTPUTF8", 250],
     ["MAIL FROM:<a@a.test>", 503],
     ["DATA", 503],

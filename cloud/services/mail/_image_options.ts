@@ -4,8 +4,8 @@ import { type FixedSetting, reportUnread } from "../../images/fixed_settings.ts"
 
 /** The effects of an image's options, apart from those that are read. */
 export interface OptionTable {
-  /** The start of its variables' names, such as `MP_`. */
-  readonly prefix: string;
+  /** Matches the start of its variables' names, such as `MP_`. */
+  readonly prefix: RegExp;
   /** Flags and variables, as they are written, with the names of the options that they stand for. */
   readonly aliases: Readonly<Record<string, string>>;
   /** Matches the options that would send mail on. */
@@ -35,8 +35,8 @@ export class ImageOptions {
 
     const { prefix, aliases } = table;
     const variables = container.environment(false);
-    for (const label of container.variableNames(new RegExp(`^${prefix}`))) {
-      const name = aliases[label] ?? label.slice(prefix.length).toLowerCase().replaceAll("_", "-");
+    for (const label of container.variableNames(prefix)) {
+      const name = aliases[label] ?? label.replace(prefix, "").toLowerCase().replaceAll("_", "-");
       if (variables[label]) this.#unread.set(name, { label, value: container.variable(label)! });
     }
 

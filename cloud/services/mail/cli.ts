@@ -12,6 +12,7 @@ import { authorityOf } from "../../../_internal/net/address.ts";
 import { onStopSignal } from "../../../_internal/platform.ts";
 import { listenForMail } from "../../../kv/mail/internal.ts";
 import { DEFAULT_MAIL_LIMITS } from "../../../kv/mail/mod.ts";
+import { PRODUCT_NAMES } from "../../../kv/mail/products/internal.ts";
 import { inboxSite } from "./_inbox_site.ts";
 
 const LIMITS = Object.keys(DEFAULT_MAIL_LIMITS);
@@ -23,7 +24,7 @@ const SERVE = command({
     "--inbox-port <number>": "The port of the inbox and its APIs. [default: 8025]",
     "--tls-cert <file>": "Offer STARTTLS with this certificate.",
     "--encryption <mode>": "TLS for SMTP: optional or required STARTTLS, or implicit.",
-    "--inbox-api <name>": "mailpit or mailhog, for /api/v1/messages. [default: mailpit]",
+    "--inbox-api <name>": "The catcher to follow, such as mailhog. [default: mailpit]",
     ...limitFlags(LIMITS),
   },
   examples: ["--data mail", "--port 2525 --encryption required"],
@@ -40,7 +41,7 @@ const SERVE = command({
       ...readServerFlags(text, (line) => console.error(printable(line))),
       inboxPort: readPort("inbox-port", text["inbox-port"]),
       encryption,
-      api: readChoice("inbox-api", text["inbox-api"], ["mailpit", "mailhog"]),
+      api: readChoice("inbox-api", text["inbox-api"], PRODUCT_NAMES),
       limits: readLimitFlags(LIMITS, text),
       signal: stopping.signal,
     }, (inbox) => inboxSite(inbox.store));

@@ -1,13 +1,17 @@
-/** The images of Mailpit, MailHog, MailDev and MailCatcher. */
+/** The images of Mailpit, MailHog, MailDev, MailCatcher, smtp4dev and Inbucket. */
 import { posix } from "node:path";
 import { parseDuration } from "../../../_internal/cli/units.ts";
 import { defined } from "../../../_internal/defined.ts";
+import { PRODUCTS } from "../../../kv/mail/products/internal.ts";
 import type { Container, Image, Reading, Reference } from "../../images/container.ts";
 import { ImageOptions, OFF, type OptionTable } from "./_image_options.ts";
 
-const SMTP_PORT = 1_025;
-const MAILPIT_PORT = 8_025;
-const MAILDEV_PORT = 1_080;
+const MAILPIT = PRODUCTS.mailpit.defaults;
+const MAILHOG = PRODUCTS.mailhog.defaults;
+const MAILDEV = PRODUCTS.maildev.defaults;
+const MAILCATCHER = PRODUCTS.mailcatcher.defaults;
+const SMTP4DEV = PRODUCTS.smtp4dev.defaults;
+const INBUCKET = PRODUCTS.inbucket.defaults;
 const MIB = 2 ** 20;
 /** Where the data is if no option names a folder. Nothing is mounted there, so it goes with the container. */
 const OWN_DATA = "/var/lib/groundwork-mail";
@@ -15,7 +19,7 @@ const ROOT_PATH = /^\/?$/;
 const NO_CORS = "pages of other sites cannot use its API";
 
 const MAILPIT_OPTIONS: OptionTable = {
-  prefix: "MP_",
+  prefix: /^MP_/,
   aliases: {
     "-d": "database",
     "-l": "listen",
@@ -42,6 +46,12 @@ const MAILPIT_OPTIONS: OptionTable = {
         /^(?:use-message-dates|ignore-duplicate-ids|(?:smtp-)?strict-rfc-headers|tags-(?:title-case|username))$/,
       value: OFF,
     },
+    { names: /^send-api-auth(?:-file)?$/ },
+    {
+      names: /^send-api-auth-accept-any$/,
+      value: OFF,
+      note: "/api/v1/send has the same logins as the rest of its API",
+    },
     { names: /^api-cors$/, note: NO_CORS },
     {
       names: /^enable-(?:chaos|prometheus|spamassassin)$/,
@@ -52,7 +62,7 @@ const MAILPIT_OPTIONS: OptionTable = {
 };
 
 const MAILHOG_OPTIONS: OptionTable = {
-  prefix: "MH_",
+  prefix: /^MH_/,
   aliases: {},
   relaying: /^outgoing-smtp$/,
   fixed: [
@@ -64,7 +74,7 @@ const MAILHOG_OPTIONS: OptionTable = {
 };
 
 const MAILDEV_OPTIONS: OptionTable = {
-  prefix: "MAILDEV_",
+  prefix: /^MAILDEV_/,
   aliases: { "-s": "smtp", "-w": "web", "MAILDEV_SMTP_PORT": "smtp", "MAILDEV_WEB_PORT": "web" },
   relaying: /^(?:outgoing-|auto-relay)/,
   fixed: [
@@ -74,9 +84,40 @@ const MAILDEV_OPTIONS: OptionTable = {
 };
 
 const MAILCATCHER_OPTIONS: OptionTable = {
-  prefix: "MAILCATCHER_",
+  prefix: /^MAILCATCHER_/,
   aliases: {},
   fixed: [{ names: /^http-path$/, value: ROOT_PATH }],
+};
+
+const SMTP4DEV_OPTIONS: OptionTable = {
+  prefix: /^(?:ServerOptions__|(?=RelayOptions__))/i,
+  aliases: {
+    "--smtpport": "port",
+    "--db": "database",
+    "--messagestokeep": "numberofmessagestokeep",
+  },
+  relaying: /^relay(?:options--)?smtpserver$/,
+  fixed: [
+    { names: /^basepath$/, value: ROOT_PATH },
+    { names: /^smtpallowanycredentials$/, value: /^true$/i },
+    { names: /^(?:web)?authenticationrequired$/, value: OFF },
+    { names: /^(?:mailbox|oauth2|tlscertificate|delivertostdout|exitafter)|validationexpression$/ },
+    { names: /^(?:imap|pop3)port$/, value: OFF, note: "it runs without IMAP and POP3" },
+  ],
+};
+
+const INBUCKET_OPTIONS: OptionTable = {
+  prefix: /^INBUCKET_/,
+  aliases: {},
+  fixed: [
+    { names: /^web-basepath$/, value: ROOT_PATH },
+    { names: /^mailboxnaming$/, value: /^local$/i },
+    { names: /^smtp-default(?:accept|store)$/, value: /^true$/i },
+    { names: /^lua-|^smtp-(?:reject|discard)/ },
+    { names: /^smtp-forcetls$/, value: OFF },
+    { names: /^storage-mailboxmsgcap$/, value: OFF, note: "a mailbox has no limit of its own" },
+    { names: /^pop3-addr$/, note: "it runs without POP3" },
+  ],
 };
 
 /** Reads Mailpit's logins, `name:password` with white space between them, from an option or its file. */
@@ -117,10 +158,10 @@ function readMailpitLimits(container: Container, options: ImageOptions): object 
   const age = options.text("max-age");
   return defined({
     // Zero turns a limit of Mailpit off. The server's own then holds.
-    maxMessages: (options.integer("max") ?? 500) || undefined,
+    maxMessages: (options.integer("max") ?? MAILPIT.limits!.maxMessages) || undefined,
     maxMessageBytes: (options.integer("max-message-size") ?? 0) * MIB || undefined,
-    maxRecipients: options.integer("smtp-max-recipients") || 100,
-    maxAgeMs: age && (parseDuration(age) ?? container.fail(`"${age}" is not an age such as 3d`)),
+    maxRecipients: options.integer("smtp-max-recipients") || MAILPIT.limits!.maxRecipients,
+    maxAgeMs: age && readAgeMs(container, age),
   });
 }
 
@@ -136,8 +177,8 @@ function readMailpit(container: Container): Reading {
   options.text("database");
 
   const reading = {
-    port: options.integer("smtp") ?? SMTP_PORT,
-    otherPorts: { inbox: options.integer("listen") ?? MAILPIT_PORT },
+    port: options.integer("smtp") ?? MAILPIT.smtpPort,
+    otherPorts: { inbox: options.integer("listen") ?? MAILPIT.httpPort },
     settings: defined({
       users: takesAnyLogin ? undefined : users,
       inboxUsers: readLogins(container, options, "ui-auth"),
@@ -152,9 +193,9 @@ function readMailpit(container: Container): Reading {
 
 function readMailHog(container: Container): Reading {
   const options = new ImageOptions(container, MAILHOG_OPTIONS);
-  const port = options.integer("smtp-bind-addr") ?? SMTP_PORT;
-  const inbox = options.integer("api-bind-addr") ?? MAILPIT_PORT;
-  if ((options.integer("ui-bind-addr") ?? MAILPIT_PORT) !== inbox) {
+  const port = options.integer("smtp-bind-addr") ?? MAILHOG.smtpPort;
+  const inbox = options.integer("api-bind-addr") ?? MAILHOG.httpPort;
+  if ((options.integer("ui-bind-addr") ?? MAILHOG.httpPort) !== inbox) {
     container.refuse("a port for the UI that differs from that of the API");
   }
 
@@ -166,7 +207,7 @@ function readMailHog(container: Container): Reading {
 /** Up to version 1.1.0, MailDev's image listened on the usual ports of SMTP and HTTP. */
 function mailDevPorts({ repository, tag }: Reference): [smtp: number, web: number] {
   const isOld = repository.startsWith("djfarrelly/") || /^(?:0\.|1\.0\.|1\.1\.0)/.test(tag);
-  return isOld ? [25, 80] : [SMTP_PORT, MAILDEV_PORT];
+  return isOld ? [25, 80] : [MAILDEV.smtpPort, MAILDEV.httpPort];
 }
 
 function readMailDev(container: Container): Reading {
@@ -186,6 +227,7 @@ function readMailDev(container: Container): Reading {
     port: options.integer("smtp") ?? smtpPort,
     otherPorts: { inbox: options.integer("web") ?? webPort },
     settings: defined({
+      api: "maildev",
       users,
       inboxUsers: loginOf("web"),
       hiddenExtensions: users ? hidden : [...hidden, "AUTH"],
@@ -206,12 +248,76 @@ function readMailDev(container: Container): Reading {
 
 function readMailCatcher(container: Container): Reading {
   const options = new ImageOptions(container, MAILCATCHER_OPTIONS);
-  const port = options.integer("smtp-port") ?? SMTP_PORT;
-  const inbox = options.integer("http-port") ?? MAILDEV_PORT;
+  const port = options.integer("smtp-port") ?? MAILCATCHER.smtpPort;
+  const inbox = options.integer("http-port") ?? MAILCATCHER.httpPort;
   const limits = defined({ maxMessages: options.integer("messages-limit") || undefined });
 
   options.finish();
-  return { port, otherPorts: { inbox }, settings: { limits } };
+  return { port, otherPorts: { inbox }, settings: { api: "mailcatcher", limits } };
+}
+
+function readSmtp4devTls(container: Container, options: ImageOptions): string | undefined {
+  const mode = options.text("tlsmode")?.toLowerCase() ?? "none";
+  const isRequired = options.isOn("secureconnectionrequired");
+  if (mode === "implicittls") return "implicit";
+  if (mode === "starttls") return isRequired ? "required" : "optional";
+  if (mode !== "none") container.fail("TlsMode must be None, StartTls or ImplicitTls");
+  if (isRequired) container.refuse("SecureConnectionRequired without a TlsMode");
+  return undefined;
+}
+
+function readSmtp4dev(container: Container): Reading {
+  const options = new ImageOptions(container, SMTP4DEV_OPTIONS);
+  const urls = options.text("urls") ?? "http://*";
+  const url = /^http:\/\/[^;/]+?(?::(?<port>\d+))?\/?$/.exec(urls)?.groups;
+  if (url === undefined) container.refuse(`Urls=${urls}, which is not one HTTP address,`);
+  if (/^3\.[01](?!\d)/.test(container.tag)) {
+    container.notes.add("/api/messages returns a page, as it does since smtp4dev 3.2");
+  }
+
+  const port = options.integer("port") ?? SMTP4DEV.smtpPort;
+  const settings = defined({
+    api: "smtp4dev",
+    encryption: readSmtp4devTls(container, options),
+    limits: defined({
+      maxMessages: (options.integer("numberofmessagestokeep") ?? SMTP4DEV.limits!.maxMessages) ||
+        undefined,
+      maxMessageBytes: options.integer("maxmessagesize") || undefined,
+    }),
+  });
+  options.finish();
+  return { port, otherPorts: { inbox: Number(url["port"] ?? SMTP4DEV.httpPort) }, settings };
+}
+
+/** Returns the age at which messages are deleted. Zero turns that off. */
+function readAgeMs(container: Container, age: string): number | undefined {
+  const ageMs = age === "0" ? 0 : parseDuration(age);
+  return (ageMs ?? container.fail(`"${age}" is not an age such as 72h`)) || undefined;
+}
+
+function readInbucket(container: Container): Reading {
+  const options = new ImageOptions(container, INBUCKET_OPTIONS);
+  const port = options.integer("smtp-addr") ?? INBUCKET.smtpPort;
+  const inbox = options.integer("web-addr") ?? INBUCKET.httpPort;
+  const age = options.text("storage-retentionperiod");
+  const { maxRecipients, maxMessageBytes, maxAgeMs } = INBUCKET.limits!;
+  options.text("storage-params");
+
+  const settings = defined({
+    api: "inbucket",
+    limits: defined({
+      maxRecipients: options.integer("smtp-maxrecipients") ?? maxRecipients,
+      maxMessageBytes: options.integer("smtp-maxmessagebytes") ?? maxMessageBytes,
+      maxAgeMs: age === undefined ? maxAgeMs : readAgeMs(container, age),
+    }),
+    ...options.isOn("smtp-tlsenabled") && {
+      encryption: "optional",
+      certFile: options.file("smtp-tlscert"),
+      keyFile: options.file("smtp-tlsprivkey"),
+    },
+  });
+  options.finish();
+  return { port, otherPorts: { inbox }, settings };
 }
 
 /** Returns the folder that an option names, for an image that keeps nothing without it. */
@@ -221,7 +327,7 @@ function folderIn(container: Container, table: OptionTable, name: string): strin
 
 export const IMAGES: readonly Image[] = [{
   names: /^axllent\/mailpit$/,
-  describe: () => ({ ports: [SMTP_PORT, 1_110, MAILPIT_PORT] }),
+  describe: () => ({ ports: [MAILPIT.smtpPort, 1_110, MAILPIT.httpPort] }),
   programs: /^mailpit$/,
   dataPaths(container) {
     const file = folderIn(container, MAILPIT_OPTIONS, "database");
@@ -231,8 +337,8 @@ export const IMAGES: readonly Image[] = [{
   isLight: true,
   read: readMailpit,
 }, {
-  names: /^(?:mailhog|jcalonso|cd2team|anatomicjc)\/mailhog$/,
-  describe: () => ({ ports: [SMTP_PORT, MAILPIT_PORT] }),
+  names: /^(?:mailhog|jcalonso|cd2team|anatomicjc|blueimp)\/mailhog$/,
+  describe: () => ({ ports: [MAILHOG.smtpPort, MAILHOG.httpPort] }),
   programs: /^MailHog$/,
   dataPaths: (container) => [folderIn(container, MAILHOG_OPTIONS, "maildir-path") ?? OWN_DATA],
   variables: /^MH_/,
@@ -248,10 +354,29 @@ export const IMAGES: readonly Image[] = [{
   read: readMailDev,
 }, {
   names: /^(?:sj26|dockage|schickling)\/mailcatcher$/,
-  describe: () => ({ ports: [SMTP_PORT, MAILDEV_PORT] }),
+  describe: () => ({ ports: [MAILCATCHER.smtpPort, MAILCATCHER.httpPort] }),
   programs: /^mailcatcher$/,
   dataPaths: () => [OWN_DATA],
   variables: /^$/,
   isLight: true,
   read: readMailCatcher,
+}, {
+  names: /^rnwood\/smtp4dev$/,
+  describe: () => ({ ports: [SMTP4DEV.smtpPort, SMTP4DEV.httpPort, 110, 143] }),
+  programs: /^Rnwood\.Smtp4dev$/,
+  dataPaths: () => ["/smtp4dev"],
+  variables: SMTP4DEV_OPTIONS.prefix,
+  isLight: true,
+  read: readSmtp4dev,
+}, {
+  names: /^inbucket\/inbucket$/,
+  describe: () => ({ ports: [1_100, INBUCKET.smtpPort, INBUCKET.httpPort] }),
+  programs: /^(?:inbucket|start-inbucket\.sh)$/,
+  dataPaths(container) {
+    const parameters = new ImageOptions(container, INBUCKET_OPTIONS).text("storage-params") ?? "";
+    return [/\bpath:([^,]+)/.exec(parameters)?.[1] ?? "/storage"];
+  },
+  variables: INBUCKET_OPTIONS.prefix,
+  isLight: true,
+  read: readInbucket,
 }];

@@ -11,6 +11,14 @@ Deno.test("each image has its ports, which its options can move", async () => {
     ["image: 'maildev/maildev:1.1.0'", 25, 80],
     ["image: djfarrelly/maildev, command: bin/maildev -w 81 --smtp 26", 26, 81],
     ["image: sj26/mailcatcher, command: --ip 0.0.0.0 --http-port 80", 1025, 80],
+    ["image: rnwood/smtp4dev", 25, 80],
+    [
+      "image: rnwood/smtp4dev, command: --smtpport=26, environment: ['SERVEROPTIONS__URLS=http://*:81']",
+      26,
+      81,
+    ],
+    ["image: inbucket/inbucket", 2500, 9000],
+    ["image: inbucket/inbucket, environment: [INBUCKET_SMTP_ADDR=0.0.0.0:25]", 25, 9000],
   ];
   for (const [keys, mail, inbox] of cases) {
     assertEquals((await serverOf(keys)).targets, { mail, inbox }, keys);
@@ -34,7 +42,24 @@ Deno.test("an image's options become settings, and the harmless ones are named",
 
   const settingOf = async (keys: string, name: string) => (await serverOf(keys)).settings[name];
   assertEquals(await settingOf("image: axllent/mailpit", "hiddenExtensions"), ["AUTH"]);
-  assertEquals(await settingOf("image: mailhog/mailhog", "api"), "mailhog");
+  for (
+    const image of [
+      "mailhog/mailhog",
+      "maildev/maildev",
+      "sj26/mailcatcher",
+      "rnwood/smtp4dev",
+      "inbucket/inbucket",
+    ]
+  ) {
+    assertEquals(await settingOf(`image: ${image}`, "api"), image.split("/")[1]);
+  }
+  assertEquals(
+    await settingOf(
+      "image: inbucket/inbucket, environment: [INBUCKET_STORAGE_RETENTIONPERIOD=0]",
+      "limits",
+    ),
+    { maxRecipients: 200, maxMessageBytes: 10_240_000 },
+  );
   assertEquals(
     await settingOf("image: maildev/maildev, command: --web-user a --web-pass b", "inboxUsers"),
     { a: "b" },
@@ -52,6 +77,9 @@ Deno.test("an option that would send mail on, or that clients would miss, stops 
       "--smtp-forward-config, which would send",
     ],
     ["mailhog/mailhog, environment: [MH_OUTGOING_SMTP=/f]", "MH_OUTGOING_SMTP, which would send"],
+    ["rnwood/smtp4dev, environment: [RelayOptions__SmtpServer=a]", "SmtpServer, which would send"],
+    ["rnwood/smtp4dev, environment: [ServerOptions__Mailboxes__0=a]", "Mailboxes__0 is not"],
+    ["inbucket/inbucket, environment: [INBUCKET_MAILBOXNAMING=full]", "NAMING=full is not"],
     ["maildev/maildev, command: --auto-relay", "--auto-relay, which would send"],
     ["axllent/mailpit, command: --smtp-auth-accept-any", "a login needs TLS or MP_SMTP_AUTH_ALLOW"],
     ["axllent/mailpit, environment: [MP_WEBROOT=/mail]", "MP_WEBROOT=/mail is not supported"],

@@ -20,11 +20,12 @@ export interface MailSettings {
   /** The extensions that SMTP does not announce, such as `AUTH` or `SMTPUTF8`. */
   hiddenExtensions?: readonly string[];
   /**
-   * Whose form `GET /api/v1/messages` has, the only route that two APIs share.
+   * The mail catcher to follow where they differ: in the addresses that SMTP takes, and in the
+   * routes that two APIs share. `smtp4dev` and `inbucket` also add their APIs.
    *
    * @default {"mailpit"}
    */
-  api?: "mailpit" | "mailhog";
+  api?: "mailpit" | "mailhog" | "maildev" | "mailcatcher" | "smtp4dev" | "inbucket";
   /** The server's limits by name, such as `maxMessageBytes`. */
   limits?: Readonly<Record<string, number>>;
 }
@@ -109,8 +110,8 @@ export const MAIL = {
       },
     },
     api: {
-      rule: choice("mailpit", "mailhog"),
-      flag: { name: "inbox-api", value: "name", help: "mailpit or mailhog, for /api/v1/messages." },
+      rule: choice("mailpit", "mailhog", "maildev", "mailcatcher", "smtp4dev", "inbucket"),
+      flag: { name: "inbox-api", value: "name", help: "The catcher to follow, such as mailhog." },
     },
     limits: {
       rule: "object",
