@@ -135,6 +135,18 @@ export class KeyTree {
     this.#draw();
   }
 
+  /** Reads the tree again, and opens the branches that lead to a key. */
+  async reveal(hex: string): Promise<void> {
+    this.choose(hex);
+    await this.refresh();
+
+    const branchBelow = (prefix: string) =>
+      this.#open.get(prefix)?.level?.branches.find((branch) => hex.startsWith(branch.hex));
+    for (let branch = branchBelow(""); branch !== undefined; branch = branchBelow(branch.hex)) {
+      if (!this.#open.has(branch.hex)) await this.#load(branch.hex);
+    }
+  }
+
   async #load(prefix: string): Promise<void> {
     const old = this.#open.get(prefix);
     old?.loading.abort();

@@ -1,6 +1,6 @@
 /** Redis' page. A key's value is shown and changed without a new page, so that the tree and the log stay. */
 import { startCommandBox } from "./command_box.ts";
-import { byId, fetchPage, fieldsOf, keepPolling, pagePath, setText } from "./dom.ts";
+import { byId, fetchPage, fieldsOf, findAll, keepPolling, pagePath, setText } from "./dom.ts";
 import { enhance } from "./enhance.ts";
 import { KeyTree, offerDeletion } from "./key_tree.ts";
 import { startPubSub } from "./pub_sub.ts";
@@ -30,7 +30,8 @@ function startKeys(field: HTMLInputElement): void {
         ...(page.getElementById("details") ?? page.querySelector("main"))!.childNodes,
       );
       byId("databases").replaceChildren(...page.getElementById("databases")?.childNodes ?? []);
-      isEdited = false;
+      // A form that was refused comes back with what the user has typed.
+      isEdited = options !== undefined && details.querySelector("[role=alert]") !== null;
       enhance(details);
     } catch {
       if (!signal.aborted) details.textContent = "The server does not answer.";
@@ -47,9 +48,30 @@ function startKeys(field: HTMLInputElement): void {
     if (tree !== undefined && tree.total <= MAX_REFRESHED_KEYS) tree.refresh();
   }
 
-  function showChosen(): void {
+  async function showChosen(): Promise<void> {
+    const draft = details.querySelector<HTMLFormElement>("#new-key");
     tree?.choose(new URLSearchParams(location.search).get("hex"));
-    showDetails(location.href);
+    await showDetails(location.href);
+
+    // The choice of another type keeps the name and the TTL of a new key.
+    for (const input of findAll<HTMLInputElement>(details, "#new-key input")) {
+      if (draft !== null) input.value = fieldsOf(draft).get(input.name)!;
+      if (input.name === "name") input.focus();
+    }
+  }
+
+  /** Makes the key in the details the chosen one, after it has been added or renamed. */
+  function followKey(): void {
+    const address = details.querySelector<HTMLElement>("[data-address]")?.dataset.address;
+    if (address === undefined || isEdited) return;
+    history.replaceState(null, "", address);
+    tree?.reveal(new URLSearchParams(location.search).get("hex")!);
+  }
+
+  /** On a phone, the details are below the tree. */
+  function scrollToDetails(): void {
+    details.scrollTop = 0;
+    details.scrollIntoView();
   }
 
   byId("delete-matching").onclick = () => {
@@ -69,13 +91,12 @@ function startKeys(field: HTMLInputElement): void {
   byId("tree-tools").hidden = false;
   byId("tree-refresh").onclick = refreshAll;
   addEventListener("popstate", showChosen);
-  byId("tree").onclick = details.onclick = (event) => {
+  byId("tree").onclick = byId("add-key").onclick = details.onclick = (event) => {
     const link = (event.target as Element).closest("a");
     if (link === null || event.ctrlKey || event.metaKey) return;
     event.preventDefault();
-    history.pushState(null, "", link.href);
-    showChosen();
-    details.scrollTop = 0;
+    history.pushState(null, "", link.pathname + link.search);
+    showChosen().then(scrollToDetails);
   };
   details.onsubmit = async (event) => {
     event.preventDefault();
@@ -87,9 +108,12 @@ function startKeys(field: HTMLInputElement): void {
       return details.querySelector<HTMLElement>("[name=find]")?.focus();
     }
 
-    if (body.get("action") === "delete") history.replaceState(null, "", body.get("back"));
+    const action = body.get("action");
+    if (action === "delete") history.replaceState(null, "", body.get("back"));
     await showDetails(form.getAttribute("action")!, { method: "POST", body });
-    if (body.get("action") === "delete") tree.refresh();
+    if (isEdited || action === "rename") scrollToDetails();
+    if (action === "delete") tree.refresh();
+    else if (action === "create" || action === "rename") followKey();
     else refreshIfCheap();
   };
 }

@@ -1,9 +1,8 @@
-/** The panels of the Redis page for replicas, loaded functions and slow commands. */
+/** The panels of the Redis page for replicas and loaded functions. */
 import { RespErrorReply, type RespValue } from "../../../cache/redis/mod.ts";
 import type { RedisSession } from "./_session.ts";
 import { formatSize } from "../../console/format.ts";
 import { decode, toMap } from "./_reply.ts";
-import { readSlowLog, SLOW_TABLE } from "./_slow_log.ts";
 
 export const ACTIVITY_TEMPLATE = `
 {{define "redis activity"}}
@@ -27,15 +26,7 @@ export const ACTIVITY_TEMPLATE = `
 </dl>
 </section>
 {{- end}}
-{{- if .slow}}
-<section class="panel" aria-labelledby="slow-title">
-<div class="panel-head"><h2 id="slow-title">Slow commands</h2></div>
-${SLOW_TABLE}
-</section>
-{{- end}}
 {{end}}`;
-
-const SHOWN_COMMANDS = 10;
 
 /** Returns a row for the server's primary, if it has one, and for each of its replicas. */
 function peersOf(info: ReadonlyMap<string, string>): Record<string, string>[] {
@@ -69,7 +60,6 @@ export async function describeActivity(session: RedisSession): Promise<Record<st
   const [libraries] = await session.ask([["FUNCTION", "LIST"]]);
   return {
     peers: peersOf(await session.info("replication")),
-    slow: await readSlowLog(session, SHOWN_COMMANDS),
     libraries: libraries instanceof RespErrorReply ? [] : (libraries as RespValue[]).map((one) => {
       const library = toMap(one);
       const functions = (library.get("functions") as RespValue[]).map((each) =>

@@ -1,12 +1,11 @@
 /** The keys of a database as a tree, whose branches end at colons. Each level is one pass of `SCAN`. */
-import { Buffer } from "node:buffer";
 import { systemClock } from "../../../_internal/time.ts";
 import { RespErrorReply } from "../../../cache/redis/mod.ts";
 import { formatSize } from "../../console/format.ts";
 import { textOf } from "../../console/grid.ts";
-import { decode, formatScalar } from "./_reply.ts";
+import { decode } from "./_reply.ts";
 import type { RedisSession } from "./_session.ts";
-import { formatTtl } from "./_value.ts";
+import { formatTtl, formatType, toHex } from "./_value.ts";
 
 const SEPARATOR = ":";
 /** The server answers others between two steps. */
@@ -42,10 +41,6 @@ interface Branch {
   unmeasured: string[];
   measured: number;
   measuredBytes: number;
-}
-
-function toHex(bytes: string): string {
-  return Buffer.from(bytes, "latin1").toString("hex");
 }
 
 function nameOf(bytes: string): string {
@@ -86,7 +81,7 @@ export async function describeKeys(
     return {
       name: nameOf(key.slice(prefix.length)),
       hex: toHex(key),
-      type: formatScalar(type!),
+      type: formatType(type!),
       size: size === null ? "" : formatSize(Number(size)),
       sizeBytes: Number(size),
       ttl: formatTtl(Number(ttl)),

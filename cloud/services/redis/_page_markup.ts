@@ -2,6 +2,7 @@
 import { liveTemplate } from "../../console/live_view.ts";
 import { copyTemplate } from "../../console/workspace.ts";
 import { ACTIVITY_TEMPLATE } from "./_activity.ts";
+import { NEW_KEY_TEMPLATE } from "./_new_key.ts";
 import { PUB_SUB_TEMPLATE } from "./_pub_sub.ts";
 import { SLOW_LOG_TEMPLATE } from "./_slow_log.ts";
 import { VALUE_TEMPLATE } from "./_value.ts";
@@ -27,6 +28,7 @@ const KEYS = `<section class="column redis-keys" aria-label="Keys">
 <input type="hidden" name="db" value="{{.db}}">{{if .isList}}<input type="hidden" name="view" value="list">{{end}}
 <input class="field code" id="match" name="match" value="{{.match}}" placeholder="Pattern: user:*" aria-label="Pattern of keys" autocomplete="off" spellcheck="false">
 <button class="button" type="submit">Show</button><button class="button danger" type="button" id="delete-matching">Delete…</button>
+<a class="button primary" id="add-key" href="{{.addLink}}#details">Add key</a>
 </form>
 {{- if not .isList}}<div class="row toolbar" id="tree-tools" hidden><span class="muted small" id="tree-count" role="status"></span>
 <select class="field push" id="tree-order" aria-label="Order"><option value="name">By name</option><option value="size">By size</option><option value="ttl">By TTL</option></select>
@@ -39,7 +41,8 @@ const BANNERS = `{{if .problem}}<p class="banner" role="alert">{{.problem}}</p>{
 
 const DETAILS =
   `<div class="scrolls" id="details" role="region" aria-label="Details" tabindex="0">${BANNERS}
-{{- if .value}}{{template "redis value" .value}}
+{{- if .newKey}}${NEW_KEY_TEMPLATE}
+{{- else if .value}}{{template "redis value" .value}}
 {{- else}}<div class="empty"><strong>Choose a key</strong><p>Its value appears here.</p></div>
 {{- if .activity}}{{template "redis activity" .activity}}{{end}}{{end}}</div>`;
 
@@ -73,9 +76,11 @@ export const STYLE: string = `
 .redis-cell { overflow-wrap: anywhere; white-space: pre-wrap; vertical-align: baseline; }
 .redis-gap { margin-top: 14px; }
 .redis-functions { display: grid; gap: 8px; overflow-wrap: anywhere; }
-.redis-actions { align-items: start; justify-content: space-between; border-top: 1px solid var(--line); padding-top: 14px; }
+.redis-rename { border-top: 1px solid var(--line); padding-top: 14px; }
+.redis-actions { align-items: start; justify-content: space-between; margin-top: 8px; }
 .redis-actions form.row { flex: 1; }
-#details { background: var(--bg); }
+#match { flex-basis: 100px; }
+#details { background: var(--bg); scroll-margin-top: 56px; }
 #elements td { padding-top: 2px; padding-bottom: 2px; vertical-align: middle; }
 #tree-order { flex: none; }
 #tree ul { margin-left: 19px; border-left: 1px solid var(--line); }

@@ -1,11 +1,12 @@
 /** The slow log on the console's page. */
 import type { RespValue } from "../../../cache/redis/mod.ts";
+import { formatTime } from "../../console/format.ts";
 import { textOf } from "../../console/grid.ts";
 import { decode } from "./_reply.ts";
 import type { RedisSession } from "./_session.ts";
 
 /** The markup of the entries in `.slow`. */
-export const SLOW_TABLE = `<div class="table-wrap"><table>
+const SLOW_TABLE = `<div class="table-wrap"><table>
 <thead><tr><th scope="col">Command</th><th scope="col" class="wide">Client</th><th scope="col" class="num wide">When</th><th scope="col" class="num">Took</th></tr></thead>
 <tbody id="slow">
 {{- range .slow}}
@@ -25,14 +26,14 @@ const MAX_ENTRIES = 500;
 const MAX_COMMAND = 160;
 
 /** Returns the newest entries for {@linkcode SLOW_TABLE}. */
-export async function readSlowLog(session: RedisSession, count: number): Promise<object[]> {
-  const [reply] = await session.ask([["SLOWLOG", "GET", String(count)]]);
+async function readSlowLog(session: RedisSession): Promise<object[]> {
+  const [reply] = await session.ask([["SLOWLOG", "GET", String(MAX_ENTRIES)]]);
   if (!Array.isArray(reply)) return [];
 
   return (reply as RespValue[][]).map(([, seconds, micros, words, address, name]) => ({
     command: textOf((words as RespValue[]).map(decode).join(" ").replace(/\s+/g, " "), MAX_COMMAND),
     client: decode(name || address),
-    when: new Date(Number(seconds) * 1_000).toISOString().slice(0, 16).replace("T", " "),
+    when: formatTime(Number(seconds) * 1_000),
     took: `${(Number(micros) / 1_000).toFixed(1)} ms`,
   }));
 }
@@ -46,5 +47,5 @@ export async function describeSlowLog(session: RedisSession): Promise<object> {
     : micros < 0
     ? "The log is turned off."
     : `It has the commands that took at least ${micros / 1_000} ms.`;
-  return { threshold, slow: await readSlowLog(session, MAX_ENTRIES) };
+  return { threshold, slow: await readSlowLog(session) };
 }

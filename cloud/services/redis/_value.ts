@@ -1,7 +1,7 @@
 /** One key of Redis on the console's page: what it holds, and the changes that can be made. */
 import { Buffer } from "node:buffer";
 import { isJson } from "../../../_internal/is_json.ts";
-import { RespErrorReply, utf8ByteString } from "../../../cache/redis/mod.ts";
+import { RespErrorReply, type RespValue, utf8ByteString } from "../../../cache/redis/mod.ts";
 import type { RedisSession } from "./_session.ts";
 import { decode, formatReply, formatScalar } from "./_reply.ts";
 import { type PageRequest, SHAPES } from "./_shapes.ts";
@@ -10,7 +10,7 @@ import { formatNumber, formatSize } from "../../console/format.ts";
 
 export const VALUE_TEMPLATE = `
 {{define "redis value"}}
-<section class="panel" aria-labelledby="key-title">
+<section class="panel" aria-labelledby="key-title" data-address="{{.address}}">
 <div class="panel-head"><h2 class="code" id="key-title">{{.name}}</h2><span class="badge">{{.type}}</span></div>
 <dl class="facts"><div><dt>Size</dt><dd>{{.size}}</dd></div>
 {{- if .length}}<div><dt>Elements</dt><dd>{{.length}}</dd></div>{{end}}
@@ -19,8 +19,8 @@ export const VALUE_TEMPLATE = `
 <form class="form redis-gap" method="post" action="/redis/key?db={{$.db}}">
 <input type="hidden" name="hex" value="{{.hex}}"><input type="hidden" name="back" value="{{.back}}">
 <label>Value<textarea class="field code" id="value" name="value" rows="{{.rows}}" spellcheck="false">
-{{.text}}</textarea></label>
-<p class="row"><button class="button primary" name="action" value="save" type="submit">Save</button></p>
+{{or .typedValue .text}}</textarea></label>
+<p class="row"><button class="button primary" name="action" value="{{if eq .type "JSON"}}save-json{{else}}save{{end}}" type="submit">Save</button></p>
 {{- if .json}}<div class="value" data-json tabindex="0">{{.text}}</div>{{end}}
 </form>
 {{- else if .heads}}${GROUPS_TEMPLATE}
@@ -40,7 +40,12 @@ export const VALUE_TEMPLATE = `
 <button class="button" name="action" value="add" type="submit">{{.addLabel}}</button>
 </form>
 {{- else}}<pre class="value redis-gap" id="value" tabindex="0" aria-label="Value">{{.text}}</pre>{{end}}
-<div class="row redis-gap redis-actions">
+<form class="row redis-gap redis-rename" method="post" action="/redis/key?db={{$.db}}">
+<input type="hidden" name="hex" value="{{.hex}}"><input type="hidden" name="back" value="{{.back}}">
+<input class="field code" name="name" value="{{or .typedName .editableName}}" placeholder="New name" aria-label="New name" required autocomplete="off" autocapitalize="off" spellcheck="false">
+<button class="button" name="action" value="rename" type="submit">Rename</button>
+</form>
+<div class="row redis-actions">
 <form class="row" method="post" action="/redis/key?db={{$.db}}">
 <input type="hidden" name="hex" value="{{.hex}}"><input type="hidden" name="back" value="{{.back}}">
 <input class="field" name="seconds" inputmode="numeric" placeholder="Seconds" aria-label="Seconds until it expires; empty for no limit" autocomplete="off">
@@ -54,18 +59,26 @@ export const VALUE_TEMPLATE = `
 
 /** The bytes that are shown of a string. */
 const SHOWN_BYTES = 65_536;
-/** The memory of the largest JSON document that is shown. */
+/** The largest JSON document that is shown, both in memory and as text. */
 const MAX_DOCUMENT_BYTES = 1024 * 1024;
+/** A form takes up to six bytes for each of a document's. */
+export const MAX_FORM_BYTES = 8 * MAX_DOCUMENT_BYTES;
 const JSON_LAYOUT = ["INDENT", "  ", "NEWLINE", "\n", "SPACE", " "];
 const MAX_CELL = 2_000;
 const MAX_ROWS = 16;
 
-function toHex(text: string): string {
+export function toHex(text: string): string {
   return Buffer.from(text, "latin1").toString("hex");
 }
 
 function fromHex(text: string): string {
   return Buffer.from(text, "hex").toString("latin1");
+}
+
+/** Returns the label for a reply of `TYPE`. */
+export function formatType(reply: RespValue): string {
+  const type = formatScalar(reply);
+  return type === "ReJSON-RL" ? "JSON" : type;
 }
 
 export function formatTtl(ms: number): string {
@@ -85,6 +98,26 @@ function isText(value: string): boolean {
   return utf8ByteString(decoded) === value && !/[^\P{Cc}\t\n]/u.test(decoded);
 }
 
+function rowsFor(text: string): number {
+  return Math.min(MAX_ROWS, Math.max(3, text.split("\n").length, Math.ceil(text.length / 60)));
+}
+
+/** The server lays the document out and parses it again, so no number passes through JavaScript. */
+async function describeDocument(
+  session: RedisSession,
+  key: string,
+  sizeBytes: number,
+): Promise<object> {
+  const tooLarge = { text: "It is too large to show. Use JSON.GET and JSON.SET with a path." };
+  if (sizeBytes > MAX_DOCUMENT_BYTES) return tooLarge;
+  const [reply] = await session.look([["JSON.GET", key, ...JSON_LAYOUT]]);
+  if (typeof reply !== "string") return { text: formatReply(reply!) };
+  if (reply.length > MAX_DOCUMENT_BYTES) return tooLarge;
+
+  const text = Buffer.from(reply, "latin1").toString();
+  return { isText: true, text, rows: rowsFor(text) };
+}
+
 /**
  * Returns a key's data for the template; undefined if the key does not exist.
  *
@@ -101,11 +134,13 @@ export async function describeValue(
     ["PTTL", key],
     ["MEMORY", "USAGE", key],
   ]);
-  const kind = formatScalar(type!);
+  const kind = formatType(type!);
   if (kind === "none") return undefined;
   const about = {
     name: decode(key) || "(empty)",
+    editableName: isText(key) && !key.includes("\n") ? decode(key) : "",
     hex: toHex(key),
+    address: linkTo({ hex: toHex(key) }),
     back: linkTo({ at, find }),
     type: kind,
     ttl: formatTtl(Number(ttl)),
@@ -124,14 +159,10 @@ export async function describeValue(
       isText: isWhole && isText(bytes),
       text: isWhole && isText(bytes) ? text : `${formatReply(value!)}${isWhole ? "" : " …"}`,
       json: isWhole && isText(bytes) && /^\s*[[{]/.test(text) && isJson(text),
-      rows: Math.min(MAX_ROWS, Math.max(3, text.split("\n").length, Math.ceil(text.length / 60))),
+      rows: rowsFor(text),
     };
   }
-  if (kind === "ReJSON-RL") {
-    if (Number(size) > MAX_DOCUMENT_BYTES) return { ...about, text: "It is too large to show." };
-    const [text] = await session.look([["JSON.GET", key, ...JSON_LAYOUT]]);
-    return { ...about, text: typeof text === "string" ? decode(text) : formatReply(text!) };
-  }
+  if (kind === "JSON") return { ...about, ...await describeDocument(session, key, Number(size)) };
   const shape = SHAPES[kind];
   if (shape === undefined) return { ...about, text: "This type is not shown here." };
 
@@ -163,15 +194,32 @@ export async function describeValue(
   };
 }
 
+/** Returns a field as a byte string. Forms send line breaks as CR LF. */
+export function bytesOf(form: FormData, name: string): string {
+  return utf8ByteString(String(form.get(name) ?? "").replaceAll("\r\n", "\n"));
+}
+
+/** Returns the reply to the last command. Throws the first error, also one inside a transaction. */
+export async function runAll(session: RedisSession, commands: string[][]): Promise<RespValue> {
+  let reply: RespValue = null;
+  for (const command of commands) {
+    reply = await session.run(command);
+    const failure = (Array.isArray(reply) ? reply : [reply])
+      .find((part) => part instanceof RespErrorReply);
+    if (failure !== undefined) throw new Error(decode(failure.message));
+  }
+  return reply;
+}
+
 /** The commands for a change that a form asks for. */
 async function commandsFor(session: RedisSession, form: FormData): Promise<string[][]> {
   const field = (name: string): string => String(form.get(name) ?? "");
-  /** Forms send line breaks as CR LF. */
-  const bytes = (name: string): string => utf8ByteString(field(name).replaceAll("\r\n", "\n"));
+  const bytes = (name: string): string => bytesOf(form, name);
   const key = fromHex(field("hex"));
   const action = field("action");
   if (action === "delete") return [["DEL", key]];
   if (action === "save") return [["SET", key, bytes("value"), "KEEPTTL"]];
+  if (action === "save-json") return [["JSON.SET", key, "$", bytes("value")]];
   if (action === "expire") {
     const seconds = field("seconds").trim();
     return [seconds === "" ? ["PERSIST", key] : ["EXPIRE", key, seconds]];
@@ -187,18 +235,32 @@ async function commandsFor(session: RedisSession, form: FormData): Promise<strin
 const DONE: Readonly<Record<string, string>> = {
   delete: "The key is deleted.",
   save: "Saved.",
+  "save-json": "Saved.",
   expire: "The time left is set.",
   add: "Saved.",
   remove: "Removed.",
 };
 
-/** Makes a change; what came of it in a few words. */
-export async function changeValue(session: RedisSession, form: FormData): Promise<string> {
-  const commands = await commandsFor(session, form);
-  const wrapped = commands.length === 1 ? commands : [["MULTI"], ...commands, ["EXEC"]];
-  for (const command of wrapped) {
-    const reply = await session.run(command);
-    if (reply instanceof RespErrorReply) throw new Error(decode(reply.message));
+async function rename(session: RedisSession, key: string, name: string): Promise<void> {
+  if (name === "") throw new Error("A key needs a name.");
+  if (await runAll(session, [["RENAMENX", key, name]]) === 0) {
+    throw new Error(`The key ${decode(name)} already exists. Choose another name.`);
   }
-  return DONE[String(form.get("action"))] ?? "Done.";
+}
+
+/** Makes a change. Returns a few words on it, and the key's name afterwards in hexadecimal. */
+export async function changeValue(
+  session: RedisSession,
+  form: FormData,
+): Promise<{ done: string; hex: string }> {
+  const hex = String(form.get("hex"));
+  if (form.get("action") === "rename") {
+    const name = bytesOf(form, "name");
+    await rename(session, fromHex(hex), name);
+    return { done: "Renamed.", hex: toHex(name) };
+  }
+
+  const commands = await commandsFor(session, form);
+  await runAll(session, commands.length === 1 ? commands : [["MULTI"], ...commands, ["EXEC"]]);
+  return { done: DONE[String(form.get("action"))] ?? "Done.", hex };
 }

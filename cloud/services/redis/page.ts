@@ -9,7 +9,8 @@ import { mountLive } from "../../console/live_view.ts";
 import { formatNumber, formatSize } from "../../console/format.ts";
 import { describeActivity } from "./_activity.ts";
 import { decode } from "./_reply.ts";
-import { changeValue, describeValue } from "./_value.ts";
+import { createKey, describeNewKey } from "./_new_key.ts";
+import { changeValue, describeValue, MAX_FORM_BYTES, toHex } from "./_value.ts";
 import { serveModule } from "../../console/assets.ts";
 import { TabSessions } from "../../console/tab_sessions.ts";
 import { CommandSession, complete, runCommand, select } from "./_command_box.ts";
@@ -31,7 +32,7 @@ const POSITION = /^\d{1,20}(?:-\d{1,20})?$/;
 const VIEWS = { "": "Tree", list: "List", live: "Live", pubsub: "Pub/Sub", slow: "Slow log" };
 const NOT_RUNNING = "The server does not run.";
 
-type LinkTo = (parameters: Record<string, string>) => string;
+type LinkTo = (parameters: Record<string, string>, route?: string) => string;
 
 interface Tile {
   id: string;
@@ -65,10 +66,10 @@ function tilesOf(server: OpenRedis): Tile[] {
 
 /** Returns a function that makes an address of the page, with some parameters besides those that are `kept`. */
 function linker(path: string, kept: Record<string, string>): LinkTo {
-  return (parameters) => {
+  return (parameters, route = "") => {
     const given = Object.entries({ ...kept, ...parameters })
       .filter(([name, value]) => value !== "" && !(name === "db" && value === "0"));
-    return `${path}?${new URLSearchParams(given)}`;
+    return `${path}${route}?${new URLSearchParams(given)}`;
   };
 }
 
@@ -197,6 +198,42 @@ function mountStreams(console: ConsoleMount, address: () => OpenRedis | undefine
   console.post("/subscribe", respond((session, { match }) => listen(session, match)));
 }
 
+/** Registers the routes that add and change a key. `show` answers with the page after a refusal. */
+function mountChanges(
+  console: ConsoleMount,
+  address: () => OpenRedis | undefined,
+  show: (c: Context, more: Record<string, unknown>) => Promise<Response>,
+): void {
+  /** Returns the parameters of the page that shows the result. */
+  type Change = (session: RedisSession, sent: FormData, c: Context) => Promise<URLSearchParams>;
+
+  const route = (pattern: string, change: Change) =>
+    console.post(pattern, async (c) => {
+      const sent = await c.req.formData();
+      try {
+        using session = await RedisSession.to(running(address));
+        await select(session, databaseOf(c));
+        // A page of its own, so that loading it again changes nothing.
+        return c.redirect(`${console.path}?${await change(session, sent, c)}`, 303);
+      } catch (error) {
+        return await show(c, { problem: (error as Error).message, hex: sent.get("hex"), sent });
+      }
+    }, { maxBodyBytes: MAX_FORM_BYTES });
+
+  route("/create", async (session, sent, c) => {
+    const { new: type = "", ...kept } = Object.fromEntries(c.url.searchParams);
+    const hex = toHex(await createKey(session, type, sent));
+    return new URLSearchParams({ ...kept, hex, done: "Added." });
+  });
+  route("/key", async (session, sent) => {
+    const { done, hex } = await changeValue(session, sent);
+    const back = new URL(String(sent.get("back")), "http://console/redis").searchParams;
+    if (sent.get("action") !== "delete") back.set("hex", hex);
+    back.set("done", done);
+    return back;
+  });
+}
+
 /** The page `/redis` of the server at `address`, which is undefined while it does not run. */
 export function redisPage(address: () => OpenRedis | undefined): ConsolePage {
   return {
@@ -222,6 +259,7 @@ export function redisPage(address: () => OpenRedis | undefined): ConsolePage {
         const match = parameter("match");
         const cursor = /^[0-9]{1,20}$/.test(parameter("cursor")) ? parameter("cursor") : "0";
         const hex = more["hex"] as string | undefined ?? query.get("hex") ?? undefined;
+        const sent = more["sent"] as FormData | undefined;
         const cli = current.command;
         // The links of pages are older than the tree.
         const asked = query.has("cursor") ? "list" : parameter("view");
@@ -230,6 +268,7 @@ export function redisPage(address: () => OpenRedis | undefined): ConsolePage {
         const data: Record<string, unknown> = {
           match,
           cli,
+          addLink: linkTo({ new: "string" }),
           done: parameter("done"),
           isLive: view === "live",
           isList: view === "list",
@@ -250,7 +289,9 @@ export function redisPage(address: () => OpenRedis | undefined): ConsolePage {
           data.activity = await describeActivity(session);
           if (view === "pubsub") data.pubSub = await describePubSub(session);
           if (view === "slow") data.slowLog = await describeSlowLog(session);
-          if (hex !== undefined) {
+          if (query.has("new")) {
+            data.newKey = await describeNewKey(session, parameter("new"), linkTo, sent);
+          } else if (hex !== undefined) {
             const key = Buffer.from(hex, "hex").toString("latin1");
             const at = POSITION.test(parameter("at")) ? parameter("at") : "";
             const value = await describeValue(
@@ -258,7 +299,8 @@ export function redisPage(address: () => OpenRedis | undefined): ConsolePage {
               { key, at, find: parameter("find") },
               (more) => linkTo({ cursor: cursor === "0" ? "" : cursor, ...more }),
             );
-            if (value !== undefined) data.value = { ...value, db };
+            const typed = { typedValue: sent?.get("value"), typedName: sent?.get("name") };
+            if (value !== undefined) data.value = { ...value, ...typed, db };
             else data.problem ??= "There is no such key any more.";
           }
         } catch (error) {
@@ -317,25 +359,7 @@ export function redisPage(address: () => OpenRedis | undefined): ConsolePage {
         await select(session, databaseOf(c));
         return c.json(await complete(session, await c.req.text()));
       });
-      console.post("/key", async (c) => {
-        const current = address();
-        if (current === undefined) return await show(c);
-        const form = await c.req.formData();
-        try {
-          using session = await RedisSession.to(current);
-          await select(session, databaseOf(c));
-          const done = await changeValue(session, form);
-          // A page of its own, so that loading it again changes nothing.
-          const back = new URL(String(form.get("back")), "http://console/redis");
-          if (form.get("action") !== "delete") {
-            back.searchParams.set("hex", String(form.get("hex")));
-          }
-          back.searchParams.set("done", done);
-          return c.redirect(console.path + back.search, 303);
-        } catch (error) {
-          return await show(c, { problem: (error as Error).message, hex: String(form.get("hex")) });
-        }
-      });
+      mountChanges(console, address, show);
     },
   };
 }

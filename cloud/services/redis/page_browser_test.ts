@@ -15,7 +15,7 @@ Deno.test(`the Redis page works in a browser${reason}`, {
   sanitizeOps: false,
 }, async (t) => {
   const dataDir = await Deno.makeTempDir();
-  const redis = redisService({ port: 0 });
+  const redis = redisService({ port: 0, json: true });
   const stack = new Stack([redis, webConsole({ port: 0 })], { dataDir });
   await stack.start();
   const { url } = stack.services[1]!.endpoints[0]!;
@@ -166,6 +166,66 @@ Deno.test(`the Redis page works in a browser${reason}`, {
     }
     await user.sees("#groups", /^<b id=markup>ada: 22-02148$/);
     await user.findsItTidy();
+  });
+
+  await t.step("keys are added and renamed, but never over another", async () => {
+    const add = async (type: string, fields: Record<string, string>) => {
+      await page.navigate(`${url}redis?db=0&new=${type}`);
+      await user.fills(fields);
+      await user.clicks("[value=create]");
+    };
+    await user.clicks("#add-key");
+    await page.waitFor(`document.activeElement.form?.id === "new-key"`);
+    await user.types(`new:${MARKUP}`);
+    await user.clicks("#new-key [href$=zset]");
+    await user.sees("#new-key", /Score/);
+    await user.fills({ "[name=first]": "ada", "[name=second]": "high", "[name=seconds]": "0" });
+    await user.clicks("[value=create]");
+    await user.sees("#details .banner", /TTL must be/);
+    await user.fills({ "[name=seconds]": "864000" });
+    await user.clicks("[value=create]");
+    await user.sees("#details .banner", /not a valid float/);
+    await user.findsItTidy();
+    await user.fills({ "[name=second]": "7" });
+    await user.clicks("[value=create]");
+    await user.sees("#tree [aria-current]", /^<b id=markup>zset10 d/);
+
+    await user.fills({ "[name=name]": "ab:1" });
+    await user.clicks("[value=rename]");
+    await user.sees("#details .banner", /ab:1 already exists/);
+    await user.fills({ "[name=name]": "scores:é" });
+    await user.clicks("[value=rename]");
+    await user.sees("#tree [aria-current]", /^ézset10 d/);
+    assertEquals(await run("ZSCORE scores:é ada"), '"7"');
+
+    await add("string", { "[name=name]": "ab:1", "[name=first]": "other" });
+    await user.sees("#details .banner", /ab:1 already exists/);
+    assertEquals(await run("GET ab:1"), '"kept"');
+    for (const type of ["string", "hash", "set", "list", "stream", "JSON"]) {
+      await add(type, { "[name=name]": `new:${type}`, "[name=first]": "1" });
+      await user.sees("#tree [aria-current] .badge", new RegExp(`^${type}$`));
+    }
+  });
+
+  await t.step("a JSON key is edited, and keeps its digits and its TTL", async () => {
+    await run(`JSON.SET new:JSON $ '[9007199254740993,10.0,"\\u0085é","old"]'`);
+    await run("EXPIRE new:JSON 864000");
+    await user.sees("#ttl", /10 d/);
+    await page.evaluate(`value.value = value.value.replace('"old"', "${MARKUP}")`);
+    await user.clicks("[value=save-json]");
+    await user.sees("#details [role=alert]", /line 5/);
+    await page.evaluate(`value.value = value.value.replace(/<.*>/, '"$&"')`);
+    await user.clicks("[value=save-json]");
+    await user.sees("#details", /Saved[^]*TTL10 d/);
+    assertEquals(
+      await page.evaluate("value.value"),
+      `[\n  9007199254740993,\n  10.0,\n  "\u0085é",\n  "${MARKUP}"\n]`,
+    );
+
+    await run(
+      `EVAL "redis.call('JSON.SET', 'new:JSON', '$', cjson.encode(string.rep('a', 2e6)))" 0`,
+    );
+    await user.sees("pre#value", /too large/);
   });
 
   await t.step("the slow log is listed and cleared", async () => {

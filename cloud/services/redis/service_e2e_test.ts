@@ -148,10 +148,6 @@ Deno.test("The Redis page shows a key's type, size and time left, and changes an
 
 Deno.test("The Redis page shows functions that are loaded, and slow scripts", async () => {
   await withConsole(async ({ command, get }) => {
-    // On a busy machine any command may be slow.
-    await command("CONFIG SET slowlog-log-slower-than -1");
-    await command("SLOWLOG RESET");
-    assert(!(await get("redis")).includes("Slow commands"));
     await command("CONFIG SET slowlog-log-slower-than 0");
     const code = "#!lua name=lib\\nredis.register_function('one', function() return 1 end)";
     await command(`FUNCTION LOAD "${code}"`);
@@ -159,7 +155,8 @@ Deno.test("The Redis page shows functions that are loaded, and slow scripts", as
     await command("CONFIG SET slowlog-log-slower-than 1000000");
     const page = await get("redis");
     assertStringIncludes(page, '<dt class="muted small">lib</dt><dd class="code">one</dd>');
-    assertStringIncludes(page, "EVAL return &#39;&lt;b&gt;&#39; 0</td>");
+    assert(!page.includes("EVAL return"));
+    assertStringIncludes(await get("redis?view=slow"), "EVAL return &#39;&lt;b&gt;&#39; 0</td>");
   });
 });
 
