@@ -30,9 +30,7 @@ async function refresh(): Promise<void> {
 }
 
 async function loop(): Promise<void> {
-  const isLive = await refresh().then(() => true, () => false);
-  state.dataset.tone = isLive ? "ok" : "warn";
-  state.textContent = isLive ? "Live" : "Reconnecting";
+  state.hidden = await refresh().then(() => true, () => false);
   setTimeout(loop, REFRESH_MS);
 }
 

@@ -3,7 +3,7 @@ import { activityOf } from "../../../_internal/activity.ts";
 import { isJson } from "../../../_internal/is_json.ts";
 import { KafkaError, type TopicInfo } from "../../../rpc/broker/client/mod.ts";
 import { AmqpError, type Broker, type QueueInfo } from "../../../rpc/broker/mod.ts";
-import { BROKER } from "./definition.ts";
+import { BROKER, type BrokerSettings } from "./definition.ts";
 import type { ConsolePage, Endpoint } from "../../stack/service.ts";
 import { cellOf, tableTemplate, textOf, valueOfBytes } from "../../console/grid.ts";
 import { parseTypedJson } from "../../console/typed_json.ts";
@@ -21,8 +21,9 @@ const VIEWS = ["Overview", "Exchanges", "Connections", "Publish", "Live"];
 const REFRESH_MS = 2_000;
 
 const TEMPLATE = `
-<div class="page-head"><div class="row"><h1>Broker</h1>{{if .is.overview}}<span class="badge" data-tone="ok" id="broker-state">Live</span>{{end}}</div>
-<nav class="tabs" aria-label="Views">{{range .tabs}}<a href="/broker?view={{.id}}"{{if .current}} aria-current="page"{{end}}>{{.title}}</a>{{end}}</nav></div>
+<div class="page-head"><h1>Broker</h1>
+<nav class="tabs" aria-label="Views">{{range .tabs}}<a href="/broker?view={{.id}}"{{if .current}} aria-current="page"{{end}}>{{.title}}</a>{{end}}</nav>
+<span class="badge" data-tone="warn" id="broker-state" role="status" hidden>Not updating</span></div>
 {{- if .problem}}<p class="banner" role="alert">{{.problem}}</p>{{end}}
 {{- if .notice}}<p class="panel notice" role="status">{{.notice}}</p>{{end}}
 {{- range .lists}}<section class="panel"><div class="panel-head"><h2>{{.title}}</h2></div>
@@ -32,7 +33,7 @@ const TEMPLATE = `
 {{- if .is.live}}${liveTemplate("/broker")}{{end}}
 {{- if .is.publish}}<form class="panel form" id="publish" method="post" action="/broker/change?view=publish"><div class="row fields">
 <label>Send to<select class="field" name="to">{{range .targets}}<option {{if eq . $.sent.to}}selected{{end}}>{{.}}</option>{{end}}</select></label>
-<label>Routing key, or the record's key<input class="field code" name="key" value="{{.sent.key}}"></label>
+<label>{{if not .shown.topics}}Routing key{{else if .shown.queues}}Routing key, or the record's key{{else}}Key{{end}}<input class="field code" name="key" value="{{.sent.key}}"></label>
 <label>Headers, as a JSON object<input class="field code" name="headers" value="{{.sent.headers}}"></label></div>
 <label>Body<textarea class="field code" name="body" rows="6">
 {{.sent.body}}</textarea></label><div><button class="button primary" name="do" value="publish">Publish</button></div></form>{{end}}
@@ -59,6 +60,7 @@ const TEMPLATE = `
 {{- else}}<p class="empty">{{.empty}}</p>{{end}}
 </section>
 {{- end}}
+{{- if .shown.queues}}
 <section class="panel" id="queues"><h2>Queues</h2>
 {{- if .queues}}
 <div class="table-wrap"><table>
@@ -67,6 +69,8 @@ const TEMPLATE = `
 </table></div>
 {{- else}}<p class="empty">No queues yet. Try <span class="code">{{.tryQueue}}</span></p>{{end}}
 </section>
+{{- end}}
+{{- if .shown.topics}}
 <div class="grid">
 <section class="panel" id="topics"><h2>Topics</h2>
 {{- if .topics}}
@@ -85,6 +89,7 @@ const TEMPLATE = `
 {{- else}}<p class="empty">No group has read a topic yet.</p>{{end}}
 </section>
 </div>
+{{- end}}
 {{- if .isCut}}<p class="muted small">Each list shows its first ${MAX_ROWS} rows.</p>{{end}}
 </div>{{end}}
 `;
@@ -306,11 +311,11 @@ async function listOf(broker: Broker, title: string, fields: string): Promise<ob
   return { title, columns, rows };
 }
 
-async function targetsOf(broker: Broker): Promise<string[]> {
+async function targetsOf(broker: Broker, hasExchanges: boolean): Promise<string[]> {
   const exchanges = await broker.manage<{ name: string }[]>("GET", "exchanges/%2F");
   const lists = {
     queue: await broker.amqp.queues(),
-    exchange: exchanges,
+    exchange: hasExchanges ? exchanges : [],
     topic: await broker.kafka.topics(),
   };
   return Object.entries(lists).flatMap(([kind, list]) =>
@@ -342,10 +347,27 @@ async function change({ amqp, kafka }: Broker, sent: Record<string, string>): Pr
     : "No queue is bound for this message.";
 }
 
+/**
+ * Decides which halves of the broker the page shows. A broker with the version of only RabbitMQ or
+ * only Kafka, as an image gives it, stands in for that product. The other half appears once it is used.
+ */
+async function shownParts(
+  { amqp, kafka }: Broker,
+  { version, kafkaVersion }: BrokerSettings,
+): Promise<{ queues: boolean; topics: boolean }> {
+  const isRabbitMq = version !== undefined && kafkaVersion === undefined;
+  const isKafka = kafkaVersion !== undefined && version === undefined;
+  return {
+    queues: !isKafka || (await amqp.queues()).length > 0,
+    topics: !isRabbitMq || (await kafka.topics()).length > 0,
+  };
+}
+
 /** The page `/broker`. */
 export function brokerPage(
   running: () => Broker | undefined,
   endpoints: () => readonly Endpoint[],
+  settings: BrokerSettings,
 ): ConsolePage {
   return {
     ...BROKER.page,
@@ -358,15 +380,18 @@ export function brokerPage(
         const [broker, query] = [running(), c.url.searchParams];
         if (!broker) return c.text("The broker does not run.\n", 503);
         const [amqp, kafka] = endpoints().map(({ command }) => command);
-        const tabs = VIEWS.map((title) => ({ title, id: title.toLowerCase() }));
+        const shown = await shownParts(broker, settings);
+        const tabs = VIEWS.map((title) => ({ title, id: title.toLowerCase() }))
+          .filter(({ id }) => shown.queues || !Object.hasOwn(LISTS, id));
         const view = tabs.find(({ id }) => id === query.get("view"))?.id ?? "overview";
         const lists = Object.entries(LISTS[view] ?? {}).map((list) => listOf(broker, ...list));
         const page = {
           ...view === "overview" && await pageOf(broker, query, rates),
+          shown,
           is: { [view]: true },
           tabs: tabs.map((tab) => ({ ...tab, current: tab.id === view })),
           lists: await Promise.all(lists),
-          targets: view === "publish" && await targetsOf(broker),
+          targets: view === "publish" && await targetsOf(broker, shown.queues),
           sent: { to: "" },
           notice: noticeOf(query),
           tryQueue: amqp?.replace(" broker queues ", " broker produce --queue jobs hello "),

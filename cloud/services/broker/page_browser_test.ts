@@ -11,6 +11,23 @@ import { webConsole } from "../console/service.ts";
 const executable = findChromium();
 const MARKUP = "<b id=markup>order 7</b>";
 
+Deno.test("the broker's page leaves out the product that it does not stand in for", async () => {
+  const cases = [
+    [{ version: 4 }, ["Exchanges", "Live", "Queues"]],
+    [{ kafkaVersion: 4 }, ["Live", "Topics"]],
+    [{ version: 4, topics: { orders: 1 } }, ["Exchanges", "Live", "Queues", "Topics"]],
+  ] as const;
+  for (const [settings, titles] of cases) {
+    using folder = temporaryFolder();
+    const services = [brokerService({ port: 0, ...settings }), webConsole({ port: 0 })];
+    await using stack = new Stack(services, { dataDir: folder.path });
+    await stack.start();
+
+    const html = await (await fetch(`${services[1]!.endpoints[0]!.url}broker`)).text();
+    assertEquals(html.match(/(?<=>)(?:Exchanges|Live|Queues|Topics)(?=<)/g), [...titles]);
+  }
+});
+
 Deno.test(
   "the broker's page follows a topic, shows lag, and sends dead letters again (needs Chromium)",
   // The WebSocket to the browser ends with the browser.

@@ -24,5 +24,9 @@ export function brokerService(options: BrokerServiceOptions = {}): Service {
 }
 
 class BrokerService extends DriverService<BrokerSettings, BrokerSnapshot, OpenBroker> {
-  readonly page: ConsolePage = brokerPage(() => this.server?.broker, () => this.endpoints);
+  readonly page: ConsolePage = brokerPage(
+    () => this.server?.broker,
+    () => this.endpoints,
+    this.options,
+  );
 }
