@@ -1,23 +1,33 @@
 /** The template and styles that the pages of both databases share. */
+import { COLUMN_FORM } from "./_column_form.ts";
 import { IMPORT } from "./_csv_import.ts";
 import { NEW_TABLE } from "./_new_table.ts";
 import { DIAGRAM } from "./_schema_diagram.ts";
-import { GRID, tableTemplate } from "./grid.ts";
+import { GRID } from "./grid.ts";
 import { liveTemplate } from "./live_view.ts";
 import { SQL_STYLE, SQL_VIEW } from "./_sql_view.ts";
 import { copyTemplate } from "./workspace.ts";
 
-const STRUCTURE = `<div class="scrolls" tabindex="0">
-{{- if .structure.rows}}<section class="panel" aria-label="Columns">${
-  tableTemplate("structure", ".structure")
-}</section>{{end}}
+const COLUMNS = `<div class="table-wrap" tabindex="0"><table class="cells" id="structure">
+<thead><tr>{{if .addColumn}}<th scope="col"><span class="sr">Actions</span></th>{{end}}{{range .structure.columns}}<th scope="col">{{.}}</th>{{end}}</tr></thead>
+<tbody>{{range $at, $cells := .structure.rows}}<tr>
+{{- if $.addColumn}}<td class="action"><a href="{{index $.columnLinks $at}}" aria-label="Edit {{(index . 0).text}}">Edit</a></td>{{end}}
+{{- range .}}<td>{{.text}}</td>{{end}}</tr>{{end}}</tbody></table></div>
+{{- with .addColumn}}<p class="pager"><a class="button" id="add-column" href="{{.}}">Add column</a></p>{{end}}`;
+
+const CATALOG = `<div class="row toolbar"><nav class="tabs" id="lists" aria-label="Lists">
+{{- range .lists}}<a href="{{.link}}"{{if .current}} aria-current="true"{{end}}>{{.title}}</a>{{end}}</nav>
+<span class="muted small push">Read-only</span></div>${GRID}`;
+
+const STRUCTURE = `<div class="scrolls" tabindex="0">${COLUMN_FORM}
+{{- if or .structure.rows .addColumn}}<section class="panel" aria-label="Columns">${COLUMNS}</section>{{end}}
 {{- range .sections}}<section class="orm-section"><h3>{{.title}}</h3><ul>{{range .lines}}<li class="code" data-sql>{{.}}</li>{{end}}</ul></section>{{end}}
 {{- if .structure.sql}}<details class="orm-section" {{if not .sections}}open{{end}}><summary>Definition</summary><pre class="value" id="definition" tabindex="0" data-sql>{{.structure.sql}}</pre></details>{{end}}
 </div>`;
 
 const TABLES = `<div class="columns">
 <nav class="sidebar" id="tables" aria-label="Tables, views and functions">
-<input class="field" type="search" id="find-table" placeholder="Find a table" aria-label="Find a table">
+<p><input class="field" type="search" id="find-table" placeholder="Find a table" aria-label="Find a table"></p>
 <a class="item" id="create-table" href="{{.links.create}}" {{if .draft}}aria-current="true"{{end}}>+ New table</a>
 {{- range .groups}}<h2>{{.title}} · {{.count}}</h2><ul>
 {{- range .objects}}<li><a class="item" href="{{.link}}" title="{{.name}}" {{if .current}}aria-current="true"{{end}}>{{.name}}</a></li>{{end}}</ul>
@@ -26,7 +36,7 @@ const TABLES = `<div class="columns">
 <section class="column" aria-labelledby="rows-title">
 <div class="row toolbar"><h2 id="rows-title">{{if .draft}}New table{{else}}{{or .table "Rows"}}{{end}}</h2>
 {{- if .links.export}}<p class="tabs"><a href="{{.links.rows}}"{{if .grid}} aria-current="page"{{end}}>Rows</a><a href="{{.links.rows}}&amp;view=structure"{{if .structure}} aria-current="page"{{end}}>Structure</a></p>
-<p class="row push"><span class="muted small">Download</span><a class="button plain" href="{{.links.export}}&amp;format=csv">CSV</a> <a class="button plain" href="{{.links.export}}&amp;format=spreadsheet" title="CSV in which no text is run as a formula">Spreadsheet</a> <a class="button plain" href="{{.links.export}}&amp;format=json">JSON</a></p>
+<p class="row push"><span class="muted small wide">Download</span><a class="button plain" href="{{.links.export}}&amp;format=csv">CSV</a> <a class="button plain" href="{{.links.export}}&amp;format=spreadsheet" title="CSV in which no text is run as a formula">Spreadsheet</a> <a class="button plain" href="{{.links.export}}&amp;format=json">JSON</a></p>
 {{- end}}</div>
 {{- if .draft}}${NEW_TABLE}
 {{- else if .structure}}${STRUCTURE}
@@ -58,8 +68,8 @@ export function templateWith(extra: string): string {
 </div>
 {{if .problem}}<p class="banner" role="alert">{{.problem}}</p>{{end}}
 {{if .done}}<p class="banner done" role="status">{{.done}}</p>{{end}}
-{{- if .is.tables}}${TABLES}{{else if .is.sql}}${SQL_VIEW}{{end}}
-{{- if or .reports (not (or .is.tables .is.sql))}}<div class="scrolls" tabindex="0">
+{{- if .is.tables}}${TABLES}{{else if .is.sql}}${SQL_VIEW}{{else if .is.catalog}}${CATALOG}{{end}}
+{{- if or .reports (not (or .is.tables .is.sql .is.catalog))}}<div class="scrolls" tabindex="0">
 {{- if .is.diagram}}${DIAGRAM}
 {{- else if .is.import}}${IMPORT}
 {{- else if .is.live}}${liveTemplate("{{.path}}")}{{end}}
@@ -72,6 +82,8 @@ export const STYLE: string = `${SQL_STYLE}
 #databases select { max-width: 180px; min-height: 30px; padding: 3px 6px; font-size: 13px; }
 .panel:has(#structure) { padding-top: 0; }
 #structure td:last-child { min-width: 160px; white-space: normal; }
+#structure .action { width: 1%; font-family: inherit; }
+#column-form .banner { white-space: pre-line; }
 #new-table { align-content: start; }
 .draft-column { padding-top: 12px; border-top: 1px solid var(--line); }
 .orm-section h3 { margin-bottom: 4px; font-size: 13px; }
@@ -85,4 +97,13 @@ export const STYLE: string = `${SQL_STYLE}
 .diagram .name { font-weight: 700; }
 .diagram title + rect + .name { fill: var(--accent); font-size: 13px; }
 .diagram .type { fill: var(--muted); text-anchor: end; }
+@media (max-width: 860px) {
+  #databases select { max-width: 130px; }
+  #tables { display: flex; align-items: center; padding: 0 14px 0 0; overflow-x: auto; scrollbar-width: thin; }
+  #tables > * { flex: none; flex-wrap: nowrap; width: auto; margin: 0; }
+  #tables > p { position: sticky; left: 0; width: 140px; padding: 6px 6px 6px 14px; background: var(--panel); }
+  #tables li { max-width: 60vw; }
+  /* The list of tables marks the name. */
+  #rows-title:has(+ .tabs) { display: none; }
+}
 `;

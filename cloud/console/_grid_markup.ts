@@ -10,7 +10,8 @@ export function tableTemplate(id: string, source: string): string {
 <tbody>{{range ${source}.rows}}<tr>{{range .}}<td>${CELL}</td>{{end}}</tr>{{end}}</tbody></table></div>`;
 }
 
-const ROW_FORM = `<form class="form opened" id="row" method="post" action="{{.action}}">
+const ROW_FORM =
+  `<form class="form opened{{if .isWide}} large{{end}}" id="row" method="post" action="{{.action}}">
 <div class="panel-head"><h3>{{.title}}</h3><a class="button plain" id="close" href="{{.close}}">Close</a></div>
 {{- range $index, $field := .fields}}<div>
 {{- if .isEditable}}<label><span>{{.name}} <span class="code">{{.type}}</span></span>
@@ -20,6 +21,7 @@ const ROW_FORM = `<form class="form opened" id="row" method="post" action="{{.ac
 {{.text}}</textarea>{{end}}</label><input type="hidden" name="was{{$index}}" value="{{.was}}">
 {{- if .isNullable}}<label class="check"><input type="checkbox" name="null{{$index}}" {{if .isNull}}checked{{end}}> NULL</label>{{end}}
 {{- else}}<p class="muted small">{{.name}} <span class="code">{{.type}}</span></p>{{if not .isJson}}<pre class="value" tabindex="0">${CELL}</pre>{{end}}{{end}}
+{{- with .wholeLink}}<a class="button whole" href="{{.}}">Edit the whole value</a>{{end}}{{with .note}}<p class="muted small">{{.}}</p>{{end}}
 {{- if .isJson}}<div class="value" data-json tabindex="0">{{.text}}</div>{{end}}</div>
 {{- end}}
 <div class="row">{{if .canSave}}<button class="button primary" name="do" value="save">Save</button>{{end}}
@@ -29,7 +31,8 @@ const ROW_FORM = `<form class="form opened" id="row" method="post" action="{{.ac
 </form>`;
 
 const TOOLS = `<div class="row toolbar">
-{{- if .filterable}}<form class="row" id="filter" action="{{.path}}">{{range .kept}}${HIDDEN}{{end}}
+{{- if .filterable}}<button class="button" type="button" id="show-filter" aria-controls="filter" hidden>Filter</button>
+<form class="row" id="filter" action="{{.path}}">{{range .kept}}${HIDDEN}{{end}}
 <select class="field" name="where" aria-label="Column">{{range .filterable}}<option value="{{.}}">{{.}}</option>{{end}}</select>
 <select class="field" name="is" aria-label="Comparison">{{range .operators}}<option>{{.}}</option>{{end}}</select>
 <input class="field code" name="value" aria-label="Value" placeholder="Value" autocomplete="off"><button class="button">Add filter</button></form>{{end}}
@@ -68,6 +71,7 @@ export const GRID_STYLE: string = `
 .data-grid { display: flex; flex-direction: column; flex: 1; min-height: 0; }
 .data-grid > .banner { border-radius: 0; white-space: pre-line; }
 .data-grid .beside { display: flex; flex: 1; min-height: 0; }
+#show-filter { display: none; }
 #filter { flex: 0 1 500px; }
 #filter select, #pager select { flex: 0 1 auto; width: auto; max-width: 150px; }
 #filter input { flex-basis: 90px; }
@@ -102,9 +106,12 @@ export const GRID_STYLE: string = `
 .opened .panel-head { flex-wrap: nowrap; margin: 0; overflow-wrap: anywhere; }
 .opened h3 { font-size: 14px; }
 .opened textarea { field-sizing: content; max-height: 300px; }
-.opened [data-json] { margin-top: 6px; }
+.opened pre.value { max-height: 240px; }
+.opened.large { flex-basis: 70%; }
+.opened [data-json], .opened .whole { margin-top: 6px; }
 .cell-editor { position: fixed; z-index: 6; display: grid; gap: 6px; grid-template-columns: minmax(0, 1fr); padding: 6px; background: var(--panel); border: 1px solid var(--line-strong); border-radius: 8px; box-shadow: var(--lift); }
 .cell-editor textarea { field-sizing: content; max-height: 240px; resize: none; }
+.cell-editor.large textarea { field-sizing: fixed; height: 60vh; max-height: none; }
 .cell-editor .suggestions { position: static; width: auto; max-height: 220px; padding: 0; border: 0; box-shadow: none; }
 .cell-editor .suggestions .code { flex: none; max-width: 100%; }
 .cell-editor .suggestions .muted { flex: 1; overflow: hidden; text-overflow: ellipsis; white-space: nowrap; }
@@ -113,5 +120,8 @@ export const GRID_STYLE: string = `
 @media (max-width: 860px) {
   .data-grid .beside { flex-direction: column-reverse; }
   .sheet { flex: none; max-height: 70vh; }
-  .opened { flex: none; border-left: 0; border-bottom: 1px solid var(--line); scroll-margin-top: 64px; }
+  #show-filter { display: inline-flex; }
+  #show-filter[aria-expanded="false"] + #filter { display: none; }
+  #filter { order: 1; flex-basis: 100%; }
+  .opened, .opened.large { flex: none; border-left: 0; border-bottom: 1px solid var(--line); scroll-margin-top: 64px; }
 }`;

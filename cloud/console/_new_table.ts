@@ -21,7 +21,7 @@ export const NEW_TABLE: string =
 const SPARE_COLUMNS = 3;
 const MAX_COLUMNS = 200;
 /** The first is the type of a key that numbers itself. */
-const TYPES = {
+export const TYPES = {
   postgres: [
     "bigserial",
     "text",
@@ -88,7 +88,8 @@ export function describeDraft(view: DatabaseView, draft: Draft, all: DatabaseObj
   return { ...draft, types: TYPES[view.dialect], tables };
 }
 
-function definitionOf(column: DraftColumn, all: readonly DatabaseObject[]): string {
+/** Writes a column in SQL. `all` has the table that it refers to. */
+export function definitionOf(column: DraftColumn, all: readonly DatabaseObject[]): string {
   const target = all.find(({ name }) => name === column.target);
   if (column.target !== "" && target === undefined) {
     throw new Error(`There is no table ${column.target}.`);

@@ -13,11 +13,13 @@ import {
   withSpareColumns,
 } from "./_new_table.ts";
 import { describeDiagram } from "./_schema_diagram.ts";
+import { changeColumn, describeColumnForm } from "./_column_form.ts";
 import { complete } from "./_completion.ts";
 import { describeError, runAlone, runInSession } from "./_statement_runs.ts";
 import { formatDuration } from "./format.ts";
 import { SessionError, TabSessions } from "./tab_sessions.ts";
 import {
+  catalogSource,
   type DatabaseObject,
   type DatabaseView,
   quoteName,
@@ -30,6 +32,7 @@ import { exportRows, isExportFormat } from "./export_rows.ts";
 import {
   cellsOf,
   describeGrid,
+  type GridSource,
   mountGrid,
   type Refusal,
   selectionOf,
@@ -111,6 +114,48 @@ class Visit {
     );
   }
 
+  /** Returns the list of the catalog that the URL names, or else the first. */
+  #listSource(): GridSource {
+    const lists = this.view.catalog!;
+    const list = lists.find(({ title }) => title.toLowerCase() === this.c.query("list"));
+    const linkTo = (name: string) => this.link([["table", name], ["view", "structure"]]);
+    return catalogSource(this.view, list ?? lists[0]!, linkTo);
+  }
+
+  /** Returns the source of the grid that the URL shows. */
+  async gridSource(): Promise<GridSource> {
+    const isCatalog = this.view.catalog !== undefined && this.c.query("view") === "catalog";
+    return isCatalog ? this.#listSource() : await this.source();
+  }
+
+  async #describeCatalog(): Promise<Data> {
+    const source = this.#listSource();
+    return {
+      lists: this.view.catalog!.map(({ title }) => ({
+        title,
+        link: this.link([["view", "catalog"], ["list", title.toLowerCase()]]),
+        current: title === source.name,
+      })),
+      grid: await describeGrid(source, this.page.path, this.c.url.searchParams),
+    };
+  }
+
+  /** Returns the links to the forms of a table's columns, and the form that the URL asks for. */
+  #describeColumnForms(table: string, structure: Structure, refusal: Refusal | undefined): Data {
+    const linkTo = (column: string, route = "") =>
+      this.link([["table", table], ["view", "structure"], ["column", column]], route);
+    const chosen = this.c.query("column");
+    return {
+      addColumn: linkTo(""),
+      columnLinks: structure.columns.map(({ name }) => linkTo(name)),
+      columnForm: chosen !== undefined && {
+        ...describeColumnForm(this.view, structure, chosen, refusal?.sent),
+        action: linkTo(chosen, "/column"),
+        problem: refusal?.message,
+      },
+    };
+  }
+
   async #describeTables(data: Data, refusal: Refusal | undefined): Promise<void> {
     const { view, c } = this;
     const all = await view.objects();
@@ -138,8 +183,12 @@ class Visit {
       });
     }
     if (object.kind === "function" || c.query("view") === "structure") {
-      data["structure"] = describeStructure(await view.structure(object));
+      const structure = await view.structure(object);
+      data["structure"] = describeStructure(structure);
       data["sections"] = object.kind === "function" ? [] : await view.sections(object);
+      if (object.kind === "table") {
+        Object.assign(data, this.#describeColumnForms(object.name, structure, refusal));
+      }
       return;
     }
     const search = new URLSearchParams(c.url.searchParams);
@@ -164,6 +213,7 @@ class Visit {
       "Tables",
       "SQL",
       "Diagram",
+      ...view.catalog ? ["Catalog"] : [],
       "Import",
       ...view.reports ? ["Sessions", "Live"] : [],
     ];
@@ -203,6 +253,7 @@ class Visit {
       }
       if (tab === extraView?.title.toLowerCase()) data["extra"] = await extraView.describe(c);
       if (tab === "diagram") data["diagram"] = await this.#describeDiagram();
+      if (tab === "catalog") Object.assign(data, await this.#describeCatalog());
       if (tab === "tables") await this.#describeTables(data, refusal);
     } catch (error) {
       data["problem"] = describeError(error);
@@ -234,6 +285,23 @@ async function takeDraft(
   } catch (error) {
     const problem = describeError(error);
     return await show(c, { draft: { ...describeDraft(view, draft, all), problem } });
+  }
+}
+
+/** Changes a column, or shows its form again with what is wrong. */
+async function takeColumn(
+  visit: Visit,
+  show: (c: Context, more: object, refusal: Refusal) => Promise<Response>,
+): Promise<Response> {
+  const { view, c } = visit;
+  const sent = await c.req.formData();
+  try {
+    const table = c.query("table") ? await visit.chosen() : undefined;
+    if (table?.kind !== "table") throw new Error("There is no such table.");
+    await changeColumn(view, table, c.query("column", ""), sent);
+    return c.redirect(visit.link([["table", table.name], ["view", "structure"]]), 303);
+  } catch (error) {
+    return await show(c, {}, { sent, message: describeError(error) });
   }
 }
 
@@ -270,9 +338,10 @@ export function databasePage(
     console.get("/", (c) => show(c, {}));
     console.get("/create", (c) => show(c, {}));
     console.post("/create", whileOpen((visit) => takeDraft(visit, show)));
+    console.post("/column", whileOpen((visit) => takeColumn(visit, show)));
     mountGrid(
       console,
-      (c) => visitOf(c)?.source() ?? Promise.reject(new Error(NOT_OPEN)),
+      (c) => visitOf(c)?.gridSource() ?? Promise.reject(new Error(NOT_OPEN)),
       (c, refusal) => show(c, {}, refusal),
     );
     page.extraView?.mount?.(console, show);

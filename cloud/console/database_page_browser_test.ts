@@ -1,4 +1,4 @@
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertLess } from "@std/assert";
 import { Chromium, findChromium } from "../../_internal/testing/browser.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { until } from "../../_internal/testing/until.ts";
@@ -189,7 +189,97 @@ Deno.test("a day's work in the console (needs Chromium)", {
       await user.sees("#diagram", /sales \(shop\) refers to shops/);
       await user.findsItTidy();
     });
+
+    await t.step(`/${path} adds, renames and drops a column`, async () => {
+      await page.navigate(`${url}${path}?table=goals&view=structure`);
+      await user.follows("#add-column");
+      await user.follows("[value=save]", { "[name=name]": "player", "[name=default]": "'a'" });
+      await user.sees("#error", /already exists|duplicate column/);
+      await user.findsItTidy();
+      await user.follows("[value=save]", { "[name=name]": "kind" });
+      await user.follows("#structure [href*=kind]");
+      await user.follows("[value=save]", { "[name=name]": `"${MARKUP}` });
+      await user.sees("#structure tbody", /Edit"<b id=markup>textyes'a'/i);
+      await user.follows("#structure [href*=markup]");
+      await user.follows("[value=drop]");
+      await user.sees("#structure tbody tr:last-child", /^Editplayer/);
+    });
   }
+
+  await t.step("PostgreSQL changes a column completely or not at all", async () => {
+    await using client = await PostgresConnection.connect(sql.endpoints[0]!.loginUrl!);
+    await client.script(`CREATE TABLE codes (code text DEFAULT E'a\\nb');
+      INSERT INTO codes VALUES ('123')`);
+    await page.navigate(`${url}sql?table=codes&view=structure&column=code`);
+    await user.clicks("[name=required]");
+    await user.follows("[value=save]");
+    await user.follows("#structure a");
+    await user.follows("[value=save]", { "[name=type]": "varchar(2)", "[name=default]": "7" });
+    await user.sees("#error", /too long/);
+    await user.sees("#structure tbody", /^Editcodetextno'a\nb'::text$/);
+    await user.follows("[value=save]", { "[name=type]": "int", "[name=using]": "code::int" });
+    await user.sees("#structure tbody", /^Editcodeintegerno7$/);
+    assertEquals((await client.query("TABLE codes")).rows, [{ code: 123 }]);
+  });
+
+  await t.step("a long value is edited in its cell and in its row's form", async () => {
+    await using client = await PostgresConnection.connect(sql.endpoints[0]!.loginUrl!);
+    await client.script(`CREATE TABLE books (body text, scan text);
+      INSERT INTO books VALUES (repeat('word ', 21000), repeat('scan ', 1000001))`);
+    await page.navigate(`${url}sql?table=books`);
+    await press("#rows tbody td:nth-child(2)");
+    await user.presses("Enter");
+    await page.waitFor(find(".cell-editor.large"));
+    await user.types("Start ");
+    await user.presses("Tab");
+    await user.sees("#grid-status", /Saved body/);
+    await user.presses("Enter");
+    await user.sees("#grid-status", /over 5,000,000 characters/);
+
+    await user.follows("#rows td a");
+    await user.follows(".whole");
+    await page.evaluate(`${find("[name=text0]")}.value += "end"`);
+    await user.follows("[value=save]");
+    assertEquals((await client.query("SELECT body, length(scan) FROM books")).rows, [
+      { body: `Start ${"word ".repeat(21_000)}end`, length: 5_000_005 },
+    ]);
+    await client.script("DROP TABLE books");
+  });
+
+  await t.step("PostgreSQL lists functions, roles and policies", async () => {
+    await using client = await PostgresConnection.connect(sql.endpoints[0]!.loginUrl!);
+    await client.script(`CREATE ROLE staff; CREATE ROLE "${MARKUP}" LOGIN IN ROLE staff;
+      CREATE FUNCTION "${MARKUP}"(int) RETURNS bool STABLE SECURITY DEFINER LANGUAGE sql AS 'SELECT $1 > 41';
+      CREATE POLICY "${MARKUP}" ON fines FOR SELECT TO staff USING (player > 2);
+      ALTER TABLE goals ENABLE ROW LEVEL SECURITY`);
+    await user.follows("[href*='view=catalog']");
+    await user.sees(
+      "#rows tbody",
+      /^Open"<b id=markup>"\(integer\)booleansqlstabledefinerpostgres$/,
+    );
+    await user.follows(".follow");
+    await user.sees("#definition", /\$1 > 41/);
+
+    await page.navigate(`${url}sql?view=catalog&list=roles`);
+    await user.follows("#filter button", { "[name=where]": "Member of", "[name=value]": "staff" });
+    await user.sees("#rows tbody", /^Open<b id=markup>truefalsestaff(false){4}NULLNULL$/);
+    await user.follows("#lists [href*=policies]");
+    await user.sees(
+      "#rows tbody tr",
+      /fines<b id=markup>disabledSELECTstaffpermissive\(player > 2\)/,
+    );
+    await user.sees("#rows tbody tr + tr", /^OpengoalsNULLenabled/);
+    assertEquals(await page.evaluate(find("#add, [data-row]")), null);
+  });
+
+  await t.step("on a phone, the rows start in the upper half of the screen", async () => {
+    await page.resize(420, 700);
+    await page.navigate(`${url}sql?table=shops`);
+    assertLess(await page.evaluate("rows.tBodies[0].getBoundingClientRect().top"), 350);
+    await user.clicks("#show-filter");
+    assertEquals(await page.evaluate("filter.checkVisibility()"), true);
+    await user.findsItTidy();
+  });
 
   await t.step("PostgreSQL's cells have pickers, and keep a value that is refused", async () => {
     await using client = await PostgresConnection.connect(sql.endpoints[0]!.loginUrl!);

@@ -110,6 +110,17 @@ export interface Report extends Grid {
   readonly hasActions: boolean;
 }
 
+/** A read-only list from the system catalogs. Its first two columns identify a row. */
+export interface CatalogList {
+  readonly title: string;
+  /** Expressions by the names of their columns. */
+  readonly columns: Readonly<Record<string, string>>;
+  /** The part of the query that follows `FROM`. */
+  readonly from: string;
+  /** The column that names a table or a function. */
+  readonly objectColumn?: string;
+}
+
 /** An open database as its page uses it. */
 export interface DatabaseView {
   readonly dialect: "postgres" | "sqlite";
@@ -117,6 +128,7 @@ export interface DatabaseView {
   readonly command: string;
   /** Its name, and all databases of its server, if that has several. */
   readonly database?: string;
+  readonly catalog?: readonly CatalogList[];
   databases?(): Promise<string[]>;
   objects(): Promise<DatabaseObject[]>;
   /** The names of all columns, for completion. */
@@ -167,6 +179,45 @@ function conditionOf(view: DatabaseView, { column, operator, value }: Filter): s
   if (!/^\w/.test(operator)) return `${name} ${operator} ${view.literal(value)}`;
   const pattern = `${operator === "contains" ? "%" : ""}${value.replace(/[!%_]/g, "!$&")}%`;
   return `lower(CAST(${name} AS text)) LIKE lower(${view.literal(pattern)}) ESCAPE '!'`;
+}
+
+function whereOf(view: DatabaseView, filters: readonly Filter[]): string {
+  if (filters.length === 0) return "";
+  return `WHERE ${filters.map((filter) => conditionOf(view, filter)).join(" AND ")}`;
+}
+
+/** Returns a list as a grid's source. `linkTo` makes the address of a table or a function. */
+export function catalogSource(
+  view: DatabaseView,
+  { title, columns, from, objectColumn }: CatalogList,
+  linkTo: (object: string) => string,
+): GridSource {
+  const outputs = Object.entries(columns).map(([name, value]) => `${value} AS ${quoteName(name)}`);
+  const sql = `(SELECT ${outputs} FROM ${from}) AS list`;
+  const select = async (list: string, filters: readonly Filter[], rest = ""): Promise<Rows> => {
+    const query = `SELECT ${list} FROM ${sql} ${whereOf(view, filters)} ${rest}`;
+    return (await view.read({ name: title, sql, kind: "view" }, query)).rows;
+  };
+
+  return {
+    name: title,
+    columns: Object.keys(columns).map((name, at) => ({
+      name,
+      operators: OPERATORS,
+      isSortable: true,
+      ...name === objectColumn && { linkOf: (cells) => linkTo(String(cells[at])) },
+    })),
+    async read({ filters, sort, isDescending, limit, offset }) {
+      const first = sort === undefined ? "" : `${quoteName(sort)}${isDescending ? " DESC" : ""},`;
+      const rows = await select(
+        "*",
+        filters,
+        `ORDER BY ${first} 1, 2 LIMIT ${limit} OFFSET ${offset}`,
+      );
+      return rows.map((cells) => ({ cells }));
+    },
+    count: async (filters) => Number((await select("count(*)", filters))[0]),
+  };
 }
 
 /** A part of a row's ID. Its first letter keeps its type, which SQLite needs to find the row again. */
@@ -230,13 +281,11 @@ export async function tableSource(
   const names = columns.map(({ name }) => name);
   const key = (rowKey.length > 0 ? rowKey : primaryKey).map(quoteName);
   const table = object.sql;
-  const where = (filters: readonly Filter[]): string =>
-    filters.length > 0 ? `WHERE ${filters.map((one) => conditionOf(view, one)).join(" AND ")}` : "";
   const whereAndOrder = ({ filters, sort, isDescending }: Selection): string => {
     // Equal values keep the table's order: a second column would keep an index from giving the order.
     const order = (sort === undefined ? primaryKey : [sort])
       .map((name) => `${table}.${quoteName(name)}${isDescending ? " DESC" : ""}`).join(", ");
-    return `${where(filters)} ${order && `ORDER BY ${order}`}`;
+    return `${whereOf(view, filters)} ${order && `ORDER BY ${order}`}`;
   };
   const hasIds = (ids: readonly string[]): string => {
     const keys = ids.map((id) =>
@@ -290,7 +339,8 @@ export async function tableSource(
     scan: (selection) => view.scan(object, `SELECT * FROM ${table} ${whereAndOrder(selection)}`),
     async count(filters) {
       return Number(
-        (await view.read(object, `SELECT count(*) FROM ${table} ${where(filters)}`)).rows[0],
+        (await view.read(object, `SELECT count(*) FROM ${table} ${whereOf(view, filters)}`))
+          .rows[0],
       );
     },
     async referrals({ cells }) {

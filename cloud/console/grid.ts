@@ -1,7 +1,7 @@
 /**
  * The data grid: pages of rows that can be sorted, filtered, opened, edited, added and deleted. Its whole
- * state is in the URL: `sort`, `desc`, `page`, `size`, `row`, `hide` for each hidden column, and
- * `where`, `is` and `value` for each filter.
+ * state is in the URL: `sort`, `desc`, `page`, `size`, `row`, `whole` for the row's long field,
+ * `hide` for each hidden column, and `where`, `is` and `value` for each filter.
  */
 import { createHash } from "node:crypto";
 import { isJson } from "../../_internal/is_json.ts";
@@ -87,8 +87,15 @@ export interface GridSource {
 const PAGE_SIZES = [25, 100, 500];
 const DEFAULT_PAGE_SIZE = 100;
 const MAX_CELL_CHARACTERS = 300;
+/** A row's form shows this much of each value, and a longer one only on request. */
 const MAX_FIELD_CHARACTERS = 100_000;
+const MAX_EDITED_CHARACTERS = 5_000_000;
 const MAX_FORM_BYTES = 4 * 2 ** 20;
+/** A form takes up to nine bytes for a character. */
+const MAX_EDIT_BYTES = MAX_FORM_BYTES + 9 * MAX_EDITED_CHARACTERS;
+const TOO_LONG = `Values of over ${
+  formatNumber(MAX_EDITED_CHARACTERS)
+} characters cannot be edited here.`;
 const FILTER_NAMES = ["where", "is", "value"];
 
 /** Returns a value as text. Bytes that are not text become escapes. */
@@ -182,14 +189,27 @@ export function filterParameters(filters: readonly Filter[]): [string, string][]
   ]);
 }
 
-/** Describes a row's form. After a refusal, `sent` has what the user typed. */
-function describeRow(source: GridSource, row: GridRow | undefined, sent?: FormData): object {
+/**
+ * Describes a row's form.
+ *
+ * @param whole The column whose value is shown although it is long, and the address that asks for that.
+ * @param sent What the user typed, after a refusal.
+ */
+function describeRow(
+  source: GridSource,
+  row: GridRow | undefined,
+  whole: { column: string | null; linkTo(column: string): string },
+  sent?: FormData,
+): object {
   const fields = source.columns.map((column, at) => {
     const value = row ? row.cells[at] : "";
-    const text = textOf(value, MAX_FIELD_CHARACTERS);
-    const isEditable = source.write !== undefined && column.editable !== "never" &&
-      (row === undefined || (row.id !== undefined && !row.isFixed && !column.editable)) &&
-      text.length <= MAX_FIELD_CHARACTERS;
+    const isTooLong = textOf(value, MAX_EDITED_CHARACTERS).length > MAX_EDITED_CHARACTERS;
+    const maxLength = column.name === whole.column && !isTooLong ? Infinity : MAX_FIELD_CHARACTERS;
+    const text = textOf(value, maxLength);
+    const isWritable = source.write !== undefined && column.editable !== "never" &&
+      (row === undefined || (row.id !== undefined && !row.isFixed && !column.editable));
+    const isEditable = isWritable && text.length <= maxLength;
+
     const typed = String(sent?.get(`text${at}`) ?? text);
     const placeholder = row === undefined && column.isNullable !== undefined ? "Default" : "";
     const options = column.choices && [...new Set([text, ...column.choices])]
@@ -200,6 +220,8 @@ function describeRow(source: GridSource, row: GridRow | undefined, sent?: FormDa
       isNullable: column.isNullable,
       isEditable,
       options,
+      wholeLink: isWritable && !isEditable && !isTooLong && whole.linkTo(column.name),
+      note: isWritable && isTooLong && TOO_LONG,
       isReference: column.search !== undefined && !/[\r\n]/.test(typed),
       text: typed,
       isNull: sent && isEditable ? sent.has(`null${at}`) : value === null,
@@ -233,7 +255,7 @@ export async function describeGrid(
   const without = (...names: string[]): [string, string][] =>
     [...search].filter(([name]) => !names.includes(name));
   const link = (dropped: string[], added: [string, string][] = [], route = ""): string =>
-    `${path}${route}?${new URLSearchParams([...without("row", ...dropped), ...added])}`;
+    `${path}${route}?${new URLSearchParams([...without("row", "whole", ...dropped), ...added])}`;
   const page = Number(/^[1-9]\d{0,8}$/.exec(search.get("page") ?? "")?.[0] ?? 1);
   const { filters, sort, isDescending } = selectionOf(source, search);
   const size = pageSizeOf(search);
@@ -257,6 +279,10 @@ export async function describeGrid(
   const hidden = search.getAll("hide").filter((name) =>
     source.columns.some((column) => column.name === name)
   );
+  const whole = {
+    column: search.get("whole"),
+    linkTo: (column: string) => `${link([], [["row", wanted!], ["whole", column]])}#row`,
+  };
   const filterable = source.columns.filter(({ operators }) => operators);
   return {
     name: source.name,
@@ -271,10 +297,10 @@ export async function describeGrid(
     hideable: source.columns.map(({ name }) => ({ name, isHidden: hidden.includes(name) })),
     hiddenCount: hidden.length,
     keptByColumns: without("hide"),
-    keptByPager: without("row", "page", "size"),
+    keptByPager: without("row", "whole", "page", "size"),
     problem,
     isUnread: read === undefined,
-    kept: without("row", "page"),
+    kept: without("row", "whole", "page"),
     filterable: filterable.map(({ name }) => name),
     operators: [...new Set(filterable.flatMap(({ operators }) => operators!))],
     chips: filters.map((filter) => ({
@@ -316,9 +342,10 @@ export async function describeGrid(
     next: found.length > size && pageLink(page + 1),
     add: source.write && `${link([], [["row", "new"]])}#row`,
     opened: (opened ?? (wanted === "new" && source.write)) && {
-      ...describeRow(source, opened, refusal?.sent),
+      ...describeRow(source, opened, whole, refusal?.sent),
+      isWide: whole.column !== null,
       referrals,
-      action: link([], [["row", wanted!]], "/row"),
+      action: `${path}/row?${search}`,
       close: link([]),
     },
   };
@@ -352,8 +379,8 @@ async function readCell(source: GridSource, c: Context): Promise<object> {
   const row = await source.get?.(idOf(c.query("row")));
   if (row === undefined) throw new Error("This row is gone.");
   const value = row.cells[source.columns.findIndex(({ name }) => name === c.query("column"))];
-  const text = textOf(value, MAX_FIELD_CHARACTERS);
-  if (text.length > MAX_FIELD_CHARACTERS) throw new Error("This value is too long to edit here.");
+  const text = textOf(value, MAX_EDITED_CHARACTERS);
+  if (text.length > MAX_EDITED_CHARACTERS) throw new Error(TOO_LONG);
   return { text };
 }
 
@@ -405,7 +432,7 @@ export function mountGrid(
     sourceOf(c).then((source) => work(source, c)).catch((error) => ({ problem: reasonOf(error) }))
       .then((body) => c.json(body, 200, { "cache-control": "no-store" }));
   console.get("/cell", asJson(readCell));
-  console.post("/cell", asJson(writeCells), { maxBodyBytes: MAX_FORM_BYTES });
+  console.post("/cell", asJson(writeCells), { maxBodyBytes: MAX_EDIT_BYTES });
   const consequences = asJson(async (source, c) => {
     const ids = (await c.req.json() as unknown[]).map(idOf);
     return { sentences: ids.length > 0 && await source.consequences?.(ids) || [] };
@@ -430,10 +457,11 @@ export function mountGrid(
       }
       const search = new URLSearchParams(c.url.searchParams);
       search.delete("row");
+      search.delete("whole");
       return c.redirect(`${console.path}?${search}`, 303);
     };
   const saveRow = asForm((source, sent, c) => change(source, c.query("row", ""), sent));
   const deleteChosen = asForm((source, sent) => deleteRows(source, sent.getAll("row").map(idOf)));
-  console.post("/row", saveRow, { maxBodyBytes: MAX_FORM_BYTES });
+  console.post("/row", saveRow, { maxBodyBytes: MAX_EDIT_BYTES });
   console.post("/rows", deleteChosen, { maxBodyBytes: MAX_FORM_BYTES });
 }

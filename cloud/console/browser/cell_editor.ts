@@ -21,7 +21,7 @@ export interface Editing {
   cell: HTMLElement;
   column: Column;
   value: string | null;
-  /** The character that the user has typed on the cell, which replaces its text. */
+  /** The character that the user has typed on the cell, which replaces a short text. */
   typed: string | undefined;
   /** Finds the rows that a foreign key can refer to. */
   search(text: string, signal: AbortSignal): Promise<Choice[]>;
@@ -32,6 +32,9 @@ export interface Editing {
 }
 
 const MIN_WIDTH = 300;
+/** A longer value gets a large editor, and is not selected, so that one key cannot replace it. */
+const MAX_SHORT_CHARACTERS = 1_000;
+const LARGE_WIDTH = 760;
 const MARGIN = 8;
 const SEARCH_DELAY_MS = 120;
 
@@ -120,7 +123,8 @@ class Picker {
 /** Keeps a box over a cell and inside the window. */
 function place(box: HTMLElement, cell: HTMLElement): void {
   const { left, top, width } = cell.getBoundingClientRect();
-  box.style.width = `${Math.min(Math.max(width, MIN_WIDTH), innerWidth - 2 * MARGIN)}px`;
+  const wanted = box.matches(".large") ? LARGE_WIDTH : Math.max(width, MIN_WIDTH);
+  box.style.width = `${Math.min(wanted, innerWidth - 2 * MARGIN)}px`;
   box.style.left = `${Math.max(MARGIN, Math.min(left, innerWidth - box.offsetWidth - MARGIN))}px`;
   box.style.top = `${Math.max(MARGIN, Math.min(top, innerHeight - box.offsetHeight - MARGIN))}px`;
 }
@@ -128,6 +132,7 @@ function place(box: HTMLElement, cell: HTMLElement): void {
 export function editCell(editing: Editing): void {
   const { cell, column, value, typed } = editing;
   const hasList = column.isReference || column.choices !== undefined;
+  const isLong = !hasList && (value?.length ?? 0) > MAX_SHORT_CHARACTERS;
   const field: HTMLInputElement | HTMLTextAreaElement = element(hasList ? "input" : "textarea", {
     className: "field code",
     ariaLabel: column.name,
@@ -178,6 +183,9 @@ export function editCell(editing: Editing): void {
       button("Save", () => entered() ?? { [column.name]: value ?? "" }),
       column.isNullable ? button("Set NULL", () => ({ [column.name]: null })) : "",
       button("Cancel", () => undefined),
+      isLong
+        ? element("span", { className: "muted small push wide" }, "Shift+Enter adds a line")
+        : "",
     ));
   }
   field.oninput = () => picker?.filter(field.value);
@@ -198,11 +206,13 @@ export function editCell(editing: Editing): void {
     event.preventDefault();
   };
 
+  box.classList.toggle("large", isLong);
   cell.closest(".data-grid")!.append(box);
   place(box, cell);
   sizes.observe(box);
-  if (typed !== undefined) field.value = typed;
+  if (isLong) field.setSelectionRange(0, 0);
+  else if (typed !== undefined) field.value = typed;
   field.focus();
-  if (typed === undefined) field.select();
+  if (typed === undefined && !isLong) field.select();
   picker?.filter(field.value);
 }

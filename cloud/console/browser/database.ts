@@ -1,5 +1,5 @@
 /** The page of a database: the choice of it, the list of its tables, and the tab's transaction. */
-import { byId, findAll, setText } from "./dom.ts";
+import { byId, centerCurrent, findAll, setText } from "./dom.ts";
 import "./grid.ts";
 import { highlight, SQL } from "./highlight.ts";
 import { type SessionState, watchSession } from "./session.ts";
@@ -31,12 +31,13 @@ function startTableList(list: HTMLElement): void {
   field.oninput = () => {
     const wanted = field.value.toLowerCase();
     for (const item of items) item.hidden = !item.textContent.toLowerCase().includes(wanted);
+    // On a phone the list is a single line.
+    items.find(({ hidden }) => !hidden)?.scrollIntoView({ block: "nearest", inline: "end" });
   };
   field.onkeydown = ({ key }) => {
     if (key === "Enter") items.find(({ hidden }) => !hidden)?.querySelector("a")?.click();
   };
-  list.scrollTop = (list.querySelector<HTMLElement>("[aria-current]")?.offsetTop ?? 0) -
-    list.clientHeight / 2;
+  centerCurrent(list);
 }
 
 const sessionUrl = byId("session").dataset.url!;

@@ -33,6 +33,14 @@ export function setText(node: Node, text: string): void {
   if (node.textContent !== text) node.textContent = text;
 }
 
+/** Scrolls a list to its current entry. `scrollIntoView()` would also move where the Tab key starts. */
+export function centerCurrent(list: Element): void {
+  const entry = list.querySelector("[aria-current]")?.getBoundingClientRect();
+  if (entry === undefined) return;
+  const { left, top, width, height } = list.getBoundingClientRect();
+  list.scrollBy(entry.left - left - width / 2, entry.top - top - height / 2);
+}
+
 /** Resolves after a time. */
 export function delay(ms: number): Promise<void> {
   return new Promise((resolve) => setTimeout(resolve, ms));
