@@ -35,7 +35,7 @@ export const LAYOUT: string = `<!DOCTYPE html>
 <li><a href="{{.path}}"{{if .isCurrent}} aria-current="page"{{end}}>{{.title}}</a>{{if .icon}}<svg class="icon" viewBox="0 0 24 24" aria-hidden="true"><path d="{{.icon}}"/></svg>{{end}}</li>
 {{- end}}
 </ul>{{end}}
-<button class="button plain" id="zone" type="button" hidden></button></nav>
+<button class="button" id="zone" type="button" hidden><svg class="icon" viewBox="0 0 24 24" aria-hidden="true"><circle cx="12" cy="12" r="8.500"/><path d="M12 7v5l3 2"/></svg></button></nav>
 <div class="tools">
 <span class="live" id="live" role="status" data-state="connecting">Connecting</span>
 <button class="button plain" id="theme" type="button" aria-label="Switch theme" hidden><svg class="icon" viewBox="0 0 24 24" aria-hidden="true"><circle cx="12" cy="12" r="8.500"/><path d="M12 3.500a8.500 8.500 0 0 1 0 17z" fill="currentColor" stroke="none"/></svg></button>
@@ -52,6 +52,7 @@ export const LAYOUT: string = `<!DOCTYPE html>
 /** The page for an unknown path. */
 export const NOT_FOUND: string = `{{extends "layout"}}
 {{define "content"}}
+<div class="page-head"><h1>Not found</h1></div>
 <section class="panel empty">
 <strong>There is nothing at this address</strong>
 <p>{{.data.path}}</p>

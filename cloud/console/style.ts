@@ -11,6 +11,8 @@ const HUES = Array.from({ length: 10 }, (_, index) => {
 /**
  * The style sheet of the console, as a module: a package on JSR has no files beside its code.
  *
+ * Each page starts with a `.page-head`: its `h1`, then any `.tabs`, and a note or a `.copy`.
+ *
  * Classes for pages: `.panel` (a card; `h2` is its title, `.panel-head` a row with controls on the
  * right), `.grid` (cards beside each other where there is room), `.split` (a wide and a narrow column),
  * `.stack` (cards below each other), `.table-wrap` around a `table`, `.tiles` for a row of figures,
@@ -53,7 +55,7 @@ export const STYLE: string = `
   --shadow: none; --lift: 0 8px 28px rgb(0 0 0 / 55%);
 }
 *, *::before, *::after { box-sizing: border-box; }
-html { -webkit-text-size-adjust: 100%; scrollbar-gutter: stable; }
+html { -webkit-text-size-adjust: 100%; }
 body {
   margin: 0; background: var(--bg); color: var(--text);
   font: 14.5px/1.5 system-ui, -apple-system, "Segoe UI", Roboto, "Helvetica Neue", sans-serif;
@@ -75,11 +77,12 @@ a { color: var(--accent); text-underline-offset: 3px; text-decoration-thickness:
 .brand { display: inline-flex; align-items: center; gap: 9px; padding: 0 10px; color: var(--text); font-weight: 650; font-size: 16px; letter-spacing: -.015em; text-decoration: none; }
 .brand svg { width: 23px; height: 23px; color: var(--accent); }
 .button.menu { display: none; }
-.nav { display: block; position: static; flex: 1; width: auto; margin: 0; padding: 0; border: 0; color: inherit; background: none; overflow-y: auto; }
+.nav { display: flex; flex-direction: column; position: static; flex: 1; width: auto; margin: 0; padding: 0; border: 0; color: inherit; background: none; overflow-y: auto; }
 .nav ul { display: grid; gap: 2px; }
+.nav ul:last-of-type { margin-bottom: 12px; }
 .nav p { margin: 14px 0 4px; padding: 0 10px; font-size: 12px; font-weight: 600; color: var(--muted); }
 .nav li { position: relative; }
-.nav .icon { position: absolute; left: 10px; top: calc(50% - 9px); pointer-events: none; color: var(--muted); }
+.nav li .icon { position: absolute; left: 10px; top: calc(50% - 9px); pointer-events: none; color: var(--muted); }
 .nav [aria-current] + .icon { color: var(--accent); }
 .nav a { display: block; padding: 7px 10px 7px 38px; border-radius: 8px; color: var(--muted); text-decoration: none; font-weight: 500; }
 .nav a:hover { color: var(--text); background: var(--raised); }
@@ -91,10 +94,16 @@ a { color: var(--accent); text-underline-offset: 3px; text-decoration-thickness:
 .live[data-state="reconnecting"] { color: var(--warn); }
 .live[data-state="offline"] { color: var(--bad); }
 
-main { width: 100%; max-width: 1260px; margin: 0 auto; padding: 26px 32px 56px; display: grid; gap: 18px; }
-main > * { min-width: 0; }
-.page-head { display: flex; flex-wrap: wrap; align-items: center; justify-content: space-between; gap: 6px 20px; min-height: 34px; }
-.page-head h1 { font-size: 22px; font-weight: 650; letter-spacing: -.02em; line-height: 1.3; overflow-wrap: anywhere; }
+main { padding: 0 14px 40px; display: grid; gap: 14px; grid-template-columns: minmax(0, 1fr); }
+main > * { min-width: 0; max-width: 1440px; }
+main > .page-head { max-width: none; margin: 0 -14px; }
+#banner { max-width: none; margin: 0 -14px -14px; border-radius: 0; }
+.page-head { display: flex; flex: none; flex-wrap: wrap; align-items: center; gap: 4px 16px; min-height: 48px; padding: 7px 14px; border-bottom: 1px solid var(--line); background: var(--panel); }
+.page-head h1 { font-size: 16px; font-weight: 650; letter-spacing: -.02em; line-height: 32px; overflow-wrap: anywhere; }
+.page-head > p { overflow-wrap: anywhere; }
+.page-head > :is(.row, .button, .legend) { flex-wrap: nowrap; margin-left: auto; }
+.page-head .copy { position: relative; flex: 1 1 60px; justify-content: end; color: var(--muted); }
+.page-head .copy code { overflow: hidden; text-overflow: ellipsis; white-space: nowrap; }
 .muted { color: var(--muted); }
 .small { font-size: 13px; }
 .num { text-align: right; font-variant-numeric: tabular-nums; white-space: nowrap; }
@@ -153,6 +162,9 @@ main > * { min-width: 0; }
 .field { font: inherit; color: var(--text); background: var(--panel); border: 1px solid var(--line-strong); border-radius: 8px; padding: 5px 10px; min-height: 32px; width: 100%; }
 .field.code { font-family: var(--mono); font-size: 13px; }
 .field::placeholder { color: var(--muted); opacity: 1; }
+.field[type="file"] { padding: 0 10px 0 0; font-size: 13px; color: var(--muted); cursor: pointer; }
+.field::file-selector-button { height: 30px; margin-right: 10px; padding: 0 12px; border: 0; border-right: 1px solid var(--line-strong); background: var(--raised); color: var(--text); font: inherit; font-weight: 550; cursor: inherit; }
+input.field { text-overflow: ellipsis; }
 textarea.field { resize: vertical; line-height: 1.5; }
 .form { display: grid; gap: 12px; }
 .form label { display: grid; gap: 4px; font-size: 13px; color: var(--muted); }
@@ -201,7 +213,7 @@ ${HUES.join("\n")}
 .history ul { max-height: 260px; overflow: auto; }
 .history li .button { display: block; width: 100%; overflow: hidden; text-overflow: ellipsis; text-align: left; font: 12.5px/1.5 var(--mono); color: var(--text); }
 .no-zone #zone { display: none; }
-#zone { margin-top: 14px; padding: 4px 10px; font-size: 12px; white-space: normal; text-align: left; }
+#zone { flex: none; margin-top: auto; padding: 4px 9px; gap: 10px; justify-content: start; font-size: 12.5px; font-weight: 400; white-space: normal; text-align: left; outline-offset: -2px; }
 .stale .chart svg, .stale .tiles dd, .stale .service .badge { opacity: .45; }
 .chart svg, .tiles dd { transition: opacity .2s; }
 
@@ -247,7 +259,7 @@ th[aria-sort="ascending"] a::after { content: " ↑"; } th[aria-sort="descending
 .button[aria-pressed="true"] { background: var(--accent-soft); }
 .problem { color: var(--bad); overflow-wrap: anywhere; }
 .note { color: var(--warn); }
-.crumbs { display: flex; flex-wrap: wrap; gap: 2px 6px; font-size: 14.5px; }
+.crumbs { display: flex; flex-wrap: wrap; gap: 2px 6px; font-size: 14.5px; overflow-wrap: anywhere; }
 .crumbs li + li::before { content: "/"; color: var(--muted); margin-right: 6px; }
 
 @media (max-width: 1100px) {
@@ -265,13 +277,13 @@ th[aria-sort="ascending"] a::after { content: " ↑"; } th[aria-sort="descending
   .nav ul { grid-template-columns: repeat(2, minmax(0, 1fr)); row-gap: 0; }
   .nav p { margin: 6px 0 0; }
   .nav a { padding: 10px 12px 10px 42px; font-size: 16px; }
+  .page-head .tabs { order: 1; flex: 1 0 100%; flex-wrap: nowrap; margin: 0 -14px; padding: 0 14px; overflow-x: auto; scrollbar-width: thin; white-space: nowrap; mask-image: linear-gradient(to right, transparent, #000 14px calc(100% - 24px), transparent); }
+  .page-head .tabs a { outline-offset: -2px; }
   .tools { padding: 0; gap: 0; }
   .live { font-size: 0; gap: 0; padding: 0 6px; }
   .live::before { width: 9px; height: 9px; }
 }
 @media (max-width: 760px) {
-  main { padding: 16px 14px 40px; gap: 14px; }
-  .page-head h1 { font-size: 20px; }
   .panel { padding: 14px; }
   .tiles { grid-template-columns: repeat(2, 1fr); padding: 0; }
   .tile { padding: 12px 14px; border-top: 1px solid var(--line); }

@@ -10,14 +10,10 @@ export function copyTemplate(source: string): string {
  * by itself; on a phone they follow each other. `.source` holds a text area that `browser/highlight.ts` colours.
  */
 export const WORKSPACE_STYLE: string = `
-html:has(.workspace) { scrollbar-gutter: auto; }
-main:has(.workspace) { display: flex; flex-direction: column; gap: 0; max-width: none; height: 100vh; padding: 0; }
-main:has(.workspace) > .banner, .workspace > .banner { border-radius: 0; white-space: pre-line; }
-.workspace { display: flex; flex-direction: column; flex: 1; min-height: 0; background: var(--panel); }
-.workspace > .page-head { justify-content: start; gap: 4px 16px; padding: 7px 14px; min-height: 48px; border-bottom: 1px solid var(--line); }
-.workspace > .page-head h1 { font-size: 16px; }
-.workspace > .page-head .copy { flex: 1 1 120px; justify-content: end; color: var(--muted); }
-.workspace > .page-head .copy code { overflow: hidden; text-overflow: ellipsis; white-space: nowrap; }
+main:has(.workspace) { display: flex; flex-direction: column; gap: 0; height: 100vh; padding: 0; }
+main:has(.workspace) > #banner { margin: 0; }
+.workspace > .banner { border-radius: 0; white-space: pre-line; }
+.workspace { display: flex; flex-direction: column; flex: 1; max-width: none; min-height: 0; background: var(--panel); }
 .columns { display: flex; flex: 1; min-height: 0; }
 .column { display: flex; flex-direction: column; flex: 1; min-width: 0; }
 .scrolls, .results { position: relative; flex: 1; min-height: 0; overflow: auto; display: grid; gap: 16px; grid-template-columns: minmax(0, 1fr); align-content: start; grid-auto-rows: max-content; padding: 14px; outline-offset: -2px; }
@@ -56,6 +52,5 @@ dialog h2 { font-size: 16px; }
   .sidebar ul:has(a) { display: flex; flex-wrap: wrap; }
   .sidebar li { max-width: 100%; }
   .scrolls, .results { flex: none; }
-  .workspace > .page-head .copy { flex-basis: 100%; justify-content: start; }
   .toolbar .field, .sidebar .field { font-size: 16px; }
 }`;

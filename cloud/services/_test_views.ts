@@ -33,7 +33,9 @@ const DETAILS = [
   "broker?topic=orders",
   "search?q=tea",
   "s3?bucket=photos",
-  "sql?table=orders&view=structure",
+  `s3/details?bucket=photos&key=${"a long name ".repeat(12)}.txt`,
+  "redis?new=hash",
+  "sql?table=orders&view=structure&column=total",
   "prometheus?query=vector(time())",
 ];
 

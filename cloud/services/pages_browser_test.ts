@@ -21,6 +21,14 @@ const VIOLATIONS =
   `axe.run({ resultTypes: ["violations"], rules: ${RULES} }).then(({ violations }) => violations
   .filter(({ impact }) => impact === "serious" || impact === "critical")
   .map(({ id, nodes }) => id + " " + nodes[0].html.slice(0, 100)))`;
+/** The place and the look of a page's header. */
+const HEADER = `(() => {
+  const header = document.querySelector(".page-head");
+  const { left, top } = header.getBoundingClientRect();
+  const { backgroundColor, padding } = getComputedStyle(header);
+  const { font } = getComputedStyle(header.querySelector("h1"));
+  return [left, Math.round(top + scrollY), backgroundColor, padding, font].join(" ");
+})()`;
 
 Deno.test(`no view cuts anything off, has too little contrast, or fails axe-core${reason}`, {
   ignore: executable === undefined,
@@ -34,12 +42,14 @@ Deno.test(`no view cuts anything off, has too little contrast, or fails axe-core
   await using browser = await Chromium.launch(executable!);
   const page = await browser.open(services.at(-1)!.endpoints[0]!.url, 1440, 900);
   const problems: string[] = [];
+  const headers = new Set();
   for await (const [state, path] of visitViews(page, services, folder.path, IS_SOAK)) {
     await page.evaluate(axe.source);
     for (const [width, isDark] of LOOKS) {
       await page.resize(width, 900);
       await page.setDark(isDark);
       const place = `${state} /${path} ${width} ${isDark ? "dark" : "light"}`;
+      headers.add(await page.evaluate(HEADER));
       const scrolls = `document.documentElement.scrollWidth > document.documentElement.clientWidth`;
       if (await page.evaluate(scrolls)) problems.push(`${place}: scrolls sideways`);
       for (
@@ -50,6 +60,7 @@ Deno.test(`no view cuts anything off, has too little contrast, or fails axe-core
     }
   }
   assertEquals(problems, []);
+  assertEquals(headers.size, LOOKS.length, `Headers differ:\n${[...headers].join("\n")}`);
 
   // The checks themselves find what is wrong.
   await page.setDark(false);

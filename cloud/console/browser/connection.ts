@@ -14,7 +14,7 @@ const RELEASE_AFTER_MS = 5000;
 const SILENT_AFTER_MS = 6000;
 const LABELS = {
   connecting: "Connecting",
-  live: "Live",
+  live: "Connected",
   reconnecting: "Reconnecting",
   offline: "Offline",
 };

@@ -1,5 +1,5 @@
 /** The script of every page: the theme, the time zone and confirmations. */
-import { byId, remembered } from "./dom.ts";
+import { byId, centerCurrent, findAll, remembered } from "./dom.ts";
 import { enhance } from "./enhance.ts";
 import { isUtc, zoneName } from "./time.ts";
 import "./connection.ts";
@@ -45,17 +45,14 @@ if (byId("theme")) {
 
 /* Times */
 byId("zone").hidden = false;
-byId("zone").textContent = "Times in " + zoneName.replaceAll("_", " ");
+byId("zone").append("Times in " + zoneName.replaceAll("_", " "));
 byId("zone").title = isUtc ? "Switch to your own zone" : "Switch to UTC";
 byId("zone").onclick = () => {
   remembered("zone", isUtc ? "" : "UTC");
   location.assign(location.href.split("#")[0]!);
 };
 enhance(document);
-// scrollIntoView() would also move the place where the Tab key starts.
-byId("pages").scrollTop =
-  (byId("pages").querySelector("[aria-current]")?.getBoundingClientRect().top ?? 0) -
-  innerHeight / 2;
+findAll(document, "#pages, .page-head .tabs").forEach(centerCurrent);
 
 /* A button that destroys data asks first. This listener comes before those of the pages. */
 addEventListener("click", (event) => {

@@ -209,7 +209,7 @@ function render(view: View, name: string): void {
   fill("#events", view.events.map((item) => [code(date(item.timeMs)), item.subject, item.message]));
   report(
     "live",
-    "Live",
+    "Connected",
     view.isStale
       ? "This node has lost touch with the cluster: what it shows may be old."
       : name && !app

@@ -132,7 +132,7 @@ Deno.test("The page lists the cluster, keeps rows that have not changed, and rep
   ]);
   assertEquals(texts("h1", "#live", "#pages ul", "#apps tbody"), [
     "Cluster",
-    "Live",
+    "Connected",
     "Cluster*|shop|db",
     "shop|2 of 2(ok)|3|1.3|0|7 ms|a|db|0 of 2(bad)|||||a",
   ]);

@@ -28,7 +28,7 @@ Deno.test(`the console works in a browser${reason}`, {
 
   await t.step("it goes live and shows the services", async () => {
     await page.waitFor(isLive);
-    assertEquals(await text("live"), "Live");
+    assertEquals(await text("live"), "Connected");
     assertEquals([await text("state-files"), await text("state-console")], ["running", "running"]);
     assertEquals(page.problems, []);
   });

@@ -47,7 +47,7 @@ export const DASHBOARD: string = `{{with .dashboard}}
 {{- end}}{{end}}`;
 
 export const DASHBOARD_STYLE: string = `
-main:has(.board) { max-width: none; }
+main:has(.board) > * { max-width: none; }
 #choices .panel-head { margin: 0; }
 .variable { position: relative; display: flex; align-items: center; gap: 6px; max-width: 100%; font-size: 13px; color: var(--muted); white-space: nowrap; }
 details.variable { display: block; white-space: normal; overflow-wrap: anywhere; }
