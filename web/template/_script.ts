@@ -40,6 +40,9 @@ const END_OF_LITERAL = { mode: "code", slash: "divide" } as const;
 const RULES: Readonly<Record<Mode, readonly Rule[]>> = {
   code: [
     { token: /\s+/y },
+    { token: /\.\.\./y, slash: "regexp" },
+    // A property may be named like a keyword, and a number may end in its point.
+    { token: new RegExp(`[.#]\\s*${WORD_CHARACTER}*`, "y"), slash: "divide" },
     { token: new RegExp(`(?:${BEFORE_OPERAND})(?!${WORD_CHARACTER})`, "y"), slash: "regexp" },
     { token: new RegExp(`${WORD_CHARACTER}+|[)\\]]`, "y"), slash: "divide" },
     { token: /"/y, mode: "double" },

@@ -453,11 +453,13 @@ Deno.test("after branches inside a tag, a name can begin only if both have ended
   }
 });
 
-Deno.test("a slash after `++` divides, so what follows it is escaped as code", () => {
-  assertEquals(
-    render("<script>n = i++ / 2 + {{.}} / 3</script>", "name"),
-    '<script>n = i++ / 2 + "name" / 3</script>',
-  );
+Deno.test("a slash after an operand divides, so what follows it is escaped as code", () => {
+  for (const operand of ["i++", "i--", "bytes.in", "a?.of", "this.#new", "1."]) {
+    assertEquals(
+      render(`<script>n = ${operand} / 2 + {{.}} / 3</script>`, "name"),
+      `<script>n = ${operand} / 2 + "name" / 3</script>`,
+    );
+  }
 });
 
 Deno.test("a value in CSS may have names, numbers and colours, but no structure", () => {
