@@ -21,6 +21,7 @@ import { userProjectsFolder } from "../stack/user_folder.ts";
 import { devContainerNameOf } from "./dev_container_name.ts";
 import type { ProjectArguments } from "./options.ts";
 import { place } from "./store.ts";
+import { type DevContainer, findDevContainers } from "./workflows/find_dev_containers.ts";
 
 const warned = new Set<string>();
 
@@ -30,10 +31,22 @@ function warn(line: string): void {
   warned.add(line);
 }
 
+/** The project of a command line. */
+export interface OpenProject extends Project {
+  /** Present if there is no usual Compose file, and the files are those of a dev container. */
+  readonly devContainer?: DevContainer | undefined;
+}
+
 /** Reads the project that a command line names, with this process's variables. */
-export function openProject(options: ProjectArguments): Project {
-  const project = readProject({ ...options, env: process.env, warn });
-  return { ...project, name: devContainerNameOf(project) ?? project.name };
+export function openProject(options: ProjectArguments): OpenProject {
+  let devContainer: DevContainer | undefined;
+  const findOtherFiles = () => {
+    if (options.folder === undefined) [devContainer] = findDevContainers();
+    return devContainer?.composeFiles;
+  };
+
+  const project = readProject({ ...options, env: process.env, warn, findOtherFiles });
+  return { ...project, name: devContainerNameOf(project) ?? project.name, devContainer };
 }
 
 /** Says why nothing runs in a project that its user has not stopped. */
@@ -70,12 +83,6 @@ export function commandFor(word: string, options: ProjectArguments): string {
   return commandLine([word, ...wordsFor(options)].map(shellWord).join(" "));
 }
 
-/** Returns the folder of the file that Compose would choose, if there is one. */
-function ownFolderOf(options: ProjectArguments): string | undefined {
-  const project = leniently(() => openProject(options));
-  return project && dirname(project.paths[0]!);
-}
-
 /** Without `--file`, a stack that runs tells which files it is of, unless those are of another checkout. */
 export function withRunningFiles(options: ProjectArguments): ProjectArguments {
   const folder = options.files ? undefined : findProjectFolder(options);
@@ -83,8 +90,10 @@ export function withRunningFiles(options: ProjectArguments): ProjectArguments {
   const paths = typeof running === "object" ? running.compose!.paths : [];
   if (paths.length === 0 || !paths.every((path) => existsSync(path))) return options;
 
-  const own = ownFolderOf(options);
-  if (own !== undefined && own !== dirname(paths[0]!)) return options;
+  // A project that was started with `--file` comes before a dev container.
+  const own = leniently(() => openProject(options));
+  const isOwn = own?.devContainer === undefined || folderOf(own) === folder;
+  if (own && isOwn && dirname(own.paths[0]!) !== dirname(paths[0]!)) return options;
 
   // A name that the files lead to anyway must not count as one that the user has chosen.
   const found = { ...options, files: paths.map((path) => relative(".", path)) };
@@ -129,15 +138,22 @@ function projectsHere(name: string | undefined): string[] {
 
 /** Returns the folder of the project that Compose would choose, or else of one that has run with `--file`. */
 export function findProjectFolder(options: ProjectArguments): string | undefined {
+  const guesses: string[] = [];
   try {
-    return folderOf(openProject(options));
+    const project = openProject(options);
+    if (project.devContainer === undefined) return folderOf(project);
+    guesses.push(folderOf(project));
   } catch (error) {
     // A stack must be found also while its file has a mistake.
     if (!(error instanceof ComposeError) || options.files !== undefined) throw error;
   }
-  const folders = projectsHere(options.name).filter(hasRun);
+
+  const others = projectsHere(options.name).filter((folder) =>
+    !guesses.some((guess) => resolve(guess) === resolve(folder))
+  );
+  const folders = [...guesses, ...others].filter(hasRun);
   const running = folders.filter((folder) => findRunning(folder) !== undefined);
-  if (running.length < 2) return running[0] ?? folders[0];
+  if (running.length < 2) return running[0] ?? folders[0] ?? guesses[0];
   throw new UsageError(
     `Several projects run (${
       running.map((folder) => basename(folder)).join(", ")

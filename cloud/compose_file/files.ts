@@ -1,5 +1,6 @@
 /** The files that a Compose file names. */
-import { isAbsolute, join, relative, resolve, SEPARATOR } from "@std/path";
+import { dirname, isAbsolute, join, relative, resolve, SEPARATOR } from "@std/path";
+import { existsSync } from "node:fs";
 import { decodeText } from "../../_internal/text_file.ts";
 import { ComposeError } from "./compose_error.ts";
 import { readEnvFile, type Scope, VariableError } from "./variables.ts";
@@ -108,5 +109,13 @@ export class Files {
     } catch (cause) {
       throw new ComposeError("invalid_argument", `"${name}" may not be read`, { cause });
     }
+  }
+}
+
+/** Returns the nearest folder that fits, from one up to the root of its repository. */
+export function findUpwards(start: string, fits: (folder: string) => boolean): string | undefined {
+  for (let folder = resolve(start);; folder = dirname(folder)) {
+    if (fits(folder)) return folder;
+    if (existsSync(join(folder, ".git")) || folder === dirname(folder)) return undefined;
   }
 }

@@ -20,6 +20,8 @@ export interface ProjectOptions {
   readonly envFiles?: readonly string[];
   /** The project's name, in place of the one that the files give. */
   readonly name?: string;
+  /** Returns the files to read if none is named, and none has a usual name. */
+  readonly findOtherFiles?: () => readonly string[] | undefined;
   /** A folder that no path or link may lead out of. Messages name files from there. */
   readonly root?: string;
   /** Receives a line about each variable that is used but not set. */
@@ -49,7 +51,7 @@ export function plainName(name: string | undefined): string | undefined {
 }
 
 /** Returns the nearest Compose file at or above a folder, with its override if it has one. */
-function findFiles(start = "."): string[] {
+function findFiles({ folder: start = ".", findOtherFiles }: ProjectOptions): readonly string[] {
   for (let folder = resolve(start);; folder = dirname(folder)) {
     const files = new Files(folder);
     const [name, override] = [COMPOSE_NAMES, OVERRIDE_NAMES]
@@ -58,6 +60,9 @@ function findFiles(start = "."): string[] {
     if (name !== undefined) return names.map((name) => relative(".", join(folder, name!)));
     if (folder === dirname(folder)) break;
   }
+
+  const others = findOtherFiles?.();
+  if (others !== undefined) return others;
   throw new ComposeError(
     "not_found",
     "There is no compose.yaml or docker-compose.yml in this folder or above it; name a file with -f",
@@ -138,7 +143,7 @@ export function readProject(options: ProjectOptions): Project {
     }
     const separator = scope.get("COMPOSE_PATH_SEPARATOR") || delimiter;
     const named = scope.get("COMPOSE_FILE");
-    paths = named ? named.split(separator) : findFiles(options.folder);
+    paths = named ? named.split(separator) : findFiles(options);
   }
   const show = (path: string) => root === undefined ? path : relative(resolve(root), resolve(path));
   const folder = options.folder ?? dirname(paths[0]!);

@@ -1,41 +1,14 @@
 /** A dev container that has a Compose file, after the "Dev Container metadata reference" (containers.dev). */
-import { existsSync, readdirSync, readFileSync } from "node:fs";
-import { basename, dirname, join, relative, resolve } from "node:path";
-import process from "node:process";
-import { messageOf } from "../../../_internal/message_of.ts";
-import { decodeText } from "../../../_internal/text_file.ts";
-import { parse } from "../../../parser/json/mod.ts";
+import { basename, join } from "node:path";
 import { ComposeError, leniently } from "../../compose_file/compose_error.ts";
 import type { Field } from "../../compose_file/field.ts";
-import { isFolder } from "../../compose_file/files.ts";
 import type { Project } from "../../compose_file/project.ts";
 import { readEnvironment, readPairs } from "../../compose_file/values.ts";
 import { readServices } from "../compose_service.ts";
 import { ServiceGraph } from "../service_graph.ts";
-import {
-  type Mapping,
-  mappingOf,
-  type Plain,
-  substitute,
-  textsOf,
-  type Variables,
-} from "./ci_job.ts";
-import { findUpwards } from "./find_job.ts";
+import { mappingOf, textsOf, type Variables } from "./ci_job.ts";
+import { type DevContainer, evaluate } from "./find_dev_containers.ts";
 import type { VariableOwner } from "./job_variables.ts";
-
-const FOLDER = ".devcontainer";
-const NAME = "devcontainer.json";
-const REFERENCE = /\$\{(?<kind>\w+)(?::(?<name>[^:}]*)(?::(?<fallback>[^}]*))?)?\}/g;
-
-export interface DevContainer {
-  /** Its file, from the current folder. */
-  readonly file: string;
-  /** The absolute path of the folder that it opens. */
-  readonly root: string;
-  /** Its Compose files, from the current folder. */
-  readonly composeFiles: readonly string[];
-  readonly config: Mapping;
-}
 
 /** The things that a command in a dev container would have. */
 export interface DevSetUp extends VariableOwner {
@@ -43,49 +16,6 @@ export interface DevSetUp extends VariableOwner {
   readonly unknown: readonly string[];
   /** The services that start beside the one for development, which never does. */
   readonly services: readonly string[];
-}
-
-function configsIn(root: string): string[] {
-  const names = isFolder(join(root, FOLDER)) ? readdirSync(join(root, FOLDER)).sort() : [];
-  const places = [[FOLDER, NAME], [`.${NAME}`], ...names.map((name) => [FOLDER, name, NAME])];
-  return places.map((place) => join(root, ...place)).filter((path) => existsSync(path));
-}
-
-function readConfig(file: string): Mapping {
-  try {
-    const { text } = decodeText(readFileSync(file), file);
-    return mappingOf((parse(text, { dialect: "jsonc" }) ?? undefined) as Plain);
-  } catch (cause) {
-    throw new ComposeError("invalid_argument", `${file}: ${messageOf(cause)}`, { cause });
-  }
-}
-
-/**
- * Returns the dev containers of the current folder's project that have Compose files.
- *
- * @throws {ComposeError} If a file is not JSON with comments.
- */
-export function findDevContainers(): DevContainer[] {
-  const root = findUpwards(".", (folder) => configsIn(folder).length > 0);
-  if (root === undefined) return [];
-
-  return configsIn(root).map((path) => {
-    const file = relative(".", path);
-    const config = readConfig(file);
-    const composeFiles = textsOf(config["dockerComposeFile"])
-      .map((name) => relative(".", resolve(dirname(path), evaluate(name, root) ?? name)));
-    return { file, root, composeFiles, config };
-  }).filter(({ composeFiles }) => composeFiles.length > 0);
-}
-
-/** Replaces variables. Here the workspace is the project's own folder, also "in the container". */
-function evaluate(text: string, root: string, containerEnv: Variables = {}): string | undefined {
-  return substitute(text, REFERENCE, ({ kind = "", name = "", fallback }) => {
-    if (kind === "localEnv" || kind === "env") return process.env[name] ?? fallback ?? "";
-    if (kind === "containerEnv") return containerEnv[name] ?? fallback;
-    if (/^(?:local|container)WorkspaceFolder$/.test(kind)) return root;
-    return /^(?:local|container)WorkspaceFolderBasename$/.test(kind) ? basename(root) : undefined;
-  });
 }
 
 /** Reads the service's variables, then `containerEnv`, then `remoteEnv`, in which `null` removes one. */

@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
-import { basename, dirname, join, resolve } from "node:path";
+import { basename, join, resolve } from "node:path";
 import { ComposeError, leniently } from "../../compose_file/compose_error.ts";
-import { isFolder } from "../../compose_file/files.ts";
+import { findUpwards, isFolder } from "../../compose_file/files.ts";
 import { shellWord } from "../../stack/program.ts";
 import { KnownImages } from "../images.ts";
 import { readTreatAs } from "../treat_as.ts";
@@ -55,14 +55,6 @@ export interface FindOptions {
   readonly name?: string | undefined;
   /** Values that its matrix entry must have. */
   readonly matrix?: Variables | undefined;
-}
-
-/** Returns the nearest folder that fits, from one up to the root of its repository. */
-export function findUpwards(start: string, fits: (folder: string) => boolean): string | undefined {
-  for (let folder = resolve(start);; folder = dirname(folder)) {
-    if (fits(folder)) return folder;
-    if (existsSync(join(folder, ".git")) || folder === dirname(folder)) return undefined;
-  }
 }
 
 /**
