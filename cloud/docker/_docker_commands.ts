@@ -15,6 +15,7 @@ import {
   inspector,
   NETWORK_COMMANDS,
   pruner,
+  SYSTEM_COMMANDS,
   VOLUME_COMMANDS,
 } from "../container/commands/internal.ts";
 import type { EngineAddress } from "../host/container_spec.ts";
@@ -77,7 +78,7 @@ function renamed(commands: Commands, names: Readonly<Record<string, string>>): C
 }
 
 const { stats: _stats, export: _export, events, ...OF_CONTAINERS } = CONTAINER_COMMANDS;
-const { images, pull, rmi, tag, prune } = IMAGE_COMMANDS;
+const { images, pull, rmi, tag } = IMAGE_COMMANDS;
 
 const CONTAINERS: Commands = {
   ...OF_CONTAINERS,
@@ -156,7 +157,10 @@ export function dockerCommands(
       context: group("Show where the engine is.", contextCommands(dockerHostOf(address))),
       network: group("Manage networks.", NETWORK_COMMANDS),
       volume: group("Manage volumes.", VOLUME_COMMANDS),
-      system: group("Show the engine, and remove what is unused.", { info: INFO, prune: prune! }),
+      system: group("Show the engine, and remove what is unused.", {
+        info: INFO,
+        ...SYSTEM_COMMANDS,
+      }),
     },
     details: "docker compose is groundwork's too. No image is pulled, and no program of one runs.",
   };

@@ -18,6 +18,7 @@ import {
   queryList,
   queryOf,
   randomId,
+  summarize,
   unsupported,
 } from "../container/api/internal.ts";
 import { Builder, type LocalBuild } from "./_build.ts";
@@ -136,6 +137,26 @@ function addBuildRoutes(app: App, builder: Builder, warn: (line: string) => void
   });
 }
 
+/** The volumes are those of all projects, and one that another project has is in use. */
+function diskUsageOf(engine: ServerEngine): object {
+  const { images, volumes } = engine;
+  return {
+    LayersSize: 0,
+    Images: images.list().map((image) => ({
+      ...describe(image),
+      SharedSize: 0,
+      Containers: engine.records().filter(({ Image }) => Image === image.id).length,
+    })),
+    Containers: [...engine.containers.values()]
+      .map((container) => ({ ...summarize(container.record), SizeRw: engine.sizeOf(container) })),
+    Volumes: volumes.list().map((volume) => {
+      const RefCount = engine.usersOf(volume).length || (volumes.findOtherUser(volume) ? 1 : 0);
+      return { ...volume, UsageData: { Size: volumes.sizeOf(volume), RefCount } };
+    }),
+    BuildCache: [],
+  };
+}
+
 /**
  * Returns the whole API of an engine.
  *
@@ -154,6 +175,7 @@ export function serverApi(engine: ServerEngine, folder: string, warn: (line: str
 
   addImageRoutes(app, engine.images);
   addBuildRoutes(app, new Builder(engine.images, join(folder, "images")), warn);
+  app.get("/system/df", () => json(diskUsageOf(engine)));
   app.post("/containers/create", async (c) => {
     const { hosted } = await engine.create(await bodyOf<CreateRequest>(c), queryOf(c).name);
     return json({ Id: hosted.id, Warnings: [] }, 201);

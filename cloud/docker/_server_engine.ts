@@ -73,6 +73,11 @@ export class ServerEngine implements ApiEngine {
     return found[0]!;
   }
 
+  /** Returns the size of all that goes with a container: its files, and the data that is in no mount. */
+  sizeOf({ files, hosted }: ServerContainer): number {
+    return files.changedBytes + this.#host.folders.data.sizeOfContainer(hosted.spec);
+  }
+
   usersOf({ Name }: Volume): ContainerRecord[] {
     return this.records().filter(({ Mounts }) => Mounts.some((mount) => mount.Name === Name));
   }

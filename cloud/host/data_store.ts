@@ -32,6 +32,7 @@ import {
   type ProjectConsent,
   strangersAmong,
 } from "../stack/deletion_gate.ts";
+import { folderSize } from "../stack/folder_size.ts";
 import { moveTree } from "../stack/move_tree.ts";
 import { dataEntriesOf, readPlaceInfo, writePlaceInfo } from "../stack/place_info.ts";
 import { findRunning } from "../stack/running.ts";
@@ -173,10 +174,7 @@ export class DataStore {
    * @throws {Error} If a container runs on that path.
    */
   putBack(data: Pick<SetAsideData, "name" | "path" | "users">, to: string, say: Say): void {
-    const user = this.#findRunningOn(to);
-    if (user !== undefined) {
-      throw new Error(`Cannot restore ${data.name}: ${user} runs; stop it first`);
-    }
+    this.refuseIfRunningOn(to, `restore ${data.name}`);
 
     const isServerFolder = basename(dirname(to)).startsWith("_");
     const place = isServerFolder ? resolve(to, "..", "..") : to;
@@ -190,6 +188,39 @@ export class DataStore {
       writePlaceInfo(place, { ...readPlaceInfo(place), users });
     }
     moveTree(data.path, to);
+  }
+
+  /** @throws {Error} If a container runs on a path. `action` is what cannot be done then. */
+  refuseIfRunningOn(path: string, action: string): void {
+    const user = this.#findRunningOn(path);
+    if (user !== undefined) throw new Error(`Cannot ${action}: ${user} runs; stop it first`);
+  }
+
+  /**
+   * Moves a folder into the place of a volume, which may be new. The volume keeps its labels and
+   * users, and its earlier data is set aside.
+   *
+   * @throws {Error} If a container runs on it.
+   */
+  fillVolume(name: string, folder: string, say: Say): void {
+    const known = this.listVolumes().find((volume) => volume.name === name);
+    const place = known?.folder ?? this.#volumePlace(SHARED_FOLDER, name);
+    this.refuseIfRunningOn(place, `replace ${name}`);
+
+    const labels = known ? readPlaceInfo(place)?.labels : {};
+    writePlaceInfo(folder, { labels, users: this.#usersOf(place) });
+    this.#discardPlace(
+      place,
+      { stem: name, description: `the earlier data of ${name}` },
+      "none",
+      say,
+    );
+    moveTree(folder, place);
+  }
+
+  /** Returns the size of the data that a container has in no mount. */
+  sizeOfContainer(owner: Owner): number {
+    return folderSize(this.#containerPlace(owner));
   }
 
   /** Returns the folder in which a server makes its own. */

@@ -21,6 +21,7 @@ export { type LogRecord, type Piece, piecesOf } from "../engine/log_records.ts";
 export type { ExecConfig } from "../engine/managed_container.ts";
 export { ANONYMOUS, checkVolumeName, readMounts, type Volume } from "../engine/mounts.ts";
 export { type ContainerRecord, createdState, type MountPoint, NEVER } from "../engine/record.ts";
+export { summarize } from "./describe.ts";
 export { type Entry, pack, readEntries } from "../images/archive.ts";
 export { splitPair } from "../images/dockerfile.ts";
 export { matchesWildcards } from "../images/patterns.ts";

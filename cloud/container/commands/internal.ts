@@ -10,6 +10,11 @@ export {
 } from "./command.ts";
 export { CONTAINER_COMMANDS, copyCommand } from "./container_commands.ts";
 export { commandEntries } from "./entries.ts";
-export { IMAGE_COMMANDS, NETWORK_COMMANDS, VOLUME_COMMANDS } from "./image_commands.ts";
+export {
+  IMAGE_COMMANDS,
+  NETWORK_COMMANDS,
+  SYSTEM_COMMANDS,
+  VOLUME_COMMANDS,
+} from "./image_commands.ts";
 export { pruner } from "./prune.ts";
 export { format } from "./templates.ts";

@@ -1,6 +1,7 @@
 /** `prune`: removes what is unused, once its user has agreed. */
 import { askYesNo } from "../../../_internal/cli/ask_yes_no.ts";
-import { VALUE } from "../_flags.ts";
+import { UsageError } from "../../../_internal/cli/command_line.ts";
+import { SWITCH, VALUE } from "../_flags.ts";
 import { humanSize } from "../_format.ts";
 import { type Command, type Described, filtersOf } from "./command.ts";
 
@@ -39,8 +40,13 @@ function describeRemoval(removal: string | Record<string, string>): string {
   return typeof removal === "string" ? removal : Object.entries(removal)[0]!.join(": ");
 }
 
-function questionFor(kinds: readonly Kind[], isAll: boolean, filters: readonly string[]): string {
-  const items = kinds.map((kind) => isAll && PRUNABLES[kind].all?.text || PRUNABLES[kind].usual);
+/** A kind, and whether all that is unused of it goes. */
+type Step = readonly [kind: Kind, isAll: boolean];
+
+function questionFor(steps: readonly Step[], filters: readonly string[]): string {
+  const items = steps.map(([kind, isAll]) =>
+    isAll && PRUNABLES[kind].all?.text || PRUNABLES[kind].usual
+  );
   return [
     "WARNING! This will remove:",
     ...items.map((item) => `  - ${item}`),
@@ -49,7 +55,7 @@ function questionFor(kinds: readonly Kind[], isAll: boolean, filters: readonly s
   ].join("\n");
 }
 
-/** Returns a command that removes what is unused of some kinds. */
+/** Returns a command that removes what is unused of some kinds. One for several kinds takes `--volumes`. */
 export function pruner(summary: string, kinds: readonly Kind[]): Command {
   return {
     summary: `${summary}.`,
@@ -58,16 +64,26 @@ export function pruner(summary: string, kinds: readonly Kind[]): Command {
       force: { short: "f" },
       filter: VALUE,
       ...kinds.some((kind) => PRUNABLES[kind].all) && { all: { short: "a" } },
+      ...kinds.length > 1 && { volumes: SWITCH },
     },
     async run(client, flags) {
       flags.expect(0);
-      const isAll = flags.has("all");
-      if (!flags.has("force") && !await askYesNo(questionFor(kinds, isAll, flags.list("filter")))) {
+      const filters = flags.list("filter");
+      const steps = kinds.map((kind): Step => [kind, flags.has("all")]);
+      if (flags.has("volumes")) {
+        if (filters.some((filter) => filter.startsWith("until="))) {
+          throw new UsageError("--volumes excludes the filter until.");
+        }
+        // Here `--all` is about images, and named volumes stay.
+        steps.push(["volumes", false]);
+      }
+
+      if (!flags.has("force") && !await askYesNo(questionFor(steps, filters))) {
         return console.error("Nothing was removed. With --force there is no question.");
       }
 
       let reclaimedBytes = 0;
-      for (const kind of kinds) {
+      for (const [kind, isAll] of steps) {
         const { heading, all } = PRUNABLES[kind];
         const query = { filters: filtersOf(flags, ...isAll && all ? [all.filter] : []) };
         const report = await client.call<Described>("POST", `/${kind}/prune`, { query });
