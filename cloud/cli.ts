@@ -43,6 +43,7 @@ const LIFECYCLE = new URL("./compose/lifecycle.ts", import.meta.url);
 const PROGRAMS = new URL("./compose/programs.ts", import.meta.url);
 const PROJECT_STACK = new URL("./host/project_stack.ts", import.meta.url);
 const FOLDERS = new URL("./compose/folders.ts", import.meta.url);
+const ARCHIVES = new URL("./docker/volume_archive.ts", import.meta.url);
 const VOLUMES = new URL("./compose/volume_commands.ts", import.meta.url);
 const MOVE_DATA = new URL("./compose/move_data.ts", import.meta.url);
 const LASTING_DOCKER = new URL("./docker/lasting_docker.ts", import.meta.url);
@@ -69,6 +70,7 @@ const STACK_OPTIONS = { ...DATA_OPTION, ...PROJECT_OPTIONS, "--profile <name>...
 const { "-f, --file <file>...": FILE_HELP, ...OPTIONS_WITHOUT_FILE } = STACK_OPTIONS;
 
 const lifecycle = (): Promise<typeof import("./compose/lifecycle.ts")> => import(LIFECYCLE.href);
+const archives = (): Promise<typeof import("./docker/volume_archive.ts")> => import(ARCHIVES.href);
 const volumes = (): Promise<typeof import("./compose/volume_commands.ts")> => import(VOLUMES.href);
 const operate = () => import("./commands/operate_commands.ts");
 
@@ -140,9 +142,17 @@ function snapshotAction(action: SnapshotRequest["action"]): (given: Given) => Pr
     const { text, flags, words: [name] } = given;
     const folder = await folderOf(text["data"], readProjectOptions(given));
     const request = { action, name: name ?? "", replace: flags["replace"] ?? false };
-    const { snapshot } = await import("./stack/snapshot_commands.ts");
+    const { printReply, snapshot } = await import("./stack/snapshot_commands.ts");
     const options = { service: text["service"], isJson: flags["json"] };
-    await withDiskAdvice(folder, () => snapshot(folder, request, options));
+    const { findRunning } = await import("./stack/running.ts");
+    const ask = () => withDiskAdvice(folder, () => snapshot(folder, request, options));
+    if (action !== "list") return await ask();
+
+    // A stack that runs knows its servers best. Without that server, the folder still has the list.
+    const isRunning = typeof findRunning(folder) === "object";
+    if (isRunning && await ask().then(() => true, () => false)) return;
+    const snapshots = (await volumes()).readSnapshots(folder, options.service);
+    printReply({ snapshots }, options.isJson);
   };
 }
 
@@ -189,7 +199,7 @@ name gets a number, and stays until you delete it.`,
 };
 
 const VOLUME: Group<void> = {
-  summary: "List, delete and restore the data of Compose projects.",
+  summary: "List, copy, delete and restore the data of Compose projects.",
   commands: {
     ls: command({
       summary: "List the volumes of all projects, and the data that is set aside.",
@@ -211,6 +221,27 @@ const VOLUME: Group<void> = {
       words: [1, 1],
       examples: ["shop-db-before-restore"],
       run: async ({ words: [name] }) => await (await volumes()).restoreVolume(name!),
+    }),
+    export: command({
+      summary: "Write a volume to a tar file, with gzip if its name ends in .gz or .tgz.",
+      usage: "NAME FILE",
+      words: [2, 2],
+      examples: ["shop_data shop.tar.gz"],
+      run: async ({ words: [name, file] }) => await (await archives()).exportVolume(name!, file!),
+    }),
+    import: command({
+      summary: "Fill a volume from an exported file. Its earlier data is set aside.",
+      usage: "NAME FILE",
+      words: [2, 2],
+      examples: ["shop_data shop.tar.gz"],
+      run: async ({ words: [name, file] }) => await (await archives()).importVolume(name!, file!),
+    }),
+    copy: command({
+      summary: "Fill a volume from another. Its earlier data is set aside.",
+      usage: "SOURCE TARGET",
+      words: [2, 2],
+      examples: ["shop_data blog_data"],
+      run: async ({ words: [from, to] }) => await (await archives()).copyVolume(from!, to!),
     }),
     move: command({
       summary: "Move the data in this checkout's .groundwork to your data folder.",

@@ -1,14 +1,19 @@
-/** `volume ls`, `rm` and `restore`: the data in the stores, whichever project it is of, and what is set aside. */
-import { existsSync, readdirSync } from "node:fs";
+/** `volume ls`, `rm`, `restore` and `snapshot list`: the data in the stores, whichever project it is of, and what is set aside. */
+import { existsSync } from "node:fs";
 import { basename, join } from "node:path";
 import { commandLine } from "../../_internal/cli/command_name.ts";
-import { DataStore } from "../host/data_store.ts";
+import { DataStore, type StoredVolume } from "../host/data_store.ts";
 import { projectsIn, visibleStores } from "../host/project_index.ts";
+import { readRecords } from "../host/records.ts";
+import { POSTGRES } from "../services/postgres/definition.ts";
 import { isBeforeRestore, SnapshotStore } from "../services/postgres/snapshot_store.ts";
 import { deleteNamed } from "../stack/deletion_gate.ts";
 import { listSetAside, plainWord } from "../stack/set_aside.ts";
 import { folderSize } from "../stack/folder_size.ts";
+import { dataEntriesOf } from "../stack/place_info.ts";
 import { snapshot } from "../stack/snapshot_commands.ts";
+import type { SnapshotInfo } from "../stack/snapshots.ts";
+import { isProjectFolder } from "../stack/stack_folder.ts";
 import { type ListFormat, print } from "./inventory.ts";
 
 /** A volume, the data that is kept apart for a mounted folder, or data that is set aside. */
@@ -51,12 +56,43 @@ function bindsIn(store: DataStore): Entry[] {
   });
 }
 
+/** Returns the snapshots in a stack's folder, by the servers that have some. */
+function snapshotStoresIn(folder: string): Map<string, SnapshotStore> {
+  const parent = join(folder, "snapshots");
+  return new Map(
+    dataEntriesOf(parent).map((
+      entry,
+    ) => [decodeURIComponent(entry), new SnapshotStore(join(parent, entry))]),
+  );
+}
+
+/**
+ * Returns the snapshots of a stack's PostgreSQL, whether it runs or not.
+ *
+ * @throws {Error} If it has several, or none of the name that is given.
+ */
+export function readSnapshots(folder: string, service: string | undefined): SnapshotInfo[] {
+  if (!existsSync(folder)) throw new Error(`No stack has run on ${folder}`);
+  const stores = snapshotStoresIn(folder);
+  const isProject = isProjectFolder(folder);
+  const created = readRecords(folder).filter(({ spec }) => spec.server?.kind === POSTGRES.name)
+    .map(({ spec }) => spec.service ?? spec.name);
+
+  // After `down` there are no containers, and only the snapshots tell of the servers.
+  const names = !isProject ? [POSTGRES.name] : created.length > 0 ? created : [...stores.keys()];
+  const isKnown = service === undefined
+    ? names.length === 1
+    : names.includes(service) || stores.has(service);
+  if (!isKnown && names.length > 0) {
+    throw new Error(`Choose a PostgreSQL server with --service: ${names.sort().join(", ")}`);
+  }
+  return stores.get(isProject ? service ?? names[0] ?? "" : POSTGRES.id)?.list() ?? [];
+}
+
 /** Returns the states that the restores of a project's snapshots have replaced. */
 function replacedIn(projectFolder: string): Entry[] {
-  const parent = join(projectFolder, "snapshots");
-  return (existsSync(parent) ? readdirSync(parent) : []).flatMap((entry) => {
-    const service = decodeURIComponent(entry);
-    const saved = new SnapshotStore(join(parent, entry)).readable();
+  return [...snapshotStoresIn(projectFolder)].flatMap(([service, store]) => {
+    const saved = store.readable();
     return saved.filter(({ name }) => isBeforeRestore(name)).map(({ name, folder }) => ({
       name: plainWord(`${basename(projectFolder)}-${service}-${name}`),
       folder,
@@ -78,15 +114,35 @@ function allEntries(): Entry[] {
   ]);
 }
 
-function findEntry(all: readonly Entry[], name: string): Entry {
+/** Returns the error for a name that no volume has. */
+export function missingVolume(name: string): Error {
+  return new Error(`There is no volume ${name}; "${commandLine("volume ls")}" lists them`);
+}
+
+function findNamed<Item extends Entry>(all: readonly Item[], name: string): Item | undefined {
   const [found, other] = all.filter((entry) => entry.name === name);
-  if (found === undefined) {
-    throw new Error(`There is no volume ${name}; "${commandLine("volume ls")}" lists them`);
-  }
   if (other !== undefined) {
-    throw new Error(`Two volumes are named ${name}: ${found.folder} and ${other.folder}`);
+    throw new Error(`Two volumes are named ${name}: ${found!.folder} and ${other.folder}`);
   }
   return found;
+}
+
+function findEntry(all: readonly Entry[], name: string): Entry {
+  const found = findNamed(all, name);
+  if (found === undefined) throw missingVolume(name);
+  return found;
+}
+
+/** A named volume, and the store that has it. */
+export interface VolumeInStore extends StoredVolume {
+  readonly store: DataStore;
+}
+
+/** @throws {Error} If two stores have a volume of that name. */
+export function findVolume(name: string): VolumeInStore | undefined {
+  const all = visibleStores().map((root) => new DataStore(root))
+    .flatMap((store) => store.listVolumes().map((volume) => ({ ...volume, store })));
+  return findNamed(all, name);
 }
 
 export function listVolumes(format: ListFormat): void {

@@ -93,8 +93,12 @@ export class Images {
     if (contents !== undefined) return { image: listed ?? this.add(text), contents };
 
     const { name } = parseReference(text);
+    // People reach for these images to run `tar` or `cp` on a volume.
+    const advice = /^(?:alpine|busybox|debian|ubuntu)[:@]/.test(name)
+      ? `. To archive or copy a volume, use groundwork's "volume export", "import" or "copy"`
+      : "";
     const message =
-      `No such image: ${name}: groundwork has no server for it, and does not use Docker`;
+      `No such image: ${name}: groundwork has no server for it, and does not use Docker${advice}`;
     if (isNeeded && !this.#missed.has(name)) {
       this.#missed.add(name);
       this.#warn(message);

@@ -49,8 +49,11 @@ export async function snapshot(
     request: JSON.stringify(request),
     ...service && { service },
   });
-  const reply: SnapshotReply = await (await ask(running, "POST", `/snapshot?${query}`)).json();
-  const { done, snapshots, changes } = reply;
+  printReply(await (await ask(running, "POST", `/snapshot?${query}`)).json(), isJson);
+}
+
+/** Prints the result of an action. */
+export function printReply({ done, snapshots, changes }: SnapshotReply, isJson = false): void {
   if (isJson) console.log(JSON.stringify(snapshots ?? changes, null, 2));
   else if (snapshots !== undefined) console.log(formatSnapshots(snapshots));
   else if (changes !== undefined) console.log(formatChanges(changes));

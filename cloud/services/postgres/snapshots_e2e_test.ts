@@ -16,7 +16,7 @@ Deno.test("`snapshot` saves a server of `up`, and returns to it after `down --vo
   await using project = projectWith({
     "compose.yaml": `services:\n  db:${SERVICE}\n  other:${SERVICE}\n`,
   });
-  assertStringIncludes((await project.gw("snapshot list")).stderr, "up --detach");
+  assertStringIncludes((await project.gw("snapshot save main")).stderr, "up --detach");
   let url = urlsIn(await project.ok("up -d"))["db"]!;
   await query(url, "CREATE TABLE orders AS SELECT generate_series(1, 1500) AS id");
   assertStringIncludes((await project.gw("snapshot save main")).stderr, "--service: db, other");
@@ -32,7 +32,10 @@ Deno.test("`snapshot` saves a server of `up`, and returns to it after `down --vo
   await assertRejects(() => client.query("SELECT 1"));
   assertEquals(await query(url, "SELECT count(*)::int FROM orders"), [1500]);
 
+  await project.ok("stop db");
+  assertMatch(await project.ok("snapshot list --service db"), /^main /m);
   await project.ok("down --volumes");
+  assertMatch(await project.ok("snapshot list"), /^main /m);
   url = urlsIn(await project.ok("up -d db"))["db"]!;
   const listed = JSON.parse(await project.ok("snapshot list --json"));
   assertEquals(listed.map(({ name }: { name: string }) => name), ["before-restore", "main"]);
@@ -51,4 +54,6 @@ Deno.test("`snapshot` returns a server of `start` to its state before `reset`", 
   assertMatch(await project.ok("snapshot diff seven"), /postgres +t +0 +0 +1 +dropped/);
   await project.ok("snapshot restore seven");
   assertEquals(await query(urlIn(await project.ok("status")), "TABLE t"), [7]);
+  await project.ok("stop");
+  assertMatch(await project.ok("snapshot list"), /^seven /m);
 });

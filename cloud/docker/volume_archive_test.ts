@@ -1,0 +1,70 @@
+import { assertEquals, assertStringIncludes } from "@std/assert";
+import { Buffer } from "node:buffer";
+import { readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { tarEnd, tarHeader } from "../../_internal/tar.ts";
+import { redisWith, TestMachine } from "../compose/_test_machine.ts";
+import { countVisit } from "../compose/_test_project.ts";
+
+const FILES = {
+  "shop/compose.yaml": redisWith("data:/data"),
+  "blog/compose.yaml": redisWith("data:/data"),
+};
+
+async function visitAndStop(machine: TestMachine, folder: string): Promise<number> {
+  const count = await countVisit(await machine.up(folder));
+  await machine.ok(folder, "compose stop");
+  return count;
+}
+
+Deno.test("a volume is exported, imported and copied, and what that replaces is set aside", async () => {
+  await using machine = await TestMachine.start(["shop", "blog"], FILES);
+  await visitAndStop(machine, "shop");
+  const refused = await machine.run(".", "docker run --rm -v shop_data:/data alpine tar c /data");
+  assertStringIncludes(refused.stderr, "volume export");
+  await machine.ok(".", "volume export shop_data one.tgz");
+  await visitAndStop(machine, "shop");
+  await machine.ok(".", "volume copy shop_data blog_data");
+  assertEquals([await visitAndStop(machine, "blog"), await machine.setAside()], [3, []]);
+
+  await machine.ok(".", "volume import blog_data one.tgz");
+  assertEquals(await visitAndStop(machine, "blog"), 2);
+  await machine.ok(".", `volume restore ${await machine.setAside()}`);
+  assertEquals([await visitAndStop(machine, "blog"), await visitAndStop(machine, "shop")], [4, 3]);
+});
+
+Deno.test("a bad archive or a running server leaves the volume and the file as they are", async () => {
+  await using machine = await TestMachine.start(["shop"], FILES);
+  await visitAndStop(machine, "shop");
+  await machine.ok(".", "volume export shop_data good.tar");
+  await machine.ok(".", "volume export shop_data good.tgz");
+  const [tar, gzip] = [readFileSync("good.tar"), readFileSync("good.tgz")];
+  const withFile = (path: string) =>
+    Buffer.concat([
+      tarHeader({ path, kind: "file", sizeBytes: 0, mode: 0o600, mtimeMs: 0 }),
+      tarEnd(),
+    ]);
+
+  const archives = [
+    "",
+    tarEnd(),
+    tar.subarray(0, 1_024),
+    gzip.fill(0, gzip.length - 8, gzip.length - 4),
+    withFile("PG_VERSION"),
+    withFile("groundwork-volume-1/../../outside"),
+  ];
+  for (const [index, archive] of archives.entries()) {
+    machine.write("bad.tar", archive);
+    const { stderr } = await machine.run(".", "volume import shop_data bad.tar");
+    assertStringIncludes(stderr, "Cannot import bad.tar", `archive ${index}`);
+  }
+
+  const url = await machine.up("shop");
+  for (
+    const line of ["export shop_data good.tar", "import shop_data good.tar", "copy shop_data b"]
+  ) {
+    assertStringIncludes((await machine.run(".", `volume ${line}`)).stderr, "shop-db-1 runs");
+  }
+  assertEquals([await countVisit(url), readFileSync("good.tar")], [2, tar]);
+  assertEquals(readdirSync(join(machine.store, "_shared")), []);
+});
