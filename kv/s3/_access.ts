@@ -1,4 +1,5 @@
 /** Who may do what: the owner everything that no policy denies, and others what a policy or an ACL grants. */
+import { isAccountAllowed } from "./_accounts.ts";
 import { type Call, OWNER, type Reply, xmlReply } from "./_call.ts";
 import { readDocument } from "./_payload.ts";
 import { effectOf, parsePolicy } from "./_policy.ts";
@@ -22,11 +23,21 @@ const BUCKET_READS = ["s3:ListBucket", "s3:ListBucketVersions", "s3:ListBucketMu
 const BUCKET_WRITES = ["s3:PutObject", "s3:DeleteObject", "s3:AbortMultipartUpload"];
 const OBJECT_READS = ["s3:GetObject", "s3:GetObjectVersion"];
 
+/** The actions for which MinIO also accepts the right to another. */
+const MINIO_FALLBACKS: Readonly<Record<string, string>> = {
+  "s3:ListBucketVersions": "s3:ListBucket",
+  "s3:GetBucketAcl": "s3:GetBucketPolicy",
+  "s3:PutBucketAcl": "s3:PutBucketPolicy",
+};
+
 /** An object that a request touches. For a bucket itself the key is empty. */
 export interface Target {
   readonly key: string;
   readonly versionId?: string | undefined;
 }
+
+/** The settings of a bucket that decide on access. */
+type Guarded = Pick<Bucket, "name" | "acl" | "policy" | "publicBlocks">;
 
 export function accessDenied(): S3Error {
   return new S3Error("AccessDenied", "Access Denied");
@@ -36,7 +47,8 @@ function isPublic(acl: Acl | undefined): boolean {
   return acl === "public-read" || acl === "public-read-write";
 }
 
-function isGrantedByAcl(call: Call, action: string, bucket: Bucket, target: Target): boolean {
+function isGrantedByAcl(call: Call, action: string, bucket: Guarded, target: Target): boolean {
+  if (bucket.publicBlocks?.includes("IgnorePublicAcls")) return false;
   if (BUCKET_READS.includes(action)) return isPublic(bucket.acl);
   if (BUCKET_WRITES.includes(action)) return bucket.acl === "public-read-write";
   if (!OBJECT_READS.includes(action)) return false;
@@ -49,30 +61,51 @@ function isGrantedByAcl(call: Call, action: string, bucket: Bucket, target: Targ
   return isPublic(version.acl);
 }
 
-function isAllowed(call: Call, action: string, bucket: Bucket, target: Target): boolean {
+/** Tells whether the client may do something. The bucket need not exist. */
+export function isAllowed(call: Call, action: string, bucket: Guarded, target: Target): boolean {
+  const { isOwner, account, store, settings: { flavor: { access } } } = call;
+  const { policy } = bucket;
   // The owner cannot lock itself out of the policy.
-  if (call.isOwner && (bucket.policy === undefined || action.endsWith("BucketPolicy"))) return true;
+  if (isOwner && (policy === undefined || access !== "amazon" || action.endsWith("BucketPolicy"))) {
+    return true;
+  }
 
-  const statements = bucket.policy === undefined ? [] : parsePolicy(bucket.policy, bucket.name);
-  const effect = effectOf(statements, {
-    action,
-    resource: target.key === "" ? bucket.name : `${bucket.name}/${target.key}`,
-    prefix: BUCKET_READS.includes(action) ? call.query.get("prefix") ?? "" : undefined,
-  });
-  if (effect !== undefined) return effect === "Allow";
-  return call.isOwner || isGrantedByAcl(call, action, bucket, target);
+  const path = `${bucket.name}/${target.key}`;
+  const resources = [target.key === "" ? bucket.name : path];
+  const prefix = BUCKET_READS.includes(action) ? call.query.get("prefix") ?? "" : undefined;
+  if (account !== undefined) {
+    // In a user's policy, `BUCKET/*` also covers the bucket itself.
+    return isAccountAllowed(store, account, { action, resources: [...resources, path], prefix });
+  }
+
+  const statements = policy === undefined
+    ? []
+    : parsePolicy(policy).filter((each) => each.isForAll);
+  const effect = effectOf(statements, { action, resources, prefix });
+  if (effect === "Deny") return false;
+  if (effect === "Allow" && !bucket.publicBlocks?.includes("RestrictPublicBuckets")) return true;
+  return isOwner || (access !== "minio" && isGrantedByAcl(call, action, bucket, target));
 }
 
 /**
- * Checks that the client may do something. With a version ID, the action is that for versions.
+ * Checks that the client may do something. With a version ID, Amazon needs the action for versions.
  *
  * @throws {S3Error} `AccessDenied`.
  */
-export function authorize(call: Call, action: string, bucket: Bucket, target: Target): void {
-  const exact = target.versionId === undefined || action === "s3:PutObject"
+export function authorize(call: Call, action: string, bucket: Guarded, target: Target): void {
+  const isMinio = call.settings.flavor.access === "minio";
+  const exact = target.versionId === undefined || action === "s3:PutObject" || isMinio
     ? action
     : action.replace("Object", "ObjectVersion");
-  if (!isAllowed(call, exact, bucket, target)) throw accessDenied();
+  if (isAllowed(call, exact, bucket, target)) return;
+
+  const fallback = isMinio ? MINIO_FALLBACKS[action] : undefined;
+  if (fallback === undefined || !isAllowed(call, fallback, bucket, target)) throw accessDenied();
+}
+
+/** @throws {S3Error} `AccessDenied`, if the bucket's public access block forbids an ACL. */
+export function checkPublicAcl({ publicBlocks }: Bucket, acl: Acl | undefined): void {
+  if (acl !== undefined && publicBlocks?.includes("BlockPublicAcls")) throw accessDenied();
 }
 
 /** The one account stands for whichever account an application is configured to expect. */
@@ -91,9 +124,18 @@ export function readCannedAcl(name: string | undefined): Acl | undefined {
   throw new S3Error("InvalidArgument", `${name} is not a canned ACL.`);
 }
 
-/** Reads the ACL of `PUT ?acl`: a canned one, or a list of grants that amounts to one. */
+/** Reads the ACL of `PUT ?acl`, and checks that it may be set. */
 export async function readAcl(call: Call): Promise<Acl | undefined> {
-  const text = await readDocument(call);
+  const acl = parseAcl(call, await readDocument(call));
+  if (acl !== undefined && call.settings.flavor.access === "minio") {
+    throw notImplemented(`the ACL ${acl}, as MinIO does not`);
+  }
+  checkPublicAcl(call.bucket(), acl);
+  return acl;
+}
+
+/** An ACL is a canned one, or a list of grants that amounts to one. */
+function parseAcl(call: Call, text: string): Acl | undefined {
   const canned = call.headers.get("x-amz-acl");
   if (canned !== undefined) return readCannedAcl(canned);
 

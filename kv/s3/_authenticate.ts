@@ -6,6 +6,7 @@ import { Buffer } from "node:buffer";
 import { createHmac } from "node:crypto";
 import { isSameDigest } from "../../_internal/net/secret.ts";
 import { systemClock } from "../../_internal/time.ts";
+import { findAccount } from "./_accounts.ts";
 import { type Call, type ChunkVerifier, decode, isoTime } from "./_call.ts";
 import {
   ALGORITHM,
@@ -47,9 +48,21 @@ function mismatch(details: Record<string, string> = {}): S3Error {
   return new S3Error("SignatureDoesNotMatch", message, details);
 }
 
-function checkAccessKey({ settings }: Call, accessKey: string): void {
+/** Finds the holder of an access key, and sets `account`. */
+function checkAccessKey(call: Call, accessKey: string): void {
+  const { settings, store } = call;
+  call.account = undefined;
   if (settings.secretKey === undefined || accessKey === settings.accessKey) return;
-  throw new S3Error("InvalidAccessKeyId", "The access key ID is not this server's.");
+
+  call.account = settings.flavor.access === "minio" ? findAccount(store, accessKey) : undefined;
+  if (call.account === undefined || call.account.isDisabled) {
+    throw new S3Error("InvalidAccessKeyId", "The access key ID is not this server's.");
+  }
+}
+
+/** Returns the secret of the access key that has been checked; nothing if no signature is checked. */
+function secretOf({ account, settings }: Call): string | undefined {
+  return account?.secretKey ?? settings.secretKey;
 }
 
 /** Checks a credential, `KEY/DATE/REGION/s3/aws4_request`, and returns its scope. */
@@ -141,7 +154,7 @@ function checkDate({ headers, store }: Call): string {
   });
 }
 
-function checkHeader(call: Call, authorization: string, secretKey: string): void {
+function checkHeader(call: Call, authorization: string): void {
   if (!authorization.startsWith(`${ALGORITHM} `)) {
     throw new S3Error(
       "InvalidRequest",
@@ -162,15 +175,16 @@ function checkHeader(call: Call, authorization: string, secretKey: string): void
   }
 
   const claim = { scope, timestamp, headerNames: names.split(";"), signature, payloadHash };
+  const secretKey = secretOf(call)!;
   verify(call, claim, secretKey);
   if (payloadHash.startsWith("STREAMING-AWS4")) {
     call.chunkVerifier = chunkVerifier(claim, secretKey);
   }
 }
 
-function checkExpiry({ store }: Call, expiresMs: number): void {
+function checkExpiry({ store, settings }: Call, expiresMs: number): void {
   const nowMs = store.clock.now();
-  if (nowMs <= expiresMs) return;
+  if (nowMs <= expiresMs || !settings.flavor.expiresUrls) return;
   throw new S3Error("AccessDenied", "Request has expired", {
     Expires: isoTime(expiresMs),
     ServerTime: isoTime(nowMs),
@@ -205,7 +219,7 @@ function checkPresigned(call: Call): void {
   };
   checkExpiry(call, signedMs + Number(seconds) * 1_000);
 
-  const { secretKey } = call.settings;
+  const secretKey = secretOf(call);
   if (secretKey === undefined) return;
   if (signedMs > Math.max(systemClock.now(), call.store.clock.now()) + MAX_SKEW_MS) {
     throw new S3Error("AccessDenied", "Request is not valid yet");
@@ -223,14 +237,15 @@ function verifyVersion2(secretKey: string, text: string, signature: string | und
 }
 
 function checkPresignedVersion2(call: Call): void {
-  const { query, headers, settings } = call;
+  const { query, headers } = call;
   const expires = query.get("Expires") ?? "";
   if (!/^\d{1,12}$/.test(expires) || !query.has("Signature")) {
     throw new S3Error("AccessDenied", "A presigned URL needs Signature and Expires.");
   }
   checkAccessKey(call, query.get("AWSAccessKeyId")!);
   checkExpiry(call, Number(expires) * 1_000);
-  if (settings.secretKey === undefined) return;
+  const secretKey = secretOf(call);
+  if (secretKey === undefined) return;
 
   const byName = ([left]: [string, string], [right]: [string, string]) => left < right ? -1 : 1;
   const inQuery = call.queryPairs.map(([name, value]) => [name.toLowerCase(), value] as const);
@@ -254,7 +269,7 @@ function checkPresignedVersion2(call: Call): void {
     ...amzLines,
     subresources === "" ? path : `${path}?${subresources}`,
   ];
-  verifyVersion2(settings.secretKey, lines.join("\n"), query.get("Signature"));
+  verifyVersion2(secretKey, lines.join("\n"), query.get("Signature"));
 }
 
 /**
@@ -271,7 +286,7 @@ function adoptQueryFields({ queryPairs, headers }: Call): void {
 }
 
 /**
- * Checks the signature of a request, if it has one, and sets `isOwner`.
+ * Checks the signature of a request, if it has one, and sets `isOwner` or `account`.
  *
  * @throws {S3Error} If the signature is malformed, wrong or has expired.
  */
@@ -286,14 +301,14 @@ export function authenticate(call: Call): void {
 
   if (isPresigned) checkPresigned(call);
   else if (isVersion2) checkPresignedVersion2(call);
-  else if (authorization && secretKey !== undefined) checkHeader(call, authorization, secretKey);
+  else if (authorization && secretKey !== undefined) checkHeader(call, authorization);
 
-  call.isOwner = secretKey === undefined || isPresigned || isVersion2 ||
-    authorization !== undefined;
+  const isSigned = isPresigned || isVersion2 || authorization !== undefined;
+  call.isOwner = secretKey === undefined || (isSigned && call.account === undefined);
   adoptQueryFields(call);
 }
 
-/** Checks the signature of a form's policy, if it has one, and sets `isOwner`. */
+/** Checks the signature of a form's policy, if it has one, and sets `isOwner` or `account`. */
 export function authenticateForm(call: Call, fields: ReadonlyMap<string, string>): void {
   const signs = ["x-amz-credential", "x-amz-signature", "awsaccesskeyid", "signature"];
   if (!signs.some((name) => fields.has(name))) return;
@@ -303,11 +318,11 @@ export function authenticateForm(call: Call, fields: ReadonlyMap<string, string>
     return value;
   };
 
-  const { secretKey } = call.settings;
   const policy = required("policy");
   if (fields.has("awsaccesskeyid") || fields.has("signature")) {
     const signature = required("signature");
     checkAccessKey(call, required("awsaccesskeyid"));
+    const secretKey = secretOf(call);
     if (secretKey !== undefined) verifyVersion2(secretKey, policy, signature);
   } else {
     if (required("x-amz-algorithm") !== ALGORITHM) {
@@ -316,9 +331,10 @@ export function authenticateForm(call: Call, fields: ReadonlyMap<string, string>
     const signature = required("x-amz-signature");
     const credential = required("x-amz-credential");
     const scope = readCredential(call, credential, required("x-amz-date"), "InvalidArgument");
+    const secretKey = secretOf(call);
     if (secretKey !== undefined && !isSame(sign(secretKey, scope, policy), signature)) {
       throw mismatch();
     }
   }
-  call.isOwner = true;
+  call.isOwner = call.account === undefined;
 }

@@ -1,17 +1,36 @@
 /** The operations on buckets and their settings. */
-import { aclReply, readAcl, readCannedAcl } from "./_access.ts";
+import {
+  accessDenied,
+  aclReply,
+  checkPublicAcl,
+  isAllowed,
+  readAcl,
+  readCannedAcl,
+} from "./_access.ts";
 import { type Call, isoTime, NO_CONTENT, OWNER, type Reply, xmlReply } from "./_call.ts";
 import { readCorsRules } from "./_cors.ts";
 import { MAX_BUCKET_TAGS, readTagging, taggingReply } from "./_description.ts";
+import { expireBucket, readLifecycleRules } from "./_lifecycle.ts";
 import { readDocument, readXml } from "./_payload.ts";
-import { parsePolicy } from "./_policy.ts";
+import { checkBucketPolicy, parsePolicy } from "./_policy.ts";
 import type { Bucket } from "./_records.ts";
-import { parseXml } from "./_xml.ts";
+import { malformedXml, parseXml } from "./_xml.ts";
 import { notImplemented, S3Error, type S3ErrorCode } from "./s3_error.ts";
 
 /** The region whose buckets have no location constraint. */
 export const DEFAULT_REGION = "us-east-1";
 const MAX_BUCKETS_PER_PAGE = 10_000;
+const DOCUMENT_ROOTS: Readonly<Record<string, string>> = {
+  encryption: "ServerSideEncryptionConfiguration",
+  ownershipControls: "OwnershipControls",
+  publicAccessBlock: "PublicAccessBlockConfiguration",
+};
+const PUBLIC_BLOCKS = [
+  "BlockPublicAcls",
+  "IgnorePublicAcls",
+  "BlockPublicPolicy",
+  "RestrictPublicBuckets",
+];
 
 /** Tells whether a bucket may have a name (S3 User Guide, "General purpose bucket naming rules"). */
 export function isBucketName(name: string): boolean {
@@ -23,13 +42,26 @@ function regionOf(call: Call, bucket: Bucket): string {
   return bucket.region ?? call.settings.region;
 }
 
+/** Returns all buckets, or for a user who may not list them, those that it may look into. */
+function visibleBuckets(call: Call): Bucket[] {
+  const may = (action: string, name: string) => isAllowed(call, action, { name }, { key: "" });
+  const buckets = call.store.buckets();
+  if (may("s3:ListAllMyBuckets", "")) return buckets;
+
+  const visible = buckets.filter(({ name }) =>
+    may("s3:ListBucket", name) || may("s3:GetBucketLocation", name)
+  );
+  if (visible.length === 0) throw accessDenied();
+  return visible;
+}
+
 export function listBuckets(call: Call): Reply {
   const { query } = call;
   const prefix = query.get("prefix");
   const region = query.get("bucket-region");
   const maxBuckets = call.integer("max-buckets", 1, MAX_BUCKETS_PER_PAGE) ?? Infinity;
 
-  const matching = call.store.buckets().filter((bucket) =>
+  const matching = visibleBuckets(call).filter((bucket) =>
     bucket.name.startsWith(prefix ?? "") && bucket.name > (query.get("continuation-token") ?? "") &&
     (region === undefined || regionOf(call, bucket) === region)
   );
@@ -54,10 +86,11 @@ export async function createBucket(call: Call): Promise<Reply> {
     const message = "A bucket's name has 3 to 63 lower-case letters, digits, dots and hyphens.";
     throw new S3Error("InvalidBucketName", message, { BucketName: name });
   }
-  if (headers.get("x-amz-object-ownership") === "BucketOwnerEnforced") {
+  const { access } = settings.flavor;
+  if (access === "amazon" && headers.get("x-amz-object-ownership") === "BucketOwnerEnforced") {
     throw notImplemented("the object ownership BucketOwnerEnforced");
   }
-  const acl = readCannedAcl(headers.get("x-amz-acl"));
+  const acl = access === "minio" ? undefined : readCannedAcl(headers.get("x-amz-acl"));
 
   const text = await readDocument(call);
   const configuration = text === "" ? undefined : parseXml(text, "CreateBucketConfiguration");
@@ -76,6 +109,7 @@ export async function createBucket(call: Call): Promise<Reply> {
       BucketName: name,
     });
   }
+  if (existing !== undefined) checkPublicAcl(existing, acl);
   await store.putBucket({ name, createdMs: store.clock.now(), region, ...existing, acl });
   return { headers: { Location: `/${name}` } };
 }
@@ -135,8 +169,46 @@ export function getPolicy(call: Call): Reply {
 
 export async function putPolicy(call: Call): Promise<Reply> {
   const policy = await readDocument(call);
-  parsePolicy(policy, call.bucketName);
+  checkBucketPolicy(policy, call.bucketName, call.settings.flavor);
+  const isBlocked = call.bucket().publicBlocks?.includes("BlockPublicPolicy") &&
+    parsePolicy(policy).some(({ effect }) => effect === "Allow");
+  if (isBlocked) throw accessDenied();
   return await update(call, { policy }, NO_CONTENT);
+}
+
+/** Returns what the document of a setting means for the bucket. Without a document, it is off. */
+function effectOfDocument(call: Call, subresource: string, text?: string): Partial<Bucket> {
+  const { flavor } = call.settings;
+  if (subresource === "lifecycle") {
+    const root = text === undefined ? undefined : parseXml(text, "LifecycleConfiguration");
+    return { lifecycle: root && readLifecycleRules(root, flavor) };
+  }
+  if (text === undefined) {
+    return subresource === "publicAccessBlock" ? { publicBlocks: undefined } : {};
+  }
+
+  const isInert = flavor.inertSettings.includes(subresource);
+  if (!isInert && subresource !== "publicAccessBlock") throw notImplemented(`PUT ?${subresource}`);
+  const root = parseXml(text, DOCUMENT_ROOTS[subresource]!);
+  if (isInert) return {};
+
+  const other = root.children.find(({ name }) => !PUBLIC_BLOCKS.includes(name));
+  if (other !== undefined) throw malformedXml(`${root.name} cannot have ${other.name}`);
+  return {
+    publicBlocks: PUBLIC_BLOCKS.filter((name) => root.textOf(name)?.toLowerCase() === "true"),
+  };
+}
+
+/** Answers `PUT` and `DELETE` of a setting that is stored as it was sent. */
+export async function changeDocument(call: Call, subresource: string): Promise<Reply> {
+  const text = call.method === "PUT" ? await readDocument(call) : undefined;
+  const effect = effectOfDocument(call, subresource, text);
+  await update(call, { ...effect, documents: { ...call.bucket().documents, [subresource]: text } });
+
+  if (effect.lifecycle && call.settings.flavor.expiresObjects) {
+    await expireBucket(call.store, call.bucketName);
+  }
+  return text === undefined ? NO_CONTENT : {};
 }
 
 export function getCors(call: Call): Reply {

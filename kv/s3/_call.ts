@@ -1,7 +1,8 @@
 /** A request as the operations see it, and their replies. */
 import { LazyRequest } from "../../web/server/internal.ts";
 import type { RangeReader } from "./_contents.ts";
-import type { Bucket } from "./_records.ts";
+import type { Flavor } from "./_flavors.ts";
+import type { Account, Bucket } from "./_records.ts";
 import { writeXml, type XmlValue } from "./_xml.ts";
 import type { ObjectStore } from "./object_store.ts";
 import type { S3Limits } from "./options.ts";
@@ -15,7 +16,10 @@ export interface Settings {
   /** Without one, no signature is checked and everybody is the owner. */
   readonly secretKey: string | undefined;
   readonly region: string;
-  /** The longest first. */
+  readonly flavor: Flavor;
+  /** All names that the server is known by. */
+  readonly hostnames: readonly string[];
+  /** The names with buckets below them, the longest first. */
   readonly domains: readonly string[];
   readonly allowedOrigins: readonly string[];
   readonly refusesExistingBucket: boolean;
@@ -73,13 +77,27 @@ export function splitPath(path: string): [bucket: string, key: string] {
   return slash < 0 ? [path.slice(start), ""] : [path.slice(start, slash), path.slice(slash + 1)];
 }
 
-/** @throws {S3Error} If an object cannot have this key. */
-export function checkKey(key: string): void {
+/**
+ * Returns a key as it is stored.
+ *
+ * @throws {S3Error} If an object cannot have this key.
+ */
+export function readKey({ settings }: Call, key: string): string {
   const isShort = key.length <= MAX_KEY_BYTES / 3;
   if (!isShort && new TextEncoder().encode(key).length > MAX_KEY_BYTES) {
     throw new S3Error("KeyTooLongError", `A key may have at most ${MAX_KEY_BYTES} bytes.`);
   }
   if (key.includes("\0")) throw new S3Error("InvalidArgument", "A key may not contain NUL.");
+  if (!settings.flavor.hasPathKeys) return key;
+
+  const path = key.replace(/^\/+/, "");
+  if (/(?:^|\/)\.\.?(?:\/|$)/.test(path)) {
+    throw new S3Error("XMinioInvalidResourceName", "A key may not have the segment . or ..");
+  }
+  if (path.includes("//") || (path === "" && key !== "")) {
+    throw new S3Error("XMinioInvalidObjectName", "A key may not have an empty segment.");
+  }
+  return path;
 }
 
 /** Checks the signatures of the chunks of a body, in their order. */
@@ -100,8 +118,8 @@ export class Call {
   readonly host: string;
   /** As it was sent. */
   readonly path: string;
-  /** The entry of `domains` that the host is, or is below. */
-  domain: string | undefined;
+  /** Whether the host is one of the server's names, or is below one of its domains. */
+  isKnownHost = false;
   /** Whether the host names the bucket. */
   isVirtualHosted = false;
   queryPairs: readonly [name: string, value: string][] = [];
@@ -111,6 +129,8 @@ export class Call {
   key = "";
   /** Whether it has the owner's rights. */
   isOwner = false;
+  /** The user or the service account whose key it names. */
+  account: Account | undefined;
   chunkVerifier: ChunkVerifier | undefined;
   readonly #queryText: string;
 
@@ -142,16 +162,17 @@ export class Call {
   /** Reads the bucket, the key and the query. */
   parseTarget(): void {
     const name = this.host.toLowerCase().replace(/:\d*$/, "");
-    this.domain = this.settings.domains.find((known) =>
+    const domain = this.settings.domains.find((known) =>
       name === known || name.endsWith(`.${known}`)
     );
-    this.isVirtualHosted = this.domain !== undefined && name !== this.domain;
+    this.isVirtualHosted = domain !== undefined && name !== domain;
+    this.isKnownHost = domain !== undefined || this.settings.hostnames.includes(name);
 
     const path = decode(this.path);
     [this.bucketName, this.key] = this.isVirtualHosted
-      ? [name.slice(0, -this.domain!.length - 1), path.slice(1)]
+      ? [name.slice(0, -domain!.length - 1), path.slice(1)]
       : splitPath(path);
-    checkKey(this.key);
+    this.key = readKey(this, this.key);
     if (this.bucketName === "" && path !== "/" && path !== "//") {
       throw new S3Error("InvalidBucketName", "The name of the bucket is empty.");
     }

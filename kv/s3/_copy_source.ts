@@ -2,7 +2,7 @@
 import { Buffer } from "node:buffer";
 import { turnIfDue } from "../../_internal/event_loop.ts";
 import { authorize } from "./_access.ts";
-import { type Call, checkKey, decode, type Fields, parseQuery, splitPath } from "./_call.ts";
+import { type Call, decode, type Fields, parseQuery, readKey, splitPath } from "./_call.ts";
 import type { Algorithm } from "./_checksums.ts";
 import { isNotModified, preconditionFailed, type Range } from "./_conditions.ts";
 import { type Draft, WORK_BYTES } from "./_contents.ts";
@@ -25,10 +25,10 @@ export interface CopySource {
 export function findSource(call: Call): CopySource {
   const text = Buffer.from(call.headers.get(COPY_SOURCE)!, "latin1").toString();
   const question = `${text}?versionId=`.indexOf("?versionId=");
-  const [bucketName, key] = splitPath(decode(text.slice(0, question)));
+  const [bucketName, givenKey] = splitPath(decode(text.slice(0, question)));
+  const key = readKey(call, givenKey);
   const versionId = new Map(parseQuery(text.slice(question + 1))).get("versionId");
   if (key === "") throw new S3Error("InvalidArgument", `${COPY_SOURCE} must be BUCKET/KEY.`);
-  checkKey(key);
 
   const bucket = call.store.bucket(bucketName);
   authorize(call, "s3:GetObject", bucket, { key, versionId });

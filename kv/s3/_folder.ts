@@ -48,12 +48,12 @@ function withAdvice(error: unknown, folder: string): unknown {
   return error;
 }
 
-/** @throws {KindError} If the index states a format other than ours. */
+/** @throws {KindError} If the index states a later format than ours. */
 function checkFormat(db: Database, folder: string): void {
   const version = read<number>(db, KEYS.format);
-  if (version === undefined || version === FORMAT_VERSION) return;
+  if (version === undefined || version <= FORMAT_VERSION) return;
 
-  const reason = `it has format ${version}, and this version reads format ${FORMAT_VERSION}`;
+  const reason = `it has format ${version}, and this version reads up to format ${FORMAT_VERSION}`;
   throw new KindError("unsupported", `Cannot open ${folder}: ${reason}`);
 }
 
@@ -65,7 +65,7 @@ async function openParts(folder: string, fileSystem: FileSystem, log?: Log): Pro
   });
   try {
     checkFormat(db, folder);
-    if (read(db, KEYS.format) === undefined) {
+    if (read(db, KEYS.format) !== FORMAT_VERSION) {
       await db.write([put(KEYS.format, FORMAT_VERSION)], { sync: true });
     }
 

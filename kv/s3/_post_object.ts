@@ -3,7 +3,7 @@ import { Buffer } from "node:buffer";
 import { type MultipartPart, readMultipart } from "../../web/internal.ts";
 import { authorize } from "./_access.ts";
 import { authenticateForm } from "./_authenticate.ts";
-import { type Call, checkKey, type Reply, xmlReply } from "./_call.ts";
+import { type Call, readKey, type Reply, xmlReply } from "./_call.ts";
 import {
   MAX_OBJECT_TAGS,
   readDescription,
@@ -38,14 +38,16 @@ function describe(form: Form): Description {
 async function store(call: Call, form: Form, file: MultipartPart): Promise<Version> {
   const key = form.get("key")?.replaceAll("${filename}", () => file.filename ?? "");
   if (!key) throw new S3Error("InvalidArgument", "The form needs a field key before its file.");
-  checkKey(key);
-  call.key = key;
+  call.key = readKey(call, key);
   form.set("key", key).set("bucket", call.bucketName);
 
   authenticateForm(call, form);
   const sizes = form.has("policy") ? checkPostPolicy(form, call.store.clock.now()) : ANY_SIZE;
-  authorize(call, "s3:PutObject", call.bucket(), { key });
+  authorize(call, "s3:PutObject", call.bucket(), { key: call.key });
   refuseMissingFeatures(form);
+  if (call.settings.flavor.takesTypeOfFile && !form.has("content-type")) {
+    form.set("content-type", file.type);
+  }
   const description = describe(form);
 
   using draft = call.store.draft();
@@ -64,7 +66,7 @@ function replyTo(call: Call, form: Form, version: Version): Reply {
   const { bucketName: Bucket, key: Key } = call;
   const ETag = `"${version.etag}"`;
   const Location = `${call.origin}${call.path.replace(/\/$/, "")}/${encodePath(Key)}`;
-  const headers = { ...uploadHeaders(version), Location };
+  const headers = { ...uploadHeaders(call, version), Location };
 
   const redirect = URL.parse(form.get("success_action_redirect") ?? form.get("redirect") ?? "");
   if (redirect !== null) {

@@ -5,6 +5,7 @@ import { type Call, type Fields, type Reply, xmlReply } from "./_call.ts";
 import { type Checksum, checksumField, headerOf, typeOf } from "./_checksums.ts";
 import { isNotModified, noSuchKey, type Range, readRange } from "./_conditions.ts";
 import { checkField, STORED_HEADERS, taggingReply } from "./_description.ts";
+import { expirationHeader } from "./_lifecycle.ts";
 import { MAX_PAGE_ENTRIES, storageClassOf } from "./_list_operations.ts";
 import { type Bucket, NULL_VERSION, type Part, type Version } from "./_records.ts";
 import type { XmlFields } from "./_xml.ts";
@@ -44,8 +45,10 @@ export function findObject(
 }
 
 /** Returns the version that a request names, and its ID for the response. */
-export function requestedObject(call: Call): [version: Version, versionId: string | undefined] {
-  const bucket = call.bucket();
+export function requestedObject(
+  call: Call,
+  bucket: Bucket = call.bucket(),
+): [version: Version, versionId: string | undefined] {
   const version = findObject(call, bucket, call.key, call.query.get("versionId"));
   return [version, shownVersionId(bucket, version)];
 }
@@ -64,7 +67,7 @@ function overrides(call: Call): Fields {
   for (const name of call.query.size === 0 ? [] : STORED_HEADERS) {
     const value = call.query.get(`response-${name.toLowerCase()}`);
     if (value === undefined) continue;
-    if (!call.isOwner) {
+    if (!call.isOwner && !call.settings.flavor.hasAnonymousOverrides) {
       throw new S3Error("InvalidRequest", "Only a signed request may set response headers.");
     }
 
@@ -105,7 +108,8 @@ function selection(call: Call, version: Version): { range?: Range | undefined; f
 
 /** Answers `GET` and `HEAD`. */
 export function getObject(call: Call): Reply {
-  const [version, versionId] = requestedObject(call);
+  const bucket = call.bucket();
+  const [version, versionId] = requestedObject(call, bucket);
   const validators: Fields = {
     "ETag": `"${version.etag}"`,
     "Last-Modified": new Date(version.modifiedMs).toUTCString(),
@@ -123,6 +127,7 @@ export function getObject(call: Call): Reply {
     ...overrides(call),
     ...validators,
     ...fields,
+    ...!call.query.has("versionId") && expirationHeader(bucket, call.key, version),
     "Accept-Ranges": "bytes",
     "Content-Length": String(end - start),
     "Content-Range": range && `bytes ${start}-${end - 1}/${version.sizeBytes}`,

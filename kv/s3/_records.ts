@@ -1,8 +1,8 @@
 /**
- * The format of a store, version 1. Its folder has a `kv` database in `index`, and in `blobs` a file
+ * The format of a store, version 2. Its folder has a `kv` database in `index`, and in `blobs` a file
  * for each large object or part, named by a random ID. The database's values are JSON, but for `d/`:
  *
- *     format                    1
+ *     format                    2
  *     b/BUCKET                  a Bucket
  *     o/BUCKET/KEY              the newest Version of a key, which may be a delete marker
  *     v/BUCKET/KEY \0 RANK      an older Version; RANK is 12 hexadecimal digits, the newest lowest
@@ -10,6 +10,11 @@
  *     p/UPLOAD/NUMBER           a Part of an upload; NUMBER has five digits
  *     d/ID                      the bytes of a small part
  *     f/ID                      the size of the file blobs/ID, or -1 if no record needs the file
+ *     a/ACCESS_KEY              an Account
+ *     g/NAME                    a Group
+ *     n/NAME                    the text of a named policy
+ *
+ * Version 1 lacks the last three, and a Bucket's `documents`, `lifecycle` and `publicBlocks`.
  *
  * A file is entered with -1 before it is created, gets its size in the batch that stores its record,
  * and gets -1 again in the batch that deletes the record. A start removes the files that have -1.
@@ -19,7 +24,7 @@ import { Buffer } from "node:buffer";
 import type { Database, Operation } from "../internal.ts";
 import type { Algorithm, Checksum, ChecksumType } from "./_checksums.ts";
 
-export const FORMAT_VERSION = 1;
+export const FORMAT_VERSION = 2;
 export const INDEX_FOLDER = "index";
 export const BLOBS_FOLDER = "blobs";
 
@@ -46,6 +51,50 @@ export type CorsRule = {
   readonly MaxAgeSeconds?: number | undefined;
 };
 
+/** A lifecycle rule. Without its number, an action is off. */
+export interface LifecycleRule {
+  readonly id: string;
+  readonly isEnabled: boolean;
+  readonly filter: {
+    readonly prefix: string;
+    readonly tags: Tags;
+    readonly aboveBytes: number | undefined;
+    readonly belowBytes: number | undefined;
+  };
+  /** The newest version expires at this age, or at `dateMs`. */
+  readonly days: number | undefined;
+  readonly dateMs: number | undefined;
+  /** Whether a delete marker goes when no version is left below it. */
+  readonly removesMarkers: boolean;
+  /** An older version expires this long after it was replaced, unless it is among the `keptVersions` newest. */
+  readonly noncurrentDays: number | undefined;
+  readonly keptVersions: number | undefined;
+  readonly uploadDays: number | undefined;
+}
+
+/** The `parent` of the root user's service accounts, whatever its access key is. */
+export const ROOT = "";
+
+/** A user, or with a parent a service account. */
+export interface Account {
+  /** Its access key. */
+  readonly name: string;
+  /** Checking a signature takes the key itself, so this is not a hash. */
+  readonly secretKey: string;
+  readonly isDisabled?: boolean;
+  /** The names of a user's policies. */
+  readonly policies: readonly string[];
+  readonly parent?: string;
+  /** The text of a policy that narrows the rights of a service account. */
+  readonly policy?: string | undefined;
+}
+
+export interface Group {
+  readonly name: string;
+  readonly members: readonly string[];
+  readonly policies: readonly string[];
+}
+
 export interface Bucket {
   readonly name: string;
   readonly createdMs: number;
@@ -55,6 +104,11 @@ export interface Bucket {
   /** The policy's JSON, as it was sent. */
   readonly policy?: string | undefined;
   readonly cors?: readonly CorsRule[] | undefined;
+  /** The XML of further settings as it was sent, by their subresources. */
+  readonly documents?: Readonly<Record<string, string | undefined>>;
+  readonly lifecycle?: readonly LifecycleRule[] | undefined;
+  /** The switches of the public access block that are on, such as `BlockPublicAcls`. */
+  readonly publicBlocks?: readonly string[] | undefined;
   readonly tags?: Tags | undefined;
 }
 
@@ -137,6 +191,9 @@ export const KEYS = {
     `p/${uploadId}/${number === undefined ? "" : String(number).padStart(5, "0")}`,
   inline: (id: string): string => `d/${id}`,
   file: (id: string): string => `f/${id}`,
+  account: (accessKey: string): string => `a/${accessKey}`,
+  group: (name: string): string => `g/${name}`,
+  policy: (name: string): string => `n/${name}`,
 };
 
 export function textOf(bytes: Uint8Array): string {

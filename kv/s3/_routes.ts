@@ -1,8 +1,9 @@
 /** The table of operations: each by what it is about, its method and its subresource. */
-import { accessDenied, authorize, checkExpectedOwner } from "./_access.ts";
+import { authorize, checkExpectedOwner } from "./_access.ts";
+import { ADMIN_SEGMENT, administer } from "./_admin.ts";
 import * as bucket from "./_bucket_operations.ts";
-import { type Call, NO_CONTENT, type Reply, xmlReply } from "./_call.ts";
-import { refuseMissingFeatures } from "./_description.ts";
+import { type Call, type Reply, xmlReply } from "./_call.ts";
+import { refuseMissingFeatures, STORAGE_CLASS } from "./_description.ts";
 import { listBucket, listBucketUploads, listBucketVersions } from "./_list_operations.ts";
 import * as multipart from "./_multipart_operations.ts";
 import { postObject } from "./_post_object.ts";
@@ -16,12 +17,21 @@ type Route = readonly [action: string | null, operation: Operation];
 /** Routes by subresource, which is empty for the bucket or object itself, and by method. */
 type Routes = Readonly<Record<string, Readonly<Record<string, Route>>>>;
 
-/** The routes of a setting that no bucket can have. Tools read all settings, and expect these errors. */
-function absent(action: string, code: S3ErrorCode, setting: string): Record<string, Route> {
-  const refuse: Operation = (call) => {
-    throw bucket.notConfigured(call, code, setting);
+/**
+ * The routes of a setting that is stored as it was sent, if it can be written at all. Tools read all
+ * settings, and expect these errors for the ones that are absent.
+ */
+function stored(action: string, code: S3ErrorCode, setting: string): Record<string, Route> {
+  const read: Operation = (call) => {
+    const body = call.bucket().documents?.[subresourceOf(call)];
+    if (body === undefined) throw bucket.notConfigured(call, code, setting);
+    return { headers: { "Content-Type": "application/xml" }, body };
   };
-  return { GET: [`s3:Get${action}`, refuse], DELETE: [`s3:Put${action}`, () => NO_CONTENT] };
+  const change: Route = [
+    `s3:Put${action}`,
+    (call) => bucket.changeDocument(call, subresourceOf(call)),
+  ];
+  return { GET: [`s3:Get${action}`, read], PUT: change, DELETE: change };
 }
 
 /** The route of a setting that always has its default. */
@@ -60,29 +70,29 @@ const BUCKET_ROUTES: Routes = {
     DELETE: ["s3:PutBucketTagging", bucket.deleteSetting("tags")],
   },
   "acl": { GET: ["s3:GetBucketAcl", bucket.getAcl], PUT: ["s3:PutBucketAcl", bucket.putAcl] },
-  "lifecycle": absent("LifecycleConfiguration", "NoSuchLifecycleConfiguration", "lifecycle rules"),
-  "website": absent("BucketWebsite", "NoSuchWebsiteConfiguration", "website"),
-  "encryption": absent(
+  "lifecycle": stored("LifecycleConfiguration", "NoSuchLifecycleConfiguration", "lifecycle rules"),
+  "website": stored("BucketWebsite", "NoSuchWebsiteConfiguration", "website"),
+  "encryption": stored(
     "EncryptionConfiguration",
     "ServerSideEncryptionConfigurationNotFoundError",
     "encryption",
   ),
-  "replication": absent(
+  "replication": stored(
     "ReplicationConfiguration",
     "ReplicationConfigurationNotFoundError",
     "replication",
   ),
-  "object-lock": absent(
+  "object-lock": stored(
     "BucketObjectLockConfiguration",
     "ObjectLockConfigurationNotFoundError",
     "Object Lock",
   ),
-  "publicAccessBlock": absent(
+  "publicAccessBlock": stored(
     "BucketPublicAccessBlock",
     "NoSuchPublicAccessBlockConfiguration",
     "public access block",
   ),
-  "ownershipControls": absent(
+  "ownershipControls": stored(
     "BucketOwnershipControls",
     "OwnershipControlsNotFoundError",
     "ownership controls",
@@ -128,6 +138,23 @@ const SUBRESOURCES: ReadonlySet<string> = new Set([
   "events",
 ]);
 
+function subresourceOf({ queryPairs }: Call): string {
+  return queryPairs.find(([name]) => SUBRESOURCES.has(name))?.[0] ?? "";
+}
+
+/** Refuses what Amazon has, and the flavor's original lacks. */
+function refuseForFlavor({ method, key, headers, settings }: Call, subresource: string): void {
+  const { title, refusedSettings, storageClasses } = settings.flavor;
+  if (key === "" && method !== "GET" && refusedSettings.includes(subresource)) {
+    throw notImplemented(`${method} ?${subresource}, as ${title} does not`);
+  }
+
+  const storageClass = headers.get(STORAGE_CLASS);
+  if (storageClass && storageClasses?.includes(storageClass) === false) {
+    throw new S3Error("InvalidStorageClass", `${title} has no storage class ${storageClass}.`);
+  }
+}
+
 function findRoute({ method, key, query }: Call, subresource: string): Route {
   const route = (key === "" ? BUCKET_ROUTES : OBJECT_ROUTES)[subresource]?.[method];
   if (route === undefined && subresource !== "") throw notImplemented(`${method} ?${subresource}`);
@@ -145,19 +172,25 @@ function findRoute({ method, key, query }: Call, subresource: string): Route {
 export function dispatch(call: Call): Reply | Promise<Reply> {
   const { method, bucketName, key, query } = call;
   refuseMissingFeatures(call.headers);
-  const subresource = call.queryPairs.find(([name]) => SUBRESOURCES.has(name))?.[0] ?? "";
+  const subresource = subresourceOf(call);
+  refuseForFlavor(call, subresource);
 
+  if (bucketName === ADMIN_SEGMENT) return administer(call);
   if (bucketName === "") {
     if (method !== "GET" && method !== "HEAD") throw notImplemented(`${method} /`);
-    if (!call.isOwner) throw accessDenied();
     return bucket.listBuckets(call);
   }
   if (method === "PUT" && key === "" && subresource === "") {
-    if (!call.isOwner) throw accessDenied();
+    authorize(call, "s3:CreateBucket", { name: bucketName }, { key });
     return bucket.createBucket(call);
   }
 
   const [action, operation] = findRoute(call, subresource);
+  // MinIO tells only those who have access that a bucket is missing.
+  const isHidden = action !== null && !call.isOwner && call.settings.flavor.access === "minio" &&
+    !call.store.findBucket(bucketName);
+  if (isHidden) authorize(call, action, { name: bucketName }, { key });
+
   const found = call.bucket();
   checkExpectedOwner(call);
   if (action !== null) authorize(call, action, found, { key, versionId: query.get("versionId") });

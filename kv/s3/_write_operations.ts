@@ -1,11 +1,11 @@
 /** The operations that store, change and delete objects. */
-import { authorize, readAcl } from "./_access.ts";
+import { authorize, checkPublicAcl, readAcl } from "./_access.ts";
 import {
   type Call,
-  checkKey,
   type Fields,
   isoTime,
   NO_CONTENT,
+  readKey,
   type Reply,
   xmlReply,
 } from "./_call.ts";
@@ -20,6 +20,7 @@ import {
 import type { Draft } from "./_contents.ts";
 import { COPY_SOURCE, copyRange, findSource } from "./_copy_source.ts";
 import { MAX_OBJECT_TAGS, readDescription, readTagging, STORAGE_CLASS } from "./_description.ts";
+import { expirationHeader } from "./_lifecycle.ts";
 import { readXml, receive, statedAlgorithm } from "./_payload.ts";
 import { checksumHeaders, requestedObject } from "./_read_operations.ts";
 import {
@@ -45,12 +46,14 @@ export function objectOf(description: Description, part: Part): NewObject {
 export function commit(call: Call, object: NewObject, draft?: Draft): Promise<Version> {
   const bucket = call.bucket();
   authorize(call, "s3:PutObject", bucket, { key: call.key });
-  if (object.acl !== undefined && bucket.acl !== "public-read-write") {
+  const acl = call.settings.flavor.access === "minio" ? undefined : object.acl;
+  checkPublicAcl(bucket, acl);
+  if (acl !== undefined && bucket.acl !== "public-read-write") {
     authorize(call, "s3:PutObjectAcl", bucket, { key: call.key });
   }
 
   checkWriteConditions(call);
-  return call.store.putObject(bucket, call.key, object, draft);
+  return call.store.putObject(bucket, call.key, { ...object, acl }, draft);
 }
 
 /** Returns the field with the ID of a version that was just written. */
@@ -59,9 +62,16 @@ export function newVersionHeader({ versionId }: Version): Fields {
 }
 
 /** Returns the fields of the response to an upload. */
-export function uploadHeaders(version: Version): Fields {
+export function uploadHeaders({ store, bucketName, key }: Call, version: Version): Fields {
   const ETag = `"${version.etag}"`;
-  return { ETag, ...newVersionHeader(version), ...checksumHeaders(version.checksum) };
+  const bucket = store.findBucket(bucketName);
+  const expiration = bucket && expirationHeader(bucket, key, version);
+  return {
+    ETag,
+    ...expiration,
+    ...newVersionHeader(version),
+    ...checksumHeaders(version.checksum),
+  };
 }
 
 export async function putObject(call: Call): Promise<Reply> {
@@ -73,7 +83,7 @@ export async function putObject(call: Call): Promise<Reply> {
 
   using draft = call.store.draft();
   const part = await receive(call, draft, statedAlgorithm(headers));
-  return { headers: uploadHeaders(await commit(call, objectOf(description, part), draft)) };
+  return { headers: uploadHeaders(call, await commit(call, objectOf(description, part), draft)) };
 }
 
 /** Reads a header that says whether a copy takes something from the request or from its source. */
@@ -202,9 +212,9 @@ function readDeletion(element: XmlElement): Deletion {
 async function deleteInBatch(call: Call, bucket: Bucket, deletion: Deletion): Promise<XmlFields> {
   const names = { Key: deletion.key, VersionId: deletion.versionId };
   try {
-    checkKey(deletion.key);
-    authorize(call, "s3:DeleteObject", bucket, deletion);
-    const version = await deleteOne(call, bucket, deletion);
+    const stored = { ...deletion, key: readKey(call, deletion.key) };
+    authorize(call, "s3:DeleteObject", bucket, stored);
+    const version = await deleteOne(call, bucket, stored);
 
     const marker = version?.isDeleteMarker ? version : undefined;
     const markerFields = { DeleteMarker: marker && true, DeleteMarkerVersionId: marker?.versionId };

@@ -304,7 +304,7 @@ Deno.test("a missing feature is refused by name, and changes nothing", async () 
     },
   });
   const cases: [line: string, body: string, headers: Record<string, string>, name: string][] = [
-    ["PUT /box?lifecycle", "<a/>", {}, "lifecycle"],
+    ["PUT /box?website", "<a/>", {}, "website"],
     ["PUT /box/a?retention", "<a/>", {}, "retention"],
     ["PUT /box/a", "after", { "x-amz-server-side-encryption": "AES256" }, "encryption"],
     ["PUT /box/a", "after", { "x-amz-storage-class": "GLACIER" }, "GLACIER"],

@@ -16,7 +16,7 @@ import { logEntry } from "../../_internal/log.ts";
 import { isLoopback } from "../../_internal/net/address.ts";
 import { withStopSignal } from "../../_internal/platform.ts";
 import { repairFolder, verifyClosedFolder } from "./_folder.ts";
-import { DEFAULT_S3_LIMITS } from "./options.ts";
+import { DEFAULT_S3_LIMITS, FLAVOR_NAMES } from "./options.ts";
 import { DEFAULT_PORT, S3Server } from "./server.ts";
 
 /** The surroundings of a command. */
@@ -37,6 +37,7 @@ const SERVE_OPTIONS = {
   "--region <name>": "The region of new buckets. [default: us-east-1]",
   "--domain <name>...": "A further name of the server; BUCKET.NAME is a bucket's address.",
   "--allow-origin <origin>...": "A site whose pages may use buckets without CORS rules.",
+  "--flavor <name>": "Follow the rules of amazon, minio, localstack or s3mock.",
   "--existing-bucket <answer>": "accept or refuse the creation of a bucket that exists.",
 } as const;
 const FOLDER_OPTIONS = {
@@ -58,6 +59,7 @@ async function serve(
     region: text.region,
     domains: lists.domain,
     allowedOrigins: lists["allow-origin"],
+    flavor: readChoice("flavor", text.flavor, FLAVOR_NAMES),
     existingBucket: readChoice("existing-bucket", text["existing-bucket"], ["accept", "refuse"]),
     limits: readLimitFlags(LIMITS, text),
     signal: context.signal,

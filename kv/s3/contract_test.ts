@@ -41,7 +41,7 @@ serverContract<S3Server>({
   connect: (url, ca) => clientOf(url, { ca }),
   login: (url, secretKey) => clientOf(url, { secretKey }),
   smallLimits: { maxUploadBytes: 10_000 },
-  provokeLog: ({ url }) => exchange(url, "PUT /box?lifecycle"),
+  provokeLog: ({ url }) => exchange(url, "PUT /box?notification"),
   forgery: { path: "/box", body: FORM, contentType: "multipart/form-data; boundary=cut" },
   startOnFolder: (dataDir) => S3Server.start({ port: 0, dataDir }),
   startMinute({ url }) {

@@ -11,6 +11,8 @@ import { DEFAULT_REGION } from "./_bucket_operations.ts";
 import { Call, type Fields, type Reply, type Settings, xmlReply } from "./_call.ts";
 import { type RangeReader, READ_BYTES } from "./_contents.ts";
 import { corsFields, preflight } from "./_cors.ts";
+import { FLAVORS } from "./_flavors.ts";
+import { DAY_MS, expireBucket } from "./_lifecycle.ts";
 import { dispatch } from "./_routes.ts";
 import type { ObjectStore } from "./object_store.ts";
 import {
@@ -41,7 +43,6 @@ const LOCAL_DOMAINS = [
 ];
 const LOCAL_PAGE = /^https?:\/\/(?:(?:[\w-]+\.)*localhost|127(?:\.\d+){3}|\[::1\])(?::\d+)?$/;
 
-const HEALTH_PATH = /^\/(?:minio\/health\/(?:live|ready|cluster|cluster\/read)|favicon\.ico)$/;
 const LOCALSTACK_HEALTH_PATH = /^\/_localstack\/(?:health|init\/ready)$/;
 const LOCALSTACK_HEALTH = JSON.stringify({ services: { s3: "running" }, completed: true });
 const OTHER_API_PATH = /^\/(?:minio\/(?:admin|v2|metrics)|_localstack|_aws)(?=\/)/;
@@ -56,14 +57,20 @@ export interface S3Stats {
 }
 
 function settingsOf(options: S3Options): Settings {
-  const domains = [...LOCAL_DOMAINS, ...options.domains ?? []].map((name) => name.toLowerCase());
+  const flavor = FLAVORS[options.flavor ?? "amazon"];
+  const inLowerCase = (names: readonly string[] = []) => names.map((name) => name.toLowerCase());
+  const given = inLowerCase(options.domains);
+  const names = [...LOCAL_DOMAINS, ...given];
+  const domains = names.filter((name) => flavor.hasBucketsBelow(name, given.includes(name)));
   return {
     accessKey: options.accessKey ?? DEFAULT_ACCESS_KEY,
     secretKey: options.password,
     region: options.region ?? DEFAULT_REGION,
+    flavor,
+    hostnames: [...names, ...inLowerCase(options.hostnames)],
     domains: domains.sort((left, right) => right.length - left.length),
     allowedOrigins: options.allowedOrigins ?? [],
-    refusesExistingBucket: options.existingBucket === "refuse",
+    refusesExistingBucket: (options.existingBucket ?? flavor.existingBucket) === "refuse",
     limits: checkLimits("the limits of S3", DEFAULT_S3_LIMITS, options.limits),
   };
 }
@@ -102,6 +109,9 @@ export class S3Handler {
   readonly #stats: S3Stats = { requests: 0, errors: 0 };
   readonly #loggedRefusals = new Set<string>();
   readonly #requestIdPrefix = crypto.randomUUID().slice(0, 8).toUpperCase();
+  /** The last day on which lifecycle rules were applied, counted from 1970. */
+  #expiryDay: number | undefined;
+  #runningExpiry: Promise<void> | undefined;
 
   constructor(store: ObjectStore, options: S3Options = {}) {
     this.#store = store;
@@ -123,6 +133,29 @@ export class S3Handler {
     const call = new Call(request, this.#store, this.#settings, target);
     call.isOwner = true;
     return this.#respond(call, undefined);
+  }
+
+  /**
+   * Applies the lifecycle rules, unless that has been done today. Objects expire at midnight UTC, so
+   * whoever waits for this sees none that has expired, however the clock has moved.
+   */
+  expire(): Promise<void> | undefined {
+    if (this.#runningExpiry !== undefined) return this.#runningExpiry.then(() => this.expire());
+    const day = Math.floor(this.#store.clock.now() / DAY_MS);
+    if (day === this.#expiryDay || !this.#settings.flavor.expiresObjects) return undefined;
+
+    this.#expiryDay = day;
+    this.#runningExpiry = this.#expireBuckets().finally(() => this.#runningExpiry = undefined);
+    return this.#runningExpiry;
+  }
+
+  async #expireBuckets(): Promise<void> {
+    try {
+      for (const { name } of this.#store.buckets()) await expireBucket(this.#store, name);
+    } catch (error) {
+      // Reads must go on when the disk takes no writes.
+      this.#log?.(logEntry("error", "cannot apply the lifecycle rules", { error }));
+    }
   }
 
   stats(): S3Stats {
@@ -153,7 +186,7 @@ export class S3Handler {
     if (headers.has("authorization")) return undefined;
 
     const isLocalStack = LOCALSTACK_HEALTH_PATH.test(path);
-    if (!isLocalStack && !HEALTH_PATH.test(path)) return undefined;
+    if (!isLocalStack && !this.#settings.flavor.healthPaths.test(path)) return undefined;
     if (this.#store.failure !== undefined) return { status: 503 };
     if (!isLocalStack) return {};
     return { headers: { "Content-Type": "application/json" }, body: LOCALSTACK_HEALTH };
@@ -167,7 +200,7 @@ export class S3Handler {
       this.#checkSite(call, hasCors, info);
       authenticate(call);
     }
-    return dispatch(call);
+    return this.expire()?.then(() => dispatch(call)) ?? dispatch(call);
   }
 
   /**
@@ -178,7 +211,7 @@ export class S3Handler {
     const { request, headers, method } = call;
     if (this.#guard === undefined) return;
 
-    const isOwnName = call.domain !== undefined || call.host.startsWith("127.0.0.1:");
+    const isOwnName = call.isKnownHost || call.host.startsWith("127.0.0.1:");
     if (!isOwnName && this.#guard.hasUnknownName(request, info)) {
       const advice = "add it to the domains, or set a secret key of your own";
       throw new S3Error(

@@ -5,5 +5,5 @@
  * @module
  */
 export type { S3Stats } from "./handler.ts";
-export { DEFAULT_S3_LIMITS, type S3Limits, type S3Options } from "./options.ts";
+export { DEFAULT_S3_LIMITS, type S3Flavor, type S3Limits, type S3Options } from "./options.ts";
 export { S3Server, type S3ServerOptions } from "./server.ts";

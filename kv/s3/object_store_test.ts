@@ -108,9 +108,9 @@ Deno.test("a folder of a later format, one without its index, and MinIO's are re
   const index = join(folder.path, "index");
   {
     await using db = await Database.open(index);
-    await db.write([put(KEYS.format, 2)]);
+    await db.write([put(KEYS.format, 3)]);
   }
-  await assertRejects(() => ObjectStore.open(folder.path), Error, "it has format 2");
+  await assertRejects(() => ObjectStore.open(folder.path), Error, "it has format 3");
 
   Deno.removeSync(index, { recursive: true });
   Deno.mkdirSync(join(folder.path, ".minio.sys"));

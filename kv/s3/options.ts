@@ -22,6 +22,11 @@ export const DEFAULT_ACCESS_KEY = "minioadmin";
 /** The default passwords of MinIO and of Bitnami's image. They keep no web page out. */
 export const WELL_KNOWN_SECRETS: readonly string[] = ["minioadmin", "miniosecret"];
 
+/** A server whose rules apply where they differ: for hosts, keys, defaults and policies. */
+export type S3Flavor = "amazon" | "minio" | "localstack" | "s3mock";
+
+export const FLAVOR_NAMES: readonly S3Flavor[] = ["amazon", "minio", "localstack", "s3mock"];
+
 /** The options of an S3 server that do not concern its port or its folder. */
 export interface S3Options {
   /**
@@ -35,18 +40,22 @@ export interface S3Options {
   region?: string | undefined;
   /** Further names of the server, beside `localhost`. `BUCKET.NAME` is the address of a bucket. */
   domains?: readonly string[] | undefined;
+  /** Further names of the server, which have no buckets below them. */
+  hostnames?: readonly string[] | undefined;
+  /** The server whose rules it follows. Default: `amazon`. */
+  flavor?: S3Flavor | undefined;
   /** Origins whose pages may use all buckets that have no CORS rules. Each may have one `*`. */
   allowedOrigins?: readonly string[] | undefined;
   /**
    * The answer to creating a bucket that exists. Amazon's `us-east-1` accepts that, and MinIO
-   * refuses it with `BucketAlreadyOwnedByYou`. Default: `accept`.
+   * refuses it with `BucketAlreadyOwnedByYou`. Default: the flavor's answer.
    */
   existingBucket?: "accept" | "refuse" | undefined;
   /** Bounds on sizes. */
   limits?: Partial<S3Limits> | undefined;
   /** Is told of failures, and of each feature that is refused. */
   log?: Log | undefined;
-  /** The clock that dates objects, and by which presigned URLs and forms expire. */
+  /** The clock that dates objects, and by which they, presigned URLs and forms expire. */
   clock?: Clock | undefined;
 }
 
@@ -55,6 +64,8 @@ export const S3_RULES: OptionRules<S3Options> = {
   accessKey: "secret",
   region: "secret",
   domains: "strings",
+  hostnames: "strings",
+  flavor: oneOf(...FLAVOR_NAMES),
   allowedOrigins: "strings",
   existingBucket: oneOf("accept", "refuse"),
   limits: "object",

@@ -54,6 +54,8 @@ const STATUSES = {
   ServerSideEncryptionConfigurationNotFoundError: 404,
   SignatureDoesNotMatch: 403,
   XAmzContentSHA256Mismatch: 400,
+  XMinioInvalidObjectName: 400,
+  XMinioInvalidResourceName: 400,
 } as const;
 
 /** The `Code` of an error response. */

@@ -21,7 +21,7 @@ export interface OpenS3 {
  * @throws {TypeError} If the settings contradict each other.
  */
 export function optionsOf(settings: S3Settings, password?: string): S3Options {
-  const { accessKey, secretKey, anyCredentials, region, existingBucket } = settings;
+  const { accessKey, secretKey, anyCredentials, region, flavor, existingBucket } = settings;
   if (anyCredentials && secretKey !== undefined) {
     throw new TypeError('Cannot start S3: give "secretKey" or "anyCredentials", not both');
   }
@@ -31,7 +31,9 @@ export function optionsOf(settings: S3Settings, password?: string): S3Options {
     ...password !== undefined && { password },
     accessKey,
     region,
+    flavor,
     existingBucket,
+    hostnames: [settings.hostnames ?? []].flat(),
     domains: [settings.domains ?? []].flat(),
     allowedOrigins: [settings.allowedOrigins ?? []].flat(),
   };

@@ -17,9 +17,13 @@ export interface S3Settings {
   region?: string;
   /** Further names of the server, beside `localhost`. `BUCKET.NAME` is the address of a bucket. */
   domains?: string | readonly string[];
+  /** Further names of the server, which have no buckets below them. */
+  hostnames?: string | readonly string[];
+  /** The server whose rules it follows for hosts, keys, defaults and policies. Default: `amazon`. */
+  flavor?: "amazon" | "minio" | "localstack" | "s3mock";
   /** Origins whose pages may use buckets without CORS rules. Each may have one `*`. */
   allowedOrigins?: string | readonly string[];
-  /** The answer to creating a bucket that exists: Amazon's `accept`, the default, or MinIO's `refuse`. */
+  /** The answer to creating a bucket that exists: Amazon's `accept`, or MinIO's `refuse`. Default: the flavor's. */
   existingBucket?: "accept" | "refuse";
 }
 
@@ -56,6 +60,15 @@ export const S3 = {
     anyCredentials: { rule: "boolean", flag: { help: "Check no signatures." } },
     region: { rule: "secret", flag: { value: "name", help: "The region of new buckets." } },
     domains: list("domain", "name", "Take BUCKET.NAME for a bucket's address."),
+    hostnames: list("server-name", "name", "Also answer requests for this host name."),
+    flavor: {
+      rule: {
+        expected: '"amazon", "minio", "localstack" or "s3mock"',
+        test: (value: unknown) =>
+          ["amazon", "minio", "localstack", "s3mock"].some((name) => name === value),
+      },
+      flag: { value: "name", help: "Follow the rules of amazon, minio, localstack or s3mock." },
+    },
     allowedOrigins: list("allow-origin", "origin", "Let its pages use buckets without CORS rules."),
     existingBucket: {
       rule: {
