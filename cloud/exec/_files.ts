@@ -4,6 +4,7 @@
  */
 import * as fs from "node:fs";
 import { dirname as hostDirname, posix, resolve } from "node:path";
+import { assert } from "../../_internal/assert.ts";
 import { Failure } from "./errors.ts";
 import { Collector, Output } from "./_io.ts";
 import { decode, encode } from "./_text.ts";
@@ -200,6 +201,29 @@ export class Files {
     const { inside, outside } = this.#locateWritable(path, false);
     if (outside !== undefined) this.#attempt(path, () => fs.unlinkSync(outside));
     else if (!this.#memory.delete(inside) && !this.stat(path)) throw new FileError(path, "ENOENT");
+  }
+
+  /** Returns a path without symbolic links. */
+  realPath(path: string): string {
+    return this.#locate(path).inside;
+  }
+
+  /** Whether a path is below `/tmp`, and neither in a mount nor above one. */
+  isTemporary(path: string): boolean {
+    const inside = `${this.#locate(path, false).inside}/`;
+    const overlaps = (mount: string) => inside.startsWith(`${mount}/`) || mount.startsWith(inside);
+    const { isMachine, mountPoints = [] } = this.#guest;
+    return !isMachine && /^\/tmp\/./.test(inside) && !mountPoints.some(overlaps);
+  }
+
+  /** Removes a temporary directory with all that is in it. */
+  removeTree(path: string): void {
+    assert(this.isTemporary(path), "no mounted folder is removed");
+    const { inside, outside } = this.#locateWritable(path, false);
+    for (const held of this.#memory.keys()) {
+      if (`${held}/`.startsWith(`${inside}/`)) this.#memory.delete(held);
+    }
+    if (outside !== undefined) this.#attempt(path, () => fs.rmSync(outside, { recursive: true }));
   }
 
   #held(inside: string): Uint8Array | undefined {

@@ -6,6 +6,18 @@ import { Input, type Output } from "./_io.ts";
 import type { Endpoint, Guest } from "./guest.ts";
 import type { Terminal } from "./terminal.ts";
 
+/** Follows the jobs of a set-up script, which outlive the shell that has started them. */
+export interface Activity {
+  /** Ends all jobs. */
+  readonly signal: AbortSignal;
+  /** Counts one more job as working, until the disposal. */
+  work(): Disposable;
+  /** Counts one job less as working, until the disposal. */
+  rest(): Disposable;
+  /** Ends the whole script with an error. */
+  fail(error: unknown): void;
+}
+
 /** The things that a program passes on to one that it starts. */
 export interface Surroundings {
   readonly guest: Guest;
@@ -21,6 +33,12 @@ export interface Surroundings {
   readonly depth: number;
   /** The number of commands after which a shell gives up. Default: no limit. */
   readonly maxCommands?: number;
+  /** In a dry run, a job ends before its shell goes on, and a loop that sleeps has one turn. */
+  readonly isDryRun?: boolean;
+  readonly isInBackground?: boolean;
+  /** The innermost loop around it that sleeps: one that waits for something, or one without an end. */
+  readonly loop?: "waiting" | "endless" | undefined;
+  readonly activity?: Activity | undefined;
 }
 
 export interface Process extends Surroundings {
@@ -32,6 +50,13 @@ export interface Process extends Surroundings {
 
 /** Returns the exit code; nothing means 0. */
 export type Program = (process: Process) => number | void | Promise<number | void>;
+
+/** Whether a path names the image's own script for starting its server, for which a substitute runs. */
+export function isImageScript({ files, isDryRun, activity }: Surroundings, path: string): boolean {
+  const hasSubstitute = isDryRun || activity !== undefined;
+  return hasSubstitute && /entrypoint\.sh$|^\/opt\/bitnami\/.*\/run\.sh$/.test(path) &&
+    !files.stat(path);
+}
 
 /** Opens a file, or standard input for `-`. */
 export function openInput({ files, stdin }: Surroundings, path: string): Input {

@@ -14,6 +14,7 @@ import { awk } from "./programs/awk.ts";
 import * as files from "./programs/files.ts";
 import * as filters from "./programs/filters.ts";
 import { find } from "./programs/find.ts";
+import { jq } from "./programs/jq.ts";
 import * as launchers from "./programs/launchers.ts";
 import * as printing from "./programs/printing.ts";
 import * as probes from "./programs/probes.ts";
@@ -64,6 +65,7 @@ const PROGRAMS: Readonly<Record<ProgramName, Program>> = {
   find,
   gunzip: gzip,
   gzip,
+  jq,
   mc: lazy(new URL("./s3/mc.ts", import.meta.url), "mc"),
   pg_dump: lazy(new URL("./dump/pg_dump.ts", import.meta.url), "pgDump"),
   pg_dumpall: lazy(new URL("./dump/pg_dumpall.ts", import.meta.url), "pgDumpall"),
@@ -81,8 +83,12 @@ const PROGRAMS: Readonly<Record<ProgramName, Program>> = {
   zcat: gzip,
 };
 
-/** Returns a program to run in place of the one of that name, which may be outside the list. */
-export type Substitute = (name: string, args: readonly string[]) => Program | undefined;
+/** Returns a program to run in place of the one of that name. `listed` is missing if the list lacks that. */
+export type Substitute = (
+  name: string,
+  args: readonly string[],
+  listed: Program | undefined,
+) => Program | undefined;
 
 /**
  * Runs a program or a script file, and returns its exit code.
@@ -121,7 +127,8 @@ export async function spawn(
     if (known === undefined && path.includes("/") && files.stat(path)?.isDirectory === false) {
       return await process.spawn([...interpreterOf(decode(files.read(path))), ...argv]);
     }
-    const program = substitute?.(process.name, args) ?? (known && PROGRAMS[known]);
+    const listed = known && PROGRAMS[known];
+    const program = substitute?.(process.name, args, listed) ?? listed;
     if (program === undefined) throw new MissingProgram(path || "an empty command");
     return await program(process) ?? 0;
   } catch (error) {

@@ -1,5 +1,6 @@
 /** Text that keeps any bytes: a byte that is not UTF-8 becomes half of a surrogate pair, as in PEP 383. */
 import { Buffer, isUtf8 } from "node:buffer";
+import { Failure } from "./errors.ts";
 
 const ESCAPE_BASE = 0xdc00;
 const MAX_SEQUENCE_BYTES = 4;
@@ -66,4 +67,14 @@ export function unescape(text: string, dialect: keyof typeof ESCAPES): string {
   });
   // Escaped bytes may add up to a character.
   return decode(encode(replaced));
+}
+
+const UNIT_MS: Readonly<Record<string, number>> = { s: 1e3, m: 6e4, h: 36e5, d: 864e5 };
+
+/** Reads an operand of `sleep` or `timeout`. */
+export function durationMs(text: string): number {
+  if (/^inf(?:inity)?$/.test(text)) return Infinity;
+  const { count, unit } = /^(?<count>\d+\.?\d*|\.\d+)(?<unit>[smhd])?$/.exec(text)?.groups ?? {};
+  if (count === undefined) throw new Failure(`invalid time interval '${text}'`);
+  return Number(count) * UNIT_MS[unit ?? "s"]!;
 }

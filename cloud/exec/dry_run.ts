@@ -10,6 +10,7 @@ import type { Filesystem } from "./guest.ts";
 
 const MAX_COMMANDS = 20_000;
 const SERVER_USER_ID = 999;
+const UNREAD_FILE = /(?<path>\/\S+): No such file/;
 
 /** A program that a command would start. */
 export interface Call {
@@ -17,6 +18,11 @@ export interface Call {
   readonly env: Readonly<Record<string, string>>;
   /** Its standard input. */
   readonly input: string;
+  readonly isInBackground: boolean;
+  /** Whether it is in a loop that waits for something. */
+  readonly isInWait: boolean;
+  /** Whether its output goes to a variable, a pipe or a file. */
+  readonly isCaptured: boolean;
 }
 
 export interface DryRun {
@@ -25,27 +31,39 @@ export interface DryRun {
   readonly written: ReadonlyMap<string, string>;
   /** The folders that it would make. */
   readonly folders: readonly string[];
+  /** A file that it has failed to read after a wait, which may have been for that file. */
+  readonly lateFile?: string | undefined;
   /** Why the command has failed or does not end. */
   readonly problem?: string | undefined;
 }
 
+/** Scripts ask for the server's user in order to `chown` its key. */
+export function asksForUserId(name: string, args: readonly string[]): boolean {
+  return name === "id" && /^-[ug] \w+$/.test(args.join(" "));
+}
+
+export const printUserId: Program = ({ stdout }) => stdout.write(`${SERVER_USER_ID}\n`);
+
 /**
  * Runs only the shell and the text filters of a command. Any other program is recorded and counts as
- * successful. No file changes, nothing is dialed, and `sleep` ends at once.
+ * successful. No file changes, nothing is dialed, `sleep` ends at once, and a loop that sleeps has one turn.
  */
 export async function dryRun(argv: readonly string[], filesystem: Filesystem): Promise<DryRun> {
   const calls: Call[] = [];
-  const record: Program = async ({ name, args, env, stdin }) => {
-    calls.push({ argv: [name, ...args], env, input: decode(await stdin.readAll()) });
+  const output = new Output(() => {});
+  let hasWaited = false;
+  const record: Program = async (
+    { name, args, env, stdin, stdout, loop, isInBackground = false },
+  ) => {
+    const input = decode(await stdin.readAll());
+    const place = { isInBackground, isInWait: loop === "waiting", isCaptured: stdout !== output };
+    calls.push({ argv: [name, ...args], env, input, ...place });
   };
   const substitute = (name: string, args: readonly string[]): Program | undefined => {
     if (name === "sleep" || name === "tail" && args.some((arg) => /^-[fF]$/.test(arg))) {
-      return () => 0;
+      return ({ loop }) => void (hasWaited ||= loop === "waiting");
     }
-    // Scripts ask for the server's user in order to `chown` its key.
-    if (name === "id" && /^-[ug] \w+$/.test(args.join(" "))) {
-      return ({ stdout }) => stdout.write(`${SERVER_USER_ID}\n`);
-    }
+    if (asksForUserId(name, args)) return printUserId;
     return !programOf(name) || CLIENTS.some((client) => client === name) ? record : undefined;
   };
 
@@ -57,14 +75,49 @@ export async function dryRun(argv: readonly string[], filesystem: Filesystem): P
     user: "root",
     files,
     stdin: Input.of(""),
-    stdout: new Output(() => {}),
+    stdout: output,
     stderr: new Output((bytes) => errors.add(bytes)),
     signal: new AbortController().signal,
     depth: 0,
     maxCommands: MAX_COMMANDS,
+    isDryRun: true,
   }, substitute).then(
     (code) => code === 0 ? undefined : decode(errors.bytes()).trim() || `it exits with ${code}`,
     (error) => error instanceof Unsupported ? error.message : Promise.reject(error),
   );
-  return { calls, written: files.inMemory(), folders: files.foldersInMemory(), problem };
+  const lateFile = hasWaited
+    ? UNREAD_FILE.exec(decode(errors.bytes()))?.groups!["path"]
+    : undefined;
+  return { calls, written: files.inMemory(), folders: files.foldersInMemory(), lateFile, problem };
+}
+
+/** The commands that create something. A script that looks for a bucket creates it if it is missing. */
+const CREATIONS: readonly [noun: string, pattern: RegExp][] = [
+  ["bucket", /(?<=^mc (?:\S+ )*(?:mb|ls|stat) (?:\S+ )*[\w-]+\/)[\w.-]+/g],
+  ["bucket", /(?<=^aws.* (?:mb|ls) (?:\S+ )*s3:\/\/)[\w.-]+/g],
+  ["bucket", /(?<=^aws.* (?:create|head)-bucket (?:\S+ )*--bucket[= ])[\w.-]+/g],
+  ["topic", /(?<=^kafka-topics(?=.* --create).* --topic[= ]|^rpk topic create )\w[\w.-]*/g],
+  ["database", /(?<=^psql .*CREATE DATABASE "?)[\w-]+|(?<=^createdb (?:\S+ )*)\w[\w-]*$/gi],
+];
+/** The patterns look back over a command, so it must be short. */
+const MAX_COMMAND_LENGTH = 500;
+
+/** Names what some commands are meant to create, for a sentence about what is missing. */
+export async function describeCreations(
+  commands: readonly (readonly string[])[],
+  filesystem: Filesystem,
+): Promise<string> {
+  const runs = await Promise.all(commands.map((argv) => dryRun(argv, filesystem)));
+  const lines = runs.flatMap(({ calls }) => calls)
+    .map(({ argv }) => argv.join(" ").slice(0, MAX_COMMAND_LENGTH));
+
+  const phrases = [...Map.groupBy(CREATIONS, ([noun]) => noun)].flatMap(([noun, rows]) => {
+    const names = new Set(
+      lines.flatMap((line) => rows.flatMap(([, pattern]) => line.match(pattern) ?? [])),
+    );
+    return names.size === 0
+      ? []
+      : `the ${noun}${names.size > 1 ? "s" : ""} ${[...names].join(", ")}`;
+  });
+  return phrases.join(" and ") || "whatever it creates";
 }

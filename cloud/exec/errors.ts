@@ -13,7 +13,7 @@ export class Failure extends Error {
 export class Unsupported extends Error {
   override readonly name = "Unsupported";
 
-  constructor(what: string) {
+  constructor(readonly what: string) {
     super(`${what} is not supported`);
   }
 }
@@ -34,6 +34,7 @@ export class BrokenPipe extends Error {
 export const EXIT_CODE = {
   usage: 2,
   notFound: 127,
+  afterSignal: 128,
   interrupted: 130,
   killed: 137,
   brokenPipe: 141,

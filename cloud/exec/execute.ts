@@ -4,6 +4,7 @@ import { EXIT_CODE, Failure, Interrupted, MissingProgram, Unsupported } from "./
 import { Files } from "./_files.ts";
 import { Input, Output } from "./_io.ts";
 import { SUPPORTED } from "./names.ts";
+import type { Activity } from "./_process.ts";
 import { spawn, type Substitute } from "./_spawn.ts";
 import { refuseUnsupported } from "./find_unsupported.ts";
 import type { Guest, Streams } from "./guest.ts";
@@ -36,8 +37,9 @@ export function executeWith(
   guest: Guest,
   streams: Streams,
   substitute: Substitute,
+  activity?: Activity,
 ): Promise<number> {
-  return run(argv, guest, streams, substitute);
+  return run(argv, guest, streams, substitute, activity);
 }
 
 async function openTerminal({ stdin, stdout, keyboard }: Streams): Promise<Terminal | undefined> {
@@ -58,6 +60,7 @@ async function run(
   guest: Guest,
   streams: Streams,
   substitute?: Substitute,
+  activity?: Activity,
 ): Promise<number> {
   const { isTerminal = false, signal = new AbortController().signal } = streams;
   using terminal = await openTerminal(streams);
@@ -86,6 +89,7 @@ async function run(
       stderr,
       signal,
       terminal,
+      activity,
       depth: 0,
     }, substitute);
   } catch (error) {

@@ -256,6 +256,6 @@ Deno.test("dryRun() returns the server's command and the files written for it", 
   assertEquals(problem, undefined);
   assertEquals(Deno.readTextFileSync(join(folder.path, "base.conf")), "port $PORT\n");
 
-  const endless = await dryRun(["sh", "-c", "while :; do sleep 1; done"], filesystem);
+  const endless = await dryRun(["sh", "-c", "while :; do :; done"], filesystem);
   assertEquals(endless.problem, "a script that does not end is not supported");
 });

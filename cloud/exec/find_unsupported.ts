@@ -1,21 +1,31 @@
 /** Checks a command against the closed list, without running it. */
 import { Failure, MissingProgram, Unsupported } from "./errors.ts";
 import { Files } from "./_files.ts";
-import { findProgram, interpreterOf, isBuiltin, POSTGRES, SHELLS } from "./names.ts";
-import { refuseUnknownOptions } from "./_options.ts";
+import {
+  findProgram,
+  INSTALLER,
+  interpreterOf,
+  isBuiltin,
+  POSTGRES,
+  PREPARATION,
+  S3_CLIENT,
+  SHELLS,
+} from "./names.ts";
+import { readOptions, refuseUnknownOptions } from "./_options.ts";
 import { decode } from "./_text.ts";
 import { isBrokerClient, refuseUnknownCommand } from "./broker/syntax.ts";
 import type { Filesystem } from "./guest.ts";
 import { parseAwk } from "./programs/awk.ts";
 import { parseFind } from "./programs/find.ts";
 import { commandOf } from "./programs/inner_command.ts";
+import { parseJq } from "./programs/jq.ts";
 import { parseSed } from "./programs/sed.ts";
 import { readRedisOptions } from "./redis/options.ts";
 import { checkAwsCall } from "./s3/aws_syntax.ts";
 import { checkMcCall } from "./s3/syntax.ts";
 import { applyOptions } from "./shell/options.ts";
 import { parseScript } from "./shell/parser.ts";
-import { type Command, literalOf, type SimpleCommand } from "./shell/syntax.ts";
+import { literalOf, nodesOf, type SimpleCommand } from "./shell/syntax.ts";
 
 const MAX_DEPTH = 16;
 /** Stands for an argument that is known only when the script runs. */
@@ -26,21 +36,18 @@ const EXACT: readonly string[] = [
   ...POSTGRES, ...SHELLS, "[", "basename", "cat", "cut", "dirname", "echo", "false", "grep", "printf",
   "sleep", "test", "tr", "true",
 ];
+/** These know only the shell's own jobs and programs. */
+const INEXACT_BUILTINS = ["fg", "jobs", "kill", "type"];
+/** The programs that take a script in a language of their own. */
+const PARSERS = { awk: parseAwk, jq: parseJq, sed: parseSed };
 
 export interface CheckOptions {
   /** The names of functions that the script is given. */
   functions?: readonly string[];
   /** Whether to refuse what this machine's shell might do differently, such as a command that is computed. */
   isStrict?: boolean;
-}
-
-/** Returns the nodes of a syntax tree, with the commands within words. */
-function nodesOf(tree: Command): Command[] {
-  const nodes: object[] = [tree];
-  for (const node of nodes) {
-    for (const value of Object.values(node)) if (typeof value === "object") nodes.push(value);
-  }
-  return nodes.filter((node) => "kind" in node) as Command[];
+  /** Whether it is a set-up script, which may do without some of its steps. */
+  isSetUp?: boolean;
 }
 
 class Checker {
@@ -50,19 +57,29 @@ class Checker {
   readonly #checked = new Set<string>();
   readonly #files: Files;
   readonly #isStrict: boolean;
+  readonly #isSetUp: boolean;
+  #setsUpS3 = false;
   /** Whether a script that cannot be read yet may define functions. */
   #isIncomplete = false;
 
-  constructor(filesystem: Filesystem, { functions, isStrict = false }: CheckOptions) {
+  constructor(
+    filesystem: Filesystem,
+    { functions, isStrict = false, isSetUp = false }: CheckOptions,
+  ) {
     this.#files = new Files(filesystem);
     this.#functions = new Set(functions);
     this.#isStrict = isStrict;
+    this.#isSetUp = isSetUp;
   }
 
   /** @throws {Unsupported} */
   check(argv: readonly string[]): void {
     this.#command(argv, 0);
-    const missing = [...this.#missing].find((name) => !this.#functions.has(name));
+    const isNeedless = (name: string) =>
+      this.#setsUpS3 && (INSTALLER.test(name) || PREPARATION.test(name));
+    const missing = [...this.#missing].find((name) =>
+      !this.#functions.has(name) && !isNeedless(name)
+    );
     if (missing !== undefined && !this.#isIncomplete) throw new MissingProgram(missing);
   }
 
@@ -72,6 +89,11 @@ class Checker {
     if (depth > MAX_DEPTH) return;
     if (path === UNKNOWN) return this.#cannotTell();
     if (this.#isStrict && name !== undefined && !EXACT.includes(name)) throw new Unsupported(path);
+    if (this.#isStrict && INEXACT_BUILTINS.includes(path)) throw new Unsupported(path);
+    if (this.#isSetUp && depth > 0 && S3_CLIENT.test(name ?? "")) {
+      this.#setsUpS3 = true;
+      return;
+    }
     if (name !== undefined || isBuiltin(path)) refuseUnknownOptions({ name: name ?? path, args });
 
     if (depth > 0 && isBuiltin(path)) this.#builtin(path, args, depth);
@@ -82,12 +104,19 @@ class Checker {
     else if (name === "mc") checkMcCall(args, UNKNOWN);
     else if (name === "aws" || name === "awslocal") checkAwsCall(name, args, UNKNOWN);
     else if (name === "find") parseFind({ args });
-    else if (name === "awk" || name === "sed") {
-      if (!args.includes(UNKNOWN)) (name === "awk" ? parseAwk : parseSed)({ name, args });
+    else if (name === "rm") this.#rm(args);
+    else if (name === "awk" || name === "jq" || name === "sed") {
+      if (!args.includes(UNKNOWN)) PARSERS[name]({ name, args });
     } else {
       const inner = commandOf({ name, args });
       if (inner.length > 0) this.#command(inner, depth + 1);
     }
+  }
+
+  #rm(args: readonly string[]): void {
+    const options = readOptions("rm", { name: "rm", args });
+    const isKept = (path: string) => path !== UNKNOWN && !this.#files.isTemporary(path);
+    if (options.has("recursive") && options.operands.some(isKept)) throw new Unsupported("rm -r");
   }
 
   #builtin(name: string, args: readonly string[], depth: number): void {

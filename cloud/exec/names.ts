@@ -15,16 +15,17 @@ export const POSTGRES = [
 export const SHELLS = ["sh", "bash", "ash", "dash"] as const;
 // deno-fmt-ignore
 const UTILITIES = [
-  "[", "awk", "basename", "cat", "chmod", "cp", "cut", "date", "dirname", "echo", "env", "envsubst",
-  "false", "find", "gosu", "grep", "gunzip", "gzip", "head", "hostname", "ls", "mkdir", "printenv",
-  "printf", "pwd", "rm", "sed", "seq", "sleep", "sort", "su", "su-exec", "tail", "tee", "test",
-  "timeout", "touch", "tr", "true", "wc", "whoami", "xargs", "zcat",
+  "[", "awk", "base64", "basename", "cat", "chmod", "chown", "cp", "cut", "date", "dirname", "echo",
+  "env", "envsubst", "expr", "false", "find", "gosu", "grep", "gunzip", "gzip", "head", "hostname",
+  "jq", "ls", "mkdir", "mktemp", "mv", "nohup", "printenv", "printf", "pwd", "readlink", "realpath",
+  "rm", "sed", "seq", "sleep", "sort", "su", "su-exec", "tail", "tee", "test", "timeout", "touch",
+  "tr", "true", "wc", "whoami", "xargs", "zcat",
 ] as const;
 // deno-fmt-ignore
 const BUILTINS = [
-  ":", ".", "break", "cd", "command", "continue", "declare", "eval", "exec", "exit", "export", "let",
-  "local", "mapfile", "read", "readonly", "return", "set", "shift", "shopt", "source", "trap",
-  "typeset", "unset", "wait", "which",
+  ":", ".", "break", "cd", "command", "continue", "declare", "eval", "exec", "exit", "export", "fg",
+  "jobs", "kill", "let", "local", "mapfile", "read", "readonly", "return", "set", "shift", "shopt",
+  "source", "trap", "type", "typeset", "unset", "wait", "which",
 ] as const;
 
 /** The programs that `groundwork run` also offers on this machine. */
@@ -49,6 +50,13 @@ const PROGRAMS = [...CLIENTS, ...SHELLS, ...UTILITIES];
 /** The folders in which the images have these programs. */
 const FOLDER =
   /^(?:(?:\/usr(?:\/local)?)?\/s?bin|\/usr\/lib\/postgresql\/\d+\/bin|(?:\/opt(?:\/bitnami)?)?\/(?:kafka|rabbitmq|redpanda)\/s?bin|\/opt\/bitnami\/[\w-]+\/bin)\//;
+
+/** A set-up script goes on without the commands that these lack. */
+export const S3_CLIENT = /^(?:mc|aws|awslocal)$/;
+/** A set-up script needs none of these, since whatever it then runs must be in the list. */
+export const INSTALLER = /^(?:apk|apt|apt-get|yum|dnf|microdnf|pip3?)$/;
+/** These prepare a container, and leave no trace that a client sees. */
+export const PREPARATION = /^(?:umask|ulimit|sysctl|sync|disown|kafka-storage(?:\.sh)?)$/;
 
 export type ProgramName = typeof PROGRAMS[number];
 export type BuiltinName = typeof BUILTINS[number];

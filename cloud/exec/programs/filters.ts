@@ -1,4 +1,5 @@
 /** Programs that select and change lines. */
+import { Buffer } from "node:buffer";
 import { readOptions } from "../_options.ts";
 import { CHARACTER_CLASSES, compile, escapePattern, regexpSource } from "../_patterns.ts";
 import { linesOf, openInput, type Process, type Program } from "../_process.ts";
@@ -6,6 +7,7 @@ import { decode, unescape } from "../_text.ts";
 import { EXIT_CODE, Failure, Unsupported } from "../errors.ts";
 import { compareNames } from "../shell/expansion.ts";
 
+const BASE64_COLUMNS = 76;
 const ASCII = Array.from({ length: 128 }, (_, code) => String.fromCharCode(code));
 
 export const grep: Program = async (process) => {
@@ -175,4 +177,20 @@ export const sort: Program = async (process) => {
   if (options.has("reverse")) lines.reverse();
   const kept = options.has("unique") ? [...new Set(lines)] : lines;
   await process.stdout.write(kept.map((line) => `${line}\n`).join(""));
+};
+
+export const base64: Program = async (process) => {
+  const options = readOptions("base64", process);
+  const bytes = await openInput(process, options.operands[0] ?? "-").readAll();
+  if (options.has("decode")) {
+    const text = decode(bytes);
+    if (/[^A-Za-z\d+/=\n]/.test(text)) throw new Failure("invalid input");
+    return await process.stdout.write(Buffer.from(text, "base64"));
+  }
+
+  const columns = Number(options.get("wrap") ?? BASE64_COLUMNS);
+  const text = Buffer.from(bytes).toString("base64");
+  await process.stdout.write(
+    columns > 0 ? text.replace(new RegExp(`.{1,${columns}}`, "g"), "$&\n") : text,
+  );
 };

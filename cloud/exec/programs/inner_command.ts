@@ -14,6 +14,8 @@ export function commandOf(
     case "gosu":
     case "su-exec":
       return call.args.slice(1);
+    case "nohup":
+      return [...call.args];
     case "su": {
       const command = readOptions("su", call).get("command");
       return command === undefined ? ["bash"] : ["bash", "-c", command];

@@ -4,22 +4,14 @@ import { sleep as wait, systemClock } from "../../../_internal/time.ts";
 import { Input } from "../_io.ts";
 import { readOptions } from "../_options.ts";
 import type { Program } from "../_process.ts";
-import { decode, unescape } from "../_text.ts";
+import { decode, durationMs, unescape } from "../_text.ts";
 import { Failure } from "../errors.ts";
 import { commandOf } from "./inner_command.ts";
 
-const UNIT_MS: Readonly<Record<string, number>> = { s: 1e3, m: 6e4, h: 36e5, d: 864e5 };
 const TIMED_OUT = 124;
 const SOME_FAILED = 123;
 const XARGS_WORD = /(?:"[^"\n]*"|'[^'\n]*'|\\.|[^\s\\])+/gs;
 const XARGS_BATCH = 5_000;
-
-function durationMs(text: string): number {
-  if (/^inf(?:inity)?$/.test(text)) return Infinity;
-  const { count, unit } = /^(?<count>\d+\.?\d*|\.\d+)(?<unit>[smhd])?$/.exec(text)?.groups ?? {};
-  if (count === undefined) throw new Failure(`invalid time interval '${text}'`);
-  return Number(count) * UNIT_MS[unit ?? "s"]!;
-}
 
 export const sleep: Program = async ({ args, signal }) => {
   if (args.length === 0) throw new Failure("missing operand");
@@ -56,6 +48,8 @@ export const env: Program = async (process) => {
     env: Object.fromEntries(variables),
   });
 };
+
+export const nohup: Program = (process) => process.spawn(commandOf(process));
 
 export const gosu: Program = (process) =>
   process.spawn(commandOf(process), { user: process.args[0]?.split(":")[0] ?? "" });

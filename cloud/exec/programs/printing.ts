@@ -5,6 +5,8 @@ import { readOptions } from "../_options.ts";
 import type { Program } from "../_process.ts";
 import { unescape } from "../_text.ts";
 import { Failure, Unsupported } from "../errors.ts";
+import { calculate } from "../shell/arithmetic.ts";
+import { Scope } from "../shell/scope.ts";
 
 const CONVERSION =
   /%(?<flags>[-+ 0#]*)(?<width>\d{0,5})(?:\.(?<precision>\d{0,2}))?(?<type>.?)|[^%]+/gs;
@@ -64,6 +66,15 @@ export const seq: Program = async ({ args, stdout }) => {
   const count = Math.floor((last! - first) / step) + 1;
   if (!(count <= MAX_SEQUENCE)) throw new Failure(`invalid operands: ${args.join(" ")}`);
   await stdout.write(Array.from({ length: count }, (_, at) => `${first + at * step}\n`).join(""));
+};
+
+/** Has only arithmetic. */
+export const expr: Program = async ({ args, files, stdout }) => {
+  const text = args.map((arg) => arg.replace(/^0+(?=\d)/, "")).join(" ");
+  if (!/^-?\d+(?: [-+*/%] -?\d+)*$/.test(text)) throw new Unsupported(`expr ${text}`);
+  const result = calculate(text, new Scope(files));
+  await stdout.write(`${result}\n`);
+  return Number(result === 0n);
 };
 
 export const basename: Program = ({ args: [path = "", suffix], stdout }) =>

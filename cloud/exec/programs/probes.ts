@@ -2,9 +2,10 @@
 import { Buffer } from "node:buffer";
 import { request } from "node:http";
 import type { Socket } from "node:net";
+import { posix } from "node:path";
 import { anySignal } from "../../../_internal/any_signal.ts";
 import { dialSocket, type DialTls, startTls } from "../../../_internal/net/dial.ts";
-import { timeoutSignal } from "../../../_internal/time.ts";
+import { sleep, timeoutSignal } from "../../../_internal/time.ts";
 import { Collector, type Output } from "../_io.ts";
 import { readOptions } from "../_options.ts";
 import { connect, openInput, type Process, type Program } from "../_process.ts";
@@ -15,6 +16,8 @@ import type { Endpoint } from "../guest.ts";
 
 const DEFAULT_PORTS: Readonly<Record<string, number>> = { "http:": 80, "https:": 443 };
 const FIRST_ERROR_STATUS = 400;
+/** The statuses after which `curl --retry` tries again. */
+const TRANSIENT_STATUSES = [408, 429, 500, 502, 503, 504];
 const CURL_EXIT = { badUrl: 3, noConnection: 7, httpError: 22 } as const;
 const WGET_EXIT = { noConnection: 4, httpError: 8 } as const;
 
@@ -81,7 +84,6 @@ async function exchange(process: Process, given: Exchange): Promise<Reply | unde
   const login = given.login ??
     (url.username && decodeURIComponent(`${url.username}:${url.password}`));
   if (login) headers.authorization = `Basic ${Buffer.from(login).toString("base64")}`;
-  if (body) headers["content-type"] = "application/x-www-form-urlencoded";
   if (body) headers["content-length"] = String(body.length);
   for (const line of given.headers) {
     const [name = "", ...value] = line.split(":");
@@ -122,6 +124,24 @@ function outputOf({ files, stdout }: Process, path = "-"): Output {
   return path === "-" || path === "/dev/stdout" ? stdout : files.open(path);
 }
 
+/** Sends a request, and repeats it as the options of `curl` say. */
+async function exchangeWithRetries(process: Process, given: Exchange): Promise<Reply | undefined> {
+  const options = readOptions("curl", process);
+  const retriesAll = options.has("retry-all-errors");
+  const delayMs = (Number(options.get("retry-delay")) || 1) * 1_000;
+  for (let left = Number(options.get("retry")) || 0;; left--) {
+    const reply = await exchange(process, given);
+    const mayPass = reply === undefined
+      ? retriesAll || options.has("retry-connrefused")
+      : TRANSIENT_STATUSES.includes(reply.status) ||
+        retriesAll && options.has("fail") && reply.status >= FIRST_ERROR_STATUS;
+    if (!mayPass || left <= 0) return reply;
+
+    await sleep(delayMs, { signal: process.signal });
+    process.signal.throwIfAborted();
+  }
+}
+
 export const curl: Program = async (process) => {
   const options = readOptions("curl", process);
   const [url, another] = options.operands;
@@ -133,10 +153,15 @@ export const curl: Program = async (process) => {
     body = data[0] === "@" ? await openInput(process, data.slice(1)).readAll() : encode(data);
   }
 
-  const reply = await exchange(process, {
-    url,
-    method: options.get("request") ?? (options.has("head") ? "HEAD" : body ? "POST" : "GET"),
-    headers: options.all("header"),
+  const upload = options.get("upload-file");
+  const method = upload ? "PUT" : body ? "POST" : "GET";
+  const type = body ? ["content-type: application/x-www-form-urlencoded"] : [];
+  if (upload) body = await openInput(process, upload).readAll();
+
+  const reply = await exchangeWithRetries(process, {
+    url: upload && url.endsWith("/") ? url + encodeURIComponent(posix.basename(upload)) : url,
+    method: options.get("request") ?? (options.has("head") ? "HEAD" : method),
+    headers: [...type, ...options.all("header")],
     login: options.get("user"),
     body,
     timeoutSeconds: options.get("max-time"),
@@ -149,6 +174,9 @@ export const curl: Program = async (process) => {
       verify: options.has("insecure") ? "none" : "full",
     },
   });
+  if (reply && options.has("verbose")) {
+    await process.stderr.write(reply.head.replace(/.*\r\n/g, "< $&"));
+  }
   const isRefused = reply && options.has("fail") && reply.status >= FIRST_ERROR_STATUS;
   if (reply && !isRefused) {
     const output = outputOf(process, options.get("output"));

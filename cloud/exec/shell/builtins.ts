@@ -1,9 +1,10 @@
 /** The commands that change the shell itself. */
+import { constants } from "node:os";
 import type { Input } from "../_io.ts";
 import { readOptions } from "../_options.ts";
-import type { Process } from "../_process.ts";
+import { isImageScript, type Process } from "../_process.ts";
 import { decode } from "../_text.ts";
-import { EXIT_CODE, Failure } from "../errors.ts";
+import { EXIT_CODE, Failure, Unsupported } from "../errors.ts";
 import { type BuiltinName, isBuiltin, programOf } from "../names.ts";
 import { calculate } from "./arithmetic.ts";
 import { separatorOf } from "./expansion.ts";
@@ -26,8 +27,10 @@ export interface BuiltinHost {
   source(text: string, path: string, args: readonly string[]): Promise<number>;
   /** Runs a builtin or a program, but no function. */
   invoke(argv: readonly string[]): Promise<number>;
-  /** Returns the exit code of the last background job. */
-  waitForJobs(): Promise<number>;
+  /** The jobs that run, by their process IDs. The reason of an abort is the exit code. */
+  readonly runningJobs: ReadonlyMap<number, AbortController>;
+  /** Waits for some background jobs, or without IDs for all. Returns the exit code of `wait`. */
+  waitForJobs(ids: readonly number[], isOneEnough?: boolean): Promise<number>;
 }
 
 type Builtin = (process: Process, shell: BuiltinHost) => number | void | Promise<number | void>;
@@ -61,8 +64,12 @@ const declare: Builtin = (process, { scope }) => {
   }
 };
 
-const source: Builtin = ({ args: [path = "", ...args], files }, shell) =>
-  shell.source(decode(files.read(path)), path, args);
+const source: Builtin = (process, shell) => {
+  const [path = "", ...args] = process.args;
+  // Without arguments, a script wants the entry point's functions.
+  if (args.length > 0 && isImageScript(process, path)) return shell.invoke(process.args);
+  return shell.source(decode(process.files.read(path)), path, args);
+};
 
 /** Returns a line without its end, and whether it had one. */
 async function readRecord(input: Input, end: string, isRaw: boolean): Promise<[string, boolean]> {
@@ -115,6 +122,30 @@ const describe: Builtin = async ({ args, stdout }, { scope }) => {
   else return 1;
 };
 
+/** Reads a process ID, or a job's number such as `%1`. The shell itself is process 1. */
+function processIdOf(word: string): number {
+  return word.startsWith("%") ? numberOf(word.slice(1), 0) + 1 : numberOf(word, 0);
+}
+
+const wait: Builtin = ({ args }, shell) =>
+  shell.waitForJobs(args.filter((arg) => arg !== "-n").map(processIdOf), args.includes("-n"));
+
+/** Reaches only the shell's own jobs. */
+const kill: Builtin = (process, { runningJobs }) => {
+  if (process.isDryRun) return process.spawn(["kill", ...process.args], process);
+  const words = [...process.args];
+  const flag = words[0]?.startsWith("-") ? words.shift()! : "-TERM";
+  const name = (flag === "-s" ? words.shift() ?? "" : flag.slice(1)).replace(/^SIG/, "");
+  if (!/^(?:0|2|9|15|INT|KILL|TERM)$/.test(name)) throw new Unsupported(`kill -${name}`);
+  const signal = constants.signals[`SIG${name}` as NodeJS.Signals] ?? Number(name);
+
+  for (const word of words) {
+    const job = runningJobs.get(processIdOf(word));
+    if (job === undefined) throw new Failure(`(${word}) - No such process`);
+    if (signal !== 0) job.abort(EXIT_CODE.afterSignal + signal);
+  }
+};
+
 export const BUILTINS: Readonly<Record<BuiltinName, Builtin>> = {
   ":": () => 0,
   ".": source,
@@ -130,6 +161,7 @@ export const BUILTINS: Readonly<Record<BuiltinName, Builtin>> = {
   typeset: declare,
   read,
   which: describe,
+  type: describe,
   async mapfile(process, { scope }) {
     const options = readOptions("mapfile", process);
     const lines = await Array.fromAsync(process.stdin.lines());
@@ -137,7 +169,11 @@ export const BUILTINS: Readonly<Record<BuiltinName, Builtin>> = {
     scope.setArray(options.operands[0] ?? "MAPFILE", lines.map((line) => line + end));
   },
   eval: ({ args }, shell) => shell.evaluate(args.join(" ")),
-  wait: (_, shell) => shell.waitForJobs(),
+  wait,
+  fg: wait,
+  kill,
+  jobs: ({ stdout }, { runningJobs }) =>
+    stdout.write([...runningJobs.keys()].map((id) => `${id}\n`).join("")),
   let: ({ args }, { scope }) => Number(calculate(args.join(","), scope) === 0n),
   command: (process, shell) =>
     process.args[0] === "-v" ? describe(process, shell) : shell.invoke(process.args),

@@ -1,5 +1,6 @@
 /** Runs the syntax tree of a script. */
 import { anySignal } from "../../../_internal/any_signal.ts";
+import { abortable } from "../../../_internal/sync/abortable.ts";
 import { immediate } from "../../../_internal/time.ts";
 import { Collector, Input, Output, Pipe } from "../_io.ts";
 import { matchesGlob } from "../_patterns.ts";
@@ -13,7 +14,7 @@ import { Expander } from "./expansion.ts";
 import { parseScript } from "./parser.ts";
 import { type Descriptors, openRedirect } from "./redirection.ts";
 import type { Scope } from "./scope.ts";
-import type { Command, Redirect, SimpleCommand } from "./syntax.ts";
+import { type Command, purposeOfLoop, type Redirect, type SimpleCommand } from "./syntax.ts";
 import { Incomplete } from "./word_reader.ts";
 
 const MAX_CALL_DEPTH = 200;
@@ -28,7 +29,9 @@ type Kind<Name> = Command & { kind: Name };
 /** What a shell shares with its subshells. */
 interface Family {
   commands: number;
-  runningJobs: number;
+  /** The jobs that run, by their process IDs. The reason of an abort is the exit code. */
+  readonly runningJobs: Map<number, AbortController>;
+  lastProcessId: number;
   /** The line of the latest command. */
   line: number;
 }
@@ -36,14 +39,15 @@ interface Family {
 export class Shell implements BuiltinHost {
   readonly scope: Scope;
   readonly traps = new Map<string, string>();
-  readonly #process: Process;
+  #process: Process;
   readonly #expander: Expander;
-  readonly #jobs: Promise<number>[] = [];
+  /** The exit codes of its own jobs, by their process IDs. */
+  readonly #jobs = new Map<number, Promise<number>>();
   /** Ends the background jobs, and with a reason of its own all that runs. */
   readonly #stop = new AbortController();
   readonly #stopped: ReturnType<typeof anySignal>;
   #descriptors: Descriptors;
-  #family: Family = { commands: 0, runningJobs: 0, line: 1 };
+  #family: Family = { commands: 0, runningJobs: new Map(), lastProcessId: 1, line: 1 };
   /** How many enclosing commands test the status, which suspends `set -e`. */
   #conditions = 0;
   #calls = 0;
@@ -77,7 +81,7 @@ export class Shell implements BuiltinHost {
       return await this.#untilExit(() => this.#trap("EXIT").then(() => status));
     } finally {
       this.#stop.abort();
-      await Promise.all(this.#jobs);
+      if (this.#process.activity === undefined) await Promise.all(this.#jobs.values());
     }
   }
 
@@ -123,10 +127,24 @@ export class Shell implements BuiltinHost {
     }
   }
 
-  async waitForJobs(): Promise<number> {
-    const statuses = await Promise.all(this.#jobs.splice(0));
-    this.#process.signal.throwIfAborted();
-    return statuses.at(-1) ?? 0;
+  get runningJobs(): ReadonlyMap<number, AbortController> {
+    return this.#family.runningJobs;
+  }
+
+  async waitForJobs(ids: readonly number[], isOneEnough = false): Promise<number> {
+    using _resting = this.#process.activity?.rest();
+    const { signal } = this.#process;
+    const chosen = ids.length > 0 ? ids : [...this.#jobs.keys()];
+    const ends = chosen.map(async (id) => ({
+      id,
+      status: await this.#jobs.get(id) ?? EXIT_CODE.notFound,
+    }));
+    const awaited = isOneEnough && ends.length > 0 ? [Promise.race(ends)] : ends;
+    const ended = await abortable(Promise.all(awaited), signal);
+    signal.throwIfAborted();
+
+    for (const { id } of ended) this.#jobs.delete(id);
+    return ids.length > 0 || isOneEnough ? ended.at(-1)?.status ?? EXIT_CODE.notFound : 0;
   }
 
   async #untilExit(run: () => Promise<number>): Promise<number> {
@@ -237,7 +255,7 @@ export class Shell implements BuiltinHost {
       case "subshell":
         return await this.#fork().main(command.body);
       case "background":
-        return this.#startJob(command.body);
+        return await this.#startJob(command.body);
       case "redirected":
         return await this.#redirected(command);
       case "if":
@@ -297,21 +315,47 @@ export class Shell implements BuiltinHost {
     return failed || statuses.at(-1)!;
   }
 
-  #startJob(command: Command): number {
-    if (this.#family.runningJobs >= MAX_JOBS) throw new Unsupported("running so many jobs");
-    this.#family.runningJobs++;
-    const job = this.#fork(new Map([[0, Input.of("")]])).main(command).catch((error) => {
-      this.#stop.abort(error);
-      return EXIT_CODE.killed;
-    });
-    this.#jobs.push(job.finally(() => this.#family.runningJobs--));
-    this.scope.set("!", String(this.#jobs.length + 1));
+  async #startJob(command: Command): Promise<number> {
+    if (this.runningJobs.size >= MAX_JOBS) throw new Unsupported("running so many jobs");
+    const id = ++this.#family.lastProcessId;
+    const job = this.#runJob(command, id);
+    this.#jobs.set(id, job);
+    this.scope.set("!", String(id));
+    if (this.#process.isDryRun) await job;
     return 0;
   }
 
-  async *#whileTurns({ condition, step }: Kind<"while">): AsyncGenerator<void> {
+  async #runJob(command: Command, id: number): Promise<number> {
+    const { activity, signal } = this.#process;
+    const killer = new AbortController();
+    using _working = activity?.work();
+    using stopped = anySignal([activity?.signal ?? signal, killer.signal]);
+    const shell = this.#fork(new Map([[0, Input.of("")]]), stopped.signal);
+    shell.#process = { ...shell.#process, isInBackground: true };
+
+    this.#family.runningJobs.set(id, killer);
+    try {
+      return await shell.main(command);
+    } catch (error) {
+      if (killer.signal.aborted) return killer.signal.reason;
+      activity?.fail(error);
+      this.#stop.abort(error);
+      return EXIT_CODE.killed;
+    } finally {
+      this.#family.runningJobs.delete(id);
+    }
+  }
+
+  async *#whileTurns(command: Kind<"while">): AsyncGenerator<void> {
+    const { condition, step } = command;
+    const outer = this.#process;
+    const loop = outer.isDryRun || outer.activity ? purposeOfLoop(command) : undefined;
+    if (loop !== undefined) this.#process = { ...outer, loop };
+    using _loop = { [Symbol.dispose]: () => this.#process = outer };
+
     while (await this.#test(condition) === 0) {
       yield;
+      if (loop !== undefined && outer.isDryRun) return;
       if (step) await this.#test(step);
     }
   }

@@ -11,6 +11,8 @@ export const SHELL_OPTIONS = {
   xtrace: "x",
   verbose: "v",
   monitor: "m",
+  histexpand: "H",
+  history: "",
   pipefail: "",
   nullglob: "",
   inherit_errexit: "",

@@ -9,6 +9,8 @@ import type { Redirect } from "./syntax.ts";
 export type Descriptors = Map<number, Input | Output | undefined>;
 
 const STANDARD_FILES = ["/dev/stdin", "/dev/stdout", "/dev/stderr"];
+/** Scripts write to the descriptors of process 1 in order to reach the container's log. */
+const DESCRIPTOR_FILE = /^\/(?:dev|proc\/(?:1|self))\/fd\/(?<number>\d)$/;
 const TCP_DEVICE = /^\/dev\/tcp\/(?<host>[^/]+)\/(?<port>\d+)$/;
 
 /** Bash's `/dev/tcp`, as far as it tells whether a port is open. */
@@ -32,7 +34,8 @@ export async function openRedirect(
 ): Promise<Descriptors> {
   if (operator === "<<") return new Map([[descriptor, Input.of(target)]]);
   const isCopy = operator.endsWith("&") && /^(?:\d+|-)$/.test(target);
-  const original = isCopy ? Number(target) : STANDARD_FILES.indexOf(target);
+  const number = isCopy ? target : DESCRIPTOR_FILE.exec(target)?.groups!["number"];
+  const original = number === undefined ? STANDARD_FILES.indexOf(target) : Number(number);
 
   let stream: Input | Output | undefined;
   if (isCopy || original >= 0) {

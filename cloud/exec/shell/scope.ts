@@ -1,4 +1,5 @@
 /** The state of a shell that a subshell copies: variables, functions, options and the working directory. */
+import { systemClock } from "../../../_internal/time.ts";
 import type { Files } from "../_files.ts";
 import { SHELL_OPTIONS, type ShellOption } from "./options.ts";
 import type { Command } from "./syntax.ts";
@@ -21,6 +22,8 @@ export class Scope {
   name = "sh";
   /** `$?` */
   status = 0;
+  /** The time from which `$SECONDS` counts. */
+  startedMs: number = systemClock.monotonic();
   #variables = new Map<string, Variable>();
   /** For each running function, the variables that its local ones hide. */
   #frames: Map<string, Variable | undefined>[] = [];
@@ -53,6 +56,8 @@ export class Scope {
         return "1";
       case "-":
         return [...this.options].map((option) => SHELL_OPTIONS[option]).join("");
+      case "SECONDS":
+        return String(Math.floor((systemClock.monotonic() - this.startedMs) / 1_000));
       case "RANDOM":
         return String(crypto.getRandomValues(new Uint16Array(1))[0]! >>> 1);
       default:
@@ -71,6 +76,7 @@ export class Scope {
   }
 
   set(name: string, value: string, key = "0"): void {
+    if (name === "SECONDS") this.startedMs = systemClock.monotonic() - (Number(value) || 0) * 1_000;
     const values = new Map(this.#variables.get(name)?.values).set(key, value);
     this.change(name, { values, ...this.options.has("allexport") && { isExported: true } });
   }

@@ -1,6 +1,6 @@
 /** The programs `sh` and `bash`. */
 import { FileError } from "../_files.ts";
-import type { Process, Program } from "../_process.ts";
+import { isImageScript, type Process, type Program } from "../_process.ts";
 import { decode } from "../_text.ts";
 import { EXIT_CODE, Failure, Interrupted } from "../errors.ts";
 import { Shell } from "./interpreter.ts";
@@ -49,6 +49,7 @@ export const sh: Program = async (process) => {
     if (process.stdin.isTerminal) return await shell.live(() => interact(shell, process));
     return await shell.main(parseScript(decode(await process.stdin.readAll())));
   }
+  if (isImageScript(process, path)) return await process.spawn([path, ...rest]);
   if (!process.files.stat(path)) {
     throw new Failure(new FileError(path, "ENOENT").message, EXIT_CODE.notFound);
   }

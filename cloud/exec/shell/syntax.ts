@@ -98,3 +98,30 @@ export function literalOf(word: Word): string | undefined {
 export function bareTextOf(word: Word): string | undefined {
   return word.some((part) => part.isQuoted) ? undefined : literalOf(word);
 }
+
+/** Returns the nodes of a syntax tree, with the commands within words. */
+export function nodesOf(tree: Command): Command[] {
+  const nodes: object[] = [tree];
+  for (const node of nodes) {
+    for (const value of Object.values(node)) if (typeof value === "object") nodes.push(value);
+  }
+  return nodes.filter((node) => "kind" in node) as Command[];
+}
+
+/** Returns the programs that a command names, without their folders. */
+function programsIn(tree: Command): string[] {
+  return nodesOf(tree).filter((node) => node.kind === "simple")
+    .map(({ words }) => literalOf(words[0] ?? [])?.replace(/.*\//, "") ?? "");
+}
+
+/** Tells what a `while` loop that sleeps is for. Returns nothing for any other. */
+export function purposeOfLoop({ condition, body }: Branch): "waiting" | "endless" | undefined {
+  const tests = programsIn(condition);
+  const steps = programsIn(body);
+  if (![...tests, ...steps].includes("sleep") || tests.includes("read")) return undefined;
+
+  // With `kill -0`, a loop lasts as long as the server.
+  const isAlwaysTrue = condition.kind === "list" && /^(?:true|:|sleep|kill)$/.test(tests.join());
+  const hasWayOut = steps.some((name) => /^(?:break|exit|return)$/.test(name));
+  return isAlwaysTrue && !hasWayOut ? "endless" : "waiting";
+}
