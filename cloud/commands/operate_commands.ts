@@ -6,6 +6,7 @@ import { UsageError } from "../../_internal/cli/command_line.ts";
 import { commandLine } from "../../_internal/cli/command_name.ts";
 import { writeAll } from "../../_internal/net/byte_stream.ts";
 import { sleep } from "../../_internal/time.ts";
+import { overridingNames } from "../host/variables.ts";
 import { CATALOG, findService, serviceNamed, wordsOf } from "../services/catalog.ts";
 import { idOf } from "../stack/defined_service.ts";
 import { warnOfOtherBuild } from "../stack/other_build.ts";
@@ -98,6 +99,7 @@ export function env(dataDir: string, isJson = false): void {
   const lines = Object.entries(variables).map(([name, value]) =>
     `export ${name}=${shellWord(value)}`
   );
+  lines.push(...overridingNames(variables).map((name) => `unset ${name}`));
   console.log(isJson ? JSON.stringify(variables, null, 2) : lines.join("\n"));
 }
 

@@ -3,6 +3,7 @@ import { join, posix } from "node:path";
 import { defined } from "../../_internal/defined.ts";
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { forgive, leniently } from "../compose_file/compose_error.ts";
+import type { PortMapping } from "../compose_file/values.ts";
 import { clusterOf, type NamedNode } from "../host/clusters.ts";
 import {
   type ContainerSpec,
@@ -40,6 +41,8 @@ export interface Skip {
   readonly obstacle?: string;
   /** Whether it has an image that no server here stands in for. */
   readonly isForeign?: boolean;
+  /** If it would set a server up: a sentence about what is therefore missing. */
+  readonly missing?: string | undefined;
 }
 
 /** A service whose command starts a server. */
@@ -52,12 +55,13 @@ interface Node extends NamedNode {
 
 /** A URL, since Deno reads all that a literal `import()` leads to before the program starts. */
 const FIND_UNSUPPORTED = new URL("../exec/find_unsupported.ts", import.meta.url);
+const DRY_RUN = new URL("../exec/dry_run.ts", import.meta.url);
 
 /** These have a shell, and no entry point of their own. */
 const PLAIN_IMAGE = /^(?:alpine|busybox|bash|debian|ubuntu)$/;
 
-/** The entry point of these is `mc`. */
-const MC_IMAGE = /^(?:minio\/mc|pgsty\/mc|(?:chainguard|bitnami(?:legacy)?)\/minio-client)$/;
+/** Of a service with an unknown image, only the name tells that it is a set-up container. */
+const SET_UP_NAME = /(?:^|[-_.])(?:init|set-?up|seed|create|bootstrap|provision|buckets?\b|mc$)/i;
 
 /** Returns a server's ports in the container and on this machine, and names those that nothing serves. */
 function readPorts(
@@ -134,6 +138,37 @@ export class Planner {
 
   /** @throws {ComposeError} For a mistake in a service that would run, or a setting that cannot be honoured. */
   async read(service: Service): Promise<Outcome> {
+    const outcome = await this.#readOutcome(service);
+    if (!("obstacle" in outcome) || outcome.missing || !this.#looksLikeSetUp(service)) {
+      return outcome;
+    }
+    return { ...outcome, missing: await this.#describeMissing(service, outcome.reasonToSkip, []) };
+  }
+
+  #looksLikeSetUp(service: Service): boolean {
+    return SET_UP_NAME.test(service.name) && !service.has("ports") &&
+      this.#dependenciesOf(service).some((other) => this.#imageOf(other).known);
+  }
+
+  #dependenciesOf(service: Service): Service[] {
+    const names = leniently(() => service.dependencies?.())?.map(({ name }) => name);
+    return this.#services.filter(({ name }) => names?.includes(name));
+  }
+
+  async #describeMissing(
+    service: Service,
+    reason: string,
+    commands: (readonly string[])[],
+  ): Promise<string> {
+    const { describeCreations }: typeof import("../exec/dry_run.ts") = await import(DRY_RUN.href);
+    const creations = commands.length > 0 &&
+      await describeCreations(commands, this.#containerOf(service).filesystem());
+    return `The set-up in ${service.name} cannot run here (${reason}), so ${
+      creations || "whatever it creates"
+    } will be missing.`;
+  }
+
+  async #readOutcome(service: Service): Promise<Outcome> {
     const { known, mistake } = this.#imageOf(service);
     if (mistake !== undefined) throw mistake;
     if (known === undefined) return await this.#readForeign(service);
@@ -153,12 +188,20 @@ export class Planner {
     if (service.scale?.() === 0) return { reasonToSkip: "scaled to 0" };
 
     const node = await this.#nodeOf(service, known);
-    if (node?.reading.reasonToSkip) return { reasonToSkip: node.reading.reasonToSkip };
+    if (node?.reading.reasonToSkip) {
+      const { reasonToSkip, hooks = [] } = node.reading;
+      const commands = hooks.map(({ command }) => command);
+      if (commands.length === 0) return { reasonToSkip };
+      return {
+        reasonToSkip,
+        missing: await this.#describeMissing(service, reasonToSkip, commands),
+      };
+    }
     if (node !== undefined) return { server: await this.#serverOf(node) };
 
     const outcome = await this.#readJob(service);
     const container = this.#containerOf(service);
-    if ("reasonToSkip" in outcome && container.ports.length > 0) {
+    if ("reasonToSkip" in outcome && container.ports.length > 0 && !known.image.client) {
       container.commandField.fail(
         "cannot tell how this starts the server; give the server's own command, or run this service with Docker",
         "unsupported",
@@ -170,7 +213,7 @@ export class Planner {
   /** Returns where a service keeps its data, if a server here stands in for its image. */
   async storageOf(service: Service): Promise<ServerData | undefined> {
     const { known } = this.#imageOf(service);
-    if (known === undefined) return undefined;
+    if (known === undefined || known.image.client) return undefined;
 
     const container = this.#containerOf(service);
     await container.findServer();
@@ -179,11 +222,58 @@ export class Planner {
     return { kind: known.definition.name, storage, ...defined({ releasedStorage }) };
   }
 
-  #containerOf(service: Service): Container {
+  /** @param sharedPorts Those that the owner of its network publishes for it. */
+  #containerOf(service: Service, sharedPorts: readonly PortMapping[] = []): Container {
     const image = this.#imageOf(service);
     const scratch = join(this.#options.scratch, service.name);
-    const create = () => new Container(inputOf(service, image), image.known?.image, scratch);
-    return getOrInsert(this.#containers, service, create);
+    return getOrInsert(this.#containers, service, () => {
+      const input = inputOf(service, image);
+      const ports = [...input.ports, ...sharedPorts];
+      return new Container({ ...input, ports }, image.known?.image, scratch);
+    });
+  }
+
+  /** Returns the other services in the network of one, which `network_mode` joins. */
+  #sharersOf(service: Service): Service[] {
+    const networkOf = (member: Service) =>
+      leniently(() => member.isOnHost?.()) ? "" : member.networkOwner?.() ?? member.name;
+    return this.#services.filter((other) =>
+      other !== service && networkOf(other) === networkOf(service)
+    );
+  }
+
+  #ownerOf(service: Service): Service | undefined {
+    return this.#services.find(({ name }) => name === service.networkOwner?.());
+  }
+
+  /** Returns the parts of a spec that say where `localhost` and this machine's ports lead. */
+  #networkOf(
+    service: Service,
+  ): Pick<ContainerSpec, "localServices" | "declaredPorts" | "isOnHost"> {
+    const portsOf = (other: Service) =>
+      (this.#ownerOf(other) ?? other).ports().flatMap(({ target, published: port }) =>
+        port ? { target, port } : []
+      );
+    const servers = this.#services.filter((other) => this.#imageOf(other).known);
+    return {
+      localServices: this.#sharersOf(service).map(({ name }) => name),
+      declaredPorts: Object.fromEntries(servers.map((other) => [other.name, portsOf(other)])),
+      isOnHost: service.isOnHost?.() ?? false,
+    };
+  }
+
+  /** Leaves the ports that a server publishes for others in its network to those. */
+  async #withoutShared(
+    service: Service,
+    published: readonly PublishedPort[],
+  ): Promise<PublishedPort[]> {
+    const taken: number[] = [];
+    for (const other of this.#services.filter((other) => this.#ownerOf(other) === service)) {
+      const { known } = this.#imageOf(other);
+      const node = known && await this.#nodeOf(other, known).catch(forgive);
+      taken.push(...node?.container.ports.map(({ target }) => target) ?? []);
+    }
+    return published.filter(({ target }) => !taken.includes(target));
   }
 
   #nodeOf(service: Service, known: KnownImage): Promise<Node | undefined> {
@@ -191,7 +281,23 @@ export class Planner {
   }
 
   async #readNode(service: Service, known: KnownImage): Promise<Node | undefined> {
-    const container = this.#containerOf(service);
+    const node = await this.#readServer(service, known, this.#containerOf(service));
+    const owner = this.#ownerOf(service);
+    if (node === undefined || owner === undefined) return node;
+
+    // Only now is it known which of the owner's ports lead to this server.
+    const { port, otherPorts = {}, twinPorts = [] } = node.reading;
+    const served = [port, ...Object.values(otherPorts), ...twinPorts];
+    const shared = owner.ports().filter(({ target }) => served.includes(target));
+    this.#containers.delete(service);
+    return await this.#readServer(service, known, this.#containerOf(service, shared));
+  }
+
+  async #readServer(
+    service: Service,
+    known: KnownImage,
+    container: Container,
+  ): Promise<Node | undefined> {
     if (!await container.findServer()) return undefined;
 
     service.checkKeys?.();
@@ -258,10 +364,11 @@ export class Planner {
     // The further nodes wait for the first, so that cannot wait for them.
     const planned = this.#plannedOf(service, further);
     const ports = readPorts(node);
+    const published = await this.#withoutShared(service, withServed(planned.spec, server, ports));
     return {
       ...planned,
       ...ports,
-      spec: { ...planned.spec, published: withServed(planned.spec, server, ports), server },
+      spec: { ...planned.spec, ...server.scripts && this.#networkOf(service), published, server },
       definition: known.definition,
       notes: first === node ? [...known.notes, ...container.notes] : [],
       unused: container.unused(),
@@ -296,7 +403,10 @@ export class Planner {
       image: imageText,
       labels: { ...known?.config.Labels, ...labels, ...composeLabels(project, name, digest) },
       env: { ...known?.defaults, ...container.environment(false) },
-      hostnames: service.hostnames(),
+      hostnames: [
+        ...service.hostnames(),
+        ...leniently(() => this.#ownerOf(service)?.hostnames()) ?? [],
+      ],
       mounts: container.mounts.onThisMachine(),
       ...volumes.length > 0 && { volumes },
       published: [...new Map(published).values()],
@@ -325,7 +435,6 @@ export class Planner {
     if (isZooKeeper(repository)) return { reasonToSkip: "not needed" };
 
     const isPlain = PLAIN_IMAGE.test(repository) || service.has("entrypoint");
-    if (MC_IMAGE.test(repository)) return await this.#readJob(service, isPlain ? undefined : "mc");
     const outcome = isPlain && !service.has("ports")
       ? await this.#readJob(service).catch(forgive)
       : undefined;
@@ -334,11 +443,24 @@ export class Planner {
       reasonToSkip: `no server for ${repository}`,
       obstacle: `groundwork has no server for ${repository}`,
       isForeign: true,
+      ...outcome && "missing" in outcome && this.#looksLikeSetUp(service) &&
+        { missing: outcome.missing },
     };
   }
 
-  /** @param program The image's entry point, which takes the command unless that names a program. */
-  async #readJob(service: Service, program?: string): Promise<Outcome> {
+  /** Whether a service depends only on servers that do not run here. */
+  async #lacksServers(service: Service): Promise<boolean> {
+    const dependencies = this.#dependenciesOf(service);
+    for (const other of dependencies) {
+      const { known } = this.#imageOf(other);
+      const node = known && await this.#nodeOf(other, known).catch(forgive);
+      const isSkipped = known ? node?.reading.reasonToSkip : other.has("ports");
+      if (!isSkipped) return false;
+    }
+    return dependencies.length > 0;
+  }
+
+  async #readJob(service: Service): Promise<Outcome> {
     // A dry run has left its files in the first one.
     this.#containers.delete(service);
     const container = this.#containerOf(service);
@@ -346,19 +468,28 @@ export class Planner {
     const isEntryPoint = posix.basename(first) === "docker-entrypoint.sh" &&
       container.mounted(container.resolve(first)) === undefined;
     const command = isEntryPoint ? rest : [...container.command];
-    if (command.length === 0) return { reasonToSkip: "has no command" };
-    if (program !== undefined && !/(?:^|\/)(?:mc|sh|bash)$/.test(first)) command.unshift(program);
+    const client = this.#imageOf(service).known?.image.client;
+    if (command.length === 0 || command.join(" ") === client) {
+      return { reasonToSkip: "has no command" };
+    }
+    if (client !== undefined && await this.#lacksServers(service)) {
+      const reason = "its server is skipped";
+      const missing = await this.#describeMissing(service, reason, [command]);
+      return { reasonToSkip: reason, obstacle: reason, isForeign: true, missing };
+    }
 
     const { findUnsupported }: typeof import("../exec/find_unsupported.ts") = await import(
       FIND_UNSUPPORTED.href
     );
-    const problem = findUnsupported(command, container.filesystem());
+    const problem = findUnsupported(command, container.filesystem(), { isSetUp: true });
     if (problem !== undefined) {
-      const reasonToSkip = `runs a command of its own: ${problem.split(/[.;]\s|\n/)[0]}`;
-      return { reasonToSkip, obstacle: `it ${reasonToSkip}` };
+      const reason = problem.split(/[.;]\s|\n/)[0]!;
+      const reasonToSkip = `runs a command of its own: ${reason}`;
+      const missing = await this.#describeMissing(service, reason, [command]);
+      return { reasonToSkip, obstacle: `it ${reasonToSkip}`, missing };
     }
     service.checkKeys?.();
     const planned = this.#plannedOf(service);
-    return { job: { ...planned, spec: { ...planned.spec, command } } };
+    return { job: { ...planned, spec: { ...planned.spec, ...this.#networkOf(service), command } } };
   }
 }

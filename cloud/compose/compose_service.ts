@@ -173,6 +173,10 @@ class ComposeService implements Service {
     return this.place.textAt("network_mode") === "host";
   }
 
+  networkOwner(): string | undefined {
+    return leniently(() => this.place.textAt("network_mode"))?.match(/(?<=^service:).+/)?.[0];
+  }
+
   releasedStorage(kind: string): ReleasedStorage {
     return releasedStorageOf(this.place, this.#file, kind);
   }

@@ -45,6 +45,8 @@ export interface TestPlan extends Disposable {
   readonly omissions: readonly string[];
   /** The services that do not run, each with the reason. */
   readonly skipped: readonly string[];
+  /** Sentences about what the skipped set-up containers would create. */
+  readonly missing: readonly string[];
   /** The ports of the servers and of the skipped services, as the file has them. */
   readonly ports: readonly DeclaredPort[];
   /** Returns further variables for the tests, given the ports of the servers by their names. */
@@ -85,6 +87,7 @@ const IMAGE_SETTINGS = [
   "tls",
   "requiresTls",
   "hba",
+  "isRustFs",
   "routePrefix",
   "retentionDays",
   "retentionBytes",
@@ -137,6 +140,7 @@ export async function planForTests(
   return {
     servers,
     others,
+    missing: plan.missing,
     omissions: [...claimed?.notes ?? [], ...describeOmissions({ ...plan, notes }, true)],
     skipped: plan.skipped,
     ports: [...ports, ...portsOfSkipped(set.services, [...plan.obstacles.keys()])],

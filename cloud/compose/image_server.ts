@@ -104,6 +104,7 @@ export function serverSpecOf(
   const { port, otherPorts, twinPorts = [], peers, isCoordinator = false } = reading;
   const { links, addresses } = resolveLinks(reading, findNeighbour);
   const mainPort = image.protocol?.name ?? portsOf(definition)[0]!.name;
+  const scripts = [container.script ?? [], reading.hooks ?? []].flat();
 
   return {
     kind: definition.name,
@@ -124,6 +125,8 @@ export function serverSpecOf(
       node: peers && { peers, isCoordinator },
       firstStartSettings: image.firstStartSettings,
       installed: reading.installed && { image: name, settings: reading.installed },
+      scripts: scripts.length > 0 ? scripts : undefined,
+      pathSettings: reading.pathSettings,
       idlePorts: reading.idlePorts,
       authorityFile: reading.authorityFile,
       snapshotFile: reading.snapshotFile,

@@ -73,13 +73,18 @@ function originalsOf(text: string): string[] {
 
 function imageOf(family: ImageFamily, name: string, reference: Reference): KnownImage {
   const { ports, env = {}, workingDir } = family.image.describe(reference);
+  const { client } = family.image;
   const ExposedPorts = Object.fromEntries(ports.map((port) => [`${port}/tcp`, {}]));
   return {
     ...family,
     name,
     reference,
     defaults: env,
-    config: { ExposedPorts, ...workingDir && { WorkingDir: workingDir } },
+    config: {
+      ExposedPorts,
+      ...workingDir && { WorkingDir: workingDir },
+      ...client && { Entrypoint: [client] },
+    },
     files: [],
     notes: [],
     isInferred: family.image.isLookalike ?? false,
@@ -170,4 +175,14 @@ export class KnownImages {
 /** Returns the variables that an image adds to those of its family. */
 export function ownVariablesOf({ config }: KnownImage): Record<string, string> {
   return Object.fromEntries((config.Env ?? []).map((entry) => entry.split(/=(.*)/s, 2)));
+}
+
+/** Leaves out a client's entry point if the command names a program itself, as Bitnami's does. */
+export function withoutIdleClient(
+  words: readonly string[],
+  known: KnownImage | undefined,
+): string[] {
+  const [first, second = ""] = words;
+  const namesProgram = second === first || /^(?:\.?\/|(?:sh|bash|sleep)$)/.test(second);
+  return words.slice(first === known?.image.client && namesProgram ? 1 : 0);
 }

@@ -43,8 +43,13 @@ Deno.test("`readPlan()` stops at a setting that clients would miss", async () =>
   const rabbit = "image: rabbitmq, volumes: [./mq:/etc/rabbitmq]";
   const cases: [keys: string, message: string, files?: Files][] = [
     [
-      "image: redis, command: sh -c 'redis-server & redis-cli set a 1; wait'",
-      "also runs redis-cli",
+      "image: redis, command: sh -c 'redis-server & python a.py; wait'",
+      "also runs python",
+    ],
+    ["image: redis, command: sh -c 'redis-server --requirepass $$(curl vault)'", "also runs curl"],
+    [
+      "image: redis, command: sh -c 'until test -f /a; do sleep 1; done; redis-server --requirepass $$(cat /a)'",
+      "waits for the contents of /a",
     ],
     ["image: redis, command: sh -c 'if redis-server'", "cannot tell how"],
     ["image: redis, entrypoint: /own.sh, ports: [6379]", "cannot tell how"],

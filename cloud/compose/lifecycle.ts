@@ -9,7 +9,7 @@ import type {
   Storages,
 } from "../host/project_operations.ts";
 import { type DOWN_OPTIONS, readTimeoutMs } from "./options.ts";
-import { findKnownImage, findOutcome, readStorages } from "./plan.ts";
+import { findKnownImage, findMissing, findOutcome, readStorages } from "./plan.ts";
 import { volumesOf } from "./service_mounts.ts";
 import { callerOf, type Invocation, openExisting, type Target, withHost } from "./session.ts";
 import { checkoutOf, confirmStrangers, findStrangers, type ServiceMount } from "./strangers.ts";
@@ -308,5 +308,6 @@ export async function reset(
     if (restarted) console.log(`Started anew, without their earlier data: ${describe(restarted)}.`);
     if (resting) console.log(`Deleted the data of ${describe(resting)}.`);
     if (done.length === 0) console.log("There is no data.");
+    if (restarted) target.lastLines.push(...await findMissing(target, target.graph.select([])));
   });
 }

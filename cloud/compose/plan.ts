@@ -98,6 +98,10 @@ async function checkPlan(
   }
 }
 
+function missingAfter(outcome: Outcome | undefined): string[] {
+  return outcome && "missing" in outcome && outcome.missing ? [outcome.missing] : [];
+}
+
 async function draftPlan(set: ServiceSet, planner: Planner): Promise<Plan> {
   const wanted = new Set(set.wanted);
   const outcomes = new Map<string, Outcome>();
@@ -130,6 +134,7 @@ async function draftPlan(set: ServiceSet, planner: Planner): Promise<Plan> {
     skipped,
     obstacles: new Map(skips.map(([name, { obstacle }]) => [name, obstacle!])),
     foreign: skips.filter(([, { isForeign }]) => isForeign).map(([name]) => name),
+    missing: [...outcomes.values()].flatMap(missingAfter),
     notes: envHints(set.files, servers),
   };
 }
@@ -209,6 +214,17 @@ export function findOutcome(subject: Subject, name: string): Promise<Outcome | u
     subject,
     (planner, services) => planner.read(services.find((one) => one.name === name)!).catch(forgive),
   );
+}
+
+/** Returns sentences about the set-up containers among some services that cannot run. */
+export function findMissing(subject: Subject, names: readonly string[]): Promise<string[]> {
+  return withPlanner(subject, async (planner, services) => {
+    const sentences: string[] = [];
+    for (const service of services.filter(({ name }) => names.includes(name))) {
+      sentences.push(...missingAfter(await planner.read(service).catch(forgive)));
+    }
+    return sentences;
+  });
 }
 
 /** Returns the lines that name what is skipped, what differs, and what has no effect. */

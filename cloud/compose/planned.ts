@@ -39,6 +39,8 @@ export interface Plan {
   readonly obstacles: ReadonlyMap<string, string>;
   /** Those of them whose image no server here stands in for. */
   readonly foreign: readonly string[];
+  /** Sentences about what the skipped set-up containers would create. */
+  readonly missing: readonly string[];
   /** Sentences about the project as a whole. */
   readonly notes: readonly string[];
 }

@@ -62,7 +62,7 @@ function findImage(target: Target, service: string): Promise<KnownImage | undefi
 /**
  * Returns the words that `run` runs.
  *
- * @throws {Error} If the service has neither a server's image nor is a set-up container, such as one of `minio/mc`.
+ * @throws {Error} If the service has neither a server's image nor is a set-up container.
  */
 async function commandToRun(
   target: Target,

@@ -7,7 +7,13 @@ import type { ContainerSpec, ServerData } from "../host/container_spec.ts";
 import type { ContainerInput, Mounted, Variable } from "../images/container_input.ts";
 import { contains } from "../images/mounts.ts";
 import type { BuildRequest } from "./derived_image.ts";
-import { type KnownImage, KnownImages, ownVariablesOf, referenceOf } from "./images.ts";
+import {
+  type KnownImage,
+  KnownImages,
+  ownVariablesOf,
+  referenceOf,
+  withoutIdleClient,
+} from "./images.ts";
 import type { TreatAs } from "./treat_as.ts";
 
 /** A URL, since Deno reads all that a literal `import()` leads to before the program starts. */
@@ -41,6 +47,8 @@ export interface Service {
   checkKeys?(): void;
   /** Whether its ports are those of this machine. */
   isOnHost?(): boolean;
+  /** Returns the service whose network it shares. */
+  networkOwner?(): string | undefined;
   /** Returns where the first release kept the data of a server with this protocol. */
   releasedStorage?(kind: string): NonNullable<ServerData["releasedStorage"]>;
   details?(image: ServiceImage): ServiceDetails;
@@ -175,7 +183,8 @@ export function commandOf(
   known: KnownImage | undefined,
 ): string[] {
   const { Entrypoint, Cmd } = known?.config ?? {};
-  return [...entrypoint ?? Entrypoint ?? [], ...command ?? (entrypoint ? [] : Cmd ?? [])];
+  const words = [...entrypoint ?? Entrypoint ?? [], ...command ?? (entrypoint ? [] : Cmd ?? [])];
+  return withoutIdleClient(words, known);
 }
 
 /** Lays a service over its image. A variable without a value takes that of the image away. */

@@ -56,6 +56,8 @@ export interface Target extends Invocation, Placement {
   readonly volumes?: Readonly<Record<string, readonly VolumeMount[]>>;
   /** Present if the command is an `up`, which creates containers and may be their host. */
   readonly up?: { readonly serveEngine: ServeEngine };
+  /** Collects the sentences about what set-ups have left undone, with which the command ends. */
+  readonly lastLines: string[];
   /** The host of `run --docker`, if the command runs under that. */
   readonly temporaryHost?: HostAddress;
 }
@@ -149,7 +151,15 @@ function targetOf(invocation: Invocation, found: Found, needsFiles: boolean): Ta
   const name = nameOf(project);
   const graph = new ServiceGraph(project, invocation.options.profiles);
   const behaviour = readBehaviour(project.file.scope, invocation.flags);
-  const target = { ...invocation, ...found, graph, behaviour, name, treatAs: readTreatAs() };
+  const target = {
+    ...invocation,
+    ...found,
+    graph,
+    behaviour,
+    name,
+    treatAs: readTreatAs(),
+    lastLines: [],
+  };
   if (!variable) {
     const placement = found.folder ? { folder: found.folder } : place(name, project.paths);
     const recalled = needsFiles ? {} : recallImages(placement.folder);
@@ -162,14 +172,15 @@ function targetOf(invocation: Invocation, found: Found, needsFiles: boolean): Ta
 
 /** Returns a caller that shows notes, and under `compose` also what happens to each container. */
 export function callerOf(
-  { isShort, behaviour: { progress } }: Target,
+  { isShort, lastLines, behaviour: { progress } }: Target,
   signal: AbortSignal,
   show: (event: ProjectEvent) => void = () => {},
 ): Caller {
   return {
     signal,
     tell(event): void {
-      if (event.type === "note") console.error(event.text);
+      if (event.type === "note" && event.isLast) lastLines.push(event.text);
+      else if (event.type === "note") console.error(event.text);
       if (event.type === "change" && !isShort && progress !== "none") {
         const line = ` ${event.subject ?? "Container"} ${event.name} ${event.word}`;
         console[progress === "stdout" ? "log" : "error"](line);
@@ -177,6 +188,11 @@ export function callerOf(
       show(event);
     },
   };
+}
+
+/** Says what set-ups have left undone. */
+export function printLastLines({ lastLines }: Target): void {
+  for (const line of lastLines.splice(0)) console.error(line);
 }
 
 /** Runs a command's work until it is done or interrupted. */
@@ -197,12 +213,17 @@ export function withHost(
   need: Need,
   work: (operations: ProjectOperations, caller: Caller) => Promise<number | void>,
 ): Promise<number> {
-  const placed: Work = async (operations, signal) =>
-    await work(operations, callerOf(target, signal)).catch((cause: ServiceFailure) => {
-      if (!target.graph.names.includes(cause.service!)) throw cause;
-      const place = target.graph.fieldOf(cause.service!).place();
-      throw new Error(`${place}: ${cause.message}`, { cause });
-    }) ?? 0;
+  const placed: Work = async (operations, signal) => {
+    const exitCode = await work(operations, callerOf(target, signal)).catch(
+      (cause: ServiceFailure) => {
+        if (!target.graph.names.includes(cause.service!)) throw cause;
+        const place = target.graph.fieldOf(cause.service!).place();
+        throw new Error(`${place}: ${cause.message}`, { cause });
+      },
+    );
+    printLastLines(target);
+    return exitCode ?? 0;
+  };
   return target.temporaryHost === undefined
     ? import(FOLDER_HOST.href).then(({ withFolderHost }) => withFolderHost(target, need, placed))
     : withTemporaryHost(target.temporaryHost, placed);

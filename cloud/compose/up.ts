@@ -31,7 +31,14 @@ import {
   selectServices,
 } from "./plan.ts";
 import type { Plan } from "./planned.ts";
-import { callerOf, type Invocation, openTarget, type Target, withHost } from "./session.ts";
+import {
+  callerOf,
+  type Invocation,
+  openTarget,
+  printLastLines,
+  type Target,
+  withHost,
+} from "./session.ts";
 import { linePrinter } from "./show.ts";
 import { prepareStore, warnOfHiddenData } from "./store.ts";
 import { checkoutOf, findStrangers } from "./strangers.ts";
@@ -332,6 +339,9 @@ export async function up(
       const stopper = isDetached ? `"${commandFor("down", options)}"` : "Ctrl-C";
       console.log(`Data is kept in ${folder}. ${stopper} stops everything.`);
     }
+    if (request.starts) target.lastLines.push(...plan.missing);
+    printLastLines(target);
+
     const services = request.specs.map(({ service }) => service!);
     return isDetached ? 0 : await attach(target, given, services, operations, signal);
   });

@@ -1,7 +1,7 @@
 /** Turns a request of the Engine API into a host's spec. */
 import { messageOf } from "../../_internal/message_of.ts";
 import { describeCopiedData, healthcheckOf, serverSpecOf } from "../compose/image_server.ts";
-import type { KnownImage } from "../compose/images.ts";
+import { type KnownImage, withoutIdleClient } from "../compose/images.ts";
 import {
   commandOf,
   type Config,
@@ -206,7 +206,9 @@ export async function readSpec(
   const container = new Container(inputOf(request, known, copies), known.image, scratch);
   const reading = await container.findServer() ? known.image.read(container) : undefined;
   const isSkipped = reading?.reasonToSkip !== undefined && !reading.startsAlone;
-  if (reading === undefined || isSkipped) return { spec: plain, notes: [] };
+  if (reading === undefined || isSkipped) {
+    return { spec: { ...plain, command: withoutIdleClient(plain.command!, known) }, notes: [] };
+  }
 
   // The other nodes of its cluster are known only by their names.
   const server = serverSpecOf(container, known, reading, new Set(reading.peers).size);

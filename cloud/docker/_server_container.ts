@@ -279,6 +279,12 @@ export class ServerContainer implements ApiContainer {
     hosted.input = this.#input;
     await hosted.start(warn);
 
+    // The log says already that the server is ready, and the client would act on that.
+    if (hosted.spec.server !== undefined && hosted.setUp !== undefined) {
+      await hosted.setUp.wait(warn);
+      for (const sentence of await hosted.setUp.describeMissing()) warn(sentence);
+    }
+
     const line = lineBeforeScript(Config);
     if (line) hosted.log.writeLine(line);
   }

@@ -1,13 +1,21 @@
 /** The ports on which an image listens for something that our server lacks. Waits probe them all the same. */
 import { closeStream, type Connection, writeAll } from "../../_internal/net/byte_stream.ts";
 import { REDPANDA_ADMIN } from "../services/broker/definition.ts";
+import { RUSTFS_CONSOLE } from "../services/s3/image_settings.ts";
 import { Forwarder } from "../stack/forwarder.ts";
 import { HOSTNAME } from "./container_spec.ts";
 
-const REDPANDA_PROBES: ReadonlyMap<string, Reply> = new Map([
-  ["/", { status: "404 Not Found", body: { message: "Not found", code: 404 } }],
-  ["/v1/status/ready", { status: "200 OK", body: { status: "ready" } }],
-]);
+/** The replies to health checks, by the purpose of the port and the path. */
+const PROBES: Readonly<Record<string, Readonly<Record<string, Reply>>>> = {
+  [REDPANDA_ADMIN]: {
+    "/": { status: "404 Not Found", body: { message: "Not found", code: 404 } },
+    "/v1/status/ready": { status: "200 OK", body: { status: "ready" } },
+  },
+  [RUSTFS_CONSOLE]: {
+    "/health": { status: "200 OK", body: { status: "ok" } },
+    "/rustfs/console/health": { status: "200 OK", body: { status: "ok" } },
+  },
+};
 const REQUEST_LINE = /^[A-Z]+ (?<path>\/\S*) HTTP\/1/;
 const READ_BYTES = 4_096;
 
@@ -30,7 +38,7 @@ async function answer(client: Connection, purpose: string, onUse: () => void): P
   if (text.trim() === "") return;
 
   const path = REQUEST_LINE.exec(text)?.groups?.["path"];
-  const probe = purpose === REDPANDA_ADMIN ? REDPANDA_PROBES.get(path ?? "") : undefined;
+  const probe = PROBES[purpose]?.[path ?? ""];
   if (probe === undefined) onUse();
   if (path === undefined) return;
 

@@ -1,4 +1,5 @@
 /** The description of a container that a host runs. It is JSON, since it is sent to hosts and kept. */
+import type { ServerScript } from "../images/container.ts";
 import type { Mount, Storage, VolumeMount } from "../images/mounts.ts";
 import type { Installed } from "../runtime/installed.ts";
 import type { ServiceDefinition, Settings } from "../stack/definition.ts";
@@ -48,6 +49,10 @@ export interface ServerSpec extends ServerData {
   readonly dataPath?: string;
   /** For Redis: the file in the container that it saves its snapshots to, and loads. */
   readonly snapshotFile?: string;
+  /** The scripts that run in its container once it has started. */
+  readonly scripts?: readonly ServerScript[];
+  /** The settings whose values are paths in the container. The server gets those of this machine. */
+  readonly pathSettings?: Readonly<Record<string, string>>;
   /** The key in `targets` of the port that its URL names. */
   readonly mainPort: string;
   /** For a definition with two protocols: a pattern for the variables of this one's clients. */
@@ -131,6 +136,12 @@ export interface ContainerSpec {
   readonly hostnames: readonly string[];
   /** The networks that it is in; `host` is this machine's. Without them it reaches all, and all reach it. */
   readonly networks?: readonly string[];
+  /** The services that it reaches at `localhost`, since it shares their network. */
+  readonly localServices?: readonly string[];
+  /** The ports that its file publishes, by service. They lead there even if a test run has chosen others. */
+  readonly declaredPorts?: Readonly<Record<string, readonly PublishedPort[]>>;
+  /** Whether it is a service with `network_mode: host`. */
+  readonly isOnHost?: boolean;
   /** Its files and folders that are on this machine. */
   readonly mounts: readonly Mount[];
   /** Its named volumes, in which its programs keep files. */

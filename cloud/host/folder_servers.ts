@@ -217,6 +217,7 @@ export class FolderServers implements Servers {
       published: container.gatekeeper ? [] : spec.published,
       settings: {
         ...installed?.settings,
+        ...container.pathSettings(),
         ...secret && { localSecret: secret },
         ...await this.#addressesFor(spec, server),
         ...server.authorityFile && { tls: await container.ownCertificate() },

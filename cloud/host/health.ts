@@ -3,6 +3,7 @@ import { HealthMonitor, type Probe } from "../../_internal/health_monitor.ts";
 import type { Guest } from "../exec/guest.ts";
 import type { Healthcheck } from "./container_spec.ts";
 import { loadPrograms } from "./programs.ts";
+import type { SetUp } from "./set_up.ts";
 
 function probeOf({ test: [kind, ...words] }: Healthcheck, guest: Guest): Probe {
   const command = kind === "CMD-SHELL" ? ["/bin/sh", "-c", ...words] : words;
@@ -22,13 +23,15 @@ export class Health extends HealthMonitor {
   readonly checked: Promise<void>;
   readonly #stopped: AbortController;
 
-  /** Checks at once, since a server is ready when it has started, and from then on as Docker would. */
-  constructor(check: Healthcheck, guest: Guest, onChange: () => void) {
+  /** Checks as soon as the set-up is done, since a server is ready then, and from then on as Docker would. */
+  constructor(check: Healthcheck, guest: Guest, onChange: () => void, setUp?: SetUp) {
     const stopped = new AbortController();
     super(check, probeOf(check, guest), stopped.signal);
     this.#stopped = stopped;
 
-    this.checked = this.check(() => true).then((hasChanged) => {
+    const checkFirst = async () => !stopped.signal.aborted && await this.check(() => true);
+    const first = setUp?.wait(() => {}, undefined, stopped.signal).then(checkFirst) ?? checkFirst();
+    this.checked = first.then((hasChanged) => {
       if (hasChanged) onChange();
     });
     this.checked.then(async () => {

@@ -42,6 +42,11 @@ export interface HostOptions {
   readonly gatekeeper?: ((host: Host) => Gatekeeper) | undefined;
 }
 
+type NetworkPlace = Pick<
+  ContainerSpec,
+  "project" | "networks" | "localServices" | "declaredPorts" | "isOnHost"
+>;
+
 /** The exit code of a process that SIGTERM has ended. */
 const TERMINATED = 143;
 
@@ -132,7 +137,7 @@ export class Host implements AsyncDisposable {
       throw new HostError("conflict", `Cannot fork ${spec.name}: no server of its own runs in it`);
     }
 
-    const { node: _node, releasedStorage: _released, ...own } = server;
+    const { node: _node, releasedStorage: _released, scripts: _scripts, ...own } = server;
     const copy = this.create({
       ...spec,
       name,
@@ -225,19 +230,33 @@ export class Host implements AsyncDisposable {
   }
 
   /** Returns the running containers that one can reach, those of its project first, and then this machine. */
-  peersOf({ project, networks }: Pick<ContainerSpec, "project" | "networks">): Peer[] {
+  peersOf(place: NetworkPlace): Peer[] {
+    const { project, networks, localServices = [], declaredPorts = {} } = place;
     const running = this.containers().filter(({ state }) => state === "running");
     const isNear = ({ spec }: HostedContainer): boolean =>
       !networks || !spec.networks || spec.networks.some((name) => networks.includes(name));
     const rank = ({ spec }: HostedContainer) => spec.project === project ? 0 : 1;
     const near = running.filter(isNear).toSorted((a, b) => rank(a) - rank(b));
 
+    const own = running.filter(({ spec }) => spec.project === project);
+    const declared = Object.entries(declaredPorts).flatMap(([service, ports]) =>
+      ports.flatMap(({ target, port: published }) => {
+        const port = own.find(({ spec }) => spec.service === service)?.findPort(target);
+        return port === undefined ? [] : { target: published, port };
+      })
+    );
     // Of this machine, only the ports that containers publish are in reach.
-    const machine = {
-      hostnames: ["host.docker.internal", ...networks?.includes("host") ? ["localhost"] : []],
-      ports: running.flatMap(({ ports }) => ports).map(({ port }) => ({ target: port, port })),
+    const open = running.flatMap(({ ports }) => ports).map(({ port }) => ({ target: port, port }));
+    const machine = { hostnames: ["host.docker.internal"], ports: [...declared, ...open] };
+
+    const shared = own.filter(({ spec }) => localServices.includes(spec.service!))
+      .flatMap((container) => container.asPeer().ports);
+    const isOnHost = place.isOnHost || networks?.includes("host");
+    const local = {
+      hostnames: ["localhost"],
+      ports: [...shared, ...isOnHost ? machine.ports : []],
     };
-    return [...near.map((container) => container.asPeer()), machine];
+    return [...near.map((container) => container.asPeer()), machine, local];
   }
 
   async #run(container: HostedContainer, say: (line: string) => void): Promise<Run> {
@@ -307,7 +326,7 @@ async function runCommand(container: HostedContainer): Promise<Run> {
   const controller = new AbortController();
   const { signal } = controller;
   const runOnce = () =>
-    execute([...spec.command ?? []], container.guest(), {
+    container.setUp?.runCommand(signal) ?? execute([...spec.command ?? []], container.guest(), {
       ...input && { stdin: input },
       stdout: (bytes) => log.write("stdout", bytes),
       stderr: (bytes) => log.write("stderr", bytes),

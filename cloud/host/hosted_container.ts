@@ -15,6 +15,7 @@ import { dataPathOf } from "./data_copies.ts";
 import { Health } from "./health.ts";
 import { HostError } from "./host_error.ts";
 import { type PublishedPorts, publishPorts } from "./_published_ports.ts";
+import { SetUp } from "./set_up.ts";
 import { guestOf, type Peer, type Surroundings } from "./surroundings.ts";
 
 /** The restarts of a command that fails. */
@@ -122,6 +123,7 @@ export class HostedContainer {
   readonly #mutex = new Mutex();
   #running: Running | undefined;
   #health: Health | undefined;
+  #setUp: SetUp | undefined;
   #retries: Run["retries"];
   #isRemoved = false;
   #nextExit: PromiseWithResolvers<number> = Promise.withResolvers();
@@ -164,6 +166,11 @@ export class HostedContainer {
   /** Its health, if it has a check and has been started by this host. */
   get health(): Health | undefined {
     return this.#health;
+  }
+
+  /** The scripts of its latest start, if it is a set-up container or a server that has some. */
+  get setUp(): SetUp | undefined {
+    return this.#setUp;
   }
 
   /** Its open ports on this machine; none unless it runs. */
@@ -254,6 +261,12 @@ export class HostedContainer {
   /** Returns the view of a program that runs in it. */
   guest(): Guest {
     return guestOf(() => this.surroundings());
+  }
+
+  /** Returns the settings of its server that are paths, as those of this machine. */
+  pathSettings(): Record<string, string> {
+    const entries = Object.entries(this.spec.server?.pathSettings ?? {});
+    return Object.fromEntries(entries.map(([name, path]) => [name, this.guest().pathOf(path)!]));
   }
 
   /** Gives it another spec. What runs in it goes on as it is until the next start. */
@@ -368,6 +381,7 @@ export class HostedContainer {
 
     // Clients read the log from this time on, and expect the lines of the start.
     const startedMs = preciseNow();
+    this.#setUp = this.#createSetUp();
     const run = await this.#home.workload(this, say);
     const { gatekeeper } = this;
     const serveOf = (target: number): Serve => (client) =>
@@ -391,6 +405,9 @@ export class HostedContainer {
     this.record.startedMs = startedMs;
     this.record.exitCode = 0;
     await gatekeeper?.afterStart(this);
+    if (this.spec.server !== undefined) {
+      this.#setUp?.runBesideServer().catch((error) => say(messageOf(error)));
+    }
     this.#watchHealth();
     this.#home.notify(this, "start");
     run.exited?.then((code) =>
@@ -399,10 +416,21 @@ export class HostedContainer {
     return true;
   }
 
+  #createSetUp(): SetUp | undefined {
+    const { name, service = name, server, compose, command } = this.spec;
+    const scripts = compose && command ? [{ command }] : server?.scripts;
+    return scripts && new SetUp(this, service, scripts, this.pathSettings()["hookStateFile"]);
+  }
+
   #watchHealth(): void {
     const { healthcheck } = this.spec;
     this.#health = healthcheck &&
-      new Health(healthcheck, this.guest(), () => this.#home.notify(this, "health_status"));
+      new Health(
+        healthcheck,
+        this.guest(),
+        () => this.#home.notify(this, "health_status"),
+        this.#setUp,
+      );
   }
 
   async #setPaused(running: Running, isPaused: boolean): Promise<void> {
@@ -419,6 +447,7 @@ export class HostedContainer {
     // A server that stops says goodbye to its clients.
     if (isPaused) await this.#setPaused(this.#running, false);
     this.#health?.stop();
+    await this.#setUp?.stop(timeoutMs);
     await this.gatekeeper?.beforeStop(this);
     const ownCode = await run.stop(timeoutMs);
     await published.forwarders.disposeAsync();
@@ -430,6 +459,7 @@ export class HostedContainer {
     this.record.finishedMs = preciseNow();
     this.#nextExit.resolve(this.record.exitCode);
     this.#nextExit = Promise.withResolvers();
+    this.#setUp?.settle();
     this.#home.notify(this, "die");
   }
 }

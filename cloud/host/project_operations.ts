@@ -12,7 +12,12 @@ import type { Peer, Surroundings } from "./surroundings.ts";
 
 /** Something that happens during an operation. */
 export type ProjectEvent =
-  | { readonly type: "note"; readonly text: string }
+  | {
+    readonly type: "note";
+    readonly text: string;
+    /** Whether it says what a set-up has left undone, and so belongs at the end of the output. */
+    readonly isLast?: boolean;
+  }
   | {
     readonly type: "change";
     /** `Container` by default. */

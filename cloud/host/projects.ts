@@ -64,6 +64,13 @@ function isSameMount(a: Storage, b: Storage): boolean {
   return a.type === b.type && (a.path ?? a.name) === (b.path ?? b.name);
 }
 
+/** Whether a container has prepared a server. To run any other again might insert its rows twice. */
+function hasSetUp({ spec, state, setUp }: HostedContainer, server: HostedContainer): boolean {
+  if (spec.server !== undefined || state === "created") return false;
+  if (setUp?.reached.size) return setUp.reached.has(server.spec.name.toLowerCase());
+  return spec.compose?.dependsOn.some(({ name }) => name === server.spec.service) ?? false;
+}
+
 function notesFor({ tell }: Caller): (text: string) => void {
   return (text) => tell({ type: "note", text });
 }
@@ -210,6 +217,7 @@ export class Projects implements ProjectOperations {
           done.push(service);
         } else if (kept !== undefined && data.reset(owner, kept, request, say)) done.push(service);
       }
+      await this.#setUpAgain({ project, services: done }, caller);
       return done;
     });
   }
@@ -290,6 +298,20 @@ export class Projects implements ProjectOperations {
       return Promise.reject(new HostError("conflict", `service "${service}" is not running`));
     }
     return this.#change(async () => this.#viewOf(await this.#host.fork(original, name)));
+  }
+
+  /** Waits for the scripts of servers that have started anew, and runs their set-up containers again. */
+  async #setUpAgain(selection: Selection, caller: Caller): Promise<void> {
+    const say = notesFor(caller);
+    const servers = this.#select(selection).filter(({ state }) => state === "running");
+    const jobs = this.#containersOf(selection.project)
+      .filter((job) => servers.some((server) => hasSetUp(job, server)));
+    await Promise.all(jobs.map((job) => job.stop()));
+    await Promise.all(servers.map(({ setUp }) => setUp?.wait(say, undefined, caller.signal)));
+
+    const names = jobs.map(({ spec }) => spec.service).join(", ");
+    if (jobs.length > 0) say(`Running the set-up in ${names} again`);
+    await startInOrder([...servers, ...jobs], { spared: new Set() }, caller);
   }
 
   #removeVolumeFiles(request: RemoveRequest, caller: Caller): void {

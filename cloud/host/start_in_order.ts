@@ -1,12 +1,14 @@
 /** Starts a project's containers side by side, each after those that it depends on. */
 import { messageOf } from "../../_internal/message_of.ts";
+import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { deadline, sleep, systemClock } from "../../_internal/time.ts";
 import { HostError } from "./host_error.ts";
 import type { HostedContainer } from "./hosted_container.ts";
 import type { Caller, ServiceFailure } from "./project_operations.ts";
+import { PATIENCE, type Patience } from "./set_up.ts";
 
-/** Docker waits for no set-up container. But ours are ready so soon that a script's next step would overtake it. */
-const SET_UP_MS = 10_000;
+/** How long a service waits for another to complete. */
+const COMPLETION_MS = 600_000;
 /** How much of a failed set-up container's output is shown. */
 const SHOWN_LINES = 10;
 const POLL_MS = 50;
@@ -19,8 +21,8 @@ export interface StartOptions {
   readonly isStrict?: boolean;
   /** Whether it waits for health checks: of those that a service needs healthy, or of all if it is strict. */
   readonly checksHealth?: boolean;
-  /** How long it waits for a set-up container that no service needs; 10 s by default. */
-  readonly setUpMs?: number;
+  /** Docker waits for no set-up. But our servers are ready so soon that a script's next step would overtake it. */
+  readonly patience?: Patience;
 }
 
 function failureOf({ spec }: HostedContainer, cause: unknown): ServiceFailure {
@@ -39,6 +41,15 @@ function describeExit({ spec, state, record, retries, log }: HostedContainer): s
   const lines = output.split("\n").filter((line) => line !== "").slice(-SHOWN_LINES);
   const ending = state === "exited" ? record.exitCode : `${retries?.lastExitCode}, and restarts`;
   return [`${spec.service} has exited with code ${ending}`, ...lines].join("\n  ");
+}
+
+/** Returns the error for a set-up that has failed. Its last line says what is missing. */
+async function failureOfSetUp(container: HostedContainer): Promise<ServiceFailure> {
+  const exit = container.spec.server ? [] : [describeExit(container)];
+  return failureOf(
+    container,
+    [...exit, ...await container.setUp?.describeMissing() ?? []].join("\n"),
+  );
 }
 
 /** Returns the containers that each one waits for. */
@@ -81,21 +92,33 @@ async function recovers(
 /** @throws {ServiceFailure} For the first container that cannot start. Those that it has started then stop. */
 export async function startInOrder(
   containers: readonly HostedContainer[],
-  { spared, isStrict, checksHealth, setUpMs = SET_UP_MS }: StartOptions,
+  { spared, isStrict, checksHealth, patience = PATIENCE }: StartOptions,
   { tell, signal }: Caller,
 ): Promise<void> {
   const order = orderOf(containers);
   const starts = new Map<HostedContainer, Promise<void>>();
+  const setUps = new Map<HostedContainer, Promise<void>>();
+  const abandoned = new AbortController();
+  const say = (text: string) => tell({ type: "note", text });
   const started: HostedContainer[] = [];
   const failed = Promise.withResolvers<void>();
   let failure: unknown;
   const fail = (error: unknown): void => {
     failure ??= error;
     failed.resolve();
+    abandoned.abort();
   };
   const giveUp = () => fail(signal.reason);
 
+  function waitForSetUp(container: HostedContainer): Promise<void> {
+    return getOrInsert(setUps, container, async () => {
+      if (started.includes(container)) await container.setUp?.wait(say, patience, abandoned.signal);
+    });
+  }
+
   async function waitForHealth(container: HostedContainer): Promise<void> {
+    await waitForSetUp(container);
+    if (failure !== undefined) return;
     const { health, spec } = container;
     if (!checksHealth || health === undefined || spec.server === undefined) return;
     await health.checked;
@@ -109,23 +132,39 @@ export async function startInOrder(
     await start(other);
     const dependency = spec.compose?.dependsOn.find(({ name }) => name === other.spec.service);
     if (dependency?.condition === "service_healthy") await waitForHealth(other);
-    if (dependency?.condition !== "service_completed_successfully") return;
-    // One that restarts without a limit may never complete, so the user is told what the wait is
-    // for.
-    const reminder = systemClock.every(setUpMs, () => {
-      if (!isFailing(other)) return;
+    if (other.spec.server && !spec.server) await waitForSetUp(other);
+    if (dependency?.condition === "service_completed_successfully") {
+      await waitForEnd(other, spec.service!);
+    }
+  }
+
+  async function waitForEnd(job: HostedContainer, waiter: string): Promise<void> {
+    const { service } = job.spec;
+    const endless = () =>
+      failureOf(job, `${waiter} needs ${service} to complete, but that does not end`);
+    const notice = systemClock.after(
+      patience.quietMs,
+      () => say(`${waiter} waits for ${service} to complete`),
+    );
+    // One that restarts without a limit may never complete, so the user is told why.
+    const reminder = systemClock.every(patience.stuckMs, () => {
+      if (job.setUp?.isSettled && job.state === "running") fail(endless());
+      if (!isFailing(job)) return;
       reminder.cancel();
-      tell({ type: "note", text: `${spec.service} still waits: ${describeExit(other)}` });
+      say(`${waiter} still waits: ${describeExit(job)}`);
     });
-    const exitCode = await Promise.race([other.wait(), failed.promise]);
+
+    const end = Promise.race([job.wait(), failed.promise]);
+    const exitCode = await deadline(end, COMPLETION_MS, () => fail(endless()));
+    notice.cancel();
     reminder.cancel();
-    if (exitCode) throw failureOf(other, describeExit(other));
+    if (exitCode) throw await failureOfSetUp(job);
   }
 
   async function startAfterOthers(container: HostedContainer): Promise<void> {
     await Promise.all(order.get(container)!.map((other) => waitFor(other, container)));
     if (failure !== undefined) return;
-    const isNew = await container.start((text) => tell({ type: "note", text })).catch((cause) => {
+    const isNew = await container.start(say).catch((cause) => {
       const isRemoved = cause instanceof HostError && cause.code === "not_found";
       const removal = `Cannot start ${container.spec.service}: another command has removed it`;
       throw failureOf(container, isRemoved ? removal : cause);
@@ -149,19 +188,23 @@ export async function startInOrder(
   await Promise.all(containers.map(start));
   if (isStrict) await Promise.all(containers.map((one) => waitForHealth(one).catch(fail)));
   const jobs = containers.filter(({ spec }) => spec.server === undefined);
-  if (failure === undefined) {
-    const ends = jobs.filter((job) => started.includes(job)).map((job) => job.wait());
-    await deadline(Promise.all(ends), setUpMs, () => {});
-  }
+  await Promise.all(containers.map(waitForSetUp));
+  const broken = started.find(({ spec, setUp }) => spec.server && setUp?.hasFailed);
+  if (isStrict && broken !== undefined) fail(await failureOfSetUp(broken));
 
   // One that an earlier command has started may still be restarting.
   for (const job of jobs) {
     if (failure !== undefined || !isFailing(job)) continue;
-    if (!isStrict) tell({ type: "note", text: describeExit(job) });
-    else if (!await recovers(job, setUpMs, signal)) fail(failureOf(job, describeExit(job)));
+    if (!isStrict) say(describeExit(job));
+    else if (!await recovers(job, patience.stuckMs, signal)) fail(await failureOfSetUp(job));
   }
   signal.removeEventListener("abort", giveUp);
 
+  for (const { setUp } of failure === undefined ? containers : []) {
+    for (const text of await setUp?.describeMissing() ?? []) {
+      tell({ type: "note", text, isLast: true });
+    }
+  }
   if (failure === undefined) return;
   await Promise.all(
     started.filter(({ spec }) => !spared.has(spec.service)).map((one) => one.stop()),

@@ -12,7 +12,8 @@ function createJob(host: Host, retries: Retries): HostedContainer {
 
 function startStrictly(job: HostedContainer): Promise<void> {
   const caller = { tell() {}, signal: new AbortController().signal };
-  return startInOrder([job], { spared: new Set(), isStrict: true, setUpMs: 1 }, caller);
+  const patience = { quietMs: 1, stuckMs: 1, maxMs: 1 };
+  return startInOrder([job], { spared: new Set(), isStrict: true, patience }, caller);
 }
 
 Deno.test("`startInOrder()` fails for a set-up container that keeps failing, whoever has started it", async () => {

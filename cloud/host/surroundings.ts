@@ -34,20 +34,27 @@ function endpointOf({ ports }: Peer, wanted: number | undefined): Endpoint | und
   return entry && { hostname: HOSTNAME, port: entry.port };
 }
 
+/** The public DNS leads these names to 127.0.0.1, unless a container has one as an alias. */
+function isLocalStackName(name: string, peers: readonly Peer[]): boolean {
+  return /(?:^|\.)localhost\.localstack\.cloud$/.test(name) &&
+    !peers.some(({ hostnames }) => hostnames.includes(name));
+}
+
 function resolve(
   { self, peers, secret }: Surroundings,
   host: string | undefined,
   port: number | undefined,
 ): Endpoint | undefined {
   const name = host?.toLowerCase();
-  if (name === undefined || LOCAL_NAMES.test(name)) {
+  if (name === undefined || LOCAL_NAMES.test(name) || isLocalStackName(name, peers)) {
     const endpoint = endpointOf(self, port);
     if (endpoint !== undefined) return secret === undefined ? endpoint : { ...endpoint, secret };
     const machine = peers.find(({ hostnames }) => hostnames.includes("localhost"));
     return name === undefined || machine === undefined ? undefined : endpointOf(machine, port);
   }
-  const peer = [self, ...peers].find(({ hostnames }) => hostnames.includes(name));
-  return peer && endpointOf(peer, port);
+  // Containers that share a network also share its name.
+  return [self, ...peers].filter(({ hostnames }) => hostnames.includes(name))
+    .map((peer) => endpointOf(peer, port)).find(Boolean);
 }
 
 function resolveNode({ self, peers }: Surroundings, host: string): Endpoint | undefined {

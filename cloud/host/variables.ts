@@ -39,3 +39,11 @@ export function variablesOf(ports: ReadonlyMap<ContainerSpec, OwnPorts>): Record
   );
   return Object.assign({}, ...each);
 }
+
+/** Returns the names of this process's variables that clients would prefer to those of the servers. */
+export function overridingNames(variables: Readonly<Record<string, string>>): string[] {
+  // AWS's SDK for JavaScript ignores the keys in the environment if that names a profile.
+  return "AWS_ACCESS_KEY_ID" in variables && globalThis.process.env["AWS_PROFILE"]
+    ? ["AWS_PROFILE"]
+    : [];
+}

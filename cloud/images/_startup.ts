@@ -2,7 +2,16 @@
 import { posix } from "node:path";
 import type { Call } from "../exec/dry_run.ts";
 import { enablesKnownPlugins } from "../exec/broker/plugins.ts";
-import type { Container, Image } from "./container.ts";
+import { INSTALLER, PREPARATION, programOf } from "../exec/names.ts";
+import {
+  callNameOf,
+  isDetaching,
+  isIdleEntryPoint,
+  isProbe,
+  isQuestion,
+  stopsServer,
+} from "../exec/server_calls.ts";
+import type { Container, Image, ServerScript } from "./container.ts";
 import type { Place } from "./container_input.ts";
 
 type Env = Readonly<Record<string, string>>;
@@ -14,6 +23,8 @@ export interface Startup {
   readonly args: readonly string[];
   /** The variables that it gets. */
   readonly env: Env;
+  /** The script that starts it, if that has further steps. */
+  readonly script?: ServerScript;
 }
 
 /** A URL, since Deno reads all that a literal `import()` leads to before the program starts. */
@@ -29,15 +40,18 @@ const WRAPPERS: ReadonlyMap<string, number> = new Map([
   ["gosu", 2],
   ["su-exec", 2],
 ]);
-/** These prepare the container or wait for another, and leave no trace that a client sees. */
-const HARMLESS = /^(?:chown|chmod|umask|ulimit|sysctl|sync|nc|pg_isready|kafka-storage(?:\.sh)?)$/;
 const MAX_DEPTH = 8;
 /** Makes the folders that Docker would, and lets the server's variables tell where a script has moved to. */
 const PROLOGUE = 'IFS=:; mkdir -p $0; export PWD; exec "$@"';
 
-function isHarmless([program = "", ...args]: readonly string[]): boolean {
-  const name = posix.basename(program);
-  return HARMLESS.test(name) || name.endsWith("-cli") && /^ping$/i.test(args.at(-1) ?? "");
+/** Whether a step prepares the container or waits for another, and leaves no trace that a client sees. */
+function isHarmless({ argv, isInWait }: Call): boolean {
+  return PREPARATION.test(posix.basename(argv[0]!)) || isProbe(argv) || enablesKnownPlugins(argv) ||
+    isIdleEntryPoint(argv) || isInWait && isQuestion(argv);
+}
+
+function isBeside({ argv, isInBackground }: Call): boolean {
+  return isInBackground || isDetaching(argv);
 }
 
 /** Returns the command that a wrapper runs, with the variables that it adds. */
@@ -108,32 +122,65 @@ class StartupReader {
     const { dryRun }: typeof import("../exec/dry_run.ts") = await import(DRY_RUN.href);
     const mounted = ["."].concat(this.#container.mounts.folders()).join(":");
     const argv = ["sh", "-c", PROLOGUE, mounted, ...words];
-    const { calls, written, folders, problem } = await dryRun(argv, {
+    const { calls, written, folders, lateFile, problem } = await dryRun(argv, {
       ...this.#container.filesystem(),
       env,
     });
     for (const [path, text] of written) this.#container.mounts.add(path, text);
     this.#container.madeFolders.push(...folders);
 
-    const startups: Startup[] = [];
-    const others: Call[] = [];
+    const startups = new Map<Call, Startup>();
     for (const call of calls) {
       const startup = await this.follow(call.argv, call.env, false, depth + 1);
-      if (startup !== undefined) startups.push(startup);
-      else if (!isHarmless(call.argv) && !enablesKnownPlugins(call.argv)) others.push(call);
+      const hasReturned = isIdleEntryPoint(call.argv) && !call.isInBackground &&
+        call !== calls.at(-1);
+      if (startup !== undefined && !hasReturned) startups.set(call, startup);
     }
-    if (problem !== undefined && (startups.length > 0 || this.#mentionsServer(words))) {
+    const starts = [...startups.keys()];
+    // The steps beside a server may fail only for want of its answers.
+    const goesOn = starts.some(isBeside);
+    if (problem !== undefined && !goesOn && (starts.length > 0 || this.#mentionsServer(words))) {
       this.#refuse(problem);
     }
-    if (startups.length === 0) return undefined;
-    if (startups.length > 1) this.#refuse("it starts more than one");
-    if (others.length > 0) this.#refuse(`it also runs ${posix.basename(others[0]!.argv[0]!)}`);
+    if (starts.length === 0) return undefined;
+    if (lateFile !== undefined && !goesOn) this.#refuse(`it waits for the contents of ${lateFile}`);
+    this.#checkSteps(calls, starts);
 
     // A password must not be empty because the file's variable for it is not set.
     for (const [, name] of words.join(" ").matchAll(/\$\{?(\w+)(?!\w|:?[-=+])/g)) {
       this.#container.needed(name!);
     }
-    return startups[0];
+
+    const startup = startups.get(starts.at(-1)!)!;
+    const hasSteps = goesOn ||
+      calls.some((call) => !startups.has(call) && (call.isInBackground || !isHarmless(call)));
+    if (!hasSteps) return startup;
+
+    const serverCalls = starts.map(({ argv }) => callNameOf(argv));
+    return { ...startup, script: { command: words, serverCalls } };
+  }
+
+  /** Refuses the steps that cannot run after our server has started. */
+  #checkSteps(calls: readonly Call[], starts: readonly Call[]): void {
+    let running: Call | undefined;
+    for (const call of calls) {
+      const [program = ""] = call.argv;
+      if (starts.includes(call)) {
+        if (running !== undefined) this.#refuse("it starts more than one");
+        running = call;
+      } else if (stopsServer(call.argv)) {
+        running = undefined;
+      } else if (!isHarmless(call)) {
+        const isBefore = running === undefined && !call.isInBackground && !call.isInWait;
+        // What is installed or fetched before the start may change the server.
+        const mayConfigure = isBefore && program !== "mc" &&
+          (call.isCaptured || /^(?:curl|wget)$/.test(program));
+        const canRun = programOf(program) !== undefined || INSTALLER.test(program) && !isBefore;
+        if (!canRun || mayConfigure || program === "rabbitmq-plugins") {
+          this.#refuse(`it also runs ${posix.basename(program)}`);
+        }
+      }
+    }
   }
 
   /** Takes a rough look at a script that has failed. In a client's, `postgres` is as likely a user or a host. */

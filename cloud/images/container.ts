@@ -18,6 +18,15 @@ export interface Link {
   readonly port: number;
 }
 
+/** A script that runs in a server's container, once the server has started. */
+export interface ServerScript {
+  readonly command: readonly string[];
+  /** The commands with which it would start the server. */
+  readonly serverCalls?: readonly string[];
+  /** Present if it is an init hook of the image, and not the container's own command. */
+  readonly hook?: { readonly stage: string; readonly name: string };
+}
+
 /** The server that an image would start in a container. */
 export interface Reading {
   readonly settings: Settings;
@@ -35,6 +44,10 @@ export interface Reading {
   readonly authorityFile?: string | undefined;
   /** For Redis: the file that it saves its snapshots to, and loads. */
   readonly snapshotFile?: string | undefined;
+  /** The image's init hooks, in their order. */
+  readonly hooks?: readonly ServerScript[];
+  /** The settings whose values are paths in the container. */
+  readonly pathSettings?: Readonly<Record<string, string>>;
   /** The addresses that it dials, which may be those of other services. */
   readonly links?: readonly Link[];
   /** The names by which it finds its cluster: those of other nodes, or of their coordinator. */
@@ -80,6 +93,8 @@ export interface Image {
   readonly relatives?: readonly Relative[];
   /** Whether it is another product than the one that the service imitates, and only resembles that. */
   readonly isLookalike?: boolean;
+  /** Present if it has no server: the client that is its entry point. */
+  readonly client?: string;
   describe(reference: Reference): ImageFacts;
   /** Matches the names of the programs that run the server. */
   readonly programs: RegExp;
@@ -267,6 +282,7 @@ export class Container {
    * it starts the server at all.
    */
   async findServer(): Promise<boolean> {
+    if (this.#image?.client !== undefined) return false;
     const field = this.commandField;
     this.#startup = this.#image && await readStartup(this, this.#image, field);
     const folder = this.#startup?.env["PWD"];
@@ -283,6 +299,11 @@ export class Container {
   /** The name of the server's program, if the command has it. */
   get program(): string | undefined {
     return this.#startup?.program;
+  }
+
+  /** Its command, if that has more to do than to start the server. */
+  get script(): ServerScript | undefined {
+    return this.#startup?.script;
   }
 
   /** The server's arguments, once it has been found. */

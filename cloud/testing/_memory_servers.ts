@@ -61,15 +61,24 @@ export class MemoryServers implements Servers {
   async #start(container: HostedContainer, server: ServerSpec): Promise<Handle> {
     const { kind, authorityFile, installed } = server;
     // These have no flags, so only an image gives them.
-    const { tls, requiresTls, hba, routePrefix, retentionDays, retentionBytes, ...others } =
-      server.settings;
+    const {
+      tls,
+      requiresTls,
+      hba,
+      isRustFs,
+      routePrefix,
+      retentionDays,
+      retentionBytes,
+      ...others
+    } = server.settings;
     const settings = { ...others, ...isRabbitMq(server) && { localSecret: this.#secret } };
     return await startService(testableNamed(kind), settings, kind, {
       installed: installed?.settings,
       predecessor: this.#servers.get(container),
       settings: {
+        ...container.pathSettings(),
         tls: authorityFile ? await container.ownCertificate() : tls,
-        ...defined({ requiresTls, hba, routePrefix, retentionDays, retentionBytes }),
+        ...defined({ requiresTls, hba, isRustFs, routePrefix, retentionDays, retentionBytes }),
       },
     });
   }

@@ -21,6 +21,8 @@ import { specOfWanted, type Wanted } from "./_wanted.ts";
 export interface SharedServices {
   servers: Descriptors;
   env: Record<string, string>;
+  /** Sentences about what set-ups have left undone. They have been printed once. */
+  missing?: readonly string[];
   /**
    * Starts a service anew on the same ports, and resolves to whether that worked. If not, the workers get its
    * error until the next restart.
@@ -83,6 +85,7 @@ export async function startShared(
   const containers = specs.map((spec) => host.create(spec));
   const jobs = others.map((spec) => host.create(spec)).filter(({ spec }) => !spec.server);
   const refusals = new Map<Wanted, () => Promise<void>>();
+  const missing: string[] = [];
 
   const stop = async (): Promise<void> => {
     await Promise.all([host.close(), ...[...refusals.values()].map((end) => end())]);
@@ -90,11 +93,15 @@ export async function startShared(
   };
   const start = async (servers: readonly HostedContainer[], all: readonly HostedContainer[]) => {
     await startInOrder(all, { spared: new Set() }, {
-      tell: (event) => event.type === "note" && console.error(event.text),
+      tell(event) {
+        if (event.type !== "note") return;
+        console.error(event.text);
+        if (event.isLast) missing.push(event.text);
+      },
       signal: new AbortController().signal,
     });
     // Forks and resets begin with what the set-up containers have made.
-    for (const server of jobs.length > 0 ? servers : []) {
+    for (const server of all.some(({ setUp }) => setUp) ? servers : []) {
       await send(memory.descriptorOf(server), { name: "keepAsBaseline" });
     }
   };
@@ -133,5 +140,5 @@ export async function startShared(
     }
   };
   // Those of an enclosing `groundwork run` stay in reach.
-  return { servers, env: envOf({ ...readShared(), ...servers }), restart, stop };
+  return { servers, env: envOf({ ...readShared(), ...servers }), missing, restart, stop };
 }

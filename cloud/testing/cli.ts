@@ -12,6 +12,7 @@ import type { TestPlan } from "../compose/for_tests.ts";
 import { PROJECT_OPTIONS, readProjectOptions } from "../compose/options.ts";
 import { exportTreatAs, TREAT_AS_OPTION } from "../compose/treat_as.ts";
 import { addClientsToPath } from "../clients/clients_in_path.ts";
+import { overridingNames } from "../host/variables.ts";
 import type { ParallelOptions, ParallelRun } from "../parallel/parallel_run.ts";
 import { wordsOf } from "../services/catalog.ts";
 import type { ServiceDefinition } from "../stack/definition.ts";
@@ -91,6 +92,14 @@ function describeReplaced(variables: Variables, kept: Variables): string[] {
 
   const options = names.map((name) => `--keep-env ${name}`).join(" ");
   return [`replacing your own ${names.join(", ")}; to prevent that, add ${options}`];
+}
+
+/** Keeps those of the user's variables from the command that clients would prefer to ours. */
+function removeOverriding(variables: Variables, kept: Variables): void {
+  for (const name of overridingNames(variables).filter((name) => !(name in kept))) {
+    console.error(`leaving out your own ${name}; to prevent that, add --keep-env ${name}`);
+    delete globalThis.process.env[name];
+  }
 }
 
 /** Returns the ports of a file's servers by their names: those that they have, or else ask for. */
@@ -239,16 +248,23 @@ async function run(given: Given): Promise<number> {
   using refusals = new RefusalLog();
   const explain = () => refusals.explain(adviseReal(runArguments));
 
-  const code = await runServices(given, runArguments).catch((error) => {
+  const lastLines: string[] = [];
+  const code = await runServices(given, runArguments, lastLines).catch((error) => {
     // A setting, an init script or a migration may have been refused.
     if (error instanceof Error) error.message = [error.message, ...explain()].join("\n");
     throw error;
   });
   if (code !== 0 && !isInterruption(code)) explain().forEach((line) => console.error(line));
+  for (const line of lastLines) console.error(line);
   return code;
 }
 
-async function runServices(given: Given, { own, child }: RunArguments): Promise<number> {
+/** @param lastLines Gets the sentences about what set-ups have left undone. */
+async function runServices(
+  given: Given,
+  { own, child }: RunArguments,
+  lastLines: string[],
+): Promise<number> {
   const { words } = given;
   const named = words.slice(0, words.length - child.length);
   exportTreatAs(given.lists["treat-as"] ?? []);
@@ -285,6 +301,7 @@ async function runServices(given: Given, { own, child }: RunArguments): Promise<
   using parallel = parallelOptions && await startParallel(parallelOptions);
   await using docker = needsDocker ? await startDocker(parallel?.settings) : undefined;
   const services = await startShared(wanted, plan?.others, parallel?.settings);
+  lastLines.push(...plan?.missing ?? [], ...services.missing ?? []);
   try {
     await using clock = time &&
       await startClock(time, Object.values(services.servers), parallel !== undefined);
@@ -295,6 +312,7 @@ async function runServices(given: Given, { own, child }: RunArguments): Promise<
       ...kept,
       ...docker?.env,
     };
+    removeOverriding(services.env, kept);
     using clients = addClientsToPath(
       docker?.env["PATH"] ?? globalThis.process.env["PATH"],
       { services: listAddresses(wanted, services.servers), runFolder: parallel?.settings.folder },

@@ -202,6 +202,7 @@ export function globalSetup(options: GlobalSetupOptions): () => Promise<() => Pr
       await releaseDocker?.();
       throw error;
     });
+    for (const line of plan?.missing ?? []) console.warn(line);
     const withdraw = publish(project, servers);
 
     // A restart reads the plan's files again.

@@ -2,6 +2,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { overridingNames } from "../host/variables.ts";
 import { type Descriptors, envOf, PROJECT_VARIABLE, readShared, variablesOf } from "./shared.ts";
 import { TestServiceError } from "../runtime/test_service_error.ts";
 
@@ -126,6 +127,11 @@ function setVariables(): void {
   }
   // Those of an enclosing `groundwork run` stay in reach.
   state.restores.push(override(process.env, envOf({ ...readShared(), ...common })));
+  const overriding = state.setUps.flatMap(({ servers }) => overridingNames(variablesOf(servers)));
+  state.restores.push(
+    override(process.env, Object.fromEntries(overriding.map((name) => [name, ""]))),
+  );
+  for (const name of overriding) delete process.env[name];
   if (state.setUps.length === 1) return;
   for (const { project, servers } of own.values()) {
     const env = { ...variablesOf(servers), [PROJECT_VARIABLE]: JSON.stringify(servers) };

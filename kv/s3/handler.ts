@@ -44,7 +44,8 @@ const LOCAL_DOMAINS = [
 const LOCAL_PAGE = /^https?:\/\/(?:(?:[\w-]+\.)*localhost|127(?:\.\d+){3}|\[::1\])(?::\d+)?$/;
 
 const LOCALSTACK_HEALTH_PATH = /^\/_localstack\/(?:health|init\/ready)$/;
-const LOCALSTACK_HEALTH = JSON.stringify({ services: { s3: "running" }, completed: true });
+/** Scripts search it as text, with these spaces. */
+const LOCALSTACK_HEALTH = '{"services": {"s3": "running"}, "completed": true}';
 const OTHER_API_PATH = /^\/(?:minio\/(?:admin|v2|metrics)|_localstack|_aws)(?=\/)/;
 const MAX_LOGGED_REFUSALS = 100;
 

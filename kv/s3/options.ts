@@ -20,7 +20,7 @@ export const DEFAULT_S3_LIMITS: Readonly<S3Limits> = {
 export const DEFAULT_ACCESS_KEY = "minioadmin";
 
 /** The default passwords of MinIO and of Bitnami's image. They keep no web page out. */
-export const WELL_KNOWN_SECRETS: readonly string[] = ["minioadmin", "miniosecret"];
+export const WELL_KNOWN_SECRETS: readonly string[] = ["minioadmin", "miniosecret", "rustfsadmin"];
 
 /** A server whose rules apply where they differ: for hosts, keys, defaults and policies. */
 export type S3Flavor = "amazon" | "minio" | "localstack" | "s3mock";

@@ -21,7 +21,15 @@ export interface SourceOptions {
 
 /** Returns a plan without servers. */
 export function emptyPlan(): TestPlan {
-  return { servers: [], others: [], omissions: [], skipped: [], ports: [], [Symbol.dispose]() {} };
+  return {
+    servers: [],
+    others: [],
+    omissions: [],
+    missing: [],
+    skipped: [],
+    ports: [],
+    [Symbol.dispose]() {},
+  };
 }
 
 /** Returns the reason for each service that cannot run as the job has it. */

@@ -23,9 +23,12 @@ const SWITCHED_OFF = /^(?:|false|0|no|none|off)$/i;
 export type KindOf = (service: string, image: string) => string | undefined;
 
 export function kindFinder(images: KnownImages, treatAs: Readonly<Record<string, string>>): KindOf {
-  return (service, image) =>
-    leniently(() => images.find(Object.hasOwn(treatAs, service) ? treatAs[service]! : image))
-      ?.definition.name;
+  return (service, image) => {
+    const known = leniently(() =>
+      images.find(Object.hasOwn(treatAs, service) ? treatAs[service]! : image)
+    );
+    return known?.image.client ? undefined : known?.definition.name;
+  };
 }
 
 /** Returns the kinds of a job's services that can run here. */

@@ -1,9 +1,17 @@
-/** The images of MinIO, S3Mock and LocalStack. */
+/** The images of MinIO, RustFS, S3Mock and LocalStack, and of their clients. */
 import { posix } from "node:path";
-import { type Container, type Image, readFlags, type Reading } from "../../images/container.ts";
+import {
+  type Container,
+  type Image,
+  readFlags,
+  type Reading,
+  type ServerScript,
+} from "../../images/container.ts";
+import { leniently } from "../../compose_file/compose_error.ts";
 import { isFolder } from "../../compose_file/files.ts";
 import { type FixedSetting, reportUnread } from "../../images/fixed_settings.ts";
 import { DEFAULT_KEY } from "./definition.ts";
+import { HOOK_STAGES, isBucketFolder, RUSTFS_CONSOLE } from "./image_settings.ts";
 
 /** These images let every page in. While anyone can know their credentials, only local pages get in here. */
 const LOCAL_PAGES = ["localhost", "*.localhost", "127.0.0.1"]
@@ -54,22 +62,26 @@ function minioOperands({ args }: Container): string[] {
   );
 }
 
+/** Returns the first folder of a range such as `/data{1...4}`. */
+function firstDriveOf(folder: string): string {
+  return folder.replace(/\{(\d+)\.{2,3}\d+\}/, "$1");
+}
+
 function minioFolders(container: Container): string[] {
   const [, folder = container.variable("MINIO_VOLUMES", "MINIO_DATA_DIR")] = minioOperands(
     container,
   );
-  if (folder !== undefined) return [folder.replace(/\{(\d+)\.{3}\d+\}/, "$1")];
+  if (folder !== undefined) return [firstDriveOf(folder)];
   return container.isBitnami ? ["/bitnami/minio/data", "/data"] : ["/data"];
 }
 
-/** MinIO takes each folder in its own for a bucket, so people make buckets with `mkdir` or a mount. */
-function bucketsFromFolders(container: Container): string[] {
-  const data = container.resolve(minioFolders(container)[0]!);
+/** Returns the buckets that the command and the mounts make. The server finds those of other folders. */
+function bucketsFromFolders(container: Container, data: string): string[] {
   const mounted = container.mounts.namesIn(data).map((name) => posix.join(data, name))
     .filter((path) => container.mounts.has(path) || isFolder(container.fileAt(path)));
   return [...container.madeFolders, ...container.mounts.folders(), ...mounted]
     .map((path) => posix.relative(data, path).split("/")[0]!)
-    .filter((name) => /^[a-z\d][a-z\d.-]+[a-z\d]$/.test(name));
+    .filter(isBucketFolder);
 }
 
 function readMinioLogin(container: Container): { accessKey: string; secretKey: string } {
@@ -118,6 +130,8 @@ function readMinio(container: Container): Reading {
   const consolePort = portOf(consoleAddress) ?? container.integer("MINIO_CONSOLE_PORT_NUMBER") ??
     MINIO_CONSOLE_PORT;
 
+  const folders = minioFolders(container).map((path) => container.resolve(path));
+  const bucketFolder = folders.find((path) => container.mounts.has(path)) ?? folders[0]!;
   const named = container.isBitnami ? listOf(container.variable("MINIO_DEFAULT_BUCKETS")) : [];
   const origins = container.variable("MINIO_API_CORS_ALLOW_ORIGIN");
   const isGuessable = [DEFAULT_KEY, BITNAMI_LOGIN[1]].includes(login.secretKey);
@@ -126,10 +140,11 @@ function readMinio(container: Container): Reading {
   return {
     port,
     idlePorts: consolePort === port ? {} : { [consolePort]: "MinIO's console" },
+    pathSettings: { bucketFolder },
     ...printsHelp && { reasonToSkip: "has no command, such as: server /data" },
     settings: {
       ...login,
-      buckets: [...new Set([...named, ...bucketsFromFolders(container)])],
+      buckets: [...new Set([...named, ...bucketsFromFolders(container, bucketFolder)])],
       region: container.variable("MINIO_SITE_REGION", "MINIO_REGION", "MINIO_REGION_NAME"),
       domains: [container.name, ...listOf(container.variable("MINIO_DOMAIN"))],
       allowedOrigins: origins ? listOf(origins) : isGuessable ? LOCAL_PAGES : ["*"],
@@ -149,6 +164,74 @@ const MINIO: Image = {
   dataPaths: minioFolders,
   variables: /^MINIO_/,
   read: readMinio,
+};
+
+const RUSTFS_KEY = "rustfsadmin";
+const RUSTFS_FLAG =
+  /^--(?:(?:console-)?address|(?:access|secret)-key|server-domains|region|tls-path)$/;
+const RUSTFS_VARIABLES: readonly FixedSetting[] = [
+  { names: /^RUSTFS_(?:NOTIFY|AUDIT|KMS|S?FTPS?)_\w*ENABLE(?:_|$)/, value: OFF },
+  { names: /^RUSTFS_(?:IDENTITY|POLICY)_/ },
+];
+
+function rustFsVolumes(container: Container): string[] {
+  const { args } = container;
+  const given = args.filter((word, index) =>
+    /^[^-]*\//.test(word) && !RUSTFS_FLAG.test(args[index - 1] ?? "")
+  );
+  const volumes = given.length > 0
+    ? given
+    : listOf(container.variable("RUSTFS_VOLUMES") ?? "/data");
+  return volumes.map(firstDriveOf);
+}
+
+/** See https://docs.rustfs.com/reference/cli: each flag has a variable, and wins over that. */
+function readRustFs(container: Container): Reading {
+  const setting = (name: string) =>
+    container.flag(new RegExp(`^--${name}$`)) ??
+      container.needed(`RUSTFS_${name.toUpperCase().replaceAll("-", "_")}`);
+  checkVariables(container, RUSTFS_VARIABLES);
+  for (const [flag] of readFlags(container.args)) {
+    if (/^--(?:kms-|.*-key-file$)/.test(flag)) container.refuse(flag);
+    if (flag.startsWith("-") && !RUSTFS_FLAG.test(flag)) container.ignore(flag);
+  }
+  const volumes = rustFsVolumes(container);
+  if (volumes.some((volume) => volume.includes("://"))) container.refuse("a cluster of RustFS");
+  const certificates = setting("tls-path");
+  if (certificates && container.mounts.filesIn(container.resolve(certificates)).length > 0) {
+    container.refuse(`TLS, with the certificate in ${certificates},`);
+  }
+
+  const port = portOf(setting("address")) ?? MINIO_PORT;
+  const consolePort = portOf(setting("console-address")) ?? MINIO_CONSOLE_PORT;
+  const bucketFolder = container.resolve(volumes[0]!);
+  const domains = listOf(setting("server-domains")).map((name) => name.replace(/:\d+$/, ""));
+  return {
+    port,
+    idlePorts: consolePort === port ? {} : { [consolePort]: RUSTFS_CONSOLE },
+    pathSettings: { bucketFolder },
+    settings: {
+      isRustFs: true,
+      accessKey: setting("access-key") ?? RUSTFS_KEY,
+      secretKey: setting("secret-key") ?? RUSTFS_KEY,
+      buckets: [...new Set(bucketsFromFolders(container, bucketFolder))],
+      region: setting("region"),
+      domains: [container.name, ...domains],
+      allowedOrigins: listOf(container.variable("RUSTFS_CORS_ALLOWED_ORIGINS")),
+    },
+  };
+}
+
+const RUSTFS: Image = {
+  names: /^rustfs\/rustfs$/,
+  // A setting that we lack then leaves it to Docker, and does not stop the other services.
+  isLookalike: true,
+  describe: () => ({ ports: [MINIO_PORT, MINIO_CONSOLE_PORT] }),
+  programs: /^rustfs$/,
+  firstArgument: /^(?:server$|\/(?!.*(?:\bbin\/|\.sh$)))/,
+  dataPaths: rustFsVolumes,
+  variables: /^RUSTFS_/,
+  read: readRustFs,
 };
 
 const S3MOCK_PORT = 9_090;
@@ -188,37 +271,62 @@ const S3MOCK: Image = {
 };
 
 const LOCALSTACK_PORT = 4_566;
-const HOOK_FOLDERS = ["/etc/localstack/init/ready.d", "/docker-entrypoint-initaws.d"];
-const IDLE_LINE = /^(?:$|#|set [-+]|echo\b[^|>;&`]*$)/;
-const BUCKET_LINE =
-  /^aws(?:local)?(?: --[\w-]+[= ]\S+)* (?:s3 mb s3:\/\/|s3api create-bucket --bucket[= ])(?<bucket>[a-z\d.-]+)\/?(?: --(?:region|endpoint-url)[= ]\S+)*(?: \|\| true)?$/;
+/** Before version 2, the hooks of the stage `READY` were here. */
+const OLD_HOOK_FOLDER = "/docker-entrypoint-initaws.d";
+const HOOK_STATE_FILE = "/.groundwork/hooks.json";
+const MAX_HOOK_DEPTH = 8;
 const LOCALSTACK_VARIABLES: readonly FixedSetting[] = [
   { names: /^(?:ENFORCE_IAM|USE_SSL)$/, value: OFF },
   { names: /^S3_SKIP_SIGNATURE_VALIDATION$/, value: /^(?:1|true)$/i },
 ];
 
-/** Returns the buckets that LocalStack's init hooks create, or the first hook that does more. */
-function readHooks(container: Container): { buckets: string[]; otherHook?: string } {
-  const buckets: string[] = [];
-  for (const hook of HOOK_FOLDERS.flatMap((folder) => container.mounts.filesIn(folder))) {
-    const text = container.read(hook).replace(/\\\r?\n|["']/g, "").replace(/[ \t]+/g, " ");
-    for (const line of text.split("\n").map((line) => line.trim())) {
-      const bucket = BUCKET_LINE.exec(line)?.groups?.["bucket"];
-      if (bucket !== undefined) buckets.push(bucket);
-      else if (!IDLE_LINE.test(line)) return { buckets, otherHook: hook };
-    }
-  }
-  return { buckets };
+/** Returns the scripts of a folder in their order, and then those of the folders in it. */
+function hookFilesIn(container: Container, folder: string, depth = 0): string[] {
+  const { mounts } = container;
+  const files = mounts.filesIn(folder);
+  const folders = mounts.namesIn(folder).filter((name) => !name.startsWith(".")).sort()
+    .map((name) => posix.join(folder, name))
+    .filter((path) => !files.includes(path) && depth < MAX_HOOK_DEPTH);
+  return [
+    ...files.filter((path) => /\.(?:sh|py|tf)$/.test(path)),
+    ...folders.flatMap((path) => hookFilesIn(container, path, depth + 1)),
+  ];
+}
+
+/** A hook in Python or Terraform fails for want of that program, and so is reported like any other. */
+function commandOfHook(container: Container, path: string): string[] {
+  if (!path.endsWith(".sh")) return [path.endsWith(".py") ? "python" : "terraform", path];
+  const text = container.read(path);
+  // Git on Windows checks scripts out with CRLF.
+  return text.includes("\r\n") ? ["bash", "-c", text.replaceAll("\r\n", "\n"), path] : [path];
+}
+
+function readHooks(container: Container): ServerScript[] {
+  return HOOK_STAGES.flatMap((stage) => {
+    const folders = [
+      `/etc/localstack/init/${stage.toLowerCase()}.d`,
+      ...stage === "READY" ? [OLD_HOOK_FOLDER] : [],
+    ];
+    return folders.flatMap((folder) => hookFilesIn(container, folder)).map((path) => ({
+      command: commandOfHook(container, path),
+      serverCalls: [],
+      hook: { stage, name: posix.basename(path) },
+    }));
+  });
 }
 
 function readLocalStack(container: Container): Reading {
   const services = listOf(container.variable("SERVICES", "LOCALSTACK_SERVICES"));
   const others = services.filter((name) => !/^s3(?::\d+)?$/i.test(name));
-  const skip = (reasonToSkip: string) => ({ port: LOCALSTACK_PORT, settings: {}, reasonToSkip });
-  if (others.length > 0) return skip(`no server for LocalStack's ${others.join(", ")}`);
-
-  const { buckets, otherHook } = readHooks(container);
-  if (otherHook !== undefined) return skip(`${otherHook} does more than create buckets`);
+  if (others.length > 0) {
+    const reasonToSkip = `no server for LocalStack's ${others.join(", ")}`;
+    return {
+      port: LOCALSTACK_PORT,
+      settings: {},
+      reasonToSkip,
+      hooks: leniently(() => readHooks(container)) ?? [],
+    };
+  }
 
   // Its project may need any of LocalStack's services, and then runs it with Docker.
   const isOpenEnded = services.length === 0 && !/^s3-|-s3$/.test(container.tag);
@@ -230,10 +338,12 @@ function readLocalStack(container: Container): Reading {
   return {
     port: portOf(container.variable("GATEWAY_LISTEN")) ?? container.integer("EDGE_PORT") ??
       LOCALSTACK_PORT,
+    twinPorts: services.flatMap((name) => portOf(name) ?? []),
+    hooks: readHooks(container),
+    pathSettings: { hookStateFile: HOOK_STATE_FILE },
     ...isOpenEnded && { reasonToSkip: "runs here only with SERVICES=s3", startsAlone: true },
     settings: {
       anyCredentials: true,
-      buckets,
       region: container.variable("AWS_DEFAULT_REGION", "DEFAULT_REGION"),
       domains: names.flatMap((name) => [name, `s3.${name}`]),
       allowedOrigins: listOf(container.variable("EXTRA_CORS_ALLOWED_ORIGINS")),
@@ -250,4 +360,24 @@ const LOCALSTACK: Image = {
   read: readLocalStack,
 };
 
-export const IMAGES: readonly Image[] = [MINIO, S3MOCK, LOCALSTACK];
+/** Returns images that have only a client, for set-up containers. */
+function clientImage(client: string, names: RegExp, workingDir = "/"): Image {
+  return {
+    names,
+    client,
+    describe: () => ({ ports: [], workingDir }),
+    programs: /^$/,
+    dataPaths: () => [],
+    variables: /^$/,
+    read: (container) => container.fail(`${client} is not a server`),
+  };
+}
+
+export const IMAGES: readonly Image[] = [
+  MINIO,
+  RUSTFS,
+  S3MOCK,
+  LOCALSTACK,
+  clientImage("mc", /^(?:minio|pgsty)\/mc$|^(?:chainguard|bitnami(?:legacy)?)\/minio-client$/),
+  clientImage("aws", /^(?:amazon|aws-cli|bitnami(?:legacy)?)\/aws-cli$/, "/aws"),
+];

@@ -27,13 +27,26 @@ Deno.test("each image gives its port, its login and its buckets", async () => {
       "miniosecret",
       ["one", "two:public"],
     ],
+    ["image: rustfs/rustfs", 9000, "rustfsadmin", []],
+    [
+      "image: rustfs/rustfs, command: /my-data, environment: ['RUSTFS_ADDRESS=:80']",
+      80,
+      "rustfsadmin",
+      [],
+    ],
+    [
+      "image: rustfs/rustfs, command: --secret-key a/b /d, tmpfs: /d/one, environment: [RUSTFS_SECRET_KEY=c]",
+      9000,
+      "a/b",
+      ["one"],
+    ],
     ["image: adobe/s3mock, environment: [initialBuckets=one]", 9090, undefined, ["one"]],
     ["image: localstack/localstack, environment: [SERVICES=s3]", 4566, undefined, []],
     ["image: 'localstack/localstack:s3-latest'", 4566, undefined, []],
   ];
   for (const [keys, ...expected] of cases) {
     const { targets, settings } = await serverOf(keys);
-    assertEquals([targets["s3"], settings["secretKey"], settings["buckets"]], expected, keys);
+    assertEquals([targets["s3"], settings["secretKey"], settings["buckets"] ?? []], expected, keys);
   }
 });
 
@@ -49,30 +62,43 @@ Deno.test("a setting of MinIO that clients would miss stops the start", async ()
   }
 });
 
-Deno.test("LocalStack is left to Docker unless it is asked for S3 alone", async () => {
-  const { servers } = await planOf(
-    `all: { image: localstack/localstack }
+Deno.test("LocalStack is left to Docker unless it is asked for S3 alone, and so is its set-up", async () => {
+  const { servers, jobs, missing } = await planOf(
+    `all: { image: localstack/localstack, volumes: [./a.sh:${HOOK}] }
   queues: { image: localstack/localstack, environment: ["SERVICES=s3,sqs"] }
-  seeded: { image: localstack/localstack, environment: [SERVICES=s3], volumes: [./b.sh:${HOOK}] }
+  seed: { image: amazon/aws-cli, command: "s3 mb s3://two", depends_on: [queues] }
   plain: { image: localstack/localstack, environment: [SERVICES=s3], volumes: [./a.sh:${HOOK}] }`,
-    {
-      "a.sh":
-        '#!/bin/sh\r\nawslocal s3 mb s3://one\r\nawslocal s3api \\\n create-bucket --bucket "two"\n',
-      "b.sh": "awslocal s3 mb s3://one\nawslocal s3 cp /seed s3://one/\n",
-    },
+    { "a.sh": "awslocal s3 mb s3://one\n" },
   );
-  assertEquals(servers.map(({ name, settings }) => [name, settings["buckets"]]), [
-    ["plain", ["one", "two"]],
+  assertEquals([...servers, ...jobs].map(({ name }) => name), ["plain"]);
+  assertEquals(missing, [
+    "The set-up in all cannot run here (runs here only with SERVICES=s3), so the bucket one will be missing.",
+    "The set-up in seed cannot run here (its server is skipped), so the bucket two will be missing.",
   ]);
 });
 
-Deno.test("a container of `mc` runs, unless it needs a command that is missing", async () => {
-  const { jobs } = await planOf(`minio: { ${MINIO} }
-  bare: { image: minio/mc, command: mb store/one }
-  script: { image: minio/mc, entrypoint: "sh -c '/usr/bin/mc policy public store/one'" }
-  users: { image: minio/mc, entrypoint: "sh -c 'mc admin user add store a b'" }`);
-  assertEquals(jobs.map(({ name, command }) => [name, command[0]]), [["bare", "mc"], [
-    "script",
-    "sh",
-  ]]);
+Deno.test("a client's container runs, unless it needs a program that is missing", async () => {
+  const { jobs } = await planOf(
+    `minio: { ${MINIO} }
+  bare: { image: quay.io/minio/mc, command: mb store/one }
+  idle: { image: minio/mc }
+  script: { image: bitnami/minio-client, command: "sh -c '/usr/bin/mc policy public store/one'" }
+  aws: { image: amazon/aws-cli, command: "s3 mb s3://one" }
+  built: { build: . }
+  python: { image: minio/mc, entrypoint: "sh -c 'python seed.py'" }`,
+    { "Dockerfile": 'FROM minio/mc\nCOPY a.sh /\nENTRYPOINT ["/a.sh"]', "a.sh": "mc mb a/one" },
+  );
+  assertEquals(jobs.map(({ command }) => command[0]), ["mc", "sh", "aws", "/a.sh"]);
+});
+
+Deno.test("a server gets its ports from the service whose network it shares", async () => {
+  for (const image of ["node", "redis"]) {
+    const { servers } = await planOf(`app: { image: ${image}, ports: ["7000:6379", "7001:9000"] }
+  minio: { ${MINIO}, network_mode: "service:app" }`);
+    const ofApp = image === "redis" ? [[{ target: 6379, port: 7000 }]] : [];
+    assertEquals(servers.map(({ published }) => published), [...ofApp, [{
+      target: 9000,
+      port: 7001,
+    }]]);
+  }
 });

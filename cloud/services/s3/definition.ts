@@ -70,6 +70,9 @@ export const S3 = {
       flag: { value: "name", help: "Follow the rules of amazon, minio, localstack or s3mock." },
     },
     allowedOrigins: list("allow-origin", "origin", "Let its pages use buckets without CORS rules."),
+    bucketFolder: { rule: "string" },
+    hookStateFile: { rule: "string" },
+    isRustFs: { rule: "boolean" },
     existingBucket: {
       rule: {
         expected: '"accept" or "refuse"',

@@ -6,7 +6,10 @@ import { type DriverContext, warnOnConsole } from "../../runtime/driver.ts";
 import { type HttpDriver, httpDriver, type HttpStore } from "../../runtime/http_driver.ts";
 import type { ServiceContext } from "../../stack/service.ts";
 import { S3, type S3Settings } from "./definition.ts";
+import { FolderBuckets } from "./_folder_buckets.ts";
+import type { ImageSettings } from "./image_settings.ts";
 import { createBuckets, type OpenS3, optionsOf } from "./_settings.ts";
+import { withStatusRoutes } from "./_status_routes.ts";
 
 interface Store extends HttpStore<StoreImage> {
   readonly open: OpenS3;
@@ -40,7 +43,9 @@ function recorded({ metrics, record }: ServiceContext, handler: S3Handler): Hand
   };
 }
 
-async function open(context: DriverContext<S3Settings, StoreImage>): Promise<Store> {
+async function open(
+  context: DriverContext<S3Settings & ImageSettings, StoreImage>,
+): Promise<Store> {
   const { settings, folder, data: image, clock, stack } = context;
   const log = stack ? context.log : warnOnConsole(S3.name);
   const options = optionsOf(settings, stack?.access?.password);
@@ -54,12 +59,29 @@ async function open(context: DriverContext<S3Settings, StoreImage>): Promise<Sto
     });
   }
 
+  // A copy has the buckets that its original had, whatever has become of the folders.
+  const folders = settings.bucketFolder === undefined || image !== undefined
+    ? undefined
+    : new FolderBuckets({ store, handler }, settings.bucketFolder, folder !== undefined);
+  await folders?.update();
+  const api = stack ? recorded(stack, handler) : handler.fetch;
+
   return {
     open: { store, handler },
-    handler: stack ? recorded(stack, handler) : handler.fetch,
-    capture: () => Promise.resolve(store.capture()),
-    check: () => store.failure ? Promise.reject(store.failure) : Promise.resolve(),
-    backup: async (target) => void await store.backup(target),
+    handler: withStatusRoutes(folders?.around(api) ?? api, settings),
+    async capture() {
+      await folders?.update();
+      return store.capture();
+    },
+    async check() {
+      if (store.failure) throw store.failure;
+      // The console's page sends no requests.
+      await folders?.update();
+    },
+    async backup(target) {
+      await folders?.update();
+      await store.backup(target);
+    },
     async verify() {
       const [fault] = await store.verify();
       if (fault !== undefined) throw new Error(fault);
