@@ -26,8 +26,9 @@ const STRUCTURE = `<div class="scrolls" tabindex="0">${COLUMN_FORM}
 </div>`;
 
 const TABLES = `<div class="columns">
+<button class="button fold" type="button" id="show-tables" aria-controls="tables" hidden>{{or .table "Tables"}}</button>
 <nav class="sidebar" id="tables" aria-label="Tables, views and functions">
-<p><input class="field" type="search" id="find-table" placeholder="Find a table" aria-label="Find a table"></p>
+<input class="field" type="search" id="find-table" placeholder="Find a table" aria-label="Find a table">
 <a class="item" id="create-table" href="{{.links.create}}" {{if .draft}}aria-current="true"{{end}}>+ New table</a>
 {{- range .groups}}<h2>{{.title}} · {{.count}}</h2><ul>
 {{- range .objects}}<li><a class="item" href="{{.link}}" title="{{.name}}" {{if .current}}aria-current="true"{{end}}>{{.name}}</a></li>{{end}}</ul>
@@ -36,7 +37,7 @@ const TABLES = `<div class="columns">
 <section class="column" aria-labelledby="rows-title">
 <div class="row toolbar"><h2 id="rows-title">{{if .draft}}New table{{else}}{{or .table "Rows"}}{{end}}</h2>
 {{- if .links.export}}<p class="tabs"><a href="{{.links.rows}}"{{if .grid}} aria-current="page"{{end}}>Rows</a><a href="{{.links.rows}}&amp;view=structure"{{if .structure}} aria-current="page"{{end}}>Structure</a></p>
-<p class="row push"><span class="muted small wide">Download</span><a class="button plain" href="{{.links.export}}&amp;format=csv">CSV</a> <a class="button plain" href="{{.links.export}}&amp;format=spreadsheet" title="CSV in which no text is run as a formula">Spreadsheet</a> <a class="button plain" href="{{.links.export}}&amp;format=json">JSON</a></p>
+<p class="row push" id="downloads"><span class="muted small wide">Download</span><a class="button plain" href="{{.links.export}}&amp;format=csv">CSV</a> <a class="button plain" href="{{.links.export}}&amp;format=spreadsheet" title="CSV in which no text is run as a formula">Spreadsheet</a> <a class="button plain" href="{{.links.export}}&amp;format=json">JSON</a></p>
 {{- end}}</div>
 {{- if .draft}}${NEW_TABLE}
 {{- else if .structure}}${STRUCTURE}
@@ -99,11 +100,11 @@ export const STYLE: string = `${SQL_STYLE}
 .diagram .type { fill: var(--muted); text-anchor: end; }
 @media (max-width: 860px) {
   #databases select { max-width: 130px; }
-  #tables { display: flex; align-items: center; padding: 0 14px 0 0; overflow-x: auto; scrollbar-width: thin; }
-  #tables > * { flex: none; flex-wrap: nowrap; width: auto; margin: 0; }
-  #tables > p { position: sticky; left: 0; width: 140px; padding: 6px 6px 6px 14px; background: var(--panel); }
-  #tables li { max-width: 60vw; }
-  /* The list of tables marks the name. */
-  #rows-title:has(+ .tabs) { display: none; }
+  #show-tables { justify-content: space-between; margin: 8px 14px 0; font-size: 14.5px; white-space: normal; overflow-wrap: anywhere; }
+  #show-tables:not([hidden]) ~ .column #rows-title:has(+ .tabs) { display: none; }
+  #tables { max-height: 50vh; }
+  #downloads { gap: 0; }
+  #downloads a { gap: 2px; padding-inline: 4px; font-weight: 400; }
+  #downloads a::before { content: "↓"; }
 }
 `;

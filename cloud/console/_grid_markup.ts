@@ -31,7 +31,7 @@ const ROW_FORM =
 </form>`;
 
 const TOOLS = `<div class="row toolbar">
-{{- if .filterable}}<button class="button" type="button" id="show-filter" aria-controls="filter" hidden>Filter</button>
+{{- if .filterable}}<button class="button fold" type="button" id="show-filter" aria-controls="filter" hidden>Filter</button>
 <form class="row" id="filter" action="{{.path}}">{{range .kept}}${HIDDEN}{{end}}
 <select class="field" name="where" aria-label="Column">{{range .filterable}}<option value="{{.}}">{{.}}</option>{{end}}</select>
 <select class="field" name="is" aria-label="Comparison">{{range .operators}}<option>{{.}}</option>{{end}}</select>
@@ -71,7 +71,6 @@ export const GRID_STYLE: string = `
 .data-grid { display: flex; flex-direction: column; flex: 1; min-height: 0; }
 .data-grid > .banner { border-radius: 0; white-space: pre-line; }
 .data-grid .beside { display: flex; flex: 1; min-height: 0; }
-#show-filter { display: none; }
 #filter { flex: 0 1 500px; }
 #filter select, #pager select { flex: 0 1 auto; width: auto; max-width: 150px; }
 #filter input { flex-basis: 90px; }
@@ -98,15 +97,15 @@ export const GRID_STYLE: string = `
 .sheet tbody tr:is(:hover, [aria-current]) td { background: var(--raised); }
 .sheet tbody tr:has(:checked) td { background: var(--accent-soft); }
 .sheet td:focus { outline: 2px solid var(--focus); outline-offset: -2px; border-radius: 0; }
-.sheet td:has(.follow) { position: relative; padding-right: 32px; }
+.sheet tbody tr td:has(.follow) { position: relative; padding-right: 32px; }
 .sheet .follow { position: absolute; inset: 3px 3px 3px auto; display: grid; place-items: center; width: 24px; border-radius: 6px; }
 .sheet .follow::after { content: "→"; }
 .sheet .follow:hover { background: var(--accent-soft); text-decoration: none; }
-.opened { flex: 0 0 360px; align-content: start; grid-template-columns: minmax(0, 1fr); padding: 12px 16px 16px; overflow-y: auto; border-left: 1px solid var(--line); }
+.opened { flex: 0 0 360px; align-content: start; grid-template-columns: minmax(0, 1fr); padding: 12px 16px 16px; overflow-y: auto; border-left: 1px solid var(--line); outline-offset: -2px; }
 .opened .panel-head { flex-wrap: nowrap; margin: 0; overflow-wrap: anywhere; }
 .opened h3 { font-size: 14px; }
 .opened textarea { field-sizing: content; max-height: 300px; }
-.opened pre.value { max-height: 240px; }
+.opened pre.value { max-height: 200px; }
 .opened.large { flex-basis: 70%; }
 .opened [data-json], .opened .whole { margin-top: 6px; }
 .cell-editor { position: fixed; z-index: 6; display: grid; gap: 6px; grid-template-columns: minmax(0, 1fr); padding: 6px; background: var(--panel); border: 1px solid var(--line-strong); border-radius: 8px; box-shadow: var(--lift); }
@@ -120,8 +119,6 @@ export const GRID_STYLE: string = `
 @media (max-width: 860px) {
   .data-grid .beside { flex-direction: column-reverse; }
   .sheet { flex: none; max-height: 70vh; }
-  #show-filter { display: inline-flex; }
-  #show-filter[aria-expanded="false"] + #filter { display: none; }
   #filter { order: 1; flex-basis: 100%; }
   .opened, .opened.large { flex: none; border-left: 0; border-bottom: 1px solid var(--line); scroll-margin-top: 64px; }
 }`;

@@ -276,8 +276,10 @@ Deno.test("a day's work in the console (needs Chromium)", {
     await page.resize(420, 700);
     await page.navigate(`${url}sql?table=shops`);
     assertLess(await page.evaluate("rows.tBodies[0].getBoundingClientRect().top"), 350);
-    await user.clicks("#show-filter");
-    assertEquals(await page.evaluate("filter.checkVisibility()"), true);
+    for (const id of ["filter", "tables"]) {
+      await user.clicks(`#show-${id}`);
+      assertEquals(await page.evaluate(`${id}.checkVisibility()`), true);
+    }
     await user.findsItTidy();
   });
 

@@ -94,7 +94,7 @@ a { color: var(--accent); text-underline-offset: 3px; text-decoration-thickness:
 .live[data-state="reconnecting"] { color: var(--warn); }
 .live[data-state="offline"] { color: var(--bad); }
 
-main { padding: 0 14px 40px; display: grid; gap: 14px; grid-template-columns: minmax(0, 1fr); }
+main { width: 100%; padding: 0 14px 40px; display: grid; gap: 14px; grid-template-columns: minmax(0, 1fr); }
 main > * { min-width: 0; max-width: 1440px; }
 main > .page-head { max-width: none; margin: 0 -14px; }
 #banner { max-width: none; margin: 0 -14px -14px; border-radius: 0; }
@@ -157,6 +157,7 @@ main > .page-head { max-width: none; margin: 0 -14px; }
 .button.plain:hover { color: var(--text); background: color-mix(in srgb, var(--text) 7%, transparent); }
 .button.primary { background: var(--accent); border-color: var(--accent); color: var(--panel); }
 .button.primary:hover { background: color-mix(in srgb, var(--accent) 88%, var(--text)); }
+.button.fold { display: none; }
 .button.danger { color: var(--bad); }
 .button.danger:hover { background: var(--bad-soft); border-color: var(--bad); }
 .field { font: inherit; color: var(--text); background: var(--panel); border: 1px solid var(--line-strong); border-radius: 8px; padding: 5px 10px; min-height: 32px; width: 100%; }
@@ -277,20 +278,23 @@ th[aria-sort="ascending"] a::after { content: " ↑"; } th[aria-sort="descending
   .nav ul { grid-template-columns: repeat(2, minmax(0, 1fr)); row-gap: 0; }
   .nav p { margin: 6px 0 0; }
   .nav a { padding: 10px 12px 10px 42px; font-size: 16px; }
-  .page-head .tabs { order: 1; flex: 1 0 100%; flex-wrap: nowrap; margin: 0 -14px; padding: 0 14px; overflow-x: auto; scrollbar-width: thin; white-space: nowrap; mask-image: linear-gradient(to right, transparent, #000 14px calc(100% - 24px), transparent); }
-  .page-head .tabs a { outline-offset: -2px; }
+  .page-head .tabs { order: 1; flex: 1 0 100%; flex-wrap: nowrap; margin: 0 -14px; padding: 0 14px; overflow-x: auto; scrollbar-width: thin; white-space: nowrap; mask-image: linear-gradient(to right, transparent, #000 14px calc(100% - 14px), transparent); }
+  .page-head .tabs a { padding-inline: 7px; font-size: 13px; outline-offset: -2px; }
+  .button.fold { display: inline-flex; }
+  .button.fold::after { content: "▾"; color: var(--muted); }
+  .button.fold[aria-expanded="false"] + * { display: none; }
   .tools { padding: 0; gap: 0; }
   .live { font-size: 0; gap: 0; padding: 0 6px; }
   .live::before { width: 9px; height: 9px; }
 }
 @media (max-width: 760px) {
   .panel { padding: 14px; }
-  .tiles { grid-template-columns: repeat(2, 1fr); padding: 0; }
-  .tile { padding: 12px 14px; border-top: 1px solid var(--line); }
-  .tile:first-child { grid-column: 1 / -1; border-top: 0; }
-  .tile:nth-child(even) { border-left: 0; }
-  .tile dd { font-size: 20px; }
-  .tile:first-child dd { font-size: 26px; }
+  .tiles { grid-template-columns: repeat(6, 1fr); padding: 0; }
+  .tile { grid-column: span 3; padding: 8px 12px; }
+  .tile:nth-child(n + 3) { grid-column: span 2; border-top: 1px solid var(--line); }
+  .tile:nth-child(3) { border-left: 0; }
+  .tile dt { font-size: 12px; }
+  .tile dd { font-size: 17px; }
   .chart { height: 170px; }
   .field { font-size: 16px; }
   .field.code { font-size: 15px; }

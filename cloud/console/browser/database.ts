@@ -31,8 +31,6 @@ function startTableList(list: HTMLElement): void {
   field.oninput = () => {
     const wanted = field.value.toLowerCase();
     for (const item of items) item.hidden = !item.textContent.toLowerCase().includes(wanted);
-    // On a phone the list is a single line.
-    items.find(({ hidden }) => !hidden)?.scrollIntoView({ block: "nearest", inline: "end" });
   };
   field.onkeydown = ({ key }) => {
     if (key === "Enter") items.find(({ hidden }) => !hidden)?.querySelector("a")?.click();

@@ -54,6 +54,13 @@ byId("zone").onclick = () => {
 enhance(document);
 findAll(document, "#pages, .page-head .tabs").forEach(centerCurrent);
 
+/* A phone shows what follows a `.fold` button on request, which leaves more room for the data. */
+for (const button of findAll(document, "button.fold")) {
+  button.hidden = false;
+  button.ariaExpanded = "false";
+  button.onclick = () => button.ariaExpanded = String(button.ariaExpanded !== "true");
+}
+
 /* A button that destroys data asks first. This listener comes before those of the pages. */
 addEventListener("click", (event) => {
   const question = (event.target as Element).closest<HTMLElement>("[data-confirm]")?.dataset

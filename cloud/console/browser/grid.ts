@@ -265,14 +265,6 @@ function keepScroll(sheet: HTMLElement, view: string): void {
   } catch { /* The page works without storage. */ }
 }
 
-/** A phone shows the filter's form on request, which leaves more room for the rows. */
-function foldFilter(button: HTMLElement): void {
-  button.hidden = false;
-  button.ariaExpanded = "false";
-  button.onclick = () => button.ariaExpanded = String(button.ariaExpanded !== "true");
-}
-
-findAll(document, "#show-filter").forEach(foldFilter);
 for (const table of findAll<HTMLTableElement>(document, "#rows")) {
   const grid = new Grid(table);
   keepScroll(table.parentElement!, table.dataset.cell!);

@@ -137,7 +137,6 @@ export class KeyTree {
 
   /** Reads the tree again, and opens the branches that lead to a key. */
   async reveal(hex: string): Promise<void> {
-    this.choose(hex);
     await this.refresh();
 
     const branchBelow = (prefix: string) =>

@@ -65,7 +65,9 @@ function startKeys(field: HTMLInputElement): void {
     const address = details.querySelector<HTMLElement>("[data-address]")?.dataset.address;
     if (address === undefined || isEdited) return;
     history.replaceState(null, "", address);
-    tree?.reveal(new URLSearchParams(location.search).get("hex")!);
+    const hex = new URLSearchParams(location.search).get("hex")!;
+    tree?.choose(hex);
+    if (tree !== undefined && tree.total <= MAX_REFRESHED_KEYS) tree.reveal(hex);
   }
 
   /** On a phone, the details are below the tree. */

@@ -2,7 +2,7 @@
 import { type Context, HttpError, type Listing, staticFiles } from "../../../web/mod.ts";
 import type { ConsolePage } from "../../stack/service.ts";
 import { SANDBOX_POLICY } from "../../console/assets.ts";
-import { formatSize } from "../../console/format.ts";
+import { formatSize, formatTime } from "../../console/format.ts";
 import { changeFolder, saveUploads } from "./_upload.ts";
 import { FILES } from "./definition.ts";
 
@@ -109,9 +109,7 @@ function describeFolder(
     isDirectory: entry.isDirectory,
     href: `./${encodeURIComponent(entry.name)}${entry.isDirectory ? "/" : ""}`,
     size: entry.isDirectory ? "" : formatSize(entry.sizeBytes),
-    modified: entry.mtimeMs === undefined
-      ? ""
-      : new Date(entry.mtimeMs).toISOString().slice(0, 16).replace("T", " "),
+    modified: entry.mtimeMs === undefined ? "" : formatTime(entry.mtimeMs),
   }));
   if (segments.length > 0) {
     rows.unshift({ name: "..", isDirectory: true, href: "../", size: "", modified: "" });

@@ -11,6 +11,7 @@ import {
 import { type Context, HttpError } from "../../../web/mod.ts";
 import type { ConsolePage } from "../../stack/service.ts";
 import { formatNumber, formatSize } from "../../console/format.ts";
+import { copyTemplate } from "../../console/workspace.ts";
 import { listNamespaces, nameOf, rootOf } from "./_names.ts";
 import { KV } from "./definition.ts";
 import { serveModule } from "../../console/assets.ts";
@@ -18,7 +19,7 @@ import { serveModule } from "../../console/assets.ts";
 const TEMPLATE = `
 <div class="page-head">
 <h1>Key-value</h1>
-<p class="copy"><code>{{.path}}</code></p>
+${copyTemplate(".path")}
 </div>
 {{if .problem}}<p class="banner" role="alert">{{.problem}}</p>{{end}}
 {{if .done}}<p class="banner done" role="status">{{.done}}</p>{{end}}

@@ -26,7 +26,7 @@ const LIST = `<div id="list">
 const KEYS = `<section class="column redis-keys" aria-label="Keys">
 <form class="row toolbar" method="get" action="/redis">
 <input type="hidden" name="db" value="{{.db}}">{{if .isList}}<input type="hidden" name="view" value="list">{{end}}
-<input class="field code" id="match" name="match" value="{{.match}}" placeholder="Pattern: user:*" aria-label="Pattern of keys" autocomplete="off" spellcheck="false">
+<input class="field code" id="match" name="match" value="{{.match}}" placeholder="user:*" aria-label="Pattern of keys" autocomplete="off" spellcheck="false">
 <button class="button" type="submit">Show</button><button class="button danger" type="button" id="delete-matching">Delete…</button>
 <a class="button primary" id="add-key" href="{{.addLink}}#details">Add key</a>
 </form>
@@ -77,9 +77,9 @@ export const STYLE: string = `
 .redis-gap { margin-top: 14px; }
 .redis-functions { display: grid; gap: 8px; overflow-wrap: anywhere; }
 .redis-rename { border-top: 1px solid var(--line); padding-top: 14px; }
-.redis-actions { align-items: start; justify-content: space-between; margin-top: 8px; }
+.redis-actions { justify-content: space-between; margin-top: 8px; }
 .redis-actions form.row { flex: 1; }
-#match { flex-basis: 100px; }
+#match, #details .row > .field { flex-basis: 100px; }
 #details { background: var(--bg); scroll-margin-top: 56px; }
 #elements td { padding-top: 2px; padding-bottom: 2px; vertical-align: middle; }
 #tree-order { flex: none; }

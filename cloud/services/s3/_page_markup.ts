@@ -59,7 +59,7 @@ const DETAILS = `${CRUMBS}{{with .object}}<div class="split">${PREVIEW}<div clas
 ${SHARE}</div></div>{{end}}`;
 
 export const TEMPLATE: string = `<div class="page-head"><h1>S3</h1>
-{{- if .endpoint}}<p class="muted small" id="login">{{if .accessKey}}Access key <span class="code">{{.accessKey}}</span>{{else}}Accepts any credentials{{end}}</p>
+{{- if .endpoint}}<p class="muted small" id="login">{{if .accessKey}}Access key <span class="code">{{.accessKey}}</span>{{with .defaultSecret}}<span class="wide">, secret key <span class="code">{{.}}</span></span>{{end}}{{else}}Accepts any credentials{{end}}</p>
 ${copyTemplate(".endpoint")}{{end}}</div>
 {{- if .problem}}<p class="banner" id="problem" role="alert">{{.problem}} <a href="{{.back}}">Back</a></p>
 {{- else}}{{if .object}}${DETAILS}{{else}}${LIST}{{end}}

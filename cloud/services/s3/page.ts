@@ -159,8 +159,10 @@ export function s3Page(running: () => RunningS3 | undefined): ConsolePage {
       const show = (c: Context, data: object, status = 200): Response => {
         const { endpoint, options } = running() ?? {};
         const accessKey = options?.password !== undefined && (options.accessKey ?? DEFAULT_KEY);
+        const defaultSecret = options?.password === DEFAULT_KEY && DEFAULT_KEY;
+        const header = { endpoint, accessKey, defaultSecret };
         const title = queryOf(c).bucket || "S3";
-        return console.render(c, { ...data, endpoint, accessKey }, { title, status, styles });
+        return console.render(c, { ...data, ...header }, { title, status, styles });
       };
 
       // Through `handle`, since an upload is larger than a form may be.
