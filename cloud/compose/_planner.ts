@@ -353,8 +353,10 @@ export class Planner {
     const nodes = cluster.filter(({ isCoordinator }) => !isCoordinator).length;
     const own = serverSpecOf(container, known, reading, nodes, this.#findNeighbour);
     const usesShell = allowShell && known.definition.settings?.["allowShell"];
+    const later = service.postStart?.().map((command) => ({ command, serverCalls: [] })) ?? [];
     const server = {
       ...own,
+      ...later.length > 0 && { scripts: [...own.scripts ?? [], ...later] },
       settings: { ...own.settings, ...usesShell && { allowShell } },
       ...defined({ releasedStorage: service.releasedStorage?.(node.kind) }),
       reservedPorts,
@@ -489,6 +491,12 @@ export class Planner {
       return { reasonToSkip, obstacle: `it ${reasonToSkip}`, missing };
     }
     service.checkKeys?.();
+    if (service.postStart?.().length) {
+      service.place.get("post_start").fail(
+        "this key is supported only for a server",
+        "unsupported",
+      );
+    }
     const planned = this.#plannedOf(service);
     return { job: { ...planned, spec: { ...planned.spec, ...this.#networkOf(service), command } } };
   }

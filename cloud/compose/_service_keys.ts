@@ -20,6 +20,7 @@ const READ = [
   "network_mode",
   "networks",
   "ports",
+  "post_start",
   "profiles",
   "restart",
   "secrets",
@@ -99,7 +100,7 @@ const HARMLESS = [
 ];
 
 /** These run other programs. */
-const REFUSED = ["post_start", "pre_stop", "provider"];
+const REFUSED = ["pre_stop", "provider"];
 
 /** Refuses the keys that Compose does not know, and those that cannot be honoured. */
 export function checkKeys(service: Field): void {

@@ -173,6 +173,22 @@ class ComposeService implements Service {
     return this.place.textAt("network_mode") === "host";
   }
 
+  postStart(): string[][] {
+    return this.place.get("post_start").items().map((hook) => {
+      const keys = hook.keys("command", "user", "privileged", "working_dir", "environment");
+      const [user, folder] = [hook.textAt("user"), hook.textAt("working_dir")];
+      const variables = readPairs(keys.environment).map(({ name, read }) =>
+        `${name}=${read() ?? ""}`
+      );
+      return [
+        ...user ? ["gosu", user] : [],
+        ...folder ? ["sh", "-c", 'cd "$0" && exec "$@"', folder] : [],
+        ...variables.length > 0 ? ["env", ...variables] : [],
+        ...readCommand(keys.command),
+      ];
+    });
+  }
+
   networkOwner(): string | undefined {
     return leniently(() => this.place.textAt("network_mode"))?.match(/(?<=^service:).+/)?.[0];
   }

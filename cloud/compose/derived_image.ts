@@ -19,6 +19,7 @@ import {
   wordsOf,
 } from "../container/images/internal.ts";
 import { enablesKnownPlugins } from "../exec/broker/plugins.ts";
+import { MC_DOWNLOAD } from "../exec/names.ts";
 import { IMAGE_FOLDERS } from "../host/surroundings.ts";
 import { BuildContext } from "./_build_context.ts";
 import type { ImageFile, KnownImage, KnownImages } from "./images.ts";
@@ -59,7 +60,7 @@ const CONFIG_FOLDERS =
 const PROGRAM_FOLDERS = ["/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "/bin"];
 /** `ADD` downloads or unpacks these. */
 const FETCHED = /^(?:\w+:\/\/|git@)|\.(?:tar(?:\.\w+)?|t[gx]z|tbz2?)$/;
-const OWN_ENTRY_POINT = /^(?:\/usr\/local\/bin)?\/docker-entrypoint\.sh$/;
+const OWN_ENTRY_POINT = /^(?:\/usr(?:\/local)?\/bin)?\/docker-entrypoint\.sh$/;
 
 /**
  * Declares the arguments of an `ARG`. One without a value takes that of the same name before the
@@ -165,6 +166,7 @@ class Derivation {
       ...this.#base,
       config,
       files,
+      folders: [...this.#base.folders ?? [], ...this.#madeFolders],
       notes: [...this.#base.notes, ...notes],
       isInferred: true,
     };
@@ -223,6 +225,7 @@ class Derivation {
         return [{ target: targetOf(name), text }];
       }
 
+      if (step.name === "ADD" && MC_DOWNLOAD.test(pattern)) return [];
       if (step.name === "ADD" && FETCHED.test(pattern)) {
         throw new Error("nothing is downloaded or unpacked");
       }

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import process from "node:process";
 import { type Project, readProject } from "../compose_file/project.ts";
-import type { ContainerSpec } from "../host/container_spec.ts";
+import type { ContainerSpec, Healthcheck, ServerSpec } from "../host/container_spec.ts";
 import { variableNames } from "../host/variables.ts";
 import type { Settings } from "../stack/definition.ts";
 import type { Variables } from "./addresses.ts";
@@ -101,8 +101,21 @@ function checkServer({ spec, service }: Server): void {
   }
 }
 
-function inMemory({ spec: { healthcheck: _, server, ...spec } }: Planned): ContainerSpec {
-  return { ...spec, published: [], ...server && { server: { ...server, isInMemory: true } } };
+/** A test run checks no health, but some checks are there to create a bucket. */
+function withCreatingCheck(server: ServerSpec, check: Healthcheck | undefined): ServerSpec {
+  const [kind, ...words] = check?.test ?? [];
+  if (!/\b(?:mb|create-bucket|mkdir)\s/.test(words.join(" "))) return server;
+  const command = kind === "CMD-SHELL" ? ["sh", "-c", ...words] : words;
+  return { ...server, scripts: [...server.scripts ?? [], { command, serverCalls: [] }] };
+}
+
+function inMemory({ spec: { healthcheck, server, ...spec } }: Planned): ContainerSpec {
+  if (server === undefined) return { ...spec, published: [] };
+  return {
+    ...spec,
+    published: [],
+    server: { ...withCreatingCheck(server, healthcheck), isInMemory: true },
+  };
 }
 
 /** @throws {ComposeError} For a mistake in a service that would run. */

@@ -33,6 +33,8 @@ export interface KnownImage extends ImageFamily {
   /** Its ports, and the variables and commands that it adds to those of the family. */
   readonly config: RunConfig;
   readonly files: readonly ImageFile[];
+  /** The folders that its Dockerfile makes. */
+  readonly folders?: readonly string[];
   /** Sentences about differences that its user should know of. */
   readonly notes: readonly string[];
   /** Whether it is not a member of the family by name, but a build, a relative or a mirror's copy. */

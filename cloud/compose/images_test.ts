@@ -56,7 +56,7 @@ Deno.test("`readPlan()` stops at a setting that clients would miss", async () =>
     ["image: redis, command: --cluster-enabled yes", "cluster-enabled is not supported"],
     ["image: redis, command: --tls-port 6379", "port and tls-port are both 6379"],
     ["image: redis, command: --loadmodule /json.so", "loadmodule"],
-    ["image: redis, post_start: [{ command: a }]", "post_start: this key is not supported"],
+    ["image: redis, pre_stop: [{ command: a }]", "pre_stop: this key is not supported"],
     ["image: redis, deploy: { replicas: 2 }", "one container"],
     [`${POSTGRES}], command: -c ssl=on`, "nothing is mounted at /var/lib/postgresql/"],
     [`${POSTGRES}], command: -c xmlbinary=hex`, "xmlbinary=hex"],

@@ -47,6 +47,8 @@ export interface Service {
   checkKeys?(): void;
   /** Whether its ports are those of this machine. */
   isOnHost?(): boolean;
+  /** Returns the commands that run in its container once that has started. */
+  postStart?(): string[][];
   /** Returns the service whose network it shares. */
   networkOwner?(): string | undefined;
   /** Returns where the first release kept the data of a server with this protocol. */
@@ -207,6 +209,7 @@ export function inputOf(service: Service, image: ServiceImage): ContainerInput {
     ports,
     variables: [...inherited, ...variables],
     mounts: [...known ? filesOf(known, service, mounts) : [], ...mounts],
+    folders: known?.folders,
     command: () => commandOf(words("entrypoint"), words("command"), known),
     commandPlace: place.get(service.has("command") ? "command" : "entrypoint"),
     workingDir: () => workingDir?.() ?? known?.config.WorkingDir,

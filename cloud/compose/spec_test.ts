@@ -127,7 +127,7 @@ Deno.test("`readPlan()` says why it cannot start a service as it is written", as
       "must be a folder",
     "a b: { image: redis }": "a name has only letters",
     "a: { image: redis, scale: 2 }": "a service has one container",
-    "a: { image: redis, post_start: [] }": "this key is not supported",
+    "a: { image: redis, pre_stop: [] }": "this key is not supported",
     "a: { image: redis, env_file: none.env }": 'there is no file "none.env"',
     "a: { image: redis, command: sh -c 'redis-server; redis-server' }": "it starts more than one",
     [`a: { image: redis, command: ${"env ".repeat(10)}redis-server }`]: "too many wrappers",

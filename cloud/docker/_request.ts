@@ -183,6 +183,7 @@ function inputOf(
     mounts: [...mounts, ...copies.map((copy) => ({ ...copy, field: place }))],
     command: () =>
       waitsForScript ? [] : argumentsAfterWait(commandOf(Config), copies) ?? commandOf(Config),
+    folders: known.folders,
     commandPlace: place,
     workingDir: () => Config.WorkingDir || undefined,
     unread: () => [],

@@ -6,6 +6,7 @@ import {
   INSTALLER,
   interpreterOf,
   isBuiltin,
+  MC_DOWNLOAD,
   POSTGRES,
   PREPARATION,
   S3_CLIENT,
@@ -90,7 +91,8 @@ class Checker {
     if (path === UNKNOWN) return this.#cannotTell();
     if (this.#isStrict && name !== undefined && !EXACT.includes(name)) throw new Unsupported(path);
     if (this.#isStrict && INEXACT_BUILTINS.includes(path)) throw new Unsupported(path);
-    if (this.#isSetUp && depth > 0 && S3_CLIENT.test(name ?? "")) {
+    const isForS3 = S3_CLIENT.test(name ?? "") || args.some((arg) => MC_DOWNLOAD.test(arg));
+    if (this.#isSetUp && depth > 0 && isForS3) {
       this.#setsUpS3 = true;
       return;
     }

@@ -55,6 +55,9 @@ const FOLDER =
 export const S3_CLIENT = /^(?:mc|aws|awslocal)$/;
 /** A set-up script needs none of these, since whatever it then runs must be in the list. */
 export const INSTALLER = /^(?:apk|apt|apt-get|yum|dnf|microdnf|pip3?)$/;
+/** A set-up script that downloads `mc` from here gets ours. */
+export const MC_DOWNLOAD =
+  /^https?:\/\/dl\.min(?:io)?\.io\/client\/mc\/.*\/mc(?:\.RELEASE\.[\w-]+)?$/;
 /** These prepare a container, and leave no trace that a client sees. */
 export const PREPARATION = /^(?:umask|ulimit|sysctl|sync|disown|kafka-storage(?:\.sh)?)$/;
 

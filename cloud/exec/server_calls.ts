@@ -4,7 +4,7 @@ import { posix } from "node:path";
 const STOP =
   /^(?:kill (?!-0 )|pkill |killall |mc .*\bservice stop\b|\w+-cli .*\bshutdown\b|rabbitmqctl (?:stop|shutdown)\b|pg_ctl .*\bstop\b)/i;
 const DETACH = / (?:--daemonize yes|-detached|-daemon)(?: |$)/;
-const PROBE = /^(?:nc |pg_isready\b|kill -0 |\w+-cli .*\bping$)/i;
+const PROBE = /^(?:nc |getent |nslookup |pg_isready\b|kill -0 |\w+-cli .*\bping$)/i;
 const QUESTION =
   /^(?:ls|stat|info|ready|ping|status|wait|(?:--)?(?:get|head|list|describe)(?:[-_][\w-]+)?)$/;
 const SENDING_FLAG = /^(?:-\w*[XdT]|--(?:request|data|upload-file|post))/;

@@ -8,7 +8,7 @@ import { EXIT_CODE, Failure, Unsupported } from "./errors.ts";
 import { executeWith } from "./execute.ts";
 import type { Guest, Streams } from "./guest.ts";
 import { Output } from "./_io.ts";
-import { CLIENTS, INSTALLER, PREPARATION, S3_CLIENT } from "./names.ts";
+import { CLIENTS, INSTALLER, MC_DOWNLOAD, PREPARATION, S3_CLIENT } from "./names.ts";
 import type { Activity, Process, Program } from "./_process.ts";
 import {
   callNameOf,
@@ -28,6 +28,12 @@ const MAX_MESSAGE_LENGTH = 300;
 const IS_DONE_ALREADY = /already/i;
 const DELETION = /^(?:rm|rb|mv|remove|delete[\w-]*|--remove|--delete)$/;
 
+/** Stands in for `curl` or `wget`. The file is only in memory, since it may be in a mounted folder. */
+const downloadMc: Program = ({ name, args, files }) => {
+  const flag = name === "curl" ? /^(?:-\w*o|--output)$/ : /^-\w*O$/;
+  files.hold(args.find((_, at) => flag.test(args[at - 1] ?? "")) ?? "mc", 'exec mc "$@"\n');
+};
+
 /** One run of a script. */
 export class SetUpScript implements Activity {
   /** Resolves when the script goes on, but all its jobs only keep the container alive. */
@@ -40,6 +46,8 @@ export class SetUpScript implements Activity {
   unreachable: string | undefined;
   /** The length of the `sleep` that it is in, or 0. */
   sleepMs = 0;
+  /** The time that it has slept in loops which wait for something. */
+  polledMs = 0;
   readonly #argv: readonly string[];
   readonly #guest: Guest;
   readonly #serverCalls: readonly string[] | undefined;
@@ -135,11 +143,15 @@ export class SetUpScript implements Activity {
     }
     if (this.#serverCalls?.length && stopsServer(argv)) return () => this.#stopStandIns();
     if (INSTALLER.test(name) || PREPARATION.test(posix.basename(name))) return () => 0;
+    if (/^(?:curl|wget)$/.test(name) && args.some((arg) => MC_DOWNLOAD.test(arg))) {
+      return downloadMc;
+    }
     if (isIdleEntryPoint(argv)) return () => 0;
     if (asksForUserId(name, args)) return printUserId;
 
     if (name === "sleep") return (process) => this.#sleep(process, listed!);
-    if (name === "tail" && args.some((arg) => /^-[fF]$/.test(arg))) {
+    // The server here writes no log file to follow.
+    if (this.#serverCalls && name === "tail" && args.some((arg) => /^-[fF]$/.test(arg))) {
       return (process) => process.spawn(["sleep", "infinity"]);
     }
     const isClient = CLIENTS.some((client) => client === name);
@@ -169,6 +181,7 @@ export class SetUpScript implements Activity {
     this.sleepMs = lengthMs;
     using _sleep = { [Symbol.dispose]: () => this.sleepMs = 0 };
     await program(process);
+    if (process.loop === "waiting") this.polledMs += lengthMs;
   }
 
   async #runClient(process: Process, program: Program): Promise<number> {

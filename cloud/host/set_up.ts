@@ -23,6 +23,8 @@ export interface Patience {
 }
 
 export const PATIENCE: Patience = { quietMs: 1_000, stuckMs: 10_000, maxMs: 120_000 };
+/** Our servers are ready at once, so a loop that has waited so long waits in vain. */
+const FUTILE_WAIT_MS = 30_000;
 const POLL_MS = 50;
 /** The time that Docker gives a container to stop. */
 const SHUTDOWN_MS = 10_000;
@@ -46,6 +48,7 @@ interface Attempt {
   exitCode?: number;
   isIdle?: boolean;
   lastError?: string;
+  lastOutput?: string;
 }
 
 function stateOf(attempt: Attempt | undefined): HookState["state"] {
@@ -60,7 +63,7 @@ function shorten(message: string): string {
 
 /** Returns the end of a sentence about what a script has left undone, if anything. */
 async function describeAttempt(attempt: Attempt): Promise<string | undefined> {
-  const { script, exitCode, lastError } = attempt;
+  const { script, exitCode, lastError, lastOutput } = attempt;
   const [failure] = script.failures.values();
   const leftOut = script.leftOut.size > 0 &&
     `ran without ${[...script.leftOut].join(", ")}, which groundwork lacks`;
@@ -69,7 +72,7 @@ async function describeAttempt(attempt: Attempt): Promise<string | undefined> {
   if (stateOf(attempt) === "RUNNING") {
     const reason = script.unreachable
       ? `nothing answers at ${script.unreachable}`
-      : failure ?? lastError;
+      : failure ?? lastError ?? lastOutput;
     problem = `has not finished${reason ? ` (${shorten(reason)})` : ""}`;
   } else if (exitCode || failure) {
     const reason = (exitCode ? lastError : undefined) ?? failure ?? `exit code ${exitCode}`;
@@ -165,8 +168,9 @@ export class SetUp {
     const notice = systemClock.after(quietMs, () => say(this.#describeWait(maxMs)));
 
     while (!this.#isSettled && !signal?.aborted) {
-      const { unreachable, sleepMs = 0 } = this.#current ?? {};
-      const isStuck = this.#hasFailed || unreachable !== undefined || sleepMs >= maxMs;
+      const { unreachable, sleepMs = 0, polledMs = 0 } = this.#current ?? {};
+      const isStuck = this.#hasFailed || unreachable !== undefined || sleepMs >= maxMs ||
+        polledMs > FUTILE_WAIT_MS;
       if (systemClock.monotonic() - startMs >= (isStuck ? stuckMs : maxMs)) break;
       await deadline(this.#settled.promise, POLL_MS, () => {});
     }
@@ -212,7 +216,10 @@ export class SetUp {
       onIdle();
     });
 
-    const stdout = (bytes: Uint8Array): void => log.write("stdout", bytes);
+    const stdout = (bytes: Uint8Array): void => {
+      attempt.lastOutput = new TextDecoder().decode(bytes.subarray(0, MAX_REASON_LENGTH));
+      log.write("stdout", bytes);
+    };
     const stderr = (bytes: Uint8Array): void => {
       const text = new TextDecoder().decode(bytes);
       // `set -x` writes there too.

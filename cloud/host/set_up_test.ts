@@ -41,7 +41,7 @@ async function up(): Promise<string[]> {
 
 Deno.test("a start waits for the work of a set-up container that stays alive", async () => {
   const scripts = [
-    "sleep 0.1; mc mb m/one; tail -f /dev/null",
+    "apk add wget; wget https://dl.min.io/client/mc/release/linux-amd64/mc; ./mc mb m/one; tail -f /dev/null",
     "(sleep 0.2; mc mb m/two) & sleep infinity",
     "sleep 0.1 & wait; mc mb m/six; while true; do sleep 1; done",
   ];
@@ -127,6 +127,7 @@ Deno.test("a container's own script may wait for others, and go on beside its se
       steps.replace("s3:9000", "localhost:1")
     }; mc admin service stop m; wait; exec minio "$@"`,
     `until curl -s app | grep -q up; do sleep 1; done; mkdir /data/one; exec minio "$@"`,
+    `for i in 1 2; do curl -f app && break; sleep 1; done; mkdir /data/one; exec minio "$@"`,
   ];
   for (const script of scripts) {
     await using _project = await enterProject(
@@ -142,13 +143,15 @@ Deno.test("the scripts of other images go on beside their servers too", async ()
   const postgres =
     "docker-entrypoint.sh postgres & until pg_isready; do sleep 1; done; createdb shop; wait";
   await using _project = await enterProject(
-    `cache: { image: redis, ports: [6379], ${running(redis)} }
+    `cache: { image: redis, ports: [6379], post_start: [{ command: redis-cli incr a }], ${
+      running(redis)
+    } }
   db: { image: postgres, ports: [5432], environment: [POSTGRES_PASSWORD=x, PGUSER=postgres], ${
       running(postgres)
     } }`,
   );
   assertEquals(await up(), []);
-  assertEquals(await inside("cache", "redis-cli get a"), "1");
+  assertEquals(await inside("cache", "redis-cli get a"), "2");
   assertEquals(await inside("db", "psql shop -Atc 'SELECT 2'"), "2");
 });
 

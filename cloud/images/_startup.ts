@@ -152,7 +152,8 @@ class StartupReader {
     }
 
     const startup = startups.get(starts.at(-1)!)!;
-    const hasSteps = goesOn ||
+    const mayActLater = problem !== undefined || written.size > 0 || calls.at(-1) !== starts[0];
+    const hasSteps = goesOn && mayActLater ||
       calls.some((call) => !startups.has(call) && (call.isInBackground || !isHarmless(call)));
     if (!hasSteps) return startup;
 

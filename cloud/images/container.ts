@@ -130,8 +130,8 @@ export class Container {
   readonly #input: ContainerInput;
   /** Sentences about differences that its user should know of. */
   readonly notes: Set<string> = new Set();
-  /** The folders that its command makes before it starts the server. */
-  readonly madeFolders: string[] = [];
+  /** The folders that its Dockerfile and its command make before the server starts. */
+  readonly madeFolders: string[];
   readonly #image: Image | undefined;
   readonly #variables: Map<string, Variable>;
   readonly #used = new Set<Variable>();
@@ -146,6 +146,7 @@ export class Container {
     this.repository = input.reference.repository;
     this.tag = input.reference.tag;
     this.ports = input.ports;
+    this.madeFolders = [...input.folders ?? []];
     this.#input = input;
     this.#image = image;
     this.#variables = new Map(input.variables.map((variable) => [variable.name, variable]));

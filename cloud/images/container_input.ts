@@ -38,6 +38,8 @@ export interface ContainerInput {
   readonly variables: readonly Variable[];
   /** Of two at one target, the later counts. */
   readonly mounts: readonly Mounted[];
+  /** The folders that its Dockerfile makes. */
+  readonly folders?: readonly string[] | undefined;
   /** Returns the words of the entry point and the command. */
   command(): string[];
   readonly commandPlace: Place;

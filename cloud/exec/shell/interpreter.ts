@@ -14,7 +14,13 @@ import { Expander } from "./expansion.ts";
 import { parseScript } from "./parser.ts";
 import { type Descriptors, openRedirect } from "./redirection.ts";
 import type { Scope } from "./scope.ts";
-import { type Command, purposeOfLoop, type Redirect, type SimpleCommand } from "./syntax.ts";
+import {
+  type Command,
+  isRetry,
+  purposeOfLoop,
+  type Redirect,
+  type SimpleCommand,
+} from "./syntax.ts";
 import { Incomplete } from "./word_reader.ts";
 
 const MAX_CALL_DEPTH = 200;
@@ -346,21 +352,27 @@ export class Shell implements BuiltinHost {
     }
   }
 
+  #enterLoop(loop: Process["loop"]): Disposable {
+    const outer = this.#process;
+    this.#process = { ...outer, loop };
+    return { [Symbol.dispose]: () => this.#process = outer };
+  }
+
   async *#whileTurns(command: Kind<"while">): AsyncGenerator<void> {
     const { condition, step } = command;
-    const outer = this.#process;
-    const loop = outer.isDryRun || outer.activity ? purposeOfLoop(command) : undefined;
-    if (loop !== undefined) this.#process = { ...outer, loop };
-    using _loop = { [Symbol.dispose]: () => this.#process = outer };
+    const { isDryRun, activity } = this.#process;
+    const loop = isDryRun || activity ? purposeOfLoop(command) : undefined;
+    using _loop = loop && this.#enterLoop(loop);
 
     while (await this.#test(condition) === 0) {
       yield;
-      if (loop !== undefined && outer.isDryRun) return;
+      if (loop !== undefined && isDryRun) return;
       if (step) await this.#test(step);
     }
   }
 
-  async *#forTurns({ name, words }: Kind<"for">): AsyncGenerator<void> {
+  async *#forTurns({ name, words, body }: Kind<"for">): AsyncGenerator<void> {
+    using _loop = this.#process.isDryRun && isRetry(body) ? this.#enterLoop("waiting") : undefined;
     for (const value of words ? await this.#expander.fields(words) : this.scope.positional) {
       this.scope.set(name, value);
       yield;

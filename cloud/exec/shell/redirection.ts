@@ -14,7 +14,8 @@ const DESCRIPTOR_FILE = /^\/(?:dev|proc\/(?:1|self))\/fd\/(?<number>\d)$/;
 const TCP_DEVICE = /^\/dev\/tcp\/(?<host>[^/]+)\/(?<port>\d+)$/;
 
 /** Bash's `/dev/tcp`, as far as it tells whether a port is open. */
-async function probe(path: string, { guest, signal }: Surroundings): Promise<void> {
+async function probe(path: string, { guest, signal, isDryRun }: Surroundings): Promise<void> {
+  if (isDryRun) return;
   const { host, port } = TCP_DEVICE.exec(path)!.groups!;
   using socket = await connect(guest.resolve(host, Number(port)), signal);
   if (socket === undefined) throw new Failure(`${path}: Connection refused`);

@@ -114,6 +114,12 @@ function programsIn(tree: Command): string[] {
     .map(({ words }) => literalOf(words[0] ?? [])?.replace(/.*\//, "") ?? "");
 }
 
+/** Whether the body of a `for` loop tries something until it works. */
+export function isRetry(body: Command): boolean {
+  const steps = programsIn(body);
+  return steps.includes("sleep") && (steps.includes("break") || steps.includes("return"));
+}
+
 /** Tells what a `while` loop that sleeps is for. Returns nothing for any other. */
 export function purposeOfLoop({ condition, body }: Branch): "waiting" | "endless" | undefined {
   const tests = programsIn(condition);

@@ -75,10 +75,35 @@ function minioFolders(container: Container): string[] {
   return container.isBitnami ? ["/bitnami/minio/data", "/data"] : ["/data"];
 }
 
+/** A folder that only leads to deeper mounts has no path on this machine. */
+function isFile({ mounts }: Container, path: string): boolean {
+  const found = leniently(() => mounts.find(path));
+  return found !== undefined && !isFolder(found);
+}
+
+function hasFiles({ mounts }: Container, folder: string): boolean {
+  try {
+    return mounts.namesIn(folder).some((name) => !name.startsWith("."));
+  } catch {
+    // Docker may have made it, for root alone.
+    return false;
+  }
+}
+
 /** Returns the buckets that the command and the mounts make. The server finds those of other folders. */
 function bucketsFromFolders(container: Container, data: string): string[] {
   const mounted = container.mounts.namesIn(data).map((name) => posix.join(data, name))
-    .filter((path) => container.mounts.has(path) || isFolder(container.fileAt(path)));
+    .filter((path) => !isFile(container, path));
+  if (container.madeFolders.some((path) => path.includes("/.minio.sys/buckets"))) {
+    container.notes.add(
+      'the policies that it writes to .minio.sys have no effect; use "mc anonymous"',
+    );
+  }
+  const filled = mounted.find((path) =>
+    isBucketFolder(posix.basename(path)) && hasFiles(container, path)
+  );
+  if (filled !== undefined) container.notes.add(`the files in ${filled} do not become objects`);
+
   return [...container.madeFolders, ...container.mounts.folders(), ...mounted]
     .map((path) => posix.relative(data, path).split("/")[0]!)
     .filter(isBucketFolder);

@@ -102,3 +102,15 @@ Deno.test("a server gets its ports from the service whose network it shares", as
     }]]);
   }
 });
+
+Deno.test("the folders of a Dockerfile are buckets, and a note says that its files are not objects", async () => {
+  const Dockerfile = 'FROM minio/minio\nRUN mkdir -p /data/one\nCMD ["server", "/data"]';
+  const { settings, notes } = await serverOf("build: ., volumes: [./a:/data/two/a]", {
+    Dockerfile,
+    a: "",
+  });
+  assertEquals(settings["buckets"], ["one", "two"]);
+  assertEquals(notes.filter((note) => note.includes("objects")), [
+    "the files in /data/two do not become objects",
+  ]);
+});
