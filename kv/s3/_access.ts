@@ -73,15 +73,21 @@ export function isAllowed(call: Call, action: string, bucket: Guarded, target: T
   const path = `${bucket.name}/${target.key}`;
   const resources = [target.key === "" ? bucket.name : path];
   const prefix = BUCKET_READS.includes(action) ? call.query.get("prefix") ?? "" : undefined;
+  const deletesVersion = action === "s3:DeleteObject" && target.versionId !== undefined;
+  const attempt = {
+    action,
+    prefix,
+    deniedAs: deletesVersion ? "s3:DeleteObjectVersion" : undefined,
+  };
   if (account !== undefined) {
     // In a user's policy, `BUCKET/*` also covers the bucket itself.
-    return isAccountAllowed(store, account, { action, resources: [...resources, path], prefix });
+    return isAccountAllowed(store, account, { ...attempt, resources: [...resources, path] });
   }
 
   const statements = policy === undefined
     ? []
     : parsePolicy(policy).filter((each) => each.isForAll);
-  const effect = effectOf(statements, { action, resources, prefix });
+  const effect = effectOf(statements, { ...attempt, resources });
   if (effect === "Deny") return false;
   if (effect === "Allow" && !bucket.publicBlocks?.includes("RestrictPublicBuckets")) return true;
   return isOwner || (access !== "minio" && isGrantedByAcl(call, action, bucket, target));

@@ -82,13 +82,15 @@ export function splitPath(path: string): [bucket: string, key: string] {
  *
  * @throws {S3Error} If an object cannot have this key.
  */
-export function readKey({ settings }: Call, key: string): string {
+export function readKey(call: Call, key: string, bucket: string = call.bucketName): string {
   const isShort = key.length <= MAX_KEY_BYTES / 3;
   if (!isShort && new TextEncoder().encode(key).length > MAX_KEY_BYTES) {
     throw new S3Error("KeyTooLongError", `A key may have at most ${MAX_KEY_BYTES} bytes.`);
   }
   if (key.includes("\0")) throw new S3Error("InvalidArgument", "A key may not contain NUL.");
-  if (!settings.flavor.hasPathKeys) return key;
+  if (!call.settings.flavor.hasPathKeys || !/(?:^|\/)[/.]/.test(key)) return key;
+  // An object that was stored under another flavor must stay within reach.
+  if (call.store.newest(bucket, key) !== undefined) return key;
 
   const path = key.replace(/^\/+/, "");
   if (/(?:^|\/)\.\.?(?:\/|$)/.test(path)) {

@@ -26,7 +26,7 @@ export function findSource(call: Call): CopySource {
   const text = Buffer.from(call.headers.get(COPY_SOURCE)!, "latin1").toString();
   const question = `${text}?versionId=`.indexOf("?versionId=");
   const [bucketName, givenKey] = splitPath(decode(text.slice(0, question)));
-  const key = readKey(call, givenKey);
+  const key = readKey(call, givenKey, bucketName);
   const versionId = new Map(parseQuery(text.slice(question + 1))).get("versionId");
   if (key === "") throw new S3Error("InvalidArgument", `${COPY_SOURCE} must be BUCKET/KEY.`);
 

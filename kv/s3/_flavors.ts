@@ -19,6 +19,8 @@ export interface Flavor {
   readonly expiresUrls: boolean;
   /** Whether lifecycle rules delete anything. Otherwise they only set `x-amz-expiration`. */
   readonly expiresObjects: boolean;
+  /** Whether `AbortIncompleteMultipartUpload` may be the only action of a rule. */
+  readonly hasUploadRules: boolean;
   /**
    * `amazon`: a bucket's policy binds everyone, and ACLs grant access. `minio`: it binds only anonymous
    * clients, ACLs grant nothing, and there are users. `none`: policies are stored unchecked, and never
@@ -44,6 +46,7 @@ const AMAZON: Flavor = {
   hasAnonymousOverrides: false,
   expiresUrls: true,
   expiresObjects: true,
+  hasUploadRules: true,
   access: "amazon",
   refusedSettings: [],
   inertSettings: [],
@@ -61,6 +64,7 @@ export const FLAVORS: Readonly<Record<S3Flavor, Flavor>> = {
     existingBucket: "refuse",
     takesTypeOfFile: true,
     hasAnonymousOverrides: true,
+    hasUploadRules: false,
     access: "minio",
     refusedSettings: ["cors", "publicAccessBlock"],
     storageClasses: ["STANDARD", "REDUCED_REDUNDANCY"],

@@ -21,20 +21,25 @@ const MAX_RULES = 1_000;
 const BATCH_KEYS = 256;
 
 const TRANSITIONS = ["Transition", "NoncurrentVersionTransition"];
-const ACTIONS = ["Expiration", "NoncurrentVersionExpiration", "AbortIncompleteMultipartUpload"];
+const ACTIONS = ["Expiration", "NoncurrentVersionExpiration", ...TRANSITIONS];
+const ABORT = "AbortIncompleteMultipartUpload";
 const CONDITIONS = ["Prefix", "Tag", "ObjectSizeGreaterThan", "ObjectSizeLessThan"];
 const CHILDREN: Readonly<Record<string, readonly string[]>> = {
-  Rule: ["ID", "Status", "Prefix", "Filter", ...ACTIONS, ...TRANSITIONS],
+  Rule: ["ID", "Status", "Prefix", "Filter", ...ACTIONS, ABORT],
   Filter: [...CONDITIONS, "And"],
   And: CONDITIONS,
   Tag: ["Key", "Value"],
   Expiration: ["Days", "Date", "ExpiredObjectDeleteMarker"],
   NoncurrentVersionExpiration: ["NoncurrentDays", "NewerNoncurrentVersions"],
-  AbortIncompleteMultipartUpload: ["DaysAfterInitiation"],
+  [ABORT]: ["DaysAfterInitiation"],
 };
 
 /** A condition that is skipped would make a rule delete too much. */
 function checkElements(element: XmlElement, flavor: Flavor): void {
+  if (element.name in CHILDREN && element.text.trim() !== "") {
+    throw malformedXml(`${element.name} cannot have text`);
+  }
+
   for (const child of element.children) {
     if (!CHILDREN[element.name]?.includes(child.name)) {
       throw malformedXml(`${element.name} cannot have ${child.name}`);
@@ -72,8 +77,9 @@ function readRule(rule: XmlElement, flavor: Flavor): LifecycleRule {
   if (status !== "Enabled" && status !== "Disabled") {
     throw malformedXml("the Status of a Rule must be Enabled or Disabled");
   }
-  if (![...ACTIONS, ...TRANSITIONS].some((name) => rule.child(name)?.children.length)) {
-    throw new S3Error("InvalidRequest", "A lifecycle rule needs an action.");
+  const actions = flavor.hasUploadRules ? [...ACTIONS, ABORT] : ACTIONS;
+  if (!actions.some((name) => rule.child(name)?.children.length)) {
+    throw new S3Error("InvalidRequest", `A lifecycle rule needs one of ${actions.join(", ")}.`);
   }
 
   const expiration = rule.child("Expiration");
@@ -96,7 +102,7 @@ function readRule(rule: XmlElement, flavor: Flavor): LifecycleRule {
     removesMarkers: expiration?.textOf("ExpiredObjectDeleteMarker") === "true",
     noncurrentDays: integerOf(noncurrent, "NoncurrentDays"),
     keptVersions: integerOf(noncurrent, "NewerNoncurrentVersions"),
-    uploadDays: integerOf(rule.child("AbortIncompleteMultipartUpload"), "DaysAfterInitiation"),
+    uploadDays: integerOf(rule.child(ABORT), "DaysAfterInitiation"),
   };
 }
 

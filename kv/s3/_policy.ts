@@ -48,6 +48,8 @@ export interface Statement {
 export interface Attempt {
   /** Such as `s3:GetObject`. */
   readonly action: string;
+  /** A further name of the action, which counts only for `Deny`. */
+  readonly deniedAs?: string | undefined;
   /** The names of its target, of which one must match: `BUCKET` or `BUCKET/KEY`. It may have no target. */
   readonly resources?: readonly string[];
   /** The prefix of a listing. */
@@ -151,8 +153,8 @@ function checkMinioSyntax(text: string, statements: readonly Statement[]): void 
   if (other !== undefined) throw malformed(`the Resource ${other} must begin with ${ARN}`);
 }
 
-function namesAny(pattern: string, actions: readonly string[]): boolean {
-  return actions.some((action) => matchesWildcard(pattern, action));
+function matchesAny(pattern: string, names: readonly string[]): boolean {
+  return names.some((name) => matchesWildcard(pattern, name));
 }
 
 /** Tells whether a statement has a resource of the kind that one of its actions needs. */
@@ -161,7 +163,7 @@ function hasResourceFor(action: string, { resources }: Statement, { access }: Fl
   const hasBucket = resources.some((arn) => !arn.includes("/"));
 
   // MinIO takes all that is not an action on objects for one on the bucket, even a misspelling.
-  if (access === "minio") return namesAny(action, OBJECT_ACTIONS) ? hasObjects : hasBucket;
+  if (access === "minio") return matchesAny(action, OBJECT_ACTIONS) ? hasObjects : hasBucket;
   return hasObjects || !OBJECT_ACTIONS.includes(action);
 }
 
@@ -205,7 +207,7 @@ export function checkUserPolicy(text: string): void {
   checkMinioSyntax(text, statements);
 
   const unknown = statements.flatMap(({ actions }) => actions).find((action) =>
-    !isAdministrative(action) && !namesAny(action, [...OBJECT_ACTIONS, ...BUCKET_ACTIONS])
+    !isAdministrative(action) && !matchesAny(action, [...OBJECT_ACTIONS, ...BUCKET_ACTIONS])
   );
   if (unknown !== undefined) throw malformed(`there is no Action ${unknown}`);
 }
@@ -214,12 +216,13 @@ export function checkUserPolicy(text: string): void {
 export function effectOf(statements: Statement[], attempt: Attempt): "Allow" | "Deny" | undefined {
   const { prefix } = attempt;
   const action = attempt.action.toLowerCase();
+  const names = { Allow: [action], Deny: [action, attempt.deniedAs?.toLowerCase() ?? action] };
   const arns = attempt.resources?.map((name) => ARN + name);
-  const effects = statements.filter(({ actions, resources, conditions }) =>
-    actions.some((pattern) => matchesWildcard(pattern.toLowerCase(), action)) &&
+  const effects = statements.filter(({ effect, actions, resources, conditions }) =>
+    actions.some((pattern) => matchesAny(pattern.toLowerCase(), names[effect])) &&
     (arns === undefined
       ? actions.some(isAdministrative)
-      : resources.some((pattern) => namesAny(pattern, arns))) &&
+      : resources.some((pattern) => matchesAny(pattern, arns))) &&
     conditions.every((holds) => prefix !== undefined && holds(prefix))
   ).map(({ effect }) => effect);
   return effects.includes("Deny") ? "Deny" : effects[0];

@@ -6,7 +6,7 @@ import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { Database } from "../mod.ts";
 import { repairFolder } from "./_folder.ts";
-import { KEYS, put } from "./_records.ts";
+import { KEYS, put, read } from "./_records.ts";
 import { TestS3 } from "./_test_client.ts";
 import { ObjectStore } from "./object_store.ts";
 
@@ -129,4 +129,41 @@ Deno.test("a store in memory refuses what is over its limit, and has the room ag
   for (let round = 0; round < 5; round++) {
     assertEquals(await s3.outcome("PUT /box/b", large("b")), 200);
   }
+});
+
+Deno.test("a folder of format 1 opens whole, with a policy that is no longer accepted", async () => {
+  using folder = temporaryFolder();
+  const statement = {
+    Effect: "Allow",
+    Principal: "*",
+    Action: ["s3:GetObject", "s3:Typo"],
+    Resource: "*",
+  };
+  const md5 = "c4ca4238a0b923820dcc509a6f75849b";
+  const parts = [{ id: "a".repeat(32), sizeBytes: 1, isInline: true, md5 }];
+  {
+    await using db = await Database.open(join(folder.path, "index"));
+    await db.write([
+      put("format", 1),
+      put("b/box", { name: "box", createdMs: 0, policy: JSON.stringify({ Statement: statement }) }),
+      ...["a", "/b", "c//d"].map((key) =>
+        put(`o/box/${key}`, {
+          headers: {},
+          parts,
+          sizeBytes: 1,
+          etag: md5,
+          versionId: "null",
+          order: 1,
+          modifiedMs: 0,
+        })
+      ),
+      put(`d/${parts[0]!.id}`, 1),
+    ]);
+  }
+
+  await using s3 = await TestS3.open({ flavor: "minio" }, folder.path);
+  for (const key of ["a", "/b", "c//d"]) {
+    assertEquals((await s3.anonymous(`GET /box/${key}`)).text, "1", key);
+  }
+  assertEquals(read(s3.store.db, KEYS.format), 2);
 });

@@ -26,7 +26,7 @@ export function aliasOf(address: string, accessKey?: string, secretKey?: string)
   };
 }
 
-function savedAliases({ files }: Process): Map<string, Alias> {
+export function savedAliases({ files }: Process): Map<string, Alias> {
   return new Map(files.stat(CONFIG_FILE) ? JSON.parse(decode(files.read(CONFIG_FILE))) : []);
 }
 

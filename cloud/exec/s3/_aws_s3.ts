@@ -63,7 +63,7 @@ async function perform(
 
 function transfer(context: AwsContext, source: End, target: End): Promise<void> {
   const isMove = context.command === "mv";
-  if (isMove && labelOf(source) === labelOf(target)) {
+  if (isMove && source.isSameAs(target)) {
     throw new Failure(`cannot move ${labelOf(source)} to itself`, AWS_EXIT.argument);
   }
 

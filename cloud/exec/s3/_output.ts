@@ -1,8 +1,25 @@
 /** The ways in which `aws` and `mc` print values. */
 import { isRecord } from "../../../_internal/records.ts";
+import type { Process } from "../_process.ts";
 import { Unsupported } from "../errors.ts";
+import type { McCall } from "./syntax.ts";
 
 const UNITS = ["B", "KiB", "MiB", "GiB", "TiB"];
+
+/** A call of `mc` that is running. */
+export interface McContext extends McCall {
+  readonly process: Process;
+}
+
+/** Prints a result of `mc`: its text, or with `--json` its members. */
+export function report(
+  { process, options }: McContext,
+  text: string,
+  members: object = {},
+): Promise<void> {
+  const line = options.has("json") ? JSON.stringify({ status: "success", ...members }) : text;
+  return process.stdout.write(`${line}\n`);
+}
 
 /** Returns a size in the largest unit of which it has at least one. */
 export function scaleSize(sizeBytes: number): [amount: number, unit: string] {

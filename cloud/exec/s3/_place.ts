@@ -24,6 +24,7 @@ export interface Place {
   readonly name: string;
   /** Takes it for a folder, and returns a place below it. */
   child(path: string): Place;
+  isSameAs(other: Place): boolean;
   isFile(): boolean | Promise<boolean>;
   isFolder(): boolean | Promise<boolean>;
   /** Yields the relative paths of all files below it. */
@@ -66,6 +67,11 @@ export class LocalPlace implements Place {
     // The path may come from a key, which any client can choose.
     if (path.split("/").includes("..")) throw new Failure(`${path} leads out of ${this.path}`);
     return new LocalPlace(this.#files, posix.join(this.path, path));
+  }
+
+  isSameAs(other: Place): boolean {
+    return other instanceof LocalPlace &&
+      this.#files.absolute(other.path) === this.#files.absolute(this.path);
   }
 
   isFile(): boolean {

@@ -88,7 +88,7 @@ export class Remote implements Place {
 
   /** Reads `ALIAS/BUCKET/KEY`. Returns nothing for the path of a file. */
   static find(process: Process, path: string): Remote | undefined {
-    const [name = "", bucket, ...key] = path.split("/");
+    const [name = "", bucket, ...key] = path.split(/\/+/);
     const isFile = name === "" || name.startsWith(".") || process.files.stat(name) !== undefined;
     const alias = findAlias(process, name) ?? (isFile ? undefined : ownServer(process));
     return alias && new Remote(process, alias, bucket, key.join("/"));
@@ -97,6 +97,12 @@ export class Remote implements Place {
   static require(process: Process, path: string): Remote {
     const remote = Remote.find(process, path);
     if (remote === undefined) throw new Failure(`${path} does not begin with an alias`);
+    return remote;
+  }
+
+  static requireBucket(process: Process, path: string): Remote {
+    const remote = Remote.require(process, path);
+    if (remote.bucket === "") throw new Failure(`${path} names no bucket`);
     return remote;
   }
 
@@ -215,6 +221,11 @@ export class Remote implements Place {
     for await (const page of this.pages({ versions: "", prefix: this.key })) {
       yield* [...page.all("Version"), ...page.all("DeleteMarker")].map(entryOf);
     }
+  }
+
+  isSameAs(other: Place): boolean {
+    return other instanceof Remote && other.bucket === this.bucket && other.key === this.key &&
+      other.#alias.host === this.#alias.host && other.#alias.port === this.#alias.port;
   }
 
   async isFile(): Promise<boolean> {

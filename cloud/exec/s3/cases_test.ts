@@ -3,6 +3,7 @@
  *
  * A step is a script for bash, whose answer is its standard output and an exit code other than 0. The
  * alias `m` and `$URL` lead to the server, and `quiet` drops the output of a command.
+ * `policy EFFECT ACTION RESOURCE` writes the file `policy`.
  *
  * A step `as USER METHOD TARGET NAME:VALUE…` is a request with header fields. Its further lines are the
  * body, and its answer is an error's code or the status. `anyone` does not sign, and the secret key of
@@ -17,7 +18,12 @@ import { signedHeaders } from "../../../kv/s3/internal.ts";
 import { S3Server } from "../../../kv/s3/mod.ts";
 import { run } from "../_test_run.ts";
 
-const PRELUDE = 'quiet() { "$@" >/dev/null; }';
+const PRELUDE = String.raw`
+quiet() { "$@" >/dev/null; }
+policy() {
+  local statement="\"Effect\":\"$1\",\"Principal\":\"*\",\"Action\":\"s3:$2\""
+  echo "{\"Version\":\"2012-10-17\",\"Statement\":[{$statement,\"Resource\":\"arn:aws:s3:::$3\"}]}" >policy
+}`;
 const FILES = { "a.txt": "hello\n", "seed/a.txt": "one\n", "seed/sub/b.json": "{}\n" };
 const TIME = /\d{4}-\d\d-\d\d \d\d:\d\d:\d\d/g;
 
@@ -66,7 +72,7 @@ function sessionOf(stack: AsyncDisposableStack, url: string, shell: Shell): Sess
 async function startOurs(): Promise<Session> {
   const stack = new AsyncDisposableStack();
   const login = { accessKey: "root", password: "root-secret" };
-  const server = stack.use(await S3Server.start({ port: 0, existingBucket: "refuse", ...login }));
+  const server = stack.use(await S3Server.start({ port: 0, flavor: "minio", ...login }));
 
   return sessionOf(stack, server.url, (script, env, folder) =>
     run(script, {

@@ -1,43 +1,82 @@
 /** The commands of MinIO's client with which set-up containers prepare a server. */
 import { sleep } from "../../../_internal/time.ts";
-import { ANONYMOUS_LEVELS, parseXml, withAnonymousLevel } from "../../../kv/s3/internal.ts";
-import type { Process, Program } from "../_process.ts";
-import { decode } from "../_text.ts";
+import type { Program } from "../_process.ts";
 import { Failure } from "../errors.ts";
-import { aliasOf, saveAlias } from "./_aliases.ts";
-import { cat, cp, mirror } from "./_copy.ts";
-import { Refusal, Remote } from "./_remote.ts";
-import { type McCall, type McCommand, readMcCall } from "./syntax.ts";
+import { aliasOf, findAlias, saveAlias, savedAliases } from "./_aliases.ts";
+import { ADMIN_COMMANDS } from "./_mc_admin.ts";
+import { cat, cp, mirror, pipe } from "./_mc_copy.ts";
+import { du, find, ls, stat } from "./_mc_listings.ts";
+import { SETTING_COMMANDS, setVersioning } from "./_mc_settings.ts";
+import { type McContext, report } from "./_output.ts";
+import { Refusal, Remote, unless } from "./_remote.ts";
+import { type McCommand, readMcCall } from "./syntax.ts";
 
 const READY_POLL_MS = 500;
-const POLICY = { policy: "" };
 
-/** Turns one refusal into `undefined`. */
-function unless<Result>(code: string, result: Promise<Result>): Promise<Result | undefined> {
-  return result.catch((error) =>
-    error instanceof Refusal && error.code === code ? undefined : Promise.reject(error)
-  );
+type Command = (context: McContext) => Promise<number | void>;
+
+/** Runs a step, and returns its exit code, which is 1 for all failures. */
+async function attempt(context: McContext, step: Command): Promise<number> {
+  try {
+    return await step(context) ?? 0;
+  } catch (error) {
+    if (!(error instanceof Failure)) throw error;
+    const { message } = error;
+    if (context.options.has("json")) {
+      await report(context, "", { status: "error", error: { message } });
+    } else await context.process.stderr.write(`mc: ${message}\n`);
+    return 1;
+  }
 }
 
-function bucketOf(process: Process, path: string): Remote {
-  const remote = Remote.require(process, path);
-  if (remote.bucket === "") throw new Failure(`${path} names no bucket`);
-  return remote;
+/** Returns a command that goes on to its next operand after a failure. */
+function forEachPath(run: (context: McContext, path: string) => Promise<void>): Command {
+  return async (context) => {
+    let exitCode = 0;
+    for (const path of context.operands) {
+      exitCode |= await attempt(context, () => run(context, path));
+    }
+    return exitCode;
+  };
 }
 
-async function setAlias(process: Process, { operands, options }: McCall): Promise<void> {
-  const [name, url, accessKey = "", secretKey = ""] = operands as [string, string, ...string[]];
+async function setAlias(context: McContext): Promise<void> {
+  const { process, operands: [name = "", url = "", accessKey = "", secretKey = ""], options } =
+    context;
   const alias = aliasOf(url, accessKey, secretKey);
 
   // Scripts repeat this command until the server is up.
-  if (!options.has("api") && accessKey !== "") await new Remote(process, alias).send("HEAD");
+  if (!options.has("api") && accessKey !== "") {
+    await unless("AccessDenied", new Remote(process, alias).send("GET"));
+  }
   saveAlias(process, name, alias);
-  await process.stdout.write(`Added ${name}.\n`);
+  await report(context, `Added ${name}.`, { alias: name });
 }
 
-async function ready(process: Process, { operands }: McCall): Promise<void> {
-  const { guest, signal, stdout } = process;
-  const server = Remote.require(process, operands[0]!);
+async function listAliases(context: McContext): Promise<void> {
+  const { process, operands } = context;
+  for (const name of operands.length > 0 ? operands : savedAliases(process).keys()) {
+    const alias = findAlias(process, name);
+    if (alias === undefined) throw new Failure(`there is no alias ${name}`);
+    const URL = `http://${alias.host}:${alias.port}`;
+    await report(context, `${name}\n  URL       : ${URL}`, { alias: name, URL });
+  }
+}
+
+async function removeAlias(context: McContext): Promise<void> {
+  const { process, operands: [name = ""] } = context;
+  // The original has these from the start.
+  const isPreset = ["gcs", "local", "play", "s3"].includes(name);
+  if (!isPreset && !findAlias(process, name)) throw new Failure(`there is no alias ${name}`);
+
+  saveAlias(process, name, undefined);
+  await report(context, `Removed ${name}.`, { alias: name });
+}
+
+async function ready(context: McContext): Promise<void> {
+  const { process, operands: [name = ""], options } = context;
+  const { guest, signal } = process;
+  const server = Remote.require(process, name);
   for (;;) {
     try {
       await server.send("HEAD");
@@ -45,139 +84,106 @@ async function ready(process: Process, { operands }: McCall): Promise<void> {
     } catch (error) {
       // A server that refuses the credentials is up all the same.
       if (error instanceof Refusal) break;
-      if (!(error instanceof Failure) || guest.ports.length > 0) throw error;
+      if (!(error instanceof Failure) || guest.ports.length > 0 || options.has("count")) {
+        throw error;
+      }
     }
     await sleep(READY_POLL_MS, { signal });
     signal.throwIfAborted();
   }
-  await stdout.write(`The cluster '${operands[0]}' is ready\n`);
+
+  const text = context.command === "ping" ? `${name} status=ok` : `The cluster '${name}' is ready`;
+  await report(context, text, { healthy: true });
 }
 
-async function enableVersioning(
-  process: Process,
-  { operands }: Pick<McCall, "operands">,
-): Promise<void> {
-  const body = "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>";
-  await bucketOf(process, operands[0]!).at("").send("PUT", { query: { versioning: "" }, body });
+async function mb(context: McContext, path: string): Promise<void> {
+  const { process, options } = context;
+  const target = Remote.requireBucket(process, path);
+  const created = target.createBucket(options.get("region"));
+  const mayExist = options.has("ignore-existing") || target.key !== "";
+  await (mayExist ? unless("BucketAlreadyOwnedByYou", created) : created);
+
+  if (target.key !== "") await target.child("").send("PUT");
+  if (options.has("with-versioning")) await setVersioning(target.at(""), "Enabled");
+  await report(context, `Created the bucket ${path}.`, { bucket: path });
 }
 
-async function mb(process: Process, { operands, options }: McCall): Promise<void> {
-  const region = options.get("region")?.replace(/[<&]/g, "");
-  const location = `<LocationConstraint>${region}</LocationConstraint>`;
-  const body = region ? `<CreateBucketConfiguration>${location}</CreateBucketConfiguration>` : "";
+/** Returns the target of a removal, or all buckets if it is the server. */
+async function removalTargets({ process, options }: McContext, path: string): Promise<Remote[]> {
+  const target = Remote.require(process, path);
+  if (target.bucket !== "") return [target];
 
-  for (const path of operands) {
-    const target = bucketOf(process, path);
-    const created = target.at("").send("PUT", { body });
-    const mayExist = options.has("ignore-existing") || target.key !== "";
-    await (mayExist ? unless("BucketAlreadyOwnedByYou", created) : created);
-
-    if (target.key !== "") await target.at(target.key.replace(/\/?$/, "/")).send("PUT");
-    if (options.has("with-versioning")) await enableVersioning(process, { operands: [path] });
-    await process.stdout.write(`Created the bucket ${path}.\n`);
+  if (!options.has("dangerous") || !options.has("force")) {
+    throw new Failure(`${path} stands for all buckets, which needs --dangerous and --force`);
   }
+  return (await target.buckets()).map(({ key }) => target.child(key));
 }
 
-async function removeAll(target: Remote): Promise<void> {
-  for await (const object of target.list(true)) {
-    await target.at(object.key).send("DELETE");
-  }
-}
-
-async function rb(process: Process, { operands, options }: McCall): Promise<void> {
-  for (const path of operands) {
-    const bucket = bucketOf(process, path);
+async function rb(context: McContext, path: string): Promise<void> {
+  for (const bucket of await removalTargets(context, path)) {
     if (bucket.key !== "") throw new Failure(`${path} is not a bucket`);
-    if (options.has("force")) await removeAll(bucket);
-    await bucket.send("DELETE");
-  }
-}
-
-async function rm(process: Process, { operands, options }: McCall): Promise<void> {
-  const isRecursive = options.has("recursive");
-  if (isRecursive && !options.has("force")) throw new Failure("--recursive needs --force");
-
-  for (const path of operands) {
-    const target = bucketOf(process, path);
-    if (isRecursive) await removeAll(target);
-    else if (target.key === "") throw new Failure(`${path} is a bucket, which needs --recursive`);
-    else await target.send("DELETE");
-  }
-}
-
-async function setAnonymous(process: Process, { operands }: McCall): Promise<void> {
-  const [level, path] = operands as [string, string];
-  if (!ANONYMOUS_LEVELS.includes(level)) {
-    throw new Failure(`the level must be one of ${ANONYMOUS_LEVELS.join(", ")}`);
-  }
-  const target = bucketOf(process, path);
-  const bucket = target.at("");
-
-  const before = await unless("NoSuchBucketPolicy", bucket.send("GET", { query: POLICY }));
-  const body = withAnonymousLevel(before, target.bucket, target.key.replace(/\*$/, ""), level);
-  await bucket.send(body === undefined ? "DELETE" : "PUT", { query: POLICY, body: body ?? "" });
-  await process.stdout.write(`Anonymous access to ${path} is ${level}.\n`);
-}
-
-async function setPolicy(process: Process, { operands }: McCall): Promise<void> {
-  const [file, path] = operands as [string, string];
-  const body = decode(process.files.read(file));
-  await bucketOf(process, path).at("").send("PUT", { query: POLICY, body });
-}
-
-async function ls(process: Process, { operands, options }: McCall): Promise<void> {
-  const print = (time = "", size = "0", name = "") =>
-    process.stdout.write(
-      `[${time.slice(0, 19).replace("T", " ")} UTC] ${size.padStart(6)}B ${name}\n`,
-    );
-
-  for (const path of operands) {
-    const target = Remote.require(process, path);
-    if (target.bucket === "") {
-      const root = parseXml(await target.send("GET"), "ListAllMyBucketsResult");
-      for (const bucket of root.child("Buckets")!.children) {
-        await print(bucket.textOf("CreationDate"), "0", `${bucket.textOf("Name")}/`);
+    if (context.options.has("force")) {
+      if (await bucket.head() === undefined) continue;
+      for (const { key, versionId } of await Array.fromAsync(bucket.versions())) {
+        await bucket.at(key).remove(versionId);
       }
+    }
+
+    await bucket.send("DELETE");
+    await report(context, `Removed the bucket ${bucket.name}.`, { bucket: bucket.name });
+  }
+}
+
+async function rm(context: McContext, path: string): Promise<void> {
+  const { options } = context;
+  const isRecursive = options.has("recursive");
+  const hasVersions = options.has("versions");
+  if ((isRecursive || hasVersions) && !options.has("force")) {
+    throw new Failure("--recursive and --versions need --force");
+  }
+
+  for (const target of await removalTargets(context, path)) {
+    const remove = async (key: string, versionId?: string) => {
+      await target.at(key).remove(versionId);
+      await report(context, `Removed ${target.bucket}/${key}.`, { key });
+    };
+    if (!isRecursive && !hasVersions) {
+      if (await target.head() === undefined) throw new Failure(`${path} does not exist`);
+      await remove(target.key);
       continue;
     }
 
-    const folderLength = target.key.lastIndexOf("/") + 1;
-    for await (const entry of target.list(options.has("recursive"))) {
-      const name = entry.key;
-      await print(entry.time, String(entry.sizeBytes), name.slice(folderLength));
+    const entries = await Array.fromAsync(hasVersions ? target.versions() : target.list(true));
+    for (const { key, versionId } of entries) {
+      if (isRecursive || key === target.key) await remove(key, versionId);
     }
   }
 }
 
-async function stat(process: Process, { operands }: McCall): Promise<void> {
-  for (const path of operands) {
-    await Remote.require(process, path).send("HEAD");
-    await process.stdout.write(`Name: ${path}\n`);
-  }
-}
-
-type Run = (process: Process, call: McCall) => void | Promise<void>;
-
-const COMMANDS: Readonly<Record<McCommand, readonly [leastOperands: number, run: Run]>> = {
-  setAlias: [2, setAlias],
-  removeAlias: [1, (process, { operands }) => saveAlias(process, operands[0]!, undefined)],
-  setAnonymous: [2, setAnonymous],
-  setPolicy: [2, setPolicy],
-  enableVersioning: [1, enableVersioning],
-  cat: [1, cat],
-  cp: [2, cp],
-  ls: [1, ls],
-  mb: [1, mb],
-  mirror: [2, mirror],
-  rb: [1, rb],
-  ready: [1, ready],
-  rm: [1, rm],
-  stat: [1, stat],
+const COMMANDS: Readonly<Record<McCommand, Command>> = {
+  ...ADMIN_COMMANDS,
+  ...SETTING_COMMANDS,
+  "--version": (context) => report(context, "mc version groundwork"),
+  "alias ls": listAliases,
+  "alias rm": removeAlias,
+  "alias set": setAlias,
+  cat,
+  cp,
+  du: forEachPath(du),
+  find: forEachPath(find),
+  ls: forEachPath(ls),
+  mb: forEachPath(mb),
+  mirror,
+  mv: cp,
+  ping: ready,
+  pipe,
+  rb: forEachPath(rb),
+  ready,
+  rm: forEachPath(rm),
+  stat: forEachPath(stat),
 };
 
-export const mc: Program = async (process) => {
+export const mc: Program = (process) => {
   const call = readMcCall(process.args);
-  const [leastOperands, run] = COMMANDS[call.command];
-  if (call.operands.length < leastOperands) throw new Failure("too few arguments");
-  await run(process, call);
+  return attempt({ ...call, process }, COMMANDS[call.command]);
 };
