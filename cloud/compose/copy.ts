@@ -27,7 +27,7 @@ export async function copy(invocation: Invocation, source: string, target: strin
   const [from, to] = [source, target].map((word) => IN_SERVICE.exec(word)?.groups);
   if (!from === !to) throw new UsageError("Exactly one of the two paths must be SERVICE:PATH.");
   const { service = "", path = "" } = (from ?? to)!;
-  const surroundings = await surroundingsOf(invocation, service);
+  const surroundings = await surroundingsOf(invocation, service, { isForFiles: true });
   const guest = guestOf(() => surroundings);
   const inside = posix.resolve("/", path);
   const file = guest.pathOf(inside)!;

@@ -204,7 +204,7 @@ export async function remove(
       .map(({ spec }) => spec);
 
     if (specs.length === 0) console.error("No stopped containers");
-    else if (await confirm(specs.map(({ name }) => name))) {
+    else if (target.isDryRun || await confirm(specs.map(({ name }) => name))) {
       const services = specs.map(({ service }) => service!);
       await operations.remove({ ...plainRemoval(target, storages), services }, caller);
     }
@@ -233,7 +233,10 @@ export async function down(
   const doomed = [...dataMountsOf(emptied, storages), ...mounted]
     .filter(({ storage }) => storage.type === "volume" && !storage.isExternal);
   const strangers = findStrangers(target, doomed);
-  if (strangers.folders.length > 0 && !flags.yes && !await confirmStrangers(strangers)) return 1;
+  if (target.isDryRun) strangers.sentences.forEach((sentence) => console.error(sentence));
+  else if (strangers.folders.length > 0 && !flags.yes && !await confirmStrangers(strangers)) {
+    return 1;
+  }
 
   return await withHost(target, "change", async (operations, { signal }) => {
     let hasStopped = false;

@@ -86,17 +86,18 @@ async function commandToRun(
   return command === ownCommand ? [...usual] : [...entrypoint ?? usualEntrypoint, ...words];
 }
 
-/** Returns what the programs in a running service's container can reach. */
+/** Returns what the programs in a service's container can reach. It must run, unless `isForFiles`. */
 export async function surroundingsOf(
   invocation: Invocation,
   service: string,
+  options: { isForFiles?: boolean } = {},
 ): Promise<Surroundings> {
   const target = openExisting(invocation);
   if (await findImage(target, service) === undefined) throw notRunningHere(service);
 
   let surroundings: Surroundings | undefined;
   await withHost(target, "look", async (operations, caller) => {
-    const request = { project: target.name, service };
+    const request = { project: target.name, service, ...options };
     surroundings = await operations.surroundings(request, caller).catch((cause) => {
       const runsOutside = target.temporaryHost &&
         runningProjects().some(({ name }) => name === target.name);

@@ -5,7 +5,7 @@ import process from "node:process";
 import { commandLine } from "../../_internal/cli/command_name.ts";
 import { withStopSignal } from "../../_internal/platform.ts";
 import { ComposeError } from "../compose_file/compose_error.ts";
-import { type Project, projectOf } from "../compose_file/project.ts";
+import { projectOf } from "../compose_file/project.ts";
 import type { VolumeMount } from "../host/container_spec.ts";
 import {
   connectToHost,
@@ -25,26 +25,37 @@ import { readOrigin } from "../host/project_index.ts";
 import type { ServeEngine } from "../host/project_stack.ts";
 import { readRecords, tryReadRecords } from "../host/records.ts";
 import { type Behaviour, type BehaviourFlags, readBehaviour } from "./compose_variables.ts";
-import { findOtherProject, findProjectFolder, nameOf, openProject } from "./folders.ts";
+import {
+  findOtherProject,
+  findProjectFolder,
+  nameOf,
+  type OpenProject,
+  openProject,
+} from "./folders.ts";
 import type { ProjectArguments } from "./options.ts";
 import { ServiceGraph } from "./service_graph.ts";
 import { place, type Placement } from "./store.ts";
 import { readTreatAs, type TreatAs } from "./treat_as.ts";
 
-/** A URL, since Deno reads all that a literal `import()` leads to before the program starts. */
+/** URLs, since Deno reads all that a literal `import()` leads to before the program starts. */
+const DRY_RUN = new URL("./dry_run.ts", import.meta.url);
 const FOLDER_HOST = new URL("./folder_host.ts", import.meta.url);
+
+const dryRun = (): Promise<typeof import("./dry_run.ts")> => import(DRY_RUN.href);
 
 /** How a command was called. */
 export interface Invocation {
   readonly options: ProjectArguments;
   /** Whether it is a short form such as `groundwork up`, and not one of `groundwork compose`. */
   readonly isShort: boolean;
+  /** Whether it only tells what it would do. */
+  readonly isDryRun?: boolean;
   readonly flags?: BehaviourFlags;
 }
 
 /** The project of a command. */
 export interface Target extends Invocation, Placement {
-  readonly project: Project;
+  readonly project: OpenProject;
   readonly graph: ServiceGraph;
   readonly behaviour: Behaviour;
   readonly treatAs: TreatAs;
@@ -172,7 +183,7 @@ function targetOf(invocation: Invocation, found: Found, needsFiles: boolean): Ta
 
 /** Returns a caller that shows notes, and under `compose` also what happens to each container. */
 export function callerOf(
-  { isShort, lastLines, behaviour: { progress } }: Target,
+  { isShort, isDryRun, lastLines, behaviour: { progress } }: Target,
   signal: AbortSignal,
   show: (event: ProjectEvent) => void = () => {},
 ): Caller {
@@ -183,7 +194,9 @@ export function callerOf(
       else if (event.type === "note") console.error(event.text);
       if (event.type === "change" && !isShort && progress !== "none") {
         const line = ` ${event.subject ?? "Container"} ${event.name} ${event.word}`;
-        console[progress === "stdout" ? "log" : "error"](line);
+        console[progress === "stdout" ? "log" : "error"](
+          isDryRun ? ` DRY-RUN MODE - ${line}` : line,
+        );
       }
       show(event);
     },
@@ -213,8 +226,12 @@ export function withHost(
   need: Need,
   work: (operations: ProjectOperations, caller: Caller) => Promise<number | void>,
 ): Promise<number> {
-  const placed: Work = async (operations, signal) => {
-    const exitCode = await work(operations, callerOf(target, signal)).catch(
+  const placed: Work = async (host, signal) => {
+    const caller = callerOf(target, signal);
+    const operations = target.isDryRun
+      ? await (await dryRun()).beginDryRun(target, host, caller)
+      : host;
+    const exitCode = await work(operations, caller).catch(
       (cause: ServiceFailure) => {
         if (!target.graph.names.includes(cause.service!)) throw cause;
         const place = target.graph.fieldOf(cause.service!).place();
@@ -225,7 +242,9 @@ export function withHost(
     return exitCode ?? 0;
   };
   return target.temporaryHost === undefined
-    ? import(FOLDER_HOST.href).then(({ withFolderHost }) => withFolderHost(target, need, placed))
+    ? import(FOLDER_HOST.href).then(({ withFolderHost }) =>
+      withFolderHost(target, target.isDryRun ? "look" : need, placed)
+    )
     : withTemporaryHost(target.temporaryHost, placed);
 }
 

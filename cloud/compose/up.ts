@@ -1,5 +1,6 @@
 /** `up`: gives each wanted service a container that matches the file, and starts it. */
-import { existsSync } from "node:fs";
+import { existsSync, mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join, posix } from "node:path";
 import { readNumber, UsageError } from "../../_internal/cli/command_line.ts";
 import type { Given } from "../../_internal/cli/commands.ts";
@@ -43,6 +44,7 @@ import { linePrinter } from "./show.ts";
 import { prepareStore, warnOfHiddenData } from "./store.ts";
 import { checkoutOf, findStrangers } from "./strangers.ts";
 import { readTreatAs } from "./treat_as.ts";
+import { readDevSetUp } from "./workflows/dev_container.ts";
 
 type UpGiven = Given<typeof UP_OPTIONS>;
 
@@ -59,9 +61,14 @@ export async function planServices(
   target: Target,
   options: SelectOptions & Pick<PlanOptions, "mayBeSkipped">,
 ): Promise<{ plan: Plan; specs: ContainerSpec[] }> {
-  const { project, name, folder, treatAs, behaviour } = target;
+  const { project, name, folder, treatAs, behaviour, isDryRun } = target;
+  // A plan writes out the file's `configs`, which running containers have mounted.
+  const scratch = isDryRun ? mkdtempSync(join(tmpdir(), "groundwork-dry-")) : join(folder, "files");
+  using cleanUp = new DisposableStack();
+  if (isDryRun) cleanUp.defer(() => rmSync(scratch, { recursive: true, force: true }));
+
   const plan = await withDiskAdvice(folder, () => {
-    prepareStore(target);
+    if (!isDryRun) prepareStore(target);
     const set = selectServices(project, { ...target.options, ...options });
     // A service's ports are reserved whether it starts now or not.
     const ports = set.services.flatMap((service) => service.ports());
@@ -71,7 +78,7 @@ export async function planServices(
       project: name,
       separator: behaviour.separator,
       reservedPorts: ports.flatMap(({ published }) => published ?? []),
-      scratch: join(folder, "files"),
+      scratch,
       checkServer: (server, { servers }) => refuseConflicts(target, server, servers),
     });
   });
@@ -282,6 +289,14 @@ async function attach(
   return views.find(({ spec }) => spec.service === (from ?? first))?.exitCode ?? 0;
 }
 
+/** Chooses the services that a dev container starts beside itself, as `run` does, and says so. */
+function selectForDevContainer({ project, options }: Target): Parameters<typeof planServices>[1] {
+  if (project.devContainer === undefined) return {};
+  console.error(`Using the services of the dev container in ${project.devContainer.file}.`);
+  const { services } = readDevSetUp(project.devContainer, project, options.profiles);
+  return { services, withoutDependencies: true, mayBeSkipped: true };
+}
+
 /** Runs `up`, and returns the exit code. */
 export async function up(
   invocation: Invocation,
@@ -303,13 +318,14 @@ export async function up(
     services: words,
     withoutDependencies: flags["no-deps"],
     allowShell: flags["allow-shell"],
+    ...words.length === 0 && selectForDevContainer(target),
   });
   const request = requestOf(target, given, specs);
-  const isDetached = flags.detach || flags.wait || flags["no-start"];
+  const isDetached = flags.detach || flags.wait || flags["no-start"] || target.isDryRun;
   if (!isShort) describeOmissions(plan, flags.verbose).forEach((line) => console.error(line));
   checkExit(given, plan);
 
-  if (target.temporaryHost === undefined) {
+  if (target.temporaryHost === undefined && !target.isDryRun) {
     warnOfHiddenData(target);
     await noteSharing(target, specs);
   }

@@ -48,10 +48,13 @@ const show = (): Promise<typeof import("../compose/show.ts")> => import(SHOW.hre
 const COMPOSE_VERSION = "2.40.0";
 const SERVICES = { usage: "[SERVICE...]", words: [0, Infinity] } as const;
 const STATES = ["running", "exited", "created", "paused", "restarting", "removing", "dead"];
+/** The commands that `--dry-run` cannot pretend. The arguments of the first two may be a program's. */
+const WITHOUT_DRY_RUN = ["exec", "run", "cp", "fork", "wait", "logs"];
 
 /** The options before the command. Those without help are about Compose's own output. */
 const GLOBAL_OPTIONS = {
   ...PROJECT_OPTIONS,
+  "--dry-run": "Show what would happen, and change nothing.",
   "--ansi <when>": null,
   "--no-ansi": null,
   "--progress <type>": null,
@@ -123,7 +126,8 @@ export const COMMANDS: Group<Invocation> = {
   summary: "Run the commands of Docker Compose on groundwork's own servers.",
   details:
     `These options stand before the command: -f FILE, -p NAME, --profile NAME, --env-file FILE and
---project-directory FOLDER. Services with other images are skipped, and named on standard error.`,
+--project-directory FOLDER. Services with other images are skipped, and named on standard error.
+With --dry-run, a command shows what it would do, and changes nothing.`,
   commands: {
     up: command<Invocation, typeof UP_OPTIONS>({
       ...SERVICES,
@@ -260,7 +264,7 @@ export const COMMANDS: Group<Invocation> = {
       },
     }),
     cp: command({
-      summary: "Copy a file or a folder to or from a running service.",
+      summary: "Copy a file or a folder to or from a service.",
       usage: "[SERVICE:]SOURCE [SERVICE:]TARGET",
       words: [2, 2],
       options: { "-L, --follow-link": null, "-a, --archive": null, "--all": null },
@@ -395,6 +399,19 @@ export const COMMANDS: Group<Invocation> = {
   },
 };
 
+/** As in Compose, `--dry-run` may also stand after the command. */
+function takeDryRun(
+  { words, flags }: Given<typeof GLOBAL_OPTIONS>,
+): { words: string[]; isDryRun: boolean } {
+  if (WITHOUT_DRY_RUN.includes(words[0]!)) {
+    if (flags["dry-run"]) throw new UsageError(`--dry-run is not supported for ${words[0]}.`);
+    return { words, isDryRun: false };
+  }
+
+  const others = words.filter((word) => word !== "--dry-run");
+  return { words: others, isDryRun: flags["dry-run"] || others.length < words.length };
+}
+
 /** Runs the command line as this process's program, and returns the exit code. */
 export function runProgram(args: readonly string[]): Promise<number> {
   return runCommand(() => {
@@ -409,6 +426,9 @@ export function runProgram(args: readonly string[]): Promise<number> {
     };
     if (given === "help") return runCommands(COMMANDS, ["--help"], invocation);
     const isVersion = !isRead || given.flags["show-version"];
-    return runCommands(COMMANDS, isVersion ? ["version"] : given.words, invocation);
+    if (isVersion) return runCommands(COMMANDS, ["version"], invocation);
+
+    const { words, isDryRun } = takeDryRun(given);
+    return runCommands(COMMANDS, words, { ...invocation, isDryRun });
   });
 }

@@ -135,9 +135,9 @@ export interface ProjectOperations {
    * has.
    */
   logs(request: LogsRequest, caller: Caller): Promise<string | undefined>;
-  /** Returns what a program in a service's running container can reach. */
+  /** Returns what a program in a service's container can reach. It must run, unless `isForFiles`. */
   surroundings(
-    request: { project: string; service: string },
+    request: { project: string; service: string; isForFiles?: boolean },
     caller: Caller,
   ): Promise<Surroundings>;
   /** Returns the containers that a new one of the project could reach. */

@@ -47,13 +47,21 @@ function outlineOf({ server }: ContainerSpec): string {
   return JSON.stringify(settings.filter(([name]) => !FIRST_START_SETTING.test(name)));
 }
 
-function mustRecreate(old: ContainerSpec, spec: ContainerSpec, request: UpRequest): boolean {
+/** Tells whether an `up` gives a service a new container. */
+export function mustRecreate(old: ContainerSpec, spec: ContainerSpec, request: UpRequest): boolean {
   if (request.forced.includes(spec.service!)) return true;
   if (request.recreatesFor === "nothing") return false;
   // Each checkout of a project has its own mounted folders.
   return old.compose?.digest !== spec.compose?.digest ||
     old.server?.storage.path !== spec.server?.storage.path ||
     request.recreatesFor === "files" && outlineOf(old) !== outlineOf(spec);
+}
+
+/** Returns the services that ask to restart when this one gets a new container. */
+export function followersOf({ service }: ContainerSpec, { specs }: UpRequest): ContainerSpec[] {
+  return specs.filter(({ compose }) =>
+    compose?.dependsOn.some(({ name, restart }) => restart && name === service)
+  );
 }
 
 function ownerOf(project: string, service: string): Owner {
@@ -263,9 +271,12 @@ export class Projects implements ProjectOperations {
     return firstToEnd;
   }
 
-  surroundings({ project, service }: { project: string; service: string }): Promise<Surroundings> {
+  surroundings(
+    { project, service, isForFiles }: Parameters<ProjectOperations["surroundings"]>[0],
+  ): Promise<Surroundings> {
     const [container] = this.#select({ project, services: [service] });
     return Promise.try(() => {
+      if (container !== undefined && isForFiles) return container.surroundings();
       if (container?.state !== "running") {
         throw new HostError("conflict", `service "${service}" is not running`);
       }
@@ -385,9 +396,7 @@ export class Projects implements ProjectOperations {
     }
 
     // Those that ask to restart with it start again with the others.
-    const followers = request.specs.filter(({ compose }) =>
-      old && compose?.dependsOn.some(({ name, restart }) => restart && name === spec.service)
-    );
+    const followers = old ? followersOf(spec, request) : [];
     const services = followers.map(({ service }) => service!);
     for (const follower of this.#select({ project: request.project, services })) {
       await follower.stop();

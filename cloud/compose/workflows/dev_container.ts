@@ -58,14 +58,18 @@ function readVariables(
 }
 
 /** @throws {ComposeError} If it names a service that its Compose files lack. */
-export function readDevSetUp(container: DevContainer, project: Project): DevSetUp {
+export function readDevSetUp(
+  container: DevContainer,
+  project: Project,
+  profiles?: readonly string[],
+): DevSetUp {
   const { config, file: shown } = container;
   const [own] = textsOf(config["service"]);
   if (own === undefined) {
     throw new ComposeError("invalid_argument", `${shown}: "service" is missing`);
   }
 
-  const graph = new ServiceGraph(project);
+  const graph = new ServiceGraph(project, profiles);
   const named = textsOf(config["runServices"]);
   const roots = [...graph.select([own]), ...graph.select(named)];
   const services = graph.withDependencies(roots).filter((name) => name !== own);
