@@ -204,6 +204,7 @@ export function inputOf(service: Service, image: ServiceImage): ContainerInput {
 
   return {
     name,
+    hostnames: () => service.hostnames(),
     place,
     reference: known?.reference ?? referenceOf(imageText),
     ports,

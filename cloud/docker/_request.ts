@@ -168,6 +168,7 @@ function inputOf(
   }));
   return {
     name: Name,
+    hostnames: () => addressOf(request).hostnames,
     place,
     reference: known.reference,
     ports: published.map(({ target, port }) => (

@@ -153,6 +153,11 @@ export class Container {
     this.mounts = new Mounts(input, scratch);
   }
 
+  /** Returns its names in its networks. */
+  hostnames(): readonly string[] {
+    return this.#input.hostnames();
+  }
+
   /** Returns the first of some variables that is not empty, or the text of the file in its `NAME_FILE`. */
   variable(...names: string[]): string | undefined {
     return this.#first(names, false);

@@ -40,6 +40,8 @@ export interface ContainerInput {
   readonly mounts: readonly Mounted[];
   /** The folders that its Dockerfile makes. */
   readonly folders?: readonly string[] | undefined;
+  /** Returns its names in its networks. */
+  hostnames(): readonly string[];
   /** Returns the words of the entry point and the command. */
   command(): string[];
   readonly commandPlace: Place;

@@ -16,6 +16,7 @@ export interface Flavor {
   readonly takesTypeOfFile: boolean;
   /** Whether an anonymous read may have parameters such as `response-content-type`. */
   readonly hasAnonymousOverrides: boolean;
+  readonly hasAnonymousForms: boolean;
   readonly expiresUrls: boolean;
   /** Whether lifecycle rules delete anything. Otherwise they only set `x-amz-expiration`. */
   readonly expiresObjects: boolean;
@@ -44,6 +45,7 @@ const AMAZON: Flavor = {
   existingBucket: "accept",
   takesTypeOfFile: false,
   hasAnonymousOverrides: false,
+  hasAnonymousForms: true,
   expiresUrls: true,
   expiresObjects: true,
   hasUploadRules: true,
@@ -64,6 +66,7 @@ export const FLAVORS: Readonly<Record<S3Flavor, Flavor>> = {
     existingBucket: "refuse",
     takesTypeOfFile: true,
     hasAnonymousOverrides: true,
+    hasAnonymousForms: false,
     hasUploadRules: false,
     access: "minio",
     refusedSettings: ["cors", "publicAccessBlock"],

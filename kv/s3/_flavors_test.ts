@@ -15,11 +15,15 @@ function policyOf(Effect: string, resource = "box/*"): string {
   return JSON.stringify({ Version: "2012-10-17", Statement });
 }
 
-async function uploadForm(s3: TestS3): Promise<string | null> {
+function newForm(): FormData {
   const form = new FormData();
   form.set("key", "form");
   form.set("file", new Blob(["x"], { type: "image/png" }));
-  await s3.send("POST /box", form);
+  return form;
+}
+
+async function uploadForm(s3: TestS3): Promise<string | null> {
+  await s3.send("POST /box", newForm());
   return (await s3.send("GET /box/form")).headers.get("content-type");
 }
 
@@ -40,6 +44,12 @@ const CASES: [name: string, ask: (s3: TestS3) => Promise<unknown>, answers: unkn
   ["BUCKET.DOMAIN", (s3) => s3.read("http://box.s3.test/a"), ["x", "x", "x", "NoSuchBucket"]],
   ["an existing bucket", async (s3) => (await s3.send("PUT /box")).status, [200, 409, 200, 409]],
   ["a form's type", uploadForm, [BINARY, "image/png", BINARY, BINARY]],
+  ["an unsigned form", async (s3) => (await s3.anonymous("POST /box", newForm())).status, [
+    403,
+    400,
+    403,
+    403,
+  ]],
   ["an expired URL", useExpiredUrl, [403, 403, 403, 200]],
   ["a policy without objects", (s3) => s3.outcome("PUT /box?policy", policyOf("Allow", "box")), [
     "MalformedPolicy",

@@ -42,6 +42,9 @@ async function store(call: Call, form: Form, file: MultipartPart): Promise<Versi
   form.set("key", key).set("bucket", call.bucketName);
 
   authenticateForm(call, form);
+  if (!call.isOwner && !call.account && !call.settings.flavor.hasAnonymousForms) {
+    throw new S3Error("AuthorizationQueryParametersError", "A form must be signed.");
+  }
   const sizes = form.has("policy") ? checkPostPolicy(form, call.store.clock.now()) : ANY_SIZE;
   authorize(call, "s3:PutObject", call.bucket(), { key: call.key });
   refuseMissingFeatures(form);

@@ -1,4 +1,5 @@
 /** The commands of `mc` for the settings of a bucket: `anonymous`, `cors`, `ilm`, `tag` and `version`. */
+import { randomBytes } from "node:crypto";
 import { tryParseJson } from "../../../_internal/is_json.ts";
 import { isRecord } from "../../../_internal/records.ts";
 import {
@@ -14,6 +15,9 @@ import { Failure } from "../errors.ts";
 import { fromXml, toXml } from "./_documents.ts";
 import { type McContext, report } from "./_output.ts";
 import { Remote, unless } from "./_remote.ts";
+
+const RULE_ID_LENGTH = 20;
+const LETTERS = "abcdefghijklmnopqrstuvwxyz";
 
 const CORS = { cors: "" };
 const LIFECYCLE = { lifecycle: "" };
@@ -135,9 +139,14 @@ function unlessEmpty(members: Rule): Rule | undefined {
   return Object.values(members).some((value) => value !== undefined) ? members : undefined;
 }
 
+/** It has no digits, since scripts search the list of rules for a number of days. */
+function newRuleId(): string {
+  return Array.from(randomBytes(RULE_ID_LENGTH), (byte) => LETTERS[byte % LETTERS.length]).join("");
+}
+
 async function addRule(context: McContext): Promise<void> {
   const { options } = context;
-  const ID = options.get("id") ?? crypto.randomUUID();
+  const ID = options.get("id") ?? newRuleId();
   const Prefix = options.get("prefix") ?? (targetOf(context).key || undefined);
   const Tags = tagsOf(options.get("tags"));
   const removesMarkers = options.has("expire-delete-marker") ||

@@ -67,7 +67,7 @@ async function removeAlias(context: McContext): Promise<void> {
   const { process, operands: [name = ""] } = context;
   // The original has these from the start.
   const isPreset = ["gcs", "local", "play", "s3"].includes(name);
-  if (!isPreset && !findAlias(process, name)) throw new Failure(`there is no alias ${name}`);
+  if (!isPreset && !Remote.find(process, name)) throw new Failure(`there is no alias ${name}`);
 
   saveAlias(process, name, undefined);
   await report(context, `Removed ${name}.`, { alias: name });

@@ -14,7 +14,7 @@ import { DEFAULT_KEY } from "./definition.ts";
 import { HOOK_STAGES, isBucketFolder, RUSTFS_CONSOLE } from "./image_settings.ts";
 
 /** These images let every page in. While anyone can know their credentials, only local pages get in here. */
-const LOCAL_PAGES = ["localhost", "*.localhost", "127.0.0.1"]
+const LOCAL_PAGES = ["localhost", "*.localhost", "127.0.0.1", "[::1]"]
   .flatMap((host) => [`http://${host}`, `https://${host}`])
   .flatMap((origin) => [origin, `${origin}:*`]);
 
@@ -160,6 +160,12 @@ function readMinio(container: Container): Reading {
   const named = container.isBitnami ? listOf(container.variable("MINIO_DEFAULT_BUCKETS")) : [];
   const origins = container.variable("MINIO_API_CORS_ALLOW_ORIGIN");
   const isGuessable = [DEFAULT_KEY, BITNAMI_LOGIN[1]].includes(login.secretKey);
+  if (isGuessable && !origins) {
+    container.notes.add(
+      "its password is well known, so only web pages on localhost may call it; " +
+        "for others, set MINIO_ROOT_PASSWORD or MINIO_API_CORS_ALLOW_ORIGIN",
+    );
+  }
   const printsHelp = container.repository === "minio/minio" && container.args.length === 0 &&
     container.tag !== "edge-cicd";
   return {
@@ -171,9 +177,10 @@ function readMinio(container: Container): Reading {
       ...login,
       buckets: [...new Set([...named, ...bucketsFromFolders(container, bucketFolder)])],
       region: container.variable("MINIO_SITE_REGION", "MINIO_REGION", "MINIO_REGION_NAME"),
-      domains: [container.name, ...listOf(container.variable("MINIO_DOMAIN"))],
+      hostnames: container.hostnames(),
+      domains: listOf(container.variable("MINIO_DOMAIN")),
       allowedOrigins: origins ? listOf(origins) : isGuessable ? LOCAL_PAGES : ["*"],
-      existingBucket: "refuse",
+      flavor: "minio",
     },
   };
 }
@@ -241,6 +248,7 @@ function readRustFs(container: Container): Reading {
       secretKey: setting("secret-key") ?? RUSTFS_KEY,
       buckets: [...new Set(bucketsFromFolders(container, bucketFolder))],
       region: setting("region"),
+      hostnames: container.hostnames(),
       domains: [container.name, ...domains],
       allowedOrigins: listOf(container.variable("RUSTFS_CORS_ALLOWED_ORIGINS")),
     },
@@ -287,9 +295,9 @@ const S3MOCK: Image = {
         anyCredentials: true,
         buckets: listOf(s3MockSetting(container, "INITIAL_BUCKETS", "initialBuckets")),
         region: s3MockSetting(container, "REGION", "COM_ADOBE_TESTING_S3MOCK_REGION"),
-        domains: [container.name],
+        hostnames: container.hostnames(),
         allowedOrigins: LOCAL_PAGES,
-        existingBucket: "refuse",
+        flavor: "s3mock",
       },
     };
   },
@@ -359,7 +367,7 @@ function readLocalStack(container: Container): Reading {
   else checkVariables(container, LOCALSTACK_VARIABLES);
 
   const host = container.variable("LOCALSTACK_HOST", "HOSTNAME_EXTERNAL")?.replace(/:\d+$/, "");
-  const names = [container.name, host ?? []].flat();
+  const names = [...container.hostnames(), host ?? []].flat();
   return {
     port: portOf(container.variable("GATEWAY_LISTEN")) ?? container.integer("EDGE_PORT") ??
       LOCALSTACK_PORT,
@@ -370,6 +378,7 @@ function readLocalStack(container: Container): Reading {
     settings: {
       anyCredentials: true,
       region: container.variable("AWS_DEFAULT_REGION", "DEFAULT_REGION"),
+      flavor: "localstack",
       domains: names.flatMap((name) => [name, `s3.${name}`]),
       allowedOrigins: listOf(container.variable("EXTRA_CORS_ALLOWED_ORIGINS")),
     },

@@ -50,6 +50,27 @@ Deno.test("each image gives its port, its login and its buckets", async () => {
   }
 });
 
+Deno.test("each image selects its flavor", async () => {
+  const images = {
+    minio: MINIO,
+    s3mock: "image: adobe/s3mock",
+    localstack: "image: 'localstack/localstack:s3-latest'",
+  };
+  for (const [flavor, keys] of Object.entries(images)) {
+    assertEquals((await serverOf(keys)).settings["flavor"], flavor);
+  }
+});
+
+Deno.test("MinIO answers to its aliases, and says when it keeps web pages out", async () => {
+  const { settings } = await serverOf(`${MINIO}, networks: { default: { aliases: [files.test] } }`);
+  assertEquals([settings["hostnames"], settings["domains"]], [["one", "files.test"], []]);
+
+  const hasNote = async (variable: string) =>
+    (await serverOf(`${MINIO}, environment: [${variable}]`)).notes.join().includes("web pages");
+  assertEquals(await hasNote("MINIO_ROOT_PASSWORD=minioadmin"), true);
+  assertEquals(await hasNote("MINIO_ROOT_PASSWORD=long-enough"), false);
+});
+
 Deno.test("a setting of MinIO that clients would miss stops the start", async () => {
   const cases: [keys: string, message: string][] = [
     [`${MINIO}, environment: [MINIO_NOTIFY_WEBHOOK_ENABLE_A=on]`, "MINIO_NOTIFY_WEBHOOK_ENABLE_A"],

@@ -172,6 +172,7 @@ export function s3Page(running: () => RunningS3 | undefined): ConsolePage {
           try {
             const s3 = running();
             if (s3 === undefined) throw new HttpError(503, "The object store is not running.");
+            await s3.handler.expire();
             return await answer(s3, c, queryOf(c));
           } catch (error) {
             if (!(error instanceof HttpError)) throw error;
