@@ -104,7 +104,8 @@ export async function createBucket(call: Call): Promise<Reply> {
   const existing = store.findBucket(name);
   const isRepeatable = !settings.refusesExistingBucket &&
     (region ?? settings.region) === DEFAULT_REGION;
-  if (existing !== undefined && !isRepeatable) {
+  const isForgotten = settings.flavor.startsEmpty && store.earlierBuckets.delete(name);
+  if (existing !== undefined && !isRepeatable && !isForgotten) {
     throw new S3Error("BucketAlreadyOwnedByYou", "The bucket exists, and you already own it.", {
       BucketName: name,
     });

@@ -12,6 +12,11 @@ export interface Flavor {
   /** Whether a key loses its leading slashes, and cannot have an empty segment, `.` or `..`. */
   readonly hasPathKeys: boolean;
   readonly existingBucket: "accept" | "refuse";
+  /**
+   * Whether the original forgets its buckets when it stops. Scripts then create them at each start, so
+   * here a bucket of an earlier run may be created once more.
+   */
+  readonly startsEmpty: boolean;
   /** Whether a form without the field `Content-Type` gives the object the type of its file. */
   readonly takesTypeOfFile: boolean;
   /** Whether an anonymous read may have parameters such as `response-content-type`. */
@@ -43,6 +48,7 @@ const AMAZON: Flavor = {
   hasBucketsBelow: () => true,
   hasPathKeys: false,
   existingBucket: "accept",
+  startsEmpty: false,
   takesTypeOfFile: false,
   hasAnonymousOverrides: false,
   hasAnonymousForms: true,
@@ -77,6 +83,7 @@ export const FLAVORS: Readonly<Record<S3Flavor, Flavor>> = {
     ...AMAZON,
     title: "LocalStack",
     hasBucketsBelow: (domain) => domain.startsWith("s3."),
+    startsEmpty: true,
     expiresObjects: false,
     access: "none",
     inertSettings: ["encryption", "ownershipControls", "publicAccessBlock"],
@@ -86,6 +93,7 @@ export const FLAVORS: Readonly<Record<S3Flavor, Flavor>> = {
     title: "S3Mock",
     hasBucketsBelow: () => false,
     existingBucket: "refuse",
+    startsEmpty: true,
     expiresUrls: false,
     access: "none",
     refusedSettings: ["acl", "cors", "policy", "publicAccessBlock", "tagging"],

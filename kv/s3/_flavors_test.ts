@@ -1,5 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { ManualClock } from "../../_internal/manual_clock.ts";
+import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { systemClock } from "../../_internal/time.ts";
 import { CREDENTIALS, TestS3 } from "./_test_client.ts";
 import { FLAVOR_NAMES } from "./options.ts";
@@ -73,6 +74,16 @@ Deno.test("each flavor follows its own rules", async () => {
     for (const [name, ask, answers] of CASES) {
       assertEquals(await ask(s3), answers[index], `${flavor}: ${name}`);
     }
+  }
+});
+
+Deno.test("as LocalStack, a bucket of an earlier run can be created once more", async () => {
+  using folder = temporaryFolder();
+  const options = { flavor: "localstack", region: "eu-west-1" } as const;
+  for (const run of ["first", "second"]) {
+    await using s3 = await TestS3.open(options, folder.path);
+    assertEquals(await s3.outcome("PUT /new"), 200, run);
+    assertEquals(await s3.outcome("PUT /new"), "BucketAlreadyOwnedByYou", run);
   }
 });
 

@@ -60,6 +60,8 @@ export class ObjectStore implements AsyncDisposable {
   /** The index, which listings read. */
   readonly db: Database;
   readonly clock: Clock;
+  /** The buckets that the folder had when it was opened, until they are created again. */
+  readonly earlierBuckets: Set<string> = new Set();
   readonly #contents: Contents;
   #lastUploadOrder = 0;
 
@@ -83,6 +85,7 @@ export class ObjectStore implements AsyncDisposable {
     const { db, blobs, unused } = await openFolder(folder, fileSystem, log);
     const store = new ObjectStore(db, blobs, options);
     for (const id of unused) store.#contents.discard(id);
+    for (const { name } of store.buckets()) store.earlierBuckets.add(name);
     return store;
   }
 

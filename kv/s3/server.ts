@@ -28,7 +28,7 @@ const POLICY = { guards: ["password", "dataDir"], aliases: { secretKey: "passwor
 const RULES: OptionRules<S3ServerOptions> = { ...S3_RULES, ...LISTEN_RULES, dataDir: "file" };
 
 /**
- * An object store with the API of Amazon S3, for one account.
+ * An object store with the API of Amazon S3.
  *
  * @example
  * ```ts
