@@ -86,7 +86,7 @@ export async function dryRun(argv: readonly string[], filesystem: Filesystem): P
     (error) => error instanceof Unsupported ? error.message : Promise.reject(error),
   );
   const lateFile = hasWaited
-    ? UNREAD_FILE.exec(decode(errors.bytes()))?.groups!["path"]
+    ? UNREAD_FILE.exec(decode(errors.bytes()))?.groups?.["path"]
     : undefined;
   return { calls, written: files.inMemory(), folders: files.foldersInMemory(), lateFile, problem };
 }

@@ -6,7 +6,7 @@ import { messageOf } from "../../_internal/message_of.ts";
 import { deadline, systemClock, timeoutSignal } from "../../_internal/time.ts";
 import type { Endpoint, Guest } from "../exec/guest.ts";
 import type { SetUpScript } from "../exec/set_up_script.ts";
-import type { ServerScript } from "../images/container.ts";
+import type { HookState, ServerScript } from "../images/container.ts";
 import type { ContainerLog } from "./container_log.ts";
 import type { Surroundings } from "./surroundings.ts";
 
@@ -29,11 +29,6 @@ const POLL_MS = 50;
 /** The time that Docker gives a container to stop. */
 const SHUTDOWN_MS = 10_000;
 const MAX_REASON_LENGTH = 200;
-
-/** The state of an init hook, in LocalStack's words. */
-export interface HookState extends NonNullable<ServerScript["hook"]> {
-  readonly state: "UNKNOWN" | "RUNNING" | "SUCCESSFUL" | "ERROR";
-}
 
 /** The parts of a container that its scripts need. */
 interface ScriptHome {

@@ -27,6 +27,11 @@ export interface ServerScript {
   readonly hook?: { readonly stage: string; readonly name: string };
 }
 
+/** The state of an init hook, in LocalStack's words. */
+export interface HookState extends NonNullable<ServerScript["hook"]> {
+  readonly state: "UNKNOWN" | "RUNNING" | "SUCCESSFUL" | "ERROR";
+}
+
 /** The server that an image would start in a container. */
 export interface Reading {
   readonly settings: Settings;

@@ -35,7 +35,7 @@ export async function openRedirect(
 ): Promise<Descriptors> {
   if (operator === "<<") return new Map([[descriptor, Input.of(target)]]);
   const isCopy = operator.endsWith("&") && /^(?:\d+|-)$/.test(target);
-  const number = isCopy ? target : DESCRIPTOR_FILE.exec(target)?.groups!["number"];
+  const number = isCopy ? target : DESCRIPTOR_FILE.exec(target)?.groups?.["number"];
   const original = number === undefined ? STANDARD_FILES.indexOf(target) : Number(number);
 
   let stream: Input | Output | undefined;

@@ -47,7 +47,7 @@ export class FolderBuckets {
   around(next: Handler): Handler {
     const { store } = this.#s3;
     return async (request, info) => {
-      const name = /^\w+:\/\/[^/]*\/(?<name>[^/?]*)/.exec(request.url)?.groups!["name"] ?? "";
+      const name = /^\w+:\/\/[^/]*\/(?<name>[^/?]*)/.exec(request.url)?.groups?.["name"] ?? "";
       if (store.findBucket(name) === undefined) await this.update();
       else if (request.method === "DELETE" && !this.#creations.has(name)) await this.update();
 

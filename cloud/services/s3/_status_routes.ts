@@ -1,7 +1,7 @@
 /** The routes at which LocalStack and RustFS say that they are ready. */
 import { existsSync, readFileSync } from "node:fs";
 import type { Handler } from "../../../web/server/mod.ts";
-import type { HookState } from "../../host/set_up.ts";
+import type { HookState } from "../../images/container.ts";
 import { HOOK_STAGES, type ImageSettings } from "./image_settings.ts";
 
 const STATUS_URL = /^\w+:\/\/[^/]*(?<path>\/(?:health|_localstack\/)[\w/]*?)\/?(?:\?reload)?$/;
@@ -55,7 +55,7 @@ export function withStatusRoutes(
 
   return (request, info) => {
     const { url, method, headers } = request;
-    const path = STATUS_URL.exec(url)?.groups!["path"];
+    const path = STATUS_URL.exec(url)?.groups?.["path"];
     const isProbe = path && (method === "GET" || method === "HEAD") &&
       !headers.has("authorization");
     const body = isProbe ? bodyAt(path) : undefined;
