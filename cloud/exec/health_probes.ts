@@ -44,7 +44,6 @@ const PROBES: readonly Probe[] = [
   { program: /^promtool$/, args: /\bcheck (?:healthy|ready)\b/, output: "SUCCESS" },
   { program: /^loki$/, args: /(?:^| )--?(?:health|version)\b/ },
   { program: /^mailpit$/, args: /^readyz\b/ },
-  { program: /^awslocal$/, args: /^s3(?: ls|api list-buckets)$/ },
   { program: /^healthcheck$/, args: /^$/ },
 ];
 

@@ -53,7 +53,7 @@ function stateOf(attempt: Attempt | undefined): HookState["state"] {
 }
 
 function shorten(message: string): string {
-  return message.trim().split("\n")[0]!.slice(0, MAX_REASON_LENGTH).replace(/\.$/, "");
+  return message.trim().split("\n")[0]!.slice(0, MAX_REASON_LENGTH).replace(/\.+$/, "");
 }
 
 /** Returns the end of a sentence about what a script has left undone, if anything. */

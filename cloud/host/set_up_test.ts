@@ -162,14 +162,14 @@ Deno.test("LocalStack runs its hooks in their order, and reports their states", 
     image: localstack/localstack:s3-latest
     ports: [4566]
     volumes: [./init:/etc/localstack/init, ./out:/out]
-    healthcheck: { test: "awslocal s3 ls s3://one", retries: 1 }`,
+    healthcheck: { test: "awslocal s3 ls | grep one", retries: 1 }`,
     {
-      "init/boot.d/z.sh": "echo one > /tmp/name",
+      "init/boot.d/z.sh": "set -u; echo one > $HOME/name",
       "init/ready.d/a/last.sh":
         `${status}/init/ready | jq .completed | awslocal s3 cp - s3://one/early`,
       "init/ready.d/b.py": "import boto3",
       "init/ready.d/c.sh":
-        "set -e\r\nawslocal sqs create-queue\r\nawslocal s3 mb s3://$(cat /tmp/name)\r\n",
+        "set -e\r\nawslocal sqs create-queue\r\nawslocal s3 mb s3://$(cat /root/name)\r\n",
       "init/ready.d/cors.json": "{}",
       "init/shutdown.d/save.sh": "awslocal s3 cp s3://one/early /out/early",
     },

@@ -8,6 +8,13 @@ import { applyOptions } from "./options.ts";
 import { parseScript } from "./parser.ts";
 import { Scope } from "./scope.ts";
 
+/** Every container has these, and its scripts use them under `set -u`. */
+const CONTAINER_VARIABLES = {
+  HOME: "/root",
+  HOSTNAME: "localhost",
+  PATH: "/usr/local/bin:/usr/bin:/bin",
+};
+
 /** Runs each command as soon as its lines are complete. A command that fails does not end the shell. */
 async function interact(shell: Shell, { stdin, stderr, signal }: Process): Promise<number> {
   for (let text = "";;) {
@@ -28,6 +35,12 @@ async function interact(shell: Shell, { stdin, stderr, signal }: Process): Promi
 
 export const sh: Program = async (process) => {
   const scope = new Scope(process.files, process.env);
+  if (process.isDryRun || process.activity) {
+    for (const [name, value] of Object.entries(CONTAINER_VARIABLES)) {
+      scope.set(name, scope.get(name) ?? value);
+    }
+  }
+
   const { rest, letters } = applyOptions(process.args, scope.options, "cils");
   scope.name = process.name;
   if (process.name !== "bash" && !process.guest.isAlpine) {
