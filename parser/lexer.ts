@@ -1,7 +1,7 @@
 import { checkOptions } from "../_internal/options.ts";
 import { POLICY } from "./_options.ts";
 import { LexerDefinitionError, parsePattern } from "./_lexer_pattern.ts";
-import { buildTable, type DfaTable, wideClass } from "./regexp/internal.ts";
+import { buildTable, type DfaTable, type RegexpNode, wideClass } from "./regexp/internal.ts";
 export { LexerDefinitionError } from "./_lexer_pattern.ts";
 
 /** One row of a {@linkcode Lexer}'s table. Give exactly one of `pattern` and `literal`. */
@@ -10,9 +10,9 @@ export interface TokenRule<K extends string = string> {
   readonly name: K;
   /**
    * A regular pattern in ECMAScript's notation with the flag `u`: literals, `.`, sets, `\d \w \s \p{…}`, groups, `|` and
-   * repetition. Anchors, look-around, lazy repetition and back-references are refused.
+   * repetition. Anchors, look-around, lazy repetition and back-references are refused. A `RegExp` gives its source and its flag `i`.
    */
-  readonly pattern?: string;
+  readonly pattern?: string | RegExp;
   /** Text that stands for exactly itself. */
   readonly literal?: string;
   /** Match letters in either case, as SQL and Pascal do with their keywords. */
@@ -33,6 +33,8 @@ export interface LexerOptions {
   maxModeDepth?: number;
   /** Compile the table when it is first used instead of in the constructor; errors in it are then thrown on first use. Default false. */
   lazy?: boolean;
+  /** Accept rules that can never match, such as a keyword after the rule for names. Default false. */
+  allowUnreachable?: boolean;
 }
 
 /** Kind of a run of characters that no rule matches. */
@@ -111,22 +113,24 @@ export class Lexer<K extends string = string> {
   readonly #kinds: ReadonlyMap<string, number>;
   readonly #rules: readonly TokenRule<K>[];
   readonly #maxModeDepth: number;
+  readonly #allowUnreachable: boolean;
   #compiled: Table | undefined;
 
   /**
    * Compiles the table.
    *
-   * @throws {LexerDefinitionError} If a pattern is malformed, matches the empty text, names an unknown mode, or the table
+   * @throws {LexerDefinitionError} If a pattern is malformed, matches the empty text, can never match, names an unknown mode, or the table
    * needs more than 20,000 states.
    */
   constructor(rules: readonly TokenRule<K>[], options: LexerOptions = {}) {
     options = checkOptions(
       "Lexer",
       options,
-      { maxModeDepth: "nonNegative", lazy: "boolean" },
+      { maxModeDepth: "nonNegative", lazy: "boolean", allowUnreachable: "boolean" },
       POLICY,
     );
     this.#maxModeDepth = options.maxModeDepth ?? 10_000;
+    this.#allowUnreachable = options.allowUnreachable ?? false;
     const names = ["error", "end"];
     const kinds = new Map<string, number>();
     for (const { name } of rules) {
@@ -137,7 +141,7 @@ export class Lexer<K extends string = string> {
     this.names = names;
     this.#kinds = kinds;
     this.#rules = rules;
-    if (options.lazy !== true) this.#compiled = compile(rules, kinds);
+    if (options.lazy !== true) this.#compiled = compile(rules, kinds, this.#allowUnreachable);
   }
 
   /** Number of a kind; a rule's own, where its name is `error` or `end`. @throws {TypeError} If there is none. */
@@ -160,7 +164,7 @@ export class Lexer<K extends string = string> {
    */
   tokenize(text: string, skipped?: TokenBuffer): TokenBuffer {
     const tokens = new TokenBuffer();
-    const table = this.#compiled ??= compile(this.#rules, this.#kinds);
+    const table = this.#compiled ??= compile(this.#rules, this.#kinds, this.#allowUnreachable);
     const { classOf, classCount, next, accept, starts } = table.automaton;
     const { kindOf, flags } = table;
     const length = text.length;
@@ -249,7 +253,74 @@ const RULE_NAMES: ReadonlySet<string> = new Set(
   ["name", "pattern", "literal", "ignoreCase", "skip", "modes", "push", "pop"],
 );
 
-function compile(rules: readonly TokenRule[], kinds: ReadonlyMap<string, number>): Table {
+/** A rule in one of its modes. */
+interface Entry {
+  readonly rule: TokenRule;
+  readonly pattern: RegexpNode;
+  /** The number of the mode. */
+  readonly start: number;
+}
+
+function patternOf({ name, pattern, literal, ignoreCase }: TokenRule): RegexpNode {
+  const refusal = (reason: string) =>
+    new LexerDefinitionError(`Cannot read the rule '${name}': ${reason}`);
+  if ((pattern === undefined) === (literal === undefined)) {
+    throw refusal("give a pattern or a literal");
+  }
+
+  if (pattern instanceof RegExp) {
+    // The other flags do not change what a regular pattern matches.
+    const flag = /[sv]/.exec(pattern.flags)?.[0];
+    if (flag !== undefined) throw refusal(`the flag '${flag}' is not supported`);
+    return parsePattern(pattern.source, false, pattern.ignoreCase || ignoreCase);
+  }
+
+  const text = literal ?? pattern;
+  if (typeof text !== "string") {
+    throw refusal("a literal must be a string, and a pattern a string or a RegExp");
+  }
+  return parsePattern(text, literal !== undefined, ignoreCase);
+}
+
+function automatonOf(entries: readonly Entry[], modeCount: number): DfaTable {
+  return buildTable(entries, modeCount, (maxStates) => {
+    throw new LexerDefinitionError(`Cannot compile the rules: over ${maxStates} states`);
+  });
+}
+
+/** The rules that win for some text. */
+function winnersOf(entries: readonly Entry[], automaton: DfaTable): Set<TokenRule | undefined> {
+  return new Set(Array.from(automaton.accept, (index) => entries[index]?.rule));
+}
+
+/** Refuses a rule that can never match, unless it only repeats earlier rules of its own name. */
+function checkReachable(entries: readonly Entry[], automaton: DfaTable): void {
+  const entered = new Set(["main", ...entries.map(({ rule }) => rule.push)]);
+  const winners = winnersOf(entries, automaton);
+  for (const { rule } of entries) {
+    const refusal = (reason: string) =>
+      new LexerDefinitionError(
+        `Cannot use the rule '${rule.name}': it can never match, since ${reason}`,
+      );
+    if (rule.modes?.every((mode) => !entered.has(mode))) {
+      throw refusal(`no rule enters the mode '${rule.modes[0]}'`);
+    }
+    if (winners.has(rule)) continue;
+
+    const namesakes = entries.filter((entry) => entry.rule.name === rule.name);
+    if (winnersOf(namesakes, automatonOf(namesakes, automaton.starts.length)).has(rule)) {
+      throw refusal(
+        `earlier rules match all of ${rule.literal ?? rule.pattern}; list it before them`,
+      );
+    }
+  }
+}
+
+function compile(
+  rules: readonly TokenRule[],
+  kinds: ReadonlyMap<string, number>,
+  allowUnreachable: boolean,
+): Table {
   const modes = new Map<string, number>([["main", 0]]);
   for (const rule of rules) {
     const unknown = Object.keys(rule).find((name) => !RULE_NAMES.has(name));
@@ -260,22 +331,14 @@ function compile(rules: readonly TokenRule[], kinds: ReadonlyMap<string, number>
   }
 
   const flat = rules.flatMap((rule) => {
-    const { pattern, literal } = rule;
-    if ((pattern === undefined) === (literal === undefined)) {
-      throw new LexerDefinitionError(
-        `Cannot read the rule '${rule.name}': give a pattern or a literal`,
-      );
-    }
-    const parsed = parsePattern(literal ?? pattern!, literal !== undefined, rule.ignoreCase);
+    const parsed = patternOf(rule);
     return (rule.modes ?? ["main"]).map((mode) => ({
       rule,
       pattern: parsed,
       start: modes.get(mode)!,
     }));
   });
-  const automaton = buildTable(flat, modes.size, (maxStates) => {
-    throw new LexerDefinitionError(`Cannot compile the rules: over ${maxStates} states`);
-  });
+  const automaton = automatonOf(flat, modes.size);
   const kindOf = Uint16Array.from(flat, (entry) => kinds.get(entry.rule.name)!);
   const flags = Uint8Array.from(
     flat,
@@ -300,6 +363,7 @@ function compile(rules: readonly TokenRule[], kinds: ReadonlyMap<string, number>
       );
     }
   }
+  if (!allowUnreachable) checkReachable(flat, automaton);
   return { automaton, kindOf, flags, push, pop };
 }
 

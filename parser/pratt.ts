@@ -116,7 +116,7 @@ interface Frame<K extends string, N> {
  *   postfix: { "!": { power: 50, build: (a) => `(${a}!)` } },
  *   groups: { "(": { close: ")", build: ([a]) => a } },
  * });
- * assertEquals(parser.parse(stream), "((-(2 ^ (3 ^ 2))) + ((4!) * (5 - 6)))");
+ * assertEquals(parser.parseAll(stream), "((-(2 ^ (3 ^ 2))) + ((4!) * (5 - 6)))");
  * ```
  */
 export class PrattParser<K extends string, N> {
@@ -184,6 +184,15 @@ export class PrattParser<K extends string, N> {
     this.#calls = table(grammar.calls, "behind", true);
     this.#maxDepth = options.maxDepth ?? 1_000_000;
     this.#expected = options.expected ?? "an expression";
+  }
+
+  /**
+   * Parses the rest of the text as one expression. Returns undefined if a token is left over or the text has any other error;
+   * `stream.diagnostics` then has the reasons. O(tokens).
+   */
+  parseAll(stream: TokenStream<K>): N | undefined {
+    const value = this.parse(stream);
+    return value !== undefined && stream.expectEnd() ? value : undefined;
   }
 
   /**

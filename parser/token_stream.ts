@@ -196,6 +196,13 @@ export class TokenStream<K extends string = string> {
     return false;
   }
 
+  /** Reports a token that is left over. Returns whether the whole text was read without an error. */
+  expectEnd(): boolean {
+    if (!this.atEnd) this.unexpected("the end of the input");
+    return !this.panicking && this.suppressed === 0 &&
+      this.diagnostics.every(({ severity }) => severity !== "error");
+  }
+
   /** Reports `expected …, found …` at the current token. */
   unexpected(expected: string, details: ErrorDetails = {}): void {
     const found = this.atEnd ? "the end of the input" : describeText(this.text());

@@ -75,6 +75,8 @@ function isSchema(value: unknown): value is Schema {
 export class SchemaDocuments {
   /** Whether any schema asks what its neighbours have looked at. */
   usesUnevaluated = false;
+  /** Whether any schema has a `default`. */
+  usesDefaults = false;
   readonly root: Resource;
   readonly #documents: ReadonlyMap<string, unknown>;
   readonly #resources = new Map<string, Resource>();
@@ -204,6 +206,7 @@ export class SchemaDocuments {
       }
       for (const [keyword, value] of Object.entries(schema)) {
         if (keyword.startsWith("unevaluated")) this.usesUnevaluated = true;
+        if (keyword === "default") this.usesDefaults = true;
         for (const inner of schemasOf(keyword, value)) {
           if (isSchema(inner) && typeof inner === "object") pending.push([inner, resource]);
         }

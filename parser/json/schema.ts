@@ -2,6 +2,7 @@ import { checkOptions, either } from "../../_internal/options.ts";
 import type { StandardSchema } from "../../_internal/standard_schema.ts";
 import { POLICY } from "../internal.ts";
 import { decimalOf, isNumeric, type Numeric } from "./_decimal.ts";
+import { Defaults } from "./_schema_defaults.ts";
 import { METASCHEMAS, SCHEMA_2020_12 } from "./_schema_meta.ts";
 import {
   JsonSchemaError,
@@ -35,27 +36,47 @@ export interface SchemaIssue {
 /** The keys that an object's schema requires. */
 type RequiredKeys<Source> = Source extends { required: readonly (infer Key)[] } ? Key : never;
 
+/** The keys that are certain to be there; with `Filled`, also those with a default. */
+type PresentKeys<Source, Members, Filled> =
+  | RequiredKeys<Source>
+  | (Filled extends true ? {
+      [Key in keyof Members]: Members[Key] extends { default: NonNullable<unknown> } ? Key : never;
+    }[keyof Members]
+    : never);
+
 /** The types of `type` by their names. */
-interface Types<Source> {
+interface Types<Source, Filled> {
   string: string;
   number: number;
   integer: number;
   boolean: boolean;
   null: null;
-  array: Source extends { items: infer Item } ? Instance<Item>[] : unknown[];
+  array: Source extends { items: infer Item } ? Instance<Item, Filled>[] : unknown[];
   object: Source extends { properties: infer Members } ?
-      & { [Key in keyof Members & RequiredKeys<Source>]: Instance<Members[Key]> }
-      & { [Key in Exclude<keyof Members, RequiredKeys<Source>>]?: Instance<Members[Key]> }
+      & {
+        [Key in keyof Members & PresentKeys<Source, Members, Filled>]: Instance<
+          Members[Key],
+          Filled
+        >;
+      }
+      & {
+        [Key in Exclude<keyof Members, PresentKeys<Source, Members, Filled>>]?: Instance<
+          Members[Key],
+          Filled
+        >;
+      }
     : Record<string, unknown>;
 }
 
-/** The type of the values that satisfy a schema. */
-type Instance<Source> = Source extends { const: infer Value } ? Value
+/** The type of the values that satisfy a schema; with `Filled`, after its defaults are added. */
+type Instance<Source, Filled = false> = Source extends { const: infer Value } ? Value
   : Source extends { enum: readonly (infer Value)[] } ? Value
-  : Source extends { type: infer Type }
-    ? Types<Source>[(Type extends readonly (infer Name)[] ? Name : Type) & keyof Types<Source>]
+  : Source extends { type: infer Type } ? Types<
+      Source,
+      Filled
+    >[(Type extends readonly (infer Name)[] ? Name : Type) & keyof Types<Source, Filled>]
   : Source extends { anyOf: readonly (infer One)[] } | { oneOf: readonly (infer One)[] }
-    ? Instance<One>
+    ? Instance<One, Filled>
   : unknown;
 
 const MAX_DEPTH = 1_000;
@@ -77,7 +98,10 @@ const MAX_ISSUES = 100;
  * ]);
  * ```
  */
-export class JsonSchema<Value = unknown> {
+export class JsonSchema<Value = unknown, Output = Value> {
+  /** Exists for the type checker only. */
+  declare readonly "~valid": Value;
+  #addsDefaults = false;
   readonly #documents: SchemaDocuments;
   readonly #patterns = new Map<string, RegExp>();
 
@@ -110,20 +134,27 @@ export class JsonSchema<Value = unknown> {
 
   /**
    * Reads a schema that is written out in the program, and infers the type of its values from `type`, `properties`, `required`,
-   * `items`, `enum`, `const`, `anyOf` and `oneOf`. @throws {JsonSchemaError} As the constructor.
+   * `items`, `enum`, `const`, `anyOf` and `oneOf`. As a Standard Schema, it adds the `default` of each absent property to a
+   * copy of a valid value.
+   *
+   * @throws {JsonSchemaError} As the constructor.
    */
-  static typed<const Source extends object>(schema: Source): JsonSchema<Instance<Source>> {
-    return new JsonSchema(schema);
+  static typed<const Source extends object>(
+    schema: Source,
+  ): JsonSchema<Instance<Source>, Instance<Source, true>> {
+    const typed = new JsonSchema<never>(schema);
+    typed.#addsDefaults = true;
+    return typed;
   }
 
   /** The schema as a Standard Schema, which `validate()` of `web` and the services of `rpc` take. */
-  get "~standard"(): StandardSchema<Value>["~standard"] {
+  get "~standard"(): StandardSchema<Value, Output>["~standard"] {
     const { root } = this.#documents.root;
     const source = () => typeof root === "object" ? root : root ? {} : { not: {} };
     const validate = (value: unknown) => {
       const issues = this.validate(value)
         .map(({ path, message }) => ({ message, path: new JsonPointer(path).tokens }));
-      return issues.length > 0 ? { issues } : { value: value as Value };
+      return issues.length > 0 ? { issues } : { value: this.#withDefaults(value) as Output };
     };
     const jsonSchema = { input: source, output: source };
     return { version: 1, vendor: "groundwork", validate, jsonSchema };
@@ -139,6 +170,15 @@ export class JsonSchema<Value = unknown> {
     const issues: SchemaIssue[] = [];
     this.#run(value, issues);
     return issues.slice(0, MAX_ISSUES);
+  }
+
+  #withDefaults(value: unknown): unknown {
+    if (!this.#addsDefaults || !this.#documents.usesDefaults) return value;
+
+    const evaluation = new Evaluation(this.#documents, this.#patterns, undefined);
+    const satisfies = (schema: Schema, part: unknown) =>
+      evaluation.apply(schema, part, undefined) !== undefined;
+    return new Defaults(this.#documents, satisfies).add(this.#documents.root.root, value);
   }
 
   #run(value: unknown, issues: SchemaIssue[] | undefined): boolean {

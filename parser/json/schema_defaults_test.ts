@@ -1,0 +1,37 @@
+import { assertEquals } from "@std/assert";
+import { JsonSchema } from "./mod.ts";
+
+const PAGE = { type: "object", properties: { size: { type: "integer", default: 20 } } } as const;
+
+const check = (schema: JsonSchema, value: unknown) => schema["~standard"].validate(value);
+
+Deno.test("`JsonSchema.typed()` adds defaults to a copy of the value", () => {
+  const filled = { size: 20 };
+  const cases: [schema: object, input: unknown, output: unknown][] = [
+    [PAGE, {}, filled],
+    [PAGE, { size: 0 }, { size: 0 }],
+    [{ prefixItems: [true], items: PAGE }, [{}, {}], [{}, filled]],
+    [{ properties: { page: PAGE } }, {}, {}],
+    [{ properties: { page: { ...PAGE, default: {} } } }, {}, { page: filled }],
+    [{ allOf: [{ $ref: "#/$defs/page" }], $defs: { page: PAGE } }, {}, filled],
+    [{ properties: { size: { $ref: "#/$defs/n" } }, $defs: { n: { default: 20 } } }, {}, filled],
+    [{ oneOf: [{ required: ["a"], properties: { b: { default: 1 } } }, PAGE] }, {}, filled],
+    [{ properties: { name: { type: "string", default: null } } }, {}, {}],
+    [{ properties: { next: { $ref: "#", default: {} } } }, {}, { next: {} }],
+  ];
+  for (const [schema, input, value] of cases) {
+    const before = structuredClone(input);
+    assertEquals(check(JsonSchema.typed(schema), input), { value }, JSON.stringify(schema));
+    assertEquals(input, before);
+  }
+});
+
+Deno.test("Values do not share a default", () => {
+  const schema = JsonSchema.typed({ properties: { tags: { default: [] } } });
+  (check(schema, {}) as { value: { tags: string[] } }).value.tags.push("changed");
+  assertEquals(check(schema, {}), { value: { tags: [] } });
+});
+
+Deno.test("`new JsonSchema()` treats a default as an annotation", () => {
+  assertEquals(check(new JsonSchema(PAGE), {}), { value: {} });
+});
