@@ -32,11 +32,6 @@ export function includesMethod({ method }: Scope, asked: string): boolean {
   return method === "*" || method === asked || (method === "GET" && asked === "HEAD");
 }
 
-/** Whether a request is one for a passing route. */
-export function isInScope(route: PassingRoute, method: string, path: string): boolean {
-  return includesMethod(route, method) && route.matches(path) !== undefined;
-}
-
 /** The part of an application that groups register with. */
 export interface RouteTable {
   readonly router: Router<Endpoint>;

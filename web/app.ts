@@ -16,7 +16,7 @@ import {
   checkNotJoined,
   type Endpoint,
   entered,
-  isInScope,
+  includesMethod,
   pathMatcher,
   type RouteTable,
   withPath,
@@ -33,11 +33,18 @@ import { TrustedProxies } from "./_trusted_proxies.ts";
 import { Signer } from "./cookies.ts";
 import { type Log, logEntry } from "../_internal/log.ts";
 import { RouteGroup } from "./route_group.ts";
+import type { AllVariables, MiddlewareList } from "./route_types.ts";
 import { asLazyRequest } from "./server/http1_request.ts";
 import { finishUpgrade } from "./websocket/deno_upgrade.ts";
 import { inflated } from "./_inflate.ts";
 import { toBodyError } from "./_body_error.ts";
-import { MalformedPathError, type RouteMatch, Router, type RouterOptions } from "./router.ts";
+import {
+  MalformedPathError,
+  type Params,
+  type RouteMatch,
+  Router,
+  type RouterOptions,
+} from "./router.ts";
 
 export type { Context };
 
@@ -194,6 +201,15 @@ export class App<Variables extends object = Record<string, unknown>, Base extend
   override use(...middleware: Middleware<Variables>[]): this;
   /** Adds middleware around the routes whose path matches a pattern. */
   override use(pattern: string, ...middleware: Middleware<Variables>[]): this;
+  /** Adds typed middleware. The result's handlers know its variables. */
+  override use<Added extends object[]>(
+    ...middleware: MiddlewareList<Added>
+  ): App<Variables & AllVariables<Added>, Base> & this;
+  /** Adds typed middleware for a pattern. The result's handlers know its variables. */
+  override use<Added extends object[]>(
+    pattern: string,
+    ...middleware: MiddlewareList<Added>
+  ): App<Variables & AllVariables<Added>, Base> & this;
   override use(first: string | Middleware<Variables>, ...rest: Middleware<Variables>[]): this {
     this.#fallback = undefined;
     return typeof first === "string" ? super.use(first, ...rest) : super.use(first, ...rest);
@@ -313,7 +329,9 @@ export class App<Variables extends object = Record<string, unknown>, Base extend
     path: string,
     redirect: "add" | "remove" | undefined,
   ): Response | Promise<Response> {
-    const context = new Context(this, request, info, {}, undefined, path);
+    // Filled below from the patterns whose middleware runs.
+    const params: Params = {};
+    const context = new Context(this, request, info, params, undefined, path);
     if (redirect !== undefined) {
       const handler: RouteHandler = (c) => c.redirect(toggleSlash(c.req.url, path, redirect), 308);
       return this.#run(compose(this.chainOfMiddleware(), handler), context);
@@ -324,52 +342,58 @@ export class App<Variables extends object = Record<string, unknown>, Base extend
     const wanted = isOptions ? request.headers.get("access-control-request-method") : null;
     const allowed: string[] = [];
     let isOnlyCaught = true;
-    let neighbour: Endpoint | undefined;
+    let neighbour: RouteMatch<Endpoint> | undefined;
     for (const method of this.#router.candidateMethods()) {
       const match = isWholeServer ? undefined : this.#router.match(method, path);
       if (match === undefined && !isWholeServer) continue;
       allowed.push(method);
       if (match === undefined || !CATCH_ALL.test(match.route.pattern)) isOnlyCaught = false;
       if (match !== undefined && (neighbour === undefined || method === wanted)) {
-        neighbour = match.route.value;
+        neighbour = match;
       }
     }
     // A route for every path says nothing of this one: `POST /typo` beside `GET /*` is not there.
     if ((allowed.length === 0 || (isOnlyCaught && !isOptions)) && !isWholeServer) {
-      return this.#run(this.#fallbackFor(request.method, path), context);
+      return this.#run(this.#fallbackFor(context), context);
     }
     if (!allowed.includes("OPTIONS")) allowed.push("OPTIONS");
     const allow = allowed.join(", ");
     const handler: RouteHandler = isOptions
       ? (c) => c.body(null, 204, { allow })
       : refuse(405, "Method Not Allowed", { allow });
-    const middleware = neighbour?.middleware ?? this.chainOfMiddleware();
-    return this.#run(
-      compose(this.#withPassing(middleware, request.method, path), handler),
-      context,
-    );
+    addParams(context, neighbour);
+    const middleware = neighbour?.route.value.middleware ?? this.chainOfMiddleware();
+    return this.#run(compose(this.#withPassing(middleware, context), handler), context);
   }
 
   /** The chain for a path without a route, with the middleware of the group that it is below. */
-  #fallbackFor(method: string, path: string): Chain {
+  #fallbackFor(context: Context): Chain {
+    let closest: RouteMatch<true> | undefined;
     let group: RouteTable["groups"][number] | undefined;
     for (const candidate of this.#table.groups) {
       const isCloser = candidate.prefix.length > (group?.prefix.length ?? 0);
-      if (isCloser && pathMatcher(`${candidate.prefix}/*`)(path) !== undefined) group = candidate;
+      const match = isCloser ? pathMatcher(`${candidate.prefix}/*`)(context.path) : undefined;
+      if (match === undefined) continue;
+      group = candidate;
+      closest = match;
     }
+    addParams(context, closest);
+
     const handler: RouteHandler = (c) => this.#notFoundHandler(c);
     if (group === undefined && this.#table.passing.length === 0) {
       return this.#fallback ??= compose(this.chainOfMiddleware(), handler);
     }
     const middleware = group?.middleware() ?? this.chainOfMiddleware();
-    return compose(this.#withPassing(middleware, method, path), handler);
+    return compose(this.#withPassing(middleware, context), handler);
   }
 
   /** Adds to some middleware that of the passing routes for a request, where it is not there yet. */
-  #withPassing(middleware: readonly Middleware[], method: string, path: string): Middleware[] {
+  #withPassing(middleware: readonly Middleware[], context: Context): Middleware[] {
     const all = [...middleware];
     for (const route of this.#table.passing) {
-      if (!isInScope(route, method, path)) continue;
+      const match = includesMethod(route, context.method) ? route.matches(context.path) : undefined;
+      if (match === undefined) continue;
+      addParams(context, match);
       all.push(...route.middleware.filter((entry) => !all.includes(entry)));
     }
     return all;
@@ -395,7 +419,7 @@ export class App<Variables extends object = Record<string, unknown>, Base extend
   }
 
   #finish(result: Response, context: Context): Response | Promise<Response> {
-    const response = context.accept(responseOf(context, result));
+    const response = context.handOver(context.accept(responseOf(context, result)));
     context.clearDeadline();
     if (response.status === 101 && !isMounted(context)) return finishUpgrade(context.req, response);
     return context.method === "HEAD" && response.body !== null ? headOf(response) : response;
@@ -422,6 +446,13 @@ function responseInError(error: unknown): Response | undefined {
     ? error.getResponse()
     : undefined;
   return response instanceof Response ? response : undefined;
+}
+
+/** Gives a request without a route the named parameters of a pattern whose middleware runs for it. */
+function addParams({ params }: Context, match: RouteMatch<unknown> | undefined): void {
+  for (const [name, value] of Object.entries(match?.params ?? {})) {
+    if (name !== "*" && !Object.hasOwn(params, name)) params[name] = value;
+  }
 }
 
 /** A pattern that takes every path. */

@@ -35,9 +35,11 @@ export type PatternsOf<Routes, Method extends string> = {
   [Key in keyof Routes]: Key extends `${Method} ${infer Pattern}` ? Pattern : never;
 }[keyof Routes];
 
-/** A value as it comes back from JSON: dates are text, functions are gone. */
+/** A value as it comes back from JSON: dates, bigints and bytes are text, functions are gone. */
 export type Jsonified<Value> = Value extends { toJSON(): infer Json } ? Jsonified<Json>
   : Value extends string | number | boolean | null ? Value
+  : Value extends bigint | Uint8Array ? string
+  : Value extends ReadonlyMap<unknown, unknown> | ReadonlySet<unknown> ? Record<never, never>
   : Value extends undefined | symbol | ((...args: never[]) => unknown) ? never
   : Value extends readonly unknown[] ? { -readonly [Index in keyof Value]: Jsonified<Value[Index]> }
   : Value extends object ? {

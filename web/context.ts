@@ -12,6 +12,8 @@ import {
 import type { ConnectionInfo } from "./handler.ts";
 import { contentDisposition } from "./content_disposition.ts";
 import { ownResponse } from "./_decoded_response.ts";
+import { DisconnectWatch, isOfDenoServe } from "./_disconnect.ts";
+import { jsonText } from "./_json_text.ts";
 import { markReported } from "./_logged_errors.ts";
 import { asLazyRequest, markReplacement } from "./server/http1_request.ts";
 import { linkRequest, middlewareParams } from "./_request_members.ts";
@@ -173,6 +175,7 @@ export class Context<
   #url: URL | undefined = undefined;
   #cookies: Map<string, string> | undefined = undefined;
   #deadline: Deadline | undefined = undefined;
+  #disconnect: DisconnectWatch | undefined = undefined;
   #status = 200;
   #failure: { readonly error: unknown } | undefined = undefined;
 
@@ -466,9 +469,9 @@ export class Context<
   }
 
   /**
-   * A response of JSON.
+   * A response of JSON. A `bigint` becomes a string of digits, and a `Uint8Array` Base64.
    *
-   * @throws {TypeError} If the value has no JSON form (`undefined`, a function, a cycle, a BigInt).
+   * @throws {TypeError} If the value has no JSON form (`undefined`, a function, a cycle).
    */
   json<Value>(
     value: Value,
@@ -486,7 +489,7 @@ export class Context<
     status?: StatusOrInit,
     headers?: ResponseHeaders,
   ): JsonResponse<Value> {
-    const text = JSON.stringify(value);
+    const text = jsonText(value);
     if (text === undefined) throw new TypeError("Cannot answer with JSON: the value has none");
     return bound(this).#answer(text, status, JSON_TYPE, headers) as JsonResponse<Value>;
   }
@@ -517,7 +520,11 @@ export class Context<
    * stopped when it is gone. A failure breaks the connection and goes to the log.
    */
   stream(source: StreamSource, status: number = this.#status, headers?: HeaderRecord): Response {
-    const body = bodyFromSource(source, this.#request.signal, this.#reporter());
+    const body = bodyFromSource(
+      source,
+      this.#clientSignal(),
+      this.#reporter(),
+    );
     return this.#answer(markStreaming(body), status, undefined, headers);
   }
 
@@ -547,7 +554,7 @@ export class Context<
   ): Response {
     const field = this.#request.headers.get("last-event-id");
     const lastEventId = field === null ? undefined : decodeLastEventId(field);
-    const { signal } = this.#request;
+    const signal = this.#clientSignal();
     const body = sseBody(
       source,
       lastEventId,
@@ -574,9 +581,22 @@ export class Context<
    * awaited on the request's behalf.
    */
   get signal(): AbortSignal {
-    return this.#deadline === undefined
-      ? this.#request.signal
-      : this.#deadline.signalWith(this.#request.signal);
+    const signal = this.#clientSignal();
+    return this.#deadline === undefined ? signal : this.#deadline.signalWith(signal);
+  }
+
+  #clientSignal(): AbortSignal {
+    if (!isOfDenoServe(this.info)) return this.#request.signal;
+    return (this.#disconnect ??= new DisconnectWatch()).signalOf(this.#request);
+  }
+
+  /**
+   * Returns the final response in the form to send; the application calls it.
+   *
+   * @internal
+   */
+  handOver(response: Response): Response {
+    return this.#disconnect === undefined ? response : this.#disconnect.watch(response);
   }
 
   /** When the response is due, in epoch milliseconds, or `undefined`. */

@@ -18,7 +18,13 @@ import { markReadsRest, readsRest, restOf, restOfPath, withRest } from "./_wildc
 import type { Context, Middleware, Next, RouteHandler } from "./context.ts";
 import type { ConnectionInfo } from "./handler.ts";
 import type { JoinedPathParams } from "./path_params.ts";
-import type { Joinable, JoinedRoutes, RouteMethod } from "./route_types.ts";
+import type {
+  AllVariables,
+  Joinable,
+  JoinedRoutes,
+  MiddlewareList,
+  RouteMethod,
+} from "./route_types.ts";
 import type { Params } from "./router.ts";
 import type { WebSocketConnection } from "./websocket/websocket_connection.ts";
 import { WebSocketAcceptor, type WebSocketServerOptions } from "./websocket/accept.ts";
@@ -159,6 +165,15 @@ export class RouteGroup<
   use(...middleware: Middleware<Variables>[]): this;
   /** Adds middleware around the routes whose path matches a pattern. */
   use(pattern: string, ...middleware: Middleware<Variables>[]): this;
+  /** Adds typed middleware. The result's handlers know its variables. */
+  use<Added extends object[]>(
+    ...middleware: MiddlewareList<Added>
+  ): RouteGroup<Prefix, Variables & AllVariables<Added>> & this;
+  /** Adds typed middleware for a pattern. The result's handlers know its variables. */
+  use<Added extends object[]>(
+    pattern: string,
+    ...middleware: MiddlewareList<Added>
+  ): RouteGroup<Prefix, Variables & AllVariables<Added>> & this;
   use(first: string | Middleware<Variables>, ...rest: Middleware<Variables>[]): this {
     // A list may be empty; a pattern without a guard is a mistake.
     if (first === undefined && rest.length === 0) return this;

@@ -60,6 +60,24 @@ export interface JoinedRoutes<Child, Prefix extends string> {
     : unknown;
 }
 
+/**
+ * A middleware for each set of variables.
+ *
+ * @internal
+ */
+export type MiddlewareList<Sets extends object[]> = {
+  [Index in keyof Sets]: Middleware<Sets[Index]>;
+};
+
+/**
+ * The variables of several middlewares together. An untyped middleware adds none.
+ *
+ * @internal
+ */
+export type AllVariables<Sets> = Sets extends [infer First, ...infer Rest]
+  ? (unknown extends First ? unknown : First) & AllVariables<Rest>
+  : unknown;
+
 /** Registers a route: a pattern, any middleware of its own, and the handler. */
 export interface RouteMethod<
   Prefix extends string,

@@ -1,3 +1,4 @@
+import { jsonText } from "./_json_text.ts";
 import { callerClock, type Timer } from "../_internal/time.ts";
 import { checkOptions, numeric, type OptionRules } from "../_internal/options.ts";
 import { bodyFrom, type BodyWriter, forEachUntilAborted } from "./body_writer.ts";
@@ -56,7 +57,7 @@ export function formatSseEvent(event: SseEvent): string {
     text += `retry: ${event.retryMs}\n`;
   }
   if (event.data !== undefined) {
-    const data = typeof event.data === "string" ? event.data : JSON.stringify(event.data);
+    const data = typeof event.data === "string" ? event.data : jsonText(event.data);
     if (data === undefined) throw new TypeError("Cannot send the event: its data has no JSON form");
     for (const line of data.split(LINE_BREAK)) text += `data: ${line}\n`;
   } else if (event.event !== undefined) {

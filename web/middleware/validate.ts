@@ -82,8 +82,13 @@ export interface RouteDescription extends RequestValidators {
   readonly deprecated?: boolean;
 }
 
-/** The values that become this type in JSON: a `Date` may stand for a string. */
-type Sendable<Json> = Json extends string ? string extends Json ? string | Date : Json
+/** The type of a response. Nothing validates it, so it gets no defaults from a `JsonSchema`. */
+type ResponseValue<Schema> = Schema extends { readonly "~valid": infer Value } ? Value
+  : ValidatorOutput<Schema>;
+
+/** The values that become this type in JSON: a `Date`, a `bigint` or bytes may stand for a string. */
+type Sendable<Json> = Json extends string
+  ? string extends Json ? string | Date | bigint | Uint8Array : Json
   : { readonly [Key in keyof Json]: Sendable<Json[Key]> };
 
 /**
@@ -93,7 +98,7 @@ type Sendable<Json> = Json extends string ? string extends Json ? string | Date 
  */
 type Declared<Schemas> = {
   [Status in keyof Schemas & number]: Schemas[Status] extends null ? never
-    : StatusResponse<ValidatorOutput<Schemas[Status]>, Status>;
+    : StatusResponse<ResponseValue<Schemas[Status]>, Status>;
 }[keyof Schemas & number];
 
 /** The statuses that a handler is refused unless its route declares them. */
@@ -112,10 +117,10 @@ type OtherStatus<Status, All extends number> = Status extends number
 type Allowed<Schemas> =
   | Response & { readonly "~json"?: never }
   // No response is of this type, but `c.json()` learns from it which literals not to widen.
-  | JsonResponse<Sendable<ValidatorOutput<Schemas[keyof Schemas]>>> & { readonly "~hint": true }
+  | JsonResponse<Sendable<ResponseValue<Schemas[keyof Schemas]>>> & { readonly "~hint": true }
   | {
     [Status in keyof Schemas]:
-      & JsonResponse<Sendable<ValidatorOutput<Schemas[Status]>>>
+      & JsonResponse<Sendable<ResponseValue<Schemas[Status]>>>
       & { readonly [Other in `~${OtherStatus<Status, keyof Schemas & number>}`]?: never };
   }[keyof Schemas];
 

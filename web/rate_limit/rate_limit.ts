@@ -13,6 +13,30 @@ export interface SteadyRateOptions extends RateLimiterOptions {
   periodMs?: number;
 }
 
+/** Brings both forms of a limiter's arguments into one object, whose values the limiter checks. */
+function byName<Name extends string>(
+  [first, second, options]: unknown[],
+  firstName: Name,
+  secondName: Name,
+): SteadyRateOptions & Record<Name, number> {
+  const isNamed = typeof first === "object" && first !== null;
+  if (isNamed ? (second ?? options) !== undefined : typeof (options ?? {}) !== "object") {
+    throw new TypeError("Cannot use a rate limiter: give all options in one object");
+  }
+
+  const repeated = [firstName, secondName].find((name) => name in Object(options));
+  if (repeated !== undefined) {
+    throw new TypeError(
+      `Cannot use a rate limiter: "${repeated}" is given by position and by name`,
+    );
+  }
+
+  const named = isNamed
+    ? first
+    : { ...options as object, [firstName]: first, [secondName]: second };
+  return named as SteadyRateOptions & Record<Name, number>;
+}
+
 /**
  * Allows a burst, and refills at a steady rate. The usual choice for an API.
  *
@@ -21,14 +45,18 @@ export interface SteadyRateOptions extends RateLimiterOptions {
  * import { TokenBucket } from "@groundwork/std/web";
  * import { assertEquals } from "@std/assert";
  *
- * const limiter = new TokenBucket(10, 2, { now: () => 0 });
+ * const limiter = new TokenBucket({ rate: 10, burst: 2, now: () => 0 });
  * assertEquals([1, 2, 3].map(() => limiter.allow("ada")), [true, true, false]);
  * assertEquals(limiter.status("ada"), { limit: 2, remaining: 0, resetInMs: 200 });
  * ```
  */
 export class TokenBucket extends MemoryRateLimiter {
   /** Makes buckets of `burst` tokens that gain `rate` tokens a second. */
-  constructor(rate: number, burst: number, { periodMs, ...options }: SteadyRateOptions = {}) {
+  constructor(options: SteadyRateOptions & { rate: number; burst: number });
+  /** Takes `rate` and `burst` by position. */
+  constructor(rate: number, burst: number, options?: SteadyRateOptions);
+  constructor(...given: unknown[]) {
+    const { rate, burst, periodMs, ...options } = byName(given, "rate", "burst");
     super(new Bucket("token-bucket", rate, burst, periodMs), options);
   }
 }
@@ -41,7 +69,11 @@ export class TokenBucket extends MemoryRateLimiter {
  */
 export class LeakyBucket extends MemoryRateLimiter {
   /** Makes buckets that hold `capacity` units and leak `rate` units a second. */
-  constructor(rate: number, capacity = 1, { periodMs, ...options }: SteadyRateOptions = {}) {
+  constructor(options: SteadyRateOptions & { rate: number; capacity?: number });
+  /** Takes `rate` and `capacity` by position. */
+  constructor(rate: number, capacity?: number, options?: SteadyRateOptions);
+  constructor(...given: unknown[]) {
+    const { rate, capacity = 1, periodMs, ...options } = byName(given, "rate", "capacity");
     super(new Bucket("leaky-bucket", rate, capacity, periodMs), options);
   }
 }
@@ -54,7 +86,11 @@ export class LeakyBucket extends MemoryRateLimiter {
  */
 export class Gcra extends MemoryRateLimiter {
   /** Allows `rate` units a second, and `burst` at once. */
-  constructor(rate: number, burst: number, { periodMs, ...options }: SteadyRateOptions = {}) {
+  constructor(options: SteadyRateOptions & { rate: number; burst: number });
+  /** Takes `rate` and `burst` by position. */
+  constructor(rate: number, burst: number, options?: SteadyRateOptions);
+  constructor(...given: unknown[]) {
+    const { rate, burst, periodMs, ...options } = byName(given, "rate", "burst");
     super(new VirtualSchedule("gcra", rate, burst, periodMs), options);
   }
 }
@@ -67,7 +103,11 @@ export class Gcra extends MemoryRateLimiter {
  */
 export class FixedWindow extends MemoryRateLimiter {
   /** Allows `limit` units in each window. */
-  constructor(limit: number, windowMs: number, options?: RateLimiterOptions) {
+  constructor(options: RateLimiterOptions & { limit: number; windowMs: number });
+  /** Takes `limit` and `windowMs` by position. */
+  constructor(limit: number, windowMs: number, options?: RateLimiterOptions);
+  constructor(...given: unknown[]) {
+    const { limit, windowMs, ...options } = byName(given, "limit", "windowMs");
     super(new WindowCount("fixed-window", limit, windowMs), options);
   }
 }
@@ -80,7 +120,11 @@ export class FixedWindow extends MemoryRateLimiter {
  */
 export class SlidingWindow extends MemoryRateLimiter {
   /** Allows about `limit` units in any span of `windowMs`. */
-  constructor(limit: number, windowMs: number, options?: RateLimiterOptions) {
+  constructor(options: RateLimiterOptions & { limit: number; windowMs: number });
+  /** Takes `limit` and `windowMs` by position. */
+  constructor(limit: number, windowMs: number, options?: RateLimiterOptions);
+  constructor(...given: unknown[]) {
+    const { limit, windowMs, ...options } = byName(given, "limit", "windowMs");
     super(new WeightedCounts("sliding-window", limit, windowMs), options);
   }
 }
@@ -92,7 +136,11 @@ export class SlidingWindow extends MemoryRateLimiter {
  */
 export class SlidingLog extends MemoryRateLimiter {
   /** Allows at most `limit` units in any span of `windowMs`. */
-  constructor(limit: number, windowMs: number, options?: RateLimiterOptions) {
+  constructor(options: RateLimiterOptions & { limit: number; windowMs: number });
+  /** Takes `limit` and `windowMs` by position. */
+  constructor(limit: number, windowMs: number, options?: RateLimiterOptions);
+  constructor(...given: unknown[]) {
+    const { limit, windowMs, ...options } = byName(given, "limit", "windowMs");
     super(new TimeLog("sliding-log", limit, windowMs), options);
   }
 }
