@@ -61,9 +61,10 @@ export async function openStream(
   const url = URL.parse(/^[a-z]+:\/\//i.test(address) ? address : `tcp://${address}`);
   const tls = options.caCerts === undefined ? {} : { caCerts: options.caCerts };
   const headers = new Headers(options.headers);
-  if (url?.protocol === "ws:" || url?.protocol === "wss:") {
-    return fromWebSocket(await connectWebSocket(url, { tls, headers, compression: false }));
-  }
+  const openWebSocket = async (target: string | URL) =>
+    fromWebSocket(await connectWebSocket(target, { tls, headers, compression: false }));
+  if (url?.protocol === "ws:" || url?.protocol === "wss:") return await openWebSocket(url);
+
   const port = Number(url?.port || DEFAULT_PORTS[url?.protocol ?? ""]);
   if (url === null || !(port > 0) || url.hostname === "") {
     throw new RpcError(
@@ -80,9 +81,15 @@ export async function openStream(
     case "tls:":
       return await connectTls();
     case "http:":
-      return await leaveHttp(connect, url, headers);
+      return await leaveHttp(connect, url, headers, openWebSocket);
     case "https:":
-      return await leaveHttp(connectTls, url, headers);
+      // A WebSocket would check the certificate against the address, not against `serverName`.
+      return await leaveHttp(
+        connectTls,
+        url,
+        headers,
+        options.serverName === undefined ? openWebSocket : undefined,
+      );
     default:
       throw new RpcError(
         "invalid_argument",

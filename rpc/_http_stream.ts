@@ -4,17 +4,21 @@ import { RpcError } from "./rpc_error.ts";
 
 /** The protocol's name in an `Upgrade` field. */
 export const UPGRADE_NAME = "groundwork-rpc";
+/** A server that cannot hand over its connection answers 426; up to version 0.2.0, with its page. */
+const NO_TUNNEL = /^HTTP\/1\.1 (?:426|200)/;
 const MAX_HEAD_BYTES = 16_384;
 
 /**
  * Leaves HTTP at a path of a server: by `CONNECT`, as Go's net/rpc does, or by an upgrade where the server has no use for that.
  *
  * @param open Opens a connection to the server.
+ * @param openWebSocket Opens a WebSocket, for a server such as `Deno.serve` that hands over no other connection.
  */
 export async function leaveHttp(
   open: () => Promise<RpcStream>,
   url: URL,
   headers: Headers,
+  openWebSocket?: (address: string) => Promise<RpcStream>,
 ): Promise<RpcStream> {
   const path = url.pathname === "/" ? "/_rpc_" : url.pathname + url.search;
   let fields = `Host: ${headers.get("host") ?? url.host}\r\n`;
@@ -32,7 +36,16 @@ export async function leaveHttp(
     `GET ${path} HTTP/1.1\r\n${fields}${upgrade}\r\n`,
   );
   if (typeof upgraded !== "string") return upgraded;
-  throw new RpcError("unavailable", `${url.href} responds with ${upgraded}`);
+
+  const refusal = `${url.href} responds with ${upgraded}`;
+  if (openWebSocket === undefined || !NO_TUNNEL.test(upgraded)) {
+    throw new RpcError("unavailable", refusal);
+  }
+  try {
+    return await openWebSocket(url.origin.replace("http", "ws") + path);
+  } catch (cause) {
+    throw new RpcError("unavailable", refusal, { cause });
+  }
 }
 
 /** Sends a request; gives the stream behind a response that agrees, or the status line of one that does not. */

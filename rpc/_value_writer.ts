@@ -1,5 +1,6 @@
 import { ByteWriter } from "../_internal/bytes/byte_writer.ts";
-import { copyResult, type EncodeOptions } from "./shared_buffer.ts";
+import { checkOptions } from "../_internal/options.ts";
+import { copyResult, type EncodeOptions, type PreserveOptions } from "./shared_buffer.ts";
 
 const encoder = new TextEncoder();
 
@@ -7,8 +8,17 @@ const encoder = new TextEncoder();
 export class ValueWriter extends ByteWriter {
   /** Whether a `Map` or `Set` is marked as one, which both ends must have agreed on. */
   collections = false;
+  /** Whether MessagePack marks `undefined`, which otherwise is nil. */
+  marksUndefined = false;
   /** Whether MessagePack's 64-bit integer forms stand for `bigint` alone, so that a large `number` must be a float. */
   bigints = true;
+
+  /** Whether a `Map` gets a mark. It needs none if its first key could not be an object's. */
+  marksMap(map: ReadonlyMap<unknown, unknown>): boolean {
+    if (!this.collections) return false;
+    const type = typeof map.keys().next().value;
+    return type !== "number" && type !== "bigint" && type !== "boolean";
+  }
 
   /** Appends a byte and a short text behind it if that is ASCII; false, and nothing is appended, if it is not. */
   ascii(text: string, head: number): boolean {
@@ -46,6 +56,37 @@ export class ValueWriter extends ByteWriter {
     this.length = pos + written;
     return written;
   }
+}
+
+/** Appends a value to a writer. */
+export type Write = (writer: ValueWriter, value: unknown) => void;
+
+/** Makes a format mark each `Map` and `Set`, and by default `undefined`. */
+export function withMarks(write: Write, marksUndefined = true): Write {
+  return (writer, value) => {
+    writer.collections = true;
+    writer.marksUndefined = marksUndefined;
+    try {
+      write(writer, value);
+    } finally {
+      writer.collections = false;
+      writer.marksUndefined = false;
+    }
+  };
+}
+
+/** Like {@linkcode encodeWith}, for a format that takes the option `preserveTypes`. */
+export function encodeValue(
+  write: Write,
+  value: unknown,
+  options: (EncodeOptions & PreserveOptions) | undefined,
+): Uint8Array<ArrayBuffer> {
+  if (typeof options !== "object" || options === null || !("preserveTypes" in options)) {
+    return encodeWith(write, value, options);
+  }
+  const rules = { shared: "boolean", preserveTypes: "boolean" } as const;
+  const { preserveTypes, ...rest } = checkOptions("an encoder", options, rules);
+  return encodeWith(preserveTypes ? withMarks(write) : write, value, rest);
 }
 
 let spare: ValueWriter | undefined;

@@ -28,6 +28,7 @@ export {
   jsonCodec,
   messagePackCodec,
   type RpcCodec,
+  type StandaloneCodec,
   strictCodec,
 } from "./codec.ts";
 export { CodecError } from "./codec_error.ts";

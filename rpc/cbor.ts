@@ -3,9 +3,9 @@ import { ByteWriter } from "../_internal/bytes/byte_writer.ts";
 import { defineMember } from "../_internal/records.ts";
 import { ByteReader, MAX_DEPTH, tooDeep } from "./_byte_reader.ts";
 import { checkInstance } from "./_instances.ts";
-import { encodeWith, type ValueWriter } from "./_value_writer.ts";
+import { encodeValue, type ValueWriter } from "./_value_writer.ts";
 import { CodecError } from "./codec_error.ts";
-import type { EncodeOptions } from "./shared_buffer.ts";
+import { checkCodecOptions, type EncodeOptions, type PreserveOptions } from "./shared_buffer.ts";
 
 const BREAK = Symbol("break");
 /** The tags that mark an array as a `Set` and a map as a `Map` in `cbor/2`. */
@@ -58,6 +58,8 @@ export class CborSimple {
  * `Uint8Array` is a byte string, `Date` a time in seconds (tag 1), `Map` a map with keys of any type, `bigint` an integer of any size;
  * members that are `undefined` are left out. Other objects give their own enumerable members, or what their `toJSON()` returns.
  *
+ * A `Set` is read back as an array, and a `Map` with string keys as an object, unless you set `preserveTypes`.
+ *
  * @throws {CodecError} With the code `unsupported` for functions, symbols and objects such as a `Promise` or `Blob`, `too_deep` for what nests deeper than 512 levels or
  * contains itself.
  *
@@ -71,8 +73,11 @@ export class CborSimple {
  * assertEquals(decodeCbor(bytes), { a: [1, 1.5] });
  * ```
  */
-export function encodeCbor(value: unknown, options?: EncodeOptions): Uint8Array<ArrayBuffer> {
-  return encodeWith(writeCbor, value, options);
+export function encodeCbor(
+  value: unknown,
+  options?: EncodeOptions & PreserveOptions,
+): Uint8Array<ArrayBuffer> {
+  return encodeValue(writeCbor, value, options);
 }
 
 /** Appends a value in CBOR to a writer. */
@@ -258,7 +263,7 @@ function writeSpecial(w: ValueWriter, value: object, depth: number): boolean {
     writeHead(w, 0x40, bytes.length);
     w.append(bytes);
   } else if (value instanceof Map) {
-    if (w.collections) writeHead(w, 0xc0, MAP_TAG);
+    if (w.marksMap(value)) writeHead(w, 0xc0, MAP_TAG);
     writeHead(w, 0xa0, value.size);
     for (const [key, item] of value) {
       write(w, key, depth);
@@ -306,8 +311,18 @@ function writeSpecial(w: ValueWriter, value: object, depth: number): boolean {
  *
  * @see {@linkcode encodeCbor} for an example.
  */
-export function decodeCbor(bytes: Uint8Array): unknown {
+export function decodeCbor(bytes: Uint8Array, options: PreserveOptions): unknown;
+/** Reads a value in CBOR with the default options. */
+export function decodeCbor(bytes: Uint8Array): unknown;
+export function decodeCbor(bytes: Uint8Array, options?: PreserveOptions): unknown {
+  options = checkCodecOptions("decodeCbor()", options, { preserveTypes: "boolean" });
+  return decodeWholeCbor(bytes, options?.preserveTypes === true);
+}
+
+/** Reads the only value in some bytes, without the cost of checking options. */
+export function decodeWholeCbor(bytes: Uint8Array, preserveTypes: boolean): unknown {
   const reader = new ByteReader(bytes, MAX_DEPTH);
+  reader.collections = preserveTypes;
   const value = readCbor(reader);
   if (reader.pos !== reader.end) throw invalid(reader.pos, "bytes follow the value");
   return value;

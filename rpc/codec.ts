@@ -1,7 +1,7 @@
 import type { ByteReader } from "./_byte_reader.ts";
 import { checkExact, checkJsonInstances, checkJsonNumber } from "./_instances.ts";
-import { encodeWith, type ValueWriter } from "./_value_writer.ts";
-import { decodeCbor, readCbor, writeCbor } from "./cbor.ts";
+import { encodeWith, type ValueWriter, withMarks, type Write } from "./_value_writer.ts";
+import { decodeWholeCbor, readCbor, writeCbor } from "./cbor.ts";
 import { CodecError } from "./codec_error.ts";
 import { decodeMessagePack, readMessagePack, writeMessagePack } from "./message_pack.ts";
 
@@ -25,8 +25,16 @@ export interface RpcCodec {
   decode(bytes: Uint8Array, message: CodecMessage): unknown;
 }
 
+/** A codec that also works without a call, as for a snapshot or a file. */
+export interface StandaloneCodec extends RpcCodec {
+  /** Writes a value. */
+  encode(value: unknown, message?: CodecMessage): Uint8Array;
+  /** Reads a value. */
+  decode(bytes: Uint8Array, message?: CodecMessage): unknown;
+}
+
 /** A codec of this module: it writes and reads in place. */
-export interface DirectCodec extends RpcCodec {
+export interface DirectCodec extends StandaloneCodec {
   /** Appends a value to a writer. */
   write(writer: ValueWriter, value: unknown): void;
   /** Reads a value up to the reader's end. */
@@ -74,47 +82,51 @@ const directJson: DirectCodec = {
 };
 
 /** JSON: a `Date` arrives as a string; `bigint`, bytes, `Map`, `Set`, `NaN` and `Infinity` are errors. */
-export const jsonCodec: RpcCodec = directJson;
+export const jsonCodec: StandaloneCodec = directJson;
+
+/**
+ * Set while a program's own codec encodes for a connection. Such a codec may wrap one of ours, and its name says nothing of our
+ * version, so the peer may be too old to read marks.
+ */
+let isPeerUnknown = false;
+
+function encoderOf(write: Write): StandaloneCodec["encode"] {
+  const marked = withMarks(write);
+  return (value) => encodeWith(isPeerUnknown ? write : marked, value);
+}
 
 const directMessagePack: DirectCodec = {
   name: "msgpack",
-  encode: (value: unknown) => encodeWith(writeMessagePack, value),
-  decode: (bytes: Uint8Array) => decodeMessagePack(bytes, { bigints: true }),
+  encode: encoderOf(writeMessagePack),
+  decode: (bytes: Uint8Array) => decodeMessagePack(bytes, { bigints: true, preserveTypes: true }),
   write: writeMessagePack,
   read: (reader) => readMessagePack(reader),
 };
 
-/** MessagePack, the default: bytes, `Date`, `bigint`, `Map` and `Set` arrive as they were sent. */
-export const messagePackCodec: RpcCodec = directMessagePack;
+/** MessagePack, the default: bytes, `Date`, `bigint`, `Map`, `Set` and `undefined` items arrive as they were sent. */
+export const messagePackCodec: StandaloneCodec = directMessagePack;
 
 const directCbor: DirectCodec = {
   name: "cbor",
-  encode: (value: unknown) => encodeWith(writeCbor, value),
-  decode: (bytes: Uint8Array) => decodeCbor(bytes),
+  encode: encoderOf(writeCbor),
+  decode: (bytes: Uint8Array) => decodeWholeCbor(bytes, true),
   write: writeCbor,
   read: readCbor,
 };
 
 /** CBOR: as MessagePack, but a `bigint` that fits a `number` arrives as one. */
-export const cborCodec: RpcCodec = directCbor;
+export const cborCodec: StandaloneCodec = directCbor;
 
 /** The codecs that both ends have unless told otherwise, in the order of preference. */
 export const DEFAULT_CODECS: readonly RpcCodec[] = [messagePackCodec, jsonCodec, cborCodec];
 
-/** The second version of a binary codec, which marks each `Map` and `Set`. */
-function withCollections(codec: DirectCodec): DirectCodec {
+/** A later version of a binary codec: the second marks each `Map` and `Set`, and the third also `undefined`. */
+function versionOf(codec: DirectCodec, version: 2 | 3): DirectCodec {
   const { write, read } = codec;
   return {
     ...codec,
-    name: `${codec.name}/2`,
-    write(writer, value) {
-      writer.collections = true;
-      try {
-        write(writer, value);
-      } finally {
-        writer.collections = false;
-      }
-    },
+    name: `${codec.name}/${version}`,
+    write: withMarks(write, version >= 3),
     read(reader) {
       reader.collections = true;
       return read(reader);
@@ -122,9 +134,11 @@ function withCollections(codec: DirectCodec): DirectCodec {
   };
 }
 
-const SECOND_VERSIONS = new WeakMap<RpcCodec, DirectCodec>(
-  [directMessagePack, directCbor].map((codec) => [codec, withCollections(codec)]),
-);
+/** The newest comes first. CBOR has an `undefined` of its own. */
+const LATER_VERSIONS = new WeakMap<RpcCodec, DirectCodec[]>([
+  [directMessagePack, [versionOf(directMessagePack, 3), versionOf(directMessagePack, 2)]],
+  [directCbor, [versionOf(directCbor, 2)]],
+]);
 
 /**
  * Makes one of the three built-in codecs refuse every instance that would not arrive as one of its class, instead of writing its
@@ -146,7 +160,7 @@ const SECOND_VERSIONS = new WeakMap<RpcCodec, DirectCodec>(
  * await assertRejects(() => client.call("Users.get"), Error, "an instance of User");
  * ```
  */
-export function strictCodec(codec: RpcCodec): RpcCodec {
+export function strictCodec(codec: RpcCodec): StandaloneCodec {
   if (!DEFAULT_CODECS.includes(codec)) {
     throw new TypeError("Cannot make a codec strict unless it is MessagePack, CBOR or JSON");
   }
@@ -155,20 +169,16 @@ export function strictCodec(codec: RpcCodec): RpcCodec {
       checkExact(value, codec === jsonCodec);
       inner.write(writer, value);
     };
-    return { ...inner, write, encode: (value) => encodeWith(write, value) };
+    return { ...inner, write, encode: encoderOf(write) };
   };
   const strict = checked(codec as DirectCodec);
-  const newer = SECOND_VERSIONS.get(codec);
-  if (newer !== undefined) SECOND_VERSIONS.set(strict, checked(newer));
+  LATER_VERSIONS.set(strict, LATER_VERSIONS.get(codec)?.map(checked) ?? []);
   return strict;
 }
 
-/** The codecs for a handshake, each after its newer version. A peer that does not know that name passes over it. */
+/** The codecs for a handshake, each after its later versions. A peer that does not know a name passes over it. */
 export function withVersions(codecs: readonly RpcCodec[]): RpcCodec[] {
-  return codecs.flatMap((codec) => {
-    const newer = SECOND_VERSIONS.get(codec);
-    return newer === undefined ? [codec] : [newer, codec];
-  });
+  return codecs.flatMap((codec) => [...LATER_VERSIONS.get(codec) ?? [], codec]);
 }
 
 /** Appends a value with any codec. */
@@ -178,8 +188,14 @@ export function writeValue(
   value: unknown,
   message: CodecMessage,
 ): void {
-  if ("write" in codec) (codec as DirectCodec).write(writer, value);
-  else writer.append(codec.encode(value, message));
+  if ("write" in codec) return (codec as DirectCodec).write(writer, value);
+
+  isPeerUnknown = true;
+  try {
+    writer.append(codec.encode(value, message));
+  } finally {
+    isPeerUnknown = false;
+  }
 }
 
 /** Reads the value that fills the rest of the reader with any codec. */

@@ -19,3 +19,4 @@ export { OutlierEjection, type OutlierEjectionOptions } from "./outlier_ejection
 export { RpcError } from "./rpc_error.ts";
 export type { RpcServerStats } from "./server.ts";
 export { checkCodecOptions, copyResult, type EncodeOptions } from "./shared_buffer.ts";
+export type { Received, Sent } from "./_copied_types.ts";

@@ -1,13 +1,16 @@
 import { defineMember } from "../_internal/records.ts";
 import { ByteReader, MAX_DEPTH, tooDeep } from "./_byte_reader.ts";
 import { checkInstance } from "./_instances.ts";
-import { encodeWith, type ValueWriter } from "./_value_writer.ts";
+import { encodeValue, type ValueWriter } from "./_value_writer.ts";
 import { CodecError } from "./codec_error.ts";
-import { checkCodecOptions, type EncodeOptions } from "./shared_buffer.ts";
+import { checkCodecOptions, type EncodeOptions, type PreserveOptions } from "./shared_buffer.ts";
 
 const TIMESTAMP = -1;
-/** The byte that the format leaves unused. In `msgpack/2` it marks the map or array after it as a `Map` or `Set`. */
-const COLLECTION = 0xc1;
+/**
+ * The byte that the format leaves unused. Since `msgpack/2` it marks the map or array after it as a `Map` or `Set`, and since
+ * `msgpack/3` a nil as `undefined`.
+ */
+const MARK = 0xc1;
 const INT64_MIN = -(2n ** 63n);
 const UINT64_MAX = 2n ** 64n - 1n;
 
@@ -37,7 +40,7 @@ export class MessagePackExtension {
 }
 
 /** Options of {@linkcode decodeMessagePack}. */
-export interface MessagePackDecodeOptions {
+export interface MessagePackDecodeOptions extends PreserveOptions {
   /** Turns extensions into values; without it they are `MessagePackExtension`. */
   extension?: (type: number, data: Uint8Array) => unknown;
   /**
@@ -49,7 +52,11 @@ export interface MessagePackDecodeOptions {
   bigints?: boolean;
 }
 
-const DECODE_RULES = { extension: "function", bigints: "boolean" } as const;
+const DECODE_RULES = {
+  extension: "function",
+  bigints: "boolean",
+  preserveTypes: "boolean",
+} as const;
 
 /**
  * Writes a value in MessagePack (https://github.com/msgpack/msgpack/blob/master/spec.md).
@@ -57,6 +64,8 @@ const DECODE_RULES = { extension: "function", bigints: "boolean" } as const;
  * Whole numbers take the shortest integer form, others 8 bytes; `bigint` takes an integer form of up to 64 bits. `Uint8Array` is
  * binary, `Date` a timestamp, `Map` a map with keys of any type, `undefined` nil; members that are `undefined` are left out. Other
  * objects give their own enumerable members, or what their `toJSON()` returns.
+ *
+ * A `Set` is read back as an array, and a `Map` with string keys as an object, unless you set `preserveTypes`.
  *
  * @throws {CodecError} With the code `unsupported` for functions, symbols and objects such as a `Promise` or `Blob`, `too_deep` for what nests deeper than 512 levels or
  * contains itself.
@@ -73,9 +82,9 @@ const DECODE_RULES = { extension: "function", bigints: "boolean" } as const;
  */
 export function encodeMessagePack(
   value: unknown,
-  options?: EncodeOptions,
+  options?: EncodeOptions & PreserveOptions,
 ): Uint8Array<ArrayBuffer> {
-  return encodeWith(writeStandard, value, options);
+  return encodeValue(writeStandard, value, options);
 }
 
 function writeStandard(writer: ValueWriter, value: unknown): void {
@@ -101,6 +110,7 @@ function write(w: ValueWriter, value: unknown, depth: number): void {
       w.bytes[w.length++] = value ? 0xc3 : 0xc2;
       return;
     case "undefined":
+      if (w.marksUndefined) w.bytes[w.length++] = MARK;
       w.bytes[w.length++] = 0xc0;
       return;
     case "bigint":
@@ -249,7 +259,7 @@ function writeSpecial(w: ValueWriter, value: object, depth: number): boolean {
     writeLength(w, bytes.length, 0xc4);
     w.append(bytes);
   } else if (value instanceof Map) {
-    if (w.collections) w.bytes[w.length++] = COLLECTION;
+    if (w.marksMap(value)) w.bytes[w.length++] = MARK;
     writeSize(w, value.size, 0x80, 0xde);
     for (const [key, item] of value) {
       write(w, key, depth);
@@ -258,7 +268,7 @@ function writeSpecial(w: ValueWriter, value: object, depth: number): boolean {
   } else if (value instanceof Date) writeExtension(w, TIMESTAMP, timestampBytes(value));
   else if (value instanceof MessagePackExtension) writeExtension(w, value.type, value.data);
   else if (value instanceof Set) {
-    if (w.collections) w.bytes[w.length++] = COLLECTION;
+    if (w.collections) w.bytes[w.length++] = MARK;
     write(w, [...value], depth + 1);
   } else if ("toJSON" in value && typeof value.toJSON === "function") {
     write(w, value.toJSON(), depth);
@@ -347,6 +357,7 @@ export function decodeMessagePack(
   options = checkCodecOptions("decodeMessagePack()", options, DECODE_RULES);
   const reader = new ByteReader(bytes, MAX_DEPTH);
   if (options?.bigints === true) reader.bigints = true;
+  if (options?.preserveTypes === true) reader.collections = true;
   const value = readMessagePack(reader, options?.extension);
   if (reader.pos !== reader.end) {
     throw new CodecError("invalid", `Cannot read MessagePack: bytes follow the value`, {
@@ -428,7 +439,7 @@ export function readMessagePack(
     case 0xdf:
       return readMap(r, r.view.getUint32(r.skip(4)), extension);
     default:
-      if (r.collections) return readCollection(r);
+      if (r.collections) return readMarked(r, extension);
       throw new CodecError("invalid", "Cannot read MessagePack: the byte 0xc1 is never used", {
         offset: start,
       });
@@ -446,25 +457,36 @@ function readInt64(r: ByteReader, isSigned: boolean): number | bigint {
   return isSigned ? view.getBigInt64(at) : view.getBigUint64(at);
 }
 
-/** Reads the map or array after a mark. */
-function readCollection(r: ByteReader): Map<unknown, unknown> | Set<unknown> {
+/** Reads the map, array or nil after a mark. */
+function readMarked(
+  r: ByteReader,
+  extension?: (type: number, data: Uint8Array) => unknown,
+): unknown {
   const start = r.skip(1);
   const head = r.buf[start]!;
+  if (head === 0xc0) return undefined;
+
   const isShort = head >= 0x80 && head < 0xa0;
   if (!isShort && (head < 0xdc || head > 0xdf)) {
-    throw new CodecError("invalid", "Cannot read MessagePack: a map or an array must follow 0xc1", {
-      offset: start,
-    });
+    throw new CodecError(
+      "invalid",
+      "Cannot read MessagePack: a map, array or nil must follow 0xc1",
+      {
+        offset: start,
+      },
+    );
   }
   const size = isShort
     ? head & 15
     : head & 1
     ? r.view.getUint32(r.skip(4))
     : r.view.getUint16(r.skip(2));
-  if (head >= 0x90 && head < 0xde) return new Set(readArray(r, size));
+  if (head >= 0x90 && head < 0xde) return new Set(readArray(r, size, extension));
   r.enter(size * 2);
   const map = new Map<unknown, unknown>();
-  for (let i = 0; i < size; i++) map.set(readMessagePack(r), readMessagePack(r));
+  for (let i = 0; i < size; i++) {
+    map.set(readMessagePack(r, extension), readMessagePack(r, extension));
+  }
   r.depth++;
   return map;
 }

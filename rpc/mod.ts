@@ -24,6 +24,7 @@ export {
   jsonCodec,
   messagePackCodec,
   type RpcCodec,
+  type StandaloneCodec,
   strictCodec,
 } from "./codec.ts";
 export * from "./codec_error.ts";
@@ -53,4 +54,4 @@ export * from "./registry_client.ts";
 export { dnsResolver, type DnsResolverOptions, fileResolver, staticResolver } from "./resolvers.ts";
 export * from "./retry.ts";
 export * from "./protobuf_codec.ts";
-export type { EncodeOptions } from "./shared_buffer.ts";
+export type { EncodeOptions, PreserveOptions } from "./shared_buffer.ts";

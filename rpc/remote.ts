@@ -1,3 +1,4 @@
+import type { Received, Sent } from "./_copied_types.ts";
 import type { RpcCall } from "./rpc_call.ts";
 import type { RpcTarget } from "./rpc_target.ts";
 
@@ -7,15 +8,15 @@ export type RemoteArgument<T> = T | RpcCall<T>;
 /** The return value of a remote method: a result to await, which for a stream can also be iterated. */
 export type RemoteResult<R> = R extends RpcTarget ? RpcCall<RemoteObject<R>>
   : R extends AsyncIterable<infer Item> | Generator<infer Item, unknown, unknown>
-    ? RpcCall<AsyncIterableIterator<Item>> & AsyncIterable<Item>
-  : RpcCall<R>;
+    ? RpcCall<AsyncIterableIterator<Received<Item>>> & AsyncIterable<Received<Item>>
+  : RpcCall<Received<R>>;
 
 /** A service as its clients see it: the methods of its class, each asynchronous. No code is generated for this. */
 export type Remote<T> = {
   readonly [
     Name in keyof T as T[Name] extends (...args: never[]) => unknown ? Name : never
   ]: T[Name] extends (...args: infer Args) => infer Result ? (
-      ...args: { [Index in keyof Args]: RemoteArgument<Args[Index]> }
+      ...args: { [Index in keyof Args]: RemoteArgument<Sent<Args[Index], T[Name], Index>> }
     ) => RemoteResult<Awaited<Result>>
     : never;
 };

@@ -412,6 +412,12 @@ export class RpcServer implements AsyncDisposable {
       this.#track(this.#accept(fromWebSocket(socket), remoteAddr, { request }));
       return response;
     }
+    if (upgrade === UPGRADE_NAME) {
+      return new Response("Connect with a WebSocket\n", {
+        status: 426,
+        headers: { upgrade: "websocket" },
+      });
+    }
     if (request.method !== "GET" && request.method !== "HEAD") {
       return new Response("Method not allowed\n", { status: 405, headers: { allow: "GET, HEAD" } });
     }

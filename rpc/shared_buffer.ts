@@ -18,6 +18,17 @@ export interface EncodeOptions {
   shared?: boolean;
 }
 
+/** An option of the encoders and decoders of MessagePack and CBOR. */
+export interface PreserveOptions {
+  /**
+   * Whether each `Map`, `Set` and `undefined` item keeps its type. Set it for both encoding and decoding. CBOR uses the tags 258
+   * and 259. MessagePack uses the reserved byte 0xc1, which other programs cannot read.
+   *
+   * @default {false}
+   */
+  preserveTypes?: boolean;
+}
+
 const ENCODE_RULES = { shared: "boolean" } as const;
 
 /** Checks the options of a codec's function. As the callback of `map()`, it gets an index in their place. */

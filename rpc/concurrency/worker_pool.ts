@@ -14,7 +14,7 @@ import {
   type WaitOptions,
 } from "../../_internal/sync/wait_list.ts";
 import { deadline, systemClock, type Timer } from "../../_internal/time.ts";
-import { createStub, restoreError, RpcError } from "../internal.ts";
+import { createStub, type Received, restoreError, RpcError, type Sent } from "../internal.ts";
 import {
   CALL,
   CANCEL,
@@ -57,8 +57,9 @@ export interface WorkerPoolStats {
 export type PoolService<Service> = {
   readonly [
     Name in keyof Service as Service[Name] extends (...args: never[]) => unknown ? Name : never
-  ]: Service[Name] extends (...args: infer Args) => infer Result
-    ? (...args: Args) => Promise<Awaited<Result>>
+  ]: Service[Name] extends (...args: infer Args) => infer Result ? (
+      ...args: { [Index in keyof Args]: Sent<Args[Index], Service[Name], Index> }
+    ) => Promise<Received<Awaited<Result>, "clone">>
     : never;
 };
 
