@@ -276,12 +276,40 @@ export function and(...conditions: (Sql | undefined)[]): Sql<boolean> {
 }
 /**
  * One of them; conditions that are `undefined` are left out. False where none is left: a select then
- * gives no row, and a change is refused.
+ * gives no row, and a change is refused. For filters that may all be absent, use {@linkcode optionalOr}.
  *
  * @see {@linkcode eq} for an example.
  */
 export function or(...conditions: (Sql | undefined)[]): Sql<boolean> {
   return combine("or", conditions);
+}
+/**
+ * Like {@linkcode or}, but `undefined` where no condition is left, as in drizzle: `and()`, `or()` and
+ * `where()` then leave it out. A change with no other condition is refused. Do not use it for
+ * permissions, where an empty list must allow nothing.
+ *
+ * @example
+ * ```ts
+ * import { and, eq, integer, memory, optionalOr, table } from "@groundwork/std/orm";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const items = table("items", { id: integer().primaryKey() });
+ * await using db = memory();
+ * await db.createTable(items);
+ * await db.insert(items).values({ id: 1 });
+ *
+ * const filter = and(eq(items.id, 1), optionalOr(undefined, undefined));
+ * assertEquals(await db.select().from(items).where(filter).find(), [{ id: 1 }]);
+ * ```
+ */
+export function optionalOr(...conditions: (Sql | undefined)[]): Sql<boolean> | undefined {
+  const given = conditions.filter((condition) => {
+    if (condition === undefined) return false;
+    // An empty `and()` is a group of absent filters.
+    const { chunks } = conditionOf(condition, "optionalOr()");
+    return !(chunks.length === 1 && isNothing(chunks[0], true));
+  });
+  return given.length === 0 ? undefined : combine("or", given);
 }
 /**
  * Negates a condition.
@@ -330,6 +358,7 @@ function membership(left: Sql, operator: string, empty: string, right: unknown):
   ) {
     const list = {
       type: "list",
+      target: left,
       values: left.codec ? right.map((item) => converted(item, left.codec?.write)) : right,
       kind: left.kind,
       negated: operator !== "IN",
@@ -541,12 +570,26 @@ export function sum<T>(expression: Sql<T>): Sql<T | null> {
   return markSum(aggregate("sum", expression, expression.kind ?? "real"));
 }
 /**
+ * The mean as a decimal with at least 16 significant digits, as PostgreSQL gives it; null for no rows.
+ *
+ * @see {@linkcode count} for an example.
+ */
+export function avg(expression: Sql, options: { exact: true }): Sql<string | null>;
+/**
  * The mean, as a double; null for no rows.
  *
  * @see {@linkcode count} for an example.
  */
-export function avg(expression: Sql): Sql<number | null> {
-  return aggregate("avg", expression, "real");
+export function avg(expression: Sql): Sql<number | null>;
+export function avg(expression: Sql, options?: { exact?: boolean }): Sql {
+  // As the callback of `map()`, it gets an index in place of options.
+  const isExact = typeof options !== "number" &&
+    checkOptions("avg()", options ?? {}, { exact: "boolean" }, BAD_QUERY).exact;
+  if (!isExact) return aggregate("avg", expression, "real");
+
+  const head = text(({ name }) => name === "sqlite" ? "decimal_mean(" : "avg(CAST(");
+  const tail = text(({ name }) => name === "sqlite" ? ")" : " AS numeric))");
+  return new Sql([head, ...expressionOf(expression).chunks, tail], "numeric");
 }
 /**
  * The least value; null for no rows.

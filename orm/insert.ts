@@ -15,7 +15,7 @@ import { fieldsOf, layOut, listOf, type SelectionFields } from "./_mapper.ts";
 import { BAD_QUERY } from "./_options.ts";
 import { inline } from "./migrations/schema_sql.ts";
 import { Change, type ChangeResult, PreparedChange, runAll } from "./change.ts";
-import type { Column, ColumnDefinition } from "./column.ts";
+import type { Column } from "./column.ts";
 import type { Dialect, DriverValue } from "./dialect.ts";
 import { DatabaseError } from "./errors.ts";
 import { and } from "./expressions.ts";
@@ -29,6 +29,7 @@ import {
   Sql,
   sql,
   SqlSource,
+  withColumn,
 } from "./sql.ts";
 import {
   type InferInsert,
@@ -258,7 +259,7 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
     const most = Math.floor(dialect.maxParameters / columns.length);
     const tailText = tail.prepare(dialect).text;
     // Definitions have many shapes, so the loop over the values does not read them.
-    const encoders = columns.map(({ definition }) => encoderOf(dialect, definition));
+    const encoders = columns.map((column) => encoderOf(dialect, column));
     const result: CompiledQuery[] = [];
     for (let start = 0; start < rows.length; start += most) {
       const end = Math.min(rows.length, start + most);
@@ -444,11 +445,18 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
 
 function encoderOf(
   dialect: Dialect,
-  definition: ColumnDefinition,
+  column: Column,
 ): (content: unknown) => DriverValue {
+  const { definition } = column;
   const { kind, codec, precision, length, values } = definition;
   const needsFit = (codec ?? precision ?? length ?? values) !== undefined;
-  return (content) => encode(dialect, needsFit ? fit(content, definition) : content, kind);
+  return (content) => {
+    try {
+      return encode(dialect, needsFit ? fit(content, definition) : content, kind);
+    } catch (error) {
+      throw withColumn(error, column);
+    }
+  };
 }
 
 /** Parts of a statement's end that bring parameters, whose numbers the rows would shift. */

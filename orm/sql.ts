@@ -14,6 +14,8 @@ export interface Parameter {
   readonly kind: ValueKind | undefined;
   /** Whether it has one number wherever it stands, so that the database sees the same expression. */
   readonly shared?: boolean;
+  /** The expression that it is assigned to or compared with, for errors. */
+  readonly target?: Sql;
 }
 
 /** A value that is given when a prepared query runs. */
@@ -28,6 +30,8 @@ export interface NamedPlaceholder {
   readonly make?: () => unknown;
   /** Converts its value, other than null, to the one that is stored. */
   readonly write?: (content: unknown) => unknown;
+  /** The expression that it is assigned to or compared with, for errors. */
+  readonly target?: Sql;
 }
 
 /** Many values that are sent as one. */
@@ -40,6 +44,8 @@ export interface ParameterList {
   readonly kind: ValueKind | undefined;
   /** Whether they are to be left out. */
   readonly negated: boolean;
+  /** The expression that it is assigned to or compared with, for errors. */
+  readonly target?: Sql;
 }
 
 /** One or more names, joined by dots. */
@@ -220,20 +226,10 @@ export class Sql<T = unknown> {
       const bound = new Array<DriverValue>(parameters.length);
       for (let at = 0; at < bound.length; at++) {
         const parameter = parameters[at]!;
-        if (parameter.type === "parameter") {
-          bound[at] = encode(dialect, parameter.value, parameter.kind);
-        } else if (parameter.type === "list") {
-          const kind = parameter.kind ?? inferKind(parameter.values[0]);
-          bound[at] = dialect.encodeList(kind, parameter.values);
-        } else {
-          if (parameter.make === undefined && !Object.hasOwn(values, parameter.name)) {
-            throw new DatabaseError(
-              "bad_query",
-              `No value for the placeholder ${parameter.name}`,
-            );
-          }
-          const content = parameter.make === undefined ? values[parameter.name] : parameter.make();
-          bound[at] = encode(dialect, converted(content, parameter.write), parameter.kind);
+        try {
+          bound[at] = bindOne(dialect, parameter, values);
+        } catch (error) {
+          throw withColumn(error, parameter.target);
         }
       }
       return { text, parameters: bound };
@@ -255,6 +251,34 @@ export class Sql<T = unknown> {
   reads<U = T>(kind: ValueKind): Sql<U> {
     return new Sql<U>(this.chunks, kind);
   }
+}
+
+function bindOne(
+  dialect: Dialect,
+  parameter: Parameter | ParameterList | NamedPlaceholder,
+  values: Readonly<Record<string, unknown>>,
+): DriverValue {
+  if (parameter.type === "parameter") return encode(dialect, parameter.value, parameter.kind);
+  if (parameter.type === "list") {
+    return dialect.encodeList(parameter.kind ?? inferKind(parameter.values[0]), parameter.values);
+  }
+
+  if (parameter.make === undefined && !Object.hasOwn(values, parameter.name)) {
+    throw new DatabaseError("bad_query", `No value for the placeholder ${parameter.name}`);
+  }
+  const content = parameter.make === undefined ? values[parameter.name] : parameter.make();
+  return encode(dialect, converted(content, parameter.write), parameter.kind);
+}
+
+/** Names the column in the error of a refused value, if the value's target is a column. */
+export function withColumn(error: unknown, target: Sql | undefined): unknown {
+  if (!(error instanceof DatabaseError) || error.code !== "bad_value") return error;
+  const [chunk, more] = target?.chunks ?? [];
+  if (typeof chunk !== "object" || chunk.type !== "identifier" || more !== undefined) return error;
+
+  const { names } = chunk;
+  const details = { table: names.at(-2), column: names.at(-1), cause: error };
+  return new DatabaseError("bad_value", `${error.message} (column ${names.join(".")})`, details);
 }
 
 refuseMembers("expression", Sql.prototype, MISSING_IN_EXPRESSION);
@@ -362,15 +386,28 @@ export function converted(content: unknown, write: Codec["write"] | undefined): 
 
 /** A value, or a placeholder's, in the form of the expression that it is compared with or assigned to. */
 export function valueFor(
-  { kind, codec }: Sql,
+  target: Sql,
   content: unknown,
-  write: Codec["write"] | undefined = codec?.write,
+  write: Codec["write"] | undefined = target.codec?.write,
 ): Sql {
-  if (write === undefined || content instanceof SqlSource) return value(content, kind);
-  if (!(content instanceof Sql)) return value(converted(content, write), kind);
-  const [open, more] = value(content, kind).chunks;
-  const isOpen = typeof open === "object" && open.type === "placeholder" && more === undefined;
-  return isOpen ? new Sql([{ ...open, write }], kind) : content;
+  const { kind } = target;
+  if (content instanceof SqlSource) return value(content, kind);
+  if (content instanceof Sql) {
+    const typed = value(content, kind);
+    const [open, more] = typed.chunks;
+    if (typeof open !== "object" || open.type !== "placeholder" || more !== undefined) {
+      return content;
+    }
+    return write === undefined
+      ? new Sql([{ ...open, target }], typed.kind)
+      : new Sql([{ ...open, write, target }], kind);
+  }
+
+  try {
+    return new Sql([{ type: "parameter", value: converted(content, write), kind, target }], kind);
+  } catch (error) {
+    throw withColumn(error, target);
+  }
 }
 
 /** Refuses a name or a value where a column belongs. */

@@ -140,6 +140,10 @@ export function addFunctions(database: DatabaseSync): void {
     (state as DecimalSum).count === 0 ? null : of(state as DecimalSum);
   functions.aggregate("decimal_sum", { ...sums, result: result(String) });
   functions.aggregate("decimal_avg", { ...sums, result: result((sum) => sum.mean()) });
+  functions.aggregate("decimal_mean", {
+    ...sums,
+    result: result((sum) => calculateDecimals(String(sum), "/", String(sum.count)) ?? null),
+  });
 }
 
 function addTo(state: unknown, content: Argument, factor: 1n | -1n): DecimalSum {

@@ -340,7 +340,19 @@ function mergeColumn(
   }
   const isSameType = source !== undefined && normalize(source.type) === normalize(target.type);
   const type = isSameType ? source.type : target.type;
-  return writeColumn({ ...target, type, clauses });
+  const fitted = isSameType ? clauses : clauses.map((clause) => numberedLike(target, clause));
+  return writeColumn({ ...target, type, clauses: fitted });
+}
+
+const AUTOINCREMENT = /\s+AUTOINCREMENT$/i;
+
+/** A key whose type changes keeps its clause, but numbers itself only if the new column does. */
+function numberedLike(target: ParsedColumn, clause: Clause): Clause {
+  if (clause.kind !== "primary key") return clause;
+  const ending = find(target, "primary key")?.written.match(AUTOINCREMENT)?.[0] ?? "";
+  // SQLite refuses to number a descending key.
+  if (/\bKEY DESC\b/i.test(clause.written)) return clause;
+  return { ...clause, written: clause.written.replace(AUTOINCREMENT, "") + ending };
 }
 
 /** The definition of a column. */

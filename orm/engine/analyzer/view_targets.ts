@@ -80,8 +80,10 @@ export function viewTarget(
   if (obstacle) throw refusal(obstacle);
   const root = viewScope(outer, view);
   const [item, second] = node.from;
-  const source = item?.kind === "table" && !second && root.relation(item.name);
-  if (!source || !isTable(source) || source.kind === "materialized view") {
+  const source = item?.kind === "table" && !second ? root.relation(item.name) : undefined;
+  if (
+    item?.kind !== "table" || !source || !isTable(source) || source.kind === "materialized view"
+  ) {
     throw refusal("that read anything but exactly one table or view");
   }
   const base = tableOf(root, item.name);
