@@ -298,6 +298,11 @@ export class Group {
   async #load(key: string, signal: AbortSignal): Promise<Entry> {
     try {
       const loaded = await this.#options.load(key, signal);
+      if (!(loaded instanceof Uint8Array || loaded?.value instanceof Uint8Array)) {
+        throw new TypeError(
+          `Cannot load a key of "${this.name}": load() must return a Uint8Array, or one as "value"`,
+        );
+      }
       this.#localLoads++;
       return loaded instanceof Uint8Array ? { value: loaded, expiresAtMs: Infinity } : loaded;
     } catch (error) {

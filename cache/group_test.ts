@@ -297,3 +297,10 @@ Deno.test("`PeerPool.fetch()` leaves `request.signal` alone, of which `Deno.serv
   Object.defineProperty(request, "signal", { get: () => void reads++ });
   assertEquals([(await pool.fetch(request)).status, reads], [200, 0]);
 });
+
+Deno.test("`Group.get()` refuses a loaded value that is not bytes", async () => {
+  for (const loaded of ["text", { value: "text" }, undefined]) {
+    const group = new Group({ name: "g", maxBytes: 100, load: () => loaded as never });
+    await assertRejects(() => group.get("key"), TypeError, "must return a Uint8Array");
+  }
+});

@@ -5,6 +5,7 @@
 import { getOrInsert } from "../_internal/get_or_insert.ts";
 import { decodeConfChange, encodeConfChangeV1 } from "./conf_change.ts";
 import { type CoreOptions, type CoreStatus, RaftCore } from "./core.ts";
+import { checkSnapshot } from "./_snapshot_stream.ts";
 import { RaftError } from "./errors.ts";
 import {
   DurableLogStore,
@@ -744,7 +745,7 @@ export class Replica<Result> {
     };
     const data = this.#machine.snapshot();
     if (data instanceof Uint8Array) save(data);
-    else data.then(save, (error) => this.#fail(error));
+    else Promise.resolve(data).then(checkSnapshot).then(save, (error) => this.#fail(error));
   }
 }
 

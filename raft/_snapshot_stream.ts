@@ -9,10 +9,19 @@ const MAX_SNAPSHOT_BYTES = 2 ** 31 - 1;
 
 type Machine = StateMachine | DurableStateMachine;
 
+/** Checks the result of `snapshot()`. Anything but bytes would take the log's place and lose the state. */
+export function checkSnapshot(data: Uint8Array): Uint8Array {
+  if (data instanceof Uint8Array) return data;
+  throw new RaftError(
+    "invalid_argument",
+    `snapshot() must return a Uint8Array, not a value of type ${typeof data}`,
+  );
+}
+
 /** Freezes the state as of the call. */
 export async function exportState(machine: Machine): Promise<StateExport> {
   if ("open" in machine) return machine.exportState();
-  const data = await machine.snapshot();
+  const data = checkSnapshot(await machine.snapshot());
   return {
     *[Symbol.iterator]() {
       for (let at = 0; at < data.length; at += CHUNK_BYTES) {

@@ -274,6 +274,18 @@ Deno.test("RaftNode stops if apply() is async or returns nothing", async () => {
   }
 });
 
+Deno.test("RaftNode stops rather than save a snapshot that is not bytes", async () => {
+  for (const snapshot of [() => Promise.resolve("{}"), () => "{}", () => {}]) {
+    await using group = new Group(1);
+    const stateMachine = Object.assign(new Journal(), { snapshot }) as StateMachine<number>;
+    const run = async () => {
+      const node = await group.start(1n, { stateMachine, snapshotEntries: 5 });
+      for (let i = 0; i < 50; i++) await node.propose(encode("a")).catch(() => node.finished);
+    };
+    await assertRejects(run, RaftError, "snapshot() must return a Uint8Array");
+  }
+});
+
 Deno.test("RaftNode refuses the operations of a removed member, and tells it", async () => {
   for (const isCutOff of [false, true]) {
     await using group = await Group.start(3);
