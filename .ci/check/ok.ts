@@ -18,6 +18,11 @@ const entries = Object.values(readConfig().exports);
 const typed = listFiles().filter((path) =>
   /\.(?:ts|md)$/.test(path) && !TEST_FILE.test(path) && !path.startsWith(BROWSER_FOLDER)
 );
+/** A program that imports a clone checks its source with Deno's default options, not with ours. */
+const AS_A_USER = [
+  "--import-map=.ci/std_npm.json",
+  ...["web", "cache", "orm", "rpc", "kv", "raft", "git", "parser"].map((name) => `${name}/mod.ts`),
+];
 /** Windows takes command lines of 32,767 characters. */
 const FILES_PER_CHECK = Deno.build.os === "windows" ? 600 : Infinity;
 
@@ -34,6 +39,7 @@ const steps: [name: string, run: () => Promise<boolean>][] = [
   ["fmt", () => deno(["fmt", "--check"])],
   ["lint", () => deno(["lint"], NO_REGISTRY)],
   ["check", checkTypes],
+  ["default options", () => deno(["check", "--quiet", "--no-config", ...AS_A_USER])],
   ["browser", () => deno(["check", "--quiet", "."], { cwd: `${ROOT}/${BROWSER_FOLDER}` })],
   ["doc", () => deno(["doc", "--lint", "--quiet", ...std, ...entries], { stdout: "null" })],
   ["examples", () => deno(["run", "-A", ...std, ".ci/check/examples.ts", ...std])],
