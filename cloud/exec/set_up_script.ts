@@ -10,6 +10,7 @@ import type { Guest, Streams } from "./guest.ts";
 import { Output } from "./_io.ts";
 import { CLIENTS, INSTALLER, MC_DOWNLOAD, PREPARATION, S3_CLIENT } from "./names.ts";
 import type { Activity, Process, Program } from "./_process.ts";
+import { readOptions } from "./_options.ts";
 import {
   callNameOf,
   isDetaching,
@@ -33,6 +34,15 @@ const downloadMc: Program = ({ name, args, files }) => {
   const flag = name === "curl" ? /^(?:-\w*o|--output)$/ : /^-\w*O$/;
   files.hold(args.find((_, at) => flag.test(args[at - 1] ?? "")) ?? "mc", 'exec mc "$@"\n');
 };
+
+/** Keeps `rm` from a mounted file, whose upload may be among the steps that were left out. */
+function onlyTemporary(rm: Program): Program {
+  return (process) => {
+    const paths = readOptions("rm", process).operands;
+    if (paths.every((path) => process.files.isTemporary(path))) return rm(process);
+    throw new Unsupported("rm after a step that was left out");
+  };
+}
 
 /** One run of a script. */
 export class SetUpScript implements Activity {
@@ -149,6 +159,7 @@ export class SetUpScript implements Activity {
     if (isIdleEntryPoint(argv)) return () => 0;
     if (asksForUserId(name, args)) return printUserId;
 
+    if (name === "rm" && this.leftOut.size > 0) return onlyTemporary(listed!);
     if (name === "sleep") return (process) => this.#sleep(process, listed!);
     // The server here writes no log file to follow.
     if (this.#serverCalls && name === "tail" && args.some((arg) => /^-[fF]$/.test(arg))) {

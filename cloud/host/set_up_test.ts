@@ -85,6 +85,18 @@ Deno.test("the last line says what a set-up has left undone", async () => {
   }
 });
 
+Deno.test("a script does not delete the files whose upload was left out", async () => {
+  const script =
+    "mc batch start m /in/a.txt && touch /tmp/a && rm /tmp/a && mc mb m/one && rm /in/a.txt";
+  const job = `job: { image: minio/mc, volumes: [./in:/in], ${running(`${LOGIN}; ${script}`)} }`;
+  await using _project = await enterProject(`s3: { ${MINIO} }\n  ${job}`, { "in/a.txt": "a" });
+
+  const { stderr } = await compose("up -d");
+  assertEquals(Deno.readTextFileSync("in/a.txt"), "a");
+  assertStringIncludes(stderr, "rm after a step that was left out");
+  assertEquals(await buckets(), "one");
+});
+
 Deno.test("`reset` runs the set-up containers of its servers again, and no others", async () => {
   const script = `${LOGIN.replace("s3", "localhost")}; mc mb m/one; sleep infinity`;
   await using _project = await enterProject(`s3: { ${MINIO} }
