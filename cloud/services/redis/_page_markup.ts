@@ -26,7 +26,7 @@ const LIST = `<div id="list">
 const KEYS = `<section class="column redis-keys" aria-label="Keys">
 <form class="row toolbar" method="get" action="/redis">
 <input type="hidden" name="db" value="{{.db}}">{{if .isList}}<input type="hidden" name="view" value="list">{{end}}
-<input class="field code" id="match" name="match" value="{{.match}}" placeholder="user:*" aria-label="Pattern of keys" autocomplete="off" spellcheck="false">
+<input class="field code" id="match" name="match" value="{{.match}}" placeholder="Pattern" title="Such as user:*" aria-label="Pattern of keys" autocomplete="off" spellcheck="false">
 <button class="button" type="submit">Show</button><button class="button danger" type="button" id="delete-matching">Delete…</button>
 <a class="button primary" id="add-key" href="{{.addLink}}#details">Add key</a>
 </form>
