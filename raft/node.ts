@@ -59,6 +59,8 @@ import {
 import { SEGMENT_BYTES, WriteAheadLog } from "./_wal.ts";
 
 const TICKS_PER_HEARTBEAT = 5;
+/** The time for a transport to report that a request never left, which makes it safe to repeat. */
+const BOUNCE_TICKS = 2;
 /** Entries kept behind a snapshot for followers that are a little late, as in etcd. */
 const CATCH_UP_ENTRIES = 5000;
 /** The most bytes that those may have: twice what can be on its way to a follower. */
@@ -554,7 +556,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
     for (const request of this.#requests.values()) {
       if (!request.isForLeader || request.to === lead) continue;
       const lastTick = (this.#heardAt.get(request.to) ?? -Infinity) + this.#electionTicks;
-      request.lastTick = Math.min(request.lastTick, lastTick);
+      request.lastTick = Math.min(request.lastTick, Math.max(lastTick, this.#ticks + BOUNCE_TICKS));
     }
     this.#expireRequests();
 
