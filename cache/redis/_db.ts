@@ -323,20 +323,41 @@ export class Db {
   }
 
   /** Tells watchers that everything goes, or is exchanged for what another database holds. */
-  touchWatched(replacement?: Db): void {
+  #touchWatched(replacement?: Db): void {
     for (const key of this.watched.keys()) {
       this.#failWatchers(key, replacement?.isLive(key) ?? false);
+    }
+  }
+
+  /** Lets the clients that wait for any of the present keys try again. */
+  #wakeBlocked(): void {
+    for (const key of this.blocked.keys()) {
+      if (this.dict.has(key)) this.engine.blocking.readyKeys.push({ db: this, key });
+    }
+  }
+
+  /** Announces that all data leaves, and returns the fields that hold it. */
+  #release(replacement?: Db): Partial<Db> {
+    this.engine.snapshot?.beforeClear(this);
+    this.#touchWatched(replacement);
+    const { dict, expires, expiringHashes, bytes, averageTtl } = this;
+    return { dict, expires, expiringHashes, bytes, averageTtl };
+  }
+
+  /** Exchanges all data with another database. Clients that watch or wait stay where they are. */
+  exchangeWith(other: Db): void {
+    const arrivals = [[this, other.#release(this)], [other, this.#release(other)]] as const;
+    for (const [db, contents] of arrivals) {
+      Object.assign(db, contents);
+      db.#wakeBlocked();
     }
   }
 
   /** Removes everything; returns how many keys there were. */
   clear(): number {
     const count = this.dict.size;
-    if (this.engine.snapshot !== null) this.engine.snapshot.beforeClear(this);
-    this.touchWatched();
-    for (const key of this.blocked.keys()) {
-      if (this.dict.has(key)) this.engine.blocking.readyKeys.push({ db: this, key });
-    }
+    this.#release();
+    this.#wakeBlocked();
     this.dict = new Dict<Value>(true);
     this.expires = new Dict<number>();
     this.expiringHashes = new ExpiryQueue();

@@ -16,16 +16,68 @@ export interface TrackingHost {
   readonly output: Pick<Output, "pushRaw">;
 }
 
+const CHANNEL = "__redis__:invalidate";
+
+function bulk(text: string): string {
+  return `$${text.length}\r\n${text}\r\n`;
+}
+
+/** The frame of an invalidation in each protocol: the part before the keys, and the value for "all keys". */
+const FRAMES = {
+  2: { head: `*3\r\n${bulk("message")}${bulk(CHANNEL)}`, everything: "*-1\r\n" },
+  3: { head: `>2\r\n${bulk("invalidate")}`, everything: "_\r\n" },
+};
+
+function encodeInvalidation(protocol: 2 | 3, keys: string[] | null): string {
+  const { head, everything } = FRAMES[protocol];
+  return head + (keys === null ? everything : `*${keys.length}\r\n${keys.map(bulk).join("")}`);
+}
+
+/** Tells whether a client wants to hear, in a mode, of a change that `author` made. */
+function listens(client: Client, mode: "keys" | "prefixes", author: Client | null): boolean {
+  const { on, bcast, noloop } = client.tracking;
+  return on && bcast === (mode === "prefixes") && !(noloop && client === author);
+}
+
+const NO_READERS: ReadonlySet<number> = new Set();
+
+/** The IDs of the clients that have read each key since it last changed. */
+class Readers {
+  readonly #byKey = new Map<string, Set<number>>();
+  /** The number of (key, client) pairs. */
+  pairCount = 0;
+
+  get keyCount(): number {
+    return this.#byKey.size;
+  }
+
+  get oldestKey(): string | undefined {
+    return this.#byKey.keys().next().value;
+  }
+
+  add(key: string, id: number): void {
+    const ids = getOrInsert(this.#byKey, key, () => new Set<number>());
+    this.pairCount += Number(!ids.has(id));
+    ids.add(id);
+  }
+
+  /** Forgets a key, and returns its readers. */
+  take(key: string): ReadonlySet<number> {
+    const ids = this.#byKey.get(key) ?? NO_READERS;
+    this.#byKey.delete(key);
+    this.pairCount -= ids.size;
+    return ids;
+  }
+}
+
 /** Tables of client-side caching. */
 export class Tracking {
   /** Whether any client tracks. */
   active = false;
   /** Clients by key, for the default mode. */
-  readonly keys: Map<string, Set<number>> = new Map<string, Set<number>>();
+  readers: Readers = new Readers();
   /** Clients by prefix, for broadcasting. */
   readonly prefixes: Map<string, Set<Client>> = new Map<string, Set<Client>>();
-  /** Number of (key, client) pairs. */
-  items = 0;
   #clients = 0;
 
   /** @param engine The server's state. */
@@ -38,7 +90,7 @@ export class Tracking {
 
   /** Estimated bytes. */
   get bytes(): number {
-    return this.keys.size * 120 + this.items * 24;
+    return this.readers.keyCount * 120 + this.readers.pairCount * 24;
   }
 
   /** Turns tracking on. */
@@ -70,8 +122,7 @@ export class Tracking {
     this.#clients--;
     if (this.#clients === 0) {
       this.active = false;
-      this.keys.clear();
-      this.items = 0;
+      this.readers = new Readers();
     }
   }
 
@@ -85,19 +136,10 @@ export class Tracking {
     if ((command.flags & FLAG.readonly) === 0 || state.bcast) return;
     // Of a script only what it reads counts.
     if (SCRIPTS.has(command.name)) return;
-    if (state.optin && caching !== true) return;
-    if (state.optout && caching === false) return;
-    const positions = keyPositions(command, args);
-    if (positions === undefined) return;
-    for (const at of positions) {
-      const key = args[at]!;
-      let clients = this.keys.get(key);
-      if (clients === undefined) this.keys.set(key, clients = new Set<number>());
-      if (!clients.has(client.id)) {
-        clients.add(client.id);
-        this.items++;
-      }
-    }
+    const isCached = state.optin ? caching === true : !state.optout || caching !== false;
+    if (!isCached) return;
+
+    for (const at of keyPositions(command, args) ?? []) this.readers.add(args[at]!, client.id);
     this.trim();
   }
 
@@ -105,10 +147,7 @@ export class Tracking {
   trim(): void {
     const max = this.engine.config.number("tracking-table-max-keys");
     if (max === 0) return;
-    while (this.keys.size > max) {
-      const key = this.keys.keys().next().value!;
-      this.#invalidateTracked(key, null);
-    }
+    while (this.readers.keyCount > max) this.#tellReaders(this.readers.oldestKey!, null);
   }
 
   /** A key was changed by a client; by null, it expired or was evicted. */
@@ -117,23 +156,16 @@ export class Tracking {
     for (const [prefix, clients] of this.prefixes) {
       if (!key.startsWith(prefix)) continue;
       for (const client of clients) {
-        if (client.tracking.noloop && client === by) continue;
-        this.#queueBroadcast(client, prefix, key);
+        if (listens(client, "prefixes", by)) this.#queueBroadcast(client, prefix, key);
       }
     }
-    this.#invalidateTracked(key, by);
+    this.#tellReaders(key, by);
   }
 
-  #invalidateTracked(key: string, by: Client | null): void {
-    const ids = this.keys.get(key);
-    if (ids === undefined) return;
-    this.keys.delete(key);
-    this.items -= ids.size;
-    for (const id of ids) {
-      const client = this.engine.clients.get(id);
-      if (client === undefined || !client.tracking.on || client.tracking.bcast) continue;
-      if (client.tracking.noloop && client === by) continue;
-      this.#send(client, [key]);
+  #tellReaders(key: string, by: Client | null): void {
+    for (const id of this.readers.take(key)) {
+      const reader = this.engine.clients.get(id);
+      if (reader !== undefined && listens(reader, "keys", by)) this.#send(reader, [key]);
     }
   }
 
@@ -153,7 +185,7 @@ export class Tracking {
     this.#broadcasts = new Map<Client, Map<string, Set<string>>>();
     for (const [client, prefixes] of all) {
       for (const keys of prefixes.values()) {
-        if (client.tracking.on && client.tracking.bcast) this.#send(client, [...keys]);
+        if (listens(client, "prefixes", null)) this.#send(client, [...keys]);
       }
     }
   }
@@ -164,40 +196,30 @@ export class Tracking {
     for (const client of this.engine.clients.values()) {
       if (client.tracking.on) this.#send(client, null);
     }
-    this.keys.clear();
-    this.items = 0;
+    this.readers = new Readers();
+  }
+
+  /** Finds the connection for a client's messages: it is `gone` if closed, and `deaf` if it cannot take them. */
+  #recipientOf(client: Client): Client | "gone" | "deaf" {
+    const { redirect } = client.tracking;
+    if (redirect === 0) return client.resp === 3 ? client : "deaf";
+
+    const delegate = this.engine.clients.get(redirect);
+    if (delegate === undefined || delegate.closing) return "gone";
+    return delegate.resp === 3 || delegate.channels.has(CHANNEL) ? delegate : "deaf";
+  }
+
+  #reportBrokenRedirect(client: Client): void {
+    client.tracking.redirectBroken = true;
+    const notice = `>2\r\n${bulk("tracking-redir-broken")}:${client.tracking.redirect}\r\n`;
+    if (client.resp === 3) this.engine.output.pushRaw(client, notice);
   }
 
   #send(client: Client, keys: string[] | null): void {
-    let target = client;
-    const state = client.tracking;
-    if (state.redirect !== 0) {
-      const other = this.engine.clients.get(state.redirect);
-      if (other === undefined || other.closing) {
-        state.redirectBroken = true;
-        if (client.resp === 3) {
-          this.engine.output.pushRaw(
-            client,
-            `>2\r\n$21\r\ntracking-redir-broken\r\n:${state.redirect}\r\n`,
-          );
-        }
-        return;
-      }
-      target = other;
-    }
-    let payload: string;
-    if (keys === null) payload = target.resp === 3 ? "_\r\n" : "*-1\r\n";
-    else {
-      payload = `*${keys.length}\r\n`;
-      for (const key of keys) payload += `$${key.length}\r\n${key}\r\n`;
-    }
-    if (target.resp === 3) {
-      this.engine.output.pushRaw(target, `>2\r\n$10\r\ninvalidate\r\n${payload}`);
-    } else if (state.redirect !== 0 && target.channels.has("__redis__:invalidate")) {
-      this.engine.output.pushRaw(
-        target,
-        `*3\r\n$7\r\nmessage\r\n$20\r\n__redis__:invalidate\r\n${payload}`,
-      );
+    const recipient = this.#recipientOf(client);
+    if (recipient === "gone") this.#reportBrokenRedirect(client);
+    else if (recipient !== "deaf") {
+      this.engine.output.pushRaw(recipient, encodeInvalidation(recipient.resp, keys));
     }
   }
 }

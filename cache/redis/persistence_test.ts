@@ -464,3 +464,16 @@ Deno.test("an append-only file opens whole with scores that a client may not sen
   const [scores, refusal] = await call(server, ["ZMSCORE", "z", "a", "b"], request);
   assertEquals([scores, refusal.message], [["inf", "0"], "ERR value is not a valid float"]);
 });
+
+Deno.test("an append-only file opens whole with group IDs and field types that a client may not send", async () => {
+  using folder = temporaryFolder();
+  const path = `${folder.path}/appendonly.aof`;
+  Deno.writeFileSync(path, encodeRequest(["XGROUP", "CREATE", "x", "g", "-", "MKSTREAM"]));
+  Deno.writeFileSync(path, encodeRequest(["BITFIELD", "k", "SET", "U08", "0", "65"]), {
+    append: true,
+  });
+
+  const parameters = { ...DEBUG, appendonly: "yes" };
+  await using server = await RedisServer.start({ port: 0, dir: folder.path, parameters });
+  assertEquals(await call(server, ["XGROUP", "DESTROY", "x", "g"], ["GET", "k"]), [1, "A"]);
+});

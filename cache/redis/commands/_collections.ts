@@ -1,8 +1,8 @@
 /** Steps that the commands of lists, sets, sorted sets and hashes share. */
-import { parseInteger } from "../data/numbers.ts";
-import { CommandError, SYNTAX_ERROR, type Value } from "../data/values.ts";
-import { timeout } from "./args.ts";
+import { SYNTAX_ERROR, type Value } from "../data/values.ts";
+import { positive, timeout } from "./args.ts";
 import type { Caller } from "./caller.ts";
+import { onlyIf, OptionTable, valued } from "./_options.ts";
 
 /** Ends a command that stores an empty result: its target is deleted, and the reply is 0. */
 export function storeNothing(client: Caller, target: string): void {
@@ -22,31 +22,27 @@ export function shrunk({ db, engine }: Caller, key: string, value: Value, size: 
   db.touch(key);
 }
 
+const POP_OPTIONS = new OptionTable<{ count?: number }>({
+  count: onlyIf(
+    ({ count }) => count === undefined,
+    valued("count", (text) => positive(text, "count")),
+  ),
+});
+
 /** Reads the arguments of LMPOP, ZMPOP and their blocking forms; `endOf` reads the word after the keys. */
 export function multiPopArguments<End>(
+  client: Caller,
   args: string[],
   blocking: boolean,
   endOf: (word: string) => End,
 ): { keys: string[]; end: End; count: number; wait: number | undefined } {
-  const base = blocking ? 2 : 1;
-  const wait = blocking ? timeout(args[1]!) : undefined;
-  const keyCount = parseInteger(args[base]!);
-  if (keyCount === undefined || keyCount <= 0) {
-    throw new CommandError("ERR numkeys should be greater than 0");
-  }
-  const endAt = base + keyCount + 1;
-  if (endAt >= args.length) throw SYNTAX_ERROR;
-  const end = endOf(args[endAt]!);
-  let count: number | undefined;
-  for (let i = endAt + 1; i < args.length; i += 2) {
-    const isCount = args[i]!.toLowerCase() === "count" && i + 1 < args.length;
-    if (!isCount || count !== undefined) throw SYNTAX_ERROR;
-    count = parseInteger(args[i + 1]!);
-    if (count === undefined || count <= 0) {
-      throw new CommandError("ERR count should be greater than 0");
-    }
-  }
-  return { keys: args.slice(base + 1, endAt), end, count: count ?? 1, wait };
+  const [keyCount, ...words] = args.slice(blocking ? 2 : 1);
+  const keys = words.splice(0, positive(keyCount!, "numkeys"));
+  if (words.length === 0) throw SYNTAX_ERROR;
+
+  const end = endOf(words[0]!);
+  const { count = 1 } = POP_OPTIONS.read(client, words, 1, {});
+  return { keys, end, count, wait: blocking ? timeout(args[1]!) : undefined };
 }
 
 /**

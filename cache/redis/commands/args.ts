@@ -34,6 +34,37 @@ export function natural(text: string, error: CommandError = POSITIVE): number {
   return value;
 }
 
+/** An integer above zero. @throws the reply, which calls it `name`. */
+export function positive(text: string, name: string): number {
+  const value = parseInteger(text) ?? 0;
+  if (value < 1) throw new CommandError(`ERR ${name} should be greater than 0`);
+  return value;
+}
+
+/** The positions from `first` to `last`, both included; empty when `first > last`. */
+export interface Span {
+  first: number;
+  last: number;
+}
+
+/** Returns the positions between two indexes that exist among `length`. Negative indexes count from the end. */
+export function clampRange(start: number, stop: number, length: number): Span {
+  return {
+    first: Math.max(start < 0 ? length + start : start, 0),
+    last: Math.min(stop < 0 ? length + stop : stop, length - 1),
+  };
+}
+
+/** The same for the bytes or bits of a string, where a `stop` before the beginning means the first. */
+export function clampInString(start: number, stop: number, length: number): Span {
+  return clampRange(start, Math.max(stop, -length), length);
+}
+
+/** Tells whether two indexes from the end are in the wrong order, which clamping can hide. */
+export function isBackward(start: number, stop: number): boolean {
+  return stop < start && start < 0;
+}
+
 /** The value of an option LIMIT. @throws the reply. */
 export function positiveLimit(text: string): number {
   const limit = integer(text);

@@ -1,19 +1,21 @@
 /** Commands on the bits of strings. */
 import { type Caller, type CommandRow, ONE_KEY } from "./caller.ts";
-import { integer } from "./args.ts";
+import { clampInString, integer, isBackward } from "./args.ts";
 import { storeNothing } from "./_collections.ts";
 import { parseInteger } from "../data/numbers.ts";
 import {
   BytesValue,
   CommandError,
-  type Latin1Buffer,
   NOT_INTEGER,
   SYNTAX_ERROR,
   toBytes,
   toByteString,
 } from "../data/values.ts";
 
-const BIT_OFFSET = new CommandError("ERR bit offset is not an integer or out of range");
+/** The reply for a position that no string can have. */
+export const BIT_OFFSET: CommandError = new CommandError(
+  "ERR bit offset is not an integer or out of range",
+);
 const BIT_VALUE = new CommandError("ERR bit is not an integer or out of range");
 
 /** Bytes of a live string for reading, without a copy where it is stored as bytes. */
@@ -43,25 +45,28 @@ function bitOffset(client: Caller, text: string): number {
   return offset;
 }
 
+/** Reports that bits of a string have changed, or that it has grown. */
+export function afterBitChange({ db, engine }: Caller, key: string, bytes: BytesValue): void {
+  db.touch(key, bytes);
+  engine.pubsub.notify("$", "setbit", key, db.index);
+}
+
 function setbit(client: Caller, args: string[]): void {
-  const { db, engine } = client;
   const offset = bitOffset(client, args[2]!);
   if (args[3] !== "0" && args[3] !== "1") throw BIT_VALUE;
+  const key = args[1]!;
+  const bytes = openBytes(client, key, 0);
+  const lengthBefore = bytes.length;
+
   const at = Math.floor(offset / 8);
-  const mask = 0x80 >> (offset % 8);
-  const before = db.peek(args[1]!);
-  const bytes = openBytes(client, args[1]!, 0);
-  const grows = at >= bytes.length;
+  const shift = 7 - offset % 8;
   bytes.grow(at + 1);
-  const old = bytes.buffer[at]! & mask;
-  const wanted = args[3] === "1";
-  if (before === undefined || grows || (old !== 0) !== wanted) {
-    if (wanted) bytes.buffer[at]! |= mask;
-    else bytes.buffer[at]! &= ~mask;
-    db.touch(args[1]!, bytes);
-    engine.pubsub.notify("$", "setbit", args[1]!, db.index);
-  }
-  client.int(old === 0 ? 0 : 1);
+  const old = bytes.buffer[at]! >> shift & 1;
+  const flip = old ^ Number(args[3]);
+  bytes.buffer[at]! ^= flip << shift;
+
+  if (flip === 1 || bytes.length > lengthBefore) afterBitChange(client, key, bytes);
+  client.int(old);
 }
 
 function getbit(client: Caller, args: string[]): void {
@@ -87,32 +92,27 @@ interface BitRange {
   to: number;
 }
 
-/** A range of bytes or bits; null when empty. */
-function rangeOf(start: number, end: number, length: number, bits: boolean): BitRange | null {
-  const total = bits ? length * 8 : length;
-  if (start < 0 && end < 0 && start > end) return null;
-  if (start < 0) start = Math.max(0, total + start);
-  if (end < 0) end = Math.max(0, total + end);
-  if (end >= total) end = total - 1;
-  if (start > end) return null;
-  return bits ? { from: start, to: end + 1 } : { from: start * 8, to: end * 8 + 8 };
+/** Returns the bits between two indexes that count units of `unitBits`; null when there are none. */
+function rangeOf(start: number, end: number, bytes: Uint8Array, unitBits: number): BitRange | null {
+  const { first, last } = clampInString(start, end, bytes.length * 8 / unitBits);
+  return first > last ? null : { from: first * unitBits, to: (last + 1) * unitBits };
 }
 
-function unitOf(text: string | undefined): boolean {
+function unitOf(text: string | undefined): number {
   const unit = (text ?? "byte").toLowerCase();
-  if (unit === "bit") return true;
-  if (unit === "byte") return false;
+  if (unit === "bit") return 1;
+  if (unit === "byte") return 8;
   throw SYNTAX_ERROR;
 }
 
 function bitcount(client: Caller, args: string[]): void {
   if (args.length > 5 || args.length === 3) throw SYNTAX_ERROR;
-  const bits = unitOf(args[4]);
+  const unitBits = unitOf(args[4]);
   const start = args[2] === undefined ? 0 : integer(args[2]);
   const end = args[3] === undefined ? -1 : integer(args[3]);
   const bytes = bytesOf(client, args[1]!);
-  const range = bytes === undefined ? null : rangeOf(start, end, bytes.length, bits);
-  if (range === null) return client.int(0);
+  const range = bytes === undefined ? null : rangeOf(start, end, bytes, unitBits);
+  if (range === null || isBackward(start, end)) return client.int(0);
   let count = 0;
   let at = range.from;
   while (at < range.to && at % 8 !== 0) {
@@ -135,13 +135,13 @@ function bitpos(client: Caller, args: string[]): void {
   }
   if (args.length > 6) throw SYNTAX_ERROR;
   const bit = Number(args[2]);
-  const bits = unitOf(args[5]);
+  const unitBits = unitOf(args[5]);
   const start = args[3] === undefined ? 0 : integer(args[3]);
   const endGiven = args.length >= 5;
   const end = endGiven ? integer(args[4]!) : -1;
   const bytes = bytesOf(client, args[1]!);
   if (bytes === undefined) return client.int(bit === 1 ? -1 : 0);
-  const range = rangeOf(start, end, bytes.length, bits);
+  const range = rangeOf(start, end, bytes, unitBits);
   if (range === null) return client.int(-1);
   const skip = bit === 1 ? 0 : 0xff;
   for (let at = range.from; at < range.to;) {
@@ -216,132 +216,6 @@ function bitop(client: Caller, args: string[]): void {
   client.int(length);
 }
 
-interface FieldOperation {
-  kind: "get" | "set" | "incrby";
-  signed: boolean;
-  bits: number;
-  offset: number;
-  value: bigint;
-  overflow: "wrap" | "sat" | "fail";
-}
-
-const TYPE_ERROR = new CommandError(
-  "ERR Invalid bitfield type. The types are i1 to i64 and u1 to u63.",
-);
-
-function parseFieldOperations(client: Caller, args: string[], readOnly: boolean): FieldOperation[] {
-  const operations: FieldOperation[] = [];
-  let overflow: FieldOperation["overflow"] = "wrap";
-  for (let i = 2; i < args.length;) {
-    const word = args[i]!.toLowerCase();
-    if (word === "overflow" && i + 1 < args.length) {
-      const mode = args[i + 1]!.toLowerCase();
-      if (mode !== "wrap" && mode !== "sat" && mode !== "fail") {
-        throw new CommandError("ERR Invalid OVERFLOW type specified");
-      }
-      overflow = mode;
-      i += 2;
-      continue;
-    }
-    const size = word === "get" ? 3 : 4;
-    if ((word !== "get" && word !== "set" && word !== "incrby") || i + size > args.length) {
-      throw SYNTAX_ERROR;
-    }
-    const match = /^([iu])([0-9]{1,2})$/i.exec(args[i + 1]!);
-    const signed = match?.[1]?.toLowerCase() === "i";
-    const bits = Number(match?.[2] ?? 0);
-    if (bits < 1 || bits > (signed ? 64 : 63)) throw TYPE_ERROR;
-    const where = args[i + 2]!;
-    const scaled = where.startsWith("#");
-    let offset = parseInteger(scaled ? where.slice(1) : where);
-    if (offset === undefined || offset < 0) throw BIT_OFFSET;
-    if (scaled) offset *= bits;
-    if (offset + bits - 1 >= client.engine.maxBulkBytes * 8) throw BIT_OFFSET;
-    let value = 0n;
-    if (word !== "get") {
-      if (readOnly) throw new CommandError("ERR BITFIELD_RO only supports the GET subcommand");
-      if (parseInteger(args[i + 3]!) === undefined) throw NOT_INTEGER;
-      value = BigInt(args[i + 3]!);
-    }
-    operations.push({ kind: word, signed, bits, offset, value, overflow });
-    i += size;
-  }
-  return operations;
-}
-
-function readField(bytes: Uint8Array, operation: FieldOperation): bigint {
-  let value = 0n;
-  for (let i = 0; i < operation.bits; i++) {
-    const at = operation.offset + i;
-    const byte = bytes[Math.floor(at / 8)] ?? 0;
-    value = value << 1n | BigInt(byte >> (7 - at % 8) & 1);
-  }
-  return operation.signed ? BigInt.asIntN(operation.bits, value) : value;
-}
-
-function writeField(buffer: Latin1Buffer, operation: FieldOperation, value: bigint): void {
-  for (let i = 0; i < operation.bits; i++) {
-    const at = operation.offset + i;
-    const mask = 0x80 >> (at % 8);
-    const bit = value >> BigInt(operation.bits - 1 - i) & 1n;
-    const byte = Math.floor(at / 8);
-    if (bit === 1n) buffer[byte]! |= mask;
-    else buffer[byte]! &= ~mask;
-  }
-}
-
-/** A value brought into the range of a field; undefined when it does not fit and must not change. */
-function fit(operation: FieldOperation, value: bigint): bigint | undefined {
-  const { bits, signed, overflow } = operation;
-  const low = signed ? -(1n << BigInt(bits - 1)) : 0n;
-  const high = signed ? (1n << BigInt(bits - 1)) - 1n : (1n << BigInt(bits)) - 1n;
-  if (value >= low && value <= high) return value;
-  if (overflow === "fail") return undefined;
-  if (overflow === "sat") return value < low ? low : high;
-  return signed ? BigInt.asIntN(bits, value) : BigInt.asUintN(bits, value);
-}
-
-function bitfield(client: Caller, args: string[], readOnly: boolean): void {
-  const { db, engine } = client;
-  const operations = parseFieldOperations(client, args, readOnly);
-  const writes = operations.filter((operation) => operation.kind !== "get");
-  if (writes.length === 0) {
-    const bytes = bytesOf(client, args[1]!) ?? new Uint8Array(0);
-    client.array(operations.length);
-    for (const operation of operations) client.int(readField(bytes, operation));
-    return;
-  }
-  const needed = Math.max(
-    ...writes.map((each) => Math.floor((each.offset + each.bits - 1) / 8) + 1),
-  );
-  const before = db.writeBytes(args[1]!)?.length ?? 0;
-  const bytes = openBytes(client, args[1]!, needed);
-  let changes = bytes.length > before ? 1 : 0;
-  client.array(operations.length);
-  for (const operation of operations) {
-    const old = readField(bytes.buffer.subarray(0, bytes.length), operation);
-    if (operation.kind === "get") {
-      client.int(old);
-      continue;
-    }
-    const wanted = operation.kind === "set"
-      ? operation.signed ? operation.value : BigInt.asUintN(64, operation.value)
-      : old + operation.value;
-    const value = fit(operation, wanted);
-    if (value === undefined) {
-      client.null();
-      continue;
-    }
-    writeField(bytes.buffer, operation, value);
-    if (value !== old) changes++;
-    client.int(operation.kind === "set" ? old : value);
-  }
-  if (changes > 0) {
-    db.touch(args[1]!, bytes);
-    engine.pubsub.notify("$", "setbit", args[1]!, db.index);
-  }
-}
-
 /** The table. */
 export const BITMAP_COMMANDS: readonly CommandRow[] = [
   ["setbit", 4, "wm", ONE_KEY, setbit, "Sets a bit of a string"],
@@ -349,20 +223,4 @@ export const BITMAP_COMMANDS: readonly CommandRow[] = [
   ["bitcount", -2, "r", ONE_KEY, bitcount, "Number of bits that are set"],
   ["bitpos", -3, "r", ONE_KEY, bitpos, "First bit that is set or clear"],
   ["bitop", -4, "wm", [2, -1, 1], bitop, "Combines the bits of strings"],
-  [
-    "bitfield",
-    -2,
-    "wm",
-    ONE_KEY,
-    (c, a) => bitfield(c, a, false),
-    "Reads and changes integers of any width in a string",
-  ],
-  [
-    "bitfield_ro",
-    -2,
-    "rF",
-    ONE_KEY,
-    (c, a) => bitfield(c, a, true),
-    "Reads integers of any width in a string",
-  ],
 ];

@@ -2,6 +2,7 @@
 import { helpRow } from "./help.ts";
 import { type Caller, type CommandRow, NO_KEYS } from "./caller.ts";
 import { scriptKeys, splitKeys } from "./script.ts";
+import { flag, onlyIf, OptionTable, valued } from "./_options.ts";
 import { dumpLibraries, restoreLibraries } from "../rdb/dump.ts";
 import { killScript } from "../scripting/scripting.ts";
 import { CommandError, SYNTAX_ERROR } from "../data/values.ts";
@@ -42,17 +43,18 @@ function load(client: Caller, args: string[]): void {
   client.bulk(name);
 }
 
+const LIST_OPTIONS = new OptionTable<{ pattern?: string; withCode?: boolean }>({
+  libraryname: onlyIf(({ pattern }) => pattern === undefined, valued("pattern", String)),
+  withcode: onlyIf(({ withCode }) => !withCode, flag("withCode", true)),
+}, (word, _, { pattern }) => {
+  const lacksName = pattern === undefined && word.toLowerCase() === "libraryname";
+  return new CommandError(
+    lacksName ? "ERR library name argument was not given" : `ERR Unknown argument ${word}`,
+  );
+});
+
 function list(client: Caller, args: string[]): void {
-  let withCode = false;
-  let pattern: string | undefined;
-  for (let i = 2; i < args.length; i++) {
-    const option = args[i]!.toLowerCase();
-    if (option === "withcode" && !withCode) withCode = true;
-    else if (option === "libraryname" && pattern === undefined) {
-      pattern = args[++i];
-      if (pattern === undefined) throw new CommandError("ERR library name argument was not given");
-    } else throw new CommandError(`ERR Unknown argument ${args[i]}`);
-  }
+  const { pattern, withCode } = LIST_OPTIONS.read(client, args, 2, {});
   const libraries = client.engine.functions.matching(pattern);
   client.array(libraries.length);
   for (const { name, functions, source } of libraries) {

@@ -1,13 +1,16 @@
 /** Geo commands: positions as 52-bit interleaved hashes in the scores of a sorted set. */
 import { type Caller, type CommandRow, ONE_KEY, TWO_KEYS } from "./caller.ts";
 import { double, integer } from "./args.ts";
-import { storeResult } from "./zset.ts";
+import { addScores, CH, NX, storeResult, XX } from "./zset.ts";
+import { flag, OptionTable } from "./_options.ts";
 import { parseDouble } from "../data/numbers.ts";
 import { CommandError, SYNTAX_ERROR, ZSetValue } from "../data/values.ts";
 
 const LATITUDE_MAX = 85.05112878;
 const EARTH_RADIUS_M = 6372797.560856;
 const RADIANS = Math.PI / 180;
+/** The bits of a score for each axis. */
+const AXIS_BITS = 26;
 const ALPHABET = "0123456789bcdefghjkmnpqrstuvwxyz";
 
 function interleave(latitude: number, longitude: number): number {
@@ -24,22 +27,18 @@ function encode(longitude: number, latitude: number, latitudeMax = LATITUDE_MAX)
   return interleave(Math.min(y, 2 ** 26 - 1), Math.min(x, 2 ** 26 - 1));
 }
 
-/** The rectangle of a cell: an interleaved hash of `2 * bits` bits. */
-interface Cell {
+/** An area between two meridians and two parallels. */
+interface Rectangle {
   west: number;
   east: number;
   south: number;
   north: number;
 }
 
-function cellOf(x: number, y: number, bits: number): Cell {
-  const scale = 2 ** bits;
-  return {
-    west: -180 + x / scale * 360,
-    east: -180 + (x + 1) / scale * 360,
-    south: -LATITUDE_MAX + y / scale * (2 * LATITUDE_MAX),
-    north: -LATITUDE_MAX + (y + 1) / scale * (2 * LATITUDE_MAX),
-  };
+/** Returns the middle of a step of an axis from `-limit` to `limit`. Replies show the rounding of its edges. */
+function middleOf(step: number, limit: number): number {
+  const stepDegrees = 2 * limit / 2 ** AXIS_BITS;
+  return ((step * stepDegrees - limit) + ((step + 1) * stepDegrees - limit)) / 2;
 }
 
 function decode(hash: number): [number, number] {
@@ -52,19 +51,30 @@ function decode(hash: number): [number, number] {
       y = y * 2 + (half >>> i & 1);
     }
   }
-  const { west, east, south, north } = cellOf(x, y, 26);
-  const longitude = Math.min(180, Math.max(-180, (west + east) / 2));
-  const latitude = Math.min(LATITUDE_MAX, Math.max(-LATITUDE_MAX, (south + north) / 2));
-  return [longitude, latitude];
+  return [middleOf(x, 180), middleOf(y, LATITUDE_MAX)];
 }
 
-/** Metres between two positions, by the haversine formula. */
+function radiansBetween(fromDegrees: number, toDegrees: number): number {
+  return Math.abs(toDegrees * RADIANS - fromDegrees * RADIANS);
+}
+
+/** Returns a multiple of the haversine of an angle. STOREDIST shows the order of the multiplications. */
+function haversine(angle: number, factor = 1): number {
+  const halfChord = Math.sin(angle / 2);
+  return factor * halfChord * halfChord;
+}
+
+function inverseHaversine(value: number): number {
+  return 2 * Math.asin(Math.sqrt(value));
+}
+
+/** Metres between two positions along a great circle. A meridian is such a circle already. */
 function distance(lon1: number, lat1: number, lon2: number, lat2: number): number {
-  const u = Math.sin((lat2 * RADIANS - lat1 * RADIANS) / 2);
-  const v = Math.sin((lon2 * RADIANS - lon1 * RADIANS) / 2);
-  if (v === 0) return EARTH_RADIUS_M * Math.abs(lat2 * RADIANS - lat1 * RADIANS);
-  const a = u * u + Math.cos(lat1 * RADIANS) * Math.cos(lat2 * RADIANS) * v * v;
-  return 2 * EARTH_RADIUS_M * Math.asin(Math.sqrt(a));
+  const rise = radiansBetween(lat1, lat2);
+  const sweep = radiansBetween(lon1, lon2);
+  const narrowing = Math.cos(lat1 * RADIANS) * Math.cos(lat2 * RADIANS);
+  const arc = sweep > 0 ? inverseHaversine(haversine(rise) + haversine(sweep, narrowing)) : rise;
+  return arc * EARTH_RADIUS_M;
 }
 
 function position(longitudeText: string, latitudeText: string): [number, number] {
@@ -81,37 +91,52 @@ function position(longitudeText: string, latitudeText: string): [number, number]
   return [longitude, latitude];
 }
 
-const UNITS: Record<string, number> = { m: 1, km: 1000, ft: 0.3048, mi: 1609.34 };
+const UNITS = new Map([["m", 1], ["km", 1000], ["ft", 0.3048], ["mi", 1609.34]]);
 
 function unit(text: string): number {
-  const metres = UNITS[text.toLowerCase()];
+  const metres = UNITS.get(text.toLowerCase());
   if (metres === undefined) {
     throw new CommandError("ERR unsupported unit provided. please use M, KM, FT, MI");
   }
   return metres;
 }
 
+/** The options of GEOADD, each as its bit among those of ZADD. */
+const ADD_OPTIONS = new OptionTable<{ ch: number; nx: number; xx: number }>({
+  ch: flag("ch", CH),
+  nx: flag("nx", NX),
+  xx: flag("xx", XX),
+});
+
+/** Reads one or more of `longitude latitude member`. */
+function readPlaces(words: string[]): { member: string; score: number }[] {
+  const length = words.length / 3;
+  if (length === 0 || !Number.isInteger(length)) throw SYNTAX_ERROR;
+  return Array.from({ length }, (_, i) => ({
+    score: encode(...position(words[3 * i]!, words[3 * i + 1]!)),
+    member: words[3 * i + 2]!,
+  }));
+}
+
 function geoadd(client: Caller, args: string[]): void {
-  const { engine } = client;
-  let at = 2;
-  while (at < args.length && /^(?:nx|xx|ch)$/i.test(args[at]!)) at++;
-  const options = args.slice(2, at);
-  if ((args.length - at) % 3 !== 0 || args.length === at) throw SYNTAX_ERROR;
-  const lower = options.map((option) => option.toLowerCase());
-  if (lower.includes("nx") && lower.includes("xx")) throw SYNTAX_ERROR;
-  const request = ["zadd", args[1]!, ...options];
-  for (; at < args.length; at += 3) {
-    const [longitude, latitude] = position(args[at]!, args[at + 1]!);
-    request.push(String(encode(longitude, latitude)), args[at + 2]!);
-  }
-  const outer = engine.running.name;
-  engine.running.name = "zadd";
-  try {
-    engine.commands.get("zadd")!.run(client, request);
-  } finally {
-    engine.running.name = outer;
-  }
-  engine.running.rewritten = [["ZADD", ...request.slice(1)]];
+  const options = { ch: 0, nx: 0, xx: 0 };
+  const end = ADD_OPTIONS.readLeading(client, args, 2, options);
+  const { ch, nx, xx } = options;
+  if (nx && xx) throw SYNTAX_ERROR;
+  const places = readPlaces(args.slice(end));
+
+  const scores = places.map(({ score }) => score);
+  client.int(addScores(client, args[1]!, scores, (i) => places[i]!.member, ch | nx | xx));
+
+  const pairs = places.flatMap(({ member, score }) => [String(score), member]);
+  client.engine.running.rewritten = [["ZADD", ...args.slice(1, end), ...pairs]];
+}
+
+/** Returns the standard geohash of a score: its first 50 bits as ten digits of base 32, and a zero. */
+function geohashOf(score: number): string {
+  const hash = encode(...decode(score), 90);
+  const digits = Math.floor(hash / 4).toString(32).padStart(10, "0") + "0";
+  return Array.from(digits, (digit) => ALPHABET[parseInt(digit, 32)]).join("");
 }
 
 function geohash(client: Caller, args: string[]): void {
@@ -119,17 +144,7 @@ function geohash(client: Caller, args: string[]): void {
   client.array(args.length - 2);
   for (const member of args.slice(2)) {
     const score = zset?.score(member);
-    if (score === undefined) {
-      client.null();
-      continue;
-    }
-    const [longitude, latitude] = decode(score);
-    const hash = encode(longitude, latitude, 90);
-    let text = "";
-    for (let i = 0; i < 11; i++) {
-      text += ALPHABET[i === 10 ? 0 : Math.floor(hash / 2 ** (52 - (i + 1) * 5)) % 32];
-    }
-    client.bulk(text);
+    client.bulkOrNull(score === undefined ? undefined : geohashOf(score));
   }
 }
 
@@ -178,18 +193,18 @@ interface Shape {
 function inside(shape: Shape, longitude: number, latitude: number): number | undefined {
   const away = distance(shape.longitude, shape.latitude, longitude, latitude);
   if (shape.radius !== undefined) return away <= shape.radius ? away : undefined;
-  if (distance(longitude, latitude, longitude, shape.latitude) > shape.height / 2) return undefined;
+  if (radiansBetween(latitude, shape.latitude) * EARTH_RADIUS_M > shape.height / 2) {
+    return undefined;
+  }
   if (distance(longitude, latitude, shape.longitude, latitude) > shape.width / 2) return undefined;
   return away;
 }
 
-/** The bits of a score for each axis. */
-const AXIS_BITS = 26;
 /** The most cells that a search reads. More would fit a shape better, but each costs a look-up. */
 const MAX_CELLS = 12;
 
 /** A rectangle around a shape. Its longitudes may pass ±180. */
-function boundsOf({ longitude, latitude, radius, width, height }: Shape): Cell {
+function boundsOf({ longitude, latitude, radius, width, height }: Shape): Rectangle {
   // A metre to spare covers rounding, and that a position stands for the middle of its cell.
   const angleOf = (metres: number): number => Math.min(Math.PI, (metres + 1) / EARTH_RADIUS_M);
   const rise = angleOf(radius ?? height / 2) / RADIANS;
@@ -204,7 +219,7 @@ function boundsOf({ longitude, latitude, radius, width, height }: Shape): Cell {
 }
 
 /** Returns the scores of the cells that cover a rectangle, as ascending ranges `[from, to)`. */
-function scoreRangesOf({ west, east, south, north }: Cell): [from: number, to: number][] {
+function scoreRangesOf({ west, east, south, north }: Rectangle): [from: number, to: number][] {
   // From the finest grid to coarser ones, until few cells are enough.
   for (let side = 2 ** AXIS_BITS;; side /= 2) {
     const columnOf = (longitude: number): number => Math.floor((longitude + 180) / 360 * side);
@@ -333,7 +348,7 @@ function storeAt(query: Query, target: string, storesDistances: boolean): void {
   else query.flags.delete("storedist");
 }
 
-function flag(name: string): [string, Clause] {
+function flagClause(name: string): [string, Clause] {
   return [name, [0, (query) => query.flags.add(name)]];
 }
 
@@ -341,8 +356,8 @@ function flag(name: string): [string, Clause] {
 const DETAILS = ["withdist", "withhash", "withcoord"];
 
 const COMMON_CLAUSES = new Map<string, Clause>([
-  ...DETAILS.map(flag),
-  flag("any"),
+  ...DETAILS.map(flagClause),
+  flagClause("any"),
   ["asc", [0, (query) => query.direction = 1]],
   ["desc", [0, (query) => query.direction = -1]],
   ["count", [1, limitTo]],
@@ -359,7 +374,7 @@ const SEARCH_CLAUSES = new Map<string, Clause>([
   ["byradius", [2, byRadius]],
   ["bybox", [3, byBox]],
 ]);
-const SEARCH_STORE_CLAUSES = new Map<string, Clause>([...SEARCH_CLAUSES, flag("storedist")]);
+const SEARCH_STORE_CLAUSES = new Map<string, Clause>([...SEARCH_CLAUSES, flagClause("storedist")]);
 
 function newQuery(client: Caller, key: string): Query {
   return { zset: client.db.readZSet(key), flags: new Set() };

@@ -71,10 +71,7 @@ function hdel(client: Caller, args: string[]): void {
   const hash = db.writeHash(key);
   if (hash === undefined) return client.int(0);
   const removed: string[] = [];
-  for (let i = 2; i < args.length; i++) {
-    if (hash.delete(args[i]!)) removed.push(args[i]!);
-    if (hash.size === 0) break;
-  }
+  for (let i = 2; i < args.length; i++) if (hash.delete(args[i]!)) removed.push(args[i]!);
   if (removed.length > 0) {
     engine.pubsub.notify("h", "hdel", key, db.index, removed);
     shrunk(client, key, hash, hash.size);

@@ -8,7 +8,7 @@ export function help(name: string, lines: readonly string[]): (client: Caller) =
     client.simple(`${name} has these subcommands:`);
     for (const line of lines) client.simple(line);
     client.simple("HELP");
-    client.simple("    Print this help.");
+    client.simple("    Lists the subcommands.");
   };
 }
 

@@ -3,7 +3,8 @@
  *
  * Header of 16 bytes: "HYLL", encoding (0 dense, 1 sparse), three zeros, cached cardinality (little
  * endian, top bit set when stale). Dense: 16384 registers of 6 bits, least significant bits first. Sparse:
- * run-length opcodes ZERO `00xxxxxx`, XZERO `01xxxxxx yyyyyyyy`, VAL `1vvvvvxx`.
+ * runs of equal registers. A byte below 0x40 is a run of up to 64 zeros; one below 0x80 begins a length of
+ * 14 bits for a longer run; any other has a rank in five bits and a length in two. All are stored less one.
  *
  * The estimator is Ertl's improved one (arXiv 1702.01284), the hash MurmurHash64A with seed 0xadc83b19.
  */
@@ -14,6 +15,8 @@ import { type BytesValue, CommandError, toByteString } from "../data/values.ts";
 const REGISTERS = 16_384;
 const DENSE_BYTES = 16 + REGISTERS * 6 / 8;
 const BITS = 50;
+/** The byte in the header for the dense encoding. */
+const DENSE = 0;
 
 const NOT_HLL = new CommandError("WRONGTYPE Key is not a valid HyperLogLog string value.");
 const CORRUPT = new CommandError("INVALIDOBJ Corrupted HLL object detected");
@@ -49,7 +52,7 @@ function murmur64(text: string): [number, number] {
       (text.charCodeAt(i + 4) | text.charCodeAt(i + 5) << 8 | text.charCodeAt(i + 6) << 16 |
         text.charCodeAt(i + 7) << 24) >>> 0;
     [kLow, kHigh] = multiply(kLow, kHigh, M_LOW, M_HIGH);
-    kLow = (kLow ^ kHigh >>> 15) >>> 0; // k ^= k >> 47
+    kLow = (kLow ^ kHigh >>> 15) >>> 0;
     [kLow, kHigh] = multiply(kLow, kHigh, M_LOW, M_HIGH);
     low = (low ^ kLow) >>> 0;
     high = (high ^ kHigh) >>> 0;
@@ -90,7 +93,7 @@ function decode(value: Uint8Array): Uint8Array {
     throw NOT_HLL;
   }
   const registers = new Uint8Array(REGISTERS);
-  if (value[4] === 0) {
+  if (value[4] === DENSE) {
     if (value.length !== DENSE_BYTES) throw NOT_HLL;
     for (let i = 0; i < REGISTERS; i++) {
       const bit = i * 6;
@@ -152,7 +155,7 @@ function encode(registers: Uint8Array, maxSparse: number, forceDense: boolean): 
       return bytes;
     }
   }
-  const bytes = header(0, DENSE_BYTES);
+  const bytes = header(DENSE, DENSE_BYTES);
   for (let i = 0; i < REGISTERS; i++) {
     const bit = i * 6;
     const at = 16 + (bit >> 3);
@@ -162,46 +165,36 @@ function encode(registers: Uint8Array, maxSparse: number, forceDense: boolean): 
   return bytes;
 }
 
-/**
- * The correction for full registers. It and `sigma` are the functions τ and σ of O. Ertl, "New
- * cardinality estimation algorithms for HyperLogLog sketches" (arXiv:1702.01284).
- */
-function tau(x: number): number {
-  if (x === 0 || x === 1) return 0;
-  let y = 1;
-  let z = 1 - x;
-  let previous: number;
-  do {
-    x = Math.sqrt(x);
-    previous = z;
-    y *= 0.5;
-    z -= (1 - x) ** 2 * y;
-  } while (previous !== z);
-  return z / 3;
+/** The number of terms after which the series below add nothing to a double. */
+const SERIES_TERMS = 64;
+
+/** Sums `term(k)` for k from 1 to `count`, beginning with the last and smallest. */
+function sumOf(count: number, term: (k: number) => number): number {
+  let sum = 0;
+  for (let k = count; k > 0; k--) sum += term(k);
+  return sum;
 }
 
-/** The correction for empty registers. */
-function sigma(x: number): number {
-  if (x === 1) return Infinity;
-  let y = 1;
-  let z = x;
-  let previous: number;
-  do {
-    x *= x;
-    previous = z;
-    z += x * y;
-    y += y;
-  } while (previous !== z);
-  return z;
+/** Ertl's series σ, for the share of registers that are empty. */
+function sigma(share: number): number {
+  return share + sumOf(SERIES_TERMS, (k) => share ** (2 ** k) * 2 ** (k - 1));
 }
 
+/** Ertl's series τ, for the share of registers that are not full. */
+function tau(share: number): number {
+  return (1 - share - sumOf(SERIES_TERMS, (k) => (1 - share ** (2 ** -k)) ** 2 / 2 ** k)) / 3;
+}
+
+/** Estimates the cardinality from the mean of 2^-rank, with the series in place of the two extreme ranks. */
 function estimate(registers: Uint8Array): number {
-  const histogram = new Array<number>(64).fill(0);
-  for (let i = 0; i < REGISTERS; i++) histogram[registers[i]!]!++;
-  let z = REGISTERS * tau((REGISTERS - histogram[BITS + 1]!) / REGISTERS);
-  for (let j = BITS; j >= 1; j--) z = 0.5 * (z + histogram[j]!);
-  z += REGISTERS * sigma(histogram[0]! / REGISTERS);
-  return Math.round(0.721347520444481703680 * REGISTERS * REGISTERS / z);
+  const counts = new Uint16Array(64);
+  for (let i = 0; i < REGISTERS; i++) counts[registers[i]!]!++;
+  const shareOf = (rank: number): number => counts[rank]! / REGISTERS;
+
+  const ofEmpty = sigma(shareOf(0));
+  const ofFull = tau(1 - shareOf(BITS + 1)) / 2 ** BITS;
+  const ofOthers = sumOf(BITS, (rank) => shareOf(rank) / 2 ** rank);
+  return Math.round(REGISTERS / (2 * Math.LN2 * (ofEmpty + ofOthers + ofFull)));
 }
 
 function storeHll(client: Caller, key: string, bytes: Uint8Array): void {
@@ -212,9 +205,10 @@ function storeHll(client: Caller, key: string, bytes: Uint8Array): void {
 function pfadd(client: Caller, args: string[]): void {
   const { db, engine } = client;
   const key = args[1]!;
-  const current = bytesOf(client, key);
+  // A write to an absent key is not a miss.
+  const current = db.peek(key) === undefined ? undefined : bytesOf(client, key);
   const fresh = current === undefined;
-  const dense = current !== undefined && current.length > 4 && current[4] === 0;
+  const dense = current !== undefined && current.length > 4 && current[4] === DENSE;
   let changed = fresh;
   if (dense && current.length === DENSE_BYTES) {
     // In place: the common case of a value that has grown.
@@ -260,20 +254,23 @@ function decodeHeader(value: Uint8Array): void {
   if (value[0] !== 72 || value[1] !== 89 || value[2] !== 76 || value[3] !== 76) throw NOT_HLL;
 }
 
-function mergeInto(registers: Uint8Array, other: Uint8Array): void {
-  for (let i = 0; i < REGISTERS; i++) if (other[i]! > registers[i]!) registers[i] = other[i]!;
+/** Returns the registers of the union of some keys, and the encodings that they have. */
+function unionOf(client: Caller, keys: string[]): { registers: Uint8Array; encodings: number[] } {
+  const registers = new Uint8Array(REGISTERS);
+  const encodings = keys.flatMap((key) => {
+    const value = bytesOf(client, key);
+    if (value === undefined) return [];
+    const other = decode(value);
+    for (let i = 0; i < REGISTERS; i++) if (other[i]! > registers[i]!) registers[i] = other[i]!;
+    return value[4]!;
+  });
+  return { registers, encodings };
 }
 
 function pfcount(client: Caller, args: string[]): void {
   const { db } = client;
-  if (args.length > 2) {
-    const registers = new Uint8Array(REGISTERS);
-    for (const key of args.slice(1)) {
-      const value = bytesOf(client, key);
-      if (value !== undefined) mergeInto(registers, decode(value));
-    }
-    return client.int(estimate(registers));
-  }
+  if (args.length > 2) return client.int(estimate(unionOf(client, args.slice(1)).registers));
+
   const value = bytesOf(client, args[1]!);
   if (value === undefined) return client.int(0);
   if (value.length < 16) throw NOT_HLL;
@@ -292,19 +289,10 @@ function pfcount(client: Caller, args: string[]): void {
 
 function pfmerge(client: Caller, args: string[]): void {
   const { db, engine } = client;
-  const registers = new Uint8Array(REGISTERS);
-  let dense = false;
-  for (const key of args.slice(1)) {
-    const value = bytesOf(client, key);
-    if (value === undefined) continue;
-    mergeInto(registers, decode(value));
-    if (value[4] === 0) dense = true;
-  }
-  storeHll(
-    client,
-    args[1]!,
-    encode(registers, engine.config.number("hll-sparse-max-bytes"), dense),
-  );
+  const { registers, encodings } = unionOf(client, args.slice(1));
+  const maxSparse = engine.config.number("hll-sparse-max-bytes");
+
+  storeHll(client, args[1]!, encode(registers, maxSparse, encodings.includes(DENSE)));
   db.touch(args[1]!);
   engine.pubsub.notify("$", "pfadd", args[1]!, db.index);
   client.ok();
@@ -312,7 +300,7 @@ function pfmerge(client: Caller, args: string[]): void {
 
 /** Stores a sparse value as a dense one, and returns whether it was sparse. */
 function toDense(client: Caller, key: string, value: Uint8Array, registers: Uint8Array): boolean {
-  if (value[4] === 0) return false;
+  if (value[4] === DENSE) return false;
   storeHll(client, key, encode(registers, 0, true));
   client.db.touch(key);
   return true;
@@ -327,7 +315,7 @@ function pfdebug(client: Caller, args: string[]): void {
     toDense(client, args[2]!, value, registers);
     client.array(REGISTERS);
     for (const register of registers) client.int(register);
-  } else if (what === "encoding") client.simple(value[4] === 0 ? "dense" : "sparse");
+  } else if (what === "encoding") client.simple(value[4] === DENSE ? "dense" : "sparse");
   else if (what === "todense") client.int(Number(toDense(client, args[2]!, value, registers)));
   else throw new CommandError(`ERR Unknown PFDEBUG subcommand '${args[1]!}'`);
 }

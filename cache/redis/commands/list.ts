@@ -1,9 +1,10 @@
 /** Commands on lists. */
 import { type Caller, type CommandRow, NO_KEYS, ONE_KEY, TWO_KEYS } from "./caller.ts";
 import type { Db } from "../_db.ts";
-import { integer, natural, timeout } from "./args.ts";
+import { clampRange, integer, natural, timeout } from "./args.ts";
 import { multiPopArguments, popFirst, shrunk } from "./_collections.ts";
-import { parseInteger } from "../data/numbers.ts";
+import { OptionTable, valued } from "./_options.ts";
+import { INT64_MAX, INT64_MIN, parseInteger } from "../data/numbers.ts";
 import {
   CommandError,
   ListValue,
@@ -15,25 +16,36 @@ import {
 const NEGATIVE_COUNT = new CommandError("ERR COUNT can't be negative");
 const NEGATIVE_MAXLEN = new CommandError("ERR MAXLEN can't be negative");
 
-function push(client: Caller, args: string[], left: boolean, onlyExisting: boolean): void {
-  const { db, engine } = client;
-  const key = args[1]!;
-  let list = db.writeList(key);
-  if (list === undefined) {
-    if (onlyExisting) return client.int(0);
-    list = new ListValue();
-    db.put(key, list);
-  }
+/** An end of a list, named by the event of adding there. */
+type PushEvent = "lpush" | "rpush";
+
+function createList(db: Db, key: string): ListValue {
+  const list = new ListValue();
+  db.put(key, list);
+  return list;
+}
+
+/** Adds the elements of a request to its list, and returns the new length. */
+function extend({ db, engine }: Caller, args: string[], list: ListValue, event: PushEvent): number {
   for (let i = 2; i < args.length; i++) {
-    if (left) list.pushLeft(args[i]!);
+    if (event === "lpush") list.pushLeft(args[i]!);
     else list.pushRight(args[i]!);
   }
-  client.int(list.length);
-  db.touch(key, list);
+
+  db.touch(args[1]!, list);
   engine.dirty += args.length - 3;
-  if (engine.pubsub.notifyFlags !== 0) {
-    engine.pubsub.notify("l", left ? "lpush" : "rpush", key, db.index);
-  }
+  if (engine.pubsub.notifyFlags !== 0) engine.pubsub.notify("l", event, args[1]!, db.index);
+  return list.length;
+}
+
+function push(client: Caller, args: string[], event: PushEvent): void {
+  const list = client.db.writeList(args[1]!) ?? createList(client.db, args[1]!);
+  client.int(extend(client, args, list, event));
+}
+
+function pushIfExists(client: Caller, args: string[], event: PushEvent): void {
+  const list = client.db.writeList(args[1]!);
+  client.int(list === undefined ? 0 : extend(client, args, list, event));
 }
 
 /** Deletes the key of a list that became empty; tells about the change. */
@@ -64,22 +76,14 @@ function pop(client: Caller, args: string[], left: boolean): void {
   afterPop(client, db, key, list, left ? "lpop" : "rpop");
 }
 
-/** Start and stop of a range over `length` elements; null when empty. */
-export function clampRange(start: number, stop: number, length: number): [number, number] | null {
-  if (start < 0) start = Math.max(0, length + start);
-  if (stop < 0) stop = length + stop;
-  if (start > stop || start >= length) return null;
-  return [start, Math.min(stop, length - 1)];
-}
-
 function lrange(client: Caller, args: string[]): void {
   const start = integer(args[2]!);
   const stop = integer(args[3]!);
   const list = client.db.readList(args[1]!);
-  const range = list === undefined ? null : clampRange(start, stop, list.length);
-  if (range === null) return client.array(0);
-  client.array(range[1] - range[0] + 1);
-  list!.forRange(range[0], range[1], (value) => client.bulk(value));
+  const { first, last } = clampRange(start, stop, list?.length ?? 0);
+  if (first > last) return client.array(0);
+  client.array(last - first + 1);
+  list!.forRange(first, last, (value) => client.bulk(value));
 }
 
 function lindex(client: Caller, args: string[]): void {
@@ -133,60 +137,60 @@ function ltrim(client: Caller, args: string[]): void {
   const stop = integer(args[3]!);
   const list = db.writeList(args[1]!);
   if (list === undefined) return client.ok();
-  const range = clampRange(start, stop, list.length);
+  const { first, last } = clampRange(start, stop, list.length);
   engine.pubsub.notify("l", "ltrim", args[1]!, db.index);
-  if (range === null) {
+  if (first > last) {
     db.remove(args[1]!);
     engine.pubsub.notify("g", "del", args[1]!, db.index);
     db.touch(args[1]!);
   } else {
-    list.trim(range[0], range[1]);
+    list.trim(first, last);
     db.touch(args[1]!, list);
   }
   client.ok();
 }
 
-function lpos(client: Caller, args: string[]): void {
-  let rank = 1;
-  let count = -1;
-  let maximum = 0;
-  for (let i = 3; i < args.length; i += 2) {
-    const option = args[i]!.toLowerCase();
-    const next = args[i + 1];
-    if (next === undefined) throw SYNTAX_ERROR;
-    if (option === "rank") {
-      rank = integer(next);
-      if (next === "-9223372036854775808") {
-        throw new CommandError(
-          "ERR value is out of range, value must between -9223372036854775807 and 9223372036854775807",
-        );
-      }
-      if (rank === 0) {
-        throw new CommandError(
-          "ERR RANK can't be zero: 1 is the first match, and -1 the last",
-        );
-      }
-    } else if (option === "count") {
-      count = natural(next, NEGATIVE_COUNT);
-    } else if (option === "maxlen") {
-      maximum = natural(next, NEGATIVE_MAXLEN);
-    } else throw SYNTAX_ERROR;
+/** The options of LPOS. Without a count, the reply is one position and not an array. */
+interface Search {
+  rank: number;
+  count?: number;
+  maxComparisons: number;
+}
+
+function parseRank(text: string): number {
+  if (text === "0") {
+    throw new CommandError("ERR RANK can't be zero: 1 is the first match, and -1 the last");
   }
-  const list = client.db.readList(args[1]!);
-  if (list === undefined) return count === -1 ? client.null() : client.array(0);
+  if (text !== String(INT64_MIN)) return integer(text);
+  throw new CommandError(
+    `ERR value is out of range, value must between ${-INT64_MAX} and ${INT64_MAX}`,
+  );
+}
+
+const SEARCH_OPTIONS = new OptionTable<Search>({
+  count: valued("count", (text) => natural(text, NEGATIVE_COUNT) || Infinity),
+  maxlen: valued("maxComparisons", (text) => natural(text, NEGATIVE_MAXLEN) || Infinity),
+  rank: valued("rank", parseRank),
+});
+
+function lpos(client: Caller, args: string[]): void {
+  const defaults = { rank: 1, maxComparisons: Infinity };
+  const { rank, count, maxComparisons } = SEARCH_OPTIONS.read(client, args, 3, defaults);
+  const items = [...client.db.readList(args[1]!) ?? []];
+
   const found: number[] = [];
-  const items = [...list];
   const back = rank < 0;
   let skip = Math.abs(rank) - 1;
-  const wanted = count === -1 ? 1 : count === 0 ? Infinity : count;
-  const limit = maximum === 0 ? items.length : Math.min(maximum, items.length);
+  const wanted = count ?? 1;
+  const limit = Math.min(maxComparisons, items.length);
   for (let n = 0; n < limit && found.length < wanted; n++) {
     const at = back ? items.length - 1 - n : n;
     if (items[at] !== args[2]) continue;
     if (skip > 0) skip--;
     else found.push(at);
   }
-  if (count === -1) {
+
+  if (count === undefined) {
     if (found.length === 0) client.null();
     else client.int(found[0]!);
     return;
@@ -214,12 +218,8 @@ function move(
   const { engine } = client;
   const from = db.writeList(source);
   if (from === undefined) return undefined;
-  let to = db.writeList(target);
+  const to = db.writeList(target) ?? createList(db, target);
   const value = (fromLeft ? from.popLeft() : from.popRight())!;
-  if (to === undefined) {
-    to = new ListValue();
-    db.put(target, to);
-  }
   if (toLeft) to.pushLeft(value);
   else to.pushRight(value);
   engine.pubsub.notify("l", toLeft ? "lpush" : "rpush", target, db.index);
@@ -280,7 +280,7 @@ function blockingPop(client: Caller, args: string[], left: boolean): void {
 
 function multiPop(client: Caller, args: string[], blocking: boolean): void {
   const { db, engine } = client;
-  const { keys, end: left, count, wait } = multiPopArguments(args, blocking, side);
+  const { keys, end: left, count, wait } = multiPopArguments(client, args, blocking, side);
   popFirst(client, keys, ListValue, wait, (key) => {
     const list = db.writeList(key);
     if (list === undefined) return false;
@@ -306,14 +306,14 @@ export function countedKeys(at: number): (args: string[]) => number[] | undefine
 
 /** The table. */
 export const LIST_COMMANDS: readonly CommandRow[] = [
-  ["lpush", -3, "wmF", ONE_KEY, (c, a) => push(c, a, true, false), "Adds to the head of a list"],
-  ["rpush", -3, "wmF", ONE_KEY, (c, a) => push(c, a, false, false), "Adds to the tail of a list"],
+  ["lpush", -3, "wmF", ONE_KEY, (c, a) => push(c, a, "lpush"), "Adds to the head of a list"],
+  ["rpush", -3, "wmF", ONE_KEY, (c, a) => push(c, a, "rpush"), "Adds to the tail of a list"],
   [
     "lpushx",
     -3,
     "wmF",
     ONE_KEY,
-    (c, a) => push(c, a, true, true),
+    (c, a) => pushIfExists(c, a, "lpush"),
     "Adds to the head of a list that exists",
   ],
   [
@@ -321,7 +321,7 @@ export const LIST_COMMANDS: readonly CommandRow[] = [
     -3,
     "wmF",
     ONE_KEY,
-    (c, a) => push(c, a, false, true),
+    (c, a) => pushIfExists(c, a, "rpush"),
     "Adds to the tail of a list that exists",
   ],
   ["lpop", -2, "wF", ONE_KEY, (c, a) => pop(c, a, true), "Takes from the head of a list"],

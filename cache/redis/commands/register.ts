@@ -12,7 +12,9 @@ import { ACL_COMMANDS } from "./acl.ts";
 import { ARRAY_COMMANDS } from "./array.ts";
 import { ARRAY_QUERIES } from "./array_query.ts";
 import type { CommandRow } from "./caller.ts";
+import { BITFIELD_COMMANDS } from "./bitfield.ts";
 import { BITMAP_COMMANDS } from "./bitmap.ts";
+import { EXPIRY_COMMANDS } from "./expiry.ts";
 import { FUNCTION_CALLS, FUNCTION_COMMANDS } from "./function.ts";
 import { GEO_COMMANDS } from "./geo.ts";
 import { HASH_COMMANDS } from "./hash.ts";
@@ -39,12 +41,16 @@ import {
 } from "./session.ts";
 import { SCRIPT_COMMANDS, SCRIPT_SUBCOMMANDS } from "./script.ts";
 import { SET_COMMANDS } from "./set.ts";
-import { STREAM_COMMANDS, XGROUP_COMMANDS, XINFO_COMMANDS } from "./stream.ts";
+import { SORT_COMMANDS } from "./sort.ts";
+import { STREAM_COMMANDS } from "./stream.ts";
+import { STREAM_ADMIN_COMMANDS, XGROUP_COMMANDS, XINFO_COMMANDS } from "./stream_admin.ts";
 import { DELETION_COMMANDS, RELEASE_COMMANDS } from "./stream_pending.ts";
 import { PRODUCER_COMMANDS } from "./stream_producers.ts";
 import { STRING_COMMANDS } from "./string.ts";
 import { BOUNDED_COMMANDS, CONDITIONAL_COMMANDS } from "./string_conditions.ts";
+import { TRANSFER_COMMANDS } from "./transfer.ts";
 import { ZSET_COMMANDS } from "./zset.ts";
+import { ZSET_ALGEBRA_COMMANDS } from "./zset_algebra.ts";
 
 /** The commands that came after Redis 7.2. */
 const NEWER: readonly [
@@ -73,13 +79,19 @@ export function registerCommands(engine: Engine): void {
   commands.register("hash", HASH_COMMANDS);
   commands.register("set", SET_COMMANDS);
   commands.register("sorted-set", ZSET_COMMANDS);
+  commands.register("sorted-set", ZSET_ALGEBRA_COMMANDS);
   commands.register("stream", STREAM_COMMANDS);
+  commands.register("stream", STREAM_ADMIN_COMMANDS);
   commands.register("stream", XGROUP_COMMANDS, "xgroup");
   commands.register("stream", XINFO_COMMANDS, "xinfo");
   commands.register("bitmap", BITMAP_COMMANDS);
+  commands.register("bitmap", BITFIELD_COMMANDS);
   commands.register("hyperloglog", HYPERLOGLOG_COMMANDS);
   commands.register("geo", GEO_COMMANDS);
   commands.register("generic", KEY_COMMANDS);
+  commands.register("generic", EXPIRY_COMMANDS);
+  commands.register("generic", TRANSFER_COMMANDS);
+  commands.register("generic", SORT_COMMANDS);
   commands.register("generic", MIGRATE_COMMANDS);
   commands.register("generic", OBJECT_COMMANDS, "object");
   commands.register("transactions", TRANSACTION_COMMANDS);

@@ -7,11 +7,12 @@ import type { Command } from "../_command.ts";
 import { removeFrom } from "../_pubsub.ts";
 import { helpRow } from "./help.ts";
 import { dbOf } from "./keys.ts";
-import { integer, timeoutMs } from "./args.ts";
+import { integer, positive, timeoutMs } from "./args.ts";
 import { globMatch } from "../_glob.ts";
 import { parseInteger } from "../data/numbers.ts";
 import { CommandError, SYNTAX_ERROR } from "../data/values.ts";
 import { ALL_KEYS, type Caller, type CommandRow, NO_KEYS, ONE_KEY } from "./caller.ts";
+import { onlyIf, type Option, OptionTable, valued } from "./_options.ts";
 
 const RULES_CHANGED =
   "NOPERM ACLs rules changed between the moment the transaction was accumulated and the EXEC " +
@@ -169,9 +170,14 @@ function counts(client: Caller, args: string[], table: Table): void {
   }
 }
 
+/** Keeps the arguments of the running command out of the logs. */
+function redact({ engine }: Caller, args: string[]): void {
+  engine.timing.redacted = args.map((arg, i) => i === 0 ? arg : "(redacted)");
+}
+
 function auth(client: Caller, args: string[]): void {
   const { engine } = client;
-  engine.timing.redacted = args.map((arg, i) => i === 0 ? arg : "(redacted)");
+  redact(client, args);
   if (args.length > 3) throw SYNTAX_ERROR;
   if (args.length === 2 && engine.acl.defaultUser.noPassword) {
     throw new CommandError(
@@ -189,43 +195,57 @@ function checkName(name: string, what: string): void {
   }
 }
 
-function hello(client: Caller, args: string[]): void {
+const BAD_PROTOCOL = new CommandError("ERR Protocol version is not an integer or out of range");
+
+function parseProtocol(text: string): 2 | 3 {
+  const version = integer(text, BAD_PROTOCOL);
+  if (version === 2 || version === 3) return version;
+  throw new CommandError("NOPROTO unsupported protocol version");
+}
+
+interface Handshake {
+  readonly args: string[];
+  name: string;
+  login?: { user: string; password: string };
+}
+
+const HELLO_OPTIONS = new OptionTable<Handshake>({
+  auth: {
+    operands: 2,
+    apply(handshake, [user, password], client) {
+      redact(client, handshake.args);
+      handshake.login = { user: user!, password: password! };
+    },
+  },
+  setname: valued("name", (name) => {
+    checkName(name, "Client names");
+    return name;
+  }),
+}, (word) => new CommandError(`ERR Syntax error in HELLO option '${word}'`));
+
+function requireLogin(client: Caller, { login }: Handshake): void {
   const { engine } = client;
-  let version: number = client.resp;
-  let at = 1;
-  if (args[1] !== undefined) {
-    const wanted = parseInteger(args[1]);
-    if (wanted === undefined) {
-      throw new CommandError("ERR Protocol version is not an integer or out of range");
-    }
-    if (wanted !== 2 && wanted !== 3) {
-      throw new CommandError("NOPROTO unsupported protocol version");
-    }
-    version = wanted;
-    at = 2;
-  }
-  let name: string | undefined;
-  let credentials: [string, string] | undefined;
-  for (; at < args.length; at++) {
-    const option = args[at]!.toLowerCase();
-    if (option === "auth" && at + 2 < args.length) {
-      engine.timing.redacted = args.map((arg, i) => i === 0 ? arg : "(redacted)");
-      credentials = [args[at + 1]!, args[at + 2]!];
-      at += 2;
-    } else if (option === "setname" && at + 1 < args.length) {
-      name = args[++at]!;
-      checkName(name, "Client names");
-    } else throw new CommandError(`ERR Syntax error in HELLO option '${args[at]!}'`);
-  }
-  if (credentials !== undefined) engine.acl.logIn(client, credentials[0], credentials[1]);
+  if (login !== undefined) engine.acl.logIn(client, login.user, login.password);
   if (engine.acl.needsAuth(client)) {
     throw new CommandError(
       "NOAUTH HELLO must be called with the client already authenticated, so send AUTH " +
         "first, or add AUTH with a user and a password to HELLO",
     );
   }
-  if (name !== undefined) client.name = name;
-  client.resp = version as 2 | 3;
+}
+
+function hello(client: Caller, args: string[]): void {
+  const protocol = args[1] === undefined ? client.resp : parseProtocol(args[1]);
+  const handshake = HELLO_OPTIONS.read(client, args, 2, { args, name: client.name });
+  requireLogin(client, handshake);
+
+  client.resp = protocol;
+  client.name = handshake.name;
+  describeServer(client);
+}
+
+function describeServer(client: Caller): void {
+  const { engine } = client;
   client.map(7);
   client.field("server", "redis");
   client.field("version", client.engine.config.version.text);
@@ -280,71 +300,96 @@ function clientType(text: string): string {
   throw new CommandError(`ERR Unknown client type '${text}'`);
 }
 
+type ClientTest = (candidate: Client) => boolean;
+
+function hasType(text: string): ClientTest {
+  const kind = clientType(text);
+  return (candidate) => kindOf(candidate) === kind;
+}
+
+const BAD_CLIENT_ID = new CommandError("ERR Invalid client ID");
+
+/** Returns the clients that the words after CLIENT LIST select. */
+function listedClients(
+  { engine: { clients } }: Caller,
+  [keyword, ...operands]: string[],
+): Client[] {
+  if (keyword === undefined) return [...clients.values()];
+  if (operands.length === 0) throw SYNTAX_ERROR;
+
+  const selector = keyword.toLowerCase();
+  if (selector === "id") {
+    return operands.flatMap((id) => clients.get(integer(id, BAD_CLIENT_ID)) ?? []);
+  }
+  if (selector !== "type" || operands.length > 1) throw SYNTAX_ERROR;
+  return [...clients.values()].filter(hasType(operands[0]!));
+}
+
 function list(client: Caller, args: string[]): void {
-  let clients = [...client.engine.clients.values()];
-  if (args.length === 4 && args[2]!.toLowerCase() === "type") {
-    const kind = clientType(args[3]!);
-    clients = clients.filter((each) => kindOf(each) === kind);
-  } else if (args.length > 3 && args[2]!.toLowerCase() === "id") {
-    const ids = args.slice(3).map((text) => {
-      const id = parseInteger(text);
-      if (id === undefined || id < 1) throw new CommandError("ERR Invalid client ID");
-      return id;
-    });
-    clients = ids.map((id) => client.engine.clients.get(id)).filter((each) => each !== undefined);
-  } else if (args.length !== 2) throw SYNTAX_ERROR;
-  client.verbatim(clients.map((each) => describe(each) + "\n").join(""));
+  const lines = listedClients(client, args.slice(2)).map((each) => describe(each) + "\n");
+  client.verbatim(lines.join(""));
+}
+
+/** The clients that CLIENT KILL ends: those that pass all tests. */
+interface Selection {
+  readonly tests: ClientTest[];
+  includesCaller?: boolean;
+}
+
+function criterion(testOf: (text: string, client: Caller) => ClientTest): Option<Selection> {
+  return { operands: 1, apply: ({ tests }, [text], client) => tests.push(testOf(text!, client)) };
+}
+
+function hasAddress(address: string): ClientTest {
+  return ({ transport }) => transport?.peer === address;
+}
+
+function hasAge(text: string, { engine }: Caller): ClientTest {
+  if (parseInteger(text) === undefined) {
+    throw new CommandError("ERR maxage is not an integer or out of range");
+  }
+  const latest = engine.now - positive(text, "maxage") * 1000;
+  return ({ created }) => created <= latest;
+}
+
+function isYes(text: string): boolean {
+  const answer = text.toLowerCase();
+  if (answer !== "yes" && answer !== "no") throw SYNTAX_ERROR;
+  return answer === "yes";
+}
+
+const KILL_OPTIONS = new OptionTable<Selection>({
+  addr: criterion(hasAddress),
+  id: criterion((text) => {
+    const wanted = positive(text, "client-id");
+    return ({ id }) => id === wanted;
+  }),
+  laddr: criterion((address) => ({ transport }) => transport?.local === address),
+  maxage: onlyIf((_, { engine }) => engine.config.version.accepts("7.4"), criterion(hasAge)),
+  skipme: valued("includesCaller", (text) => !isYes(text)),
+  type: criterion(hasType),
+  user: criterion((name, { engine }) => {
+    if (engine.acl.get(name) === undefined) throw new CommandError(`ERR No such user '${name}'`);
+    return ({ user }) => user.name === name;
+  }),
+});
+
+function killByAddress(client: Caller, address: string): void {
+  const match = [...client.engine.clients.values()].find(hasAddress(address));
+  if (match === undefined) throw new CommandError("ERR No such client");
+  match.kill();
+  client.ok();
 }
 
 function kill(client: Caller, args: string[]): void {
-  const { engine } = client;
-  if (args.length === 3) {
-    for (const victim of engine.clients.values()) {
-      if (victim.transport?.peer !== args[2]) continue;
-      victim.kill();
-      return client.ok();
-    }
-    throw new CommandError("ERR No such client");
-  }
-  const filters: ((each: Client) => boolean)[] = [];
-  let skipMe = true;
-  for (let i = 2; i < args.length; i += 2) {
-    const option = args[i]!.toLowerCase();
-    const value = args[i + 1];
-    if (value === undefined) throw SYNTAX_ERROR;
-    if (option === "id") {
-      const id = parseInteger(value);
-      if (id === undefined || id < 1) {
-        throw new CommandError("ERR client-id should be greater than 0");
-      }
-      filters.push((each) => each.id === id);
-    } else if (option === "type") {
-      const kind = clientType(value);
-      filters.push((each) => kindOf(each) === kind);
-    } else if (option === "addr") filters.push((each) => each.transport?.peer === value);
-    else if (option === "laddr") filters.push((each) => each.transport?.local === value);
-    else if (option === "user") {
-      if (engine.acl.get(value) === undefined) {
-        throw new CommandError(`ERR No such user '${value}'`);
-      }
-      filters.push((each) => each.user.name === value);
-    } else if (option === "maxage" && client.engine.config.version.accepts("7.4")) {
-      const age = parseInteger(value);
-      if (age === undefined) throw new CommandError("ERR maxage is not an integer or out of range");
-      if (age <= 0) throw new CommandError("ERR maxage should be greater than 0");
-      filters.push((each) => engine.now - each.created >= age * 1000);
-    } else if (option === "skipme") {
-      if (!/^(?:yes|no)$/i.test(value)) throw SYNTAX_ERROR;
-      skipMe = value.toLowerCase() === "yes";
-    } else throw SYNTAX_ERROR;
-  }
-  let killed = 0;
-  for (const victim of [...engine.clients.values()]) {
-    if ((skipMe && victim === client) || !filters.every((filter) => filter(victim))) continue;
-    victim.kill();
-    killed++;
-  }
-  client.int(killed);
+  if (args.length === 3) return killByAddress(client, args[2]!);
+  const { tests, includesCaller } = KILL_OPTIONS.read(client, args, 2, { tests: [] });
+  if (!includesCaller) tests.push((candidate) => candidate !== client);
+
+  const matches = [...client.engine.clients.values()]
+    .filter((candidate) => tests.every((test) => test(candidate)));
+  for (const match of matches) match.kill();
+  client.int(matches.length);
 }
 
 function replyMode(client: Caller, args: string[]): void {
@@ -479,18 +524,18 @@ function tracking(client: Caller, args: string[]): void {
 
 function trackingInfo(client: Caller): void {
   const state = client.tracking;
-  const flags = [state.on ? "on" : "off"];
-  if (state.bcast) flags.push("bcast");
-  if (state.optin) {
-    flags.push("optin");
-    if (state.caching === true) flags.push("caching-yes");
-  }
-  if (state.optout) {
-    flags.push("optout");
-    if (state.caching === false) flags.push("caching-no");
-  }
-  if (state.noloop) flags.push("noloop");
-  if (state.redirectBroken) flags.push("broken_redirect");
+  const flags = Object.entries({
+    on: state.on,
+    off: !state.on,
+    bcast: state.bcast,
+    optin: state.optin,
+    optout: state.optout,
+    "caching-yes": state.optin && state.caching === true,
+    "caching-no": state.optout && state.caching === false,
+    noloop: state.noloop,
+    "broken_redirect": state.redirectBroken,
+  }).flatMap(([name, isSet]) => isSet ? name : []);
+
   client.map(3);
   client.bulk("flags");
   client.set(flags.length);
@@ -507,22 +552,17 @@ function caching(client: Caller, args: string[]): void {
       "ERR CLIENT CACHING can be called only when the client is in tracking mode with OPTIN or OPTOUT mode enabled",
     );
   }
-  const answer = args[2]!.toLowerCase();
-  if (answer === "yes") {
-    if (!state.optin) {
-      throw new CommandError(
-        "ERR CLIENT CACHING YES is only valid when tracking is enabled in OPTIN mode.",
-      );
-    }
-    state.caching = true;
-  } else if (answer === "no") {
-    if (!state.optout) {
-      throw new CommandError(
-        "ERR CLIENT CACHING NO is only valid when tracking is enabled in OPTOUT mode.",
-      );
-    }
-    state.caching = false;
-  } else throw SYNTAX_ERROR;
+
+  // The answer has to be the exception to the mode's default.
+  const wanted = isYes(args[2]!);
+  const mode = wanted ? "optin" : "optout";
+  if (!state[mode]) {
+    throw new CommandError(
+      `ERR CLIENT CACHING ${args[2]!.toUpperCase()} is only valid when tracking is enabled in ` +
+        `${mode.toUpperCase()} mode.`,
+    );
+  }
+  state.caching = wanted;
   client.ok();
 }
 
@@ -632,7 +672,7 @@ export const PUBSUB_COMMANDS: readonly CommandRow[] = [
 
 /** The table: transactions. */
 export const TRANSACTION_COMMANDS: readonly CommandRow[] = [
-  ["multi", 1, "sltFB", NO_KEYS, multi, "Starts a transaction"],
+  ["multi", 1, "sltFB", NO_KEYS, multi, "Queues the next commands until EXEC"],
   ["exec", 1, "sltL", NO_KEYS, exec, "Runs a transaction"],
   ["discard", 1, "sltFB", NO_KEYS, (c) => {
     if (c.queue === null) throw new CommandError("ERR DISCARD without MULTI");
@@ -710,7 +750,7 @@ export const SUBSCRIPTION_COMMANDS: readonly CommandRow[] = [
 
 /** The table: the connection. */
 export const CONNECTION_COMMANDS: readonly CommandRow[] = [
-  ["auth", -2, "sltFAB", NO_KEYS, auth, "Authenticates the connection"],
+  ["auth", -2, "sltFAB", NO_KEYS, auth, "Logs in with a password"],
   ["hello", -1, "sltFAB", NO_KEYS, hello, "Chooses the protocol and describes the server"],
   ["ping", -1, "F", NO_KEYS, ping, "Answers"],
   ["echo", 2, "ltF", NO_KEYS, (c, a) => c.bulk(a[1]!), "Gives the argument back"],

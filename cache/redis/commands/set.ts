@@ -39,21 +39,35 @@ function updateEncoding(client: Caller, set: SetValue, member: string): void {
   ) set.encoding = "hashtable";
 }
 
-function sadd(client: Caller, args: string[]): void {
+function createSet(db: Db, key: string): SetValue {
+  const set = new SetValue();
+  db.put(key, set);
+  return set;
+}
+
+/** Adds the members from `args[first]` on, with the effects of SADD. Returns how many were new. */
+function addAll(
+  client: Caller,
+  key: string,
+  existing: SetValue | undefined,
+  args: string[],
+  first: number,
+): number {
   const { db, engine } = client;
-  let set = db.writeSet(args[1]!);
-  if (set === undefined) {
-    set = new SetValue();
-    db.put(args[1]!, set);
-  }
+  const set = existing ?? createSet(db, key);
   let added = 0;
-  for (let i = 2; i < args.length; i++) if (addMember(client, set, args[i]!)) added++;
+  for (let i = first; i < args.length; i++) if (addMember(client, set, args[i]!)) added++;
+
   if (added > 0) {
-    db.touch(args[1]!, set);
+    db.touch(key, set);
     engine.dirty += added - 1;
-    engine.pubsub.notify("s", "sadd", args[1]!, db.index);
+    engine.pubsub.notify("s", "sadd", key, db.index);
   }
-  client.int(added);
+  return added;
+}
+
+function sadd(client: Caller, args: string[]): void {
+  client.int(addAll(client, args[1]!, client.db.writeSet(args[1]!), args, 2));
 }
 
 function removed(client: Caller, key: string, set: SetValue, event: string): void {
@@ -75,24 +89,18 @@ function srem(client: Caller, args: string[]): void {
 }
 
 function smove(client: Caller, args: string[]): void {
-  const { db, engine } = client;
   const [, source, target, member] = args as [string, string, string, string];
-  const from = db.writeSet(source);
-  const to = db.writeSet(target);
-  if (from === undefined) return client.int(0);
-  if (source === target) return client.int(from.has(member) ? 1 : 0);
-  if (!from.delete(member)) return client.int(0);
-  removed(client, source, from, "srem");
-  let set = to;
-  if (set === undefined) {
-    set = new SetValue();
-    db.put(target, set);
+  const from = client.db.writeSet(source);
+  // The type of the target matters only if there is a source.
+  const to = from && client.db.writeSet(target);
+
+  const isMember = from !== undefined && from.has(member);
+  if (isMember && from !== to) {
+    from.delete(member);
+    removed(client, source, from, "srem");
+    addAll(client, target, to, [member], 0);
   }
-  if (addMember(client, set, member)) {
-    db.touch(target, set);
-    engine.pubsub.notify("s", "sadd", target, db.index);
-  }
-  client.int(1);
+  client.int(Number(isMember));
 }
 
 function smismember(client: Caller, args: string[]): void {

@@ -1,21 +1,20 @@
-/** Commands on streams and their consumer groups. */
-import { helpRow } from "./help.ts";
-import { type Caller, type CommandRow, NO_KEYS, ONE_KEY, SECOND_KEY } from "./caller.ts";
+/** The commands that add, trim, read and claim the entries of streams. */
+import { type Caller, type CommandRow, NO_KEYS, ONE_KEY } from "./caller.ts";
 import { integer, timeoutMs } from "./args.ts";
-import { dropReferences, isNeeded, isPolicy, type Policy } from "./stream_pending.ts";
+import { dropReferences, isNeeded, type Policy } from "./stream_pending.ts";
 import {
   findDuplicate,
   messageOf,
   type Origin,
-  producersInfo,
   readOrigin,
   rememberMessage,
 } from "./stream_producers.ts";
-import { parseInteger } from "../data/numbers.ts";
+import { flag, onlyIf, type Option, OptionTable, valued } from "./_options.ts";
+import { parseInteger, parseUint64 } from "../data/numbers.ts";
 import {
   type Consumer,
   deliveriesOf,
-  Group,
+  type Group,
   newConsumer,
   type Pending,
 } from "../data/stream_group.ts";
@@ -23,6 +22,7 @@ import {
   counterAt,
   formatId,
   INVALID_ID,
+  MAX_ID,
   parseId,
   SEQUENCE_MASK,
   tryParseId,
@@ -31,14 +31,9 @@ import { CommandError, NO_SUCH_KEY, StreamValue, SYNTAX_ERROR } from "../data/va
 
 const NEGATIVE_MAXLEN = new CommandError("ERR The MAXLEN argument must be >= 0.");
 const NEGATIVE_LIMIT = new CommandError("ERR The LIMIT argument must be >= 0.");
-const MAX_ID = 2n ** 128n - 1n;
-const NO_KEY = new CommandError(
-  "ERR The XGROUP subcommand requires the key to exist. " +
-    "Add MKSTREAM to XGROUP CREATE to make the stream too.",
-);
 
 /** An end of a range: `-`, `+`, an id, or an id after "(". */
-function parseBound(text: string, start: boolean): bigint {
+export function parseBound(text: string, start: boolean): bigint {
   if (text === "-") return 0n;
   if (text === "+") return MAX_ID;
   if (text.startsWith("(")) {
@@ -49,11 +44,6 @@ function parseBound(text: string, start: boolean): bigint {
     return start ? id + 1n : id - 1n;
   }
   return parseId(text, start ? 0n : SEQUENCE_MASK);
-}
-
-/** An id of XGROUP, where `-` and `+` are allowed. */
-function parseGroupId(text: string): bigint {
-  return text === "-" ? 0n : text === "+" ? MAX_ID : parseId(text, 0n);
 }
 
 interface Trim {
@@ -72,68 +62,66 @@ function parseCount(text: string, ifNegative: CommandError): number {
   return count;
 }
 
-/** Reads MAXLEN or MINID at `at`, which is not the last position; returns the trim and the next. */
-function parseTrim(args: string[], at: number): [Trim, number] {
-  const by = args[at++]!.toLowerCase() as Trim["by"];
-  const hasSign = (args[at] === "~" || args[at] === "=") && at + 1 < args.length;
-  const approximate = hasSign && args[at++] === "~";
-
-  const length = by === "maxlen" ? parseCount(args[at]!, NEGATIVE_MAXLEN) : 0;
-  const minimum = by === "minid" ? parseId(args[at]!, 0n) : 0n;
-  return [{ by, length, minimum, approximate }, at + 1];
-}
-
 /** The options of XADD and XTRIM. */
 interface AddOptions {
-  how: Trim | undefined;
+  how?: Trim;
   /** The value of LIMIT, which may come anywhere among them. */
-  limit: number | undefined;
-  policy: Policy | undefined;
-  makesStream: boolean;
-  origin: Origin | undefined;
-  /** The position of the first argument that is not one of them. */
-  end: number;
+  limit?: number;
+  policy?: Policy;
+  needsStream?: boolean;
+  origin?: Origin;
 }
 
-function parseOptions({ engine }: Caller, args: string[], isAdding: boolean): AddOptions {
-  const options: AddOptions = {
-    how: undefined,
-    limit: undefined,
-    policy: undefined,
-    makesStream: true,
-    origin: undefined,
-    end: 2,
-  };
-  while (options.end < args.length) {
-    const at = options.end;
-    const option = args[at]!.toLowerCase();
-    const hasValue = at + 1 < args.length;
-    if ((option === "maxlen" || option === "minid") && hasValue) {
+/** MAXLEN or MINID: a threshold, perhaps after a sign. */
+function thresholdOption(by: Trim["by"]): Option<AddOptions> {
+  return {
+    operands: (_, ahead) => ahead.length === 2 && (ahead[0] === "~" || ahead[0] === "=") ? 2 : 1,
+    apply(options, operands) {
       if (options.how !== undefined) {
         throw new CommandError(
           "ERR syntax error, MAXLEN and MINID options at the same time are not compatible",
         );
       }
-      [options.how, options.end] = parseTrim(args, at);
-    } else if (option === "limit" && hasValue) {
-      options.limit = parseCount(args[at + 1]!, NEGATIVE_LIMIT);
-      options.end += 2;
-    } else if (isPolicy(option) && options.policy === undefined && engine.has("8.2")) {
-      options.policy = option;
-      options.end++;
-    } else if (isAdding && option === "nomkstream") {
-      options.makesStream = false;
-      options.end++;
-    } else if (isAdding && (option === "idmp" || option === "idmpauto") && engine.has("8.6")) {
+      const threshold = operands.at(-1)!;
+      const length = by === "maxlen" ? parseCount(threshold, NEGATIVE_MAXLEN) : 0;
+      const minimum = by === "minid" ? parseId(threshold, 0n) : 0n;
+      options.how = { by, length, minimum, approximate: operands[0] === "~" };
+    },
+  };
+}
+
+function policyOption(name: Policy): Option<AddOptions> {
+  return onlyIf(({ policy }, { engine }) => !policy && engine.has("8.2"), flag("policy", name));
+}
+
+function originOption(name: string, operands: number): Option<AddOptions> {
+  return {
+    operands,
+    when: (_, { engine }) => engine.has("8.6"),
+    apply(options, ids) {
       if (options.origin !== undefined) {
         throw new CommandError("ERR syntax error, IDMP/IDMPAUTO specified multiple times");
       }
-      options.end += option === "idmp" ? 3 : 2;
-      options.origin = readOrigin(args.slice(at, options.end));
-    } else break;
-  }
-  return options;
+      options.origin = readOrigin([name, ...ids]);
+    },
+  };
 }
+
+const TRIMMING: Record<string, Option<AddOptions>> = {
+  acked: policyOption("acked"),
+  delref: policyOption("delref"),
+  keepref: policyOption("keepref"),
+  limit: valued("limit", (text) => parseCount(text, NEGATIVE_LIMIT)),
+  maxlen: thresholdOption("maxlen"),
+  minid: thresholdOption("minid"),
+};
+const XTRIM_OPTIONS = new OptionTable(TRIMMING);
+const XADD_OPTIONS = new OptionTable<AddOptions>({
+  ...TRIMMING,
+  idmp: originOption("idmp", 2),
+  idmpauto: originOption("idmpauto", 1),
+  nomkstream: flag("needsStream", true),
+});
 
 /** Refuses options that make no sense together. The first rule broken is reported. */
 function checkTrim({ how, limit }: AddOptions, isAdding: boolean): void {
@@ -194,74 +182,81 @@ function trimEffect(key: string, stream: StreamValue, policy: Policy = "keepref"
   return policy === "keepref" ? effect : [...effect, policy];
 }
 
-function xadd(client: Caller, args: string[]): void {
-  const { db, engine } = client;
-  const key = args[1]!;
-  const options = parseOptions(client, args, true);
-  const { how, policy, makesStream, origin, end: at } = options;
-  const idText = args[at];
-  if (idText === undefined) throw SYNTAX_ERROR;
-  let explicit: bigint | undefined;
-  let autoSequence = false;
-  if (idText !== "*") {
-    if (idText.endsWith("-*")) {
-      autoSequence = true;
-      explicit = parseId(idText.slice(0, -2), 0n);
-    } else explicit = parseId(idText, 0n);
-  }
-  checkTrim(options, true);
-  if (origin !== undefined && idText !== "*" && !engine.isReplaying) {
+/** The IDs that a request allows for its entry. The entry gets the first that is after the stream's last. */
+interface IdWindow {
+  readonly lowest: bigint;
+  readonly highest: bigint;
+}
+
+function parseWindow(text: string, now: number): IdWindow {
+  if (text === "*") return { lowest: BigInt(now) << 64n, highest: MAX_ID };
+
+  const ms = text.endsWith("-*") ? parseUint64(text.slice(0, -2)) : undefined;
+  if (ms !== undefined) return { lowest: ms << 64n, highest: ms << 64n | SEQUENCE_MASK };
+
+  const id = parseId(text, 0n);
+  return { lowest: id, highest: id };
+}
+
+function nextId({ lastId }: StreamValue, { lowest, highest }: IdWindow): bigint {
+  if (lastId < highest) return lastId < lowest ? lowest : lastId + 1n;
+  throw new CommandError(
+    lastId === MAX_ID
+      ? "ERR The stream has exhausted the last possible ID, unable to add more items"
+      : "ERR The ID specified in XADD is equal or smaller than the target stream top item",
+  );
+}
+
+/** The arguments of XADD. */
+interface Addition {
+  readonly options: AddOptions;
+  readonly ids: IdWindow;
+  /** Whether the ID is `*`. */
+  readonly isAutomatic: boolean;
+  readonly fields: string[];
+}
+
+function parseAddition(client: Caller, args: string[]): Addition {
+  const { now, isReplaying } = client.engine;
+  const options: AddOptions = {};
+  const at = XADD_OPTIONS.readLeading(client, args, 2, options);
+  // A request that ends before its ID is refused below, for its lack of fields.
+  const idText = args[at] ?? "*";
+  const ids = parseWindow(idText, now);
+  const isAutomatic = idText === "*";
+  const fields = args.slice(at + 1);
+
+  if (options.origin !== undefined && !isAutomatic && !isReplaying) {
     throw new CommandError(
       "ERR syntax error, IDMP/IDMPAUTO can be used only with auto-generated IDs",
     );
   }
-  const fields = args.slice(at + 1);
-  if (fields.length < 2 || fields.length % 2 !== 0) {
+  checkTrim(options, true);
+  if (fields.length === 0 || fields.length % 2 !== 0) {
     throw new CommandError("ERR wrong number of arguments for 'xadd' command");
   }
-  if (explicit === 0n && !autoSequence) {
+  if (ids.highest === 0n) {
     throw new CommandError("ERR The ID specified in XADD must be greater than 0-0");
   }
-  let stream = db.writeStream(key);
-  const isNew = stream === undefined;
-  if (stream === undefined) {
-    if (!makesStream) return client.null();
-    stream = new StreamValue();
-  }
+  return { options, ids, isAutomatic, fields };
+}
+
+function xadd(client: Caller, args: string[]): void {
+  const { db, engine } = client;
+  const key = args[1]!;
+  const { options, ids, isAutomatic, fields } = parseAddition(client, args);
+  const { how, policy, needsStream, origin } = options;
+  const existing = db.writeStream(key);
+  if (existing === undefined && needsStream) return client.null();
+  const stream = existing ?? new StreamValue();
+
   const sender: [string, string] | undefined = origin &&
     [origin.producer, messageOf(origin, fields)];
-  const duplicate = sender && idText === "*" ? findDuplicate(client, stream, ...sender) : undefined;
+  const duplicate = sender && isAutomatic ? findDuplicate(client, stream, ...sender) : undefined;
   if (duplicate !== undefined) return client.bulk(formatId(duplicate));
-  if (stream.lastId === MAX_ID) {
-    throw new CommandError(
-      "ERR The stream has exhausted the last possible ID, unable to add more items",
-    );
-  }
-  let id: bigint;
-  if (explicit === undefined) {
-    id = BigInt(engine.now) << 64n;
-    if (id <= stream.lastId) id = stream.lastId + 1n;
-  } else {
-    id = explicit;
-    if (autoSequence) {
-      const lastMs = stream.lastId >> 64n;
-      const ms = explicit >> 64n;
-      if (ms === lastMs) {
-        if ((stream.lastId & SEQUENCE_MASK) === SEQUENCE_MASK) {
-          throw new CommandError(
-            "ERR The ID specified in XADD is equal or smaller than the target stream top item",
-          );
-        }
-        id = stream.lastId + 1n;
-      }
-    }
-    if (id <= stream.lastId) {
-      throw new CommandError(
-        "ERR The ID specified in XADD is equal or smaller than the target stream top item",
-      );
-    }
-  }
-  if (isNew) db.put(key, stream);
+
+  const id = nextId(stream, ids);
+  if (existing === undefined) db.put(key, stream);
   stream.append(id, fields, {
     entries: engine.config.number("stream-node-max-entries"),
     bytes: engine.config.number("stream-node-max-bytes"),
@@ -273,27 +268,36 @@ function xadd(client: Caller, args: string[]): void {
   if (trim(client, stream, options) > 0) {
     engine.pubsub.notify("t", "xtrim", key, db.index);
   }
-  const effect = ["XADD", key, formatId(id), ...fields];
+
+  const idText = formatId(id);
+  const effect = ["XADD", key, idText, ...fields];
   if (sender !== undefined) effect.splice(2, 0, "IDMP", ...sender);
   engine.running.rewritten = [effect];
   if (how !== undefined) engine.running.rewritten.push(trimEffect(key, stream, policy));
   db.touch(key, stream);
-  client.bulk(formatId(id));
+  client.bulk(idText);
 }
 
-function replyEntry(client: Caller, id: bigint, fields: readonly string[] | undefined): void {
+/** Writes an entry. A deleted entry has no fields. */
+export function replyEntry(
+  client: Caller,
+  id: bigint,
+  fields: readonly string[] | undefined,
+): void {
   client.array(2);
   client.bulk(formatId(id));
   if (fields === undefined) client.nullArray();
   else client.bulks(fields);
 }
 
-function replyEntries(client: Caller, entries: readonly [bigint, string[]][]): void {
+/** Writes an array of entries. */
+export function replyEntries(client: Caller, entries: readonly [bigint, string[]][]): void {
   client.array(entries.length);
   for (const [id, fields] of entries) replyEntry(client, id, fields);
 }
 
-function collect<V>(walk: Generator<[bigint, V]>, count: number): [bigint, V][] {
+/** Returns the first items of a walk, up to a count. */
+export function collect<V>(walk: Generator<[bigint, V]>, count: number): [bigint, V][] {
   const found: [bigint, V][] = [];
   if (count === 0) return found;
   for (const each of walk) {
@@ -303,15 +307,15 @@ function collect<V>(walk: Generator<[bigint, V]>, count: number): [bigint, V][] 
   return found;
 }
 
+const RANGE_OPTIONS = new OptionTable<{ count: number }>({
+  count: valued("count", (text) => Math.max(0, integer(text))),
+});
+
 function xrange(client: Caller, args: string[], reverse: boolean): void {
   const start = parseBound(args[reverse ? 3 : 2]!, true);
   const end = parseBound(args[reverse ? 2 : 3]!, false);
-  let count = -1;
-  for (let i = 4; i < args.length; i++) {
-    if (args[i]!.toLowerCase() === "count" && args[i + 1] !== undefined) {
-      count = Math.max(0, integer(args[++i]!));
-    } else throw SYNTAX_ERROR;
-  }
+  const { count } = RANGE_OPTIONS.read(client, args, 4, { count: Infinity });
+
   const stream = client.db.readStream(args[1]!);
   if (stream === undefined) return client.array(0);
   if (count === 0) return client.nullArray();
@@ -334,8 +338,7 @@ function xdel(client: Caller, args: string[]): void {
 
 function xtrim(client: Caller, args: string[]): void {
   const { db, engine } = client;
-  const options = parseOptions(client, args, false);
-  if (options.end !== args.length) throw SYNTAX_ERROR;
+  const options = XTRIM_OPTIONS.read(client, args, 2, {});
   checkTrim(options, false);
 
   const stream = db.writeStream(args[1]!);
@@ -397,52 +400,17 @@ function xsetid(client: Caller, args: string[]): void {
 }
 
 /** Whether a deletion may have left a gap from an id on, so that counting forward is not possible. */
-function hasTombstones({ entries, maxDeletedId }: StreamValue, from: bigint): boolean {
+export function hasTombstones({ entries, maxDeletedId }: StreamValue, from: bigint): boolean {
   return entries.size > 0 && maxDeletedId > 0n && maxDeletedId >= from;
 }
 
-/**
- * The number of entries that a group has yet to be given, if the counters can tell it. The rule is
- * Redis': see "Consumer group lag" in its page on XINFO GROUPS.
- */
-function lagOf({ engine }: Caller, stream: StreamValue, group: Group): number | undefined {
-  const { added, entries } = stream;
-
-  // Since 7.4 trimmed entries do not count: a group behind all that are left has just those to read.
-  const start = entries.first() ?? MAX_ID + 1n;
-  const isBehindAll = group.lastId < start && !hasTombstones(stream, start);
-  if (added === 0) return 0;
-  if (isBehindAll && engine.config.version.has("7.4")) return entries.size;
-
-  const read = isCounting(stream, group, group.lastId)
-    ? group.read
-    : counterAt(stream, group.lastId);
-  return read === -1 ? undefined : added - read;
-}
-
 /** Whether a group's counter of entries read is known, and holds from an id on. */
-function isCounting(stream: StreamValue, group: Group, from: bigint): boolean {
+export function isCounting(stream: StreamValue, group: Group, from: bigint): boolean {
   return group.read !== -1 && !hasTombstones(stream, from);
 }
 
-/** Groups or consumers in the order in which Redis lists them. */
-function byName<Item>(items: ReadonlyMap<string, Item>): [string, Item][] {
-  return [...items].sort(([a], [b]) => a < b ? -1 : 1);
-}
-
-function consumersOf(group: Group): Consumer[] {
-  return byName(group.consumers).map(([, consumer]) => consumer);
-}
-
-function groupNamed(stream: StreamValue | undefined, key: string, name: string): Group {
-  const group = stream?.groups.get(name);
-  if (group === undefined) {
-    throw new CommandError(`NOGROUP No such consumer group '${name}' for key name '${key}'`);
-  }
-  return group;
-}
-
-function addConsumer(client: Caller, group: Group, key: string, name: string): Consumer {
+/** Adds a new consumer to a group, with its event. */
+export function addConsumer(client: Caller, group: Group, key: string, name: string): Consumer {
   const { engine } = client;
   const consumer = newConsumer(name, engine.now);
   group.consumers.set(name, consumer);
@@ -806,98 +774,16 @@ function xreadgroup(client: Caller, args: string[]): void {
 }
 
 function readKeys(args: string[]): number[] | undefined {
-  for (let i = 1; i < args.length; i++) {
-    const option = args[i]!.toLowerCase();
-    if (option === "group") i += 2;
-    else if (option === "block" || option === "count" || option === "claim") i++;
-    else if (option === "streams") {
-      const number = Math.floor((args.length - i - 1) / 2);
-      if ((args.length - i - 1) % 2 !== 0) return undefined;
-      return Array.from({ length: number }, (_, n) => i + 1 + n);
-    }
+  let at = 1;
+  while (at < args.length) {
+    const word = args[at++]!.toLowerCase();
+    if (word === "streams") break;
+    at += READ_OPTIONS.get(word)?.operandCount ?? 0;
   }
-  return undefined;
-}
 
-/** The most arguments of XGROUP CREATE. */
-const MAX_CREATE_ARGUMENTS = 8;
-
-function badSubcommand([command, subcommand]: string[]): CommandError {
-  return new CommandError(
-    `ERR unknown subcommand or wrong number of arguments for '${subcommand}'. ` +
-      `Try ${command!.toUpperCase()} HELP.`,
-  );
-}
-
-function xgroup(client: Caller, args: string[]): void {
-  const { db, engine } = client;
-  const what = args[1]!.toLowerCase();
-  const key = args[2]!;
-  const groupName = args[3]!;
-  let make = false;
-  let read = -1;
-  if (what === "create" || what === "setid") {
-    for (let i = 5; i < args.length; i++) {
-      const option = args[i]!.toLowerCase();
-      if (option === "mkstream" && what === "create") make = true;
-      else if (option === "entriesread" && args[i + 1] !== undefined) {
-        read = integer(args[++i]!);
-        if (read < -1) throw new CommandError("ERR value for ENTRIESREAD must be positive or -1");
-      } else throw badSubcommand(args);
-    }
-  }
-  let stream = db.writeStream(key);
-  if (stream === undefined && !make) throw NO_KEY;
-  // A group cannot have read more than was ever added.
-  if (engine.has("8.4")) read = Math.min(read, stream?.added ?? 0);
-
-  if (what === "create") {
-    if (args.length > MAX_CREATE_ARGUMENTS) throw badSubcommand(args);
-    const last = stream?.lastId ?? 0n;
-    const id = args[4] === "$" ? last : parseGroupId(args[4]!);
-    if (stream === undefined) {
-      stream = new StreamValue();
-      db.put(key, stream);
-    }
-    if (stream.groups.has(groupName)) {
-      throw new CommandError("BUSYGROUP Consumer Group name already exists");
-    }
-    stream.groups.set(groupName, new Group(id, read));
-    db.touch(key, stream);
-    engine.pubsub.notify("t", "xgroup-create", key, db.index);
-    return client.ok();
-  }
-  if (what === "destroy") {
-    const found = stream!.groups.delete(groupName);
-    if (found) {
-      db.touch(key, stream);
-      engine.pubsub.notify("t", "xgroup-destroy", key, db.index);
-    }
-    return client.int(found ? 1 : 0);
-  }
-  const group = groupNamed(stream, key, groupName);
-  if (what === "setid") {
-    if (args.length !== 5 && args.length !== 7) throw badSubcommand(args);
-    group.lastId = args[4] === "$" ? stream!.lastId : parseGroupId(args[4]!);
-    group.read = read;
-    db.touch(key, stream);
-    engine.pubsub.notify("t", "xgroup-setid", key, db.index);
-    return client.ok();
-  }
-  if (what === "createconsumer") {
-    if (group.consumers.has(args[4]!)) return client.int(0);
-    addConsumer(client, group, key, args[4]!);
-    db.touch(key, stream);
-    return client.int(1);
-  }
-  const consumer = group.consumers.get(args[4]!);
-  if (consumer === undefined) return client.int(0);
-  const ids = Array.from(consumer.pending, ([id]) => id);
-  for (const id of ids) group.acknowledge(id);
-  group.consumers.delete(args[4]!);
-  db.touch(key, stream);
-  engine.pubsub.notify("t", "xgroup-delconsumer", key, db.index);
-  client.int(ids.length);
+  const length = (args.length - at) / 2;
+  if (length < 1 || !Number.isInteger(length)) return undefined;
+  return Array.from({ length }, (_, i) => at + i);
 }
 
 function xack(client: Caller, args: string[]): void {
@@ -909,72 +795,6 @@ function xack(client: Caller, args: string[]): void {
   const count = ids.filter((id) => group.acknowledge(id)).length;
   if (count > 0) db.touch(args[1]!, stream);
   client.int(count);
-}
-
-function xpending(client: Caller, args: string[]): void {
-  const { db, engine } = client;
-  let at = 3;
-  let minIdle = 0;
-  if (args.length > 3) {
-    if (args[at]!.toLowerCase() === "idle") {
-      if (args.length < 5) throw SYNTAX_ERROR;
-      minIdle = integer(args[4]!);
-      at += 2;
-      if (args.length < 8) throw SYNTAX_ERROR;
-    }
-    if (args.length < at + 3 || args.length > 9) throw SYNTAX_ERROR;
-  }
-  let start = 0n;
-  let end = MAX_ID;
-  let count = 0;
-  if (args.length > 3) {
-    count = Math.max(0, integer(args[at + 2]!));
-    start = parseBound(args[at]!, true);
-    end = parseBound(args[at + 1]!, false);
-  }
-  const stream = db.readStream(args[1]!);
-  const group = stream?.groups.get(args[2]!);
-  if (group === undefined) {
-    throw new CommandError(`NOGROUP No such key '${args[1]!}' or consumer group '${args[2]!}'`);
-  }
-  if (args.length === 3) {
-    client.array(4);
-    client.int(group.pending.size);
-    if (group.pending.size === 0) {
-      client.null();
-      client.null();
-      client.nullArray();
-      return;
-    }
-    client.bulk(formatId(group.pending.first()!));
-    client.bulk(formatId(group.pending.last()!));
-    const holders = consumersOf(group).filter((each) => each.pending.size > 0);
-    client.array(holders.length);
-    for (const holder of holders) {
-      client.array(2);
-      client.bulk(holder.name);
-      client.bulk(String(holder.pending.size));
-    }
-    return;
-  }
-  const only = args[at + 3];
-  const source = only === undefined ? group.pending : group.consumers.get(only)?.pending;
-  const found: [bigint, Pending][] = [];
-  if (source !== undefined && count > 0) {
-    for (const each of source.range(start, end)) {
-      if (minIdle > 0 && engine.now - each[1].time < minIdle) continue;
-      found.push(each);
-      if (found.length === count) break;
-    }
-  }
-  client.array(found.length);
-  for (const [id, pending] of found) {
-    client.array(4);
-    client.bulk(formatId(id));
-    client.bulk(pending.consumer.name);
-    client.int(pending.consumer === group.nobody ? -1 : Math.max(0, engine.now - pending.time));
-    client.int(deliveriesOf(pending));
-  }
 }
 
 function claimEffect(
@@ -1052,7 +872,7 @@ function parseClaim(words: string[], now: number): Claim {
     else throw new CommandError(`ERR Unrecognized XCLAIM option '${words[at]}'`);
   }
 
-  // The caller's clock may differ from ours, so a time that cannot be right is not an error.
+  // A delivery lies between the epoch and now. Any other time is read as now.
   if (claim.time < 0 || claim.time > now) claim.time = now;
   return claim;
 }
@@ -1174,119 +994,6 @@ function xautoclaim(client: Caller, args: string[]): void {
   client.bulks(ids.filter(isDeleted).map(formatId));
 }
 
-function xinfo(client: Caller, args: string[]): void {
-  const { db, engine } = client;
-  const what = args[1]!.toLowerCase();
-  const stream = db.readStream(args[2]!);
-  if (stream === undefined) throw new CommandError("ERR no such key");
-  if (what === "groups") {
-    client.array(stream.groups.size);
-    for (const [name, group] of byName(stream.groups)) {
-      client.map(6);
-      client.field("name", name);
-      client.field("consumers", group.consumers.size);
-      client.field("pending", group.pending.size);
-      client.field("last-delivered-id", formatId(group.lastId));
-      client.field("entries-read", group.read === -1 ? undefined : group.read);
-      client.field("lag", lagOf(client, stream, group));
-    }
-    return;
-  }
-  if (what === "consumers") {
-    const group = groupNamed(stream, args[2]!, args[3]!);
-    const consumers = consumersOf(group);
-    client.array(consumers.length);
-    for (const consumer of consumers) {
-      client.map(4);
-      client.field("name", consumer.name);
-      client.field("pending", consumer.pending.size);
-      client.field("idle", Math.max(0, engine.now - consumer.seen));
-      client.field(
-        "inactive",
-        consumer.active === -1 ? -1 : Math.max(0, engine.now - consumer.active),
-      );
-    }
-    return;
-  }
-  const full = args[3]?.toLowerCase() === "full";
-  let count = 10;
-  if (args.length > 3) {
-    if (!full || (args.length !== 4 && args.length !== 6)) throw badSubcommand(args);
-    if (args.length === 6) {
-      if (args[4]!.toLowerCase() !== "count") throw badSubcommand(args);
-      count = integer(args[5]!);
-      if (count < 0) count = 10;
-      if (count === 0) count = -1;
-    }
-  }
-  const nodes = Math.ceil(stream.entries.size / 100);
-  const ofProducers = engine.has("8.6") ? producersInfo(client, stream) : [];
-  client.map((full ? 9 : 10) + ofProducers.length);
-  client.field("length", stream.entries.size);
-  client.field("radix-tree-keys", nodes);
-  client.field("radix-tree-nodes", nodes + 1);
-  client.field("last-generated-id", formatId(stream.lastId));
-  client.field("max-deleted-entry-id", formatId(stream.maxDeletedId));
-  client.field("entries-added", stream.added);
-  client.field("recorded-first-entry-id", formatId(stream.entries.first() ?? 0n));
-  for (const [name, value] of ofProducers) client.field(name, value);
-  if (!full) {
-    client.field("groups", stream.groups.size);
-    for (
-      const [label, id] of [["first-entry", stream.entries.first()], [
-        "last-entry",
-        stream.entries.last(),
-      ]] as const
-    ) {
-      client.bulk(label);
-      if (id === undefined) client.null();
-      else replyEntry(client, id, stream.entries.get(id));
-    }
-    return;
-  }
-  client.bulk("entries");
-  replyEntries(client, collect(stream.entries.range(0n, MAX_ID), count));
-  client.bulk("groups");
-  client.array(stream.groups.size);
-  for (const [name, group] of byName(stream.groups)) {
-    client.map(engine.has("8.8") ? 8 : 7);
-    client.field("name", name);
-    client.field("last-delivered-id", formatId(group.lastId));
-    client.field("entries-read", group.read === -1 ? undefined : group.read);
-    client.field("lag", lagOf(client, stream, group));
-    client.field("pel-count", group.pending.size);
-    if (engine.has("8.8")) client.field("nacked-count", group.released.size);
-    client.bulk("pending");
-    const pending = collect(group.pending.range(0n, MAX_ID), count);
-    client.array(pending.length);
-    for (const [id, each] of pending) {
-      client.array(4);
-      client.bulk(formatId(id));
-      client.bulk(each.consumer.name);
-      client.int(each.time);
-      client.int(deliveriesOf(each));
-    }
-    client.bulk("consumers");
-    client.array(group.consumers.size);
-    for (const consumer of consumersOf(group)) {
-      client.map(5);
-      client.field("name", consumer.name);
-      client.field("seen-time", consumer.seen);
-      client.field("active-time", consumer.active);
-      client.field("pel-count", consumer.pending.size);
-      client.bulk("pending");
-      const held = collect(consumer.pending.range(0n, MAX_ID), count);
-      client.array(held.length);
-      for (const [id, each] of held) {
-        client.array(3);
-        client.bulk(formatId(id));
-        client.int(each.time);
-        client.int(deliveriesOf(each));
-      }
-    }
-  }
-}
-
 /** The table. */
 export const STREAM_COMMANDS: readonly CommandRow[] = [
   ["xadd", -5, "wmF", ONE_KEY, xadd, "Adds an entry to a stream"],
@@ -1329,27 +1036,6 @@ export const STREAM_COMMANDS: readonly CommandRow[] = [
     readKeys,
   ],
   ["xack", -4, "wF", ONE_KEY, xack, "Acknowledges entries"],
-  ["xpending", -3, "r", ONE_KEY, xpending, "Entries that are not acknowledged"],
   ["xclaim", -6, "wF", ONE_KEY, xclaim, "Gives entries to another consumer"],
   ["xautoclaim", -6, "wF", ONE_KEY, xautoclaim, "Gives old entries to another consumer"],
-  ["xgroup", -2, "", NO_KEYS, (c) => c.error("ERR syntax error"), "Consumer groups"],
-  ["xinfo", -2, "", NO_KEYS, (c) => c.error("ERR syntax error"), "State of streams"],
-];
-
-/** Subcommands of XGROUP. */
-export const XGROUP_COMMANDS: readonly CommandRow[] = [
-  ["create", -5, "wm", SECOND_KEY, xgroup, "Makes a consumer group"],
-  ["setid", -5, "w", SECOND_KEY, xgroup, "Sets the last delivered id of a group"],
-  ["destroy", 4, "w", SECOND_KEY, xgroup, "Removes a consumer group"],
-  ["createconsumer", 5, "wm", SECOND_KEY, xgroup, "Makes a consumer"],
-  ["delconsumer", 5, "w", SECOND_KEY, xgroup, "Removes a consumer"],
-  helpRow("XGROUP", ["CREATE <key> <group> <id|$> [MKSTREAM]", "    Makes a consumer group."]),
-];
-
-/** Subcommands of XINFO. */
-export const XINFO_COMMANDS: readonly CommandRow[] = [
-  ["stream", -3, "r", SECOND_KEY, xinfo, "State of a stream"],
-  ["groups", 3, "r", SECOND_KEY, xinfo, "Groups of a stream"],
-  ["consumers", 4, "r", SECOND_KEY, xinfo, "Consumers of a group"],
-  helpRow("XINFO", ["STREAM <key> [FULL]", "    State of a stream."]),
 ];

@@ -1,6 +1,6 @@
 /** Commands on strings. */
 import { ALL_KEYS, type Caller, type CommandRow, ONE_KEY, TWO_KEYS } from "./caller.ts";
-import { bigInteger, integer } from "./args.ts";
+import { bigInteger, clampInString, integer, isBackward } from "./args.ts";
 import {
   absoluteExpiry,
   compares,
@@ -8,8 +8,12 @@ import {
   isExpiryOption,
   mayFollow,
 } from "./_set_options.ts";
+import { type Option, OptionTable } from "./_options.ts";
+import { openBytes } from "./bitmap.ts";
+import { discard, expireAt, isDue, makePersistent } from "./expiry.ts";
+import { lcs } from "./lcs.ts";
 import { LongDouble } from "../data/long_double.ts";
-import { INT64_MAX, INT64_MIN, parseDouble, parseInteger } from "../data/numbers.ts";
+import { INT64_MAX, INT64_MIN, parseDouble, parseInteger, wireTime } from "../data/numbers.ts";
 import {
   BytesValue,
   CommandError,
@@ -17,7 +21,9 @@ import {
   NOT_INTEGER,
   SYNTAX_ERROR,
   toHeapString,
+  type Value,
   writeLatin1,
+  WRONG_TYPE,
 } from "../data/values.ts";
 
 const TOO_LONG = new CommandError("ERR string exceeds maximum allowed size (proto-max-bulk-len)");
@@ -100,14 +106,9 @@ function set(client: Caller, args: string[]): void {
     else client.null();
     return;
   }
-  if (expiry > 0 && expiry <= engine.now && !engine.isReplaying) {
+  if (expiry > 0 && isDue(client, expiry)) {
     // It would be gone at once: what was there goes instead.
-    if (exists) {
-      db.remove(key);
-      db.touch(key);
-      engine.running.rewritten = [[engine.effects.deletion, key]];
-      engine.pubsub.notify("g", "del", key, db.index);
-    }
+    if (exists) discard(client, key);
     if (wantOld) client.bulkOrNull(old);
     else client.ok();
     return;
@@ -117,7 +118,7 @@ function set(client: Caller, args: string[]): void {
     db.setExpiry(key, expiry);
     // An expiry that is already absolute is propagated unchanged.
     if (lifetime !== "pxat" || comparison !== undefined) {
-      engine.running.rewritten = [["SET", key, value, "PXAT", String(expiry)]];
+      engine.running.rewritten = [["SET", key, value, "PXAT", String(wireTime(expiry))]];
     }
   } else if (condition !== undefined || comparison !== undefined || wantOld) {
     engine.running.rewritten = [keep ? ["SET", key, value, "KEEPTTL"] : ["SET", key, value]];
@@ -146,7 +147,7 @@ function setWithExpiry(client: Caller, args: string[], seconds: boolean): void {
   db.put(key, args[3]!);
   db.setExpiry(key, expiry);
   db.touch(key);
-  engine.running.rewritten = [["SET", key, args[3]!, "PXAT", String(expiry)]];
+  engine.running.rewritten = [["SET", key, args[3]!, "PXAT", String(wireTime(expiry))]];
   engine.pubsub.notify("$", "set", key, db.index);
   engine.pubsub.notify("g", "expire", key, db.index);
   client.ok();
@@ -176,42 +177,41 @@ function getdel(client: Caller, args: string[]): void {
   client.bulkOrNull(old);
 }
 
+/** The option of GETEX. It may be repeated, but not mixed with the others. */
+interface Lifetime {
+  option?: string;
+  time?: string | undefined;
+}
+
+function lifetimeOption(option: string, operands: number): Option<Lifetime> {
+  return {
+    operands,
+    when: (lifetime) => mayFollow(option, lifetime.option),
+    apply(lifetime, [time]) {
+      lifetime.option = option;
+      lifetime.time = time;
+    },
+  };
+}
+
+const GETEX_OPTIONS = new OptionTable({
+  ex: lifetimeOption("ex", 1),
+  exat: lifetimeOption("exat", 1),
+  persist: lifetimeOption("persist", 0),
+  px: lifetimeOption("px", 1),
+  pxat: lifetimeOption("pxat", 1),
+});
+
 function getex(client: Caller, args: string[]): void {
-  const { db, engine } = client;
   const key = args[1]!;
-  let lifetime: string | undefined;
-  let time: string | undefined;
-  for (let i = 2; i < args.length; i++) {
-    const option = args[i]!.toLowerCase();
-    if (!mayFollow(option, lifetime)) throw SYNTAX_ERROR;
-    if (isExpiryOption(option) && i + 1 < args.length) time = args[++i]!;
-    else if (option !== "persist") throw SYNTAX_ERROR;
-    lifetime = option;
-  }
+  const { option, time } = GETEX_OPTIONS.read(client, args, 2, {});
+  const value = client.db.readString(key);
 
-  const value = db.readString(key);
-  if (value === undefined) return client.null();
-  const expiry = time === undefined ? 0 : absoluteExpiry(client, lifetime!, time);
-
-  client.bulk(value);
-  if (lifetime === "persist") {
-    if (db.dropExpiry(key)) {
-      db.touch(key);
-      engine.running.rewritten = [["PERSIST", key]];
-      engine.pubsub.notify("g", "persist", key, db.index);
-    }
-  } else if (expiry > 0) {
-    if (expiry <= engine.now && !engine.isReplaying) {
-      db.remove(key);
-      engine.running.rewritten = [[engine.effects.deletion, key]];
-      engine.pubsub.notify("g", "del", key, db.index);
-    } else {
-      db.setExpiry(key, expiry);
-      engine.running.rewritten = [["PEXPIREAT", key, String(expiry)]];
-      engine.pubsub.notify("g", "expire", key, db.index);
-    }
-    db.touch(key);
+  if (value !== undefined && option !== undefined) {
+    if (time === undefined) makePersistent(client, key);
+    else expireAt(client, key, absoluteExpiry(client, option, time));
   }
+  client.bulkOrNull(value);
 }
 
 /** An item of an array, which needs a reply even if the heap has no room for it. */
@@ -234,26 +234,32 @@ function mget(client: Caller, args: string[]): void {
   }
 }
 
+function checkPairs({ engine }: Caller, args: string[]): void {
+  if (args.length % 2 === 1) return;
+  throw new CommandError(`ERR wrong number of arguments for '${engine.running.name}' command`);
+}
+
+function storePairs({ db, engine }: Caller, args: string[]): void {
+  for (let at = 1; at < args.length; at += 2) {
+    const key = args[at]!;
+    db.put(key, args[at + 1]!);
+    db.touch(key);
+    engine.pubsub.notify("$", "set", key, db.index);
+  }
+}
+
 function mset(client: Caller, args: string[]): void {
-  if (args.length % 2 === 0) {
-    throw new CommandError(
-      `ERR wrong number of arguments for '${client.engine.running.name}' command`,
-    );
-  }
-  const { db, engine } = client;
-  const onlyNew = engine.running.name === "msetnx";
-  if (onlyNew) {
-    for (let i = 1; i < args.length; i += 2) {
-      if (db.peek(args[i]!) !== undefined) return client.int(0);
-    }
-  }
-  for (let i = 1; i < args.length; i += 2) {
-    db.put(args[i]!, args[i + 1]!);
-    db.touch(args[i]!);
-    engine.pubsub.notify("$", "set", args[i]!, db.index);
-  }
-  if (onlyNew) client.int(1);
-  else client.ok();
+  checkPairs(client, args);
+  storePairs(client, args);
+  client.ok();
+}
+
+function msetnx(client: Caller, args: string[]): void {
+  checkPairs(client, args);
+  const keys = args.filter((_, at) => at % 2 === 1);
+  const areAllNew = keys.every((key) => client.db.peek(key) === undefined);
+  if (areAllNew) storePairs(client, args);
+  client.int(Number(areAllNew));
 }
 
 function addTo(client: Caller, key: string, by: number | bigint): void {
@@ -338,11 +344,14 @@ function append(client: Caller, args: string[]): void {
   client.int(length);
 }
 
+/** Returns a string as it is stored, without a copy; an absent key is empty. @throws the reply. */
+function contentOf(value: Value = ""): string | BytesValue {
+  if (typeof value === "string" || value instanceof BytesValue) return value;
+  throw WRONG_TYPE;
+}
+
 function strlen(client: Caller, args: string[]): void {
-  const value = client.db.read(args[1]!);
-  if (value === undefined) client.int(0);
-  else if (typeof value === "string" || value instanceof BytesValue) client.int(value.length);
-  else client.db.readStringOf(value);
+  client.int(contentOf(client.db.read(args[1]!)).length);
 }
 
 function setrange(client: Caller, args: string[]): void {
@@ -351,19 +360,13 @@ function setrange(client: Caller, args: string[]): void {
   const offset = integer(args[2]!);
   const text = args[3]!;
   if (offset < 0) throw new CommandError("ERR offset is out of range");
-  const current = db.write(key);
-  if (current === undefined && text.length === 0) return client.int(0);
-  if (current !== undefined && text.length === 0) return client.int(db.readString(key)!.length);
-  if (offset + text.length > engine.maxBulkBytes) {
-    db.writeString(key);
-    throw TOO_LONG;
-  }
-  let bytes: BytesValue;
-  if (current === undefined) {
-    bytes = new BytesValue("");
-    db.put(key, bytes);
-  } else bytes = db.writeBytes(key)!;
-  bytes.grow(offset + text.length);
+
+  const { length } = contentOf(db.write(key));
+  if (text === "") return client.int(length);
+  const end = offset + text.length;
+  if (end > engine.maxBulkBytes) throw TOO_LONG;
+
+  const bytes = openBytes(client, key, end);
   writeLatin1(bytes.buffer, text, offset);
   db.touch(key, bytes);
   engine.pubsub.notify("$", "setrange", key, db.index);
@@ -371,105 +374,14 @@ function setrange(client: Caller, args: string[]): void {
 }
 
 function getrange(client: Caller, args: string[]): void {
-  let start = integer(args[2]!);
-  let end = integer(args[3]!);
-  const value = client.db.read(args[1]!);
-  if (value === undefined) return client.bulk("");
-  const length = typeof value === "string" || value instanceof BytesValue
-    ? value.length
-    : client.db.readStringOf(value)!.length;
-  if (start < 0 && end < 0 && start > end) return client.bulk("");
-  if (start < 0) start = Math.max(0, length + start);
-  if (end < 0) end = Math.max(0, length + end);
-  if (end >= length) end = length - 1;
-  if (start > end || length === 0) return client.bulk("");
-  client.bulk(
-    typeof value === "string"
-      ? value.slice(start, end + 1)
-      : toHeapString((value as BytesValue).buffer.subarray(start, end + 1)),
-  );
-}
+  const start = integer(args[2]!);
+  const stop = integer(args[3]!);
+  const content = contentOf(client.db.read(args[1]!));
 
-function lcs(client: Caller, args: string[]): void {
-  const { db } = client;
-  const strings = [args[1]!, args[2]!].map((key) => {
-    const value = db.read(key);
-    if (value === undefined) return "";
-    if (typeof value === "string") return value;
-    if (value instanceof BytesValue) return value.toString();
-    throw new CommandError("ERR The specified keys must contain string values");
-  });
-  let wantLength = false;
-  let wantIndexes = false;
-  let withLengths = false;
-  let minimum = 0;
-  for (let i = 3; i < args.length; i++) {
-    const option = args[i]!.toLowerCase();
-    if (option === "len") wantLength = true;
-    else if (option === "idx") wantIndexes = true;
-    else if (option === "withmatchlen") withLengths = true;
-    else if (option === "minmatchlen" && args[i + 1] !== undefined) {
-      minimum = Math.max(0, integer(args[++i]!));
-    } else throw SYNTAX_ERROR;
-  }
-  if (wantLength && wantIndexes) {
-    throw new CommandError("ERR If you want both the length and indexes, please just use IDX.");
-  }
-  const [a, b] = strings as [string, string];
-  const width = b.length + 1;
-  if ((a.length + 1) * width > 100_000_000) {
-    throw new CommandError(
-      "ERR Insufficient memory, transient memory for LCS exceeds proto-max-bulk-len",
-    );
-  }
-  const table = new Uint32Array((a.length + 1) * width);
-  for (let i = 1; i <= a.length; i++) {
-    for (let j = 1; j <= b.length; j++) {
-      table[i * width + j] = a.charCodeAt(i - 1) === b.charCodeAt(j - 1)
-        ? table[(i - 1) * width + j - 1]! + 1
-        : Math.max(table[(i - 1) * width + j]!, table[i * width + j - 1]!);
-    }
-  }
-  const total = table[a.length * width + b.length]!;
-  if (wantLength) return client.int(total);
-  const ranges: [number, number, number, number][] = [];
-  const common: string[] = [];
-  let i = a.length;
-  let j = b.length;
-  let run = 0;
-  const emit = (): void => {
-    if (run > 0 && run >= minimum) ranges.push([i, i + run - 1, j, j + run - 1]);
-    run = 0;
-  };
-  while (i > 0 && j > 0) {
-    if (a.charCodeAt(i - 1) === b.charCodeAt(j - 1)) {
-      common.push(a[i - 1]!);
-      run++;
-      i--;
-      j--;
-    } else {
-      emit();
-      if (table[(i - 1) * width + j]! > table[i * width + j - 1]!) i--;
-      else j--;
-    }
-  }
-  emit();
-  if (!wantIndexes) return client.bulk(common.reverse().join(""));
-  client.map(2);
-  client.bulk("matches");
-  client.array(ranges.length);
-  for (const [a1, a2, b1, b2] of ranges) {
-    client.array(withLengths ? 3 : 2);
-    client.array(2);
-    client.int(a1);
-    client.int(a2);
-    client.array(2);
-    client.int(b1);
-    client.int(b2);
-    if (withLengths) client.int(a2 - a1 + 1);
-  }
-  client.bulk("len");
-  client.int(total);
+  const { first, last } = clampInString(start, stop, content.length);
+  const end = isBackward(start, stop) ? first : last + 1;
+  if (typeof content === "string") client.bulk(content.slice(first, end));
+  else client.bulk(toHeapString(content.buffer.subarray(first, end)));
 }
 
 /** The table. */
@@ -498,7 +410,7 @@ export const STRING_COMMANDS: readonly CommandRow[] = [
   ["getex", -2, "wF", ONE_KEY, getex, "Gives a string and changes its expiry"],
   ["mget", -2, "rF", ALL_KEYS, mget, "Values of several strings"],
   ["mset", -3, "wm", [1, -1, 2], mset, "Stores several strings"],
-  ["msetnx", -3, "wm", [1, -1, 2], mset, "Stores several strings if none of the keys exists"],
+  ["msetnx", -3, "wm", [1, -1, 2], msetnx, "Stores several strings if none of the keys exists"],
   ["incr", 2, "wmF", ONE_KEY, (c, a) => addTo(c, a[1]!, 1), "Adds one to an integer"],
   ["decr", 2, "wmF", ONE_KEY, (c, a) => addTo(c, a[1]!, -1), "Takes one from an integer"],
   ["incrby", 3, "wmF", ONE_KEY, incrby, "Adds to an integer"],

@@ -8,6 +8,7 @@ import {
   parseBigInteger,
   parseDouble,
   parseInteger,
+  wireTime,
 } from "../data/numbers.ts";
 import {
   BytesValue,
@@ -125,7 +126,7 @@ function msetex(client: Caller, args: string[]): void {
     engine.pubsub.notify("$", "set", key, db.index);
   }
   if (expiry !== undefined) {
-    engine.running.rewritten = [[...args.slice(0, end), "PXAT", String(expiry)]];
+    engine.running.rewritten = [[...args.slice(0, end), "PXAT", String(wireTime(expiry))]];
   }
   client.int(1);
 }
@@ -204,7 +205,12 @@ function storeSum(
   db.touch(key);
 
   const at = db.expiry(key);
-  engine.running.rewritten = [["SET", key, text, ...at === -1 ? [] : ["PXAT", String(at)]]];
+  engine.running.rewritten = [[
+    "SET",
+    key,
+    text,
+    ...at === -1 ? [] : ["PXAT", String(wireTime(at))],
+  ]];
 }
 
 function increment<T>(

@@ -1,32 +1,16 @@
 /** Commands on sorted sets. */
 import { type Caller, type CommandRow, NO_KEYS, ONE_KEY, TWO_KEYS } from "./caller.ts";
-import { double, integer, natural, timeout } from "./args.ts";
+import { clampRange, double, integer, natural, type Span, timeout } from "./args.ts";
 import { multiPopArguments, popFirst, shrunk, storeNothing } from "./_collections.ts";
 import { randomEntries } from "./hash.ts";
-import { clampRange, countedKeys } from "./list.ts";
-import { formatDouble, parseDouble, parseInteger } from "../data/numbers.ts";
+import { countedKeys } from "./list.ts";
+import { formatDouble, parseDouble } from "../data/numbers.ts";
 import { scanTable, takeFlag } from "./_scan.ts";
-import {
-  CommandError,
-  NOT_FLOAT,
-  SetValue,
-  SYNTAX_ERROR,
-  type Value,
-  WRONG_TYPE,
-  ZSetValue,
-} from "../data/values.ts";
+import { CommandError, NOT_FLOAT, SYNTAX_ERROR, ZSetValue } from "../data/values.ts";
 
-const WEIGHT_NOT_FLOAT = new CommandError("ERR weight value is not a float");
-const NEGATIVE_LIMIT = new CommandError("ERR LIMIT can't be negative");
 const MIN_MAX_FLOAT = new CommandError("ERR min or max is not a float");
 const MIN_MAX_LEX = new CommandError("ERR min or max not valid string range item");
 const NAN_SCORE = new CommandError("ERR resulting score is not a number (NaN)");
-
-/** Ranks [first, last] in ascending order; empty when first > last. */
-interface Span {
-  first: number;
-  last: number;
-}
 
 interface ScoreBound {
   value: number;
@@ -82,11 +66,11 @@ function created(client: Caller, key: string, zset: ZSetValue | undefined): ZSet
 }
 
 /** The options of ZADD, as bits. */
-const NX = 1;
-const XX = 2;
+export const NX = 1;
+export const XX = 2;
 const GT = 4;
 const LT = 8;
-const CH = 16;
+export const CH = 16;
 const INCR = 32;
 const ADD_OPTIONS = new Map([
   ["nx", NX],
@@ -177,17 +161,26 @@ function addPairs(client: Caller, args: string[], first: number, options: number
   // One bad score refuses the whole command, so all are read before the first change.
   const scores: number[] = [];
   for (let at = first; at < args.length; at += 2) scores.push(scoreOf(client, args[at]!));
+  client.int(addScores(client, args[1]!, scores, (i) => args[first + 2 * i + 1]!, options));
+}
 
-  const key = args[1]!;
+/** Gives each score to its member as ZADD does, and returns the count that it replies with. */
+export function addScores(
+  client: Caller,
+  key: string,
+  scores: number[],
+  memberAt: (index: number) => string,
+  options: number,
+): number {
   const existing = client.db.writeZSet(key);
-  if (existing === undefined && options & XX) return client.int(0);
+  if (existing === undefined && options & XX) return 0;
   const zset = created(client, key, existing);
   const sizeBefore = zset.size;
 
   let changes = 0;
   for (let i = 0; i < scores.length; i++) {
     const score = scores[i]!;
-    const member = args[first + 2 * i + 1]!;
+    const member = memberAt(i);
     const place = zset.find(member);
     const before = place < 0 ? undefined : zset.scoreAt(place);
     if (score === before || !permits(options, before, score)) continue;
@@ -196,7 +189,7 @@ function addPairs(client: Caller, args: string[], first: number, options: number
   }
 
   if (changes > 0) afterScoring(client, key, zset, "zadd", changes);
-  client.int(options & CH ? changes : zset.size - sizeBefore);
+  return options & CH ? changes : zset.size - sizeBefore;
 }
 
 /** The bit of an option, or 0. Options begin with a letter, which rules out most scores at once. */
@@ -267,10 +260,7 @@ function rangeFinder(
   if (by === "rank") {
     const start = integer(from);
     const stop = integer(to);
-    return (zset) => {
-      const range = clampRange(start, stop, zset.size);
-      return range === null ? { first: 1, last: 0 } : { first: range[0], last: range[1] };
-    };
+    return (zset) => clampRange(start, stop, zset.size);
   }
   if (by === "score") {
     const min = scoreBound(from);
@@ -374,7 +364,8 @@ function zrangestore(client: Caller, args: string[]): void {
   storeResult(client, args[1]!, result, "zrangestore");
 }
 
-function replyPairs(
+/** Replies with members, and with their scores if asked. */
+export function replyPairs(
   client: Caller,
   members: string[],
   scores: number[],
@@ -498,7 +489,7 @@ function isMax(word: string): boolean {
 
 function zmpop(client: Caller, args: string[], blocking: boolean): void {
   const { db, engine } = client;
-  const { keys, end: highest, count, wait } = multiPopArguments(args, blocking, isMax);
+  const { keys, end: highest, count, wait } = multiPopArguments(client, args, blocking, isMax);
   popFirst(client, keys, ZSetValue, wait, (key) => {
     const zset = db.writeZSet(key);
     if (zset === undefined) return false;
@@ -522,147 +513,6 @@ function zrandmember(client: Caller, args: string[]): void {
   randomEntries(client, args, "withscores", read, (score) => client.double(score));
 }
 
-/** A sorted set, or a set whose members all have the score 1. It reads the value without copying it. */
-interface Source extends Iterable<[member: string, score: number]> {
-  readonly size: number;
-  get(member: string): number | undefined;
-}
-
-function sourceOf(value: Value | undefined): Source {
-  if (value === undefined) return new Map<string, number>();
-  if (value instanceof SetValue) {
-    return {
-      size: value.size,
-      get: (member) => value.has(member) ? 1 : undefined,
-      *[Symbol.iterator]() {
-        for (const member of value.members()) yield [member, 1];
-      },
-    };
-  }
-  if (!(value instanceof ZSetValue)) throw WRONG_TYPE;
-  return {
-    size: value.size,
-    get: (member) => value.score(member),
-    *[Symbol.iterator]() {
-      const { keys, values } = value.entries();
-      for (let i = 0; i < keys.length; i++) yield [keys[i]!, values[i]!];
-    },
-  };
-}
-
-type Operation = "zunion" | "zinter" | "zdiff";
-
-/** ZUNION, ZINTER, ZDIFF and what stores them. `at` is the position of numkeys. */
-function combine(client: Caller, args: string[], operation: Operation, at: number): void {
-  const { db, engine } = client;
-  const name = engine.running.name;
-  const count = integer(args[at]!);
-  if (count < 1) throw new CommandError(`ERR at least 1 input key is needed for '${name}' command`);
-  if (count > args.length - at - 1) throw SYNTAX_ERROR;
-  const keys = args.slice(at + 1, at + 1 + count);
-  const storing = at === 2;
-  const values = keys.map((key) => db.read(key));
-  for (const value of values) {
-    if (value !== undefined && !(value instanceof SetValue) && !(value instanceof ZSetValue)) {
-      throw WRONG_TYPE;
-    }
-  }
-  const weights = new Array<number>(count).fill(1);
-  let aggregate = "sum";
-  let withScores = false;
-  for (let i = at + 1 + count; i < args.length; i++) {
-    const option = args[i]!.toLowerCase();
-    if (operation !== "zdiff" && option === "weights" && args.length - i - 1 >= count) {
-      for (let w = 0; w < count; w++) {
-        weights[w] = double(args[++i]!, WEIGHT_NOT_FLOAT);
-      }
-    } else if (operation !== "zdiff" && option === "aggregate" && args[i + 1] !== undefined) {
-      aggregate = args[++i]!.toLowerCase();
-      const isCount = aggregate === "count" && engine.has("8.8");
-      if (!isCount && !["sum", "min", "max"].includes(aggregate)) throw SYNTAX_ERROR;
-    } else if (option === "withscores" && !storing) withScores = true;
-    else throw SYNTAX_ERROR;
-  }
-  const sources = values.map(sourceOf);
-  const merge = (a: number, b: number): number => {
-    if (aggregate === "min") return Math.min(a, b);
-    if (aggregate === "max") return Math.max(a, b);
-    const sum = a + b;
-    return Number.isNaN(sum) ? 0 : sum;
-  };
-  const weighted = (score: number, weight: number): number => {
-    const value = aggregate === "count" ? weight : score * weight;
-    return Number.isNaN(value) ? 0 : value;
-  };
-  const result = new ZSetValue(operation === "zunion" ? sources[0]!.size : 0);
-  const add = (member: string, score: number): void => {
-    if (member.length > engine.config.number("zset-max-listpack-value")) result.big = true;
-    result.set(member, score);
-  };
-  if (operation === "zunion") {
-    const merged = new Map<string, number>();
-    sources.forEach((source, s) => {
-      for (const [member, score] of source) {
-        const value = weighted(score, weights[s]!);
-        const old = merged.get(member);
-        merged.set(member, old === undefined ? value : merge(old, value));
-      }
-    });
-    for (const [member, score] of merged) add(member, score);
-  } else if (operation === "zinter") {
-    const order = sources.map((_, i) => i).sort((a, b) => sources[a]!.size - sources[b]!.size);
-    outer: for (const [member, score] of sources[order[0]!]!) {
-      let value = weighted(score, weights[order[0]!]!);
-      for (const s of order.slice(1)) {
-        const other = sources[s]!.get(member);
-        if (other === undefined) continue outer;
-        value = merge(value, weighted(other, weights[s]!));
-      }
-      add(member, value);
-    }
-  } else {
-    for (const [member, score] of sources[0]!) {
-      if (!sources.slice(1).some((source) => source.get(member) !== undefined)) add(member, score);
-    }
-  }
-  if (storing) return storeResult(client, args[1]!, result, operation + "store");
-  const members: string[] = [];
-  const scores: number[] = [];
-  result.order.forRange(0, result.size - 1, false, (member, score) => {
-    members.push(member);
-    scores.push(score);
-  });
-  replyPairs(client, members, scores, withScores);
-}
-
-function zintercard(client: Caller, args: string[]): void {
-  const count = parseInteger(args[1]!);
-  if (count === undefined) throw new CommandError("ERR value is not an integer or out of range");
-  if (count < 1) {
-    throw new CommandError("ERR at least 1 input key is needed for 'zintercard' command");
-  }
-  if (count + 2 > args.length) throw SYNTAX_ERROR;
-  const values = args.slice(2, 2 + count).map((key) => client.db.read(key));
-  for (const value of values) {
-    if (value !== undefined && !(value instanceof SetValue) && !(value instanceof ZSetValue)) {
-      throw WRONG_TYPE;
-    }
-  }
-  let limit = 0;
-  for (let i = 2 + count; i < args.length; i++) {
-    if (args[i]!.toLowerCase() === "limit" && args[i + 1] !== undefined) {
-      limit = natural(args[++i]!, NEGATIVE_LIMIT);
-    } else throw SYNTAX_ERROR;
-  }
-  const sources = values.map(sourceOf).sort((a, b) => a.size - b.size);
-  let found = 0;
-  for (const [member] of sources[0]!) {
-    if (sources.some((source) => source.get(member) === undefined)) continue;
-    if (++found === limit) break;
-  }
-  client.int(found);
-}
-
 function zscan(client: Caller, args: string[]): void {
   const rest = args.slice(3);
   const noScores = takeFlag(rest, "noscores");
@@ -678,12 +528,6 @@ function zscan(client: Caller, args: string[]): void {
       noScores ? found.push(member) : found.push(member, formatDouble(score)),
   );
 }
-
-const storeKeys = (args: string[]): number[] | undefined => {
-  const sources = countedKeys(2)(args);
-  return sources === undefined ? undefined : [1, ...sources];
-};
-const sourceKeys = countedKeys(1);
 
 /** The table. */
 export const ZSET_COMMANDS: readonly CommandRow[] = [
@@ -814,68 +658,5 @@ export const ZSET_COMMANDS: readonly CommandRow[] = [
     countedKeys(2),
   ],
   ["zrandmember", -2, "r", ONE_KEY, zrandmember, "Random members of a sorted set"],
-  [
-    "zunion",
-    -3,
-    "rk",
-    NO_KEYS,
-    (c, a) => combine(c, a, "zunion", 1),
-    "Members of any of the sorted sets",
-    sourceKeys,
-  ],
-  [
-    "zinter",
-    -3,
-    "rk",
-    NO_KEYS,
-    (c, a) => combine(c, a, "zinter", 1),
-    "Members that all sorted sets share",
-    sourceKeys,
-  ],
-  [
-    "zdiff",
-    -3,
-    "rk",
-    NO_KEYS,
-    (c, a) => combine(c, a, "zdiff", 1),
-    "Members of the first sorted set only",
-    sourceKeys,
-  ],
-  [
-    "zunionstore",
-    -4,
-    "wmk",
-    ONE_KEY,
-    (c, a) => combine(c, a, "zunion", 2),
-    "Stores the members of any of the sorted sets",
-    storeKeys,
-  ],
-  [
-    "zinterstore",
-    -4,
-    "wmk",
-    ONE_KEY,
-    (c, a) => combine(c, a, "zinter", 2),
-    "Stores the members that all sorted sets share",
-    storeKeys,
-  ],
-  [
-    "zdiffstore",
-    -4,
-    "wmk",
-    ONE_KEY,
-    (c, a) => combine(c, a, "zdiff", 2),
-    "Stores the members of the first sorted set only",
-    storeKeys,
-  ],
-  [
-    "zintercard",
-    -3,
-    "rk",
-    NO_KEYS,
-    zintercard,
-    "Number of members that all sorted sets share",
-    sourceKeys,
-  ],
   ["zscan", -3, "r", ONE_KEY, zscan, "Walks over the members of a sorted set"],
 ];

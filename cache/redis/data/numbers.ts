@@ -55,6 +55,12 @@ export function parseBigInteger(text: string): bigint | undefined {
   return isInt64(text) ? BigInt(text) : undefined;
 }
 
+/** Returns a time for a reply or a file. As doubles, the latest times are rounded out of the int64 range. */
+export function wireTime(time: number): number | bigint {
+  if (Number.isSafeInteger(time)) return time;
+  return time < INT64_MAX ? BigInt(time) : INT64_MAX;
+}
+
 /** An unsigned 64-bit integer in decimal, or undefined. */
 export function parseUint64(text: string): bigint | undefined {
   if (text.length === 0 || text.length > 20 || !/^[0-9]+$/.test(text)) return undefined;

@@ -5,6 +5,9 @@ import { CommandError, type StreamValue } from "./values.ts";
 /** The bits of the sequence number. */
 export const SEQUENCE_MASK = 2n ** 64n - 1n;
 
+/** The greatest ID. */
+export const MAX_ID = 2n ** 128n - 1n;
+
 /** The reply for a text that is not an id. */
 export const INVALID_ID: CommandError = new CommandError(
   "ERR Invalid stream ID specified as stream command argument",

@@ -1,5 +1,5 @@
 import { ByteWriter } from "../../../_internal/bytes/byte_writer.ts";
-import { isInt64 } from "../data/numbers.ts";
+import { isInt64, wireTime } from "../data/numbers.ts";
 import { type Latin1Buffer, viewOf, writeLatin1 } from "../data/values.ts";
 
 /** The largest buffer that a writer starts again with. */
@@ -66,7 +66,7 @@ export class RdbWriter extends ByteWriter {
 
   /** Milliseconds, 64 bits little endian. */
   millis(value: number): void {
-    this.length = this.#room(8).writeBigInt64LE(BigInt(value), this.length);
+    this.length = this.#room(8).writeBigInt64LE(BigInt(wireTime(value)), this.length);
   }
 
   /** 128-bit id, big endian. */

@@ -95,7 +95,7 @@ export class Functions {
   /** Libraries whose names match. */
   matching(pattern: string | undefined): Library[] {
     const all = [...this.#libraries.values()];
-    return pattern === undefined ? all : all.filter(({ name }) => globMatch(pattern, name));
+    return pattern === undefined ? all : all.filter(({ name }) => globMatch(pattern, name, true));
   }
 
   /** A function by its name. */
