@@ -247,3 +247,22 @@ Deno.test("the console of `up` has a password if a service has one, or if it is 
   const again = urlsIn(await project.ok("up -d --console db")).console!;
   assertEquals(new URL(again).password, new URL(madeUp!).password);
 });
+
+Deno.test("the console of `up` has a password for logins that are not part of a URL", async () => {
+  const services = [
+    "image: minio/minio, command: server /data",
+    "image: axllent/mailpit, environment: [MP_UI_AUTH=ada:pw]",
+    `image: redis, command: [redis-server, --user, default, "on", ">pw", allkeys, +@all]`,
+    "image: redis, command: redis-server /redis.conf, volumes: [./redis.conf:/redis.conf]",
+  ];
+  const open: string[] = [];
+  for (const service of services) {
+    await using project = projectWith({
+      "compose.yaml": `services: { only: { ${service} } }`,
+      "redis.conf": "user default on >pw allkeys +@all\n",
+    });
+    const url = urlsIn(await project.ok("up -d --console")).console!;
+    if (new URL(url).password === "") open.push(service);
+  }
+  assertEquals(open, []);
+});

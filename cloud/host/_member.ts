@@ -1,3 +1,4 @@
+import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { serviceNamed } from "../services/catalog.ts";
 import { loadService } from "../services/load_services.ts";
@@ -15,6 +16,20 @@ import type {
 import { requestSnapshot, type SnapshotReply, type SnapshotRequest } from "../stack/snapshots.ts";
 import { describeAddress, type PublishedPort, type ServerSpec } from "./container_spec.ts";
 import type { Run } from "./hosted_container.ts";
+
+/** The settings that give a server logins, which its URL need not show. */
+const LOGIN_SETTINGS = ["password", "secretKey", "users", "inboxUsers"];
+
+function hasRedisUsers(
+  { args = [], config }: { args?: readonly string[]; config?: string },
+): boolean {
+  if (args.some((arg) => /^--(?:user|aclfile)$/i.test(arg))) return true;
+  if (config === undefined) return false;
+
+  // The server may still have the users of a file that is gone.
+  return !existsSync(config) ||
+    /^[ \t]*(?:user|aclfile|include)\s/im.test(readFileSync(config, "utf8"));
+}
 
 /** Options of {@linkcode Member.load}. */
 export interface MemberOptions {
@@ -162,7 +177,10 @@ export class Member implements Service {
   get hasLogin(): boolean {
     const { server } = this.#options;
     const { url } = describeAddress(this.#definition, server, 0);
-    return !server.settings["trust"] && (url.includes("@") || "password" in server.settings);
+    if (server.settings["trust"]) return false;
+
+    return url.includes("@") || LOGIN_SETTINGS.some((name) => name in server.settings) ||
+      server.kind === "redis" && hasRedisUsers(server.settings);
   }
 
   async start(context: ServiceContext): Promise<void> {

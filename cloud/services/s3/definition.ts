@@ -91,7 +91,7 @@ export const S3 = {
     const secret = hasPassword
       ? "the password"
       : secretKey
-      ? "its secret"
+      ? "your secret key"
       : `secret ${DEFAULT_KEY}`;
     const hint = anyCredentials && !hasPassword ? "any credentials" : `key ${accessKey}, ${secret}`;
     return [{ label: "S3", url: `http://${address}`, hint }];
