@@ -111,7 +111,11 @@ export async function createBucket(call: Call): Promise<Reply> {
     });
   }
   if (existing !== undefined) checkPublicAcl(existing, acl);
-  await store.putBucket({ name, createdMs: store.clock.now(), region, ...existing, acl });
+
+  const ownership = headers.get("x-amz-object-ownership")?.match(/^\w+$/)?.[0];
+  const documents = settings.flavor.initialDocuments?.(ownership);
+  const created = { name, createdMs: store.clock.now(), region, ...documents && { documents } };
+  await store.putBucket({ ...created, ...existing, acl });
   return { headers: { Location: `/${name}` } };
 }
 

@@ -1,7 +1,7 @@
 /**
  * Where the servers that stand in for Amazon S3 differ from it. MinIO's row is recorded from its
- * release of 2025-01-20, in `cloud/exec/s3/testdata`. LocalStack's comes from its manual and the
- * descriptions of its changes, and S3Mock's from its README. Where those are silent, Amazon's rule holds.
+ * release of 2025-01-20, in `cloud/exec/s3/testdata`. LocalStack's comes from its manual and its
+ * repository, and S3Mock's from its README. Where those are silent, Amazon's rule holds.
  */
 import type { S3Flavor } from "./options.ts";
 
@@ -13,7 +13,7 @@ export interface Flavor {
   readonly hasPathKeys: boolean;
   readonly existingBucket: "accept" | "refuse";
   /**
-   * Whether the original forgets its buckets when it stops. Scripts then create them at each start, so
+   * Whether the original by default forgets its buckets when it stops. Scripts then create them at each start, so
    * here a bucket of an earlier run may be created once more.
    */
   readonly startsEmpty: boolean;
@@ -37,6 +37,8 @@ export interface Flavor {
   readonly refusedSettings: readonly string[];
   /** The settings of a bucket that are stored, and have no effect. */
   readonly inertSettings: readonly string[];
+  /** Returns the documents of those settings that a new bucket has. */
+  initialDocuments?(ownership?: string): Record<string, string>;
   /** The only storage classes, if it lacks some of Amazon's. */
   readonly storageClasses?: readonly string[];
   /** The paths of health checks, which get an empty reply. */
@@ -87,6 +89,17 @@ export const FLAVORS: Readonly<Record<S3Flavor, Flavor>> = {
     expiresObjects: false,
     access: "none",
     inertSettings: ["encryption", "ownershipControls", "publicAccessBlock"],
+    initialDocuments: (ownership = "BucketOwnerEnforced") => ({
+      ownershipControls: `<OwnershipControls>
+        <Rule><ObjectOwnership>${ownership}</ObjectOwnership></Rule>
+      </OwnershipControls>`,
+      publicAccessBlock: `<PublicAccessBlockConfiguration>
+        <BlockPublicAcls>true</BlockPublicAcls>
+        <IgnorePublicAcls>true</IgnorePublicAcls>
+        <BlockPublicPolicy>true</BlockPublicPolicy>
+        <RestrictPublicBuckets>true</RestrictPublicBuckets>
+      </PublicAccessBlockConfiguration>`,
+    }),
   },
   s3mock: {
     ...AMAZON,

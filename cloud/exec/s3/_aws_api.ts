@@ -14,7 +14,9 @@ import {
   type ApiOperation,
   AWS_EXIT,
   type AwsCall,
+  checkOperands,
   HEADER_OPTIONS,
+  IncompleteCall,
 } from "./aws_syntax.ts";
 
 /** The original asks 20 times, five seconds apart. */
@@ -68,7 +70,7 @@ export function describeFailure(error: Failure): string {
 /** Returns the value of an option, which `file://` takes from a file. */
 function required({ process, options }: AwsContext, name: string): string {
   const value = options.get(name);
-  if (!value) throw new Failure(`--${name} is required`, AWS_EXIT.argument);
+  if (!value) throw new IncompleteCall(`--${name} is required`);
 
   const path = /^fileb?:\/\/(.*)/s.exec(value)?.[1];
   if (path === undefined) return value;
@@ -180,7 +182,7 @@ async function invoke(context: AwsContext, operation: ApiOperation): Promise<obj
 async function wait(context: AwsContext): Promise<void> {
   const { operands: [waiter = ""], process: { signal } } = context;
   const { kind, not } = /^(?<kind>bucket|object)(?<not>-not)?-exists$/.exec(waiter)?.groups ?? {};
-  if (kind === undefined) throw new Failure(`there is no waiter ${waiter}`, AWS_EXIT.argument);
+  if (kind === undefined) throw new IncompleteCall(`there is no waiter ${waiter}`);
 
   const target = targetOf(context, kind);
   for (let attempt = 0; attempt < WAIT.attempts; attempt++) {
@@ -195,9 +197,7 @@ async function wait(context: AwsContext): Promise<void> {
 export async function s3api(context: AwsContext): Promise<void> {
   const { command, operands, options, process } = context;
   if (command === "wait") return await wait(context);
-  if (operands.length !== (command === "get-object" ? 1 : 0)) {
-    throw new Failure(`wrong arguments for ${command}: ${operands.join(" ")}`, AWS_EXIT.argument);
-  }
+  checkOperands(command, operands, command === "get-object" ? 1 : 0);
 
   const query = compileQuery(options.get("query") ?? "@");
   const format = awsFormat(context.output);

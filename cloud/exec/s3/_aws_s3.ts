@@ -6,7 +6,7 @@ import { type AwsContext, describeFailure, headersOf } from "./_aws_api.ts";
 import { scaleSize, shortTime } from "./_output.ts";
 import { compareFolders, contentOf, LocalPlace, writeContent } from "./_place.ts";
 import { Refusal, Remote } from "./_remote.ts";
-import { AWS_EXIT } from "./aws_syntax.ts";
+import { AWS_EXIT, checkOperands } from "./aws_syntax.ts";
 
 const SCHEME = "s3://";
 
@@ -202,9 +202,7 @@ export async function s3(context: AwsContext): Promise<number | void> {
   if (command === "ls") return await ls(context);
 
   const [count, run] = CHANGES[command]!;
-  if (operands.length !== count) {
-    throw new Failure(`wrong arguments for ${command}: ${operands.join(" ")}`, AWS_EXIT.argument);
-  }
+  checkOperands(command, operands, count);
   // Unlike all other commands, these exit with 1 when the server refuses.
   await run(context).catch((error) => {
     throw error instanceof Refusal ? new Failure(describeFailure(error)) : error;

@@ -1,12 +1,12 @@
 /** The AWS CLI's commands for S3, and LocalStack's `awslocal`, which gives them an endpoint and keys. */
 import type { Process, Program } from "../_process.ts";
 import { decode } from "../_text.ts";
-import { Failure, Unsupported } from "../errors.ts";
+import { EXIT_CODE, Failure, Unsupported } from "../errors.ts";
 import { type Alias, aliasOf } from "./_aliases.ts";
 import { describeFailure, s3api } from "./_aws_api.ts";
 import { s3 } from "./_aws_s3.ts";
 import { Refusal, Remote } from "./_remote.ts";
-import { AWS_EXIT, type AwsCall, readAwsCall } from "./aws_syntax.ts";
+import { AWS_EXIT, type AwsCall, IncompleteCall, readAwsCall } from "./aws_syntax.ts";
 
 /** `configure set` writes here, since `~/.aws` may be a mount of the user's own. */
 const SETTINGS_FILE = "/tmp/.aws-settings";
@@ -48,7 +48,7 @@ async function configure(process: Process, call: AwsCall): Promise<number> {
   const { command, operands: [path = "", value] } = call;
   const { profile = profileOf(process, call), name = "" } = SETTING_NAME.exec(path)!.groups!;
   if (command === "set") {
-    if (value === undefined) throw new Failure("set needs a name and a value", AWS_EXIT.argument);
+    if (value === undefined) throw new IncompleteCall("set needs a name and a value");
     const before = textOf(process, SETTINGS_FILE);
     process.files.hold(SETTINGS_FILE, `${before}[${profile}]\n${name} = ${value}\n`);
     return 0;
@@ -128,6 +128,7 @@ export const aws: Program = async (process) => {
     const exitCode = error instanceof Refusal ? AWS_EXIT.refusal : error.exitCode;
     // LocalStack's image has version 1.
     const isVersion1 = process.name === "awslocal" && exitCode !== 1;
-    throw new Failure(describeFailure(error), isVersion1 ? AWS_EXIT.other : exitCode);
+    const oldCode = error instanceof IncompleteCall ? EXIT_CODE.usage : AWS_EXIT.other;
+    throw new Failure(describeFailure(error), isVersion1 ? oldCode : exitCode);
   }
 };

@@ -1,10 +1,23 @@
 /** The commands and options of `aws`. They are apart from it, so that checking a script loads no client. */
 import { getopt, type Options, type OptionTable } from "../_getopt.ts";
-import { Unsupported } from "../errors.ts";
+import { Failure, Unsupported } from "../errors.ts";
 import { wordsOf } from "./syntax.ts";
 
-/** The exit codes of version 2 of the AWS CLI, beside 0 and 1. Version 1 has 255 for all of them. */
+/** The exit codes of version 2 of the AWS CLI, beside 0 and 1. */
 export const AWS_EXIT = { argument: 252, configuration: 253, refusal: 254, other: 255 } as const;
+
+/** A command line that lacks a part. Version 1 exits with 2 for that, and with 255 in place of the other codes. */
+export class IncompleteCall extends Failure {
+  constructor(message: string) {
+    super(message, AWS_EXIT.argument);
+  }
+}
+
+export function checkOperands(command: string, operands: readonly string[], count: number): void {
+  const message = `wrong arguments for ${command}: ${operands.join(" ")}`;
+  if (operands.length < count) throw new IncompleteCall(message);
+  if (operands.length > count) throw new Failure(message, AWS_EXIT.argument);
+}
 
 // deno-fmt-ignore
 const GLOBAL_OPTIONS = [

@@ -84,3 +84,34 @@ Deno.test("a script is checked for the commands that `aws` lacks", () => {
   );
   assertEquals(check("awslocal s3 cp a s3://b --sse"), "awslocal s3 cp --sse is not supported");
 });
+
+Deno.test("`awslocal` has the exit codes of the AWS CLI 1.45.11", async () => {
+  await using localStack = await startLocalStack();
+  const codes = {
+    "s3api head-bucket --bucket none": 255,
+    "s3 ls s3://none": 255,
+    "s3 mb nope": 255,
+    "s3 mb s3://a b": 255,
+    "s3 mb": 2,
+    "s3api head-bucket": 2,
+    "s3api wait no": 2,
+    "s3api get-object --bucket a --key b": 2,
+    "configure set a": 2,
+  };
+  for (const [words, code] of Object.entries(codes)) {
+    assertEquals((await localStack.run(`awslocal ${words}; echo $?`)).stdout, `${code}\n`, words);
+  }
+});
+
+Deno.test("a new bucket of LocalStack reports an access block and its ownership", async () => {
+  await using localStack = await startLocalStack();
+  const read = async (name: string) =>
+    await (await fetch(new URL(`/box?${name}`, localStack.url))).text();
+  assertStringIncludes(await read("ownershipControls"), ">BucketOwnerEnforced<");
+  assertStringIncludes(await read("publicAccessBlock"), "<BlockPublicPolicy>true<");
+
+  await localStack.run(
+    "awslocal s3api delete-public-access-block --bucket box; awslocal s3 mb s3://box",
+  );
+  assertStringIncludes(await read("publicAccessBlock"), "NoSuchPublicAccessBlockConfiguration");
+});
