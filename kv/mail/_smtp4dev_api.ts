@@ -1,4 +1,4 @@
-/** The routes of smtp4dev's API that list, read, mark and delete. */
+/** The routes of smtp4dev's API that list, read, mark and delete. The fields are those that its clients declare. */
 import { Failure } from "../../web/api/internal.ts";
 import type { App, Context } from "../../web/mod.ts";
 import { decodeWords } from "./_decode.ts";
@@ -63,12 +63,20 @@ function headersOf({ fields }: Part): object[] {
 function partOf(mail: Mail, part: Part): object {
   return {
     id: part.id,
+    messageId: guidOf(mail.entry),
+    contentId: part.contentId,
+    isAttachment: part.children.length === 0 && isAttachment(part),
     name: part.filename || part.type,
     size: part.source.length,
     headers: headersOf(part),
     childParts: part.children.map((child) => partOf(mail, child)),
     attachments: part.leaves().filter(isAttachment)
-      .map((file) => ({ id: file.id, fileName: file.filename, url: partUrlOf(mail, file) })),
+      .map((file) => ({
+        id: file.id,
+        contentId: file.contentId,
+        fileName: file.filename,
+        url: partUrlOf(mail, file),
+      })),
   };
 }
 
@@ -78,6 +86,7 @@ function messageOf(mail: Mail): object {
     to: mail.addresses("to").map(({ address }) => address),
     cc: mail.addresses("cc").map(({ address }) => address),
     bcc: mail.blindCopies().map(({ address }) => address),
+    deliveredTo: mail.envelope.to,
     hasHtmlBody: mail.htmlPart !== undefined,
     hasPlainTextBody: mail.textPart !== undefined,
     headers: headersOf(mail.root),
@@ -167,7 +176,7 @@ export function addSmtp4devRoutes(app: App, store: MailStore): void {
   for (const path of ["/api/messages", "/api/Messages"]) addMessageRoutes(app, store, path);
   // Scripts wait for this route.
   for (const path of ["/api/server", "/api/Server"]) {
-    app.get(path, (c) => c.json({ isRunning: true }));
+    app.get(path, (c) => c.json({}));
   }
   for (const path of ["/api/*", "/hubs/*"]) app.all(path, UNSUPPORTED);
 }

@@ -224,6 +224,9 @@ Deno.test("smtp4dev's API lists, reads, marks and deletes", async () => {
   assertMatch(id, /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/);
   const { parts: [{ attachments: [file] }] } = await json(`/api/messages/${id}`);
   assertEquals([rowCount, file.fileName, await text(`/${file.url}`)], [1, "ä.pdf", "PDF"]);
+  assertObjectMatch(await json(`/api/messages/${id}`), {
+    parts: [{ messageId: id, isAttachment: false }],
+  });
   assertEquals(await text(`/api/messages/${id}/plaintext`), "Café (see https://a.test/plain).");
   await call(`POST /api/messages/${id}/markRead`);
   assertEquals((await json("/api/messages")).results.map(({ isUnread }) => isUnread), [
