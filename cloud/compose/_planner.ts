@@ -78,7 +78,10 @@ function readPorts(
     const name = Object.keys(others).find((name) => others[name] === inner);
     if (name !== undefined) otherPorts[name] ??= published ?? 0;
     else if (inner !== target && !twinPorts.includes(inner)) {
-      container.ignore(`port ${published ?? inner}`);
+      const port = `port ${published ?? inner}`;
+      const protocol = reading.missingProtocols?.[inner];
+      if (protocol === undefined) container.ignore(port);
+      else container.notes.add(`${port} is for ${protocol}, which groundwork lacks`);
     }
     if (hostname !== HOSTNAME && hostname !== "::1") container.ignore(`the address ${hostname}`);
   }
@@ -301,9 +304,36 @@ export class Planner {
     if (!await container.findServer()) return undefined;
 
     service.checkKeys?.();
-    const reading = known.image.read(container);
+    const reading = await this.#admitForBuckets(service, known, known.image.read(container));
     const hostnames = service.hostnames();
     return { ...reading, kind: protocolOf(known), hostnames, service, known, container, reading };
+  }
+
+  /** Lets a server that has only the S3 of its image run, if the project's set-up needs that. */
+  async #admitForBuckets(service: Service, known: KnownImage, reading: Reading): Promise<Reading> {
+    if (!reading.startsForBuckets || !await this.#getsBuckets(service, reading)) return reading;
+
+    // Docker may run the whole image, so like any guess it is skipped if its port is taken.
+    this.#images.set(service, { ...this.#imageOf(service), known: { ...known, isInferred: true } });
+    const { reasonToSkip: _, ...admitted } = reading;
+    return admitted;
+  }
+
+  async #getsBuckets(service: Service, { hooks = [] }: Reading): Promise<boolean> {
+    const { createsBuckets }: typeof import("../exec/dry_run.ts") = await import(DRY_RUN.href);
+    for (const { command } of hooks) {
+      if (await createsBuckets(command, this.#containerOf(service).filesystem())) return true;
+    }
+
+    for (const other of this.#services) {
+      if (other.has("ports") || !this.#dependenciesOf(other).includes(service)) continue;
+      const creates = leniently(() => {
+        const container = this.#containerOf(other);
+        return createsBuckets(container.command, container.filesystem());
+      });
+      if (await creates?.catch(forgive)) return true;
+    }
+    return false;
   }
 
   /** Other nodes count whether or not they are asked for, so that it is always the same one that has the data. */

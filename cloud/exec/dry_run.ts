@@ -1,6 +1,6 @@
 /** Finds out what a command would start, such as the server in `sh -c "exec redis-server …"`. */
 import { Unsupported } from "./errors.ts";
-import { Files } from "./_files.ts";
+import { FileError, Files } from "./_files.ts";
 import { Collector, Input, Output } from "./_io.ts";
 import { CLIENTS, programOf } from "./names.ts";
 import type { Program } from "./_process.ts";
@@ -9,6 +9,8 @@ import { decode } from "./_text.ts";
 import type { Filesystem } from "./guest.ts";
 
 const MAX_COMMANDS = 20_000;
+const MAX_MARKER_CANDIDATES = 32;
+const MAX_MARKER_BYTES = 4_096;
 const SERVER_USER_ID = 999;
 const UNREAD_FILE = /(?<path>\/\S+): No such file/;
 
@@ -102,22 +104,76 @@ const CREATIONS: readonly [noun: string, pattern: RegExp][] = [
 /** The patterns look back over a command, so it must be short. */
 const MAX_COMMAND_LENGTH = 500;
 
+function createdBy(calls: readonly Call[], kind: string): Set<string> {
+  const rows = CREATIONS.filter(([noun]) => noun === kind);
+  const lines = calls.map(({ argv }) => argv.join(" ").slice(0, MAX_COMMAND_LENGTH));
+  return new Set(lines.flatMap((line) => rows.flatMap(([, pattern]) => line.match(pattern) ?? [])));
+}
+
+export async function createsBuckets(
+  argv: readonly string[],
+  filesystem: Filesystem,
+): Promise<boolean> {
+  return createdBy((await dryRun(argv, filesystem)).calls, "bucket").size > 0;
+}
+
 /** Names what some commands are meant to create, for a sentence about what is missing. */
 export async function describeCreations(
   commands: readonly (readonly string[])[],
   filesystem: Filesystem,
 ): Promise<string> {
   const runs = await Promise.all(commands.map((argv) => dryRun(argv, filesystem)));
-  const lines = runs.flatMap(({ calls }) => calls)
-    .map(({ argv }) => argv.join(" ").slice(0, MAX_COMMAND_LENGTH));
+  const calls = runs.flatMap((run) => run.calls);
 
-  const phrases = [...Map.groupBy(CREATIONS, ([noun]) => noun)].flatMap(([noun, rows]) => {
-    const names = new Set(
-      lines.flatMap((line) => rows.flatMap(([, pattern]) => line.match(pattern) ?? [])),
-    );
+  const phrases = [...new Set(CREATIONS.map(([noun]) => noun))].flatMap((noun) => {
+    const names = createdBy(calls, noun);
     return names.size === 0
       ? []
       : `the ${noun}${names.size > 1 ? "s" : ""} ${[...names].join(", ")}`;
   });
   return phrases.join(" and ") || "whatever it creates";
+}
+
+function isSmall(files: Files, path: string): boolean {
+  try {
+    return (files.stat(path)?.sizeBytes ?? Infinity) <= MAX_MARKER_BYTES;
+  } catch (error) {
+    if (error instanceof FileError) return false;
+    throw error;
+  }
+}
+
+/**
+ * Finds the files and folders that a command has left in order not to do its work twice. Without such a marker,
+ * it would call more programs, and write the marker again.
+ */
+export async function findMarkers(
+  argv: readonly string[],
+  filesystem: Filesystem,
+): Promise<{ path: string; creations: string }[]> {
+  const visited = new Set<string>();
+  const { calls } = await dryRun(argv, {
+    ...filesystem,
+    pathOf(path) {
+      visited.add(path);
+      return filesystem.pathOf(path);
+    },
+  });
+  const files = new Files(filesystem);
+  const candidates = [...visited].filter((path) =>
+    !filesystem.isReadOnly?.(path) && !filesystem.mountPoints?.includes(path) &&
+    isSmall(files, path)
+  );
+
+  const markers = [];
+  for (const path of candidates.slice(0, MAX_MARKER_CANDIDATES)) {
+    const pathOf = (other: string) => other === path ? undefined : filesystem.pathOf(other);
+    const without = { ...filesystem, pathOf };
+    const run = await dryRun(argv, without);
+    const isWritten = run.written.has(path) || run.folders.includes(path);
+    if (isWritten && run.calls.length > calls.length) {
+      markers.push({ path, creations: await describeCreations([argv], without) });
+    }
+  }
+  return markers;
 }

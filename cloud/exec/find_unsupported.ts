@@ -6,6 +6,7 @@ import {
   INSTALLER,
   interpreterOf,
   isBuiltin,
+  isDockerWithoutEngine,
   MC_DOWNLOAD,
   POSTGRES,
   PREPARATION,
@@ -56,6 +57,7 @@ class Checker {
   readonly #missing = new Set<string>();
   readonly #functions: Set<string>;
   readonly #checked = new Set<string>();
+  readonly #filesystem: Filesystem;
   readonly #files: Files;
   readonly #isStrict: boolean;
   readonly #isSetUp: boolean;
@@ -67,6 +69,7 @@ class Checker {
     filesystem: Filesystem,
     { functions, isStrict = false, isSetUp = false }: CheckOptions,
   ) {
+    this.#filesystem = filesystem;
     this.#files = new Files(filesystem);
     this.#functions = new Set(functions);
     this.#isStrict = isStrict;
@@ -77,7 +80,9 @@ class Checker {
   check(argv: readonly string[]): void {
     this.#command(argv, 0);
     const isNeedless = (name: string) =>
-      this.#setsUpS3 && (INSTALLER.test(name) || PREPARATION.test(name));
+      this.#setsUpS3 &&
+      (INSTALLER.test(name) || PREPARATION.test(name) ||
+        isDockerWithoutEngine(name, this.#filesystem));
     const missing = [...this.#missing].find((name) =>
       !this.#functions.has(name) && !isNeedless(name)
     );

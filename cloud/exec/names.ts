@@ -1,5 +1,6 @@
 /** The closed list. It has only names, so that checking a command loads no program. */
 import type { Files } from "./_files.ts";
+import type { Filesystem } from "./guest.ts";
 
 export const POSTGRES = [
   "psql",
@@ -88,4 +89,13 @@ export function isBuiltin(name: string): name is BuiltinName {
 export function interpreterOf(script: string): string[] {
   const words = /^#!(.*)/.exec(script)?.[1]?.trim().split(/\s+/) ?? ["sh"];
   return programOf(words[0]!) === "env" ? words.slice(1) : words;
+}
+
+/** Whether a program is `docker` with no engine to reach, so that it fails in a real container too. */
+export function isDockerWithoutEngine(
+  name: string,
+  { env, mountPoints = [] }: Filesystem,
+): boolean {
+  return name === "docker" && !env["DOCKER_HOST"] &&
+    !mountPoints.some((path) => /\.sock$|^(?:\/var)?\/run$/.test(path));
 }

@@ -8,7 +8,14 @@ import { EXIT_CODE, Failure, Unsupported } from "./errors.ts";
 import { executeWith } from "./execute.ts";
 import type { Guest, Streams } from "./guest.ts";
 import { Output } from "./_io.ts";
-import { CLIENTS, INSTALLER, MC_DOWNLOAD, PREPARATION, S3_CLIENT } from "./names.ts";
+import {
+  CLIENTS,
+  INSTALLER,
+  isDockerWithoutEngine,
+  MC_DOWNLOAD,
+  PREPARATION,
+  S3_CLIENT,
+} from "./names.ts";
 import type { Activity, Process, Program } from "./_process.ts";
 import { readOptions } from "./_options.ts";
 import {
@@ -158,6 +165,10 @@ export class SetUpScript implements Activity {
     }
     if (isIdleEntryPoint(argv)) return () => 0;
     if (asksForUserId(name, args)) return printUserId;
+    if (isDockerWithoutEngine(name, this.#guest)) {
+      this.leftOut.add(name);
+      throw new Failure("not found", EXIT_CODE.notFound);
+    }
 
     if (name === "rm" && this.leftOut.size > 0) return onlyTemporary(listed!);
     if (name === "sleep") return (process) => this.#sleep(process, listed!);

@@ -45,6 +45,8 @@ export interface Reading {
   readonly twinPorts?: readonly number[];
   /** The image's further ports that nothing serves here, each with what it is for. */
   readonly idlePorts?: Readonly<Record<number, string>> | undefined;
+  /** The protocols that we lack, by their ports. A file that publishes such a port gets a note. */
+  readonly missingProtocols?: Readonly<Record<number, string>>;
   /** If the image has a certificate of its own: the file with which clients verify it. */
   readonly authorityFile?: string | undefined;
   /** For Redis: the file that it saves its snapshots to, and loads. */
@@ -63,6 +65,8 @@ export interface Reading {
   readonly reasonToSkip?: string;
   /** Whether it starts all the same through Docker's API, whose client has no other server to turn to. */
   readonly startsAlone?: boolean;
+  /** Whether it starts all the same if its hooks or its set-up containers create buckets. */
+  readonly startsForBuckets?: boolean;
 }
 
 /** The name of an image, without its registry. */

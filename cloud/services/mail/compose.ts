@@ -12,6 +12,9 @@ const MAILDEV = PRODUCTS.maildev.defaults;
 const MAILCATCHER = PRODUCTS.mailcatcher.defaults;
 const SMTP4DEV = PRODUCTS.smtp4dev.defaults;
 const INBUCKET = PRODUCTS.inbucket.defaults;
+const IMAP_PORT = 143;
+const POP3_PORT = 110;
+const INBUCKET_POP3_PORT = 1_100;
 const MIB = 2 ** 20;
 /** Where the data is if no option names a folder. Nothing is mounted there, so it goes with the container. */
 const OWN_DATA = "/var/lib/groundwork-mail";
@@ -285,8 +288,13 @@ function readSmtp4dev(container: Container): Reading {
       maxMessageBytes: options.integer("maxmessagesize") || undefined,
     }),
   });
+  const missingProtocols = {
+    [options.peek("imapport") ?? IMAP_PORT]: "IMAP",
+    [options.peek("pop3port") ?? POP3_PORT]: "POP3",
+  };
   options.finish();
-  return { port, otherPorts: { inbox: Number(url["port"] ?? SMTP4DEV.httpPort) }, settings };
+  const inbox = Number(url["port"] ?? SMTP4DEV.httpPort);
+  return { port, otherPorts: { inbox }, missingProtocols, settings };
 }
 
 /** Returns the age at which messages are deleted. Zero turns that off. */
@@ -316,8 +324,9 @@ function readInbucket(container: Container): Reading {
       keyFile: options.file("smtp-tlsprivkey"),
     },
   });
+  const pop3Port = options.peek("pop3-addr")?.split(":").at(-1) ?? INBUCKET_POP3_PORT;
   options.finish();
-  return { port, otherPorts: { inbox }, settings };
+  return { port, otherPorts: { inbox }, missingProtocols: { [pop3Port]: "POP3" }, settings };
 }
 
 /** Returns the folder that an option names, for an image that keeps nothing without it. */
@@ -362,7 +371,7 @@ export const IMAGES: readonly Image[] = [{
   read: readMailCatcher,
 }, {
   names: /^rnwood\/smtp4dev$/,
-  describe: () => ({ ports: [SMTP4DEV.smtpPort, SMTP4DEV.httpPort, 110, 143] }),
+  describe: () => ({ ports: [SMTP4DEV.smtpPort, SMTP4DEV.httpPort, POP3_PORT, IMAP_PORT] }),
   programs: /^Rnwood\.Smtp4dev$/,
   dataPaths: () => ["/smtp4dev"],
   variables: SMTP4DEV_OPTIONS.prefix,
@@ -370,7 +379,7 @@ export const IMAGES: readonly Image[] = [{
   read: readSmtp4dev,
 }, {
   names: /^inbucket\/inbucket$/,
-  describe: () => ({ ports: [1_100, INBUCKET.smtpPort, INBUCKET.httpPort] }),
+  describe: () => ({ ports: [INBUCKET_POP3_PORT, INBUCKET.smtpPort, INBUCKET.httpPort] }),
   programs: /^(?:inbucket|start-inbucket\.sh)$/,
   dataPaths(container) {
     const parameters = new ImageOptions(container, INBUCKET_OPTIONS).text("storage-params") ?? "";

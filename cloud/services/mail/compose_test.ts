@@ -90,3 +90,19 @@ Deno.test("an option that would send mail on, or that clients would miss, stops 
     await assertRejects(() => serverOf(`image: ${keys}`), ComposeError, message);
   }
 });
+
+Deno.test("a published port for IMAP or POP3 gets a note, and is not called harmless", async () => {
+  const cases: [keys: string, protocol: string][] = [
+    ["image: rnwood/smtp4dev, ports: ['7000:143']", "IMAP"],
+    ["image: rnwood/smtp4dev, ports: ['7000:110']", "POP3"],
+    ["image: rnwood/smtp4dev, command: --imapport=9, ports: ['7000:9']", "IMAP"],
+    ["image: inbucket/inbucket, ports: ['7000:1100']", "POP3"],
+  ];
+  for (const [keys, protocol] of cases) {
+    const { notes, unused } = await serverOf(keys);
+    assertEquals([notes.at(-1), unused], [
+      `port 7000 is for ${protocol}, which groundwork lacks`,
+      [],
+    ]);
+  }
+});

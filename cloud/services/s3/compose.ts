@@ -316,12 +316,13 @@ const LOCALSTACK_VARIABLES: readonly FixedSetting[] = [
 /** Returns the scripts of a folder in their order, and then those of the folders in it. */
 function hookFilesIn(container: Container, folder: string, depth = 0): string[] {
   const { mounts } = container;
-  const files = mounts.filesIn(folder);
-  const folders = mounts.namesIn(folder).filter((name) => !name.startsWith(".")).sort()
-    .map((name) => posix.join(folder, name))
-    .filter((path) => !files.includes(path) && depth < MAX_HOOK_DEPTH);
+  const paths = mounts.namesIn(folder).filter((name) => !name.startsWith(".")).sort()
+    .map((name) => posix.join(folder, name));
+  // Only the mount of a script must have its source: Docker makes an empty folder of any other.
+  const scripts = paths.filter((path) => /\.(?:sh|py|tf)$/.test(path) && mounts.find(path));
+  const folders = paths.filter((path) => !isFile(container, path) && depth < MAX_HOOK_DEPTH);
   return [
-    ...files.filter((path) => /\.(?:sh|py|tf)$/.test(path)),
+    ...scripts.filter((path) => isFile(container, path)),
     ...folders.flatMap((path) => hookFilesIn(container, path, depth + 1)),
   ];
 }
@@ -350,22 +351,37 @@ function readHooks(container: Container): ServerScript[] {
 
 function readLocalStack(container: Container): Reading {
   const services = listOf(container.variable("SERVICES", "LOCALSTACK_SERVICES"));
-  const others = services.filter((name) => !/^s3(?::\d+)?$/i.test(name));
-  if (others.length > 0) {
-    const reasonToSkip = `no server for LocalStack's ${others.join(", ")}`;
-    return {
-      port: LOCALSTACK_PORT,
-      settings: {},
-      reasonToSkip,
-      hooks: leniently(() => readHooks(container)) ?? [],
-    };
-  }
+  const own = services.filter((name) => /^s3(?::\d+)?$/i.test(name));
+  const others = services.filter((name) => !own.includes(name)).join(", ");
+  const isOpenEnded = services.length === 0 && !/^s3-|-s3$/.test(container.tag);
+  const readChecked = (): Reading => {
+    checkVariables(container, LOCALSTACK_VARIABLES);
+    return readLocalStackS3(container, own);
+  };
+  if (others === "" && !isOpenEnded) return readChecked();
 
   // Its project may need any of LocalStack's services, and then runs it with Docker.
-  const isOpenEnded = services.length === 0 && !/^s3-|-s3$/.test(container.tag);
-  if (isOpenEnded) container.notes.add("it has only S3");
-  else checkVariables(container, LOCALSTACK_VARIABLES);
+  container.notes.add(isOpenEnded ? "it has only S3" : `it has only S3, and lacks ${others}`);
+  const reading = isOpenEnded || own.length > 0 ? leniently(readChecked) : undefined;
+  const startsForBuckets = reading !== undefined;
+  if (isOpenEnded) {
+    return {
+      ...reading ?? readLocalStackS3(container, own),
+      reasonToSkip: "runs here only with SERVICES=s3",
+      startsAlone: true,
+      startsForBuckets,
+    };
+  }
+  const hooks = leniently(() => readHooks(container)) ?? [];
+  return {
+    ...reading ?? { port: LOCALSTACK_PORT, settings: {}, hooks },
+    reasonToSkip: `no server for LocalStack's ${others}`,
+    startsForBuckets,
+  };
+}
 
+/** @param services The entries of `SERVICES` for S3, which may have ports. */
+function readLocalStackS3(container: Container, services: readonly string[]): Reading {
   const host = container.variable("LOCALSTACK_HOST", "HOSTNAME_EXTERNAL")?.replace(/:\d+$/, "");
   const names = [...container.hostnames(), host ?? []].flat();
   return {
@@ -374,7 +390,6 @@ function readLocalStack(container: Container): Reading {
     twinPorts: services.flatMap((name) => portOf(name) ?? []),
     hooks: readHooks(container),
     pathSettings: { hookStateFile: HOOK_STATE_FILE },
-    ...isOpenEnded && { reasonToSkip: "runs here only with SERVICES=s3", startsAlone: true },
     settings: {
       anyCredentials: true,
       region: container.variable("AWS_DEFAULT_REGION", "DEFAULT_REGION"),

@@ -83,18 +83,26 @@ Deno.test("a setting of MinIO that clients would miss stops the start", async ()
   }
 });
 
-Deno.test("LocalStack is left to Docker unless it is asked for S3 alone, and so is its set-up", async () => {
+Deno.test("a LocalStack with other services runs only if its set-up creates buckets", async () => {
+  const image = "image: localstack/localstack";
   const { servers, jobs, missing } = await planOf(
-    `all: { image: localstack/localstack, volumes: [./a.sh:${HOOK}] }
-  queues: { image: localstack/localstack, environment: ["SERVICES=s3,sqs"] }
-  seed: { image: amazon/aws-cli, command: "s3 mb s3://two", depends_on: [queues] }
-  plain: { image: localstack/localstack, environment: [SERVICES=s3], volumes: [./a.sh:${HOOK}] }`,
+    `all: { ${image}, volumes: [./a.sh:${HOOK}] }
+  both: { ${image}, environment: ["SERVICES=s3,sqs"] }
+  seed: { image: amazon/aws-cli, command: "s3 mb s3://two", depends_on: [both] }
+  bare: { ${image} }
+  queues: { image: amazon/aws-cli, command: "sqs create-queue", depends_on: [bare] }
+  other: { ${image}, environment: [SERVICES=sqs], volumes: [./a.sh:${HOOK}] }
+  strict: { ${image}, environment: [ENFORCE_IAM=1], volumes: [./a.sh:${HOOK}] }`,
     { "a.sh": "awslocal s3 mb s3://one\n" },
   );
-  assertEquals([...servers, ...jobs].map(({ name }) => name), ["plain"]);
+  assertEquals([...servers, ...jobs].map(({ name }) => name), ["all", "both", "seed"]);
+  assertEquals(servers.map(({ notes }) => notes), [["it has only S3"], [
+    "it has only S3, and lacks sqs",
+  ]]);
   assertEquals(missing, [
-    "The set-up in all cannot run here (runs here only with SERVICES=s3), so the bucket one will be missing.",
-    "The set-up in seed cannot run here (its server is skipped), so the bucket two will be missing.",
+    "The set-up in queues cannot run here (its server is skipped), so whatever it creates will be missing.",
+    "The set-up in other cannot run here (no server for LocalStack's sqs), so the bucket one will be missing.",
+    "The set-up in strict cannot run here (runs here only with SERVICES=s3), so the bucket one will be missing.",
   ]);
 });
 
@@ -134,4 +142,21 @@ Deno.test("the folders of a Dockerfile are buckets, and a note says that its fil
   assertEquals(notes.filter((note) => note.includes("objects")), [
     "the files in /data/two do not become objects",
   ]);
+});
+
+Deno.test("a set-up container that could reach Docker is left to it", async () => {
+  const job = `image: minio/mc, entrypoint: "sh -c 'docker restart a; mc mb a/one'"`;
+  const { jobs } = await planOf(`plain: { ${job} }
+  socket: { ${job}, volumes: [./docker.sock:/var/run/docker.sock] }
+  folder: { ${job}, volumes: [./run:/var/run] }
+  remote: { ${job}, environment: ["DOCKER_HOST=tcp://engine:2375"] }`);
+  assertEquals(jobs.map(({ name }) => name), ["plain"]);
+});
+
+Deno.test("a missing file beside LocalStack's hooks does no harm", async () => {
+  const volumes = `./a.sh:${HOOK}, ./unbuilt.zip:/etc/localstack/init/ready.d/code.zip`;
+  const { servers } = await planOf(`aws: { image: localstack/localstack, volumes: [${volumes}] }`, {
+    "a.sh": "awslocal s3 mb s3://one",
+  });
+  assertEquals(servers[0]!.spec.server.scripts?.map(({ command }) => command), [[HOOK]]);
 });
