@@ -156,3 +156,16 @@ Deno.test("a dump.rdb that an earlier release has ignored does not replace that 
   machine.write(".home/projects/shop/volumes/data/files/dump.rdb", await snapshotWith(40));
   assertEquals(await visit(machine), 2);
 });
+
+Deno.test("`cp` from a stopped Redis refuses a dump.rdb that the server does not write", async () => {
+  for (const [mode, expected] of [["ro", 1], ["rw", 0]]) {
+    await using machine = await shopWith(`./seed.rdb:/data/dump.rdb:${mode}`);
+    machine.write("seed.rdb", await snapshotWith(40));
+    await visit(machine);
+    await machine.ok(".", "compose stop");
+    for (const copy of ["compose cp db", "docker cp shop-db-1"]) {
+      const { code, stderr } = await machine.run(".", `${copy}:/data/dump.rdb backup.rdb`);
+      assertEquals(code, expected, `${copy}: ${stderr}`);
+    }
+  }
+});

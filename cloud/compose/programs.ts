@@ -125,7 +125,7 @@ function mountVolumes(target: Target, service: string): Surroundings["mounts"] {
   return volumes.map(({ storage, ...mount }) => {
     const path = store.filesOf(owner, storage);
     mkdirSync(path, { recursive: true, mode: 0o700 });
-    return { ...mount, path };
+    return { ...mount, path, dataPaths: store.dataPathsIn(owner, storage) };
   });
 }
 

@@ -35,6 +35,8 @@ export interface Guest {
   mountPoints?: readonly string[];
   /** Returns whether a path in the container is in a read-only mount. */
   isReadOnly?(path: string): boolean;
+  /** Returns the folders in which the original servers have their data, which ours keep elsewhere. */
+  hiddenDataPaths?(): readonly string[];
   /**
    * Returns where a host and a port lead. No host means the container's Unix socket, `localhost` the
    * container itself, and any other a service. Programs dial nothing else.

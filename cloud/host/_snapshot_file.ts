@@ -14,11 +14,14 @@ import { basename, dirname, join } from "node:path";
 import { makePrivateFolder } from "../../_internal/disk/private_files.ts";
 import { replaceContents, replaceSharedContents } from "../../_internal/disk/replace_contents.ts";
 import { messageOf } from "../../_internal/message_of.ts";
+import type { Guest } from "../exec/guest.ts";
 import { identityOf, realPathOf } from "../stack/checkout.ts";
 import { deleteNamed, discard } from "../stack/deletion_gate.ts";
 import { moveTree, removeTree, syncTree } from "../stack/move_tree.ts";
 import { readSaved } from "../stack/read_saved.ts";
 import { hasServerFiles, OWN_FOLDER } from "./bind_places.ts";
+import type { ContainerSpec } from "./container_spec.ts";
+import type { SnapshotUse } from "./data_copies.ts";
 import { dataOf, type DataStore } from "./data_store.ts";
 import type { HostedContainer } from "./hosted_container.ts";
 
@@ -53,12 +56,11 @@ function stampOf(path: string): string {
   return `${identityOf(path)} ${statSync(path, { throwIfNoEntry: false })?.mtimeMs}`;
 }
 
-function placeOf(container: HostedContainer, store: DataStore): Place | undefined {
-  const { server, mounts, forkOf } = container.spec;
+function placeOf(spec: ContainerSpec, guest: Guest, store: DataStore): Place | undefined {
+  const { server, mounts, forkOf } = spec;
   const target = server!.snapshotFile;
   if (target === undefined || forkOf !== undefined) return undefined;
 
-  const guest = container.guest();
   const path = guest.pathOf(target)!;
   const isWritable = !guest.isReadOnly?.(target);
   if (existsSync(path) && statSync(path).isDirectory()) return undefined;
@@ -77,6 +79,12 @@ function placeOf(container: HostedContainer, store: DataStore): Place | undefine
   const isOfOther = hasServerFiles(dirname(path)) ||
     isApart && existsSync(join(storage.path!, OWN_FOLDER));
   return isOfOther ? undefined : { path, mount: "folder", isWritten: !isApart };
+}
+
+/** Returns what a start of a container's server would do with the file. */
+export function snapshotUseOf(spec: ContainerSpec, guest: Guest, store: DataStore): SnapshotUse {
+  const place = placeOf(spec, guest, store);
+  return { isSnapshotStale: !place?.isWritten, loadsSnapshot: place !== undefined };
 }
 
 /** The file of one container, from one start of its server to the end. */
@@ -108,7 +116,7 @@ export class SnapshotFile {
     serverFolder: string,
     say: (line: string) => void,
   ): Promise<SnapshotFile | undefined> {
-    const place = placeOf(container, store);
+    const place = placeOf(container.spec, container.guest(), store);
     if (place === undefined) return undefined;
     if (container.spec.server!.storage.type === "tmpfs" && !place.mount) deleteNamed(place.path);
 

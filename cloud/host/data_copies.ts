@@ -6,14 +6,20 @@ import { posix } from "node:path";
 import { OWN_FOLDER } from "./bind_places.ts";
 import type { ServerSpec } from "./container_spec.ts";
 
+/** A server's use of its container's snapshot file. */
+export interface SnapshotUse {
+  /** Whether the server does not write the file. */
+  readonly isSnapshotStale?: boolean;
+  /** Whether its next start loads a new file all the same. */
+  readonly loadsSnapshot?: boolean;
+}
+
 /** Where a container's programs expect the data of its server. */
-export interface DataPath {
+export interface DataPath extends Required<SnapshotUse> {
   readonly kind: string;
   /** Containers of earlier releases lack it. */
   readonly dataPath: string | undefined;
   readonly snapshotFile: string | undefined;
-  /** Whether the snapshot is a file that the server does not write. */
-  readonly isSnapshotStale: boolean;
 }
 
 interface Rule {
@@ -44,9 +50,9 @@ const ANY_SERVER: Rule = {
 
 export function dataPathOf(
   { kind, dataPath, snapshotFile }: ServerSpec,
-  isSnapshotStale = false,
+  { isSnapshotStale = false, loadsSnapshot = false }: SnapshotUse = {},
 ): DataPath {
-  return { kind, dataPath, snapshotFile, isSnapshotStale };
+  return { kind, dataPath, snapshotFile, isSnapshotStale, loadsSnapshot };
 }
 
 function isBelow(folder: string, path: string): boolean {
@@ -75,6 +81,7 @@ function isServerFile(
 /** Says why a file may not be copied to an absolute path of the container. */
 export function refuseCopyIn(data: DataPath | undefined, path: string): string | undefined {
   if (data?.dataPath === undefined) return undefined;
+  if (path === data.snapshotFile && data.loadsSnapshot) return undefined;
   return isServerFile(data, path) ? refusal(data, path) : undefined;
 }
 

@@ -235,6 +235,15 @@ export class DataStore {
     return resolve(join(this.#placeOf(owner, storage), FILES_FOLDER, subpath));
   }
 
+  /** Returns the paths below the mount of a volume at which servers have their data. */
+  dataPathsIn(owner: Owner, storage: Storage): string[] {
+    return dataEntriesOf(this.#placeOf(owner, storage)).filter((entry) => entry.startsWith("_"))
+      .map((entry) =>
+        posix.relative(`/${storage.subpath}`, `/${decodeURIComponent(entry.slice(1))}`)
+      )
+      .filter((path) => path.split("/")[0] !== "..");
+  }
+
   /** Makes a server's folder ready for a start, and returns it. `say` hears of data that it will not find. */
   prepare(owner: Owner, data: ServerData, say: Say): string {
     const { storage } = data;

@@ -4,6 +4,7 @@ import { basename, dirname, join, resolve } from "node:path";
 import { assert } from "../../_internal/assert.ts";
 import { makePrivateFolder } from "../../_internal/disk/private_files.ts";
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
+import type { Guest } from "../exec/guest.ts";
 import { REAL_VARIABLE } from "../runtime/installed.ts";
 import { serviceNamed } from "../services/catalog.ts";
 import { loadService } from "../services/load_services.ts";
@@ -14,6 +15,7 @@ import { findRunning } from "../stack/running.ts";
 import type { Service } from "../stack/service.ts";
 import { Stack } from "../stack/stack.ts";
 import { type ContainerSpec, HOSTNAME, type ServerSpec } from "./container_spec.ts";
+import type { SnapshotUse } from "./data_copies.ts";
 import { DataStore } from "./data_store.ts";
 import { settle } from "./_first_start_settings.ts";
 import { Host, type HostOptions, type Servers } from "./host.ts";
@@ -23,7 +25,7 @@ import { Member } from "./_member.ts";
 import { describePortHolder } from "./port_holders.ts";
 import { readyLinesOf } from "./ready_lines.ts";
 import { readRecords, writeRecords } from "./records.ts";
-import { SnapshotFile } from "./_snapshot_file.ts";
+import { SnapshotFile, snapshotUseOf } from "./_snapshot_file.ts";
 import { LOCAL_NAMES } from "./surroundings.ts";
 
 /** Options of {@linkcode openFolderHost}. */
@@ -126,6 +128,10 @@ export class FolderServers implements Servers {
   /** Keeps the host's containers for its next start. */
   save(records: readonly ContainerRecord[]): void {
     if (!this.isTemporary) writeRecords(this.dataDir, records);
+  }
+
+  snapshotUseOf(spec: ContainerSpec, guest: Guest): SnapshotUse {
+    return snapshotUseOf(spec, guest, this.data);
   }
 
   describePortHolder(spec: ContainerSpec): string | undefined {

@@ -190,6 +190,8 @@ export class Host implements AsyncDisposable {
       peersOf: (spec) => this.peersOf(spec),
       filesOf: (container) => this.filesOf(container),
       filesOfVolume: (spec, storage) => this.#filesOfVolume(spec, storage),
+      dataPathsIn: (spec, storage) => this.#folders?.data.dataPathsIn(spec, storage),
+      snapshotUseOf: (spec, guest) => this.#folders?.snapshotUseOf(spec, guest),
       describePortHolder: (spec) => this.#folders?.describePortHolder(spec),
       notify: (container, action) => this.#notify(container, action),
       forget: async (container, keepsData) => {

@@ -11,11 +11,11 @@ import type { Guest } from "../exec/guest.ts";
 import { forward, type Serve } from "../stack/forwarder.ts";
 import { ContainerLog } from "./container_log.ts";
 import type { ContainerSpec, Mount, PublishedPort, Storage } from "./container_spec.ts";
-import { dataPathOf } from "./data_copies.ts";
+import { dataPathOf, type SnapshotUse } from "./data_copies.ts";
 import { Health } from "./health.ts";
 import { HostError } from "./host_error.ts";
 import { type PublishedPorts, publishPorts } from "./_published_ports.ts";
-import { SetUp } from "./set_up.ts";
+import { scriptsOf, SetUp } from "./set_up.ts";
 import { guestOf, type Peer, type Surroundings } from "./surroundings.ts";
 
 /** The restarts of a command that fails. */
@@ -28,7 +28,7 @@ export interface Retries {
 }
 
 /** The server or command of a container, from one start to its end. */
-export interface Run {
+export interface Run extends SnapshotUse {
   /** Where it listens on 127.0.0.1, by its ports in the container. The main one is first. */
   readonly ports: ReadonlyMap<number, number>;
   /** The password with which the container's own programs log in. */
@@ -36,8 +36,6 @@ export interface Run {
   /** Resolves to the exit code if it ends by itself. */
   readonly exited?: Promise<number>;
   readonly retries?: Readonly<Retries>;
-  /** Whether its server leaves the container's snapshot file as it is. */
-  readonly isSnapshotStale?: boolean;
   /** Pauses or resumes a server on another thread. */
   pause?(isPaused: boolean): Promise<void>;
   /** Returns where a port of the container leads that is not among its `ports`. */
@@ -93,6 +91,10 @@ export interface ContainerHome {
   filesOf(container: Pick<HostedContainer, "id">): string;
   /** Returns the folder of the files that programs see in a volume. */
   filesOfVolume(spec: ContainerSpec, storage: Storage): string;
+  /** Returns the paths below the mount of a volume at which servers have their data. */
+  dataPathsIn(spec: ContainerSpec, storage: Storage): string[] | undefined;
+  /** Returns what a start of a container's server would do with its snapshot file. */
+  snapshotUseOf(spec: ContainerSpec, guest: Guest): SnapshotUse | undefined;
   /** Returns sentences about another host that has one of a container's ports. */
   describePortHolder(spec: ContainerSpec): string | undefined;
   notify(container: HostedContainer, action: ContainerAction): void;
@@ -223,13 +225,14 @@ export class HostedContainer {
   mountVolumes(): Mount[] {
     return (this.spec.volumes ?? []).map(({ storage, ...mount }) => {
       const path = this.#home.filesOfVolume(this.spec, storage);
-      if (existsSync(path)) return { ...mount, path };
+      const dataPaths = this.#home.dataPathsIn(this.spec, storage);
+      if (existsSync(path)) return { ...mount, path, dataPaths };
 
       // As in Docker, a new volume is filled with the files that it covers.
       const covered = join(this.#home.filesOf(this), mount.target);
       mkdirSync(path, { recursive: true, mode: 0o700 });
       if (existsSync(covered)) cpSync(covered, path, { recursive: true });
-      return { ...mount, path };
+      return { ...mount, path, dataPaths };
     });
   }
 
@@ -246,7 +249,7 @@ export class HostedContainer {
     const uncovered = authority && volumes.some(({ target }) => authority.startsWith(`${target}/`))
       ? [{ target: authority, path: join(files, authority) }]
       : [];
-    return {
+    const surroundings = {
       env,
       image,
       mounts: [...mounts, ...volumes, ...uncovered, { target: "/", path: files }],
@@ -254,8 +257,12 @@ export class HostedContainer {
       self: this.asPeer(),
       peers: this.#home.peersOf(this.spec),
       ...secret !== undefined && { secret },
-      ...server && { data: dataPathOf(server, this.#running?.run.isSnapshotStale) },
     };
+    if (server === undefined) return surroundings;
+
+    const use = this.#running?.run ??
+      this.#home.snapshotUseOf(this.spec, guestOf(() => surroundings));
+    return { ...surroundings, data: dataPathOf(server, use) };
   }
 
   /** Returns the view of a program that runs in it. */
@@ -417,8 +424,8 @@ export class HostedContainer {
   }
 
   #createSetUp(): SetUp | undefined {
-    const { name, service = name, server, compose, command } = this.spec;
-    const scripts = compose && command ? [{ command }] : server?.scripts;
+    const { name, service = name } = this.spec;
+    const scripts = scriptsOf(this.spec);
     return scripts && new SetUp(this, service, scripts, this.pathSettings()["hookStateFile"]);
   }
 

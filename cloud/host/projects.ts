@@ -25,6 +25,7 @@ import type {
   UpRequest,
 } from "./project_operations.ts";
 import { earlierLines, lineReaderOf } from "./_project_output.ts";
+import { describeMarkers } from "./set_up.ts";
 import { startInOrder } from "./start_in_order.ts";
 import type { Peer, Surroundings } from "./surroundings.ts";
 
@@ -212,6 +213,8 @@ export class Projects implements ProjectOperations {
         if (services.includes(service)) data.refuseIfServed(ownerOf(project, service), kept);
       }
 
+      // Afterwards, a marker may be one that the set-up has just written.
+      const markers = await this.#describeMarkers({ project, services });
       const done: string[] = [];
       for (const service of services) {
         const owner = ownerOf(project, service);
@@ -226,6 +229,7 @@ export class Projects implements ProjectOperations {
         } else if (kept !== undefined && data.reset(owner, kept, request, say)) done.push(service);
       }
       await this.#setUpAgain({ project, services: done }, caller);
+      for (const text of markers) caller.tell({ type: "note", text, isLast: true });
       return done;
     });
   }
@@ -309,6 +313,18 @@ export class Projects implements ProjectOperations {
       return Promise.reject(new HostError("conflict", `service "${service}" is not running`));
     }
     return this.#change(async () => this.#viewOf(await this.#host.fork(original, name)));
+  }
+
+  async #describeMarkers(selection: Selection): Promise<string[]> {
+    const servers = this.#select(selection);
+    // A script that has skipped its work has reached no server, so it may belong to any.
+    const isConcerned = (container: HostedContainer): boolean =>
+      servers.some((server) => server === container || hasSetUp(container, server)) ||
+      !container.spec.server && !container.setUp?.reached.size &&
+        !container.spec.compose?.dependsOn.length;
+    const sentences = this.#containersOf(selection.project).filter(isConcerned)
+      .map((container) => describeMarkers(container.spec, container.guest()));
+    return (await Promise.all(sentences)).flat();
   }
 
   /** Waits for the scripts of servers that have started anew, and runs their set-up containers again. */

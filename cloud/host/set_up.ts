@@ -8,10 +8,12 @@ import type { Endpoint, Guest } from "../exec/guest.ts";
 import type { SetUpScript } from "../exec/set_up_script.ts";
 import type { HookState, ServerScript } from "../images/container.ts";
 import type { ContainerLog } from "./container_log.ts";
+import type { ContainerSpec } from "./container_spec.ts";
 import type { Surroundings } from "./surroundings.ts";
 
 /** A URL, since Deno reads all that a literal `import()` leads to before the program starts. */
 const SET_UP_SCRIPT = new URL("../exec/set_up_script.ts", import.meta.url);
+const DRY_RUN = new URL("../exec/dry_run.ts", import.meta.url);
 
 /** How long a start waits for a set-up. */
 export interface Patience {
@@ -77,6 +79,27 @@ async function describeAttempt(attempt: Attempt): Promise<string | undefined> {
   }
   const problems = leftOut ? `${leftOut}, and ${problem}` : problem;
   return `${problems}, so ${await script.describeCreations()} may be missing or incomplete`;
+}
+
+export function scriptsOf(
+  { compose, command, server }: ContainerSpec,
+): readonly ServerScript[] | undefined {
+  return compose && command ? [{ command }] : server?.scripts;
+}
+
+/** Returns a sentence for each file that keeps a container's scripts from preparing an empty server. */
+export async function describeMarkers(spec: ContainerSpec, guest: Guest): Promise<string[]> {
+  const sentences: string[] = [];
+  for (const { command } of scriptsOf(spec) ?? []) {
+    const { findMarkers }: typeof import("../exec/dry_run.ts") = await import(DRY_RUN.href);
+    for (const { path, creations } of await findMarkers(command, guest)) {
+      sentences.push(
+        `The set-up in ${spec.service} skips steps while ${path} exists, so ${creations} may be missing. ` +
+          `Delete ${guest.pathOf(path)}, and reset again.`,
+      );
+    }
+  }
+  return sentences;
 }
 
 /** The set-up of a container, from one start to its end. */

@@ -72,6 +72,7 @@ Deno.test("the last line says what a set-up has left undone", async () => {
   const cases: [script: string, line: RegExp, buckets: string][] = [
     ["mc mb m/one; python a.py", /\(python is not supported\), so the bucket one will be/, ""],
     ["mc mb m/one; mc cp /none m/one; exit 0", /has failed .*none.*the bucket one may be/, "one"],
+    ["docker restart s3 || mc mb m/one", /ran without docker/, "one"],
     ["exit 3", /has failed \(exit code 3\)/, ""],
     ["set -e; mc batch start m job; mc mb m/one", /ran without mc batch/, "one"],
     ["mc mb m/one; mc batch start m job && mc rb m/one", /mc rb after a step that was left/, "one"],
@@ -210,4 +211,35 @@ Deno.test("RustFS passes its usual health check", async () => {
     `s3: { image: rustfs/rustfs, ports: [9000], healthcheck: { test: "${test}", retries: 1 } }`,
   );
   assertEquals(await up(), []);
+});
+
+Deno.test("`reset` names the marker file for which a set-up skips its work", async () => {
+  const work = `${LOGIN}; mc mb m/one; touch /data/log /data/done`;
+  const guarded = `[ -f /data/done ] || { ${work}; }`;
+  const volumes = "volumes: [data:/data]";
+  const projects = [
+    `s3: { ${MINIO} }\n  job: { image: minio/mc, ${volumes}, ${running(guarded)} }`,
+    `s3: { ${MINIO}, ${volumes}, ${running(`minio server /data & ${guarded}; wait`)} }`,
+  ];
+  for (const services of projects) {
+    await using _project = await enterProject(services);
+    assertEquals([await up(), await up()], [[], []]);
+    const line = (await groundwork("reset --yes")).stderr.split("\n").at(-1)!;
+    assertMatch(line, /skips steps while \/data\/done exists, so the bucket one may be missing/);
+    assertEquals(await buckets(), "");
+
+    Deno.removeSync(/Delete (.*), and/.exec(line)![1]!);
+    await groundwork("reset --yes");
+    assertEquals([await up(), await buckets()], [[], "one"]);
+  }
+});
+
+Deno.test("a LocalStack with other services yields to one that has its port", async () => {
+  using taken = Deno.listen({ hostname: "127.0.0.1", port: 0 });
+  await using _project = await enterProject(`s3: { ${MINIO} }
+  aws: { image: localstack/localstack, ports: ["${taken.addr.port}:4566"] }
+  seed: { image: amazon/aws-cli, command: "s3 mb s3://one", depends_on: [aws] }`);
+  const { code, stdout, stderr } = await compose("up --wait");
+  assertEquals(code, 0, stderr);
+  assertMatch(stdout + stderr, /skipped aws .*is taken/);
 });

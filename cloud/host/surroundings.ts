@@ -1,6 +1,8 @@
 /** The things that a program in a container can reach, as JSON, so that the program can run in any process. */
+import { existsSync } from "node:fs";
 import { join, posix } from "node:path";
 import type { Endpoint, Guest } from "../exec/guest.ts";
+import { OWN_FOLDER } from "./bind_places.ts";
 import { type ContainerSpec, HOSTNAME, type Mount, type PublishedPort } from "./container_spec.ts";
 import type { DataPath } from "./data_copies.ts";
 
@@ -78,6 +80,17 @@ function pathOf(surroundings: Surroundings, path: string): string | undefined {
   return mount && join(mount.path, posix.relative(mount.target, posix.resolve("/", path)));
 }
 
+function hiddenDataPaths(surroundings: Surroundings): string[] {
+  const inVolumes = surroundings.mounts
+    .flatMap(({ target, dataPaths = [] }) => dataPaths.map((path) => posix.join(target, path)));
+  const own = surroundings.data?.dataPath;
+  if (own === undefined) return inVolumes;
+
+  // A mounted folder has the data among its files.
+  const mount = mountOf(surroundings, own);
+  return mount && existsSync(join(mount.path, OWN_FOLDER)) ? inVolumes : [...inVolumes, own];
+}
+
 /** Returns the view of a program. It asks for the surroundings at each use, since servers come and go. */
 export function guestOf(current: () => Surroundings): Guest {
   const { env, workingDir, mounts, image } = current();
@@ -91,6 +104,7 @@ export function guestOf(current: () => Surroundings): Guest {
       return current().self.ports.map(({ target }) => target);
     },
     pathOf: (path) => pathOf(current(), path),
+    hiddenDataPaths: () => hiddenDataPaths(current()),
     resolve: (host, port) => resolve(current(), host, port),
     resolveNode: (host) => resolveNode(current(), host),
   };

@@ -30,6 +30,8 @@ export interface Mount {
   readonly target: string;
   readonly path: string;
   readonly isReadOnly?: boolean;
+  /** For a volume: the paths below it at which servers have data that is not among its files. */
+  readonly dataPaths?: readonly string[] | undefined;
 }
 
 /** A named volume in a container. */

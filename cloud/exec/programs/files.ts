@@ -125,9 +125,28 @@ async function copyTree(files: Files, source: string, target: string): Promise<v
   }
 }
 
+/** Fails if the sources of a copy include a server's data folder, or are what `FOLDER/*` stands for. */
+function refuseServerData({ files, guest }: Process, sources: readonly string[]): void {
+  const paths = sources.map((source) => posix.join(files.realPath(source), "/"));
+  const isCopied = (path: string) => paths.some((source) => `${path}/`.startsWith(source));
+
+  for (const folder of guest.hiddenDataPaths?.() ?? []) {
+    const names = files.list(folder).filter((name) => !name.startsWith("."));
+    // A single entry, such as dump.rdb, is more likely to be meant by its name.
+    const entries = names.length > 1 ? names : ["*"];
+    if (!entries.every((name) => isCopied(posix.join(folder, name)))) continue;
+    throw new Failure(
+      `cannot copy ${folder}: groundwork's server does not keep its data there as the original ` +
+        `does. Use groundwork's "volume copy" or "volume export", or one of the server's clients`,
+    );
+  }
+}
+
 export const cp: Program = (process) => {
   const options = readOptions("cp", process);
   const isRecursive = options.has("recursive") || options.has("R") || options.has("archive");
+  if (isRecursive) refuseServerData(process, options.operands.slice(0, -1));
+
   const copy = isRecursive ? copyTree : copyFile;
   return forEachTransfer(process, options.operands, (from, to) => copy(process.files, from, to));
 };
