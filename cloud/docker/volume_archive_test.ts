@@ -71,24 +71,22 @@ Deno.test("a bad archive or a running server leaves the volume and the file as t
 
 Deno.test("`cp` in a container refuses a folder that would lack its server's data", async () => {
   await using machine = await TestMachine.start(["shop"], {
-    ...FILES,
-    "copy.sh": "cp -r /from/* /to",
+    "shop/compose.yaml": `volumes: { data: , other: }
+services:
+  db: { image: redis, ports: ["6379"], volumes: [data:/data] }
+  copy:
+    image: redis
+    profiles: [tools]
+    volumes: [data:/from, other:/to]
+    command: sh -c "cp -r /from/* /to"`,
   });
   await countVisit(await machine.up("shop"));
   await machine.ok("shop", "exec db mkdir /data/notes /data/more");
-  await machine.ok("shop", "exec db cp -r /data/notes /tmp");
+  await machine.ok("shop", "compose run copy cp -r /from/notes /to");
 
-  const run = "docker run --rm -v shop_data:/from -v other:/to";
-  const lines = [
-    "exec db cp -r /data /tmp/copy",
-    "compose run db cp -a /data/. /tmp/copy",
-    `${run} redis cp -a /from/. /to`,
-    `${run} -v ${Deno.realPathSync("copy.sh")}:/copy.sh redis sh /copy.sh`,
-  ];
+  const lines = ["exec db cp -r /data /tmp/copy", "run copy cp -a /from/. /to", "up --wait copy"];
   for (const line of lines) {
-    const { code, stderr } = await machine.run("shop", line);
-    assertEquals(code, 1, `${line}: ${stderr}`);
+    const { code, stderr } = await machine.run("shop", `compose ${line}`);
+    assertEquals([code, stderr.includes("volume copy")], [1, true], `${line}: ${stderr}`);
   }
-  assertStringIncludes((await machine.run("shop", lines[0]!)).stderr, "volume copy");
-  await machine.ok("shop", `${run} redis cp -a /from/notes /to`);
 });

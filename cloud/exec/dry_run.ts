@@ -161,7 +161,7 @@ export async function findMarkers(
   });
   const files = new Files(filesystem);
   const candidates = [...visited].filter((path) =>
-    !filesystem.isReadOnly?.(path) && !filesystem.mountPoints?.includes(path) &&
+    !filesystem.isReadOnly?.(path) &&
     isSmall(files, path)
   );
 

@@ -95,7 +95,7 @@ export async function describeMarkers(spec: ContainerSpec, guest: Guest): Promis
     for (const { path, creations } of await findMarkers(command, guest)) {
       sentences.push(
         `The set-up in ${spec.service} skips steps while ${path} exists, so ${creations} may be missing. ` +
-          `Delete ${guest.pathOf(path)}, and reset again.`,
+          `Delete ${guest.pathOf(path)}, and restart ${spec.service}.`,
       );
     }
   }

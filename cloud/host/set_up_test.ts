@@ -223,14 +223,15 @@ Deno.test("`reset` names the marker file for which a set-up skips its work", asy
   ];
   for (const services of projects) {
     await using _project = await enterProject(services);
-    assertEquals([await up(), await up()], [[], []]);
+    assertEquals([await up(), await up(), await buckets()], [[], [], "one"]);
     const line = (await groundwork("reset --yes")).stderr.split("\n").at(-1)!;
     assertMatch(line, /skips steps while \/data\/done exists, so the bucket one may be missing/);
     assertEquals(await buckets(), "");
 
-    Deno.removeSync(/Delete (.*), and/.exec(line)![1]!);
-    await groundwork("reset --yes");
-    assertEquals([await up(), await buckets()], [[], "one"]);
+    const { path, service } = /Delete (?<path>.*), and restart (?<service>\w+)/.exec(line)!.groups!;
+    Deno.removeSync(path!);
+    await compose(`restart ${service}`);
+    assertEquals(await buckets(), "one");
   }
 });
 

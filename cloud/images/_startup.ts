@@ -157,8 +157,21 @@ class StartupReader {
       calls.some((call) => !startups.has(call) && (call.isInBackground || !isHarmless(call)));
     if (!hasSteps) return startup;
 
+    if (written.size > 0) await this.#removeMarkers(argv, env, written);
     const serverCalls = starts.map(({ argv }) => callNameOf(argv));
     return { ...startup, script: { command: words, serverCalls } };
+  }
+
+  /** The script will run again, and must not find the files by which it knows that its work is done. */
+  async #removeMarkers(
+    argv: readonly string[],
+    env: Env,
+    written: ReadonlyMap<string, string>,
+  ): Promise<void> {
+    const { findMarkers }: typeof import("../exec/dry_run.ts") = await import(DRY_RUN.href);
+    for (const { path } of await findMarkers(argv, { ...this.#container.filesystem(), env })) {
+      if (written.has(path)) this.#container.mounts.remove(path);
+    }
   }
 
   /** Refuses the steps that cannot run after our server has started. */

@@ -178,6 +178,11 @@ export class Mounts {
     this.#all = [...others, mount].sort((a, b) => b.target.length - a.target.length);
   }
 
+  /** Takes back a file that was added. */
+  remove(target: string): void {
+    this.#all = this.#all.filter((mount) => mount.target !== target);
+  }
+
   /** Whether a file is mounted by itself, rather than in a folder. */
   has(target: string): boolean {
     return this.#all.some((mount) => mount.target === target);
