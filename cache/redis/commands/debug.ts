@@ -2,7 +2,7 @@
 import { listModules } from "../_modules.ts";
 import { systemClock } from "../../../_internal/time.ts";
 import { debugBus } from "../cluster/member_commands.ts";
-import { integer } from "./args.ts";
+import { natural } from "./args.ts";
 import { help, helpRow } from "./help.ts";
 import { type Caller, type CommandRow, NO_KEYS } from "./caller.ts";
 import { encodingOf } from "./_encoding.ts";
@@ -108,22 +108,8 @@ export function debug(client: Caller, args: string[]): void {
       return client.ok();
     case "error":
       return client.error(args[2] ?? "");
-    case "populate": {
-      const count = integer(args[2] ?? "0");
-      const prefix = args[3] ?? "key";
-      const size = args[4] === undefined ? -1 : integer(args[4]);
-      for (let i = 0; i < count; i++) {
-        const key = `${prefix}:${i}`;
-        if (db.dict.has(key)) continue;
-        let text = `value:${i}`;
-        if (size >= 0) {
-          text = text.length >= size ? text.slice(0, size) : text + "\0".repeat(size - text.length);
-        }
-        db.put(key, text);
-        db.touch(key);
-      }
-      return client.ok();
-    }
+    case "populate":
+      return populate(client, args.slice(2));
     case "htstats":
       return client.verbatim(`[Dictionary HT]\nnumber of elements: ${db.size}\n`);
     case "protocol":
@@ -142,54 +128,69 @@ export function debug(client: Caller, args: string[]): void {
   }
 }
 
-function debugProtocol(client: Caller, kind: string): void {
-  switch (kind) {
-    case "string":
-      return client.bulk("Hello World");
-    case "integer":
-      return client.int(12345);
-    case "double":
-      return client.double(3.141);
-    case "null":
-      return client.null();
-    case "array":
-      client.array(3);
-      for (let i = 0; i < 3; i++) client.int(i);
-      return;
-    case "set":
-      client.set(3);
-      for (let i = 0; i < 3; i++) client.int(i);
-      return;
-    case "map":
-      client.map(3);
-      for (let i = 0; i < 3; i++) {
-        client.int(i);
-        client.bool(i === 1);
-      }
-      return;
-    case "attrib":
-      if (client.resp > 2) {
-        client.raw("|1\r\n$14\r\nkey-popularity\r\n*2\r\n$7\r\nkey:123\r\n:90\r\n");
-      }
-      return client.bulk("Some real reply following the attribute");
-    case "push":
-      if (client.resp < 3) throw new CommandError("ERR RESP2 clients don't support push");
-      return client.raw(">2\r\n$16\r\nserver-cpu-usage\r\n:42\r\n");
-    case "verbatim":
-      return client.verbatim("This is a verbatim\nstring");
-    case "true":
-      return client.bool(true);
-    case "false":
-      return client.bool(false);
-    case "bignum":
-      if (client.resp === 2) return client.bulk("1234567999999999999999999999999999999");
-      return client.raw("(1234567999999999999999999999999999999\r\n");
-    default:
-      throw new CommandError(
-        "ERR Wrong protocol type name. The names are array, attrib, double, false, integer, " +
-          "map, null, push, set, string, true and verbatim.",
-      );
+/** Fills in numbered keys. With a size other than zero, their values are cut or padded to it. */
+function populate(client: Caller, [count = "0", prefix = "key", size = "0"]: string[]): void {
+  const { db } = client;
+  const end = natural(count);
+  const length = natural(size);
+  const fit = (text: string) => text.padEnd(length, "\0").slice(0, length || undefined);
+
+  for (let number = 0; number < end; number++) {
+    const key = `${prefix}:${number}`;
+    if (db.dict.has(key)) continue;
+    db.put(key, fit(`value:${number}`));
+    db.touch(key);
   }
+  client.ok();
+}
+
+const BIG_NUMBER = "1234567999999999999999999999999999999";
+const NUMBERS = [0, 1, 2];
+const FLAGS = new Map([[0, false], [1, true], [2, false]]);
+
+function writeNumbers(client: Caller, kind: "array" | "set"): void {
+  client[kind](NUMBERS.length);
+  for (const number of NUMBERS) client.int(number);
+}
+
+/** A reply of each type. The tests of clients compare these values. */
+const SAMPLES: Readonly<Record<string, (client: Caller) => void>> = {
+  array: (client) => writeNumbers(client, "array"),
+  attrib(client) {
+    if (client.resp === 3) {
+      client.raw("|1\r\n$14\r\nkey-popularity\r\n*2\r\n$7\r\nkey:123\r\n:90\r\n");
+    }
+    client.bulk("Some real reply following the attribute");
+  },
+  bignum: (client) =>
+    client.resp === 3 ? client.raw(`(${BIG_NUMBER}\r\n`) : client.bulk(BIG_NUMBER),
+  double: (client) => client.double(3.141),
+  false: (client) => client.bool(false),
+  integer: (client) => client.int(12345),
+  map(client) {
+    client.map(FLAGS.size);
+    for (const [key, flag] of FLAGS) {
+      client.int(key);
+      client.bool(flag);
+    }
+  },
+  null: (client) => client.null(),
+  push(client) {
+    if (client.resp === 2) throw new CommandError("ERR RESP2 is not supported by this command");
+    client.bulk("Some real reply following the push reply");
+    client.raw(">2\r\n$16\r\nserver-cpu-usage\r\n:42\r\n");
+  },
+  set: (client) => writeNumbers(client, "set"),
+  string: (client) => client.bulk("Hello World"),
+  true: (client) => client.bool(true),
+  verbatim: (client) => client.verbatim("This is a verbatim\nstring"),
+};
+
+function debugProtocol(client: Caller, kind: string): void {
+  if (Object.hasOwn(SAMPLES, kind)) return SAMPLES[kind]!(client);
+
+  const names = Object.keys(SAMPLES).join(", ");
+  throw new CommandError(`ERR Wrong protocol type name. The names are ${names}.`);
 }
 
 /** Subcommands of MODULE: none can be loaded while the server runs. */

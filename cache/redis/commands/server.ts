@@ -121,41 +121,34 @@ function resetStatistics(engine: Engine): void {
   }
 }
 
-const DEFAULT_SECTIONS = [
-  "server",
-  "clients",
-  "memory",
-  "persistence",
-  "stats",
-  "replication",
-  "cpu",
-  "modules",
-  "errorstats",
-  "cluster",
-  "keyspace",
-];
-const ALL_SECTIONS = [
-  ...DEFAULT_SECTIONS.slice(0, 8),
-  "commandstats",
-  "errorstats",
-  "latencystats",
-  "cluster",
-  "keyspace",
-];
+const IN_ALL = ["all", "everything"];
+const BY_DEFAULT = ["default", ...IN_ALL];
+
+/** The sections of INFO in their order, each with the further words that select it. */
+const SECTIONS: Readonly<Record<string, readonly string[]>> = {
+  server: BY_DEFAULT,
+  clients: BY_DEFAULT,
+  memory: BY_DEFAULT,
+  persistence: BY_DEFAULT,
+  stats: BY_DEFAULT,
+  replication: BY_DEFAULT,
+  cpu: BY_DEFAULT,
+  modules: BY_DEFAULT,
+  commandstats: IN_ALL,
+  errorstats: BY_DEFAULT,
+  latencystats: IN_ALL,
+  cluster: BY_DEFAULT,
+  keyspace: BY_DEFAULT,
+  debug: [],
+};
 
 function info(client: Caller, args: string[]): void {
-  const wanted = new Set<string>();
   const asked = args.length === 1 ? ["default"] : args.slice(1).map((arg) => arg.toLowerCase());
-  for (const name of asked) {
-    if (name === "default") { for (const each of DEFAULT_SECTIONS) wanted.add(each); }
-    else if (name === "all" || name === "everything") {
-      for (const each of ALL_SECTIONS) wanted.add(each);
-    } else wanted.add(name);
-  }
   const sections = client.engine.host!.info();
   const parts: string[] = [];
-  for (const name of [...ALL_SECTIONS, "debug"]) {
-    const fields = wanted.has(name) ? sections[name] : undefined;
+  for (const [name, groups] of Object.entries(SECTIONS)) {
+    const isWanted = asked.some((word) => word === name || groups.includes(word));
+    const fields = isWanted ? sections[name] : undefined;
     if (fields === undefined) continue;
     const title = TITLES[name] ?? name[0]!.toUpperCase() + name.slice(1);
     let lines = "";
