@@ -12,9 +12,13 @@ export class Failure extends Error {
 /** Something that a real container can do and we cannot. It ends the whole command, whatever encloses it. */
 export class Unsupported extends Error {
   override readonly name = "Unsupported";
+  /** Whether the cause is the end of a line that was saved on Windows. A real shell trips over it too. */
+  readonly isCrlf: boolean;
 
   constructor(readonly what: string) {
-    super(`${what} is not supported`);
+    const isCrlf = what.endsWith("\r");
+    super(isCrlf ? "the script has CRLF line endings" : `${what} is not supported`);
+    this.isCrlf = isCrlf;
   }
 }
 

@@ -50,6 +50,7 @@ async function openTerminal({ stdin, stdout, keyboard }: Streams): Promise<Termi
 
 /** Says what to do instead. The list of programs does not help if only an option is missing. */
 function explain(error: Unsupported): string {
+  if (error.isCrlf) return `${error.message}. Save it with LF.\n`;
   return error instanceof MissingProgram
     ? `${error.message}: there is no container to run it in.\n${SUPPORTED}.\n`
     : `${error.message} by groundwork's built-in programs. Run the real one on this machine.\n`;

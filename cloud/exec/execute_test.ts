@@ -259,3 +259,27 @@ Deno.test("dryRun() returns the server's command and the files written for it", 
   const endless = await dryRun(["sh", "-c", "while :; do :; done"], filesystem);
   assertEquals(endless.problem, "a script that does not end is not supported");
 });
+
+Deno.test("a script that fails with CRLF line endings names them", async () => {
+  const scripts = {
+    "option.sh": "set -e\r\n",
+    "blank.sh": "#!/bin/sh\r\n\r\n",
+    "loop.sh": "until true; do\r\nsleep 1\r\ndone\r\n",
+    "argument.sh": "test a = a\r\n",
+  };
+  using folder = folderWith({ ...scripts, "good.sh": "echo a\r\n" });
+  for (const name of Object.keys(scripts)) {
+    const { code, stderr } = await run(["sh", `/app/${name}`], mounting(folder.path));
+    assertEquals(code === 0, false, name);
+    assertMatch(stderr, /^[^\r]*CRLF.* with LF\.\n$/);
+  }
+
+  const good = await run(["sh", "/app/good.sh"], mounting(folder.path));
+  assertEquals(good, { code: 0, stdout: "a\r\n", stderr: "" });
+});
+
+Deno.test("a script goes on after a byte order mark before its #! line", async () => {
+  using folder = folderWith({ "init.sh": "\ufeff#!/bin/sh\nset -e\necho ok\n" });
+  const { code, stdout } = await run(["sh", "/app/init.sh"], mounting(folder.path));
+  assertEquals([code, stdout], [0, "ok\n"]);
+});

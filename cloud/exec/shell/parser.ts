@@ -308,5 +308,6 @@ class Parser extends WordReader {
  * @throws {Unsupported} For syntax of bash that we lack.
  */
 export function parseScript(text: string, isWhole = true): Command {
-  return new Parser(text).script(isWhole);
+  // With a byte order mark, a real shell takes a first comment for a missing program, and goes on.
+  return new Parser(text.replace(/^\ufeff#/, "#")).script(isWhole);
 }

@@ -33,6 +33,23 @@ async function interact(shell: Shell, { stdin, stderr, signal }: Process): Promi
   }
 }
 
+/** As in a real shell, a CR belongs to its line's last word. The errors that follow do not show it. */
+async function runFile(shell: Shell, { files }: Process, path: string): Promise<number> {
+  const text = decode(files.read(path));
+  if (!text.includes("\r\n")) return await shell.main(parseScript(text));
+
+  const advice = `${path} has CRLF line endings. Save it with LF.`;
+  let code: number;
+  try {
+    code = await shell.main(parseScript(text));
+  } catch (error) {
+    if (!(error instanceof Failure)) throw error;
+    throw new Failure(`${error.message}; ${advice}`, error.exitCode);
+  }
+  if (code !== 0) throw new Failure(advice, code);
+  return code;
+}
+
 export const sh: Program = async (process) => {
   const scope = new Scope(process.files, process.env);
   if (process.isDryRun || process.activity) {
@@ -68,5 +85,5 @@ export const sh: Program = async (process) => {
   }
   scope.name = path;
   scope.set("BASH_SOURCE", path);
-  return await shell.main(parseScript(decode(process.files.read(path))));
+  return await runFile(shell, process, path);
 };
