@@ -1,6 +1,7 @@
 /** The routes of MailCatcher's API. They know a message by its number. */
 import type { App } from "../../web/mod.ts";
 import { rawText } from "./_decode.ts";
+import type { LongText } from "./_long_text.ts";
 import type { Mail, MailHeader } from "./_mail.ts";
 import type { Part } from "./_mime.ts";
 import {
@@ -47,6 +48,18 @@ function messageOf(mail: Mail): object {
   };
 }
 
+/** Tests that were written against MailCatcher expect LF in ASCII text, and CRLF in other text. */
+function plainTextOf(mail: Mail): LongText {
+  const text = mail.text();
+  if (mail.textPart?.transferEncoding === "base64") return text;
+  for (const piece of text) {
+    if (/\P{ASCII}/u.test(piece)) return text;
+  }
+
+  // A piece may end between CR and LF.
+  return text.map((piece) => piece.replace(/\r(?=\n|$)/g, ""));
+}
+
 function respondIn(format: string | undefined, mail: Mail): Response | undefined {
   switch (format) {
     case "json":
@@ -56,7 +69,7 @@ function respondIn(format: string | undefined, mail: Mail): Response | undefined
       return mail.htmlPart && contentResponse(mail.htmlWith(urlOf), HTML);
     }
     case "plain":
-      return mail.textPart && contentResponse(mail.text(), PLAIN_TEXT);
+      return mail.textPart && contentResponse(plainTextOf(mail), PLAIN_TEXT);
     case "source":
       return contentResponse(mail.root.source, PLAIN_TEXT);
     case "eml":

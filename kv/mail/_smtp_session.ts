@@ -197,12 +197,13 @@ export class SmtpSession {
   }
 
   #extensions(): string[] {
-    const { tls, limits: { maxMessageBytes }, hiddenExtensions } = this.#host;
+    const { tls, limits: { maxMessageBytes }, hiddenExtensions, logins, product } = this.#host;
+    const offersAuth = !this.#lacksTls && (logins.areRequired || product.offersOptionalAuth);
     return [
       ...["PIPELINING", "8BITMIME", "SMTPUTF8", "ENHANCEDSTATUSCODES"],
       `SIZE ${maxMessageBytes < Infinity ? Math.floor(maxMessageBytes) : 0}`,
       ...tls !== undefined && !this.#connection.isSecure ? ["STARTTLS"] : [],
-      ...this.#lacksTls ? [] : ["AUTH PLAIN LOGIN"],
+      ...offersAuth ? ["AUTH PLAIN LOGIN"] : [],
     ].filter((extension) => !hiddenExtensions.includes(extension.split(" ")[0]!));
   }
 

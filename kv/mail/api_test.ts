@@ -168,7 +168,7 @@ Deno.test("MailCatcher's API numbers messages, from 1 again once all are gone", 
 
   assertEquals((await it.call("DELETE /messages")).status, 204);
   await sendMail(it.server.url, "\nagain");
-  assertEquals(await text("/messages/1.plain"), "again\r\n");
+  assertEquals(await text("/messages/1.plain"), "again\n");
 });
 
 Deno.test("in MailHog's place, emptying the inbox has no response body", async () => {

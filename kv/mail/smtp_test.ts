@@ -182,3 +182,23 @@ Deno.test("a folder with other data, or with a later format, is refused and left
     assertEquals(await database.has(key), true);
   }
 });
+
+Deno.test("in MailCatcher's place, SMTP offers AUTH only if it needs a login", async () => {
+  for (const options of [{}, { users: { ada: "secret" } }]) {
+    await using server = await MailServer.start({ port: 0, api: "mailcatcher", ...options });
+    await using client = await SmtpClient.connect(server.url);
+    assertEquals((await client.say("EHLO me")).includes("AUTH"), "users" in options);
+    await assertDialogue(client, [[plain("ada", "secret"), 235]]);
+  }
+});
+
+Deno.test("MailCatcher's plain text keeps the CRLF of SMTP only if it is not ASCII", async () => {
+  await using server = await MailServer.start({ port: 0, api: "mailcatcher" });
+  const header = "Content-Type: text/plain; charset=utf-8\nContent-Transfer-Encoding:";
+  await sendMail(server.url, `${header} 7bit\n\none\ntwo`);
+  await sendMail(server.url, `${header} quoted-printable\n\ncaf=C3=A9`);
+
+  const read = async (id: number) =>
+    await (await fetch(`${server.inboxUrl}/messages/${id}.plain`)).text();
+  assertEquals([await read(1), await read(2)], ["one\ntwo\n", "café\r\n"]);
+});

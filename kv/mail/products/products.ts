@@ -31,6 +31,8 @@ export interface Product {
   readonly restartsAtMail: boolean;
   /** Whether `REQUIRETLS` is refused on a plain connection (RFC 8689). */
   readonly honorsRequireTls: boolean;
+  /** Whether `EHLO` lists `AUTH` where no login is needed. Nodemailer then fails on an empty login. */
+  readonly offersOptionalAuth: boolean;
   /** The optional commands that it answers with 502. */
   readonly missingCommands: readonly string[];
   /** Whether each recipient gets a copy, which is read and deleted separately. */
@@ -70,6 +72,7 @@ const USUAL: Omit<Product, "defaults"> = {
   badAddressCode: 501,
   restartsAtMail: false,
   honorsRequireTls: false,
+  offersOptionalAuth: true,
   missingCommands: [],
   hasMailboxes: false,
   deletionReply: "ok",
@@ -110,7 +113,11 @@ export const PRODUCTS: Readonly<Record<ProductName, Product>> = {
     textSeparator: "",
     isAttachment: (part) => isAttached(part) || !(isText(part) || part.type === "text/calendar"),
   },
-  mailcatcher: { ...USUAL, defaults: { smtpPort: 1_025, httpPort: 1_080 } },
+  mailcatcher: {
+    ...USUAL,
+    defaults: { smtpPort: 1_025, httpPort: 1_080 },
+    offersOptionalAuth: false,
+  },
   smtp4dev: { ...USUAL, defaults: { smtpPort: 25, httpPort: 80, limits: { maxMessages: 100 } } },
   inbucket: {
     ...USUAL,
