@@ -10,7 +10,7 @@ import {
 import { type Call, isoTime, NO_CONTENT, OWNER, type Reply, xmlReply } from "./_call.ts";
 import { readCorsRules } from "./_cors.ts";
 import { MAX_BUCKET_TAGS, readTagging, taggingReply } from "./_description.ts";
-import { expireBucket, readLifecycleRules } from "./_lifecycle.ts";
+import { expireBucket, readLifecycleRules, withRuleIds } from "./_lifecycle.ts";
 import { readDocument, readXml } from "./_payload.ts";
 import { checkBucketPolicy, parsePolicy } from "./_policy.ts";
 import type { Bucket } from "./_records.ts";
@@ -204,9 +204,10 @@ function effectOfDocument(call: Call, subresource: string, text?: string): Parti
   };
 }
 
-/** Answers `PUT` and `DELETE` of a setting that is stored as it was sent. */
+/** Answers `PUT` and `DELETE` of a setting that is stored as a document. */
 export async function changeDocument(call: Call, subresource: string): Promise<Reply> {
-  const text = call.method === "PUT" ? await readDocument(call) : undefined;
+  const sent = call.method === "PUT" ? await readDocument(call) : undefined;
+  const text = sent && subresource === "lifecycle" ? withRuleIds(sent) : sent;
   const effect = effectOfDocument(call, subresource, text);
   await update(call, { ...effect, documents: { ...call.bucket().documents, [subresource]: text } });
 

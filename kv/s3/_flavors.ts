@@ -22,6 +22,8 @@ export interface Flavor {
   /** Whether an anonymous read may have parameters such as `response-content-type`. */
   readonly hasAnonymousOverrides: boolean;
   readonly hasAnonymousForms: boolean;
+  /** Whether aborting an upload succeeds if its ID is well formed, but the key has no such upload. */
+  readonly abortsMissingUploads: boolean;
   readonly expiresUrls: boolean;
   /** Whether lifecycle rules delete anything. Otherwise they only set `x-amz-expiration`. */
   readonly expiresObjects: boolean;
@@ -54,6 +56,7 @@ const AMAZON: Flavor = {
   takesTypeOfFile: false,
   hasAnonymousOverrides: false,
   hasAnonymousForms: true,
+  abortsMissingUploads: false,
   expiresUrls: true,
   expiresObjects: true,
   hasUploadRules: true,
@@ -75,6 +78,7 @@ export const FLAVORS: Readonly<Record<S3Flavor, Flavor>> = {
     takesTypeOfFile: true,
     hasAnonymousOverrides: true,
     hasAnonymousForms: false,
+    abortsMissingUploads: true,
     hasUploadRules: false,
     access: "minio",
     refusedSettings: ["cors", "publicAccessBlock"],

@@ -33,6 +33,10 @@ async function useExpiredUrl(s3: TestS3): Promise<number> {
   return (await s3.anonymous(`GET ${presignedUrl(CREDENTIALS, grant)}`)).status;
 }
 
+function abortUpload(id: string): (s3: TestS3) => Promise<number> {
+  return async (s3) => (await s3.send(`DELETE /box/a?uploadId=${id}`)).status;
+}
+
 const BINARY = "binary/octet-stream";
 /** The answers are those of Amazon, MinIO, LocalStack and S3Mock. */
 const CASES: [name: string, ask: (s3: TestS3) => Promise<unknown>, answers: unknown[]][] = [
@@ -44,6 +48,8 @@ const CASES: [name: string, ask: (s3: TestS3) => Promise<unknown>, answers: unkn
   ]],
   ["BUCKET.DOMAIN", (s3) => s3.read("http://box.s3.test/a"), ["x", "x", "x", "NoSuchBucket"]],
   ["an existing bucket", async (s3) => (await s3.send("PUT /box")).status, [200, 409, 200, 409]],
+  ["aborting a missing upload", abortUpload("junk"), [404, 204, 404, 404]],
+  ["aborting with a malformed ID", abortUpload("!!"), [404, 404, 404, 404]],
   ["a form's type", uploadForm, [BINARY, "image/png", BINARY, BINARY]],
   ["an unsigned form", async (s3) => (await s3.anonymous("POST /box", newForm())).status, [
     403,

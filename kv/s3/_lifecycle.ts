@@ -11,12 +11,13 @@ import {
   type Version,
 } from "./_records.ts";
 import { encode } from "./_signing.ts";
-import { malformedXml, type XmlElement } from "./_xml.ts";
+import { malformedXml, parseXml, writeXml, XmlElement, type XmlValue } from "./_xml.ts";
 import type { ObjectStore } from "./object_store.ts";
 import { notImplemented, S3Error } from "./s3_error.ts";
 
 export const DAY_MS = 86_400_000;
 const MAX_RULES = 1_000;
+const MAX_ID_LENGTH = 255;
 /** The deletions of this many keys share one sync. */
 const BATCH_KEYS = 256;
 
@@ -117,7 +118,31 @@ export function readLifecycleRules(root: XmlElement, flavor: Flavor): LifecycleR
   if (new Set(ids).size < ids.length) {
     throw new S3Error("InvalidArgument", "Two lifecycle rules have the same ID.");
   }
+  if (ids.some((id) => id.length > MAX_ID_LENGTH)) {
+    throw new S3Error(
+      "InvalidArgument",
+      `A rule's ID may have at most ${MAX_ID_LENGTH} characters.`,
+    );
+  }
   return rules;
+}
+
+function contentsOf({ text, children }: XmlElement): XmlValue {
+  if (children.length === 0) return text;
+  return { "": [text.trim(), ...children.map((child) => ({ [child.name]: contentsOf(child) }))] };
+}
+
+/** Gives a random ID to each rule of a `LifecycleConfiguration` that has none. */
+export function withRuleIds(document: string): string {
+  const root = parseXml(document, "LifecycleConfiguration");
+  const unnamed = root.all("Rule").filter((rule) => !rule.textOf("ID"));
+  if (unnamed.length === 0) return document;
+
+  for (const rule of unnamed) {
+    if (rule.child("ID") === undefined) rule.children.unshift(new XmlElement("ID"));
+    rule.child("ID")!.text = crypto.randomUUID();
+  }
+  return writeXml(root.name, contentsOf(root));
 }
 
 function rulesFor(

@@ -86,3 +86,24 @@ Deno.test("as LocalStack, a rule deletes nothing", async () => {
   await clock.advance(9 * DAY_MS);
   assertEquals(await listed(s3), ["a"]);
 });
+
+Deno.test("a rule without an ID gets one, and an ID has at most 255 characters", async () => {
+  await using s3 = await TestS3.open();
+  const rest = `<Status>Enabled</Status><Filter><Prefix>a</Prefix></Filter>${ONE_DAY}`;
+  const put = (...ids: string[]) => {
+    const rules = ids.map((id) => `<Rule>${id}${rest}</Rule>`).join("\n");
+    return s3.outcome(
+      "PUT /box?lifecycle",
+      `<LifecycleConfiguration>${rules}</LifecycleConfiguration>`,
+    );
+  };
+  const longest = "a".repeat(255);
+  assertEquals(await put("", "<ID/>", `<ID>${longest}</ID>`), 200);
+  assertEquals(await put(`<ID>${longest}a</ID>`), "InvalidArgument");
+
+  const ids = await listed(s3, "?lifecycle", "ID");
+  assertEquals(ids.map((id) => id.length), [36, 36, 255]);
+  assertEquals(await listed(s3, "?lifecycle", "Prefix"), ["a", "a", "a"]);
+  const { headers } = await s3.send("PUT /box/a", "x");
+  assertEquals(headers.get("x-amz-expiration")?.split("rule-id=")[1], `"${ids[0]}"`);
+});

@@ -26,6 +26,7 @@ import { S3Error } from "./s3_error.ts";
 
 /** The least size of every part but the last. */
 const MIN_PART_BYTES = 5 * 2 ** 20;
+const UPLOAD_ID = /^[\w-]+$/;
 
 function requestedUpload({ store, bucketName, key, query }: Call): Upload {
   const uploadId = query.get("uploadId")!;
@@ -217,7 +218,12 @@ export async function completeUpload(call: Call): Promise<Reply> {
 }
 
 export async function abortUpload(call: Call): Promise<Reply> {
-  await call.store.abortUpload(call.bucketName, call.key, requestedUpload(call).uploadId);
+  const { store, bucketName, key, query, settings } = call;
+  const uploadId = query.get("uploadId")!;
+  const mayBeMissing = settings.flavor.abortsMissingUploads && UPLOAD_ID.test(uploadId);
+  if (mayBeMissing && !store.findUpload(bucketName, key, uploadId)) return NO_CONTENT;
+
+  await store.abortUpload(bucketName, key, requestedUpload(call).uploadId);
   return NO_CONTENT;
 }
 
