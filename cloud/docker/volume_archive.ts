@@ -4,9 +4,10 @@
  * volume's folders as `data_store.ts` describes them, without its labels and users. The empty file
  * `end` comes last, since a tar file that is cut off between two entries still reads well.
  */
-import { createReadStream, existsSync, mkdtempSync, renameSync, rmSync } from "node:fs";
+import { createReadStream, existsSync, readdirSync, renameSync, rmSync } from "node:fs";
 import { open, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { lockFile } from "../../_internal/disk/lock_file.ts";
 import { makePrivateFolder } from "../../_internal/disk/private_files.ts";
 import { messageOf } from "../../_internal/message_of.ts";
 import { holdsProjects } from "../compose/store.ts";
@@ -24,6 +25,8 @@ import { readTree, writeTree } from "./_local_files.ts";
 const TOP_FOLDER = "groundwork-volume-1";
 const END_FILE = "end";
 const GZIP_START = 0x1f;
+const STAGING_PREFIX = ".import-";
+const LOCK_SUFFIX = ".lock";
 
 type Chunks = AsyncIterable<Uint8Array>;
 
@@ -60,6 +63,25 @@ async function* readArchive(file: string): AsyncGenerator<Uint8Array> {
   yield* start[0] === GZIP_START ? through(chunks, new DecompressionStream("gzip")) : chunks;
 }
 
+/** Locks a staging folder, unless it is in use. Disposing of the result removes the folder. */
+function holdStaging(path: string): Disposable | undefined {
+  const lock = lockFile(path + LOCK_SUFFIX, { removeOnRelease: true });
+  if (typeof lock === "number") return undefined;
+
+  const held = new DisposableStack();
+  held.defer(() => lock.release());
+  held.defer(() => removeTree(path));
+  return held;
+}
+
+/** An interrupted import leaves up to a whole volume behind, which no command lists. */
+function removeAbandoned(shared: string): void {
+  for (const name of readdirSync(shared)) {
+    if (!name.startsWith(STAGING_PREFIX) || name.endsWith(LOCK_SUFFIX)) continue;
+    holdStaging(join(shared, name))?.[Symbol.dispose]();
+  }
+}
+
 /** The volume changes only once all entries are on disk. A new one is made in `defaultStore`. */
 async function fill(
   name: string,
@@ -67,23 +89,24 @@ async function fill(
   entries: AsyncIterable<Entry>,
 ): Promise<void> {
   const store = findVolume(checkVolumeName(name))?.store ?? defaultStore;
-  makePrivateFolder(join(store.root, SHARED_FOLDER));
-  const staging = mkdtempSync(join(store.root, SHARED_FOLDER, ".import-"));
+  const shared = join(store.root, SHARED_FOLDER);
+  makePrivateFolder(shared);
+  removeAbandoned(shared);
+
+  const staging = join(shared, STAGING_PREFIX + crypto.randomUUID());
+  using _held = holdStaging(staging);
+  makePrivateFolder(staging);
   const top = join(staging, TOP_FOLDER);
 
-  try {
-    await writeTree(entries, (entry) => {
-      if (isInside(top, join(staging, entry))) return join(staging, entry);
-      throw new Error('it is not from "volume export", or is from a later version');
-    });
-    if (!existsSync(join(top, END_FILE))) throw new Error("it is cut off");
+  await writeTree(entries, (entry) => {
+    if (isInside(top, join(staging, entry))) return join(staging, entry);
+    throw new Error('it is not from "volume export", or is from a later version');
+  });
+  if (!existsSync(join(top, END_FILE))) throw new Error("it is cut off");
 
-    rmSync(join(top, END_FILE));
-    syncTree(top);
-    store.fillVolume(name, top, console.error);
-  } finally {
-    removeTree(staging);
-  }
+  rmSync(join(top, END_FILE));
+  syncTree(top);
+  store.fillVolume(name, top, console.error);
 }
 
 /** Writes a volume to a file. A failure leaves an earlier file of that name as it is. */

@@ -90,3 +90,18 @@ services:
     assertEquals([code, stderr.includes("volume copy")], [1, true], `${line}: ${stderr}`);
   }
 });
+
+Deno.test("`volume copy` removes what an interrupted copy has left, but not a running copy's files", async () => {
+  await using machine = await TestMachine.start(["shop"], FILES);
+  await visitAndStop(machine, "shop");
+  const shared = join(machine.store, "_shared");
+  for (const name of [".import-killed", ".import-running"]) {
+    Deno.mkdirSync(join(shared, name, "groundwork-volume-1"), { recursive: true });
+    Deno.writeTextFileSync(join(shared, `${name}.lock`), "");
+  }
+  using lock = Deno.openSync(join(shared, ".import-running.lock"), { write: true });
+  lock.lockSync(true);
+
+  await machine.ok(".", "volume copy shop_data blog_data");
+  assertEquals(readdirSync(shared).sort(), [".import-running", ".import-running.lock", "volumes"]);
+});
