@@ -44,6 +44,34 @@ export interface AdminRequest {
   readonly change?: "attach" | "detach" | "replace" | "enable" | "disable";
 }
 
+export type AdminChange =
+  | "CreateUser"
+  | "EnableUser"
+  | "DisableUser"
+  | "DeleteUser"
+  | "CreateServiceAccount"
+  | "UpdateServiceAccount"
+  | "RemoveServiceAccount"
+  | "AddUserToGroup"
+  | "RemoveUserFromGroup"
+  | "CreatePolicy"
+  | "DeletePolicy"
+  | "AttachUserOrGroupPolicy";
+
+interface ListedAccount {
+  readonly name: string;
+  readonly isDisabled: boolean | undefined;
+}
+
+/** The results of the actions that only read. */
+export interface AdminResults {
+  ServerInfo: { mode: string; buckets: { count: number } };
+  ListUsers: (ListedAccount & { policies: readonly string[] })[];
+  ListServiceAccounts: (ListedAccount & { parent: string })[];
+  ListGroups: Group[];
+  ListUserPolicies: { name: string; policy: string }[];
+}
+
 function invalid(message: string): S3Error {
   return new S3Error("InvalidArgument", message);
 }
@@ -89,7 +117,7 @@ function withoutMembers(group: Group, names: readonly string[]): Operation {
 }
 
 /** The actions that change something. Each returns the writes of one batch. */
-const CHANGES = {
+const CHANGES: Record<AdminChange, (call: Call, request: AdminRequest) => Operation[]> = {
   CreateUser(call, { name, secretKey = "" }) {
     const before = findAccount(call.store, name);
     if (before?.parent !== undefined) throw invalid(`The access key ${name} is already taken.`);
@@ -163,10 +191,10 @@ const CHANGES = {
     const key = holder === "group" ? KEYS.group(name) : KEYS.account(name);
     return [put(key, { ...record, policies: [...new Set([...kept, ...added])].sort() })];
   },
-} satisfies Record<string, (call: Call, request: AdminRequest) => Operation[]>;
+};
 
 /** The actions that only read. None returns a secret key. */
-const QUERIES = {
+const QUERIES: { [Action in keyof AdminResults]: (call: Call) => AdminResults[Action] } = {
   ServerInfo: ({ store }: Call) => ({ mode: "online", buckets: { count: store.buckets().length } }),
   ListUsers: ({ store }: Call) =>
     allAccounts(store).filter(({ parent }) => parent === undefined)
@@ -183,10 +211,6 @@ const QUERIES = {
     [...new Map([...BUILT_IN_POLICIES, ...scan<string>(store.db, KEYS.policy(""))])]
       .map(([name, policy]) => ({ name, policy })),
 };
-
-export type AdminChange = keyof typeof CHANGES;
-/** The results of the actions that only read. */
-export type AdminResults = { [Action in keyof typeof QUERIES]: ReturnType<typeof QUERIES[Action]> };
 
 function readRequest(text: string): AdminRequest {
   const request = tryParseJson(text);
