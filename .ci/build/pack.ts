@@ -252,8 +252,9 @@ async function makeTarball(std: string[]): Promise<string> {
   try {
     await build(out, std);
     writeManifest(out);
+    const readmes = listPublished().filter((path) => /^(?:\w+\/)?README\.md$/.test(path));
     for (
-      const path of ["README.md", "ARCHITECTURE.md", "CONTRIBUTING.md", "LICENSE", "NOTICE", "docs"]
+      const path of [...readmes, "ARCHITECTURE.md", "CONTRIBUTING.md", "LICENSE", "NOTICE", "docs"]
     ) {
       cpSync(join(ROOT, path), join(out, path), { recursive: true });
     }
