@@ -1,7 +1,7 @@
 /** The ports on which an image listens for something that our server lacks. Waits probe them all the same. */
 import { closeStream, type Connection, writeAll } from "../../_internal/net/byte_stream.ts";
 import { REDPANDA_ADMIN } from "../services/broker/definition.ts";
-import { RUSTFS_CONSOLE } from "../services/s3/image_settings.ts";
+import { RUSTFS_CONSOLE } from "../services/s3/definition.ts";
 import { Forwarder } from "../stack/forwarder.ts";
 import { HOSTNAME } from "./container_spec.ts";
 

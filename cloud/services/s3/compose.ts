@@ -10,8 +10,8 @@ import {
 import { leniently } from "../../compose_file/compose_error.ts";
 import { isFolder } from "../../compose_file/files.ts";
 import { type FixedSetting, reportUnread } from "../../images/fixed_settings.ts";
-import { DEFAULT_KEY } from "./definition.ts";
-import { HOOK_STAGES, isBucketFolder, RUSTFS_CONSOLE } from "./image_settings.ts";
+import { DEFAULT_KEY, RUSTFS_CONSOLE } from "./definition.ts";
+import { HOOK_STAGES, isBucketFolder } from "./image_settings.ts";
 
 /** These images let every page in. While anyone can know their credentials, only local pages get in here. */
 const LOCAL_PAGES = ["localhost", "*.localhost", "127.0.0.1", "[::1]"]

@@ -30,6 +30,8 @@ export interface S3Settings {
 /** MinIO's default for both the access key and the secret key. */
 export const DEFAULT_KEY = "minioadmin";
 
+export const RUSTFS_CONSOLE = "RustFS's console";
+
 function list(name: string, value: string, help: string) {
   return { rule: "strings", flag: { name, value, collects: "list", help } } as const;
 }

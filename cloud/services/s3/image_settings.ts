@@ -11,7 +11,6 @@ export interface ImageSettings {
 
 /** The stages of LocalStack's init hooks, in their order. */
 export const HOOK_STAGES = ["BOOT", "START", "READY", "SHUTDOWN"] as const;
-export const RUSTFS_CONSOLE = "RustFS's console";
 
 /** Whether a folder in MinIO's data folder stands for a bucket. Our own data may be there too. */
 export function isBucketFolder(name: string): boolean {
