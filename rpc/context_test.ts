@@ -27,7 +27,7 @@ Deno.test("`CallVariable` gives each connection the value of its own request", a
   await using direct = await RpcClient.connect(server);
   assertEquals(await ada.call("Who.am"), ["ADA", "ada"]);
   assertEquals(await bob.call("Who.am"), ["BOB", "bob"]);
-  assertEquals(await direct.call("Who.am"), [null, null]);
+  assertEquals(await direct.call("Who.am"), [undefined, undefined]);
 });
 
 Deno.test("`callContext()` has the request's headers under `Deno.serve` (Deno)", async () => {

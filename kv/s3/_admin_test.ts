@@ -8,7 +8,7 @@ import { presignedUrl } from "./presigned_url.ts";
 const MINIO = { flavor: "minio" } as const;
 const ADA = { accessKey: "ada", secretKey: "ada-secret" };
 const NEW_USER = JSON.stringify({ name: ADA.accessKey, secretKey: ADA.secretKey });
-const RULES = "<LifecycleConfiguration><Rule><Status>Enabled</Status>" +
+const RULES = "<LifecycleConfiguration><Rule><ID>old</ID><Status>Enabled</Status>" +
   "<Expiration><Days>9</Days></Expiration></Rule></LifecycleConfiguration>";
 
 async function setUp(s3: TestS3, policy = "readonly"): Promise<void> {

@@ -1,6 +1,7 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import type { EtcdClient } from "../../../raft/etcd/client.ts";
 import type { EtcdServer } from "../../../raft/etcd/server.ts";
+import { GrpcError, status } from "../../../rpc/grpc/mod.ts";
 import { VirtualTime } from "../_test_stubs.ts";
 import { addUser, enlist, type EtcdHome, expel, moveEtcd, promote } from "./_etcd_member.ts";
 import type { MemberRecord, NodeFile } from "./folder.ts";
@@ -54,7 +55,7 @@ Deno.test("`expel()` finds a member by its name or else its address, and leaves 
     ] as const
   ) {
     const { etcd, calls } = etcdOf(names.split(" "), {
-      userDelete: new Error("user name not found"),
+      userDelete: new GrpcError(status.FAILED_PRECONDITION, "etcdserver: user name not found"),
     });
     await expel(etcd, "b", recordAt(peerPort));
     assertEquals(calls, [...expected, "userDelete b"], names);
@@ -88,7 +89,9 @@ Deno.test("`enlist()` removes the learners that dead joins have left", async () 
 
 Deno.test("`addUser()` accepts a user that exists, and repeats other failures for ten seconds", async () => {
   using time = new VirtualTime();
-  const known = etcdOf([], { userAdd: new Error("user name already exists") });
+  const known = etcdOf([], {
+    userAdd: new GrpcError(status.FAILED_PRECONDITION, "etcdserver: user name already exists"),
+  });
   await addUser(known.etcd, "a");
   assertEquals(known.calls, ["userAdd a", "userGrantRole a"]);
   const { etcd, calls } = etcdOf([], { userAdd: new Error("no leader") });
