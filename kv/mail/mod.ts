@@ -1,6 +1,6 @@
 /**
  * A mail catcher: an SMTP server that keeps all mail, with the HTTP APIs of Mailpit, MailHog,
- * MailDev and MailCatcher.
+ * MailDev, MailCatcher, smtp4dev and Inbucket.
  *
  * @module
  */
