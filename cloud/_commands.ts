@@ -53,6 +53,7 @@ export const SECTIONS: Readonly<Record<string, readonly Row[]>> = {
     ["stop", "cloud", "Shut the running stack down, or stop some services of `up`"],
     ["logs", "cloud", "Print or follow its log"],
     ["reset", "cloud", "Delete its data, and run the init scripts again"],
+    ["undo", "cloud", "Bring back the data that the latest down, reset or rm has deleted"],
     ["fork", "cloud", "Start a copy of a running server with its data: `fork postgres scratch`"],
     ["snapshot", "cloud", "Save the state of PostgreSQL under a name, and return to it"],
     ["backup", "cloud", "Copy its data into an archive"],

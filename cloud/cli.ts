@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { basename } from "node:path";
 import { readNumber, UsageError } from "../_internal/cli/command_line.ts";
 import { commandLine } from "../_internal/cli/command_name.ts";
 import { command, type Given, type Group } from "../_internal/cli/commands.ts";
@@ -12,6 +13,7 @@ import {
   EXEC_OPTIONS,
   PROJECT_OPTIONS,
   type ProjectArguments,
+  PURGE_OPTION,
   readProgramArguments,
   readProjectOptions,
   readTimeoutMs,
@@ -45,6 +47,7 @@ const PROJECT_STACK = new URL("./host/project_stack.ts", import.meta.url);
 const FOLDERS = new URL("./compose/folders.ts", import.meta.url);
 const ARCHIVES = new URL("./docker/volume_archive.ts", import.meta.url);
 const VOLUMES = new URL("./compose/volume_commands.ts", import.meta.url);
+const SNAPSHOTS = new URL("./compose/stored_snapshots.ts", import.meta.url);
 const MOVE_DATA = new URL("./compose/move_data.ts", import.meta.url);
 const LASTING_DOCKER = new URL("./docker/lasting_docker.ts", import.meta.url);
 const WITHOUT_TLS = "put a proxy in front for TLS, and name it with --public-url";
@@ -134,14 +137,19 @@ const SNAPSHOT_OPTIONS = {
   ...STACK_OPTIONS,
   "--service <name>": "The server, if the Compose file has several.",
 } as const;
-const NAMED_SNAPSHOT = { usage: "NAME", words: [1, 1], options: SNAPSHOT_OPTIONS } as const;
-const SNAPSHOT_REPORT_OPTIONS = { ...SNAPSHOT_OPTIONS, "--json": "Print JSON." } as const;
+const SAVED_SNAPSHOT_OPTIONS = {
+  ...SNAPSHOT_OPTIONS,
+  "--of <data>": "Use the snapshots of another volume or folder, as list names it.",
+} as const;
+const NAMED_SNAPSHOT = { usage: "NAME", words: [1, 1], options: SAVED_SNAPSHOT_OPTIONS } as const;
+const SNAPSHOT_REPORT_OPTIONS = { ...SAVED_SNAPSHOT_OPTIONS, "--json": "Print JSON." } as const;
 
 function snapshotAction(action: SnapshotRequest["action"]): (given: Given) => Promise<void> {
   return async (given) => {
     const { text, flags, words: [name] } = given;
     const folder = await folderOf(text["data"], readProjectOptions(given));
-    const request = { action, name: name ?? "", replace: flags["replace"] ?? false };
+    const { replace = false, purge = false } = flags;
+    const request = { action, name: name ?? "", replace, purge, of: text["of"] };
     const { printReply, snapshot } = await import("./stack/snapshot_commands.ts");
     const options = { service: text["service"], isJson: flags["json"] };
     const { findRunning } = await import("./stack/running.ts");
@@ -151,19 +159,28 @@ function snapshotAction(action: SnapshotRequest["action"]): (given: Given) => Pr
     // A stack that runs knows its servers best. Without that server, the folder still has the list.
     const isRunning = typeof findRunning(folder) === "object";
     if (isRunning && await ask().then(() => true, () => false)) return;
-    const snapshots = (await volumes()).readSnapshots(folder, options.service);
-    printReply({ snapshots }, options.isJson);
+    const { readSnapshots }: typeof import("./compose/stored_snapshots.ts") = await import(
+      SNAPSHOTS.href
+    );
+    const choice = { service: options.service, of: request.of, project: readProjectOptions(given) };
+    printReply(await readSnapshots(folder, choice), options.isJson);
   };
 }
 
 const SNAPSHOT: Group<void> = {
   summary: "Save the state of a running PostgreSQL under a name, and return to it.",
-  details: "A snapshot holds all databases of the server. It outlasts stop, down and reset.",
+  details:
+    `A snapshot holds all databases of the server, and belongs to the volume or folder that they
+are in. It outlasts stop, down and reset.`,
   commands: {
     save: {
       ...NAMED_SNAPSHOT,
       summary: "Save all that is committed. Clients go on meanwhile.",
-      options: { ...SNAPSHOT_OPTIONS, "--replace": "Replace a snapshot of this name." },
+      options: {
+        ...SNAPSHOT_OPTIONS,
+        "--replace": "Replace a snapshot of this name.",
+        ...PURGE_OPTION,
+      },
       examples: ["before-migration", "main --replace"],
       run: snapshotAction("save"),
     },
@@ -191,36 +208,63 @@ name gets a number, and stays until you delete it.`,
     },
     delete: {
       ...NAMED_SNAPSHOT,
-      summary: "Delete a snapshot.",
+      summary: "Move a snapshot to the bin.",
+      options: { ...SAVED_SNAPSHOT_OPTIONS, ...PURGE_OPTION },
       examples: ["before-migration"],
       run: snapshotAction("delete"),
     },
   },
 };
 
+const BIN_OF_START_OPTION = {
+  "--data <folder>": "The data folder of start, which has a bin of its own. [default: data]",
+} as const;
+const BIN_DETAILS =
+  `The bin keeps deleted data for 7 days. It drops the oldest sooner if it has more than 10 GiB
+beside that of the latest command, or if its disk is nearly full.`;
+
 const VOLUME: Group<void> = {
   summary: "List, copy, delete and restore the data of Compose projects.",
   commands: {
     ls: command({
-      summary: "List the volumes of all projects, and the data that is set aside.",
-      options: { "-q, --quiet": "Print only their names.", "--json": "Print JSON." },
-      examples: ["--json"],
-      run: async ({ flags }) =>
-        (await volumes()).listVolumes(flags.quiet ? "names" : flags.json ? "json" : "table"),
+      summary: "List the volumes of all projects, the data that is set aside, and the bin.",
+      options: {
+        "--bin": "List only the bin.",
+        "-q, --quiet": "Print only their names. Without --bin, it leaves the bin out.",
+        "--json": "Print JSON.",
+        ...BIN_OF_START_OPTION,
+      },
+      examples: ["--json", "--bin"],
+      async run({ flags, text }) {
+        const format = flags.quiet ? "names" : flags.json ? "json" : "table";
+        (await volumes()).listVolumes(format, flags.bin, text.data);
+      },
     }),
     rm: command({
-      summary: "Delete volumes that no container uses, or data that is set aside.",
+      summary: "Move volumes that no container uses, or data that is set aside, to the bin.",
       usage: "NAME...",
       words: [1, Infinity],
+      options: PURGE_OPTION,
       examples: ["shop_data"],
-      run: async ({ words }) => (await volumes()).removeVolumes(words),
+      run: async ({ words, flags }) => await (await volumes()).removeVolumes(words, flags.purge),
     }),
     restore: command({
-      summary: "Bring back data that is set aside. What is in its place is set aside in turn.",
-      usage: "NAME",
-      words: [1, 1],
+      summary: "Bring back data that is set aside or in the bin. What is in its place is kept.",
+      usage: "NAME...",
+      words: [1, Infinity],
+      options: BIN_OF_START_OPTION,
       examples: ["shop-db-before-restore"],
-      run: async ({ words: [name] }) => await (await volumes()).restoreVolume(name!),
+      run: async ({ words, text }) => await (await volumes()).restoreVolumes(words, text.data),
+    }),
+    purge: command({
+      summary: "Empty the bin, or delete some of its data for good.",
+      usage: "[NAME...]",
+      words: [0, Infinity],
+      options: { "-y, --yes": "Do not ask first.", ...BIN_OF_START_OPTION },
+      details: BIN_DETAILS,
+      examples: ["--yes"],
+      run: async ({ words, flags, text }) =>
+        await (await volumes()).purgeBin(words, flags.yes, text.data),
     }),
     export: command({
       summary: "Write a volume to a tar file, with gzip if its name ends in .gz or .tgz.",
@@ -412,6 +456,7 @@ your data folder under the project's name; GROUNDWORK_HOME moves that folder.`,
       options: {
         ...STACK_OPTIONS,
         "-y, --yes": "Do not ask first.",
+        ...PURGE_OPTION,
       },
       details: "A running stack starts them anew at once, on the same ports.",
       examples: ["postgres --yes"],
@@ -420,20 +465,50 @@ your data folder under the project's name; GROUNDWORK_HOME moves that folder.`,
         const folder = await folderOf(given.text.data, project);
         const { confirmReset, reset } = await operate();
         const confirm = (what: string) => given.flags.yes || confirmReset(what);
+        const hasPurgeFlag = given.flags.purge;
         const resetProject = async () =>
-          (await lifecycle()).reset(await shortForm(given), given.words, confirm);
+          (await lifecycle()).reset(
+            { ...await shortForm(given), hasPurgeFlag },
+            given.words,
+            confirm,
+          );
 
         if (given.text.data === undefined && isProjectFolder(folder)) return await resetProject();
         if (!confirm(`${given.words.join(", ") || "all services"} in ${folder}`)) return 1;
-        return await reset(folder, given.words) ?? await resetProject();
+        return await reset(folder, given.words, hasPurgeFlag) ?? await resetProject();
+      },
+    }),
+    undo: command({
+      summary: "Bring back all data that the latest down, reset, rm or prune has removed.",
+      options: STACK_OPTIONS,
+      details:
+        `Servers that run on that data restart, and what they have now goes to the bin. A second undo
+reverses the first.
+
+${BIN_DETAILS}`,
+      examples: ["", "--project-name shop"],
+      async run(given) {
+        const folder = await folderOf(given.text.data, readProjectOptions(given));
+        if (!isProjectFolder(folder)) return await (await operate()).undo(folder);
+
+        const invocation = given.text.data === undefined
+          ? await shortForm(given)
+          : { options: { name: basename(folder) }, isShort: true };
+        return await (await lifecycle()).undo(invocation);
       },
     }),
     fork: command({
       summary: "Start a copy of a running server with its data, and print the copy's address.",
       usage: "SERVICE NAME | --delete NAME",
       words: [1, 2],
-      options: { ...STACK_OPTIONS, "--delete": "Stop a fork, and delete its data." },
-      details: "The forks of start are deleted when the stack stops, and those of up by down.",
+      options: {
+        ...STACK_OPTIONS,
+        "--delete": "Stop a fork, and move its data to the bin.",
+        ...PURGE_OPTION,
+      },
+      details:
+        `A fork starts whenever its original does. The forks of start go to the bin when the stack
+stops, and those of up when their original is removed or recreated.`,
       examples: ["postgres scratch", "--delete scratch"],
       async run(given) {
         const { flags, text, words: [first, second] } = given;
@@ -443,7 +518,8 @@ your data folder under the project's name; GROUNDWORK_HOME moves that folder.`,
 
         const folder = await folderOf(text.data, readProjectOptions(given));
         const { deleteFork, fork } = await operate();
-        return await (flags.delete ? deleteFork(folder, first!) : fork(folder, first!, second!));
+        if (flags.delete) return await deleteFork(folder, first!, flags.purge);
+        return await fork(folder, first!, second!);
       },
     }),
     snapshot: SNAPSHOT,

@@ -1,6 +1,6 @@
-/** `status`, `stop`, `logs`, `env`, `reset` and `fork`: commands for a stack that runs in another process. */
+/** `status`, `stop`, `logs`, `env`, `reset`, `undo` and `fork`: commands for a stack that runs in another process. */
 import { existsSync } from "node:fs";
-import { join } from "@std/path";
+import { basename, dirname, join, resolve } from "@std/path";
 import { format as formatBytes } from "@std/fmt/bytes";
 import { UsageError } from "../../_internal/cli/command_line.ts";
 import { commandLine } from "../../_internal/cli/command_name.ts";
@@ -8,7 +8,9 @@ import { writeAll } from "../../_internal/net/byte_stream.ts";
 import { sleep } from "../../_internal/time.ts";
 import { overridingNames } from "../host/variables.ts";
 import { CATALOG, findService, serviceNamed, wordsOf } from "../services/catalog.ts";
+import { describeRestored, reportingBin } from "../stack/bin.ts";
 import { idOf } from "../stack/defined_service.ts";
+import { type Command, findUndoable, newCommand } from "../stack/deletion_gate.ts";
 import { warnOfOtherBuild } from "../stack/other_build.ts";
 import { shellWord } from "../stack/program.ts";
 import {
@@ -21,9 +23,10 @@ import {
   stopRunning,
 } from "../stack/running.ts";
 import { formatForTerminal } from "../stack/services_table.ts";
-import { isProjectFolder, LOCK_FILE, LOG_FILE } from "../stack/stack_folder.ts";
+import { isProjectFolder, LOCK_FILE, LOG_FILE, undoLineFor } from "../stack/stack_folder.ts";
 import { clearService } from "./ownership.ts";
 import { readServices } from "./start_arguments.ts";
+import { undoServices } from "./undo_services.ts";
 
 const POLL_MS = 100;
 const DEFAULT_LINES = 100;
@@ -82,8 +85,28 @@ function formatUptime(seconds: number): string {
 }
 
 export async function stop(dataDir: string): Promise<void> {
-  await stopRunning(dataDir, requireRunning(dataDir));
-  console.log("Stopped.");
+  // The bin in this folder is that of `start`, whose forks end with it.
+  await reportingBin(resolve(dataDir), () => true, undoLineFor(dataDir), async () => {
+    await stopRunning(dataDir, requireRunning(dataDir));
+    console.log("Stopped.");
+  });
+}
+
+/** Runs a command that removes data of the stack on a folder, and says what has gone into the bin. */
+function removing<Result>(
+  dataDir: string,
+  hasPurgeFlag: boolean,
+  work: (command: Command) => Promise<Result>,
+): Promise<Result> {
+  const folder = resolve(dataDir);
+  const isProject = isProjectFolder(folder);
+  const command = newCommand(isProject ? basename(folder) : undefined, hasPurgeFlag);
+  return reportingBin(
+    isProject ? dirname(folder) : folder,
+    ({ stamp }) => stamp?.command === command.id,
+    undoLineFor(dataDir),
+    () => work(command),
+  );
 }
 
 /** Prints the variables for the clients of a project's services. */
@@ -113,13 +136,23 @@ export function confirmReset(services: string): boolean {
  * Deletes the data of some services, or of all. A running stack starts them anew. Returns undefined for a
  * Compose project that does not run, of whose data only its file tells.
  */
-export async function reset(
+export function reset(
   dataDir: string,
   words: readonly string[],
+  hasPurgeFlag = false,
+): Promise<number | undefined> {
+  return removing(dataDir, hasPurgeFlag, (command) => resetServices(dataDir, words, command));
+}
+
+async function resetServices(
+  dataDir: string,
+  words: readonly string[],
+  command: Command,
 ): Promise<number | undefined> {
   const running = findRunning(dataDir);
   if (typeof running === "object") {
     const query = new URLSearchParams(words.map((word) => ["service", word]));
+    query.set("command", JSON.stringify(command));
     const report: ResetReport | string[] = await (await ask(running, "POST", `/reset?${query}`))
       .json();
     // A stack of version 0.1.0 answers with the names alone.
@@ -135,11 +168,34 @@ export async function reset(
   if (lock === undefined) throw new Error(`The stack on ${dataDir} is starting or stopping`);
   const cleared = CATALOG.filter((one) => one.backup)
     .filter((one) => named.length === 0 || named.includes(idOf(one)))
-    .map((one) => ({ name: one.name, ...clearService(dataDir, idOf(one)) }));
+    .map((one) => ({ name: one.name, ...clearService(dataDir, idOf(one), command) }));
   const names = cleared.filter(({ hadData }) => hadData).map(({ name }) => name).join(", ");
   console.log(names ? `Deleted the data of ${names}.` : "There is no data.");
-  for (const { note } of cleared) if (note !== undefined) console.error(note);
+  for (const note of cleared.flatMap(({ notes }) => notes)) console.error(note);
   return 0;
+}
+
+/** Brings back a piece of the bin of `start`, or else all that the latest command has removed. */
+export async function undo(dataDir: string, name?: string): Promise<void> {
+  if (name === undefined && findUndoable(resolve(dataDir), undefined).length === 0) {
+    throw new Error(`There is nothing to undo in ${dataDir}`);
+  }
+
+  async function bringBack(command: Command): Promise<string[]> {
+    const running = findRunning(dataDir);
+    if (typeof running === "object") {
+      const query = new URLSearchParams({ command: JSON.stringify(command), ...name && { name } });
+      return await (await ask(running, "POST", `/undo?${query}`)).json();
+    }
+    using lock = await FolderLock.take(dataDir);
+    if (lock === undefined) throw new Error(`The stack on ${dataDir} is starting or stopping`);
+    return await undoServices(dataDir, name, command);
+  }
+
+  await removing(dataDir, false, async (command) => {
+    const restored = await bringBack(command);
+    if (restored.length > 0) console.log(describeRestored(restored));
+  });
 }
 
 /** Starts a copy of a server, and prints its address. */
@@ -150,10 +206,12 @@ export async function fork(dataDir: string, service: string, name: string): Prom
 }
 
 /** Stops a fork, and deletes its data. */
-export async function deleteFork(dataDir: string, name: string): Promise<void> {
-  const running = requireRunning(dataDir);
-  await (await ask(running, "DELETE", `/fork?${new URLSearchParams({ name })}`)).body?.cancel();
-  console.log(`Deleted the fork ${name}.`);
+export function deleteFork(dataDir: string, name: string, hasPurgeFlag = false): Promise<void> {
+  return removing(dataDir, hasPurgeFlag, async (command) => {
+    const query = new URLSearchParams({ name, command: JSON.stringify(command) });
+    await (await ask(requireRunning(dataDir), "DELETE", `/fork?${query}`)).body?.cancel();
+    console.log(`Deleted the fork ${name}.`);
+  });
 }
 
 /** Returns the words that are the names of forks. Only the stack knows those. */

@@ -1,23 +1,26 @@
-/** Deletes the data of a service of `start`, whose folder may also hold somebody else's files. */
+/** Takes away the data of a service of `start`, whose folder may also hold somebody else's files. */
 import { existsSync, readdirSync, statSync } from "node:fs";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { printable } from "../../_internal/cli/command_line.ts";
 import { INVENTORY_FILE } from "../../_internal/disk/inventory.ts";
 import { isWindows } from "../../_internal/platform.ts";
 import { serviceNamed } from "../services/catalog.ts";
 import { isEntryOf } from "../stack/defined_service.ts";
-import { deleteNamed } from "../stack/deletion_gate.ts";
+import { type Command, deleteExempt, discard } from "../stack/deletion_gate.ts";
+import { moveTree } from "../stack/move_tree.ts";
 import { hasIgnoreFile, LOCK_FILE } from "../stack/stack_folder.ts";
 
 /** The inventory of a replicated store is in the folders of its nodes. */
 const INVENTORY_DEPTH = 3;
 const SHOWN_NAMES = 3;
+/** Ends the name of the folder in which a service's own entries go to the bin and back, if its folder has others. */
+export const GATHERED_SUFFIX = ".own";
 
 /** The result of {@linkcode clearService}. */
 export interface Cleared {
   readonly hadData: boolean;
-  /** A sentence about the files that it has left. */
-  readonly note?: string;
+  /** Sentences about the files that it has left, or has deleted for good. */
+  readonly notes: readonly string[];
 }
 
 function isPrivate(path: string): boolean {
@@ -51,22 +54,62 @@ function ownEntries(dataDir: string, id: string): string[] {
   );
 }
 
-/** Deletes what a service, which is stopped, has written. Its folder goes too, unless that has other files. */
-export function clearService(dataDir: string, id: string): Cleared {
+/** The inventory stays longest: until it goes, it shows that the rest is ours, and that a part of it is missing. */
+function withInventoryLast(names: readonly string[]): string[] {
+  const rank = (name: string) => name === INVENTORY_FILE ? 1 : 0;
+  return names.toSorted((a, b) => rank(a) - rank(b));
+}
+
+function isFolder(path: string): boolean {
+  return statSync(path, { throwIfNoEntry: false })?.isDirectory() ?? false;
+}
+
+/** Moves what a service, which is stopped, has written into a folder beside its own. */
+export function gatherOwnEntries(dataDir: string, id: string): void {
   const folder = join(dataDir, id);
-  if (!statSync(folder, { throwIfNoEntry: false })?.isDirectory()) return { hadData: false };
+  for (const name of isFolder(folder) ? withInventoryLast(ownEntries(dataDir, id)) : []) {
+    moveTree(join(folder, name), join(folder + GATHERED_SUFFIX, name));
+  }
+}
+
+/** Reverses {@linkcode gatherOwnEntries}. */
+export function scatterOwnEntries(dataDir: string, id: string): void {
+  const gathered = join(dataDir, id + GATHERED_SUFFIX);
+  for (const name of withInventoryLast(readdirSync(gathered)).reverse()) {
+    moveTree(join(gathered, name), join(dataDir, id, name));
+  }
+  deleteExempt(gathered);
+}
+
+/** Takes away what a service, which is stopped, has written. Its folder goes too, unless that has other files. */
+export function clearService(dataDir: string, id: string, command: Command): Cleared {
+  const root = resolve(dataDir);
+  const folder = join(dataDir, id);
+  if (!isFolder(folder)) return { hadData: false, notes: [] };
   const own = ownEntries(dataDir, id);
   const others = readdirSync(folder).filter((name) => !own.includes(name)).sort();
+
+  const { name: stem } = serviceNamed(id);
+  const notes: string[] = [];
+  const takeAway = (path: string): void => {
+    const data = { root, path: resolve(path), stem, description: `the data of ${stem}`, users: [] };
+    discard(data, "named", (line) => notes.push(line), command);
+  };
   if (others.length === 0) {
-    deleteNamed(folder);
-    return { hadData: true };
+    takeAway(folder);
+    return { hadData: true, notes };
   }
 
-  // The inventory goes last: until then it shows that the rest is ours, and that a part of it is missing.
-  const rank = (name: string) => name === INVENTORY_FILE ? 1 : 0;
-  for (const name of own.sort((a, b) => rank(a) - rank(b))) deleteNamed(join(folder, name));
+  // A purge needs no room, even if the folder is a disk of its own.
+  if (command.purges === "all") {
+    for (const name of withInventoryLast(own)) takeAway(join(folder, name));
+  } else gatherOwnEntries(dataDir, id);
+  takeAway(folder + GATHERED_SUFFIX);
+
   const more = others.length > SHOWN_NAMES ? ` and ${others.length - SHOWN_NAMES} more` : "";
-  const note = `Kept ${printable(others.slice(0, SHOWN_NAMES).join(", "))}${more} in ${folder}, ` +
-    "which groundwork may not have written. Init scripts run only in an empty folder.";
-  return { hadData: own.length > 0, note };
+  notes.push(
+    `Kept ${printable(others.slice(0, SHOWN_NAMES).join(", "))}${more} in ${folder}, ` +
+      "which groundwork may not have written. Init scripts run only in an empty folder.",
+  );
+  return { hadData: own.length > 0, notes };
 }

@@ -11,6 +11,7 @@ import type { FolderServers } from "../host/folder_servers.ts";
 import { runHost, type RunningHost } from "../host/run_host.ts";
 import { CATALOG, findService } from "../services/catalog.ts";
 import { parsePublicUrl } from "../stack/access.ts";
+import type { Command } from "../stack/deletion_gate.ts";
 import { consoleUrlOf } from "../stack/defined_service.ts";
 import type { ServiceDefinition, Settings } from "../stack/definition.ts";
 import { isDetached } from "../stack/detach.ts";
@@ -66,6 +67,8 @@ async function startAll(
       throw new StackError(container.spec.name, cause);
     });
   }
+  // Those of a stack that was killed, and those that `undo` has brought back.
+  for (const container of containers) await host.resumeForks(container, warn);
 }
 
 /** Deletes the data of some services, or of all, and starts them anew. */
@@ -73,6 +76,7 @@ async function resetServices(
   folders: FolderServers,
   dataDir: string,
   words: readonly string[],
+  command: Command,
 ): Promise<ResetReport> {
   const keepers = folders.stack.services.filter(({ backup }) => backup);
   const shown = ({ name, displayName = name }: Service) => displayName;
@@ -90,8 +94,7 @@ async function resetServices(
   for (const service of all) {
     // Unlike a container's restart, this one goes on trying if a first-start script fails.
     await folders.stack.restart(service.name, () => {
-      const { note } = clearService(dataDir, service.name);
-      if (note !== undefined) notes.push(note);
+      notes.push(...clearService(dataDir, service.name, command).notes);
     });
     // The console may have stopped it.
     await folders.find(shown(service))!.start();
@@ -152,7 +155,11 @@ export async function start(options: StartArguments): Promise<number> {
         const { backUpFolder } = await import("./_back_up_folder.ts");
         return await backUpFolder(folders.stack.services, resolve(dataDir));
       },
-      reset: (words) => resetServices(folders, dataDir, words),
+      reset: (words, command) => resetServices(folders, dataDir, words, command),
+      async undo(name, command): Promise<string[]> {
+        const { undoServices } = await import("./undo_services.ts");
+        return await undoServices(dataDir, name, command, running.host);
+      },
     };
   });
 }

@@ -131,6 +131,7 @@ export class FakeHost {
       return request.volumesOf.filter((service) => service in request.storages);
     },
     reset: ({ services }) => Promise.resolve(services.filter((name) => this.views.has(name))),
+    undo: () => Promise.resolve([]),
     logs: ({ services }, { tell }) => {
       for (const service of services) {
         tell({ type: "output", service, stream: "stdout", text: "ready", timeMs: 0 });

@@ -1,6 +1,6 @@
 /** A user's machine within this process: checkouts, a store, and real hosts for the projects in it. */
 import { assert } from "@std/assert";
-import { mkdirSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { Group } from "../../_internal/cli/commands.ts";
 import { runCommands } from "../../_internal/cli/run_commands.ts";
@@ -16,16 +16,21 @@ export class TestMachine implements AsyncDisposable {
   /** The user's folder of projects. */
   readonly store: string;
   readonly #resources = new AsyncDisposableStack();
-  #firstHost: Host | undefined;
+  readonly #projects: readonly string[];
+  /** The hosts, and the Engine API of the first. */
+  #running = new AsyncDisposableStack();
+  #hosts: Host[] = [];
   #docker: Group<void> | undefined;
 
-  private constructor(files: Record<string, string>) {
+  private constructor(projects: readonly string[], files: Record<string, string>) {
+    this.#projects = projects;
     this.path = this.#resources.use(enterFolder(files)).path;
     this.store = join(this.path, ".home", "projects");
 
     const { isTerminal } = Deno.stdin;
     Deno.stdin.isTerminal = () => false;
     this.#resources.defer(() => void (Deno.stdin.isTerminal = isTerminal));
+    this.#resources.defer(() => this.#running.disposeAsync());
   }
 
   /** @param projects The projects that get a host: their names, or their folders in a `.groundwork`. */
@@ -33,13 +38,58 @@ export class TestMachine implements AsyncDisposable {
     projects: readonly string[],
     files: Record<string, string> = {},
   ): Promise<TestMachine> {
-    const machine = new TestMachine(files);
-    for (const project of projects) {
-      const dataDir = join(project.includes("/") ? machine.path : machine.store, project);
-      const host = await startProjectHost(dataDir, machine.#resources);
-      machine.#firstHost ??= host;
-    }
+    const machine = new TestMachine(projects, files);
+    await machine.#startHosts();
     return machine;
+  }
+
+  async #startHosts(): Promise<void> {
+    this.#running = new AsyncDisposableStack();
+    this.#hosts = [];
+    this.#docker = undefined;
+    for (const project of this.#projects) {
+      const dataDir = join(project.includes("/") ? this.path : this.store, project);
+      this.#hosts.push(await startProjectHost(dataDir, this.#running));
+    }
+  }
+
+  /**
+   * Leaves the files as `kill -9` of the hosts would, and starts new hosts. It copies the data at the moment of the
+   * kill, lets the hosts end, and puts the copy in the data's place.
+   *
+   * @param folders The folders with data outside the store.
+   * @param during Work that the kill interrupts, after this many changes to containers or else at its end.
+   */
+  async kill(
+    folders: readonly string[] = [],
+    during?: { readonly changes: number; run(): Promise<unknown> },
+  ): Promise<void> {
+    const paths = [this.store, ...folders.map((folder) => this.at(folder))];
+    const copyOf = (index: number) => this.at(`.killed-${index}`);
+    let changesLeft = during?.changes ?? 0;
+    function copyAll(): void {
+      for (const [index, path] of paths.entries()) {
+        if (!existsSync(path)) continue;
+        cpSync(path, copyOf(index), { recursive: true, preserveTimestamps: true });
+      }
+    }
+
+    for (const host of this.#hosts) host.follow(() => changesLeft-- === 0 && copyAll());
+    await during?.run();
+    if (changesLeft >= 0) copyAll();
+    changesLeft = -1;
+    await this.#running.disposeAsync();
+
+    for (const [index, path] of paths.entries()) {
+      rmSync(path, { recursive: true, force: true });
+      if (existsSync(copyOf(index))) renameSync(copyOf(index), path);
+    }
+    await this.#startHosts();
+  }
+
+  /** Stops the containers of all hosts, as `stop` does in each project. */
+  async stopAll(): Promise<void> {
+    await Promise.all(this.#hosts.flatMap((host) => host.containers().map((one) => one.stop())));
   }
 
   write(name: string, contents: string | Uint8Array): void {
@@ -58,7 +108,7 @@ export class TestMachine implements AsyncDisposable {
     try {
       if (first === "compose") return await compose(rest);
       if (first !== "docker") return await groundwork(line);
-      const commands = this.#docker ??= await startDocker(this.#firstHost!, this.#resources);
+      const commands = this.#docker ??= await startDocker(this.#hosts[0]!, this.#running);
       return await captured(() => runCommands(commands, rest, undefined));
     } finally {
       Deno.chdir(this.path);
@@ -78,11 +128,18 @@ export class TestMachine implements AsyncDisposable {
   }
 
   /** Returns the names of the data that is set aside. */
-  async setAside(): Promise<string[]> {
-    const all: { Name: string; SetAside?: string }[] = JSON.parse(
-      await this.ok(".", "volume ls --json"),
-    );
-    return all.filter(({ SetAside }) => SetAside).map(({ Name }) => Name);
+  setAside(): Promise<string[]> {
+    return this.#namesWith("SetAside");
+  }
+
+  /** Returns the names of the data in the bin, oldest first. */
+  binned(): Promise<string[]> {
+    return this.#namesWith("InBin");
+  }
+
+  async #namesWith(field: string): Promise<string[]> {
+    const all: Record<string, string>[] = JSON.parse(await this.ok(".", "volume ls --json"));
+    return all.filter((item) => item[field]).map((item) => item["Name"]!);
   }
 
   [Symbol.asyncDispose](): Promise<void> {

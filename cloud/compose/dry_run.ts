@@ -27,6 +27,7 @@ class DryRun implements ProjectOperations {
   readonly #others: readonly ContainerSpec[];
 
   readonly reset = refuse;
+  readonly undo = refuse;
   readonly logs = refuse;
   readonly surroundings = refuse;
   readonly peers = refuse;

@@ -7,6 +7,7 @@ import type { EngineAddress } from "../host/container_spec.ts";
 import { withDiskAdvice } from "../host/disk_advice.ts";
 import { connectToHost, type ProjectClient } from "../host/project_channel.ts";
 import { runningProjects } from "../host/project_index.ts";
+import { reportingBin } from "../stack/bin.ts";
 import { SHARED_FOLDER } from "../stack/set_aside.ts";
 import { detach } from "../stack/detach.ts";
 import { findRunning, FolderLock, type RunningInfo, stopRunning } from "../stack/running.ts";
@@ -112,6 +113,10 @@ async function tryWork(target: Target, need: Need, work: Work): Promise<number |
       return void await replaceOtherBuild(target, need, running);
     }
 
+    if (target.needsOwnBuild && isOtherBuild(running)) {
+      return void await replaceOtherBuild(target, "look", running);
+    }
+
     warnOfOtherBuild(running);
     const client = await connectToHost(address);
     return client && await workWith(client, folder, running, work);
@@ -145,7 +150,11 @@ export function withEngine(
 
     const client = await connectToHost(running.compose!.host!);
     const caller = { tell() {}, signal: new AbortController().signal };
-    return await client?.operations.engine({}, caller).then(run).finally(() => client.release());
+    // The Engine API has no way to tell its client of the bin.
+    const reported = (address: EngineAddress): Promise<number> =>
+      reportingBin(dirname(folder), () => true, undefined, () => run(address));
+    return await client?.operations.engine({}, caller).then(reported)
+      .finally(() => client.release());
   });
 }
 

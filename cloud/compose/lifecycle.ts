@@ -1,4 +1,5 @@
 /** The commands that start, stop and remove the containers which `up` has created. */
+import { dirname } from "node:path";
 import type { Given } from "../../_internal/cli/commands.ts";
 import { leniently } from "../compose_file/compose_error.ts";
 import { volumeNameOf } from "../host/container_spec.ts";
@@ -8,6 +9,9 @@ import type {
   RemoveRequest,
   Storages,
 } from "../host/project_operations.ts";
+import { describeRestored } from "../stack/bin.ts";
+import { findUndoable } from "../stack/deletion_gate.ts";
+import { forksAmong } from "./fork_names.ts";
 import { type DOWN_OPTIONS, readTimeoutMs } from "./options.ts";
 import { findKnownImage, findMissing, findOutcome, readStorages } from "./plan.ts";
 import { volumesOf } from "./service_mounts.ts";
@@ -16,8 +20,8 @@ import { checkoutOf, confirmStrangers, findStrangers, type ServiceMount } from "
 
 /** Returns the parts of a request that removes containers, and no volume. */
 function plainRemoval(target: Target, storages: Storages = {}): Omit<RemoveRequest, "services"> {
-  const checkout = checkoutOf(target);
-  return { project: target.name, stopped: [], storages, volumesOf: [], checkout };
+  const { name: project, command } = target;
+  return { project, stopped: [], storages, volumesOf: [], checkout: checkoutOf(target), command };
 }
 
 function dataMountsOf(services: readonly string[], storages: Storages): ServiceMount[] {
@@ -72,14 +76,31 @@ export async function removeOrphans(
   if (services.length > 0) await operations.remove({ ...plainRemoval(target), services }, caller);
 }
 
+/** Splits the names of a command into those of forks and of services. Without names, `select` chooses. */
+function chooseAmong(
+  target: Target,
+  words: readonly string[],
+  select: (named: readonly string[]) => readonly string[],
+): { named: string[]; services: string[]; forks: string[] } {
+  const forks = [...forksAmong(target, words).keys()];
+  const named = words.filter((word) => !forks.includes(word));
+  const hasOnlyForks = forks.length > 0 && named.length === 0;
+  return { named, services: hasOnlyForks ? [] : [...select(named)], forks };
+}
+
 /** Runs `stop` or `kill`. */
 export async function stop(
   invocation: Invocation,
-  named: readonly string[],
+  words: readonly string[],
   timeoutMs: number | undefined | "kill",
 ): Promise<number> {
   const target = openExisting(invocation);
-  const selection = { project: target.name, services: target.graph.select(named) };
+  const { named, services, forks } = chooseAmong(
+    target,
+    words,
+    (some) => target.graph.select(some),
+  );
+  const selection = { project: target.name, services: [...services, ...forks] };
   await withoutSkipped(target, named);
   return await withHost(target, "change", async (operations, caller) => {
     if (timeoutMs === "kill") await operations.kill(selection, caller);
@@ -89,10 +110,14 @@ export async function stop(
 }
 
 /** Runs `start`, which creates no container. */
-export async function start(invocation: Invocation, named: readonly string[]): Promise<number> {
+export async function start(invocation: Invocation, words: readonly string[]): Promise<number> {
   const target = openExisting(invocation);
   const { name: project, graph } = target;
-  const services = graph.withDependencies(graph.select(named));
+  const { named, services, forks } = chooseAmong(
+    target,
+    words,
+    (some) => graph.withDependencies(graph.select(some)),
+  );
   await refuseSkipped(target, named);
   const needed = await withoutSkipped(target, named.length > 0 ? named : services);
   return await withHost(target, "background", async (operations, caller) => {
@@ -103,19 +128,21 @@ export async function start(invocation: Invocation, named: readonly string[]): P
       if (created.length === 0) throw new Error(problem);
       console.error(problem);
     }
-    await operations.start({ project, services }, caller);
+    await operations.start({ project, services: [...services, ...forks] }, caller);
   });
 }
 
 export async function restart(
   invocation: Invocation,
-  named: readonly string[],
+  words: readonly string[],
   { timeoutMs, isAlone }: { timeoutMs: number | undefined; isAlone: boolean },
 ): Promise<number> {
   const target = openExisting(invocation);
   const { name: project, graph, isShort } = target;
-  const chosen = isShort && named.length === 0 ? graph.names : graph.select(named);
-  const services = isAlone ? chosen : graph.withRestarted(chosen);
+  const { named, services, forks } = chooseAmong(target, words, (some) => {
+    const chosen = isShort && some.length === 0 ? graph.names : graph.select(some);
+    return isAlone ? chosen : graph.withRestarted(chosen);
+  });
   await refuseSkipped(target, named);
   return await withHost(target, "background", async (operations, { signal }) => {
     const restarted: string[] = [];
@@ -124,7 +151,7 @@ export async function restart(
       signal,
       (event) => event.type === "change" && restarted.push(event.name),
     );
-    await operations.restart({ project, services, timeoutMs }, caller);
+    await operations.restart({ project, services: [...services, ...forks], timeoutMs }, caller);
     if (!isShort) return;
     if (restarted.length === 0) throw new Error("There is nothing to restart; start it with up");
     console.log(`Restarted ${restarted.sort().join(", ")}.`);
@@ -218,8 +245,8 @@ export async function down(
 ): Promise<number> {
   const { words, flags } = given;
   const timeoutMs = readTimeoutMs(given);
-  const target = openExisting(invocation);
-  const { name: project, graph, isShort } = target;
+  const target = openExisting({ ...invocation, hasPurgeFlag: flags.purge });
+  const { name: project, graph, isShort, command } = target;
   const removesOrphans = flags["remove-orphans"] || target.behaviour.removesOrphans;
   const isWhole = isShort && words.length === 0;
   const chosen = isWhole ? graph.names : graph.select(words);
@@ -256,6 +283,7 @@ export async function down(
       timeoutMs,
       checkout: checkoutOf(target),
       confirmed: strangers.folders,
+      command,
     }, caller);
 
     const sentences = [
@@ -298,7 +326,8 @@ export async function reset(
   if (!confirm(describeData(project, services, storages))) return 1;
 
   return await withHost(target, "change", async (operations, caller) => {
-    const request = { project, services, storages, checkout: checkoutOf(target), confirmed };
+    const consent = { checkout: checkoutOf(target), confirmed };
+    const request = { project, services, storages, command: target.command, ...consent };
     const done = await operations.reset(request, caller);
     const running = (await operations.list({ project }, caller))
       .filter(({ state }) => state === "running").map(({ spec }) => spec.service);
@@ -312,5 +341,21 @@ export async function reset(
     if (resting) console.log(`Deleted the data of ${describe(resting)}.`);
     if (done.length === 0) console.log("There is no data.");
     if (restarted) target.lastLines.push(...await findMissing(target, target.graph.select([])));
+  });
+}
+
+/** Brings back all that the project's latest command has removed. */
+export async function undo(invocation: Invocation): Promise<number> {
+  const target = { ...openExisting(invocation), needsOwnBuild: true };
+  const { name: project, folder, command } = target;
+  if (findUndoable(dirname(folder), project).length === 0) {
+    throw new Error(`There is nothing to undo in the project ${project}`);
+  }
+
+  const storages = await storagesOf(target);
+  return await withHost(target, "change", async (operations, caller) => {
+    const request = { project, storages, checkout: checkoutOf(target), command };
+    const restored = await operations.undo(request, caller);
+    if (restored.length > 0) console.log(describeRestored(restored));
   });
 }

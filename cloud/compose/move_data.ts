@@ -8,8 +8,10 @@ import { plainName } from "../compose_file/project.ts";
 import { DataStore } from "../host/data_store.ts";
 import { noteOrigin, projectsIn } from "../host/project_index.ts";
 import { readRecords, writeRecords } from "../host/records.ts";
+import { binOf } from "../stack/bin.ts";
+import { listKept, renameProjectIn } from "../stack/kept_data.ts";
 import { moveTree, removeTree, syncTree } from "../stack/move_tree.ts";
-import { listSetAside, SHARED_FOLDER } from "../stack/set_aside.ts";
+import { asideOf, SHARED_FOLDER } from "../stack/set_aside.ts";
 import { findRunning, FolderLock } from "../stack/running.ts";
 import { LOCK_FILE, PROJECTS_FOLDER } from "../stack/stack_folder.ts";
 import { userProjectsFolder } from "../stack/user_folder.ts";
@@ -42,19 +44,26 @@ function listMoves(store: DataStore, name: string, newName: string): Move[] {
   });
 
   const volumes = store.listVolumes().filter(({ project }) => project === undefined);
-  const shared = [...volumes, ...listSetAside(store.root)].map(({ folder: from }): Move => ({
+  const moveAsItIs = (from: string): Move => ({
     from,
     to: join(root, relative(store.root, from)),
     remedy:
       "Both have one name, so leave this checkout's data where it is: it goes on working there",
-  }));
+  });
+  const shared = volumes.map(({ folder }) => moveAsItIs(folder));
+  const kept = [asideOf(store.root), binOf(store.root)].flatMap((shelf) =>
+    listKept(shelf).map(({ folder }): Move => ({
+      ...moveAsItIs(folder),
+      adapt: (copy) => renameProjectIn(copy, shelf, name, newName),
+    }))
+  );
   const binds = store.binds.list().map(({ folder: from }): Move => ({
     from,
     to: join(root, SHARED_FOLDER, "binds", crypto.randomUUID()),
     remedy: "Try again",
     adapt: (copy) => store.binds.describeForMove(from, copy),
   }));
-  return [...projects, ...shared, ...binds];
+  return [...projects, ...shared, ...kept, ...binds];
 }
 
 /** Copies all before any takes its place, so that a full disk changes nothing. */
@@ -117,7 +126,7 @@ export async function moveData(invocation: Invocation, asName?: string): Promise
   noteOrigin(join(userProjectsFolder(), newName), project.paths);
   // Names that begin with a dot are not projects, so the next command looks in the user's folder.
   const kept = mkdtempSync(join(store, ".moved-"));
-  for (const entry of readdirSync(store).filter((entry) => !/^(?:\.|_data$)/.test(entry))) {
+  for (const entry of readdirSync(store).filter((entry) => !/^(?:\.(?!bin$)|_data$)/.test(entry))) {
     renameSync(join(store, entry), join(kept, entry));
   }
   const names = folders.map((folder) => basename(folder)).join(", ");

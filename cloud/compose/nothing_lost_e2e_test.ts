@@ -1,367 +1,361 @@
-/** Random commands and changes to folders, in two unrelated projects of one name, beside a model of their rows. */
-import { assertEquals } from "@std/assert";
-import { cpSync, mkdirSync, readdirSync, renameSync, rmSync } from "node:fs";
-import { join } from "node:path";
+/**
+ * Random commands, edits to Compose files, moved and restored folders, and kills, in two unrelated checkouts of one name. The
+ * model is only the set of rows that were written. It knows nothing of what a command may delete: each row must be
+ * live, or come back by `undo` or `volume restore`.
+ */
+import { assert, assertEquals, assertMatch } from "@std/assert";
+import { cpSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { Random } from "../../_internal/random.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
+import { RedisClient } from "../../cache/redis_client/mod.ts";
 import { PostgresConnection } from "../../orm/postgres/mod.ts";
+import type { Outcome } from "./_test_commands.ts";
 import { TestMachine } from "./_test_machine.ts";
 
-const SEEDS = IS_SOAK ? 200 : 2;
-const STEPS = 40;
-const VOLUME = "volume";
-const CONTAINER = "container";
-const FOLDERS = ["pgdata", "pgdata.main", "pgdata.feature"];
+const SEEDS = IS_SOAK ? 500 : 4;
+const STEPS = 24;
+/** PostgreSQL costs several times as much to start as Redis, so only every so many seeds have it. */
+const POSTGRES_EVERY = 4;
+const MAX_RESTORES = 200;
 
-type User = "x" | "y";
+const CHECKOUTS = ["x/app", "y/app"];
+const PROJECTS = ["app", "other"];
+const FOLDER = "state";
+const MOUNTS = ["none", "none", "anonymous", "tmpfs", "data", "data", "shared", `./${FOLDER}`];
+const REDIS_IMAGES = ["redis:7", "redis:7.2"];
+const POSTGRES_IMAGES = ["postgres:16", "postgres:17"];
+/** `SERVICE` and `PROJECT` stand for those of the file. */
+const REMOVALS = [
+  ...["down", "down -v", "down -v --yes", "down SERVICE", "down --remove-orphans"],
+  ...["compose down -v --yes", "compose rm -fsv", "reset --yes", "reset SERVICE --yes"],
+  ...["up -d -V", "up -d --force-recreate", "up -d --remove-orphans", "fork --delete copy"],
+];
+const OTHER_COMMANDS = [
+  ...["compose stop", "compose kill", "compose start", "restart", "up -d", "undo", "undo"],
+  ...["docker rm -f PROJECT-SERVICE-1", "docker system prune -f", "docker volume prune -af"],
+  ...["docker volume rm PROJECT_data", "volume rm PROJECT_data", "volume copy shared PROJECT_data"],
+];
+const SNAPSHOT_COMMANDS = ["save seed --replace", "save seed", "restore seed", "delete seed"];
+/** The reasons for which a random command may fail. */
+const REFUSALS = new RegExp(
+  [
+    ...["add --yes", "uses it", "is in use", "stop it first", "runs on the data", "nothing to"],
+    ...["There is no ", "no such", "has no ", "exists\\.", "has this name", "none runs"],
+    ...["no server of its own", "Choose a PostgreSQL", "is not set aside", "has other data"],
+    ...["no service selected", "Two volumes are named"],
+  ].join("|"),
+  "i",
+);
 
-/** The volume, the container's own data, or a mounted folder. */
-interface Place {
-  /** Missing if it has no database. */
-  rows: number[] | undefined;
-  users: User[];
+/** A checkout, and what its files say. */
+interface Setting {
+  readonly checkout: string;
+  /** The `name` in the file. */
+  readonly name: string | undefined;
+  readonly service: string;
+  readonly image: string;
+  readonly mount: string;
+  /** The mount that `compose.override.yaml` lays over the other. */
+  readonly override: string | undefined;
+  readonly hasProfile: boolean;
 }
 
-/** Data that is set aside: a whole place, or the database in it. */
-interface Aside {
-  readonly from: string;
-  readonly place: Place;
-  readonly isWhole: boolean;
+function isPostgres({ image }: Setting): boolean {
+  return POSTGRES_IMAGES.includes(image);
 }
 
-/** Says where each row is. The places of mounted folders are named by their paths. */
-class Model {
-  readonly places = new Map<string, Place>();
-  readonly snapshots = new Map<string, number[]>();
-  readonly asides = new Map<string, Aside>();
-  /** Set aside by the latest step, and not yet known by name. */
-  readonly unnamed: Aside[] = [];
-  /** The rows that were in something whose deletion its user has asked for. */
-  readonly given = new Set<number>();
-  /** The place that the container has its data in, if there is a container. */
-  mounted: string | undefined;
-  isRunning = false;
-  rowCount = 0;
-
-  hasStrangers(name: string, user: User): boolean {
-    return this.places.get(name)?.users.some((other) => other !== user) ?? false;
-  }
-
-  delete(name: string): void {
-    for (const row of this.places.get(name)?.rows ?? []) this.given.add(row);
-    this.places.delete(name);
-  }
-
-  setAside(name: string, isWhole: boolean): void {
-    const place = this.places.get(name);
-    if (place === undefined || !isWhole && place.rows === undefined) return;
-    this.unnamed.push({ from: name, place: structuredClone(place), isWhole });
-    if (isWhole) this.places.delete(name);
-    else place.rows = undefined;
-  }
-
-  /** Nobody is asked about the data of a container. */
-  removeContainerData(user: User): void {
-    if (this.hasStrangers(CONTAINER, user)) this.setAside(CONTAINER, true);
-    else this.delete(CONTAINER);
-  }
-
-  placeAt(name: string): Place {
-    if (!this.places.has(name)) this.places.set(name, { rows: undefined, users: [] });
-    return this.places.get(name)!;
-  }
-
-  movePlace(from: string, to: string): void {
-    if (this.places.has(from)) this.places.set(to, this.places.get(from)!);
-    this.places.delete(from);
-  }
-
-  /** Returns the rows that are nowhere, though nobody has asked for that. */
-  lostRows(): number[] {
-    const kept = new Set([
-      ...[...this.places.values()].flatMap(({ rows = [] }) => rows),
-      ...[...this.asides.values()].flatMap(({ place: { rows = [] } }) => rows),
-      ...[...this.snapshots.values()].flat(),
-      ...this.given,
-    ]);
-    return Array.from({ length: this.rowCount }, (_, row) => row).filter((row) => !kept.has(row));
-  }
+function mountsOf(setting: Setting, mount: string): unknown[] {
+  const target = isPostgres(setting) ? "/var/lib/postgresql/data" : "/data";
+  if (mount === "none") return [];
+  if (mount === "tmpfs") return [{ type: "tmpfs", target }];
+  return [mount === "anonymous" ? target : `${mount}:${target}`];
 }
 
-/** Does each step on the machine and in the model. */
+function fileOf(setting: Setting): string {
+  const { name, service, image, mount, hasProfile } = setting;
+  const server = isPostgres(setting)
+    ? { environment: ["POSTGRES_HOST_AUTH_METHOD=trust"], ports: ["5432"] }
+    : { command: "--appendonly yes --appendfsync always", ports: ["6379"] };
+  const profiles = hasProfile ? ["dev"] : [];
+  return JSON.stringify({
+    name,
+    services: { [service]: { image, ...server, volumes: mountsOf(setting, mount), profiles } },
+    volumes: { data: {}, shared: { name: "shared" } },
+  });
+}
+
+/** Adds a row to a server if one is given, and returns all of its rows. */
+async function rowsAt(url: string, added?: number): Promise<number[]> {
+  if (url.startsWith("redis")) {
+    await using client = await RedisClient.connect(url);
+    if (added !== undefined) await client.sadd("kept", `${added}`);
+    return [...await client.smembers("kept")].map(Number);
+  }
+  await using connection = await PostgresConnection.connect(url);
+  await connection.query("CREATE TABLE IF NOT EXISTS kept (id int)");
+  if (added !== undefined) await connection.query(`INSERT INTO kept VALUES (${added})`);
+  return (await connection.query("TABLE kept")).rows.flatMap(Object.values);
+}
+
 class Day {
   readonly history: string[] = [];
   readonly #machine: TestMachine;
   readonly #random: Random;
-  readonly #model = new Model();
-  /** The folder of each user's checkout, and the place that its file mounts. */
-  readonly #checkouts = { x: "x/app", y: "y/app" };
-  readonly #mounts = { x: VOLUME, y: VOLUME };
-  #url = "";
-  #moves = 0;
+  readonly #images: readonly string[];
+  readonly #settings = new Map<string, Setting>();
+  /** The folder that each checkout is in now. */
+  readonly #folders = new Map(CHECKOUTS.map((checkout) => [checkout, checkout]));
+  /** The model: each row, with the setting under which it was written. */
+  readonly #rows = new Map<number, Setting>();
+  /** The user's copies of mounted folders, each with its checkout. */
+  readonly #backups: { path: string; checkout: string }[] = [];
 
-  constructor(machine: TestMachine, random: Random) {
+  constructor(machine: TestMachine, seed: number) {
     this.#machine = machine;
-    this.#random = random;
-    for (const user of ["x", "y"] as const) this.#mount(user, VOLUME);
+    this.#random = new Random(seed);
+    const hasPostgres = seed % POSTGRES_EVERY === 0;
+    this.#images = hasPostgres ? [...POSTGRES_IMAGES, REDIS_IMAGES[0]!] : REDIS_IMAGES;
+    for (const checkout of CHECKOUTS) {
+      const [image, mount] = [this.#images[0]!, this.#random.pick(MOUNTS)];
+      const plain = { name: undefined, override: undefined, hasProfile: false };
+      this.#write({ checkout, service: "db", image, mount, ...plain });
+    }
   }
 
   async step(): Promise<void> {
     const random = this.#random;
-    const user = random.pick(["x", "y"] as const);
-    const work = () => this.#work(user);
-    const steps = [
-      ...[work, work, work, work, work],
-      () => this.#down(user),
-      () => this.#downWithVolumes(user, random.chance(0.4)),
-      () => this.#reset(user, random.chance(0.7)),
-      () => this.#prune(user),
-      () => this.#saveSnapshot(user),
-      () => this.#restoreSnapshot(user),
-      () => this.#restoreSnapshot(user),
-      () => this.#changeFolders(user),
-      () => this.#changeFolders(user),
-      () => this.#moveCheckout(user),
-      () => this.#restoreAside(user),
-    ];
-    await random.pick(steps)();
-    await this.#nameAsides();
-    assertEquals(this.#model.lostRows(), []);
+    const setting = this.#settings.get(random.pick([CHECKOUTS[0]!, ...CHECKOUTS]))!;
+    const work = () => this.#work(setting);
+    const edit = () => this.#edit(setting);
+    const command = () => this.#try(setting, random.pick([...REMOVALS, ...OTHER_COMMANDS]));
+    await random.pick([
+      ...[work, work, work, work, edit, edit, edit, command, command, command],
+      () => this.#removeAndUndo(setting),
+      () => this.#workInFork(setting),
+      () => this.#useSnapshots(setting),
+      () => this.#useKeptData(setting),
+      () => this.#restoreFolder(setting),
+      () => this.#moveCheckout(setting),
+      () => this.#kill(setting),
+    ])();
   }
 
-  /** Opens all data that the model knows of, and compares its rows. */
-  async checkAll(): Promise<void> {
-    const model = this.#model;
-    for (const name of [...model.places.keys()]) await this.#up("x", name);
-    for (const name of [...model.asides.keys()]) {
-      const { from } = model.asides.get(name)!;
-      await this.#restoreAside("x", name);
-      await this.#nameAsides();
-      await this.#up("x", from);
+  /** Looks for each row as a user would: where it was written, in the backups, and in all that `volume ls` shows. */
+  async findAllRows(): Promise<void> {
+    this.history.push("-- looking for the rows");
+    const missing = new Map(this.#rows);
+    await this.#search(missing);
+
+    const tried = new Set<string>();
+    for (let count = 0; missing.size > 0 && count < MAX_RESTORES; count++) {
+      const name = (await this.#keptNames())
+        .find((name) => !tried.has(name) && !name.includes("before-restore"));
+      if (name === undefined) break;
+
+      await this.#machine.stopAll();
+      const { stderr } = await this.#run(".", `volume restore ${name}`, /^$/);
+      // What that has replaced has been searched.
+      for (const [, replaced] of stderr.matchAll(/volume restore (\S+)"/g)) tried.add(replaced!);
+      await this.#search(missing);
     }
 
-    // Each restore renames `before-restore`, so that comes first.
-    const names = [...model.snapshots.keys()].sort();
-    if (names.length > 0) await this.#up("x", VOLUME);
-    for (const name of names) await this.#restoreSnapshot("x", name);
-  }
-
-  async #run(user: User, line: string, expectedCode = 0): Promise<string> {
-    this.history.push(`${user}: ${line}`);
-    const { code, stdout, stderr } = await this.#machine.run(this.#checkouts[user], line);
-    assertEquals(code, expectedCode, stderr);
-    return stdout;
-  }
-
-  async #query(text: string): Promise<number[]> {
-    await using connection = await PostgresConnection.connect(this.#url);
-    await connection.query("CREATE TABLE IF NOT EXISTS kept (id int)");
-    return (await connection.query(text)).rows.flatMap(Object.values);
-  }
-
-  async #checkRows(): Promise<void> {
-    const { rows } = this.#model.placeAt(this.#model.mounted!);
-    assertEquals(await this.#query("SELECT id FROM kept ORDER BY id"), rows);
-  }
-
-  async #nameAsides(): Promise<void> {
-    const { asides, unnamed, snapshots } = this.#model;
-    const all = await this.#machine.setAside();
-    const replaced = all.filter((name) => name.includes("before-restore"));
-    const fresh = all.filter((name) => !asides.has(name) && !replaced.includes(name));
-    assertEquals(fresh.length, unnamed.length, `set aside: ${fresh}`);
-    for (const name of fresh) asides.set(name, unnamed.pop()!);
-
-    const expected = [...snapshots.keys()].filter((name) => name.startsWith("before-restore"));
-    assertEquals(replaced.sort(), expected.map((name) => `app-db-${name}`).sort());
-  }
-
-  #mount(user: User, place: string): void {
-    const source = place === VOLUME ? "data" : place;
-    const db = {
-      image: "postgres:16",
-      environment: ["POSTGRES_HOST_AUTH_METHOD=trust"],
-      ports: ["5432"],
-      volumes: place === CONTAINER ? [] : [`${source}:/var/lib/postgresql/data`],
-    };
-    const file = JSON.stringify({ services: { db }, volumes: { data: {} } });
-    this.#machine.write(join(this.#checkouts[user], "compose.yaml"), file);
-    this.#mounts[user] = place;
-  }
-
-  #folderOf(user: User, name: string): string {
-    return this.#machine.at(join(this.#checkouts[user], name));
-  }
-
-  async #up(user: User, name: string, renews = false): Promise<void> {
-    const model = this.#model;
-    this.#mount(user, name);
-    this.history.push(`${user}: up${renews ? " -V" : ""} on ${name}`);
-    this.#url = await this.#machine.up(this.#checkouts[user], renews ? "-V" : "");
-
-    if (renews && model.mounted !== undefined) model.removeContainerData(user);
-    const place = model.placeAt(name);
-    place.rows ??= [];
-    if (name === VOLUME || name === CONTAINER) place.users.push(user);
-    model.mounted = name;
-    model.isRunning = true;
-    await this.#checkRows();
-  }
-
-  async #work(user: User): Promise<void> {
-    const folder = this.#folderOf(user, FOLDERS[0]!);
-    const name = this.#random.pick([VOLUME, VOLUME, CONTAINER, folder, folder]);
-    await this.#up(user, name, this.#random.chance(0.15));
-
-    const row = this.#model.rowCount++;
-    await this.#query(`INSERT INTO kept VALUES (${row})`);
-    this.#model.placeAt(name).rows!.push(row);
-  }
-
-  #removeContainer(user: User): void {
-    this.#model.removeContainerData(user);
-    this.#model.mounted = undefined;
-    this.#model.isRunning = false;
-  }
-
-  async #down(user: User): Promise<void> {
-    await this.#run(user, "down");
-    this.#removeContainer(user);
-  }
-
-  async #stop(user: User): Promise<void> {
-    await this.#run(user, "compose stop");
-    this.#model.isRunning = false;
-  }
-
-  async #downWithVolumes(user: User, isConfirmed: boolean): Promise<void> {
-    const isNamed = this.#mounts[user] === VOLUME;
-    const isRefused = isNamed && this.#model.hasStrangers(VOLUME, user) && !isConfirmed;
-    await this.#run(user, isConfirmed ? "down -v --yes" : "down -v", isRefused ? 2 : 0);
-    if (isRefused) return;
-
-    this.#removeContainer(user);
-    if (isNamed) this.#model.delete(VOLUME);
-  }
-
-  async #reset(user: User, isConfirmed: boolean): Promise<void> {
-    const model = this.#model;
-    await this.#run(user, isConfirmed ? "reset --yes" : "reset", isConfirmed ? 0 : 2);
-    if (!isConfirmed) return;
-
-    // The question was about the data that the user's own file names.
-    const name = model.isRunning ? model.mounted! : this.#mounts[user];
-    if (name !== this.#mounts[user]) model.setAside(name, false);
-    const place = model.places.get(name);
-    for (const row of place?.rows ?? []) model.given.add(row);
-    if (place !== undefined) place.rows = model.isRunning ? [] : undefined;
-    if (model.isRunning) await this.#up(user, name);
-  }
-
-  async #prune(user: User): Promise<void> {
-    const model = this.#model;
-    if (this.#random.chance(0.5)) {
-      await this.#run(user, "docker volume prune -af");
-      if (model.mounted !== VOLUME) model.delete(VOLUME);
-      return;
+    for (const { path, checkout } of missing.size > 0 ? this.#backups : []) {
+      await this.#copyBack(path, checkout);
+      await this.#search(missing);
     }
-
-    await this.#stop(user);
-    await this.#run(user, "docker system prune -f");
-    if (model.mounted !== undefined) model.delete(CONTAINER);
-    model.mounted = undefined;
+    assertEquals([...missing.keys()], [], "these rows are lost");
   }
 
-  async #saveSnapshot(user: User): Promise<void> {
-    const { isRunning, snapshots, mounted, given } = this.#model;
-    if (!isRunning) return;
-    const name = this.#random.pick(["main", "feature"]);
-    await this.#run(user, `snapshot save ${name} --replace`);
-    for (const row of snapshots.get(name) ?? []) given.add(row);
-    snapshots.set(name, [...this.#model.placeAt(mounted!).rows!]);
-  }
+  async #search(missing: Map<number, Setting>): Promise<void> {
+    for (const setting of new Set(missing.values())) {
+      if (![...missing.values()].includes(setting)) continue;
+      await this.#machine.stopAll();
+      this.#write(setting);
+      const urls = await this.#up(setting);
+      assert(urls !== undefined, "nothing else runs, so it starts");
+      const cross = async (url: string) =>
+        (await rowsAt(url)).forEach((row) => missing.delete(row));
+      for (const url of urls.values()) await cross(url);
+      if (!isPostgres(setting) || ![...missing.values()].includes(setting)) continue;
 
-  async #restoreSnapshot(user: User, wanted?: string): Promise<void> {
-    const { isRunning, snapshots, mounted } = this.#model;
-    if (!isRunning || snapshots.size === 0) return;
-    const name = wanted ?? this.#random.pick([...snapshots.keys()]);
-    const isAside = name.startsWith("before-restore") && this.#random.chance(0.5);
-    await this.#run(user, isAside ? `volume restore app-db-${name}` : `snapshot restore ${name}`);
-
-    const place = this.#model.placeAt(mounted!);
-    const restored = [...snapshots.get(name)!];
-    const count = [...snapshots.keys()].filter((name) => name.startsWith("before-restore")).length;
-    if (count > 0) snapshots.set(`before-restore-${count}`, snapshots.get("before-restore")!);
-    snapshots.set("before-restore", place.rows!);
-    place.rows = restored;
-    await this.#checkRows();
-  }
-
-  async #restoreAside(user: User, wanted?: string): Promise<void> {
-    const model = this.#model;
-    if (model.asides.size === 0) return;
-    const name = wanted ?? this.#random.pick([...model.asides.keys()]);
-    await this.#stop(user);
-    await this.#run(user, `volume restore ${name}`);
-
-    const { from, place, isWhole } = model.asides.get(name)!;
-    model.asides.delete(name);
-    model.setAside(from, isWhole);
-    const users = [...model.places.get(from)?.users ?? [], ...place.users];
-    model.places.set(from, { rows: place.rows, users });
-  }
-
-  async #changeFolders(user: User): Promise<void> {
-    const [model, random] = [this.#model, this.#random];
-    await (random.chance(0.5) ? this.#stop(user) : this.#down(user));
-    const mounted = this.#folderOf(user, FOLDERS[0]!);
-    const other = this.#folderOf(random.pick(["x", "y"] as const), random.pick(FOLDERS.slice(1)));
-    const [from, to] = random.shuffled([mounted, other]) as [string, string];
-    for (const folder of [from, to]) mkdirSync(folder, { recursive: true });
-
-    const change = random.pick(["swap", "swap", "rename", "rename", "copy", "empty"]);
-    this.history.push(`${change} ${from} ${to}`);
-    if (change === "swap") {
-      for (const [a, b] of [[from, `${to}.old`], [to, from], [`${to}.old`, to]] as const) {
-        renameSync(a, b);
-        model.movePlace(a, b);
+      // Each restore renames `before-restore`, which sorts first.
+      const { stdout } = await this.#try(setting, "snapshot list --json --service SERVICE");
+      for (const name of JSON.parse(stdout).map(({ name }: { name: string }) => name).sort()) {
+        await this.#try(setting, `snapshot restore ${name} --service SERVICE`);
+        await cross(urls.get(setting.service)!);
       }
-      return;
-    }
-
-    for (const name of readdirSync(to)) rmSync(join(to, name), { recursive: true });
-    model.delete(to);
-    if (change === "copy") {
-      cpSync(from, to, { recursive: true });
-      if (model.places.has(from)) model.places.set(to, structuredClone(model.places.get(from)!));
-    } else if (change === "rename") {
-      rmSync(to, { recursive: true });
-      renameSync(from, to);
-      model.movePlace(from, to);
     }
   }
 
-  async #moveCheckout(user: User): Promise<void> {
-    await this.#stop(user);
-    const before = this.#folderOf(user, "");
-    mkdirSync(this.#machine.at(`${user}${++this.#moves}`));
-    this.#checkouts[user] = `${user}${this.#moves}/app`;
-    const after = this.#folderOf(user, "");
-    this.history.push(`move ${before} ${after}`);
+  #write(setting: Setting): void {
+    const { checkout, service, override } = setting;
+    this.#settings.set(checkout, setting);
+    this.history.push(`write ${JSON.stringify(setting)}`);
+    this.#machine.write(join(this.#folders.get(checkout)!, "compose.yaml"), fileOf(setting));
 
-    renameSync(before, after);
-    for (const name of FOLDERS) this.#model.movePlace(join(before, name), join(after, name));
-    this.#mount(user, this.#mounts[user].replace(before, after));
+    const path = join(this.#folders.get(checkout)!, "compose.override.yaml");
+    if (override === undefined) return rmSync(this.#machine.at(path), { force: true });
+    const services = { [service]: { volumes: mountsOf(setting, override) } };
+    this.#machine.write(path, JSON.stringify({ services }));
+  }
+
+  async #run(checkout: string, line: string, refusals = REFUSALS): Promise<Outcome> {
+    this.history.push(`${checkout}: ${line}`);
+    const outcome = await this.#machine.run(this.#folders.get(checkout) ?? checkout, line);
+    if (outcome.code !== 0) assertMatch(outcome.stderr, refusals);
+    return outcome;
+  }
+
+  #try({ checkout, name = "app", service }: Setting, line: string): Promise<Outcome> {
+    return this.#run(checkout, line.replace("SERVICE", service).replace("PROJECT", name));
+  }
+
+  /** Returns the URL of each server and fork, unless it cannot start. */
+  async #up(setting: Setting): Promise<Map<string, string> | undefined> {
+    const { code, stdout } = await this.#try(setting, "up -d --profile dev");
+    const rows = stdout.matchAll(/^(\S+) .* ((?:postgres|redis)\S*:\/\/\S+)$/gm);
+    return code === 0 ? new Map(rows.map(([, name, url]) => [name!, url!])) : undefined;
+  }
+
+  async #keptNames(): Promise<string[]> {
+    return [...await this.#machine.binned(), ...await this.#machine.setAside()];
+  }
+
+  async #addRow(url: string, setting: Setting): Promise<void> {
+    const row = this.#rows.size;
+    this.history.push(`row ${row}`);
+    await rowsAt(url, row);
+    this.#rows.set(row, setting);
+  }
+
+  async #work(setting: Setting): Promise<void> {
+    const url = (await this.#up(setting))?.get(setting.service);
+    const isTmpfs = (setting.override ?? setting.mount) === "tmpfs";
+    if (url !== undefined && !isTmpfs) await this.#addRow(url, setting);
+  }
+
+  async #workInFork(setting: Setting): Promise<void> {
+    if (await this.#up(setting) === undefined) return;
+    const { code, stdout } = await this.#try(setting, "fork SERVICE copy");
+    if (code === 0) await this.#addRow(stdout, setting);
+  }
+
+  async #edit(setting: Setting): Promise<void> {
+    const random = this.#random;
+    const edited = {
+      ...setting,
+      ...random.pick<Partial<Setting>>([
+        { mount: random.pick(MOUNTS) },
+        { mount: random.pick(MOUNTS) },
+        { override: setting.override ? undefined : random.pick(["tmpfs", "tmpfs", "data"]) },
+        { name: random.pick([undefined, ...PROJECTS]) },
+        { service: random.pick(["db", "store"]) },
+        { image: random.pick(this.#images) },
+        { hasProfile: !setting.hasProfile },
+      ]),
+    };
+    this.#write(edited);
+    if (random.chance(0.7)) await this.#work(edited);
+  }
+
+  /** If a command takes rows from the running servers, `undo` brings them back, and a second one takes them again. */
+  async #removeAndUndo(setting: Setting): Promise<void> {
+    const visible = async (): Promise<number[] | undefined> => {
+      const urls = await this.#up(setting);
+      const rows = urls && await Promise.all(urls.values().map((url) => rowsAt(url)));
+      return rows && [...new Set(rows.flat())].sort();
+    };
+    const before = await visible();
+    if (before === undefined) return;
+    const { stderr } = await this.#try(setting, this.#random.pick(REMOVALS));
+    // An orphan or a fork that was only stopped has its rows, though `up` does not start it.
+    const after = await visible();
+    if (!/Moved to the bin|Set aside/.test(stderr) || after === undefined) return;
+
+    await this.#run(setting.checkout, "undo", /^$/);
+    const restored = await visible();
+    const isOwn = (row: number) => this.#rows.get(row) === setting;
+    assertEquals(before.filter((row) => isOwn(row) && !restored!.includes(row)), []);
+    if (this.#random.chance(0.5)) return;
+    await this.#run(setting.checkout, "undo", /^$/);
+    assertEquals(await visible(), after);
+  }
+
+  async #useSnapshots(setting: Setting): Promise<void> {
+    for (let count = 0; isPostgres(setting) && count < 2; count++) {
+      await this.#work(setting);
+      await this.#try(
+        setting,
+        `snapshot ${this.#random.pick(SNAPSHOT_COMMANDS)} --service SERVICE`,
+      );
+    }
+  }
+
+  async #useKeptData(setting: Setting): Promise<void> {
+    // The names have times in them, so their order must not matter to the seed.
+    const [isBinned, share] = [this.#random.chance(0.7), this.#random.fraction()];
+    const names = await (isBinned ? this.#machine.binned() : this.#machine.setAside());
+    const name = names[Math.floor(share * names.length)];
+    if (name === undefined) return;
+
+    await this.#try(setting, "compose stop");
+    const isRemoved = !isBinned && this.#random.chance(0.5);
+    await this.#try(setting, `volume ${isRemoved ? "rm" : "restore"} ${name}`);
+  }
+
+  /** Copies a backup into the mounted folder itself, as `tar x` does. */
+  async #copyBack(path: string, checkout: string): Promise<void> {
+    await this.#machine.stopAll();
+    this.history.push(`copy ${path} into ${checkout}`);
+    const folder = this.#machine.at(join(this.#folders.get(checkout)!, FOLDER));
+    mkdirSync(folder, { recursive: true });
+    for (const name of readdirSync(folder)) rmSync(join(folder, name), { recursive: true });
+    cpSync(path, folder, { recursive: true });
+  }
+
+  /** Moves the mounted folder away, or backs it up and then restores any backup of it in place. */
+  async #restoreFolder({ checkout }: Setting): Promise<void> {
+    const folder = this.#machine.at(join(this.#folders.get(checkout)!, FOLDER));
+    if (!existsSync(folder)) return;
+    await this.#machine.stopAll();
+    const path = this.#machine.at(`backup-${this.#backups.length}`);
+    this.#backups.push({ path, checkout });
+    if (this.#random.chance(0.3)) {
+      this.history.push(`move the folder of ${checkout} to ${path}`);
+      return renameSync(folder, path);
+    }
+    cpSync(folder, path, { recursive: true });
+
+    const own = this.#backups.filter((backup) => backup.checkout === checkout);
+    await this.#copyBack(this.#random.pick(own).path, checkout);
+  }
+
+  async #moveCheckout({ checkout }: Setting): Promise<void> {
+    await this.#machine.stopAll();
+    const [from, to] = [this.#folders.get(checkout)!, `moved-${this.history.length}/app`];
+    this.history.push(`move ${checkout} to ${to}`);
+    mkdirSync(dirname(this.#machine.at(to)));
+    renameSync(this.#machine.at(from), this.#machine.at(to));
+    this.#folders.set(checkout, to);
+  }
+
+  async #kill(setting: Setting): Promise<void> {
+    const line = this.#random.pick([...REMOVALS, "undo", "fork SERVICE copy", "compose ps"]);
+    const changes = this.#random.pick([0, 1, 2, 3]);
+    const folders = CHECKOUTS.map((checkout) => join(this.#folders.get(checkout)!, FOLDER));
+    await this.#machine.kill(folders, { changes, run: () => this.#try(setting, line) });
+    this.history.push(`killed after ${changes} changes`);
   }
 }
 
 for (let seed = 1; seed <= SEEDS; seed++) {
-  Deno.test(`no row ends nowhere without a confirmed deletion, seed ${seed}`, async () => {
-    await using machine = await TestMachine.start(["app"]);
-    const day = new Day(machine, new Random(seed));
+  Deno.test(`each row is live, or comes back by \`undo\` or \`volume restore\`, seed ${seed}`, async () => {
+    await using machine = await TestMachine.start(PROJECTS);
+    const day = new Day(machine, seed);
     try {
       for (let count = 0; count < STEPS; count++) await day.step();
-      await day.checkAll();
+      await day.findAllRows();
     } catch (cause) {
       throw new Error(`seed ${seed}, after:\n${day.history.join("\n")}`, { cause });
     }

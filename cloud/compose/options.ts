@@ -27,6 +27,10 @@ export const TIMEOUT_OPTION = {
   "-t, --timeout <seconds>": "The time that a server gets to stop. [default: 5]",
 } as const;
 
+export const PURGE_OPTION = {
+  "--purge": "Delete the data for good, and do not move it to the bin.",
+} as const;
+
 /** Those without help are about images or about Compose's own output, and change nothing here. */
 export const UP_OPTIONS = {
   "-d, --detach": "Run in the background, and return when all services are ready.",
@@ -36,6 +40,7 @@ export const UP_OPTIONS = {
   "--always-recreate-deps": "Do that also for the services that the named ones depend on.",
   "--no-recreate": "Leave services as they are even if they have changed.",
   "-V, --renew-anon-volumes": "A recreated service starts without the data that is in no volume.",
+  ...PURGE_OPTION,
   "--no-start": "Only create the services.",
   "--remove-orphans": "Remove the services that the file no longer has.",
   "--abort-on-container-exit": "Stop all services when one ends.",
@@ -63,6 +68,7 @@ export const UP_OPTIONS = {
 export const DOWN_OPTIONS = {
   "-v, --volumes": "Delete the data of their volumes too.",
   "-y, --yes": "Do not ask before deleting volumes that an unrelated project has used.",
+  ...PURGE_OPTION,
   "--remove-orphans": "Also remove the services that the file no longer has.",
   ...TIMEOUT_OPTION,
   "--rmi <type>": null,

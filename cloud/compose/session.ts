@@ -1,8 +1,11 @@
 /** Finds or starts the host of a project for the time of one command. */
 import { existsSync } from "node:fs";
-import { join, relative } from "node:path";
+import { dirname, join, relative } from "node:path";
 import process from "node:process";
+import { askYesNo } from "../../_internal/cli/ask_yes_no.ts";
+import { UsageError } from "../../_internal/cli/command_line.ts";
 import { commandLine } from "../../_internal/cli/command_name.ts";
+import { messageOf } from "../../_internal/message_of.ts";
 import { withStopSignal } from "../../_internal/platform.ts";
 import { ComposeError } from "../compose_file/compose_error.ts";
 import { projectOf } from "../compose_file/project.ts";
@@ -24,8 +27,11 @@ import type {
 import { readOrigin } from "../host/project_index.ts";
 import type { ServeEngine } from "../host/project_stack.ts";
 import { readRecords, tryReadRecords } from "../host/records.ts";
+import { watchBin } from "../stack/bin.ts";
+import { type Command, newCommand, NO_ROOM } from "../stack/deletion_gate.ts";
 import { type Behaviour, type BehaviourFlags, readBehaviour } from "./compose_variables.ts";
 import {
+  commandFor,
   findOtherProject,
   findProjectFolder,
   nameOf,
@@ -50,6 +56,8 @@ export interface Invocation {
   readonly isShort: boolean;
   /** Whether it only tells what it would do. */
   readonly isDryRun?: boolean;
+  /** Whether the data that it removes skips the bin. */
+  readonly hasPurgeFlag?: boolean;
   readonly flags?: BehaviourFlags;
 }
 
@@ -61,12 +69,16 @@ export interface Target extends Invocation, Placement {
   readonly treatAs: TreatAs;
   /** The project's name, with only the characters that Compose keeps. */
   readonly name: string;
+  /** Marks the data that the command removes. */
+  readonly command: Command;
   /** Where its containers have their data, if its files are gone. */
   readonly storages?: Storages;
   /** The named volumes of its containers by their services, if its files are gone. */
   readonly volumes?: Readonly<Record<string, readonly VolumeMount[]>>;
   /** Present if the command is an `up`, which creates containers and may be their host. */
   readonly up?: { readonly serveEngine: ServeEngine };
+  /** Whether the hosts of other builds lack its operation. */
+  readonly needsOwnBuild?: boolean;
   /** Collects the sentences about what set-ups have left undone, with which the command ends. */
   readonly lastLines: string[];
   /** The host of `run --docker`, if the command runs under that. */
@@ -168,6 +180,7 @@ function targetOf(invocation: Invocation, found: Found, needsFiles: boolean): Ta
     graph,
     behaviour,
     name,
+    command: newCommand(name, invocation.hasPurgeFlag),
     treatAs: readTreatAs(),
     lastLines: [],
   };
@@ -218,26 +231,62 @@ export function interruptible<Result>(
 }
 
 /**
+ * Runs some work. If data does not fit into the bin, it asks whether that may be deleted for good, and runs the
+ * work again.
+ *
+ * @throws {UsageError} If it would ask without a terminal.
+ */
+async function askingForRoom(
+  { command }: Target,
+  work: () => Promise<number | void>,
+): Promise<number | void> {
+  try {
+    return await work();
+  } catch (error) {
+    if ((error as { code?: string }).code !== NO_ROOM) throw error;
+    const problem = messageOf(error);
+    if (!Deno.stdin.isTerminal()) {
+      throw new UsageError(`${problem}. To delete it for good, add --purge.`);
+    }
+    if (!await askYesNo(`${problem}. Delete it for good?`)) return 1;
+  }
+  command.purges = "oversized";
+  return await work();
+}
+
+/** Returns a function that prints what the command has moved to the bin, and has not yet told of. */
+function watchBinOf({ folder, command, options }: Target): () => void {
+  const remedy = commandFor("undo", options);
+  return watchBin(dirname(folder), ({ stamp }) => stamp?.command === command.id, remedy);
+}
+
+/**
  * Runs a command's work on the host of its project, and returns its exit code, which is 0 if the work
- * returns none. An error that is about a service gets its file and line.
+ * returns none. An error that is about a service gets its file and line. Work that goes on after it has
+ * removed data calls `reportBin`.
  */
 export function withHost(
   target: Target,
   need: Need,
-  work: (operations: ProjectOperations, caller: Caller) => Promise<number | void>,
+  work: (
+    operations: ProjectOperations,
+    caller: Caller,
+    reportBin: () => void,
+  ) => Promise<number | void>,
 ): Promise<number> {
   const placed: Work = async (host, signal) => {
     const caller = callerOf(target, signal);
     const operations = target.isDryRun
       ? await (await dryRun()).beginDryRun(target, host, caller)
       : host;
-    const exitCode = await work(operations, caller).catch(
+    const reportBin = need === "look" ? () => {} : watchBinOf(target);
+    const exitCode = await askingForRoom(target, () => work(operations, caller, reportBin)).catch(
       (cause: ServiceFailure) => {
         if (!target.graph.names.includes(cause.service!)) throw cause;
         const place = target.graph.fieldOf(cause.service!).place();
         throw new Error(`${place}: ${cause.message}`, { cause });
       },
-    );
+    ).finally(reportBin);
     printLastLines(target);
     return exitCode ?? 0;
   };

@@ -4,6 +4,7 @@ import { formatTable } from "../../_internal/cli/table.ts";
 import { systemClock } from "../../_internal/time.ts";
 import { HOSTNAME } from "../host/container_spec.ts";
 import type { ContainerView, LogsRequest, ProjectEvent } from "../host/project_operations.ts";
+import { forksAmong } from "./fork_names.ts";
 import { resolvedDocument } from "./resolved.ts";
 import { callerOf, type Invocation, openExisting, openTarget, withHost } from "./session.ts";
 
@@ -101,9 +102,12 @@ export function ps(
   { states, format }: ListOptions,
 ): Promise<number> {
   const target = openExisting(invocation);
-  target.graph.select(named);
+  const forks = forksAmong(target, named);
+  target.graph.select(named.filter((name) => !forks.has(name)));
+  // Scripts take each name or ID for that of a service.
+  const withForks = forks.size > 0 || format === "table";
   return withHost(target, "look", async (operations, caller) => {
-    const views = (await operations.list({ project: target.name }, caller))
+    const views = (await operations.list({ project: target.name, withForks }, caller))
       .filter(({ spec }) => named.length === 0 || named.includes(spec.service!))
       .filter(({ state, status = state }) => states.length === 0 || states.includes(status))
       .sort((a, b) => a.spec.name < b.spec.name ? -1 : 1);

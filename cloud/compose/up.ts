@@ -1,7 +1,7 @@
 /** `up`: gives each wanted service a container that matches the file, and starts it. */
 import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join, posix } from "node:path";
+import { dirname, join, posix } from "node:path";
 import { readNumber, UsageError } from "../../_internal/cli/command_line.ts";
 import type { Given } from "../../_internal/cli/commands.ts";
 import { formatTable } from "../../_internal/cli/table.ts";
@@ -19,9 +19,11 @@ import { storagesOf } from "../host/data_store.ts";
 import { withDiskAdvice } from "../host/disk_advice.ts";
 import { noteOrigin } from "../host/project_index.ts";
 import type { ServeEngine } from "../host/project_stack.ts";
+import { tryExpire } from "../stack/bin.ts";
 import { shellWord } from "../stack/program.ts";
 import { refuseConflicts } from "./_conflicts.ts";
 import { commandFor, wordsFor } from "./folders.ts";
+import { forksAmong } from "./fork_names.ts";
 import { removeOrphans } from "./lifecycle.ts";
 import type { UP_OPTIONS } from "./options.ts";
 import {
@@ -91,6 +93,7 @@ export function plainUp(target: Target, specs: readonly ContainerSpec[]): UpRequ
     project: target.name,
     paths: target.project.paths,
     checkout: checkoutOf(target),
+    command: target.command,
     specs,
     forced: [],
     recreatesFor: target.isShort ? "files" : "keys",
@@ -186,6 +189,22 @@ function describeBind(service: string, storage: Storage): string[] {
   ];
 }
 
+/** Warns of each server whose data is in no volume, though it has a named one that seems meant for it. */
+function describeMissedPaths(specs: readonly ContainerSpec[]): string[] {
+  return specs.flatMap(({ service, server, volumes = [] }) => {
+    if (server?.storage.type !== "anonymous" || server.dataPath === undefined) return [];
+    // One that other services mount too is for sockets, certificates or backups.
+    const ofOthers = specs.filter((other) => other.service !== service).flatMap(storagesOf);
+    const missed = volumes.find(({ storage, isReadOnly }) =>
+      !isReadOnly && !ofOthers.some(({ type, name }) => type === "volume" && name === storage.name)
+    );
+    if (missed === undefined || server.joins !== undefined) return [];
+
+    return `Warning: ${service} mounts the volume ${missed.storage.name} at ${missed.target}, but ` +
+      `keeps its data in ${server.dataPath}. That data is in no volume, so down removes it`;
+  });
+}
+
 /** Names the other checkouts whose data this one gets: a related one once, and an unrelated one each time. */
 async function noteSharing(target: Target, specs: readonly ContainerSpec[]): Promise<void> {
   const { name, folder, project } = target;
@@ -220,7 +239,7 @@ function report(
     if (state !== "running" || spec.server === undefined) return [];
     const address = main?.url ?? `in the cluster of ${spec.server.joins}`;
     return [
-      [spec.service, spec.compose!.reference, address],
+      [spec.service, spec.compose?.reference ?? "(fork)", address],
       ...others.map(({ label, url }) => ["", label, url]),
     ];
   });
@@ -300,20 +319,28 @@ function selectForDevContainer({ project, options }: Target): Parameters<typeof 
 /** Runs `up`, and returns the exit code. */
 export async function up(
   invocation: Invocation,
-  given: UpGiven,
+  typed: UpGiven,
   serveEngine: ServeEngine,
   consoleChoice?: ConsoleChoice,
 ): Promise<number> {
-  const { words, flags } = given;
-  const waitSeconds = readNumber("wait-timeout", given.text["wait-timeout"]) || Infinity;
-  const treatAs = readTreatAs(given.lists["treat-as"]);
-  const target = { ...openTarget(invocation, true), treatAs, up: { serveEngine } };
+  const { flags } = typed;
+  const waitSeconds = readNumber("wait-timeout", typed.text["wait-timeout"]) || Infinity;
+  const treatAs = readTreatAs(typed.lists["treat-as"]);
+  const opened = openTarget({ ...invocation, hasPurgeFlag: flags.purge }, true);
+  const target = { ...opened, treatAs, up: { serveEngine } };
+
+  // A fork starts with its original.
+  const forks = forksAmong(target, typed.words);
+  const words = typed.words.map((word) => forks.get(word) ?? word);
+  const given = { ...typed, words };
   const { name: project, folder, options, isShort, behaviour } = target;
   const removesOrphans = flags["remove-orphans"] || behaviour.removesOrphans;
   if (removesOrphans && behaviour.ignoresOrphans) {
     throw new UsageError("COMPOSE_IGNORE_ORPHANS excludes --remove-orphans.");
   }
 
+  // On a full disk, this makes the room for all that follows.
+  if (!target.isDryRun) tryExpire(dirname(folder));
   const { plan, specs } = await planServices(target, {
     services: words,
     withoutDependencies: flags["no-deps"],
@@ -327,12 +354,13 @@ export async function up(
 
   if (target.temporaryHost === undefined && !target.isDryRun) {
     warnOfHiddenData(target);
+    for (const line of describeMissedPaths(specs)) console.error(line);
     await noteSharing(target, specs);
   }
 
   const startNeed = isDetached ? "background" : "foreground";
   const need = request.starts ? startNeed : "change";
-  return await withHost(target, need, async (operations, { signal }) => {
+  return await withHost(target, need, async (operations, { signal }, reportBin) => {
     const caller = callerOf(target, signal, (event) => {
       if (isShort && event.type === "change" && event.word === "Recreated") {
         console.error(`Replacing ${event.name}`);
@@ -346,11 +374,18 @@ export async function up(
         if (!timeout.signal.aborted) throw cause;
         throw new Error(`The services are not ready after ${waitSeconds} s`, { cause });
       });
+    reportBin();
 
     if (isShort && request.starts) {
       const consoleUrl = await operations.console(consoleChoice!, caller);
       console.log(
-        report(target, plan, await operations.list({ project }, caller), consoleUrl, flags.verbose),
+        report(
+          target,
+          plan,
+          await operations.list({ project, withForks: true }, caller),
+          consoleUrl,
+          flags.verbose,
+        ),
       );
       const stopper = isDetached ? `"${commandFor("down", options)}"` : "Ctrl-C";
       console.log(`Data is kept in ${folder}. ${stopper} stops everything.`);

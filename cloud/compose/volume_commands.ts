@@ -1,117 +1,134 @@
-/** `volume ls`, `rm`, `restore` and `snapshot list`: the data in the stores, whichever project it is of, and what is set aside. */
-import { existsSync } from "node:fs";
-import { basename, join } from "node:path";
+/** `volume ls`, `rm`, `restore` and `purge`: the data in the stores, whichever project it is of, and what has left its place. */
+import { basename, resolve } from "node:path";
+import { askYesNo } from "../../_internal/cli/ask_yes_no.ts";
+import { UsageError } from "../../_internal/cli/command_line.ts";
 import { commandLine } from "../../_internal/cli/command_name.ts";
-import { DataStore, type StoredVolume } from "../host/data_store.ts";
+import { DataStore, type StoredVolume, titleOf } from "../host/data_store.ts";
 import { projectsIn, visibleStores } from "../host/project_index.ts";
-import { readRecords } from "../host/records.ts";
-import { POSTGRES } from "../services/postgres/definition.ts";
-import { isBeforeRestore, SnapshotStore } from "../services/postgres/snapshot_store.ts";
-import { deleteNamed } from "../stack/deletion_gate.ts";
-import { listSetAside, plainWord } from "../stack/set_aside.ts";
+import {
+  describeRestored,
+  listBin,
+  purge,
+  purgeVacancies,
+  reportingBin,
+  tryExpire,
+} from "../stack/bin.ts";
+import { type Command, discard, newCommand } from "../stack/deletion_gate.ts";
 import { folderSize } from "../stack/folder_size.ts";
-import { dataEntriesOf } from "../stack/place_info.ts";
-import { snapshot } from "../stack/snapshot_commands.ts";
-import type { SnapshotInfo } from "../stack/snapshots.ts";
-import { isProjectFolder } from "../stack/stack_folder.ts";
+import { type KeptData, plainWord, stemOf } from "../stack/kept_data.ts";
+import { listSetAside } from "../stack/set_aside.ts";
+import { defaultDataDir } from "../stack/stack_folder.ts";
+import { findProjectFolder } from "./folders.ts";
 import { type ListFormat, print } from "./inventory.ts";
+import { listReplaced } from "./stored_snapshots.ts";
 
-/** A volume, the data that is kept apart for a mounted folder, or data that is set aside. */
+/** A URL, since Deno reads all that a literal `import()` leads to before the program starts. */
+const OPERATE = new URL("../commands/operate_commands.ts", import.meta.url);
+
+/** A volume, other data in a store, or data that is set aside or in the bin. */
 interface Entry {
   readonly name: string;
+  /** The store that has it, or the data folder of `start`. */
+  readonly root: string;
   readonly folder: string;
+  /** A noun phrase. */
+  readonly description: string;
   /** The container that uses it. */
   readonly user?: string | undefined;
-  /** Present if it is set aside. */
-  readonly aside?: { readonly description: string; restore(): void | Promise<void> };
+  /** Present if it is in the bin. */
+  readonly binned?: KeptData;
+  /** Present if it is set aside or in the bin. */
+  restore?(command: Command): void | Promise<void>;
 }
 
-function setAsideIn(store: DataStore): Entry[] {
-  return listSetAside(store.root).map(({ name, folder, path, description, from, users }) => {
-    function restore(): void {
-      if (from === undefined) throw new Error(`Cannot restore ${name}: its origin is unknown`);
-      store.putBack({ name, path, users }, from, console.error);
-      deleteNamed(folder);
-      console.log(`Restored ${description}.`);
-    }
-    return { name, folder, aside: { description, restore } };
-  });
+function keptIn(store: DataStore, piece: KeptData): Entry {
+  const { name, folder, description } = piece;
+  function restore(command: Command): void {
+    store.putBack(piece, store.homeOf(piece), { consent: "none", command, say: console.error });
+    console.log(describeRestored([description]));
+  }
+  return { name, root: store.root, folder, description, restore };
 }
 
 function bindsIn(store: DataStore): Entry[] {
+  const { root } = store;
   return store.binds.list().map(({ folder, path, asideName: name }) => {
     if (name === undefined) {
       // The data of an earlier release is not yet in the place that its containers lead to.
       const user = store.findUserOf(folder) ?? store.findUserOf(store.binds.placeOf({ path }));
-      return { name: path, folder, user };
+      return { name: path, root, folder, description: `the volume ${path}`, user };
     }
 
-    function restore(): void {
-      const data = { name: name!, path: folder, users: [] };
-      store.putBack(data, store.binds.placeOf({ path }), console.error);
+    const description = `the data of an earlier ${path}`;
+    function restore(command: Command): void {
+      const data = { name: name!, folder, path: folder, description, from: undefined, users: [] };
+      const removal = { consent: "none", command, say: console.error } as const;
+      store.putBack(data, store.binds.placeOf({ path }), removal);
       store.binds.make({ path });
       console.log(`Restored the data of ${path}.`);
     }
-    return { name, folder, aside: { description: `the data of an earlier ${path}`, restore } };
+    return { name, root, folder, description, restore };
   });
 }
 
-/** Returns the snapshots in a stack's folder, by the servers that have some. */
-function snapshotStoresIn(folder: string): Map<string, SnapshotStore> {
-  const parent = join(folder, "snapshots");
-  return new Map(
-    dataEntriesOf(parent).map((
-      entry,
-    ) => [decodeURIComponent(entry), new SnapshotStore(join(parent, entry))]),
-  );
-}
-
-/**
- * Returns the snapshots of a stack's PostgreSQL, whether it runs or not.
- *
- * @throws {Error} If it has several, or none of the name that is given.
- */
-export function readSnapshots(folder: string, service: string | undefined): SnapshotInfo[] {
-  if (!existsSync(folder)) throw new Error(`No stack has run on ${folder}`);
-  const stores = snapshotStoresIn(folder);
-  const isProject = isProjectFolder(folder);
-  const created = readRecords(folder).filter(({ spec }) => spec.server?.kind === POSTGRES.name)
-    .map(({ spec }) => spec.service ?? spec.name);
-
-  // After `down` there are no containers, and only the snapshots tell of the servers.
-  const names = !isProject ? [POSTGRES.name] : created.length > 0 ? created : [...stores.keys()];
-  const isKnown = service === undefined
-    ? names.length === 1
-    : names.includes(service) || stores.has(service);
-  if (!isKnown && names.length > 0) {
-    throw new Error(`Choose a PostgreSQL server with --service: ${names.sort().join(", ")}`);
-  }
-  return stores.get(isProject ? service ?? names[0] ?? "" : POSTGRES.id)?.list() ?? [];
-}
-
-/** Returns the states that the restores of a project's snapshots have replaced. */
-function replacedIn(projectFolder: string): Entry[] {
-  return [...snapshotStoresIn(projectFolder)].flatMap(([service, store]) => {
-    const saved = store.readable();
-    return saved.filter(({ name }) => isBeforeRestore(name)).map(({ name, folder }) => ({
-      name: plainWord(`${basename(projectFolder)}-${service}-${name}`),
-      folder,
-      aside: {
-        description: `the data of ${service} before a snapshot was restored`,
-        restore: () => snapshot(projectFolder, { action: "restore", name }, { service }),
-      },
-    }));
+/** Returns a project's forks, and the data in no volume that none of its containers has now. */
+function unmountedIn(store: DataStore, project: string): Entry[] {
+  return store.listContainers(project).flatMap((stored) => {
+    const { owner, folder, fork } = stored;
+    const user = store.findUserOf(folder);
+    if (user !== undefined && fork === undefined) return [];
+    const name = plainWord(`${project}-${owner.name}`);
+    return { name, root: store.root, folder, description: titleOf(stored).description, user };
   });
 }
 
-function allEntries(): Entry[] {
-  return visibleStores().map((root) => new DataStore(root)).flatMap((store) => [
-    ...store.listVolumes()
-      .map(({ name, folder }) => ({ name, folder, user: store.findUserOf(folder) })),
+function entriesIn(store: DataStore): Entry[] {
+  const { root } = store;
+  const projects = projectsIn(root);
+  return [
+    ...store.listVolumes().map(({ name, folder }) => (
+      { name, root, folder, description: `the volume ${name}`, user: store.findUserOf(folder) }
+    )),
+    ...projects.flatMap((folder) => unmountedIn(store, basename(folder))),
     ...bindsIn(store),
-    ...setAsideIn(store),
-    ...projectsIn(store.root).flatMap(replacedIn),
-  ]);
+    ...listSetAside(root).map((piece) => keptIn(store, piece)),
+    ...projects.flatMap(listReplaced).map((snapshot) => ({ ...snapshot, root })),
+    ...listBin(root).map((piece) => ({ ...keptIn(store, piece), binned: piece })),
+  ];
+}
+
+function binnedByStart(dataDir: string): Entry[] {
+  const root = resolve(dataDir);
+  return listBin(root).map((binned) => {
+    const { name, folder, description } = binned;
+    const restore = async (): Promise<void> => {
+      const { undo }: typeof import("../commands/operate_commands.ts") = await import(OPERATE.href);
+      await undo(dataDir, name);
+    };
+    return { name, root, folder, description, binned, restore };
+  });
+}
+
+/** Returns the folders whose bins can be seen from here. */
+function rootsOf(dataDir: string = defaultDataDir()): string[] {
+  return [...visibleStores(), resolve(dataDir)];
+}
+
+/** @param dataDir The data folder of `start`, whose bin counts too. */
+function allEntries(dataDir: string = defaultDataDir()): Entry[] {
+  const stores = visibleStores().map((root) => new DataStore(root));
+  return [...stores.flatMap(entriesIn), ...binnedByStart(dataDir)];
+}
+
+/** Returns a command whose `undo` also works in the project that is here. */
+function commandHere(hasPurgeFlag = false): Command {
+  try {
+    const folder = findProjectFolder({});
+    return newCommand(folder && basename(folder), hasPurgeFlag);
+  } catch {
+    // These commands need no project, so neither a faulty file nor a choice of several stops them.
+    return newCommand(undefined, hasPurgeFlag);
+  }
 }
 
 /** Returns the error for a name that no volume has. */
@@ -119,7 +136,10 @@ export function missingVolume(name: string): Error {
   return new Error(`There is no volume ${name}; "${commandLine("volume ls")}" lists them`);
 }
 
-function findNamed<Item extends Entry>(all: readonly Item[], name: string): Item | undefined {
+function findNamed<Item extends Pick<Entry, "name" | "folder">>(
+  all: readonly Item[],
+  name: string,
+): Item | undefined {
   const [found, other] = all.filter((entry) => entry.name === name);
   if (other !== undefined) {
     throw new Error(`Two volumes are named ${name}: ${found!.folder} and ${other.folder}`);
@@ -145,36 +165,96 @@ export function findVolume(name: string): VolumeInStore | undefined {
   return findNamed(all, name);
 }
 
-export function listVolumes(format: ListFormat): void {
-  const all = allEntries();
-  const hasAside = all.some(({ aside }) => aside);
-  const items = all.map(({ name, folder, user = "", aside }) => ({
+/** A list of names leaves the bin out unless it is asked for, since scripts pass such lists to `rm`. */
+export function listVolumes(format: ListFormat, isBinOnly: boolean, dataDir?: string): void {
+  for (const root of rootsOf(dataDir)) tryExpire(root);
+  const all = allEntries(dataDir)
+    .filter(({ binned }) => isBinOnly ? binned : format !== "names" || !binned);
+
+  const hasAside = all.some(({ restore, binned }) => restore && !binned);
+  const hasBinned = all.some(({ binned }) => binned);
+  const items = all.map(({ name, folder, description, user = "", restore, binned }) => ({
     Name: name,
     SizeBytes: folderSize(folder),
     UsedBy: user,
-    ...hasAside && { SetAside: aside?.description ?? "" },
+    ...hasAside && { SetAside: restore && !binned ? description : "" },
+    ...hasBinned && { InBin: binned ? description : "" },
   }));
-  print(items, ["NAME", "SIZE", "USED BY", ...hasAside ? ["SET ASIDE"] : []], format);
+  const more = [...hasAside ? ["SET ASIDE"] : [], ...hasBinned ? ["IN THE BIN"] : []];
+  print(items, ["NAME", "SIZE", "USED BY", ...more], format);
 }
 
-/** Deletes none unless all can go. */
-export function removeVolumes(names: readonly string[]): void {
+/** Removes none unless all can go. */
+export async function removeVolumes(
+  names: readonly string[],
+  hasPurgeFlag: boolean,
+): Promise<void> {
   const all = allEntries();
   const chosen = names.map((name) => findEntry(all, name));
-  const used = chosen.find(({ user }) => user !== undefined);
-  if (used !== undefined) {
-    throw new Error(`Cannot delete ${used.name}: ${used.user} uses it; run down first`);
+  for (const { name, user, binned } of chosen) {
+    if (user !== undefined) {
+      throw new Error(`Cannot delete ${name}: ${user} uses it; run down first`);
+    }
+    if (binned === undefined || hasPurgeFlag) continue;
+    const remedy = commandLine(`volume purge ${name}`);
+    throw new Error(`${name} is in the bin already; "${remedy}" deletes it for good`);
   }
 
-  for (const { name, folder, aside } of chosen) {
-    deleteNamed(folder);
-    console.log(`Deleted ${aside ? "" : "the volume "}${name}.`);
+  const command = commandHere(hasPurgeFlag);
+  const isOwn = ({ stamp }: KeptData): boolean => stamp?.command === command.id;
+  for (const [root, entries] of Map.groupBy(chosen, ({ root }) => root)) {
+    await reportingBin(root, isOwn, undefined, () => {
+      for (const { name, folder: path, description, restore } of entries) {
+        const stem = stemOf(name.split(/[\\/]/).at(-1)!);
+        discard({ root, path, stem, description, users: [] }, "named", console.error, command);
+        console.log(`Deleted ${restore ? name : description}.`);
+      }
+    });
   }
 }
 
-/** Brings back data that is set aside. What is in its place is set aside in turn. */
-export async function restoreVolume(name: string): Promise<void> {
-  const { aside } = findEntry(allEntries(), name);
-  if (aside === undefined) throw new Error(`Cannot restore ${name}: it is not set aside`);
-  await aside.restore();
+/** Brings back data that is set aside or in the bin. What is in its place is set aside in turn. */
+export async function restoreVolumes(names: readonly string[], dataDir?: string): Promise<void> {
+  const all = allEntries(dataDir);
+  const chosen = [...new Set(names)].map((name) => findEntry(all, name));
+  const live = chosen.find(({ restore }) => restore === undefined);
+  if (live) throw new Error(`Cannot restore ${live.name}: it is not set aside, nor in the bin`);
+
+  // A command lists what it has removed from first to last, and that goes back from last to first.
+  const command = commandHere();
+  for (const { restore } of chosen.reverse()) await restore!(command);
+}
+
+/**
+ * Deletes some data in the bin for good, or all after a question. Returns the exit code.
+ *
+ * @throws {UsageError} If it would ask without a terminal.
+ */
+export async function purgeBin(
+  names: readonly string[],
+  isConfirmed: boolean,
+  dataDir?: string,
+): Promise<number> {
+  const all = allEntries(dataDir);
+  const chosen = names.length > 0
+    ? names.map((name) => findEntry(all, name))
+    : all.filter(({ binned }) => binned);
+  const live = chosen.find(({ binned }) => binned === undefined);
+  if (live !== undefined) throw new Error(`Cannot purge ${live.name}: it is not in the bin`);
+
+  if (names.length === 0 && chosen.length > 0 && !isConfirmed) {
+    if (!Deno.stdin.isTerminal()) {
+      throw new UsageError("purge empties the bin of all projects: confirm it with --yes.");
+    }
+    const list = chosen.map(({ name, description }) => `${name}: ${description}`).join("\n");
+    if (!await askYesNo(`${list}\nDelete all of this for good?`)) return 1;
+  }
+
+  for (const { name, binned } of chosen) {
+    purge(binned!);
+    console.log(`Deleted ${name} for good.`);
+  }
+  if (names.length === 0) rootsOf(dataDir).forEach(purgeVacancies);
+  if (chosen.length === 0) console.log("The bin is empty.");
+  return 0;
 }

@@ -12,7 +12,6 @@ import {
 } from "../container/api/internal.ts";
 import { type ContainerSpec, volumeNameOf } from "../host/container_spec.ts";
 import type { DataStore, StoredVolume } from "../host/data_store.ts";
-import { deleteNamed } from "../stack/deletion_gate.ts";
 import { readPlaceInfo } from "../stack/place_info.ts";
 import { folderSize } from "../stack/folder_size.ts";
 
@@ -83,7 +82,7 @@ export class Volumes implements ApiVolumes {
     }
 
     const stored = this.#find(Name);
-    if (stored !== undefined) deleteNamed(stored.folder);
+    if (stored !== undefined) this.#data.removeVolume(stored, this.#data.requestedRemoval());
     this.#events.emit("volume", "destroy", Name, { driver: "local" });
   }
 

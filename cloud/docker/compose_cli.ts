@@ -21,6 +21,7 @@ import {
   DOWN_OPTIONS,
   EXEC_OPTIONS,
   PROJECT_OPTIONS,
+  PURGE_OPTION,
   readLeadingOptions,
   readProgramArguments,
   readProjectOptions,
@@ -225,12 +226,13 @@ With --dry-run, a command shows what it would do, and changes nothing.`,
       options: {
         "-f, --force": "Do not ask first.",
         "-s, --stop": "Stop them if they run.",
+        ...PURGE_OPTION,
         "-v, --volumes": null,
         "-a, --all": null,
       },
       examples: ["--stop --force db"],
       run: async ({ words, flags }, invocation: Invocation) =>
-        (await lifecycle()).remove(invocation, words, {
+        (await lifecycle()).remove({ ...invocation, hasPurgeFlag: flags.purge }, words, {
           stops: flags.stop,
           confirm: async (names) =>
             flags.force || await askYesNo(`Going to remove ${names.join(", ")}. Are you sure?`),

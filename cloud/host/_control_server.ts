@@ -6,6 +6,7 @@ import { findService, serviceNamed } from "../services/catalog.ts";
 import { POSTGRES } from "../services/postgres/definition.ts";
 import { Access } from "../stack/access.ts";
 import { portsOf } from "../stack/defined_service.ts";
+import { type Command, newCommand } from "../stack/deletion_gate.ts";
 import type { ResetReport, RunningStatus } from "../stack/running.ts";
 import type { Endpoint, Service } from "../stack/service.ts";
 import { summarize } from "../stack/services_table.ts";
@@ -26,7 +27,9 @@ const FORK_NAME = /^[a-zA-Z0-9][\w.-]*$/;
 export interface ControlActions {
   backup(): Promise<ReadableStream<Uint8Array<ArrayBuffer>>>;
   /** Resets the services that the words stand for, or all. */
-  reset(words: readonly string[]): Promise<ResetReport>;
+  reset(words: readonly string[], command: Command): Promise<ResetReport>;
+  /** Brings back a piece of the bin, or else all that the latest command has removed. Returns what that is. */
+  undo?(name: string | undefined, command: Command): Promise<string[]>;
   /** Completes an endpoint whose password the user has no other way to learn. */
   addLogin?(endpoint: Endpoint): Endpoint;
 }
@@ -70,7 +73,12 @@ export class ControlServer implements AsyncDisposable {
         this.#stop();
         return new Response("stopping\n", { status: 202 });
       case "POST /reset":
-        return Response.json(await this.#actions.reset(query.getAll("service")));
+        return Response.json(await this.#actions.reset(query.getAll("service"), commandIn(query)));
+      case "POST /undo": {
+        if (this.#actions.undo === undefined) throw new Error("This stack is that of a project");
+        const name = query.get("name") ?? undefined;
+        return Response.json(await this.#actions.undo(name, commandIn(query)));
+      }
       case "POST /snapshot": {
         const server = findPostgres(this.#host.folders.stack, query.get("service"));
         return Response.json(await requestSnapshot(server, JSON.parse(query.get("request")!)));
@@ -82,7 +90,7 @@ export class ControlServer implements AsyncDisposable {
       case "POST /fork":
         return new Response(await this.#fork(query.get("service")!, query.get("name")!));
       case "DELETE /fork":
-        await this.#deleteFork(query.get("name")!);
+        await this.#deleteFork(query.get("name")!, commandIn(query));
         return new Response(null, { status: 204 });
       case "GET /logs":
         return new Response(await this.#logs(query.getAll("service"), Number(query.get("lines"))));
@@ -139,10 +147,11 @@ export class ControlServer implements AsyncDisposable {
     return loginUrl;
   }
 
-  async #deleteFork(name: string): Promise<void> {
+  async #deleteFork(name: string, command: Command): Promise<void> {
     const fork = this.#host.folders.find(name);
     if (fork?.spec.forkOf === undefined) throw new Error(`There is no fork "${name}"`);
-    await fork.remove({ isForced: true });
+    const say = (line: string): void => fork.log.writeLine(line);
+    await fork.remove({ isForced: true, removal: { consent: "named", command, say } });
   }
 
   async #logs(words: readonly string[], tail: number): Promise<string> {
@@ -153,6 +162,11 @@ export class ControlServer implements AsyncDisposable {
         `${new Date(timeMs).toISOString()} ${service}: ${printable(text)}\n`
       ).join("");
   }
+}
+
+/** Earlier releases send none. */
+function commandIn(query: URLSearchParams): Command {
+  return query.has("command") ? JSON.parse(query.get("command")!) : newCommand();
 }
 
 /** Returns the server that `snapshot` means. */

@@ -43,6 +43,7 @@ export interface MemberOptions {
   readonly settings: Settings;
   /** The folder in which the service makes its own. */
   readonly folder: string;
+  readonly snapshotScope: ServiceContext["snapshotScope"];
   readonly hasThread: boolean;
   /** Takes the lines that the image's server would write to standard error. */
   readonly print: (text: string) => void;
@@ -189,11 +190,11 @@ export class Member implements Service {
 
     // A start after a failure finds the ports of the first.
     const ports = this.#ports ??= new MemberPorts(this.#options, context);
-    const { folder: dataDir, print, onShutdown, followSnapshot } = this.#options;
+    const { folder: dataDir, print, onShutdown, followSnapshot, snapshotScope } = this.#options;
     // They are apart from the volumes, so that they outlast `down`.
     const snapshotDir = join(context.dataDir, "snapshots", encodeURIComponent(this.name));
     const own = { dataDir, snapshotDir, ports, record, log, print, onShutdown, followSnapshot };
-    await this.service.start({ ...context, ...own });
+    await this.service.start({ ...context, ...own, snapshotScope });
     log(`Ready at ${this.endpoints[0]!.url}`);
   }
 

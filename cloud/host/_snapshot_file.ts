@@ -16,7 +16,7 @@ import { replaceContents, replaceSharedContents } from "../../_internal/disk/rep
 import { messageOf } from "../../_internal/message_of.ts";
 import type { Guest } from "../exec/guest.ts";
 import { identityOf, realPathOf } from "../stack/checkout.ts";
-import { deleteNamed, discard } from "../stack/deletion_gate.ts";
+import { deleteExempt, discard } from "../stack/deletion_gate.ts";
 import { moveTree, removeTree, syncTree } from "../stack/move_tree.ts";
 import { readSaved } from "../stack/read_saved.ts";
 import { hasServerFiles, OWN_FOLDER } from "./bind_places.ts";
@@ -118,7 +118,7 @@ export class SnapshotFile {
   ): Promise<SnapshotFile | undefined> {
     const place = placeOf(container.spec, container.guest(), store);
     if (place === undefined) return undefined;
-    if (container.spec.server!.storage.type === "tmpfs" && !place.mount) deleteNamed(place.path);
+    if (container.spec.server!.storage.type === "tmpfs" && !place.mount) deleteExempt(place.path);
 
     const file = new SnapshotFile(container, store.root, serverFolder, place);
     await file.#load(say);

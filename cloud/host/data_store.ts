@@ -3,10 +3,11 @@
  * long. Version 2 of the layout, below `.groundwork`:
  *
  * - `PROJECT/volumes/NAME`: a volume of the project, until `down --volumes`;
- * - `PROJECT/containers/NAME`: no mount, an anonymous volume or a tmpfs, until the container is removed;
+ * - `PROJECT/containers/NAME`: no mount or an anonymous volume, until the container is removed;
  * - `PROJECT/standalone/NAME`: the same for a container of `docker run` on the project's host;
+ * - `.tmpfs/NAME` in either of those two folders: a tmpfs, until the next start;
  * - `_shared/volumes/NAME`: a volume with a name of its own, which outlives a project's name;
- * - `_shared/binds` and `_shared/aside`: see `bind_places.ts` and `set_aside.ts`.
+ * - `_shared/binds`, `_shared/aside` and `.bin`: see `bind_places.ts`, `set_aside.ts` and `bin.ts`.
  *
  * Each of them has a folder `_SUBPATH` for each data path below the mount, and that has the service's own
  * folder, such as `sql`. A volume may also have a folder `files`, with what programs have written into it,
@@ -19,32 +20,40 @@
  */
 import { existsSync, mkdirSync } from "node:fs";
 import { createHash } from "node:crypto";
-import { basename, dirname, join, posix, resolve, sep } from "node:path";
+import { basename, dirname, join, posix, relative, resolve, sep } from "node:path";
 import { commandLine } from "../../_internal/cli/command_name.ts";
 import { makePrivateFolder } from "../../_internal/disk/private_files.ts";
+import { systemClock } from "../../_internal/time.ts";
 import { serviceNamed } from "../services/catalog.ts";
-import { type Checkout, checkoutAt, realPathOf } from "../stack/checkout.ts";
+import { type Checkout, checkoutAt, identityOf, realPathOf } from "../stack/checkout.ts";
 import { idOf } from "../stack/defined_service.ts";
 import {
   adviseRestore,
-  type Consent,
+  type Command,
+  deleteExempt,
   discard,
+  exchange,
+  newCommand,
   type ProjectConsent,
+  type Removal,
   strangersAmong,
 } from "../stack/deletion_gate.ts";
 import { folderSize } from "../stack/folder_size.ts";
+import type { KeptData, LiveData } from "../stack/kept_data.ts";
 import { moveTree } from "../stack/move_tree.ts";
 import { dataEntriesOf, readPlaceInfo, writePlaceInfo } from "../stack/place_info.ts";
 import { findRunning } from "../stack/running.ts";
-import { type SetAsideData, SHARED_FOLDER, stemOf } from "../stack/set_aside.ts";
+import { SHARED_FOLDER } from "../stack/set_aside.ts";
 import { userProjectsFolder } from "../stack/user_folder.ts";
-import { BindPlaces } from "./bind_places.ts";
+import type { SnapshotScope } from "../stack/snapshots.ts";
+import { BindPlaces, OWN_FOLDER } from "./bind_places.ts";
 import {
   type ContainerSpec,
   type ServerData,
   type Storage,
   volumeNameOf,
 } from "./container_spec.ts";
+import { type ForkOrigin, readForkOrigin } from "./forks.ts";
 import { projectsIn, readOrigin } from "./project_index.ts";
 import { isUnfinished, tryReadRecords } from "./records.ts";
 
@@ -61,7 +70,26 @@ export interface StoredVolume {
   readonly project?: string;
 }
 
+/** The data that a container has, or had, in no mount. */
+export interface StoredContainer {
+  readonly owner: Owner;
+  readonly folder: string;
+  /** Present if it is a fork's. */
+  readonly fork: ForkOrigin | undefined;
+}
+
+interface StoreOptions {
+  /** The project whose folder has the data of containers that belong to none. */
+  readonly hostProject?: string;
+  readonly isTemporary?: boolean;
+  /** The folder whose bin a temporary store uses. Without one, its data is exempt. */
+  readonly binRoot?: string | undefined;
+}
+
 const FILES_FOLDER = "files";
+const TMPFS_FOLDER = ".tmpfs";
+/** The Engine API knows no commands, so removals that follow each other within this time count as one. */
+const SAME_COMMAND_MS = 2_000;
 /** From version 18 on, PostgreSQL's image has its data here, and refuses a mount with an earlier one's. */
 const VERSIONED_DATA_PATH = /^\d+\/docker$/;
 const POSTGRES_HOME = "/var/lib/postgresql";
@@ -88,6 +116,11 @@ function fileName(text: string): string {
   return createHash("sha256").update(text).digest("hex");
 }
 
+/** A tmpfs has a folder of its own, so that it never takes the place of data that lasts. */
+function tmpfsBeside(place: string): string {
+  return join(dirname(place), TMPFS_FOLDER, basename(place));
+}
+
 function isMounted(type: string): boolean {
   return type === "volume" || type === "bind";
 }
@@ -102,13 +135,16 @@ export class DataStore {
   /** Whether it ends with a command. */
   readonly isTemporary: boolean;
   readonly binds: BindPlaces;
+  /** The folder whose bin it uses. That of a test run has none. */
+  readonly binRoot: string | undefined;
   readonly #hostProject: string | undefined;
+  #latest: { readonly command: Command; readonly timeMs: number } | undefined;
 
-  /** @param options `hostProject` is the project whose folder has the data of containers that belong to none. */
-  constructor(root: string, options: { hostProject?: string; isTemporary?: boolean } = {}) {
+  constructor(root: string, options: StoreOptions = {}) {
     this.root = root;
     this.isTemporary = options.isTemporary ?? false;
     this.binds = new BindPlaces(root, this.isTemporary);
+    this.binRoot = this.isTemporary ? options.binRoot : root;
     this.#hostProject = options.hostProject;
   }
 
@@ -130,6 +166,26 @@ export class DataStore {
         .map((volume) => ({ ...volume, name: `${project}_${volume.name}`, project }));
     });
     return [...ofProjects, ...inside(join(this.root, SHARED_FOLDER))];
+  }
+
+  /** Returns the data in no mount: of a project's services, and of its host's other containers. */
+  listContainers(project: string = this.#hostProject ?? SHARED_FOLDER): StoredContainer[] {
+    return ["containers", "standalone"].flatMap((kind) =>
+      dataEntriesOf(join(this.root, project, kind)).map((entry) => {
+        const [name, folder] = [decode(entry), join(this.root, project, kind, entry)];
+        const owner = kind === "containers" ? { name, project, service: name } : { name };
+        return { owner, folder, fork: readForkOrigin(folder) };
+      })
+    ).filter(({ folder }) => dataEntriesOf(folder).length > 0);
+  }
+
+  /** Returns the removal for a request of the Engine API, which names what it removes. */
+  requestedRemoval(): Removal {
+    const timeMs = systemClock.monotonic();
+    const isSame = this.#latest !== undefined && timeMs - this.#latest.timeMs < SAME_COMMAND_MS;
+    const command = isSame ? this.#latest!.command : newCommand(this.#hostProject);
+    this.#latest = { command, timeMs };
+    return { consent: "named", command, say() {} };
   }
 
   /** Makes a volume that belongs to no project. */
@@ -168,26 +224,47 @@ export class DataStore {
   }
 
   /**
-   * Moves data that was set aside to a path, and sets aside what is there. A server's folder joins the other data
-   * of its volume or container, and so do its users.
+   * Returns the path to which kept data goes back. If its mounted folder has moved, it follows that.
+   *
+   * @param known Mounts that no container may have yet.
+   * @throws {Error} If its note cannot be read.
+   */
+  homeOf({ name, from, mount }: KeptData, known: readonly Storage[] = []): string {
+    if (from === undefined) throw new Error(`Cannot restore ${name}: its origin is unknown`);
+    if (mount?.identity === undefined || existsSync(mount.path)) return from;
+
+    const recorded = projectsIn(this.root).flatMap((folder) => tryReadRecords(folder) ?? [])
+      .flatMap(({ spec }) => storagesOf(spec));
+    const moved = [...known, ...recorded]
+      .find(({ path }) => path !== undefined && identityOf(path) === mount.identity);
+    return moved === undefined ? from : join(moved.path!, relative(mount.path, from));
+  }
+
+  /**
+   * Moves kept data to a path, and keeps what is there in turn. A server's folder joins the other data of its
+   * volume or container, and so do its users.
    *
    * @throws {Error} If a container runs on that path.
    */
-  putBack(data: Pick<SetAsideData, "name" | "path" | "users">, to: string, say: Say): void {
+  putBack(data: KeptData, to: string, removal: Removal): void {
     this.refuseIfRunningOn(to, `restore ${data.name}`);
 
     const isServerFolder = basename(dirname(to)).startsWith("_");
     const place = isServerFolder ? resolve(to, "..", "..") : to;
-    const users = [...this.#usersOf(place), ...data.users];
-    const title = {
-      stem: stemOf(data.name),
-      description: `the data that ${data.name} has replaced`,
-    };
-    this.#discard(to, place, title, "none", say);
+    const users = this.#usersOf(place);
+    exchange(data, { root: this.root, path: to, users, mount: this.#mountOf(place) }, removal);
     if (isServerFolder && data.users.length > 0) {
-      writePlaceInfo(place, { ...readPlaceInfo(place), users });
+      writePlaceInfo(place, { ...readPlaceInfo(place), users: [...users, ...data.users] });
     }
-    moveTree(data.path, to);
+  }
+
+  /** Whether a container has data at a path, above it or below it. */
+  hasDataAt(spec: ContainerSpec, path: string): boolean {
+    const overlaps = (place: string): boolean =>
+      (path + sep).startsWith(place + sep) || place.startsWith(path + sep);
+    const kept = spec.server && this.#keptInPlace(spec, spec.server);
+    return [...storagesOf(spec).map((storage) => this.#placeOf(spec, storage)), kept ?? []].flat()
+      .some((place) => overlaps(resolve(place)));
   }
 
   /** @throws {Error} If a container runs on a path. `action` is what cannot be done then. */
@@ -209,18 +286,30 @@ export class DataStore {
 
     const labels = known ? readPlaceInfo(place)?.labels : {};
     writePlaceInfo(folder, { labels, users: this.#usersOf(place) });
-    this.#discardPlace(
-      place,
-      { stem: name, description: `the earlier data of ${name}` },
-      "none",
-      say,
-    );
+    const title = { stem: name, description: `the earlier data of ${name}` };
+    this.#discardPlace(place, title, { consent: "none", command: newCommand(known?.project), say });
     moveTree(folder, place);
   }
 
   /** Returns the size of the data that a container has in no mount. */
   sizeOfContainer(owner: Owner): number {
-    return folderSize(this.#containerPlace(owner));
+    const place = this.containerPlace(owner);
+    return folderSize(place) + folderSize(tmpfsBeside(place));
+  }
+
+  /** Says whose a server's snapshots are, unless the store is temporary. */
+  snapshotScopeOf(owner: Owner, { storage }: ServerData): SnapshotScope | undefined {
+    if (this.isTemporary) return undefined;
+    const marks = snapshotMarksOf(owner.project, storage);
+    return { root: this.root, project: this.#hostProject, marks };
+  }
+
+  /** Returns the folder of the data that a container has in no mount. */
+  containerPlace({ name, project, service }: Owner): string {
+    if (project !== undefined) {
+      return join(this.root, project, "containers", fileName(service ?? name));
+    }
+    return join(this.root, this.#hostProject ?? SHARED_FOLDER, "standalone", fileName(name));
   }
 
   /** Returns the folder in which a server makes its own. */
@@ -249,7 +338,8 @@ export class DataStore {
     const { storage } = data;
     this.refuseIfServed(owner, data);
     this.upgrade(owner, data);
-    if (storage.type === "tmpfs") this.removeContainer(owner, "named", say);
+    this.#latest = undefined;
+    if (storage.type === "tmpfs") deleteExempt(this.#placeOf(owner, storage));
     if (storage.type === "bind") this.#prepareBind(owner, storage, say);
     if (!existsSync(this.#serverFolder(owner, data))) {
       if (isMounted(storage.type)) this.#pointOutHidden(owner, data, say);
@@ -284,16 +374,23 @@ export class DataStore {
   }
 
   /** Takes a server's data away, whatever holds it. Returns whether it has deleted any. */
-  reset(owner: Owner, data: ServerData, consent: Consent, say: Say): boolean {
+  reset(owner: Owner, data: ServerData, removal: Removal): boolean {
     this.upgrade(owner, data);
     const place = this.#placeOf(owner, data.storage);
-    return this.#discard(this.#serverFolder(owner, data), place, dataOf(owner), consent, say);
+    return this.#discard(this.#serverFolder(owner, data), place, dataOf(owner), removal);
   }
 
   /** Takes away the data that a container has in no mount. Returns whether it has deleted any. */
-  removeContainer(owner: Owner, consent: Consent, say: Say): boolean {
-    const place = this.#containerPlace(owner);
-    return this.#discardPlace(place, dataOf(owner), consent, say);
+  removeContainer(owner: Owner, removal: Removal): boolean {
+    const place = this.containerPlace(owner);
+    const hadTmpfs = this.#discardPlace(tmpfsBeside(place), dataOf(owner), removal);
+    const title = titleOf({ owner, fork: readForkOrigin(place) });
+    return this.#discardPlace(place, title, removal) || hadTmpfs;
+  }
+
+  /** Takes away a volume that no container uses. */
+  removeVolume({ name, folder }: StoredVolume, removal: Removal): void {
+    this.#discardPlace(folder, { stem: name, description: `the volume ${name}` }, removal);
   }
 
   /** Returns the name of a container that uses this volume: one of some, or of another project. */
@@ -320,41 +417,54 @@ export class DataStore {
   }
 
   /** Takes away the volume that holds a server's data, unless it is external. Returns whether it has deleted one. */
-  removeVolumeOf(owner: Owner, data: ServerData, consent: Consent, say: Say): boolean {
+  removeVolumeOf(owner: Owner, data: ServerData, removal: Removal): boolean {
     const { storage, releasedStorage: released } = data;
     const kept = this.#keptInPlace(owner, data);
     const isRemovable = kept === undefined
       ? storage.type === "volume" && !storage.isExternal
       : released!.type === "volume";
     const place = kept ?? this.#placeOf(owner, storage);
-    return isRemovable && this.#discardPlace(place, volumeOf(owner, storage), consent, say);
+    return isRemovable && this.#discardPlace(place, volumeOf(owner, storage), removal);
   }
 
   /**
    * Takes away the files in a volume, unless it is external. Returns whether the volume is deleted with them,
    * which it is not if it also has a server's data.
    */
-  removeFilesOf(owner: Owner, storage: Storage, consent: Consent, say: Say): boolean {
+  removeFilesOf(owner: Owner, storage: Storage, removal: Removal): boolean {
     if (storage.isExternal) return false;
     const place = this.#placeOf(owner, storage);
     const title = volumeOf(owner, storage);
     if (dataEntriesOf(place).every((entry) => entry === FILES_FOLDER)) {
-      return this.#discardPlace(place, title, consent, say);
+      return this.#discardPlace(place, title, removal);
     }
-    this.#discard(join(place, FILES_FOLDER), place, title, consent, say);
+    this.#discard(join(place, FILES_FOLDER), place, title, removal);
     return false;
   }
 
   /** Passes a place, or a path in it, through the gate. */
-  #discard(path: string, place: string, title: Title, consent: Consent, say: Say): boolean {
-    const users = consent === "named" ? [] : this.#usersOf(place);
-    return discard({ root: this.root, path, users, ...title }, consent, say);
+  #discard(path: string, place: string, title: Title, { consent, command, say }: Removal): boolean {
+    const isTmpfs = basename(dirname(place)) === TMPFS_FOLDER;
+    if (isTmpfs || this.binRoot === undefined) {
+      const hasData = existsSync(path);
+      deleteExempt(path);
+      return hasData;
+    }
+
+    const data = { path, users: this.#usersOf(place), mount: this.#mountOf(place), ...title };
+    return discard({ root: this.binRoot, ...data }, consent, say, command);
   }
 
   /** A place without data has nothing to keep, and does not count as deleted. */
-  #discardPlace(place: string, title: Title, consent: Consent, say: Say): boolean {
-    const hasData = dataEntriesOf(place).length > 0;
-    return this.#discard(place, place, title, hasData ? consent : "named", say) && hasData;
+  #discardPlace(place: string, title: Title, removal: Removal): boolean {
+    if (dataEntriesOf(place).length > 0) return this.#discard(place, place, title, removal);
+    deleteExempt(place);
+    return false;
+  }
+
+  #mountOf(place: string): LiveData["mount"] {
+    if (basename(place) !== OWN_FOLDER) return undefined;
+    return { path: dirname(place), identity: identityOf(dirname(place)) };
   }
 
   /** Only the user's store has data of several checkouts. Earlier releases noted those only for a whole project. */
@@ -372,11 +482,16 @@ export class DataStore {
 
   /** Returns the name of a running container whose data is at a path, above it or below it. */
   #findRunningOn(path: string): string | undefined {
-    const overlaps = (place: string): boolean =>
-      (path + sep).startsWith(place + sep) || place.startsWith(path + sep);
-    return projectsIn(this.root).flatMap(runningSpecs).find((spec) =>
-      storagesOf(spec).some((storage) => overlaps(resolve(this.#placeOf(spec, storage))))
-    )?.name;
+    for (const folder of projectsIn(this.root)) {
+      const user = runningSpecs(folder).find((spec) => this.#of(folder).hasDataAt(spec, path));
+      if (user !== undefined) return user.name;
+    }
+    return undefined;
+  }
+
+  /** Returns the store as a project's host sees it, which has its own containers of no project. */
+  #of(projectFolder: string): DataStore {
+    return new DataStore(this.root, { hostProject: basename(projectFolder) });
   }
 
   /** Returns the container of another project whose server runs on the same data. */
@@ -406,7 +521,7 @@ export class DataStore {
     const isShared = place.startsWith(join(this.root, SHARED_FOLDER));
     for (const folder of projectFolders) {
       const specs = tryReadRecords(folder)?.map(({ spec }) => spec);
-      const user = specs?.find((spec) => this.#uses(spec, place));
+      const user = specs?.find((spec) => this.#of(folder).#uses(spec, place));
       if (user !== undefined) return user.name;
 
       const mayUse = () => isShared ? findRunning(folder) : dirname(dirname(place)) === folder;
@@ -419,20 +534,14 @@ export class DataStore {
     return join(this.folderOf(owner, data), serverId(data));
   }
 
-  #containerPlace({ name, project, service }: Owner): string {
-    if (project !== undefined) {
-      return join(this.root, project, "containers", fileName(service ?? name));
-    }
-    return join(this.root, this.#hostProject ?? SHARED_FOLDER, "standalone", fileName(name));
-  }
-
   #volumePlace(project: string, name: string): string {
     return join(this.root, project, "volumes", fileName(name));
   }
 
   #placeOf(owner: Owner, storage: Storage): string {
     if (storage.type === "bind") return this.binds.placeOf(storage);
-    if (storage.type !== "volume") return this.#containerPlace(owner);
+    if (storage.type === "tmpfs") return tmpfsBeside(this.containerPlace(owner));
+    if (storage.type !== "volume") return this.containerPlace(owner);
     const project = storage.isGlobal ? undefined : owner.project;
     const place = this.#volumePlace(project ?? SHARED_FOLDER, storage.name);
     if (existsSync(place)) return place;
@@ -540,7 +649,7 @@ export class DataStore {
   }
 }
 
-/** How some data is named if it is set aside. */
+/** How some data is named once it has left its place. */
 interface Title {
   readonly stem: string;
   readonly description: string;
@@ -549,6 +658,17 @@ interface Title {
 export function dataOf({ name, project, service }: Owner): Title {
   const stem = project === undefined ? name : `${project}-${service}`;
   return { stem, description: `the data of ${service ?? name}` };
+}
+
+export function titleOf({ owner, fork }: Omit<StoredContainer, "folder">): Title {
+  return fork ? { stem: owner.name, description: `the fork ${owner.name}` } : dataOf(owner);
+}
+
+/** Returns the texts by which snapshots know the data in a mount. A folder keeps its snapshots if it is moved, or made anew. */
+export function snapshotMarksOf(project: string | undefined, storage: Storage): string[] {
+  if (storage.type === "volume") return [volumeNameOf(project, storage)];
+  if (storage.type !== "bind") return ["no-volume"];
+  return [realPathOf(storage.path!), identityOf(storage.path!) ?? []].flat();
 }
 
 function volumeOf({ project }: Owner, storage: Storage): Title {

@@ -34,6 +34,8 @@ export interface FolderOptions extends Pick<HostOptions, "gatekeeper"> {
   readonly dataDir: string;
   /** Whether it ends with a command. It then has containers of any project, and the caller deletes its folder. */
   readonly isTemporary: boolean;
+  /** The folder whose bin takes the forks of a temporary host. */
+  readonly binRoot?: string | undefined;
   /** The running stack that servers join. By default it has one of its own, which logs nothing. */
   readonly stack?: Stack;
   /** Finds the installed program of a server that asks for one. Without it, such a server is refused. */
@@ -78,9 +80,9 @@ export class FolderServers implements Servers {
   readonly #links = new Map<string, Promise<Forwarder>>();
 
   constructor(host: Host, stack: Stack, options: FolderOptions) {
-    const { dataDir, isTemporary } = options;
+    const { dataDir, isTemporary, binRoot } = options;
     this.data = isTemporary
-      ? new DataStore(dataDir, { isTemporary })
+      ? new DataStore(dataDir, { isTemporary, binRoot })
       : new DataStore(dirname(dataDir), { hostProject: basename(dataDir) });
     this.dataDir = dataDir;
     this.stack = stack;
@@ -229,6 +231,7 @@ export class FolderServers implements Servers {
         ...server.authorityFile && { tls: await container.ownCertificate() },
       },
       folder,
+      snapshotScope: this.data.snapshotScopeOf(spec, server),
       hasThread: !installed && !server.isLight && this.#hasCompany(container),
       print: (text) => log.write("stderr", new TextEncoder().encode(text)),
       onShutdown() {

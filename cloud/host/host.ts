@@ -5,17 +5,21 @@
 import { rmSync } from "node:fs";
 import { join, posix } from "node:path";
 import { assert } from "../../_internal/assert.ts";
+import { isDiskFull } from "../../_internal/disk/disk_full.ts";
 import { messageOf } from "../../_internal/message_of.ts";
 import { preciseNow } from "../../_internal/time.ts";
+import type { Removal } from "../stack/deletion_gate.ts";
 import { nodesWith } from "./clusters.ts";
 import type { ContainerSpec, ServerSpec, Storage } from "./container_spec.ts";
 import type { FolderServers } from "./folder_servers.ts";
+import { forkSpecOf, noteForkOrigin, readForkOrigin } from "./forks.ts";
 import { HostError } from "./host_error.ts";
 import {
   type ContainerAction,
   type ContainerRecord,
   type Gatekeeper,
   HostedContainer,
+  type RemoveOptions,
   type Run,
   type Workload,
 } from "./hosted_container.ts";
@@ -50,6 +54,9 @@ type NetworkPlace = Pick<
 /** The exit code of a process that SIGTERM has ended. */
 const TERMINATED = 143;
 
+/** For data that is in the way of a fork, or is the rest of one that has failed. `undo` passes over it. */
+const TIDYING: Removal = { consent: "named", command: undefined, say() {} };
+
 /** Runs containers. */
 export class Host implements AsyncDisposable {
   readonly #options: HostOptions;
@@ -58,6 +65,8 @@ export class Host implements AsyncDisposable {
   readonly #containers = new Set<HostedContainer>();
   readonly #firstNodes = new WeakMap<HostedContainer, HostedContainer>();
   readonly #followers = new Set<(container: HostedContainer, action: ContainerAction) => void>();
+  /** The forks whose data is being copied. */
+  readonly #copies = new Set<HostedContainer>();
   #isClosed = false;
 
   constructor(options: HostOptions) {
@@ -123,37 +132,57 @@ export class Host implements AsyncDisposable {
    * @throws {HostError} If the name is in use, or no server of its own runs in the container.
    */
   async fork(original: HostedContainer, name: string, thread = 0): Promise<HostedContainer> {
-    const {
-      project: _project,
-      service: _service,
-      compose: _compose,
-      volumes: _volumes,
-      server,
-      ...spec
-    } = original.spec;
+    const { spec, spec: { server } } = original;
     const isJoined = server?.joins !== undefined ||
       (this.#firstNodes.get(original) ?? original) !== original;
     if (server === undefined || isJoined || original.state !== "running") {
       throw new HostError("conflict", `Cannot fork ${spec.name}: no server of its own runs in it`);
     }
 
-    const { node: _node, releasedStorage: _released, scripts: _scripts, ...own } = server;
-    const copy = this.create({
-      ...spec,
-      name,
-      forkOf: original.id,
-      labels: {},
-      hostnames: [],
-      published: Object.values(server.targets).map((target) => ({ target, port: 0 })),
-      server: { ...own, thread, storage: { type: "anonymous", name, subpath: "" } },
-    });
+    const copy = this.create(forkSpecOf(original, name, thread));
+    this.#copies.add(copy);
     try {
+      this.#folders?.data.removeContainer(copy.spec, TIDYING);
       await this.#serversOf(server).copy(original, copy);
+      this.#noteFork(copy, original);
       await copy.start();
       return copy;
     } catch (error) {
-      await copy.remove({ isForced: true });
+      await copy.remove({ isForced: true, removal: TIDYING });
       throw error;
+    } finally {
+      this.#copies.delete(copy);
+    }
+  }
+
+  /** Returns the forks of a container, and theirs. */
+  forksOf({ id }: HostedContainer): HostedContainer[] {
+    return this.containers().filter(({ spec }) => spec.forkOf === id)
+      .flatMap((fork) => [fork, ...this.forksOf(fork)]);
+  }
+
+  /** Starts the forks of a container, also those that `undo` has brought back. `say` hears of each that cannot start. */
+  async resumeForks(original: HostedContainer, say: (line: string) => void): Promise<void> {
+    const data = this.#folders?.data;
+    if (data?.binRoot === undefined) return;
+
+    for (const { owner: { name }, fork } of data.listContainers()) {
+      const { name: own, server } = original.spec;
+      const isOwn = fork?.original === own && fork.kind === server?.kind;
+      const isTaken = this.containers().some(({ spec }) => spec.name === name);
+      if (isOwn && !isTaken) this.create(forkSpecOf(original, name));
+    }
+
+    for (const fork of this.containers().filter(({ spec }) => spec.forkOf === original.id)) {
+      const { name } = fork.spec;
+      if (this.#copies.has(fork)) continue;
+      if (fork.state === "created" && !readForkOrigin(data.containerPlace(fork.spec))) {
+        await fork.remove({ removal: TIDYING });
+        say(`The fork ${name} is gone: its copy was interrupted`);
+        continue;
+      }
+      await fork.start(say).catch((error) => say(`The fork ${name}: ${messageOf(error)}`));
+      await this.resumeForks(fork, say);
     }
   }
 
@@ -194,20 +223,41 @@ export class Host implements AsyncDisposable {
       snapshotUseOf: (spec, guest) => this.#folders?.snapshotUseOf(spec, guest),
       describePortHolder: (spec) => this.#folders?.describePortHolder(spec),
       notify: (container, action) => this.#notify(container, action),
-      forget: async (container, keepsData) => {
-        const forks = this.containers().filter(({ spec }) => spec.forkOf === container.id);
-        for (const fork of forks) await fork.remove({ isForced: true });
-        assert(forks.every(({ state }) => state !== "running"), "forks end with their original");
-        assert(container.state !== "running", "no server runs on data that is deleted");
-
-        if (!keepsData) this.#folders?.data.removeContainer(container.spec, "named", () => {});
-        rmSync(this.filesOf(container), { recursive: true, force: true });
-        this.#containers.delete(container);
-        this.#notify(container, "destroy");
-      },
+      forget: (container, options) => this.#forget(container, options),
     });
     this.#containers.add(container);
     return container;
+  }
+
+  async #forget(container: HostedContainer, options: RemoveOptions): Promise<void> {
+    const data = this.#folders?.data;
+    const { keepsData, removal = data?.requestedRemoval() } = options;
+    const forks = this.containers().filter(({ spec }) => spec.forkOf === container.id);
+    for (const fork of forks) {
+      // Earlier releases wrote no such note.
+      if (fork.state !== "created") this.#noteFork(fork, container);
+      await fork.remove({ isForced: true, removal: removal && { ...removal, consent: "named" } });
+    }
+    assert(forks.every(({ state }) => state !== "running"), "forks end with their original");
+    assert(container.state !== "running", "no server runs on data that is deleted");
+
+    try {
+      if (!keepsData) data?.removeContainer(container.spec, removal!);
+    } finally {
+      rmSync(this.filesOf(container), { recursive: true, force: true });
+      this.#containers.delete(container);
+      this.#notify(container, "destroy");
+    }
+  }
+
+  #noteFork({ spec }: HostedContainer, original: HostedContainer): void {
+    const data = this.#folders?.data;
+    try {
+      if (data?.binRoot !== undefined) noteForkOrigin(data.containerPlace(spec), original.spec);
+    } catch (error) {
+      // `down` must work on a full disk.
+      if (!isDiskFull(error)) throw error;
+    }
   }
 
   /** The volumes of a host without folders last as long as its other files. */

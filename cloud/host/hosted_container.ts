@@ -8,6 +8,7 @@ import type { TlsFiles } from "../../_internal/net/server_tls.ts";
 import { Mutex } from "../../_internal/sync/mutex.ts";
 import { preciseNow } from "../../_internal/time.ts";
 import type { Guest } from "../exec/guest.ts";
+import type { Removal } from "../stack/deletion_gate.ts";
 import { forward, type Serve } from "../stack/forwarder.ts";
 import { ContainerLog } from "./container_log.ts";
 import type { ContainerSpec, Mount, PublishedPort, Storage } from "./container_spec.ts";
@@ -98,8 +99,17 @@ export interface ContainerHome {
   /** Returns sentences about another host that has one of a container's ports. */
   describePortHolder(spec: ContainerSpec): string | undefined;
   notify(container: HostedContainer, action: ContainerAction): void;
-  /** Forgets a container, and deletes the data that it has in no mount if it is told to. */
-  forget(container: HostedContainer, keepsData: boolean): Promise<void>;
+  /** Forgets a container, and takes away its forks. */
+  forget(container: HostedContainer, options: RemoveOptions): Promise<void>;
+}
+
+/** Options of {@linkcode HostedContainer.remove}. */
+export interface RemoveOptions {
+  readonly isForced?: boolean;
+  /** Whether the data that it has in no mount stays. That of its forks goes in any case. */
+  readonly keepsData?: boolean;
+  /** By default, that of a request of the Engine API. */
+  readonly removal?: Removal | undefined;
 }
 
 /** A URL, since Deno reads all that a literal `import()` leads to before the program starts. */
@@ -339,12 +349,15 @@ export class HostedContainer {
     this.gatekeeper?.checkExec(this);
   }
 
-  /** Stops it if it runs, calls `whileStopped`, and starts it. */
+  /** Stops it if it runs, calls `whileStopped`, and starts it even if that fails. */
   restart(timeoutMs?: number, whileStopped: () => void = () => {}): Promise<void> {
     return this.#mutex.run(async () => {
       await this.#stop(timeoutMs);
-      whileStopped();
-      await this.#start((line) => this.log.writeLine(line));
+      try {
+        whileStopped();
+      } finally {
+        await this.#start((line) => this.log.writeLine(line));
+      }
     });
   }
 
@@ -353,16 +366,16 @@ export class HostedContainer {
    *
    * @throws {HostError} If it runs, unless the removal is forced.
    */
-  remove({ isForced = false, keepsData = false } = {}): Promise<void> {
+  remove(options: RemoveOptions = {}): Promise<void> {
     return this.#mutex.run(async () => {
       if (this.#isRemoved) return;
-      if (this.#running !== undefined && !isForced) {
+      if (this.#running !== undefined && !options.isForced) {
         throw new HostError("conflict", `Cannot remove ${this.spec.name}: it is running`);
       }
       await this.#stop(0, KILLED);
       this.#isRemoved = true;
       this.#nextExit.resolve(this.record.exitCode);
-      await this.#home.forget(this, keepsData);
+      await this.#home.forget(this, options);
     });
   }
 

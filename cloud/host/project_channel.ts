@@ -49,7 +49,11 @@ type Method = keyof ProjectOperations;
 interface Reply {
   readonly event?: ProjectEvent;
   readonly result?: unknown;
-  readonly failure?: { readonly message: string; readonly service?: string };
+  readonly failure?: {
+    readonly message: string;
+    readonly service?: string;
+    readonly code?: string;
+  };
 }
 
 const METHODS: readonly Method[] = [
@@ -62,6 +66,7 @@ const METHODS: readonly Method[] = [
   "restart",
   "remove",
   "reset",
+  "undo",
   "logs",
   "surroundings",
   "peers",
@@ -204,9 +209,8 @@ export class ProjectServer {
     try {
       line.send({ result: await run() });
     } catch (error) {
-      line.send({
-        failure: { message: messageOf(error), service: (error as ServiceFailure).service },
-      });
+      const { service, code } = error as ServiceFailure & { code?: string };
+      line.send({ failure: { message: messageOf(error), service, code } });
     }
   }
 }

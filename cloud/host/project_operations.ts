@@ -1,5 +1,5 @@
 /** The operations that Compose's commands ask of a host. Requests, events and results are JSON, since it may be another process. */
-import type { ProjectConsent } from "../stack/deletion_gate.ts";
+import type { Command, ProjectConsent } from "../stack/deletion_gate.ts";
 import type {
   ContainerSpec,
   EngineAddress,
@@ -55,7 +55,7 @@ export interface ContainerView extends ContainerRecord {
   readonly endpoints: readonly { readonly label: string; readonly url: string }[];
 }
 
-/** Some services of a project. Those without a container are passed over. */
+/** Some services of a project. Those without a container are passed over. Forks can be named to stop or start them. */
 export interface Selection {
   readonly project: string;
   readonly services: readonly string[];
@@ -65,8 +65,14 @@ export interface StopRequest extends Selection {
   readonly timeoutMs?: number | undefined;
 }
 
-export interface UpRequest extends Pick<ProjectConsent, "checkout"> {
+/** A request that may remove data. */
+export interface RemovingRequest extends ProjectConsent {
   readonly project: string;
+  /** Earlier releases send none. */
+  readonly command?: Command | undefined;
+}
+
+export interface UpRequest extends Omit<RemovingRequest, "confirmed"> {
   /** The project's files. */
   readonly paths: readonly string[];
   readonly specs: readonly ContainerSpec[];
@@ -86,7 +92,7 @@ export interface UpRequest extends Pick<ProjectConsent, "checkout"> {
 /** The data of a project's services, as its file describes it now. */
 export type Storages = Readonly<Record<string, ServerData>>;
 
-export interface RemoveRequest extends StopRequest, ProjectConsent {
+export interface RemoveRequest extends StopRequest, RemovingRequest {
   readonly storages: Storages;
   /** Services that are only stopped. */
   readonly stopped: readonly string[];
@@ -96,7 +102,11 @@ export interface RemoveRequest extends StopRequest, ProjectConsent {
   readonly volumes?: readonly Storage[];
 }
 
-export interface ResetRequest extends Selection, ProjectConsent {
+export interface ResetRequest extends Selection, RemovingRequest {
+  readonly storages: Storages;
+}
+
+export interface UndoRequest extends RemovingRequest {
   readonly storages: Storages;
 }
 
@@ -116,9 +126,13 @@ export interface ServiceFailure extends Error {
 /** The operations. One that starts services fails with a {@linkcode ServiceFailure}, and stops what it has started. */
 export interface ProjectOperations {
   /**
-   * Returns the containers in the order of the file. Without a project, it returns those of all.
+   * Returns the containers in the order of the file. Without a project, it returns those of all. Forks come
+   * last, with their names as their services.
    */
-  list(request: { project?: string }, caller: Caller): Promise<ContainerView[]>;
+  list(
+    request: { project?: string; withForks?: boolean },
+    caller: Caller,
+  ): Promise<ContainerView[]>;
   up(request: UpRequest, caller: Caller): Promise<void>;
   start(request: Selection, caller: Caller): Promise<void>;
   stop(request: StopRequest, caller: Caller): Promise<void>;
@@ -130,6 +144,8 @@ export interface ProjectOperations {
   remove(request: RemoveRequest, caller: Caller): Promise<string[]>;
   /** Deletes all data of services, and starts those anew that run. Returns those that ran or had data. */
   reset(request: ResetRequest, caller: Caller): Promise<string[]>;
+  /** Brings back what the project's latest command has removed, and restarts the servers on it. Returns what that is. */
+  undo(request: UndoRequest, caller: Caller): Promise<string[]>;
   /**
    * Tells of the containers' output. Returns the service that has ended or failed first, if one
    * has.

@@ -5,6 +5,7 @@ import process from "node:process";
 import { isDiskFull } from "../../_internal/disk/disk_full.ts";
 import { messageOf } from "../../_internal/message_of.ts";
 import { systemClock } from "../../_internal/time.ts";
+import type { Command } from "../stack/deletion_gate.ts";
 import { isDetached, releaseFreeMemory } from "../stack/detach.ts";
 import type { ResetReport } from "../stack/running.ts";
 import type { Endpoint } from "../stack/service.ts";
@@ -121,7 +122,7 @@ class ProjectTenant implements Tenant {
     );
   }
 
-  async reset(words: readonly string[]): Promise<ResetReport> {
+  async reset(words: readonly string[], command: Command): Promise<ResetReport> {
     const known = this.#specs().filter(({ server }) => server).map(({ service }) => service!);
     const unknown = words.find((word) => !known.includes(word));
     if (unknown !== undefined) {
@@ -133,7 +134,7 @@ class ProjectTenant implements Tenant {
     const confirmed = readOrigin(this.#folder).folders;
     const notes: string[] = [];
     const names = await this.#operations.reset(
-      { project: this.#project, services, storages: {}, confirmed },
+      { project: this.#project, services, storages: {}, confirmed, command },
       {
         tell: (event) => event.type === "note" && notes.push(event.text),
         signal: this.#running.signal,

@@ -1,7 +1,7 @@
 /** Compose's operations on the containers of a host. */
 import { Mutex } from "../../_internal/sync/mutex.ts";
 import { serviceNamed } from "../services/catalog.ts";
-import type { Consent } from "../stack/deletion_gate.ts";
+import { findUndoable, newCommand, type Removal } from "../stack/deletion_gate.ts";
 import {
   type ContainerSpec,
   describeAddress,
@@ -19,9 +19,11 @@ import type {
   LogsRequest,
   ProjectOperations,
   RemoveRequest,
+  RemovingRequest,
   ResetRequest,
   Selection,
   StopRequest,
+  UndoRequest,
   UpRequest,
 } from "./project_operations.ts";
 import { earlierLines, lineReaderOf } from "./_project_output.ts";
@@ -84,12 +86,22 @@ function notesFor({ tell }: Caller): (text: string) => void {
   return (text) => tell({ type: "note", text });
 }
 
-/** Returns the consent for the data that a container has in no mount. Nobody is asked about that. */
-function consentForContainer(
-  container: HostedContainer | undefined,
-  { checkout }: Pick<UpRequest, "checkout">,
-): Consent {
-  return container?.spec.server?.storage.type === "tmpfs" ? "named" : { checkout };
+function removalOf(request: RemovingRequest, caller: Caller): Removal {
+  const { project, checkout, confirmed, command = newCommand(project) } = request;
+  return { consent: { checkout, confirmed }, command, say: notesFor(caller) };
+}
+
+/** Returns a note for a service whose new container does not see the data of its old one. */
+function describeHidden(service: string, before: Storage, now: Storage): string | undefined {
+  if (before.type === "anonymous" && now.type !== "anonymous") {
+    const mount = now.type === "tmpfs" ? "a tmpfs" : now.name;
+    return `${service} now mounts ${mount}, so it starts without its earlier data. That is kept ` +
+      "until down, and comes back without the mount";
+  }
+  if (before.type !== "volume" && before.type !== "bind") return undefined;
+  if (now.type !== "anonymous" && now.type !== "tmpfs") return undefined;
+  return `${service} no longer mounts ${before.name}, so it starts without that data. The data ` +
+    "is kept, and comes back with the mount";
 }
 
 /** The operations of all projects of a host. */
@@ -106,17 +118,23 @@ export class Projects implements ProjectOperations {
     this.#hooks = hooks;
   }
 
-  list({ project }: { project?: string }): Promise<ContainerView[]> {
-    return Promise.resolve(this.#containersOf(project).map((container) => this.#viewOf(container)));
+  list({ project, withForks }: Parameters<ProjectOperations["list"]>[0]): Promise<ContainerView[]> {
+    const forks = (withForks ? this.#forksIn(project) : []).map((fork) => {
+      const spec = { ...fork.spec, ...project && { project }, service: fork.spec.name };
+      return { ...this.#viewOf(fork), spec };
+    });
+    const views = this.#containersOf(project).map((container) => this.#viewOf(container));
+    return Promise.resolve([...views, ...forks]);
   }
 
   up(request: UpRequest, caller: Caller): Promise<void> {
     return this.#change(async () => {
       const spared = this.#runningIn(request.project);
+      const removal = removalOf(request, caller);
       const containers = await this.#mutex.run(async () => {
         const made: HostedContainer[] = [];
         for (const spec of request.specs) {
-          const container = await this.#bringUpToDate(spec, request, caller);
+          const container = await this.#bringUpToDate(spec, request, removal, caller);
           made.push(container);
           this.#host.folders.data.noteUse(spec, storagesOf(container.spec), request.checkout);
         }
@@ -124,21 +142,28 @@ export class Projects implements ProjectOperations {
       });
       if (!request.starts) return;
       await startInOrder(containers, { ...request, spared }, caller);
+      await this.#resumeForks(containers, caller);
     }, request);
   }
 
   start(request: Selection, caller: Caller): Promise<void> {
     const options = { spared: this.#runningIn(request.project), checksHealth: true };
-    return this.#change(() => startInOrder(this.#select(request), options, caller));
+    return this.#change(async () => {
+      await startInOrder(this.#select(request), options, caller);
+      await this.#resumeForks(this.#select(request), caller);
+      await this.#startForks(request, caller);
+    });
   }
 
   stop(request: StopRequest, caller: Caller): Promise<void> {
-    const running = this.#select(request).filter(({ isActive }) => isActive);
+    const running = [...this.#select(request), ...this.#selectForks(request)]
+      .filter(({ isActive }) => isActive);
     return this.#changeEach(running, "Stopped", caller, (one) => one.stop(request.timeoutMs));
   }
 
   kill(request: Selection, caller: Caller): Promise<void> {
-    const running = this.#select(request).filter(({ isActive }) => isActive);
+    const running = [...this.#select(request), ...this.#selectForks(request)]
+      .filter(({ isActive }) => isActive);
     return this.#changeEach(running, "Killed", caller, (one) => one.kill());
   }
 
@@ -155,16 +180,21 @@ export class Projects implements ProjectOperations {
   restart(request: StopRequest, caller: Caller): Promise<void> {
     return this.#change(async () => {
       const containers = this.#select(request);
-      await Promise.all(containers.map((container) => container.stop(request.timeoutMs)));
+      const all = [...containers, ...this.#selectForks(request)];
+      await Promise.all(all.map((container) => container.stop(request.timeoutMs)));
       const spared = new Set(request.services);
       await startInOrder(containers, { spared }, caller);
+      await this.#resumeForks(containers, caller);
+      await this.#startForks(request, caller);
     });
   }
 
   remove(request: RemoveRequest, caller: Caller): Promise<string[]> {
     const { project, services, stopped, storages, volumesOf } = request;
     const { data } = this.#host.folders;
-    const say = notesFor(caller);
+    const removal = removalOf(request, caller);
+    // Nobody is asked about the data that a container has in no mount.
+    const unasked = { ...removal, consent: { checkout: request.checkout } };
     const deleteData = async (): Promise<string[]> => {
       const deleted = new Set<string>();
       // What an earlier version has stored must be in its new place before anything is deleted.
@@ -174,10 +204,9 @@ export class Projects implements ProjectOperations {
 
       for (const service of services) {
         const [container] = this.#select({ project, services: [service] });
-        await container?.remove({ isForced: true, keepsData: true });
+        await container?.remove({ isForced: true, keepsData: true, removal });
         if (container) caller.tell({ type: "change", name: container.spec.name, word: "Removed" });
-        const consent = consentForContainer(container, request);
-        if (data.removeContainer(ownerOf(project, service), consent, say)) deleted.add(service);
+        if (data.removeContainer(ownerOf(project, service), unasked)) deleted.add(service);
       }
 
       const left = this.#host.containers().map(({ spec }) => spec);
@@ -185,14 +214,14 @@ export class Projects implements ProjectOperations {
         const [owner, kept] = [ownerOf(project, service), storages[service]!];
         const user = data.findUserOfVolume(owner, kept.storage, left);
         if (user !== undefined) {
-          say(`The volume ${kept.storage.name} stays: ${user} uses it`);
-        } else if (data.removeVolumeOf(owner, kept, request, say)) {
+          removal.say(`The volume ${kept.storage.name} stays: ${user} uses it`);
+        } else if (data.removeVolumeOf(owner, kept, removal)) {
           deleted.add(service);
           const name = volumeNameOf(project, kept.storage);
           caller.tell({ type: "change", subject: "Volume", name, word: "Removed" });
         }
       }
-      this.#removeVolumeFiles(request, caller);
+      this.#removeVolumeFiles(request, removal, caller);
       return [...new Set([...Object.keys(storages), ...services])].filter((one) =>
         deleted.has(one)
       );
@@ -207,7 +236,7 @@ export class Projects implements ProjectOperations {
   reset(request: ResetRequest, caller: Caller): Promise<string[]> {
     const { project, services, storages } = request;
     const { data } = this.#host.folders;
-    const say = notesFor(caller);
+    const removal = removalOf(request, caller);
     return this.#change(async () => {
       for (const [service, kept] of Object.entries(storages)) {
         if (services.includes(service)) data.refuseIfServed(ownerOf(project, service), kept);
@@ -223,15 +252,46 @@ export class Projects implements ProjectOperations {
         // The running container may have the mounts of another checkout, which this one's file does not name.
         const server = container?.isActive ? container.spec.server : undefined;
         if (server !== undefined) {
-          const consent = isSameMount(server.storage, kept!.storage) ? request : "none";
-          await container!.restart(undefined, () => data.reset(owner, server, consent, say));
+          const consent = isSameMount(server.storage, kept!.storage) ? removal.consent : "none";
+          const clear = () => data.reset(owner, server, { ...removal, consent });
+          await container!.restart(undefined, clear);
           done.push(service);
-        } else if (kept !== undefined && data.reset(owner, kept, request, say)) done.push(service);
+        } else if (kept !== undefined && data.reset(owner, kept, removal)) done.push(service);
       }
       await this.#setUpAgain({ project, services: done }, caller);
       for (const text of markers) caller.tell({ type: "note", text, isLast: true });
       return done;
     });
+  }
+
+  undo(request: UndoRequest, caller: Caller): Promise<string[]> {
+    const { data } = this.#host.folders;
+    const removal = removalOf(request, caller);
+    const known = Object.values(request.storages).map(({ storage }) => storage);
+
+    const bringBack = async (): Promise<string[]> => {
+      const pieces = findUndoable(data.root, request.project);
+      const homes = pieces.map((piece) => data.homeOf(piece, known));
+      const users = this.#host.containers()
+        .filter(({ spec }) => homes.some((home) => data.hasDataAt(spec, home)));
+      const forks = users.filter(({ spec }) => spec.forkOf !== undefined);
+      const running = users.filter((user) => user.isActive && !forks.includes(user));
+
+      // A fork gets a new container if it has data afterwards.
+      for (const fork of forks) await fork.remove({ isForced: true, keepsData: true, removal });
+      await Promise.all(running.map((container) => container.stop()));
+      try {
+        for (const home of homes) data.refuseIfRunningOn(home, "undo");
+        for (const [index, piece] of pieces.entries()) data.putBack(piece, homes[index]!, removal);
+      } finally {
+        const servers = running.filter(({ spec }) => spec.server !== undefined);
+        await Promise.all(servers.map((server) => server.start(removal.say)));
+      }
+      await this.#resumeForks(this.#containersOf(request.project), caller);
+      return pieces.filter(({ stamp }) => !stamp!.isVacancy).map(({ description }) => description)
+        .reverse();
+    };
+    return this.#change(() => this.#mutex.run(bringBack));
   }
 
   async logs(request: LogsRequest, { tell, signal }: Caller): Promise<string | undefined> {
@@ -341,7 +401,7 @@ export class Projects implements ProjectOperations {
     await startInOrder([...servers, ...jobs], { spared: new Set() }, caller);
   }
 
-  #removeVolumeFiles(request: RemoveRequest, caller: Caller): void {
+  #removeVolumeFiles(request: RemoveRequest, removal: Removal, caller: Caller): void {
     const { project, volumes = [] } = request;
     const { data } = this.#host.folders;
     const owner = { name: project, project };
@@ -349,7 +409,7 @@ export class Projects implements ProjectOperations {
 
     for (const volume of volumes) {
       const isUsed = data.findUserOfVolume(owner, volume, left) !== undefined;
-      if (isUsed || !data.removeFilesOf(owner, volume, request, notesFor(caller))) continue;
+      if (isUsed || !data.removeFilesOf(owner, volume, removal)) continue;
       const name = volumeNameOf(project, volume);
       caller.tell({ type: "change", subject: "Volume", name, word: "Removed" });
     }
@@ -390,6 +450,28 @@ export class Projects implements ProjectOperations {
     return this.#containersOf(project).filter(({ spec }) => services.includes(spec.service!));
   }
 
+  #forksIn(project: string | undefined): HostedContainer[] {
+    return this.#containersOf(project).flatMap((container) => this.#host.forksOf(container));
+  }
+
+  #selectForks({ project, services }: Selection): HostedContainer[] {
+    return this.#forksIn(project).filter(({ spec }) => services.includes(spec.name));
+  }
+
+  async #startForks(selection: Selection, caller: Caller): Promise<void> {
+    for (const fork of this.#selectForks(selection)) {
+      const word = await fork.start(notesFor(caller)) ? "Started" : "Running";
+      caller.tell({ type: "change", name: fork.spec.name, word });
+    }
+  }
+
+  /** A fork starts with its original. */
+  async #resumeForks(containers: readonly HostedContainer[], caller: Caller): Promise<void> {
+    for (const container of containers.filter(({ state }) => state === "running")) {
+      await this.#host.resumeForks(container, notesFor(caller));
+    }
+  }
+
   #runningIn(project: string): Set<string | undefined> {
     const running = this.#containersOf(project).filter(({ state }) => state === "running");
     return new Set(running.map(({ spec }) => spec.service));
@@ -399,6 +481,7 @@ export class Projects implements ProjectOperations {
   async #bringUpToDate(
     spec: ContainerSpec,
     request: UpRequest,
+    removal: Removal,
     caller: Caller,
   ): Promise<HostedContainer> {
     const { tell } = caller;
@@ -419,17 +502,13 @@ export class Projects implements ProjectOperations {
     }
 
     await old?.stop();
+    await old?.remove({ isForced: true, keepsData: true, removal });
+    if (old && request.renewsData) this.#host.folders.data.removeContainer(old.spec, removal);
+
     const [before, now] = [old?.spec, spec].map((one) => one?.server?.storage);
-    await old?.remove({ isForced: true, keepsData: true });
-    if (old && (request.renewsData || before?.type === "tmpfs" || now?.type === "tmpfs")) {
-      const consent = consentForContainer(old, request);
-      this.#host.folders.data.removeContainer(old.spec, consent, notesFor(caller));
-    }
-    if ((before?.type === "volume" || before?.type === "bind") && now?.type === "anonymous") {
-      const text = `${spec.service} no longer mounts ${before.name}, so it starts without that ` +
-        "data. The data is kept, and comes back with the mount";
-      tell({ type: "note", text });
-    }
+    const isGone = request.renewsData && before?.type === "anonymous";
+    const hidden = before && now && !isGone && describeHidden(spec.service!, before, now);
+    if (hidden) removal.say(hidden);
 
     const container = this.#host.create(spec);
     tell({ type: "change", name: spec.name, word: old ? "Recreated" : "Created" });

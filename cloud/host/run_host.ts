@@ -1,5 +1,5 @@
 /** A host as a process, for `start` and `up`: its lock, its log and its signals, up to "Stopped.". */
-import { join, resolve } from "@std/path";
+import { dirname, join, resolve } from "@std/path";
 import { rmSync } from "node:fs";
 import { UsageError } from "../../_internal/cli/command_line.ts";
 import { commandLine } from "../../_internal/cli/command_name.ts";
@@ -8,19 +8,23 @@ import { messageOf } from "../../_internal/message_of.ts";
 import { onUncaught } from "../../_internal/on_uncaught.ts";
 import { onStopSignal } from "../../_internal/platform.ts";
 import { systemClock } from "../../_internal/time.ts";
+import { describeBinned, listBin, tryExpire } from "../stack/bin.ts";
+import { newCommand } from "../stack/deletion_gate.ts";
 import { isDetached, reportReady } from "../stack/detach.ts";
 import { formatLogEntry, Log, type LogFormat } from "../stack/log.ts";
 import { LineSink } from "../stack/log_sink.ts";
 import { OWN_BUILD } from "../stack/other_build.ts";
 import { shellWord } from "../stack/program.ts";
 import { findRunning, FolderLock, type RunningInfo } from "../stack/running.ts";
-import { LOCK_FILE, LOG_FILE, makeIgnoredFolder } from "../stack/stack_folder.ts";
+import { LOCK_FILE, LOG_FILE, makeIgnoredFolder, undoLineFor } from "../stack/stack_folder.ts";
 import { Stack, type StackOptions } from "../stack/stack.ts";
 import { type ControlActions, ControlServer } from "./_control_server.ts";
+import type { DataStore } from "./data_store.ts";
 import { openFolderHost } from "./folder_servers.ts";
 import type { Host } from "./host.ts";
 
 const LOCK_CHECK_MS = 500;
+const BIN_CHECK_MS = 60_000;
 /** Ends the process when somebody insists. */
 const FORCED_EXIT = 130;
 
@@ -35,7 +39,7 @@ interface RunOptions
   /** Whether another stack on the folder is not an error. */
   readonly mayBeTaken?: boolean;
   /**
-   * The folder for the data of forks, which is deleted at the end. With it the host keeps no record
+   * The folder for the data of forks, which go to the bin at the end. With it the host keeps no record
    * of its containers, and so the data folder is not that of a project.
    */
   readonly scratchDir?: string;
@@ -103,6 +107,18 @@ function describeRunning(dataDir: string): string {
     `${remedy.charAt(0).toUpperCase()}${remedy.slice(1)}.`;
 }
 
+/** Moves the forks of a stack that has stopped to the bin, and deletes the rest of their folder. */
+function clearScratch(data: DataStore, say: (line: string) => void): void {
+  const command = newCommand();
+  for (const { owner } of data.listContainers()) {
+    data.removeContainer(owner, { consent: "named", command, say });
+  }
+  rmSync(data.root, { recursive: true, force: true });
+
+  const binned = listBin(data.binRoot!).filter(({ stamp }) => stamp?.command === command.id);
+  if (binned.length > 0) say(describeBinned(data.binRoot!, binned, undoLineFor(data.binRoot!)));
+}
+
 /** Runs a host until it is told to stop, and returns the exit code. */
 export async function runHost(
   options: RunOptions,
@@ -149,14 +165,15 @@ export async function runHost(
     reportFatal(journal, lines, error);
     end(1);
   });
-  if (scratchDir !== undefined) {
-    const clear = () => rmSync(scratchDir, { recursive: true, force: true });
-    // A process that was killed has left it.
-    clear();
-    cleanUp.defer(clear);
-  }
   const isTemporary = scratchDir !== undefined;
-  const host = await openFolderHost({ dataDir: scratchDir ?? dataDir, isTemporary, stack });
+  const binRoot = isTemporary ? resolve(dataDir) : dirname(resolve(dataDir));
+  tryExpire(binRoot);
+  const expiry = systemClock.every(BIN_CHECK_MS, () => tryExpire(binRoot));
+  cleanUp.defer(() => expiry.cancel());
+
+  const folder = scratchDir ?? dataDir;
+  const host = await openFolderHost({ dataDir: folder, isTemporary, binRoot, stack });
+  if (isTemporary) cleanUp.defer(() => clearScratch(host.folders.data, say));
 
   const publish: RunningHost["publish"] = (more) => lock.publish({ ...info, ...more });
   tenant = tenantOf({ host, signal: ending.signal, say, warn: log, publish, end });

@@ -9,6 +9,8 @@ interface Repository {
   /** Its path, in the form in which a clone of it has that among its `remotes`. */
   readonly address: string;
   readonly remotes: readonly string[];
+  /** The remotes that it was cloned from. Earlier releases did not note them. */
+  readonly origins?: readonly string[];
   /** The path from the top of the working tree to the Compose file's folder. */
   readonly prefix: string;
 }
@@ -23,7 +25,7 @@ export interface Checkout {
   readonly isNamed?: boolean;
 }
 
-const REMOTE_SECTION = /^\s*remote\s/i;
+const REMOTE_SECTION = /^\s*remote\s+"(?<name>[^"]*)"/i;
 const URL_LINE = /^\s*url\s*=\s*"?(?<url>[^"\r\n]*?)"?\s*$/gim;
 /** `scheme://user@host:port/path` or `user@host:path`. A drive of Windows is not a host. */
 const REMOTE_URL =
@@ -71,14 +73,20 @@ function repositoryOf(folder: string): Repository | undefined {
   }
 
   const common = commonFolderOf(top);
-  const remotes = readText(join(common, "config")).split(/^\s*\[/m)
-    .filter((section) => REMOTE_SECTION.test(section))
-    .flatMap((section) => [...section.matchAll(URL_LINE)])
-    .map(({ groups }) => addressOf(groups!["url"]!, top));
+  const remotes = readText(join(common, "config")).split(/^\s*\[/m).flatMap((section) => {
+    const name = REMOTE_SECTION.exec(section)?.groups!["name"];
+    const urls = name === undefined ? [] : [...section.matchAll(URL_LINE)];
+    return urls.map(({ groups }) => ({ name, address: addressOf(groups!["url"]!, top) }));
+  });
+  // `git clone --origin` gives it another name. `upstream` is what unrelated products share.
+  const origins = remotes.filter(({ name }) =>
+    name === "origin" || remotes.length === 1 && name !== "upstream"
+  );
   return {
     identity: identityOf(common),
     address: addressOf(common, top),
-    remotes,
+    remotes: remotes.map(({ address }) => address),
+    origins: origins.map(({ address }) => address),
     prefix: relative(top, folder).replaceAll(sep, "/"),
   };
 }
@@ -90,10 +98,14 @@ export function checkoutAt(folder: string, project: string): Checkout {
   return { project, folder, identity, repository };
 }
 
+function originsOf({ origins, remotes }: Repository): readonly string[] {
+  return origins ?? (remotes.length === 1 ? remotes : []);
+}
+
 function isOneRepository(a: Repository, b: Repository): boolean {
   return a.identity !== undefined && a.identity === b.identity ||
-    a.remotes.some((remote) => remote === b.address || b.remotes.includes(remote)) ||
-    b.remotes.includes(a.address);
+    originsOf(a).some((origin) => origin === b.address || originsOf(b).includes(origin)) ||
+    originsOf(b).includes(a.address);
 }
 
 /** Whether the data that another checkout has used is this one's to delete. */

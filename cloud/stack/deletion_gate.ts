@@ -1,17 +1,36 @@
 /**
- * The one rule for a user's data: it is deleted only if the user has named it, or if the command comes from a
- * checkout to which it belongs, or if the user has confirmed whose it is. In every other case it is set aside.
- * Whatever deletes or replaces such data calls this file.
+ * The one rule for a user's data: no command deletes it, unless its user orders a purge. It goes to the bin if the
+ * user has named it, if the command comes from a checkout to which it belongs, or if the user has confirmed whose it
+ * is. In every other case it is set aside. Whatever removes or replaces such data calls this file, and
+ * `.ci/check/_deletions.ts` sees to that.
  */
-import { existsSync } from "node:fs";
-import { resolve } from "node:path";
+import { existsSync, lstatSync, statSync } from "node:fs";
+import { resolve, sep } from "node:path";
+import { format as formatBytes } from "@std/fmt/bytes";
 import { assert } from "../../_internal/assert.ts";
 import { commandLine } from "../../_internal/cli/command_name.ts";
+import { isDiskFull } from "../../_internal/disk/disk_full.ts";
+import { systemClock } from "../../_internal/time.ts";
+import { BIN_LIMITS, binOf, bySequence, spareBytesOf, tryExpire } from "./bin.ts";
 import { type Checkout, isRelated } from "./checkout.ts";
-import { removeTree } from "./move_tree.ts";
-import { setAside, type SetAsideRequest } from "./set_aside.ts";
+import { folderSize } from "./folder_size.ts";
+import { keep, type KeptData, listKept, type LiveData, type Shelf, stemOf } from "./kept_data.ts";
+import { moveTree, removeTree } from "./move_tree.ts";
+import { asideOf } from "./set_aside.ts";
 
-/** The data that a command for a project may delete. It is JSON, since it is sent to hosts. */
+/** The code of the error for data that would have to be copied to the bin, and does not fit. */
+export const NO_ROOM = "no_room";
+
+/** A command that removes data. `undo` brings back all of it together. It is JSON, since it is sent to hosts. */
+export interface Command {
+  readonly id: string;
+  /** Missing under `start`, and outside any project. */
+  readonly project?: string | undefined;
+  /** The data that its user has ordered to skip the bin: all, or that for which there is no room. */
+  purges?: "all" | "oversized" | undefined;
+}
+
+/** The data that a command for a project may delete. It is JSON too. */
 export interface ProjectConsent {
   /** The checkout that the command comes from. */
   readonly checkout?: Checkout | undefined;
@@ -21,6 +40,19 @@ export interface ProjectConsent {
 
 /** `named` if the user has named the very data, and `none` if it is we who need it out of the way. */
 export type Consent = "named" | "none" | ProjectConsent;
+
+/** The circumstances in which data passes the gate. */
+export interface Removal {
+  readonly consent: Consent;
+  readonly command: Command | undefined;
+  /** Takes notes for the user. */
+  readonly say: (line: string) => void;
+}
+
+/** @param hasPurgeFlag Whether the user has given `--purge`. */
+export function newCommand(project?: string, hasPurgeFlag = false): Command {
+  return { id: crypto.randomUUID(), project, purges: hasPurgeFlag ? "all" : undefined };
+}
 
 /** Returns the folders of the users whom a consent does not cover. */
 export function strangersAmong(
@@ -32,8 +64,8 @@ export function strangersAmong(
     .filter((folder) => !confirmed.includes(folder));
 }
 
-/** Deletes a file or a folder that the user has named. */
-export function deleteNamed(path: string): void {
+/** Deletes what is exempt from the bin: data on a tmpfs, that of a test run, and folders without data. */
+export function deleteExempt(path: string): void {
   if (existsSync(path)) removeTree(path);
 }
 
@@ -42,27 +74,132 @@ export function adviseRestore(name: string): string {
   return `"${commandLine(`volume restore ${name}`)}" brings it back`;
 }
 
-/**
- * Frees the path of some data: deletes it if the consent covers that, and otherwise sets it aside and says so.
- * The caller sees to it that no server uses it.
- *
- * @returns Whether it is deleted.
- */
-export function discard(
-  data: SetAsideRequest,
-  consent: Consent,
-  say: (line: string) => void,
-): boolean {
-  assert(resolve(data.path) !== resolve(data.root), "a store is never discarded as a whole");
-  if (!existsSync(data.path)) return false;
+function allKept(root: string): KeptData[] {
+  return [binOf(root), asideOf(root)].flatMap(listKept).sort(bySequence);
+}
+
+function sizeOf(path: string): number {
+  const info = statSync(path, { throwIfNoEntry: false });
+  return info?.isDirectory() ? folderSize(path) : info?.size ?? 0;
+}
+
+/** Returns the name that the data has on the shelf. */
+function shelve(shelf: Shelf, data: LiveData, command: Command | undefined): string {
+  const others = allKept(data.root);
+  const stamp = {
+    command: command?.id,
+    project: command?.project,
+    sequence: (others.at(-1)?.stamp?.sequence ?? 0) + 1,
+    timeMs: systemClock.now(),
+    sizeBytes: sizeOf(data.path),
+    ...!existsSync(data.path) && { isVacancy: true },
+  };
+  return keep(shelf, data, stamp, others.map(({ name }) => name));
+}
+
+/** Sets data aside unless a consent covers it, and says so. Returns whether it has. */
+function setAsideUnlessCovered(data: LiveData, { consent, command, say }: Removal): boolean {
   const strangers = typeof consent === "string" ? [] : strangersAmong(data.users, consent);
-  if (consent !== "none" && strangers.length === 0) {
-    deleteNamed(data.path);
-    return true;
-  }
+  if (consent !== "none" && strangers.length === 0) return false;
 
   const usedBy = strangers.length > 0 ? `, which ${strangers.join(" and ")} has used` : "";
   const description = data.description + usedBy;
-  say(`Set aside ${description}; ${adviseRestore(setAside({ ...data, description }))}`);
-  return false;
+  const name = shelve(asideOf(data.root), { ...data, description }, command);
+  say(`Set aside ${description}; ${adviseRestore(name)}`);
+  return true;
+}
+
+function noRoomFor({ root, path, description }: LiveData): Error {
+  const size = formatBytes(sizeOf(path), { binary: true, maximumFractionDigits: 1 });
+  const message = `There is no room to copy ${description} (${size}) to the bin in ${root}`;
+  return Object.assign(new Error(message), { code: NO_ROOM });
+}
+
+/** Returns false if the bin has no room for it. */
+function tryMoveToBin(data: LiveData, command: Command | undefined, isCopy: boolean): boolean {
+  // A copy that leaves the disk nearly full would expire at once.
+  if (isCopy && sizeOf(data.path) > spareBytesOf(data.root)) return false;
+  try {
+    shelve(binOf(data.root), data, command);
+    return true;
+  } catch (error) {
+    if (isDiskFull(error) && existsSync(data.path)) return false;
+    throw error;
+  }
+}
+
+function moveToBin(data: LiveData, { command, say }: Removal): void {
+  tryExpire(data.root, command?.id);
+  const isCopy = existsSync(data.root) && lstatSync(data.path).dev !== statSync(data.root).dev;
+  if (tryMoveToBin(data, command, isCopy)) return;
+  if (isCopy && command?.purges !== "oversized") throw noRoomFor(data);
+
+  // On a disk with no room even for its note, data expires on arrival. That is how a user makes room.
+  removeTree(data.path);
+  say(`Deleted ${data.description} for good, since the disk of the bin is full`);
+}
+
+/**
+ * Frees the path of some data: moves it to the bin if the consent covers that, and otherwise sets it aside and says
+ * so. The caller sees to it that no server uses it.
+ *
+ * @returns Whether it counts as deleted: it was there, and is not set aside.
+ * @throws {Error} With the code {@linkcode NO_ROOM}. The data is then in its place.
+ */
+export function discard(
+  data: LiveData,
+  consent: Consent,
+  say: Removal["say"],
+  command?: Command,
+): boolean {
+  assert(resolve(data.path) !== resolve(data.root), "a store is never discarded as a whole");
+  const removal = { consent, command, say };
+  if (!existsSync(data.path) || setAsideUnlessCovered(data, removal)) return false;
+
+  if (command?.purges === "all") removeTree(data.path);
+  else moveToBin(data, removal);
+  assert(!existsSync(data.path), "discarded data has left its place");
+  return true;
+}
+
+/**
+ * Moves kept data to a path, and keeps what is there in turn, so that `undo` can reverse it. Nothing expires
+ * meanwhile. The caller sees to it that no server uses the path.
+ */
+export function exchange(
+  piece: Pick<KeptData, "name" | "path" | "folder" | "description" | "stamp">,
+  place: Pick<LiveData, "root" | "path" | "users" | "mount">,
+  removal: Removal,
+): void {
+  // The description of data that is set aside also says why, which is not true of its successor.
+  const isFromBin = piece.folder.startsWith(binOf(place.root).folder);
+  const isAlike = !existsSync(place.path) || isFromBin && removal.consent !== "none";
+  const description = isAlike ? piece.description : `the data that ${piece.name} has replaced`;
+  const present = { ...place, stem: stemOf(piece.name), description };
+  const isSetAside = existsSync(place.path) && setAsideUnlessCovered(present, removal);
+  if (!isSetAside) shelve(binOf(place.root), present, removal.command);
+
+  if (!piece.stamp?.isVacancy) moveTree(piece.path, place.path);
+  assert(!existsSync(piece.path), "only the note of restored data is deleted");
+  removeTree(piece.folder);
+}
+
+/**
+ * Returns what the latest command of a project has removed, in the order in which it goes back. A command from
+ * elsewhere counts if it has removed data of the project.
+ *
+ * @param project Undefined under `start`.
+ */
+export function findUndoable(root: string, project: string | undefined): KeptData[] {
+  const oldestMs = systemClock.now() - BIN_LIMITS.maxAgeMs;
+  const pieces = allKept(root).filter(({ stamp }) => stamp?.command !== undefined).reverse();
+  const isOfProject = ({ stamp, from }: KeptData): boolean =>
+    project === undefined || stamp!.project === project ||
+    from!.startsWith(resolve(root, project) + sep);
+
+  // Data that is set aside outlasts later commands, whose data has expired.
+  const latest = pieces.find(isOfProject)?.stamp;
+  const isExpired = (piece: KeptData): boolean =>
+    piece.stamp!.timeMs < oldestMs && piece.folder.startsWith(asideOf(root).folder);
+  return pieces.filter((piece) => piece.stamp!.command === latest?.command && !isExpired(piece));
 }

@@ -67,6 +67,18 @@ export interface ServiceContext {
   readonly dataDir: string;
   /** Folder for the service's named snapshots; by default `snapshots/NAME` in `dataDir`. */
   readonly snapshotDir?: string;
+  /**
+   * The data that its snapshots belong to, if `snapshotDir` also has those of other data.
+   *
+   * @ignore
+   */
+  readonly snapshotScope?: {
+    /** The folder whose bin takes deleted snapshots; by default `dataDir`. */
+    readonly root: string;
+    readonly project?: string | undefined;
+    /** A snapshot belongs to the data with which it shares one of these texts. The first is shown. */
+    readonly marks?: readonly string[] | undefined;
+  } | undefined;
   /** Aborted when the stack begins to stop. */
   readonly signal: AbortSignal;
   /** All services of the stack, in the order in which they start. */

@@ -4,6 +4,7 @@ import { printable } from "../../_internal/cli/command_line.ts";
 import { commandLine } from "../../_internal/cli/command_name.ts";
 import { formatTable } from "../../_internal/cli/table.ts";
 import type { TableChange } from "../../orm/engine/internal.ts";
+import { shellWord } from "./program.ts";
 import { ask, findRunning } from "./running.ts";
 import { isProjectFolder } from "./stack_folder.ts";
 import type { SnapshotInfo, SnapshotReply, SnapshotRequest } from "./snapshots.ts";
@@ -53,9 +54,15 @@ export async function snapshot(
 }
 
 /** Prints the result of an action. */
-export function printReply({ done, snapshots, changes }: SnapshotReply, isJson = false): void {
+export function printReply(reply: SnapshotReply, isJson = false): void {
+  const { done, snapshots, changes, note, others = [] } = reply;
   if (isJson) console.log(JSON.stringify(snapshots ?? changes, null, 2));
   else if (snapshots !== undefined) console.log(formatSnapshots(snapshots));
   else if (changes !== undefined) console.log(formatChanges(changes));
   else console.log(printable(done!));
+
+  if (note !== undefined) console.error(printable(note));
+  for (const other of others) {
+    console.error(printable(`Other data has snapshots too: add --of ${shellWord(other)}`));
+  }
 }

@@ -1,6 +1,8 @@
 /** Named states of a service's data: what the command and the console ask of the service. */
 import type { TableChange } from "../../orm/engine/internal.ts";
-import type { Service } from "./service.ts";
+import type { Service, ServiceContext } from "./service.ts";
+
+export type SnapshotScope = NonNullable<ServiceContext["snapshotScope"]>;
 
 export interface SnapshotInfo {
   readonly name: string;
@@ -15,6 +17,10 @@ export interface SnapshotRequest {
   readonly name?: string;
   /** Whether `save` may take the name of an earlier snapshot. */
   readonly replace?: boolean;
+  /** Whether a snapshot that is deleted or replaced skips the bin. */
+  readonly purge?: boolean;
+  /** The data whose snapshots are meant, if that is not the server's own. */
+  readonly of?: string | undefined;
 }
 
 export interface SnapshotReply {
@@ -22,6 +28,10 @@ export interface SnapshotReply {
   readonly done?: string;
   /** The result of `list`, with the latest first. */
   readonly snapshots?: readonly SnapshotInfo[];
+  /** With `list`: the other data that has snapshots, as `of` names it. */
+  readonly others?: readonly string[];
+  /** A line about the snapshot that has gone into the bin. */
+  readonly note?: string | undefined;
   /** The result of `diff`. */
   readonly changes?: readonly TableChange[];
 }

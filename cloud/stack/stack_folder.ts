@@ -1,8 +1,10 @@
 /** Where a stack's files are, seen from any folder of its project. */
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { basename, dirname, join, relative, resolve } from "node:path";
+import { commandLine } from "../../_internal/cli/command_name.ts";
 import { makePrivateFolder } from "../../_internal/disk/private_files.ts";
 import { replaceSharedContents } from "../../_internal/disk/replace_contents.ts";
+import { shellWord } from "./program.ts";
 import { userProjectsFolder } from "./user_folder.ts";
 
 /** The folder beside a Compose file that stands in for the user's data folder. */
@@ -89,4 +91,11 @@ export function explainDataDir(dataDir: string): string | undefined {
   if (dataDir !== defaultDataDir()) return undefined;
   const usual = join(dataDir, "..", "..", DATA_FOLDER);
   return `${usual} has files that groundwork has not written, so the data goes to ${dataDir}.`;
+}
+
+/** Returns the `undo` for the stack on a folder, which can be pasted. */
+export function undoLineFor(dataDir: string): string {
+  if (isProjectFolder(dataDir)) return commandLine(`undo --project-name ${basename(dataDir)}`);
+  const isDefault = resolve(dataDir) === resolve(defaultDataDir());
+  return commandLine(isDefault ? "undo" : `undo --data ${shellWord(dataDir)}`);
 }

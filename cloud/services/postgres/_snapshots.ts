@@ -11,12 +11,13 @@ import { changesSince, type TableChange } from "../../../orm/engine/internal.ts"
 import { Engine, type EngineOptions } from "../../../orm/engine/mod.ts";
 import { moveTree, removeTree } from "../../stack/move_tree.ts";
 import { isEntryOf } from "../../stack/defined_service.ts";
-import type { SnapshotReply, SnapshotRequest } from "../../stack/snapshots.ts";
+import type { SnapshotReply, SnapshotRequest, SnapshotScope } from "../../stack/snapshots.ts";
 import { POSTGRES } from "./definition.ts";
 import { BEFORE_RESTORE, checkName, isBeforeRestore, SnapshotStore } from "./snapshot_store.ts";
 
 /** The parts of a server that its snapshots need. */
 export interface SnapshotHost {
+  readonly scope: SnapshotScope;
   /** The server's folder. */
   readonly folder: string;
   readonly options: EngineOptions;
@@ -43,45 +44,48 @@ export class Snapshots {
   readonly #host: SnapshotHost;
 
   constructor(folder: string, host: SnapshotHost) {
-    this.#store = new SnapshotStore(folder);
+    this.#store = new SnapshotStore(folder, host.scope);
     this.#host = host;
   }
 
-  async answer({ action, name = "", replace = false }: SnapshotRequest): Promise<SnapshotReply> {
-    if (action === "list") return { snapshots: this.#store.list() };
+  async answer(request: SnapshotRequest): Promise<SnapshotReply> {
+    const { action, name = "", replace = false, purge = false, of } = request;
+    const store = of === undefined ? this.#store : this.#store.of([of]);
+    if (action === "list") return { snapshots: store.list(), others: store.others() };
     checkName(name);
     switch (action) {
-      case "save":
-        await this.#save(name, replace);
-        return { done: `Saved the snapshot "${name}".` };
+      case "save": {
+        const note = await this.#save(name, replace, purge);
+        return { done: `Saved the snapshot "${name}".`, ...note && { note } };
+      }
       case "restore":
-        await this.#restore(name);
+        await this.#restore(name, store.dataOf(name));
         return { done: `Restored "${name}". The state that it replaced is "${BEFORE_RESTORE}".` };
       case "diff":
-        return { changes: await this.#changesSince(name) };
-      case "delete":
-        this.#store.delete(name);
-        return { done: `Deleted the snapshot "${name}".` };
+        return { changes: await this.#changesIn(store.dataOf(name)) };
+      case "delete": {
+        const note = store.delete(name, purge);
+        return { done: `Deleted the snapshot "${name}".`, ...note && { note } };
+      }
     }
   }
 
-  async #save(name: string, replace: boolean): Promise<void> {
+  async #save(name: string, replace: boolean, purge: boolean): Promise<string | undefined> {
     if (isBeforeRestore(name)) {
       throw new Error(`Restores keep what they replace as "${name}". Choose another name.`);
     }
     if (!replace && this.#store.has(name)) {
       throw new Error(`The snapshot "${name}" exists. Choose another name, or add --replace.`);
     }
-    await this.#store.add(name, (folder) => this.#host.engine().backup(folder));
+    return await this.#store.add(name, (folder) => this.#host.engine().backup(folder), purge);
   }
 
-  async #changesSince(name: string): Promise<TableChange[]> {
-    await using saved = await Engine.open(this.#store.dataOf(name), this.#host.options);
+  async #changesIn(source: string): Promise<TableChange[]> {
+    await using saved = await Engine.open(source, this.#host.options);
     return await changesSince(saved, this.#host.engine());
   }
 
-  async #restore(name: string): Promise<void> {
-    const source = this.#store.dataOf(name);
+  async #restore(name: string, source: string): Promise<void> {
     const { folder } = this.#host;
     try {
       const other = readdirSync(folder).find((entry) => !isEntryOf(POSTGRES, entry));

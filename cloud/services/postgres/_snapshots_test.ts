@@ -13,6 +13,7 @@ async function serverIn(root: string) {
   await engine.query("CREATE TABLE IF NOT EXISTS t (id serial PRIMARY KEY, note text)");
   const faults: string[] = [];
   const snapshots = new Snapshots(join(root, "snapshots"), {
+    scope: { root },
     folder,
     options: {},
     engine: () => engine,

@@ -89,8 +89,8 @@ export function snapshotsView(service: WithSnapshots): ExtraView {
     mount(console, show) {
       console.post("/snapshots", async (c) => {
         try {
-          const { done } = await service.snapshot(requestOf(await c.req.formData()));
-          return await show(c, { done: done! });
+          const { done, note = [] } = await service.snapshot(requestOf(await c.req.formData()));
+          return await show(c, { done: [done!, note].flat().join(" ") });
         } catch (error) {
           return await show(c, { problem: messageOf(error) });
         }

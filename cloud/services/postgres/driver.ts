@@ -131,6 +131,7 @@ async function openOnFolder(context: PostgresContext, folder: string): Promise<P
 
   const server = await PostgresServer.start(context, await openEngine(), writeImage);
   server.snapshots = new Snapshots(snapshotFolderOf(stack), {
+    scope: stack.snapshotScope ?? { root: resolve(stack.dataDir) },
     folder,
     options,
     engine: () => server.engine,

@@ -2,33 +2,41 @@
  * The named snapshots of one server. Each is a folder with a random name, which holds:
  *
  * - `data/`: a folder of the engine;
- * - `snapshot.json`: `{ format: 1, name, savedAt }`.
+ * - `snapshot.json`: `{ format: 1, name, savedAt }`. Format 2 adds `marks`, which say whose data it is.
  *
- * A snapshot exists once it has both. Of two with one name, the later one counts.
+ * A snapshot exists once it has both. One without marks belongs to any data of its server. Of two with one name,
+ * the later one has that name, and the other is shown with a number.
  */
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { makePrivateFolder } from "../../../_internal/disk/private_files.ts";
 import { replaceContents } from "../../../_internal/disk/replace_contents.ts";
 import { systemClock } from "../../../_internal/time.ts";
-import { deleteNamed } from "../../stack/deletion_gate.ts";
+import { describeBinned, listBin } from "../../stack/bin.ts";
+import { deleteExempt, discard, newCommand } from "../../stack/deletion_gate.ts";
 import { moveTree } from "../../stack/move_tree.ts";
 import { folderSize } from "../../stack/folder_size.ts";
-import type { SnapshotInfo } from "../../stack/snapshots.ts";
+import { shellWord } from "../../stack/program.ts";
+import type { SnapshotInfo, SnapshotScope } from "../../stack/snapshots.ts";
 
 /** The snapshot that has what the latest restore has replaced. Those of earlier restores have numbers. */
 export const BEFORE_RESTORE = "before-restore";
 const NUMBERED = /^before-restore-(?<number>\d{1,15})$/;
-const FORMAT = 1;
+const PLAIN_FORMAT = 1;
+/** Earlier releases refuse it. They would delete a snapshot whose name other data has too. */
+const MARKED_FORMAT = 2;
 const INFO_FILE = "snapshot.json";
 const DATA_FOLDER = "data";
 const ENTRY = /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/;
 const MAX_NAME_LENGTH = 200;
+/** The part of a name that a folder in the bin is named after. */
+const MAX_STEM_LENGTH = 40;
 
 interface Entry {
   readonly name: string;
   readonly savedAt: string;
   readonly folder: string;
+  readonly marks: readonly string[] | undefined;
 }
 
 /** Whether a name is one of those under which restores keep what they replace. */
@@ -56,26 +64,60 @@ function readEntry(folder: string): Entry {
     // The check below names the file.
   }
 
-  const { format, name, savedAt } = info ?? {};
-  if (format === FORMAT && typeof name === "string" && typeof savedAt === "string") {
-    return { name, savedAt, folder };
+  const { format, name, savedAt, marks } = info ?? {};
+  if (typeof name === "string" && typeof savedAt === "string") {
+    if (format === PLAIN_FORMAT) return { name, savedAt, folder, marks: undefined };
+    if (format === MARKED_FORMAT && Array.isArray(marks)) return { name, savedAt, folder, marks };
   }
-  const reason = Number(format) > FORMAT ? "a later version has written it" : "it is damaged";
+  const reason = Number(format) > MARKED_FORMAT
+    ? "a later version has written it"
+    : "it is damaged";
   throw new Error(
     `Cannot read ${path}: ${reason}. Move its folder away to use the other snapshots.`,
   );
 }
 
-function writeInfo({ folder, name, savedAt }: Entry): void {
-  replaceContents(join(folder, INFO_FILE), JSON.stringify({ format: FORMAT, name, savedAt }));
+function writeInfo({ folder, name, savedAt, marks }: Entry): void {
+  const format = marks === undefined ? PLAIN_FORMAT : MARKED_FORMAT;
+  replaceContents(join(folder, INFO_FILE), JSON.stringify({ format, name, savedAt, marks }));
+}
+
+function isWhole(folder: string): boolean {
+  return [INFO_FILE, DATA_FOLDER].every((name) => existsSync(join(folder, name)));
+}
+
+/** Gives a number to each snapshot whose name an earlier one in the list has. */
+function withUniqueNames(entries: readonly Entry[]): Entry[] {
+  const taken = new Set(entries.map(({ name }) => name));
+  return entries.map((entry) => {
+    if (entries.find(({ name }) => name === entry.name) === entry) return entry;
+    let count = 2;
+    while (taken.has(`${entry.name}.${count}`)) count++;
+    taken.add(`${entry.name}.${count}`);
+    return { ...entry, name: `${entry.name}.${count}` };
+  });
 }
 
 /** Its user runs one operation at a time. */
 export class SnapshotStore {
   readonly #folder: string;
+  readonly #scope: SnapshotScope;
 
-  constructor(folder: string) {
+  /** @param scope Without marks, the store has the snapshots of all data. */
+  constructor(folder: string, scope: SnapshotScope) {
     this.#folder = folder;
+    this.#scope = scope;
+  }
+
+  /** Returns the store of other data in the same folder. */
+  of(marks: readonly string[]): SnapshotStore {
+    return new SnapshotStore(this.#folder, { ...this.#scope, marks });
+  }
+
+  /** Names the other data that has snapshots in the folder. */
+  others(): string[] {
+    const others = this.#allEntries().filter((entry) => !this.#isOwn(entry));
+    return [...new Set(others.map(({ marks }) => marks![0]!))];
   }
 
   /** Returns the snapshots, with the latest first. */
@@ -85,10 +127,10 @@ export class SnapshotStore {
     ));
   }
 
-  /** Returns the snapshots with their folders, or none if one of them cannot be read. */
+  /** Returns the snapshots of all data with their folders, or none if one of them cannot be read. */
   readable(): readonly Entry[] {
     try {
-      return this.#entries();
+      return this.#allEntries();
     } catch {
       return [];
     }
@@ -103,12 +145,26 @@ export class SnapshotStore {
     return join(this.#find(name).folder, DATA_FOLDER);
   }
 
-  /** Adds a snapshot whose data `write` puts into a new folder. It replaces one of that name. */
-  async add(name: string, write: (folder: string) => Promise<void>): Promise<void> {
+  /**
+   * Adds a snapshot whose data `write` puts into a new folder. It replaces one of that name, and returns a line
+   * about that.
+   */
+  async add(
+    name: string,
+    write: (folder: string) => Promise<void>,
+    hasPurgeFlag: boolean,
+  ): Promise<string | undefined> {
     const folder = this.#newFolder();
     try {
       await write(join(folder, DATA_FOLDER));
+      const replaced = this.#entries().find((entry) => entry.name === name);
       this.#describe(folder, name);
+      if (replaced === undefined) return undefined;
+
+      // It takes the other's path, so that `undo` exchanges the two.
+      const note = this.#discard(replaced, hasPurgeFlag);
+      moveTree(folder, replaced.folder);
+      return note;
     } finally {
       this.tidy();
     }
@@ -136,16 +192,28 @@ export class SnapshotStore {
     };
   }
 
-  delete(name: string): void {
-    const { folder } = this.#find(name);
+  /** Returns a line about where the snapshot has gone. */
+  delete(name: string, hasPurgeFlag: boolean): string | undefined {
+    const entry = this.#find(name);
     this.tidy();
-    deleteNamed(folder);
+    return this.#discard(entry, hasPurgeFlag);
   }
 
-  /** Deletes the snapshots that are unfinished, or that their user has replaced. */
+  /** Deletes the snapshots that are unfinished. One that has data but no description is only a copy. */
   tidy(): void {
-    const kept = new Set(this.#entries().map(({ folder }) => folder));
-    for (const folder of this.#folders()) if (!kept.has(folder)) deleteNamed(folder);
+    for (const folder of this.#folders()) if (!isWhole(folder)) deleteExempt(folder);
+  }
+
+  #discard({ name, folder }: Entry, hasPurgeFlag: boolean): string | undefined {
+    const { root, project } = this.#scope;
+    const command = newCommand(project, hasPurgeFlag);
+    const stem = [project ?? [], "snapshot", name.slice(0, MAX_STEM_LENGTH)].flat().join("-");
+    const data = { root, path: folder, stem, description: `the snapshot "${name}"`, users: [] };
+
+    let note: string | undefined;
+    discard(data, "named", (line) => note = line, command);
+    const binned = listBin(root).filter(({ stamp }) => stamp?.command === command.id);
+    return binned.length > 0 ? describeBinned(root, binned) : note;
   }
 
   #find(name: string): Entry {
@@ -153,7 +221,9 @@ export class SnapshotStore {
     const entry = entries.find((entry) => entry.name === name);
     if (entry !== undefined) return entry;
     const known = entries.map((entry) => `"${entry.name}"`).join(", ");
-    throw new Error(`There is no snapshot "${name}".${known && ` There are: ${known}.`}`);
+    const advice = this.others().filter((other) => this.of([other]).has(name))
+      .map((other) => ` One of that name is of other data: add --of ${shellWord(other)}`).join("");
+    throw new Error(`There is no snapshot "${name}".${known && ` There are: ${known}.`}${advice}`);
   }
 
   #folders(): string[] {
@@ -162,14 +232,18 @@ export class SnapshotStore {
       .map((name) => join(this.#folder, name));
   }
 
-  #entries(): Entry[] {
-    const entries = this.#folders()
-      .filter((folder) => [INFO_FILE, DATA_FOLDER].every((name) => existsSync(join(folder, name))))
-      .map(readEntry)
+  #allEntries(): Entry[] {
+    return this.#folders().filter(isWhole).map(readEntry)
       .sort((a, b) => Date.parse(b.savedAt) - Date.parse(a.savedAt));
-    return entries.filter(({ name }, index) =>
-      entries.findIndex((entry) => entry.name === name) === index
-    );
+  }
+
+  #isOwn({ marks }: Entry): boolean {
+    const own = this.#scope.marks;
+    return marks === undefined || own === undefined || marks.some((mark) => own.includes(mark));
+  }
+
+  #entries(): Entry[] {
+    return withUniqueNames(this.#allEntries().filter((entry) => this.#isOwn(entry)));
   }
 
   #newFolder(): string {
@@ -182,6 +256,6 @@ export class SnapshotStore {
     // It must be later than the one that it replaces, even if the clock has been set back.
     const replaced = this.#entries().find((entry) => entry.name === name);
     const timeMs = Math.max(systemClock.now(), replaced ? Date.parse(replaced.savedAt) + 1 : 0);
-    writeInfo({ folder, name, savedAt: new Date(timeMs).toISOString() });
+    writeInfo({ folder, name, savedAt: new Date(timeMs).toISOString(), marks: this.#scope.marks });
   }
 }

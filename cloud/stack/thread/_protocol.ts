@@ -11,7 +11,13 @@ import type { SnapshotReply, SnapshotRequest } from "../snapshots.ts";
 export interface Launch extends
   Pick<
     ServiceContext,
-    "hostname" | "dataDir" | "snapshotDir" | "memoryBytes" | "isMemoryChosen" | "stopTimeoutMs"
+    | "hostname"
+    | "dataDir"
+    | "snapshotDir"
+    | "snapshotScope"
+    | "memoryBytes"
+    | "isMemoryChosen"
+    | "stopTimeoutMs"
   > {
   readonly module: string;
   readonly factory: string;

@@ -70,6 +70,7 @@ export class ServiceThread {
   ): Promise<readonly Endpoint[]> {
     const { hostname, dataDir, snapshotDir, access, memoryBytes, isMemoryChosen, stopTimeoutMs } =
       this.#host.context;
+    const { snapshotScope } = this.#host.context;
     const { password, publicUrl } = access ?? {};
     await this.#ready.promise;
     return await this.channel.call("start", {
@@ -79,7 +80,7 @@ export class ServiceThread {
       canPrint: this.#host.context.print !== undefined,
       hostname,
       dataDir,
-      ...defined({ snapshotDir, memoryBytes, isMemoryChosen, stopTimeoutMs }),
+      ...defined({ snapshotDir, snapshotScope, memoryBytes, isMemoryChosen, stopTimeoutMs }),
       access: { hostname, ...(password && { password }), ...(publicUrl && { publicUrl }) },
       services: this.#snapshots(),
     });

@@ -1,0 +1,161 @@
+/**
+ * Data that has left its place and can go back: the format of the bin, and of data that is set aside. Each piece
+ * has a folder whose name no other piece has, with:
+ *
+ * - `data`: the file or the folder;
+ * - a note: `{ "version": 1, "description": TEXT, "from": PATH, "users": [Checkout, …], "mount": Mount,
+ *   "stamp": Stamp }`. A relative path starts in the store. The last two may be missing.
+ */
+import { existsSync, mkdirSync } from "node:fs";
+import { isAbsolute, join, relative, resolve } from "node:path";
+import { makePrivateFolder } from "../../_internal/disk/private_files.ts";
+import { replaceContents } from "../../_internal/disk/replace_contents.ts";
+import { systemClock } from "../../_internal/time.ts";
+import type { Checkout } from "./checkout.ts";
+import { moveTree, removeTree } from "./move_tree.ts";
+import { dataEntriesOf } from "./place_info.ts";
+import { readSaved } from "./read_saved.ts";
+
+const DATA_ENTRY = "data";
+const VERSION = 1;
+
+/** A folder of kept data. */
+export interface Shelf {
+  /** The store, or the data folder of `start`. */
+  readonly root: string;
+  readonly folder: string;
+  /** The name of each piece's note. */
+  readonly noteFile: string;
+}
+
+/** Says when some data left its place, and at which command. */
+export interface Stamp {
+  /** The same for all that one command has removed. `undo` passes over data without it. */
+  readonly command?: string | undefined;
+  readonly project?: string | undefined;
+  /** Counts up within a store, whatever the clock does. */
+  readonly sequence: number;
+  readonly timeMs: number;
+  readonly sizeBytes: number;
+  /** Whether there is no data: the command has filled a free path, and `undo` frees it again. */
+  readonly isVacancy?: boolean;
+}
+
+/** Data in its place. */
+export interface LiveData {
+  /** The store that is to keep it. */
+  readonly root: string;
+  readonly path: string;
+  /** The beginning of its name. */
+  readonly stem: string;
+  /** A noun phrase, such as "the data of db". */
+  readonly description: string;
+  /** The checkouts that have used it. */
+  readonly users: readonly Checkout[];
+  /** The mounted folder that it is in, by whose identity it can follow a checkout that moves. */
+  readonly mount?: { readonly path: string; readonly identity: string | undefined } | undefined;
+}
+
+interface Note extends Pick<LiveData, "description" | "users" | "mount"> {
+  readonly from: string;
+  readonly stamp?: Stamp | undefined;
+}
+
+/** Data that is in the bin, or set aside. */
+export interface KeptData extends Omit<Note, "from"> {
+  readonly name: string;
+  /** The folder that has it, and nothing else. */
+  readonly folder: string;
+  /** The file or folder that goes back. */
+  readonly path: string;
+  /** Where it goes back to, if that is known. */
+  readonly from: string | undefined;
+}
+
+/** Returns a name that needs no quotes in a shell. */
+export function plainWord(text: string): string {
+  return text.replace(/[^\w.-]+/g, "-").replace(/^[.-]+/, "") || "data";
+}
+
+/** Returns a name without the time at its end. */
+export function stemOf(name: string): string {
+  return name.replace(/-\d{8}T\d{6}(?:-\d+)?$/, "");
+}
+
+/** Makes a folder with a new name, also if another process does the same, and returns that name. */
+function claimName(parent: string, stem: string, taken: readonly string[]): string {
+  const time = new Date(systemClock.now()).toISOString().replace(/[-:]|\..*/g, "");
+  makePrivateFolder(parent);
+  for (let count = 1;; count++) {
+    const name = `${plainWord(stem)}-${time}${count > 1 ? `-${count}` : ""}`;
+    if (taken.includes(name)) continue;
+    try {
+      mkdirSync(join(parent, name));
+      return name;
+    } catch (error) {
+      if ((error as { code?: string }).code !== "EEXIST") throw error;
+    }
+  }
+}
+
+/**
+ * Moves data to a shelf, and returns the name that it has there.
+ *
+ * @param taken The names on the store's other shelf.
+ */
+export function keep(
+  { root, folder, noteFile }: Shelf,
+  { path, stem, description, users, mount }: LiveData,
+  stamp: Stamp,
+  taken: readonly string[],
+): string {
+  const name = claimName(folder, stem, taken);
+  const kept = join(folder, name, DATA_ENTRY);
+  const way = relative(root, path);
+  const from = way.startsWith("..") || isAbsolute(way) ? resolve(path) : way;
+
+  try {
+    // The note comes first, so that no crash leaves data without its way back.
+    const note = { version: VERSION, description, from, users, mount, stamp };
+    replaceContents(join(folder, name, noteFile), JSON.stringify(note));
+    if (!stamp.isVacancy) moveTree(path, kept);
+  } catch (error) {
+    if (!existsSync(kept)) removeTree(join(folder, name));
+    throw error;
+  }
+  return name;
+}
+
+/** Returns the pieces on a shelf, without those that a crash has left empty. */
+export function listKept({ root, folder: parent, noteFile }: Shelf): KeptData[] {
+  return dataEntriesOf(parent).flatMap((name): KeptData[] => {
+    const folder = join(parent, name);
+    const path = join(folder, DATA_ENTRY);
+    const note = readSaved<Note>(join(folder, noteFile), VERSION);
+    if (!existsSync(path) && !note?.stamp?.isVacancy) return [];
+
+    if (note === undefined) {
+      const description = `the data in ${path}`;
+      return [{ name, folder, path, description, from: undefined, users: [] }];
+    }
+    const { description, from, users, mount, stamp } = note;
+    return [{ name, folder, path, description, from: resolve(root, from), users, mount, stamp }];
+  });
+}
+
+/** Has the note of a piece lead to a project's new name. `folder` is the piece's own. */
+export function renameProjectIn(
+  folder: string,
+  { noteFile }: Shelf,
+  name: string,
+  newName: string,
+): void {
+  const path = join(folder, noteFile);
+  const note = readSaved<Note>(path, VERSION);
+  if (note === undefined) return;
+
+  const [first, ...rest] = note.from.split(/[\\/]/);
+  const from = first === name ? join(newName, ...rest) : note.from;
+  const stamp = note.stamp?.project === name ? { ...note.stamp, project: newName } : note.stamp;
+  replaceContents(path, JSON.stringify({ ...note, from, stamp }));
+}
