@@ -11,6 +11,7 @@ import { CATALOG, findService, serviceNamed, wordsOf } from "../services/catalog
 import { describeRestored, reportingBin } from "../stack/bin.ts";
 import { idOf } from "../stack/defined_service.ts";
 import { type Command, findUndoable, newCommand } from "../stack/deletion_gate.ts";
+import type { KeptData } from "../stack/kept_data.ts";
 import { warnOfOtherBuild } from "../stack/other_build.ts";
 import { shellWord } from "../stack/program.ts";
 import {
@@ -92,6 +93,10 @@ export async function stop(dataDir: string): Promise<void> {
   });
 }
 
+function binRootOf(dataDir: string): string {
+  return isProjectFolder(dataDir) ? dirname(resolve(dataDir)) : resolve(dataDir);
+}
+
 /** Runs a command that removes data of the stack on a folder, and says what has gone into the bin. */
 function removing<Result>(
   dataDir: string,
@@ -99,10 +104,9 @@ function removing<Result>(
   work: (command: Command) => Promise<Result>,
 ): Promise<Result> {
   const folder = resolve(dataDir);
-  const isProject = isProjectFolder(folder);
-  const command = newCommand(isProject ? basename(folder) : undefined, hasPurgeFlag);
+  const command = newCommand(isProjectFolder(folder) ? basename(folder) : undefined, hasPurgeFlag);
   return reportingBin(
-    isProject ? dirname(folder) : folder,
+    binRootOf(dataDir),
     ({ stamp }) => stamp?.command === command.id,
     undoLineFor(dataDir),
     () => work(command),
@@ -202,7 +206,11 @@ export async function undo(dataDir: string, name?: string): Promise<void> {
 export async function fork(dataDir: string, service: string, name: string): Promise<void> {
   const running = requireRunning(dataDir);
   const query = new URLSearchParams({ service, name });
-  console.log(await (await ask(running, "POST", `/fork?${query}`)).text());
+  // Data of that name without a container, as after `undo`, goes to the bin.
+  const isInTheWay = ({ from }: KeptData): boolean => basename(from ?? "") === name;
+  await reportingBin(binRootOf(dataDir), isInTheWay, undefined, async () => {
+    console.log(await (await ask(running, "POST", `/fork?${query}`)).text());
+  });
 }
 
 /** Stops a fork, and deletes its data. */

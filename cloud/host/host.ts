@@ -12,7 +12,7 @@ import type { Removal } from "../stack/deletion_gate.ts";
 import { nodesWith } from "./clusters.ts";
 import type { ContainerSpec, ServerSpec, Storage } from "./container_spec.ts";
 import type { FolderServers } from "./folder_servers.ts";
-import { forkSpecOf, noteForkOrigin, readForkOrigin } from "./forks.ts";
+import { type ForkOrigin, forkSpecOf, noteForkOrigin, readForkOrigin } from "./forks.ts";
 import { HostError } from "./host_error.ts";
 import {
   type ContainerAction,
@@ -166,17 +166,26 @@ export class Host implements AsyncDisposable {
     const data = this.#folders?.data;
     if (data?.binRoot === undefined) return;
 
-    for (const { owner: { name }, fork } of data.listContainers()) {
-      const { name: own, server } = original.spec;
-      const isOwn = fork?.original === own && fork.kind === server?.kind;
-      const isTaken = this.containers().some(({ spec }) => spec.name === name);
-      if (isOwn && !isTaken) this.create(forkSpecOf(original, name));
+    const { id, spec: { name: own, server } } = original;
+    const isOwn = (origin: ForkOrigin): boolean =>
+      origin.original === own && origin.kind === server?.kind;
+
+    for (const { owner: { name }, fork: origin } of data.listContainers()) {
+      if (origin === undefined || !isOwn(origin)) continue;
+      // `volume restore` may have put this data in the place of another server's fork.
+      const namesake = this.containers().find(({ spec }) => spec.name === name);
+      const isOfOther = namesake?.spec.forkOf !== undefined && namesake.spec.forkOf !== id;
+      if (isOfOther && !namesake.isActive) await namesake.remove({ keepsData: true });
+      if (!this.containers().some(({ spec }) => spec.name === name)) {
+        this.create(forkSpecOf(original, name));
+      }
     }
 
-    for (const fork of this.containers().filter(({ spec }) => spec.forkOf === original.id)) {
+    for (const fork of this.containers().filter(({ spec }) => spec.forkOf === id)) {
       const { name } = fork.spec;
-      if (this.#copies.has(fork)) continue;
-      if (fork.state === "created" && !readForkOrigin(data.containerPlace(fork.spec))) {
+      const origin = readForkOrigin(data.containerPlace(fork.spec));
+      if (this.#copies.has(fork) || origin !== undefined && !isOwn(origin)) continue;
+      if (fork.state === "created" && origin === undefined) {
         await fork.remove({ removal: TIDYING });
         say(`The fork ${name} is gone: its copy was interrupted`);
         continue;
