@@ -5,6 +5,7 @@
  * visitor on every node, so the rules register as few as they can.
  */
 import { EXPORTED, isPublished, pathFromRoot } from "../_project.ts";
+import { findDeletions } from "./_deletions.ts";
 import { findCopies } from "./_floor.ts";
 import { ENTRANCE, problemOfImport, problemOfModuleUrl } from "./_layers.ts";
 import { type Finding, findPhrases } from "./_words.ts";
@@ -77,6 +78,7 @@ const plugin: Deno.lint.Plugin = {
     layers,
     entrances,
     floor: ruleOnText(findCopies),
+    deletions: ruleOnText(findDeletions),
     words: ruleOnText((path, text) => isPublished(path) ? findPhrases(text) : []),
   },
 };

@@ -69,11 +69,25 @@ Deno.test("the services of `start` are containers of a host", async (t) => {
     assertMatch(stdout, / copy: Ready at redis:[^]* redis: It was stopped by request\n/);
   });
 
+  await t.step("`undo` brings back what `reset` and `fork --delete` have removed", async () => {
+    assertStringIncludes((await groundwork("reset redis --yes")).stderr, `undo --data ${data}`);
+    assertEquals(await countVisit(original!), 1);
+    assertEquals((await groundwork("undo")).stdout, "Restored the data of redis.");
+    await using client = await RedisClient.connect(original!);
+    assertEquals(await client.get("visits"), "3");
+
+    await groundwork("fork --delete copy");
+    assertEquals((await groundwork("undo")).stdout, "Restored the fork copy.");
+    const [, copy] = /\ncopy +running +(\S+)/.exec((await groundwork("status")).stdout)!;
+    assertEquals(await countVisit(copy!), 4);
+  });
+
   await t.step("forks end with `--delete`, or with the stack", async () => {
     assertEquals((await groundwork("fork --delete copy")).stdout, "Deleted the fork copy.");
     assertEquals(await countVisit((await groundwork("fork redis copy")).stdout), 4);
 
     await cleanUp.disposeAsync();
     assertEquals(existsSync(`${data}/.forks`), false);
+    assertMatch((await groundwork("volume ls --bin")).stdout, /(?:the fork copy[^]*){2}/);
   });
 });

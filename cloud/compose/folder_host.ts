@@ -113,8 +113,9 @@ async function tryWork(target: Target, need: Need, work: Work): Promise<number |
       return void await replaceOtherBuild(target, need, running);
     }
 
-    if (target.needsOwnBuild && isOtherBuild(running)) {
-      return void await replaceOtherBuild(target, "look", running);
+    const { onOtherBuild } = target;
+    if (onOtherBuild && need !== "look" && isOtherBuild(running) && !isLaterVersion(running)) {
+      return void await replaceOtherBuild(target, onOtherBuild === "stop" ? need : "look", running);
     }
 
     warnOfOtherBuild(running);

@@ -82,7 +82,10 @@ Deno.test("`--dry-run` changes nothing, and tells what the command then does", a
       {
         code: 0,
         stdout: "",
-        stderr: stderr.replace(/^(?= Container| Volume)/gm, " DRY-RUN MODE - "),
+        stderr: stderr.replace(/\nMoved to the bin: .*/, "").replace(
+          /^(?= Container| Volume)/gm,
+          " DRY-RUN MODE - ",
+        ),
       },
       line,
     );

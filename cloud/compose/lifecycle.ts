@@ -245,7 +245,8 @@ export async function down(
 ): Promise<number> {
   const { words, flags } = given;
   const timeoutMs = readTimeoutMs(given);
-  const target = openExisting({ ...invocation, hasPurgeFlag: flags.purge });
+  const opened = openExisting({ ...invocation, hasPurgeFlag: flags.purge });
+  const target: Target = { ...opened, onOtherBuild: words.length === 0 ? "stop" : undefined };
   const { name: project, graph, isShort, command } = target;
   const removesOrphans = flags["remove-orphans"] || target.behaviour.removesOrphans;
   const isWhole = isShort && words.length === 0;
@@ -346,7 +347,7 @@ export async function reset(
 
 /** Brings back all that the project's latest command has removed. */
 export async function undo(invocation: Invocation): Promise<number> {
-  const target = { ...openExisting(invocation), needsOwnBuild: true };
+  const target: Target = { ...openExisting(invocation), onOtherBuild: "refuse" };
   const { name: project, folder, command } = target;
   if (findUndoable(dirname(folder), project).length === 0) {
     throw new Error(`There is nothing to undo in the project ${project}`);

@@ -59,6 +59,26 @@ volumes: { data: , shared: { external: true } }`,
   assert(existsSync(join(project.path, "state/groundwork-data/_/redis")));
 });
 
+Deno.test(`\`undo\` brings back the data and forks of the release's host${NEEDS}`, {
+  ignore,
+}, async () => {
+  await using project = projectWith({
+    "compose.yaml": `name: shop
+services:
+  db: { ${REDIS}, volumes: ["data:/data"] }
+  plain: { ${REDIS} }
+volumes: { data: }`,
+  });
+  assertEquals(await visitAll(await released(project, "up -d")), [1, 1]);
+  assertEquals(await countVisit((await released(project, "fork db scratch")).trim()), 2);
+
+  await project.ok("down -v");
+  await project.ok("undo");
+  const printed = await project.ok("up -d");
+  assertEquals(await visitAll(printed), [2, 2]);
+  assertEquals(await countVisit(/^scratch .* (\S+)$/m.exec(printed)![1]!), 3);
+});
+
 Deno.test(`a release without a user's folder hides no data in it${NEEDS}`, {
   ignore: LOCAL_ONLY === undefined,
 }, async () => {

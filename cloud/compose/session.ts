@@ -77,8 +77,8 @@ export interface Target extends Invocation, Placement {
   readonly volumes?: Readonly<Record<string, readonly VolumeMount[]>>;
   /** Present if the command is an `up`, which creates containers and may be their host. */
   readonly up?: { readonly serveEngine: ServeEngine };
-  /** Whether the hosts of other builds lack its operation. */
-  readonly needsOwnBuild?: boolean;
+  /** What the command does about the host of an earlier build, which may have no bin. By default it warns. */
+  readonly onOtherBuild?: "stop" | "refuse" | undefined;
   /** Collects the sentences about what set-ups have left undone, with which the command ends. */
   readonly lastLines: string[];
   /** The host of `run --docker`, if the command runs under that. */

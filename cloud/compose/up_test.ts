@@ -25,7 +25,8 @@ Deno.test("`compose up` asks the host for a container of each service that runs 
  Container shop-seed-1 Created`,
   });
 
-  const { specs, checkout, ...request } = host.take("up");
+  const { specs, checkout, command, ...request } = host.take("up");
+  assertEquals([command.project, command.purges], ["shop", undefined]);
   assertObjectMatch(checkout, { project: "shop", folder: Deno.cwd(), isNamed: true });
   assertEquals(request, {
     project: "shop",

@@ -31,6 +31,28 @@ Deno.test("`isRelated()` knows clones by their remote, however that is spelled",
   assert(!isRelated({ ...own!, isNamed: true, project: "q" }, others[2]!));
 });
 
+Deno.test("`isRelated()` tells apart products that have only their `upstream` in common", () => {
+  const upstream = '[remote "upstream"]\n\turl = https://example.com/kit\n';
+  using root = folderWith({
+    "one/.git/config": configWith("https://example.com/one") + upstream,
+    "two/.git/config": configWith("https://example.com/two") + upstream,
+    "kit/.git/config": configWith("https://example.com/kit"),
+    "unpublished/.git/config": upstream,
+    "clone/.git/config": '[remote "github"]\n\turl = https://example.com/one\n',
+  });
+  const [one, ...others] = ["one", "two", "kit", "unpublished", "clone"]
+    .map((name) => checkoutAt(join(root.path, name), "p"));
+  assertEquals(others.map((other) => isRelated(other, one!)), [false, false, false, true]);
+  assert(!isRelated(others[2]!, others[1]!));
+
+  // Earlier releases noted the remotes without their names, and the checkouts are gone.
+  const { origins: _origins, ...repository } = one!.repository!;
+  rmSync(one!.folder, { recursive: true });
+  assert(!isRelated(others[0]!, { ...one!, repository }));
+  const cloned = { ...repository, remotes: ["example.com/two"] };
+  assert(isRelated(others[0]!, { ...one!, repository: cloned }));
+});
+
 Deno.test("`isRelated()` follows a folder that moves, and tells the parts of a monorepo apart", () => {
   using root = folderWith({
     "a/x": "",

@@ -167,7 +167,7 @@ Deno.test("a snapshot of a later format is named, and not deleted", async () => 
   const [info] = filesBelow(root.path, "snapshot.json");
   assertEquals(JSON.parse(Deno.readTextFileSync(info!)).format, 1);
 
-  Deno.writeTextFileSync(info!, '{"format": 2}');
+  Deno.writeTextFileSync(info!, '{"format": 3}');
   await assertRejects(() => server.ask("save", "other"), Error, "a later version");
   assert(existsSync(info!));
 });

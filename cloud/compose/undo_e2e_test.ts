@@ -1,0 +1,251 @@
+/** The bin and `undo`, and data that once went to the wrong owner or out of reach. */
+import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { renameSync, statSync, truncateSync } from "node:fs";
+import { join } from "node:path";
+import { canMountSmallDisk, fillDisk, onSmallDisk } from "../../_internal/testing/folders.ts";
+import { redisWith, TestMachine } from "./_test_machine.ts";
+import { countVisit, projectWith, urlsIn } from "./_test_project.ts";
+
+const WITH_VOLUME = redisWith("data:/data");
+const PLAIN = redisWith("", "", "command: --appendonly yes --appendfsync always");
+
+function postgresWith(mounts: string): string {
+  const keys = 'environment: [POSTGRES_PASSWORD=x], ports: ["5432"]';
+  return `services:\n  db: { image: postgres:17, ${keys}, volumes: [${mounts}] }\nvolumes: { data: }`;
+}
+
+async function visit(machine: TestMachine, folder = "shop"): Promise<number> {
+  return await countVisit(await machine.up(folder));
+}
+
+/** Starts the project, and counts a visit to its fork `scratch`. */
+async function visitFork(machine: TestMachine, line = "up -d"): Promise<number> {
+  const printed = await machine.ok("shop", line);
+  assertMatch(printed, /^scratch /m);
+  return await countVisit(/^scratch .* (\S+)$/m.exec(printed)![1]!);
+}
+
+Deno.test("`undo` brings back what each command has removed, and can be undone", async () => {
+  await using machine = await TestMachine.start(["shop"], { "shop/compose.yaml": PLAIN });
+  const cases = [
+    [PLAIN, "down"],
+    [PLAIN, "compose rm -fsv"],
+    [PLAIN, "up -d -V"],
+    [PLAIN, "docker rm -f shop-db-1"],
+    [PLAIN, "compose stop", "docker system prune -f"],
+    [WITH_VOLUME, "down -v"],
+    [WITH_VOLUME, "reset --yes"],
+    [WITH_VOLUME, "down", "volume rm shop_data"],
+    [WITH_VOLUME, "down", "docker volume prune -af"],
+    [redisWith("./state:/data"), "reset --yes"],
+  ] as const;
+
+  for (const [file, ...lines] of cases) {
+    machine.write("shop/compose.yaml", file);
+    const count = await visit(machine);
+    let said = "";
+    for (const line of lines) said = (await machine.run("shop", line)).stderr;
+    if (!lines.at(-1)!.startsWith("docker")) {
+      assertEquals(said.match(/^Moved to the bin: .*" brings it back/gm)?.length, 1, `${lines}`);
+    }
+    assertEquals(await visit(machine), 1, `${lines}`);
+
+    for (const expected of [count + 1, 2, count + 2]) {
+      assertMatch(await machine.ok("shop", "undo"), /^Restored the /);
+      assertEquals(await visit(machine), expected, `${lines}`);
+    }
+  }
+});
+
+Deno.test("`undo` takes all of one command, and nothing of another project", async () => {
+  const file = WITH_VOLUME.replace("services:", "services:\n  cache: { image: redis:7 }");
+  await using machine = await TestMachine.start(["shop", "blog"], {
+    "shop/compose.yaml": file.replace("image: redis:7 }", 'image: redis:7, ports: ["6379"] }'),
+    "blog/compose.yaml": WITH_VOLUME,
+  });
+  assertStringIncludes((await machine.run("shop", "undo")).stderr, "nothing to undo");
+  for (const folder of ["shop", "blog"]) {
+    await visit(machine, folder);
+    await machine.ok(folder, "down -v");
+  }
+  assertEquals(await machine.ok(".", "volume ls -q"), "");
+
+  assertEquals(
+    await machine.ok("shop", "undo"),
+    "Restored the data of cache and the volume shop_data.",
+  );
+  assertEquals(await machine.ok(".", "volume ls -q"), "shop_data\nshop-cache");
+  await machine.ok("shop", "undo");
+  assertEquals(await machine.ok(".", "volume ls -q"), "");
+
+  const [blog] = await machine.binned();
+  await machine.ok(".", `volume restore ${blog}`);
+  assertEquals([await visit(machine, "blog"), await visit(machine)], [2, 1]);
+});
+
+Deno.test("only `--purge` and `volume purge` delete for good", async () => {
+  await using machine = await TestMachine.start(["shop"], { "shop/compose.yaml": WITH_VOLUME });
+  for (const lines of [["down -v"], ["reset --yes"], ["down", "volume rm shop_data"]]) {
+    await visit(machine);
+    for (const line of lines) await machine.ok("shop", `${line} --purge`);
+    assertEquals([await machine.binned(), await visit(machine)], [[], 1]);
+  }
+
+  for (const _ of [1, 2]) await machine.ok("shop", "reset --yes");
+  const [first, second] = await machine.binned();
+  assertStringIncludes((await machine.run(".", `volume rm ${first}`)).stderr, "volume purge");
+  assertStringIncludes((await machine.run(".", "volume purge shop_data")).stderr, "not in the bin");
+  assertEquals((await machine.run(".", "volume purge")).code, 2);
+  await machine.ok(".", `volume purge ${first}`);
+  assertEquals(await machine.binned(), [second]);
+  await machine.ok(".", "volume purge --yes");
+  assertEquals(await machine.binned(), []);
+});
+
+Deno.test("`undo` follows a mounted folder whose checkout has moved", async () => {
+  await using machine = await TestMachine.start(["shop"], {
+    "old/compose.yaml": `name: shop\n${redisWith("./state:/data")}`,
+  });
+  await visit(machine, "old");
+  await machine.ok("old", "down");
+  await machine.ok("old", "reset --yes");
+  renameSync(machine.at("old"), machine.at("new"));
+
+  await machine.ok("new", "undo");
+  assertEquals(await visit(machine, "new"), 2);
+});
+
+Deno.test("a tmpfs in an override file leaves the data in no volume alone", async () => {
+  await using machine = await TestMachine.start(["shop"], {
+    "shop/compose.yaml": postgresWith(""),
+    "shop/test.yaml": "services: { db: { tmpfs: [/var/lib/postgresql/data] } }",
+  });
+  await visit(machine);
+  const { stderr } = await machine.run("shop", "compose -f compose.yaml -f test.yaml up -d");
+  const listed = await machine.ok(".", "volume ls -q");
+  assertEquals(await visit(machine), 2);
+  assertStringIncludes(stderr, "db now mounts a tmpfs, so it starts without its earlier data");
+  assertEquals([listed, await machine.binned()], ["shop-db", []]);
+});
+
+Deno.test("a snapshot belongs to its data, and not to the project's name", async () => {
+  const file = postgresWith("./pg:/var/lib/postgresql/data");
+  await using machine = await TestMachine.start(["docker"], {
+    "shop/docker/compose.yaml": file,
+    "blog/docker/compose.yaml": file,
+  });
+  await visit(machine, "shop/docker");
+  await machine.ok("shop/docker", "snapshot save seed");
+  for (const _ of [1, 2, 3]) await visit(machine, "blog/docker");
+  await machine.ok("blog/docker", "snapshot save seed --replace");
+
+  await machine.up("shop/docker");
+  await machine.ok("shop/docker", "snapshot restore seed");
+  assertEquals(await visit(machine, "shop/docker"), 2);
+  assertStringIncludes(
+    (await machine.run("shop/docker", "snapshot list")).stderr,
+    "blog/docker/pg",
+  );
+
+  // It follows the folder, and is listed while nothing runs.
+  await machine.ok("shop/docker", "down");
+  renameSync(machine.at("shop"), machine.at("store"));
+  const names = JSON.parse(await machine.ok("store/docker", "snapshot list --json"))
+    .map(({ name }: { name: string }) => name);
+  assertEquals(names.sort(), ["before-restore", "seed"]);
+});
+
+Deno.test("a snapshot that is replaced or deleted comes back, and `--of` reaches other data", async () => {
+  await using machine = await TestMachine.start(["shop"], {
+    "shop/compose.yaml": postgresWith(""),
+  });
+  await visit(machine);
+  await machine.ok("shop", "snapshot save seed");
+  await visit(machine);
+  for (const line of ["snapshot save seed --replace", "snapshot delete seed"]) {
+    assertStringIncludes((await machine.run("shop", line)).stderr, 'the bin: the snapshot "seed"');
+    await machine.ok("shop", "undo");
+  }
+
+  machine.write("shop/compose.yaml", postgresWith("data:/var/lib/postgresql/data"));
+  await machine.up("shop");
+  assertStringIncludes(
+    (await machine.run("shop", "snapshot restore seed")).stderr,
+    "--of no-volume",
+  );
+  await machine.ok("shop", "snapshot restore seed --of no-volume");
+  assertEquals(await visit(machine), 2);
+});
+
+Deno.test("`down --volumes` asks about a product from the same starter kit", async () => {
+  const configOf = (name: string) =>
+    `[remote "origin"]\nurl = https://example.com/${name}\n[remote "upstream"]\nurl = https://example.com/kit`;
+  const files = ["one", "two"].flatMap((name) => [
+    [`${name}/.git/config`, configOf(name)],
+    [`${name}/infra/compose.yaml`, WITH_VOLUME],
+  ]);
+  await using machine = await TestMachine.start(["infra"], Object.fromEntries(files));
+  await visit(machine, "one/infra");
+  assertEquals((await machine.run("two/infra", "down -v")).code, 2);
+  assertEquals(await visit(machine, "one/infra"), 2);
+});
+
+Deno.test("a fork survives `stop` and a kill, is listed, and comes back after `down`", async () => {
+  await using machine = await TestMachine.start(["shop"], { "shop/compose.yaml": PLAIN });
+  await visit(machine);
+  assertEquals(await countVisit(await machine.ok("shop", "fork db scratch")), 2);
+  await machine.stopAll();
+  assertMatch(await machine.ok("shop", "compose ps -a"), /^scratch .*Exited/m);
+  assertMatch(await machine.ok("shop", "volume ls"), /^shop-scratch .* scratch$/m);
+  assertEquals(await visitFork(machine), 3);
+
+  await machine.kill();
+  assertEquals(await visitFork(machine, "up -d scratch"), 4);
+  await machine.ok("shop", "stop scratch");
+  await machine.ok("shop", "compose start scratch");
+  assertMatch(await machine.ok("shop", "compose ps scratch"), /^scratch .* Up /m);
+  assertEquals(await machine.ok("shop", "restart scratch"), "Restarted scratch.");
+
+  assertStringIncludes((await machine.run("shop", "down")).stderr, "the fork scratch and the data");
+  await machine.ok("shop", "undo");
+  assertEquals([await visitFork(machine), await visit(machine)], [5, 2]);
+});
+
+Deno.test("a fork whose copy a kill has interrupted is plainly gone", async () => {
+  await using machine = await TestMachine.start(["shop"], { "shop/compose.yaml": PLAIN });
+  await visit(machine);
+  await machine.kill([], { changes: 0, run: () => machine.ok("shop", "fork db scratch") });
+
+  assertStringIncludes((await machine.run("shop", "up -d")).stderr, "The fork scratch is gone");
+  assertEquals(await countVisit(await machine.ok("shop", "fork db scratch")), 2);
+});
+
+Deno.test("`up` warns of a named volume that misses the data path", async () => {
+  await using machine = await TestMachine.start(["shop"]);
+  const warnings = [];
+  for (const target of ["/var/lib/postgres", "/var/lib/postgresql", "/var/lib/postgresql/data"]) {
+    machine.write("shop/compose.yaml", postgresWith(`data:${target}`));
+    const { stderr } = await machine.run("shop", "up --no-start");
+    warnings.push(stderr.includes(`at ${target}, but keeps its data in /var/lib/postgresql/data.`));
+  }
+  assertEquals(warnings, [true, true, false]);
+});
+
+const NO_ROOM = "`reset` keeps data that does not fit into the bin, unless it is told to purge";
+Deno.test(NO_ROOM, { ignore: !canMountSmallDisk() }, () =>
+  onSmallDisk(NO_ROOM, async (disk) => {
+    await using project = projectWith({ "compose.yaml": redisWith("./state:/data") }, disk);
+    const visit = async () => await countVisit(urlsIn(await project.ok("up -d"))["db"]!);
+    await visit();
+    {
+      using _ballast = fillDisk(disk);
+      // The host needs a little room for its own files.
+      truncateSync(join(disk, "ballast"), statSync(join(disk, "ballast")).size - 2 ** 20);
+      const { code, stderr } = await project.gw("reset --yes");
+      assertEquals(code, 2);
+      assertMatch(stderr, /no room to copy the data of db .* add --purge/);
+      assertEquals(await visit(), 2);
+      await project.ok("reset --yes --purge");
+    }
+    assertEquals(await visit(), 1);
+  }));
