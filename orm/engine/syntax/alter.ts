@@ -356,7 +356,7 @@ export function alter(p: Parser): Tagged {
   }
   const isAggregate = p.at("aggregate");
   const kind = objectKind(p, "ALTER");
-  p.refuse("all in tablespace");
+  p.refuseAfter("ALTER ...", "all in tablespace");
   return {
     tag: `ALTER ${isAggregate ? "AGGREGATE" : tagNoun(kind)}`,
     definition: {

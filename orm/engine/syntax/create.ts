@@ -243,7 +243,7 @@ function trigger(p: Parser, replace: boolean, isConstraint: boolean): Definition
   } while (p.accept("or"));
   const table = p.required("on", qualifiedName);
   const timingOfCheck = isConstraint ? deferral(p) : { deferrable: false, deferred: false };
-  p.refuse("from");
+  p.refuseAfter("CREATE CONSTRAINT TRIGGER ...", "from");
   const transitions = p.optional("referencing", () =>
     distinctOptions(p, () => {
       const side = p.choose("old", "new");

@@ -5,9 +5,9 @@ import { tableElement } from "./table_elements.ts";
 
 /** CREATE FOREIGN TABLE after the name. */
 export function foreignTable(p: Parser, head: NewRelation): Definition {
-  p.refuse("partition of");
+  p.refuseAfter("CREATE FOREIGN TABLE ...", "partition of");
   const elements = p.tupleOrEmpty(tableElement);
-  p.refuse("inherits");
+  p.refuseAfter("CREATE FOREIGN TABLE ...", "inherits");
   const server = p.required("server", identifier);
   const foreign = { server, options: genericOptions(p) };
   return { kind: "createTable", ...head, elements, onCommit: undefined, foreign };

@@ -15,7 +15,7 @@ import type { Definition, Tagged } from "./statement_ast.ts";
 import { sourcedExpression } from "./table_elements.ts";
 
 function grantItem(p: Parser): GrantClauses["items"][number] {
-  p.refuse("alter system");
+  p.refuseAfter("GRANT or REVOKE", "alter system");
   return { name: p.accept("all privileges") ? "all" : label(p), columns: optionalColumns(p) };
 }
 
@@ -65,7 +65,7 @@ function grantTarget(p: Parser) {
     };
   }
   const isBare = ["to", "from", ",", "."].includes(p.keyword(1));
-  if (!isBare) p.refuse("parameter");
+  if (!isBare) p.refuseAfter("GRANT or REVOKE ... ON", "parameter");
   const on = p.accept("foreign data wrapper") && "foreign-data wrapper" as const ||
     p.accept("foreign server") && "server" as const || !isBare &&
       p.choose(

@@ -31,7 +31,7 @@ export function createOperator(p: Parser): Definition {
 
 export function createCast(p: Parser): Definition {
   const types = objectReference(p, "cast").args!;
-  p.refuse("without function");
+  p.refuseAfter("CREATE CAST ...", "without function");
   return {
     kind: "createCast",
     types,

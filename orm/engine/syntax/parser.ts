@@ -128,6 +128,12 @@ export class Parser {
     if (found) throw unsupported(found.toUpperCase(), this.pos);
   }
 
+  /** Like `refuse()`, for phrases that mean little alone. The message has `context` before the phrase. */
+  refuseAfter(context: string, ...phrases: string[]): void {
+    const found = phrases.find((phrase) => this.at(phrase));
+    if (found) throw unsupported(`${context} ${found.toUpperCase()}`, this.pos);
+  }
+
   fail(): never {
     const { kind, start, end } = this.peek();
     const place = kind === "end" ? "end of input" : `or near "${this.source.slice(start, end)}"`;

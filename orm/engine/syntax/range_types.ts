@@ -9,7 +9,7 @@ export function rangeType(p: Parser, name: Name): Definition {
   let collation: Name | undefined;
   let difference: Name | undefined;
   p.tuple(() => {
-    p.refuse("subtype_opclass", "canonical");
+    p.refuseAfter("a range type with", "subtype_opclass", "canonical");
     if (p.accept("subtype =")) subtype = typeName(p);
     else if (p.accept("collation =")) collation = qualifiedName(p);
     else if (p.accept("subtype_diff =")) difference = qualifiedName(p);

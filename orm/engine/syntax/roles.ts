@@ -46,7 +46,7 @@ function roleOption(p: Parser, isNew: boolean): RoleOptions | undefined {
     return { password: p.accept("null") ? null : stringLiteral(p) };
   }
   if (p.accept("valid until")) return { validUntil: stringLiteral(p) };
-  p.refuse("unencrypted password", "sysid");
+  p.refuseAfter("a role with", "unencrypted password", "sysid");
   if (!isNew) return undefined;
   if (p.choose("in role", "in group")) return { inRoles: roleSpecs(p) };
   if (p.choose("role", "user")) return { members: roleSpecs(p) };

@@ -120,7 +120,7 @@ export function userMapping(
 export function createWrapper(p: Parser): ServerDefinition {
   const name = identifier(p);
   while (p.choose("no handler", "no validator"));
-  p.refuse("handler", "validator");
+  p.refuseAfter("CREATE FOREIGN DATA WRAPPER ...", "handler", "validator");
   return { kind: "createWrapper", name, options: genericOptions(p) };
 }
 
@@ -153,7 +153,7 @@ function classMember(p: Parser, type: string): ClassMember {
   (kind === "operator" ? operatorReference : qualifiedName)(p);
   const hasTypes = p.at("(") && p.tuple(typeName);
   const text = p.textFrom(pos) + (hasTypes ? "" : `(${type}, ${type})`);
-  p.refuse("for order by");
+  p.refuseAfter("an operator class with OPERATOR ...", "for order by");
   p.accept("for search");
   return { kind, number, text };
 }

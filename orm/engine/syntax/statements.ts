@@ -138,7 +138,7 @@ function copy(p: Parser): Statement {
   const table = p.at("(") ? undefined : { ...qualifiedName(p), pos: undefined };
   const columns = table && optionalColumns(p);
   if (table && p.accept("from")) {
-    p.refuse("program");
+    p.refuseAfter("COPY ... FROM", "program");
     return {
       kind: "copyFrom",
       table,
@@ -513,7 +513,7 @@ function queryStatement(p: Parser): Statement {
 export type Written = Statement & { source?: string; cutNames?: Token[] };
 
 export function statement(p: Parser): Statement {
-  p.refuse("import", "security label");
+  p.refuse("import foreign schema", "security label");
   for (const kind of ["prepare transaction", "commit prepared", "rollback prepared"] as const) {
     if (p.accept(kind)) {
       return { kind: "transaction", control: { kind, identifier: stringLiteral(p) } };

@@ -131,7 +131,7 @@ function tableColumn(p: Parser) {
 }
 
 function namespace(p: Parser): [string, Expression] {
-  p.refuse("default");
+  p.refuseAfter("XMLNAMESPACES with", "default");
   const uri = cast(operand(p));
   return [p.required("as", label), uri];
 }
