@@ -119,7 +119,7 @@ async function openCsv(upload: Upload, form: FormData, target: Target): Promise<
 
 /** Rewrites the engine's advice on options as advice on this form. */
 function inWords(text: string): string {
-  return text.replace(/"[^"]*upload\.csv"/, "the file").replace("of file the", "of the")
+  return text.replace(/(?:\bfile )?"[^"]*upload\.csv"/g, "the file")
     .replace(
       /(?:Add the option|add an option such as) (\w+)(?: '[^']*'(?: or \w+ '[^']*')?)?/,
       (all, name) => Object.hasOwn(OPTIONS, name) ? `Choose "${OPTIONS[name]![0]}"` : all,

@@ -10,6 +10,7 @@ const NUMBERS = {
   ",": /^[+-]?(?:\d*|[1-9]\d{0,2}(?:[.'’\s]\d{3})+)(?:,\d+)?(?:e[+-]?\d+)?$/i,
 };
 const SHORT_DATE = /^(\d\d?)[./-] ?(\d\d?)[./-] ?(\d{4}|\d\d)(?!\d)(.*)$/s;
+const MONTHS = 12;
 const PATTERNS: [string, RegExp][] = [
   ["boolean", /^(?:true|false)$/i],
   ["bigint", /^-?(?:0|[1-9]\d{0,17})$/],
@@ -40,10 +41,17 @@ function plainNumber(written: string, { decimal, delimiter }: Request["options"]
   return [...readings][0] ?? text;
 }
 
+/** Returns the error for a date whose order no option gives. One date does not decide that for a whole file. */
+function missingOrder(text: string, first: number, second: number): SqlError {
+  const hint = "Add the option dateorder 'dmy' or dateorder 'mdy'.";
+  if (first !== second && Math.max(first, second) <= MONTHS) return ambiguous(text, hint);
+  return new SqlError("22P02", `"${text}" is not a date in the form YYYY-MM-DD`, { hint });
+}
+
 function plainDate(text: string, { dateorder }: Request["options"]): string {
   const [, first, second, last, time] = SHORT_DATE.exec(text) ?? [];
   if (!last) return text;
-  if (!dateorder) throw ambiguous(text, "Add the option dateorder 'dmy' or dateorder 'mdy'.");
+  if (!dateorder) throw missingOrder(text, Number(first), Number(second));
   const year = last.length > 2 ? last : `${last < "70" ? 20 : 19}${last}`;
   return (dateorder === "dmy" ? [year, second, first] : [year, first, second]).join("-") + time;
 }
