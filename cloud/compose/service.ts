@@ -2,7 +2,7 @@
 import { ComposeError } from "../compose_file/compose_error.ts";
 import type { Field } from "../compose_file/field.ts";
 import type { Files } from "../compose_file/files.ts";
-import type { Dependency, PortMapping } from "../compose_file/values.ts";
+import { type Dependency, entrypointWords, type PortMapping } from "../compose_file/values.ts";
 import type { ContainerSpec, ServerData } from "../host/container_spec.ts";
 import type { ContainerInput, Mounted, Variable } from "../images/container_input.ts";
 import { contains } from "../images/mounts.ts";
@@ -185,7 +185,8 @@ export function commandOf(
   known: KnownImage | undefined,
 ): string[] {
   const { Entrypoint, Cmd } = known?.config ?? {};
-  const words = [...entrypoint ?? Entrypoint ?? [], ...command ?? (entrypoint ? [] : Cmd ?? [])];
+  const program = entrypointWords(entrypoint ?? Entrypoint ?? []);
+  const words = [...program, ...command ?? (entrypoint ? [] : Cmd ?? [])];
   return withoutIdleClient(words, known);
 }
 

@@ -94,6 +94,11 @@ export function readCommand(field: Field): string[] {
   return field.blame(() => splitWords(text));
 }
 
+/** Returns the words that an entry point puts before the command. Docker takes `[""]` for none. */
+export function entrypointWords(entrypoint: readonly string[]): string[] {
+  return entrypoint.length === 1 && entrypoint[0] === "" ? [] : [...entrypoint];
+}
+
 /** Reads the `test` of a health check as Docker stores it. */
 export function readTest(field: Field): string[] {
   return field.isList ? field.items().map((item) => item.text()) : ["CMD-SHELL", field.text()];

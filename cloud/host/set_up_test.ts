@@ -213,6 +213,37 @@ Deno.test("RustFS passes its usual health check", async () => {
   assertEquals(await up(), []);
 });
 
+Deno.test("a set-up gives RustFS a user, whom its policy binds", async () => {
+  const policy = {
+    Version: "2012-10-17",
+    Statement: [{ Effect: "Allow", Action: ["s3:*"], Resource: ["arn:aws:s3:::one/*"] }],
+  };
+  const script = `mc alias set m http://s3:9000 rustfsadmin rustfsadmin && mc mb m/one m/two &&
+    mc admin policy create m app /policy.json && mc admin user add m app app-secret &&
+    mc admin policy attach m app --user app`;
+  await using _project = await enterProject(
+    `s3: { image: rustfs/rustfs, ports: [9000] }
+  job: { image: minio/mc, depends_on: [s3], volumes: [./policy.json:/policy.json], ${
+      running(script)
+    } }`,
+    { "policy.json": JSON.stringify(policy) },
+  );
+  assertEquals(await up(), []);
+
+  const asUser = `mc alias set u http://s3:9000 app app-secret >/dev/null
+    for bucket in one two; do echo a | mc pipe u/$bucket/a >/dev/null 2>&1; echo $?; done | xargs`;
+  assertEquals((await inside("s3", asUser)).trim(), "0 1");
+});
+
+Deno.test('`entrypoint: [""]` clears the entry point of a set-up container, or of a server', async () => {
+  await using _project = await enterProject(
+    `s3: { image: minio/minio, entrypoint: [""], command: minio server /data, ports: [9000] }
+  job: { image: minio/mc, depends_on: [s3], entrypoint: [""], command: [sh, -c, "${LOGIN}; mc mb m/one"] }`,
+  );
+  assertEquals(await up(), []);
+  assertEquals((await buckets()).trim(), "one");
+});
+
 Deno.test("`reset` names the marker file for which a set-up skips its work", async () => {
   const work = `${LOGIN}; mc mb m/one; touch /data/log /data/done`;
   const guarded = `[ -f /data/done ] || { ${work}; }`;

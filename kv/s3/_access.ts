@@ -79,16 +79,17 @@ export function isAllowed(call: Call, action: string, bucket: Guarded, target: T
     prefix,
     deniedAs: deletesVersion ? "s3:DeleteObjectVersion" : undefined,
   };
-  if (account !== undefined) {
-    // In a user's policy, `BUCKET/*` also covers the bucket itself.
-    return isAccountAllowed(store, account, { ...attempt, resources: [...resources, path] });
-  }
+  // In a user's policy, `BUCKET/*` also covers the bucket itself.
+  const isUserAllowed = account !== undefined &&
+    isAccountAllowed(store, account, { ...attempt, resources: [...resources, path] });
+  if (account !== undefined && access === "minio") return isUserAllowed;
 
   const statements = policy === undefined
     ? []
     : parsePolicy(policy).filter((each) => each.isForAll);
   const effect = effectOf(statements, { ...attempt, resources });
   if (effect === "Deny") return false;
+  if (account !== undefined) return isUserAllowed;
   if (effect === "Allow" && !bucket.publicBlocks?.includes("RestrictPublicBuckets")) return true;
   return isOwner || (access !== "minio" && isGrantedByAcl(call, action, bucket, target));
 }

@@ -240,7 +240,7 @@ function authorizeAdmin(
 
 export async function administer(call: Call): Promise<Reply> {
   const { key: action, method, headers, store } = call;
-  if (call.settings.flavor.access !== "minio") throw notImplemented("users, other than as MinIO");
+  if (!call.settings.flavor.hasUsers) throw notImplemented("users, other than as MinIO or RustFS");
   // A page may know the root user's password, and has no business here.
   if (method !== "POST" || headers.has("origin")) throw accessDenied();
   authorizeAdmin(call);

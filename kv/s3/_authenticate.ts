@@ -54,7 +54,7 @@ function checkAccessKey(call: Call, accessKey: string): void {
   call.account = undefined;
   if (settings.secretKey === undefined || accessKey === settings.accessKey) return;
 
-  call.account = settings.flavor.access === "minio" ? findAccount(store, accessKey) : undefined;
+  call.account = settings.flavor.hasUsers ? findAccount(store, accessKey) : undefined;
   if (call.account === undefined || call.account.isDisabled) {
     throw new S3Error("InvalidAccessKeyId", "The access key ID is not this server's.");
   }

@@ -1,7 +1,8 @@
 /**
  * Where the servers that stand in for Amazon S3 differ from it. MinIO's row is recorded from its
  * release of 2025-01-20, in `cloud/exec/s3/testdata`. LocalStack's comes from its manual and its
- * repository, and S3Mock's from its README. Where those are silent, Amazon's rule holds.
+ * repository, and S3Mock's from its README. Where those are silent, Amazon's rule holds. RustFS has
+ * Amazon's rules here, and users as MinIO has them.
  */
 import type { S3Flavor } from "./options.ts";
 
@@ -31,10 +32,12 @@ export interface Flavor {
   readonly hasUploadRules: boolean;
   /**
    * `amazon`: a bucket's policy binds everyone, and ACLs grant access. `minio`: it binds only anonymous
-   * clients, ACLs grant nothing, and there are users. `none`: policies are stored unchecked, and never
+   * clients, and ACLs grant nothing. `none`: policies are stored unchecked, and never
    * bind the owner, who is everybody on a server without a password.
    */
   readonly access: "amazon" | "minio" | "none";
+  /** Whether it has users, groups and their policies, which `mc admin` manages. */
+  readonly hasUsers: boolean;
   /** The settings of a bucket that cannot be written, by their subresources. */
   readonly refusedSettings: readonly string[];
   /** The settings of a bucket that are stored, and have no effect. */
@@ -61,6 +64,7 @@ const AMAZON: Flavor = {
   expiresObjects: true,
   hasUploadRules: true,
   access: "amazon",
+  hasUsers: false,
   refusedSettings: [],
   inertSettings: [],
   // Amazon has none, but a server for tests may replace any of the others.
@@ -81,10 +85,12 @@ export const FLAVORS: Readonly<Record<S3Flavor, Flavor>> = {
     abortsMissingUploads: true,
     hasUploadRules: false,
     access: "minio",
+    hasUsers: true,
     refusedSettings: ["cors", "publicAccessBlock"],
     storageClasses: ["STANDARD", "REDUCED_REDUNDANCY"],
     healthPaths: /^\/minio\/health\/(?:live|ready|cluster|cluster\/read)$/,
   },
+  rustfs: { ...AMAZON, title: "RustFS", hasUsers: true },
   localstack: {
     ...AMAZON,
     title: "LocalStack",

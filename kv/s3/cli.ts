@@ -37,7 +37,7 @@ const SERVE_OPTIONS = {
   "--region <name>": "The region of new buckets. [default: us-east-1]",
   "--domain <name>...": "A further name of the server; BUCKET.NAME is a bucket's address.",
   "--allow-origin <origin>...": "A site whose pages may use buckets without CORS rules.",
-  "--flavor <name>": "Follow the rules of amazon, minio, localstack or s3mock.",
+  "--flavor <name>": "Follow the rules of amazon, minio, localstack, s3mock or rustfs.",
   "--existing-bucket <answer>": "accept or refuse the creation of a bucket that exists.",
 } as const;
 const FOLDER_OPTIONS = {

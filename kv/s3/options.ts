@@ -23,9 +23,15 @@ export const DEFAULT_ACCESS_KEY = "minioadmin";
 export const WELL_KNOWN_SECRETS: readonly string[] = ["minioadmin", "miniosecret", "rustfsadmin"];
 
 /** A server whose rules apply where they differ: for hosts, keys, defaults and policies. */
-export type S3Flavor = "amazon" | "minio" | "localstack" | "s3mock";
+export type S3Flavor = "amazon" | "minio" | "localstack" | "s3mock" | "rustfs";
 
-export const FLAVOR_NAMES: readonly S3Flavor[] = ["amazon", "minio", "localstack", "s3mock"];
+export const FLAVOR_NAMES: readonly S3Flavor[] = [
+  "amazon",
+  "minio",
+  "localstack",
+  "s3mock",
+  "rustfs",
+];
 
 /** The options of an S3 server that do not concern its port or its folder. */
 export interface S3Options {

@@ -6,6 +6,7 @@ import {
   COMPOSE_NAMES,
   ComposeError,
   declared,
+  entrypointWords,
   type Field,
   Files,
   hostPath,
@@ -114,7 +115,7 @@ const PLATFORM_KEYS = [
 /** The keys from which a field of a deployment comes, with the reader of those that one key gives. */
 const FIELDS: Partial<Record<keyof SourcedDeployment, [key: string, read?: Reader]>> = {
   command: ["command", readCommand],
-  entrypoint: ["entrypoint", readCommand],
+  entrypoint: ["entrypoint", (field) => entrypointWords(readCommand(field))],
   stopTimeoutMs: ["stop_grace_period", (one) => one.durationMs()],
   replicas: ["deploy.replicas", (one) => one.integer()],
   monitorMs: ["deploy.update_config.monitor", (one) => one.durationMs()],

@@ -244,6 +244,7 @@ function readRustFs(container: Container): Reading {
     pathSettings: { bucketFolder },
     settings: {
       isRustFs: true,
+      flavor: "rustfs",
       accessKey: setting("access-key") ?? RUSTFS_KEY,
       secretKey: setting("secret-key") ?? RUSTFS_KEY,
       buckets: [...new Set(bucketsFromFolders(container, bucketFolder))],

@@ -20,7 +20,7 @@ export interface S3Settings {
   /** Further names of the server, which have no buckets below them. */
   hostnames?: string | readonly string[];
   /** The server whose rules it follows for hosts, keys, defaults and policies. Default: `amazon`. */
-  flavor?: "amazon" | "minio" | "localstack" | "s3mock";
+  flavor?: "amazon" | "minio" | "localstack" | "s3mock" | "rustfs";
   /** Origins whose pages may use buckets without CORS rules. Each may have one `*`. */
   allowedOrigins?: string | readonly string[];
   /** The answer to creating a bucket that exists: Amazon's `accept`, or MinIO's `refuse`. Default: the flavor's. */
@@ -65,11 +65,14 @@ export const S3 = {
     hostnames: list("server-name", "name", "Also answer requests for this host name."),
     flavor: {
       rule: {
-        expected: '"amazon", "minio", "localstack" or "s3mock"',
+        expected: '"amazon", "minio", "localstack", "s3mock" or "rustfs"',
         test: (value: unknown) =>
-          ["amazon", "minio", "localstack", "s3mock"].some((name) => name === value),
+          ["amazon", "minio", "localstack", "s3mock", "rustfs"].some((name) => name === value),
       },
-      flag: { value: "name", help: "Follow the rules of amazon, minio, localstack or s3mock." },
+      flag: {
+        value: "name",
+        help: "Follow the rules of amazon, minio, localstack, s3mock or rustfs.",
+      },
     },
     allowedOrigins: list("allow-origin", "origin", "Let its pages use buckets without CORS rules."),
     bucketFolder: { rule: "string" },
