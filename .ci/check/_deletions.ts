@@ -31,6 +31,7 @@ export const ALLOWED: Readonly<Record<string, Allowed>> = {
   "docker/volume_archive.ts": { "path": UNFINISHED, "join(top": UNFINISHED, "partial": UNFINISHED },
   "exec/_files.ts": { "outside": "the file that a user's `rm` names, or a folder below /tmp" },
   "exec/programs/files.ts": { "path": "a folder below /tmp" },
+  "host/_seen_snapshot.ts": { "this.#marks": "our empty files" },
   "host/_snapshot_file.ts": { "place.path": "a dump on a tmpfs", "staging": UNFINISHED },
   "host/bind_places.ts": { "join(place": "our marker" },
   "host/data_store.ts": {

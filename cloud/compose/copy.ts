@@ -3,7 +3,7 @@ import { cpSync, existsSync, readdirSync } from "node:fs";
 import { basename, dirname, join, posix, sep } from "node:path";
 import { UsageError } from "../../_internal/cli/command_line.ts";
 import { isFolder } from "../compose_file/files.ts";
-import { refuseCopyIn, refuseCopyOut } from "../host/data_copies.ts";
+import { refuseCopyIn, refuseCopyOut, renewSnapshot } from "../host/data_copies.ts";
 import { guestOf, IMAGE_FOLDERS } from "../host/surroundings.ts";
 import { surroundingsOf } from "./programs.ts";
 import type { Invocation } from "./session.ts";
@@ -47,8 +47,9 @@ export async function copy(invocation: Invocation, source: string, target: strin
   const isIntoFolder = isFolder(file) || inside === surroundings.data?.dataPath ||
     IMAGE_FOLDERS.test(inside);
   const top = isIntoFolder && !isContents ? posix.join(inside, basename(source)) : inside;
-  for (const name of filesIn(source)) {
-    const refusal = refuseCopyIn(surroundings.data, posix.join(top, name));
+  const written = filesIn(source).map((name) => posix.join(top, name));
+  for (const path of written) {
+    const refusal = refuseCopyIn(surroundings.data, path);
     if (refusal !== undefined) throw new Error(refusal);
   }
   if (guest.isReadOnly?.(top)) throw new Error(`Cannot write ${target}: its mount is read-only`);
@@ -59,4 +60,7 @@ export async function copy(invocation: Invocation, source: string, target: strin
     throw new Error(`Cannot write ${target}: copy to /tmp or to a mounted folder`);
   }
   copyTree(source, guest.pathOf(top)!);
+
+  const snapshot = written.find((path) => path === surroundings.data?.snapshotFile);
+  if (snapshot !== undefined) renewSnapshot(guest.pathOf(snapshot)!);
 }

@@ -130,6 +130,8 @@ export function serverSpecOf(
       idlePorts: reading.idlePorts,
       authorityFile: reading.authorityFile,
       snapshotFile: reading.snapshotFile,
+      snapshotFormat: reading.snapshotFormat,
+      isAppendOnly: reading.isAppendOnly,
     }),
   };
 }

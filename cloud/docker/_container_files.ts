@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, type Stats, statSync } from "node:fs";
 import { posix } from "node:path";
 import { type ApiFiles, ContainerError, type Entry, pack } from "../container/api/internal.ts";
-import { type DataPath, refuseCopyIn, refuseCopyOut } from "../host/data_copies.ts";
+import { type DataPath, refuseCopyIn, refuseCopyOut, renewSnapshot } from "../host/data_copies.ts";
 import type { HostedContainer } from "../host/hosted_container.ts";
 import { IMAGE_FOLDERS } from "../host/surroundings.ts";
 import { folderSize } from "../stack/folder_size.ts";
@@ -54,15 +54,22 @@ export class ContainerFiles implements ApiFiles {
   }
 
   /** Unpacks an archive into a folder. It is made if need be, since the image may have had it. */
-  write(folder: string, entries: AsyncIterable<Entry>, data: DataPath | undefined): Promise<void> {
+  async write(
+    folder: string,
+    entries: AsyncIterable<Entry>,
+    data: DataPath | undefined,
+  ): Promise<void> {
     const guest = this.#container.guest();
-    return writeTree(entries, (name, isFile) => {
+    let snapshot: string | undefined;
+    await writeTree(entries, (name, isFile) => {
       const target = posix.resolve("/", folder, `.${name}`);
       const refusal = isFile ? refuseCopyIn(data, target) : undefined;
       if (refusal !== undefined) throw new ContainerError("denied", refusal);
+      if (isFile && target === data?.snapshotFile) snapshot = guest.pathOf(target);
       if (!guest.isReadOnly?.(target)) return guest.pathOf(target)!;
       throw new ContainerError("denied", `Cannot write ${target}: its mount is read-only`);
     });
+    if (snapshot !== undefined) renewSnapshot(snapshot);
   }
 
   #find(target: string): { path: string; info: Stats } {

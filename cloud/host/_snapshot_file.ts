@@ -2,40 +2,30 @@
  * The `dump.rdb` that a container of Redis has at its data path. Our server keeps its data elsewhere, so each of
  * its snapshots is copied there, and a start loads a file that somebody else has put there.
  *
- * `ID.snapshot.json` describes the file as it was last seen. It is beside the server's own folder, or among the
- * container's files if the snapshot is there too:
- * `{ "version": 1, "digests": [SHA-256, …], "modifiedMs": TIME, "identity": TEXT, "isOwn": BOOLEAN }`.
- * It has two digests while the file is being replaced. The identity is that of the server's folder, and tells
- * whether all has been copied since, which changes the time.
+ * Its description is beside the server's own folder, or among the container's files if the snapshot is there too.
  */
-import { createHash } from "node:crypto";
 import { existsSync, readFileSync, statSync } from "node:fs";
-import { basename, dirname, join } from "node:path";
+import { dirname, join } from "node:path";
 import { makePrivateFolder } from "../../_internal/disk/private_files.ts";
-import { replaceContents, replaceSharedContents } from "../../_internal/disk/replace_contents.ts";
+import { replaceSharedContents } from "../../_internal/disk/replace_contents.ts";
 import { messageOf } from "../../_internal/message_of.ts";
 import type { Guest } from "../exec/guest.ts";
 import { identityOf, realPathOf } from "../stack/checkout.ts";
 import { deleteExempt, discard } from "../stack/deletion_gate.ts";
 import { moveTree, removeTree, syncTree } from "../stack/move_tree.ts";
-import { readSaved } from "../stack/read_saved.ts";
 import { hasServerFiles, OWN_FOLDER } from "./bind_places.ts";
 import type { ContainerSpec } from "./container_spec.ts";
 import type { SnapshotUse } from "./data_copies.ts";
 import { dataOf, type DataStore } from "./data_store.ts";
 import type { HostedContainer } from "./hosted_container.ts";
+import { digestOf, SeenSnapshot } from "./_seen_snapshot.ts";
+import { adviseTakingBack } from "./disk_advice.ts";
 
-/** A URL, since Deno reads all that a literal `import()` leads to before the program starts. */
+/** URLs, since Deno reads all that a literal `import()` leads to before the program starts. */
 const APPEND_SET = new URL("../services/redis/append_set.ts", import.meta.url);
-const VERSION = 1;
+const SNAPSHOT_FORMAT = new URL("../services/redis/snapshot_format.ts", import.meta.url);
 
-interface Seen {
-  readonly digests: readonly string[];
-  readonly modifiedMs?: number;
-  readonly identity?: string | undefined;
-  /** Whether it may be overwritten: the server has written it, or has loaded a copy that was made for it. */
-  readonly isOwn: boolean;
-}
+type Formats = typeof import("../services/redis/snapshot_format.ts");
 
 /** Where the file is on this machine. */
 interface Place {
@@ -45,10 +35,6 @@ interface Place {
   readonly isWritten: boolean;
   /** The folder for its description, if that is not the one with the server's data. */
   readonly home?: string;
-}
-
-function digestOf(bytes: Uint8Array): string {
-  return createHash("sha256").update(bytes).digest("hex");
 }
 
 /** Returns a text that changes when a file is written. */
@@ -95,13 +81,23 @@ export class SnapshotFile {
   readonly #root: string;
   readonly #serverFolder: string;
   readonly #place: Place;
+  readonly #seen: SeenSnapshot;
+  readonly #formats: Formats;
   #savedStamp: string | undefined;
 
-  private constructor(container: HostedContainer, root: string, folder: string, place: Place) {
+  private constructor(
+    container: HostedContainer,
+    root: string,
+    folder: string,
+    place: Place,
+    formats: Formats,
+  ) {
     this.#container = container;
     this.#root = root;
     this.#serverFolder = folder;
     this.#place = place;
+    this.#seen = new SeenSnapshot(place.path, folder, place.home ?? dirname(folder));
+    this.#formats = formats;
   }
 
   /**
@@ -120,7 +116,8 @@ export class SnapshotFile {
     if (place === undefined) return undefined;
     if (container.spec.server!.storage.type === "tmpfs" && !place.mount) deleteExempt(place.path);
 
-    const file = new SnapshotFile(container, store.root, serverFolder, place);
+    const formats: Formats = await import(SNAPSHOT_FORMAT.href);
+    const file = new SnapshotFile(container, store.root, serverFolder, place, formats);
     await file.#load(say);
     return file;
   }
@@ -154,35 +151,37 @@ export class SnapshotFile {
     return this.#place.mount ? this.#place.path : this.#container.spec.server!.snapshotFile!;
   }
 
-  get #seenPath(): string {
-    const { home = dirname(this.#serverFolder) } = this.#place;
-    return join(home, `${basename(this.#serverFolder)}.snapshot.json`);
-  }
-
   async #load(say: (line: string) => void): Promise<void> {
-    const seen = this.#readSeen();
+    const seen = this.#seen.read();
     const hasData = existsSync(this.#serverFolder);
-    const bytes = this.#readOrSay(say);
+    const bytes = this.#readOrSay(hasData, say);
     if (bytes === undefined) {
       // A mounted file is all that Docker would keep, so to empty it is to start anew.
       if (this.#place.mount === "file" && seen?.digests.length) this.#setDataAside(say);
-      if (seen?.digests.length !== 0) this.#writeSeen({ digests: [], isOwn: true });
+      if (seen?.digests.length !== 0) this.#seen.write({ digests: [], isOwn: true });
       return;
     }
 
     // Earlier releases have ignored the file, so their data is the newer.
-    if (seen === undefined && hasData) {
-      say(`${this.#name} keeps its data, and does not load the older ${this.#shownPath}`);
-      return this.#note(bytes, false);
+    const change = seen && this.#seen.changeSince(seen, bytes);
+    if (hasData && (change === undefined || change === "left over")) {
+      const age = change === undefined ? "older" : "leftover";
+      say(`${this.#name} keeps its data, and does not load the ${age} ${this.#shownPath}`);
+      return this.#seen.note(bytes, false);
     }
 
     // After a reset, the user's own file fills the server again, as init scripts do.
-    const isKnown = seen !== undefined && !this.#hasChanged(seen, bytes);
-    if (isKnown && (hasData || seen.isOwn)) return this.#note(bytes, seen.isOwn);
+    const { isAppendOnly } = this.#container.spec.server!;
+    const isKnown = change === "none" || change === "time" && isAppendOnly;
+    if (isKnown && (hasData || seen!.isOwn)) return this.#seen.note(bytes, seen!.isOwn);
 
     await this.#replaceData(bytes, say);
-    this.#note(bytes, this.#place.mount === undefined);
-    say(`${this.#name} has loaded ${this.#shownPath}`);
+    const isOwn = this.#place.mount === undefined;
+    this.#seen.note(bytes, isOwn);
+    const fate = this.isWritten && !isOwn
+      ? ", and sets that file aside before it saves over it"
+      : "";
+    say(`${this.#name} has loaded ${this.#shownPath}${fate}`);
   }
 
   async #replaceData(bytes: Uint8Array, say: (line: string) => void): Promise<void> {
@@ -218,13 +217,15 @@ export class SnapshotFile {
     discard({ ...data, description: `${description} from before its dump.rdb` }, "none", say);
   }
 
-  #write(snapshot: Uint8Array, say: (line: string) => void): void {
+  #write(saved: Uint8Array, say: (line: string) => void): void {
     const { path } = this.#place;
-    const seen = this.#readSeen() ?? { digests: [], isOwn: false };
+    const seen = this.#seen.read() ?? { digests: [], isOwn: false };
     const present = this.#read();
-    const isUnloaded = present !== undefined && this.#hasChanged(seen, present);
+    const change = present && this.#seen.changeSince(seen, present);
+    const isUnloaded = change === "replaced" || change === "left over";
     if (isUnloaded && this.isEnding) return;
 
+    const snapshot = this.#convert(saved, present);
     if (isUnloaded || present !== undefined && !seen.isOwn) {
       const stem = `${dataOf(this.#container.spec).stem}-rdb`;
       const description = `the earlier ${this.#shownPath} of ${this.#name}`;
@@ -232,17 +233,18 @@ export class SnapshotFile {
     }
 
     // After a crash between these steps, neither file may pass for one that the user has put there.
-    this.#writeSeen({ digests: [...seen.digests, digestOf(snapshot)], isOwn: true });
+    this.#seen.write({ digests: [...seen.digests, digestOf(snapshot)], isOwn: true });
     makePrivateFolder(dirname(path));
     replaceSharedContents(path, snapshot);
-    this.#note(snapshot, true);
+    this.#seen.note(snapshot, true);
   }
 
-  /** A backup that is copied back has the same bytes, if the server has not saved since. */
-  #hasChanged({ digests, identity, modifiedMs }: Seen, bytes: Uint8Array): boolean {
-    const isInPlace = identity !== undefined && identity === identityOf(this.#serverFolder);
-    const isRewritten = isInPlace && modifiedMs !== statSync(this.#place.path).mtimeMs;
-    return isRewritten || !digests.includes(digestOf(bytes));
+  /** @throws {Error} If a mounted file would get a format that the image cannot read. */
+  #convert(snapshot: Uint8Array, present: Uint8Array | undefined): Uint8Array {
+    const { image, server } = this.#container.spec;
+    const readable = this.#formats.inReadableFormat(snapshot, present, server!.snapshotFormat);
+    if (readable !== undefined || this.#place.mount === undefined) return readable ?? snapshot;
+    throw new Error(`${image} could not read some of the data, so the file stays as it is`);
   }
 
   /** An empty file has no snapshot: people make one so that Docker mounts a file, and not a folder. */
@@ -252,30 +254,19 @@ export class SnapshotFile {
   }
 
   /** Docker's Redis leaves a file that only its own user may read. */
-  #readOrSay(say: (line: string) => void): Uint8Array | undefined {
+  #readOrSay(hasData: boolean, say: (line: string) => void): Uint8Array | undefined {
     try {
       return this.#read();
     } catch (error) {
       if ((error as { code?: string }).code !== "EACCES" || this.#place.mount === "file") {
         throw error;
       }
-      say(`${this.#name} does not load ${this.#shownPath}, which you may not read`);
+      const effect = hasData ? "keeps its data" : "starts empty";
+      say(
+        `${this.#name} ${effect}, since you may not read ${this.#shownPath}. To load that file, ` +
+          `${adviseTakingBack(this.#place.path)} and restart ${this.#name}`,
+      );
       return undefined;
     }
-  }
-
-  #note(bytes: Uint8Array, isOwn: boolean): void {
-    const modifiedMs = statSync(this.#place.path).mtimeMs;
-    const identity = identityOf(this.#serverFolder);
-    this.#writeSeen({ digests: [digestOf(bytes)], modifiedMs, identity, isOwn });
-  }
-
-  #readSeen(): Seen | undefined {
-    const seen = readSaved<Seen>(this.#seenPath, VERSION);
-    return Array.isArray(seen?.digests) ? seen : undefined;
-  }
-
-  #writeSeen(seen: Seen): void {
-    replaceContents(this.#seenPath, JSON.stringify({ version: VERSION, ...seen }));
   }
 }

@@ -49,6 +49,10 @@ export interface ServerSpec extends ServerData {
   readonly dataPath?: string;
   /** For Redis: the file in the container that it saves its snapshots to, and loads. */
   readonly snapshotFile?: string;
+  /** The newest RDB format that the image reads, if our server may write a newer one. */
+  readonly snapshotFormat?: number;
+  /** Whether the image's server would start from its append-only file, and ignore the snapshot. */
+  readonly isAppendOnly?: boolean;
   /** The scripts that run in its container once it has started. */
   readonly scripts?: readonly ServerScript[];
   /** The settings whose values are paths in the container. The server gets those of this machine. */

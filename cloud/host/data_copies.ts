@@ -2,7 +2,9 @@
  * Copies into and out of a server's data path. Our servers have formats of their own and keep them elsewhere, so
  * such a copy would succeed and be neither a backup nor a restore. Other files there are the user's, as anywhere.
  */
+import { readFileSync, realpathSync } from "node:fs";
 import { posix } from "node:path";
+import { replaceSharedContents } from "../../_internal/disk/replace_contents.ts";
 import { OWN_FOLDER } from "./bind_places.ts";
 import type { ServerSpec } from "./container_spec.ts";
 
@@ -75,7 +77,12 @@ function isServerFile(
   if (path === snapshotFile) return isSnapshotStale;
   if (path.split("/").includes(OWN_FOLDER)) return true;
   const isInside = path !== dataPath && isBelow(dataPath!, path);
-  return isInside && (RULES[kind] ?? ANY_SERVER).files.test(posix.relative(dataPath!, path));
+  return isInside && isOriginalFile(kind, posix.relative(dataPath!, path));
+}
+
+/** Whether the original of a server would have its data at a path from its data folder. */
+export function isOriginalFile(kind: string, path: string): boolean {
+  return (RULES[kind] ?? ANY_SERVER).files.test(path);
 }
 
 /** Says why a file may not be copied to an absolute path of the container. */
@@ -83,6 +90,11 @@ export function refuseCopyIn(data: DataPath | undefined, path: string): string |
   if (data?.dataPath === undefined) return undefined;
   if (path === data.snapshotFile && data.loadsSnapshot) return undefined;
   return isServerFile(data, path) ? refusal(data, path) : undefined;
+}
+
+/** Makes a snapshot that was copied over the old one a new file, so that a start loads it even if the bytes are equal. */
+export function renewSnapshot(file: string): void {
+  replaceSharedContents(realpathSync(file), readFileSync(file));
 }
 
 /** Says why an absolute path of the container may not be copied out. */

@@ -51,6 +51,10 @@ export interface Reading {
   readonly authorityFile?: string | undefined;
   /** For Redis: the file that it saves its snapshots to, and loads. */
   readonly snapshotFile?: string | undefined;
+  /** The newest RDB format that the image reads, if our server may write a newer one. */
+  readonly snapshotFormat?: number | undefined;
+  /** Whether the image's server would start from its append-only file, and ignore the snapshot. */
+  readonly isAppendOnly?: boolean | undefined;
   /** The image's init hooks, in their order. */
   readonly hooks?: readonly ServerScript[];
   /** The settings whose values are paths in the container. */

@@ -17,6 +17,7 @@ import {
   ZSetValue,
 } from "../data/values.ts";
 
+const STREAM_WITH_COUNTERS = 19;
 /** The types of hashes and streams that Redis 7.2 lacks. */
 const EXPIRING_HASH = 24;
 const STREAM_WITH_PRODUCERS = 26;
@@ -32,18 +33,23 @@ export const VERSION_OF_TYPE: ReadonlyMap<number, number> = new Map([
 
 function streamType({ groups, producers }: StreamValue): number {
   if ([...groups.values()].some(({ released }) => released.size > 0)) return STREAM_WITH_RELEASES;
-  return producers === undefined ? 19 : STREAM_WITH_PRODUCERS;
+  return producers === undefined ? STREAM_WITH_COUNTERS : STREAM_WITH_PRODUCERS;
+}
+
+/** Returns the type as which a value is written. */
+export function typeOf(value: Value): number {
+  if (typeof value === "string" || value instanceof BytesValue) return 0;
+  if (value instanceof ListValue) return 18;
+  if (value instanceof SetValue) return 2;
+  if (value instanceof HashValue) return value.expiries?.size ? EXPIRING_HASH : 4;
+  if (value instanceof ZSetValue) return 5;
+  if (value instanceof JsonValue) return MODULE_TYPE;
+  return value.type === "array" ? ARRAY_TYPE : streamType(value);
 }
 
 /** Writes the type byte of a value. */
 export function writeType(writer: RdbWriter, value: Value): void {
-  if (typeof value === "string" || value instanceof BytesValue) writer.byte(0);
-  else if (value instanceof ListValue) writer.byte(18);
-  else if (value instanceof SetValue) writer.byte(2);
-  else if (value instanceof HashValue) writer.byte(value.expiries?.size ? EXPIRING_HASH : 4);
-  else if (value instanceof ZSetValue) writer.byte(5);
-  else if (value instanceof JsonValue) writer.byte(MODULE_TYPE);
-  else writer.byte(value.type === "array" ? ARRAY_TYPE : streamType(value));
+  writer.byte(typeOf(value));
 }
 
 /** Entries in a node of a stream; bytes too are limited. */
@@ -147,7 +153,12 @@ function writeProducers(writer: RdbWriter, producers: StreamProducers): void {
   writer.size(producers.duplicates);
 }
 
-function writeStream(writer: RdbWriter, stream: StreamValue): void {
+/** Writes a stream. Type 15, which Redis 5 and 6 load, lacks the counters of entries. */
+export function writeStream(
+  writer: RdbWriter,
+  stream: StreamValue,
+  type: number = streamType(stream),
+): void {
   const nodes: [bigint, string[]][][] = [];
   let node: [bigint, string[]][] = [];
   let bytes = 0;
@@ -191,18 +202,19 @@ function writeStream(writer: RdbWriter, stream: StreamValue): void {
     writer.size(pack.length);
     writer.raw(pack);
   }
-  const type = streamType(stream);
   const halves = (id: bigint): void => writeHalves(writer, id);
   writer.size(stream.entries.size);
   halves(stream.lastId);
-  halves(stream.entries.first() ?? 0n);
-  halves(stream.maxDeletedId);
-  writer.size(stream.added);
+  if (type >= STREAM_WITH_COUNTERS) {
+    halves(stream.entries.first() ?? 0n);
+    halves(stream.maxDeletedId);
+    writer.size(stream.added);
+  }
   writer.size(stream.groups.size);
   for (const [name, group] of stream.groups) {
     writer.string(name);
     halves(group.lastId);
-    writer.bigSize(BigInt.asUintN(64, BigInt(group.read)));
+    if (type >= STREAM_WITH_COUNTERS) writer.bigSize(BigInt.asUintN(64, BigInt(group.read)));
     writer.size(group.pending.size);
     for (const [id, pending] of group.pending) {
       writer.id(id);

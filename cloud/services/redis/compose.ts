@@ -1,5 +1,5 @@
 /** The images of Redis and Valkey: the official ones, Redis Stack, and Bitnami's. */
-import { findVersion, REDIS_VERSIONS } from "../../../_internal/versions.ts";
+import { findVersion, REDIS_VERSIONS, versionNumber } from "../../../_internal/versions.ts";
 import type {
   Container,
   Image,
@@ -45,6 +45,15 @@ const BUNDLED_MODULE = /(?:^|\/)redis(?:earch|timeseries|bloom|gears|compat)\.so
 const STACK_JSON_MODULE = "/opt/redis-stack/lib/rejson.so";
 const FIRST_MAJOR_WITH_JSON = 8;
 const NEWEST_STACK = "7.4";
+/** The RDB formats of the versions that our servers cannot be, each with the first version that has a newer one. */
+const OLD_FORMATS: readonly [until: string, format: number][] = [
+  ["3.2", 6],
+  ["4.0", 7],
+  ["5.0", 8],
+  ["7.0", 9],
+];
+/** The last format that Valkey shares with Redis. */
+const VALKEY_FORMAT = 11;
 const BYTE_ORDER = /^(?:C(?:\..*)?|POSIX|)$/;
 const YES = /^(?:yes|true|1)$/i;
 
@@ -87,6 +96,24 @@ function readVersion(container: Container): string | undefined {
   // The image for clients' tests marks its builds of Redis Stack, as in `rs-7.4.0-v1`.
   const newest = isStack(container) ? NEWEST_STACK : /(?<=^rs-)\d+\.\d+/.exec(container.tag)?.[0];
   return container.chooseVersion(REDIS_VERSIONS, container.taggedVersion ?? newest);
+}
+
+/** Returns the newest RDB format that the image reads, if our server may write a newer one. */
+function snapshotFormatOf(container: Container): number | undefined {
+  if (productOf(container) === "valkey") return VALKEY_FORMAT;
+  const tagged = container.taggedVersion;
+  if (tagged === undefined) return undefined;
+
+  // A tag such as `3` means the last release of that series.
+  const version = versionNumber(tagged.includes(".") ? tagged : `${tagged}.9`);
+  return OLD_FORMATS.find(([until]) => version < versionNumber(until))?.[1];
+}
+
+/** Tells whether the image's server would start from its append-only file, and ignore `dump.rdb`. */
+function isAppendOnly(container: Container, directives: readonly Directive[]): boolean {
+  const variable = `${productOf(container).toUpperCase()}_AOF_ENABLED`;
+  const usual = container.isBitnami ? container.variable(variable) ?? "yes" : "no";
+  return YES.test(lastValues(directives, "appendonly")[0] ?? usual);
 }
 
 /** Tells whether the server has JSON. Any other module is refused, unless the image comes with it. */
@@ -313,6 +340,8 @@ function read(container: Container): Reading {
     idlePorts: idlePortsOf(container),
     installed,
     snapshotFile: installed ? undefined : snapshotFile,
+    snapshotFormat: snapshotFormatOf(container),
+    isAppendOnly: isAppendOnly(container, directives) || undefined,
     links: sentinel?.links ?? (primary ? [primary] : []),
     settings: {
       password,

@@ -1,0 +1,111 @@
+/** The `dump.rdb` in a mounted folder neither hides newer data, nor gets a format that its image cannot read. */
+import { assertEquals, assertStringIncludes } from "@std/assert";
+import { cpSync, readFileSync, utimesSync } from "node:fs";
+import { findProgram } from "../../_internal/testing/programs.ts";
+import { redisWith, TestMachine } from "./_test_machine.ts";
+import { countVisit } from "./_test_project.ts";
+
+function fileWith(image: string, command = ""): string {
+  const keys = command && `command: ${command}`;
+  return `name: shop\n${redisWith("./rd:/data", "", keys).replace("redis:7", image)}`;
+}
+
+function shopWith(image: string, command?: string): Promise<TestMachine> {
+  return TestMachine.start(["shop"], { "compose.yaml": fileWith(image, command) });
+}
+
+async function visit(machine: TestMachine): Promise<number> {
+  return await countVisit(await machine.up("."));
+}
+
+async function shell(script: string): Promise<void> {
+  assertEquals((await new Deno.Command("sh", { args: ["-c", script] }).output()).code, 0, script);
+}
+
+function header(): string {
+  return readFileSync("rd/dump.rdb", "latin1").slice(0, 9);
+}
+
+Deno.test("a folder that is copied back whole has all its writes", {
+  ignore: findProgram("tar") === undefined,
+}, async () => {
+  const ways = [
+    ["--appendonly yes", true, "tar cf b.tar rd", "tar xf b.tar"],
+    ["--appendonly yes", false, "tar cf b.tar rd", "tar xf b.tar"],
+    ["--appendonly yes", true, "cp -r rd b", "cp -r b/. rd"],
+    ["--appendonly no", true, "cp -r rd b", "cp -r b/. rd"],
+  ] as const;
+  for (const [command, isSaved, backUp, restore] of ways) {
+    await using machine = await shopWith("redis:7", command);
+    await visit(machine);
+    if (isSaved) await machine.ok(".", "exec db redis-cli SAVE");
+    await visit(machine);
+    await shell(backUp);
+    await machine.ok(".", "exec db redis-cli FLUSHALL");
+    await machine.ok(".", "down");
+    await shell(restore);
+    assertEquals(
+      [await visit(machine), await machine.setAside()],
+      [3, []],
+      `${command} ${isSaved} ${restore}`,
+    );
+  }
+});
+
+Deno.test("`touch dump.rdb` loses no write, and `cp` of the same bytes still restores", async () => {
+  for (const command of ['--appendonly yes --save ""', "--appendonly no"]) {
+    await using machine = await shopWith("redis:7", `'${command}'`);
+    await visit(machine);
+    await machine.ok(".", "exec db redis-cli SAVE");
+    await visit(machine);
+    utimesSync("rd/dump.rdb", 1, 1);
+    await machine.ok(".", "restart");
+    assertEquals([await visit(machine), await machine.setAside()], [3, []], command);
+
+    await machine.ok(".", "exec db redis-cli SAVE");
+    cpSync("rd/dump.rdb", "backup.rdb");
+    await visit(machine);
+    await machine.ok(".", "compose cp backup.rdb db:/data/dump.rdb");
+    await machine.ok(".", "restart");
+    assertEquals(await visit(machine), 4, command);
+  }
+});
+
+Deno.test("dump.rdb has a format that the image reads", async () => {
+  const formats = [
+    ["redis:3", "REDIS0007"],
+    ["redis:6.2-alpine", "REDIS0009"],
+    ["redis:7.0", "REDIS0010"],
+    ["valkey/valkey:9", "REDIS0011"],
+    ["redis:7.4", "REDIS0012"],
+  ] as const;
+  for (const [image, expected] of formats) {
+    await using machine = await shopWith(image);
+    await visit(machine);
+    await machine.ok(".", "down");
+    assertEquals(header(), expected, image);
+  }
+});
+
+Deno.test("dump.rdb keeps its format while that holds the data, and stays if the image has none that does", async () => {
+  await using machine = await shopWith("redis:4");
+  await visit(machine);
+  await machine.ok(".", "exec db redis-cli SAVE");
+  const before = readFileSync("rd/dump.rdb");
+  await machine.ok(".", "exec db redis-cli XADD events 1 a b");
+  await machine.ok(".", "exec db redis-cli SAVE");
+  assertEquals(readFileSync("rd/dump.rdb"), before);
+  assertStringIncludes(
+    await machine.ok(".", "compose logs db"),
+    "redis:4 could not read some of the data",
+  );
+
+  await machine.ok(".", "exec db redis-cli DEL events");
+  machine.write("compose.yaml", fileWith("redis:latest"));
+  assertEquals(await visit(machine), 2);
+  await machine.ok(".", "exec db redis-cli SAVE");
+  assertEquals(header(), "REDIS0008");
+  await machine.ok(".", "exec db redis-cli XADD events 1 a b");
+  await machine.ok(".", "exec db redis-cli SAVE");
+  assertEquals(header(), "REDIS0014");
+});
