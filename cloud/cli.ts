@@ -22,7 +22,7 @@ import {
 } from "./compose/options.ts";
 import type { Invocation } from "./compose/session.ts";
 import { serveEngine } from "./docker/serve_engine.ts";
-import { withDiskAdvice } from "./host/disk_advice.ts";
+import { adviseOnAccess, withDiskAdvice } from "./host/disk_advice.ts";
 import { CATALOG, findService, wordsOf } from "./services/catalog.ts";
 import { isProjectFolder } from "./stack/stack_folder.ts";
 import {
@@ -309,6 +309,7 @@ export const COMMANDS: Group<void> = {
   details: `With a password, browsers and git ask for it, and redis-cli takes it by --askpass.
 
 Permissions: --allow-net --allow-read --allow-write --allow-env (-A for all services)`,
+  adviseOn: adviseOnAccess,
   commands: {
     up: command({
       summary: "Start the databases, caches and brokers of a Compose file, without Docker.",

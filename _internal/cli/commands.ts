@@ -82,6 +82,8 @@ export interface Group<Context> extends Named {
   readonly fallback?: string;
   /** Paragraphs below the commands. */
   readonly details?: string;
+  /** For the root of a command line: returns a line to print after an error of any command. */
+  adviseOn?(error: unknown): string | undefined;
 }
 
 /** A command whose summary is in its {@linkcode Lazy} entry. */

@@ -1,5 +1,6 @@
 /** Finds the command that arguments name in a table, checks them, and runs it. */
 import { didYouMean } from "../did_you_mean.ts";
+import { messageOf } from "../message_of.ts";
 import { readArguments, runCommand, UsageError, VERSION, withHelpHint } from "./command_line.ts";
 import { commandLine, isUnderGroundwork } from "./command_name.ts";
 import {
@@ -163,7 +164,10 @@ export function runCommands<Context>(
     try {
       return await run();
     } catch (error) {
-      if (!(error instanceof UsageError)) throw error;
+      if (!(error instanceof UsageError)) {
+        const advice = "commands" in root ? root.adviseOn?.(error) : undefined;
+        throw advice ? new Error(`${messageOf(error)}\n${advice}`, { cause: error }) : error;
+      }
       output.error(withHelpHint(error.message, `${commandLine(name)} --help`));
       return 2;
     }

@@ -14,7 +14,7 @@ import type {
   ProjectOperations,
   UpRequest,
 } from "../host/project_operations.ts";
-import { OWN_FOLDER, whyApart } from "../host/bind_places.ts";
+import { BindPlaces, OWN_FOLDER } from "../host/bind_places.ts";
 import { storagesOf } from "../host/data_store.ts";
 import { withDiskAdvice } from "../host/disk_advice.ts";
 import { noteOrigin } from "../host/project_index.ts";
@@ -178,10 +178,25 @@ function adviseDocker({ options }: Target, { foreign }: Plan): string[] {
   return [`Docker can run the rest: ${words.map(shellWord).join(" ")}`];
 }
 
+/** Says which port a server has whose main port is not published. */
+function describePort(view: ContainerView | undefined): string[] {
+  const url = view?.endpoints[0]?.url;
+  if (url === undefined) return [];
+
+  const { service, server } = view!.spec;
+  const usual = server!.targets[server!.mainPort];
+  const subject = `${service} does not publish its port ${usual}`;
+  return [
+    new RegExp(`:${usual}\\b`).test(url)
+      ? `${subject}, but has it here too`
+      : `${subject}, and has another here since that one was not free`,
+  ];
+}
+
 /** A mounted `dump.rdb` needs no explanation. */
-function describeBind(service: string, storage: Storage): string[] {
+function describeBind(service: string, storage: Storage, binds: BindPlaces): string[] {
   if (existsSync(storage.path!) && !isFolder(storage.path!)) return [];
-  const obstacle = whyApart(storage);
+  const obstacle = binds.whyApart(storage);
   return [
     obstacle === undefined
       ? `${service} has its data in ${posix.join(storage.name, OWN_FOLDER)}`
@@ -243,11 +258,10 @@ function report(
       ...others.map(({ label, url }) => ["", label, url]),
     ];
   });
+  const binds = new BindPlaces(dirname(target.folder), false);
   const notes = plan.servers.flatMap(({ name, port, spec: { server: { storage, joins } } }) => [
-    ...port === undefined && joins === undefined
-      ? [`${name} publishes no port, so it has the first free one`]
-      : [],
-    ...storage.type === "bind" && joins === undefined ? describeBind(name, storage) : [],
+    ...port === undefined ? describePort(views.find(({ spec }) => spec.service === name)) : [],
+    ...storage.type === "bind" && joins === undefined ? describeBind(name, storage, binds) : [],
   ]);
   const table = formatTable([...rows, ...consoleUrl ? [["console", "", consoleUrl]] : []]);
   const omissions = [...describeOmissions(plan, isVerbose), ...adviseDocker(target, plan)];

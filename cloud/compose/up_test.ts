@@ -172,7 +172,7 @@ Deno.test("`groundwork up` prints the addresses, and what their user should know
     stdout: `db    redis:7  fake://15000
 kept  redis:7  fake://40000
 skipped app (built from this project)
-kept publishes no port, so it has the first free one
+kept does not publish its port 6379, and has another here since that one was not free
 kept has its data in data/groundwork-data
 Data is kept in ${folder}. "${commandLine("down")}" stops everything.`,
   });
@@ -186,6 +186,15 @@ Data is kept in ${folder}. "${commandLine("down")}" stops everything.`,
   assertMatch((await groundwork("up -d app")).stderr, /^Cannot start app: it is built/);
 });
 
+Deno.test("`groundwork up` says when a server has its usual port", async () => {
+  await using host = await enterShop("services:\n  db: { image: redis:7 }");
+  await groundwork("up -d");
+  host.update("db", { endpoints: [{ label: "main", url: "redis://127.0.0.1:6379" }] });
+  host.operations.up = () => Promise.resolve();
+  const { stdout } = await groundwork("up -d");
+  assertStringIncludes(stdout, "db does not publish its port 6379, but has it here too");
+});
+
 Deno.test("`groundwork up` shows the further nodes of a cluster as part of the first", async () => {
   const node = "image: elasticsearch:7.17.0, environment: [discovery.seed_hosts=a]";
   await using _ = await enterShop(`services:
@@ -194,7 +203,7 @@ Deno.test("`groundwork up` shows the further nodes of a cluster as part of the f
   const { stdout, stderr } = await groundwork("up -d");
   assertEquals(stderr, "");
   assertMatch(stdout, /^b +elasticsearch:7.17.0 +in the cluster of a$/m);
-  assertEquals(stdout.includes("publishes no port"), false);
+  assertEquals(stdout.includes("does not publish"), false);
 });
 
 Deno.test("`up` without a stack runs one in its own process, until a set-up container ends", async () => {

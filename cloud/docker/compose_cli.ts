@@ -30,6 +30,7 @@ import {
   UP_OPTIONS,
 } from "../compose/options.ts";
 import type { Invocation } from "../compose/session.ts";
+import { adviseOnAccess } from "../host/disk_advice.ts";
 import { serveEngine } from "./serve_engine.ts";
 
 /** URLs, since Deno reads all that a literal `import()` leads to before the program starts. */
@@ -129,6 +130,7 @@ export const COMMANDS: Group<Invocation> = {
     `These options stand before the command: -f FILE, -p NAME, --profile NAME, --env-file FILE and
 --project-directory FOLDER. Services with other images are skipped, and named on standard error.
 With --dry-run, a command shows what it would do, and changes nothing.`,
+  adviseOn: adviseOnAccess,
   commands: {
     up: command<Invocation, typeof UP_OPTIONS>({
       ...SERVICES,

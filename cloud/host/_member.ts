@@ -50,7 +50,10 @@ export interface MemberOptions {
   /** Hears that a client has shut the server down. */
   readonly onShutdown: () => void;
   readonly followSnapshot: ServiceContext["followSnapshot"];
-  /** Whether a main port that is not published is the usual one, and is kept from then on. */
+  /**
+   * Whether a main port that is not published is the usual one, and is kept from then on. If none is published,
+   * that holds for the further ports too.
+   */
   readonly keepsPort: boolean;
 }
 
@@ -89,7 +92,8 @@ class MemberPorts extends PortMemory {
       server.reservedPorts?.includes(port) ? Promise.reject(RESERVED) : listen(port);
 
     const wanted = published.find(({ target }) => target === defaultPort)?.port;
-    const listener = wanted !== undefined || !isMain || !keepsPort
+    const hasUsualPort = keepsPort && (isMain || published.length === 0 && defaultPort !== 0);
+    const listener = wanted !== undefined || !hasUsualPort
       ? await claim(wanted ?? 0)
       : await claim(undefined, listenUnlessReserved).catch((error) => {
         // In Docker, a service that publishes no port never fails for want of one.
@@ -153,12 +157,12 @@ export class Member implements Service {
     );
   }
 
-  /** The main endpoint, and then those of its further ports that are published. */
+  /** The main endpoint, and then those of its further ports that are published, or of all if none is. */
   get endpoints(): readonly Endpoint[] {
     if (this.state !== "running") return [];
     if (this.ports.size === 0) return this.service.endpoints;
 
-    const { server, published } = this.#options;
+    const { server, published, keepsPort } = this.#options;
     const [[, port], ...others] = [...this.ports] as [[number, number], ...[number, number][]];
     const at = (port: number) =>
       this.service.endpoints.filter(({ url }) => url.includes(`:${port}`));
@@ -170,7 +174,9 @@ export class Member implements Service {
       url: withoutLogin(loginUrl),
       loginUrl,
     };
-    const further = others.filter(([target]) => published.some((open) => open.target === target));
+    const further = keepsPort && published.length === 0
+      ? others
+      : others.filter(([target]) => published.some((open) => open.target === target));
     return [main, ...further.flatMap(([, port]) => at(port))];
   }
 

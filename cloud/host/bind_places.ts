@@ -3,8 +3,9 @@
  * goes wherever the folder goes. The name is not hidden, since `rm -rf pgdata/*` must take it too.
  *
  * Where we must not write, the data is kept apart, in `_shared/binds/HASH` of the store. The file `mounted`
- * there is `{ "version": 2, "path": PATH, "identity": TEXT, "hasServerFiles": BOOLEAN }`, and HASH is that of the
- * identity, so no two folders ever have one place. Data that no folder leads to any more counts as set aside.
+ * there is `{ "version": 2, "path": PATH, "identity": TEXT, "hasServerFiles": BOOLEAN }`, with
+ * `"subpath"` if those files are below the folder. HASH is that of the identity, so no two folders ever have one
+ * place. Data that no folder leads to any more counts as set aside.
  *
  * Earlier releases kept all of it apart. They named it after the folder's path from the project, or after a hash
  * of its real path. Their `mounted` is empty or has version 1, and `_shared/deleted` has the data of folders that
@@ -39,6 +40,7 @@ const SERVER_FILES = [
   ".redpanda_data_dir",
   ".erlang.cookie",
   ".minio.sys",
+  ".rustfs.sys",
   "node.lock",
   "nodes",
   "member",
@@ -46,13 +48,16 @@ const SERVER_FILES = [
 ];
 
 /** The part of a mount that decides where its data is. */
-export type MountedFolder = Pick<Storage, "path" | "isReadOnly">;
+export type MountedFolder =
+  & Pick<Storage, "path" | "isReadOnly">
+  & Partial<Pick<Storage, "subpath">>;
 
 interface Marker {
   readonly version?: number;
   readonly path?: string;
   readonly identity?: string;
   readonly hasServerFiles?: boolean;
+  readonly subpath?: string;
 }
 
 /** Data of a mounted folder that is in the store. */
@@ -81,6 +86,27 @@ export function hasServerFiles(path: string): boolean {
   return SERVER_FILES.some((name) => existsSync(join(path, name)));
 }
 
+/** Whether a folder exists that cannot be listed or entered. */
+export function isUnreadable(path: string): boolean {
+  try {
+    accessSync(path, constants.R_OK | constants.X_OK);
+    return false;
+  } catch {
+    return existsSync(path) && !isFile(path);
+  }
+}
+
+/**
+ * Returns the path of a real server's data in a mounted folder: at its top, or on the way to `subpath`. Docker's
+ * servers leave folders that only their own user may read.
+ */
+export function findServerFolder(path: string, subpath = ""): string | undefined {
+  if (hasServerFiles(path)) return "";
+  const names = subpath.split("/").filter(Boolean);
+  return names.map((_, index) => names.slice(0, index + 1).join("/"))
+    .find((below) => hasServerFiles(join(path, below)) || isUnreadable(join(path, below)));
+}
+
 /** Docker makes a missing folder as root, and its servers take theirs over. */
 function mayWrite(path: string): boolean {
   if (!existsSync(path) && dirname(path) !== path) return mayWrite(dirname(path));
@@ -92,13 +118,10 @@ function mayWrite(path: string): boolean {
   }
 }
 
-/** Says why a mount cannot have its data in itself. */
-export function whyApart({ path, isReadOnly }: MountedFolder): string | undefined {
-  if (isFile(path!)) return "it is a file";
-  if (isReadOnly) return "it is mounted read-only";
-  if (!mayWrite(path!)) return "you may not write to it";
-  if (existsSync(join(path!, OWN_FOLDER))) return undefined;
-  return hasServerFiles(path!) ? "it has the files of another server" : undefined;
+/** Whether a mounted folder has, or may have, data of ours that its server cannot use. */
+export function hasDataOutOfReach({ path, isReadOnly }: MountedFolder): boolean {
+  if (isUnreadable(path!)) return true;
+  return existsSync(join(path!, OWN_FOLDER)) && (isReadOnly || !mayWrite(path!));
 }
 
 function readMarker(place: string): Marker | undefined {
@@ -123,8 +146,20 @@ export class BindPlaces {
     this.#isTemporary = isTemporary;
   }
 
+  /** Says why a mount cannot have its data in itself. */
+  whyApart(mount: MountedFolder): string | undefined {
+    const path = mount.path!;
+    if (isFile(path)) return "it is a file";
+    if (mount.isReadOnly) return "it is mounted read-only";
+    if (!mayWrite(path)) return "you may not write to it";
+    if (existsSync(join(path, OWN_FOLDER))) return undefined;
+    return this.#serverFolderIn(mount) === undefined
+      ? undefined
+      : "it has the files of another server";
+  }
+
   isApart(mount: MountedFolder): boolean {
-    return this.#isTemporary || whyApart(mount) !== undefined;
+    return this.#isTemporary || this.whyApart(mount) !== undefined;
   }
 
   /** Returns the folder of a mount's data. It may not exist yet. */
@@ -139,7 +174,9 @@ export class BindPlaces {
     const place = this.placeOf(mount);
     makePrivateFolder(place);
     if (this.isApart(mount)) {
-      writeMarker(place, { path, identity: keyOf(path), hasServerFiles: hasServerFiles(path) });
+      const subpath = this.#serverFolderIn(mount);
+      const files = { hasServerFiles: subpath !== undefined, ...subpath && { subpath } };
+      writeMarker(place, { path, identity: keyOf(path), ...files });
       return;
     }
     if (!hasIgnoreFile(place)) ignoreFolder(place);
@@ -187,6 +224,12 @@ export class BindPlaces {
     });
   }
 
+  /** All mounts of a folder share a place, so what one of them has found counts for the others too. */
+  #serverFolderIn({ path, subpath }: MountedFolder): string | undefined {
+    const noted = readMarker(this.#inStore(hashOf(keyOf(path!))))?.subpath;
+    return findServerFolder(path!, noted) ?? findServerFolder(path!, subpath);
+  }
+
   #inStore(name: string): string {
     return join(this.#root, SHARED_FOLDER, "binds", name);
   }
@@ -217,7 +260,9 @@ export class BindPlaces {
     const folders = this.#folders();
     const own = folders.find((folder) => readMarker(folder)?.identity === keyOf(path));
     if (own !== undefined) {
-      const isEmptied = readMarker(own)!.hasServerFiles && mayWrite(path) && !hasServerFiles(path);
+      const { hasServerFiles: hadServerFiles, subpath } = readMarker(own)!;
+      const isEmptied = hadServerFiles && mayWrite(path) &&
+        findServerFolder(path, subpath) === undefined;
       return isEmptied && !this.#isTemporary ? undefined : own;
     }
 

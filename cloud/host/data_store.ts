@@ -46,7 +46,7 @@ import { findRunning } from "../stack/running.ts";
 import { SHARED_FOLDER } from "../stack/set_aside.ts";
 import { userProjectsFolder } from "../stack/user_folder.ts";
 import type { SnapshotScope } from "../stack/snapshots.ts";
-import { BindPlaces, OWN_FOLDER } from "./bind_places.ts";
+import { BindPlaces, hasDataOutOfReach, OWN_FOLDER } from "./bind_places.ts";
 import {
   type ContainerSpec,
   type ServerData,
@@ -595,7 +595,7 @@ export class DataStore {
   #prepareBind(owner: Owner, storage: Storage, say: Say): void {
     const isNew = !existsSync(this.#placeOf(owner, storage));
     this.#makeBind(storage);
-    if (!isNew) return;
+    if (!isNew || hasDataOutOfReach(storage)) return;
 
     for (const { path, asideName } of this.binds.list()) {
       if (asideName === undefined || realPathOf(path) !== realPathOf(storage.path!)) continue;

@@ -27,6 +27,7 @@ import { readyLinesOf } from "./ready_lines.ts";
 import { readRecords, writeRecords } from "./records.ts";
 import { SnapshotFile, snapshotUseOf } from "./_snapshot_file.ts";
 import { LOCAL_NAMES } from "./surroundings.ts";
+import { describeUnusedData } from "./unused_data.ts";
 
 /** Options of {@linkcode openFolderHost}. */
 export interface FolderOptions extends Pick<HostOptions, "gatekeeper"> {
@@ -207,6 +208,9 @@ export class FolderServers implements Servers {
     const serverFolder = join(folder, idOf(definition));
     const snapshotFile = await SnapshotFile.load(container, this.data, serverFolder, say);
     const isFirstStart = !existsSync(serverFolder);
+    const unused = isFirstStart && !this.isTemporary && describeUnusedData(spec);
+    if (unused) say(unused);
+
     const { settings, kept, save } = settle(server, serverFolder);
     if (kept.length > 0) {
       const names = new Intl.ListFormat("en-GB").format(kept);
