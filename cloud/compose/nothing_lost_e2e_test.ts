@@ -17,7 +17,7 @@ const SEEDS = IS_SOAK ? 500 : 4;
 const STEPS = 24;
 /** PostgreSQL costs several times as much to start as Redis, so only every so many seeds have it. */
 const POSTGRES_EVERY = 4;
-const MAX_RESTORES = 200;
+const MAX_RESTORES = 60;
 
 const CHECKOUTS = ["x/app", "y/app"];
 const PROJECTS = ["app", "other"];
@@ -103,6 +103,8 @@ class Day {
   readonly #machine: TestMachine;
   readonly #random: Random;
   readonly #images: readonly string[];
+  /** Whether a host may have several servers. PostgreSQL would then start a thread, which takes seconds. */
+  readonly #allowsCompany: boolean;
   readonly #settings = new Map<string, Setting>();
   /** The folder that each checkout is in now. */
   readonly #folders = new Map(CHECKOUTS.map((checkout) => [checkout, checkout]));
@@ -115,6 +117,7 @@ class Day {
     this.#machine = machine;
     this.#random = new Random(seed);
     const hasPostgres = seed % POSTGRES_EVERY === 0;
+    this.#allowsCompany = !hasPostgres;
     this.#images = hasPostgres ? [...POSTGRES_IMAGES, REDIS_IMAGES[0]!] : REDIS_IMAGES;
     for (const checkout of CHECKOUTS) {
       const [image, mount] = [this.#images[0]!, this.#random.pick(MOUNTS)];
@@ -134,6 +137,7 @@ class Day {
       () => this.#removeAndUndo(setting),
       () => this.#workInFork(setting),
       () => this.#useSnapshots(setting),
+      () => this.#useSnapshots(setting),
       () => this.#useKeptData(setting),
       () => this.#restoreFolder(setting),
       () => this.#moveCheckout(setting),
@@ -147,16 +151,20 @@ class Day {
     const missing = new Map(this.#rows);
     await this.#search(missing);
 
-    const tried = new Set<string>();
+    // The search itself moves forks to the bin, so what turns up later waits for its turn.
+    const queue = new Set<string>();
+    const searched = new Set<string>();
     for (let count = 0; missing.size > 0 && count < MAX_RESTORES; count++) {
-      const name = (await this.#keptNames())
-        .find((name) => !tried.has(name) && !name.includes("before-restore"));
+      for (const name of await this.#keptNames()) {
+        if (!searched.has(name) && !name.includes("before-restore")) queue.add(name);
+      }
+      const [name] = queue;
       if (name === undefined) break;
+      queue.delete(name);
 
       await this.#machine.stopAll();
       const { stderr } = await this.#run(".", `volume restore ${name}`, /^$/);
-      // What that has replaced has been searched.
-      for (const [, replaced] of stderr.matchAll(/volume restore (\S+)"/g)) tried.add(replaced!);
+      for (const [, replaced] of stderr.matchAll(/volume restore (\S+)"/g)) searched.add(replaced!);
       await this.#search(missing);
     }
 
@@ -236,7 +244,7 @@ class Day {
   }
 
   async #workInFork(setting: Setting): Promise<void> {
-    if (await this.#up(setting) === undefined) return;
+    if (!this.#allowsCompany || await this.#up(setting) === undefined) return;
     const { code, stdout } = await this.#try(setting, "fork SERVICE copy");
     if (code === 0) await this.#addRow(stdout, setting);
   }
@@ -250,7 +258,7 @@ class Day {
         { mount: random.pick(MOUNTS) },
         { override: setting.override ? undefined : random.pick(["tmpfs", "tmpfs", "data"]) },
         { name: random.pick([undefined, ...PROJECTS]) },
-        { service: random.pick(["db", "store"]) },
+        { service: this.#allowsCompany ? random.pick(["db", "store"]) : "db" },
         { image: random.pick(this.#images) },
         { hasProfile: !setting.hasProfile },
       ]),
@@ -341,7 +349,8 @@ class Day {
   }
 
   async #kill(setting: Setting): Promise<void> {
-    const line = this.#random.pick([...REMOVALS, "undo", "fork SERVICE copy", "compose ps"]);
+    const forks = this.#allowsCompany ? ["fork SERVICE copy"] : [];
+    const line = this.#random.pick([...REMOVALS, ...forks, "undo", "compose ps"]);
     const changes = this.#random.pick([0, 1, 2, 3]);
     const folders = CHECKOUTS.map((checkout) => join(this.#folders.get(checkout)!, FOLDER));
     await this.#machine.kill(folders, { changes, run: () => this.#try(setting, line) });
