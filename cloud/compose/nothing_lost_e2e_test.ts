@@ -10,6 +10,7 @@ import { Random } from "../../_internal/random.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { RedisClient } from "../../cache/redis_client/mod.ts";
 import { PostgresConnection } from "../../orm/postgres/mod.ts";
+import type { SnapshotInfo } from "../stack/snapshots.ts";
 import type { Outcome } from "./_test_commands.ts";
 import { TestMachine } from "./_test_machine.ts";
 
@@ -112,6 +113,8 @@ class Day {
   readonly #rows = new Map<number, Setting>();
   /** The user's copies of mounted folders, each with its checkout. */
   readonly #backups: { path: string; checkout: string }[] = [];
+  /** The times at which they were saved. */
+  readonly #searchedSnapshots = new Set<string>();
 
   constructor(machine: TestMachine, seed: number) {
     this.#machine = machine;
@@ -187,13 +190,22 @@ class Day {
       for (const url of urls.values()) await cross(url);
       if (!isPostgres(setting) || ![...missing.values()].includes(setting)) continue;
 
-      // Each restore renames `before-restore`, which sorts first.
-      const { stdout } = await this.#try(setting, "snapshot list --json --service SERVICE");
-      for (const name of JSON.parse(stdout).map(({ name }: { name: string }) => name).sort()) {
-        await this.#try(setting, `snapshot restore ${name} --service SERVICE`);
-        await cross(urls.get(setting.service)!);
-      }
+      await this.#searchSnapshots(setting, () => cross(urls.get(setting.service)!));
     }
+  }
+
+  /** Restores each snapshot of a server that has not been searched, and calls `read`. */
+  async #searchSnapshots(setting: Setting, read: () => Promise<void>): Promise<void> {
+    const list = async (): Promise<SnapshotInfo[]> =>
+      JSON.parse((await this.#try(setting, "snapshot list --json --service SERVICE")).stdout);
+    const fresh = (await list()).filter(({ savedAt }) => !this.#searchedSnapshots.has(savedAt));
+
+    // Each restore renames `before-restore`, which sorts first.
+    for (const name of fresh.map(({ name }) => name).sort()) {
+      await this.#try(setting, `snapshot restore ${name} --service SERVICE`);
+      await read();
+    }
+    for (const { savedAt } of await list()) this.#searchedSnapshots.add(savedAt);
   }
 
   #write(setting: Setting): void {

@@ -46,7 +46,7 @@ Deno.test("`undo` brings back what each command has removed, and can be undone",
     let said = "";
     for (const line of lines) said = (await machine.run("shop", line)).stderr;
     if (!lines.at(-1)!.startsWith("docker")) {
-      assertEquals(said.match(/^Moved to the bin: .*" brings it back/gm)?.length, 1, `${lines}`);
+      assertEquals(said.match(/^Moved to the bin: .*" brings \w+ back/gm)?.length, 1, `${lines}`);
     }
     assertEquals(await visit(machine), 1, `${lines}`);
 
@@ -223,7 +223,7 @@ Deno.test("a fork whose copy a kill has interrupted is plainly gone", async () =
 Deno.test("`up` warns of a named volume that misses the data path", async () => {
   await using machine = await TestMachine.start(["shop"]);
   const warnings = [];
-  for (const target of ["/var/lib/postgres", "/var/lib/postgresql", "/var/lib/postgresql/data"]) {
+  for (const target of ["/var/lib/postgres", "/data", "/var/lib/postgresql/data"]) {
     machine.write("shop/compose.yaml", postgresWith(`data:${target}`));
     const { stderr } = await machine.run("shop", "up --no-start");
     warnings.push(stderr.includes(`at ${target}, but keeps its data in /var/lib/postgresql/data.`));
