@@ -254,7 +254,8 @@ const VOLUME: Group<void> = {
       words: [1, Infinity],
       options: BIN_OF_START_OPTION,
       examples: ["shop-db-before-restore"],
-      run: async ({ words, text }) => await (await volumes()).restoreVolumes(words, text.data),
+      run: async ({ words, text }) =>
+        await (await volumes()).restoreVolumes(words, (await operate()).undo, text.data),
     }),
     purge: command({
       summary: "Empty the bin, or delete some of its data for good.",

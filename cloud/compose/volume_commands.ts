@@ -5,14 +5,7 @@ import { UsageError } from "../../_internal/cli/command_line.ts";
 import { commandLine } from "../../_internal/cli/command_name.ts";
 import { DataStore, type StoredVolume, titleOf } from "../host/data_store.ts";
 import { projectsIn, visibleStores } from "../host/project_index.ts";
-import {
-  describeRestored,
-  listBin,
-  purge,
-  purgeVacancies,
-  reportingBin,
-  tryExpire,
-} from "../stack/bin.ts";
+import { describeRestored, listBin, purge, purgeVacancies, reportingBin } from "../stack/bin.ts";
 import { type Command, discard, newCommand } from "../stack/deletion_gate.ts";
 import { folderSize } from "../stack/folder_size.ts";
 import { type KeptData, plainWord, stemOf } from "../stack/kept_data.ts";
@@ -21,9 +14,6 @@ import { defaultDataDir } from "../stack/stack_folder.ts";
 import { findProjectFolder } from "./folders.ts";
 import { type ListFormat, print } from "./inventory.ts";
 import { listReplaced } from "./stored_snapshots.ts";
-
-/** A URL, since Deno reads all that a literal `import()` leads to before the program starts. */
-const OPERATE = new URL("../commands/operate_commands.ts", import.meta.url);
 
 /** A volume, other data in a store, or data that is set aside or in the bin. */
 interface Entry {
@@ -37,7 +27,7 @@ interface Entry {
   readonly user?: string | undefined;
   /** Present if it is in the bin. */
   readonly binned?: KeptData;
-  /** Present if it is set aside or in the bin. */
+  /** Present if it is set aside, or in the bin of a store. */
   restore?(command: Command): void | Promise<void>;
 }
 
@@ -101,17 +91,8 @@ function binnedByStart(dataDir: string): Entry[] {
   const root = resolve(dataDir);
   return listBin(root).map((binned) => {
     const { name, folder, description } = binned;
-    const restore = async (): Promise<void> => {
-      const { undo }: typeof import("../commands/operate_commands.ts") = await import(OPERATE.href);
-      await undo(dataDir, name);
-    };
-    return { name, root, folder, description, binned, restore };
+    return { name, root, folder, description, binned };
   });
-}
-
-/** Returns the folders whose bins can be seen from here. */
-function rootsOf(dataDir: string = defaultDataDir()): string[] {
-  return [...visibleStores(), resolve(dataDir)];
 }
 
 /** @param dataDir The data folder of `start`, whose bin counts too. */
@@ -167,7 +148,6 @@ export function findVolume(name: string): VolumeInStore | undefined {
 
 /** A list of names leaves the bin out unless it is asked for, since scripts pass such lists to `rm`. */
 export function listVolumes(format: ListFormat, isBinOnly: boolean, dataDir?: string): void {
-  for (const root of rootsOf(dataDir)) tryExpire(root);
   const all = allEntries(dataDir)
     .filter(({ binned }) => isBinOnly ? binned : format !== "names" || !binned);
 
@@ -213,16 +193,26 @@ export async function removeVolumes(
   }
 }
 
-/** Brings back data that is set aside or in the bin. What is in its place is set aside in turn. */
-export async function restoreVolumes(names: readonly string[], dataDir?: string): Promise<void> {
+/**
+ * Brings back data that is set aside or in the bin. What is in its place is kept in turn.
+ *
+ * @param restoreByStart Does that for the bin of `start`.
+ */
+export async function restoreVolumes(
+  names: readonly string[],
+  restoreByStart: (dataDir: string, name: string) => Promise<void>,
+  dataDir: string = defaultDataDir(),
+): Promise<void> {
   const all = allEntries(dataDir);
   const chosen = [...new Set(names)].map((name) => findEntry(all, name));
-  const live = chosen.find(({ restore }) => restore === undefined);
+  const live = chosen.find(({ restore, binned }) => !restore && !binned);
   if (live) throw new Error(`Cannot restore ${live.name}: it is not set aside, nor in the bin`);
 
   // A command lists what it has removed from first to last, and that goes back from last to first.
   const command = commandHere();
-  for (const { restore } of chosen.reverse()) await restore!(command);
+  for (const { name, restore } of chosen.reverse()) {
+    await (restore ? restore(command) : restoreByStart(dataDir, name));
+  }
 }
 
 /**
@@ -254,7 +244,11 @@ export async function purgeBin(
     purge(binned!);
     console.log(`Deleted ${name} for good.`);
   }
-  if (names.length === 0) rootsOf(dataDir).forEach(purgeVacancies);
+  if (names.length === 0) {
+    for (const root of [...visibleStores(), resolve(dataDir ?? defaultDataDir())]) {
+      purgeVacancies(root);
+    }
+  }
   if (chosen.length === 0) console.log("The bin is empty.");
   return 0;
 }

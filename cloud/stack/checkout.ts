@@ -74,7 +74,7 @@ function repositoryOf(folder: string): Repository | undefined {
 
   const common = commonFolderOf(top);
   const remotes = readText(join(common, "config")).split(/^\s*\[/m).flatMap((section) => {
-    const name = REMOTE_SECTION.exec(section)?.groups!["name"];
+    const name = REMOTE_SECTION.exec(section)?.groups?.["name"];
     const urls = name === undefined ? [] : [...section.matchAll(URL_LINE)];
     return urls.map(({ groups }) => ({ name, address: addressOf(groups!["url"]!, top) }));
   });
