@@ -100,6 +100,8 @@ export function clearService(dataDir: string, id: string, command: Command): Cle
     return { hadData: true, notes };
   }
 
+  // A crash may have left one.
+  takeAway(folder + GATHERED_SUFFIX);
   // A purge needs no room, even if the folder is a disk of its own.
   if (command.purges === "all") {
     for (const name of withInventoryLast(own)) takeAway(join(folder, name));
