@@ -444,7 +444,8 @@ export class DataStore {
 
   /** Passes a place, or a path in it, through the gate. */
   #discard(path: string, place: string, title: Title, { consent, command, say }: Removal): boolean {
-    const isTmpfs = basename(dirname(place)) === TMPFS_FOLDER;
+    // Version 1 may have a server's data in a volume, and so outside the place of its tmpfs.
+    const isTmpfs = basename(dirname(place)) === TMPFS_FOLDER && path.startsWith(place);
     if (isTmpfs || this.binRoot === undefined) {
       const hasData = existsSync(path);
       deleteExempt(path);
