@@ -1,6 +1,6 @@
 /** Beside the latest release, which `GROUNDWORK_LATEST` names a checkout of. */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
-import { existsSync, rmSync } from "node:fs";
+import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { setting } from "../../_internal/testing/settings.ts";
 import { countVisit, projectWith, type TestProject, urlsIn } from "./_test_project.ts";
@@ -72,6 +72,12 @@ volumes: { data: }`,
   assertEquals(await visitAll(await released(project, "up -d")), [1, 1]);
   assertEquals(await countVisit((await released(project, "fork db scratch")).trim()), 2);
 
+  // Two clones have the same build, which two installations have not.
+  const info = join(project.store, "shop/stack.json");
+  writeFileSync(
+    info,
+    JSON.stringify({ ...JSON.parse(readFileSync(info, "utf8")), build: "0.1.0" }),
+  );
   await project.ok("down -v");
   await project.ok("undo");
   const printed = await project.ok("up -d");
