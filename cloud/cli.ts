@@ -229,8 +229,8 @@ const VOLUME: Group<void> = {
     ls: command({
       summary: "List the volumes of all projects, the data that is set aside, and the bin.",
       options: {
-        "--bin": "List only the bin.",
-        "-q, --quiet": "Print only their names. Without --bin, it leaves the bin out.",
+        "--bin": "List only the bin, which --quiet and --json otherwise leave out.",
+        "-q, --quiet": "Print only their names.",
         "--json": "Print JSON.",
         ...BIN_OF_START_OPTION,
       },

@@ -128,18 +128,19 @@ export class TestMachine implements AsyncDisposable {
   }
 
   /** Returns the names of the data that is set aside. */
-  setAside(): Promise<string[]> {
-    return this.#namesWith("SetAside");
+  async setAside(): Promise<string[]> {
+    const all: { Name: string; SetAside?: string }[] = JSON.parse(
+      await this.ok(".", "volume ls --json"),
+    );
+    return all.filter(({ SetAside }) => SetAside).map(({ Name }) => Name);
   }
 
-  /** Returns the names of the data in the bin, oldest first. */
-  binned(): Promise<string[]> {
-    return this.#namesWith("InBin");
-  }
-
-  async #namesWith(field: string): Promise<string[]> {
-    const all: Record<string, string>[] = JSON.parse(await this.ok(".", "volume ls --json"));
-    return all.filter((item) => item[field]).map((item) => item["Name"]!);
+  /** Returns the names that `volume ls` shows in the bin, oldest first. */
+  async binned(): Promise<string[]> {
+    const [head, ...rows] = (await this.ok(".", "volume ls")).split("\n");
+    const column = head!.indexOf("IN THE BIN");
+    return rows.filter((row) => column >= 0 && row.slice(column).trim() !== "")
+      .map((row) => row.split(" ")[0]!);
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -146,10 +146,10 @@ export function findVolume(name: string): VolumeInStore | undefined {
   return findNamed(all, name);
 }
 
-/** A list of names leaves the bin out unless it is asked for, since scripts pass such lists to `rm`. */
+/** The formats for scripts leave the bin out unless it is asked for, since scripts pass such lists to `rm`. */
 export function listVolumes(format: ListFormat, isBinOnly: boolean, dataDir?: string): void {
   const all = allEntries(dataDir)
-    .filter(({ binned }) => isBinOnly ? binned : format !== "names" || !binned);
+    .filter(({ binned }) => isBinOnly ? binned : format === "table" || !binned);
 
   const hasAside = all.some(({ restore, binned }) => restore && !binned);
   const hasBinned = all.some(({ binned }) => binned);
