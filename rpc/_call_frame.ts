@@ -42,6 +42,9 @@ export const VERSION = 1;
 /** The first bytes in both directions. */
 export const MAGIC: Uint8Array = new TextEncoder().encode("GWRPC");
 
+/** The header of every HTTP request that carries calls. A page of another origin may send it only if CORS allows it. */
+export const FIELD = "groundwork-rpc";
+
 /** The longest `Service.method`, in bytes. */
 export const MAX_NAME_BYTES = 1_024;
 

@@ -14,55 +14,23 @@ import {
   Special,
   VERSION,
 } from "./_call_frame.ts";
+import { type CallOptions, type MethodName, methodName } from "./_caller.ts";
 import { Frame, FrameChannel, type FrameHandler, type RpcStream } from "./_channel.ts";
 import type { Deadline, Deadlines } from "./_deadlines.ts";
 import { callOnResult } from "./_outer_call.ts";
 import { readError, type StreamHost, StreamReceiver, StreamSender } from "./_streams.ts";
-import { createStub } from "./_stub.ts";
+import { createStub, HANDLE } from "./_stub.ts";
 import { startCallSpan, traceFields } from "./_trace.ts";
-import { type CodecMessage, readValue, type RpcCodec, writeValue } from "./codec.ts";
+import { readValue, type RpcCodec, writeValue } from "./codec.ts";
 import { writeMessagePack } from "./message_pack.ts";
 import { type CallOwner, RpcCall } from "./rpc_call.ts";
 import { RpcError } from "./rpc_error.ts";
-
-/** Options of a single call. */
-export interface CallOptions {
-  /** Gives up the call when it aborts; the server is told. */
-  signal?: AbortSignal;
-  /** How long the call may take, streams included, in milliseconds. */
-  timeoutMs?: number;
-  /** Texts for the server's interceptors and `callContext()`. */
-  metadata?: Readonly<Record<string, string>>;
-}
-
-/** A method by name, with what codecs are told of it. */
-export interface MethodName {
-  readonly service: string;
-  readonly method: string;
-  readonly request: CodecMessage;
-  readonly item: CodecMessage;
-  readonly response: CodecMessage;
-}
-
-/** Describes a method. */
-export function methodName(service: string, method: string): MethodName {
-  return {
-    service,
-    method,
-    request: { service, method, kind: "arguments" },
-    item: { service, method, kind: "request" },
-    response: { service, method, kind: "response" },
-  };
-}
 
 /** Where a method is that is not a service's. */
 interface Target {
   flag: typeof CallFlag.OBJECT | typeof CallFlag.RESULT;
   number: number;
 }
-
-/** The property of a stand-in that says which object it stands for. */
-const HANDLE = Symbol("handle");
 
 interface Handle {
   connection: ClientConnection;

@@ -5,9 +5,9 @@
  * value `open`, the response is the connection's id (a UUID as text), and then all that the server sends. With the id as its value,
  * the body is the next bytes of the client, and the response is 204 once the server has taken them.
  */
+import { FIELD } from "./_call_frame.ts";
 import type { RpcStream } from "./_channel.ts";
 
-const FIELD = "groundwork-rpc";
 const OPEN = "open";
 const ID_BYTES = 36;
 /** The largest body that is sent; proxies and middleware limit its size. */

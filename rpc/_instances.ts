@@ -27,6 +27,8 @@ export function checkInstance(value: object, format: string): void {
   if (!isTarget && !isOpaque(value) && !hasOnlyBehavior(value)) return;
   const reason = isTarget
     ? "an RpcTarget must be the whole result of a method"
+    : value instanceof Blob
+    ? "only an HttpRpcClient's arguments can hold files, in arrays and plain objects"
     : "convert it to plain data first";
   const name = value.constructor?.name || "this class";
   throw new CodecError(

@@ -1,3 +1,6 @@
+/** The property of a stand-in that says which object of a connection it stands for. */
+export const HANDLE: unique symbol = Symbol("handle");
+
 /** A function that calls a remote method. */
 export type StubMethod = (...args: unknown[]) => unknown;
 

@@ -1,22 +1,14 @@
-import { getOrInsert } from "../_internal/get_or_insert.ts";
-import { checkOptions } from "../_internal/options.ts";
 import { systemClock } from "../_internal/time.ts";
 import { outsideTrace } from "../_internal/trace/active_trace.ts";
+import { Caller, type CallOptions, type MethodName } from "./_caller.ts";
 import type { FrameChannel, RpcStream } from "./_channel.ts";
-import {
-  type CallOptions,
-  ClientConnection,
-  type MethodName,
-  methodName,
-} from "./_client_connection.ts";
+import { ClientConnection } from "./_client_connection.ts";
 import { Deadlines } from "./_deadlines.ts";
 import { KeepAlive } from "./_keep_alive.ts";
-import { CALL_RULES } from "./_options.ts";
 import { outerCall } from "./_outer_call.ts";
-import { createStub } from "./_stub.ts";
 import { connectedWithin } from "./_wait.ts";
 import { DEFAULT_CODECS, type RpcCodec, withVersions } from "./codec.ts";
-import type { RpcClientInterceptor, RpcClientRequest } from "./interceptors.ts";
+import type { RpcClientInterceptor } from "./interceptors.ts";
 import type { Remote } from "./remote.ts";
 import type { RpcCall } from "./rpc_call.ts";
 import { RpcError } from "./rpc_error.ts";
@@ -60,7 +52,7 @@ export abstract class BaseRpcClient implements AsyncDisposable {
   readonly #open: (signal: AbortSignal) => Promise<RpcStream>;
   readonly #address: string;
   readonly #deadlines = new Deadlines(systemClock);
-  readonly #names = new Map<string, MethodName>();
+  readonly #caller: Caller;
   #connection: ClientConnection | undefined;
   #connecting: Promise<ClientConnection> | undefined;
   #leaving = new Set<ClientConnection>();
@@ -78,6 +70,7 @@ export abstract class BaseRpcClient implements AsyncDisposable {
     this.#address = address;
     this.#open = open;
     this.#options = options;
+    this.#caller = new Caller(options, (name, args, given) => this.#send(name, args, given));
     this.#keepAlive = new KeepAlive(
       systemClock,
       options.keepAliveMs ?? 60_000,
@@ -171,56 +164,12 @@ export abstract class BaseRpcClient implements AsyncDisposable {
    * with each of its calls.
    */
   service<T extends object>(name: string, options: CallOptions = {}): Remote<T> {
-    const merged = this.#merge(options);
-    return createStub((method) => {
-      const about = this.#nameOf(name, method);
-      return (...args) => this.#call(about, args, merged);
-    }) as Remote<T>;
+    return this.#caller.service(name, options);
   }
 
   /** Calls a method by its full name, `Service.method`. */
   call(name: string, args: unknown[] = [], options: CallOptions = {}): RpcCall<unknown> {
-    const dot = name.lastIndexOf(".");
-    const about = this.#nameOf(name.slice(0, Math.max(0, dot)), name.slice(dot + 1));
-    return this.#call(about, args, this.#merge(options));
-  }
-
-  #nameOf(service: string, method: string): MethodName {
-    const full = `${service}.${method}`;
-    return getOrInsert(this.#names, full, () => methodName(service, method));
-  }
-
-  #merge(options: CallOptions): CallOptions {
-    options = checkOptions("a call", options, CALL_RULES);
-    const { timeoutMs, metadata } = this.#options;
-    const merged: CallOptions = { ...options };
-    if (merged.timeoutMs === undefined && timeoutMs !== undefined) merged.timeoutMs = timeoutMs;
-    if (metadata !== undefined) merged.metadata = { ...metadata, ...options.metadata };
-    return merged;
-  }
-
-  #call(name: MethodName, args: unknown[], options: CallOptions): RpcCall<unknown> {
-    const interceptors = this.#options.interceptors;
-    if (interceptors === undefined || interceptors.length === 0) {
-      return this.#send(name, args, options);
-    }
-    const request: RpcClientRequest = {
-      service: name.service,
-      method: name.method,
-      args,
-      metadata: { ...options.metadata },
-      timeoutMs: options.timeoutMs,
-    };
-    return outerCall(options.signal, (signal) => {
-      const last = (): Promise<unknown> => {
-        const { args, metadata, timeoutMs = Infinity } = request;
-        return this.#send(name, args, { signal, metadata, timeoutMs });
-      };
-      return interceptors.reduceRight<() => Promise<unknown>>(
-        (next, interceptor) => async () => await interceptor(request, next),
-        last,
-      )();
-    });
+    return this.#caller.call(name, args, options);
   }
 
   #send(name: MethodName, args: unknown[], options: CallOptions): RpcCall<unknown> {

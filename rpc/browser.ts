@@ -19,7 +19,7 @@
  *
  * @module
  */
-export type { CallOptions } from "./_client_connection.ts";
+export type { CallOptions } from "./_caller.ts";
 export type { BaseRpcClient, BaseRpcClientOptions, RpcClientStats } from "./base_client.ts";
 export { BrowserRpcClient, type BrowserRpcClientOptions } from "./browser_client.ts";
 export {
@@ -32,6 +32,7 @@ export {
   strictCodec,
 } from "./codec.ts";
 export { CodecError } from "./codec_error.ts";
+export { HttpRpcClient, type HttpRpcClientOptions } from "./http/client.ts";
 export type { RpcClientInterceptor, RpcClientRequest } from "./interceptors.ts";
 export type { Remote, RemoteArgument, RemoteObject, RemoteResult } from "./remote.ts";
 export type { CallOwner, RpcCall } from "./rpc_call.ts";

@@ -1,7 +1,7 @@
 import { streamPair } from "../_internal/net/byte_stream.ts";
 import { checkOptions } from "../_internal/options.ts";
 import type { RpcStream } from "./_channel.ts";
-import type { CallOptions } from "./_client_connection.ts";
+import type { CallOptions } from "./_caller.ts";
 import { checkDialOptions, CLIENT_RULES, type DialOptions, openStream } from "./_dial.ts";
 import { BaseRpcClient, type BaseRpcClientOptions, type RpcClientStats } from "./base_client.ts";
 import type { Remote } from "./remote.ts";

@@ -41,6 +41,8 @@ const Shop = {
   },
 };
 
+const Files = { read: async (file: File) => `${file.name}: ${await file.text()}` };
+
 Deno.test(`\`BrowserRpcClient\` runs in Chromium${reason}`, {
   ignore: executable === undefined,
   // The WebSocket to the browser ends with the browser.
@@ -98,7 +100,7 @@ Deno.test(`\`BrowserRpcClient\` runs in Chromium${reason}`, {
       let count = 0;
       window.client = await BrowserRpcClient.connect(async () => "/_rpc_?token=good" + ++count);`);
     await server.close();
-    server = new RpcServer({ services: { Shop } });
+    server = new RpcServer({ services: { Shop, Files } });
     await page.waitFor("!client.stats().connected");
     assertEquals(
       await run(`return client.call("Shop.echo", [1]).finally(() => client.close());`),
@@ -122,6 +124,14 @@ Deno.test(`\`BrowserRpcClient\` runs in Chromium${reason}`, {
       return [refused, first, second, await echo(3)];`);
     assertEquals(results, [["unavailable", true], 1, "unavailable", 3]);
     await page.waitFor(`fetch("/connections").then((r) => r.json()).then((count) => count === 0)`);
+  });
+
+  await t.step("`HttpRpcClient` sends a file, and sees the middleware's status", async () => {
+    const results = await run(`
+      const send = (headers) => new rpc.HttpRpcClient("/_rpc_", { headers })
+        .call("Files.read", [new File(["tea"], "list.txt")]).catch((e) => e.status);
+      return [await send({}), await send({ "x-token": "good" })];`);
+    assertEquals(results, [401, "list.txt: tea"]);
   });
 
   const codecs = ["messagePackCodec", "cborCodec", "jsonCodec"];

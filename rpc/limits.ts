@@ -1,12 +1,12 @@
 /** Bounds on what the clients of an {@linkcode RpcServer} may do. */
 export interface RpcServerLimits {
-  /** The longest message, in bytes. A longer one fails its call with `too_large`; the connection goes on. @default {16777216} */
+  /** The longest message, with its files, in bytes. A longer one fails its call with `too_large`; the connection goes on. @default {16777216} */
   messageBytes: number;
   /** Calls of one connection that run at once; `overloaded` beyond. Clients know it and wait. @default {4096} */
   callsPerConnection: number;
   /** Objects and results that one connection may hold; `overloaded` beyond. @default {4096} */
   objectsPerConnection: number;
-  /** Connections in all; more are refused. @default {16384} */
+  /** Connections in all, and as many calls that come as requests of their own; more are refused. @default {16384} */
   connections: number;
   /** Time from the connection's start to the end of its handshake, in milliseconds. @default {10000} */
   handshakeTimeoutMs: number;

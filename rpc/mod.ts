@@ -30,6 +30,7 @@ export {
 export * from "./codec_error.ts";
 export { CallVariable } from "./call_variable.ts";
 export { callContext, type RpcContext } from "./context.ts";
+export { HttpRpcClient, type HttpRpcClientOptions } from "./http/client.ts";
 export * from "./interceptors.ts";
 export { DEFAULT_RPC_SERVER_LIMITS, type RpcServerLimits } from "./limits.ts";
 export {

@@ -18,7 +18,7 @@ export type RpcErrorCode =
   | "too_large"
   /** The other end does not follow the protocol. */
   | "protocol"
-  /** The codec or version is not supported. */
+  /** The codec or version is not supported, or the call needs a connection. */
   | "unsupported";
 
 /**
@@ -48,16 +48,19 @@ export class RpcError extends CodedError {
   readonly code: RpcErrorCode;
   /** Whether the call never reached its method, so that calling again does no harm. */
   readonly notStarted: boolean;
+  /** The status of the response, if a proxy or middleware answered an `HttpRpcClient` in the server's place. */
+  declare readonly status?: number;
 
   /** Makes an error. */
   constructor(
     code: RpcErrorCode,
     message: string,
-    options: ErrorOptions & { notStarted?: boolean } = {},
+    options: ErrorOptions & { notStarted?: boolean; status?: number } = {},
   ) {
     super(message, options);
     this.code = code;
     this.notStarted = options.notStarted ?? false;
+    if (options.status !== undefined) this.status = options.status;
   }
 }
 

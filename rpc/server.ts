@@ -22,13 +22,16 @@ import {
   type RegisterOptions,
   schemaOf,
 } from "./_methods.ts";
-import { type BoundMethod, ServerConnection, type ServerHost } from "./_server_connection.ts";
+import { ServerConnection } from "./_server_connection.ts";
+import type { BoundMethod, ServerHost } from "./_call_runner.ts";
 import type { FrameChannel, RpcStream } from "./_channel.ts";
 import { KeepAlive } from "./_keep_alive.ts";
 import { CODECS, FUNCTIONS, limitsOf, NON_NEGATIVE, TRACER } from "./_options.ts";
 import { Refusal } from "./_call_frame.ts";
 import { DEFAULT_CODECS, type RpcCodec } from "./codec.ts";
 import type { RpcContext } from "./context.ts";
+import { isCallRequest } from "./http/message.ts";
+import { ServedRequests } from "./http/served_requests.ts";
 import type { RpcServerInterceptor } from "./interceptors.ts";
 import { DEFAULT_RPC_SERVER_LIMITS, type RpcServerLimits } from "./limits.ts";
 import { RpcError } from "./rpc_error.ts";
@@ -181,6 +184,7 @@ export class RpcServer implements AsyncDisposable {
   readonly #listeners: Listener[] = [];
   readonly #running = new Set<Promise<void>>();
   readonly #fetchStreams = new FetchStreams();
+  readonly #requests: ServedRequests;
   readonly #host: ServerHost;
   readonly #secrets: Secrets;
   readonly #log: RpcServerOptions["log"];
@@ -216,6 +220,7 @@ export class RpcServer implements AsyncDisposable {
       find: (service, method) => this.#find(service, method),
       latencies: (service, method) => this.#latenciesOf(`${service}.${method}`),
     };
+    this.#requests = new ServedRequests(this.#host);
     this.#keepAlive = new KeepAlive(clock, limits.keepAliveMs, () => this.#greeted());
     this.finished = this.#finished.promise;
     for (const [name, service] of Object.entries(options.services ?? {})) {
@@ -433,18 +438,21 @@ export class RpcServer implements AsyncDisposable {
   };
 
   /**
-   * Serves a `BrowserRpcClient` with `transport: "fetch"`: mount it for `POST` at `/_rpc_`. Every call passes through the app's
-   * middleware. All requests of a client must reach this same server.
+   * Serves an `HttpRpcClient`, whose every call is one request, and a `BrowserRpcClient` with `transport: "fetch"`, all of whose
+   * requests must reach this same server. Mount it for `POST` at `/_rpc_`, or use it as a fetch handler. Every call passes through the
+   * app's middleware.
    */
   readonly post = (
     request: Request,
     info?: Pick<ConnectionInfo, "remoteAddr">,
-  ): Promise<Response> =>
-    this.#fetchStreams.respond(request, (stream, origin) => {
+  ): Promise<Response> => {
+    if (isCallRequest(request)) return this.#requests.respond(request, info?.remoteAddr);
+    return this.#fetchStreams.respond(request, (stream, origin) => {
       const served = this.#accept(stream, info?.remoteAddr, origin);
       this.#track(served);
       return served;
     });
+  };
 
   /** The connections that speak the protocol; others have their time for the handshake. */
   *#greeted(): Iterable<{ channel: FrameChannel; end: () => void }> {
@@ -461,7 +469,7 @@ export class RpcServer implements AsyncDisposable {
       methods[name] = latencies.stats();
       calls += latencies.calls;
     }
-    let active = 0;
+    let active = this.#requests.active;
     for (const connection of this.#connections) active += connection.active;
     return { connections: this.#connections.size, active, calls, methods };
   }
@@ -480,8 +488,11 @@ export class RpcServer implements AsyncDisposable {
     for (const listener of this.#listeners) this.#track(listener.close());
     // A method that closes its own server has returned by then, and counts as running.
     await Promise.resolve();
-    const drained = Promise.all([...this.#connections].map((connection) => connection.drain()));
+    const drained = Promise.all(
+      [this.#requests, ...this.#connections].map((source) => source.drain()),
+    );
     await deadline(drained, timeoutMs, () => {}, this.#host.clock);
+    this.#requests.close();
     for (const connection of this.#connections) connection.channel.close();
     await Promise.all(this.#running);
     this.#host.deadlines.clear();

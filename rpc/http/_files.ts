@@ -1,0 +1,92 @@
+/** Takes the files out of a call's arguments, which no codec can write, and puts them back. */
+import { defineMember, isPlainObject } from "../../_internal/records.ts";
+import { MAX_DEPTH, tooDeep } from "../_byte_reader.ts";
+import { RpcError } from "../rpc_error.ts";
+
+/** The most files of one call. */
+const MAX_FILES = 10_000;
+
+/** A `File` or `Blob` without its bytes. */
+export interface FileEntry {
+  /** The keys that lead to it from the list of arguments. The encoded arguments have `null` there. */
+  path: string[];
+  sizeBytes: number;
+  type: string;
+  /** Only a `File` has a name and a time. */
+  name?: string;
+  lastModified?: number;
+}
+
+/** Arguments, with their files apart. */
+export interface Separated {
+  args: unknown[];
+  entries: FileEntry[];
+  blobs: Blob[];
+}
+
+/** Replaces each file in arrays and plain objects by `null`. The caller's values stay as they are. */
+export function takeFiles(args: unknown[]): Separated {
+  const entries: FileEntry[] = [];
+  const blobs: Blob[] = [];
+  const path: (string | number)[] = [];
+
+  const without = (value: unknown): unknown => {
+    if (value instanceof Blob) {
+      const named = value instanceof File && { name: value.name, lastModified: value.lastModified };
+      entries.push({ path: path.map(String), sizeBytes: value.size, type: value.type, ...named });
+      blobs.push(value);
+      return null;
+    }
+    const isList = Array.isArray(value);
+    if (!isList && !isPlainObject(value)) return value;
+    if (path.length > MAX_DEPTH) throw tooDeep("write");
+
+    let copy: object | undefined;
+    for (const [key, member] of isList ? value.entries() : Object.entries(value)) {
+      if (typeof member !== "object") continue;
+      path.push(key);
+      const replaced = without(member);
+      path.pop();
+      if (replaced === member) continue;
+      copy ??= isList ? [...value] : { ...value };
+      defineMember(copy, String(key), replaced);
+    }
+    return copy ?? value;
+  };
+
+  return { args: without(args) as unknown[], entries, blobs };
+}
+
+/** Puts files into the arguments. `bytes` has their contents, one after another. */
+export function putFiles(
+  args: unknown[],
+  entries: readonly FileEntry[],
+  bytes: Uint8Array<ArrayBuffer>,
+): void {
+  if (entries.length > MAX_FILES) {
+    const message = `The call has ${entries.length} files; the server takes ${MAX_FILES}`;
+    throw new RpcError("too_large", message, { notStarted: true });
+  }
+
+  let offset = 0;
+  for (const { path, sizeBytes, type, name, lastModified = 0 } of entries) {
+    if (!Number.isInteger(sizeBytes) || sizeBytes < 0) throw new TypeError("a file has no size");
+    const content = [bytes.subarray(offset, offset + sizeBytes)];
+    offset += sizeBytes;
+
+    const parent = path.slice(0, -1).reduce<unknown>(memberOf, args);
+    const key = path.at(-1)!;
+    if (memberOf(parent, key) !== null) throw new TypeError("a file has no place in the arguments");
+    const file = name === undefined
+      ? new Blob(content, { type })
+      : new File(content, name, { type, lastModified });
+    defineMember(parent as object, key, file);
+  }
+  if (offset !== bytes.length) throw new TypeError("its length differs from that of its parts");
+}
+
+/** Reads only own members, so that no path leads to a prototype. */
+function memberOf(parent: unknown, key: string): unknown {
+  const isOwn = typeof parent === "object" && parent !== null && Object.hasOwn(parent, key);
+  return isOwn ? (parent as Record<string, unknown>)[key] : undefined;
+}

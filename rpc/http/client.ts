@@ -1,0 +1,347 @@
+import { anySignal } from "../../_internal/any_signal.ts";
+import { backoffMs } from "../../_internal/backoff.ts";
+import { messageOf } from "../../_internal/message_of.ts";
+import { checkOptions, either, integer, oneOf } from "../../_internal/options.ts";
+import { sleep, systemClock } from "../../_internal/time.ts";
+import { FIELD, isStream } from "../_call_frame.ts";
+import { Caller, type CallOptions, type MethodName } from "../_caller.ts";
+import { restoreError } from "../_errors.ts";
+import { CODECS, FUNCTIONS, POSITIVE } from "../_options.ts";
+import { outerCall } from "../_outer_call.ts";
+import { HANDLE } from "../_stub.ts";
+import { startCallSpan, traceFields } from "../_trace.ts";
+import { DEFAULT_CODECS, messagePackCodec, type RpcCodec, withVersions } from "../codec.ts";
+import type { RpcClientInterceptor } from "../interceptors.ts";
+import { encodeMessagePack } from "../message_pack.ts";
+import type { Remote } from "../remote.ts";
+import type { RpcCall } from "../rpc_call.ts";
+import { RpcError, type RpcErrorCode } from "../rpc_error.ts";
+import { takeFiles } from "./_files.ts";
+import {
+  CALL,
+  type CallHead,
+  decode,
+  encode,
+  LENGTH_BYTES,
+  METHOD_PARAMETER,
+  readWithin,
+  Reply,
+  replyKindOf,
+} from "./message.ts";
+
+/** Options of an {@linkcode HttpRpcClient}. */
+export interface HttpRpcClientOptions {
+  /** The headers of each request. A function is called for each request, so that it can renew a token. */
+  headers?: HeadersInit | (() => HeadersInit | Promise<HeadersInit>);
+  /** Whether a browser's requests carry cookies. Another origin needs `include`. @default {"same-origin"} */
+  credentials?: "omit" | "same-origin" | "include";
+  /** Time for each call unless it is told otherwise, in milliseconds. @default {Infinity} */
+  timeoutMs?: number;
+  /** Goes along with every call. */
+  metadata?: Readonly<Record<string, string>>;
+  /** Run around every call, the first one outermost. */
+  interceptors?: readonly RpcClientInterceptor[];
+  /** How often a call is sent again after a server that is closing or overloaded has refused to start it. @default {5} */
+  retries?: number;
+  /** Codecs to choose from, the preferred one first. @default {MessagePack, JSON, CBOR} */
+  codecs?: readonly RpcCodec[];
+  /** The longest result that is taken, in bytes. @default {16777216} */
+  maxMessageBytes?: number;
+  /** Sends a request. In a test, pass `app.fetch` or `server.post`. @default {the global fetch} */
+  fetch?: (request: Request) => Response | Promise<Response>;
+  /** Closes the client when it aborts. */
+  signal?: AbortSignal;
+}
+
+const RULES = {
+  headers: either("object", "array", "function"),
+  credentials: oneOf("omit", "same-origin", "include"),
+  timeoutMs: "number",
+  metadata: "object",
+  interceptors: FUNCTIONS,
+  retries: integer(0),
+  codecs: CODECS,
+  maxMessageBytes: POSITIVE,
+  fetch: "function",
+  signal: "signal",
+} as const;
+
+const BACKOFF = { baseMs: 20, maxMs: 1_000 };
+/** The codes for the statuses of proxies and middleware; any other is `unavailable`. */
+const STATUS_CODES: Readonly<Record<number, RpcErrorCode>> = {
+  408: "timeout",
+  413: "too_large",
+  429: "overloaded",
+  504: "timeout",
+};
+
+/** A call on its way. */
+interface Outgoing {
+  readonly name: MethodName;
+  readonly args: unknown[];
+  readonly metadata: CallHead["metadata"];
+  /** When the time is over, by the monotonic clock. */
+  readonly deadlineMs: number;
+  readonly signal: AbortSignal;
+}
+
+/** A response of an `RpcServer`. */
+interface Answer {
+  readonly kind: string;
+  readonly status: number;
+  readonly body: Uint8Array;
+}
+
+/**
+ * Calls the services of an `RpcServer` with one HTTP request for each call. It holds no connection,
+ * so it works behind any load balancer, with serverless functions and in browsers. Arguments may
+ * hold a `File` or `Blob`. Streams and `RpcTarget`s need a connection, and fail with the code
+ * `unsupported`.
+ *
+ * @example
+ * ```ts
+ * import { HttpRpcClient, RpcServer } from "@groundwork/std/rpc";
+ * import { serve } from "@groundwork/std/web";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const Files = { size: (file: File) => file.size };
+ * await using server = new RpcServer({ services: { Files } });
+ * await using web = serve({ port: 0 }, server.post);
+ *
+ * const files = new HttpRpcClient(web.url).service<typeof Files>("Files");
+ * assertEquals(await files.size(new File(["tea"], "list.txt")), 3);
+ * ```
+ */
+export class HttpRpcClient implements AsyncDisposable {
+  readonly #url: URL;
+  readonly #options: HttpRpcClientOptions;
+  readonly #caller: Caller;
+  /** Aborts each call that runs. */
+  readonly #running = new Set<AbortController>();
+  /** The codecs that no server has turned down, the preferred one first. */
+  #codecs: readonly RpcCodec[];
+  #isClosed = false;
+
+  /**
+   * Makes a client, which sends nothing until its first call.
+   *
+   * @param url The `http:` or `https:` URL of the route of `server.post`, which may be relative to the page.
+   * @throws {RpcError} With the code `invalid_argument` for another kind of URL.
+   * @throws {TypeError} If an option is unknown or not valid.
+   */
+  constructor(url: string | URL, options: HttpRpcClientOptions = {}) {
+    this.#options = checkOptions("HttpRpcClient", options, RULES);
+    this.#url = httpUrlOf(url);
+    this.#codecs = withVersions(this.#options.codecs ?? DEFAULT_CODECS);
+    if (this.#codecs.length === 0) throw new TypeError("Cannot make a client without a codec");
+
+    this.#caller = new Caller(
+      this.#options,
+      (name, args, given) => outerCall(undefined, (cancel) => this.#run(name, args, given, cancel)),
+    );
+
+    const { signal } = this.#options;
+    this.#isClosed = signal?.aborted ?? false;
+    signal?.addEventListener("abort", () => void this.close(), { once: true });
+  }
+
+  /** Returns a typed stub of a service, as in `client.service<Arith>("Arith")`. The options go with each of its calls. */
+  service<T extends object>(name: string, options: CallOptions = {}): Remote<T> {
+    return this.#caller.service(name, options);
+  }
+
+  /** Calls a method by its full name, `Service.method`. */
+  call(name: string, args: unknown[] = [], options: CallOptions = {}): RpcCall<unknown> {
+    return this.#caller.call(name, args, options);
+  }
+
+  /** Fails the calls that run, and all later ones, with the code `canceled`. An idle client holds nothing, and need not be closed. */
+  close(): Promise<void> {
+    this.#isClosed = true;
+    const reason = new RpcError("canceled", "The client was closed");
+    for (const call of this.#running) call.abort(reason);
+    return Promise.resolve();
+  }
+
+  /** The same as {@linkcode HttpRpcClient.close}. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  /** Runs a call within its deadline and its span. */
+  async #run(
+    name: MethodName,
+    given: unknown[],
+    options: CallOptions,
+    cancel: AbortSignal,
+  ): Promise<unknown> {
+    if (this.#isClosed) {
+      throw new RpcError("canceled", "The client was closed", { notStarted: true });
+    }
+
+    const ending = new AbortController();
+    using any = anySignal([ending.signal, cancel, ...options.signal ? [options.signal] : []]);
+    const { signal } = any;
+    const { timeoutMs = Infinity } = options;
+    const deadlineMs = systemClock.monotonic() + timeoutMs;
+    const expire = () =>
+      ending.abort(new RpcError("timeout", `${name.service}.${name.method} took too long`));
+    if (!(timeoutMs > 0)) expire();
+    signal.throwIfAborted();
+
+    const timer = timeoutMs === Infinity ? undefined : systemClock.after(timeoutMs, expire);
+    const span = startCallSpan("groundwork", `${name.service}/${name.method}`);
+    const metadata = span === undefined || options.metadata?.traceparent !== undefined
+      ? options.metadata
+      : { ...options.metadata, ...traceFields(span) };
+    // Neither an argument's promise nor the program's own `fetch` has to heed the signal.
+    const aborted = new Promise<never>((_resolve, reject) => {
+      signal.addEventListener("abort", () => reject(signal.reason));
+    });
+
+    this.#running.add(ending);
+    try {
+      const sent = Promise.all(given)
+        .then((args) => this.#send({ name, args, metadata, deadlineMs, signal }));
+      return await Promise.race([aborted, sent]);
+    } catch (error) {
+      span?.fail(error);
+      throw error;
+    } finally {
+      this.#running.delete(ending);
+      timer?.cancel();
+      span?.end();
+    }
+  }
+
+  /** Sends a call until a server has started it or refused it for good. */
+  async #send(call: Outgoing): Promise<unknown> {
+    refuseConnected(call);
+    const { retries = 5 } = this.#options;
+
+    for (let attempt = 0;;) {
+      const codec = this.#codecs[0]!;
+      const { kind, status, body } = await this.#post(call, bodyOf(call, codec));
+      if (kind === Reply.VALUE) return decode(codec, body, call.name.response);
+      if (kind === Reply.UNDEFINED) return undefined;
+
+      const content = decode(messagePackCodec, body, call.name.response);
+      if (kind === Reply.CODECS) {
+        this.#dropCodec(codec, content as string[]);
+        continue;
+      }
+
+      const error = restoreError(content);
+      const isBusy = status === 503 && error instanceof RpcError && error.notStarted;
+      if (!isBusy || attempt >= retries) throw error;
+      await sleep(backoffMs(attempt++, BACKOFF), { signal: call.signal });
+    }
+  }
+
+  #dropCodec(refused: RpcCodec, offered: readonly string[]): void {
+    const common = this.#codecs.filter((codec) =>
+      codec !== refused && offered.includes(codec.name)
+    );
+    if (common.length === 0) {
+      const message = `The server refuses: its codecs are ${offered.join(", ")}`;
+      throw new RpcError("unsupported", message, { notStarted: true });
+    }
+    this.#codecs = common;
+  }
+
+  /** Makes one request. */
+  async #post({ name, signal }: Outgoing, body: BodyInit): Promise<Answer> {
+    const { headers: given, credentials, maxMessageBytes = 16_777_216 } = this.#options;
+    const headers = new Headers(typeof given === "function" ? await given() : given);
+    headers.set(FIELD, CALL);
+    headers.set("content-type", "application/octet-stream");
+    const url = new URL(this.#url);
+    url.searchParams.set(METHOD_PARAMETER, `${name.service}.${name.method}`);
+    signal.throwIfAborted();
+
+    // A redirect, as to a login page, would turn the call into a `GET`.
+    const init: RequestInit = { method: "POST", redirect: "manual", headers, body, signal };
+    if (credentials !== undefined) init.credentials = credentials;
+    // The query may hold a token.
+    const place = url.origin + url.pathname;
+    const { fetch: own } = this.#options;
+    try {
+      const response = await (own === undefined ? fetch(url, init) : own(new Request(url, init)));
+      return await answerOf(response, place, maxMessageBytes);
+    } catch (cause) {
+      const isDenied = (cause as Error | undefined)?.name === "NotCapable";
+      if (cause instanceof RpcError || isDenied) throw cause;
+      throw new RpcError("unavailable", `Cannot call ${place}: ${messageOf(cause)}`, { cause });
+    }
+  }
+}
+
+function httpUrlOf(address: string | URL): URL {
+  const url = URL.parse(address, globalThis.location?.href);
+  if (url?.protocol === "http:" || url?.protocol === "https:") return url;
+  throw new RpcError(
+    "invalid_argument",
+    "Cannot make a client: the URL must be an http: or https: URL, or relative to the page",
+  );
+}
+
+/** Throws for an argument that cannot travel in one request. */
+function refuseConnected({ name, args }: Outgoing): void {
+  for (const [index, arg] of args.entries()) {
+    const isRemote = typeof arg === "object" && arg !== null && HANDLE in arg;
+    if (!isRemote && !isStream(arg)) continue;
+    throw new RpcError(
+      "unsupported",
+      `Argument ${index + 1} of ${name.service}.${name.method} is ${
+        isRemote ? "an RpcTarget" : "a stream"
+      }, which needs a connection: use RpcClient or BrowserRpcClient`,
+      { notStarted: true },
+    );
+  }
+}
+
+/** Writes the body of a request. Files are not read here: `fetch` streams them. */
+function bodyOf(call: Outgoing, codec: RpcCodec): BodyInit {
+  const { args, entries, blobs } = takeFiles(call.args);
+  const encoded = encode(codec, args.map((arg) => arg ?? null), call.name.request);
+  const remainingMs = Math.max(0, Math.ceil(call.deadlineMs - systemClock.monotonic()));
+  const head = encodeMessagePack(
+    {
+      codec: codec.name,
+      timeoutMs: remainingMs === Infinity ? undefined : Math.min(remainingMs, 0xffff_ffff),
+      metadata: call.metadata,
+      omitted: [...args.keys()].filter((index) => args[index] === undefined),
+      argumentsBytes: encoded.length,
+      files: entries,
+    } satisfies CallHead,
+  );
+
+  const start = new Uint8Array(LENGTH_BYTES + head.length + encoded.length);
+  new DataView(start.buffer).setUint32(0, head.length);
+  start.set(head, LENGTH_BYTES);
+  start.set(encoded, LENGTH_BYTES + head.length);
+  return blobs.length === 0 ? start : new Blob([start, ...blobs]);
+}
+
+/** Reads a server's response, and throws for anybody else's. */
+async function answerOf(response: Response, place: string, limitBytes: number): Promise<Answer> {
+  const { status } = response;
+  const kind = replyKindOf(response);
+  const body = kind === undefined ? undefined : await readWithin(response, limitBytes);
+  if (kind !== undefined && body !== undefined) return { kind, status, body };
+
+  response.body?.cancel().catch(() => {});
+  if (kind !== undefined) {
+    throw new RpcError("too_large", `The response is larger than ${limitBytes} bytes`);
+  }
+  if (response.ok) {
+    const message = `${place} is not the route of an RpcServer's post()`;
+    throw new RpcError("protocol", message, { status });
+  }
+  // A browser shows a redirect as the status 0.
+  const what = response.type === "opaqueredirect" ? "a redirect" : status;
+  throw new RpcError(STATUS_CODES[status] ?? "unavailable", `${place} responds with ${what}`, {
+    status,
+    notStarted: status < 500 && status !== 408,
+  });
+}

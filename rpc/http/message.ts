@@ -1,0 +1,98 @@
+/**
+ * A call as one HTTP request, which any instance of a server can answer.
+ *
+ * The request is `POST …?call=Service.method` with the header `groundwork-rpc: call/1`. Its body has
+ * the length of a head in four bytes, the {@linkcode CallHead} in MessagePack, the list of arguments
+ * in the codec that the head names, and then the bytes of each file.
+ *
+ * The response's content type says what its body is (see {@linkcode Reply}), since a page of another
+ * origin can read no other header. A response of any other type comes from a proxy or middleware.
+ */
+import { concat } from "@std/bytes";
+import { ByteReader, MAX_DEPTH } from "../_byte_reader.ts";
+import { FIELD } from "../_call_frame.ts";
+import { encodeWith } from "../_value_writer.ts";
+import { type CodecMessage, readValue, type RpcCodec, writeValue } from "../codec.ts";
+import type { FileEntry } from "./_files.ts";
+
+/** The value of a request's header, with the version of this format. */
+export const CALL = "call/1";
+/** The parameter that names the method, for logs, routing and rate limits too. */
+export const METHOD_PARAMETER = "call";
+/** The size of the number in front of a head. */
+export const LENGTH_BYTES = 4;
+
+/** The content types of responses. */
+export const Reply = {
+  /** The result, in the request's codec. */
+  VALUE: "application/vnd.groundwork-rpc.value",
+  /** Nothing: the result is `undefined`. */
+  UNDEFINED: "application/vnd.groundwork-rpc.undefined",
+  /** An error, in MessagePack. */
+  ERROR: "application/vnd.groundwork-rpc.error",
+  /** The names of the server's codecs, in MessagePack, since it lacks that of the request. */
+  CODECS: "application/vnd.groundwork-rpc.codecs",
+} as const;
+
+/** The part of a request that is the same in every codec. */
+export interface CallHead {
+  codec: string;
+  /** The time that is left for the call, in milliseconds. */
+  timeoutMs?: number | undefined;
+  metadata?: Readonly<Record<string, string>> | undefined;
+  /** The positions of the arguments that are `undefined`, which codecs turn into something else. */
+  omitted: number[];
+  /** The size of the encoded arguments. */
+  argumentsBytes: number;
+  files: FileEntry[];
+}
+
+/** Whether a request is a whole call, and not a part of a connection. */
+export function isCallRequest(request: Request): boolean {
+  return request.method === "POST" && request.headers.get(FIELD) === CALL;
+}
+
+/** Returns the {@linkcode Reply} that a response is, if any. */
+export function replyKindOf(response: Response): string | undefined {
+  const type = response.headers.get("content-type")?.split(";")[0];
+  return Object.values(Reply).find((kind) => kind === type);
+}
+
+/** Encodes a value with any codec. */
+export function encode(
+  codec: RpcCodec,
+  value: unknown,
+  message: CodecMessage,
+): Uint8Array<ArrayBuffer> {
+  return encodeWith((writer) => writeValue(codec, writer, value, message), value);
+}
+
+/** Decodes a value with any codec, as a connection does. */
+export function decode(codec: RpcCodec, bytes: Uint8Array, message: CodecMessage): unknown {
+  const reader = new ByteReader(bytes, MAX_DEPTH);
+  reader.frame(0, bytes.length);
+  return readValue(codec, reader, message);
+}
+
+/** Reads a body; `undefined` as soon as it is known to be longer than the limit. */
+export async function readWithin(
+  message: Request | Response,
+  limitBytes: number,
+): Promise<Uint8Array<ArrayBuffer> | undefined> {
+  if (Number(message.headers.get("content-length")) > limitBytes) return undefined;
+
+  const reader = message.body?.getReader();
+  const chunks: Uint8Array[] = [];
+  let sizeBytes = 0;
+  while (reader !== undefined) {
+    const { done, value } = await reader.read();
+    if (done) break;
+    sizeBytes += value.length;
+    if (sizeBytes > limitBytes) {
+      reader.releaseLock();
+      return undefined;
+    }
+    chunks.push(value);
+  }
+  return concat(chunks) as Uint8Array<ArrayBuffer>;
+}
