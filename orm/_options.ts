@@ -1,4 +1,5 @@
 import {
+  checkOptions,
   type CustomRule,
   integer,
   numeric,
@@ -58,3 +59,15 @@ export const TRANSACTION_RULES = {
 
 /** The policy of a transaction's options. */
 export const GUARDS_TRANSACTION: OptionPolicy = guarding("isolation", "readOnly");
+
+const STREAM_RULES = { batchRows: integer(1), signal: "signal" } as const;
+/** How many rows a stream reads at a time. */
+const STREAM_BATCH_ROWS = 256;
+
+/** Checks the options of a stream, and fills in the size of a batch. */
+export function withBatchRows(
+  options: { batchRows?: number; signal?: AbortSignal },
+): { batchRows: number; signal?: AbortSignal } {
+  const checked = checkOptions("stream()", options, STREAM_RULES, BAD_QUERY);
+  return { ...checked, batchRows: checked.batchRows ?? STREAM_BATCH_ROWS };
+}

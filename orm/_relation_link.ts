@@ -30,7 +30,7 @@ type Fields = Record<string, Sql>;
 type Query = Select<Fields, Scope, boolean>;
 
 /** The related rows to read, for each parent. */
-export interface Page {
+export interface RelatedRows {
   where?: Sql;
   orderBy?: readonly (Sql | Order)[];
   limit?: number;
@@ -117,8 +117,13 @@ export class RelationLink {
   }
 
   /** The related rows of each parent; parents with equal keys share one list. */
-  read(session: Executor, parents: readonly Row[], fields: Fields, page: Page): Promise<Row[][]> {
-    const { where, orderBy = [], limit, offset = 0 } = page;
+  read(
+    session: Executor,
+    parents: readonly Row[],
+    fields: Fields,
+    wanted: RelatedRows,
+  ): Promise<Row[][]> {
+    const { where, orderBy = [], limit, offset = 0 } = wanted;
     return this.#group(parents, (ofParents) => {
       const condition = and(ofParents, where);
       if (limit === undefined && offset === 0) {

@@ -12,7 +12,7 @@ import {
   TRANSACTION_RULES,
 } from "./_options.ts";
 import type { DriverValue } from "./dialect.ts";
-import type { Driver, DriverConnection, DriverResult } from "./driver.ts";
+import type { Driver, DriverConnection, DriverResult, StreamQueryOptions } from "./driver.ts";
 import { DatabaseError } from "./errors.ts";
 import { type DatabaseOptions, Session, type TransactionOptions } from "./session.ts";
 import type { CompiledQuery } from "./sql.ts";
@@ -64,9 +64,9 @@ export class Database extends Session implements AsyncDisposable {
   override stream(
     query: CompiledQuery,
     wide: boolean,
-    options: { batchRows: number; signal?: AbortSignal },
+    options: Omit<StreamQueryOptions, "wide">,
   ): AsyncIterableIterator<DriverValue[][]> {
-    this.check();
+    this.checkStream(query);
     return this.tracedBatches(query, this.#driver.stream(query, { wide, ...options }));
   }
 

@@ -25,6 +25,8 @@ export interface StreamQueryOptions extends DriverQueryOptions {
   batchRows: number;
   /** Ends the reading. */
   signal?: AbortSignal;
+  /** Gets the names of the columns before the first batch. */
+  onColumns?: (names: readonly string[]) => void;
 }
 
 /** One session with a database, used by one caller at a time until it is released. */

@@ -45,6 +45,7 @@ export * from "./migrations/migrate.ts";
 export { readMigrations, writeMigration } from "./migrations/migration_files.ts";
 export * from "./model.ts";
 export * from "./open.ts";
+export type { Page, PageOptions } from "./paging/page.ts";
 export * from "./postgres_dialect.ts";
 export * from "./postgres_driver.ts";
 export * from "./query.ts";

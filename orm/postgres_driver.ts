@@ -9,7 +9,7 @@ import type {
 } from "./driver.ts";
 import type { PoolLease } from "./postgres/pool_lease.ts";
 import type { CompiledQuery } from "./sql.ts";
-import type { CopyIn, QueryOptions, QueryResult } from "./postgres/connection.ts";
+import type { CopyIn, CursorOptions, QueryOptions, QueryResult } from "./postgres/connection.ts";
 import { type PoolOptions, PostgresPool } from "./postgres/pool.ts";
 import { TypeRegistry } from "./postgres/types.ts";
 
@@ -86,9 +86,14 @@ export class PostgresDriver implements Driver {
   }
 }
 
-function cursorOptions(options: StreamQueryOptions): QueryOptions & { batchRows: number } {
-  const { wide, batchRows, signal } = options;
-  return { ...(wide ? WIDE : NARROW), batchRows, ...(signal === undefined ? {} : { signal }) };
+function cursorOptions(options: StreamQueryOptions): CursorOptions {
+  const { wide, batchRows, signal, onColumns } = options;
+  return {
+    ...(wide ? WIDE : NARROW),
+    batchRows,
+    ...signal && { signal },
+    ...onColumns && { onColumns },
+  };
 }
 
 class LeasedConnection implements DriverConnection {

@@ -1,5 +1,5 @@
 import { getOrInsert } from "../_internal/get_or_insert.ts";
-import { checkOptions, integer, truthy } from "../_internal/options.ts";
+import { checkOptions, truthy } from "../_internal/options.ts";
 import { refuseMembers } from "../_internal/refuse_members.ts";
 import { conditionOf, refuseExtra } from "./_conditions.ts";
 import type { Executor } from "./_executor.ts";
@@ -15,7 +15,7 @@ import {
   type SelectionFields,
 } from "./_mapper.ts";
 import { MISSING_IN_PREPARED, MISSING_IN_SELECT } from "./_missing_members.ts";
-import { BAD_QUERY } from "./_options.ts";
+import { BAD_QUERY, withBatchRows } from "./_options.ts";
 import {
   hasSelectHooks,
   noteSubquery,
@@ -28,6 +28,7 @@ import type { Dialect, DriverValue, ValueKind } from "./dialect.ts";
 import type { DriverResult } from "./driver.ts";
 import { DatabaseError } from "./errors.ts";
 import { and, asc, comparable, count, Order, orderList, over, rowNumber } from "./expressions.ts";
+import { type Page, type PageOptions, Paging } from "./paging/page.ts";
 import {
   type CompiledQuery,
   dialectText,
@@ -144,9 +145,6 @@ const EMPTY: SelectState = {
   compounds: [],
 };
 
-/** How many rows a stream reads at a time. */
-const STREAM_BATCH_ROWS = 256;
-
 interface Compiled {
   readonly shape: SelectShape;
   readonly template: CheckedTemplate;
@@ -259,13 +257,7 @@ const LATERAL = dialectText(({ name }) => {
   );
 });
 
-const STREAM_RULES = { batchRows: integer(1), signal: "signal" } as const;
 const LOCK_RULES = { of: "array", skipLocked: truthy, noWait: truthy } as const;
-
-function withBatchRows(options: StreamOptions): { batchRows: number; signal?: AbortSignal } {
-  const checked = checkOptions("stream()", options, STREAM_RULES, BAD_QUERY);
-  return { ...checked, batchRows: checked.batchRows ?? STREAM_BATCH_ROWS };
-}
 
 /**
  * Renders an operand of a set operation with its fields in the order of `names`.
@@ -768,6 +760,40 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
   async first(): Promise<ResultOf<F, S, J> | undefined> {
     refuseExtra("first", arguments, 0);
     return (await this.limit(this.#state.limit === 0 ? 0 : 1).find())[0];
+  }
+
+  /**
+   * One page of the rows, with cursors for the pages around it. Paging neither skips nor repeats a
+   * row when others are added or removed, or when sort keys are equal or NULL. With an index on
+   * sort keys that are never NULL, a late page costs as much as the first.
+   *
+   * A cursor is text that fits into a URL. It holds its row's sort keys, unencrypted.
+   *
+   * @throws {DatabaseError} With code `bad_value` if a cursor is damaged or belongs to another order,
+   * and `bad_query` if nothing tells the rows apart, or the query has a limit, an offset or a lock.
+   */
+  async page(options: PageOptions): Promise<Page<ResultOf<F, S, J>>> {
+    refuseExtra("page", arguments, 1);
+    const state = this.#state;
+    if ((state.limit ?? state.offset ?? state.lock) !== undefined) {
+      throw new DatabaseError("bad_query", "Cannot page a query with a limit(), offset() or lock");
+    }
+
+    const selection = this.#select();
+    const paging = new Paging(this.#executor.dialect, state, selection, options);
+    const all = this.#next({
+      fields: paging.fields ?? state.fields,
+      // The order decides which rows `distinctOn()` keeps.
+      orderBy: state.distinctOn.length > 0 ? state.orderBy : [],
+    });
+    const rows = await read(this.#executor, {
+      template: new CheckedTemplate(this.#executor, paging.statement(all.toSql())),
+      selection: { ...selection, wide: true },
+      shape: state,
+      replica: !state.primary,
+      map: (cells) => paging.map(cells),
+    }, {});
+    return paging.pageOf(rows as ResultOf<F, S, J>[]);
   }
 
   /** How many rows there are. */

@@ -3,12 +3,13 @@ import { conditionOf, refuseExtra } from "./_conditions.ts";
 import { DETACHED, type Executor } from "./_executor.ts";
 import { fieldsOf } from "./_mapper.ts";
 import { BAD_QUERY } from "./_options.ts";
-import { type Page, RelationLink } from "./_relation_link.ts";
+import { type RelatedRows, RelationLink } from "./_relation_link.ts";
 import { Column } from "./column.ts";
 import { DatabaseError } from "./errors.ts";
 import { and, coalesce, eq, not, type Order } from "./expressions.ts";
-import { Select } from "./query.ts";
-import type { Sql } from "./sql.ts";
+import type { Page, PageOptions } from "./paging/page.ts";
+import { type Scope, Select, type ValueOf } from "./query.ts";
+import { Sql } from "./sql.ts";
 import { type InferSelect, TABLE, type TableBase, type TableInfo } from "./table.ts";
 
 /** How deep relations may nest in one call. */
@@ -22,6 +23,7 @@ const FIND_RULES = {
   with: "object",
   columns: "strings",
   count: "object",
+  computed: "object",
 } as const;
 
 /** The property that links two tables, or the properties of a composite key in order. */
@@ -182,12 +184,34 @@ export interface FindOptions<T extends TableMap, R, K> {
   /** How many rows to leave out first. */
   offset?: number | undefined;
   /** The relations to read. */
-  with?: Include<T, R, K>;
+  with?: Include<T, R, K> & Closed;
   /** The properties to read; all by default. */
   columns?: readonly (keyof T[K & string] & string)[];
   /** The relations whose rows are counted into `_count`: all of them, or those that meet a condition. */
-  count?: { readonly [P in RelationNames<R, K>]?: true | Sql };
+  count?: { readonly [P in RelationNames<R, K>]?: true | Sql } & Closed;
+  /** Further properties of each row, which the database computes. */
+  computed?: { readonly [name: string]: Sql };
 }
+
+/** Which page of the rows to read, and what with them. */
+export interface FindPageOptions<T extends TableMap, R, K>
+  extends Omit<FindOptions<T, R, K>, "limit" | "offset">, PageOptions {}
+
+/**
+ * Keeps a type from being empty, as that of a table without relations would be: the compiler lets
+ * any property pass for an empty type.
+ *
+ * @internal
+ */
+type Closed = { readonly [TABLE]?: never };
+
+/**
+ * A parameter from which `Given` is inferred, but which is checked as `Known`. The compiler reports
+ * a misspelt property only against a type that lacks it, and `Given` has them all.
+ *
+ * @internal
+ */
+type Spelt<Given, Known> = [Given] extends [never] ? Given : Known;
 
 /** The relations to read: `true`, or more closely. */
 export type Include<T extends TableMap, R, K> = {
@@ -200,10 +224,11 @@ export type Loaded<T extends TableMap, R, K, O> = K extends string
   : ChosenRow<InferSelect<T[K]>, O>
   : never;
 
-/** A row with the columns and the counts that were asked for. */
+/** A row with the columns, the counts and the computed properties that were asked for. */
 export type ChosenRow<Row, O> =
   & (O extends { columns: readonly (infer C)[] } ? Pick<Row, C & keyof Row> : Row)
-  & (O extends { count: infer C } ? { _count: { -readonly [P in keyof C]: number } } : unknown);
+  & (O extends { count: infer C } ? { _count: { -readonly [P in keyof C]: number } } : unknown)
+  & (O extends { computed: infer C } ? { -readonly [P in keyof C]: ValueOf<C[P]> } : unknown);
 
 /** The relations that were asked for: a row or null, or a list. */
 export type LoadedRelations<T extends TableMap, R, K, W> = {
@@ -215,10 +240,11 @@ export type LoadedRelations<T extends TableMap, R, K, W> = {
 };
 
 type AnyRow = Record<string, unknown>;
-interface AnyOptions extends Page {
+interface AnyOptions extends RelatedRows {
   with?: Readonly<Record<string, unknown>>;
   columns?: readonly string[];
   count?: Readonly<Record<string, unknown>>;
+  computed?: Readonly<Record<string, unknown>>;
 }
 
 type Resolved = Relation & { readonly link: RelationLink };
@@ -372,12 +398,10 @@ export class Schema<T extends TableMap, const R extends RelationMap<T>> {
   async find<K extends keyof T & string, const O extends FindOptions<T, R, K>>(
     session: Executor,
     name: K,
-    options: O = {} as O,
+    options?: Spelt<O, FindOptions<T, R, K>>,
   ): Promise<Loaded<T, R, K, O>[]> {
-    const wanted = options as AnyOptions;
-    const fields = this.#fields(name, wanted);
-    let query = new Select(session, { fields }).from(this.#table(name)).where(wanted.where);
-    if (wanted.orderBy) query = query.orderBy(...wanted.orderBy);
+    const wanted = (options === undefined ? {} : options) as AnyOptions;
+    let query = this.#select(session, name, wanted);
     if (wanted.limit !== undefined) query = query.limit(wanted.limit);
     if (wanted.offset !== undefined) query = query.offset(wanted.offset);
     const rows = await query.find() as AnyRow[];
@@ -385,13 +409,38 @@ export class Schema<T extends TableMap, const R extends RelationMap<T>> {
     return rows as Loaded<T, R, K, O>[];
   }
 
+  /**
+   * Reads one page of a table's rows with their relations, as {@linkcode Select.page} does.
+   *
+   * @throws {DatabaseError} With code `bad_value` if a cursor is damaged or belongs to another order.
+   */
+  async page<K extends keyof T & string, const O extends FindPageOptions<T, R, K>>(
+    session: Executor,
+    name: K,
+    options: Spelt<O, FindPageOptions<T, R, K>>,
+  ): Promise<Page<Loaded<T, R, K, O>>> {
+    const { limit, after, before, key, ...wanted } = { ...options } as AnyOptions & PageOptions;
+    if (wanted.offset !== undefined) {
+      throw new DatabaseError("bad_query", "A page takes a cursor, not an offset");
+    }
+    const page = await this.#select(session, name, wanted).page({ limit, after, before, key });
+    await this.#include(session, name, page.rows as AnyRow[], wanted, 1);
+    return page as Page<Loaded<T, R, K, O>>;
+  }
+
+  #select(session: Executor, name: string, wanted: AnyOptions): Select<unknown, Scope, boolean> {
+    const fields = this.#fields(name, wanted);
+    const query = new Select(session, { fields }).from(this.#table(name)).where(wanted.where);
+    return wanted.orderBy ? query.orderBy(...wanted.orderBy) : query;
+  }
+
   /** Reads the first row with its relations; `undefined` where there is none. */
   async first<K extends keyof T & string, const O extends FindOptions<T, R, K>>(
     session: Executor,
     name: K,
-    options: O = {} as O,
+    options?: Spelt<O, FindOptions<T, R, K>>,
   ): Promise<Loaded<T, R, K, O> | undefined> {
-    return (await this.find(session, name, { ...options, limit: 1 } as O))[0];
+    return (await this.find<K, O>(session, name, { ...options, limit: 1 } as O))[0];
   }
 
   /** Reads the relations of rows that a program has already, and puts them into the rows. */
@@ -399,7 +448,7 @@ export class Schema<T extends TableMap, const R extends RelationMap<T>> {
     session: Executor,
     name: K,
     rows: readonly InferSelect<T[K]>[],
-    include: W,
+    include: Spelt<W, Include<T, R, K> & Closed>,
   ): Promise<Loaded<T, R, K, { with: W }>[]> {
     const list = rows as unknown as AnyRow[];
     await this.#include(session, name, list, { with: include }, 1);
@@ -419,12 +468,12 @@ export class Schema<T extends TableMap, const R extends RelationMap<T>> {
     name: K,
     row: InferSelect<T[K]>,
     relation: P,
-    options: O = true as O,
+    options?: Spelt<O, true | FindOptions<T, R, TargetOf<R, K, P>>>,
   ): Promise<LoadedRelations<T, R, K, { readonly [Q in P]: O }>[P]> {
     const { from } = this.#relation(name, relation).link;
     // Only what the relation needs: the caller's row must not get a property more.
     const parent: AnyRow = Object.fromEntries(from.map(({ key }) => [key, (row as AnyRow)[key]]));
-    await this.#join(session, name, relation, parent, options);
+    await this.#join(session, name, relation, parent, options === undefined ? true : options);
     return parent[relation] as LoadedRelations<T, R, K, { readonly [Q in P]: O }>[P];
   }
 
@@ -480,15 +529,42 @@ export class Schema<T extends TableMap, const R extends RelationMap<T>> {
     throw new DatabaseError("bad_query", `Table ${name} has no relation ${key}`);
   }
 
-  /** The chosen columns, followed by the keys that relations need; `undefined` for all. */
+  /** The chosen columns, the computed fields and the keys that relations need; `undefined` for whole rows. */
   #fields(name: string, options: AnyOptions): Record<string, Sql> | undefined {
     options = checkOptions(`a query of ${name}`, options, FIND_RULES, BAD_QUERY);
-    if (options.columns === undefined) return undefined;
+    const computed = options.computed && this.#computed(name, options.computed);
+    if (options.columns === undefined) {
+      return computed && { ...fieldsOf(this.#info(name)), ...computed };
+    }
+
     const chosen = options.columns.map((key) => this.#column(name, key));
-    const keys = [...asked(options.with), ...asked(options.count)].flatMap(([key]) =>
-      this.#relation(name, key).link.from
-    );
-    return Object.fromEntries([...chosen, ...keys].map((column) => [column.key, column]));
+    const entries = (columns: Column[]) => columns.map((column) => [column.key, column]);
+    return Object.fromEntries([
+      ...entries(chosen),
+      ...Object.entries(computed ?? {}),
+      ...entries(this.#helperKeys(name, options)),
+    ]);
+  }
+
+  /** The columns that relations need, but that were not chosen. */
+  #helperKeys(name: string, options: AnyOptions): Column[] {
+    const { columns } = options;
+    if (columns === undefined) return [];
+    return [...asked(options.with), ...asked(options.count)]
+      .flatMap(([key]) => this.#relation(name, key).link.from)
+      .filter(({ key }) => !columns.includes(key));
+  }
+
+  #computed(name: string, given: Readonly<Record<string, unknown>>): Record<string, Sql> {
+    for (const [key, expression] of Object.entries(given)) {
+      const refuse = (reason: string) => {
+        throw new DatabaseError("bad_query", `Cannot compute ${name}.${key}: ${reason}`);
+      };
+      if (!(expression instanceof Sql)) refuse("it is not an expression, such as sql`…`");
+      const isTaken = this.#info(name).columns.has(key) || this.#relations.get(name)?.has(key);
+      if (isTaken || key === "_count") refuse("a column, a relation or the counts have that name");
+    }
+    return given as Record<string, Sql>;
   }
 
   /** Adds relations and counts to rows, and removes the keys that were read only for them. */
@@ -520,8 +596,8 @@ export class Schema<T extends TableMap, const R extends RelationMap<T>> {
       const counts = await this.#relation(name, key).link.count(session, rows, where);
       rows.forEach((row, at) => row._count = { ...row._count as object, [key]: counts[at] });
     }
-    for (const key of Object.keys(this.#fields(name, options) ?? {})) {
-      if (!options.columns!.includes(key)) { for (const row of rows) delete row[key]; }
+    for (const { key } of this.#helperKeys(name, options)) {
+      for (const row of rows) delete row[key];
     }
   }
 }

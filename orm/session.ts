@@ -8,14 +8,14 @@ import type { Executor, Hook, HookEvent, HookMoment } from "./_executor.ts";
 import { ForeignValues } from "./_foreign_values.ts";
 import type { SelectionFields } from "./_mapper.ts";
 import { MISSING_IN_SESSION } from "./_missing_members.ts";
-import { BAD_QUERY } from "./_options.ts";
+import { BAD_QUERY, withBatchRows } from "./_options.ts";
 import { inStatementSpan, withStatementSpan } from "./_spans.ts";
 import type { Dialect, DriverValue } from "./dialect.ts";
-import type { DriverResult } from "./driver.ts";
+import type { DriverResult, StreamQueryOptions } from "./driver.ts";
 import { Delete } from "./delete.ts";
 import { DatabaseError } from "./errors.ts";
 import { Insert } from "./insert.ts";
-import { rowsByName, type Scope, Select } from "./query.ts";
+import { rowsByName, type Scope, Select, type StreamOptions } from "./query.ts";
 import { type CompiledQuery, Sql, sql, type StoredColumn } from "./sql.ts";
 import { infoOf, nameOf, primaryKeyOf, TABLE, type TableBase, type TableInfo } from "./table.ts";
 import type { Transaction } from "./transaction.ts";
@@ -140,7 +140,7 @@ export abstract class Session implements Executor {
   abstract stream(
     query: CompiledQuery,
     wide: boolean,
-    options: { batchRows: number; signal?: AbortSignal },
+    options: Omit<StreamQueryOptions, "wide">,
   ): AsyncIterableIterator<DriverValue[][]>;
 
   /**
@@ -176,6 +176,14 @@ export abstract class Session implements Executor {
 
   #traced(query: CompiledQuery, wide: boolean, replica: boolean): Promise<DriverResult> {
     return inStatementSpan(SQLITE, query.text, () => this.#logged(query, wide, replica));
+  }
+
+  /** Refuses a stream that would leave the caller's transaction, or whose statement is not compiled. */
+  protected checkStream(query: CompiledQuery): void {
+    if (query instanceof Sql) {
+      throw new DatabaseError("bad_query", "Cannot stream() sql`…`: call queryStream()");
+    }
+    this.check();
   }
 
   /** Gives the batches of a statement a span, unless the driver makes one. */
@@ -280,8 +288,33 @@ export abstract class Session implements Executor {
     return rowsByName(await this.run(statement), this.dialect) as Row[];
   }
 
+  /**
+   * Like {@linkcode query}, but reads the rows in batches. Ending the loop early frees what the
+   * statement holds.
+   */
+  async *queryStream<Row = Record<string, unknown>>(
+    statement: Sql,
+    options: StreamOptions = {},
+  ): AsyncIterableIterator<Row> {
+    let columns: readonly string[] | undefined;
+    const batches = this.stream(this.#compileByHand(statement), true, {
+      ...withBatchRows(options),
+      onColumns: (names) => columns = names,
+    });
+    for await (const rows of batches) {
+      if (columns === undefined) {
+        throw new DatabaseError("bad_query", "The driver does not name the columns of a stream");
+      }
+      yield* rowsByName({ columns, rows, changes: 0 }, this.dialect) as Row[];
+    }
+  }
+
   /** Runs a statement written by hand; returns the columns' names, the rows and the changes. */
   async run(statement: Sql): Promise<DriverResult> {
+    return await this.execute(this.#compileByHand(statement), true);
+  }
+
+  #compileByHand(statement: Sql): CompiledQuery {
     if (!(statement instanceof Sql)) {
       throw new DatabaseError(
         "bad_query",
@@ -290,7 +323,7 @@ export abstract class Session implements Executor {
     }
     const query = statement.compile(this.dialect);
     if (!/^\s*SELECT\b/i.test(query.text)) this.forgetValues();
-    return await this.execute(query, true);
+    return query;
   }
 
   /** Creates a table and its indexes from its model. */

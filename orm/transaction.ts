@@ -4,7 +4,7 @@ import type { Hook } from "./_executor.ts";
 import { Lane } from "./_lane.ts";
 import { GUARDS_TRANSACTION, TRANSACTION_RULES } from "./_options.ts";
 import type { Dialect, DriverValue } from "./dialect.ts";
-import type { DriverConnection, DriverResult } from "./driver.ts";
+import type { DriverConnection, DriverResult, StreamQueryOptions } from "./driver.ts";
 import { DatabaseError } from "./errors.ts";
 import { type DatabaseOptions, Session, type TransactionOptions } from "./session.ts";
 import type { CompiledQuery } from "./sql.ts";
@@ -78,9 +78,9 @@ export class Transaction extends Session {
   override async *stream(
     query: CompiledQuery,
     wide: boolean,
-    options: { batchRows: number; signal?: AbortSignal },
+    options: Omit<StreamQueryOptions, "wide">,
   ): AsyncIterableIterator<DriverValue[][]> {
-    this.check();
+    this.checkStream(query);
     const batches = this.#connection.stream(query, { wide, ...options });
     for await (const batch of this.tracedBatches(query, batches)) {
       yield batch;

@@ -149,7 +149,19 @@ const QUERY_RULES = {
   prepare: truthy,
   signal: "signal",
 } as const;
-const CURSOR_RULES = { ...QUERY_RULES, batchRows: integer(1, 0x7fffffff) };
+/** Options of a cursor. */
+export interface CursorOptions extends QueryOptions {
+  /** The most rows in a batch. @default {100} */
+  batchRows?: number;
+  /** Gets the names of the columns before the first batch. */
+  onColumns?: (names: readonly string[]) => void;
+}
+
+const CURSOR_RULES = {
+  ...QUERY_RULES,
+  batchRows: integer(1, 0x7fffffff),
+  onColumns: "function",
+} as const;
 
 /** What operations see of the connection; the connection itself sets the buffer. */
 type MutableChannel = { -readonly [K in keyof Channel]: Channel[K] };
@@ -573,7 +585,7 @@ export class PostgresConnection implements AsyncDisposable {
   cursor<Row = Record<string, unknown>>(
     text: string,
     parameters: readonly unknown[] = [],
-    options: QueryOptions & { batchRows?: number } = {},
+    options: CursorOptions = {},
   ): AsyncGenerator<Row[], void, void> {
     const batches = this.#cursor<Row>(text, parameters, options);
     if (activeSpan() === undefined) return batches;
@@ -583,12 +595,13 @@ export class PostgresConnection implements AsyncDisposable {
   async *#cursor<Row>(
     text: string,
     parameters: readonly unknown[],
-    options: QueryOptions & { batchRows?: number },
+    options: CursorOptions,
   ): AsyncGenerator<Row[], void, void> {
     options = checkOptions("cursor()", options, CURSOR_RULES, BAD_QUERY);
     const { batchRows = 100, signal } = options;
     const settings = this.#settingsOf(options);
     const statement = await this.#describe(text, options);
+    options.onColumns?.(statement.fields?.map((field) => field.name) ?? []);
     const state = new CursorState(text, statement, parameters, settings, batchRows);
     const name = `c${++this.#statementNumber}`;
     let opening!: CursorOperation;

@@ -15,6 +15,7 @@ import { hasChangedRole } from "./_hosts.ts";
 import { LEAVES } from "./_operations.ts";
 import {
   type BatchQuery,
+  type CursorOptions,
   PostgresConnection,
   type QueryOptions,
   type QueryResult,
@@ -221,7 +222,7 @@ export class PostgresPool implements Queryable, AsyncDisposable {
   async *cursor<Row = Record<string, unknown>>(
     text: string,
     parameters: readonly unknown[] = [],
-    options: QueryOptions & { batchRows?: number } = {},
+    options: CursorOptions = {},
   ): AsyncGenerator<Row[], void, void> {
     await using lease = await this.acquire(options.signal);
     yield* lease.cursor<Row>(text, parameters, options);

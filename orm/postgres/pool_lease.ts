@@ -2,6 +2,7 @@ import { DatabaseError } from "../errors.ts";
 import type {
   BatchQuery,
   CopyIn,
+  CursorOptions,
   PostgresConnection,
   QueryOptions,
   QueryResult,
@@ -54,7 +55,7 @@ export class PoolLease implements Queryable, AsyncDisposable {
   cursor<Row = Record<string, unknown>>(
     text: string,
     parameters?: readonly unknown[],
-    options?: QueryOptions & { batchRows?: number },
+    options?: CursorOptions,
   ): AsyncGenerator<Row[], void, void> {
     return this.connection.cursor<Row>(text, parameters, options);
   }

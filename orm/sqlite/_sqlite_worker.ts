@@ -33,7 +33,7 @@ export interface WorkerAnswer {
   /** Which request it answers. */
   readonly id: number;
   /** What came of it. */
-  readonly result?: DriverResult | DriverValue[][] | number | null;
+  readonly result?: DriverResult | number | null;
   /** Why it failed. */
   readonly error?: {
     readonly code: DatabaseErrorCode;
@@ -49,7 +49,18 @@ interface Scope {
 
 let connection: DriverConnection | undefined;
 let driver: SqliteDriver | undefined;
-const streams = new Map<number, AsyncIterableIterator<DriverValue[][]>>();
+const streams = new Map<number, AsyncIterableIterator<DriverResult>>();
+
+/** The batches of a statement, each with the names of its columns. */
+async function* batchesOf(
+  request: Extract<WorkerRequest, { op: "stream" }>,
+): AsyncIterableIterator<DriverResult> {
+  let columns: readonly string[] = [];
+  const options = { ...request, onColumns: (names: readonly string[]) => columns = names };
+  for await (const rows of connection!.stream(request, options)) {
+    yield { columns, rows, changes: 0 };
+  }
+}
 
 async function answer(id: number, request: WorkerRequest): Promise<WorkerAnswer> {
   switch (request.op) {
@@ -63,7 +74,7 @@ async function answer(id: number, request: WorkerRequest): Promise<WorkerAnswer>
       await connection!.script(request.text);
       return { id, result: null };
     case "stream":
-      streams.set(id, connection!.stream(request, request));
+      streams.set(id, batchesOf(request));
       return { id, result: id };
     case "next": {
       const next = await streams.get(request.stream)?.next();

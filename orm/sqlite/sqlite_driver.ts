@@ -3,6 +3,7 @@ import { messageOf } from "../../_internal/message_of.ts";
 import { checkOptions } from "../../_internal/options.ts";
 import { abortError, Lane } from "../_lane.ts";
 import { GUARDS_READ_ONLY, SQLITE_RULES } from "../_options.ts";
+import { statementsIn } from "../_statements.ts";
 import type { DriverValue } from "../dialect.ts";
 import { nodeSqlite } from "./_node_sqlite.ts";
 import { RowCursor } from "./_row_cursor.ts";
@@ -216,7 +217,7 @@ export class SqliteDriver implements Driver {
   ): AsyncIterableIterator<DriverValue[][]> {
     this.#checkOpen();
     const { signal, batchRows } = options;
-    const cursor = new RowCursor(readRows(this.#database, query, options.wide));
+    const cursor = new RowCursor(readRows(this.#database, query, options));
     const read = () => {
       if (signal?.aborted) throw abortError(signal);
       this.#checkOpen();
@@ -318,7 +319,7 @@ export class SqliteDriver implements Driver {
       if (isOpen || CHANGES_SCHEMA.test(text)) this.#refresh();
       const statement = prepareArrays(this.#database, text, wide);
       const compiled = statement.sourceSQL;
-      if (compiled.length < text.length && /[^\s;]/.test(text.slice(compiled.length))) {
+      if (statementsIn(text.slice(compiled.length), "sqlite").length > 0) {
         throw new DatabaseError(
           "bad_query",
           "Cannot run several statements as one: use script(), which takes no parameters",

@@ -7,6 +7,7 @@
 import type { DatabaseSync, StatementSync } from "node:sqlite";
 import { statementsIn } from "../_statements.ts";
 import type { DriverValue } from "../dialect.ts";
+import type { StreamQueryOptions } from "../driver.ts";
 import { DatabaseError } from "../errors.ts";
 import type { CompiledQuery } from "../sql.ts";
 
@@ -23,12 +24,21 @@ export function prepareArrays(database: DatabaseSync, text: string, wide: boolea
 export function* readRows(
   database: DatabaseSync,
   query: CompiledQuery,
-  wide: boolean,
+  { wide, onColumns }: Pick<StreamQueryOptions, "wide" | "onColumns">,
 ): Generator<DriverValue[], void> {
   const bound = query.parameters as Parameters<StatementSync["all"]>;
   const statement = prepareArrays(database, query.text, wide);
-  const names = statement.columns().map((_, at) => `c${at}`);
-  const inner = statementsIn(query.text, "sqlite")[0]!.text.replace(/;$/, "");
+  const [first, second] = statementsIn(query.text, "sqlite");
+  if (first === undefined || second !== undefined) {
+    throw new DatabaseError("bad_query", "A stream needs exactly one statement", {
+      query: query.text,
+    });
+  }
+
+  const columns = statement.columns();
+  onColumns?.(columns.map((column) => column.name));
+  const names = columns.map((_, at) => `c${at}`);
+  const inner = first.text.replace(/;$/, "");
   let marked: StatementSync;
   try {
     // A last row of ours proves that the query came to its end.

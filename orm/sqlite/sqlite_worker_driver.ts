@@ -111,12 +111,13 @@ class Client {
     try {
       for (;;) {
         if (signal?.aborted) throw abortError(signal);
-        const batch = await this.call({ op: "next", stream }) as DriverValue[][] | null;
+        const batch = await this.call({ op: "next", stream }) as DriverResult | null;
         if (batch === null) {
           ended = true;
           return;
         }
-        yield batch;
+        options.onColumns?.(batch.columns);
+        yield batch.rows;
       }
     } finally {
       this.#streams--;
