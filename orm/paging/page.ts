@@ -7,7 +7,7 @@ import { Column } from "../column.ts";
 import type { Dialect, DriverValue } from "../dialect.ts";
 import { DatabaseError } from "../errors.ts";
 import { comparable } from "../expressions.ts";
-import { identifier, join, Sql, sql, value } from "../sql.ts";
+import { identifier, join, type Sql, sql, value } from "../sql.ts";
 import { readCursor, writeCursor } from "./_cursor.ts";
 import { after, type PagedShape, reversed, type SortKey, sortKeysOf, termOf } from "./_keys.ts";
 
