@@ -58,7 +58,7 @@ const MAPS: ReadonlySet<string> = new Set(
 );
 
 /** The schemas that a keyword holds. */
-function schemasOf(keyword: string, value: unknown): unknown[] {
+export function schemasOf(keyword: string, value: unknown): unknown[] {
   if (ONE.has(keyword)) return [value];
   if (LISTS.has(keyword)) return Array.isArray(value) ? value : [];
   return MAPS.has(keyword) && typeof value === "object" && value !== null

@@ -85,6 +85,9 @@ const PARTS: Readonly<Record<string, Record<string, unknown>>> = {
   content: { contentEncoding: text, contentMediaType: text, contentSchema: any },
 };
 
+/** The keywords of all vocabularies. */
+export const KEYWORDS: readonly string[] = Object.values(PARTS).flatMap(Object.keys);
+
 function part(name: string, properties: Record<string, unknown>): Record<string, unknown> {
   return {
     $schema: SCHEMA_2020_12,

@@ -1,8 +1,11 @@
+import { DeclaredProperties } from "../../_internal/declared_properties.ts";
 import { checkOptions, either } from "../../_internal/options.ts";
 import type { StandardSchema } from "../../_internal/standard_schema.ts";
 import { POLICY } from "../internal.ts";
 import { decimalOf, isNumeric, type Numeric } from "./_decimal.ts";
+import { audit, findIgnored, findUnsupported } from "./_schema_audit.ts";
 import { Defaults } from "./_schema_defaults.ts";
+import { FORMATS } from "./_schema_formats.ts";
 import { METASCHEMAS, SCHEMA_2020_12 } from "./_schema_meta.ts";
 import {
   JsonSchemaError,
@@ -10,6 +13,7 @@ import {
   type Schema,
   SchemaDocuments,
 } from "./_schema_documents.ts";
+import type { StrictInstance } from "./_schema_types.ts";
 import { equal } from "./equal.ts";
 import { JsonPointer } from "./pointer.ts";
 
@@ -84,7 +88,7 @@ const MAX_ISSUES = 100;
 
 /**
  * A compiled JSON Schema of draft 2020-12, with dynamic references, unevaluated members and vocabularies. `format` and `content…` describe
- * and assert nothing, as the draft specifies. Patterns are ECMAScript's and run in the host: take schemas from people you trust.
+ * and assert nothing, as the draft specifies; {@linkcode JsonSchema.strict} checks `format`. Patterns are ECMAScript's and run in the host: take schemas from people you trust.
  *
  * @example
  * ```ts
@@ -102,6 +106,8 @@ export class JsonSchema<Value = unknown, Output = Value> {
   /** Exists for the type checker only. */
   declare readonly "~valid": Value;
   #addsDefaults = false;
+  /** Present in a strict schema. */
+  #declared: DeclaredProperties | undefined;
   readonly #documents: SchemaDocuments;
   readonly #patterns = new Map<string, RegExp>();
 
@@ -137,6 +143,9 @@ export class JsonSchema<Value = unknown, Output = Value> {
    * `items`, `enum`, `const`, `anyOf` and `oneOf`. As a Standard Schema, it adds the `default` of each absent property to a
    * copy of a valid value.
    *
+   * Prefer {@linkcode JsonSchema.strict}: this form keeps undeclared properties, and only warns on the console of
+   * a misspelt keyword or a `format`, neither of which it checks.
+   *
    * @throws {JsonSchemaError} As the constructor.
    */
   static typed<const Source extends object>(
@@ -144,7 +153,60 @@ export class JsonSchema<Value = unknown, Output = Value> {
   ): JsonSchema<Instance<Source>, Instance<Source, true>> {
     const typed = new JsonSchema<never>(schema);
     typed.#addsDefaults = true;
+    warnOfIgnored(schema as Schema);
     return typed;
+  }
+
+  /**
+   * Reads a schema that is written out in the program, and infers the type of its values. It checks
+   * `format`, and reports a missing property at the property's own path. As a Standard Schema, it
+   * returns a copy of a valid value with the `default` of each absent property, and without the
+   * properties that the schema does not declare.
+   *
+   * @example
+   * ```ts
+   * import { JsonSchema } from "@groundwork/std/parser/json";
+   * import { assertEquals, assertThrows } from "@std/assert";
+   *
+   * const profile = JsonSchema.strict({ type: "object", properties: { bio: { type: "string" } } });
+   * assertEquals(profile["~standard"].validate({ bio: "x", admin: true }), { value: { bio: "x" } });
+   * assertThrows(() => JsonSchema.strict({ type: "string", minlength: 8 }));
+   * ```
+   *
+   * @throws {JsonSchemaError} As the constructor, and with the code `invalid` for a keyword that is unknown or has no
+   * effect, a `format` that cannot be checked, a `default` that breaks its schema, and a `$ref` other than `#` or
+   * `#/$defs/NAME`. Annotations and keywords that begin with `x-` are allowed.
+   */
+  static strict<const Source extends object>(
+    schema: Source,
+  ): JsonSchema<StrictInstance<Source, false>, StrictInstance<Source, true>> {
+    const strict = new JsonSchema<never>(schema);
+    const root = schema as Schema;
+    strict.#addsDefaults = true;
+    strict.#declared = new DeclaredProperties(
+      root,
+      (inner, value) => strict.#branches(inner, value),
+    );
+
+    refuse(audit(
+      root,
+      (keyword, inner) => findIgnored(keyword, inner) ?? findUnsupported(keyword, inner, root),
+    ));
+    // Defaults can be evaluated only once the references and patterns are known to be sound.
+    refuse(audit(root, (keyword, inner) => {
+      const isBroken = keyword === "default" && !strict.#satisfies(inner, inner.default);
+      return isBroken ? "breaks its own schema" : undefined;
+    }));
+    return strict;
+  }
+
+  /**
+   * Whether {@linkcode JsonSchema.strict} made the schema.
+   *
+   * @internal
+   */
+  get "~strict"(): boolean {
+    return this.#declared !== undefined;
   }
 
   /** The schema as a Standard Schema, which `validate()` of `web` and the services of `rpc` take. */
@@ -152,9 +214,10 @@ export class JsonSchema<Value = unknown, Output = Value> {
     const { root } = this.#documents.root;
     const source = () => typeof root === "object" ? root : root ? {} : { not: {} };
     const validate = (value: unknown) => {
-      const issues = this.validate(value)
+      const { output, problems } = this.#parse(value);
+      const issues = problems
         .map(({ path, message }) => ({ message, path: new JsonPointer(path).tokens }));
-      return issues.length > 0 ? { issues } : { value: this.#withDefaults(value) as Output };
+      return issues.length > 0 ? { issues } : { value: output as Output };
     };
     const jsonSchema = { input: source, output: source };
     return { version: 1, vendor: "groundwork", validate, jsonSchema };
@@ -162,29 +225,78 @@ export class JsonSchema<Value = unknown, Output = Value> {
 
   /** Tells whether a value satisfies the schema. @throws {JsonSchemaError} For a reference that cannot be resolved or is circular. */
   isValid(value: unknown): boolean {
-    return this.#run(value, undefined);
+    return this.#satisfies(this.#documents.root.root, value);
   }
 
   /** Lists the problems of a value in order, at most 100; none if it is valid. @throws {JsonSchemaError} As `isValid()`. */
   validate(value: unknown): SchemaIssue[] {
     const issues: SchemaIssue[] = [];
-    this.#run(value, issues);
+    this.#satisfies(this.#documents.root.root, value, issues);
     return issues.slice(0, MAX_ISSUES);
+  }
+
+  #parse(value: unknown): { output?: unknown; problems: SchemaIssue[] } {
+    const problems = this.validate(value);
+    if (problems.length > 0) return { problems };
+
+    const declared = this.#declared === undefined ? value : this.#declared.pick(value);
+    // Undeclared properties must not be what satisfies `minProperties` or `uniqueItems`. That the
+    // rest now fits a `not`, or a further alternative of a `oneOf`, is not the sender's fault.
+    const remaining = declared === value ? [] : this.validate(declared);
+    return {
+      output: this.#withDefaults(declared),
+      problems: remaining.filter(({ keyword }) => keyword !== "oneOf" && keyword !== "not"),
+    };
+  }
+
+  /** The alternatives and conditional schemas that apply to a valid value. */
+  #branches(schema: Record<string, unknown>, value: unknown): Schema[] {
+    const alternatives = [schema.anyOf ?? [], schema.oneOf ?? []].flat() as Schema[];
+    const branches = alternatives.filter((branch) => this.#satisfies(branch, value));
+    if (schema.if === undefined) return branches;
+
+    const condition = schema.if as Schema;
+    if (this.#satisfies(condition, value)) {
+      return [...branches, condition, schema.then as Schema ?? true];
+    }
+
+    // Without the properties that made it fail, the condition would hold.
+    const tested = typeof condition === "object" ? Object.keys(condition.properties ?? {}) : [];
+    return [...branches, { required: tested }, schema.else as Schema ?? true];
   }
 
   #withDefaults(value: unknown): unknown {
     if (!this.#addsDefaults || !this.#documents.usesDefaults) return value;
 
-    const evaluation = new Evaluation(this.#documents, this.#patterns, undefined);
-    const satisfies = (schema: Schema, part: unknown) =>
-      evaluation.apply(schema, part, undefined) !== undefined;
+    const satisfies = (schema: Schema, part: unknown) => this.#satisfies(schema, part);
     return new Defaults(this.#documents, satisfies).add(this.#documents.root.root, value);
   }
 
-  #run(value: unknown, issues: SchemaIssue[] | undefined): boolean {
-    const evaluation = new Evaluation(this.#documents, this.#patterns, issues);
-    return evaluation.apply(this.#documents.root.root, value, undefined) !== undefined;
+  #satisfies(schema: Schema, value: unknown, issues?: SchemaIssue[]): boolean {
+    const evaluation = new Evaluation(this.#documents, this.#patterns, issues, this["~strict"]);
+    return evaluation.apply(schema, value, undefined) !== undefined;
   }
+}
+
+function refuse(findings: string[]): void {
+  if (findings.length === 0) return;
+  throw new JsonSchemaError("invalid", `The schema is wrong: ${findings.join("; ")}`);
+}
+
+const MAX_WARNINGS = 100;
+/** A program may make its schemas anew for each request, so each warning is printed once. */
+const warnings = new Set<string>();
+
+function warnOfIgnored(root: Schema): void {
+  const findings = audit(
+    root,
+    (keyword, schema) => keyword === "format" ? "is not checked" : findIgnored(keyword, schema),
+  );
+  const warning = findings.join("; ");
+  if (warning === "" || warnings.has(warning) || warnings.size >= MAX_WARNINGS) return;
+
+  warnings.add(warning);
+  console.warn(`JsonSchema.typed(): ${warning}. Use JsonSchema.strict(), which skips no check.`);
 }
 
 /** Checks schemas; made when the first one is read. */
@@ -220,12 +332,15 @@ class Evaluation {
   /** The resources that were entered on the way, the outermost first. */
   readonly #scope: Resource[] = [];
   #depth = 0;
+  readonly #isStrict: boolean;
 
   constructor(
     documents: SchemaDocuments,
     patterns: Map<string, RegExp>,
     issues: SchemaIssue[] | undefined,
+    isStrict: boolean,
   ) {
+    this.#isStrict = isStrict;
     this.#documents = documents;
     this.#patterns = patterns;
     this.#issues = issues;
@@ -291,6 +406,11 @@ class Evaluation {
       also(this.apply(target.schema, value, path, this.#home(target)));
     }
     if (resource.asserts) assertions(schema, value, fail, this.#patterns);
+    if (resource.asserts && isObject(value) && !this.#required(schema, value, path)) valid = false;
+    if (this.#isStrict && typeof value === "string" && typeof schema.format === "string") {
+      const hasFormat = FORMATS.get(schema.format)!(value);
+      if (!hasFormat) fail("format", `must be a valid ${schema.format}, not ${show(value)}`);
+    }
 
     for (const inner of (schema.allOf ?? []) as Schema[]) also(this.apply(inner, value, path));
     if (schema.anyOf !== undefined) {
@@ -325,6 +445,28 @@ class Evaluation {
     if (Array.isArray(value)) valid = this.#array(schema, value, path, seen, resource) && valid;
     else if (isObject(value)) valid = this.#object(schema, value, path, seen) && valid;
     return valid ? seen : undefined;
+  }
+
+  /** Checks `required` and `dependentRequired`. */
+  #required(schema: Record<string, unknown>, value: object, path: Path | undefined): boolean {
+    let valid = true;
+    const requireNames = (names: readonly string[], keyword: string, because: string) => {
+      for (const name of names) {
+        if (Object.hasOwn(value, name)) continue;
+        valid = false;
+        if (this.#isStrict) this.#fail({ around: path, name }, keyword, `is required${because}`);
+        else this.#fail(path, keyword, `must have a member ${show(name)}${because}`);
+      }
+    };
+
+    requireNames((schema.required ?? []) as string[], "required", "");
+    const dependent = (schema.dependentRequired ?? {}) as Record<string, string[]>;
+    for (const [name, names] of Object.entries(dependent)) {
+      if (Object.hasOwn(value, name)) {
+        requireNames(names, "dependentRequired", ` beside ${show(name)}`);
+      }
+    }
+    return valid;
   }
 
   /** The target of a reference: a schema outside all keywords does not belong to a resource by itself. */
@@ -544,20 +686,6 @@ function assertions(
     const { length } = Object.keys(value);
     bound("maxProperties", length, (limit) => length <= limit, "members");
     bound("minProperties", length, (limit) => length >= limit, "members");
-    const requireNames = (names: readonly string[], keyword: string, because: string) => {
-      for (const name of names) {
-        if (!Object.hasOwn(value, name)) {
-          fail(keyword, `must have a member ${show(name)}${because}`);
-        }
-      }
-    };
-    requireNames((schema.required ?? []) as string[], "required", "");
-    const dependent = (schema.dependentRequired ?? {}) as Record<string, string[]>;
-    for (const [name, names] of Object.entries(dependent)) {
-      if (Object.hasOwn(value, name)) {
-        requireNames(names, "dependentRequired", ` beside ${show(name)}`);
-      }
-    }
   }
 }
 

@@ -1,6 +1,7 @@
 /** JSON-Schema-Test-Suite (json-schema-org), draft 2020-12: every required case. */
 import { assertEquals } from "@std/assert";
 import { SUITES } from "../../_internal/testing/suites.ts";
+import { FORMATS } from "./_schema_formats.ts";
 import { parse } from "./parse.ts";
 import { JsonSchema } from "./schema.ts";
 
@@ -61,5 +62,29 @@ Deno.test({
     }
     assertEquals(failures, []);
     assertEquals(count >= 1200, true, `${count} cases`);
+  },
+});
+
+Deno.test({
+  name: `\`JsonSchema.strict()\` passes the suite's cases for the formats that it checks${note}`,
+  ignore,
+  fn() {
+    const failures: string[] = [];
+    let count = 0;
+    for (const format of FORMATS.keys()) {
+      const schema = JsonSchema.strict({ format });
+      const file = `${ROOT}/tests/draft2020-12/optional/format/${format}.json`;
+      for (const group of JSON.parse(Deno.readTextFileSync(file)) as Group[]) {
+        // Decoded labels are judged by the tables of IDNA2008, which the package does not have.
+        if (/punycode/i.test(group.description)) continue;
+
+        for (const { description, data, valid } of group.tests) {
+          count++;
+          if (schema.isValid(data) !== valid) failures.push(`${format}: ${description}: ${data}`);
+        }
+      }
+    }
+    assertEquals(failures, []);
+    assertEquals(count >= 400, true, `${count} cases`);
   },
 });

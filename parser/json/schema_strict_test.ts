@@ -1,0 +1,149 @@
+import { assertEquals, assertThrows } from "@std/assert";
+import { JsonSchema, JsonSchemaError } from "./mod.ts";
+
+const STRING = { type: "string" };
+const A = { type: "object", properties: { a: STRING }, required: ["a"] };
+const B = { type: "object", properties: { b: STRING }, required: ["b"] };
+
+const check = (schema: object, value: unknown): unknown =>
+  JsonSchema.strict(schema)["~standard"].validate(value);
+
+Deno.test("`JsonSchema.strict()` refuses a check that would be off", () => {
+  const cases: [schema: object, message: string][] = [
+    [{ type: "string", minlength: 8 }, '"/minlength" is not a keyword'],
+    [{ requird: ["a"] }, '"/requird" is not a keyword'],
+    [
+      { properties: { a: { anyOf: [true, { nullable: true }] } } },
+      '"/properties/a/anyOf/1/nullable"',
+    ],
+    [{ $defs: { a: { items: { dependencies: {} } } } }, '"/$defs/a/items/dependencies"'],
+    [{ format: "e-mail" }, '"/format" is "e-mail", which cannot be checked'],
+    [{ format: "idn-email" }, "cannot be checked"],
+    [{ type: "array", minLength: 1 }, 'only to the type "string"'],
+    [{ then: A }, 'without "if"'],
+    [{ maxContains: 1 }, 'without "contains"'],
+    [{ pattern: "(" }, "not a regular expression"],
+    [{ patternProperties: { "(": true } }, "not a regular expression"],
+    [{ $ref: "#/$defs/a" }, "leads to no schema"],
+    [{ $ref: "#/x-a", "x-a": { minlength: 1 } }, '"#/$defs/NAME"'],
+    [{ $dynamicRef: "#a" }, "not supported"],
+    [{ items: { $id: "https://example.com/a" } }, "only at the root"],
+    [{ properties: { a: { type: "string", default: null } } }, "breaks its own schema"],
+  ];
+  for (const [schema, message] of cases) {
+    const error = assertThrows(() => JsonSchema.strict(schema), JsonSchemaError, message);
+    assertEquals(error.code, "invalid");
+  }
+});
+
+Deno.test("`JsonSchema.strict()` allows annotations, `x-` keywords and any property name", () => {
+  const annotated = {
+    ...{ title: "T", description: "D", deprecated: true, readOnly: true, writeOnly: false },
+    ...{ $comment: "C", examples: [{ typo: 1 }], example: { typo: 1 }, "x-order": { typo: 1 } },
+    ...{ contentMediaType: "text/plain", contentEncoding: "base64", default: "" },
+  };
+  const value = { minlength: "a" };
+  assertEquals(check({ properties: { minlength: annotated } }, value), { value });
+});
+
+Deno.test("`JsonSchema.strict()` keeps exactly the declared properties", () => {
+  const all = { a: "a", b: "b", admin: true };
+  const [a, b, ab] = [{ a: "a" }, { b: "b" }, { a: "a", b: "b" }];
+  const cases: [schema: object, input: unknown, output: unknown][] = [
+    [{ type: "object", properties: { bio: STRING } }, { bio: "x", admin: true }, { bio: "x" }],
+    [{ properties: { list: { items: A } } }, { list: [all, all] }, { list: [a, a] }],
+    [{ prefixItems: [A], items: B }, [all, all], [a, b]],
+    [{ prefixItems: [A], unevaluatedItems: B }, [all, all], [a, b]],
+    [{ allOf: [A, B] }, all, ab],
+    [{ allOf: [{ properties: { x: A } }, { properties: { x: B } }] }, { x: all }, { x: ab }],
+    [{ anyOf: [A, B] }, all, ab],
+    [{ oneOf: [A, B] }, { a: "a", b: 1 }, a],
+    [{ oneOf: [A, { properties: { b: STRING } }] }, { a: "a", b: 1 }, a],
+    [{ ...A, anyOf: [{ required: ["a"] }, { required: ["c"] }] }, all, a],
+    [{ $ref: "#/$defs/a", $defs: { a: A } }, all, a],
+    [{ properties: { x: { $ref: "#" } } }, { x: { x: all, y: 1 } }, { x: { x: {} } }],
+    [{ if: A, then: B, else: { properties: { admin: true } } }, all, ab],
+    [{ ...A, if: { properties: { b: { const: "c" } } }, then: { required: ["c"] } }, all, ab],
+    [{ ...A, dependentSchemas: { a: B, c: { properties: { admin: true } } } }, all, ab],
+    [{ ...A, not: { properties: { admin: STRING } } }, all, a],
+    [{ additionalProperties: A }, { x: all }, { x: a }],
+    [{ unevaluatedProperties: A }, { x: all }, { x: a }],
+    [{ patternProperties: { "^x": A } }, { x1: all, y: 1 }, { x1: a }],
+    [{ ...A, additionalProperties: true }, all, all],
+    [{ type: "object" }, all, all],
+    [{ properties: { size: { default: 20 } } }, all, { size: 20 }],
+    [A, JSON.parse('{"a":"a","__proto__":{"admin":true},"constructor":1}'), a],
+  ];
+  for (const [schema, input, value] of cases) {
+    const before = JSON.stringify(input);
+    assertEquals(check(schema, input), { value }, JSON.stringify(schema));
+    assertEquals(JSON.stringify(input), before);
+  }
+});
+
+Deno.test("`JsonSchema.strict()` does not count undeclared properties towards a constraint", () => {
+  assertEquals(check({ properties: { a: STRING }, minProperties: 1 }, { admin: true }), {
+    issues: [{ path: [], message: "must have at least 1 members, and has 0" }],
+  });
+  assertEquals(check({ items: A, uniqueItems: true }, [{ a: "a" }, { a: "a", b: 1 }]), {
+    issues: [{ path: [], message: "must have no item twice" }],
+  });
+});
+
+Deno.test("`JsonSchema.strict()` reports a missing property at its own path", () => {
+  const issues = [{ path: ["user", "a"], message: "is required" }];
+  for (const user of [A, { anyOf: [{ type: "null" }, A] }]) {
+    assertEquals(check({ properties: { user } }, { user: {} }), { issues });
+  }
+  assertEquals(check({ dependentRequired: { a: ["b"] } }, { a: 1 }), {
+    issues: [{ path: ["b"], message: 'is required beside "a"' }],
+  });
+});
+
+Deno.test("`JsonSchema.strict()` checks formats", () => {
+  const cases: [format: string, valid: string, invalid: string][] = [
+    ["date-time", "2024-02-29T23:59:60Z", "2024-02-29T10:00:00"],
+    ["date", "2000-02-29", "1900-02-29"],
+    ["time", "08:30:00.5+01:00", "24:00:00Z"],
+    ["duration", "P1DT2H", "PT"],
+    ["email", "ada+tea@example.com", "no"],
+    ["hostname", "a-b.example", "-a.example"],
+    ["ipv4", "192.0.2.1", "192.0.2.256"],
+    ["ipv6", "::ffff:192.0.2.1", "1::2::3"],
+    ["uri", "https://example.com/a?b#c", "/a"],
+    ["uri-reference", "../a", "a b"],
+    ["iri", "https://example.com/ä", "ä"],
+    ["iri-reference", "ä", "ä\\"],
+    ["uuid", "00000000-0000-4000-8000-00000000000a", "0000"],
+    ["uri-template", "/users/{id}{?a,b*}", "/users/{id"],
+    ["json-pointer", "/a~1b", "/a~b"],
+    ["relative-json-pointer", "1/a", "/a"],
+    ["regex", "^a+$", "("],
+  ];
+  for (const [format, valid, invalid] of cases) {
+    const schema = JsonSchema.strict({ format });
+    assertEquals([schema.isValid(valid), schema.isValid(invalid)], [true, false], format);
+  }
+});
+
+Deno.test("`JsonSchema.typed()` warns once of checks that it skips, and stays lenient", () => {
+  const source = { properties: { to: { format: "email", maxlength: 1 } }, required: ["to"] };
+  const warnings: string[] = [];
+  const { warn } = console;
+  console.warn = (text) => warnings.push(text);
+  try {
+    JsonSchema.typed(A);
+    JsonSchema.typed(source);
+    const { validate } = JsonSchema.typed(source)["~standard"];
+
+    const value = { to: "no", admin: true };
+    assertEquals(validate(value), { value });
+    assertEquals(validate({}), { issues: [{ path: [], message: 'must have a member "to"' }] });
+  } finally {
+    console.warn = warn;
+  }
+  assertEquals(warnings, [
+    'JsonSchema.typed(): "/properties/to/format" is not checked; "/properties/to/maxlength" is not ' +
+    'a keyword (begin your own with "x-"). Use JsonSchema.strict(), which skips no check.',
+  ]);
+});
