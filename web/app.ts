@@ -33,7 +33,13 @@ import { TrustedProxies } from "./_trusted_proxies.ts";
 import { Signer } from "./cookies.ts";
 import { type Log, logEntry } from "../_internal/log.ts";
 import { RouteGroup } from "./route_group.ts";
-import type { AllVariables, MiddlewareList } from "./route_types.ts";
+import type {
+  AllVariables,
+  MiddlewareList,
+  ProvidedBy,
+  UnlessGeneric,
+  VariablesBehind,
+} from "./route_types.ts";
 import { asLazyRequest } from "./server/http1_request.ts";
 import { finishUpgrade } from "./websocket/deno_upgrade.ts";
 import { inflated } from "./_inflate.ts";
@@ -198,18 +204,29 @@ export class App<Variables extends object = Record<string, unknown>, Base extend
   }
 
   /** Adds middleware around the routes that are registered from now on; see {@linkcode RouteGroup}. */
+  override use<List extends Middleware<Variables>[]>(
+    this: UnlessGeneric<Variables>,
+    ...middleware: List | Middleware<Variables>[]
+  ): unknown extends ProvidedBy<List> ? this : App<VariablesBehind<Variables, List>, Base> & this;
+  /** Adds middleware for a pattern. The result's handlers know the variables that it provides. */
+  override use<List extends Middleware<Variables>[]>(
+    this: UnlessGeneric<Variables>,
+    pattern: string,
+    ...middleware: List | Middleware<Variables>[]
+  ): unknown extends ProvidedBy<List> ? this : App<VariablesBehind<Variables, List>, Base> & this;
+  /** Adds middleware around the routes that are registered from now on. */
   override use(...middleware: Middleware<Variables>[]): this;
   /** Adds middleware around the routes whose path matches a pattern. */
   override use(pattern: string, ...middleware: Middleware<Variables>[]): this;
   /** Adds typed middleware. The result's handlers know its variables. */
-  override use<Added extends object[]>(
-    ...middleware: MiddlewareList<Added>
-  ): App<Variables & AllVariables<Added>, Base> & this;
+  override use<Added extends object[], List extends unknown[] = unknown[]>(
+    ...middleware: MiddlewareList<Added> & List
+  ): App<VariablesBehind<Variables & AllVariables<Added>, List>, Base> & this;
   /** Adds typed middleware for a pattern. The result's handlers know its variables. */
-  override use<Added extends object[]>(
+  override use<Added extends object[], List extends unknown[] = unknown[]>(
     pattern: string,
-    ...middleware: MiddlewareList<Added>
-  ): App<Variables & AllVariables<Added>, Base> & this;
+    ...middleware: MiddlewareList<Added> & List
+  ): App<VariablesBehind<Variables & AllVariables<Added>, List>, Base> & this;
   override use(first: string | Middleware<Variables>, ...rest: Middleware<Variables>[]): this {
     this.#fallback = undefined;
     return typeof first === "string" ? super.use(first, ...rest) : super.use(first, ...rest);

@@ -7,7 +7,9 @@
 import { HEADERS } from "./_options.ts";
 import { stringifyWhole } from "../_internal/json_loss.ts";
 import { checkOptions, either, oneOf, type OptionRules } from "../_internal/options.ts";
+import type { StandardSchema } from "../_internal/standard_schema.ts";
 import type { JsonResponse } from "./context.ts";
+import type { RequestValidators, ValidationProblem } from "./middleware/validate.ts";
 import type { PathParams } from "./path_params.ts";
 
 const REQUEST_RULES: OptionRules<AnyRequest> = {
@@ -80,6 +82,55 @@ type ResponsesOf<Output> =
     : never)
   | ClientResponse<never>;
 
+type Digit = 0 | 1 | 2 | 3 | 4 | 5 | 6 | 7 | 8 | 9;
+
+/** All statuses that begin with a digit. */
+type StatusesFrom<First extends Digit> = StatusOf<`~${First}${Digit}${Digit}`>;
+
+/** The statuses of a route's JSON responses. */
+type StatusesOf<Output> = Output extends unknown ? StatusOf<keyof Output> : never;
+
+/** The body that a schema or a plain type describes; `null` stands for no JSON. */
+type BodyOf<Given> = Given extends null ? unknown
+  : Given extends { readonly "~valid": infer Value } ? Value
+  : Given extends StandardSchema<infer _Input, infer Output> ? Jsonified<Output>
+  : Jsonified<Given>;
+
+/** The body of the errors whose status is not declared. */
+type DefaultBody<Shared> = Shared extends { readonly default: infer Given } ? BodyOf<Given>
+  : unknown;
+
+/**
+ * Adds the 400 of `validate()` to the shared responses, unless they describe that status.
+ *
+ * @internal
+ */
+type WithValidation<Shared, Input> = [keyof Input & keyof RequestValidators] extends [never]
+  ? Shared
+  : 400 extends keyof Shared ? Shared
+  : unknown extends DefaultBody<Shared> ? Shared & { 400: ValidationProblem }
+  : Shared;
+
+/**
+ * The responses of a route, those that all routes share, and a member for the remaining statuses.
+ *
+ * @internal
+ */
+type AllResponsesOf<Output, Shared> =
+  | (Output extends JsonResponse<infer Value> ? WithStatus<Jsonified<Value>, StatusOf<keyof Output>>
+    : never)
+  | {
+    [Status in keyof Shared & number]: WithStatus<BodyOf<Shared[Status]>, Status>;
+  }[keyof Shared & number]
+  | ClientResponse<DefaultBody<Shared>> & {
+    readonly ok: false;
+    readonly status: Exclude<0 | StatusesFrom<3 | 4 | 5>, StatusesOf<Output> | keyof Shared>;
+  }
+  | ClientResponse<[StatusesOf<Output> & StatusesFrom<2>] extends [never] ? unknown : never> & {
+    readonly ok: true;
+    readonly status: Exclude<StatusesFrom<2>, StatusesOf<Output> | keyof Shared>;
+  };
+
 /** The parameters of a path: they may be numbers here. */
 export type ParamValues<Pattern extends string> = {
   readonly [Name in keyof PathParams<Pattern>]: string | number;
@@ -108,7 +159,7 @@ export type Optional<Request> = Record<never, never> extends Request ? [request?
   : [request: Request];
 
 /** Sends requests of one method to the routes that there are. */
-export type ClientMethod<Routes, Method extends string> = <
+export type ClientMethod<Routes, Method extends string, Shared = never> = <
   Pattern extends PatternsOf<Routes, Method> & string,
   Route extends Routes[`${Method} ${Pattern}` & keyof Routes],
 >(
@@ -117,23 +168,27 @@ export type ClientMethod<Routes, Method extends string> = <
     ClientRequest<Pattern, Route extends { readonly input: infer Input } ? Input : unknown>
   >
 ) => Promise<
-  Route extends { readonly output: infer Output }
-    ? [OutputOf<Output>] extends [never] ? ClientResponse<unknown> : ResponsesOf<Output>
+  [Shared] extends [never]
+    ? Route extends { readonly output: infer Output }
+      ? [OutputOf<Output>] extends [never] ? ClientResponse<unknown> : ResponsesOf<Output>
+    : ClientResponse<unknown>
+    : Route extends { readonly input: infer Input; readonly output: infer Output }
+      ? AllResponsesOf<Output, WithValidation<Shared, Input>>
     : ClientResponse<unknown>
 >;
 
 /** A client that knows the routes of an application; see {@linkcode client}. */
-export interface Client<Routes> {
+export interface Client<Routes, Shared = never> {
   /** Sends a `GET`. */
-  readonly get: ClientMethod<Routes, "GET">;
+  readonly get: ClientMethod<Routes, "GET", Shared>;
   /** Sends a `POST`. */
-  readonly post: ClientMethod<Routes, "POST">;
+  readonly post: ClientMethod<Routes, "POST", Shared>;
   /** Sends a `PUT`. */
-  readonly put: ClientMethod<Routes, "PUT">;
+  readonly put: ClientMethod<Routes, "PUT", Shared>;
   /** Sends a `PATCH`. */
-  readonly patch: ClientMethod<Routes, "PATCH">;
+  readonly patch: ClientMethod<Routes, "PATCH", Shared>;
   /** Sends a `DELETE`. */
-  readonly delete: ClientMethod<Routes, "DELETE">;
+  readonly delete: ClientMethod<Routes, "DELETE", Shared>;
 }
 
 /** Options of {@linkcode client}. */
@@ -265,11 +320,15 @@ function* pairsOf(record: Readonly<Record<string, unknown>>): Generator<[string,
  * assertEquals(user.name, "Ada");
  * assertEquals(await (await api.post("/users", { json: { name: "Bob" } })).json(), 3);
  * ```
+ *
+ * @typeParam Shared The responses that any route may give, such as those of middleware and `onError()`: a
+ * schema or a type for each status, and under `default` for all other errors. With it, errors have their
+ * types, including the 400 of `validate()`. Without it, `json()` of an undeclared error is `never`.
  */
-export function client<Application>(
+export function client<Application, Shared extends object = never>(
   url: string | URL,
   options: ClientOptions = {},
-): Client<RoutesOf<Application>> {
+): Client<RoutesOf<Application>, Shared> {
   options = checkOptions("client()", options, RULES);
   const base = String(url).replace(/\/$/, "");
   const { fetch: send = fetch, headers: shared, ...init } = options;
@@ -302,5 +361,5 @@ export function client<Application>(
     put: method("PUT"),
     patch: method("PATCH"),
     delete: method("DELETE"),
-  } as unknown as Client<RoutesOf<Application>>;
+  } as unknown as Client<RoutesOf<Application>, Shared>;
 }

@@ -76,6 +76,19 @@ export type Middleware<
   next: Next,
 ) => MiddlewareResult;
 
+/**
+ * A middleware that sets variables and reads none, so it fits every application. The handlers behind
+ * it know their types, unless the application declares variables of the same names.
+ */
+export type MiddlewareWith<Provided> =
+  & Middleware
+  & {
+    readonly [
+      // The marks are optional and differ by name, so that any middleware can be assigned to any other.
+      Name in keyof Provided & string as `~sets ${Name}`
+    ]?: Provided[Name];
+  };
+
 /** The end of a chain: answers a request. */
 export type RouteHandler<
   // deno-lint-ignore no-explicit-any
@@ -106,6 +119,22 @@ export interface PlainResponse extends Response {
 
 /** How {@linkcode Context.header} treats a header that is there already. */
 export type HeaderMode = "set" | "append" | "default";
+
+/**
+ * The variables that the package's middleware sets.
+ *
+ * @internal
+ */
+type BuiltInVariable =
+  | "jwt"
+  | "jwtPayload"
+  | "language"
+  | "requestId"
+  | "session"
+  | "span"
+  | "timing"
+  | "token"
+  | "username";
 
 interface StagedHeader {
   readonly name: string;
@@ -366,7 +395,10 @@ export class Context<
     return bound(this).#variables?.[name] as Variables[Name];
   }
 
+  /** Replaces a variable of a built-in middleware, in an application that admits any variable. */
+  set(name: string extends keyof Variables ? BuiltInVariable : never, value: unknown): void;
   /** Sets a variable for what runs after, and for what awaits `next()`. */
+  set<Name extends keyof Variables>(name: Name, value: Variables[Name]): void;
   set<Name extends keyof Variables>(name: Name, value: Variables[Name]): void {
     // No prototype: a variable named "constructor" is unset until it is set.
     const variables = bound(this).#variables ??= Object.create(null) as Partial<Variables>;

@@ -19,7 +19,7 @@
 import { escape } from "@std/html";
 import { messageOf } from "../_internal/message_of.ts";
 import { checkOptions } from "../_internal/options.ts";
-import type { StandardSchema } from "../_internal/standard_schema.ts";
+import { jsonSchemaOf } from "./_json_schema_of.ts";
 import { parsePattern, type PatternSegment } from "./_pattern.ts";
 import { type Endpoint, includesMethod, pathMatcher, scopes, tables } from "./_route_table.ts";
 import type { Middleware } from "./context.ts";
@@ -70,8 +70,6 @@ const RULES = {
 } as const;
 const METHODS = /^(?:GET|PUT|POST|DELETE|OPTIONS|HEAD|PATCH|TRACE)$/;
 const COMPONENTS = "#/components/schemas/";
-/** zod would otherwise throw for a `Date` or a transform. */
-const TARGET = { target: "draft-2020-12", libraryOptions: { unrepresentable: "any" } } as const;
 const FORMS = ["multipart/form-data", "application/x-www-form-urlencoded"];
 const STRING = { type: "string" };
 
@@ -145,10 +143,10 @@ function operationOf(
   options: OpenApiOptions,
   components: Json,
 ): Json {
-  const { json, form: fields, query, params, headers, responses, ...operation } = route;
+  const { json, form: fields, query, params, headers, responses, strict: _, ...operation } = route;
   const convert = (validator: Validator | undefined, side: "input" | "output" = "input") => {
-    const source = (validator as StandardSchema | undefined)?.["~standard"]?.jsonSchema;
-    return hoist(source?.[side](TARGET) ?? {}, components);
+    if (validator === undefined || !("~standard" in validator)) return {};
+    return hoist(jsonSchemaOf(validator, side) ?? {}, components);
   };
   const parameters: Json[] = [];
   for (const segment of form) {

@@ -23,7 +23,10 @@ import type {
   Joinable,
   JoinedRoutes,
   MiddlewareList,
+  ProvidedBy,
   RouteMethod,
+  UnlessGeneric,
+  VariablesBehind,
 } from "./route_types.ts";
 import type { Params } from "./router.ts";
 import type { WebSocketConnection } from "./websocket/websocket_connection.ts";
@@ -162,18 +165,31 @@ export class RouteGroup<
    *
    * @throws {RoutePatternError} If the pattern is malformed.
    */
+  use<List extends Middleware<Variables>[]>(
+    this: UnlessGeneric<Variables>,
+    ...middleware: List | Middleware<Variables>[]
+  ): unknown extends ProvidedBy<List> ? this
+    : RouteGroup<Prefix, VariablesBehind<Variables, List>> & this;
+  /** Adds middleware for a pattern. The result's handlers know the variables that it provides. */
+  use<List extends Middleware<Variables>[]>(
+    this: UnlessGeneric<Variables>,
+    pattern: string,
+    ...middleware: List | Middleware<Variables>[]
+  ): unknown extends ProvidedBy<List> ? this
+    : RouteGroup<Prefix, VariablesBehind<Variables, List>> & this;
+  /** Adds middleware around the routes that are registered from now on. */
   use(...middleware: Middleware<Variables>[]): this;
   /** Adds middleware around the routes whose path matches a pattern. */
   use(pattern: string, ...middleware: Middleware<Variables>[]): this;
   /** Adds typed middleware. The result's handlers know its variables. */
-  use<Added extends object[]>(
-    ...middleware: MiddlewareList<Added>
-  ): RouteGroup<Prefix, Variables & AllVariables<Added>> & this;
+  use<Added extends object[], List extends unknown[] = unknown[]>(
+    ...middleware: MiddlewareList<Added> & List
+  ): RouteGroup<Prefix, VariablesBehind<Variables & AllVariables<Added>, List>> & this;
   /** Adds typed middleware for a pattern. The result's handlers know its variables. */
-  use<Added extends object[]>(
+  use<Added extends object[], List extends unknown[] = unknown[]>(
     pattern: string,
-    ...middleware: MiddlewareList<Added>
-  ): RouteGroup<Prefix, Variables & AllVariables<Added>> & this;
+    ...middleware: MiddlewareList<Added> & List
+  ): RouteGroup<Prefix, VariablesBehind<Variables & AllVariables<Added>, List>> & this;
   use(first: string | Middleware<Variables>, ...rest: Middleware<Variables>[]): this {
     // A list may be empty; a pattern without a guard is a mistake.
     if (first === undefined && rest.length === 0) return this;

@@ -78,7 +78,51 @@ export type AllVariables<Sets> = Sets extends [infer First, ...infer Rest]
   ? (unknown extends First ? unknown : First) & AllVariables<Rest>
   : unknown;
 
-/** Registers a route: a pattern, any middleware of its own, and the handler. */
+/**
+ * The variables that a list of middleware provides; see {@linkcode MiddlewareWith}.
+ *
+ * @internal
+ */
+export type ProvidedBy<List> = List extends readonly [infer First, ...infer Rest]
+  ? Provided<First, keyof First & `~sets ${string}`> & ProvidedBy<Rest>
+  : unknown;
+
+/** The variables that the marks of a middleware stand for. */
+type Provided<Marked, Marks extends keyof Marked> = unknown extends Marked ? unknown
+  : [Marks] extends [never] ? unknown
+  : {
+    [Mark in Marks as Mark extends `~sets ${infer Name}` ? Name : never]-?: Exclude<
+      Marked[Mark],
+      undefined
+    >;
+  };
+
+/** The names that are declared one by one, and not by an index signature. */
+type DeclaredNames<Variables> = keyof {
+  [Name in keyof Variables as string extends Name ? never : Name]: unknown;
+};
+
+/**
+ * The variables behind a list of middleware. Those that the application declares keep their types.
+ *
+ * @internal
+ */
+export type VariablesBehind<Variables extends object, List> = unknown extends ProvidedBy<List>
+  ? Variables
+  : Variables & Omit<ProvidedBy<List>, DeclaredNames<Variables>>;
+
+/**
+ * Any value, unless `Variables` is a type parameter. An overload with this `this` leaves generic
+ * code to the next overload, which keeps its variables as they are.
+ *
+ * @internal
+ */
+export type UnlessGeneric<Variables> = [Variables] extends [infer _Known] ? unknown : never;
+
+/**
+ * Registers a route: a pattern, any middleware of its own, and the handler. The unions with
+ * `Middleware<Variables>` let a generic middleware infer the application's variables.
+ */
 export interface RouteMethod<
   Prefix extends string,
   Variables extends object,
@@ -91,22 +135,53 @@ export interface RouteMethod<
     handler: TypedHandler<JoinedPathParams<Prefix, Pattern>, Variables, Input, Result>,
   ): WithRoute<Self, Method, Prefix, Pattern, Input, Result>;
   /** Registers a handler behind a middleware. */
-  <Pattern extends string, Result extends Response | Promise<Response>, Input = unknown>(
+  <
+    Pattern extends string,
+    Result extends Response | Promise<Response>,
+    Input = unknown,
+    First extends Middleware<Variables> = Middleware<Variables>,
+  >(
     pattern: Pattern,
-    middleware: Middleware<Variables>,
-    handler: TypedHandler<JoinedPathParams<Prefix, Pattern>, Variables, Input, Result>,
+    middleware: First | Middleware<Variables>,
+    handler: TypedHandler<
+      JoinedPathParams<Prefix, Pattern>,
+      VariablesBehind<Variables, [First]>,
+      Input,
+      Result
+    >,
   ): WithRoute<Self, Method, Prefix, Pattern, Input, Result>;
   /** Registers a handler behind two middlewares. */
-  <Pattern extends string, Result extends Response | Promise<Response>, Input = unknown>(
+  <
+    Pattern extends string,
+    Result extends Response | Promise<Response>,
+    Input = unknown,
+    First extends Middleware<Variables> = Middleware<Variables>,
+    Second extends Middleware<Variables> = Middleware<Variables>,
+  >(
     pattern: Pattern,
-    middleware1: Middleware<Variables>,
-    middleware2: Middleware<Variables>,
-    handler: TypedHandler<JoinedPathParams<Prefix, Pattern>, Variables, Input, Result>,
+    middleware1: First | Middleware<Variables>,
+    middleware2: Second | Middleware<Variables>,
+    handler: TypedHandler<
+      JoinedPathParams<Prefix, Pattern>,
+      VariablesBehind<Variables, [First, Second]>,
+      Input,
+      Result
+    >,
   ): WithRoute<Self, Method, Prefix, Pattern, Input, Result>;
   /** Registers a handler behind a list of middleware. */
-  <Pattern extends string, Result extends Response | Promise<Response>, Input = unknown>(
+  <
+    Pattern extends string,
+    Result extends Response | Promise<Response>,
+    Input = unknown,
+    const List extends readonly Middleware<Variables>[] = readonly Middleware<Variables>[],
+  >(
     pattern: Pattern,
-    middleware: readonly Middleware<Variables>[],
-    handler: TypedHandler<JoinedPathParams<Prefix, Pattern>, Variables, Input, Result>,
+    middleware: List,
+    handler: TypedHandler<
+      JoinedPathParams<Prefix, Pattern>,
+      VariablesBehind<Variables, List>,
+      Input,
+      Result
+    >,
   ): WithRoute<Self, Method, Prefix, Pattern, Input, Result>;
 }

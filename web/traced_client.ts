@@ -21,12 +21,12 @@ import { traceRequest } from "./telemetry/trace.ts";
  * assertEquals(await response.json(), { id: "7" });
  * ```
  */
-export function client<Application>(
+export function client<Application, Shared extends object = never>(
   url: string | URL,
   options: ClientOptions = {},
-): Client<RoutesOf<Application>> {
+): Client<RoutesOf<Application>, Shared> {
   checkValue("client()", "options", options, "object");
   const send = checkValue("client()", "fetch", options.fetch ?? fetch, "function");
   const traced = (request: Request) => traceRequest(request, async () => await send(request));
-  return untraced<Application>(url, { ...options, fetch: traced });
+  return untraced<Application, Shared>(url, { ...options, fetch: traced });
 }

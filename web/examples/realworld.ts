@@ -92,7 +92,7 @@ function some<const Members extends object>(properties: Members) {
   return { type: "object", properties, additionalProperties: false } as const;
 }
 const listOf = <const Item>(items: Item) => ({ type: "array", items }) as const;
-const body = <const Members extends object>(members: Members) => JsonSchema.typed(all(members));
+const body = <const Members extends object>(members: Members) => JsonSchema.strict(all(members));
 
 const CREDENTIALS = { email: { ...LINE, pattern: "^[^@ ]+@[^@ ]+$" }, password: LINE };
 const ACCOUNT = { ...CREDENTIALS, username: { ...LINE, pattern: "^[\\w -]+$" } };
@@ -253,7 +253,7 @@ function listRoutes(db: orm.Database, popularTags: LruCache<string, string[]>) {
   };
   const search = validate({
     summary: "Lists articles, the newest first",
-    query: JsonSchema.typed(some({ tag: LINE, author: LINE, favorited: LINE, ...PAGE })),
+    query: JsonSchema.strict(some({ tag: LINE, author: LINE, favorited: LINE, ...PAGE })),
     responses: { 200: ARTICLES },
   }, async (c, { query }) => {
     const { tag, author, favorited } = query;
@@ -267,7 +267,7 @@ function listRoutes(db: orm.Database, popularTags: LruCache<string, string[]>) {
   });
   const feed = validate({
     summary: "Lists the articles of followed users",
-    query: JsonSchema.typed(some(PAGE)),
+    query: JsonSchema.strict(some(PAGE)),
     responses: { 200: ARTICLES },
   }, async (c, { query }) => {
     const where = schema.some("articles", "follows", eq(follows.followerId, c.get("me")));

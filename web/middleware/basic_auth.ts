@@ -2,7 +2,7 @@ import { decodeBase64 } from "@std/encoding";
 import { digestOf, isSameDigest } from "../../_internal/net/secret.ts";
 import { checkOptions, type OptionRules } from "../../_internal/options.ts";
 import { quote } from "../_headers.ts";
-import type { Context, Middleware } from "../context.ts";
+import type { Context, Middleware, MiddlewareWith } from "../context.ts";
 import { HttpError } from "../http_error.ts";
 
 const RULES: OptionRules<BasicAuthOptions> = {
@@ -66,7 +66,7 @@ const MAX_CREDENTIALS_LENGTH = 4096;
  * from an environment variable that is not set), a user name has a colon in it, or the realm is not
  * ASCII.
  */
-export function basicAuth(options: BasicAuthOptions): Middleware {
+export function basicAuth(options: BasicAuthOptions): MiddlewareWith<{ username: string }> {
   options = checkOptions("basicAuth()", options, RULES, POLICY);
   const verify = options.verify ?? verifierOf(options.users);
   const challenge = `Basic realm=${quote(options.realm ?? "Restricted")}, charset="UTF-8"`;

@@ -1,7 +1,7 @@
 import { digestOf, isSameDigest } from "../../_internal/net/secret.ts";
 import { checkOptions, either, type OptionRules } from "../../_internal/options.ts";
 import { quote } from "../_headers.ts";
-import type { Context, Middleware } from "../context.ts";
+import type { Context, Middleware, MiddlewareWith } from "../context.ts";
 import { HttpError } from "../http_error.ts";
 
 const RULES: OptionRules<BearerAuthOptions> = {
@@ -70,7 +70,7 @@ const MAX_CREDENTIALS_LENGTH = 8192;
  * @throws {TypeError} If there is neither `token` nor `verify`, a token is empty, or the realm is
  * not ASCII.
  */
-export function bearerAuth(options: BearerAuthOptions): Middleware {
+export function bearerAuth(options: BearerAuthOptions): MiddlewareWith<{ token: string }> {
   options = checkOptions("bearerAuth()", options, RULES, POLICY);
   const verify = options.verify ?? verifierOf(options.token);
   // A challenge has at least one parameter: RFC 6750, section 3.

@@ -1,6 +1,7 @@
 import { withSlashesDecoded } from "../_route_table.ts";
-import type { Context, Middleware, Next } from "../context.ts";
+import type { Context, Middleware, MiddlewareWith, Next } from "../context.ts";
 import { HttpError } from "../http_error.ts";
+import type { ProvidedBy } from "../route_types.ts";
 import { Router } from "../router.ts";
 
 /** A test of a request. In the place of a middleware, `true` admits the request and `false` refuses it. */
@@ -88,14 +89,17 @@ export function some(...middleware: MiddlewareOrCondition[]): Middleware {
  * assertEquals((await app.request("/users")).status, 401);
  * ```
  */
-export function every(...middleware: MiddlewareOrCondition[]): Middleware {
+export function every<List extends MiddlewareOrCondition[]>(
+  ...middleware: List
+): MiddlewareWith<ProvidedBy<List>> {
   checkAll("every()", middleware);
   const run = (c: Context, index: number, next: Next): Promise<Response> => {
     if (index === middleware.length) return next();
     const inner = () => run(c, index + 1, next);
     return runEntry(middleware[index]!, c, inner).then((response) => c.accept(response ?? c.res));
   };
-  return (c, next) => run(c, 0, next);
+  const combined: Middleware = (c, next) => run(c, 0, next);
+  return combined as MiddlewareWith<ProvidedBy<List>>;
 }
 
 /**

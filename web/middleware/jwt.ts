@@ -2,7 +2,7 @@ import { Buffer } from "node:buffer";
 import { stringifyWhole } from "../../_internal/json_loss.ts";
 import { callerClock, timeoutSignal } from "../../_internal/time.ts";
 import { checkOptions, either, numeric, type OptionRules } from "../../_internal/options.ts";
-import type { Context, Middleware } from "../context.ts";
+import type { Context, Middleware, MiddlewareWith } from "../context.ts";
 import { HttpError } from "../http_error.ts";
 import { checkVerifyingKey, importKey, isSignatureKey, schemeOf } from "./_jwt_key.ts";
 
@@ -47,6 +47,13 @@ export interface JwtClaims {
   /** Other claims. */
   [claim: string]: unknown;
 }
+
+/**
+ * The claims of RFC 7519, section 4.1. Unlike {@linkcode JwtClaims}, it can be cast to an interface.
+ *
+ * @internal
+ */
+type RegisteredClaims = Pick<JwtClaims, "iss" | "sub" | "aud" | "exp" | "nbf" | "iat" | "jti">;
 
 /** Why a token was refused. */
 export type JwtErrorCode =
@@ -387,9 +394,12 @@ export interface JwtAuthOptions extends VerifyJwtOptions {
  * assertEquals((await app.request("/")).status, 401);
  * ```
  *
+ * @typeParam Claims The further claims that your tokens carry. They are not checked.
  * @throws {TypeError} If the algorithm or the key is missing, or the key is unusable.
  */
-export function jwtAuth(options: JwtAuthOptions): Middleware {
+export function jwtAuth<Claims extends object = object>(
+  options: JwtAuthOptions,
+): MiddlewareWith<Record<"jwt" | "jwtPayload", RegisteredClaims & NoInfer<Claims>>> {
   options = checkOptions("jwtAuth()", options, AUTH_RULES, VERIFY_POLICY);
   if (!options.key || !options.algorithm) {
     throw new TypeError("Cannot use jwtAuth() without an algorithm and a key");

@@ -1,6 +1,6 @@
 import { checkOptions, type OptionRules } from "../../_internal/options.ts";
 import { trimBlanks } from "../_headers.ts";
-import type { Middleware } from "../context.ts";
+import type { MiddlewareWith } from "../context.ts";
 
 const RULES: OptionRules<LanguageOptions> = {
   supported: "strings",
@@ -44,7 +44,7 @@ const MAX_ENTRIES = 32;
  *
  * @throws {TypeError} If no language is supported.
  */
-export function language(options: LanguageOptions): Middleware {
+export function language(options: LanguageOptions): MiddlewareWith<{ language: string }> {
   options = checkOptions("language()", options, RULES, POLICY);
   const { supported, query, cookie } = options;
   if (!Array.isArray(supported) || supported.length === 0) {

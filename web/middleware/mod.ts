@@ -65,6 +65,7 @@ export {
   type ValidatedHandler,
   ValidationError,
   type ValidationIssue,
+  type ValidationProblem,
   type Validator,
   type ValidatorInput,
   type ValidatorOutput,

@@ -1,6 +1,6 @@
 import { unawaited } from "../_callbacks.ts";
 import { checkOptions, type OptionRules, truthy } from "../../_internal/options.ts";
-import type { Context, Middleware } from "../context.ts";
+import type { Context, MiddlewareWith } from "../context.ts";
 
 const RULES: OptionRules<RequestIdOptions> = {
   header: "string",
@@ -54,7 +54,7 @@ const ID = /^[A-Za-z0-9._-]{1,128}$/;
  * assertEquals(await response.text(), "abc-1");
  * ```
  */
-export function requestId(options: RequestIdOptions = {}): Middleware {
+export function requestId(options: RequestIdOptions = {}): MiddlewareWith<{ requestId: string }> {
   options = checkOptions("requestId()", options, RULES, POLICY);
   const header = options.header ?? "x-request-id";
   const generate = options.generate ?? (() => crypto.randomUUID());

@@ -3,7 +3,7 @@ import { detach } from "../../_internal/detach.ts";
 import { stringifyWhole } from "../../_internal/json_loss.ts";
 import { callerClock } from "../../_internal/time.ts";
 import { checkOptions, checkValue, numeric, type OptionRules } from "../../_internal/options.ts";
-import type { Context, Middleware } from "../context.ts";
+import type { Context, MiddlewareWith } from "../context.ts";
 import { checkCookieOptions, type CookieOptions, Signer } from "../cookies.ts";
 import { type Content, type Found, inCookie, inStore } from "./_session_keepers.ts";
 import {
@@ -64,6 +64,15 @@ export interface SessionOptions {
   /** How the cookie is set, apart from its age. */
   cookie?: Omit<CookieOptions, "maxAgeSeconds" | "expires" | "signed">;
 }
+
+/**
+ * The type of the variable `session`. Without known values, it can be cast to any `Session`.
+ *
+ * @internal
+ */
+type SessionOf<Values extends object> = string extends keyof Values
+  ? Session<Values> & Session<never>
+  : Session<Values>;
 
 const DAY_MS = 86_400_000;
 
@@ -278,10 +287,13 @@ export class MemorySessionStore implements SessionStore {
  * app.use(session({ store: redis }));
  * ```
  *
+ * @typeParam Values The values that a session holds.
  * @throws {TypeError} If `keys` or `store` is given as `undefined`, a key is too short, or the store
  * is of no known kind.
  */
-export function session(options: SessionOptions = {}): Middleware {
+export function session<Values extends object = Record<string, unknown>>(
+  options: SessionOptions = {},
+): MiddlewareWith<{ session: SessionOf<NoInfer<Values>> }> {
   options = checkOptions("session()", options, RULES, POLICY);
   const { keys, store, ttlMs = 7 * DAY_MS, name = "session" } = options;
   if (keys !== undefined && store !== undefined) {

@@ -1,6 +1,6 @@
 import { callerClock } from "../../_internal/time.ts";
 import { quote } from "../_headers.ts";
-import type { Middleware } from "../context.ts";
+import type { MiddlewareWith } from "../context.ts";
 
 /**
  * Measures what a response takes, for the browser's developer tools; see {@linkcode timing}.
@@ -49,7 +49,7 @@ export class Timing {
  * assertMatch(headers.get("server-timing")!, /^db;dur=[\d.]+, total;dur=[\d.]+$/);
  * ```
  */
-export function timing(): Middleware {
+export function timing(): MiddlewareWith<{ timing: Timing }> {
   if (Object.keys(arguments[0] ?? {}).length > 0) {
     throw new TypeError(
       "Cannot use timing() with options: write except(condition, timing()) to turn it off, " +

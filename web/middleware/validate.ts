@@ -6,9 +6,11 @@ import {
   type SchemaResult,
   type StandardSchema,
 } from "../../_internal/standard_schema.ts";
+import { responseOf } from "../_compose.ts";
 import type { Context, JsonResponse, RouteHandler, StatusResponse } from "../context.ts";
 import { HttpError } from "../http_error.ts";
 import { isInternalFailure } from "../../_internal/is_internal_failure.ts";
+import { responseFilter } from "./_declared_responses.ts";
 
 export type { SchemaIssue, SchemaResult, StandardSchema };
 
@@ -20,6 +22,7 @@ const RULES: OptionRules<RouteDescription> = {
   params: VALIDATOR,
   headers: VALIDATOR,
   responses: "object",
+  strict: "boolean",
   summary: "string",
   description: "string",
   operationId: "string",
@@ -68,8 +71,15 @@ export type ResponseSchemas = { readonly [Status in number | "default"]?: Standa
 
 /** The validators of a route, and what else its OpenAPI operation says. */
 export interface RouteDescription extends RequestValidators {
-  /** The responses. The type checker holds the handler to them; they are not checked at run time. */
+  /** The responses. The type checker holds the handler to them; see `strict` for what is sent. */
   readonly responses?: ResponseSchemas;
+  /**
+   * Whether a JSON response loses the properties that its schema does not declare. A response that
+   * cannot be reduced, or a successful one whose status has no schema, becomes a 500.
+   *
+   * @default {true if a schema in `responses` comes from `JsonSchema.strict()`}
+   */
+  readonly strict?: boolean;
   /** One line on what the route does. */
   readonly summary?: string;
   /** A longer text. */
@@ -144,6 +154,16 @@ export interface ValidationIssue {
   readonly message: string;
 }
 
+/** The body of the 400 response for a {@linkcode ValidationError}: a problem document (RFC 9457). */
+export interface ValidationProblem {
+  /** Always `Invalid request`. */
+  readonly title: string;
+  /** The status of the response. */
+  readonly status: number;
+  /** All that is wrong. */
+  readonly errors: ValidationIssue[];
+}
+
 /**
  * A request that did not pass its validators. The response is a problem document (RFC 9457) with all
  * {@linkcode ValidationIssue}s under `errors`.
@@ -168,7 +188,11 @@ export class ValidationError extends HttpError {
 
   /** The response as a problem document. */
   override toResponse(): Response {
-    const problem = { title: "Invalid request", status: this.status, errors: this.issues };
+    const problem: ValidationProblem = {
+      title: "Invalid request",
+      status: this.status,
+      errors: [...this.issues],
+    };
     const headers = { "content-type": "application/problem+json" };
     return new Response(JSON.stringify(problem), { status: this.status, headers });
   }
@@ -264,6 +288,20 @@ async function check(
   }
 }
 
+/** The filter of a strict route's responses; `undefined` for any other route. */
+function filterOf(
+  { responses, strict }: RouteDescription,
+): ((response: Response) => Promise<Response>) | undefined {
+  if (responses === undefined) {
+    if (strict) throw new TypeError('Cannot use validate(): "strict" needs "responses"');
+    return undefined;
+  }
+
+  const isStrict = strict ??
+    Object.values(responses).some((schema) => Object(schema)["~strict"] === true);
+  return isStrict ? responseFilter(responses) : undefined;
+}
+
 /**
  * Makes a handler that runs for valid requests only, and has their parts checked and typed. Everything
  * that is wrong goes back at once, as a {@linkcode ValidationError}. `openApi()` describes the route by
@@ -300,7 +338,7 @@ async function check(
  * new App().post("/users", validate({ json: User }, (c, { json }) => c.json({ hello: json.name })));
  * ```
  *
- * @throws {TypeError} If a part is not one, or has no validator.
+ * @throws {TypeError} If a part is not one, or has no validator, or if `strict` has no `responses`.
  */
 export function validate<
   const Validators extends RouteDescription & { readonly responses?: undefined },
@@ -350,6 +388,8 @@ export function validate(
     throw new TypeError(`Cannot use validate(): "${part}" has neither a schema nor a function`);
   }
   if (typeof handler !== "function") throw new TypeError("Cannot use validate() without a handler");
+  const filter = filterOf(description);
+
   const validated = async (c: Context) => {
     const valid: Parts = {};
     const issues: ValidationIssue[] = [];
@@ -365,7 +405,9 @@ export function validate(
       }
     }
     if (issues.length > 0) throw new ValidationError(issues);
-    return await handler(c, valid as never);
+
+    const response = await handler(c, valid as never);
+    return filter === undefined ? response : await filter(responseOf(c, response));
   };
   return Object.assign(validated, { "~description": description });
 }

@@ -1,9 +1,10 @@
 import { checkOptions, truthy } from "../../_internal/options.ts";
+import type { Span } from "../../_internal/trace/span.ts";
 import { readTraceContext, writeTraceContext } from "../../_internal/trace/trace_context.ts";
 import { activeTracer, type Tracer } from "../../_internal/trace/tracer.ts";
 import { fullPatternOf } from "../_mount.ts";
 import { methodLabel } from "../_request_labels.ts";
-import type { Middleware } from "../context.ts";
+import type { MiddlewareWith } from "../context.ts";
 
 const RULES = { acceptIncoming: truthy } as const;
 
@@ -14,7 +15,10 @@ const RULES = { acceptIncoming: truthy } as const;
  *
  * @see {@linkcode Tracer} for an example.
  */
-export function trace(tracer: Tracer, options: { acceptIncoming?: boolean } = {}): Middleware {
+export function trace(
+  tracer: Tracer,
+  options: { acceptIncoming?: boolean } = {},
+): MiddlewareWith<{ span: Span }> {
   options = checkOptions("trace()", options, RULES);
   return (c, next) => {
     const method = methodLabel(c.method);

@@ -1,0 +1,57 @@
+/** Converts the schemas of validation libraries to JSON Schema, with values as `c.json()` writes them. */
+import type { Keywords } from "../_internal/declared_properties.ts";
+import type { StandardSchema } from "../_internal/standard_schema.ts";
+
+const DATE_TIME = { type: "string", format: "date-time" };
+const DIGITS = { type: "string", pattern: "^-?[0-9]+$" };
+
+/** The JSON form of the types that JSON lacks, by their names in zod and Valibot. */
+const JSON_FORMS: Readonly<Record<string, Keywords>> = { date: DATE_TIME, bigint: DIGITS };
+
+interface ZodNode {
+  zodSchema: { _zod: { def: { type: string } } };
+  jsonSchema: Keywords;
+}
+
+/** Without these options, each library throws for a `Date`. */
+function libraryOptionsOf(vendor: string, opaque: Keywords): Record<string, unknown> {
+  if (vendor === "valibot") {
+    return {
+      overrideSchema: ({ valibotSchema }: { valibotSchema: { type: string } }) =>
+        structuredClone(JSON_FORMS[valibotSchema.type]),
+    };
+  }
+
+  if (vendor === "arktype") {
+    const fallback = {
+      date: () => ({ ...DATE_TIME }),
+      domain: ({ domain }: { domain: string }) => ({ ...JSON_FORMS[domain] ?? opaque }),
+      default: ({ base }: { base: Keywords }) => base,
+    };
+    return { fallback };
+  }
+
+  const override = ({ zodSchema, jsonSchema }: ZodNode) => {
+    const { type } = zodSchema._zod.def;
+    Object.assign(
+      jsonSchema,
+      type === "transform" || type === "custom" ? opaque : JSON_FORMS[type],
+    );
+  };
+  return { unrepresentable: "any", ...vendor === "zod" && { override } };
+}
+
+/**
+ * Returns the JSON Schema of a schema's input or output, if it implements Standard JSON Schema.
+ * `opaque` stands for the parts whose shape the library does not know, such as the result of a
+ * transform. Throws what the library throws for a schema that it cannot convert.
+ */
+export function jsonSchemaOf(
+  schema: StandardSchema,
+  side: "input" | "output",
+  opaque: Keywords = {},
+): Keywords | undefined {
+  const { vendor, jsonSchema } = schema["~standard"];
+  const libraryOptions = libraryOptionsOf(vendor, opaque);
+  return jsonSchema?.[side]({ target: "draft-2020-12", libraryOptions });
+}

@@ -1,0 +1,88 @@
+// @ts-nocheck: tests need no type annotations
+/** Strict responses and OpenAPI with the validation libraries themselves. */
+import { assertEquals } from "@std/assert";
+import { toStandardJsonSchema } from "npm:@valibot/to-json-schema@1.8.1";
+import { type } from "npm:arktype@3.0.7";
+import * as v from "npm:valibot@1.6.0";
+import { z } from "npm:zod@4.6.7";
+import { App } from "../app.ts";
+import { openApi } from "../openapi.ts";
+import { validate } from "./validate.ts";
+
+const HASH = { passwordHash: "secret" };
+const ROW = { id: 1n, at: new Date(0), friends: [{ name: "Ada", ...HASH }], ...HASH };
+const SENT = { id: "1", at: "1970-01-01T00:00:00.000Z", friends: [{ name: "Ada" }] };
+
+const ValibotUser = v.object({
+  id: v.bigint(),
+  at: v.date(),
+  friends: v.array(v.object({ name: v.string() })),
+});
+const USERS = {
+  zod: z.object({ id: z.bigint(), at: z.date(), friends: z.array(z.object({ name: z.string() })) }),
+  arktype: type({ id: "bigint", at: "Date", friends: type({ name: "string" }).array() }),
+  valibot: toStandardJsonSchema(ValibotUser),
+};
+
+async function send(schema, value) {
+  const handler = validate({ strict: true, responses: { 200: schema } }, (c) => c.json(value));
+  const response = await new App({ logError() {} }).get("/", handler).request("/");
+  return response.ok ? await response.json() : response.status;
+}
+
+Deno.test("A strict route sends only what each library's schema declares", async () => {
+  for (const [name, schema] of Object.entries({ ...USERS, unconverted: ValibotUser })) {
+    assertEquals(await send(schema, ROW), SENT, name);
+  }
+  assertEquals(await send(ValibotUser, HASH), 500);
+});
+
+Deno.test("A strict route follows zod's unions, records, recursion and transforms", async () => {
+  const Named = z.object({ name: z.string() });
+  const named = { name: "Ada", ...HASH };
+  const Tree = z.object({
+    get children() {
+      return z.array(Tree);
+    },
+  });
+  const ByRole = z.discriminatedUnion("role", [
+    z.object({ role: z.literal("user") }),
+    z.object({ role: z.literal("admin"), passwordHash: z.string() }),
+  ]);
+  const cases = [
+    [ByRole, { role: "user", ...HASH }, { role: "user" }],
+    [ByRole, { role: "admin", ...HASH, x: 1 }, { role: "admin", ...HASH }],
+    [Named.nullable(), named, { name: "Ada" }],
+    [Named.meta({ id: "Named" }).array(), [named], [{ name: "Ada" }]],
+    [Named.and(z.object({ id: z.number() })), { id: 1, ...named }, { id: 1, name: "Ada" }],
+    [z.strictObject({ name: z.string() }), named, { name: "Ada" }],
+    [z.looseObject({ name: z.string() }), named, named],
+    [z.record(z.string(), Named), { a: named }, { a: { name: "Ada" } }],
+    [z.tuple([Named]), [named], [{ name: "Ada" }]],
+    [z.tuple([Named]), [named, named], 500],
+    [Tree, { children: [{ children: [], ...HASH }] }, { children: [{ children: [] }] }],
+    [z.object({ id: z.string().transform(Number) }), { id: 1, ...HASH }, { id: 1 }],
+    [Named.transform((user) => user), named, 500],
+    [Named.transform((user) => user).pipe(Named), named, { name: "Ada" }],
+  ];
+  for (const [index, [schema, value, sent]] of cases.entries()) {
+    assertEquals(await send(schema, value), sent, `case ${index}`);
+  }
+});
+
+Deno.test("`openApi()` describes a date and a `bigint` as they are sent", () => {
+  const describe = (schema) => {
+    const route = validate({ json: schema, responses: { 200: schema } }, () => new Response());
+    const { post } = openApi(new App().post("/", route), { title: "T", version: "1" }).paths["/"];
+    return [post.requestBody, post.responses[200]]
+      .map(({ content }) => content["application/json"].schema);
+  };
+  const dateTime = { type: "string", format: "date-time" };
+
+  assertEquals(describe(z.coerce.date()), [dateTime, dateTime]);
+  for (const [name, schema] of Object.entries(USERS)) {
+    for (const { properties } of describe(schema)) {
+      assertEquals([properties.at, properties.id.type], [dateTime, "string"], name);
+    }
+  }
+});

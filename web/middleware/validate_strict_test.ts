@@ -1,0 +1,90 @@
+import { assertEquals, assertStringIncludes, assertThrows } from "@std/assert";
+import { JsonSchema } from "../../parser/json/mod.ts";
+import { App } from "../app.ts";
+import type { RouteHandler } from "../context.ts";
+import { openApi } from "../openapi.ts";
+import { type RouteDescription, validate } from "./validate.ts";
+
+const ID = { type: "object", properties: { id: { type: "integer" } }, required: ["id"] } as const;
+const ROW = { id: 1, passwordHash: "secret" };
+
+/** The response of a route, and the message of the error that it logs. */
+async function respond(route: RouteDescription, handler: RouteHandler) {
+  let logged = "";
+  const app = new App({ logError: (error) => logged = String(error) });
+  const response = await app.get("/", validate(route as object, handler)).request("/");
+  return { response, logged };
+}
+
+Deno.test("`validate()` gives a handler only what a strict schema declares", async () => {
+  const user = { type: "object", properties: { name: { type: "string" } }, required: ["name"] };
+  const json = JsonSchema.strict({ type: "object", properties: { user } });
+  const query = JsonSchema.strict(ID);
+  const app = new App().post("/", validate({ json, query }, (c, valid) => c.json(valid)));
+  const post = async (body: object) =>
+    await (await app.request("/?id=1&x=2", { method: "POST", body: JSON.stringify(body) })).json();
+
+  assertEquals(await post({ user: { name: "Ada", admin: true }, admin: true }), {
+    json: { user: { name: "Ada" } },
+    query: { id: 1 },
+  });
+  assertEquals((await post({ user: {} })).errors, [
+    { in: "json", path: "user.name", message: "is required" },
+  ]);
+});
+
+Deno.test("A strict route sends only what the schema of the status declares", async () => {
+  const Id = JsonSchema.strict(ID);
+  const cases: [route: RouteDescription, status: number, sent: object][] = [
+    [{ responses: { 200: Id } }, 200, { id: 1 }],
+    [{ responses: { 200: null, default: Id } }, 409, { id: 1 }],
+    [{ responses: { 201: JsonSchema.typed(ID) }, strict: true }, 201, { id: 1 }],
+    [{ responses: { 200: Id } }, 418, ROW],
+    [{ responses: { 200: Id }, strict: false }, 200, ROW],
+    [{ responses: { 200: JsonSchema.typed(ID) } }, 200, ROW],
+  ];
+  for (const [route, status, sent] of cases) {
+    const { response } = await respond(route, (c) => c.json(ROW, status));
+    assertEquals([response.status, await response.json()], [status, sent]);
+  }
+});
+
+Deno.test("A strict route keeps its headers, and responses that are not JSON", async () => {
+  const route = { responses: { 200: JsonSchema.strict(ID) } };
+  const { response } = await respond(route, (c) => {
+    c.setCookie("a", "1");
+    const headers = { "content-type": "application/vnd.api+json", "content-length": "32" };
+    return Response.json(ROW, { headers });
+  });
+  assertEquals(await response.text(), '{"id":1}');
+  assertEquals([...response.headers.keys()], ["content-type", "set-cookie"]);
+
+  assertEquals(await (await respond(route, (c) => c.text("Hi"))).response.text(), "Hi");
+  assertEquals((await respond(route, (c) => c.body(null, 204))).response.status, 204);
+});
+
+Deno.test("A strict route responds with 500 where it cannot tell what to send", async () => {
+  const cases: [schema: object, status: number, body: unknown, message: string][] = [
+    [ID, 203, ROW, "declares no schema"],
+    [ID, 200, [ROW], "an array where its schema has object"],
+    [ID, 200, { id: ROW }, "an object where its schema has integer"],
+    [{ anyOf: [ID, { type: "null" }] }, 200, { ...ROW, id: "1" }, "fits no alternative"],
+    [{ $ref: "#a", $defs: { a: { $anchor: "a", ...ID } } }, 200, ROW, "Cannot follow"],
+    [{ $dynamicRef: "#/$defs/a", $defs: { a: ID } }, 200, ROW, "Cannot follow"],
+  ];
+  for (const [schema, status, body, message] of cases) {
+    const route = { strict: true, responses: { 200: new JsonSchema(schema) } };
+    const { response, logged } = await respond(route, (c) => c.json(body, status));
+    assertEquals([response.status, await response.text()], [500, "Internal Server Error"]);
+    assertStringIncludes(logged, message);
+  }
+});
+
+Deno.test("`strict` needs `responses`, and is not part of the OpenAPI document", () => {
+  const ok = () => new Response();
+  assertThrows(() => validate({ strict: true }, ok), TypeError, '"strict" needs "responses"');
+
+  const app = new App().get("/", validate({ strict: true, responses: { 204: null } }, ok));
+  const operation = openApi(app, { title: "T", version: "1" }).paths["/"]!.get!;
+  assertEquals(Object.keys(operation), ["parameters", "responses"]);
+});
