@@ -31,11 +31,14 @@ import {
   checkSchema,
   type Database,
   DatabaseError,
+  findBranches,
   generateMigration,
   introspect,
+  mergeMigrations,
   migrateDown,
   migrateUp,
   type Migration,
+  type MigrationBranches,
   migrationStatus,
   modelSource,
   open,
@@ -46,7 +49,7 @@ import {
   writeMigration,
 } from "./mod.ts";
 import type { ValueKind } from "./dialect.ts";
-import { noMigrations, scanMigrations } from "./migrations/migration_files.ts";
+import { noMigrations, scanMigrations, setAside } from "./migrations/migration_files.ts";
 
 const POSTGRES_PORT = 5432;
 const URL_HELP = "URL is sqlite:PATH, sqlite::memory: or postgres://USER:PASSWORD@HOST/DATABASE.";
@@ -130,6 +133,24 @@ const CHANGE_OPTIONS = {
   "--dry-run": "Run everything, then roll back.",
 } as const;
 
+const GENERATE_OPTIONS = {
+  ...MIGRATE_OPTIONS,
+  ...MODELS_OPTION,
+  "--database <url>": "A PostgreSQL database, where a schema is made and rolled back. " +
+    "[default: migrations for SQLite]",
+  "--rename <old=new>...": "A renamed table; TABLE.OLD=NEW for a column, and " +
+    "SCHEMA.OLD=SCHEMA.NEW in another schema.",
+  "--was <column=kind>...": "The kind that TABLE.COLUMN has held so far, where SQLite's " +
+    "table does not record it.",
+} as const;
+const NEWER_OPTION = {
+  "--allow-newer": "Accept a database that has further migrations, from a newer release.",
+} as const;
+
+function renamesOf({ lists }: Given<typeof GENERATE_OPTIONS>) {
+  return { ...readRenames(lists.rename), kinds: readKinds(lists.was) };
+}
+
 function changeOptionsOf({ flags, lists }: Given<typeof CHANGE_OPTIONS>) {
   return { allowLoss: flags["allow-loss"] || lists["allow-loss-of"], dryRun: flags["dry-run"] };
 }
@@ -159,6 +180,58 @@ async function readMigrations(
   return { folder, migrations };
 }
 
+async function saveMigration(folder: string, migration: Migration | undefined): Promise<void> {
+  if (migration === undefined) {
+    return console.log("Nothing to do: the migrations make what the models say.");
+  }
+  await writeMigration(folder, migration);
+  console.log(
+    `Wrote ${folder}/${migration.name}.up.sql and .down.sql: read them before you apply them.`,
+  );
+}
+
+/** Quotes a word for a shell, where it needs that. */
+function shellWord(word: string): string {
+  return /^[\w./:@=-]+$/.test(word) ? word : `"${word.replaceAll(/["$`]/g, "\\$&")}"`;
+}
+
+/** Says whether the migrations have branches, whether those conflict, and which command joins them. */
+async function reportBranches(
+  { text }: Given<typeof MIGRATE_OPTIONS>,
+  migrations: readonly Migration[],
+  db: Database | undefined,
+): Promise<MigrationBranches | undefined> {
+  const branches = await findBranches(migrations, db);
+  if (branches === undefined) return undefined;
+
+  const { conflicts, isTried, toReplace } = branches;
+  console.error(`The migrations have branches: ${branches.migrations.join(", ")}`);
+  for (const { migrations, reason } of conflicts) {
+    console.error(`${migrations.join(" and ")} conflict: ${reason}`);
+  }
+  if (!isTried) {
+    console.error(
+      "They may conflict: they do not run in an empty schema. For PostgreSQL, give --database.",
+    );
+  } else if (conflicts.length === 0) console.error("They do not conflict.");
+
+  // The password must not get into a log.
+  const database = text.database?.replace(
+    /(?<=\/\/[^:@/]*):[^/]*(?=@)|(?<=[?&])password=[^&]*&?/g,
+    "",
+  );
+  const words = [
+    ...["--models", text.models ?? "FILE"],
+    ...text.dir === undefined ? [] : ["--dir", text.dir],
+    ...database === undefined ? [] : ["--database", database],
+    ...toReplace.flatMap((name) => ["--replace", name]),
+  ];
+  console.error(
+    `To join them: ${commandLine("orm migrate merge")} ${words.map(shellWord).join(" ")}`,
+  );
+  return branches;
+}
+
 function stepCommand(direction: "up" | "down"): Command<void> {
   const isUp = direction === "up";
   return databaseCommand({
@@ -167,6 +240,7 @@ function stepCommand(direction: "up" | "down"): Command<void> {
       ...CHANGE_OPTIONS,
       "--steps <number>": `How many. [default: ${isUp ? "all" : 1}]`,
       "--resume": "Continue a dirty migration: one without a transaction that stopped partway.",
+      ...isUp && NEWER_OPTION,
     },
     examples: ["--database sqlite:app.db"],
     async run(given) {
@@ -177,7 +251,13 @@ function stepCommand(direction: "up" | "down"): Command<void> {
       await using db = isUp && !options.dryRun
         ? openDatabase(text.database, true)
         : lookAt(text.database, false);
-      const done = await (isUp ? migrateUp : migrateDown)(db, migrations, options);
+      const newer = {
+        allowNewer: flags["allow-newer"] === true,
+        log: readLog("text", console.error),
+      };
+      const done = isUp
+        ? await migrateUp(db, migrations, { ...options, ...newer })
+        : await migrateDown(db, migrations, options);
       const what = isUp ? "applied" : "took back";
       for (const name of done) console.log(`${options.dryRun ? "would have " : ""}${what} ${name}`);
       if (done.length === 0) console.log("Nothing to do.");
@@ -197,34 +277,60 @@ statement at a time, for what a transaction refuses, such as CREATE INDEX CONCUR
       summary: "Write the next migration: what the models have and the migrations do not make.",
       usage: "TITLE",
       words: [1, 1],
-      options: {
-        ...MIGRATE_OPTIONS,
-        ...MODELS_OPTION,
-        "--database <url>": "A PostgreSQL database, where a schema is made and rolled back. " +
-          "[default: migrations for SQLite]",
-        "--rename <old=new>...": "A renamed table; TABLE.OLD=NEW for a column, and " +
-          "SCHEMA.OLD=SCHEMA.NEW in another schema.",
-        "--was <column=kind>...": "The kind that TABLE.COLUMN has held so far, where SQLite's " +
-          "table does not record it.",
-      },
+      options: GENERATE_OPTIONS,
       examples: ["add_tags --models models.ts"],
       async run(given) {
-        const { text, lists } = given;
+        const { text } = given;
         const title = checkTitle(given.words[0]!);
         const { folder, migrations } = await readMigrations(given);
         const tables = await readModels(text.models);
-        const renames = { ...readRenames(lists.rename), kinds: readKinds(lists.was) };
+        const renames = renamesOf(given);
         await using server = /^postgres/.test(text.database ?? "")
           ? openDatabase(text.database)
           : undefined;
+
+        const branches = await reportBranches(given, migrations, server);
+        if (branches !== undefined && branches.toReplace.length > 0) return 1;
+
         const made = await generateMigration(migrations, tables, title, renames, server);
-        if (made === undefined) {
-          return console.log("Nothing to do: the migrations make what the models say.");
+        await saveMigration(folder, made);
+        return 0;
+      },
+    }),
+    merge: databaseCommand({
+      summary: "Join the migrations of two branches, and bring them to what the merged models say.",
+      usage: "[TITLE]",
+      words: [0, 1],
+      options: {
+        ...GENERATE_OPTIONS,
+        "--replace <name>...": "Set this migration aside, and generate its changes again. " +
+          "No database may have applied it.",
+      },
+      examples: ["--models models.ts"],
+      async run(given) {
+        const { text, lists } = given;
+        const title = checkTitle(given.words[0] ?? "merge");
+        const { folder, migrations } = await readMigrations(given);
+        const tables = await readModels(text.models);
+        await using db = text.database === undefined ? undefined : lookAt(text.database, false);
+
+        const status = db === undefined ? [] : await migrationStatus(db, migrations);
+        for (const name of lists.replace) {
+          if (!migrations.some((migration) => migration.name === name)) {
+            throw new UsageError(`Cannot replace ${name}: ${folder} has no such migration`);
+          }
+          if (status.some((entry) => entry.name === name && entry.state !== "pending")) {
+            throw new Error(`Cannot replace ${name}: the database has applied it; revert it first`);
+          }
         }
-        await writeMigration(folder, made);
-        console.log(
-          `Wrote ${folder}/${made.name}.up.sql and .down.sql: read them before you apply them.`,
-        );
+
+        const kept = migrations.filter(({ name }) => !lists.replace.includes(name));
+        const made = await mergeMigrations(kept, tables, title, renamesOf(given), db);
+        for (const migration of migrations.filter((migration) => !kept.includes(migration))) {
+          await setAside(folder, migration);
+          console.log(`Set ${migration.name} aside: its files now end in .replaced.`);
+        }
+        await saveMigration(folder, made);
       },
     }),
     up: stepCommand("up"),
@@ -244,12 +350,14 @@ statement at a time, for what a transaction refuses, such as CREATE INDEX CONCUR
     check: databaseCommand({
       summary: "Fail unless the database is as the migrations and the models say.",
       options: { ...MIGRATE_OPTIONS, ...MODELS_OPTION },
+      details: "It also reports branches of migrations that are not joined yet.",
       examples: ["--database sqlite:app.db --models models.ts"],
       async run(given) {
         const { database, models } = given.text;
         const { migrations } = await readMigrations(given, models ? undefined : "fail");
         await using db = lookAt(database, false);
         const list = await migrationStatus(db, migrations);
+        await reportBranches(given, migrations, db);
         const behind = list.filter(({ state }) => state !== "applied");
         for (const { name, state } of behind) console.error(`The migration ${name} is ${state}`);
         const statements = models

@@ -39,6 +39,12 @@ export * from "./driver.ts";
 export * from "./errors.ts";
 export * from "./expressions.ts";
 export * from "./insert.ts";
+export {
+  findBranches,
+  mergeMigrations,
+  type MigrationBranches,
+  type MigrationConflict,
+} from "./migrations/branches.ts";
 export * from "./migrations/introspect.ts";
 export * from "./migrations/model_source.ts";
 export * from "./migrations/migrate.ts";

@@ -34,3 +34,20 @@ export function nextNumber(migrations: readonly { readonly name: string }[]): st
   const highest = BigInt(last) > migrations.length ? BigInt(last) : BigInt(migrations.length);
   return String(highest + 1n).padStart(Math.max(4, last.length), "0");
 }
+
+/** Returns the number at the start of a migration's name, if there is one. */
+export function numberOf(name: string): bigint | undefined {
+  const digits = /^\d+/.exec(name)?.[0];
+  return digits === undefined ? undefined : BigInt(digits);
+}
+
+/** Whether two migrations have the same number, which only happens on different branches. */
+export function areTwins(name: string, other: string): boolean {
+  return name !== other && numberOf(name) !== undefined && numberOf(name) === numberOf(other);
+}
+
+/** Whether the numbers show that a migration was written without knowledge of another. */
+export function cannotHaveSeen(name: string, other: string): boolean {
+  const [number, otherNumber] = [numberOf(name), numberOf(other)];
+  return number !== undefined && otherNumber !== undefined && otherNumber >= number;
+}

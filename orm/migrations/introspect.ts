@@ -1,36 +1,17 @@
 import { checkOptions, truthy } from "../../_internal/options.ts";
 import { withHeldKinds, withHeldSizes } from "../sqlite/held_kinds.ts";
 import { BAD_QUERY } from "../_options.ts";
-import { NO_TRANSACTION, schemasOf, within, withLabelsFromStart } from "./schema_diff.ts";
+import { rebase } from "./_rebase.ts";
+import { stepOf } from "./_step.ts";
+import { onConnection, trialTexts } from "./_trial.ts";
+import { schemasOf, within } from "./schema_diff.ts";
 import { normalize, qualified } from "../_sql_tokens.ts";
 import { diffWithViews } from "../_views.ts";
 import { parseTable } from "../sqlite/sqlite_table.ts";
-import { type Database, memory } from "../database.ts";
-import type { Dialect } from "../dialect.ts";
-import type { DriverConnection } from "../driver.ts";
+import type { Database } from "../database.ts";
 import type { Migration } from "./migrate.ts";
 import type { Renames, SchemaDescription, SchemaDiff } from "./schema_description.ts";
 import type { TableBase } from "../table.ts";
-
-/**
- * Runs a function in an empty schema, of SQLite or of a database that is given: there the schema has
- * a name of its own and is gone afterwards.
- */
-function inScratch<T>(
-  db: Database | undefined,
-  run: (connection: DriverConnection, dialect: Dialect) => Promise<T>,
-): Promise<T> {
-  const use = (on: Database) =>
-    on.exclusive((connection) =>
-      on.dialect.schema.scratch(connection, (scratch) => run(scratch, on.dialect))
-    );
-  return db === undefined ? withMemory(use) : use(db);
-}
-
-async function withMemory<T>(run: (db: Database) => Promise<T>): Promise<T> {
-  await using db = memory();
-  return await run(db);
-}
 
 /** Options of {@linkcode introspect}. */
 export interface IntrospectOptions {
@@ -98,10 +79,14 @@ export function describeModels(
   tables: Iterable<TableBase>,
   db?: Database,
 ): Promise<SchemaDescription> {
-  return inScratch(db, async (connection, { schema }) => {
-    for (const text of schema.create([...tables])) await connection.script(text);
-    return await schema.introspect(connection);
-  });
+  return onConnection(
+    db,
+    (connection, { schema }) =>
+      schema.scratch(connection, async (scratch) => {
+        for (const text of schema.create([...tables])) await scratch.script(text);
+        return await schema.introspect(scratch);
+      }),
+  );
 }
 
 /**
@@ -113,13 +98,15 @@ export function describeMigrations(
   migrations: readonly Migration[],
   db?: Database,
 ): Promise<SchemaDescription> {
-  return inScratch(db, async (connection, { schema }) => {
-    for (const up of withLabelsFromStart(migrations.map((one) => one.up))) {
-      // A schema without rows needs no index to be built beside its use.
-      const text = NO_TRANSACTION.test(up) ? up.replaceAll(/\bCONCURRENTLY\b/gi, "") : up;
-      await schema.apply(connection, text);
-    }
-    return await schema.introspect(connection);
+  return onConnection(db, async (connection, dialect) => {
+    const { schema } = dialect;
+    const steps = await rebase(dialect, connection, migrations.map((one) => stepOf(one)));
+    return await schema.scratch(connection, async (scratch) => {
+      for (const text of trialTexts(steps.map((step) => step.text))) {
+        await schema.apply(scratch, text);
+      }
+      return await schema.introspect(scratch);
+    });
   });
 }
 
@@ -184,9 +171,7 @@ export function diffSchemas(
   renames: Renames = {},
   db?: Database,
 ): Promise<SchemaDiff> {
-  const use = (on: Database) =>
-    on.exclusive((connection) => on.dialect.schema.diff(connection, from, to, renames));
-  return db === undefined ? withMemory(use) : use(db);
+  return onConnection(db, (connection, { schema }) => schema.diff(connection, from, to, renames));
 }
 
 /**

@@ -1,8 +1,10 @@
-import { createHash } from "node:crypto";
+import { consoleLog, type Log, logEntry } from "../../_internal/log.ts";
 import { checkOptions, either, truthy } from "../../_internal/options.ts";
-import { callerClock } from "../../_internal/time.ts";
 import { AMOUNT, BAD_QUERY, guarding } from "../_options.ts";
+import { describeConflict, examine, type MigrationConflict, tryBranches } from "./_conflicts.ts";
 import { compareNames, inAppliedOrder, nextNumber } from "./_order.ts";
+import { type AppliedMigration, isSame, StateTable } from "./_state_table.ts";
+import { type Step, stepOf } from "./_step.ts";
 import {
   invert,
   LOSS,
@@ -17,7 +19,7 @@ import { KINDS_VERSIONS, kindsVersion, withKinds } from "./sqlite_kinds.ts";
 import { runStatement, type ScriptStatement, statementsIn } from "../_statements.ts";
 import { declaredIn, diffWithViews } from "../_views.ts";
 import type { Database } from "../database.ts";
-import type { Dialect, DriverValue } from "../dialect.ts";
+import type { Dialect } from "../dialect.ts";
 import type { DriverConnection } from "../driver.ts";
 import { DatabaseError } from "../errors.ts";
 import {
@@ -29,7 +31,7 @@ import {
   introspect,
   type IntrospectOptions,
 } from "./introspect.ts";
-import type { Renames, SchemaDiff } from "./schema_description.ts";
+import type { Renames, SchemaDescription, SchemaDiff } from "./schema_description.ts";
 import type { TableBase } from "../table.ts";
 
 /** One migration, as it is kept in two files. */
@@ -68,9 +70,16 @@ export interface MigrateOptions {
   resume?: boolean;
 }
 
-const STATE_TABLE = `CREATE TABLE IF NOT EXISTS "_migrations" (
-  "name" TEXT PRIMARY KEY NOT NULL, "checksum" TEXT NOT NULL, "applied" TEXT NOT NULL,
-  "progress" TEXT)`;
+/** Options of {@linkcode migrateUp}. */
+export interface MigrateUpOptions extends MigrateOptions {
+  /**
+   * Accepts a database that has all of these migrations and further ones, as the previous release of an
+   * application finds it during a rollout or after a rollback. `false` by default.
+   */
+  allowNewer?: boolean;
+  /** Gets a warning with the names of such migrations. By default it is written to the console. */
+  log?: Log;
+}
 
 /**
  * The text of a file for these statements.
@@ -80,104 +89,6 @@ const STATE_TABLE = `CREATE TABLE IF NOT EXISTS "_migrations" (
 export function migrationText({ statements, losses }: SchemaDiff): string {
   const head = losses.map((loss) => `${LOSS}${loss.replaceAll(/\s+/g, " ")}\n`).join("");
   return head + statements.map((statement) => `${statement};\n`).join("\n");
-}
-
-const checksumOf = (text: string) => createHash("sha256").update(text).digest("hex");
-
-/** Whether a file is the one that was applied, whatever its line ends and byte order mark. */
-function isSame({ up }: Migration, checksum: string): boolean {
-  const plain = up.replaceAll("\r\n", "\n");
-  return [up, plain, plain.replaceAll("\n", "\r\n")].flatMap((text) => [text, `\ufeff${text}`])
-    .some((text) => checksumOf(text) === checksum);
-}
-
-/** The table of applied migrations, in the words of one database. */
-class StateTable {
-  readonly #connection: DriverConnection;
-  readonly #dialect: Dialect;
-
-  constructor(connection: DriverConnection, dialect: Dialect) {
-    this.#connection = connection;
-    this.#dialect = dialect;
-  }
-
-  async #run(text: string, ...parameters: DriverValue[]): Promise<DriverValue[][]> {
-    let number = 0;
-    const numbered = text.replaceAll("?", () => this.#dialect.placeholder(++number, undefined, 0));
-    return (await this.#connection.execute({ text: numbered, parameters }, { wide: false })).rows;
-  }
-
-  async #columns(): Promise<string[]> {
-    const query = { text: this.#dialect.columnNames, parameters: ["_migrations"] };
-    const { rows } = await this.#connection.execute(query, { wide: false });
-    return rows.map(([name]) => name as string);
-  }
-
-  /** Makes the table where there is none, and gives an older one the column that it lacks. */
-  async prepare(): Promise<void> {
-    await this.#connection.script(STATE_TABLE);
-    const columns = await this.#columns();
-    if (!columns.includes("progress") && isStateTable(columns)) {
-      await this.#connection.script('ALTER TABLE "_migrations" ADD COLUMN "progress" TEXT');
-    }
-  }
-
-  /**
-   * The applied migrations, oldest first. It only reads, so that an older table can be inspected
-   * without being upgraded.
-   */
-  async applied(): Promise<Map<string, AppliedMigration>> {
-    const columns = await this.#columns();
-    if (columns.length === 0) return new Map();
-    if (!isStateTable(columns)) {
-      throw new DatabaseError(
-        "bad_query",
-        "The table _migrations was not made by these migrations: it lacks name, checksum or applied",
-        { table: "_migrations" },
-      );
-    }
-    const progress = columns.includes("progress") ? '"progress"' : "NULL";
-    const rows = await this.#run(
-      `SELECT "name", "checksum", ${progress}, "applied" FROM "_migrations"`,
-    ) as (string | null)[][];
-    // The sort is stable, so rows of the same millisecond stay in the order of their insertion.
-    rows.sort((a, b) => Date.parse(a[3]!) - Date.parse(b[3]!));
-    return new Map(
-      rows.map(([name, checksum, progress]) => [
-        name!,
-        { checksum: checksum!, progress: progress ?? null },
-      ]),
-    );
-  }
-
-  async add(migration: Migration, progress: string | null): Promise<void> {
-    await this.#run(
-      'INSERT INTO "_migrations" ("name", "checksum", "applied", "progress") VALUES (?, ?, ?, ?)',
-      migration.name,
-      checksumOf(migration.up.replaceAll("\r\n", "\n")),
-      new Date(callerClock.now()).toISOString(),
-      progress,
-    );
-  }
-
-  async remove(name: string): Promise<void> {
-    await this.#run('DELETE FROM "_migrations" WHERE "name" = ?', name);
-  }
-
-  async progress(name: string, progress: string | null): Promise<void> {
-    await this.#run('UPDATE "_migrations" SET "progress" = ? WHERE "name" = ?', progress, name);
-  }
-}
-
-/** Whether a table of these columns is one that {@linkcode StateTable} has ever made. */
-function isStateTable(columns: readonly string[]): boolean {
-  return ["name", "checksum", "applied"].every((column) => columns.includes(column));
-}
-
-interface AppliedMigration {
-  readonly checksum: string;
-  /** `up 2` after two statements of a migration without a transaction; null once it is through. */
-  readonly progress: string | null;
 }
 
 function statusOf(
@@ -212,14 +123,9 @@ export function migrationStatus(
   );
 }
 
-interface Step {
-  readonly migration: Migration;
-  readonly text: string;
-  readonly up: boolean;
-}
-
 const PUSH_RULES = { allowLoss: either("boolean", "strings"), dryRun: truthy };
 const MIGRATE_RULES = { ...PUSH_RULES, steps: AMOUNT, resume: truthy };
+const MIGRATE_UP_RULES = { ...MIGRATE_RULES, allowNewer: "boolean", log: "log" } as const;
 const MIGRATE_POLICY = guarding("dryRun", "steps");
 
 function refuseLosses(losses: readonly string[], { allowLoss = false }: MigrateOptions): void {
@@ -233,6 +139,40 @@ function refuseLosses(losses: readonly string[], { allowLoss = false }: MigrateO
   );
 }
 
+/** Chooses the steps that remain to be run, given the applied migrations. */
+type Planner = (applied: ReadonlyMap<string, AppliedMigration>) => Step[];
+
+/**
+ * Rebases the remaining steps on the applied ones, and refuses to start if they conflict. Returns the
+ * steps of both. The connection must be in no transaction if `mayTry` is set.
+ */
+async function prepareSteps(
+  dialect: Dialect,
+  connection: DriverConnection,
+  history: readonly Step[],
+  remaining: readonly Step[],
+  mayTry: boolean,
+): Promise<readonly Step[]> {
+  const steps = [...history, ...remaining];
+  const examination = await examine(dialect, connection, steps);
+  const isUp = remaining[0]?.isUp;
+  const isRemaining = ({ migrations }: MigrationConflict) =>
+    remaining.some(({ name }) => name === migrations[1]);
+
+  // A failing statement would roll back only its own migration, so branches are tried beforehand.
+  const needsTrial = mayTry && isUp &&
+    remaining.some(({ name }) => examination.branched.includes(name));
+  const failures = needsTrial ? await tryBranches(dialect, connection, steps, examination) : [];
+  const conflict = isUp && [...examination.conflicts, ...failures ?? []].find(isRemaining);
+  if (!conflict) return examination.steps;
+  throw new DatabaseError(
+    "bad_query",
+    `Cannot migrate: ${
+      describeConflict(conflict)
+    }. Run "migrate check" for the command that joins them`,
+  );
+}
+
 /**
  * Runs steps one transaction each, so that a process that is killed leaves each of them done or not
  * begun, and the next run goes on from there.
@@ -240,49 +180,81 @@ function refuseLosses(losses: readonly string[], { allowLoss = false }: MigrateO
 function withLock(
   db: Database,
   migrations: readonly Migration[],
-  options: MigrateOptions,
-  plan: (applied: ReadonlyMap<string, AppliedMigration>) => Step[],
+  options: MigrateUpOptions,
+  plan: Planner,
 ): Promise<string[]> {
-  const { schema } = db.dialect;
-  options = checkOptions("a migration", options, MIGRATE_RULES, MIGRATE_POLICY);
+  const { dialect } = db;
+  const { schema } = dialect;
+  const byName = new Map(migrations.map((migration) => [migration.name, migration]));
   return db.exclusive(async (connection) => {
     const unlock = await schema.lock(connection);
-    const table = new StateTable(connection, db.dialect);
+    const table = new StateTable(connection, dialect);
     const done: string[] = [];
+
+    // The rebased steps stay valid as long as the database goes through exactly these steps.
+    let prepared: readonly Step[] = [];
+    const prepare = async (applied: ReadonlyMap<string, AppliedMigration>, mayTry: boolean) => {
+      const remaining = plan(applied).filter((_, at) =>
+        done.length + at < (options.steps ?? Infinity)
+      );
+      if (remaining.length === 0) return undefined;
+      const next = remaining[0]!;
+      const history = [...applied.keys()].filter((name) => !next.isUp || name !== next.name)
+        .map((name) => stepOf(byName.get(name)!));
+
+      const isValid = [...history, next].every(({ name, isUp }, at) =>
+        prepared[at]?.name === name && prepared[at].isUp === isUp
+      );
+      if (!isValid) prepared = await prepareSteps(dialect, connection, history, remaining, mayTry);
+      const texts = prepared.slice(0, history.length).map(({ text }) => text);
+      return { step: prepared[history.length]!, history: texts };
+    };
+
     try {
+      const found = await table.applied();
+      if ([...found.keys()].every((name) => byName.has(name))) {
+        refuseBad(statusOf(migrations, found), { resume: true });
+        await prepare(found, true);
+      }
+
       for (;;) {
         // On SQLite this is the lock: a concurrent run waits here, and then finds the step done.
         if (!options.dryRun || done.length === 0) await connection.script(schema.begin);
         await table.prepare();
         const applied = await table.applied();
-        refuseBad(statusOf(migrations, applied), options);
-        const step = plan(applied)[0];
-        if (step === undefined || done.length >= (options.steps ?? Infinity)) break;
-        const { migration, text, up } = step;
+        const status = statusOf(migrations, applied);
+        if (options.allowNewer && isAhead(status, options)) break;
+        refuseBad(status, options);
+
+        const { step, history } = await prepare(applied, false) ?? {};
+        if (step === undefined) break;
+        const { name, text, isUp } = step;
+        const migration = byName.get(name)!;
         if (text === NO_DOWN_FILE) {
           throw new DatabaseError(
             "bad_query",
-            `Cannot revert migration ${migration.name}: ${migration.name}.down.sql does not exist`,
+            `Cannot revert migration ${name}: ${name}.down.sql does not exist`,
           );
         }
         refuseLosses(lossesOf(text), options);
+
         if (NO_TRANSACTION.test(text)) {
           if (options.dryRun) {
             throw new DatabaseError(
               "bad_query",
-              `Migration ${migration.name} runs without a transaction: it cannot be tried`,
+              `Migration ${name} runs without a transaction: it cannot be tried`,
             );
           }
-          const progress = applied.get(migration.name)?.progress ?? null;
-          await runOpenly(connection, table, step, statementsIn(text, db.dialect.name), progress);
+          const progress = applied.get(name)?.progress ?? null;
+          const statements = statementsIn(text, dialect.name);
+          await runOpenly(connection, table, migration, isUp, statements, progress);
         } else {
-          const history = inAppliedOrder(migrations, [...applied.keys()]).map((one) => one.up);
           const rest = options.dryRun ? text : await commitNewLabels(db, connection, text);
-          await applyStep(db, connection, { ...step, text: rest }, history);
-          await (up ? table.add(migration, null) : table.remove(migration.name));
+          await applyStep(db, connection, { ...step, text: rest }, history!);
+          await (isUp ? table.add(migration, null) : table.remove(name));
           if (!options.dryRun) await connection.script("COMMIT");
         }
-        done.push(migration.name);
+        done.push(name);
       }
       await connection.script(options.dryRun ? "ROLLBACK" : "COMMIT");
       return done;
@@ -293,6 +265,32 @@ function withLock(
       await settle(unlock);
     }
   });
+}
+
+/**
+ * Whether the database has all of these migrations and further ones, which it then logs. A release
+ * cannot add its own migrations to such a database, since it does not know what they would overwrite.
+ */
+function isAhead(
+  status: readonly MigrationStatus[],
+  { log = consoleLog(), resume = false }: MigrateUpOptions,
+): boolean {
+  const newer = status.filter(({ state }) => state === "missing").map(({ name }) => name);
+  const own = status.filter(({ state }) => state !== "missing");
+  // Without any migration of its own, the program has more likely read the wrong folder.
+  if (newer.length === 0 || own.length === 0) return false;
+
+  refuseBad(own, { resume });
+  const pending = own.find(({ state }) => state !== "applied");
+  if (pending !== undefined) {
+    throw new DatabaseError(
+      "bad_query",
+      `Cannot apply migration ${pending.name}: the database has ${newer.join(", ")}, which this ` +
+        "release lacks; merge those files into it first",
+    );
+  }
+  log(logEntry("warn", "the database has newer migrations", { migrations: newer }));
+  return true;
 }
 
 /** Commits the labels of enums that a migration both adds and uses; returns the rest of it. */
@@ -313,7 +311,7 @@ async function commitNewLabels(
 async function applyStep(
   { dialect }: Database,
   connection: DriverConnection,
-  { migration, text }: Step,
+  { name, text }: Step,
   history: readonly string[],
 ): Promise<void> {
   try {
@@ -321,7 +319,7 @@ async function applyStep(
   } catch (error) {
     const isSqlites = kindsVersion(text) !== KINDS_VERSIONS.none || /\bAUTOINCREMENT\b/.test(text);
     if (!(error instanceof DatabaseError) || dialect.name === "sqlite" || !isSqlites) throw error;
-    const message = `Migration ${migration.name} was generated for SQLite; generate it with ` +
+    const message = `Migration ${name} was generated for SQLite; generate it with ` +
       `--database and a PostgreSQL URL: ${error.message}`;
     throw new DatabaseError(error.code, message, { ...error, cause: error });
   }
@@ -352,7 +350,8 @@ function refuseBad(list: readonly MigrationStatus[], { resume = false }: Migrate
 async function runOpenly(
   connection: DriverConnection,
   table: StateTable,
-  { migration, up }: Step,
+  migration: Migration,
+  up: boolean,
   statements: readonly ScriptStatement[],
   progress: string | null,
 ): Promise<void> {
@@ -393,8 +392,12 @@ async function settle(run: () => void | Promise<void>): Promise<void> {
 /**
  * Applies the migrations that are pending; returns their names.
  *
- * @throws {DatabaseError} With code `bad_query` if a step loses data without `allowLoss`, or an applied
- * migration's file was changed; whatever a statement reports. The failed step is rolled back.
+ * A generated migration keeps the changes of other branches, which it never saw. If two branches
+ * conflict, nothing is applied; see {@linkcode findBranches}.
+ *
+ * @throws {DatabaseError} With code `bad_query` if a step loses data without `allowLoss`, branches
+ * conflict, or an applied migration's file was changed or is missing; whatever a statement reports.
+ * The failed step is rolled back.
  *
  * @example
  * ```ts
@@ -414,15 +417,15 @@ async function settle(run: () => void | Promise<void>): Promise<void> {
 export function migrateUp(
   db: Database,
   migrations: readonly Migration[],
-  options: MigrateOptions = {},
+  options: MigrateUpOptions = {},
 ): Promise<string[]> {
   return withLock(
     db,
     migrations,
-    options,
+    checkOptions("a migration", options, MIGRATE_UP_RULES, MIGRATE_POLICY),
     (applied) =>
       migrations.filter(({ name }) => applied.get(name)?.progress !== null)
-        .map((migration) => ({ migration, text: migration.up, up: true })),
+        .map((migration) => stepOf(migration)),
   );
 }
 
@@ -455,10 +458,10 @@ export function migrateDown(
   return withLock(
     db,
     migrations,
-    { ...options, steps },
+    checkOptions("a migration", { ...options, steps }, MIGRATE_RULES, MIGRATE_POLICY),
     (applied) =>
       inAppliedOrder(migrations, [...applied.keys()]).reverse()
-        .map((migration) => ({ migration, text: migration.down, up: false })),
+        .map((migration) => stepOf(migration, false)),
   );
 }
 
@@ -504,17 +507,31 @@ export async function generateMigration(
   const before = (db?.dialect.name ?? "sqlite") === "sqlite"
     ? withKinds(present, renames)
     : present;
-  const down = await diffWithViews(
-    after,
-    present,
-    views,
-    (from) => diffSchemas(from, before, back, db),
-  )
-    .catch((error) => {
-      if (error instanceof DatabaseError) return noWayBack(error.message);
+  const diffBack = (to: SchemaDescription) =>
+    diffWithViews(after, present, views, (from) => diffSchemas(from, to, back, db));
+  try {
+    return { ...made, down: migrationText(await diffBack(before)) };
+  } catch (error) {
+    if (!(error instanceof DatabaseError)) throw error;
+    // These statements never run, but a merge of branches learns the old definitions from them.
+    const { statements } = await diffBack(reachable(before, after)).catch((error) => {
+      if (error instanceof DatabaseError) return { statements: [] };
       throw error;
     });
-  return { ...made, down: migrationText(down) };
+    const all = [...noWayBack(error.message).statements, ...statements];
+    return { ...made, down: migrationText({ statements: all, losses: [] }) };
+  }
+}
+
+/** An old schema without what prevents a return to it: columns that need a value, and fewer labels. */
+function reachable(before: SchemaDescription, after: SchemaDescription): SchemaDescription {
+  const tables = [...before.tables].map(([key, table]) => {
+    const columns = table.columns.map((column) =>
+      column.default === null && column.primaryKey === 0 ? { ...column, notNull: false } : column
+    );
+    return [key, { ...table, columns }] as const;
+  });
+  return { ...before, tables: new Map(tables), ...after.types && { types: after.types } };
 }
 
 function checkTitle(title: string): string {

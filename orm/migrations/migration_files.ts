@@ -79,6 +79,13 @@ export async function readMigrations(folder: string): Promise<Migration[]> {
   return migrations;
 }
 
+/** Takes a migration out of a folder. Its files stay there with the ending `.replaced`. */
+export async function setAside(folder: string, { name, down }: Migration): Promise<void> {
+  for (const ending of down === NO_DOWN_FILE ? [UP] : [UP, DOWN]) {
+    await Deno.rename(`${folder}/${name}${ending}`, `${folder}/${name}${ending}.replaced`);
+  }
+}
+
 /**
  * Writes a migration's two files; neither may exist yet.
  *

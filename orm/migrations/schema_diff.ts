@@ -20,6 +20,14 @@ export const LOSS = "-- loses: ";
 /** Marks a table that is built anew: its name before and after, as JSON. */
 export const REBUILD = "-- rebuilds: ";
 
+/** The statement that fills such a table: the new table, its columns, their values, and the old table. */
+export const COPY =
+  /^INSERT INTO ("_new_(?:[^"]|"")*") \(([^]*?)\) SELECT ([^]*) FROM ("(?:[^"]|"")*");$/;
+/** Marks the CREATE TABLE of a rebuild that rebasing has merged with another branch. */
+export const REBASED = "/* rebased */";
+/** Marks an ADD COLUMN that is skipped if the column exists. Only rebasing writes it, never a file. */
+export const UNLESS_PRESENT = "-- unless present\n";
+
 /** The losses that a migration's text names. */
 export function lossesOf(text: string): string[] {
   return text.split(/\r?\n/).filter((line) => line.startsWith(LOSS)).map((line) =>

@@ -4,9 +4,22 @@
  *
  * @module
  */
-import { lossesOf, read, REBUILD } from "../migrations/schema_diff.ts";
-import { allTokensOf, quote, unquote } from "../_sql_tokens.ts";
-import { columnNamed, isGenerated, parseTable, withDrift } from "./sqlite_table.ts";
+import {
+  COPY,
+  lossesOf,
+  read,
+  REBASED,
+  REBUILD,
+  UNLESS_PRESENT,
+} from "../migrations/schema_diff.ts";
+import { allTokensOf, quote, tokensOf, unquote } from "../_sql_tokens.ts";
+import {
+  columnNamed,
+  isGenerated,
+  type ParsedColumn,
+  parseTable,
+  withDrift,
+} from "./sqlite_table.ts";
 import { statementsIn } from "../_statements.ts";
 import { RECREATES } from "../_views.ts";
 import type { DriverConnection } from "../driver.ts";
@@ -121,8 +134,6 @@ async function keepTable(
   };
 }
 
-const COPY = /^INSERT INTO ("_new_(?:[^"]|"")*") \(([^]*?)\) SELECT ([^]*) FROM ("(?:[^"]|"")*");$/;
-
 /** The CREATE and the INSERT of a rebuild, extended by what was changed in the table by hand. */
 async function withOwnChanges(
   connection: DriverConnection,
@@ -134,7 +145,6 @@ async function withOwnChanges(
   const [insert, temporary, targets, sources, name] = copy;
   const table = unquote(name!);
   const sql = (await sqlOf(connection, table))!;
-  if (sql === expected?.sql) return create + insert;
   const [present, wanted] = [parseTable(sql), parseTable(create)];
   // Without a history, only the columns that the migration does not mention count as added by hand.
   const known = expected ? parseTable(expected.sql) : {
@@ -144,8 +154,18 @@ async function withOwnChanges(
       losses.includes(`column ${table}.${one.name}`)
     ),
   };
-  const more = present.columns.filter((one) => !columnNamed(known, one.name) && !isGenerated(one))
-    .map((one) => `, ${quote(one.name)}`).join("");
+
+  // The INSERT names neither the columns that were added by hand, nor those of another branch.
+  const isRebased = create.includes(REBASED);
+  const copied = tokensOf(targets!).map((token) => unquote(token).toLowerCase());
+  const isUnseen = (column: ParsedColumn) => {
+    const target = columnNamed(wanted, column.name);
+    if (isGenerated(column) || copied.includes(column.name.toLowerCase())) return false;
+    return !columnNamed(known, column.name) ||
+      (isRebased && target !== undefined && !isGenerated(target));
+  };
+  const more = present.columns.filter(isUnseen).map((one) => `, ${quote(one.name)}`).join("");
+  if (sql === expected?.sql && more === "") return create + insert;
   return `CREATE TABLE ${temporary} ${withDrift(wanted, known, present)};\n` +
     `INSERT INTO ${temporary} (${targets}${more}) SELECT ${sources}${more} FROM ${name};`;
 }
@@ -176,6 +196,25 @@ async function runRebuilds(
   for (const restore of restorers) await restore();
 }
 
+const ADDS_UNLESS_PRESENT = new RegExp(
+  `${UNLESS_PRESENT}ALTER TABLE (?<table>"(?:[^"]|"")+") ADD COLUMN (?<column>"(?:[^"]|"")+")`,
+  "g",
+);
+
+/** Takes the marked ADD COLUMN statements out of a text, where their columns exist. */
+async function withoutPresentColumns(connection: DriverConnection, text: string): Promise<string> {
+  const query = "SELECT 1 FROM pragma_table_xinfo(?) WHERE name = ?";
+  for (const { groups, index } of [...text.matchAll(ADDS_UNLESS_PRESENT)].reverse()) {
+    if (!await valueOf(connection, query, unquote(groups!.table!), unquote(groups!.column!))) {
+      continue;
+    }
+    const [statement] = statementsIn(text.slice(index), "sqlite");
+    text = text.slice(0, index) +
+      text.slice(index + UNLESS_PRESENT.length + statement!.text.length);
+  }
+  return text;
+}
+
 /** The errors of the views that cannot be read, by their names: SQLite does not track what they depend on. */
 async function brokenViews(connection: DriverConnection): Promise<Map<unknown, string>> {
   const broken = new Map<unknown, string>();
@@ -195,6 +234,7 @@ export async function apply(
   text: string,
   replay?: Replay,
 ): Promise<void> {
+  text = await withoutPresentColumns(connection, text);
   const orphans = 'SELECT count(*), max("table") FROM pragma_foreign_key_check';
   const orphansBefore = await valueOf(connection, orphans) as number;
   const restoreTriggers = text.includes(RECREATES.trim())

@@ -366,7 +366,8 @@ export function writeColumn({ written, type, kind, size, clauses }: ParsedColumn
   return parts.filter((part) => part !== "").join(" ");
 }
 
-function writeTable(lines: readonly string[], tail: string, version: number): string {
+/** The part of a CREATE TABLE after the name. */
+export function writeTable(lines: readonly string[], tail: string, version: number): string {
   const mark = kindsMark(version);
   return `(${mark}\n  ${lines.join(",\n  ")}\n) ${tail.toUpperCase()}`.trimEnd();
 }

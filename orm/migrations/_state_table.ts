@@ -1,0 +1,112 @@
+/** The table `_migrations`, in which a database records the migrations that it has applied. */
+import { createHash } from "node:crypto";
+import { callerClock } from "../../_internal/time.ts";
+import type { Dialect, DriverValue } from "../dialect.ts";
+import type { DriverConnection } from "../driver.ts";
+import { DatabaseError } from "../errors.ts";
+
+const STATE_TABLE = `CREATE TABLE IF NOT EXISTS "_migrations" (
+  "name" TEXT PRIMARY KEY NOT NULL, "checksum" TEXT NOT NULL, "applied" TEXT NOT NULL,
+  "progress" TEXT)`;
+
+const checksumOf = (text: string) => createHash("sha256").update(text).digest("hex");
+
+/** Whether a file is the one that was applied, whatever its line ends and byte order mark. */
+export function isSame({ up }: { readonly up: string }, checksum: string): boolean {
+  const plain = up.replaceAll("\r\n", "\n");
+  return [up, plain, plain.replaceAll("\n", "\r\n")].flatMap((text) => [text, `\ufeff${text}`])
+    .some((text) => checksumOf(text) === checksum);
+}
+
+/** The table of applied migrations, in the words of one database. */
+export class StateTable {
+  readonly #connection: DriverConnection;
+  readonly #dialect: Dialect;
+
+  constructor(connection: DriverConnection, dialect: Dialect) {
+    this.#connection = connection;
+    this.#dialect = dialect;
+  }
+
+  async #run(text: string, ...parameters: DriverValue[]): Promise<DriverValue[][]> {
+    let number = 0;
+    const numbered = text.replaceAll("?", () => this.#dialect.placeholder(++number, undefined, 0));
+    return (await this.#connection.execute({ text: numbered, parameters }, { wide: false })).rows;
+  }
+
+  async #columns(): Promise<string[]> {
+    const query = { text: this.#dialect.columnNames, parameters: ["_migrations"] };
+    const { rows } = await this.#connection.execute(query, { wide: false });
+    return rows.map(([name]) => name as string);
+  }
+
+  /** Makes the table where there is none, and gives an older one the column that it lacks. */
+  async prepare(): Promise<void> {
+    await this.#connection.script(STATE_TABLE);
+    const columns = await this.#columns();
+    if (!columns.includes("progress") && isStateTable(columns)) {
+      await this.#connection.script('ALTER TABLE "_migrations" ADD COLUMN "progress" TEXT');
+    }
+  }
+
+  /**
+   * The applied migrations, oldest first. It only reads, so that an older table can be inspected
+   * without being upgraded.
+   */
+  async applied(): Promise<Map<string, AppliedMigration>> {
+    const columns = await this.#columns();
+    if (columns.length === 0) return new Map();
+    if (!isStateTable(columns)) {
+      throw new DatabaseError(
+        "bad_query",
+        "The table _migrations was not made by these migrations: it lacks name, checksum or applied",
+        { table: "_migrations" },
+      );
+    }
+    const progress = columns.includes("progress") ? '"progress"' : "NULL";
+    const rows = await this.#run(
+      `SELECT "name", "checksum", ${progress}, "applied" FROM "_migrations"`,
+    ) as (string | null)[][];
+    // The sort is stable, so rows of the same millisecond stay in the order of their insertion.
+    rows.sort((a, b) => Date.parse(a[3]!) - Date.parse(b[3]!));
+    return new Map(
+      rows.map(([name, checksum, progress]) => [
+        name!,
+        { checksum: checksum!, progress: progress ?? null },
+      ]),
+    );
+  }
+
+  async add(
+    migration: { readonly name: string; readonly up: string },
+    progress: string | null,
+  ): Promise<void> {
+    await this.#run(
+      'INSERT INTO "_migrations" ("name", "checksum", "applied", "progress") VALUES (?, ?, ?, ?)',
+      migration.name,
+      checksumOf(migration.up.replaceAll("\r\n", "\n")),
+      new Date(callerClock.now()).toISOString(),
+      progress,
+    );
+  }
+
+  async remove(name: string): Promise<void> {
+    await this.#run('DELETE FROM "_migrations" WHERE "name" = ?', name);
+  }
+
+  async progress(name: string, progress: string | null): Promise<void> {
+    await this.#run('UPDATE "_migrations" SET "progress" = ? WHERE "name" = ?', progress, name);
+  }
+}
+
+/** Whether a table of these columns is one that {@linkcode StateTable} has ever made. */
+function isStateTable(columns: readonly string[]): boolean {
+  return ["name", "checksum", "applied"].every((column) => columns.includes(column));
+}
+
+/** A row of the table. */
+export interface AppliedMigration {
+  readonly checksum: string;
+  /** `up 2` after two statements of a migration without a transaction; null once it is through. */
+  readonly progress: string | null;
+}

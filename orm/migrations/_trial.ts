@@ -1,0 +1,23 @@
+/** Runs models and migrations in an empty schema. */
+import { NO_TRANSACTION, withLabelsFromStart } from "./schema_diff.ts";
+import { type Database, memory } from "../database.ts";
+import type { Dialect } from "../dialect.ts";
+import type { DriverConnection } from "../driver.ts";
+
+/** Runs a function on a connection of the database that is given, or of an empty SQLite database. */
+export async function onConnection<T>(
+  db: Database | undefined,
+  run: (connection: DriverConnection, dialect: Dialect) => Promise<T>,
+): Promise<T> {
+  if (db !== undefined) return await db.exclusive((connection) => run(connection, db.dialect));
+  await using empty = memory();
+  return await onConnection(empty, run);
+}
+
+/** Adapts the texts of migrations to a trial, which is one transaction. */
+export function trialTexts(texts: readonly string[]): string[] {
+  // A schema without rows needs no index to be built beside its use.
+  return withLabelsFromStart(texts).map((text) =>
+    NO_TRANSACTION.test(text) ? text.replaceAll(/\bCONCURRENTLY\b/gi, "") : text
+  );
+}

@@ -1,0 +1,180 @@
+import {
+  describeConflict,
+  examine,
+  findFailure,
+  type MigrationConflict,
+  tryBranches,
+} from "./_conflicts.ts";
+import { areTwins, compareNames, nextNumber } from "./_order.ts";
+import { StateTable } from "./_state_table.ts";
+import { JOINS, stepOf } from "./_step.ts";
+import { onConnection } from "./_trial.ts";
+import type { Database } from "../database.ts";
+import type { Dialect } from "../dialect.ts";
+import type { DriverConnection } from "../driver.ts";
+import { DatabaseError } from "../errors.ts";
+import { generateMigration, type Migration } from "./migrate.ts";
+import type { Renames } from "./schema_description.ts";
+import type { TableBase } from "../table.ts";
+
+export type { MigrationConflict };
+
+/** Migrations that were written on different branches, and that no migration has joined yet. */
+export interface MigrationBranches {
+  /** The names of the migrations since the branches parted. */
+  readonly migrations: readonly string[];
+  /** The conflicts between them. */
+  readonly conflicts: readonly MigrationConflict[];
+  /** The migrations to leave out before {@linkcode mergeMigrations} can join the rest. */
+  readonly toReplace: readonly string[];
+  /**
+   * Whether the migrations ran in an empty schema. If they are for another kind of database, or rely
+   * on a table that they do not make, `conflicts` may be incomplete.
+   */
+  readonly isTried: boolean;
+}
+
+/** The orders to examine: by name, with equal numbers swapped, and as the database would see them. */
+function ordersOf(migrations: readonly Migration[], applied: readonly string[]): Migration[][] {
+  const swapped = migrations.toSorted(({ name }, other) =>
+    compareNames(name, other.name) * (areTwins(name, other.name) ? -1 : 1)
+  );
+  const place = ({ name }: Migration) =>
+    applied.includes(name) ? applied.indexOf(name) : applied.length;
+  const orders = [[...migrations], swapped, migrations.toSorted((a, b) => place(a) - place(b))];
+  return [...new Map(orders.map((list) => [list.map(({ name }) => name).join(), list])).values()];
+}
+
+async function survey(
+  dialect: Dialect,
+  connection: DriverConnection,
+  migrations: readonly Migration[],
+  applied: readonly string[],
+): Promise<Omit<MigrationBranches, "toReplace">> {
+  const branched = new Set<string>();
+  const conflicts = new Map<string, MigrationConflict>();
+  let isTried = true;
+  for (const order of ordersOf(migrations, applied)) {
+    const steps = order.map((migration) => stepOf(migration));
+    const examination = await examine(dialect, connection, steps);
+    if (examination.branched.length === 0) continue;
+    for (const name of examination.branched) branched.add(name);
+
+    const failures = await tryBranches(dialect, connection, steps, examination);
+    isTried &&= failures !== undefined;
+    for (const conflict of [...examination.conflicts, ...failures ?? []]) {
+      // Once a database has both, replacing one is no longer possible.
+      const isMergeable = conflict.isMergeable ||
+        conflict.migrations.every((name) => applied.includes(name));
+      const key = `${conflict.migrations.toSorted()} ${isMergeable && conflict.reason}`;
+      if (!conflicts.has(key)) conflicts.set(key, { ...conflict, isMergeable });
+    }
+  }
+
+  const names = migrations.map(({ name }) => name);
+  const start = names.findIndex((name) => branched.has(name));
+  return {
+    migrations: start < 0 ? [] : names.slice(start),
+    conflicts: [...conflicts.values()],
+    isTried,
+  };
+}
+
+/** Chooses migrations to leave out, with those that need them, until the rest can be joined. */
+async function chooseReplaced(
+  dialect: Dialect,
+  connection: DriverConnection,
+  migrations: readonly Migration[],
+  applied: readonly string[],
+  found: Pick<MigrationBranches, "migrations" | "conflicts">,
+): Promise<string[]> {
+  const replaced: string[] = [];
+  for (let { conflicts } = found;;) {
+    const pair = conflicts.find(({ isMergeable }) => !isMergeable)?.migrations;
+    let name = pair?.toSorted(compareNames).findLast((name) => !applied.includes(name));
+    if (name === undefined) return replaced.sort(compareNames);
+
+    let rest = migrations;
+    while (name !== undefined && found.migrations.includes(name)) {
+      replaced.push(name);
+      rest = migrations.filter((migration) => !replaced.includes(migration.name));
+      const { steps } = await examine(dialect, connection, rest.map((one) => stepOf(one)));
+      name = (await findFailure(dialect, connection, steps))?.name;
+    }
+    ({ conflicts } = await survey(dialect, connection, rest, applied));
+  }
+}
+
+/**
+ * Finds migrations that were written on different branches: they have the same number, or one would
+ * overwrite a change that it never saw. Returns `undefined` if there are none, or if they are joined.
+ *
+ * The migrations are tried in an empty schema, on SQLite or in the database that is given. The order
+ * in which that database has applied them is examined too. Nothing in it is changed.
+ *
+ * @see {@linkcode mergeMigrations} for an example.
+ */
+export function findBranches(
+  migrations: readonly Migration[],
+  db?: Database,
+): Promise<MigrationBranches | undefined> {
+  return onConnection(db, async (connection, dialect) => {
+    const applied = [...(await new StateTable(connection, dialect).applied()).keys()];
+    const found = await survey(dialect, connection, migrations, applied);
+    if (found.migrations.length === 0) return undefined;
+
+    const toReplace = await chooseReplaced(dialect, connection, migrations, applied, found);
+    return { ...found, toReplace };
+  });
+}
+
+/**
+ * Makes the migration that joins branches. It names their migrations, and brings the schema that they
+ * make together to what the merged models say. The arguments are those of
+ * {@linkcode generateMigration}, and without branches so is the result.
+ *
+ * @throws {DatabaseError} With code `bad_query` if a conflict is not mergeable.
+ *
+ * @example
+ * ```ts
+ * import { assertEquals } from "@std/assert";
+ * import * as orm from "@groundwork/std/orm";
+ *
+ * const users = (role: string) => [orm.table("users", { role: orm.text().default(role) })];
+ * const start = (await orm.generateMigration([], users("user"), "start"))!;
+ * const guests = (await orm.generateMigration([start], users("guest"), "guests"))!;
+ * const members = (await orm.generateMigration([start], users("member"), "members"))!;
+ *
+ * const migrations = [start, guests, members];
+ * const branches = await orm.findBranches(migrations);
+ * assertEquals(branches?.conflicts[0]?.reason, "both change the default of users.role");
+ *
+ * const merge = (await orm.mergeMigrations(migrations, users("guest"), "merge"))!;
+ * assertEquals(await orm.findBranches([...migrations, merge]), undefined);
+ * ```
+ */
+export async function mergeMigrations(
+  migrations: readonly Migration[],
+  tables: Iterable<TableBase>,
+  title: string,
+  renames: Renames = {},
+  db?: Database,
+): Promise<Migration | undefined> {
+  const branches = await findBranches(migrations, db);
+  const conflict = branches?.conflicts.find(({ isMergeable }) => !isMergeable);
+  if (conflict !== undefined) {
+    const advice = `replace ${branches!.toReplace.join(" and ")}`;
+    throw new DatabaseError(
+      "bad_query",
+      `Cannot join the branches: ${describeConflict(conflict)}; ${advice}`,
+    );
+  }
+
+  const made = await generateMigration(migrations, tables, title, renames, db);
+  if (branches === undefined) return made;
+  return {
+    name: made?.name ?? `${nextNumber(migrations)}_${title}`,
+    up: `${JOINS}${branches.migrations.join(", ")}\n${made?.up ?? ""}`,
+    down: made?.down ?? "",
+  };
+}
