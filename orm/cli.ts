@@ -211,7 +211,7 @@ async function reportBranches(
   }
   if (!isTried) {
     console.error(
-      "They may conflict: they do not run in an empty schema. For PostgreSQL, give --database.",
+      "They may conflict: they could not be tried in an empty schema.",
     );
   } else if (conflicts.length === 0) console.error("They do not conflict.");
 
@@ -285,14 +285,14 @@ statement at a time, for what a transaction refuses, such as CREATE INDEX CONCUR
         const { folder, migrations } = await readMigrations(given);
         const tables = await readModels(text.models);
         const renames = renamesOf(given);
-        await using server = /^postgres/.test(text.database ?? "")
-          ? openDatabase(text.database)
+        await using db = /^(?:postgres|sqlite:.)/.test(text.database ?? "")
+          ? lookAt(text.database, false)
           : undefined;
 
-        const branches = await reportBranches(given, migrations, server);
+        const branches = await reportBranches(given, migrations, db);
         if (branches !== undefined && branches.toReplace.length > 0) return 1;
 
-        const made = await generateMigration(migrations, tables, title, renames, server);
+        const made = await generateMigration(migrations, tables, title, renames, db);
         await saveMigration(folder, made);
         return 0;
       },

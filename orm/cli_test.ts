@@ -295,3 +295,91 @@ Deno.test("`main()` serves the engine until a signal, and prints only a random p
     assertEquals(await serving, 0);
   }
 });
+
+/** Writes the models of a table `users` with these columns, and returns the flags for its project. */
+function projectWith(folder: string, columns: string): string[] {
+  const models = `${folder}/${crypto.randomUUID()}.ts`;
+  const source = `import * as orm from "${import.meta.resolve("./mod.ts")}";
+    export const users = orm.table("users", { id: orm.integer().primaryKey(), ${columns} });`;
+  Deno.writeTextFileSync(models, source);
+  return ["--models", models, "--dir", `${folder}/m`, "--database", `sqlite:${folder}/a.db`];
+}
+
+/** Generates a start, and a migration on each of two branches. The database has the first branch. */
+async function makeBranches(folder: string, first: string, second: string): Promise<void> {
+  await running("migrate", "generate", "start", ...projectWith(folder, "name: orm.text()"));
+  await running("migrate", "generate", "b", ...projectWith(folder, second));
+  const files = ["0002_b.up.sql", "0002_b.down.sql"];
+  for (const file of files) Deno.renameSync(`${folder}/m/${file}`, `${folder}/${file}`);
+
+  await running("migrate", "generate", "a", ...projectWith(folder, first));
+  await running("migrate", "up", ...projectWith(folder, first));
+  for (const file of files) Deno.renameSync(`${folder}/${file}`, `${folder}/m/${file}`);
+}
+
+/** Runs the command that a report of branches ends with. */
+function runAdvice(lines: readonly string[]) {
+  const advice = lines.find((line) => line.startsWith("To join them: "))!;
+  const words = advice.slice(advice.indexOf("migrate merge")).split(" ");
+  return running(...words.map((word) => word.replace(/^"(.*)"$/, "$1")));
+}
+
+Deno.test("`migrate check` and `generate` report branches, and the command that joins them", async () => {
+  using folder = temporaryFolder();
+  const [phone, name] = ["phone: orm.text()", 'name: orm.text().notNull().default("x")'];
+  await makeBranches(folder.path, `name: orm.text(), ${phone}`, name);
+  const flags = projectWith(folder.path, `${name}, ${phone}`);
+
+  const report = ["The migrations have branches: 0002_a, 0002_b", "They do not conflict."];
+  assertEquals((await running("migrate", "generate", "x", ...flags)).lines.slice(0, 2), report);
+  const { code, lines } = await running("migrate", "check", ...flags);
+  assertEquals([code, lines.slice(0, 2)], [1, report]);
+
+  assertStringIncludes((await runAdvice(lines)).lines[0]!, "0004_merge.up.sql");
+  assertEquals((await running("migrate", "up", ...flags)).lines, [
+    "applied 0002_b",
+    "applied 0004_merge",
+  ]);
+  assertEquals(await running("migrate", "check", ...flags), {
+    code: 0,
+    lines: ["The database is as the migrations and the models say."],
+  });
+});
+
+Deno.test("`migrate merge --replace` generates a conflicting migration again", async () => {
+  using folder = temporaryFolder();
+  const columns = "name: orm.text(), age: orm.integer()";
+  await makeBranches(folder.path, columns, `${columns}, city: orm.text()`);
+  const flags = projectWith(folder.path, `${columns}, city: orm.text()`);
+
+  const { code, lines } = await running("migrate", "generate", "x", ...flags);
+  assertEquals(code, 1);
+  assertStringIncludes(lines[1]!, "0002_a and 0002_b conflict");
+  assertEquals((await running("migrate", "merge", ...flags)).code, 1);
+  assertEquals((await running("migrate", "merge", "--replace", "0002_a", ...flags)).code, 1);
+  assertEquals((await running("migrate", "merge", "--replace", "0002_c", ...flags)).code, 2);
+
+  assertEquals((await runAdvice(lines)).code, 0);
+  assertEquals(existsSync(`${folder.path}/m/0002_b.up.sql.replaced`), true);
+  assertEquals((await running("migrate", "up", ...flags)).lines, ["applied 0003_merge"]);
+  assertEquals((await running("migrate", "check", ...flags)).code, 0);
+});
+
+Deno.test("`migrate up --allow-newer` accepts the database of a newer release", async () => {
+  using folder = temporaryFolder();
+  await makeBranches(
+    folder.path,
+    "name: orm.text(), age: orm.integer()",
+    "name: orm.text().unique()",
+  );
+  for (const name of ["0002_a", "0002_b"]) {
+    for (const way of ["up", "down"]) Deno.removeSync(`${folder.path}/m/${name}.${way}.sql`);
+  }
+  const flags = projectWith(folder.path, "");
+
+  assertEquals((await running("migrate", "up", ...flags)).code, 1);
+  const { code, lines } = await running("migrate", "up", "--allow-newer", ...flags);
+  assertEquals(code, 0);
+  assertStringIncludes(lines[0]!, "the database has newer migrations");
+  assertStringIncludes(lines[0]!, "0002_a");
+});

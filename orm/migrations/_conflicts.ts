@@ -1,5 +1,5 @@
 /** Finds the migrations that are on different branches, and where they conflict. */
-import { areTwins, numberOf } from "./_order.ts";
+import { areTwins, compareNames, numberOf } from "./_order.ts";
 import { rebase } from "./_rebase.ts";
 import { joinsIn, type RebasedStep, type Step } from "./_step.ts";
 import { trialTexts } from "./_trial.ts";
@@ -50,10 +50,18 @@ export async function examine(
   const isJoined = joinedBy(steps);
   const byNumber = Map.groupBy(steps, ({ name }) => numberOf(name));
 
-  const branched = steps.flatMap(({ name, unseen, conflicts }) => {
+  const branched = steps.flatMap(({ name, text, unseen, conflicts }) => {
     const twins = byNumber.get(numberOf(name))!.map((step) => step.name)
       .filter((other) => areTwins(name, other));
-    return [...twins, ...unseen, ...conflicts.map(({ rival }) => rival)]
+    // A join names all migrations since the fork, so any other among them has come from a third branch.
+    const [joined] = joinsIn([text]);
+    const passedOver = joined === undefined
+      ? []
+      : steps.map((step) => step.name).filter((other) =>
+        compareNames(joined[0]!, other) < 0 && compareNames(other, name) < 0 &&
+        !joined.includes(other)
+      );
+    return [...twins, ...passedOver, ...unseen, ...conflicts.map(({ rival }) => rival)]
       .filter((other) => other !== name && !isJoined(name, other))
       .flatMap((other) => [other, name]);
   });

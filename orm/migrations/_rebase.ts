@@ -11,6 +11,7 @@
  */
 import { rebaseSqlite } from "./_rebase_sqlite.ts";
 import { rebaseStatements } from "./_rebase_statements.ts";
+import { checkTargets } from "./_sqlite_targets.ts";
 import type { RebasedStep, Step } from "./_step.ts";
 import { REBUILD } from "./schema_diff.ts";
 import type { Dialect } from "../dialect.ts";
@@ -26,9 +27,13 @@ export async function rebase(
   steps: readonly Step[],
 ): Promise<RebasedStep[]> {
   const rebased = rebaseStatements(steps, dialect.name);
+  if (dialect.name !== "sqlite") return rebased;
+
   const dropsTables = steps.some(({ text }) =>
     text.includes(REBUILD) || text.includes("DROP TABLE")
   );
-  if (dialect.name !== "sqlite" || !dropsTables) return rebased;
-  return await rebaseSqlite(rebased, (run) => dialect.schema.scratch(connection, run));
+  if (!dropsTables) return checkTargets(rebased);
+  return checkTargets(
+    await rebaseSqlite(rebased, (run) => dialect.schema.scratch(connection, run)),
+  );
 }

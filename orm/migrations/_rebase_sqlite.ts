@@ -4,10 +4,11 @@
  *
  * @module
  */
-import { createdColumns, readDrop, readRename, type Rename } from "./_definitions.ts";
-import { mergeTable } from "./_merge_table.ts";
+import { readDrop, readRename, type Rename } from "./_definitions.ts";
+import { mergeTable, type TableMerge } from "./_merge_table.ts";
 import { areTwins, cannotHaveSeen } from "./_order.ts";
 import {
+  joinsIn,
   type RebasedStep,
   replaceStatements,
   statementsOf,
@@ -69,7 +70,8 @@ function isOptional({ clauses }: ParsedColumn): boolean {
 /** The tables and indexes that the steps so far have made, and who changed them. */
 class Replay {
   readonly #scratch: DriverConnection;
-  readonly #names: readonly string[];
+  /** The migrations that have the number of another, until a step joins them. */
+  readonly #unjoined: Set<string>;
   readonly #changes = new Map<string, Change[]>();
   /** The migration that created each index, even if it is gone by now. */
   readonly #indexAuthors = new Map<string, string>();
@@ -78,7 +80,7 @@ class Replay {
 
   constructor(scratch: DriverConnection, names: readonly string[]) {
     this.#scratch = scratch;
-    this.#names = names;
+    this.#unjoined = new Set(names.filter((name) => names.some((other) => areTwins(name, other))));
   }
 
   /** Rebases the next step, and runs it. */
@@ -92,6 +94,7 @@ class Replay {
       conflicts: [...step.conflicts],
     };
     const { statements, replacements, unseen, conflicts } = draft;
+    for (const name of joinsIn([step.text]).flat()) this.#unjoined.delete(name);
     const before = await this.#tables();
 
     let bases: ReadonlyMap<string, string> | undefined;
@@ -101,7 +104,11 @@ class Replay {
         bases ??= await this.#bases(draft, at);
         await this.#rebaseRebuild(draft, at, copy, bases.get(unquote(copy[4]!)));
       }
-      await this.#checkDroppedTable(draft, statement);
+      const drop = readDrop(statement);
+      if (drop?.type === "table" && lossesOf(step.text).includes(`table ${drop.name}`)) {
+        bases ??= await this.#bases(draft, at);
+        await this.#checkDroppedTable(draft, drop.name, bases.get(drop.name));
+      }
       this.#allowRepair(draft, at);
 
       for (const text of statementsOf(replacements.get(at) ?? statement, "sqlite")) {
@@ -135,6 +142,12 @@ class Replay {
   async #tables(): Promise<Map<string, string>> {
     const query = "SELECT name, sql FROM sqlite_master WHERE type = 'table'";
     return new Map(await read(this.#scratch, query) as [string, string][]);
+  }
+
+  async #indexes(table: string): Promise<Map<string, string>> {
+    const query =
+      "SELECT name, sql FROM sqlite_master WHERE type = 'index' AND sql NOT NULL AND tbl_name = ?";
+    return new Map(await read(this.#scratch, query, table) as [string, string][]);
   }
 
   /** Keeps the record of changes usable under a new name. */
@@ -188,7 +201,7 @@ class Replay {
   #estimateBase({ step }: Draft, table: string, sql: string, ours: ParsedTable): ParsedTable {
     const mayBeUnseen = ({ author }: Change) =>
       step.isUp &&
-      (cannotHaveSeen(step.name, author) || this.#names.some((name) => areTwins(name, author)));
+      (cannotHaveSeen(step.name, author) || this.#unjoined.has(author));
     const changes = this.#changes.get(table) ?? [];
     const first = changes[changes.findLastIndex((change) => !mayBeUnseen(change)) + 1];
     const [base, theirs] = [parseTable(first?.before ?? sql), parseTable(sql)];
@@ -257,9 +270,7 @@ class Replay {
   /** Makes a rebuild create the indexes that the table has now, besides the step's own new indexes. */
   async #rebaseIndexes(draft: Draft, from: number, table: string): Promise<void> {
     const { statements, inverse, replacements, unseen, conflicts } = draft;
-    const query =
-      "SELECT name, sql FROM sqlite_master WHERE type = 'index' AND sql NOT NULL AND tbl_name = ?";
-    const present = new Map(await read(this.#scratch, query, table) as [string, string][]);
+    const present = await this.#indexes(table);
     const end = statements.indexOf(END_OF_REBUILD, from);
     if (end < 0) return;
 
@@ -289,18 +300,30 @@ class Replay {
     }
   }
 
-  /** Reports the columns that a step would drop with their table, without having seen them. */
-  async #checkDroppedTable({ step, inverse, conflicts }: Draft, statement: string): Promise<void> {
-    const { type, name: table } = readDrop(statement) ?? {};
-    if (type !== "table" || !lossesOf(step.text).includes(`table ${table}`)) return;
-    const [sql, known] = [(await this.#tables()).get(table!), createdColumns(inverse, table!)];
+  /** Reports the changes that a step would drop with their table, without having seen them. */
+  async #checkDroppedTable(draft: Draft, name: string, base: string | undefined): Promise<void> {
+    const { step, inverse, conflicts } = draft;
+    const sql = (await this.#tables()).get(name);
+    if (sql === undefined) return;
 
-    for (const { name } of sql === undefined ? [] : parseTable(sql).columns) {
-      const rival = this.#authorOf(table!, (one) => columnNamed(one, name)?.name);
-      if (rival === undefined || (known?.includes(name) ?? !areTwins(step.name, rival))) continue;
-      const reason = `one drops the table ${table}, and the other adds its column ${name}`;
-      conflicts.push({ rival, reason, isMergeable: false });
+    let rivals = (this.#changes.get(name) ?? []).map(({ author }) => author)
+      .filter((author) => areTwins(step.name, author));
+    if (base !== undefined) {
+      const [known, theirs] = [parseTable(base), parseTable(sql)];
+      const authorOf: TableMerge["authorOf"] = (aspect) => this.#authorOf(name, aspect);
+      const merge = { name, base: known, ours: known, theirs, authorOf, yieldsTo: () => true };
+      const restored = inverse.map((statement) => indexIn(statement)?.name);
+      const indexes = [...(await this.#indexes(name)).keys()].filter((one) =>
+        !restored.includes(one)
+      );
+      rivals = [
+        ...mergeTable(merge).unseen,
+        ...indexes.flatMap((one) => this.#indexAuthors.get(one) ?? []),
+      ];
     }
+
+    const reason = `one drops the table ${name}, and the other changes it`;
+    for (const rival of new Set(rivals)) conflicts.push({ rival, reason, isMergeable: false });
   }
 
   /**

@@ -49,6 +49,8 @@ interface Findings {
 /** The definitions that the steps so far have made, by their subjects. */
 class Definitions {
   readonly #current = new Map<string, Current>();
+  /** Every subject that was ever defined. */
+  readonly #subjects = new Set<string>();
   readonly #dialect: string;
   /** The migrations that have added a check without a name, by table. */
   readonly #checkAuthors = new Map<string, Set<string>>();
@@ -141,7 +143,7 @@ class Definitions {
     bases: ReadonlyMap<string, Definition>,
     inverse: readonly string[],
   ): StepConflict[] {
-    if (type !== "column" && type !== "table") return [];
+    if (this.#dialect === "sqlite" || (type !== "column" && type !== "table")) return [];
     const dropped = type === "table" ? `table ${name}` : `column ${table}.${name}`;
     const column = bases.get(`the definition of ${table}.${name}`);
     const isGenerated = lossesOf(step.text).includes(dropped) ||
@@ -149,11 +151,15 @@ class Definitions {
     const knownColumns = type === "table" ? createdColumns(inverse, name) : undefined;
     const hasBase = (type === "table" ? knownColumns : column) !== undefined;
 
-    const isUnseen = ({ type: part, columns, subject }: Definition): boolean =>
-      type === "table"
-        ? part === "column" && !knownColumns?.includes(columns[0]!)
-        : (part === "index" || part === "constraint") && columns.includes(name) &&
-          !bases.has(subject);
+    // A constraint that was written by hand may be spelled otherwise in the inverse.
+    const knowsConstraints = [...bases.values()].every((base) =>
+      base.type !== "constraint" || base.table !== table || this.#subjects.has(base.subject)
+    );
+    const isUnseen = ({ type: part, columns, subject }: Definition): boolean => {
+      if (part === "column") return type === "table" && !knownColumns?.includes(columns[0]!);
+      return (part === "index" || (part === "constraint" && knowsConstraints)) &&
+        (type === "table" || columns.includes(name)) && !bases.has(subject);
+    };
     return [...this.#current.values()]
       .filter(({ definition, author }) =>
         isGenerated && definition.table === table && isUnseen(definition) &&
@@ -189,6 +195,7 @@ class Definitions {
     outdated.delete(result.value);
     const author = result === current?.definition ? current.author : step.name;
     this.#current.set(ours.subject, { definition: result, author, base, outdated });
+    this.#subjects.add(ours.subject);
     if (isUnnamedCheck(ours) && restored === undefined) {
       const authors = this.#checkAuthors.get(ours.table) ?? new Set();
       this.#checkAuthors.set(ours.table, authors.add(step.name));

@@ -1,4 +1,7 @@
 /** Runs models and migrations in an empty schema. */
+import { rebase } from "./_rebase.ts";
+import type { Step } from "./_step.ts";
+import type { SchemaDescription } from "./schema_description.ts";
 import { NO_TRANSACTION, withLabelsFromStart } from "./schema_diff.ts";
 import { type Database, memory } from "../database.ts";
 import type { Dialect } from "../dialect.ts";
@@ -20,4 +23,20 @@ export function trialTexts(texts: readonly string[]): string[] {
   return withLabelsFromStart(texts).map((text) =>
     NO_TRANSACTION.test(text) ? text.replaceAll(/\bCONCURRENTLY\b/gi, "") : text
   );
+}
+
+/** Describes the schema that rebased steps make, followed by `further` texts as they are. */
+export function describeSteps(
+  steps: readonly Step[],
+  further: readonly string[],
+  db: Database | undefined,
+): Promise<SchemaDescription> {
+  return onConnection(db, async (connection, dialect) => {
+    const { schema } = dialect;
+    const texts = (await rebase(dialect, connection, steps)).map(({ text }) => text);
+    return await schema.scratch(connection, async (scratch) => {
+      for (const text of trialTexts([...texts, ...further])) await schema.apply(scratch, text);
+      return await schema.introspect(scratch);
+    });
+  });
 }

@@ -79,6 +79,12 @@ function plain(value: unknown): unknown {
 const storedColumns = (model: Model, table: string) =>
   partsOf(model, "column").filter(([, { uses, type }]) => uses[0] === table && type! in TYPES);
 
+/** A prepared statement would remember the type of a native enum, which each merge creates anew. */
+function valueOf(type: string, row: number): unknown {
+  const value = TYPES[type]!.value(row);
+  return type === "native" ? orm.raw(`'${value}'`) : value;
+}
+
 /** Stores values in the tables and columns that `filled` lacks. */
 async function fill(db: orm.Database, model: Model, filled: Model): Promise<void> {
   const tables = build(model);
@@ -88,7 +94,7 @@ async function fill(db: orm.Database, model: Model, filled: Model): Promise<void
       const key = table[orm.TABLE].columns.get(`${id}_id`)!;
       const columns = storedColumns(model, id).filter(([column]) => !(column in filled));
       const rows = ROWS.map((row) =>
-        Object.fromEntries(columns.map(([column, { type }]) => [column, TYPES[type!]!.value(row)]))
+        Object.fromEntries(columns.map(([column, { type }]) => [column, valueOf(type!, row)]))
       );
       if (!(id in filled)) await tx.insert(table).values(rows as never);
       else if (columns.length > 0) {
@@ -231,6 +237,9 @@ async function runSeeds(databases: Databases, from: number, to: number): Promise
   assert(counts.apart > 0 && counts.refusedApart <= counts.apart / 10, JSON.stringify(counts));
 }
 
+/** Planning the queries of the catalog costs more than running them. */
+const FAST = { jit: "off", plan_cache_mode: "force_generic_plan" };
+
 const NAME =
   "`migrateUp()` merges random branches in every order, or refuses before it changes anything";
 
@@ -242,6 +251,9 @@ Deno.test(`${NAME} (engine)`, async () => {
 });
 
 postgresTest(`${NAME} (PostgreSQL)`, async () => {
-  await using db = orm.open(await cluster.createDatabase());
+  await using db = orm.open(await cluster.createDatabase(), {
+    maxConnections: 1,
+    postgres: { settings: FAST },
+  });
   await runSeeds(onServer(db), 800, IS_SOAK ? 1_000 : 803);
 });

@@ -1,9 +1,9 @@
 import { checkOptions, truthy } from "../../_internal/options.ts";
 import { withHeldKinds, withHeldSizes } from "../sqlite/held_kinds.ts";
 import { BAD_QUERY } from "../_options.ts";
-import { rebase } from "./_rebase.ts";
+
 import { stepOf } from "./_step.ts";
-import { onConnection, trialTexts } from "./_trial.ts";
+import { describeSteps, onConnection } from "./_trial.ts";
 import { schemasOf, within } from "./schema_diff.ts";
 import { normalize, qualified } from "../_sql_tokens.ts";
 import { diffWithViews } from "../_views.ts";
@@ -98,16 +98,7 @@ export function describeMigrations(
   migrations: readonly Migration[],
   db?: Database,
 ): Promise<SchemaDescription> {
-  return onConnection(db, async (connection, dialect) => {
-    const { schema } = dialect;
-    const steps = await rebase(dialect, connection, migrations.map((one) => stepOf(one)));
-    return await schema.scratch(connection, async (scratch) => {
-      for (const text of trialTexts(steps.map((step) => step.text))) {
-        await schema.apply(scratch, text);
-      }
-      return await schema.introspect(scratch);
-    });
-  });
+  return describeSteps(migrations.map((migration) => stepOf(migration)), [], db);
 }
 
 /**

@@ -5,6 +5,7 @@ import { describeConflict, examine, type MigrationConflict, tryBranches } from "
 import { compareNames, inAppliedOrder, nextNumber } from "./_order.ts";
 import { type AppliedMigration, isSame, StateTable } from "./_state_table.ts";
 import { type Step, stepOf } from "./_step.ts";
+import { describeSteps } from "./_trial.ts";
 import {
   invert,
   LOSS,
@@ -503,7 +504,7 @@ export async function generateMigration(
   const name = `${nextNumber(migrations)}_${title}`;
   const made = { name, up: migrationText(up), down: "" };
   // The way back starts from what the step makes, which keeps what models cannot say.
-  const after = await describeMigrations([...migrations, made], db);
+  const after = await describeSteps(migrations.map((one) => stepOf(one)), [made.up], db);
   const before = (db?.dialect.name ?? "sqlite") === "sqlite"
     ? withKinds(present, renames)
     : present;
