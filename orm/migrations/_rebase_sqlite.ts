@@ -6,7 +6,7 @@
  */
 import { readDrop, readRename, type Rename } from "./_definitions.ts";
 import { mergeTable, type TableMerge } from "./_merge_table.ts";
-import { areTwins, cannotHaveSeen } from "./_order.ts";
+import { areTwins, cannotHaveSeen, numberOf } from "./_order.ts";
 import {
   joinsIn,
   type RebasedStep,
@@ -80,7 +80,9 @@ class Replay {
 
   constructor(scratch: DriverConnection, names: readonly string[]) {
     this.#scratch = scratch;
-    this.#unjoined = new Set(names.filter((name) => names.some((other) => areTwins(name, other))));
+    const byNumber = Map.groupBy(names, numberOf);
+    byNumber.delete(undefined);
+    this.#unjoined = new Set([...byNumber.values()].filter(({ length }) => length > 1).flat());
   }
 
   /** Rebases the next step, and runs it. */

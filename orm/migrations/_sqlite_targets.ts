@@ -24,6 +24,8 @@ class Targets {
   /** The migration that removed each `"table"` and `"table"."column"`. */
   readonly #removed = new Map<string, string>();
   readonly #users = new Map<string, User[]>();
+  /** The table whose replacement was created last. */
+  #rebuilt: string | undefined;
 
   conflictsOf(step: RebasedStep): StepConflict[] {
     const [losses, views] = [lossesOf(step.text), declaredIn([step.text])];
@@ -65,6 +67,7 @@ class Targets {
       this.#restore(quote(view.table));
       if (views.includes(view.table)) this.#users.set(quote(view.table), [{ author, statement }]);
     } else if (table !== undefined) {
+      this.#rebuilt = statement.startsWith('CREATE TABLE "_new_') ? table : undefined;
       const earlier = statement.startsWith("ALTER") ? this.#users.get(table) ?? [] : [];
       this.#users.set(table, [...earlier, { author, statement }]);
       this.#restore(table, statement);
@@ -79,7 +82,7 @@ class Targets {
       this.#forgetUsersOf(quote(rename.table));
     } else if (/^(?:CREATE\s+(?!UNIQUE|INDEX|TRIGGER)|ALTER|DROP\s+(?!INDEX))/i.test(statement)) {
       // The statements of a rebuild are generated; anything else may have changed everything.
-      if (rename !== undefined || (drop && this.#users.has(quote(drop.name)))) return;
+      if (rename !== undefined || (drop && quote(drop.name) === this.#rebuilt)) return;
       this.#removed.clear();
       this.#users.clear();
     }

@@ -240,6 +240,42 @@ async function runSeeds(databases: Databases, from: number, to: number): Promise
 /** Planning the queries of the catalog costs more than running them. */
 const FAST = { jit: "off", plan_cache_mode: "force_generic_plan" };
 
+/** Checks that migrations which follow each other are neither reported nor changed. */
+async function runLine(seed: number, { server }: Databases): Promise<void> {
+  const pick = randomIntegers(seed);
+  const dialect = server?.dialect.name ?? "sqlite";
+  let model = randomBase(pick);
+  const migrations = [
+    (await orm.generateMigration([], build(model).values(), "start", {}, server))!,
+  ];
+  for (let step = 0; step < 10; step++) {
+    const before = model;
+    do model = edit(model, before, pick, `s${step}x`, dialect); while (pick(2) === 0);
+    const renames = renamesOf(before, model);
+    const made = await orm.generateMigration(
+      migrations,
+      build(model).values(),
+      "step",
+      renames,
+      server,
+    );
+    if (made !== undefined) migrations.push(made);
+  }
+
+  assertEquals(await orm.findBranches(migrations, server), undefined, `Seed ${seed}`);
+  const rest = await orm.generateMigration(migrations, build(model).values(), "rest", {}, server);
+  assertEquals(rest, undefined, `Seed ${seed}`);
+}
+
+Deno.test("`findBranches()` finds none among random migrations that follow each other", async () => {
+  for (let seed = 0; seed < (IS_SOAK ? 100 : 2); seed++) await runLine(seed, SQLITE);
+});
+
+postgresTest("`findBranches()` finds none among such migrations on PostgreSQL", async () => {
+  await using db = orm.open(await cluster.createDatabase(), { maxConnections: 1 });
+  for (let seed = 0; seed < (IS_SOAK ? 30 : 1); seed++) await runLine(seed, onServer(db));
+});
+
 const NAME =
   "`migrateUp()` merges random branches in every order, or refuses before it changes anything";
 

@@ -181,6 +181,19 @@ databaseTest(
   },
 );
 
+Deno.test("`findBranches()` finds none where a table was dropped by hand before its parent", async () => {
+  await using db = orm.memory();
+  const teams = table("teams", { id: integer().primaryKey() });
+  const players = table("players", { team: integer().references(() => teams.id) });
+  const start = await generate(db, [], [teams, players, ...usersWith()], "start");
+  const byHand = { name: "0002_players", up: 'DROP TABLE "players";', down: "" };
+  const all = [start, byHand, await generate(db, [start, byHand], usersWith(), "teams")];
+
+  assertEquals(await orm.findBranches(all), undefined);
+  await migrateUp(db, all, LOSSY);
+  await assertSchema(db, usersWith());
+});
+
 Deno.test("`findBranches()` notices a branch that a join has not seen", async () => {
   const { start, index, phone, check } = RELEASED.sqlite;
   const merge =
