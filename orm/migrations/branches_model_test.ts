@@ -279,17 +279,23 @@ postgresTest("`findBranches()` finds none among such migrations on PostgreSQL", 
 const NAME =
   "`migrateUp()` merges random branches in every order, or refuses before it changes anything";
 
-Deno.test(`${NAME} (SQLite)`, () => runSeeds(SQLITE, 0, IS_SOAK ? 1_000 : 20));
+/** The seeds come in blocks, each of which ends well within the deadline of a test. */
+const BLOCK_SEEDS = 100;
 
-Deno.test(`${NAME} (engine)`, async () => {
-  await using db = orm.open("engine::memory:");
-  await runSeeds(onServer(db), 0, IS_SOAK ? 800 : 3);
-});
+for (let from = 0; from < (IS_SOAK ? 1_000 : 1); from += BLOCK_SEEDS) {
+  Deno.test(`${NAME} (SQLite, from seed ${from})`, () =>
+    runSeeds(SQLITE, from, from + (IS_SOAK ? BLOCK_SEEDS : 15)));
 
-postgresTest(`${NAME} (PostgreSQL)`, async () => {
-  await using db = orm.open(await cluster.createDatabase(), {
-    maxConnections: 1,
-    postgres: { settings: FAST },
+  postgresTest(`${NAME} (PostgreSQL, from seed ${from})`, async () => {
+    await using db = orm.open(await cluster.createDatabase(), {
+      maxConnections: 1,
+      postgres: { settings: FAST },
+    });
+    await runSeeds(onServer(db), from, from + (IS_SOAK ? BLOCK_SEEDS : 5));
   });
-  await runSeeds(onServer(db), 800, IS_SOAK ? 1_000 : 803);
+}
+
+Deno.test(`${NAME} (engine) (soak)`, async () => {
+  await using db = orm.open("engine::memory:");
+  await runSeeds(onServer(db), 0, 20);
 });

@@ -1,4 +1,5 @@
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import * as orm from "../mod.ts";
 import { databaseTest } from "../testdata/databases.ts";
 import { type Edit, usersWith } from "../testdata/released_branches.ts";
@@ -30,10 +31,14 @@ async function generate(
   return (await orm.generateMigration(migrations, models, title, renames, db))!;
 }
 
+/** The engine takes much longer than PostgreSQL to describe a schema, so only `soak` uses it. */
+const branchTest = (name: string, run: (db: orm.Database) => Promise<void>) =>
+  databaseTest(name, run, { onEngine: IS_SOAK });
+
 const ADA = "INSERT INTO users (id, name, email, role, code) VALUES (1, 'Ada', 'a@b', 'user', 'c')";
 
 for (const number of [2, 3]) {
-  databaseTest(
+  branchTest(
     `A released migration with the number ${number} keeps another branch's column`,
     async (db) => {
       const { start, phone, name } = released(db);
@@ -55,7 +60,7 @@ for (const number of [2, 3]) {
   );
 }
 
-databaseTest(
+branchTest(
   "Released migrations keep each other's indexes, constraints and labels, up and down",
   async (db) => {
     const edits: Edit[] = ["index", "unique", "check", "guest", "editor", "name"];
@@ -70,7 +75,7 @@ databaseTest(
   },
 );
 
-databaseTest(
+branchTest(
   "A released migration that has no way back keeps another branch's changes",
   async (db) => {
     const { start, phone, unique, guest, code } = released(db);
@@ -80,7 +85,7 @@ databaseTest(
   },
 );
 
-databaseTest(
+branchTest(
   "A renumbered migration that has no way back keeps another branch's changes",
   async (db) => {
     const { start, unique, guest } = released(db);
@@ -120,7 +125,7 @@ Deno.test("A migration that added a lost column again runs where it was lost, an
   }
 });
 
-databaseTest(
+branchTest(
   "`migrateUp()` refuses conflicting branches before it applies any migration",
   async (db) => {
     const { start, check, name, nickname } = released(db);
@@ -138,7 +143,7 @@ databaseTest(
 );
 
 for (const first of ["name", "nickname"] as const) {
-  databaseTest(
+  branchTest(
     `\`mergeMigrations()\` settles a conflict in a database that has 0002_${first}`,
     async (db) => {
       const files = released(db);
@@ -156,7 +161,7 @@ for (const first of ["name", "nickname"] as const) {
   );
 }
 
-databaseTest(
+branchTest(
   "`findBranches()` names the migrations to replace where a merge cannot help",
   async (db) => {
     const notes = (columns: orm.ColumnMap, isIndexed = false) => [
@@ -202,7 +207,7 @@ Deno.test("`findBranches()` notices a branch that a join has not seen", async ()
   assertEquals(branches?.migrations, ["0003_check", "0004_merge"]);
 });
 
-databaseTest(
+branchTest(
   "A migration drops its own check, whichever name the merge has given it",
   async (db) => {
     const ranges = (...checked: string[]) => {
@@ -222,7 +227,7 @@ databaseTest(
   },
 );
 
-databaseTest(
+branchTest(
   "`migrateUp()` lets the previous release start with `allowNewer`, and logs it",
   async (db) => {
     const { start, phone, index } = released(db);
