@@ -201,10 +201,10 @@ Deno.test("`findBranches()` finds none where a table was dropped by hand before 
 
 Deno.test("`findBranches()` notices a branch that a join has not seen", async () => {
   const { start, index, phone, check } = RELEASED.sqlite;
-  const merge =
-    (await orm.mergeMigrations([start, index, phone], usersWith("index", "phone"), "merge"))!;
-  const branches = await orm.findBranches([start, index, phone, renumbered(check, 3), merge]);
-  assertEquals(branches?.migrations, ["0003_check", "0004_merge"]);
+  const joined = [start, check, index];
+  const merge = (await orm.mergeMigrations(joined, usersWith("check", "index"), "merge"))!;
+  const branches = await orm.findBranches([...joined, renumbered(phone, 3), merge]);
+  assertEquals(branches?.migrations, ["0003_phone", "0004_merge"]);
 });
 
 branchTest(
