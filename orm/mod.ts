@@ -39,12 +39,19 @@ export * from "./driver.ts";
 export * from "./errors.ts";
 export * from "./expressions.ts";
 export * from "./insert.ts";
+export {
+  findBranches,
+  mergeMigrations,
+  type MigrationBranches,
+  type MigrationConflict,
+} from "./migrations/branches.ts";
 export * from "./migrations/introspect.ts";
 export * from "./migrations/model_source.ts";
 export * from "./migrations/migrate.ts";
 export { readMigrations, writeMigration } from "./migrations/migration_files.ts";
 export * from "./model.ts";
 export * from "./open.ts";
+export type { Page, PageOptions } from "./paging/page.ts";
 export * from "./postgres_dialect.ts";
 export * from "./postgres_driver.ts";
 export * from "./query.ts";
