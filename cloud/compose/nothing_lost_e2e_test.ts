@@ -38,13 +38,15 @@ const OTHER_COMMANDS = [
   ...["docker volume rm PROJECT_data", "volume rm PROJECT_data", "volume copy shared PROJECT_data"],
 ];
 const SNAPSHOT_COMMANDS = ["save seed --replace", "save seed", "restore seed", "delete seed"];
+/** The name in `volume ls` of a state that a restore has replaced. It is searched as a snapshot. */
+const REPLACED_STATE = /before-restore(?:-\d+)?(?:-[\da-f]{8})?$/;
 /** The reasons for which a random command may fail. */
 const REFUSALS = new RegExp(
   [
     ...["add --yes", "uses it", "is in use", "stop it first", "runs on the data", "nothing to"],
     ...["There is no ", "no such", "has no ", "exists\\.", "has this name", "none runs"],
     ...["no server of its own", "Choose a PostgreSQL", "is not set aside", "has other data"],
-    ...["no service selected", "Two volumes are named"],
+    ...["no service selected", "Two volumes are named", "If you have moved it"],
   ].join("|"),
   "i",
 );
@@ -159,7 +161,7 @@ class Day {
     const searched = new Set<string>();
     for (let count = 0; missing.size > 0 && count < MAX_RESTORES; count++) {
       for (const name of await this.#keptNames()) {
-        if (!searched.has(name) && !name.includes("before-restore")) queue.add(name);
+        if (!searched.has(name) && !REPLACED_STATE.test(name)) queue.add(name);
       }
       const [name] = queue;
       if (name === undefined) break;

@@ -25,7 +25,7 @@ import { commandLine } from "../../_internal/cli/command_name.ts";
 import { makePrivateFolder } from "../../_internal/disk/private_files.ts";
 import { systemClock } from "../../_internal/time.ts";
 import { serviceNamed } from "../services/catalog.ts";
-import { type Checkout, checkoutAt, identityOf, realPathOf } from "../stack/checkout.ts";
+import { type Checkout, checkoutAt, realPathOf } from "../stack/checkout.ts";
 import { idOf } from "../stack/defined_service.ts";
 import {
   adviseRestore,
@@ -54,6 +54,7 @@ import {
   volumeNameOf,
 } from "./container_spec.ts";
 import { type ForkOrigin, readForkOrigin } from "./forks.ts";
+import { findMoved, marksOfMount } from "./moved_folders.ts";
 import { projectsIn, readOrigin } from "./project_index.ts";
 import { isUnfinished, tryReadRecords } from "./records.ts";
 
@@ -227,17 +228,25 @@ export class DataStore {
    * Returns the path to which kept data goes back. If its mounted folder has moved, it follows that.
    *
    * @param known Mounts that no container may have yet.
-   * @throws {Error} If its note cannot be read.
+   * @throws {Error} If its note cannot be read, or its checkout is nowhere to be found.
    */
   homeOf({ name, from, mount }: KeptData, known: readonly Storage[] = []): string {
     if (from === undefined) throw new Error(`Cannot restore ${name}: its origin is unknown`);
-    if (mount?.identity === undefined || existsSync(mount.path)) return from;
+    if (mount === undefined || existsSync(dirname(mount.path))) return from;
 
-    const recorded = projectsIn(this.root).flatMap((folder) => tryReadRecords(folder) ?? [])
+    const projects = projectsIn(this.root);
+    const recorded = projects.flatMap((folder) => tryReadRecords(folder) ?? [])
       .flatMap(({ spec }) => storagesOf(spec));
-    const moved = [...known, ...recorded]
-      .find(({ path }) => path !== undefined && identityOf(path) === mount.identity);
-    return moved === undefined ? from : join(moved.path!, relative(mount.path, from));
+    const moved = findMoved(
+      mount,
+      [...known, ...recorded].flatMap(({ path }) => path ?? []),
+      [resolve("."), ...projects.flatMap((folder) => readOrigin(folder).folders)],
+    );
+    if (moved !== undefined) return join(moved, relative(mount.path, from));
+    throw new Error(
+      `Cannot restore ${name}: ${dirname(mount.path)} is gone. If you have moved it, run this ` +
+        "there; otherwise create it again",
+    );
   }
 
   /**
@@ -464,8 +473,7 @@ export class DataStore {
   }
 
   #mountOf(place: string): LiveData["mount"] {
-    if (basename(place) !== OWN_FOLDER) return undefined;
-    return { path: dirname(place), identity: identityOf(dirname(place)) };
+    return basename(place) === OWN_FOLDER ? marksOfMount(dirname(place)) : undefined;
   }
 
   /** Only the user's store has data of several checkouts. Earlier releases noted those only for a whole project. */
@@ -669,7 +677,10 @@ export function titleOf({ owner, fork }: Omit<StoredContainer, "folder">): Title
 export function snapshotMarksOf(project: string | undefined, storage: Storage): string[] {
   if (storage.type === "volume") return [volumeNameOf(project, storage)];
   if (storage.type !== "bind") return ["no-volume"];
-  return [realPathOf(storage.path!), identityOf(storage.path!) ?? []].flat();
+
+  const { path, identity, parentIdentity } = marksOfMount(realPathOf(storage.path!));
+  const inParent = parentIdentity && `${parentIdentity}/${basename(path)}`;
+  return [path, identity ?? [], inParent ?? []].flat();
 }
 
 function volumeOf({ project }: Owner, storage: Storage): Title {

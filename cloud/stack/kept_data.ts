@@ -3,7 +3,7 @@
  * has a folder whose name no other piece has, with:
  *
  * - `data`: the file or the folder;
- * - a note: `{ "version": 1, "description": TEXT, "from": PATH, "users": [Checkout, …], "mount": Mount,
+ * - a note: `{ "version": 1, "description": TEXT, "from": PATH, "users": [Checkout, …], "mount": MountMarks,
  *   "stamp": Stamp }`. A relative path starts in the store. The last two may be missing.
  */
 import { existsSync, mkdirSync } from "node:fs";
@@ -41,6 +41,13 @@ export interface Stamp {
   readonly isVacancy?: boolean;
 }
 
+/** A mounted folder, with the identities that it and its parent keep when they are renamed. */
+export interface MountMarks {
+  readonly path: string;
+  readonly identity: string | undefined;
+  readonly parentIdentity: string | undefined;
+}
+
 /** Data in its place. */
 export interface LiveData {
   /** The store that is to keep it. */
@@ -53,7 +60,7 @@ export interface LiveData {
   /** The checkouts that have used it. */
   readonly users: readonly Checkout[];
   /** The mounted folder that it is in, by whose identity it can follow a checkout that moves. */
-  readonly mount?: { readonly path: string; readonly identity: string | undefined } | undefined;
+  readonly mount?: MountMarks | undefined;
 }
 
 interface Note extends Pick<LiveData, "description" | "users" | "mount"> {
