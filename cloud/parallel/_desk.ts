@@ -1,6 +1,8 @@
 import { type FSWatcher, readdirSync, watch } from "node:fs";
 import { systemClock, type Timer } from "../../_internal/time.ts";
-import type { Answer, Question, RunFolder } from "./preload/run_folder.ts";
+import type { Answer, DataAnswer, DataRequest, Question, RunFolder } from "./preload/run_folder.ts";
+
+type Respond = (question: Question | DataRequest) => Promise<Answer | DataAnswer>;
 
 /** Some file systems report no changes. */
 const POLL_MS = 50;
@@ -9,11 +11,11 @@ const POLL_MS = 50;
 export class Desk implements Disposable {
   readonly name: string = crypto.randomUUID();
   readonly #folder: RunFolder;
-  readonly #answer: (question: Question) => Promise<Answer>;
+  readonly #answer: Respond;
   readonly #timer: Timer;
   readonly #watcher: FSWatcher | undefined;
 
-  constructor(folder: RunFolder, answer: (question: Question) => Promise<Answer>) {
+  constructor(folder: RunFolder, answer: Respond) {
     this.#folder = folder;
     this.#answer = answer;
     this.#timer = systemClock.every(POLL_MS, () => this.#answerAll());
@@ -38,7 +40,7 @@ export class Desk implements Disposable {
   #answerAll(): void {
     const prefix = `${this.name}.`;
     for (const name of this.#list().filter((name) => name.startsWith(prefix))) {
-      const question = this.#folder.read<Question>("questions", name);
+      const question = this.#folder.read<Question | DataRequest>("questions", name);
       if (question === undefined) continue;
       this.#folder.remove("questions", name);
       this.#answer(question).then((answer) =>

@@ -5,6 +5,8 @@ import type { RunEvent } from "./preload/run_folder.ts";
 /** A shorter run is mostly the runner's start, and has little to gain. */
 const MIN_ELAPSED_MS = 10_000;
 const MAX_LOADING_SHARE = 1 / 3;
+/** Less repeated loading than this is not worth a change to the command. */
+const MIN_RELOADING_MS = 2_000;
 const MAX_IDLE_SHARE = 0.5;
 /** A start-up of this share of the run is as long as the tests of which the other workers relieve one. */
 const MAX_START_UP_SHARE = 0.5;
@@ -27,6 +29,25 @@ function percent(share: number): string {
   return `${Math.round(share * 100)}%`;
 }
 
+function reuseOptionOf({ isGlobalSetup }: Measurements): string {
+  return isGlobalSetup ? "reuseWorkers: true" : "--reuse-workers";
+}
+
+/** The serial run has loaded the packages once, so even a short run may have become slower. */
+function hintAtSingleFork(events: readonly RunEvent[], run: Measurements): string | undefined {
+  const files = eventsOf(events, "loading");
+  if (eventsOf(events, "singleFork").length === 0 || files.length < 2) return undefined;
+
+  const againMs = totalMs(files) * (files.length - 1) / files.length;
+  const share = totalMs(files) / (mostWorkers(events) * run.elapsedMs);
+  if (againMs < MIN_RELOADING_MS || share <= MAX_LOADING_SHARE) return undefined;
+
+  const canReuse = eventsOf(events, "runner").some(({ canReuse }) => canReuse);
+  const reuse = canReuse ? `add ${reuseOptionOf(run)}, or ` : "";
+  return `With singleFork lifted, each of ${files.length} files loaded its packages again, which took ` +
+    `${seconds(againMs)} more than loading them once. To avoid that, ${reuse}run serially.`;
+}
+
 function hintAtReuse(events: readonly RunEvent[], run: Measurements): string | undefined {
   const files = eventsOf(events, "loading");
   const workers = mostWorkers(events);
@@ -36,9 +57,8 @@ function hintAtReuse(events: readonly RunEvent[], run: Measurements): string | u
   const share = totalMs(files) / (workers * run.elapsedMs);
   if (!canGain || !(share > MAX_LOADING_SHARE)) return undefined;
 
-  const option = run.isGlobalSetup ? "reuseWorkers: true" : "--reuse-workers";
   return `The workers spent ${percent(share)} of the time loading packages for each file. ` +
-    `To load them once, add ${option}.`;
+    `To load them once, add ${reuseOptionOf(run)}.`;
 }
 
 function hintAtStartUp(events: readonly RunEvent[], run: Measurements): string | undefined {
@@ -64,6 +84,11 @@ function hintAtMoreWorkers(events: readonly RunEvent[], run: Measurements): stri
 }
 
 export function findHint(events: readonly RunEvent[], run: Measurements): string | undefined {
-  if (run.elapsedMs < MIN_ELAPSED_MS) return undefined;
-  return hintAtReuse(events, run) ?? hintAtStartUp(events, run) ?? hintAtMoreWorkers(events, run);
+  // Where workers are reused, the few files that get a new process also measure their loading.
+  const isReusing = eventsOf(events, "file").length > 0;
+  const others = isReusing ? events.filter(({ type }) => type !== "loading") : events;
+
+  const hint = hintAtSingleFork(others, run);
+  if (hint !== undefined || run.elapsedMs < MIN_ELAPSED_MS) return hint;
+  return hintAtReuse(others, run) ?? hintAtStartUp(others, run) ?? hintAtMoreWorkers(others, run);
 }

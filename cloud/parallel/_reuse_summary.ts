@@ -1,21 +1,39 @@
 /** The lines about `--reuse-workers`. */
+import { shellWord } from "../stack/program.ts";
 import { count, eventsOf } from "./_events.ts";
-import type { Outcome, RunEvent, SecondTry } from "./preload/run_folder.ts";
+import { describeOutput } from "./preload/progress.ts";
+import type { ReuseFailure, RunEvent } from "./preload/run_folder.ts";
 
 const MAX_ERROR_LENGTH = 160;
-const OUTCOMES: Readonly<Record<Outcome, string>> = {
-  failed: "failed in a reused worker, and again in a new process.",
-  misfit: "failed only because its worker was reused, so its result is that of a new process.",
-  unsteady:
-    "failed in a reused worker, but further runs on new forks did not show the reuse to be the cause. " +
-    "So its first failure counts: it may be flaky, or depend on an earlier file's data.",
-  crash: "ended the process of a reused worker, and got no second try.",
-};
 
-function describeSecondTry({ file, outcome, error }: SecondTry): string {
-  const [firstLine] = error?.match(/.+/) ?? [];
-  const cause = firstLine && ` A package may keep state: ${firstLine.slice(0, MAX_ERROR_LENGTH)}`;
-  return `${file} ${OUTCOMES[outcome]}${cause ?? ""}`;
+function describeFailure({ file, outcome, detail = "" }: ReuseFailure): string {
+  switch (outcome) {
+    case "passed": {
+      const error = detail.match(/.+/)?.[0].slice(0, MAX_ERROR_LENGTH);
+      return `${file} failed in a reused worker, and passed in a new process, which counts.` +
+        (error ? ` The first error was: ${error}` : "");
+    }
+    case "failed":
+      return `${file} failed in a reused worker, and again in a new process.`;
+    case "stands":
+      return `${file} failed in a reused worker, which may be the cause. It got no second try, ` +
+        `since the data that it began with is gone: ${detail}.`;
+    case "crash":
+      return `${file} ended the process of a reused worker, and got no second try.`;
+  }
+}
+
+/** Gives the option for the files whose failure was, or may have been, due to the reuse. */
+function adviseFresh(failures: readonly ReuseFailure[], isGlobalSetup: boolean): string[] {
+  const suspects = failures.filter(({ outcome }) => outcome !== "failed").map(({ file }) => file);
+  const files = [...new Set(suspects)];
+  if (files.length === 0) return [];
+
+  const option = isGlobalSetup
+    ? `fresh: [${files.map((file) => JSON.stringify(file)).join(", ")}]`
+    : files.map((file) => `--fresh ${shellWord(file)}`).join(" ");
+  const subject = files.length === 1 ? "that file" : "those files";
+  return [`To give ${subject} a new process from the start, add ${option}`];
 }
 
 function describeReuse(events: readonly RunEvent[]): string[] {
@@ -34,13 +52,22 @@ function describeReuse(events: readonly RunEvent[]): string[] {
   return [`${line} ${replaced}${share} because ${commonest[0]!.reason}.`];
 }
 
-export function listReuseLines(events: readonly RunEvent[]): string[] {
+export function listReuseLines(events: readonly RunEvent[], isGlobalSetup = false): string[] {
+  const failures = eventsOf(events, "reuseFailure");
   const subject = eventsOf(events, "file").some(({ isReused }) => isReused)
     ? "Some workers"
     : "Workers";
   return [
     ...eventsOf(events, "notReused").map(({ reason }) => `${subject} were not reused: ${reason}.`),
-    ...eventsOf(events, "secondTry").map(describeSecondTry),
+    ...failures.map(describeFailure),
+    ...adviseFresh(failures, isGlobalSetup),
     ...describeReuse(events),
   ];
+}
+
+/** Names the files that were running when the run ended, with the output that the reporter never got. */
+export function listUnfinished(events: readonly RunEvent[]): string[] {
+  return eventsOf(events, "unfinished").map(({ file, output }) =>
+    `${file} had not finished.${describeOutput(output)}`
+  );
 }

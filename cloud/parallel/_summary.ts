@@ -2,7 +2,7 @@
 import { count, eventsOf, list, mostWorkers, seconds } from "./_events.ts";
 import { findHint, type Measurements } from "./_hint.ts";
 import type { RunEvent, RunSettings } from "./preload/run_folder.ts";
-import { listReuseLines } from "./_reuse_summary.ts";
+import { listReuseLines, listUnfinished } from "./_reuse_summary.ts";
 
 /** How a run has ended. */
 export interface Ending extends Pick<Measurements, "isGlobalSetup"> {
@@ -151,7 +151,7 @@ function listFindings(events: readonly RunEvent[], run: Circumstances): string[]
   if (isParallel && crashes.length === 0 && eventsOf(events, "fork").length === 0) {
     lines.push("No worker used a service that we could fork.");
   }
-  lines.push(...listWarnings(events, run), ...listReuseLines(events));
+  lines.push(...listWarnings(events, run), ...listReuseLines(events, run.isGlobalSetup));
   // Even one worker stops at another place than a runner that had all files in one process.
   if (run.hasFailed && mostWorkers(events) > 0 && eventsOf(events, "bail").length > 0) {
     lines.push(
@@ -168,6 +168,7 @@ export function summarize(events: readonly RunEvent[], run: Circumstances): stri
   const hint = run.wasInterrupted ? undefined : findHint(events, run);
   const lines = [
     ...eventsOf(events, "refusal").map(({ reason }) => `${reason}.`),
+    ...listUnfinished(events),
     // An interrupted run has no result to explain.
     ...run.wasInterrupted ? [] : listFindings(events, run),
     `${workers}, ${forks}, ${seconds(run.elapsedMs)}`,

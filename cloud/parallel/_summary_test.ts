@@ -129,12 +129,60 @@ Deno.test("a run with reused workers counts them, and names the commonest doubt 
     ...repeat(5, { type: "file", isReused: false }),
     { type: "doubt", reason: "a file mocked pg" },
     ...repeat(2, { type: "doubt", reason: "a file left a thread running" }),
-    ...files.map((file): RunEvent => ({ type: "secondTry", file, outcome: "misfit" })),
+    ...files.map((file): RunEvent => ({ type: "reuseFailure", file, outcome: "passed" })),
   ]);
   assertStringIncludes(
     text,
     "groundwork: 9 of 14 files ran in a reused worker. " +
       "3 workers had to be replaced, 2 of them because a file left a thread running.\n",
   );
-  assertEquals(text.match(/\S+(?= failed only because its worker was reused)/g), files);
+  assertEquals(text.match(/\S+(?= failed in a reused worker, and passed)/g), files);
+});
+
+Deno.test("`--fresh` is given for each file that the reuse may have failed", () => {
+  const events: RunEvent[] = [
+    ...VITEST,
+    { type: "reuseFailure", file: "a b.test.js", outcome: "passed", detail: "Twice\nat a" },
+    { type: "reuseFailure", file: "c.test.js", outcome: "failed" },
+    { type: "reuseFailure", file: "d.test.js", outcome: "stands", detail: "no copy" },
+    { type: "reuseFailure", file: "e.test.js", outcome: "crash" },
+  ];
+  const text = textOf(events);
+  assertStringIncludes(text, "which counts. The first error was: Twice\n");
+  assertStringIncludes(text, "the data that it began with is gone: no copy.\n");
+  assertStringIncludes(text, "add --fresh 'a b.test.js' --fresh d.test.js --fresh e.test.js\n");
+  assertStringIncludes(
+    textOf(events, { isGlobalSetup: true }),
+    'add fresh: ["a b.test.js", "d.test.js", "e.test.js"]\n',
+  );
+});
+
+Deno.test("an interrupted run names its unfinished files, with the end of their held output", () => {
+  const output = Array.from({ length: 300 }, (_, index) => `line ${index}\n`).join("");
+  const text = textOf([
+    ...VITEST,
+    { type: "unfinished", file: "a.test.js", output: "" },
+    { type: "unfinished", file: "b.test.js", output },
+  ], { wasInterrupted: true });
+  assertStringIncludes(text, "groundwork: a.test.js had not finished.\n");
+  assertStringIncludes(text, "had not finished. The last 200 lines of its output:\n  line 100\n");
+  assertStringIncludes(text, "  line 299\ngroundwork: 2 workers");
+});
+
+Deno.test("a short run says that lifting singleFork has made each file load its packages", () => {
+  const loading = (
+    durationMs: number,
+  ) => [...VITEST, ...repeat(5, { type: "loading", durationMs })];
+  const lifted: RunEvent = { type: "singleFork" };
+  const short = { elapsedMs: 6_000 };
+  assertEquals(
+    hintOf([...loading(1_500), lifted], short),
+    "groundwork: With singleFork lifted, each of 5 files loaded its packages again, which took " +
+      "6.0 s more than loading them once. To avoid that, add --reuse-workers, or run serially.",
+  );
+
+  assertEquals(hintOf(loading(1_500), short), "");
+  assertEquals(hintOf([...loading(400), lifted], { elapsedMs: 2_000 }), "");
+  assertEquals(hintOf([...loading(1_500), lifted]), "", "the tests took most of the time");
+  assertEquals(hintOf([...loading(20_000), lifted, { type: "file", isReused: false }]), "");
 });

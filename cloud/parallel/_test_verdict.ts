@@ -6,7 +6,7 @@ import { runProject } from "./_test_project.ts";
 const TITLE = /\bf\dt\d_[a-z]+/;
 const MESSAGE = /\bwhy_\w+/g;
 /** Our last lines quote an error that does not count. They are not the reporter's. */
-const QUOTED_ERROR = /^groundwork: .* A package may keep state: .*/gm;
+const QUOTED_ERROR = /^groundwork: .* The first error was: .*/gm;
 /** The start of a test's line in TAP, in XML, and in the reporters for people. */
 const RESULT_MARK = /^\s*(?<mark>ok|not ok|<testcase|[✓✔✕✖✘○﹣-]|\d+\))\s/;
 const RESULT_NOTE = /# (?:SKIP|TODO)|<(?:failure|skipped)|failure=/i;

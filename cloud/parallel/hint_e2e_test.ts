@@ -1,6 +1,6 @@
 // @ts-nocheck: tests need no type annotations
 /** The measurements behind the hints. `_summary_test.ts` has the hints themselves. */
-import { assert, assertEquals } from "@std/assert";
+import { assert, assertEquals, assertMatch } from "@std/assert";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { packageOf } from "./_test_leaks.ts";
 import { runProject, twoFiles } from "./_test_project.ts";
@@ -50,5 +50,21 @@ Deno.test("each worker measures the time of a slow package (soak)", { ignore }, 
       assertEquals(measured.length, 2, texts["events"]);
       assert(measured.every(({ durationMs }) => durationMs >= LOAD_MS), texts["events"]);
     });
+  }
+});
+
+Deno.test("a lifted singleFork is named, from a flag or a file (soak)", { ignore }, async () => {
+  using installed = await install({ node: 22, vitest: 3 });
+  const config = "export default { test: { poolOptions: { forks: { singleFork: true } } } };";
+  const ways = [["--poolOptions.forks.singleFork", {}], ["", { "vitest.config.mjs": config }]];
+
+  for (const [flag, files] of ways) {
+    const { output } = await runProject({
+      options: "--parallel=1 redis",
+      script: `${RUNS[0].script} ${flag}`,
+      files: { ...RUNS[0].files, ...SLOW_PACKAGE, ...files },
+      modules: installed.modules,
+    });
+    assertMatch(output, /With singleFork lifted, each of 2 files loaded its packages again/);
   }
 });

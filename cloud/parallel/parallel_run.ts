@@ -4,7 +4,8 @@ import { join } from "node:path";
 import { systemClock } from "../../_internal/time.ts";
 import { lightenOptimizer } from "./_lighter_optimizer.ts";
 import { Preload } from "./_preload.ts";
-import { PARTS, RunFolder, type RunSettings } from "./preload/run_folder.ts";
+import { readUnfinished } from "./preload/progress.ts";
+import { PARTS, type RunEvent, RunFolder, type RunSettings } from "./preload/run_folder.ts";
 import { PIPES_VARIABLE } from "./preload/variables.ts";
 import { type Ending, lacksIsolation, summarize } from "./_summary.ts";
 
@@ -23,6 +24,10 @@ export interface ParallelOptions {
   isolate?: "worker" | "file" | undefined;
   /** Whether a worker of Vitest keeps its process and its packages from one test file to the next. */
   reuseWorkers?: boolean | undefined;
+  /** With `reuseWorkers`, the patterns of the test files that always get a new process. */
+  fresh?: readonly string[] | undefined;
+  /** Makes it one of the two runs of `--reuse-workers=check`. */
+  check?: RunSettings["check"];
 }
 
 /** The folder and the preload of one parallel run. Hosts take part through its `settings`. */
@@ -35,11 +40,13 @@ export class ParallelRun implements Disposable {
 
   constructor(options: ParallelOptions) {
     const { workers = availableParallelism(), isolate = "worker", reuseWorkers = false } = options;
+    const { fresh = [], check } = options;
     const folder = mkdtempSync(join(tmpdir(), "groundwork-parallel-"));
     for (const part of PARTS) mkdirSync(join(folder, part));
     writeFileSync(join(folder, "events"), "");
 
-    this.settings = { folder, workers, isolate, reuseWorkers };
+    const root = globalThis.process.cwd();
+    this.settings = { folder, root, workers, isolate, reuseWorkers, fresh, check };
     const pipes = globalThis.process.env[PIPES_VARIABLE];
     this.preload = new Preload(folder, { parallel: this.settings, pipes });
   }
@@ -50,10 +57,16 @@ export class ParallelRun implements Disposable {
     return this;
   }
 
+  /** Returns what its processes have recorded, once the command has ended. */
+  events(): RunEvent[] {
+    const folder = new RunFolder(this.settings.folder);
+    return [...folder.events(), ...readUnfinished(folder)];
+  }
+
   /** Returns the last lines of the run. */
   summarize(ending: Ending): string[] {
     const [first, last] = [this.#firstCoreTimes, readCoreTimes()];
-    return summarize(new RunFolder(this.settings.folder).events(), {
+    return summarize(this.events(), {
       ...ending,
       ...this.settings,
       elapsedMs: systemClock.monotonic() - this.#startedMs,
@@ -63,8 +76,7 @@ export class ParallelRun implements Disposable {
 
   /** Returns the exit code of the run, which fails if its files were to be isolated and were not. */
   exitCodeAfter(commandCode: number): number {
-    const { folder, isolate } = this.settings;
-    return commandCode || Number(lacksIsolation(new RunFolder(folder).events(), isolate));
+    return commandCode || Number(lacksIsolation(this.events(), this.settings.isolate));
   }
 
   [Symbol.dispose](): void {

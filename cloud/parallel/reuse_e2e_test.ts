@@ -195,76 +195,12 @@ test("a fixture with the scope of a worker is torn down", [], async (packages) =
   assertEquals(runs, ["first 0", "uses 0", "teardown 0"], output);
 }, FIRST_WITH_WORKER_FIXTURES);
 
-test("a package's state fails a file only in the reused worker", [3], async (packages) => {
-  // The row is in the way of a second run on the same data.
-  const counts = `console.log("printed by", expect.getState().currentTestName);
-    expect(await kit.redis("SETNX " + expect.getState().currentTestName + " 1")).toBe(":1");
-    expect(++counter.count).toBe(1);`;
-  const tests = [
-    ["first", counts, COUNTER],
-    ["second", counts, COUNTER],
-    ["reads", 'expect(await kit.redis("EXISTS first")).toBe(":1");'],
-  ];
-  const { code, output, runs } = await run(packages, REUSE, tests);
-  assertEquals(code, 0, output);
-  const tries = [0, 1, 0, 0, 2].map((process) => `second ${process}`);
-  assertEquals(runs, ["first 0", ...tries, "reads 1"], output);
-  assertMatch(
-    output,
-    /^groundwork: test\/01_second.test.mjs failed only because its worker was reused.*: expected 2 to be 1/m,
-  );
-  assertEquals(output.match(/printed by second|[✓×].* second/g).length, 2, output);
-});
-
 test("reuse ends when many files have failed because of it", [], async (packages) => {
-  const tests = [..."abcdef"].map((name) => [name, "expect(++counter.count).toBe(1);", COUNTER]);
+  const tests = [..."abcdefgh"].map((name) => [name, "expect(++counter.count).toBe(1);", COUNTER]);
   const { code, output, runs } = await run(packages, REUSE, tests);
   assertEquals(code, 0, output);
-  assertEquals(runs.slice(-3), ["d 6", "e 7", "f 8"], output);
+  assertEquals(runs.slice(-4), ["f 4", "f 5", "g 6", "h 7"], output);
   assertStringIncludes(output, "were not reused: too many files had failed in a reused worker.");
-});
-
-test("the second try hides no failure of the serial run", [4], async (packages) => {
-  const tests = [
-    ["leaves_data", 'await kit.redis("SET left 1");'],
-    ["meets_data", 'expect(await kit.redis("DEL left")).toBe(":0");'],
-    ["heals_data", 'expect(await kit.redis("INCR tries")).not.toBe(":1");'],
-    ["heals_file", 'expect(kit.isFirstCall("heals")).toBe(false);'],
-    ["heals_import", "", 'if (kit.isFirstCall("import")) throw new Error("At first");'],
-    // Its later runs in the reused worker fail too, but for another reason.
-    [
-      "fails_otherwise",
-      'expect(kit.isFirstCall("other")).toBe(false); expect(counter.count).toBe(1);',
-      `${COUNTER} counter.count++;`,
-    ],
-    // It fails every time, but with this error only once.
-    ["changes_error", 'throw new Error(kit.isFirstCall("error") ? "first_of_2" : "later_of_2");'],
-    [
-      "rejects",
-      'if (kit.isFirstCall("late")) Promise.reject(new Error("Unheard")); await kit.sleep(5);',
-    ],
-  ];
-  const expected = [
-    "meets_data",
-    "heals_data",
-    "heals_file",
-    "heals_import",
-    "fails_otherwise",
-    "changes_error",
-  ];
-  for (const options of IS_SOAK ? ["", REUSE] : [REUSE]) {
-    const { code, output, failed } = await run(packages, options, tests);
-    assertEquals([code, failed], [1, expected], output);
-    assertMatch(output, /Unhandled Rejection[^]*Unheard/);
-    assertStringIncludes(output, "Error: first_of_2");
-    if (options === "") continue;
-
-    assertStringIncludes(
-      output,
-      "02_heals_data.test.mjs failed in a reused worker, and again in a",
-    );
-    assertEquals(output.match(/So its first failure counts/g).length, 6, output);
-  }
 });
 
 test("a package's own client learns of its closed connection when used", [4], async (packages) => {
@@ -290,26 +226,6 @@ test("a package's own client learns of its closed connection when used", [4], as
   const files = packageOf("client", client);
   const { code, output, runs } = await run(packages, REUSE, tests, { files });
   assertEquals([code, runs], [0, tests.map(([name]) => `${name} 0`)], output);
-});
-
-test("a file that fails twice still reports the retries of its first run", [], async (packages) => {
-  const head =
-    `test("flaky", () => { if (kit.isFirstCall("flaky")) throw new Error("Retried"); });`;
-  const tests = [["first", ""], ["fails", 'throw new Error("Always");', head]];
-  const { output, texts, failed } = await run(packages, REUSE, tests, { flags: "--retry 1" });
-  assertEquals(failed, ["fails"], output);
-  assertStringIncludes(texts["report.json"], "Retried");
-});
-
-test("a flaky test's failure is not put down to the reused worker", [3], async (packages) => {
-  const failsInRuns = (name, numbers) => [
-    name,
-    `const number = [1, 2, 3, 4, 5].find((number) => kit.isFirstCall("${name}" + number));
-    if ([${numbers}].includes(number)) throw new Error("Flaky");`,
-  ];
-  const tests = [["first", ""], failsInRuns("odd", [1, 3, 5]), failsInRuns("most", [1, 3, 4, 5])];
-  const { code, output, failed } = await run(packages, REUSE, tests);
-  assertEquals([code, failed], [1, ["odd", "most"]], output);
 });
 
 test("a crash of a reused worker stays a failure", [3], async (packages) => {

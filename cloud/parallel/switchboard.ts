@@ -10,6 +10,7 @@ import { forward, Forwarder } from "../stack/forwarder.ts";
 import type { Host } from "../host/host.ts";
 import { HostError } from "../host/host_error.ts";
 import type { Gatekeeper, HostedContainer } from "../host/hosted_container.ts";
+import { Checkpoints, type Describe } from "./_checkpoints.ts";
 import { type ClientProcess, findClientProcess } from "./_client_process.ts";
 import { Desk } from "./_desk.ts";
 import { OriginalReaders } from "./_original_readers.ts";
@@ -30,9 +31,6 @@ interface Place {
   readonly target: number;
 }
 
-/** Returns what a worker needs to control its container, if it can. */
-type Describe = (container: HostedContainer) => unknown;
-
 /** The servers whose clients show the preload all that they send. */
 const WATCHED_KINDS = ["postgres", "redis"];
 
@@ -50,6 +48,7 @@ export class Switchboard implements Gatekeeper {
   readonly #folder: RunFolder;
   readonly #workers: Workers;
   readonly #forks: WorkerForks;
+  readonly #checkpoints: Checkpoints;
   readonly #readers: OriginalReaders;
   readonly #desk: Desk;
   /** By the published ports. */
@@ -62,8 +61,13 @@ export class Switchboard implements Gatekeeper {
     this.#folder = new RunFolder(folder);
     this.#workers = new Workers(this.#folder);
     this.#forks = new WorkerForks(host, this.#folder, this.#workers, threadCountFor(workers));
+    this.#checkpoints = new Checkpoints(this.#forks, describe);
     this.#readers = new OriginalReaders(this.#folder);
-    this.#desk = new Desk(this.#folder, (question) => this.#answer(question));
+    this.#desk = new Desk(
+      this.#folder,
+      (question) =>
+        "step" in question ? this.#checkpoints.answer(question) : this.#answer(question),
+    );
   }
 
   async afterStart(container: HostedContainer): Promise<void> {
@@ -130,6 +134,7 @@ export class Switchboard implements Gatekeeper {
   async #routeFor(worker: string, place: Place, mayWrite: boolean): Promise<Route> {
     const { container, target } = this.#serverBehind(place);
     const own = await this.#forks.containerFor(worker, container);
+    this.#checkpoints.noteUse(worker, container, own);
     const port = own.findPort(target);
     if (port === undefined) {
       throw new Error(`Nothing listens on port ${target} of ${nameOf(container)}`);

@@ -55,24 +55,23 @@ export class WorkerForks {
     }
 
     const forks = getOrInsert(this.#forks, original, () => new Map<string, Fork>());
-    const key = state?.isSpare ? `${worker}.spare` : worker;
-    const earlier = forks.get(key);
+    const earlier = forks.get(worker);
     // A worker's child may outlive it.
     const generation = state?.generation ?? earlier?.generation ?? "";
     if (earlier?.generation === generation) return await earlier.container;
 
     for (const [name, fork] of forks) {
-      if (name !== key && isAlive(name)) continue;
+      if (name !== worker && isAlive(name)) continue;
       forks.delete(name);
       void this.#remove(fork);
     }
     const container = this.#fork(worker, original);
-    forks.set(key, { generation, container });
+    forks.set(worker, { generation, container });
     try {
       return await container;
     } catch (error) {
       // The next connection tries again.
-      if (forks.get(key)?.container === container) forks.delete(key);
+      if (forks.get(worker)?.container === container) forks.delete(worker);
       throw error;
     }
   }
@@ -82,6 +81,27 @@ export class WorkerForks {
     return this.#workers.running().some((worker) =>
       record.createdMs <= (this.#workers.stateOf(worker)?.sinceMs ?? 0)
     );
+  }
+
+  /** Returns the forks that a worker has and would use now, by their originals. */
+  async forksOf(worker: string): Promise<Map<HostedContainer, HostedContainer>> {
+    const generation = this.#workers.stateOf(worker)?.generation;
+    const found = new Map<HostedContainer, HostedContainer>();
+    for (const [original, forks] of this.#forks) {
+      const fork = forks.get(worker);
+      if (fork === undefined || fork.generation !== generation) continue;
+      // Whoever has asked for a fork that failed has been told why.
+      const container = await fork.container.catch(() => undefined);
+      if (container !== undefined) found.set(original, container);
+    }
+    return found;
+  }
+
+  /** Removes a worker's fork of a container. Its next use makes a new one. */
+  async discard(worker: string, original: HostedContainer): Promise<void> {
+    const fork = this.#forks.get(original)?.get(worker);
+    this.#forks.get(original)?.delete(worker);
+    if (fork !== undefined) await this.#remove(fork);
   }
 
   async removeForksOf(original: HostedContainer): Promise<void> {

@@ -24,6 +24,7 @@ import { removeFolder } from "./_workspace.ts";
 /** An installed server with its clients. A reset replaces its process behind the same door. */
 class InstalledPostgres implements Server<Copy>, SessionHost {
   readonly whyNoClock = "an installed PostgreSQL follows this machine's clock";
+  readonly whyNoCheckpoint = "an installed server is too slow to copy before each file";
   readonly sessions = new Set<PostgresSession>();
   isReadOnly = false;
   readonly #context: PostgresContext;

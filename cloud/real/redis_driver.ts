@@ -64,6 +64,7 @@ async function save(admin: RedisSession): Promise<void> {
 /** An installed server with its clients. */
 class InstalledRedis implements Server<Copy> {
   readonly whyNoClock = "an installed Redis follows this machine's clock";
+  readonly whyNoCheckpoint = "an installed server is too slow to copy before each file";
   readonly foundSettings: Settings;
   readonly #context: RedisContext;
   readonly #setup: RedisSetup;

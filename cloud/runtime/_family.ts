@@ -7,7 +7,7 @@ import { type ControlPort, openControlPort } from "./control_port.ts";
 import { mainDoorOf } from "./doors.ts";
 import type { Driver } from "./driver.ts";
 import { FurtherThread } from "./_further_thread.ts";
-import { Instance, type Origin } from "./_instance.ts";
+import { type Checkpoint, Instance, type Origin } from "./_instance.ts";
 import type { ClockSetting } from "./_jumping_clock.ts";
 import type { Launch } from "./server_thread.ts";
 
@@ -23,7 +23,8 @@ interface Kinship {
 }
 
 interface Entry<Data> extends Kinship {
-  readonly instance: Instance<Data>;
+  instance: Instance<Data>;
+  checkpoint?: Checkpoint<Data>;
 }
 
 /** The servers of one thread: the first with its forks, or on a further thread only forks. */
@@ -151,6 +152,11 @@ export class Family<Data> {
       case "goDown":
       case "comeUp":
         return await instance[command.name]();
+      case "checkpoint":
+        this.#entries.get(id)!.checkpoint = await instance.checkpoint();
+        return;
+      case "rollBack":
+        return await this.#rollBack(id);
       case "advanceTime":
         return await instance.advanceTime(command.durationMs);
       case "checkTime":
@@ -166,6 +172,24 @@ export class Family<Data> {
       case "stop":
         return await this.#stop((other) => other === id);
     }
+  }
+
+  /** Starts a new server on the same ports, since `restore()` keeps what is not data, such as Redis' scripts. */
+  async #rollBack(id: number): Promise<void> {
+    const entry = this.#entries.get(id)!;
+    const { instance: old, checkpoint } = entry;
+    assert(checkpoint !== undefined, "a rollback follows a checkpoint");
+    const ports = Object.fromEntries(this.#doorNames.map((name) => [name, old.doors.portOf(name)]));
+
+    await old.close();
+    try {
+      const origin = { state: checkpoint.state, ports };
+      entry.instance = await Instance.start(this.#driver, this.#launch.settings, origin);
+    } catch (error) {
+      this.#entries.delete(id);
+      throw error;
+    }
+    await entry.instance.resume(checkpoint);
   }
 
   /** Resets a worker's fork rather than replacing it: an earlier file may have left a pool open. */

@@ -19,6 +19,14 @@ export interface Origin<Data> {
   readonly ports?: Readonly<Record<string, number | undefined>>;
 }
 
+/** All that another server needs to take the place of this one, as it was at one moment. */
+export interface Checkpoint<Data> {
+  readonly state: State<Data>;
+  readonly baseline: State<Data>;
+  readonly latencyMs: number;
+  readonly isReadOnly: boolean;
+}
+
 /** A server without a folder, with its ports, its clock, its faults, and the state that a reset returns to. */
 export class Instance<Data> {
   readonly faults: NetworkFaults = new NetworkFaults();
@@ -80,6 +88,24 @@ export class Instance<Data> {
 
   async capture(): Promise<State<Data>> {
     return { data: await this.#server.capture(), time: this.#clock.setting };
+  }
+
+  async checkpoint(): Promise<Checkpoint<Data>> {
+    const reason = this.#server.whyNoCheckpoint;
+    if (reason !== undefined) throw new TestServiceError("unsupported", reason);
+    return {
+      state: await this.capture(),
+      baseline: this.#baseline,
+      latencyMs: this.faults.latencyMs,
+      isReadOnly: this.#isReadOnly,
+    };
+  }
+
+  /** Takes over the rest of a checkpoint whose state it has started with. */
+  async resume({ baseline, latencyMs, isReadOnly }: Checkpoint<Data>): Promise<void> {
+    this.#baseline = baseline;
+    this.faults.setLatency(latencyMs);
+    await this.setReadOnly(isReadOnly);
   }
 
   expectTransfers(): void {

@@ -88,6 +88,10 @@ export class NetworkFaults implements Disposable {
     this.#gate.add(port);
   }
 
+  get latencyMs(): number {
+    return this.#latencyMs;
+  }
+
   setLatency(latencyMs: number): void {
     this.#latencyMs = latencyMs;
     for (const client of this.#gate.clients()) this.#delay(client);

@@ -28,6 +28,8 @@ export type Command =
   /** Starts the further threads from 1 to `count`, and does not wait for them. */
   | { name: "prepareThreads"; count: number }
   | { name: "reset" | "keepAsBaseline" | "cutConnections" | "goDown" | "comeUp" | "stop" }
+  /** Keeps the server's state, in place of the last one kept. `rollBack` returns to it, without any client. */
+  | { name: "checkpoint" | "rollBack" }
   | { name: "claim"; worker: string }
   | { name: "advanceTime"; durationMs: number }
   | { name: "checkTime"; timeMs: number }

@@ -46,6 +46,8 @@ export interface Server<Data>
   readonly foundSettings?: Settings;
   /** Present if it does not follow the clock that it was given: why its time cannot be set. */
   readonly whyNoClock?: string;
+  /** Present if `capture()` is too slow to run before each test file: why. */
+  readonly whyNoCheckpoint?: string;
   /** Returns how many commands it has run, if they are not HTTP requests. */
   commandCount?(): number;
   /** Copies the data of a server without a folder. The copy can be used any number of times. */

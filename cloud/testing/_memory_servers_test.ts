@@ -12,6 +12,7 @@ import { Host } from "../host/host.ts";
 import { Handle } from "./_handle.ts";
 import { MemoryServers } from "./_memory_servers.ts";
 import { testableNamed } from "./start.ts";
+import { send } from "../runtime/control.ts";
 import { TestServiceError } from "../runtime/test_service_error.ts";
 import { specOfWanted } from "./_wanted.ts";
 
@@ -94,6 +95,22 @@ Deno.test("Forks of PostgreSQL on further threads", async (t) => {
     assertEquals(await Promise.all(servers.map((server) => valueOf(server, days))), [1, 2, 1]);
   });
 
+  await t.step("a rollback returns to the checkpoint, and a reset still to the start", async () => {
+    await using fork = await hosted.fork(1);
+    const first = await valueOf(fork, next) as number;
+    await fork.refuseWrites();
+    await send(Handle.descriptorOf(fork), { name: "checkpoint" });
+    await fork.allowWrites();
+    await valueOf(fork, `${next}; CREATE SCHEMA later`);
+
+    await send(Handle.descriptorOf(fork), { name: "rollBack" });
+    await assertRejects(() => valueOf(fork, next), Error, "read-only");
+    await fork.allowWrites();
+    assertEquals(await valueOf(fork, `CREATE SCHEMA later; ${next}`), first + 1);
+    await fork.reset();
+    assertEquals(await valueOf(fork, next), first);
+  });
+
   await t.step("a fork ends with its original", async () => {
     const fork = await hosted.fork(1);
     await hosted.container.stop();
@@ -140,7 +157,7 @@ const CONTENTS: Record<string, Contents> = {
     },
     async count({ url }) {
       await using client = new ConnectClient(url);
-      const values = [await client.get("a"), await client.get("b")];
+      const values = [await client.get("a"), await client.get("b"), await client.get("c")];
       return values.filter((value) => value === "é").length;
     },
   },
@@ -185,13 +202,18 @@ const CONTENTS: Record<string, Contents> = {
 };
 
 for (const [service, { add, count }] of Object.entries(CONTENTS)) {
-  Deno.test(`A fork of ${service} takes its data to a further thread`, async () => {
+  Deno.test(`A fork of ${service} takes its data to a further thread, and rolls back`, async () => {
     await using hosted = await startHosted(service);
     await add(hosted.original, "a");
     const [fork, sibling] = [await hosted.fork(1), await hosted.fork(1)];
     assertNotEquals(threadOf(fork), threadOf(hosted.original));
     await add(fork, "b");
     assertEquals(await Promise.all([hosted.original, fork, sibling].map(count)), [1, 2, 1]);
+
+    await send(Handle.descriptorOf(fork), { name: "checkpoint" });
+    await add(fork, "c");
+    await send(Handle.descriptorOf(fork), { name: "rollBack" });
+    assertEquals(await count(fork), 2);
     await fork.reset();
     assertEquals(await count(fork), 1);
 

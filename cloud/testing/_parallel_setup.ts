@@ -32,7 +32,7 @@ interface RunnerArgument {
 /** Returns the parallel run of this process. It begins one if need be, which ends with the process. */
 export function joinRun(options: ParallelOptions): RunSettings {
   const current = currentRun();
-  if (options.reuseWorkers) current?.reuseWorkers();
+  if (options.reuseWorkers) current?.reuseWorkers(options.fresh);
   if (current !== undefined) return current.settings;
 
   const run = new ParallelRun(options);

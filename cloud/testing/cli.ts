@@ -14,6 +14,7 @@ import { exportTreatAs, TREAT_AS_OPTION } from "../compose/treat_as.ts";
 import { addClientsToPath } from "../clients/clients_in_path.ts";
 import { overridingNames } from "../host/variables.ts";
 import type { ParallelOptions, ParallelRun } from "../parallel/parallel_run.ts";
+import type { RunEvent } from "../parallel/preload/run_folder.ts";
 import { wordsOf } from "../services/catalog.ts";
 import type { ServiceDefinition } from "../stack/definition.ts";
 import {
@@ -48,9 +49,16 @@ import {
 
 /** URLs, so that other runs load no preload and no HTTP server. */
 const PARALLEL_RUN = new URL("../parallel/parallel_run.ts", import.meta.url);
+const REUSE_CHECK = new URL("../parallel/reuse_check.ts", import.meta.url);
 const WITHOUT_SOCKETS = new URL("../parallel/without_sockets.ts", import.meta.url);
 const RUN_CLOCK = new URL("./_run_clock.ts", import.meta.url);
 const MAX_WORKERS = 256;
+
+/** One of the two runs of `--reuse-workers=check`. It gets its events when the command has ended. */
+interface CheckRound {
+  readonly check: ParallelOptions["check"];
+  events?: readonly RunEvent[];
+}
 
 function variablesOf({ name, testing }: ServiceDefinition): [name: string, variables: string] {
   const { env } = testing!.describe({ hostname: "", port: 0, address: "", settings: {} });
@@ -136,7 +144,7 @@ async function planOf(
     : undefined;
 }
 
-function readParallel({ flags, text }: Given): ParallelOptions | undefined {
+function readParallel({ flags, text, lists }: Given): ParallelOptions | undefined {
   const isolate = readChoice("isolate", text["isolate"], ["worker", "file"]);
   const workers = readNumber("parallel", text["parallel"], 1, MAX_WORKERS);
   if (isolate !== undefined && !flags["parallel"]) {
@@ -144,7 +152,14 @@ function readParallel({ flags, text }: Given): ParallelOptions | undefined {
   }
   const reuseWorkers = flags["reuse-workers"];
   if (reuseWorkers && !flags["parallel"]) throw new UsageError("--reuse-workers needs --parallel.");
-  return flags["parallel"] ? { workers, isolate, reuseWorkers } : undefined;
+  const mode = text["reuse-workers"];
+  if (mode !== undefined && mode !== "check") {
+    throw new UsageError(`--reuse-workers takes no value or "check", not "${mode}".`);
+  }
+
+  const fresh = lists["fresh"] ?? [];
+  if (fresh.length > 0 && !reuseWorkers) throw new UsageError("--fresh needs --reuse-workers.");
+  return flags["parallel"] ? { workers, isolate, reuseWorkers, fresh } : undefined;
 }
 
 /** Puts `--real` and `--real-path` into their variables, which also reach Docker's commands and global set-ups. */
@@ -195,7 +210,8 @@ async function startParallel(options: ParallelOptions): Promise<ParallelRun> {
 
 function serialCommandOf(own: readonly string[], child: readonly string[]): string {
   const kept = own.filter((arg, index) =>
-    !/^--(?:parallel|isolate|reuse-workers)(?:=|$)/.test(arg) && own[index - 1] !== "--isolate"
+    !/^--(?:parallel|isolate|reuse-workers|fresh)(?:=|$)/.test(arg) &&
+    !/^--(?:isolate|fresh)$/.test(own[index - 1] ?? "")
   );
   return runLineOf({ own: kept, child }) ?? "leave out --parallel";
 }
@@ -240,8 +256,21 @@ async function runWithoutSockets(needsDocker: boolean): Promise<number> {
   return await runOverPipes((argv, env) => runChild(argv, env, undefined));
 }
 
-/** Runs the command. After a failure, its last lines say if one of our servers may be the cause. */
 async function run(given: Given): Promise<number> {
+  if (given.text["reuse-workers"] !== "check") return await runOnce(given);
+
+  const { checkReuse }: typeof import("../parallel/reuse_check.ts") = await import(
+    REUSE_CHECK.href
+  );
+  return await checkReuse(async (check) => {
+    const round: CheckRound = { check };
+    const code = await runOnce(given, round);
+    return { code, events: isInterruption(code) ? undefined : round.events };
+  });
+}
+
+/** Runs the command. After a failure, its last lines say if one of our servers may be the cause. */
+async function runOnce(given: Given, round?: CheckRound): Promise<number> {
   const { args } = given;
   const own = args.includes("--") ? args.slice(0, args.indexOf("--")) : args;
   const runArguments = { own, child: args.slice(own.length + 1) };
@@ -249,7 +278,7 @@ async function run(given: Given): Promise<number> {
   const explain = () => refusals.explain(adviseReal(runArguments));
 
   const lastLines: string[] = [];
-  const code = await runServices(given, runArguments, lastLines).catch((error) => {
+  const code = await runServices(given, runArguments, lastLines, round).catch((error) => {
     // A setting, an init script or a migration may have been refused.
     if (error instanceof Error) error.message = [error.message, ...explain()].join("\n");
     throw error;
@@ -264,6 +293,7 @@ async function runServices(
   given: Given,
   { own, child }: RunArguments,
   lastLines: string[],
+  round: CheckRound | undefined,
 ): Promise<number> {
   const { words } = given;
   const named = words.slice(0, words.length - child.length);
@@ -298,7 +328,8 @@ async function runServices(
   });
   for (const line of [...describeReplaced(planned, kept), ...warnings]) console.error(line);
 
-  using parallel = parallelOptions && await startParallel(parallelOptions);
+  using parallel = parallelOptions &&
+    await startParallel({ ...parallelOptions, check: round?.check });
   await using docker = needsDocker ? await startDocker(parallel?.settings) : undefined;
   const services = await startShared(wanted, plan?.others, parallel?.settings);
   lastLines.push(...plan?.missing ?? [], ...services.missing ?? []);
@@ -330,6 +361,7 @@ async function runServices(
     const advice = ending.hasFailed ? adviseAfterFailure(plan, running, { own, child }) : [];
     for (const line of advice) console.error(line);
     for (const line of parallel?.summarize(ending) ?? []) console.error(line);
+    if (round !== undefined) round.events = parallel!.events();
     return parallel?.exitCodeAfter(code) ?? code;
   } finally {
     await services.stop();
@@ -355,8 +387,11 @@ export const COMMANDS: Command<void> = command<void, Options>({
     "--parallel[=N]": "Run test files in N workers (one for each core), each with its own forks.",
     "--isolate <unit>":
       "With --parallel: give new forks to each worker (the default) or each file.",
-    "--reuse-workers":
-      "With --parallel: keep Vitest's workers and their packages from file to file.",
+    "--reuse-workers[=check]":
+      "With --parallel: keep Vitest's workers and their packages from file to file; with check, " +
+      "run with and without that, and list the tests whose results differ.",
+    "--fresh <pattern>...":
+      "With --reuse-workers: give a new process to each test file whose path contains this.",
     "--real[=any]":
       "Run the installed PostgreSQL and Redis in place of ours; with any, in whichever version.",
     "--real-path <folder>...": "With --real: take the programs from this folder.",
@@ -383,6 +418,7 @@ signal that ended it; 127 if it is not found; 126 if it cannot be run. Needs all
   examples: [
     "--parallel -- npm test",
     "--parallel --reuse-workers -- npm test",
+    "--parallel --reuse-workers=check -- npm test",
     "--real --parallel -- npm test",
     "--matrix db=postgres -- npm test",
     "--compose -- npm test",

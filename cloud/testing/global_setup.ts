@@ -55,6 +55,11 @@ export interface GlobalSetupOptions {
    */
   reuseWorkers?: boolean;
   /**
+   * With `reuseWorkers`: the test files that always get a new process, as with `--fresh`. Each pattern is a
+   * part of a path, and may contain `*` and `**`.
+   */
+  fresh?: readonly string[];
+  /**
    * Runs the installed PostgreSQL and Redis in place of ours, as `groundwork run --real` does. `"any"` accepts
    * another version than the declared one. `GROUNDWORK_REAL` has the same effect. See `docs/guides/real.md`.
    */
@@ -124,14 +129,19 @@ function readWanted(
   const rules = CATALOG.flatMap(wordsOf).map((word) => [word, either("boolean", "object")]);
   rules.push(["compose", either("boolean", "string", "object")], ["docker", "boolean"]);
   rules.push(["parallel", either("boolean", integer(1))], ["isolate", oneOf("worker", "file")]);
-  rules.push(["reuseWorkers", "boolean"], ["real", either("boolean", oneOf("any"))]);
+  rules.push(["reuseWorkers", "boolean"], ["fresh", "strings"]);
+  rules.push(["real", either("boolean", oneOf("any"))]);
   const checked = checkOptions("globalSetup()", options as Settings, Object.fromEntries(rules));
-  const { compose, docker: _, real: _real, parallel, isolate, reuseWorkers, ...services } =
+  const { compose, docker: _, real: _real, parallel, isolate, reuseWorkers, fresh, ...services } =
     checked ?? {};
   if (isolate && !parallel) throw new TypeError("Cannot use globalSetup(): isolate needs parallel");
   if (reuseWorkers && !parallel) {
     throw new TypeError("Cannot use globalSetup(): reuseWorkers needs parallel");
   }
+  if (fresh && !reuseWorkers) {
+    throw new TypeError("Cannot use globalSetup(): fresh needs reuseWorkers");
+  }
+
   const wanted = new Map<ServiceDefinition, object>();
   for (const [word, value] of Object.entries(services)) {
     if (!value) continue;
@@ -186,8 +196,8 @@ export function globalSetup(options: GlobalSetupOptions): () => Promise<() => Pr
     const setup: typeof import("./_parallel_setup.ts") | undefined =
       options.parallel || currentRun() ? await import(PARALLEL_SETUP.href) : undefined;
     const workers = typeof options.parallel === "number" ? options.parallel : undefined;
-    const { isolate, reuseWorkers } = options;
-    const parallel = setup?.joinRun({ workers, isolate, reuseWorkers });
+    const { isolate, reuseWorkers, fresh } = options;
+    const parallel = setup?.joinRun({ workers, isolate, reuseWorkers, fresh });
     setup?.liftConfiguration(runner[0], parallel!);
 
     // Docker's commands read the request for installed programs too. Otherwise it is for this project alone.

@@ -1,6 +1,15 @@
+import { readdirSync } from "node:fs";
+import { setTimeout as sleep } from "node:timers/promises";
 import { threadId } from "node:worker_threads";
 import { existsSync } from "./real_files.ts";
-import type { Answer, Question, RunFolder, ServicePort } from "./run_folder.ts";
+import type {
+  Answer,
+  DataAnswer,
+  DataRequest,
+  Question,
+  RunFolder,
+  ServicePort,
+} from "./run_folder.ts";
 
 const { process } = globalThis;
 
@@ -16,17 +25,56 @@ export function pause(): void {
   Atomics.wait(SLEEPER, 0, 0, PAUSE_MS);
 }
 
-/** Asks the host of a port, and blocks this thread until it has answered. */
-export function ask(folder: RunFolder, { desk }: ServicePort, question: Question): Answer {
+/** Puts a question on a desk, and returns the name of its answer. */
+function post(folder: RunFolder, desk: string, question: Question | DataRequest): string {
   const id = `${process.pid}-${threadId}-${count++}`;
   folder.write("questions", `${desk}.${id}`, question);
+  return id;
+}
+
+function takeAnswer<Value>(folder: RunFolder, id: string): Value | undefined {
+  const answer = folder.read<Value>("answers", id);
+  if (answer !== undefined) folder.remove("answers", id);
+  return answer;
+}
+
+/** Asks the host of a port, and blocks this thread until it has answered. */
+export function ask(folder: RunFolder, { desk }: ServicePort, question: Question): Answer {
+  const id = post(folder, desk, question);
 
   for (let pauses = 0; pauses < MAX_PAUSES && existsSync(folder.path); pauses++) {
     pause();
-    const answer = folder.read<Answer>("answers", id);
-    if (answer === undefined) continue;
-    folder.remove("answers", id);
-    return answer;
+    const answer = takeAnswer<Answer>(folder, id);
+    if (answer !== undefined) return answer;
   }
   return { refusal: `The host of port ${question.port} does not answer` };
+}
+
+function listDesks(folder: RunFolder): string[] {
+  const ports = existsSync(folder.path) ? readdirSync(folder.pathOf("services")) : [];
+  return [
+    ...new Set(ports.flatMap((port) => folder.read<ServicePort>("services", port)?.desk ?? [])),
+  ];
+}
+
+async function askDesk(folder: RunFolder, desk: string, request: DataRequest): Promise<DataAnswer> {
+  const id = post(folder, desk, request);
+
+  for (let pauses = 0; pauses < MAX_PAUSES && existsSync(folder.path); pauses++) {
+    await sleep(PAUSE_MS);
+    const answer = takeAnswer<DataAnswer>(folder, id);
+    if (answer !== undefined) return answer;
+  }
+  return { refusal: "the host of a service does not answer" };
+}
+
+/** Asks every host of the run, without blocking. Resolves to the first refusal, if there is one. */
+export async function askHosts(
+  folder: RunFolder,
+  request: DataRequest,
+): Promise<string | undefined> {
+  const answers = await Promise.all(
+    listDesks(folder).map((desk) => askDesk(folder, desk, request)),
+  );
+  return answers.find(({ refusal }) => refusal !== undefined)?.refusal;
 }

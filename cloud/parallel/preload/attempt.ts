@@ -1,14 +1,13 @@
+import type { Progress } from "./progress.ts";
+import type { Ending } from "./second_try.ts";
 import { type Call, type Message, readCall, resultOf } from "./vitest_messages.ts";
+import { messageOf, Results } from "./vitest_results.ts";
 import type { WorkerProcess } from "./worker_process.ts";
 
 /** The functions through which a worker reports. The others only give it what it needs. */
-const REPORTING = /^(?:on[A-Z]|snapshotSaved$)/;
+const REPORTING = /^(?:on[A-Z]|snapshotSaved$|writeBenchmarkResult$)/;
 /** These return their second argument, with the paths of attachments changed. */
 const ANNOTATING = /^onTask(?:Annotate|ArtifactRecord)$/;
-/** Times, counts and hexadecimal IDs differ from one attempt to the next. */
-const NUMBER = /\b[\da-f-]{8,}\b|\d+/gi;
-
-type TaskUpdate = readonly [id: string, result?: { state?: string; errors?: unknown[] }];
 
 /** A message with a report, as the worker has sent it. */
 export interface Report {
@@ -17,69 +16,61 @@ export interface Report {
   readonly id: string | undefined;
 }
 
-/** An error of a test, a suite, a file or the whole worker. */
-export interface Failure {
-  /** The same for the same failure in another attempt. */
-  readonly key: string;
-  readonly text: string;
-}
-
-function failureOf(place: string, error: unknown): Failure {
-  const { message = error } = Object(error) as { message?: unknown };
-  const text = String(message);
-  return { key: `${place} ${text.replace(NUMBER, "#")}`, text };
-}
-
-/** One run of a test file. Vitest hears nothing of it until we know whether it counts. */
+/** One run of a test file. */
 export class Attempt {
   readonly process: WorkerProcess;
+  /** The reports that it has held back. */
   readonly reports: Report[] = [];
   /** The worker's reply, which is missing after a crash. */
   reply: Message | undefined;
-  /** Those of each task's last update, by its ID. */
-  readonly #taskFailures = new Map<string, Failure[]>();
-  readonly #otherFailures: Failure[] = [];
+  readonly #results = new Results();
+  readonly #progress: Progress | undefined;
 
-  constructor(process: WorkerProcess) {
+  /** @param progress Is given for a try that may not count. Its reports are then held, and its output goes there. */
+  constructor(process: WorkerProcess, progress?: Progress) {
     this.process = process;
+    this.#progress = progress;
   }
 
-  get failures(): Failure[] {
-    return [...this.#taskFailures.values(), this.#otherFailures].flat();
+  get ending(): Ending {
+    if (this.reply === undefined) return "crashed";
+    return this.reply.error || this.#results.hasFailed ? "failed" : "passed";
   }
 
-  /** @param passOn Gets the messages that are not reports. */
+  get firstError(): string | undefined {
+    return this.reply?.error ? messageOf(this.reply.error) : this.#results.firstError;
+  }
+
+  /** @param passOn Gets the messages that are not held. */
   async run(greeting: Message, task: Message, passOn: (message: unknown) => void): Promise<this> {
+    this.#progress?.advance();
     this.reply = await this.process.run(greeting, task, (message) => {
       const call = readCall(message);
-      if (call?.t === "q" && REPORTING.test(call.m!)) this.#hold(message, call);
-      else passOn(message);
+      const isReport = call?.t === "q" && REPORTING.test(call.m!);
+      const failures = isReport ? this.#results.take(call) : [];
+      if (!isReport || this.#progress === undefined) return passOn(message);
+
+      this.#hold(message, call);
+      this.#noteProgress(this.#progress, call, failures);
     });
 
+    this.#progress?.pause();
     this.process.doubt ??= this.reply?.doubt;
-    if (this.reply?.error) this.#otherFailures.push(failureOf("run", this.reply.error));
     return this;
   }
 
-  /** Returns those of some failures that this attempt does not have. */
-  lacks(failures: readonly Failure[]): Failure[] {
-    const keys = new Set(this.failures.map(({ key }) => key));
-    return failures.filter(({ key }) => !keys.has(key));
-  }
-
   #hold(message: unknown, call: Call): void {
-    const { i: id, m: name = "", a: [first, second] = [] } = call;
+    const { i: id, m: name = "", a: [, second] = [] } = call;
     this.reports.push({ message, id });
     if (id !== undefined) {
       this.process.send(resultOf(message, call, ANNOTATING.test(name) ? second : undefined));
     }
+  }
 
-    if (name === "onUnhandledError") this.#otherFailures.push(failureOf("unhandled", first));
-    if (name !== "onTaskUpdate") return;
-    for (const [taskId, result] of first as TaskUpdate[]) {
-      // A suite without errors has failed only because one of its tests has.
-      const errors = result?.state === "fail" ? result.errors ?? [] : [];
-      this.#taskFailures.set(taskId, errors.map((error) => failureOf(taskId, error)));
-    }
+  /** A file that waits for ever may still log, so only other reports show that it gets further. */
+  #noteProgress(progress: Progress, { m: name, a: [first] = [] }: Call, failures: string[]): void {
+    if (name === "onUserConsoleLog") progress.addOutput((first as { content: string }).content);
+    else progress.advance();
+    for (const line of failures) progress.addOutput(line);
   }
 }

@@ -10,8 +10,8 @@ export interface CurrentRun {
   readonly settings: RunSettings;
   /** In a worker, returns where a published port leads. */
   findFork(port: number): Answer | undefined;
-  /** In a runner that has not started its workers yet, turns on `reuseWorkers`. */
-  reuseWorkers(): void;
+  /** In a runner that has not started its workers yet, turns on `reuseWorkers`, except for some files. */
+  reuseWorkers(fresh?: readonly string[]): void;
 }
 
 /** Returns the parallel run that has preloaded this thread, if any. */

@@ -1,9 +1,9 @@
 import { statSync } from "node:fs";
-import type { RunFolder, SecondTry } from "./run_folder.ts";
+import type { ReuseFailure, RunFolder } from "./run_folder.ts";
 import type { Work } from "./vitest_messages.ts";
 import type { WorkerProcess } from "./worker_process.ts";
 
-/** Each such file costs five runs, so a suite that has many is faster in new processes. */
+/** Each such file runs twice and costs two new processes, so a suite that has many is faster in new processes. */
 const MAX_MISFITS = 3;
 const MAX_MISFIT_SHARE = 0.2;
 
@@ -66,9 +66,9 @@ export class IdleWorkers {
     return true;
   }
 
-  noteSecondTry(secondTry: SecondTry): void {
-    if (secondTry.outcome === "misfit") this.#misfitCount++;
-    this.#files.record({ type: "secondTry", ...secondTry });
+  noteFailure(failure: ReuseFailure): void {
+    if (failure.outcome === "passed") this.#misfitCount++;
+    this.#files.record({ type: "reuseFailure", ...failure });
   }
 
   retireAll(): void {

@@ -9,6 +9,7 @@ import { Connections } from "./connections.ts";
 import { announceRun, type CurrentRun, currentRun } from "./current_run.ts";
 import { honourEnvFiles } from "./env_files.ts";
 import { findPackage, findRunner, type FoundRunner, type Package } from "./find_runner.ts";
+import { holdSnapshots } from "./held_snapshots.ts";
 import { JEST } from "./jest.ts";
 import { beforeMessage, prepareJestWorker } from "./jest_worker.ts";
 import { separateListeners } from "./listeners.ts";
@@ -16,11 +17,12 @@ import { MOCHA } from "./mocha.ts";
 import { runAsCopy } from "./mocha_copy.ts";
 import { usePipes } from "./pipes.ts";
 import { endWithWaiter } from "./restart.ts";
-import { standInForWorkers } from "./reuse.ts";
+import { recordResults, standInForWorkers } from "./reuse.ts";
 import { RunFolder, type RunSettings, type WorkerState } from "./run_folder.ts";
 import { recordStartUp, staySerial } from "./runner.ts";
 import { Slots } from "./slots.ts";
-import { RUNNER_VARIABLE, WORKER_VARIABLE } from "./variables.ts";
+import { TestFiles } from "./test_files.ts";
+import { KEPT_VARIABLE, RUNNER_VARIABLE, WORKER_VARIABLE } from "./variables.ts";
 import { VITEST } from "./vitest.ts";
 import { followFiles } from "./vitest_worker.ts";
 
@@ -55,14 +57,20 @@ function lead(found: FoundRunner, settings: RunSettings, files: RunFolder): Slot
 }
 
 /** Makes the runner of this process reuse its workers, if it can. */
-function reuseWorkers(found: FoundRunner, slots: Slots, files: RunFolder, hasPipes: boolean): void {
+function reuseWorkers(
+  found: FoundRunner,
+  slots: Slots,
+  files: RunFolder,
+  testFiles: TestFiles,
+  hasPipes: boolean,
+): void {
   if (slots.reuseObstacle !== undefined) return;
 
   if (hasPipes) slots.reuseObstacle = "connections go over pipes";
   else if (!canReuse(found)) slots.reuseObstacle = "only those of Vitest 2 to 5 can be";
   else {
     slots.reuseObstacle = "they are threads, and only the processes of --pool=forks can be";
-    standInForWorkers(slots, files);
+    standInForWorkers(slots, files, testFiles);
   }
 }
 
@@ -114,24 +122,34 @@ function joinRun(settings: RunSettings, preload: PreloadSettings, own: Package |
   const connections = new Connections(files, worker);
   connections.install();
   const slots = found && worker === undefined ? lead(found, settings, files) : undefined;
+  const testFiles = new TestFiles(settings.root);
   const run: CurrentRun = {
     settings,
     findFork: (port) => worker ? connections.answerFor(port) : undefined,
-    reuseWorkers: () => slots && reuseWorkers(found!, slots, files, pipes !== undefined),
+    reuseWorkers(fresh = []) {
+      if (slots === undefined || settings.check === "plain") return;
+      testFiles.addFresh(fresh);
+      reuseWorkers(found!, slots, files, testFiles, pipes !== undefined);
+    },
   };
   announceRun(run);
 
   if (worker === undefined) {
     if (found) connections.clientName = `${found.runner.name}'s own process`;
     followChildren({ nodeOption, worker, slots });
-    if (settings.reuseWorkers) run.reuseWorkers();
+    if (settings.reuseWorkers) run.reuseWorkers(settings.fresh);
+    if (settings.check && slots && canReuse(found!)) recordResults(files, testFiles);
     return;
   }
 
   separateListeners(files, worker);
   followChildren({ nodeOption, worker, slots: undefined });
   if (found?.runner === MOCHA) runAsCopy(found.root, worker, settings, files);
-  if (isMainThread && VITEST.isWorker(process.argv[1] ?? "")) followFiles(files, connections);
+  if (isMainThread && VITEST.isWorker(process.argv[1] ?? "")) {
+    const isKept = KEPT_VARIABLE in process.env;
+    followFiles(files, connections);
+    if (isKept) holdSnapshots();
+  }
   if (JEST.isWorker(process.argv[1] ?? "")) {
     prepareJestWorker(files, worker);
     if (isMainThread) measureJestStartUp(files, connections);

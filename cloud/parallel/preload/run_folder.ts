@@ -11,7 +11,10 @@
  * - `listeners/probe.PORT`: exists while a worker finds out whether that port is free.
  * - `clients/PORT`: the name of the program that uses an original from that local port.
  * - `calling/PID.THREAD`: exists while a worker is connected to a server outside of it.
- * - `questions/DESK.ID`, `answers/ID`: a {@linkcode Question} for a host, and its answer.
+ * - `questions/DESK.ID`, `answers/ID`: a {@linkcode Question} or a {@linkcode DataRequest} for a host, and
+ *   its answer.
+ * - `unfinished/PID.NUMBER`: while a file runs under `reuseWorkers`, a line with its name, and then the
+ *   output that is held back.
  * - `mocha/`: the claims and the reports of Mocha's copies.
  */
 import { join } from "node:path";
@@ -31,6 +34,7 @@ export const PARTS = [
   "calling",
   "questions",
   "answers",
+  "unfinished",
   "mocha",
 ] as const;
 
@@ -44,6 +48,12 @@ export interface RunSettings {
   readonly isolate: "worker" | "file";
   /** Whether a worker of Vitest keeps its process and its packages from one test file to the next. */
   readonly reuseWorkers?: boolean;
+  /** The patterns of the test files that always get a new process. */
+  readonly fresh?: readonly string[];
+  /** In `--reuse-workers=check`, which run this is. It records each result, and `plain` reuses no worker. */
+  readonly check?: "plain" | "reused" | undefined;
+  /** The folder to which the names of test files are relative. */
+  readonly root: string;
 }
 
 /** A published port of a container. */
@@ -62,8 +72,6 @@ export interface WorkerState {
   readonly sinceMs: number;
   /** Changes whenever the worker is to get new forks. */
   readonly generation: string;
-  /** Whether it uses new forks for one attempt at a file, and then goes back to its own. */
-  readonly isSpare?: boolean;
 }
 
 /** The effect of a request on a server's data. */
@@ -102,6 +110,18 @@ export interface Route {
 /** A route, or the reason for a refusal. */
 export type Answer = Route | { readonly refusal: string };
 
+/** Asks for a step with all the data of a worker. */
+export interface DataRequest {
+  readonly worker: string;
+  /** `checkRollBack` is refused if `rollBack` would not bring back all that the worker had at its checkpoint. */
+  readonly step: "checkpoint" | "checkRollBack" | "rollBack";
+}
+
+/** The answer to a {@linkcode DataRequest}. */
+export interface DataAnswer {
+  readonly refusal?: string | undefined;
+}
+
 /** A fact for the last lines of the run. */
 export type RunEvent =
   | {
@@ -139,26 +159,42 @@ export type RunEvent =
   | { readonly type: "file"; readonly isReused: boolean }
   | { readonly type: "notReused"; readonly reason: string }
   | { readonly type: "doubt"; readonly reason: string }
-  | { readonly type: "secondTry" } & SecondTry;
+  | { readonly type: "reuseFailure" } & ReuseFailure
+  /** The configuration had all files in one process, which loaded each package once. */
+  | { readonly type: "singleFork" }
+  /** Under `check`, Vitest has heard these results from a worker. */
+  | { readonly type: "results"; readonly results: readonly TestResult[] }
+  /** A file was still running at the end of the run. No process records this: see `unfinished/`. */
+  | { readonly type: "unfinished"; readonly file: string; readonly output: string };
 
 /** A file that has failed in a reused worker. */
-export interface SecondTry {
+export interface ReuseFailure {
   readonly file: string;
   readonly outcome: Outcome;
-  /** The message of a failure that the runner does not report, since it does not count. */
-  readonly error?: string | undefined;
+  /** For `passed`, the error that does not count. For `stands`, why the data was not to be had. */
+  readonly detail?: string | undefined;
 }
 
 /** The fate of such a file. */
 export type Outcome =
-  /** It has failed in a new process too. */
+  /** It has passed its second try. */
+  | "passed"
+  /** It has failed its second try too. */
   | "failed"
-  /** A failure was gone in a new process, and back in the reused one. The new process's result counts. */
-  | "misfit"
-  /** A failure was gone in both, so the first result counts. */
-  | "unsteady"
+  /** It got no second try, for want of the data that it began with. */
+  | "stands"
   /** It has ended its process, and got no second try. */
   | "crash";
+
+/** The result of a test, or an error outside of the tests. */
+export interface TestResult {
+  /** Stands for its file and its place there. */
+  readonly id: string;
+  /** Its file, its suites and its title. */
+  readonly name: string;
+  /** Vitest's word, such as `pass`, `fail` or `skip`. */
+  readonly state: string;
+}
 
 export class RunFolder {
   readonly path: string;
@@ -188,6 +224,11 @@ export class RunFolder {
       writeFileSync(draft, JSON.stringify(value));
       renameSync(draft, this.pathOf(part, name));
     });
+  }
+
+  /** Adds text to a file that is not JSON. */
+  append(part: Part, name: string, text: string): void {
+    unlessEnded(() => appendFileSync(this.pathOf(part, name), text));
   }
 
   remove(part: Part, name: string | number): void {

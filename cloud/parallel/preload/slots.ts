@@ -11,8 +11,6 @@ export interface Slot {
   /** Is told of each message from the runner to the worker. */
   beforeMessage(message: unknown): void;
   afterExit(exitCode: number): void;
-  /** Gives the worker new forks until the place is freed. Its own forks stay as they are. */
-  useSpareForks(): void;
 }
 
 /**
@@ -28,7 +26,6 @@ export class Slots {
   readonly #firstGlobals = new Set(Object.keys(globalThis));
   #sinceMs: number | undefined;
   #generation = 0;
-  #spareCount = 0;
 
   constructor(runner: Runner, lifting: Lifting) {
     this.#runner = runner;
@@ -76,11 +73,7 @@ export class Slots {
       release();
       if (hasCrashed) runner.afterCrash?.(exitCode, lifting);
     };
-    const useSpareForks = (): void => {
-      const spare: WorkerState = { ...state, generation: `${++this.#spareCount}`, isSpare: true };
-      if (!isReleased) files.write("workers", worker, spare);
-    };
-    const slot = { worker, release, beforeMessage, afterExit, useSpareForks };
+    const slot = { worker, release, beforeMessage, afterExit };
     return slot;
   }
 

@@ -1,11 +1,15 @@
 import type { ChildProcess, ForkOptions } from "node:child_process";
 import { EventEmitter } from "node:events";
-import { relative } from "node:path";
-import { Attempt, type Failure, type Report } from "./attempt.ts";
+import { askHosts } from "./ask.ts";
+import { Attempt, type Report } from "./attempt.ts";
 import { exitCodeOf } from "./children.ts";
+import { writeSnapshots } from "./held_snapshots.ts";
 import type { IdleWorkers } from "./idle_workers.ts";
-import type { Outcome, RunFolder } from "./run_folder.ts";
+import { Progress } from "./progress.ts";
+import type { DataRequest, RunFolder } from "./run_folder.ts";
+import { decide } from "./second_try.ts";
 import type { Slot, Slots } from "./slots.ts";
+import type { TestFiles } from "./test_files.ts";
 import { KEPT_VARIABLE, WORKER_VARIABLE } from "./variables.ts";
 import {
   findObstacle,
@@ -14,20 +18,18 @@ import {
   readCall,
   replyTo,
   withOwnConfig,
-  type Work,
   workOf,
 } from "./vitest_messages.ts";
 import { type Exit, WorkerProcess } from "./worker_process.ts";
 
 const { process } = globalThis;
 
-const CONTROL_RUNS = 2;
-
 /** The parts of a runner that all of its stand-ins use. */
 export interface Pool {
   readonly slots: Slots;
   readonly idle: IdleWorkers;
   readonly files: RunFolder;
+  readonly testFiles: TestFiles;
 }
 
 /** The process that Vitest has asked for. */
@@ -36,9 +38,14 @@ export interface Launch {
   fork(options: ForkOptions): ChildProcess;
 }
 
-function nameOf({ files }: Work): string {
-  const [file] = files!;
-  return relative(process.cwd(), typeof file === "string" ? file : file!.filepath);
+/** Returns the reply for Vitest. As in a worker, a snapshot that cannot be written fails the run. */
+function withSnapshotsWritten(task: Message, { snapshots = [], ...reply }: Message): Message {
+  try {
+    writeSnapshots(snapshots);
+    return reply;
+  } catch (error) {
+    return replyTo(task, error);
+  }
 }
 
 /**
@@ -124,7 +131,7 @@ export class StandIn extends EventEmitter {
   }
 
   async #run(task: Message): Promise<void> {
-    const { slots, idle, files } = this.#pool;
+    const { slots, idle, files, testFiles } = this.#pool;
     const greeting = this.#greeting!;
     const work = workOf(greeting, task);
     const { env: { VITEST_WORKER_ID: _, ...env } = {}, execArgv } = this.#launch.options;
@@ -139,91 +146,83 @@ export class StandIn extends EventEmitter {
     if (reason !== undefined) files.record({ type: "notReused", reason });
     const key = reason === undefined ? idle.keyOf(work, { poolId, env, execArgv }) : undefined;
 
-    const reused = idle.take(slot.worker, key);
-    const reply = reused === undefined
-      ? await this.#runInNew(task, key !== undefined)
-      : await this.#runInReused(reused, withOwnConfig(greeting, task));
-    const last = this.#process!;
+    // A file that is to have a new process leaves the idle one to the next file.
+    const isFresh = key !== undefined && testFiles.isFresh(work);
+    if (isFresh) files.record({ type: "file", isReused: false });
+    const reused = isFresh ? undefined : idle.take(slot.worker, key);
+
+    const progress = new Progress(files, testFiles.nameOf(work), work.config);
+    const { process: last, reply } = reused === undefined
+      ? await this.#runInNew(task, key !== undefined && !isFresh)
+      : await this.#runInReused(reused, task, progress);
     if (this.#isKilled) last.kill();
+    else progress.finish();
     if (reply === undefined || this.#isKilled) return this.#attach(last);
 
     // A process that is not kept goes on to hear from Vitest, which stops it.
     if (key !== undefined) slot.release();
-    if (key !== undefined && !this.#isCancelled && idle.offer(slot.worker, key, last)) {
-      this.#process = undefined;
-    }
-    this.emit("message", reply);
+    const mayStay = last.isKept && !this.#isCancelled;
+    const isGone = last.isRetired || (mayStay && idle.offer(slot.worker, key!, last));
+    this.#process = isGone ? undefined : last;
+    this.emit("message", withSnapshotsWritten(task, reply));
     if (this.#process !== undefined) this.#attach(last);
   }
 
-  async #runInNew(task: Message, isKept: boolean): Promise<Message | undefined> {
-    const started = this.#process = this.#start(isKept);
-    const reply = await started.run(this.#greeting!, task, (call) => this.emit("message", call));
-    started.doubt ??= reply?.doubt;
-    return reply;
+  /** Runs a file in a new process. That try counts, so Vitest hears of it at once. */
+  #runInNew(task: Message, isKept: boolean): Promise<Attempt> {
+    this.#process = this.#start(isKept);
+    return new Attempt(this.#process).run(this.#greeting!, task, this.#passToVitest);
   }
 
-  async #runInReused(reused: WorkerProcess, task: Message): Promise<Message | undefined> {
-    const first = await this.#attempt(reused, task);
-    const hasCrashed = first.reply === undefined;
-    if (hasCrashed && !this.#isCancelled) {
-      this.#pool.idle.noteSecondTry({ file: this.#nameOf(task), outcome: "crash" });
+  /** Runs a file in a reused process, and again in a new one if the rule says so. Returns the try that counts. */
+  async #runInReused(reused: WorkerProcess, task: Message, progress: Progress): Promise<Attempt> {
+    const greeting = this.#greeting!;
+    const { file } = progress;
+    const { idle } = this.#pool;
+
+    let dataObstacle = await this.#askHosts("checkpoint");
+    if (this.#isKilled) return new Attempt(reused);
+    if (!reused.isFit) {
+      // An earlier file's work has gone on in the meantime.
+      reused.retire();
+      return await this.#runInNew(task, true);
     }
 
-    const isFinal = first.failures.length === 0 || hasCrashed || this.#isCancelled;
-    const { reports, reply } = isFinal ? first : await this.#tryAgain(first, task);
-    for (const report of reports) await this.#replay(report);
-    return reply;
-  }
+    this.#process = reused;
+    const first = new Attempt(reused, progress);
+    await first.run(greeting, withOwnConfig(greeting, task), this.#passToVitest);
 
-  /**
-   * Runs a file that has failed in a new process, and returns the attempt that counts.
-   *
-   * A failure may be gone for many reasons besides the new process: the test is flaky, it has stumbled over
-   * an earlier file's data, or the first attempt has left what it needs.
-   */
-  async #tryAgain(first: Attempt, task: Message): Promise<Attempt> {
-    this.#slot!.useSpareForks();
-    const second = await this.#attempt(this.#start(true), task);
-    const gone = second.reply === undefined ? [] : second.lacks(first.failures);
+    const decideNow = () =>
+      decide({ ending: first.ending, isCancelled: this.#isCancelled, hasData: !dataObstacle });
+    if (decideNow() === "tryAgain") dataObstacle = await this.#askHosts("checkRollBack");
+    if (decideNow() === "tryAgain") dataObstacle = await this.#rollBack(reused);
 
-    let outcome: Outcome = gone.length === 0 ? "failed" : "unsteady";
-    if (gone.length > 0 && await this.#isToBlame(first.process, gone, task)) outcome = "misfit";
-
-    first.process.retire();
-    this.#process = second.process;
-    const error = outcome === "misfit" ? gone[0]!.text : undefined;
-    this.#pool.idle.noteSecondTry({ file: this.#nameOf(task), outcome, error });
-
-    // With the same failures, the first report is the closer to a serial run: it shows which tests needed retries.
-    const isSame = outcome === "failed" && second.reply !== undefined &&
-      first.lacks(second.failures).length === 0;
-    return outcome === "unsteady" || isSame ? first : second;
-  }
-
-  /**
-   * Tells whether some failures follow a reused process, with the same data each time: they come back in it twice,
-   * and then stay away in another new one. A test that fails by chance does all that in at most one case of 16.
-   */
-  async #isToBlame(reused: WorkerProcess, failures: Failure[], task: Message): Promise<boolean> {
-    for (let count = 0; count < CONTROL_RUNS; count++) {
-      if (this.#isCancelled) return false;
-      this.#slot!.useSpareForks();
-      const control = await this.#attempt(reused, task);
-      if (control.reply === undefined || control.lacks(failures).length > 0) return false;
+    const decision = decideNow();
+    if (decision === "tryAgain") {
+      progress.dropOutput();
+      const second = await this.#runInNew(task, false);
+      const outcome = second.ending === "passed" ? "passed" : "failed";
+      if (!this.#isCancelled) idle.noteFailure({ file, outcome, detail: first.firstError });
+      return second;
     }
-    if (this.#isCancelled) return false;
 
-    this.#slot!.useSpareForks();
-    const fresh = await this.#attempt(this.#start(true), task);
-    fresh.process.retire();
-    return fresh.reply !== undefined && fresh.lacks(failures).length === failures.length;
+    if (decision !== "accept") idle.noteFailure({ file, outcome: decision, detail: dataObstacle });
+    for (const report of first.reports) await this.#replay(report);
+    return first;
   }
 
-  #attempt(worker: WorkerProcess, task: Message): Promise<Attempt> {
-    this.#process = worker;
-    return new Attempt(worker).run(this.#greeting!, task, (call) => this.emit("message", call));
+  /** Ends a process, so that it writes no more, and undoes its file's changes. Returns why that has failed, if so. */
+  async #rollBack(reused: WorkerProcess): Promise<string | undefined> {
+    this.#process = undefined;
+    await reused.retireAndWait();
+    return await this.#askHosts("rollBack");
   }
+
+  #askHosts(step: DataRequest["step"]): Promise<string | undefined> {
+    return askHosts(this.#pool.files, { worker: this.#slot!.worker, step });
+  }
+
+  readonly #passToVitest = (message: unknown): void => void this.emit("message", message);
 
   /** Gives Vitest a report, and waits as the worker would have. */
   async #replay({ message, id }: Report): Promise<void> {
@@ -236,10 +235,6 @@ export class StandIn extends EventEmitter {
     this.#awaited = undefined;
   }
 
-  #nameOf(task: Message): string {
-    return nameOf(workOf(this.#greeting!, task));
-  }
-
   #start(isKept: boolean): WorkerProcess {
     const { options, fork } = this.#launch;
     const env = {
@@ -247,7 +242,7 @@ export class StandIn extends EventEmitter {
       [WORKER_VARIABLE]: this.#slot!.worker,
       ...isKept && { [KEPT_VARIABLE]: "1" },
     };
-    return new WorkerProcess(fork({ ...options, env }));
+    return new WorkerProcess(fork({ ...options, env }), isKept);
   }
 
   /** From now on, does what the process does. */

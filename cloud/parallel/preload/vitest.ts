@@ -19,6 +19,8 @@ const REUSE = {
   switches: /^--(?:no-)?(?:pool-?options\.[\w-]+\.)?isolate$/i,
   valued: /^--(?:pool-?options\.[\w-]+\.|vm-?)memory-?limit$/i,
 };
+const SINGLE_FORK_SETTING = /\bsingleFork["']?\s*:(?!\s*false\b)/;
+const SINGLE_FORK_FLAG = /^--pool-?options\.forks\.single-?fork(?:=true)?$/i;
 const CONFIG_FILE = /^vite(?:st)?\.(?:config|workspace|projects)\.\w+$/;
 const COMMENT_LINES = /^\s*(?:\/\/|\/?\*).*/gm;
 /** The first version without `poolOptions`. */
@@ -73,13 +75,20 @@ function readConfiguration(root: string): string {
 }
 
 /** Workers are not told the order of the files, so only the configuration's text shows it. */
-function noteProject({ root, name, bail }: Required<Work>["config"], { files }: Lifting): void {
+function noteProject(
+  { root, name, bail }: Required<Work>["config"],
+  { files, major }: Lifting,
+): void {
   const key = `${name} ${root}`;
   if (seenProjects.has(key)) return;
   seenProjects.add(key);
 
   if (bail) files.record({ type: "bail" });
   const text = readConfiguration(root);
+  if (major < FLAT_OPTIONS_MAJOR && SINGLE_FORK_SETTING.test(text)) {
+    files.record({ type: "singleFork" });
+  }
+
   const settings = seenProjects.size > 1 ? ["sequencer", "groupOrder"] : ["sequencer"];
   for (const setting of settings.filter((setting) => new RegExp(`\\b${setting}\\b`).test(text))) {
     files.record({ type: "order", setting: `Vitest's sequence.${setting}` });
@@ -116,10 +125,13 @@ export const VITEST: Runner = {
   afterCrash: recordCrash,
 
   lift(lifting) {
-    const { major, workers, isolate } = lifting;
+    const { major, workers, isolate, files } = lifting;
     Object.assign(process.env, workerVariables(major, workers));
 
     if (major < FLAT_OPTIONS_MAJOR) {
+      if (process.argv.some((word) => SINGLE_FORK_FLAG.test(word))) {
+        files.record({ type: "singleFork" });
+      }
       replaceOwnOptions(SERIAL, [
         "--fileParallelism=true",
         `--maxWorkers=${workers}`,

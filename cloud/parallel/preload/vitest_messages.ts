@@ -15,6 +15,9 @@ export interface ProjectConfig {
   readonly poolOptions?: { readonly forks?: { readonly isolate?: boolean } };
   readonly coverage?: { readonly enabled?: boolean; readonly provider?: string };
   readonly runner?: string;
+  readonly snapshotEnvironment?: string;
+  readonly testTimeout?: number;
+  readonly hookTimeout?: number;
   readonly inspect?: unknown;
   readonly inspectBrk?: unknown;
   readonly experimental?: { readonly viteModuleRunner?: boolean };
@@ -29,6 +32,12 @@ export interface Work {
   readonly invalidates?: readonly string[];
 }
 
+/** The new text of a file with snapshots, or `null` if it is to be removed. */
+export interface SnapshotChange {
+  readonly path: string;
+  readonly text: string | null;
+}
+
 /** A message of the pool, or a worker's reply. */
 export interface Message {
   readonly type?: string;
@@ -41,6 +50,8 @@ export interface Message {
   readonly error?: unknown;
   /** Our addition to the reply to a task: why the worker should get no further file. */
   readonly doubt?: string | undefined;
+  /** Our addition to the reply to a task: the changes to snapshots that the worker has left to the runner. */
+  readonly snapshots?: readonly SnapshotChange[];
   readonly __tinypool_worker_message__?: true;
   readonly __vitest_worker_request__?: true;
   readonly __vitest_worker_response__?: true;
@@ -123,6 +134,7 @@ export function findObstacle({ config, environment, files }: Work): string | und
   if (config.runner || config.experimental?.viteModuleRunner === false) {
     return "the project has a runner of its own";
   }
+  if (config.snapshotEnvironment) return "the project has a snapshot environment of its own";
   return config.inspect || config.inspectBrk ? "a debugger is attached" : undefined;
 }
 

@@ -3,6 +3,9 @@ import { isReply, type Message, replyTo } from "./vitest_messages.ts";
 
 const { process } = globalThis;
 
+/** The time for its own clean-up that a retired process gets, if somebody waits for its end. */
+const EXIT_TIMEOUT_MS = 2_000;
+
 /** The end of a process. */
 export interface Exit {
   readonly code: number | null;
@@ -17,6 +20,9 @@ export interface Listener {
 
 /** A process of Vitest's `forks` pool, as the runner sees it. It may serve several files in turn. */
 export class WorkerProcess {
+  /** Whether it has the hooks that make it fit for a further file. */
+  readonly isKept: boolean;
+  isRetired = false;
   /** Why it should get no further file. */
   doubt: string | undefined;
   exit: Exit | undefined;
@@ -24,7 +30,8 @@ export class WorkerProcess {
   #listener: Listener | undefined;
   #isGreeted = false;
 
-  constructor(child: ChildProcess) {
+  constructor(child: ChildProcess, isKept: boolean) {
+    this.isKept = isKept;
     this.#child = child;
     child.stdout?.on("data", (bytes) => process.stdout.write(bytes));
     child.stderr?.on("data", (bytes) => process.stderr.write(bytes));
@@ -85,9 +92,20 @@ export class WorkerProcess {
 
   /** Ends it for good. A file may have left a listener for the signal, but none for a lost channel. */
   retire(): void {
+    this.isRetired = true;
     this.listen(undefined);
     this.#child.kill();
     if (this.#child.connected) this.#child.disconnect();
+  }
+
+  /** Retires it, and resolves when it has ended. */
+  async retireAndWait(): Promise<void> {
+    this.retire();
+    if (this.exit !== undefined) return;
+
+    const timer = setTimeout(() => this.kill("SIGKILL"), EXIT_TIMEOUT_MS);
+    await new Promise((onExit) => this.listen({ onMessage() {}, onExit }));
+    clearTimeout(timer);
   }
 
   #request(message: Message, onCall: (message: unknown) => void): Promise<Message | undefined> {
