@@ -17,7 +17,7 @@ function describeFailure({ file, outcome, detail = "" }: ReuseFailure): string {
       return `${file} failed in a reused worker, and again in a new process.`;
     case "stands":
       return `${file} failed in a reused worker, which may be the cause. It got no second try, ` +
-        `since the data that it began with is gone: ${detail}.`;
+        `since the data that it began with cannot be restored: ${detail}.`;
     case "crash":
       return `${file} ended the process of a reused worker, and got no second try.`;
   }

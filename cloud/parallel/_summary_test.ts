@@ -149,7 +149,7 @@ Deno.test("`--fresh` is given for each file that the reuse may have failed", () 
   ];
   const text = textOf(events);
   assertStringIncludes(text, "which counts. The first error was: Twice\n");
-  assertStringIncludes(text, "the data that it began with is gone: no copy.\n");
+  assertStringIncludes(text, "the data that it began with cannot be restored: no copy.\n");
   assertStringIncludes(text, "add --fresh 'a b.test.js' --fresh d.test.js --fresh e.test.js\n");
   assertStringIncludes(
     textOf(events, { isGlobalSetup: true }),

@@ -167,9 +167,9 @@ test("a second try begins as the first did, of which nothing is left", 3, async 
   assertEquals(ran.join(), "a 0,b 0,b 1,c 2,d 2,d 3,e 4,f 4,f 5,g 6,h_named 7,i 6", output);
   assertEquals(output.match(/(?<=^groundwork: )(?:test\/|To give).*/gm), [
     "test/b.test.mjs failed in a reused worker, and passed in a new process, which counts. " +
-    "The first error was: expected 2 to be 1",
+    "The first error was: expected 2 to be 1 // Object.is equality",
     "test/d.test.mjs failed in a reused worker, and passed in a new process, which counts. " +
-    "The first error was: expected 'Asia/Tokyo' to be undefined",
+    "The first error was: expected 'Asia/Tokyo' to be undefined // Object.is equality",
     "test/f.test.mjs failed in a reused worker, and again in a new process.",
     "To give those files a new process from the start, add --fresh test/b.test.mjs --fresh test/d.test.mjs",
   ]);
@@ -193,6 +193,45 @@ test(
   },
 );
 
+test(
+  "a failure stands if a second try would see what the first has left elsewhere",
+  4,
+  async (packages) => {
+    const files = {
+      "job.txt": "",
+      "server.cjs": `let count = 0;
+      require("node:http").createServer((_, response) => response.end(String(++count)))
+        .listen(process.env.FIXED_PORT, "127.0.0.1", () => require("node:fs").mkdirSync("listens"));`,
+    };
+    const tests = {
+      a: testOf(REGISTERS),
+      b: testOf(`const wasThere = fs.existsSync("marker");
+      fs.writeFileSync("marker", "");
+      expect(wasThere).toBe(true);`),
+      c: testOf(`const jobs = (await fs.promises.readdir(".")).filter((name) => name === "job.txt");
+      fs.rmSync("job.txt", { force: true });
+      expect(jobs).toEqual([]);`),
+      d: testOf('expect(await kit.get(process.env.FIXED_PORT)).not.toBe("1");'),
+      // Files that it writes before it reads them, or removes again, make no difference to a second try.
+      e: testOf(`fs.writeFileSync("draft", "text");
+      fs.readFileSync("draft");
+      fs.mkdirSync("scratch");
+      fs.rmdirSync("scratch");
+      ${REGISTERS}`),
+    };
+    const script = `node server.cjs & trap "kill $!" EXIT
+    until [ -e listens ]; do sleep 0.1; done; ${VITEST}`;
+
+    const { output, failed, ran } = await run(packages, `${REUSE} redis`, tests, { files, script });
+    assertEquals([failed, ran.join()], [["b", "c", "d"], "a 0,b 0,c 0,d 0,e 0,e 1"], output);
+    assertEquals(output.match(/(?<=cannot be restored: )\D*?(?=\d|\.$)/gm), [
+      "marker has changed after the file read it",
+      "the project's folder has changed after the file read it",
+      "groundwork does not run the server at localhost:",
+    ], output);
+  },
+);
+
 /** In these, the worker has no fork when `b` begins, `d` does not use it, and `f` does. */
 const WITHOUT_CHECKPOINTS = {
   a: testOf(REGISTERS),
@@ -208,7 +247,7 @@ function assertStands({ code, output, failed, ran }, reason) {
   assertStringIncludes(
     output,
     "groundwork: test/f.test.mjs failed in a reused worker, which may be the cause. It got no " +
-      `second try, since the data that it began with is gone: ${reason}`,
+      `second try, since the data that it began with cannot be restored: ${reason}`,
   );
   assertStringIncludes(output, "--fresh test/f.test.mjs\n");
 }

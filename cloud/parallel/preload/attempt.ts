@@ -1,5 +1,4 @@
 import type { Progress } from "./progress.ts";
-import type { Ending } from "./second_try.ts";
 import { type Call, type Message, readCall, resultOf } from "./vitest_messages.ts";
 import { messageOf, Results } from "./vitest_results.ts";
 import type { WorkerProcess } from "./worker_process.ts";
@@ -16,7 +15,38 @@ export interface Report {
   readonly id: string | undefined;
 }
 
-/** One run of a test file. */
+/** How a try has ended. A crash is the end of its process. */
+export type Ending = "passed" | "failed" | "crashed";
+
+/** The facts after a file's try in a reused worker. */
+export interface FirstTry {
+  readonly ending: Ending;
+  /** Whether the runner has cancelled the run, as it does after Ctrl-C or for `--bail`. */
+  readonly isCancelled: boolean;
+  /** Whether the data that the file began with can be had. */
+  readonly hasData: boolean;
+}
+
+/** The step after that try. Except after `tryAgain`, the try counts. */
+export type Decision =
+  | "accept"
+  | "tryAgain"
+  /** The last lines say that a second try would not have been exact. */
+  | "stands"
+  /** The last lines say that the file has ended its process. */
+  | "crash";
+
+/**
+ * Decides whether a file gets a second try, in a new process and on the data that it began with. That is
+ * what plain `--parallel` would have done, so its result counts whatever it is.
+ */
+export function decide({ ending, isCancelled, hasData }: FirstTry): Decision {
+  if (ending === "passed" || isCancelled) return "accept";
+  if (ending === "crashed") return "crash";
+  return hasData ? "tryAgain" : "stands";
+}
+
+/** One try of a test file. */
 export class Attempt {
   readonly process: WorkerProcess;
   /** The reports that it has held back. */

@@ -53,6 +53,9 @@ export class Connections {
   readonly #toForks = new Set<Socket>();
   readonly #toOutside = new Set<Socket>();
   readonly #outsidePorts = new Set<number>();
+  /** The ports through which this worker controls its forks. */
+  readonly #controlPorts = new Set<number | undefined>();
+  #otherServer: string | undefined;
   readonly #recorded = new Set<string>();
 
   /** @param worker The worker that this thread is or belongs to, if any. */
@@ -96,9 +99,19 @@ export class Connections {
     this.#toForks.clear();
   }
 
+  /** Returns the address of a server without forks that this worker has reached since the last call. */
+  takeOtherServer(): string | undefined {
+    const address = this.#otherServer;
+    this.#otherServer = undefined;
+    return address;
+  }
+
   /** Returns where a connection goes instead, or why it is refused. */
   #redirect(socket: Socket, target: Target): Target | Error | undefined {
     const port = localPortOf(target);
+    if (port === undefined && this.#worker !== undefined && !target.path) {
+      socket.once("connect", () => this.#otherServer ??= `${target.host}:${target.port}`);
+    }
     if (port === undefined) return undefined;
 
     const answer = this.answerFor(port, false);
@@ -136,7 +149,10 @@ export class Connections {
     if (known !== undefined && !(known.awaitsWrite && mayWrite)) return known;
 
     const answer = ask(this.#folder, service, { worker: this.#worker, port, mayWrite });
-    if ("port" in answer) this.#answers.set(key, answer);
+    if ("refusal" in answer) return answer;
+
+    this.#answers.set(key, answer);
+    this.#controlPorts.add((answer.descriptor as { controlPort: number } | undefined)?.controlPort);
     return answer;
   }
 
@@ -164,6 +180,7 @@ export class Connections {
   #followOutside(socket: Socket, port: number, worker: string): void {
     // A fork may tell its clients its own port, as Kafka does.
     if (this.#folder.read("listeners", `fork.${port}`) !== undefined) return;
+    if (!this.#controlPorts.has(port)) this.#otherServer ??= `localhost:${port}`;
     if (!this.#outsidePorts.has(port)) this.#folder.record({ type: "outside", port, worker });
     this.#outsidePorts.add(port);
 

@@ -9,9 +9,9 @@ import { Connections } from "./connections.ts";
 import { announceRun, type CurrentRun, currentRun } from "./current_run.ts";
 import { honourEnvFiles } from "./env_files.ts";
 import { findPackage, findRunner, type FoundRunner, type Package } from "./find_runner.ts";
-import { holdSnapshots } from "./held_snapshots.ts";
 import { JEST } from "./jest.ts";
 import { beforeMessage, prepareJestWorker } from "./jest_worker.ts";
+import { reportLastingEffects } from "./lasting_effects.ts";
 import { separateListeners } from "./listeners.ts";
 import { MOCHA } from "./mocha.ts";
 import { runAsCopy } from "./mocha_copy.ts";
@@ -148,7 +148,7 @@ function joinRun(settings: RunSettings, preload: PreloadSettings, own: Package |
   if (isMainThread && VITEST.isWorker(process.argv[1] ?? "")) {
     const isKept = KEPT_VARIABLE in process.env;
     followFiles(files, connections);
-    if (isKept) holdSnapshots();
+    if (isKept) reportLastingEffects(settings.root, connections);
   }
   if (JEST.isWorker(process.argv[1] ?? "")) {
     prepareJestWorker(files, worker);

@@ -1,13 +1,12 @@
 import type { ChildProcess, ForkOptions } from "node:child_process";
 import { EventEmitter } from "node:events";
 import { askHosts } from "./ask.ts";
-import { Attempt, type Report } from "./attempt.ts";
+import { Attempt, decide, type Report } from "./attempt.ts";
 import { exitCodeOf } from "./children.ts";
-import { writeSnapshots } from "./held_snapshots.ts";
 import type { IdleWorkers } from "./idle_workers.ts";
+import { writeSnapshots } from "./lasting_effects.ts";
 import { Progress } from "./progress.ts";
 import type { DataRequest, RunFolder } from "./run_folder.ts";
-import { decide } from "./second_try.ts";
 import type { Slot, Slots } from "./slots.ts";
 import type { TestFiles } from "./test_files.ts";
 import { KEPT_VARIABLE, WORKER_VARIABLE } from "./variables.ts";
@@ -192,6 +191,8 @@ export class StandIn extends EventEmitter {
     const first = new Attempt(reused, progress);
     await first.run(greeting, withOwnConfig(greeting, task), this.#passToVitest);
 
+    // Each step towards the data may show that it cannot be had.
+    dataObstacle ??= first.reply?.lastingEffect;
     const decideNow = () =>
       decide({ ending: first.ending, isCancelled: this.#isCancelled, hasData: !dataObstacle });
     if (decideNow() === "tryAgain") dataObstacle = await this.#askHosts("checkRollBack");

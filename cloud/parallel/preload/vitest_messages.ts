@@ -52,6 +52,8 @@ export interface Message {
   readonly doubt?: string | undefined;
   /** Our addition to the reply to a task: the changes to snapshots that the worker has left to the runner. */
   readonly snapshots?: readonly SnapshotChange[];
+  /** Our addition to the reply to a task: why a second try would not find what this one found. */
+  readonly lastingEffect?: string | undefined;
   readonly __tinypool_worker_message__?: true;
   readonly __vitest_worker_request__?: true;
   readonly __vitest_worker_response__?: true;

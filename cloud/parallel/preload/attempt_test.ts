@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { decide, type Decision, type Ending } from "./second_try.ts";
+import { decide, type Decision, type Ending } from "./attempt.ts";
 
 const CASES: [ending: Ending, isCancelled: boolean, hasData: boolean, decision: Decision][] = [
   ["passed", false, true, "accept"],
