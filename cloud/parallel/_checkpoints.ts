@@ -79,7 +79,7 @@ export class Checkpoints {
   }
 
   async #rollBack(worker: string): Promise<void> {
-    // A host may have had no running service at the start of the file.
+    // A host that the file itself has started has no checkpoint.
     const { forks: earlier, started = [] } = this.#latest.get(worker) ?? {};
 
     const steps = [...await this.#forks.forksOf(worker)].map(async ([original, fork]) => {

@@ -18,6 +18,7 @@ export class Desk implements Disposable {
   constructor(folder: RunFolder, answer: Respond) {
     this.#folder = folder;
     this.#answer = answer;
+    folder.write("desks", this.name, globalThis.process.pid);
     this.#timer = systemClock.every(POLL_MS, () => this.#answerAll());
     this.#timer.unref();
     try {
@@ -33,6 +34,7 @@ export class Desk implements Disposable {
   }
 
   [Symbol.dispose](): void {
+    this.#folder.remove("desks", this.name);
     this.#timer.cancel();
     this.#watcher?.close();
   }

@@ -217,6 +217,11 @@ test(
       fs.readFileSync("draft");
       fs.mkdirSync("scratch");
       fs.rmdirSync("scratch");
+      // Nor does the port through which the test helpers control a fork.
+      const { connect, Socket } = await import("node:net");
+      const run = Socket[Symbol.for("groundwork.parallel")];
+      const { controlPort } = run.findFork(Number(new URL(process.env.REDIS_URL).port)).descriptor;
+      await new Promise((resolve) => connect(controlPort, "127.0.0.1", resolve).end());
       ${REGISTERS}`),
     };
     const script = `node server.cjs & trap "kill $!" EXIT
@@ -272,6 +277,19 @@ test(
     assertStands(result, "a container is too slow to copy");
   },
 );
+
+test("a container that the first try has started is removed", 0, async (packages) => {
+  const tests = {
+    a: testOf(REGISTERS),
+    b: testOf(`const { execSync } = await import("node:child_process");
+      execSync("docker run -d --name own -p 6379 redis:7");
+      process.env.REDIS_URL = "redis://" + String(execSync("docker port own 6379")).split("\\n")[0];
+      expect(await kit.redis("INCR tries")).toBe(":1");
+      ${REGISTERS}`),
+  };
+  const { code, output, ran } = await run(packages, `${REUSE} --docker`, tests);
+  assertEquals([code, ran.join()], [0, "a 0,b 0,b 1"], output);
+});
 
 const HANGS = {
   a: testOf(""),

@@ -50,17 +50,25 @@ export function ask(folder: RunFolder, { desk }: ServicePort, question: Question
   return { refusal: `The host of port ${question.port} does not answer` };
 }
 
+/** Tells whether a desk's host still answers. One that was killed has left its file. */
+function isOpen(folder: RunFolder, desk: string): boolean {
+  const pid = folder.read<number>("desks", desk);
+  try {
+    return pid !== undefined && process.kill(pid, 0);
+  } catch {
+    return false;
+  }
+}
+
 function listDesks(folder: RunFolder): string[] {
-  const ports = existsSync(folder.path) ? readdirSync(folder.pathOf("services")) : [];
-  return [
-    ...new Set(ports.flatMap((port) => folder.read<ServicePort>("services", port)?.desk ?? [])),
-  ];
+  const desks = existsSync(folder.path) ? readdirSync(folder.pathOf("desks")) : [];
+  return desks.filter((desk) => isOpen(folder, desk));
 }
 
 async function askDesk(folder: RunFolder, desk: string, request: DataRequest): Promise<DataAnswer> {
   const id = post(folder, desk, request);
 
-  for (let pauses = 0; pauses < MAX_PAUSES && existsSync(folder.path); pauses++) {
+  for (let pauses = 0; pauses < MAX_PAUSES && isOpen(folder, desk); pauses++) {
     await sleep(PAUSE_MS);
     const answer = takeAnswer<DataAnswer>(folder, id);
     if (answer !== undefined) return answer;

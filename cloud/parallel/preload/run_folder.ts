@@ -11,6 +11,7 @@
  * - `listeners/probe.PORT`: exists while a worker finds out whether that port is free.
  * - `clients/PORT`: the name of the program that uses an original from that local port.
  * - `calling/PID.THREAD`: exists while a worker is connected to a server outside of it.
+ * - `desks/DESK`: the ID of a host's process, while that host answers questions.
  * - `questions/DESK.ID`, `answers/ID`: a {@linkcode Question} or a {@linkcode DataRequest} for a host, and
  *   its answer.
  * - `unfinished/PID.NUMBER`: while a file runs under `reuseWorkers`, a line with its name, and then the
@@ -32,6 +33,7 @@ export const PARTS = [
   "listeners",
   "clients",
   "calling",
+  "desks",
   "questions",
   "answers",
   "unfinished",
