@@ -22,7 +22,7 @@ const CAUSES = {
   bail: { line: /^groundwork: The runner stops after a failure/m },
   order: { line: /^groundwork: .* orders the files/m, mayTurnGreen: true },
   audit: { line: /^groundwork: audit\.cjs used the original redis/m, mayTurnGreen: true },
-  package: { line: /^groundwork: .* So its first failure counts/m },
+  package: { line: /^groundwork: .* It got no second try/m },
 };
 
 const installations = new Installations();
