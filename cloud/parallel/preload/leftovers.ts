@@ -1,24 +1,20 @@
 /** The timers and handles that a test file leaves behind. The end of its process would end them too. */
-import { createHook, type HookCallbacks } from "node:async_hooks";
+import { ChildProcess } from "node:child_process";
+import { Socket as UdpSocket } from "node:dgram";
 import { subscribe } from "node:diagnostics_channel";
-import { readdirSync, readlinkSync } from "node:fs";
+import fs, { readdirSync, readlinkSync } from "node:fs";
+import { syncBuiltinESMExports } from "node:module";
 import { Server, Socket } from "node:net";
 import type { Worker } from "node:worker_threads";
-import { type Caller, callingFiles, findCaller, isProjectFile } from "./calling_files.ts";
+import { callingFiles, isProjectFile } from "./calling_files.ts";
+import type { ProjectCode } from "./project_code.ts";
 import { readFileSync } from "./real_files.ts";
+import type { Timers } from "./timers.ts";
+import { beforeCall, wrapMethod } from "./wrappers.ts";
 
-const { clearTimeout, process, setTimeout } = globalThis;
+const { process, setTimeout } = globalThis;
 const { getActiveResourcesInfo, nextTick, platform } = process;
 
-/** The handles that we close, by their types in `node:async_hooks`. */
-const CLOSED_TYPES = new Set(["TCPWRAP", "PIPEWRAP", "TCPSERVERWRAP", "PIPESERVERWRAP"]);
-/** The handles that a package may share among files, so that it would break if we closed them. */
-const OTHER_TYPES: Readonly<Record<string, string>> = {
-  PROCESSWRAP: "a child process",
-  UDPWRAP: "a UDP socket",
-  FSEVENTWRAP: "a file watcher",
-  STATWATCHER: "a file watcher",
-};
 const LAST_STANDARD_STREAM = 2;
 /** The names of the resources that end by themselves, and may then start more work. */
 const PASSING_WORK = /Req|Immediate/;
@@ -29,28 +25,46 @@ const USES = ["writable", "write", "end", "destroy"];
 
 interface Handle {
   readonly fd?: number;
-  ref(): void;
-  hasRef(): boolean | undefined;
+  ref?(): void;
+  hasRef?(): boolean | undefined;
 }
 
-type Timer = NodeJS.Timeout & { readonly _repeat: number | null };
-
-function ownerOf(handle: object): unknown {
-  const key = Object.getOwnPropertySymbols(handle).find((key) =>
-    key.description === "owner_symbol"
-  );
-  return key && Reflect.get(handle, key);
+/** Returns the sockets, servers, children and watchers that keep the process alive. */
+function listReferenced(): object[] {
+  return (process as unknown as { _getActiveHandles(): object[] })._getActiveHandles();
 }
 
-/** A closed handle cannot be referenced. */
-function isOpen(handle: Handle): boolean {
-  handle.ref();
-  return handle.hasRef() === true;
+function handleOf(owner: object): Handle | null {
+  return "_handle" in owner ? owner._handle as Handle | null : owner;
 }
 
-/** A package's timer that fires once, and lets the process exit, is how it looks after its own state. */
-function belongsToFile(timer: Timer, caller: Caller): boolean {
-  return caller === "project" || timer.hasRef() || timer._repeat !== null;
+/** Tells whether something is a standard stream, or the channel to Vitest. */
+function belongsToProcess(owner: object): boolean {
+  const { fd = -1 } = handleOf(owner) ?? {};
+  const { fd: channelFd } = process.channel as Handle | undefined ?? {};
+  return fd >= 0 && (fd <= LAST_STANDARD_STREAM || fd === channelFd);
+}
+
+function isUdpOpen(socket: UdpSocket): boolean {
+  try {
+    return Boolean(socket.address());
+  } catch {
+    // It is closed, or was never bound.
+    return false;
+  }
+}
+
+/** Names what is open and may be shared among files by a package, which would break if we closed it. */
+function describeOpen(owner: object): string | undefined {
+  if (owner instanceof Socket || owner instanceof Server) return undefined;
+  if (owner instanceof UdpSocket) return isUdpOpen(owner) ? "a UDP socket" : undefined;
+
+  // A closed handle cannot be referenced.
+  const handle = handleOf(owner);
+  handle?.ref?.();
+  if (handle?.hasRef?.() !== true) return undefined;
+  if (owner instanceof ChildProcess) return "a child process";
+  return /Watcher$/.test(owner.constructor.name) ? "a file watcher" : `a ${owner.constructor.name}`;
 }
 
 /**
@@ -100,9 +114,10 @@ function isAnyConnection(inodes: readonly string[]): boolean {
 }
 
 export class Leftovers {
-  readonly #timers = new Map<Timer, Caller>();
-  readonly #closed = new Set<Handle>();
-  readonly #others = new Map<Handle, string>();
+  readonly #timers: Timers;
+  /** What may be open without keeping the process alive. Node.js lists the rest. */
+  readonly #unreferenced = new Set<object>();
+  readonly #firstOwners = new WeakSet(listReferenced());
   readonly #threads = new Set<Worker>();
   readonly #socketsOfFetch = new WeakSet<Socket>();
   /** The sockets that were closed without a word to their clients, with the listeners for that. */
@@ -110,15 +125,21 @@ export class Leftovers {
   #knownSockets = listSockets();
 
   /** Begins to follow what the process opens. */
-  constructor() {
-    const callbacks = {
-      init: (_id: number, type: string, _trigger: number, resource: object) => {
-        if (type !== "PROMISE") this.#note(type, resource);
-      },
-      // Newer versions of Node.js then leave promises alone.
-      trackPromises: false,
-    };
-    createHook(callbacks as HookCallbacks).enable();
+  constructor(timers: Timers) {
+    this.#timers = timers;
+
+    const note = (owner: unknown): void => void this.#unreferenced.add(owner as object);
+    for (const { prototype } of [Socket, Server, ChildProcess, UdpSocket]) {
+      beforeCall(prototype, "unref", note);
+    }
+    for (const name of ["watch", "watchFile"]) {
+      wrapMethod(fs, name, (watch) => (...args) => {
+        const watcher = watch(...args);
+        note(watcher);
+        return watcher;
+      });
+    }
+    syncBuiltinESMExports();
 
     subscribe("worker_threads", (message) => {
       this.#threads.add((message as { worker: Worker }).worker);
@@ -128,53 +149,51 @@ export class Leftovers {
     });
   }
 
+  begin(): void {
+    this.#timers.begin();
+  }
+
   /** Stops the timers, and closes the connections and the listeners. Returns a reason if anything is left. */
-  async end(): Promise<string | undefined> {
+  async end(code: ProjectCode): Promise<string | undefined> {
     let doubt: string | undefined;
     for (let pauses = 0; pauses < MAX_PAUSES; pauses++) {
       // A child may end once its pipes are closed, while a package still counts on it.
-      doubt ??= this.#findOthers();
-      this.#sweep();
-      await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
+      const owners = this.#takeOwners();
+      const reasons = [this.#findOthers(owners), this.#timers.sweep(code)];
+      doubt ??= reasons.find(Boolean);
+      const closedCount = owners.filter((owner) => this.#close(owner)).length;
 
       const isWorking = getActiveResourcesInfo().some((name) => PASSING_WORK.test(name));
-      if (isWorking || this.#timers.size + this.#closed.size > 0) continue;
+      if (pauses === 0 || isWorking || closedCount > 0) {
+        await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
+        continue;
+      }
 
       for (const [socket, listeners] of this.#silenced) reportCloseOnUse(socket, listeners);
       this.#silenced.clear();
-      return doubt ?? this.#findOthers() ?? this.#findNativeClient();
+      if (this.#timers.hasUnseen()) doubt ??= "a file left a timer that cannot be stopped";
+      return doubt ?? this.#findNativeClient();
     }
     return doubt ?? "a file's work went on after its end";
   }
 
-  #note(type: string, resource: object): void {
-    if (type === "Timeout") {
-      const caller = findCaller();
-      if (caller === "project" || caller === "package") this.#timers.set(resource as Timer, caller);
-    } else if (CLOSED_TYPES.has(type)) this.#closed.add(resource as Handle);
-    else if (type in OTHER_TYPES) this.#others.set(resource as Handle, OTHER_TYPES[type]!);
-  }
-
-  #sweep(): void {
-    for (const [timer, caller] of this.#timers) {
-      if (belongsToFile(timer, caller)) clearTimeout(timer);
-    }
-    this.#timers.clear();
-
-    for (const handle of this.#closed) {
-      const { fd = -1 } = handle;
-      if (fd < 0 || fd > LAST_STANDARD_STREAM) this.#close(ownerOf(handle));
-    }
-    this.#closed.clear();
+  #takeOwners(): object[] {
+    const owners = new Set([...listReferenced(), ...this.#unreferenced]);
+    this.#unreferenced.clear();
+    return [...owners].filter((owner) => !this.#firstOwners.has(owner) && !belongsToProcess(owner));
   }
 
   /**
    * A client that heard of the end would connect again, or fail. Only the HTTP clients must hear of it,
    * since they outlive the file, and would use an idle connection again.
+   * Tells whether there was something to close.
    */
-  #close(owner: unknown): void {
-    if (owner instanceof Server && owner.listening) owner.removeAllListeners().close();
-    if (!(owner instanceof Socket) || owner.destroyed) return;
+  #close(owner: object): boolean {
+    if (owner instanceof Server && owner.listening) {
+      owner.removeAllListeners().close();
+      return true;
+    }
+    if (!(owner instanceof Socket) || owner.destroyed) return false;
 
     const isShared = this.#socketsOfFetch.has(owner) || owner.listenerCount("agentRemove") > 0;
     if (!isShared) {
@@ -182,14 +201,14 @@ export class Leftovers {
       owner.removeAllListeners();
     }
     owner.on("error", () => {}).destroy();
+    return true;
   }
 
-  #findOthers(): string | undefined {
-    const [, open] = [...this.#others].find(([handle]) => isOpen(handle)) ?? [];
+  #findOthers(owners: readonly object[]): string | undefined {
+    const open = owners.map(describeOpen).find(Boolean);
     const hasThread = [...this.#threads].some(({ threadId }) => threadId >= 0);
-    this.#others.clear();
     this.#threads.clear();
-    const other = open ?? (hasThread ? "a thread" : undefined);
+    const other = hasThread ? "a thread" : open;
     return other && `a file left ${other} running`;
   }
 

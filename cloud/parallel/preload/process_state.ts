@@ -1,167 +1,135 @@
 /** The state that all modules of a process share, as it was before a test file. */
-import { EventEmitter } from "node:events";
-import { createRequire } from "node:module";
-import { type Change, isSame, Properties, undo, type Watched } from "./properties.ts";
+import type { Channel } from "node:diagnostics_channel";
+import type { EventEmitter } from "node:events";
+import { syncBuiltinESMExports } from "node:module";
+import { isEmitter, watchBuiltIns, watchChannels, watchSetters } from "./built_ins.ts";
+import { compareVariables, setVariable, type Variables } from "./package_variables.ts";
+import type { ProjectCode } from "./project_code.ts";
+import { type Change, hasSameValue, isObject, type Properties, undo } from "./properties.ts";
+import {
+  checkPackageListener,
+  type Listener,
+  listenersBeyond,
+  readListeners,
+  restoreListeners,
+} from "./shared_listeners.ts";
 
-const { process } = globalThis;
+const { performance, process } = globalThis;
 const { cwd, env, umask } = process;
-const emitter: EventEmitter = process;
 
-const BUILT_IN_MODULES = [
-  ...["child_process", "crypto", "dns", "events", "fs", "fs/promises", "http", "https", "module"],
-  ...["net", "os", "path", "stream", "timers", "timers/promises", "tls", "url", "util", "zlib"],
-];
-/** Node.js keeps its own state in such properties. */
-const PRIVATE_KEY = /^_|^Symbol\(/;
-/** The clocks, of which packages keep copies. */
-const CLOCK_KEYS: readonly unknown[] = ["Date", "setTimeout", "setInterval", "setImmediate"];
-/** The first `fetch()` sets this for good. A test may set it too, to a mock. */
-const DISPATCHER_KEY = /^Symbol\(undici\.globalDispatcher\./;
-
-/** Values that change while their accessors stay the same. */
-const BEHIND_ACCESSORS: readonly (readonly [object, string])[] = [
-  [globalThis, "process"],
-  [globalThis, "Buffer"],
-  [globalThis, "performance"],
-  [process, "exitCode"],
-  [process, "title"],
-  [EventEmitter, "defaultMaxListeners"],
-];
-
-type Listener = (...args: unknown[]) => void;
-type Listeners = [event: string | symbol, listener: Listener][];
-type Variables = Record<string, string | undefined>;
-
-/** The variables that a package has set while it loaded, each with the value that it found. */
-export type VariableChanges = readonly {
-  readonly name: string;
-  readonly before: string | undefined;
-  readonly after: string | undefined;
-}[];
-
-let builtIns: readonly Watched[] | undefined;
-
-/** Returns the classes and namespaces among an object's members, and the prototypes of the classes. */
-function membersOf(holder: object, prefix: string): Watched[] {
-  return Object.entries(Object.getOwnPropertyDescriptors(holder)).flatMap(([key, { value }]) => {
-    if (!/^[A-Z]/.test(key) || Object(value) !== value) return [];
-    const [name, { prototype }] = [prefix + key, value];
-    return [{ name, object: value }, ...prototype ? [{ name, object: prototype }] : []];
-  });
+/** The first load of a package. */
+export interface Load {
+  /** Whether a set-up file has asked for it, so that every file would load it. */
+  readonly isForEveryFile: boolean;
+  /** Tells whether the code that has loaded may contain a word. */
+  mayMention(word: string): boolean;
 }
 
-function listBuiltIns(): Watched[] {
-  const require = createRequire(process.execPath);
-  const modules = BUILT_IN_MODULES.flatMap((name): Watched[] => {
-    const object = require(`node:${name}`);
-    return [{ name: `node:${name}`, object }, ...membersOf(object, `${name}.`)];
-  });
-
-  const all = [...membersOf(globalThis, ""), ...modules];
-  return [...new Map(all.map((watched) => [watched.object, watched])).values()];
+function isFunction(property: PropertyDescriptor | undefined): boolean {
+  return typeof property?.value === "function";
 }
 
-function readListeners(): Listeners {
-  return emitter.eventNames().flatMap((event) =>
-    emitter.rawListeners(event).map((listener) => [event, listener]) as Listeners
-  );
-}
-
-function listenersBeyond(
-  these: Listeners,
-  others: Listeners,
-): Listeners {
-  return these.filter(([event, listener]) =>
-    !others.some((other) => other[0] === event && other[1] === listener)
-  );
-}
-
-function compareVariables(before: Variables, after: Variables): VariableChanges {
-  return Object.keys({ ...before, ...after }).filter((name) => before[name] !== after[name])
-    .map((name) => ({ name, before: before[name], after: after[name] }));
-}
-
-function setVariable(variables: Variables, name: string, value: string | undefined): void {
-  if (value === undefined) delete variables[name];
-  else variables[name] = value;
-}
-
-/** Sets the variables that a package would set if it loaded now. */
-export function repeatChanges(changes: VariableChanges): void {
-  for (const { name, before, after } of changes) {
-    if (process.env[name] === before) setVariable(process.env, name, after);
+/** A spy that is restored may leave other flags, or an own copy of an inherited method. */
+function isTraceOfSpy({ object, key, before, after }: Change): boolean {
+  if (before !== undefined) {
+    return hasSameValue(before, after) || (isObject(before.value) && before.value === after?.value);
   }
+  return isFunction(after) && after!.value === Object.getPrototypeOf(object)?.[key];
 }
 
-/** Node.js loads many members when they are first read, and puts their values in place of the getters. */
-function isFirstRead({ watched, before, after }: Change): boolean {
-  if (before?.get === undefined || after === undefined || after.get !== undefined) return false;
-  return before.get.call(watched.object) === after.value;
+function isPlainSetting({ before, after }: Change): boolean {
+  return [before, after].every((side) =>
+    side === undefined || "value" in side && !isObject(side.value)
+  );
 }
 
-function isDefaultDispatcher({ key, before, after }: Change): boolean {
-  if (before !== undefined || !DISPATCHER_KEY.test(String(key))) return false;
-  return !/Mock|Proxy/.test(after?.value?.constructor?.name);
+function countMarks(): number {
+  return performance.getEntriesByType("mark").length +
+    performance.getEntriesByType("measure").length;
 }
 
 export class ProcessState {
-  /** Why the process cannot be restored to this state. */
-  #doubt: string | undefined;
-  readonly #properties: Properties;
-  readonly #accessed = BEHIND_ACCESSORS.map(([object, key]) => Reflect.get(object, key));
-  readonly #variables: Variables = { ...env };
-  readonly #folder = cwd();
-  readonly #umask = umask();
-  readonly #listeners = readListeners();
+  readonly #doubt: (reason: string) => void;
+  readonly #builtIns: Properties;
+  readonly #emitters: readonly EventEmitter[];
+  /** Code looks their functions up for each call, so no package keeps a replacement. */
+  readonly #outputs: readonly object[] = [console, process, process.stdout, process.stderr];
+  /** The channels that have got a subscriber during this file. */
+  readonly #channels = new Set<Channel>();
+  #variables: Variables = {};
+  #folder = "";
+  #umask = 0;
+  #listeners: Listener[] = [];
+  #markCount = 0;
+  /** The setters that this file has called. */
+  #setters: string[] = [];
 
-  /** @param others Further objects whose properties are restored. */
-  constructor(others: readonly Watched[]) {
-    builtIns ??= listBuiltIns();
-    this.#properties = new Properties([
-      { name: "globalThis", object: globalThis, ignored: /^__vitest_/ },
-      { name: "console", object: console, ignored: PRIVATE_KEY },
-      { name: "process", object: process, ignored: PRIVATE_KEY },
-      { name: "process.argv", object: process.argv },
-      { name: "process.stdout", object: process.stdout, ignored: PRIVATE_KEY },
-      { name: "process.stderr", object: process.stderr, ignored: PRIVATE_KEY },
-      ...others,
-      ...builtIns,
-    ]);
+  /**
+   * @param foreign The globals that are not built in.
+   * @param doubt Is told why the process cannot be restored.
+   */
+  constructor(foreign: ReadonlySet<unknown>, doubt: (reason: string) => void) {
+    this.#doubt = doubt;
+    watchSetters((name) => this.#setters.push(name));
+    watchChannels((channel) => this.#channels.add(channel));
+    this.#builtIns = watchBuiltIns(foreign);
+    this.#emitters = this.#builtIns.objects().filter(isEmitter);
+  }
+
+  isBuiltIn(object: object): boolean {
+    return this.#builtIns.has(object);
+  }
+
+  /** Notes the state, before any of a file's code runs. */
+  begin(): void {
+    for (const change of this.#builtIns.changes()) this.#builtIns.accept(change);
+    this.#variables = { ...env };
+    this.#folder = cwd();
+    this.#umask = umask();
+    this.#listeners = readListeners(this.#emitters);
+    this.#markCount = countMarks();
+    this.#setters = [];
   }
 
   /**
    * Call this before a package first loads, and its result afterwards. The package will not load again, so
-   * its polyfills, patches and listeners stay. Its variables do not, and are returned.
+   * its polyfills, patches and subscriptions stay.
    */
-  beforePackage(): () => VariableChanges {
-    const earlier = this.#properties.changes();
-    const hasFakeClock = earlier.some(({ watched, key }) =>
-      watched.object === globalThis && CLOCK_KEYS.includes(key)
-    );
-    if (hasFakeClock) this.#doubt ??= "a package was loaded under fake timers";
-    const [listeners, variables] = [readListeners(), { ...process.env }];
+  beforePackage(): (load: Load) => void {
+    const earlier = this.#builtIns.changes();
+    const listeners = readListeners(this.#emitters);
+    const [channels, markCount, setterCount] = [
+      [...this.#channels],
+      countMarks(),
+      this.#setters.length,
+    ];
 
-    return () => {
-      for (const change of this.#properties.changes()) {
-        const { watched, key, after } = change;
-        const own = earlier.find((other) => other.watched === watched && other.key === key);
-        if (own === undefined) this.#properties.accept(change);
-        else if (!isSame(own.after, after) && typeof after?.value === "function") {
-          this.#doubt ??= `both a file and a package changed ${watched.name}.${String(key)}`;
-        }
+    return (load) => {
+      this.#checkCopies(earlier, load);
+      this.#acceptChanges(earlier);
+
+      for (const added of listenersBeyond(readListeners(this.#emitters), listeners)) {
+        const reason = load.isForEveryFile ? undefined : checkPackageListener(added);
+        if (reason !== undefined) this.#doubt(reason);
+        this.#listeners.push(added);
       }
-      this.#listeners.push(...listenersBeyond(readListeners(), listeners));
-      return compareVariables(variables, { ...process.env });
+
+      for (const channel of this.#channels) {
+        if (!channels.includes(channel)) this.#channels.delete(channel);
+      }
+      this.#markCount += countMarks() - markCount;
+      if (load.isForEveryFile) this.#setters.length = setterCount;
     };
   }
 
-  /** Restores what it can. Returns a reason if the process may still differ. */
-  restore(): string | undefined {
-    for (const change of this.#properties.changes()) this.#undo(change);
-    for (const [index, [object, key]] of BEHIND_ACCESSORS.entries()) {
-      const value = this.#accessed[index];
-      if (Reflect.get(object, key) !== value) Reflect.set(object, key, value);
+  /** Restores what the project has changed, where that is known to be enough. */
+  restore(code: ProjectCode): void {
+    for (const change of this.#builtIns.changes()) {
+      const canUndo = this.#canUndo(change, code);
+      // Vitest needs the built-ins to end the worker, too.
+      if (!undo(change) || !canUndo) this.#doubt(`a file changed ${change.name}`);
     }
+    syncBuiltinESMExports();
 
     for (const { name, before } of compareVariables(this.#variables, { ...env })) {
       setVariable(env, name, before);
@@ -169,25 +137,55 @@ export class ProcessState {
     // graceful-fs caches the folder, and replaces `chdir()` to hear of a change.
     if (cwd() !== this.#folder) process.chdir(this.#folder);
     umask(this.#umask);
+    performance.clearResourceTimings();
 
-    const listeners = readListeners();
-    for (const [event, added] of listenersBeyond(listeners, this.#listeners)) {
-      emitter.removeListener(event, added);
-    }
-    for (const [event, lost] of listenersBeyond(this.#listeners, listeners)) {
-      emitter.on(event, lost);
-    }
-    return this.#doubt;
+    const reason = restoreListeners(this.#listeners, readListeners(this.#emitters), code) ??
+      this.#findHiddenChange();
+    if (reason !== undefined) this.#doubt(reason);
   }
 
-  #undo(change: Change): void {
-    if (isFirstRead(change) || isDefaultDispatcher(change)) return;
-
-    // A package may have kept the replacement of a built-in function, or believe that its own is still there.
-    const { watched, key, before, after } = change;
-    const isFunction = [before, after].some((side) => typeof side?.value === "function");
-    if (!undo(change) || (isFunction && builtIns!.includes(watched))) {
-      this.#doubt ??= `a file changed ${watched.name}.${String(key)}`;
+  /** A package may keep a copy of a function that the file has replaced, such as a fake clock. */
+  #checkCopies(earlier: readonly Change[], load: Load): void {
+    for (const change of earlier) {
+      const { object, key, name, before } = change;
+      if (!isFunction(before) || isTraceOfSpy(change) || this.#outputs.includes(object)) continue;
+      if (load.mayMention(String(key))) {
+        this.#doubt(`a package was loaded while ${name} was replaced`);
+      }
     }
+  }
+
+  #acceptChanges(earlier: readonly Change[]): void {
+    for (const change of this.#builtIns.changes()) {
+      const { object, key, name, after } = change;
+      const ofFile = earlier.find((other) => other.object === object && other.key === key);
+      if (ofFile === undefined) this.#builtIns.accept(change);
+      else if (!hasSameValue(ofFile.after, after) && isFunction(after)) {
+        this.#doubt(`both a file and a package changed ${name}`);
+      }
+    }
+  }
+
+  /** A package that has made a change would believe that it is still there. */
+  #canUndo(change: Change, code: ProjectCode): boolean {
+    const { object, key, before, after } = change;
+    if (isTraceOfSpy(change)) return true;
+    // Vitest 4 puts the real function back after a file, and its own only before the first.
+    if (object === process && key === "exit") return true;
+    if (object !== globalThis && !this.#outputs.includes(object)) return isPlainSetting(change);
+
+    if (isFunction(after) && code.defines(after!.value)) return true;
+    const word = typeof key === "symbol" ? key.description! : key;
+    if (before === undefined && !(key in Object.getPrototypeOf(object))) return code.includes(word);
+    return !isFunction(after);
+  }
+
+  #findHiddenChange(): string | undefined {
+    const channel = [...this.#channels].find(({ hasSubscribers }) => hasSubscribers);
+    this.#channels.clear();
+
+    if (channel !== undefined) return `a file subscribed to the channel ${String(channel.name)}`;
+    if (countMarks() !== this.#markCount) return "a file left a performance mark";
+    return this.#setters.length > 0 ? `a file called ${this.#setters[0]}()` : undefined;
   }
 }

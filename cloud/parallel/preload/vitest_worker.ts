@@ -3,6 +3,7 @@ import type { Connections } from "./connections.ts";
 import { KeptWorker } from "./kept_worker.ts";
 import type { RunFolder } from "./run_folder.ts";
 import { uptimeMs } from "./runner.ts";
+import { Timers } from "./timers.ts";
 import { KEPT_VARIABLE } from "./variables.ts";
 import { aroundImports, currentTask, findInternals, type TaskState } from "./vitest_internals.ts";
 import { endsTask, findObstacle, type Message } from "./vitest_messages.ts";
@@ -50,6 +51,7 @@ function measureLoading(files: RunFolder): Follower {
 
 /** Makes the process fit for another file before it reports the end of one. */
 function keepProcess(connections: Connections): Follower {
+  const timers = new Timers();
   let worker: KeptWorker | undefined;
   let hasBegun = false;
   process.once("disconnect", () => exit());
@@ -57,7 +59,7 @@ function keepProcess(connections: Connections): Follower {
   function createWorker(): KeptWorker | undefined {
     const { api, mocker } = findInternals() ?? {};
     if (api === undefined || mocker === undefined) return undefined;
-    const created = new KeptWorker(api, mocker);
+    const created = new KeptWorker(api, mocker, timers);
     return aroundImports(mocker, (id, load) => created.import(id, load)) ? created : undefined;
   }
 
