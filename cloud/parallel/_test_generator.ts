@@ -31,6 +31,7 @@ const RUNNERS = [
 const CASES = `
 const fs = require("node:fs");
 const { redis } = require("./kit.cjs");
+const { setTimeout } = globalThis;
 const why = (title) => new Error("why_" + title);
 const attempts = new Map();
 
@@ -79,9 +80,8 @@ Object.assign(BODIES, {
   },
   count() { counter.count++; },
   uncounted(title) { if (counter.count > 0) throw why(title); },
-  /** A second try of either would pass. */
+  /** A second try on other data would pass. */
   async row(title) { if (await redis("INCR " + title) === ":1") throw why(title); },
-  marker(title) { if (kit.isFirstCall(title)) throw why(title); },
 });`;
 
 const AUDIT = `require("./kit.cjs").redis("EXISTS leaked").then((reply) => {
@@ -101,23 +101,26 @@ class Draft {
     this.random = random;
     this.major = major;
     this.hasLeaks = hasLeaks;
-    const length = (hasLeaks ? 3 : 2) + random.below(3);
+    const length = hasLeaks ? 3 + random.below(2) : 2 + random.below(3);
     this.tests = Array.from({ length }, (_, index) => this.#draftFile(index));
   }
 
   #draftFile(index) {
     const { random } = this;
     const name = `f${index}`;
+    // A file that fails gets a new process, where it meets no leak.
     const bodyOf = () =>
-      random.chance(0.8) ? "pass" : random.pick(["fail", "bigint", "circular", "flaky"]);
+      random.chance(this.hasLeaks ? 0.95 : 0.8)
+        ? "pass"
+        : random.pick(["fail", "bigint", "circular", "flaky"]);
     const tests = Array.from({ length: 1 + random.below(3) }, (_, place) => ({
       title: `${name}t${place}_${bodyOf()}`,
-      modifier: random.chance(0.12) ? random.pick([".skip", ".only"]) : "",
+      modifier: random.chance(this.hasLeaks ? 0.04 : 0.12) ? random.pick([".skip", ".only"]) : "",
     }));
     const hooks = ["before", "beforeEach", "afterEach", "after"].filter(() => random.chance(0.15))
       .map((type, place) => ({
         type,
-        title: `${name}h${place}_${random.chance(0.3) ? "fail" : "pass"}`,
+        title: `${name}h${place}_${random.chance(this.hasLeaks ? 0.1 : 0.3) ? "fail" : "pass"}`,
       }));
     const folder = random.pick(["test/db", "test/unit"]);
     return { name, folder, tests, hooks, isBroken: random.chance(0.02) };
@@ -140,14 +143,12 @@ class Draft {
     Object.assign(this.files, LEAK_FILES, { "cases.cjs": CASES + LEAK_CASES });
     for (const file of this.tests) {
       const leaks = [random.pick(Object.keys(LEAKS)), random.pick(Object.keys(LEAKS))];
-      const chances = { uncounted: 0.15, count: 0.3, row: 0.05, marker: 0.05 };
+      const chances = { uncounted: 0.1, count: 0.3, row: 0.05 };
       const others = Object.keys(chances).filter((body) => random.chance(chances[body]));
       const bodies = ["clean", ...others, ...leaks];
       for (const body of random.chance(0.15) ? random.shuffled(bodies) : bodies) {
         this.addTest(file, body);
       }
-      // The first attempt counts as a whole, with the failure that the package has caused.
-      if (others.includes("uncounted") && others.includes("marker")) this.traits.add("package");
     }
   }
 
@@ -257,19 +258,22 @@ function draftVitest(draft) {
   const { random, major } = draft;
   // On Node.js 20, which runs the older versions, even a serial run of a VM pool may crash.
   const pools = ["forks", "forks", "threads", major < 3 ? "threads" : "vmThreads"];
-  const pool = draft.hasLeaks && random.chance(0.9) ? "forks" : random.pick(pools);
+  const pool = draft.hasLeaks ? "forks" : random.pick(pools);
   const shared = { globals: true, pool, testTimeout: TIMEOUT_MS, hookTimeout: TIMEOUT_MS };
   const config = { ...shared, cache: false, allowOnly: true };
   const spellings = ["--no-file-parallelism", "--fileParallelism=false"];
   spellings.push(major < 4 ? "--maxWorkers 1 --minWorkers 1" : "--maxWorkers 1");
-  if (major < 4 && pool === "forks") spellings.push("--poolOptions.forks.singleFork");
+  // Where a serial run shares its process among the files, their order decides what leaks.
+  const mayShare = !draft.hasLeaks;
+  if (mayShare && major < 4 && pool === "forks") spellings.push("--poolOptions.forks.singleFork");
   if (!draft.maybe(0.9, ...spellings)) config.fileParallelism = false;
   draft.maybe(0.3, "--silent", "--passWithNoTests", "--exclude dist", "--logHeapUsage");
-  draft.maybe(0.4, "test/db", "test/unit", "f0.test f1.test");
-  draft.maybe(0.15, "-t t0", "--testNamePattern=pass");
+  // A filter leaves fewer files and tests that could meet a leak.
+  draft.maybe(draft.hasLeaks ? 0.1 : 0.4, "test/db", "test/unit", "f0.test f1.test");
+  draft.maybe(draft.hasLeaks ? 0.05 : 0.15, "-t t0", "--testNamePattern=pass");
   draft.maybe(0.15, "--retry 1");
   draft.maybe(1, `--reporter=json --outputFile=${REPORT_FILE}`, "--reporter tap-flat");
-  if (pool !== "vmThreads") draft.maybe(0.15, "--no-isolate");
+  if (mayShare && pool !== "vmThreads") draft.maybe(0.15, "--no-isolate");
   draft.maybeBail("--bail 1");
   draft.maybeCrash("exit", "quit");
 
@@ -282,9 +286,7 @@ function draftVitest(draft) {
     for (const { test } of config.projects) test.maxWorkers = 1;
   }
 
-  // Where a serial run shares its process among the files, their order decides the result.
-  const isShared = draft.flags.some((flag) => /singleFork|no-isolate/.test(flag));
-  if (draft.hasLeaks && pool === "forks" && !isShared) draft.addLeaks();
+  if (draft.hasLeaks) draft.addLeaks();
 
   draft.writeTests("mjs", (file) => suiteOf(file, JEST_HOOKS));
   draft.files["vitest.config.mjs"] = `export default ${JSON.stringify({ test: config })};`;
@@ -398,8 +400,7 @@ const DRAFTERS = {
 
 /**
  * Returns a project for `runProject()`, with `runner`, the major versions of its `packages`, and its `traits`:
- * `crash`, `bail`, `order` (a file needs an earlier one), `audit` (a check follows the tests) and `package`
- * (a package's state may fail a test).
+ * `crash`, `bail`, `order` (a file needs an earlier one) and `audit` (a check follows the tests).
  *
  * @param hasLeaks Asks for Vitest 2 or later, with files that change their process.
  */

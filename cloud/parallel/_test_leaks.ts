@@ -2,9 +2,9 @@
 /** The ways in which a file of Vitest can change its process, for the tests of `--reuse-workers`. */
 
 /** Returns the files of a package that a project's tests can import. */
-export function packageOf(name, code) {
+export function packageOf(name, code, type = "commonjs") {
   return {
-    [`test/node_modules/${name}/package.json`]: JSON.stringify({ name, main: "index.js" }),
+    [`test/node_modules/${name}/package.json`]: JSON.stringify({ name, type, main: "index.js" }),
     [`test/node_modules/${name}/index.js`]: code,
   };
 }
@@ -69,7 +69,11 @@ export const LEAKS = {
 
 /** The files that the code of {@linkcode LEAKS} needs. A test gets `kit` from `leak_kit.cjs`. */
 export const LEAK_FILES = {
-  ...packageOf("counter", 'module.exports = { count: 0, name: () => "real" };'),
+  ...packageOf(
+    "counter",
+    `class Base { send() {} }
+    module.exports = { count: 0, name: () => "real", client: new class extends Base {}, a: { b: { c() {} } } };`,
+  ),
   "state.cjs": "module.exports = {};",
   "leak_kit.cjs": `
     const fs = require("node:fs");

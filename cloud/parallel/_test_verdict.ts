@@ -32,15 +32,15 @@ function resultsOfText(text) {
 
 /**
  * Returns the output of `groundwork run OPTIONS redis`, and its verdict: the exit code, the tests and hooks
- * that ran, the results that the reporter gave, and the messages of failures that it showed.
+ * that ran, the results that the reporter gave, the messages of failures that it showed, and the notes of its files.
  */
-export async function readVerdict({ script, files }, modules, options = []) {
+export async function readVerdict({ script, files, notes = [] }, modules, options = []) {
   const { code, output, texts } = await runProject({
     options: [...options, "redis"].join(" "),
     script,
     files,
     modules,
-    reads: [RAN_FILE, REPORT_FILE],
+    reads: [RAN_FILE, REPORT_FILE, ...notes],
   });
 
   const report = texts[REPORT_FILE];
@@ -50,6 +50,8 @@ export async function readVerdict({ script, files }, modules, options = []) {
     ran: (texts[RAN_FILE]?.match(/.+/g) ?? []).sort(),
     results: results.sort(),
     messages: [...new Set((report ?? output.replace(QUOTED_ERROR, "")).match(MESSAGE))].sort(),
+    // A second try would hide what the first one has seen.
+    notes: notes.map((name) => JSON.parse(texts[name]?.split("\n")[0] ?? "null")),
   };
   return { verdict, output };
 }

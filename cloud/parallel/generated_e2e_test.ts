@@ -3,6 +3,8 @@
 import { assert, assertEquals, assertMatch, equal } from "@std/assert";
 import { Random } from "../../_internal/random.ts";
 import { IS_SOAK, setting } from "../../_internal/testing/settings.ts";
+import { catalogOf } from "./_test_catalog.ts";
+import { withDrawnLeaks } from "./_test_drawn_leaks.ts";
 import { generateProject } from "./_test_generator.ts";
 import { Installations } from "./_test_runners.ts";
 import { readVerdict } from "./_test_verdict.ts";
@@ -14,7 +16,7 @@ const SERIES = [
   { name: "projects with reused workers", reuses: true, seeds: IS_SOAK ? "0-300" : "0-1" },
 ];
 /** The seeds of one test, which has a deadline. */
-const BATCH_SIZE = 25;
+const BATCH_SIZE = 5;
 
 /** The line that must name a project's trait, and whether a red run may then be green. */
 const CAUSES = {
@@ -22,7 +24,6 @@ const CAUSES = {
   bail: { line: /^groundwork: The runner stops after a failure/m },
   order: { line: /^groundwork: .* orders the files/m, mayTurnGreen: true },
   audit: { line: /^groundwork: audit\.cjs used the original redis/m, mayTurnGreen: true },
-  package: { line: /^groundwork: .* It got no second try/m },
 };
 
 const installations = new Installations();
@@ -31,7 +32,7 @@ globalThis.addEventListener("unload", () => installations[Symbol.dispose]());
 function chooseOptions(seed, reuses) {
   const random = new Random(-seed - 1);
   return [
-    `--parallel=${random.pick(reuses ? [1, 2] : [2, 2, 3])}`,
+    `--parallel=${random.pick(reuses ? [1, 1, 2] : [2, 2, 3])}`,
     ...random.chance(0.2) ? ["--isolate file"] : [],
     ...reuses ? ["--reuse-workers"] : [],
   ];
@@ -56,9 +57,15 @@ async function compare(project, modules, options) {
 
   const [expected, actual] = [serial, parallel].map((run) => withoutRepeats(run, parallel.output));
   const reuse = /\d+ of \d+ files ran in a reused worker/.exec(parallel.output) ?? [];
-  const size = [`${expected.results.length} results`, `exit code ${expected.code}`, ...reuse].join(
-    ", ",
-  );
+  const notes = expected.notes.length > 0
+    ? [`notes of ${expected.notes.filter(Boolean).length} files`]
+    : [];
+  const size = [
+    `${expected.results.length} results`,
+    `exit code ${expected.code}`,
+    ...notes,
+    ...reuse,
+  ].join(", ");
   if (equal(actual, expected)) return `agrees (${size})`;
 
   const named = [...project.traits].filter((trait) => CAUSES[trait].line.test(parallel.output));
@@ -85,7 +92,8 @@ for (const { name, reuses, seeds } of SERIES) {
         const { runner, packages } = project;
         await t.step(`seed ${seed}`, async () => {
           const modules = await installations.modulesFor(packages);
-          const outcome = await compare(project, modules, chooseOptions(seed, reuses));
+          const drawn = reuses ? withDrawnLeaks(project, await catalogOf(modules), seed) : project;
+          const outcome = await compare(drawn, modules, chooseOptions(seed, reuses));
           console.log(`seed ${seed}, ${runner} ${packages[runner]}: ${outcome}`);
         });
       }
