@@ -57,15 +57,16 @@ function codeOf(path, uses, stub, paths) {
     `try { ${body}; notes.push("passed"); } catch { notes.push("threw"); }
     notes.push(await observe());`
   );
+  // The stub comes before the uses, since fake timers replace some built-ins.
   return `${API_HEAD}
     import stubs from "../../stub_kit.cjs";
     test("draws", async () => {
       const notes = [${
     JSON.stringify(paths)
   }.filter(stubs.isStubbed), await observe(), early.rate()];
+      ${stub === undefined ? "" : `stubs.stub(${JSON.stringify(stub)});`}
       ${bodies.join("\n")}
       stubs.write("${notesOf(path)}", JSON.stringify(notes));
-      ${stub === undefined ? "" : `stubs.stub(${JSON.stringify(stub)});`}
     });
     ${tops.join("\n")}`;
 }
