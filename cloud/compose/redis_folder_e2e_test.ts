@@ -1,6 +1,6 @@
 /** The `dump.rdb` in a mounted folder neither hides newer data, nor gets a format that its image cannot read. */
 import { assertEquals, assertStringIncludes } from "@std/assert";
-import { cpSync, readFileSync, utimesSync } from "node:fs";
+import { cpSync, readFileSync, rmSync, utimesSync } from "node:fs";
 import { findProgram } from "../../_internal/testing/programs.ts";
 import { redisWith, TestMachine } from "./_test_machine.ts";
 import { countVisit } from "./_test_project.ts";
@@ -69,6 +69,23 @@ Deno.test("`touch dump.rdb` loses no write, and `cp` of the same bytes still res
     await machine.ok(".", "restart");
     assertEquals(await visit(machine), 4, command);
   }
+});
+
+Deno.test("a folder whose description has no marks, as in earlier releases, opens whole", async () => {
+  await using machine = await shopWith("redis:7", `'--appendonly yes --save ""'`);
+  await visit(machine);
+  await machine.ok(".", "exec db redis-cli SAVE");
+  await visit(machine);
+  await machine.ok(".", "down");
+
+  const stem = "rd/groundwork-data/_/redis.snapshot";
+  const { version, digests, modifiedMs, identity, isOwn } = JSON.parse(
+    readFileSync(`${stem}.json`, "utf8"),
+  );
+  machine.write(`${stem}.json`, JSON.stringify({ version, digests, modifiedMs, identity, isOwn }));
+  rmSync(`${stem}.marks`, { recursive: true });
+  utimesSync("rd/dump.rdb", 1, 1);
+  assertEquals([await visit(machine), await machine.setAside()], [3, []]);
 });
 
 Deno.test("dump.rdb has a format that the image reads", async () => {

@@ -5,6 +5,7 @@ export { COMPOSE_NAMES, Files, isFolder, isInside, OVERRIDE_NAMES } from "./file
 export { plainName, type ProjectOptions, readProject, withBases, withIncludes } from "./project.ts";
 export {
   declared,
+  entrypointWords,
   hostPath,
   MAX_PORTS,
   type Pair,
