@@ -73,7 +73,9 @@ const CASES: [name: string, ask: (s3: TestS3) => Promise<unknown>, answers: unkn
 ];
 
 Deno.test("each flavor follows its own rules", async () => {
-  for (const [index, flavor] of FLAVOR_NAMES.entries()) {
+  for (const flavor of FLAVOR_NAMES) {
+    // RustFS differs from Amazon only in its users.
+    const index = FLAVOR_NAMES.indexOf(flavor === "rustfs" ? "amazon" : flavor);
     const clock = new ManualClock(systemClock.now() + 3_600_000);
     await using s3 = await TestS3.open({ flavor, clock, domains: ["s3.test"] });
     await s3.send("PUT /box/a", "x");
