@@ -46,7 +46,7 @@ const REFUSALS = new RegExp(
     ...["add --yes", "uses it", "is in use", "stop it first", "runs on the data", "nothing to"],
     ...["There is no ", "no such", "has no ", "exists\\.", "has this name", "none runs"],
     ...["no server of its own", "Choose a PostgreSQL", "is not set aside", "has other data"],
-    ...["no service selected", "Two volumes are named", "If you have moved it"],
+    ...["no service selected", "If you have moved it"],
   ].join("|"),
   "i",
 );

@@ -5,7 +5,7 @@
  * `.ci/check/_deletions.ts` sees to that.
  */
 import { existsSync, lstatSync, statSync } from "node:fs";
-import { resolve, sep } from "node:path";
+import { basename, resolve, sep } from "node:path";
 import { format as formatBytes } from "@std/fmt/bytes";
 import { assert } from "../../_internal/assert.ts";
 import { commandLine } from "../../_internal/cli/command_name.ts";
@@ -94,7 +94,10 @@ function shelve(shelf: Shelf, data: LiveData, command: Command | undefined): str
     sizeBytes: sizeOf(data.path),
     ...!existsSync(data.path) && { isVacancy: true },
   };
-  return keep(shelf, data, stamp, others.map(({ name }) => name));
+
+  // Data that was set aside keeps its name while it is in the bin, since it goes back under it.
+  const taken = others.flatMap(({ name, from = "" }) => [name, basename(from)]);
+  return keep(shelf, data, stamp, taken);
 }
 
 /** Sets data aside unless a consent covers it, and says so. Returns whether it has. */

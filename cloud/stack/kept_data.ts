@@ -108,7 +108,7 @@ function claimName(parent: string, stem: string, taken: readonly string[]): stri
 /**
  * Moves data to a shelf, and returns the name that it has there.
  *
- * @param taken The names on the store's other shelf.
+ * @param taken The names that other data of the store has.
  */
 export function keep(
   { root, folder, noteFile }: Shelf,
