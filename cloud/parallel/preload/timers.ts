@@ -48,6 +48,7 @@ export class Timers {
   /** Those that stay from one file to the next. */
   #kept: Timer[] = [];
   #started: Timer[] = [];
+  #startCount = 0;
   #pruneAtCount = MIN_PRUNED_COUNT;
   #traceCount = TRACE_BURST;
   #refilledAtSeconds = uptime();
@@ -55,9 +56,8 @@ export class Timers {
 
   /** Call this before Vitest loads. It keeps copies of the functions, and puts them back after fake timers. */
   constructor() {
-    const note = this.#note.bind(this);
     for (const name of ["setTimeout", "setInterval"] as const) {
-      wrapMethod(timers, name, (start) => (...args) => note(start(...args) as Timer));
+      wrapMethod(timers, name, (start) => (...args) => this.#note(start(...args) as Timer));
       Reflect.set(globalThis, name, timers[name]);
     }
     syncBuiltinESMExports();
@@ -110,8 +110,11 @@ export class Timers {
   }
 
   #note(timer: Timer): Timer {
+    // Most timers are cleared before the next one starts.
+    if (this.#started[this.#started.length - 1]?._destroyed) this.#started.pop();
     const count = this.#started.push(timer);
-    if (count % TIMERS_PER_REFILL === 0) this.#refill();
+
+    if (++this.#startCount % TIMERS_PER_REFILL === 0) this.#refill();
     if (this.#traceCount >= 1) this.#trace(timer);
 
     if (count >= this.#pruneAtCount) {
