@@ -1,4 +1,5 @@
 /** Reduces a JSON value to the properties that its JSON Schema declares. */
+import { getOrInsert } from "./get_or_insert.ts";
 import { defineMember } from "./records.ts";
 
 /** The keywords of a schema. */
@@ -40,9 +41,12 @@ export function resolveLocalReference(root: Subschema, reference: string): Subsc
 export class DeclaredProperties {
   readonly #root: Subschema;
   readonly #chooseBranches: ChooseBranches;
+  readonly #omitted: string | undefined;
   readonly #patterns = new Map<string, RegExp>();
 
-  constructor(root: Subschema, chooseBranches: ChooseBranches) {
+  /** @param omitted An annotation, such as `writeOnly`, whose properties count as undeclared. */
+  constructor(root: Subschema, chooseBranches: ChooseBranches, omitted?: string) {
+    this.#omitted = omitted;
     this.#root = root;
     this.#chooseBranches = chooseBranches;
   }
@@ -122,7 +126,12 @@ export class DeclaredProperties {
 
   /** The schemas of a property; none if it is not declared. */
   #declarationsOf(schemas: Keywords[], name: string): Subschema[] {
+    const nameSchemas = valuesOf(schemas, "propertyNames") as Keywords[];
+    if (!nameSchemas.every((schema) => this.#admitsName(schema, name))) return [];
+
     const declared = schemas.flatMap((schema) => this.#declarationsIn(schema, name));
+    const omitted = this.#omitted;
+    if (omitted && declared.some((schema) => (schema as Keywords)[omitted] === true)) return [];
     if (declared.length === 0) declared.push(...valuesOf(schemas, "unevaluatedProperties"));
 
     const isRequired = (schema: Keywords) =>
@@ -131,13 +140,22 @@ export class DeclaredProperties {
     return declared.filter((schema) => schema !== false);
   }
 
+  #admitsName({ const: only, enum: names, pattern }: Keywords, name: string): boolean {
+    const listed = only === undefined ? names as unknown[] | undefined : [only];
+    if (listed?.every((allowed) => String(allowed) !== name)) return false;
+    return typeof pattern !== "string" || this.#matches(pattern, name);
+  }
+
+  #matches(source: string, name: string): boolean {
+    return getOrInsert(this.#patterns, source, () => new RegExp(source, "u")).test(name);
+  }
+
   #declarationsIn(schema: Keywords, name: string): Subschema[] {
     const properties = (schema.properties ?? {}) as Record<string, Subschema>;
     const declared = Object.hasOwn(properties, name) ? [properties[name]!] : [];
 
     for (const [source, inner] of Object.entries(schema.patternProperties ?? {})) {
-      if (!this.#patterns.has(source)) this.#patterns.set(source, new RegExp(source, "u"));
-      if (this.#patterns.get(source)!.test(name)) declared.push(inner);
+      if (this.#matches(source, name)) declared.push(inner);
     }
     return declared.length > 0 ? declared : valuesOf([schema], "additionalProperties");
   }

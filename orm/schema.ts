@@ -9,7 +9,7 @@ import { DatabaseError } from "./errors.ts";
 import { and, coalesce, eq, not, type Order } from "./expressions.ts";
 import type { Page, PageOptions } from "./paging/page.ts";
 import { type Scope, Select, type ValueOf } from "./query.ts";
-import { Sql } from "./sql.ts";
+import { Sql, sql } from "./sql.ts";
 import { type InferSelect, TABLE, type TableBase, type TableInfo } from "./table.ts";
 
 /** How deep relations may nest in one call. */
@@ -567,6 +567,20 @@ export class Schema<T extends TableMap, const R extends RelationMap<T>> {
     return given as Record<string, Sql>;
   }
 
+  /** Where PostgreSQL refuses an aggregate beside columns, SQLite returns one row for all. */
+  async #refuseAggregates(session: Executor, name: string, computed: AnyRow): Promise<void> {
+    if (session.dialect.name !== "sqlite" || Object.keys(computed).length === 0) return;
+
+    // Only an aggregate makes a row of none.
+    const none = new Select(session, { fields: computed as Record<string, Sql> })
+      .from(this.#table(name)).where(sql`1 = 0`);
+    if ((await session.execute(none.compile(), true, true)).rows.length === 0) return;
+    throw new DatabaseError(
+      "bad_query",
+      `Cannot compute an aggregate for each row of ${name}: use count, schema.field() or over()`,
+    );
+  }
+
   /** Adds relations and counts to rows, and removes the keys that were read only for them. */
   async #include(
     session: Executor,
@@ -575,6 +589,7 @@ export class Schema<T extends TableMap, const R extends RelationMap<T>> {
     options: AnyOptions,
     depth: number,
   ): Promise<void> {
+    if (options.computed) await this.#refuseAggregates(session, name, options.computed);
     for (const [key, wanted] of asked(options.with)) {
       if (depth > MAX_DEPTH) {
         throw new DatabaseError("bad_query", `Relations may nest ${MAX_DEPTH} levels`);
@@ -586,7 +601,7 @@ export class Schema<T extends TableMap, const R extends RelationMap<T>> {
       if (required && groups.some((group) => group.length === 0)) {
         throw new DatabaseError("bad_value", `A row of ${name} lacks its required ${key}`);
       }
-      if (inner.with || inner.count) {
+      if (inner.with || inner.count || inner.computed) {
         await this.#include(session, to, [...new Set(groups)].flat(), inner, depth + 1);
       }
       rows.forEach((row, at) => row[key] = kind === "many" ? groups[at] : groups[at]![0] ?? null);

@@ -37,18 +37,23 @@ export type PatternsOf<Routes, Method extends string> = {
   [Key in keyof Routes]: Key extends `${Method} ${infer Pattern}` ? Pattern : never;
 }[keyof Routes];
 
-/** A value as it comes back from JSON: dates, bigints and bytes are text, functions are gone. */
-export type Jsonified<Value> = Value extends { toJSON(): infer Json } ? Jsonified<Json>
+/**
+ * A value as it comes back from JSON: dates, bigints and bytes are text, functions are gone. `Absent`
+ * is added to the type of a property that may be `undefined`.
+ */
+export type Jsonified<Value, Absent = never> = Value extends { toJSON(): infer Json }
+  ? Jsonified<Json, Absent>
   : Value extends string | number | boolean | null ? Value
   : Value extends bigint | Uint8Array ? string
   : Value extends ReadonlyMap<unknown, unknown> | ReadonlySet<unknown> ? Record<never, never>
   : Value extends undefined | symbol | ((...args: never[]) => unknown) ? never
-  : Value extends readonly unknown[] ? { -readonly [Index in keyof Value]: Jsonified<Value[Index]> }
+  : Value extends readonly unknown[]
+    ? { -readonly [Index in keyof Value]: Jsonified<Value[Index], Absent> }
   : Value extends object ? {
       [
         Key in keyof Value as Value[Key] extends symbol | ((...args: never[]) => unknown) ? never
           : Key
-      ]: Jsonified<Value[Key]>;
+      ]: Jsonified<Value[Key], Absent> | (undefined extends Required<Value>[Key] ? Absent : never);
     }
   : Value;
 
@@ -117,7 +122,8 @@ type WithValidation<Shared, Input> = [keyof Input & keyof RequestValidators] ext
  * @internal
  */
 type AllResponsesOf<Output, Shared> =
-  | (Output extends JsonResponse<infer Value> ? WithStatus<Jsonified<Value>, StatusOf<keyof Output>>
+  | (Output extends JsonResponse<infer Value>
+    ? WithStatus<Jsonified<Value, undefined>, StatusOf<keyof Output>>
     : never)
   | {
     [Status in keyof Shared & number]: WithStatus<BodyOf<Shared[Status]>, Status>;

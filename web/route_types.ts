@@ -168,6 +168,17 @@ export interface RouteMethod<
       Result
     >,
   ): WithRoute<Self, Method, Prefix, Pattern, Input, Result>;
+  /** Registers a handler behind a typed middleware, whose variables it knows. */
+  <
+    Pattern extends string,
+    Result extends Response | Promise<Response>,
+    Added extends object,
+    Input = unknown,
+  >(
+    pattern: Pattern,
+    middleware: Middleware<Added>,
+    handler: TypedHandler<JoinedPathParams<Prefix, Pattern>, Variables & Added, Input, Result>,
+  ): WithRoute<Self, Method, Prefix, Pattern, Input, Result>;
   /** Registers a handler behind a list of middleware. */
   <
     Pattern extends string,

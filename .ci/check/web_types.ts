@@ -170,3 +170,19 @@ export function middlewareMayInferItsVariables(app: App<{ team: number }>): void
   app.get("/d", [allowIf((c) => c.get("team") > 0)], (c) => c.text(""));
   app.use(web.every((c) => c.get("team") > 0, (_c, next) => next()));
 }
+
+export async function routesKnowTheirOwnMiddleware(name: string | undefined): Promise<void> {
+  const login: Middleware<{ user: string }> = (c, next) => {
+    c.set("user", "ada");
+    return next();
+  };
+  const Id = JsonSchema.strict({ type: "object", properties: { id: { type: "integer" } } });
+  const Ids = JsonSchema.strict({ type: "array", items: Id });
+  const app = new App()
+    .get("/me", login, (c) => c.json({ user: c.get("user").trim(), name }))
+    .post("/ids", login, validate({ json: Ids }, (c, { json }) => c.json(json[0]?.id?.toFixed())));
+
+  const response = await client<typeof app, { default: unknown }>("").get("/me");
+  // @ts-expect-error: JSON leaves out a property that is undefined
+  if (response.ok) (await response.json()).name.trim();
+}

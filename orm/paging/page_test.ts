@@ -248,3 +248,15 @@ databaseTest("A late page starts in an index, and sorts nothing", async (db) => 
   const plan = db.dialect.readPlan(rows).join("\n");
   assert(/SEARCH .* INDEX|Index Cond/.test(plan) && !/TEMP B-TREE|Sort/.test(plan), plan);
 });
+
+databaseTest("A computed aggregate is refused, and does not swallow rows", async (db) => {
+  await fillBlog(db);
+  const computed = { all: count() };
+  await assertRejects(() => schema.find(db, "users", { computed }), DatabaseError);
+  const nested = { with: { posts: { computed } } };
+  await assertRejects(() => schema.find(db, "users", nested), DatabaseError);
+
+  const windowed = { all: orm.over(count(), {}), own: schema.field("users", "posts", count()) };
+  const row = await schema.first(db, "users", { computed: windowed, orderBy: [users.id] });
+  assertEquals(row, { id: 1, name: "Ada", all: 4, own: 3 });
+});

@@ -1,5 +1,6 @@
 /** Finds the parts of a valid schema that look like a check, but would check nothing. */
 import { type Keywords, resolveLocalReference } from "../../_internal/declared_properties.ts";
+import { isPlainObject } from "../../_internal/records.ts";
 import { type Schema, schemasOf } from "./_schema_documents.ts";
 import { FORMATS, isRegex } from "./_schema_formats.ts";
 import { KEYWORDS } from "./_schema_meta.ts";
@@ -57,6 +58,10 @@ export function audit(root: Schema, rule: Rule): string[] {
 
   for (const [schema, path] of paths) {
     if (typeof schema !== "object" || schema === null) continue;
+    if (!isPlainObject(schema)) {
+      findings.push(`"${JsonPointer.from(path)}" is not a plain object, so it checks nothing`);
+      continue;
+    }
 
     for (const [keyword, value] of Object.entries(schema)) {
       const finding = rule(keyword, schema as Keywords);
@@ -65,7 +70,7 @@ export function audit(root: Schema, rule: Rule): string[] {
       }
 
       for (const [index, inner] of schemasOf(keyword, value).entries()) {
-        const steps = inner === value ? [keyword] : [keyword, Object.keys(value)[index]!];
+        const steps = inner === value ? [keyword] : [keyword, Object.keys(value as object)[index]!];
         if (!paths.has(inner)) paths.set(inner, [...path, ...steps]);
       }
     }
@@ -77,6 +82,7 @@ export function audit(root: Schema, rule: Rule): string[] {
 export function findIgnored(keyword: string, schema: Keywords): string | undefined {
   if (keyword.startsWith("x-") || OTHER_KEYWORDS.includes(keyword)) return undefined;
   if (!KEYWORDS.includes(keyword)) return 'is not a keyword (begin your own with "x-")';
+  if (Number.isNaN(schema[keyword])) return "is NaN";
 
   const companions = COMPANIONS[keyword];
   if (companions !== undefined && !companions.some((name) => name in schema)) {

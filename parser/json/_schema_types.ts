@@ -1,4 +1,5 @@
 /** The type that `JsonSchema.strict()` infers. It mirrors what `DeclaredProperties` keeps. */
+import type { StandardSchema } from "../../_internal/standard_schema.ts";
 
 /**
  * The whole schema, whether defaults have been added, and the `type` that an enclosing schema gives
@@ -28,6 +29,8 @@ type Opened<Value> = Value extends object
   : Value;
 
 type Combined<Source, Around extends Scope> = Source extends false ? never
+  : Source extends StandardSchema<infer Input, infer Output>
+    ? Around["filled"] extends true ? Output : Input
   : Source extends { const: infer Value } ? Value
   : Source extends { enum: readonly (infer Value)[] } ? Value
   : Source extends { type: infer Type }

@@ -1,5 +1,6 @@
 import { DeclaredProperties } from "../../_internal/declared_properties.ts";
 import { checkOptions, either } from "../../_internal/options.ts";
+import { isPlainObject } from "../../_internal/records.ts";
 import type { StandardSchema } from "../../_internal/standard_schema.ts";
 import { POLICY } from "../internal.ts";
 import { decimalOf, isNumeric, type Numeric } from "./_decimal.ts";
@@ -12,6 +13,7 @@ import {
   type Resource,
   type Schema,
   SchemaDocuments,
+  schemasOf,
 } from "./_schema_documents.ts";
 import type { StrictInstance } from "./_schema_types.ts";
 import { equal } from "./equal.ts";
@@ -180,8 +182,8 @@ export class JsonSchema<Value = unknown, Output = Value> {
   static strict<const Source extends object>(
     schema: Source,
   ): JsonSchema<StrictInstance<Source, false>, StrictInstance<Source, true>> {
-    const strict = new JsonSchema<never>(schema);
-    const root = schema as Schema;
+    const root = JsonSchema.#withPartsInlined(schema) as Schema;
+    const strict = new JsonSchema<never>(root);
     strict.#addsDefaults = true;
     strict.#declared = new DeclaredProperties(
       root,
@@ -198,6 +200,27 @@ export class JsonSchema<Value = unknown, Output = Value> {
       return isBroken ? "breaks its own schema" : undefined;
     }));
     return strict;
+  }
+
+  /** Returns a source in which each `JsonSchema` is replaced by its own source. */
+  static #withPartsInlined(source: unknown): unknown {
+    if (source instanceof JsonSchema) {
+      const { root } = source.#documents.root;
+      const advice = "would lead elsewhere: a schema that has a $ref cannot be a part of another";
+      refuse(audit(root, (keyword) => keyword === "$ref" ? advice : undefined));
+      return root;
+    }
+    if (!isPlainObject(source)) return source;
+
+    const entries = Object.entries(source).map(([keyword, value]) => {
+      const parts = schemasOf(keyword, value);
+      const inlined = parts.map(JsonSchema.#withPartsInlined);
+      if (inlined.every((part, at) => part === parts[at])) return [keyword, value];
+      if (parts[0] === value) return [keyword, inlined[0]];
+      const named = Object.keys(value as object).map((name, at) => [name, inlined[at]]);
+      return [keyword, Array.isArray(value) ? inlined : Object.fromEntries(named)];
+    });
+    return Object.fromEntries(entries);
   }
 
   /**
@@ -276,6 +299,14 @@ export class JsonSchema<Value = unknown, Output = Value> {
     const evaluation = new Evaluation(this.#documents, this.#patterns, issues, this["~strict"]);
     return evaluation.apply(schema, value, undefined) !== undefined;
   }
+}
+
+/** Whether `JSON.parse()` may have changed a number that a schema takes as one of these types. */
+function isInexact(value: number, type: unknown): boolean {
+  if (!Number.isFinite(value)) return true;
+  if (Math.abs(value) <= Number.MAX_SAFE_INTEGER) return false;
+  const types = [type].flat();
+  return types.includes("integer") && !types.includes("number");
 }
 
 function refuse(findings: string[]): void {
@@ -407,6 +438,9 @@ class Evaluation {
     }
     if (resource.asserts) assertions(schema, value, fail, this.#patterns);
     if (resource.asserts && isObject(value) && !this.#required(schema, value, path)) valid = false;
+    if (this.#isStrict && typeof value === "number" && isInexact(value, schema.type)) {
+      fail("type", "is too large to keep its digits");
+    }
     if (this.#isStrict && typeof value === "string" && typeof schema.format === "string") {
       const hasFormat = FORMATS.get(schema.format)!(value);
       if (!hasFormat) fail("format", `must be a valid ${schema.format}, not ${show(value)}`);

@@ -147,3 +147,24 @@ Deno.test("`JsonSchema.typed()` warns once of checks that it skips, and stays le
     'a keyword (begin your own with "x-"). Use JsonSchema.strict(), which skips no check.',
   ]);
 });
+
+Deno.test("`JsonSchema.strict()` takes another schema as a part, and no other instance", () => {
+  const user = JsonSchema.strict({ type: "object", properties: { id: { type: "integer" } } });
+  const { validate } = JsonSchema.strict({ type: "array", items: user })["~standard"];
+  assertEquals(validate([{ id: 1, admin: true }]), { value: [{ id: 1 }] });
+  assertEquals("issues" in validate([{ id: "no" }]), true);
+
+  const tree = JsonSchema.strict({ type: "object", properties: { next: { $ref: "#" } } });
+  assertThrows(() => JsonSchema.strict({ not: tree }), Error, "has a $ref");
+  assertThrows(() => JsonSchema.strict({ items: new Map() }), Error, "not a plain object");
+});
+
+Deno.test("`JsonSchema.strict()` refuses numbers that have lost their digits", () => {
+  const isValid = (type: string, text: string) =>
+    JsonSchema.strict({ type }).isValid(JSON.parse(text));
+  assertEquals(
+    [isValid("number", "1e999"), isValid("integer", "9007199254740993"), isValid("number", "1e99")],
+    [false, false, true],
+  );
+  assertThrows(() => JsonSchema.strict({ type: "string", maxLength: NaN }), Error, "maxLength");
+});

@@ -6,6 +6,7 @@ import {
   type Subschema,
 } from "../../_internal/declared_properties.ts";
 import { messageOf } from "../../_internal/message_of.ts";
+import { isRecord } from "../../_internal/records.ts";
 import {
   checkSchema,
   describePath,
@@ -42,7 +43,8 @@ export function responseFilter(
       return response;
     }
 
-    const filter = filters.get(filters.has(String(status)) ? String(status) : "default");
+    const keys = [String(status), `${String(status)[0]}XX`];
+    const filter = filters.get(keys.find((key) => filters.has(key)) ?? "default");
     if (filter === undefined && !response.ok) return response;
 
     try {
@@ -77,8 +79,33 @@ function filterOf(schema: StandardSchema): Filter {
   }
   if (root === undefined) return (body) => validatedOutput(schema, body);
 
-  const declared = new DeclaredProperties(root, (inner, value) => branchesOf(inner, value, root));
-  return (body) => declared.pick(body);
+  let isAmbiguous = false;
+  const chooseBranches = (inner: Keywords, value: object) => {
+    const branches = branchesOf(inner, value, root);
+    isAmbiguous ||= "if" in inner || branches.length > unionsOf(inner).length;
+    return branches;
+  };
+  const declared = new DeclaredProperties(root, chooseBranches, "writeOnly");
+
+  return async (body) => {
+    isAmbiguous = false;
+    const picked = declared.pick(body);
+    // Only constraints tell these alternatives apart, and only the validator knows them all.
+    return isAmbiguous
+      ? commonPart(picked, await validatedOutput(schema, structuredClone(picked)))
+      : picked;
+  };
+}
+
+/** A value without the properties that another lacks. Its own values stay, which a validator may transform. */
+function commonPart(value: unknown, other: unknown): unknown {
+  if (Array.isArray(value) && Array.isArray(other)) {
+    return value.map((item, index) => commonPart(item, other[index]));
+  }
+  if (!isRecord(value) || !isRecord(other)) return value;
+
+  const kept = Object.keys(value).filter((name) => Object.hasOwn(other, name));
+  return Object.fromEntries(kept.map((name) => [name, commonPart(value[name], other[name])]));
 }
 
 function branchesOf(schema: Keywords, value: object, root: Keywords): Subschema[] {
@@ -163,12 +190,22 @@ async function validatedOutput(schema: StandardSchema, body: unknown): Promise<u
     for (const issue of result.issues) revive(holder, issue);
     result = await checkSchema(schema, holder.body);
   }
+  if (result.issues !== undefined) {
+    // An issue of a union does not lead to the date.
+    const withDates = JSON.parse(jsonText(holder.body)!, (_key, value) => dateOrSame(value));
+    const retried = await checkSchema(schema, withDates);
+    if (retried.issues === undefined) result = retried;
+  }
 
   // The validator may have removed properties in place, so the body must not pass for unchanged.
   if (result.issues === undefined) return JSON.parse(jsonText(result.value) ?? "null");
 
   const [issue] = result.issues;
   throw new TypeError(`it breaks its schema at "${describePath(issue?.path)}": ${issue?.message}`);
+}
+
+function dateOrSame(value: unknown): unknown {
+  return typeof value === "string" && ISO_DATE.test(value) ? new Date(value) : value;
 }
 
 function revive(holder: Keywords, { path = [] }: SchemaIssue): void {

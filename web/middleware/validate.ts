@@ -7,6 +7,7 @@ import {
   type StandardSchema,
 } from "../../_internal/standard_schema.ts";
 import { responseOf } from "../_compose.ts";
+import { jsonSchemaOf } from "../_json_schema_of.ts";
 import type { Context, JsonResponse, RouteHandler, StatusResponse } from "../context.ts";
 import { HttpError } from "../http_error.ts";
 import { isInternalFailure } from "../../_internal/is_internal_failure.ts";
@@ -288,6 +289,24 @@ async function check(
   }
 }
 
+/** The names of headers that a schema spells with capitals. A request has them in lower case. */
+function capitalizedNames(validator: Validator | undefined): string[] {
+  if (validator === undefined || !("~standard" in validator)) return [];
+  try {
+    const names = Object.keys(jsonSchemaOf(validator, "input")?.properties ?? {});
+    return names.filter((name) => name !== name.toLowerCase());
+  } catch {
+    // The library cannot describe this schema.
+    return [];
+  }
+}
+
+function addSpellings(headers: Parts, names: readonly string[]): void {
+  for (const name of names) {
+    if (Object.hasOwn(headers, name.toLowerCase())) headers[name] = headers[name.toLowerCase()];
+  }
+}
+
 /** The filter of a strict route's responses; `undefined` for any other route. */
 function filterOf(
   { responses, strict }: RouteDescription,
@@ -389,12 +408,15 @@ export function validate(
   }
   if (typeof handler !== "function") throw new TypeError("Cannot use validate() without a handler");
   const filter = filterOf(description);
+  const headerNames = capitalizedNames(description.headers);
 
   const validated = async (c: Context) => {
     const valid: Parts = {};
     const issues: ValidationIssue[] = [];
     for (const [part, validator] of entries) {
-      const result = await check(part, validator, await READERS[part](c));
+      const value = await READERS[part](c);
+      if (part === "headers") addSpellings(value as Parts, headerNames);
+      const result = await check(part, validator, value);
       if (result.issues === undefined) {
         valid[part] = result.value;
         continue;

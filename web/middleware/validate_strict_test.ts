@@ -88,3 +88,28 @@ Deno.test("`strict` needs `responses`, and is not part of the OpenAPI document",
   const operation = openApi(app, { title: "T", version: "1" }).paths["/"]!.get!;
   assertEquals(Object.keys(operation), ["parameters", "responses"]);
 });
+
+Deno.test("A strict route sends nothing of an alternative whose constraints fail", async () => {
+  const role = (pattern: string) => ({ role: { type: "string", pattern } });
+  const hash = { passwordHash: { type: "string" } };
+  const schemas = [
+    { anyOf: [{ properties: { ...role("^admin$"), ...hash } }, { properties: role("") }] },
+    { properties: role(""), if: { properties: role("^admin$") }, then: { properties: hash } },
+    { propertyNames: { enum: ["role"] }, additionalProperties: { type: "string" } },
+    { properties: { ...role(""), passwordHash: { type: "string", writeOnly: true } } },
+  ];
+  for (const schema of schemas) {
+    const responses = { "4XX": JsonSchema.strict(schema) } as object;
+    const row = { role: "user", passwordHash: "secret" };
+    const { response } = await respond({ responses }, (c) => c.json(row, 404));
+    assertEquals(await response.json(), { role: "user" }, JSON.stringify(schema));
+  }
+});
+
+Deno.test("`validate()` finds a header however its schema spells the name", async () => {
+  const headers = JsonSchema.strict({ properties: { "X-Key": { type: "string", minLength: 2 } } });
+  const app = new App().get("/", validate({ headers }, (c, valid) => c.json(valid.headers)));
+  const get = (key: string) => app.request("/", { headers: { "x-key": key } });
+  assertEquals(await (await get("ab")).json(), { "X-Key": "ab" });
+  assertEquals((await get("a")).status, 400);
+});
