@@ -54,7 +54,7 @@ function run(request: ProcessRequest): ProcessAnswer {
     const rows: (string | null)[][] = [];
     const types: string[][] = [];
     const result = { columns, rows, ...request.types && { types } };
-    for (const row of readRows(database, { text, parameters: [] }, true)) {
+    for (const row of readRows(database, { text, parameters: [] }, { wide: true })) {
       if (rows.length === maxRows) return { ...result, changes: rows.length, isCut: true };
       rows.push(row.map((cell) => show(cell, maxCellLength)));
       if (request.types) types.push(row.map(typeOf));
