@@ -9,6 +9,12 @@ interface Entry {
   readonly exports: unknown;
 }
 
+/** A module's exports, or their getter, which may return a new object each time. */
+function exportsOf(module: NodeJS.Module | undefined): unknown {
+  const { get, value } = Reflect.getOwnPropertyDescriptor(Object(module), "exports") ?? {};
+  return get ?? value;
+}
+
 export function isCommonJs(path: string): boolean {
   return cache[path] !== undefined;
 }
@@ -26,7 +32,7 @@ export class ModuleCache {
     this.#known.clear();
     for (const path in cache) {
       const module = cache[path];
-      if (!this.#isOwn(path)) this.#known.set(path, { module, exports: module?.exports });
+      if (!this.#isOwn(path)) this.#known.set(path, { module, exports: exportsOf(module) });
     }
   }
 
@@ -39,7 +45,7 @@ export class ModuleCache {
     for (const [path, { module, exports }] of this.#known) {
       // An import notes a module that is re-exported, which may load much later.
       if (path === loadingPath && cache[path] === module) continue;
-      if (cache[path] !== module || !Object.is(module?.exports, exports)) return true;
+      if (cache[path] !== module || !Object.is(exportsOf(module), exports)) return true;
     }
     return Object.keys(cache).some((path) =>
       !this.#known.has(path) && !this.#isOwn(path) && path !== loadingPath
