@@ -80,6 +80,19 @@ async function checkCommonJs(folder: string, node: string): Promise<void> {
   assertEquals(printed.trim(), "1 .cjs");
 }
 
+/** Generates a migration from models in TypeScript, which Deno loads with the project's packages. */
+async function checkModels(folder: string, node: string): Promise<void> {
+  const table =
+    `import { table, text } from "${PACKAGE}/orm"; export const t = table("t", { a: text() });`;
+  await Deno.writeTextFile(join(folder, "table.ts"), table);
+  await Deno.writeTextFile(join(folder, "models.ts"), 'export * from "./table.js";');
+
+  const command = [node, join(folder, "node_modules", PACKAGE, "cloud", "_bin.cjs")];
+  await run(folder, [...command, "orm", "migrate", "generate", "start", "--models", "models.ts"]);
+  const written = await Deno.readTextFile(join(folder, "migrations", "0001_start.up.sql"));
+  assertStringIncludes(written, 'CREATE TABLE "t"');
+}
+
 /** Checks the notices, the manual's links, and that no file names a folder of this machine. */
 function checkContents(root: string): void {
   const notices = Deno.readTextFileSync(join(root, "_std", "LICENSE"));
@@ -154,6 +167,8 @@ export async function checkOnNode(folder: string): Promise<void> {
     "Node.js lacks these. Cover each in .ci/build/rewrite.ts, or guard it and list it in .ci/build/node_gaps.ts",
   );
   console.log("ok     no built-in is changed, and none is used that Node.js lacks");
+  await checkModels(folder, oldest);
+  console.log("ok     a migration from models in TypeScript");
   await checkCommonJs(folder, oldest);
   await checkDeclarations(folder);
   console.log("ok     CommonJS, and the declarations under tsc");

@@ -14,6 +14,8 @@ const ROOT = join(fileURLToPath(import.meta.url), "..", "..", "..");
 /** Names the executable that was found last, since a search takes 20 ms, or a second through npx. */
 const FOUND = join(ROOT, "node_modules", ".cache", `deno-${DENO_VERSION}.json`);
 const FLAGS = ["-A", "--no-config", "--unstable-net", "--unstable-lazy-dynamic-imports"];
+/** A project's models import its packages from `node_modules`, and may write `./a.js` or `./a` for `./a.ts`. */
+const MODELS_FLAGS = ["--node-modules-dir=manual", "--sloppy-imports"];
 
 /** Returns the path of the executable behind a command that runs Deno, if it is new enough. */
 function probe(command: string, ...args: string[]): string | undefined {
@@ -78,7 +80,10 @@ export async function runOnDeno(reason: string): Promise<number> {
   }
 
   const entry = join(ROOT, "cloud", "groundwork.js");
-  const child = spawn(deno, ["run", ...FLAGS, importMapFlag(), entry, ...process.argv.slice(2)], {
+  const args = process.argv.slice(2);
+  const hasModels = args.some((word) => /^--models(?:=|$)/.test(word));
+  const flags = [...FLAGS, ...hasModels ? MODELS_FLAGS : [], importMapFlag()];
+  const child = spawn(deno, ["run", ...flags, entry, ...args], {
     stdio: "inherit",
     env: { ...process.env, GROUNDWORK_COMMAND: programName() },
   });
