@@ -49,11 +49,19 @@ import {
   writeMigration,
 } from "./mod.ts";
 import type { ValueKind } from "./dialect.ts";
+import { LossError } from "./migrations/losses.ts";
 import { noMigrations, scanMigrations, setAside } from "./migrations/migration_files.ts";
 
 const POSTGRES_PORT = 5432;
 const URL_HELP = "URL is sqlite:PATH, sqlite::memory: or postgres://USER:PASSWORD@HOST/DATABASE.";
 const HISTORY_HELP = "The shell keeps what was typed in ~/.groundwork_sql_history.";
+
+/** Words a refusal to lose data with the flags that allow it. */
+function describeRefusal({ losses, migration }: LossError): string {
+  const flags = losses.map((loss) => `--allow-loss-of ${shellWord(loss)}`).join(" ");
+  return `Refused to lose data${migration === undefined ? "" : ` in ${migration}`}: ` +
+    `${losses.join("; ")}. To allow it, add --allow-loss or ${flags}`;
+}
 
 /** Defines a command whose errors from the database end with their code. */
 const databaseCommand: typeof command = (definition) =>
@@ -64,7 +72,8 @@ const databaseCommand: typeof command = (definition) =>
         return await definition.run(given, context);
       } catch (error) {
         if (!(error instanceof DatabaseError)) throw error;
-        throw new Error(`${error.message} (${error.code})`, { cause: error });
+        const message = error instanceof LossError ? describeRefusal(error) : error.message;
+        throw new Error(`${message} (${error.code})`, { cause: error });
       }
     },
   });
@@ -145,6 +154,9 @@ const GENERATE_OPTIONS = {
 } as const;
 const NEWER_OPTION = {
   "--allow-newer": "Accept a database that has further migrations, from a newer release.",
+} as const;
+const NAME_OPTION = {
+  "--name <migration>": "Revert this migration alone. [default: the last by name]",
 } as const;
 
 function renamesOf({ lists }: Given<typeof GENERATE_OPTIONS>) {
@@ -241,13 +253,20 @@ function stepCommand(direction: "up" | "down"): Command<void> {
       "--steps <number>": `How many. [default: ${isUp ? "all" : 1}]`,
       "--resume": "Continue a dirty migration: one without a transaction that stopped partway.",
       ...isUp && NEWER_OPTION,
+      ...!isUp && NAME_OPTION,
     },
     examples: ["--database sqlite:app.db"],
     async run(given) {
       const { text, flags } = given;
       const steps = readNumber("steps", text.steps, 1);
       const { migrations } = await readMigrations(given, isUp ? "fail" : "warn");
-      const options = { ...changeOptionsOf(given), resume: flags.resume, ...steps && { steps } };
+      const what = `${flags["dry-run"] ? "would have " : ""}${isUp ? "applied" : "took back"}`;
+      const options = {
+        ...changeOptionsOf(given),
+        ...steps && { steps },
+        resume: flags.resume,
+        onMigration: (name: string) => console.log(`${what} ${name}`),
+      };
       await using db = isUp && !options.dryRun
         ? openDatabase(text.database, true)
         : lookAt(text.database, false);
@@ -257,9 +276,10 @@ function stepCommand(direction: "up" | "down"): Command<void> {
       };
       const done = isUp
         ? await migrateUp(db, migrations, { ...options, ...newer })
-        : await migrateDown(db, migrations, options);
-      const what = isUp ? "applied" : "took back";
-      for (const name of done) console.log(`${options.dryRun ? "would have " : ""}${what} ${name}`);
+        : await migrateDown(db, migrations, {
+          ...options,
+          ...text.name !== undefined && { name: text.name },
+        });
       if (done.length === 0) console.log("Nothing to do.");
     },
   });
@@ -320,13 +340,18 @@ statement at a time, for what a transaction refuses, such as CREATE INDEX CONCUR
             throw new UsageError(`Cannot replace ${name}: ${folder} has no such migration`);
           }
           if (status.some((entry) => entry.name === name && entry.state !== "pending")) {
-            throw new Error(`Cannot replace ${name}: the database has applied it; revert it first`);
+            throw new Error(
+              `Cannot replace ${name}: the database has applied it. ` +
+                `Revert it first with "migrate down --name ${name}"`,
+            );
           }
         }
 
-        const kept = migrations.filter(({ name }) => !lists.replace.includes(name));
-        const made = await mergeMigrations(kept, tables, title, renamesOf(given), db);
-        for (const migration of migrations.filter((migration) => !kept.includes(migration))) {
+        const { replace } = lists;
+        const made = await mergeMigrations(migrations, tables, title, renamesOf(given), db, {
+          replace,
+        });
+        for (const migration of migrations.filter(({ name }) => replace.includes(name))) {
           await setAside(folder, migration);
           console.log(`Set ${migration.name} aside: its files now end in .replaced.`);
         }
@@ -360,11 +385,19 @@ statement at a time, for what a transaction refuses, such as CREATE INDEX CONCUR
         await reportBranches(given, migrations, db);
         const behind = list.filter(({ state }) => state !== "applied");
         for (const { name, state } of behind) console.error(`The migration ${name} is ${state}`);
+        // The pending migrations may well make what the database lacks of the models.
+        if (behind.length > 0) return 1;
+
         const statements = models
           ? (await checkSchema(db, await readModels(models))).statements
           : [];
-        for (const statement of statements) console.error(`The database lacks ${statement}`);
-        if (behind.length + statements.length > 0) return 1;
+        if (statements.length > 0) {
+          console.error("The database differs from the models by these statements:");
+          for (const statement of statements) {
+            console.error(`${statement};`.replaceAll(/^/gm, "  "));
+          }
+          return 1;
+        }
         console.log("The database is as the migrations and the models say.");
         return 0;
       },

@@ -383,3 +383,38 @@ Deno.test("`migrate up --allow-newer` accepts the database of a newer release", 
   assertStringIncludes(lines[0]!, "the database has newer migrations");
   assertStringIncludes(lines[0]!, "0002_a");
 });
+
+Deno.test("`migrate up` lists what it applied before a refusal, and names the flag", async () => {
+  using folder = temporaryFolder();
+  await running("migrate", "generate", "start", ...projectWith(folder.path, "name: orm.text()"));
+  const flags = projectWith(folder.path, "");
+  await running("migrate", "generate", "drop", ...flags);
+
+  const { code, lines } = await running("migrate", "up", ...flags);
+  assertEquals([code, lines[0]], [1, "applied 0001_start"]);
+  assertStringIncludes(lines[1]!, "0002_drop");
+  assertStringIncludes(lines[1]!, '--allow-loss-of "column users.name"');
+});
+
+Deno.test("`migrate check` introduces the statements that the models need", async () => {
+  using folder = temporaryFolder();
+  await running("migrate", "push", ...projectWith(folder.path, "name: orm.text()"));
+  const { code, lines } = await running("migrate", "check", ...projectWith(folder.path, ""));
+  assertEquals([code, lines[0]], [1, "The database differs from the models by these statements:"]);
+  assertEquals(lines.includes('  DROP TABLE "users";'), true);
+});
+
+Deno.test("`migrate down --name` reverts a migration so that `merge` can replace it", async () => {
+  using folder = temporaryFolder();
+  const columns = "name: orm.text(), age: orm.integer()";
+  await makeBranches(folder.path, columns, "name: orm.text().unique()");
+  const flags = projectWith(folder.path, columns);
+  await running("migrate", "up", ...flags);
+
+  const refusal = await running("migrate", "merge", "--replace", "0002_a", ...flags);
+  assertStringIncludes(refusal.lines[0]!, "migrate down --name 0002_a");
+  assertEquals(await running("migrate", "down", "--name", "0002_a", "--allow-loss", ...flags), {
+    code: 0,
+    lines: ["took back 0002_a"],
+  });
+});

@@ -3,6 +3,7 @@ import { areTwins, compareNames, numberOf } from "./_order.ts";
 import { rebase } from "./_rebase.ts";
 import { joinsIn, type RebasedStep, type Step } from "./_step.ts";
 import { trialTexts } from "./_trial.ts";
+import { findVanished } from "./_vanished.ts";
 import { read } from "./schema_diff.ts";
 import { quote } from "../_sql_tokens.ts";
 import type { Dialect } from "../dialect.ts";
@@ -70,6 +71,30 @@ export async function examine(
       .map(({ rival, ...rest }): MigrationConflict => ({ migrations: [rival, name], ...rest }))
   );
   return { steps, branched: [...new Set(branched)], conflicts };
+}
+
+/**
+ * Finds the conflicts that only show in the schema: a rebased step from the position `from` on drops
+ * something that it never saw. The connection must be in no transaction.
+ */
+export async function findUnseenDrops(
+  dialect: Dialect,
+  connection: DriverConnection,
+  steps: readonly Step[],
+  from = 0,
+): Promise<MigrationConflict[]> {
+  const isJoined = joinedBy(steps);
+  const vanished = (await findVanished(dialect, connection, steps, from))
+    .filter(({ author, step }) => !step.isUp || !isJoined(author, step.name));
+
+  const byPair = Map.groupBy(vanished, ({ author, step }) => `${author} ${step.name}`);
+  return [...byPair.values()].map((list) => ({
+    migrations: [list[0]!.author, list[0]!.step.name],
+    reason: `the second would drop ${
+      list.map(({ description }) => description).join(", ")
+    }, which the first adds`,
+    isMergeable: false,
+  }));
 }
 
 /** SQLite accepts a foreign key to a table or a column that does not exist. */

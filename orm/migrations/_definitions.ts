@@ -15,7 +15,7 @@ const SET_TYPE = alter(`ALTER COLUMN (?<column>${QUOTED}) TYPE (?<value>.*?) USI
 const SET_DEFAULT = alter(
   `ALTER COLUMN (?<column>${QUOTED}) (?:SET DEFAULT (?<value>.*?)|DROP DEFAULT)`,
 );
-const SET_NULLABLE = alter(`ALTER COLUMN ${QUOTED} (?:SET|DROP) NOT NULL`);
+const SET_NULLABLE = alter(`ALTER COLUMN (?<column>${QUOTED}) (?<value>SET|DROP) NOT NULL`);
 const ADD_COLUMN = alter(`ADD COLUMN (?<column>${QUOTED}) (?<value>.*?)`);
 const ADD_CONSTRAINT = alter(
   `ADD (?:CONSTRAINT (?<name>${QUOTED}) )?(?<type>CHECK|UNIQUE|PRIMARY KEY|FOREIGN KEY) (?<value>.*?)`,
@@ -39,7 +39,7 @@ export const AUTOMATIC_CHECK_NAME: RegExp = /_check\d*$/;
 
 /** A statement that gives something a definition. */
 export interface Definition {
-  readonly type: "type" | "default" | "column" | "constraint" | "index" | "view";
+  readonly type: "type" | "default" | "nullability" | "column" | "constraint" | "index" | "view";
   /** Names what is defined, for people too: `the default of users.name`. */
   readonly subject: string;
   /** The same for definitions that mean the same. */
@@ -126,7 +126,10 @@ export function readDefinition(statement: string): Definition | undefined {
   const constraint = ADD_CONSTRAINT.exec(statement)?.groups;
   if (constraint !== undefined) return readConstraint(statement, constraint);
 
-  const forms = [["type", SET_TYPE], ["default", SET_DEFAULT], ["column", ADD_COLUMN]] as const;
+  const forms = [["type", SET_TYPE], ["default", SET_DEFAULT], ["nullability", SET_NULLABLE], [
+    "column",
+    ADD_COLUMN,
+  ]] as const;
   for (const [type, form] of forms) {
     const groups = form.exec(statement)?.groups;
     if (groups === undefined) continue;
@@ -164,7 +167,7 @@ export function readRename(statement: string): Rename | undefined {
 
 /** Whether a statement that none of these functions reads may replace a definition. */
 export function mayRedefine(statement: string): boolean {
-  return /^(?:ALTER|DROP|DO|CREATE\s+OR)\b/i.test(statement) && !SET_NULLABLE.test(statement) &&
+  return /^(?:ALTER|DROP|DO|CREATE\s+OR)\b/i.test(statement) &&
     !/^(?:ALTER (?:TYPE|SEQUENCE) |DO \$enum\$)/.test(statement);
 }
 

@@ -1,4 +1,5 @@
 /** A three-way merge of the definitions of a SQLite table. */
+import type { Versions } from "./_shared_changes.ts";
 import { mergeLabels, type StepConflict } from "./_step.ts";
 import { tokensOf, unquote } from "../_sql_tokens.ts";
 import {
@@ -34,6 +35,8 @@ export interface TableMerge {
   authorOf(aspect: (table: ParsedTable) => string | undefined): string | undefined;
   /** Whether a rival's clause stays where both have changed it. */
   yieldsTo(rival: string): boolean;
+  /** Finds what must stay in place of `ours`, because another migration has made the same change. */
+  findShared?(subject: string, versions: Versions): "theirs" | string[] | undefined;
 }
 
 /** The result of a merge. */
@@ -47,6 +50,12 @@ export interface MergedTable {
 function labelsOf(part: Part | undefined): string[] | undefined {
   if (part === undefined || !LABELS.test(part.clause.written)) return undefined;
   return tokensOf(part.clause.written).filter((token) => token.startsWith("'"));
+}
+
+function withLabels(part: Part, labels: readonly string[]): Part {
+  const { column } = LABELS.exec(part.clause.written)!.groups!;
+  const written = `CHECK (${column} IN (${labels.join(", ")}))`;
+  return { ...part, clause: { ...part.clause, written } };
 }
 
 /** Names a clause so that its changed versions get the same name. */
@@ -82,7 +91,9 @@ function partsOf(name: string, table: ParsedTable): Map<string, Part> {
 }
 
 const meaningOf = (part: Part | undefined) => part?.clause.meaning;
+const versionOf = (part: Part | undefined) => ({ value: meaningOf(part), labels: labelsOf(part) });
 const bare = (column: ParsedColumn): ParsedColumn => ({ ...column, clauses: [] });
+const presenceOf = (column: ParsedColumn | undefined) => ({ value: column && "present" });
 
 /** Whether a column is added or dropped, or its values are converted. */
 function changesType(from: ParsedColumn | undefined, to: ParsedColumn | undefined): boolean {
@@ -109,6 +120,9 @@ function mergeColumn(
     return ours;
   };
 
+  const presences = [presenceOf(base), presenceOf(ours), presenceOf(theirs)] as const;
+  if (theirs && merge.findShared?.(`the column ${subject}`, presences)) return theirs;
+
   const rival = changesType(base, theirs) && merge.authorOf((table) => {
     const column = columnNamed(table, name);
     return column && writeColumn(bare(column));
@@ -133,10 +147,22 @@ function mergeColumn(
 
 function mergeClauses(merge: TableMerge, result: Omit<MergedTable, "table">): Part[] {
   const versions = [merge.base, merge.ours, merge.theirs].map((one) => partsOf(merge.name, one));
-  const subjects = new Set([...versions[1]!.keys(), ...versions[2]!.keys()]);
+  const subjects = new Set([
+    ...versions[1]!.keys(),
+    ...versions[2]!.keys(),
+    ...versions[0]!.keys(),
+  ]);
 
   return [...subjects].flatMap((subject) => {
-    const [base, ours, theirs] = versions.map((parts) => parts.get(subject));
+    const [base, written, theirs] = versions.map((parts) => parts.get(subject));
+    const kept = merge.findShared?.(subject, [
+      versionOf(base),
+      versionOf(written),
+      versionOf(theirs),
+    ]);
+    if (kept === "theirs") return theirs ?? [];
+
+    const ours = kept === undefined ? written : withLabels(written!, kept);
     const rival = meaningOf(base) !== meaningOf(theirs) &&
       merge.authorOf((table) => meaningOf(partsOf(merge.name, table).get(subject)));
     if (!rival || meaningOf(ours) === meaningOf(theirs)) return ours ?? [];
@@ -146,11 +172,7 @@ function mergeClauses(merge: TableMerge, result: Omit<MergedTable, "table">): Pa
 
     const lists = [base, ours, theirs].map(labelsOf);
     const labels = lists.includes(undefined) ? [] : mergeLabels(lists[0]!, lists[1]!, lists[2]!);
-    if (labels.length > 0) {
-      const { column } = LABELS.exec(ours!.clause.written)!.groups!;
-      const written = `CHECK (${column} IN (${labels.join(", ")}))`;
-      return { ...ours!, clause: { ...ours!.clause, written } };
-    }
+    if (labels.length > 0) return withLabels(ours!, labels);
 
     result.conflicts.push({ rival, reason: `both change ${subject}`, isMergeable: true });
     return (merge.yieldsTo(rival) ? theirs : ours) ?? [];

@@ -41,9 +41,21 @@ export function numberOf(name: string): bigint | undefined {
   return digits === undefined ? undefined : BigInt(digits);
 }
 
+/** The numbers at the start of a name, which may be several: `2024_01_31`, `1.2`. */
+function versionOf(name: string): string | undefined {
+  const version = /^\d+(?:[._-]\d+(?![^._-]))*/.exec(name)?.[0];
+  return version?.split(/\D/).map(BigInt).join();
+}
+
 /** Whether two migrations have the same number, which only happens on different branches. */
 export function areTwins(name: string, other: string): boolean {
-  return name !== other && numberOf(name) !== undefined && numberOf(name) === numberOf(other);
+  const version = name === other ? undefined : versionOf(name);
+  return version !== undefined && version === versionOf(other);
+}
+
+/** Whether a migration's number is a date, such as 20240131 or 2024-01-31. */
+export function hasDate(name: string): boolean {
+  return /^\d{4}[._-]?\d\d[._-]?\d\d/.test(name);
 }
 
 /** Whether the numbers show that a migration was written without knowledge of another. */

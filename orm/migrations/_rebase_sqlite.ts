@@ -7,6 +7,7 @@
 import { readDrop, readRename, type Rename } from "./_definitions.ts";
 import { mergeTable, type TableMerge } from "./_merge_table.ts";
 import { areTwins, cannotHaveSeen, numberOf } from "./_order.ts";
+import { SharedChanges } from "./_shared_changes.ts";
 import {
   joinsIn,
   type RebasedStep,
@@ -77,6 +78,7 @@ class Replay {
   readonly #indexAuthors = new Map<string, string>();
   /** The columns, as `table.column`, and the indexes that a rebuild would have dropped. */
   readonly #rescued = new Set<string>();
+  readonly #shared = new SharedChanges();
 
   constructor(scratch: DriverConnection, names: readonly string[]) {
     this.#scratch = scratch;
@@ -99,9 +101,11 @@ class Replay {
     for (const name of joinsIn([step.text]).flat()) this.#unjoined.delete(name);
     const before = await this.#tables();
 
+    // The statements before the first mark of a rebuild run as they are written.
+    const unmarked = statementsOf(step.text.split(REBUILD)[0]!, "sqlite").length;
     let bases: ReadonlyMap<string, string> | undefined;
     for (const [at, statement] of statements.entries()) {
-      const copy = step.text.includes(REBUILD) ? COPY.exec(statements[at + 1] ?? "") : null;
+      const copy = at >= unmarked ? COPY.exec(statements[at + 1] ?? "") : null;
       if (copy !== null && statement.startsWith(`CREATE TABLE ${copy[1]}`)) {
         bases ??= await this.#bases(draft, at);
         await this.#rebaseRebuild(draft, at, copy, bases.get(unquote(copy[4]!)));
@@ -243,6 +247,7 @@ class Replay {
 
     const ours = parseTable(statements[at]!.replace(/;$/, ""));
     const isCertain = (rival: string) => base !== undefined || cannotHaveSeen(step.name, rival);
+    let keepsShared = false;
     const { table, unseen, conflicts } = mergeTable({
       name,
       base: base === undefined ? this.#estimateBase(draft, name, sql, ours) : parseTable(base),
@@ -250,10 +255,15 @@ class Replay {
       theirs: parseTable(sql),
       authorOf: (aspect) => this.#authorOf(name, aspect),
       yieldsTo: (rival) => isCertain(rival) && yieldsTo(step, rival),
+      findShared: (subject, versions) => {
+        const kept = this.#shared.follow(step.isUp, subject, versions);
+        keepsShared ||= kept !== undefined;
+        return kept;
+      },
     });
     draft.unseen.push(...unseen);
     draft.conflicts.push(...conflicts.filter(({ rival }) => isCertain(rival)));
-    if (unseen.length === 0) return;
+    if (unseen.length === 0 && !keepsShared) return;
 
     const lines = [
       ...table.columns.map(writeColumn),

@@ -17,6 +17,7 @@ import {
   withLabels,
 } from "./_definitions.ts";
 import { areTwins } from "./_order.ts";
+import { SharedChanges } from "./_shared_changes.ts";
 import {
   mergeLabels,
   type RebasedStep,
@@ -52,6 +53,7 @@ class Definitions {
   /** Every subject that was ever defined. */
   readonly #subjects = new Set<string>();
   readonly #dialect: string;
+  readonly #shared = new SharedChanges();
   /** The migrations that have added a check without a name, by table. */
   readonly #checkAuthors = new Map<string, Set<string>>();
 
@@ -172,17 +174,28 @@ class Definitions {
       }));
   }
 
+  /** Keeps a step that reverts a migration from undoing what another migration has done too. */
+  #withShared(step: Step, base: Definition, ours: Definition, theirs: Definition): Definition {
+    if (ours.type === "type") return ours;
+    const kept = this.#shared.follow(step.isUp, ours.subject, [base, ours, theirs]);
+    if (kept === undefined) return ours;
+    return kept === "theirs" ? theirs : readDefinition(withLabels(ours, kept))!;
+  }
+
   /** Records a definition, and returns the one that the step is to set in its place. */
   #define(
     step: Step,
-    ours: Definition,
+    written: Definition,
     restored: Definition | undefined,
     findings: Findings,
   ): Definition {
-    const current = this.#current.get(ours.subject);
+    const current = this.#current.get(written.subject);
     const isTwin = current !== undefined && areTwins(step.name, current.author);
     const base = restored ?? (isTwin ? current.base : undefined);
     const outdated = new Set(current?.outdated);
+    const ours = current === undefined || base === undefined
+      ? written
+      : this.#withShared(step, base, written, current.definition);
 
     let result = ours;
     if (current !== undefined && base !== undefined && outdated.has(base.value)) {

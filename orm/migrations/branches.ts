@@ -1,11 +1,17 @@
+import { checkOptions } from "../../_internal/options.ts";
+import { BAD_QUERY } from "../_options.ts";
 import {
   describeConflict,
   examine,
   findFailure,
+  findUnseenDrops,
   type MigrationConflict,
   tryBranches,
 } from "./_conflicts.ts";
+import { checkTitle, migrationTo } from "./_generate.ts";
+import { dropsAnything, withBranchObjects } from "./_branch_objects.ts";
 import { areTwins, compareNames, nextNumber } from "./_order.ts";
+import { namePairsIn, repeatRenames } from "./_replaced_renames.ts";
 import { StateTable } from "./_state_table.ts";
 import { JOINS, stepOf } from "./_step.ts";
 import { onConnection } from "./_trial.ts";
@@ -13,8 +19,9 @@ import type { Database } from "../database.ts";
 import type { Dialect } from "../dialect.ts";
 import type { DriverConnection } from "../driver.ts";
 import { DatabaseError } from "../errors.ts";
-import { generateMigration, type Migration } from "./migrate.ts";
-import type { Renames } from "./schema_description.ts";
+import { describeMigrations, describeModels } from "./introspect.ts";
+import type { Migration } from "./migrate.ts";
+import type { Renames, SchemaDescription } from "./schema_description.ts";
 import type { TableBase } from "../table.ts";
 
 export type { MigrationConflict };
@@ -57,12 +64,14 @@ async function survey(
   for (const order of ordersOf(migrations, applied)) {
     const steps = order.map((migration) => stepOf(migration));
     const examination = await examine(dialect, connection, steps);
-    if (examination.branched.length === 0) continue;
-    for (const name of examination.branched) branched.add(name);
+    const drops = await findUnseenDrops(dialect, connection, examination.steps);
+    const names = [...examination.branched, ...drops.flatMap((drop) => drop.migrations)];
+    if (names.length === 0) continue;
+    for (const name of names) branched.add(name);
 
     const failures = await tryBranches(dialect, connection, steps, examination);
     isTried &&= failures !== undefined;
-    for (const conflict of [...examination.conflicts, ...failures ?? []]) {
+    for (const conflict of [...examination.conflicts, ...failures ?? [], ...drops]) {
       // Once a database has both, replacing one is no longer possible.
       const isMergeable = conflict.isMergeable ||
         conflict.migrations.every((name) => applied.includes(name));
@@ -128,10 +137,46 @@ export function findBranches(
   });
 }
 
+/** Adds the renames of the replaced migrations to those that are given. */
+async function withRepeatedRenames(
+  given: Renames,
+  kept: readonly Migration[],
+  replaced: readonly Migration[],
+  target: SchemaDescription,
+  db: Database | undefined,
+): Promise<Renames> {
+  const pairsIn = (migrations: readonly Migration[]) =>
+    namePairsIn(migrations.map(({ up }) => up), db?.dialect.name ?? "sqlite");
+  const pairs = pairsIn(replaced);
+  if (pairs.length === 0) return given;
+
+  const present = await describeMigrations(kept, db);
+  const { tables, columns } = repeatRenames(present, target, pairs, pairsIn(kept));
+  return {
+    ...given,
+    tables: { ...tables, ...given.tables },
+    columns: { ...columns, ...given.columns },
+  };
+}
+
+/** Explains a column that replaced migrations could add, because they took several steps. */
+function withStepsAdvice(error: unknown): unknown {
+  if (!(error instanceof DatabaseError) || error.column === undefined) return error;
+  const message =
+    `Cannot add ${error.table}.${error.column} in one migration: existing rows have ` +
+    "no value for it. Merge without its notNull(), then put that back and generate another " +
+    "migration. If it is a renamed column, add --rename instead";
+  return new DatabaseError(error.code, message, { ...error, cause: error });
+}
+
 /**
  * Makes the migration that joins branches. It names their migrations, and brings the schema that they
  * make together to what the merged models say. The arguments are those of
- * {@linkcode generateMigration}, and without branches so is the result.
+ * {@linkcode generateMigration}, and without branches so is the result. It keeps the indexes and
+ * constraints that a branch has added by hand, and drops nothing if the branches do not conflict.
+ *
+ * `replace` names migrations to leave out, whose changes and renames it then makes itself. No database
+ * may have applied them, and the caller removes their files.
  *
  * @throws {DatabaseError} With code `bad_query` if a conflict is not mergeable.
  *
@@ -159,8 +204,23 @@ export async function mergeMigrations(
   title: string,
   renames: Renames = {},
   db?: Database,
+  options: { replace?: readonly string[] } = {},
 ): Promise<Migration | undefined> {
-  const branches = await findBranches(migrations, db);
+  const { replace = [] } = checkOptions(
+    "mergeMigrations()",
+    options,
+    { replace: "strings" },
+    BAD_QUERY,
+  );
+  checkTitle(title);
+  const unknown = replace.find((name) => !migrations.some((one) => one.name === name));
+  if (unknown !== undefined) {
+    throw new DatabaseError("bad_query", `Cannot replace ${unknown}: there is no such migration`);
+  }
+  const replaced = migrations.filter(({ name }) => replace.includes(name));
+  const kept = migrations.filter(({ name }) => !replace.includes(name));
+
+  const branches = await findBranches(kept, db);
   const conflict = branches?.conflicts.find(({ isMergeable }) => !isMergeable);
   if (conflict !== undefined) {
     const advice = `replace ${branches!.toReplace.join(" and ")}`;
@@ -170,10 +230,24 @@ export async function mergeMigrations(
     );
   }
 
-  const made = await generateMigration(migrations, tables, title, renames, db);
+  const target = await describeModels(tables, db);
+  renames = await withRepeatedRenames(renames, kept, replaced, target, db);
+  let made = await migrationTo(kept, target, title, renames, db).catch((error) => {
+    throw replaced.length > 0 ? withStepsAdvice(error) : error;
+  });
+
+  if (made !== undefined && branches?.conflicts.length === 0 && replaced.length === 0) {
+    if (await dropsAnything(kept, made, db)) made = undefined;
+  } else if (made !== undefined) {
+    const forked = (replaced.length === 0 ? branches : await findBranches(migrations, db))
+      ?.migrations;
+    const extended = await withBranchObjects(target, kept, forked ?? [], made, db);
+    if (extended !== undefined) made = await migrationTo(kept, extended, title, renames, db);
+  }
+
   if (branches === undefined) return made;
   return {
-    name: made?.name ?? `${nextNumber(migrations)}_${title}`,
+    name: made?.name ?? `${nextNumber(kept)}_${title}`,
     up: `${JOINS}${branches.migrations.join(", ")}\n${made?.up ?? ""}`,
     down: made?.down ?? "",
   };

@@ -1,24 +1,31 @@
 import { consoleLog, type Log, logEntry } from "../../_internal/log.ts";
 import { checkOptions, either, truthy } from "../../_internal/options.ts";
 import { AMOUNT, BAD_QUERY, guarding } from "../_options.ts";
-import { describeConflict, examine, type MigrationConflict, tryBranches } from "./_conflicts.ts";
-import { compareNames, inAppliedOrder, nextNumber } from "./_order.ts";
+import {
+  describeConflict,
+  examine,
+  findFailure,
+  findUnseenDrops,
+  type MigrationConflict,
+  tryBranches,
+} from "./_conflicts.ts";
+import { unseenDependents } from "./_dependents.ts";
+import { checkTitle, migrationTo, noWayBack } from "./_generate.ts";
+import { refuseLosses } from "./losses.ts";
+import { compareNames, inAppliedOrder } from "./_order.ts";
 import { type AppliedMigration, isSame, StateTable } from "./_state_table.ts";
 import { type Step, stepOf } from "./_step.ts";
-import { describeSteps } from "./_trial.ts";
 import {
-  invert,
-  LOSS,
   lossesOf,
+  migrationText,
   NO_DOWN_FILE,
   NO_TRANSACTION,
   schemasOf,
   splitNewLabels,
   within,
 } from "./schema_diff.ts";
-import { KINDS_VERSIONS, kindsVersion, withKinds } from "./sqlite_kinds.ts";
+import { KINDS_VERSIONS, kindsVersion } from "./sqlite_kinds.ts";
 import { runStatement, type ScriptStatement, statementsIn } from "../_statements.ts";
-import { declaredIn, diffWithViews } from "../_views.ts";
 import type { Database } from "../database.ts";
 import type { Dialect } from "../dialect.ts";
 import type { DriverConnection } from "../driver.ts";
@@ -32,7 +39,7 @@ import {
   introspect,
   type IntrospectOptions,
 } from "./introspect.ts";
-import type { Renames, SchemaDescription, SchemaDiff } from "./schema_description.ts";
+import type { Renames } from "./schema_description.ts";
 import type { TableBase } from "../table.ts";
 
 /** One migration, as it is kept in two files. */
@@ -69,6 +76,14 @@ export interface MigrateOptions {
   steps?: number;
   /** Resumes a migration that runs without a transaction and stopped partway. */
   resume?: boolean;
+  /** Gets the name of each migration as soon as it has run, even if a later one fails. */
+  onMigration?: (name: string) => void;
+}
+
+/** Options of {@linkcode migrateDown}. */
+export interface MigrateDownOptions extends MigrateOptions {
+  /** The one migration to revert, instead of the last by name. No applied migration may need it. */
+  name?: string;
 }
 
 /** Options of {@linkcode migrateUp}. */
@@ -82,15 +97,7 @@ export interface MigrateUpOptions extends MigrateOptions {
   log?: Log;
 }
 
-/**
- * The text of a file for these statements.
- *
- * @see {@linkcode diffSchemas} for an example.
- */
-export function migrationText({ statements, losses }: SchemaDiff): string {
-  const head = losses.map((loss) => `${LOSS}${loss.replaceAll(/\s+/g, " ")}\n`).join("");
-  return head + statements.map((statement) => `${statement};\n`).join("\n");
-}
+export { migrationText };
 
 function statusOf(
   migrations: readonly Migration[],
@@ -125,20 +132,15 @@ export function migrationStatus(
 }
 
 const PUSH_RULES = { allowLoss: either("boolean", "strings"), dryRun: truthy };
-const MIGRATE_RULES = { ...PUSH_RULES, steps: AMOUNT, resume: truthy };
+const MIGRATE_RULES = {
+  ...PUSH_RULES,
+  steps: AMOUNT,
+  resume: truthy,
+  onMigration: "function",
+} as const;
+const MIGRATE_DOWN_RULES = { ...MIGRATE_RULES, name: "string" } as const;
 const MIGRATE_UP_RULES = { ...MIGRATE_RULES, allowNewer: "boolean", log: "log" } as const;
-const MIGRATE_POLICY = guarding("dryRun", "steps");
-
-function refuseLosses(losses: readonly string[], { allowLoss = false }: MigrateOptions): void {
-  const refused = allowLoss === true
-    ? []
-    : losses.filter((loss) => !(Array.isArray(allowLoss) && allowLoss.includes(loss)));
-  if (refused.length === 0) return;
-  throw new DatabaseError(
-    "bad_query",
-    `Refused to lose data without allowLoss: ${refused.join("; ")}`,
-  );
-}
+const MIGRATE_POLICY = guarding("dryRun", "steps", "name");
 
 /** Chooses the steps that remain to be run, given the applied migrations. */
 type Planner = (applied: ReadonlyMap<string, AppliedMigration>) => Step[];
@@ -164,14 +166,41 @@ async function prepareSteps(
   const needsTrial = mayTry && isUp &&
     remaining.some(({ name }) => examination.branched.includes(name));
   const failures = needsTrial ? await tryBranches(dialect, connection, steps, examination) : [];
-  const conflict = isUp && [...examination.conflicts, ...failures ?? []].find(isRemaining);
-  if (!conflict) return examination.steps;
-  throw new DatabaseError(
-    "bad_query",
-    `Cannot migrate: ${
-      describeConflict(conflict)
-    }. Run "migrate check" for the command that joins them`,
-  );
+  const drops = mayTry
+    ? await findUnseenDrops(dialect, connection, examination.steps, history.length)
+    : [];
+  const conflict = [...isUp ? examination.conflicts : [], ...failures ?? [], ...drops]
+    .find(isRemaining);
+  if (conflict === undefined) return examination.steps;
+
+  const advice = isUp
+    ? 'Run "migrate check" for the command that joins them'
+    : `Revert ${conflict.migrations[0]} first, or edit ${conflict.migrations[1]}.down.sql`;
+  throw new DatabaseError("bad_query", `Cannot migrate: ${describeConflict(conflict)}. ${advice}`);
+}
+
+/** Refuses to revert a migration that is not applied, or without which the others would not run. */
+async function checkRevertible(
+  dialect: Dialect,
+  connection: DriverConnection,
+  applied: readonly Migration[],
+  name: string,
+): Promise<void> {
+  const refusal = (reason: string) =>
+    new DatabaseError("bad_query", `Cannot revert migration ${name}: ${reason}`);
+  const failureOf = async (migrations: readonly Migration[]) => {
+    const { steps } = await examine(dialect, connection, migrations.map((one) => stepOf(one)));
+    return (await findFailure(dialect, connection, steps))?.name;
+  };
+
+  const rest = applied.filter((migration) => migration.name !== name);
+  if (rest.length === applied.length) throw refusal("the database has not applied it");
+  if (applied.at(-1)!.name === name) return;
+
+  const dependent = await failureOf(rest);
+  if (dependent !== undefined && dependent !== await failureOf(applied)) {
+    throw refusal(`${dependent} needs it; revert that first`);
+  }
 }
 
 /**
@@ -181,7 +210,7 @@ async function prepareSteps(
 function withLock(
   db: Database,
   migrations: readonly Migration[],
-  options: MigrateUpOptions,
+  options: MigrateUpOptions & MigrateDownOptions,
   plan: Planner,
 ): Promise<string[]> {
   const { dialect } = db;
@@ -215,6 +244,10 @@ function withLock(
       const found = await table.applied();
       if ([...found.keys()].every((name) => byName.has(name))) {
         refuseBad(statusOf(migrations, found), { resume: true });
+        const applied = [...found.keys()].map((name) => byName.get(name)!);
+        if (options.name !== undefined) {
+          await checkRevertible(dialect, connection, applied, options.name);
+        }
         await prepare(found, true);
       }
 
@@ -237,7 +270,8 @@ function withLock(
             `Cannot revert migration ${name}: ${name}.down.sql does not exist`,
           );
         }
-        refuseLosses(lossesOf(text), options);
+        const unseen = await unseenDependents(dialect, connection, step, history!);
+        refuseLosses([...lossesOf(text), ...unseen], options, name);
 
         if (NO_TRANSACTION.test(text)) {
           if (options.dryRun) {
@@ -248,14 +282,20 @@ function withLock(
           }
           const progress = applied.get(name)?.progress ?? null;
           const statements = statementsIn(text, dialect.name);
-          await runOpenly(connection, table, migration, isUp, statements, progress);
+          await namingFailure(
+            step,
+            () => runOpenly(connection, table, migration, isUp, statements, progress),
+          );
         } else {
-          const rest = options.dryRun ? text : await commitNewLabels(db, connection, text);
-          await applyStep(db, connection, { ...step, text: rest }, history!);
-          await (isUp ? table.add(migration, null) : table.remove(name));
-          if (!options.dryRun) await connection.script("COMMIT");
+          await namingFailure(step, async () => {
+            const rest = options.dryRun ? text : await commitNewLabels(db, connection, text);
+            await applyStep(db, connection, { ...step, text: rest }, history!);
+            await (isUp ? table.add(migration, null) : table.remove(name));
+            if (!options.dryRun) await connection.script("COMMIT");
+          });
         }
         done.push(name);
+        options.onMigration?.(name);
       }
       await connection.script(options.dryRun ? "ROLLBACK" : "COMMIT");
       return done;
@@ -292,6 +332,18 @@ function isAhead(
   }
   log(logEntry("warn", "the database has newer migrations", { migrations: newer }));
   return true;
+}
+
+/** Runs a step, and puts its name into the message of a failure. The error keeps its class. */
+async function namingFailure({ name, isUp }: Step, run: () => Promise<void>): Promise<void> {
+  try {
+    await run();
+  } catch (error) {
+    if (error instanceof DatabaseError && !error.message.includes(`Migration ${name} `)) {
+      error.message = `Cannot ${isUp ? "apply" : "revert"} migration ${name}: ${error.message}`;
+    }
+    throw error;
+  }
 }
 
 /** Commits the labels of enums that a migration both adds and uses; returns the rest of it. */
@@ -431,7 +483,8 @@ export function migrateUp(
 }
 
 /**
- * Reverts the last migration, or several; returns their names. Throws like {@linkcode migrateUp}.
+ * Reverts the last migration by name, or several, or the one that `name` gives; returns their names.
+ * Throws like {@linkcode migrateUp}.
  *
  * @example
  * ```ts
@@ -453,15 +506,16 @@ export function migrateUp(
 export function migrateDown(
   db: Database,
   migrations: readonly Migration[],
-  options: MigrateOptions = {},
+  options: MigrateDownOptions = {},
 ): Promise<string[]> {
   const steps = options.steps ?? 1;
   return withLock(
     db,
     migrations,
-    checkOptions("a migration", { ...options, steps }, MIGRATE_RULES, MIGRATE_POLICY),
+    checkOptions("a migration", { ...options, steps }, MIGRATE_DOWN_RULES, MIGRATE_POLICY),
     (applied) =>
       inAppliedOrder(migrations, [...applied.keys()]).reverse()
+        .filter(({ name }) => name === (options.name ?? name))
         .map((migration) => stepOf(migration, false)),
   );
 }
@@ -480,72 +534,7 @@ export async function generateMigration(
   db?: Database,
 ): Promise<Migration | undefined> {
   checkTitle(title);
-  const present = await describeMigrations(migrations, db);
-  const target = await describeModels(tables, db);
-  const views = [...target.others.keys(), ...declaredIn(migrations.map((one) => one.up))];
-  const up = await diffWithViews(
-    present,
-    target,
-    views,
-    (from) => diffSchemas(from, target, renames, db),
-  );
-  if (up.statements.length === 0) return undefined;
-  const back = {
-    tables: invert(renames.tables ?? {}),
-    columns: Object.fromEntries(
-      Object.entries(renames.columns ?? {}).map(([key, to]) => {
-        const at = key.lastIndexOf(".");
-        const table = key.slice(0, at);
-        const old = invert(renames.tables ?? {})[table] ?? table;
-        return [`${old}.${to}`, key.slice(at + 1)];
-      }),
-    ),
-  };
-  const name = `${nextNumber(migrations)}_${title}`;
-  const made = { name, up: migrationText(up), down: "" };
-  // The way back starts from what the step makes, which keeps what models cannot say.
-  const after = await describeSteps(migrations.map((one) => stepOf(one)), [made.up], db);
-  const before = (db?.dialect.name ?? "sqlite") === "sqlite"
-    ? withKinds(present, renames)
-    : present;
-  const diffBack = (to: SchemaDescription) =>
-    diffWithViews(after, present, views, (from) => diffSchemas(from, to, back, db));
-  try {
-    return { ...made, down: migrationText(await diffBack(before)) };
-  } catch (error) {
-    if (!(error instanceof DatabaseError)) throw error;
-    // These statements never run, but a merge of branches learns the old definitions from them.
-    const { statements } = await diffBack(reachable(before, after)).catch((error) => {
-      if (error instanceof DatabaseError) return { statements: [] };
-      throw error;
-    });
-    const all = [...noWayBack(error.message).statements, ...statements];
-    return { ...made, down: migrationText({ statements: all, losses: [] }) };
-  }
-}
-
-/** An old schema without what prevents a return to it: columns that need a value, and fewer labels. */
-function reachable(before: SchemaDescription, after: SchemaDescription): SchemaDescription {
-  const tables = [...before.tables].map(([key, table]) => {
-    const columns = table.columns.map((column) =>
-      column.default === null && column.primaryKey === 0 ? { ...column, notNull: false } : column
-    );
-    return [key, { ...table, columns }] as const;
-  });
-  return { ...before, tables: new Map(tables), ...after.types && { types: after.types } };
-}
-
-function checkTitle(title: string): string {
-  if (/^\w+$/.test(title)) return title;
-  throw new DatabaseError("bad_query", "A migration's title is made of letters, digits and _");
-}
-
-/** A down migration that fails, and says why in its text. */
-function noWayBack(reason: string): SchemaDiff {
-  return {
-    statements: [`SELECT "${reason.replaceAll('"', '""')}" FROM "there is no way back"`],
-    losses: [],
-  };
+  return await migrationTo(migrations, await describeModels(tables, db), title, renames, db);
 }
 
 /** Runs a function in one transaction that holds the lock of migrations. */

@@ -1,4 +1,6 @@
+import { checkOptions } from "../../_internal/options.ts";
 import { decodeText } from "../../_internal/text_file.ts";
+import { BAD_QUERY } from "../_options.ts";
 import { DatabaseError } from "../errors.ts";
 import { compareNames } from "./_order.ts";
 import { NO_DOWN_FILE } from "./schema_diff.ts";
@@ -60,6 +62,8 @@ export async function scanMigrations(folder: string): Promise<MigrationFolder> {
 export function noMigrations(folder: string, entries: MigrationFolder["entries"]): DatabaseError {
   const reason = entries === undefined
     ? "the folder does not exist"
+    : entries.length === 0
+    ? "the folder is empty"
     : `expected files named like 0001_title${UP}, but found ${entries.slice(0, 5).join(", ")}`;
   return new DatabaseError("bad_query", `Cannot read migrations from ${folder}: ${reason}`);
 }
@@ -67,15 +71,26 @@ export function noMigrations(folder: string, entries: MigrationFolder["entries"]
 /**
  * Reads the migrations of a folder, sorted by number: each `NAME.up.sql` with its `NAME.down.sql`. A
  * migration without a down file cannot be reverted. A folder that does not exist yet has no migrations.
+ * An application passes `required: true`, so that a wrong path does not let it start without tables.
  *
- * @throws {DatabaseError} With code `bad_query` if the folder has no migrations but has files that
- * look like them, such as `001_init.sql`.
+ * @throws {DatabaseError} With code `bad_query` if the folder has no migrations, and either they are
+ * `required` or it has files that look like them, such as `001_init.sql`.
  *
  * @see {@linkcode writeMigration} for an example.
  */
-export async function readMigrations(folder: string): Promise<Migration[]> {
-  const { migrations, misnamed } = await scanMigrations(folder);
+export async function readMigrations(
+  folder: string,
+  options: { required?: boolean } = {},
+): Promise<Migration[]> {
+  const { required } = checkOptions(
+    "readMigrations()",
+    options,
+    { required: "boolean" },
+    BAD_QUERY,
+  );
+  const { migrations, misnamed, entries } = await scanMigrations(folder);
   if (migrations.length === 0 && misnamed.length > 0) throw noMigrations(folder, misnamed);
+  if (migrations.length === 0 && required) throw noMigrations(folder, entries);
   return migrations;
 }
 

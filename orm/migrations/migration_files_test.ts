@@ -88,3 +88,12 @@ Deno.test("`readMigrations()` refuses a folder that has only misnamed migrations
   await using folder = await folderOf({ "001_init.sql": "SELECT 1" });
   await assertRejects(() => readMigrations(folder.path), Error, "001_init.sql");
 });
+
+Deno.test("`readMigrations()` refuses a folder without migrations if they are `required`", async () => {
+  await using folder = await folderOf({});
+  const read = (path: string) => readMigrations(path, { required: true });
+  await assertRejects(() => read(`${folder.path}/typo`), Error, "the folder does not exist");
+  await assertRejects(() => read(folder.path), Error, "the folder is empty");
+  await Deno.writeTextFile(`${folder.path}/1_a.up.sql`, "");
+  assertEquals(namesOf(await read(folder.path)), ["1_a"]);
+});

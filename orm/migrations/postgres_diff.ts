@@ -169,6 +169,20 @@ export function stableText(sql: string): string {
 const keysOf = (table: TableDescription | undefined) =>
   new Set([...table?.constraints.values() ?? []].map(constraintMeaning));
 
+/** Whether a constraint's name was chosen by a person, not by PostgreSQL. */
+const isNamed = (name: string) => !/_(?:check|pkey|fkey|key)\d*$/.test(name);
+
+/** Whether the target has a constraint of the source, and gives its name no other meaning. */
+function staysIn(
+  target: TableDescription | undefined,
+  name: string,
+  constraint: ConstraintDescription,
+): boolean {
+  const meaning = constraintMeaning(constraint);
+  const namesake = isNamed(name) ? target?.constraints.get(name) : undefined;
+  return keysOf(target).has(meaning) && constraintMeaning(namesake ?? constraint) === meaning;
+}
+
 /** What an index is about, whatever its name; whether models can say it; the columns if it is unique. */
 function indexMeaning(
   sql: string,
@@ -296,8 +310,7 @@ function droppedConstraints(changes: Changes): Drop[] {
     }))
   )
     .filter(({ constraint }) => isDeclarable(constraint));
-  const isWanted = ({ change, constraint }: Drop) =>
-    keysOf(change.target).has(constraintMeaning(constraint));
+  const isWanted = ({ change, name, constraint }: Drop) => staysIn(change.target, name, constraint);
   const own = all.filter((one) => {
     const { change: { target, touched, anew }, constraint } = one;
     if (isForeign(constraint) || target === undefined) return false;
@@ -324,24 +337,30 @@ function droppedConstraints(changes: Changes): Drop[] {
 function addConstraints(change: TableChange, drops: readonly Drop[], foreign: boolean): string[] {
   const { source, target } = change;
   const { uniques } = diffIndexes(change);
+  const staying = [...source?.constraints ?? []].filter((entry) => staysIn(target, ...entry));
+  // Several constraints may have the same meaning, and each returns only once.
+  const lifted = new Set(drops.filter((drop) => drop.change === change));
   return [...target?.constraints ?? []].flatMap(([name, constraint]) => {
     const { type, sql, columns } = constraint;
     if (isForeign(constraint) !== foreign) return [];
     const add = `ALTER TABLE ${qualified(target!)} ADD`;
     const meaning = constraintMeaning(constraint);
-    if (keysOf(source).has(meaning)) {
-      return drops.filter((drop) =>
-        drop.change === change && constraintMeaning(drop.constraint) === meaning
-      )
-        .map((drop) => `${add} CONSTRAINT ${quote(drop.name)} ${drop.constraint.sql}`);
+    const same = staying.filter(([, one]) => constraintMeaning(one) === meaning).map(([key]) =>
+      key
+    );
+    if (same.length > 0) {
+      const returning = [...lifted].filter((drop) => same.includes(drop.name));
+      for (const drop of returning) lifted.delete(drop);
+      return returning.map((drop) =>
+        `${add} CONSTRAINT ${quote(drop.name)} ${drop.constraint.sql}`
+      );
     }
     if (type === "unique" && uniques.has(columnsKey(columns))) return [];
-    const isNamed = !/_(?:check|pkey|fkey|key)\d*$/.test(name);
     const replaced = drops.find((drop) =>
       drop.change === change && type !== "check" &&
       drop.constraint.type === type && columnsKey(drop.constraint.columns) === columnsKey(columns)
     );
-    const kept = isNamed ? name : replaced?.name;
+    const kept = isNamed(name) ? name : replaced?.name;
     return kept === undefined ? `${add} ${sql}` : `${add} CONSTRAINT ${quote(kept)} ${sql}`;
   });
 }

@@ -7,6 +7,7 @@ import type {
   ColumnDescription,
   Renames,
   SchemaDescription,
+  SchemaDiff,
   TableDescription,
 } from "./schema_description.ts";
 
@@ -33,6 +34,16 @@ export function lossesOf(text: string): string[] {
   return text.split(/\r?\n/).filter((line) => line.startsWith(LOSS)).map((line) =>
     line.slice(LOSS.length)
   );
+}
+
+/**
+ * The text of a file for these statements.
+ *
+ * @see {@linkcode diffSchemas} for an example.
+ */
+export function migrationText({ statements, losses }: SchemaDiff): string {
+  const head = losses.map((loss) => `${LOSS}${loss.replaceAll(/\s+/g, " ")}\n`).join("");
+  return head + statements.map((statement) => `${statement};\n`).join("\n");
 }
 
 /** A table's key in a description: `users`, or `auth.users` outside the connection's own schema. */

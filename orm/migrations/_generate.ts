@@ -1,0 +1,88 @@
+/** Generates a migration and its way back. */
+import { nextNumber } from "./_order.ts";
+import { stepOf } from "./_step.ts";
+import { describeSteps } from "./_trial.ts";
+import { describeMigrations, diffSchemas } from "./introspect.ts";
+import { invert, migrationText } from "./schema_diff.ts";
+import { withKinds } from "./sqlite_kinds.ts";
+import { declaredIn, diffWithViews } from "../_views.ts";
+import type { Database } from "../database.ts";
+import { DatabaseError } from "../errors.ts";
+import type { Migration } from "./migrate.ts";
+import type { Renames, SchemaDescription, SchemaDiff } from "./schema_description.ts";
+
+/** Makes the migration from the schema that the migrations so far make to `target`, if they differ. */
+export async function migrationTo(
+  migrations: readonly Migration[],
+  target: SchemaDescription,
+  title: string,
+  renames: Renames,
+  db: Database | undefined,
+): Promise<Migration | undefined> {
+  const present = await describeMigrations(migrations, db);
+  const views = [...target.others.keys(), ...declaredIn(migrations.map((one) => one.up))];
+  const up = await diffWithViews(
+    present,
+    target,
+    views,
+    (from) => diffSchemas(from, target, renames, db),
+  );
+  if (up.statements.length === 0) return undefined;
+  const back = {
+    tables: invert(renames.tables ?? {}),
+    columns: Object.fromEntries(
+      Object.entries(renames.columns ?? {}).map(([key, to]) => {
+        const at = key.lastIndexOf(".");
+        const table = key.slice(0, at);
+        const old = invert(renames.tables ?? {})[table] ?? table;
+        return [`${old}.${to}`, key.slice(at + 1)];
+      }),
+    ),
+  };
+  const name = `${nextNumber(migrations)}_${title}`;
+  const made = { name, up: migrationText(up), down: "" };
+  // The way back starts from what the step makes, which keeps what models cannot say.
+  const after = await describeSteps(migrations.map((one) => stepOf(one)), [made.up], db);
+  const before = (db?.dialect.name ?? "sqlite") === "sqlite"
+    ? withKinds(present, renames)
+    : present;
+  const diffBack = (to: SchemaDescription) =>
+    diffWithViews(after, present, views, (from) => diffSchemas(from, to, back, db));
+  try {
+    return { ...made, down: migrationText(await diffBack(before)) };
+  } catch (error) {
+    if (!(error instanceof DatabaseError)) throw error;
+    // These statements never run, but a merge of branches learns the old definitions from them.
+    const { statements } = await diffBack(reachable(before, after)).catch((error) => {
+      if (error instanceof DatabaseError) return { statements: [] };
+      throw error;
+    });
+    const all = [...noWayBack(error.message).statements, ...statements];
+    return { ...made, down: migrationText({ statements: all, losses: [] }) };
+  }
+}
+
+/** An old schema without what prevents a return to it: columns that need a value, and fewer labels. */
+function reachable(before: SchemaDescription, after: SchemaDescription): SchemaDescription {
+  const tables = [...before.tables].map(([key, table]) => {
+    const columns = table.columns.map((column) =>
+      column.default === null && column.primaryKey === 0 ? { ...column, notNull: false } : column
+    );
+    return [key, { ...table, columns }] as const;
+  });
+  return { ...before, tables: new Map(tables), ...after.types && { types: after.types } };
+}
+
+/** Returns the title of a migration if it can be part of a file name. */
+export function checkTitle(title: string): string {
+  if (/^\w+$/.test(title)) return title;
+  throw new DatabaseError("bad_query", "A migration's title is made of letters, digits and _");
+}
+
+/** A down migration that fails, and says why in its text. */
+export function noWayBack(reason: string): SchemaDiff {
+  return {
+    statements: [`SELECT "${reason.replaceAll('"', '""')}" FROM "there is no way back"`],
+    losses: [],
+  };
+}
