@@ -1,3 +1,4 @@
+// Slow: each case generates and applies migrations on two databases.
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import * as orm from "../mod.ts";

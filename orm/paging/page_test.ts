@@ -1,3 +1,4 @@
+// Slow: it walks through many orders, also on the SQL engine.
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { Random } from "../../_internal/random.ts";
 import * as orm from "../mod.ts";
