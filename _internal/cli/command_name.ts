@@ -1,10 +1,16 @@
 /** Commands as this user runs them, for help, errors and pages. */
 
 let typedProgram: string | undefined;
+let standInName: string | undefined;
 
 /** Records the words that ran `groundwork`. A worker thread is told them by its parent. */
 export function setProgramName(words: string | undefined): void {
   typedProgram = words;
+}
+
+/** Records that this process stands in for another program, such as `docker`, and has that program's commands. */
+export function setStandInName(name: string): void {
+  standInName = name;
 }
 
 /** Whether `groundwork` runs this code, rather than a module's own entry point or a user's program. */
@@ -23,4 +29,9 @@ export function programName(): string {
 /** Returns a command that can be pasted: `npx groundwork redis serve` for `redis serve`. */
 export function commandLine(words: string): string {
   return `${programName()} ${words}`.trimEnd();
+}
+
+/** Returns a command of the program that runs, for its help. That program may be a stand-in. */
+export function ownCommandLine(words: string): string {
+  return `${standInName ?? programName()} ${words}`.trimEnd();
 }

@@ -1,5 +1,5 @@
 /** The help of a command or a group, from its table. */
-import { commandLine } from "./command_name.ts";
+import { ownCommandLine } from "./command_name.ts";
 import {
   aliasesOf,
   type Command,
@@ -41,7 +41,7 @@ function paragraphs(...texts: (string | undefined)[]): string {
 export function commandHelp(name: string, definition: Command<never>): string {
   const { summary, usage, details, examples } = definition;
   const options = optionsOf(definition).filter(({ help }) => help !== null);
-  const typed = commandLine(name);
+  const typed = ownCommandLine(name);
   return paragraphs(
     summary,
     ["Usage:", typed, options.length > 0 && "[options]", usage].filter(Boolean).join(" "),
@@ -55,10 +55,10 @@ export function commandHelp(name: string, definition: Command<never>): string {
 export function groupHelp(name: string, group: Group<never>): string {
   return paragraphs(
     group.summary,
-    `Usage: ${commandLine(name)} <command> [options]`,
+    `Usage: ${ownCommandLine(name)} <command> [options]`,
     formatTerms("Commands", shownEntries(group).map(([name, { summary }]) => [name, summary])),
     group.details,
-    `${commandLine(name)} <command> --help shows a command's options and examples.`,
+    `${ownCommandLine(name)} <command> --help shows a command's options and examples.`,
   );
 }
 

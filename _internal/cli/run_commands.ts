@@ -2,7 +2,7 @@
 import { didYouMean } from "../did_you_mean.ts";
 import { messageOf } from "../message_of.ts";
 import { readArguments, runCommand, UsageError, VERSION, withHelpHint } from "./command_line.ts";
-import { commandLine, isUnderGroundwork } from "./command_name.ts";
+import { isUnderGroundwork, ownCommandLine } from "./command_name.ts";
 import {
   aliasesOf,
   type Command,
@@ -168,7 +168,7 @@ export function runCommands<Context>(
         const advice = "commands" in root ? root.adviseOn?.(error) : undefined;
         throw advice ? new Error(`${messageOf(error)}\n${advice}`, { cause: error }) : error;
       }
-      output.error(withHelpHint(error.message, `${commandLine(name)} --help`));
+      output.error(withHelpHint(error.message, `${ownCommandLine(name)} --help`));
       return 2;
     }
   }, output.error);

@@ -1,7 +1,8 @@
 /** The program behind `docker` and `docker-compose`. Its first argument names the host. */
 import { Buffer } from "node:buffer";
+import process from "node:process";
 import { runCommand } from "../../_internal/cli/command_line.ts";
-import { setProgramName } from "../../_internal/cli/command_name.ts";
+import { programName, setProgramName, setStandInName } from "../../_internal/cli/command_name.ts";
 import { runCommands } from "../../_internal/cli/run_commands.ts";
 import { runAsProgram } from "../../_internal/node/run_as_program.ts";
 import type { EngineAddress } from "../host/container_spec.ts";
@@ -33,7 +34,11 @@ function isSameDaemon(given: string, own: string | undefined): boolean {
 }
 
 async function main([hostText = "", ...args]: string[]): Promise<number> {
-  setProgramName("docker");
+  setStandInName("docker");
+  setProgramName(process.env["GROUNDWORK_COMMAND"] ?? programName());
+  // A program that this one starts may call groundwork in another way.
+  delete process.env["GROUNDWORK_COMMAND"];
+
   const host: ProgramsHost = JSON.parse(Buffer.from(hostText, "hex").toString());
   const ownDaemon = "projectFolder" in host ? undefined : dockerHostOf(host);
   const daemon = takeOptions(args);

@@ -2,6 +2,7 @@
 import { Buffer } from "node:buffer";
 import { chmodSync } from "node:fs";
 import { join } from "node:path";
+import { programName } from "../../_internal/cli/command_name.ts";
 import { makePrivateFolder } from "../../_internal/disk/private_files.ts";
 import { replaceSharedContents } from "../../_internal/disk/replace_contents.ts";
 import type { EngineAddress } from "../host/container_spec.ts";
@@ -17,7 +18,7 @@ type Env = Readonly<Record<string, string>>;
 /** Writes the scripts. They carry their variables, since a test may run them with an environment of its own. */
 export function writePrograms(folder: string, host: ProgramsHost, variables: Env): void {
   // A test runner's options would load its transpiler and its debugger.
-  const env = { ...variables, NODE_OPTIONS: "" };
+  const env = { ...variables, NODE_OPTIONS: "", GROUNDWORK_COMMAND: programName() };
   // Hexadecimal digits pass through every shell unchanged.
   const docker = [...commandOf(DOCKER_MAIN), Buffer.from(JSON.stringify(host)).toString("hex")];
   const commands = { docker, "docker-compose": [...docker, "compose"] };
