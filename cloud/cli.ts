@@ -490,7 +490,11 @@ reverses the first.
 ${BIN_DETAILS}`,
       examples: ["", "--project-name shop"],
       async run(given) {
-        const folder = await folderOf(given.text.data, readProjectOptions(given));
+        const project = readProjectOptions(given);
+        const isBare = given.text.data === undefined && Object.keys(project).length === 0;
+        const folder: string = isBare
+          ? (await import(FOLDERS.href)).findUndoFolder()
+          : await folderOf(given.text.data, project);
         if (!isProjectFolder(folder)) return await (await operate()).undo(folder);
 
         const invocation = given.text.data === undefined

@@ -22,7 +22,10 @@ export const ALLOWED: Readonly<Record<string, Allowed>> = {
   "compose/plan.ts": { "scratch": SCRATCH },
   "compose/store.ts": { "mkdtempSync(join(root": SCRATCH },
   "compose/up.ts": { "scratch": SCRATCH },
-  "compose/volume_commands.ts": { "binned!": "the order `volume purge`" },
+  "compose/volume_commands.ts": {
+    "binned!": "the order `volume purge`",
+    "binned": "the order `volume rm --purge`",
+  },
   "console/_csv_import.ts": { "folder": SCRATCH },
   "docker/_build.ts": { "context": SCRATCH },
   "docker/_daemon_main.ts": { "folder": "the data of a test run" },
@@ -58,8 +61,10 @@ export const ALLOWED: Readonly<Record<string, Allowed>> = {
   "stack/backup.ts": { "folder": SCRATCH, "path": SCRATCH, "join(folder": UNFINISHED },
   "stack/bin.ts": {
     "join(folder": "the remains of a crash",
-    "folder": "expiry, and the order `volume purge`",
-    "piece": "a note without data",
+    "folder": "the order `volume purge`",
+    "path": "expiry, and the order `volume purge`",
+    "piece": "expiry, and a note without data",
+    "piece.folder": "expiry",
   },
   "stack/deletion_gate.ts": {
     "path": "`deleteExempt()`, whose callers are listed here",

@@ -10,7 +10,7 @@ import { overridingNames } from "../host/variables.ts";
 import { CATALOG, findService, serviceNamed, wordsOf } from "../services/catalog.ts";
 import { describeRestored, reportingBin } from "../stack/bin.ts";
 import { idOf } from "../stack/defined_service.ts";
-import { type Command, findUndoable, newCommand } from "../stack/deletion_gate.ts";
+import { type Command, newCommand } from "../stack/deletion_gate.ts";
 import type { KeptData } from "../stack/kept_data.ts";
 import { warnOfOtherBuild } from "../stack/other_build.ts";
 import { shellWord } from "../stack/program.ts";
@@ -25,6 +25,7 @@ import {
 } from "../stack/running.ts";
 import { formatForTerminal } from "../stack/services_table.ts";
 import { isProjectFolder, LOCK_FILE, LOG_FILE, undoLineFor } from "../stack/stack_folder.ts";
+import { findUndoable } from "../stack/undoable.ts";
 import { clearService } from "./ownership.ts";
 import { readServices } from "./start_arguments.ts";
 import { undoServices } from "./undo_services.ts";

@@ -3,8 +3,9 @@ import { existsSync } from "node:fs";
 import { basename, dirname, resolve } from "node:path";
 import type { Host } from "../host/host.ts";
 import { listBin } from "../stack/bin.ts";
-import { type Command, exchange, findUndoable, type Removal } from "../stack/deletion_gate.ts";
+import { type Command, exchange, type Removal } from "../stack/deletion_gate.ts";
 import type { KeptData } from "../stack/kept_data.ts";
+import { findUndoable } from "../stack/undoable.ts";
 import { GATHERED_SUFFIX, gatherOwnEntries, scatterOwnEntries } from "./ownership.ts";
 
 /** Returns the ID of the service whose data a piece is, unless it is a snapshot or a fork. */

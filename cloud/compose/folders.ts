@@ -8,6 +8,7 @@ import { ComposeError, leniently } from "../compose_file/compose_error.ts";
 import { isInside } from "../compose_file/files.ts";
 import { plainName, type Project, readProject, servicesOf } from "../compose_file/project.ts";
 import { projectsIn, readOrigin } from "../host/project_index.ts";
+import { type Checkout, checkoutAt } from "../stack/checkout.ts";
 import { shellWord } from "../stack/program.ts";
 import { findRunning, wasKilled } from "../stack/running.ts";
 import {
@@ -17,6 +18,7 @@ import {
   LOCK_FILE,
   PROJECTS_FOLDER,
 } from "../stack/stack_folder.ts";
+import { latestRemovalMs, nothingToUndo } from "../stack/undoable.ts";
 import { userProjectsFolder } from "../stack/user_folder.ts";
 import { devContainerNameOf } from "./dev_container_name.ts";
 import type { ProjectArguments } from "./options.ts";
@@ -68,6 +70,11 @@ export function folderOf(project: Project): string {
   return place(nameOf(project), project.paths).folder;
 }
 
+/** Returns the checkout that has a project's files. */
+export function checkoutOfProject(project: Project): Checkout {
+  return { ...checkoutAt(dirname(project.paths[0]!), nameOf(project)), isNamed: project.isNamed };
+}
+
 /** Returns the options that name the same project. */
 export function wordsFor({ files = [], envFiles = [], name, folder }: ProjectArguments): string[] {
   return [
@@ -81,6 +88,30 @@ export function wordsFor({ files = [], envFiles = [], name, folder }: ProjectArg
 /** Returns a command for the same project, which can be pasted. */
 export function commandFor(word: string, options: ProjectArguments): string {
   return commandLine([word, ...wordsFor(options)].map(shellWord).join(" "));
+}
+
+/** Whether `--project-name` alone leads to a project's first file, whatever variables are set. */
+function isFoundByName(project: Project): boolean {
+  if (process.env["COMPOSE_FILE"]) return false;
+  const name = nameOf(project);
+  const other = findOtherProject({ name });
+  const found = other === undefined ? leniently(() => openProject({ name })) : readOrigin(other);
+  return found?.paths[0] === project.paths[0];
+}
+
+/**
+ * Returns the `undo` for a project, which can be pasted. It always names the project, since a variable may have
+ * chosen that, and `start` may run beside it. A name is better than files, which may be gone by then.
+ */
+export function undoCommandFor(project: Project, options: ProjectArguments): string {
+  const name = nameOf(project);
+  const hasFiles = !project.file.isLiteral && project.paths.every((path) => existsSync(path));
+  if (!hasFiles) return commandFor("undo", { name });
+
+  const { files: _files, ...others } = options;
+  const isNameEnough = project.isNamed && options.folder === undefined && isFoundByName(project);
+  const files = isNameEnough ? [] : project.paths.map((path) => relative(".", path));
+  return commandFor("undo", { ...others, files, ...project.isNamed && { name } });
 }
 
 /** Without `--file`, a stack that runs tells which files it is of, unless those are of another checkout. */
@@ -170,4 +201,24 @@ export function findStackFolder(options: ProjectArguments): string {
   if (findRunning(own) !== undefined) return own;
   const folders = [findProjectFolder(options) ?? own, own];
   return folders.find(hasRun) ?? folders[0]!;
+}
+
+/**
+ * Returns the folder that `undo` means without options: of the project or of `start`, whichever has lost data last.
+ *
+ * @throws {Error} If there is neither.
+ */
+export function findUndoFolder(): string {
+  const own = defaultDataDir();
+  const ownMs = latestRemovalMs(resolve(own), undefined);
+  const project = findProjectFolder({});
+  if (project !== undefined) {
+    return ownMs > latestRemovalMs(dirname(project), basename(project)) ? own : project;
+  }
+
+  if (ownMs > 0 || hasRun(own)) return own;
+  throw nothingToUndo(
+    "no Compose file or stack has run in this folder. Run undo in the project's folder, or add " +
+      "--project-name or --data",
+  );
 }

@@ -10,7 +10,7 @@ import type {
   Storages,
 } from "../host/project_operations.ts";
 import { describeRestored } from "../stack/bin.ts";
-import { findUndoable } from "../stack/deletion_gate.ts";
+import { findUndoable } from "../stack/undoable.ts";
 import { forksAmong } from "./fork_names.ts";
 import { type DOWN_OPTIONS, readTimeoutMs } from "./options.ts";
 import { findKnownImage, findMissing, findOutcome, readStorages } from "./plan.ts";
@@ -345,11 +345,12 @@ export async function reset(
   });
 }
 
-/** Brings back all that the project's latest command has removed. */
+/** Brings back all that the checkout's latest command has removed. */
 export async function undo(invocation: Invocation): Promise<number> {
-  const target: Target = { ...openExisting(invocation), onOtherBuild: "refuse" };
+  const opened = openExisting({ ...invocation, needsOnlyData: true });
+  const target: Target = { ...opened, onOtherBuild: "refuse" };
   const { name: project, folder, command } = target;
-  if (findUndoable(dirname(folder), project).length === 0) {
+  if (findUndoable(dirname(folder), project, command.checkout).length === 0) {
     throw new Error(`There is nothing to undo in the project ${project}`);
   }
 

@@ -10,9 +10,13 @@ export class ServiceGraph {
   readonly #services: ReadonlyMap<string, Field>;
   readonly #profiles: readonly string[];
 
-  /** @param profiles The active ones; by default those of `COMPOSE_PROFILES`. */
-  constructor(project: Project, profiles: readonly string[] = []) {
-    const { file, services } = servicesOf(project);
+  /**
+   * @param profiles The active ones; by default those of `COMPOSE_PROFILES`.
+   * @param mayBeEmpty Whether it may have no services, as a project of which only data is left.
+   */
+  constructor(project: Project, profiles: readonly string[] = [], mayBeEmpty = false) {
+    const isEmpty = mayBeEmpty && project.file.get("services").entries().length === 0;
+    const { file, services } = isEmpty ? { file: project.file, services: [] } : servicesOf(project);
     this.names = services.map(({ key }) => key);
     this.#file = file;
     this.#services = new Map(services.map((service) => [service.key, service]));

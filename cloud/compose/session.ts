@@ -31,12 +31,13 @@ import { watchBin } from "../stack/bin.ts";
 import { type Command, newCommand, NO_ROOM } from "../stack/deletion_gate.ts";
 import { type Behaviour, type BehaviourFlags, readBehaviour } from "./compose_variables.ts";
 import {
-  commandFor,
+  checkoutOfProject,
   findOtherProject,
   findProjectFolder,
   nameOf,
   type OpenProject,
   openProject,
+  undoCommandFor,
 } from "./folders.ts";
 import type { ProjectArguments } from "./options.ts";
 import { ServiceGraph } from "./service_graph.ts";
@@ -58,6 +59,8 @@ export interface Invocation {
   readonly isDryRun?: boolean;
   /** Whether the data that it removes skips the bin. */
   readonly hasPurgeFlag?: boolean;
+  /** Whether it also works on a project that has neither files nor containers. */
+  readonly needsOnlyData?: boolean;
   readonly flags?: BehaviourFlags;
 }
 
@@ -98,13 +101,13 @@ export type Work<Result = number> = (
 
 /** As in Compose, a project whose files are gone can still be named. Its containers then stand for the file. */
 function recallProject(
-  { options }: Invocation,
+  { options, needsOnlyData }: Invocation,
 ): Pick<Target, "project" | "folder" | "storages" | "volumes"> | undefined {
   if (options.name === undefined || options.files !== undefined) return undefined;
   const folder = findProjectFolder(options);
   const specs = (folder === undefined ? [] : readRecords(folder))
     .map(({ spec }) => spec).filter(({ project }) => project !== undefined);
-  if (specs.length === 0) return undefined;
+  if (folder === undefined || specs.length === 0 && !needsOnlyData) return undefined;
 
   const services = Object.fromEntries(specs.map(({ service, image }) => [service, { image }]));
   const servers = specs.flatMap(({ service, server }) =>
@@ -112,7 +115,7 @@ function recallProject(
   );
   return {
     project: projectOf({ name: options.name, services }, "."),
-    folder: folder!,
+    folder,
     storages: Object.fromEntries(servers),
     volumes: Object.fromEntries(specs.map(({ service, volumes = [] }) => [service, volumes])),
   };
@@ -172,7 +175,9 @@ function targetOf(invocation: Invocation, found: Found, needsFiles: boolean): Ta
   const variable = temporaryHostOf(invocation);
   const { project } = found;
   const name = nameOf(project);
-  const graph = new ServiceGraph(project, invocation.options.profiles);
+  const isRecalled = found.storages !== undefined;
+  const graph = new ServiceGraph(project, invocation.options.profiles, isRecalled);
+  const checkout = isRecalled ? undefined : checkoutOfProject(project);
   const behaviour = readBehaviour(project.file.scope, invocation.flags);
   const target = {
     ...invocation,
@@ -180,7 +185,7 @@ function targetOf(invocation: Invocation, found: Found, needsFiles: boolean): Ta
     graph,
     behaviour,
     name,
-    command: newCommand(name, invocation.hasPurgeFlag),
+    command: { ...newCommand(name, invocation.hasPurgeFlag), checkout },
     treatAs: readTreatAs(),
     lastLines: [],
   };
@@ -255,9 +260,9 @@ async function askingForRoom(
 }
 
 /** Returns a function that prints what the command has moved to the bin, and has not yet told of. */
-function watchBinOf({ folder, command, options }: Target): () => void {
-  const remedy = commandFor("undo", options);
-  return watchBin(dirname(folder), ({ stamp }) => stamp?.command === command.id, remedy);
+function watchBinOf({ folder, command, project, options }: Target): () => void {
+  const findRemedy = () => undoCommandFor(project, options);
+  return watchBin(dirname(folder), ({ stamp }) => stamp?.command === command.id, findRemedy);
 }
 
 /**

@@ -4,7 +4,8 @@ import { askYesNo } from "../../_internal/cli/ask_yes_no.ts";
 import { UsageError } from "../../_internal/cli/command_line.ts";
 import { type Storage, volumeNameOf } from "../host/container_spec.ts";
 import { DataStore } from "../host/data_store.ts";
-import { type Checkout, checkoutAt } from "../stack/checkout.ts";
+import type { Checkout } from "../stack/checkout.ts";
+import { checkoutOfProject } from "./folders.ts";
 import type { Target } from "./session.ts";
 
 /** A mount of a service. */
@@ -21,8 +22,8 @@ export interface Strangers {
 }
 
 /** Returns the checkout that a command comes from. */
-export function checkoutOf({ project, name }: Target): Checkout {
-  return { ...checkoutAt(dirname(project.paths[0]!), name), isNamed: project.isNamed };
+export function checkoutOf({ project }: Target): Checkout {
+  return checkoutOfProject(project);
 }
 
 export function findStrangers(target: Target, mounts: readonly ServiceMount[]): Strangers {

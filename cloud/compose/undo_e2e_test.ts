@@ -1,8 +1,12 @@
 /** The bin and `undo`, and data that once went to the wrong owner or out of reach. */
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
-import { renameSync, statSync, truncateSync } from "node:fs";
+import { renameSync, rmSync, statSync, truncateSync } from "node:fs";
 import { join } from "node:path";
+import process from "node:process";
+import { commandLine } from "../../_internal/cli/command_name.ts";
 import { canMountSmallDisk, fillDisk, onSmallDisk } from "../../_internal/testing/folders.ts";
+import { BIN_LIMITS, expire } from "../stack/bin.ts";
+import { override } from "../testing/projects.ts";
 import { redisWith, TestMachine } from "./_test_machine.ts";
 import { countVisit, projectWith, urlsIn } from "./_test_project.ts";
 
@@ -23,6 +27,21 @@ async function visitFork(machine: TestMachine, line = "up -d"): Promise<number> 
   const printed = await machine.ok("shop", line);
   assertMatch(printed, /^scratch /m);
   return await countVisit(/^scratch .* (\S+)$/m.exec(printed)![1]!);
+}
+
+/** Returns the arguments of the command that a line about the bin prints, which must be one of groundwork. */
+function remedyIn(said: string): string {
+  const command = /"([^"]*)" brings \w+ back/.exec(said)?.[1] ?? said;
+  const program = `${commandLine("")} `;
+  assertEquals(command.slice(0, program.length), program);
+  return command.slice(program.length);
+}
+
+/** Returns what `undo` says, which must fail. */
+async function refusalOf(machine: TestMachine, folder: string): Promise<string> {
+  const { code, stdout, stderr } = await machine.run(folder, "undo");
+  assertEquals([code, stdout], [1, ""]);
+  return stderr;
 }
 
 Deno.test("`undo` brings back what each command has removed, and can be undone", async () => {
@@ -113,6 +132,175 @@ Deno.test("`undo` follows a mounted folder whose checkout has moved", async () =
 
   await machine.ok("new", "undo");
   assertEquals(await visit(machine, "new"), 2);
+});
+
+Deno.test("`undo` leaves the mounted folder of another checkout alone", async () => {
+  for (const name of ["", "name: docker\n"]) {
+    const file = name + redisWith("./state:/data");
+    await using machine = await TestMachine.start(["docker"], {
+      "a/docker/compose.yaml": file,
+      "b/docker/compose.yaml": file,
+    });
+    for (const _ of [1, 2, 3]) await visit(machine, "a/docker");
+    await machine.ok("a/docker", "reset --yes");
+    await machine.ok("a/docker", "down");
+    await visit(machine, "b/docker");
+    assertStringIncludes(await refusalOf(machine, "b/docker"), machine.at("a/docker"));
+
+    // Each checkout has its own latest command.
+    await machine.ok("b/docker", "reset --yes");
+    for (const [folder, expected] of [["a/docker", 4], ["b/docker", 2]] as const) {
+      const restored = `Restored the data of db in ${machine.at(`${folder}/state`)}.`;
+      assertEquals(await machine.ok(folder, "undo"), restored);
+      assertEquals(await visit(machine, folder), expected);
+    }
+  }
+});
+
+Deno.test("`undo` refuses if another checkout has removed the same volume since", async () => {
+  await using machine = await TestMachine.start(["shop"], {
+    "a/shop/compose.yaml": WITH_VOLUME,
+    "b/shop/compose.yaml": WITH_VOLUME,
+  });
+  await visit(machine, "a/shop");
+  await machine.ok("a/shop", "down");
+  await machine.ok("a/shop", "docker volume rm shop_data");
+  assertStringIncludes(await refusalOf(machine, "b/shop"), machine.at("a/shop"));
+
+  for (const folder of ["b/shop", "a/shop"]) {
+    await visit(machine, folder);
+    await machine.ok(folder, "down -v");
+  }
+  assertStringIncludes(await refusalOf(machine, "b/shop"), machine.at("a/shop"));
+});
+
+Deno.test("the printed `undo` needs none of the command's variables", async () => {
+  await using machine = await TestMachine.start(["shop", "feat"], {
+    "shop/compose.yaml": WITH_VOLUME,
+    "feat/compose.yaml": WITH_VOLUME,
+  });
+  await visit(machine);
+  await machine.ok("shop", "reset --yes");
+
+  const cases = [{ COMPOSE_PROJECT_NAME: "feat" }, { COMPOSE_FILE: "../feat/compose.yaml" }];
+  for (const variables of cases as Record<string, string>[]) {
+    for (const line of ["down -v --yes", "compose down -v --yes"]) {
+      let said: string;
+      {
+        using stack = new DisposableStack();
+        stack.defer(override(process.env, variables));
+        await visit(machine);
+        said = (await machine.run("shop", line)).stderr;
+      }
+      assertEquals(await machine.ok("shop", remedyIn(said)), "Restored the volume feat_data.");
+    }
+  }
+});
+
+Deno.test("`undo` tells a project from the stack of `start` in the same folder", async () => {
+  await using machine = await TestMachine.start(["shop", "shop/data"], {
+    "shop/compose.yaml": WITH_VOLUME,
+    "shop/data/.gitignore": "*\n",
+  });
+  await visit(machine);
+  const { stderr } = await machine.run("shop", "compose down -v");
+  assertEquals(await machine.ok("shop", remedyIn(stderr)), "Restored the volume shop_data.");
+  await machine.ok("shop", "compose down -v");
+  assertEquals(await machine.ok("shop", "undo"), "Restored the volume shop_data.");
+});
+
+Deno.test("the `undo` that `start` prints leaves a project in the same folder alone", async () => {
+  await using machine = await TestMachine.start(["shop"], {
+    "shop/compose.yaml": WITH_VOLUME,
+    "shop/data/.gitignore": "*\n",
+    "shop/data/stack.lock": "",
+    "shop/data/sql/INVENTORY": "",
+  });
+  const { stderr } = await machine.run("shop", "reset postgres --yes --data data");
+  await visit(machine);
+  await machine.ok("shop", "reset --yes");
+  assertEquals(await machine.ok("shop", remedyIn(stderr)), "Restored the data of postgres.");
+});
+
+Deno.test("our `docker` prints commands of groundwork, and its own name in help", {
+  ignore: process.platform === "win32",
+}, async () => {
+  await using machine = await TestMachine.start(["shop"], { "shop/compose.yaml": WITH_VOLUME });
+  await machine.ok("shop", "env --docker");
+  async function docker(line: string): Promise<string> {
+    const options = { args: line.split(" "), cwd: machine.at("shop") };
+    const { stderr } = await new Deno.Command(join(machine.store, "shop/bin/docker"), options)
+      .output();
+    return new TextDecoder().decode(stderr);
+  }
+
+  await visit(machine);
+  const remedy = remedyIn(await docker("compose down -v"));
+  assertEquals(await machine.ok("shop", remedy), "Restored the volume shop_data.");
+  assertStringIncludes(await docker("compose nothing"), "See docker compose --help");
+});
+
+Deno.test("`undo` does not reach past a command whose data is deleted for good", async () => {
+  await using machine = await TestMachine.start(["shop"], { "shop/compose.yaml": WITH_VOLUME });
+  const cases = [
+    ["down -v --purge"],
+    ["reset --yes --purge"],
+    ["down", "volume rm shop_data --purge"],
+    ["down -v", "volume purge LATEST"],
+    ["down -v", "volume rm LATEST --purge"],
+  ];
+
+  await visit(machine);
+  await machine.ok("shop", "down -v");
+  for (const lines of cases) {
+    await visit(machine);
+    for (const line of lines) {
+      await machine.ok("shop", line.replace("LATEST", (await machine.binned()).at(-1)!));
+    }
+    await visit(machine);
+    assertMatch(await refusalOf(machine, "shop"), /deleted for good.* volume ls"/, `${lines}`);
+    assertEquals([await visit(machine), (await machine.binned()).length], [2, 1], `${lines}`);
+  }
+});
+
+Deno.test("`undo` does not reach past expired data to data that is set aside", async () => {
+  await using machine = await TestMachine.start(["shop"], { "shop/compose.yaml": WITH_VOLUME });
+  await visit(machine);
+  await machine.ok("shop", "down -v");
+  await visit(machine);
+  await machine.ok("shop", "down");
+  await machine.ok("shop", `volume restore ${(await machine.binned())[0]}`);
+  await machine.ok("shop", "down -v");
+
+  for (const _ of [1, 2]) expire(machine.store, undefined, { ...BIN_LIMITS, maxBytes: -Infinity });
+  assertEquals(await machine.binned(), []);
+  assertStringIncludes(await refusalOf(machine, "shop"), "deleted for good");
+});
+
+Deno.test("the printed `undo` works when the checkout is deleted or moved", async () => {
+  await using machine = await TestMachine.start(["shop"]);
+  const remove = () => rmSync(machine.at("shop"), { recursive: true });
+  const move = () => renameSync(machine.at("shop"), machine.at("moved"));
+  const cases = [
+    { before: remove, folder: "." },
+    { after: remove, folder: "." },
+    { after: move, folder: "moved" },
+  ];
+
+  let count = 0;
+  for (const { before, after, folder } of cases) {
+    machine.write("shop/compose.yaml", WITH_VOLUME);
+    assertEquals(await visit(machine), ++count);
+    before?.();
+    const { stderr } = await machine.run(".", "down -v -p shop");
+    after?.();
+    assertEquals(await machine.ok(folder, remedyIn(stderr)), "Restored the volume shop_data.");
+  }
+});
+
+Deno.test("`undo` says so if a folder has no project", async () => {
+  await using machine = await TestMachine.start([]);
+  assertMatch(await refusalOf(machine, "."), /no Compose file.* --project-name.* volume ls"/);
 });
 
 Deno.test("a tmpfs in an override file leaves the data in no volume alone", async () => {

@@ -3,6 +3,7 @@ import { basename, resolve } from "node:path";
 import { askYesNo } from "../../_internal/cli/ask_yes_no.ts";
 import { UsageError } from "../../_internal/cli/command_line.ts";
 import { commandLine } from "../../_internal/cli/command_name.ts";
+import { leniently } from "../compose_file/compose_error.ts";
 import { DataStore, type StoredVolume, titleOf } from "../host/data_store.ts";
 import { projectsIn, visibleStores } from "../host/project_index.ts";
 import { describeRestored, listBin, purge, purgeVacancies, reportingBin } from "../stack/bin.ts";
@@ -11,7 +12,7 @@ import { folderSize } from "../stack/folder_size.ts";
 import { type KeptData, plainWord, stemOf } from "../stack/kept_data.ts";
 import { listSetAside } from "../stack/set_aside.ts";
 import { defaultDataDir } from "../stack/stack_folder.ts";
-import { findProjectFolder } from "./folders.ts";
+import { checkoutOfProject, findProjectFolder, openProject } from "./folders.ts";
 import { type ListFormat, print } from "./inventory.ts";
 import { listReplaced } from "./stored_snapshots.ts";
 
@@ -34,8 +35,9 @@ interface Entry {
 function keptIn(store: DataStore, piece: KeptData): Entry {
   const { name, folder, description } = piece;
   function restore(command: Command): void {
-    store.putBack(piece, store.homeOf(piece), { consent: "none", command, say: console.error });
-    console.log(describeRestored([description]));
+    const home = store.homeOf(piece);
+    store.putBack(piece, home, { consent: "none", command, say: console.error });
+    console.log(describeRestored([store.describeAt(piece, home)]));
   }
   return { name, root: store.root, folder, description, restore };
 }
@@ -105,7 +107,9 @@ function allEntries(dataDir: string = defaultDataDir()): Entry[] {
 function commandHere(hasPurgeFlag = false): Command {
   try {
     const folder = findProjectFolder({});
-    return newCommand(folder && basename(folder), hasPurgeFlag);
+    const project = leniently(() => openProject({}));
+    const checkout = project && checkoutOfProject(project);
+    return { ...newCommand(folder && basename(folder), hasPurgeFlag), checkout };
   } catch {
     // These commands need no project, so neither a faulty file nor a choice of several stops them.
     return newCommand(undefined, hasPurgeFlag);
@@ -184,9 +188,11 @@ export async function removeVolumes(
   const isOwn = ({ stamp }: KeptData): boolean => stamp?.command === command.id;
   for (const [root, entries] of Map.groupBy(chosen, ({ root }) => root)) {
     await reportingBin(root, isOwn, undefined, () => {
-      for (const { name, folder: path, description, restore } of entries) {
+      for (const { name, folder: path, description, restore, binned } of entries) {
         const stem = stemOf(name.split(/[\\/]/).at(-1)!);
-        discard({ root, path, stem, description, users: [] }, "named", console.error, command);
+        const data = { root, path, stem, description, users: [] };
+        if (binned) purge(binned);
+        else discard(data, "named", console.error, command);
         console.log(`Deleted ${restore ? name : description}.`);
       }
     });

@@ -267,6 +267,16 @@ export class DataStore {
     }
   }
 
+  /** Returns the description of data that has gone back to a path, with the mounted folder that it is of. */
+  describeAt({ description, from, mount }: KeptData, home: string): string {
+    const isAround = ({ folder }: { folder: string }): boolean =>
+      home.startsWith(resolve(folder) + sep);
+    const mounted = mount === undefined
+      ? this.binds.list().find(isAround)?.path
+      : resolve(home, relative(from!, mount.path));
+    return mounted === undefined ? description : `${description} in ${mounted}`;
+  }
+
   /** Whether a container has data at a path, above it or below it. */
   hasDataAt(spec: ContainerSpec, path: string): boolean {
     const overlaps = (place: string): boolean =>

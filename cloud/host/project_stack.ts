@@ -5,6 +5,7 @@ import process from "node:process";
 import { isDiskFull } from "../../_internal/disk/disk_full.ts";
 import { messageOf } from "../../_internal/message_of.ts";
 import { systemClock } from "../../_internal/time.ts";
+import { checkoutAt } from "../stack/checkout.ts";
 import type { Command } from "../stack/deletion_gate.ts";
 import { isDetached, releaseFreeMemory } from "../stack/detach.ts";
 import type { ResetReport } from "../stack/running.ts";
@@ -132,9 +133,13 @@ class ProjectTenant implements Tenant {
 
     // The command has named this folder, and so all checkouts of the project.
     const confirmed = readOrigin(this.#folder).folders;
+    // The servers have the mounts of the latest `up`, so it is for that checkout to undo this.
+    const project = this.#project;
+    const checkout = confirmed[0] === undefined ? undefined : checkoutAt(confirmed[0], project);
+
     const notes: string[] = [];
     const names = await this.#operations.reset(
-      { project: this.#project, services, storages: {}, confirmed, command },
+      { project, services, storages: {}, confirmed, command: { ...command, project, checkout } },
       {
         tell: (event) => event.type === "note" && notes.push(event.text),
         signal: this.#running.signal,

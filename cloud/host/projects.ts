@@ -1,7 +1,9 @@
 /** Compose's operations on the containers of a host. */
 import { Mutex } from "../../_internal/sync/mutex.ts";
 import { serviceNamed } from "../services/catalog.ts";
-import { findUndoable, newCommand, type Removal } from "../stack/deletion_gate.ts";
+import { newCommand, type Removal } from "../stack/deletion_gate.ts";
+import { hasData } from "../stack/kept_data.ts";
+import { findUndoable } from "../stack/undoable.ts";
 import {
   type ContainerSpec,
   describeAddress,
@@ -270,7 +272,7 @@ export class Projects implements ProjectOperations {
     const known = Object.values(request.storages).map(({ storage }) => storage);
 
     const bringBack = async (): Promise<string[]> => {
-      const pieces = findUndoable(data.root, request.project);
+      const pieces = findUndoable(data.root, request.project, request.command?.checkout);
       const homes = pieces.map((piece) => data.homeOf(piece, known));
       const users = this.#host.containers()
         .filter(({ spec }) => homes.some((home) => data.hasDataAt(spec, home)));
@@ -288,7 +290,9 @@ export class Projects implements ProjectOperations {
         await Promise.all(servers.map((server) => server.start(removal.say)));
       }
       await this.#resumeForks(this.#containersOf(request.project), caller);
-      return pieces.filter(({ stamp }) => !stamp!.isVacancy).map(({ description }) => description)
+      return pieces.flatMap((piece, index) =>
+        hasData(piece) ? data.describeAt(piece, homes[index]!) : []
+      )
         .reverse();
     };
     return this.#change(() => this.#mutex.run(bringBack));

@@ -3,11 +3,15 @@
  * of `kept_data.ts`.
  */
 import { existsSync, readdirSync, statfsSync, statSync } from "node:fs";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { commandLine } from "../../_internal/cli/command_name.ts";
+import { isDiskFull } from "../../_internal/disk/disk_full.ts";
 import { systemClock } from "../../_internal/time.ts";
-import { type KeptData, listKept, type Shelf } from "./kept_data.ts";
+import { hasData, type KeptData, listKept, markPurged, type Shelf } from "./kept_data.ts";
 import { removeTree } from "./move_tree.ts";
+import { shellWord } from "./program.ts";
+import { listSetAside } from "./set_aside.ts";
+import { LOCK_FILE } from "./stack_folder.ts";
 
 const DAY_MS = 86_400_000;
 const GIB = 2 ** 30;
@@ -33,13 +37,18 @@ export function binOf(root: string): Shelf {
   return { root, folder: join(root, ".bin"), noteFile: "bin.json" };
 }
 
-export function bySequence(a: KeptData, b: KeptData): number {
+function bySequence(a: KeptData, b: KeptData): number {
   return (a.stamp?.sequence ?? 0) - (b.stamp?.sequence ?? 0);
 }
 
 /** Returns the data in a bin, oldest first. */
 export function listBin(root: string): KeptData[] {
-  return listKept(binOf(root)).filter(({ stamp }) => !stamp?.isVacancy).sort(bySequence);
+  return listKept(binOf(root)).filter(hasData).sort(bySequence);
+}
+
+/** Returns all pieces that are in the bin or set aside, oldest first. */
+export function listAllKept(root: string): KeptData[] {
+  return [...listKept(binOf(root)), ...listSetAside(root)].sort(bySequence);
 }
 
 /** Returns the room on a folder's disk beyond the point where it is nearly full. It is endless if the system does not tell. */
@@ -82,12 +91,18 @@ export function expire(root: string, spared?: string, limits: BinLimits = BIN_LI
   // The latest command does not count, so that one large volume does not push out all else.
   const latest = [...commands.values()].findLast((some) => sizeOf(some) > 0) ?? [];
   let sizeBytes = sizeOf(pieces) - sizeOf(latest);
+  const hasSetAside = listSetAside(root).some(({ stamp }) => stamp && stamp.timeMs >= oldestMs);
   for (const [command, some] of commands) {
     const isOld = some.every(({ stamp }) => stamp!.timeMs < oldestMs);
     const isTooMuch = sizeBytes > limits.maxBytes || spareBytesOf(root, limits) < 0;
     if (command === spared || !isOld && !isTooMuch) continue;
 
-    for (const { folder } of some) removeTree(folder);
+    // Older commands have left the bin before, but `undo` could still reach what they have set aside.
+    const keepsNotes = hasSetAside && !isOld;
+    for (const piece of some) {
+      if (keepsNotes) purge(piece);
+      else removeTree(piece.folder);
+    }
     sizeBytes -= sizeOf(some);
   }
 }
@@ -101,9 +116,18 @@ export function tryExpire(root: string, spared?: string): void {
   }
 }
 
-/** Deletes data in the bin for good, at its user's order. */
-export function purge({ folder }: KeptData): void {
-  removeTree(folder);
+/** Deletes data in the bin for good. Its note stays until it expires, if there is room for it. */
+export function purge({ folder, path, stamp }: KeptData): void {
+  if (stamp === undefined) return removeTree(folder);
+  if (stamp.isPurged) return;
+
+  removeTree(path);
+  try {
+    markPurged(folder, binOf(dirname(dirname(folder))));
+  } catch (error) {
+    if (!isDiskFull(error)) throw error;
+    removeTree(folder);
+  }
 }
 
 /** Forgets which places `undo` has filled, so that no later `undo` frees them. */
@@ -118,8 +142,10 @@ export function purgeVacancies(root: string): void {
  */
 export function describeBinned(root: string, pieces: readonly KeptData[], remedy?: string): string {
   const list = new Intl.ListFormat("en-GB").format(pieces.map(({ description }) => description));
-  const command = remedy ??
-    commandLine(`volume restore ${pieces.map(({ name }) => name).join(" ")}`);
+  // The data folder of `start` can be anywhere, so `volume restore` must be told of it.
+  const dataOption = existsSync(join(root, LOCK_FILE)) ? ["--data", root] : [];
+  const words = [...pieces.map(({ name }) => name), ...dataOption].map(shellWord);
+  const command = remedy ?? commandLine(`volume restore ${words.join(" ")}`);
   const time = spareBytesOf(root) < 0
     ? "until the bin empties itself, which is soon: the disk is nearly full"
     : `within ${KEPT_DAYS} days`;
@@ -136,14 +162,14 @@ export function describeBinned(root: string, pieces: readonly KeptData[], remedy
 export function watchBin(
   root: string,
   isOwn: (piece: KeptData) => boolean,
-  remedy?: string,
+  findRemedy: () => string | undefined,
 ): () => void {
   const keyOf = ({ name, stamp }: KeptData): string => `${name} ${stamp?.command}`;
   const seen = new Set(listBin(root).map(keyOf));
   return () => {
     const fresh = listBin(root).filter((piece) => !seen.has(keyOf(piece)) && isOwn(piece));
     for (const piece of fresh) seen.add(keyOf(piece));
-    if (fresh.length > 0) console.error(describeBinned(root, fresh, remedy));
+    if (fresh.length > 0) console.error(describeBinned(root, fresh, findRemedy()));
   };
 }
 
@@ -154,7 +180,7 @@ export async function reportingBin<Result>(
   remedy: string | undefined,
   work: () => Result | Promise<Result>,
 ): Promise<Result> {
-  const report = watchBin(root, isOwn, remedy);
+  const report = watchBin(root, isOwn, () => remedy);
   try {
     return await work();
   } finally {

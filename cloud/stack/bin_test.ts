@@ -10,9 +10,10 @@ import {
 import { clearService } from "../commands/ownership.ts";
 import { undoServices } from "../commands/undo_services.ts";
 import { BIN_LIMITS, binOf, expire, listBin } from "./bin.ts";
-import { type Command, discard, findUndoable, newCommand, NO_ROOM } from "./deletion_gate.ts";
+import { type Command, discard, newCommand, NO_ROOM } from "./deletion_gate.ts";
 import { listSetAside } from "./set_aside.ts";
 import { LOCK_FILE, makeIgnoredFolder } from "./stack_folder.ts";
+import { findUndoable } from "./undoable.ts";
 
 const ROOMY = { ...BIN_LIMITS, minFreeBytes: 0 };
 

@@ -5,16 +5,16 @@
  * `.ci/check/_deletions.ts` sees to that.
  */
 import { existsSync, lstatSync, statSync } from "node:fs";
-import { basename, resolve, sep } from "node:path";
+import { basename, resolve } from "node:path";
 import { format as formatBytes } from "@std/fmt/bytes";
 import { assert } from "../../_internal/assert.ts";
 import { commandLine } from "../../_internal/cli/command_name.ts";
 import { isDiskFull } from "../../_internal/disk/disk_full.ts";
 import { systemClock } from "../../_internal/time.ts";
-import { BIN_LIMITS, binOf, bySequence, spareBytesOf, tryExpire } from "./bin.ts";
+import { binOf, listAllKept, spareBytesOf, tryExpire } from "./bin.ts";
 import { type Checkout, isRelated } from "./checkout.ts";
 import { folderSize } from "./folder_size.ts";
-import { keep, type KeptData, listKept, type LiveData, type Shelf, stemOf } from "./kept_data.ts";
+import { keep, type KeptData, type LiveData, type Shelf, stemOf } from "./kept_data.ts";
 import { moveTree, removeTree } from "./move_tree.ts";
 import { asideOf } from "./set_aside.ts";
 
@@ -26,6 +26,8 @@ export interface Command {
   readonly id: string;
   /** Missing under `start`, and outside any project. */
   readonly project?: string | undefined;
+  /** The checkout of that project which it comes from, if that is known. */
+  readonly checkout?: Checkout | undefined;
   /** The data that its user has ordered to skip the bin: all, or that for which there is no room. */
   purges?: "all" | "oversized" | undefined;
 }
@@ -74,25 +76,28 @@ export function adviseRestore(name: string): string {
   return `"${commandLine(`volume restore ${name}`)}" brings it back`;
 }
 
-function allKept(root: string): KeptData[] {
-  return [binOf(root), asideOf(root)].flatMap(listKept).sort(bySequence);
-}
-
 function sizeOf(path: string): number {
   const info = statSync(path, { throwIfNoEntry: false });
   return info?.isDirectory() ? folderSize(path) : info?.size ?? 0;
 }
 
 /** Returns the name that the data has on the shelf. */
-function shelve(shelf: Shelf, data: LiveData, command: Command | undefined): string {
-  const others = allKept(data.root);
+function shelve(
+  shelf: Shelf,
+  data: LiveData,
+  command: Command | undefined,
+  isPurged = false,
+): string {
+  const others = listAllKept(data.root);
   const stamp = {
     command: command?.id,
     project: command?.project,
+    checkout: command?.checkout,
     sequence: (others.at(-1)?.stamp?.sequence ?? 0) + 1,
     timeMs: systemClock.now(),
     sizeBytes: sizeOf(data.path),
-    ...!existsSync(data.path) && { isVacancy: true },
+    ...isPurged && { isPurged },
+    ...!isPurged && !existsSync(data.path) && { isVacancy: true },
   };
 
   // Data that was set aside keeps its name while it is in the bin, since it goes back under it.
@@ -131,6 +136,16 @@ function tryMoveToBin(data: LiveData, command: Command | undefined, isCopy: bool
   }
 }
 
+/** Leaves a note in the bin if there is room, which tells `undo` that this command is the latest. */
+function deleteForGood(data: LiveData, command: Command | undefined): void {
+  removeTree(data.path);
+  try {
+    shelve(binOf(data.root), data, command, true);
+  } catch (error) {
+    if (!isDiskFull(error)) throw error;
+  }
+}
+
 function moveToBin(data: LiveData, { command, say }: Removal): void {
   tryExpire(data.root, command?.id);
   const isCopy = existsSync(data.root) && lstatSync(data.path).dev !== statSync(data.root).dev;
@@ -138,7 +153,7 @@ function moveToBin(data: LiveData, { command, say }: Removal): void {
   if (isCopy && command?.purges !== "oversized") throw noRoomFor(data);
 
   // On a disk with no room even for its note, data expires on arrival. That is how a user makes room.
-  removeTree(data.path);
+  deleteForGood(data, command);
   say(`Deleted ${data.description} for good, since the disk of the bin is full`);
 }
 
@@ -159,7 +174,7 @@ export function discard(
   const removal = { consent, command, say };
   if (!existsSync(data.path) || setAsideUnlessCovered(data, removal)) return false;
 
-  if (command?.purges === "all") removeTree(data.path);
+  if (command?.purges === "all") deleteForGood(data, command);
   else moveToBin(data, removal);
   assert(!existsSync(data.path), "discarded data has left its place");
   return true;
@@ -185,24 +200,4 @@ export function exchange(
   if (!piece.stamp?.isVacancy) moveTree(piece.path, place.path);
   assert(!existsSync(piece.path), "only the note of restored data is deleted");
   removeTree(piece.folder);
-}
-
-/**
- * Returns what the latest command of a project has removed, in the order in which it goes back. A command from
- * elsewhere counts if it has removed data of the project.
- *
- * @param project Undefined under `start`.
- */
-export function findUndoable(root: string, project: string | undefined): KeptData[] {
-  const oldestMs = systemClock.now() - BIN_LIMITS.maxAgeMs;
-  const pieces = allKept(root).filter(({ stamp }) => stamp?.command !== undefined).reverse();
-  const isOfProject = ({ stamp, from }: KeptData): boolean =>
-    project === undefined || stamp!.project === project ||
-    from!.startsWith(resolve(root, project) + sep);
-
-  // Data that is set aside outlasts later commands, whose data has expired.
-  const latest = pieces.find(isOfProject)?.stamp;
-  const isExpired = (piece: KeptData): boolean =>
-    piece.stamp!.timeMs < oldestMs && piece.folder.startsWith(asideOf(root).folder);
-  return pieces.filter((piece) => piece.stamp!.command === latest?.command && !isExpired(piece));
 }

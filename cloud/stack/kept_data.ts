@@ -2,7 +2,7 @@
  * Data that has left its place and can go back: the format of the bin, and of data that is set aside. Each piece
  * has a folder whose name no other piece has, with:
  *
- * - `data`: the file or the folder;
+ * - `data`: the file or the folder, unless the stamp says that there is none;
  * - a note: `{ "version": 1, "description": TEXT, "from": PATH, "users": [Checkout, …], "mount": MountMarks,
  *   "stamp": Stamp }`. A relative path starts in the store. The last two may be missing.
  */
@@ -33,12 +33,16 @@ export interface Stamp {
   /** The same for all that one command has removed. `undo` passes over data without it. */
   readonly command?: string | undefined;
   readonly project?: string | undefined;
+  /** The checkout that the command came from, if that is known. */
+  readonly checkout?: Checkout | undefined;
   /** Counts up within a store, whatever the clock does. */
   readonly sequence: number;
   readonly timeMs: number;
   readonly sizeBytes: number;
   /** Whether there is no data: the command has filled a free path, and `undo` frees it again. */
   readonly isVacancy?: boolean;
+  /** Whether the data is deleted for good. Its note keeps `undo` from taking an older command for the latest. */
+  readonly isPurged?: boolean;
 }
 
 /** A mounted folder, with the identities that it and its parent keep when they are renamed. */
@@ -77,6 +81,11 @@ export interface KeptData extends Omit<Note, "from"> {
   readonly path: string;
   /** Where it goes back to, if that is known. */
   readonly from: string | undefined;
+}
+
+/** Whether a piece is more than its note. */
+export function hasData({ stamp }: Pick<KeptData, "stamp">): boolean {
+  return !stamp?.isVacancy && !stamp?.isPurged;
 }
 
 /** Returns a name that needs no quotes in a shell. */
@@ -125,7 +134,7 @@ export function keep(
     // The note comes first, so that no crash leaves data without its way back.
     const note = { version: VERSION, description, from, users, mount, stamp };
     replaceContents(join(folder, name, noteFile), JSON.stringify(note));
-    if (!stamp.isVacancy) moveTree(path, kept);
+    if (hasData({ stamp })) moveTree(path, kept);
   } catch (error) {
     if (!existsSync(kept)) removeTree(join(folder, name));
     throw error;
@@ -139,7 +148,7 @@ export function listKept({ root, folder: parent, noteFile }: Shelf): KeptData[] 
     const folder = join(parent, name);
     const path = join(folder, DATA_ENTRY);
     const note = readSaved<Note>(join(folder, noteFile), VERSION);
-    if (!existsSync(path) && !note?.stamp?.isVacancy) return [];
+    if (!existsSync(path) && hasData(note ?? {})) return [];
 
     if (note === undefined) {
       const description = `the data in ${path}`;
@@ -148,6 +157,16 @@ export function listKept({ root, folder: parent, noteFile }: Shelf): KeptData[] 
     const { description, from, users, mount, stamp } = note;
     return [{ name, folder, path, description, from: resolve(root, from), users, mount, stamp }];
   });
+}
+
+/** Notes that the data of a piece is deleted for good. `folder` is the piece's own. */
+export function markPurged(folder: string, { noteFile }: Shelf): void {
+  const path = join(folder, noteFile);
+  const note = readSaved<Note>(path, VERSION);
+  if (note?.stamp === undefined) return;
+
+  const stamp = { ...note.stamp, sizeBytes: 0, isPurged: true };
+  replaceContents(path, JSON.stringify({ ...note, stamp }));
 }
 
 /** Has the note of a piece lead to a project's new name. `folder` is the piece's own. */

@@ -96,6 +96,6 @@ export function explainDataDir(dataDir: string): string | undefined {
 /** Returns the `undo` for the stack on a folder, which can be pasted. */
 export function undoLineFor(dataDir: string): string {
   if (isProjectFolder(dataDir)) return commandLine(`undo --project-name ${basename(dataDir)}`);
-  const isDefault = resolve(dataDir) === resolve(defaultDataDir());
-  return commandLine(isDefault ? "undo" : `undo --data ${shellWord(dataDir)}`);
+  // Even the default folder is named, since a Compose project may be beside it.
+  return commandLine(`undo --data ${shellWord(dataDir)}`);
 }
