@@ -5,7 +5,7 @@ import { join } from "node:path";
 import process from "node:process";
 import { commandLine } from "../../_internal/cli/command_name.ts";
 import { canMountSmallDisk, fillDisk, onSmallDisk } from "../../_internal/testing/folders.ts";
-import { BIN_LIMITS, expire } from "../stack/bin.ts";
+import { BIN_LIMITS, describeBinned, expire, listBin } from "../stack/bin.ts";
 import { override } from "../testing/projects.ts";
 import { redisWith, TestMachine } from "./_test_machine.ts";
 import { countVisit, projectWith, urlsIn } from "./_test_project.ts";
@@ -220,6 +220,17 @@ Deno.test("the `undo` that `start` prints leaves a project in the same folder al
   await visit(machine);
   await machine.ok("shop", "reset --yes");
   assertEquals(await machine.ok("shop", remedyIn(stderr)), "Restored the data of postgres.");
+});
+
+Deno.test("the printed `volume restore` names the data folder of `start`", async () => {
+  await using machine = await TestMachine.start([], {
+    "other/.gitignore": "*\n",
+    "other/stack.lock": "",
+    "other/sql/INVENTORY": "",
+  });
+  await machine.ok(".", "reset postgres --yes --data other");
+  const line = describeBinned(machine.at("other"), listBin(machine.at("other")));
+  assertEquals(await machine.ok(".", remedyIn(line)), "Restored the data of postgres.");
 });
 
 Deno.test("our `docker` prints commands of groundwork, and its own name in help", {

@@ -65,7 +65,7 @@ export function nothingToUndo(reason: string): Error {
 
 /** Returns the time at which a command has last removed data of a project, or of `start`. It is 0 if none has. */
 export function latestRemovalMs(root: string, project: string | undefined): number {
-  return listRemoved(root).find((piece) => isOfProject(piece, root, project))?.stamp!.timeMs ?? 0;
+  return listRemoved(root).find((piece) => isOfProject(piece, root, project))?.stamp?.timeMs ?? 0;
 }
 
 /**
@@ -84,7 +84,7 @@ export function findUndoable(
   const history = removed.filter((piece) => isOfProject(piece, root, project, checkout));
   const otherOf = (piece: KeptData) => findOtherCheckout(piece, project, checkout);
   const latest = history.find((piece) => otherOf(piece) === undefined);
-  const pieces = removed.filter(({ stamp }) => stamp!.command === latest?.stamp!.command);
+  const pieces = removed.filter(({ stamp }) => stamp!.command === latest?.stamp?.command);
 
   const [obstacle] = latest === undefined ? history : history.slice(0, history.indexOf(latest))
     .filter((later) => !pieces.includes(later) && pieces.some((piece) => overlaps(piece, later)));
