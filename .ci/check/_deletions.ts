@@ -64,7 +64,7 @@ export const ALLOWED: Readonly<Record<string, Allowed>> = {
     "folder": "the order `volume purge`",
     "path": "expiry, and the order `volume purge`",
     "piece": "expiry, and a note without data",
-    "piece.folder": "expiry",
+    "piece.folder": "expiry, and a note without data",
   },
   "stack/deletion_gate.ts": {
     "path": "`deleteExempt()`, whose callers are listed here",

@@ -229,7 +229,7 @@ Deno.test("the printed `volume restore` names the data folder of `start`", async
     "other/sql/INVENTORY": "",
   });
   await machine.ok(".", "reset postgres --yes --data other");
-  const line = describeBinned(machine.at("other"), listBin(machine.at("other")));
+  const line = describeBinned("other", listBin("other"));
   assertEquals(await machine.ok(".", remedyIn(line)), "Restored the data of postgres.");
 });
 
@@ -285,6 +285,8 @@ Deno.test("`undo` does not reach past expired data to data that is set aside", a
 
   for (const _ of [1, 2]) expire(machine.store, undefined, { ...BIN_LIMITS, maxBytes: -Infinity });
   assertEquals(await machine.binned(), []);
+  assertStringIncludes(await refusalOf(machine, "shop"), "deleted for good");
+  await machine.ok(".", "volume purge --yes");
   assertStringIncludes(await refusalOf(machine, "shop"), "deleted for good");
 });
 

@@ -6,7 +6,7 @@ import { commandLine } from "../../_internal/cli/command_name.ts";
 import { leniently } from "../compose_file/compose_error.ts";
 import { DataStore, type StoredVolume, titleOf } from "../host/data_store.ts";
 import { projectsIn, visibleStores } from "../host/project_index.ts";
-import { describeRestored, listBin, purge, purgeVacancies, reportingBin } from "../stack/bin.ts";
+import { describeRestored, listBin, purge, purgeNotes, reportingBin } from "../stack/bin.ts";
 import { type Command, discard, newCommand } from "../stack/deletion_gate.ts";
 import { folderSize } from "../stack/folder_size.ts";
 import { type KeptData, plainWord, stemOf } from "../stack/kept_data.ts";
@@ -252,7 +252,7 @@ export async function purgeBin(
   }
   if (names.length === 0) {
     for (const root of [...visibleStores(), resolve(dataDir ?? defaultDataDir())]) {
-      purgeVacancies(root);
+      purgeNotes(root);
     }
   }
   if (chosen.length === 0) console.log("The bin is empty.");

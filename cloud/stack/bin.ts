@@ -61,6 +61,10 @@ export function spareBytesOf(folder: string, { minFreeBytes }: BinLimits = BIN_L
   }
 }
 
+function hasSetAsideSince(root: string, oldestMs: number): boolean {
+  return listSetAside(root).some(({ stamp }) => stamp !== undefined && stamp.timeMs >= oldestMs);
+}
+
 /** Removes what a crash has left of a deletion or of a move. */
 function removeRemains(root: string, oldestMs: number): void {
   const { folder } = binOf(root);
@@ -91,7 +95,7 @@ export function expire(root: string, spared?: string, limits: BinLimits = BIN_LI
   // The latest command does not count, so that one large volume does not push out all else.
   const latest = [...commands.values()].findLast((some) => sizeOf(some) > 0) ?? [];
   let sizeBytes = sizeOf(pieces) - sizeOf(latest);
-  const hasSetAside = listSetAside(root).some(({ stamp }) => stamp && stamp.timeMs >= oldestMs);
+  const hasSetAside = hasSetAsideSince(root, oldestMs);
   for (const [command, some] of commands) {
     const isOld = some.every(({ stamp }) => stamp!.timeMs < oldestMs);
     const isTooMuch = sizeBytes > limits.maxBytes || spareBytesOf(root, limits) < 0;
@@ -130,9 +134,16 @@ export function purge({ folder, path, stamp }: KeptData): void {
   }
 }
 
-/** Forgets which places `undo` has filled, so that no later `undo` frees them. */
-export function purgeVacancies(root: string): void {
-  for (const piece of listKept(binOf(root))) if (piece.stamp?.isVacancy) purge(piece);
+/**
+ * Deletes the notes in a bin that has been emptied, so that no later `undo` frees a place that an earlier one has
+ * filled. While `undo` could reach data that is set aside, they stay to prevent that.
+ */
+export function purgeNotes(root: string): void {
+  const keepsNotes = hasSetAsideSince(root, systemClock.now() - BIN_LIMITS.maxAgeMs);
+  for (const piece of listKept(binOf(root)).filter((piece) => !hasData(piece))) {
+    if (keepsNotes) purge(piece);
+    else removeTree(piece.folder);
+  }
 }
 
 /**
