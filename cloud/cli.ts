@@ -139,7 +139,7 @@ const SNAPSHOT_OPTIONS = {
 } as const;
 const SAVED_SNAPSHOT_OPTIONS = {
   ...SNAPSHOT_OPTIONS,
-  "--of <data>": "Use the snapshots of another volume or folder, as list names it.",
+  "--of <data>": "Use the snapshots of other data, as list names it.",
 } as const;
 const NAMED_SNAPSHOT = { usage: "NAME", words: [1, 1], options: SAVED_SNAPSHOT_OPTIONS } as const;
 const SNAPSHOT_REPORT_OPTIONS = { ...SAVED_SNAPSHOT_OPTIONS, "--json": "Print JSON." } as const;
@@ -154,16 +154,16 @@ function snapshotAction(action: SnapshotRequest["action"]): (given: Given) => Pr
     const options = { service: text["service"], isJson: flags["json"] };
     const { findRunning } = await import("./stack/running.ts");
     const ask = () => withDiskAdvice(folder, () => snapshot(folder, request, options));
-    if (action !== "list") return await ask();
+    if (action !== "list" && action !== "delete") return await ask();
 
-    // A stack that runs knows its servers best. Without that server, the folder still has the list.
+    // A stack that runs knows its servers best. Without that server, the folder still has the snapshots.
     const isRunning = typeof findRunning(folder) === "object";
     if (isRunning && await ask().then(() => true, () => false)) return;
-    const { readSnapshots }: typeof import("./compose/stored_snapshots.ts") = await import(
+    const { answerFromFolder }: typeof import("./compose/stored_snapshots.ts") = await import(
       SNAPSHOTS.href
     );
-    const choice = { service: options.service, of: request.of, project: readProjectOptions(given) };
-    printReply(await readSnapshots(folder, choice), options.isJson);
+    const choice = { service: options.service, project: readProjectOptions(given) };
+    printReply(await answerFromFolder(folder, request, choice), options.isJson);
   };
 }
 

@@ -196,18 +196,22 @@ class Day {
     }
   }
 
-  /** Restores each snapshot of a server that has not been searched, and calls `read`. */
+  /** Restores each snapshot that has not been searched, of a server and of the data that `list` names, and calls `read`. */
   async #searchSnapshots(setting: Setting, read: () => Promise<void>): Promise<void> {
-    const list = async (): Promise<SnapshotInfo[]> =>
-      JSON.parse((await this.#try(setting, "snapshot list --json --service SERVICE")).stdout);
-    const fresh = (await list()).filter(({ savedAt }) => !this.#searchedSnapshots.has(savedAt));
+    const { stderr } = await this.#try(setting, "snapshot list --service SERVICE");
+    for (const of of ["", ...stderr.match(/ --of \S+/g) ?? []]) {
+      const options = `--service SERVICE${of.replaceAll("'", "")}`;
+      const list = async (): Promise<SnapshotInfo[]> =>
+        JSON.parse((await this.#try(setting, `snapshot list --json ${options}`)).stdout);
+      const fresh = (await list()).filter(({ savedAt }) => !this.#searchedSnapshots.has(savedAt));
 
-    // Each restore renames `before-restore`, which sorts first.
-    for (const name of fresh.map(({ name }) => name).sort()) {
-      await this.#try(setting, `snapshot restore ${name} --service SERVICE`);
-      await read();
+      // Each restore renames `before-restore`, which sorts first.
+      for (const name of fresh.map(({ name }) => name).sort()) {
+        await this.#try(setting, `snapshot restore ${name} ${options}`);
+        await read();
+      }
+      for (const { savedAt } of await list()) this.#searchedSnapshots.add(savedAt);
     }
-    for (const { savedAt } of await list()) this.#searchedSnapshots.add(savedAt);
   }
 
   #write(setting: Setting): void {

@@ -25,6 +25,7 @@ import { commandLine } from "../../_internal/cli/command_name.ts";
 import { makePrivateFolder } from "../../_internal/disk/private_files.ts";
 import { systemClock } from "../../_internal/time.ts";
 import { serviceNamed } from "../services/catalog.ts";
+import { NO_VOLUME, SNAPSHOTS_FOLDER, SnapshotStore } from "../services/postgres/snapshot_store.ts";
 import { type Checkout, checkoutAt, realPathOf } from "../stack/checkout.ts";
 import { idOf } from "../stack/defined_service.ts";
 import {
@@ -57,6 +58,12 @@ import { type ForkOrigin, readForkOrigin } from "./forks.ts";
 import { findMoved, marksOfMount } from "./moved_folders.ts";
 import { projectsIn, readOrigin } from "./project_index.ts";
 import { isUnfinished, tryReadRecords } from "./records.ts";
+import {
+  describeUnpurged,
+  formerProjectsIn,
+  snapshotMarksOf,
+  volumeMarkOf,
+} from "./snapshot_owners.ts";
 
 /** The container that some data is of. */
 export type Owner = Pick<ContainerSpec, "name" | "project" | "service">;
@@ -309,8 +316,9 @@ export class DataStore {
   /** Says whose a server's snapshots are, unless the store is temporary. */
   snapshotScopeOf(owner: Owner, { storage }: ServerData): SnapshotScope | undefined {
     if (this.isTemporary) return undefined;
-    const marks = snapshotMarksOf(owner.project, storage);
-    return { root: this.root, project: this.#hostProject, marks };
+    const { root } = this;
+    const marks = snapshotMarksOf(root, owner.project, storage);
+    return { root, project: this.#hostProject, marks, formerProjects: formerProjectsIn(root) };
   }
 
   /** Returns the folder of the data that a container has in no mount. */
@@ -386,7 +394,10 @@ export class DataStore {
   reset(owner: Owner, data: ServerData, removal: Removal): boolean {
     this.upgrade(owner, data);
     const place = this.#placeOf(owner, data.storage);
-    return this.#discard(this.#serverFolder(owner, data), place, dataOf(owner), removal);
+    const marks = snapshotMarksOf(this.root, owner.project, data.storage);
+    const isDeleted = this.#discard(this.#serverFolder(owner, data), place, dataOf(owner), removal);
+    if (isDeleted) this.#pointOutSnapshots(owner, marks, removal);
+    return isDeleted;
   }
 
   /** Takes away the data that a container has in no mount. Returns whether it has deleted any. */
@@ -394,12 +405,14 @@ export class DataStore {
     const place = this.containerPlace(owner);
     const hadTmpfs = this.#discardPlace(tmpfsBeside(place), dataOf(owner), removal);
     const title = titleOf({ owner, fork: readForkOrigin(place) });
-    return this.#discardPlace(place, title, removal) || hadTmpfs;
+    const isDeleted = this.#discardPlace(place, title, removal) || hadTmpfs;
+    if (isDeleted) this.#pointOutSnapshots(owner, [NO_VOLUME], removal);
+    return isDeleted;
   }
 
   /** Takes away a volume that no container uses. */
-  removeVolume({ name, folder }: StoredVolume, removal: Removal): void {
-    this.#discardPlace(folder, { stem: name, description: `the volume ${name}` }, removal);
+  removeVolume({ name, folder, project }: StoredVolume, removal: Removal): void {
+    this.#discardVolume({ name, ...project && { project } }, folder, name, removal);
   }
 
   /** Returns the name of a container that uses this volume: one of some, or of another project. */
@@ -433,7 +446,8 @@ export class DataStore {
       ? storage.type === "volume" && !storage.isExternal
       : released!.type === "volume";
     const place = kept ?? this.#placeOf(owner, storage);
-    return isRemovable && this.#discardPlace(place, volumeOf(owner, storage), removal);
+    const name = volumeNameOf(owner.project, storage);
+    return isRemovable && this.#discardVolume(owner, place, name, removal);
   }
 
   /**
@@ -470,6 +484,34 @@ export class DataStore {
     if (dataEntriesOf(place).length > 0) return this.#discard(place, place, title, removal);
     deleteExempt(place);
     return false;
+  }
+
+  #discardVolume(owner: Owner, place: string, name: string, removal: Removal): boolean {
+    const subpaths = dataEntriesOf(place).filter((entry) => entry.startsWith("_"))
+      .map((entry) => decodeURIComponent(entry.slice(1)));
+    const title = { stem: name, description: `the volume ${name}` };
+    if (!this.#discardPlace(place, title, removal)) return false;
+
+    for (const subpath of subpaths) {
+      this.#pointOutSnapshots(owner, [volumeMarkOf(name, subpath)], removal);
+    }
+    return true;
+  }
+
+  /** Snapshots outlast a purge, so its user must hear of them. */
+  #pointOutSnapshots(owner: Owner, marks: readonly string[], { command, say }: Removal): void {
+    if (command?.purges !== "all" || this.isTemporary) return;
+    const { project = this.#hostProject, service = owner.name } = owner;
+    const parent = join(this.root, project ?? SHARED_FOLDER, SNAPSHOTS_FOLDER);
+    const scope = { root: this.root, project, marks };
+    const store = new SnapshotStore(join(parent, encodeURIComponent(service)), scope);
+
+    const note = describeUnpurged(store, [
+      ...project === undefined ? [] : ["--project-name", project],
+      ...owner.service === undefined ? [] : ["--service", service],
+      ...["--of", marks.at(-1)!],
+    ]);
+    if (note !== undefined) say(note);
   }
 
   #mountOf(place: string): LiveData["mount"] {
@@ -671,16 +713,6 @@ export function dataOf({ name, project, service }: Owner): Title {
 
 export function titleOf({ owner, fork }: Omit<StoredContainer, "folder">): Title {
   return fork ? { stem: owner.name, description: `the fork ${owner.name}` } : dataOf(owner);
-}
-
-/** Returns the texts by which snapshots know the data in a mount. A folder keeps its snapshots if it is moved, or made anew. */
-export function snapshotMarksOf(project: string | undefined, storage: Storage): string[] {
-  if (storage.type === "volume") return [volumeNameOf(project, storage)];
-  if (storage.type !== "bind") return ["no-volume"];
-
-  const { path, identity, parentIdentity } = marksOfMount(realPathOf(storage.path!));
-  const inParent = parentIdentity && `${parentIdentity}/${basename(path)}`;
-  return [path, identity ?? [], inParent ?? []].flat();
 }
 
 function volumeOf({ project }: Owner, storage: Storage): Title {

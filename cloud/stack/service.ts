@@ -78,6 +78,8 @@ export interface ServiceContext {
     readonly project?: string | undefined;
     /** A snapshot belongs to the data with which it shares one of these texts. The first is shown. */
     readonly marks?: readonly string[] | undefined;
+    /** The other projects in `root` whose snapshots a list names. */
+    readonly formerProjects?: readonly string[] | undefined;
   } | undefined;
   /** Aborted when the stack begins to stop. */
   readonly signal: AbortSignal;

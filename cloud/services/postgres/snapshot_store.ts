@@ -6,9 +6,12 @@
  *
  * A snapshot exists once it has both. One without marks belongs to any data of its server. Of two with one name,
  * the later one has that name, and the other is shown with a number.
+ *
+ * Under `up` they are in `PROJECT/snapshots/SERVICE` of the server that has saved them. Data can move to another
+ * service or project, so a server also looks for its marks in all other such folders.
  */
 import { existsSync, readdirSync, readFileSync } from "node:fs";
-import { join } from "node:path";
+import { basename, dirname, join, resolve } from "node:path";
 import { makePrivateFolder } from "../../../_internal/disk/private_files.ts";
 import { replaceContents } from "../../../_internal/disk/replace_contents.ts";
 import { systemClock } from "../../../_internal/time.ts";
@@ -16,11 +19,16 @@ import { describeBinned, listBin } from "../../stack/bin.ts";
 import { deleteExempt, discard, newCommand } from "../../stack/deletion_gate.ts";
 import { moveTree } from "../../stack/move_tree.ts";
 import { folderSize } from "../../stack/folder_size.ts";
+import { dataEntriesOf } from "../../stack/place_info.ts";
 import { shellWord } from "../../stack/program.ts";
 import type { SnapshotInfo, SnapshotScope } from "../../stack/snapshots.ts";
 
 /** The snapshot that has what the latest restore has replaced. Those of earlier restores have numbers. */
 export const BEFORE_RESTORE = "before-restore";
+/** The mark of data in no mount, which belongs to its service. */
+export const NO_VOLUME = "no-volume";
+/** The folder of a project that has the snapshots of each service. */
+export const SNAPSHOTS_FOLDER = "snapshots";
 const NUMBERED = /^before-restore-(?<number>\d{1,15})$/;
 const PLAIN_FORMAT = 1;
 /** Earlier releases refuse it. They would delete a snapshot whose name other data has too. */
@@ -37,6 +45,8 @@ interface Entry {
   readonly savedAt: string;
   readonly folder: string;
   readonly marks: readonly string[] | undefined;
+  /** Present if it is in the folder of another server. */
+  readonly project?: string;
 }
 
 /** Whether a name is one of those under which restores keep what they replace. */
@@ -86,6 +96,27 @@ function isWhole(folder: string): boolean {
   return [INFO_FILE, DATA_FOLDER].every((name) => existsSync(join(folder, name)));
 }
 
+function foldersIn(parent: string): string[] {
+  if (!existsSync(parent)) return [];
+  return readdirSync(parent).filter((name) => ENTRY.test(name)).map((name) => join(parent, name));
+}
+
+/** Returns what can be read in the folder of another server. A snapshot of that service gets `PROJECT/SERVICE` as its mark. */
+function foreignEntriesIn(parent: string): Entry[] {
+  const project = basename(dirname(dirname(parent)));
+  return foldersIn(parent).filter(isWhole).flatMap((folder) => {
+    try {
+      const entry = readEntry(folder);
+      const isOfService = entry.marks?.includes(NO_VOLUME) ?? true;
+      const marks = isOfService ? [`${project}/${basename(parent)}`] : entry.marks;
+      return { ...entry, marks, project };
+    } catch {
+      // The server that has saved it reports that.
+      return [];
+    }
+  });
+}
+
 /** Gives a number to each snapshot whose name an earlier one in the list has. */
 function withUniqueNames(entries: readonly Entry[]): Entry[] {
   const taken = new Set(entries.map(({ name }) => name));
@@ -103,20 +134,22 @@ export class SnapshotStore {
   readonly #folder: string;
   readonly #scope: SnapshotScope;
 
-  /** @param scope Without marks, the store has the snapshots of all data. */
+  /** @param scope Without marks, the store has all snapshots in the folder, and no others. */
   constructor(folder: string, scope: SnapshotScope) {
     this.#folder = folder;
     this.#scope = scope;
   }
 
-  /** Returns the store of other data in the same folder. */
+  /** Returns the store of other data. */
   of(marks: readonly string[]): SnapshotStore {
     return new SnapshotStore(this.#folder, { ...this.#scope, marks });
   }
 
-  /** Names the other data that has snapshots in the folder. */
+  /** Names the other data that has snapshots in this project, or in one whose checkout is gone. */
   others(): string[] {
-    const others = this.#allEntries().filter((entry) => !this.#isOwn(entry));
+    const { project: own, formerProjects = [] } = this.#scope;
+    const others = this.#allEntries().filter((entry) => !this.#isOwn(entry))
+      .filter(({ project = own }) => project === own || formerProjects.includes(project!));
     return [...new Set(others.map(({ marks }) => marks![0]!))];
   }
 
@@ -134,6 +167,12 @@ export class SnapshotStore {
     } catch {
       return [];
     }
+  }
+
+  /** Returns the names of its snapshots, or none if one of them cannot be read. */
+  readableNames(): string[] {
+    return withUniqueNames(this.readable().filter((entry) => this.#isOwn(entry)))
+      .map(({ name }) => name);
   }
 
   has(name: string): boolean {
@@ -201,7 +240,7 @@ export class SnapshotStore {
 
   /** Deletes the snapshots that are unfinished. One that has data but no description is only a copy. */
   tidy(): void {
-    for (const folder of this.#folders()) if (!isWhole(folder)) deleteExempt(folder);
+    for (const folder of foldersIn(this.#folder)) if (!isWhole(folder)) deleteExempt(folder);
   }
 
   #discard({ name, folder }: Entry, hasPurgeFlag: boolean): string | undefined {
@@ -226,14 +265,18 @@ export class SnapshotStore {
     throw new Error(`There is no snapshot "${name}".${known && ` There are: ${known}.`}${advice}`);
   }
 
-  #folders(): string[] {
-    if (!existsSync(this.#folder)) return [];
-    return readdirSync(this.#folder).filter((name) => ENTRY.test(name))
-      .map((name) => join(this.#folder, name));
+  /** Returns the folders in which the store's other servers have their snapshots. */
+  #foreignFolders(): string[] {
+    const { root, marks } = this.#scope;
+    if (marks === undefined) return [];
+    return dataEntriesOf(root).map((project) => resolve(root, project, SNAPSHOTS_FOLDER))
+      .flatMap((parent) => dataEntriesOf(parent).map((service) => join(parent, service)))
+      .filter((folder) => folder !== resolve(this.#folder));
   }
 
   #allEntries(): Entry[] {
-    return this.#folders().filter(isWhole).map(readEntry)
+    const own = foldersIn(this.#folder).filter(isWhole).map(readEntry);
+    return [...own, ...this.#foreignFolders().flatMap(foreignEntriesIn)]
       .sort((a, b) => Date.parse(b.savedAt) - Date.parse(a.savedAt));
   }
 
