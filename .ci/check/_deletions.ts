@@ -32,7 +32,11 @@ export const ALLOWED: Readonly<Record<string, Allowed>> = {
   "exec/_files.ts": { "outside": "the file that a user's `rm` names, or a folder below /tmp" },
   "exec/programs/files.ts": { "path": "a folder below /tmp" },
   "host/_seen_snapshot.ts": { "this.#marks": "our empty files" },
-  "host/_snapshot_file.ts": { "place.path": "a dump on a tmpfs", "staging": UNFINISHED },
+  "host/_snapshot_file.ts": {
+    "place.path": "a dump on a tmpfs",
+    "packed": "a copy of a snapshot that the server has written",
+    "staging": UNFINISHED,
+  },
   "host/bind_places.ts": { "join(place": "our marker" },
   "host/data_store.ts": {
     "this.#placeOf(owner": "a tmpfs, at its start",

@@ -3,15 +3,16 @@
  * put there from one that has come back with all the data.
  *
  * `ID.snapshot.json` is `{ "version": 1, "digests": [SHA-256, …], "modifiedMs": TIME, "identity": TEXT,
- * "fileIdentity": TEXT, "markStamp": TEXT, "isOwn": BOOLEAN }`. It has two digests while the file is being replaced.
- * `identity` is that of the server's folder. Earlier releases wrote no `fileIdentity` or `markStamp`.
+ * "fileIdentity": TEXT, "markStamp": TEXT, "name": TEXT, "isOwn": BOOLEAN }`. It has two digests while the file is
+ * being replaced. `identity` is that of the server's folder. Earlier releases wrote no `fileIdentity`, `markStamp`
+ * or `name`.
  *
  * The folder `ID.snapshot.marks` has one empty file, which is named after the digest. `markStamp` has its identity
  * and its times, one of which any copy over it changes.
  */
 import { createHash } from "node:crypto";
 import { existsSync, rmSync, statSync, writeFileSync } from "node:fs";
-import { basename, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { makePrivateFolder } from "../../_internal/disk/private_files.ts";
 import { replaceContents } from "../../_internal/disk/replace_contents.ts";
 import { identityOf } from "../stack/checkout.ts";
@@ -27,6 +28,8 @@ export interface Seen {
   readonly identity?: string | undefined;
   readonly fileIdentity?: string | undefined;
   readonly markStamp?: string | undefined;
+  /** The file's name, for commands that have no container to ask. */
+  readonly name?: string;
   /** Whether it may be overwritten: the server has written it, or has loaded a copy that was made for it. */
   readonly isOwn: boolean;
 }
@@ -52,6 +55,16 @@ function stampOf(path: string): string | undefined {
     `${identityOf(path)} ${Math.floor(info.mtimeMs)} ${Math.floor(info.ctimeMs / 1_000)}`;
 }
 
+function descriptionOf(serverFolder: string, home: string): string {
+  return join(home, `${basename(serverFolder)}.snapshot.json`);
+}
+
+/** @param home The folder with the description. */
+export function readSeen(serverFolder: string, home: string): Seen | undefined {
+  const seen = readSaved<Seen>(descriptionOf(serverFolder, home), VERSION);
+  return Array.isArray(seen?.digests) ? seen : undefined;
+}
+
 export class SeenSnapshot {
   readonly #file: string;
   readonly #serverFolder: string;
@@ -62,13 +75,12 @@ export class SeenSnapshot {
   constructor(file: string, serverFolder: string, home: string) {
     this.#file = file;
     this.#serverFolder = serverFolder;
-    this.#path = join(home, `${basename(serverFolder)}.snapshot.json`);
+    this.#path = descriptionOf(serverFolder, home);
     this.#marks = join(home, `${basename(serverFolder)}.snapshot.marks`);
   }
 
   read(): Seen | undefined {
-    const seen = readSaved<Seen>(this.#path, VERSION);
-    return Array.isArray(seen?.digests) ? seen : undefined;
+    return readSeen(this.#serverFolder, dirname(this.#path));
   }
 
   /** Forgets the marks, and writes a description. */
@@ -90,6 +102,7 @@ export class SeenSnapshot {
       identity: identityOf(this.#serverFolder),
       fileIdentity: identityOf(this.#file),
       markStamp: stampOf(this.#markOf(digest)),
+      name: basename(this.#file),
       isOwn,
     });
   }

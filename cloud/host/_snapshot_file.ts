@@ -3,9 +3,12 @@
  * its snapshots is copied there, and a start loads a file that somebody else has put there.
  *
  * Its description is beside the server's own folder, or among the container's files if the snapshot is there too.
+ *
+ * `reset` moves a file that the server has written into the server's folder, as `container.rdb`, so that both go to
+ * the bin and come back as one. The next start on that folder takes it out again.
  */
-import { existsSync, readFileSync, statSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
 import { makePrivateFolder } from "../../_internal/disk/private_files.ts";
 import { replaceSharedContents } from "../../_internal/disk/replace_contents.ts";
 import { messageOf } from "../../_internal/message_of.ts";
@@ -14,16 +17,19 @@ import { identityOf, realPathOf } from "../stack/checkout.ts";
 import { deleteExempt, discard } from "../stack/deletion_gate.ts";
 import { moveTree, removeTree, syncTree } from "../stack/move_tree.ts";
 import { hasServerFiles, OWN_FOLDER } from "./bind_places.ts";
-import type { ContainerSpec } from "./container_spec.ts";
+import type { ContainerSpec, ServerData } from "./container_spec.ts";
 import type { SnapshotUse } from "./data_copies.ts";
-import { dataOf, type DataStore } from "./data_store.ts";
+import { dataOf, type DataStore, type Owner } from "./data_store.ts";
 import type { HostedContainer } from "./hosted_container.ts";
-import { digestOf, SeenSnapshot } from "./_seen_snapshot.ts";
+import { digestOf, readSeen, SeenSnapshot } from "./_seen_snapshot.ts";
 import { adviseTakingBack } from "./disk_advice.ts";
 
 /** URLs, since Deno reads all that a literal `import()` leads to before the program starts. */
 const APPEND_SET = new URL("../services/redis/append_set.ts", import.meta.url);
 const SNAPSHOT_FORMAT = new URL("../services/redis/snapshot_format.ts", import.meta.url);
+
+const USUAL_NAME = "dump.rdb";
+const PACKED_NAME = "container.rdb";
 
 type Formats = typeof import("../services/redis/snapshot_format.ts");
 
@@ -73,6 +79,64 @@ export function snapshotUseOf(spec: ContainerSpec, guest: Guest, store: DataStor
   return { isSnapshotStale: !place?.isWritten, loadsSnapshot: place !== undefined };
 }
 
+/** Returns where the file of a server that has no container would be. */
+function placeInMount(owner: Owner, data: ServerData, store: DataStore): Place | undefined {
+  const { storage } = data;
+  const seen = readSeen(store.serverFolderOf(owner, data), store.folderOf(owner, data));
+  const name = basename(seen?.name ?? USUAL_NAME);
+  if (storage.type === "volume") {
+    return { path: join(store.filesOf(owner, storage), name), mount: undefined, isWritten: true };
+  }
+  if (storage.type !== "bind") return undefined;
+
+  return statSync(storage.path!, { throwIfNoEntry: false })?.isFile()
+    ? { path: realPathOf(storage.path!), mount: "file", isWritten: true }
+    : { path: join(storage.path!, storage.subpath, name), mount: "folder", isWritten: true };
+}
+
+/**
+ * Moves the file into the folder of a server that does not run, so that it shares the fate of that data. A file
+ * of the user's stays.
+ *
+ * @param container A container on that data, if there is one.
+ */
+export function packSnapshotFile(
+  owner: Owner,
+  data: ServerData,
+  store: DataStore,
+  container: HostedContainer | undefined,
+): void {
+  store.upgrade(owner, data);
+  const place = container
+    ? placeOf(container.spec, container.guest(), store)
+    : placeInMount(owner, data, store);
+  if (!place?.isWritten || !existsSync(place.path)) return;
+
+  const folder = store.serverFolderOf(owner, data);
+  const description = new SeenSnapshot(place.path, folder, place.home ?? dirname(folder));
+  const seen = description.read();
+  if (!seen?.isOwn || !hasDigest(place.path, seen.digests)) return;
+
+  const packed = join(folder, PACKED_NAME);
+  const { mode } = statSync(place.path);
+  deleteExempt(packed);
+  moveTree(place.path, packed);
+  if (place.mount !== "file") return;
+
+  // Without a file at its path, the mount would become a folder.
+  writeFileSync(place.path, "", { mode });
+  description.write({ digests: [], isOwn: true });
+}
+
+/** A file that cannot be read is not ours. */
+function hasDigest(path: string, digests: readonly string[]): boolean {
+  try {
+    return digests.includes(digestOf(readFileSync(path)));
+  } catch {
+    return false;
+  }
+}
+
 /** The file of one container, from one start of its server to the end. */
 export class SnapshotFile {
   /** Whether the server shuts down. Its last snapshot then leaves a file that waits for the next start. */
@@ -119,6 +183,7 @@ export class SnapshotFile {
     const formats: Formats = await import(SNAPSHOT_FORMAT.href);
     const file = new SnapshotFile(container, store.root, serverFolder, place, formats);
     await file.#load(say);
+    file.#unpack(say);
     return file;
   }
 
@@ -182,6 +247,18 @@ export class SnapshotFile {
       ? ", and sets that file aside before it saves over it"
       : "";
     say(`${this.#name} has loaded ${this.#shownPath}${fate}`);
+  }
+
+  /** Puts back the file that has come out of the bin with the data, unless one of the user's has its place. */
+  #unpack(say: (line: string) => void): void {
+    const packed = join(this.#serverFolder, PACKED_NAME);
+    if (!existsSync(packed)) return;
+    try {
+      if (this.isWritten && this.#seen.read()?.isOwn) this.#write(readFileSync(packed), say);
+      deleteExempt(packed);
+    } catch (error) {
+      say(`Cannot write ${this.#shownPath}: ${messageOf(error)}`);
+    }
   }
 
   async #replaceData(bytes: Uint8Array, say: (line: string) => void): Promise<void> {

@@ -335,6 +335,11 @@ export class DataStore {
       join(this.#placeOf(owner, data.storage), fileName(`_${data.storage.subpath}`));
   }
 
+  /** Returns a server's own folder. It may not exist yet. */
+  serverFolderOf(owner: Owner, data: ServerData): string {
+    return join(this.folderOf(owner, data), serverId(data));
+  }
+
   /** Returns the folder of the files that programs see in a volume. It may not exist yet. */
   filesOf(owner: Owner, storage: Storage): string {
     const subpath = posix.resolve("/", storage.subpath);
@@ -358,7 +363,7 @@ export class DataStore {
     this.#latest = undefined;
     if (storage.type === "tmpfs") deleteExempt(this.#placeOf(owner, storage));
     if (storage.type === "bind") this.#prepareBind(owner, storage, say);
-    if (!existsSync(this.#serverFolder(owner, data))) {
+    if (!existsSync(this.serverFolderOf(owner, data))) {
       if (isMounted(storage.type)) this.#pointOutHidden(owner, data, say);
       if (storage.type === "volume") this.#pointOutRenamed(owner, data, say);
     }
@@ -374,7 +379,7 @@ export class DataStore {
     if (this.#findServer(owner, data) !== undefined) return;
     if (storage.type === "bind") this.binds.bringHome(storage);
     if (released === undefined || this.#keptInPlace(owner, data) !== undefined) return;
-    const target = this.#serverFolder(owner, data);
+    const target = this.serverFolderOf(owner, data);
     if (existsSync(target)) return;
 
     // A mounted folder moves with its project, whose name then changes.
@@ -395,7 +400,12 @@ export class DataStore {
     this.upgrade(owner, data);
     const place = this.#placeOf(owner, data.storage);
     const marks = snapshotMarksOf(this.root, owner.project, data.storage);
-    const isDeleted = this.#discard(this.#serverFolder(owner, data), place, dataOf(owner), removal);
+    const isDeleted = this.#discard(
+      this.serverFolderOf(owner, data),
+      place,
+      dataOf(owner),
+      removal,
+    );
     if (isDeleted) this.#pointOutSnapshots(owner, marks, removal);
     return isDeleted;
   }
@@ -581,10 +591,6 @@ export class DataStore {
     return undefined;
   }
 
-  #serverFolder(owner: Owner, data: ServerData): string {
-    return join(this.folderOf(owner, data), serverId(data));
-  }
-
   #volumePlace(project: string, name: string): string {
     return join(this.root, project, "volumes", fileName(name));
   }
@@ -682,7 +688,7 @@ export class DataStore {
     const { storage, releasedStorage: released } = data;
     if (owner.project === undefined || storage.isGlobal) return;
     const hasData = (project: string): boolean =>
-      existsSync(this.#serverFolder({ ...owner, project }, data)) ||
+      existsSync(this.serverFolderOf({ ...owner, project }, data)) ||
       released?.type === "volume" &&
         existsSync(join(this.#releasedPlace(project, released), serverId(data)));
 

@@ -6,6 +6,7 @@ import {
   type ContainerSpec,
   describeAddress,
   type EngineAddress,
+  type ServerData,
   type Storage,
   volumeNameOf,
 } from "./container_spec.ts";
@@ -28,6 +29,7 @@ import type {
 } from "./project_operations.ts";
 import { earlierLines, lineReaderOf } from "./_project_output.ts";
 import { describeMarkers } from "./set_up.ts";
+import { packSnapshotFile } from "./_snapshot_file.ts";
 import { startInOrder } from "./start_in_order.ts";
 import type { Peer, Surroundings } from "./surroundings.ts";
 
@@ -253,10 +255,12 @@ export class Projects implements ProjectOperations {
         const server = container?.isActive ? container.spec.server : undefined;
         if (server !== undefined) {
           const consent = isSameMount(server.storage, kept!.storage) ? removal.consent : "none";
-          const clear = () => data.reset(owner, server, { ...removal, consent });
+          const clear = () => this.#clear(owner, server, container, { ...removal, consent });
           await container!.restart(undefined, clear);
           done.push(service);
-        } else if (kept !== undefined && data.reset(owner, kept, removal)) done.push(service);
+        } else if (kept !== undefined && this.#clear(owner, kept, container, removal)) {
+          done.push(service);
+        }
       }
       await this.#setUpAgain({ project, services: done }, caller);
       for (const text of markers) caller.tell({ type: "note", text, isLast: true });
@@ -373,6 +377,21 @@ export class Projects implements ProjectOperations {
       return Promise.reject(new HostError("conflict", `service "${service}" is not running`));
     }
     return this.#change(async () => this.#viewOf(await this.#host.fork(original, name)));
+  }
+
+  /** Takes away the data of a server that does not run. Returns whether it has deleted any. */
+  #clear(
+    owner: Owner,
+    kept: ServerData,
+    container: HostedContainer | undefined,
+    removal: Removal,
+  ): boolean {
+    const { data } = this.#host.folders;
+    const server = container?.spec.server;
+    const isOnData = server?.kind === kept.kind &&
+      data.serverFolderOf(owner, server) === data.serverFolderOf(owner, kept);
+    packSnapshotFile(owner, kept, data, isOnData ? container : undefined);
+    return data.reset(owner, kept, removal);
   }
 
   async #describeMarkers(selection: Selection): Promise<string[]> {
