@@ -12,7 +12,7 @@ export {
   runtimeStateOf,
   setClockBack,
 } from "./_forks.ts";
-export { convertRdb, rdbVersionOf } from "./rdb/convert.ts";
+export { convertRdb, exceedsRdbVersion, rdbVersionOf } from "./rdb/convert.ts";
 export {
   announceSwitch,
   becomeSentinel,

@@ -1,6 +1,6 @@
 /** The `dump.rdb` in a mounted folder neither hides newer data, nor gets a format that its image cannot read. */
 import { assertEquals, assertStringIncludes } from "@std/assert";
-import { cpSync, readFileSync, rmSync, utimesSync } from "node:fs";
+import { cpSync, readdirSync, readFileSync, rmSync, statSync, utimesSync } from "node:fs";
 import { findProgram } from "../../_internal/testing/programs.ts";
 import { redisWith, TestMachine } from "./_test_machine.ts";
 import { countVisit } from "./_test_project.ts";
@@ -125,4 +125,74 @@ Deno.test("dump.rdb keeps its format while that holds the data, and stays if the
   await machine.ok(".", "exec db redis-cli XADD events 1 a b");
   await machine.ok(".", "exec db redis-cli SAVE");
   assertEquals(header(), "REDIS0014");
+});
+
+Deno.test("dump.rdb gets no value that a later image has left, and the log says so", async () => {
+  for (const mount of ["./rd", "data"]) {
+    const fileOn = (image: string) =>
+      `name: shop\n${redisWith(`${mount}:/data`).replace("redis:7", image)}`;
+    await using machine = await TestMachine.start(["shop"], {
+      "compose.yaml": fileOn("redis:7.4"),
+    });
+    await machine.up(".");
+    await machine.ok(".", "exec db redis-cli HSET cart a 1");
+    await machine.ok(".", "exec db redis-cli HEXPIRE cart 10000 FIELDS 1 a");
+    machine.write("compose.yaml", fileOn("redis:7.0"));
+    await machine.up(".");
+    await machine.ok(".", "exec db redis-cli SAVE");
+
+    const log = await machine.ok(".", "compose logs db");
+    assertStringIncludes(log, "redis:7.0 could not read some of the data");
+    if (mount === "./rd") assertEquals(header(), "REDIS0012");
+  }
+});
+
+/** Returns the files below the current folder that have a text. */
+function filesWith(text: string): string[] {
+  return (readdirSync(".", { recursive: true }) as string[])
+    .filter((path) => statSync(path).isFile() && readFileSync(path, "latin1").includes(text));
+}
+
+Deno.test("`reset` takes the server's dump.rdb along with its data", async () => {
+  const cases = [
+    ["./rd:/data", "status"],
+    ["./rd:/data", "down"],
+    ["data:/data", "compose stop"],
+    ["data:/data", "down"],
+    ["", "status"],
+    ["./dump.rdb:/data/dump.rdb", "compose stop"],
+  ] as const;
+  for (const [mount, line] of cases) {
+    const files = { "compose.yaml": `name: shop\n${redisWith(mount)}`, "dump.rdb": "" };
+    await using machine = await TestMachine.start(["shop"], files);
+    await visit(machine);
+    await machine.ok(".", "exec db redis-cli SET key CONFIDENTIAL");
+    await machine.ok(".", "exec db redis-cli SAVE");
+    await machine.ok(".", line);
+    await machine.ok(".", "reset --yes");
+    assertEquals(filesWith("CONFIDENTIAL").filter((path) => !path.includes(".bin")), [], mount);
+
+    await machine.ok(".", "undo");
+    assertEquals([await visit(machine), await machine.setAside()], [2, []], mount);
+    await machine.ok(".", "compose cp db:/data/dump.rdb copy.rdb");
+    assertStringIncludes(readFileSync("copy.rdb", "latin1"), "CONFIDENTIAL");
+    rmSync("copy.rdb");
+
+    await machine.ok(".", line);
+    await machine.ok(".", "reset --yes --purge");
+    assertEquals([filesWith("CONFIDENTIAL"), await visit(machine)], [[], 1], mount);
+  }
+});
+
+Deno.test("`reset` leaves a dump.rdb that the user has put there", async () => {
+  await using machine = await shopWith("redis:7");
+  await visit(machine);
+  await machine.ok(".", "down");
+  const own = readFileSync("rd/dump.rdb");
+  await visit(machine);
+  await machine.ok(".", "down");
+
+  machine.write("rd/dump.rdb", own);
+  await machine.ok(".", "reset --yes --purge");
+  assertEquals([readFileSync("rd/dump.rdb"), await visit(machine)], [own, 2]);
 });

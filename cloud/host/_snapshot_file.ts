@@ -302,7 +302,7 @@ export class SnapshotFile {
     const isUnloaded = change === "replaced" || change === "left over";
     if (isUnloaded && this.isEnding) return;
 
-    const snapshot = this.#convert(saved, present);
+    const snapshot = this.#convert(saved, present, say);
     if (isUnloaded || present !== undefined && !seen.isOwn) {
       const stem = `${dataOf(this.#container.spec).stem}-rdb`;
       const description = `the earlier ${this.#shownPath} of ${this.#name}`;
@@ -317,11 +317,19 @@ export class SnapshotFile {
   }
 
   /** @throws {Error} If a mounted file would get a format that the image cannot read. */
-  #convert(snapshot: Uint8Array, present: Uint8Array | undefined): Uint8Array {
+  #convert(
+    snapshot: Uint8Array,
+    present: Uint8Array | undefined,
+    say: (line: string) => void,
+  ): Uint8Array {
     const { image, server } = this.#container.spec;
     const readable = this.#formats.inReadableFormat(snapshot, present, server!.snapshotFormat);
-    if (readable !== undefined || this.#place.mount === undefined) return readable ?? snapshot;
-    throw new Error(`${image} could not read some of the data, so the file stays as it is`);
+    if (readable !== undefined) return readable;
+
+    const problem = `${image} could not read some of the data`;
+    if (this.#place.mount !== undefined) throw new Error(`${problem}, so the file stays as it is`);
+    say(`${problem} in ${this.#shownPath}`);
+    return snapshot;
   }
 
   /** An empty file has no snapshot: people make one so that Docker mounts a file, and not a folder. */

@@ -6,7 +6,7 @@ import { concat } from "@std/bytes";
 import { JsonValue } from "../data/json.ts";
 import { ListValue, StreamValue, type Value, ZSetValue } from "../data/values.ts";
 import { Crc64 } from "./crc64.ts";
-import { RDB_VERSION, readRdb, writeLibrary } from "./file.ts";
+import { MAX_VERSION, RDB_VERSION, readRdb, writeLibrary } from "./file.ts";
 import { typeOf, VERSION_OF_TYPE, writeStream, writeValue } from "./write_value.ts";
 import { RdbWriter } from "./writer.ts";
 
@@ -40,6 +40,25 @@ function typeIn(value: Value, version: number): number {
 function firstVersionWith(type: number, value: Value): number {
   if (value instanceof JsonValue) return VERSION_WITH_MODULES;
   return type === FIRST_STREAM ? VERSION_WITH_STREAMS : VERSION_OF_TYPE.get(type) ?? 0;
+}
+
+/**
+ * Whether a file has a value that its own version does not know. A server writes such a file if it has loaded the
+ * data of a later one.
+ *
+ * @throws {RdbError} If the file is damaged.
+ */
+export function exceedsRdbVersion(bytes: Uint8Array): boolean {
+  const version = rdbVersionOf(bytes)!;
+  if (version >= MAX_VERSION) return false;
+
+  let needed = 0;
+  readRdb(bytes, {
+    key(_db, _key, value) {
+      needed = Math.max(needed, firstVersionWith(typeOf(value), value));
+    },
+  }, false);
+  return needed > version;
 }
 
 function writeTextScores(writer: RdbWriter, zset: ZSetValue): void {

@@ -1,5 +1,5 @@
 /** Chooses the format of the `dump.rdb` that a container has, so that the image's own server can read it. */
-import { convertRdb, rdbVersionOf } from "../../../cache/redis/internal.ts";
+import { convertRdb, exceedsRdbVersion, rdbVersionOf } from "../../../cache/redis/internal.ts";
 
 /** That of Redis 2.6 to 3.0. */
 const OLDEST_FORMAT = 6;
@@ -20,6 +20,6 @@ export function inReadableFormat(
   const newest = Math.min(ownFormat, imageFormat);
   const earlier = Math.max((replaced && rdbVersionOf(replaced)) ?? newest, OLDEST_FORMAT);
   const inFormat = (format: number) =>
-    format === ownFormat ? snapshot : convertRdb(snapshot, format);
+    format === ownFormat && !exceedsRdbVersion(snapshot) ? snapshot : convertRdb(snapshot, format);
   return (earlier < newest ? inFormat(earlier) : undefined) ?? inFormat(newest);
 }
