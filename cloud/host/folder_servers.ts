@@ -1,5 +1,5 @@
 /** The servers of a host whose data is in folders. Each is a member of a stack, which supervises it. */
-import { existsSync } from "node:fs";
+import { existsSync, statSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { assert } from "../../_internal/assert.ts";
 import { makePrivateFolder } from "../../_internal/disk/private_files.ts";
@@ -52,6 +52,10 @@ export interface InstalledService {
 const MAX_SHARING_SERVERS = 2;
 const FILES_FOLDER = "files";
 
+function inodeOf(path: string): number | undefined {
+  return statSync(path, { throwIfNoEntry: false })?.ino;
+}
+
 /** Opens a host on a folder. The containers that the folder has are stopped. */
 export async function openFolderHost(given: FolderOptions): Promise<Host> {
   const dataDir = resolve(given.dataDir);
@@ -75,6 +79,8 @@ export class FolderServers implements Servers {
   readonly #host: Host;
   readonly #options: FolderOptions;
   readonly #members = new Map<HostedContainer, Member>();
+  /** The folder of each member's data, with the inode that its parent had at the start. */
+  readonly #openFolders = new WeakMap<Member, { path: string; parentInode: number | undefined }>();
   /** The services of {@linkcode FolderServers.reserve}, running or not. */
   readonly #residents = new Map<HostedContainer, Service>();
   /** The ports by which servers reach each other, by project, name and port. They last as long as the host. */
@@ -126,6 +132,17 @@ export class FolderServers implements Servers {
   /** Returns the server of a container, while it runs. */
   memberOf(container: HostedContainer): Member | undefined {
     return this.#members.get(container);
+  }
+
+  /** Returns the folder of a running server's data, if that has been deleted, moved or replaced since its start. */
+  lostFolderOf(container: HostedContainer): string | undefined {
+    const member = this.#members.get(container);
+    const open = member && this.#openFolders.get(member);
+    if (open === undefined) return undefined;
+
+    // A restore of a snapshot replaces the server's own folder, so only the parent must stay the same.
+    const { path, parentInode } = open;
+    return existsSync(path) && inodeOf(dirname(path)) === parentInode ? undefined : path;
   }
 
   /** Keeps the host's containers for its next start. */
@@ -259,6 +276,9 @@ export class FolderServers implements Servers {
 
     if (!isFirstStart) save();
     this.#members.set(container, member);
+    if (existsSync(serverFolder)) {
+      this.#openFolders.set(member, { path: serverFolder, parentInode: inodeOf(folder) });
+    }
     for (const line of readyLinesOf(server, isFirstStart)) log.writeLine(line);
 
     return {

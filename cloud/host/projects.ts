@@ -1,4 +1,5 @@
 /** Compose's operations on the containers of a host. */
+import { commandLine } from "../../_internal/cli/command_name.ts";
 import { Mutex } from "../../_internal/sync/mutex.ts";
 import { serviceNamed } from "../services/catalog.ts";
 import { findUndoable, newCommand, type Removal } from "../stack/deletion_gate.ts";
@@ -145,6 +146,7 @@ export class Projects implements ProjectOperations {
       if (!request.starts) return;
       await startInOrder(containers, { ...request, spared }, caller);
       await this.#resumeForks(containers, caller);
+      this.#refuseLostFolders(containers);
     }, request);
   }
 
@@ -154,18 +156,21 @@ export class Projects implements ProjectOperations {
       await startInOrder(this.#select(request), options, caller);
       await this.#resumeForks(this.#select(request), caller);
       await this.#startForks(request, caller);
+      this.#refuseLostFolders(this.#select(request));
     });
   }
 
   stop(request: StopRequest, caller: Caller): Promise<void> {
     const running = [...this.#select(request), ...this.#selectForks(request)]
       .filter(({ isActive }) => isActive);
+    this.#warnOfLostFolders(running, caller);
     return this.#changeEach(running, "Stopped", caller, (one) => one.stop(request.timeoutMs));
   }
 
   kill(request: Selection, caller: Caller): Promise<void> {
     const running = [...this.#select(request), ...this.#selectForks(request)]
       .filter(({ isActive }) => isActive);
+    this.#warnOfLostFolders(running, caller);
     return this.#changeEach(running, "Killed", caller, (one) => one.kill());
   }
 
@@ -183,6 +188,7 @@ export class Projects implements ProjectOperations {
     return this.#change(async () => {
       const containers = this.#select(request);
       const all = [...containers, ...this.#selectForks(request)];
+      this.#warnOfLostFolders(all, caller);
       await Promise.all(all.map((container) => container.stop(request.timeoutMs)));
       const spared = new Set(request.services);
       await startInOrder(containers, { spared }, caller);
@@ -379,6 +385,34 @@ export class Projects implements ProjectOperations {
     return this.#change(async () => this.#viewOf(await this.#host.fork(original, name)));
   }
 
+  #describeLostFolder(container: HostedContainer): string | undefined {
+    const { name, service = name } = container.spec;
+    const folder = this.#host.folders.lostFolderOf(container);
+    return folder &&
+      `The data folder of ${service}, ${folder}, is gone: it was deleted, moved or ` +
+        "replaced while the server ran";
+  }
+
+  /** @throws {Error} If a server runs without the folder that it has started on. */
+  #refuseLostFolders(containers: readonly HostedContainer[]): void {
+    const problems = containers.flatMap((container) => {
+      const problem = this.#describeLostFolder(container);
+      if (problem === undefined) return [];
+      const { project, service } = container.spec;
+      const restart = commandLine(`restart ${service} --project-name ${project}`);
+      return `${problem}. If you have moved it, move it back. Otherwise read what you still need ` +
+        `with a client, and then run "${restart}", which drops the data in memory`;
+    });
+    if (problems.length > 0) throw new Error(problems.join("\n"));
+  }
+
+  #warnOfLostFolders(containers: readonly HostedContainer[], caller: Caller): void {
+    for (const container of containers) {
+      const problem = this.#describeLostFolder(container);
+      if (problem !== undefined) notesFor(caller)(`${problem}. The data in memory is dropped`);
+    }
+  }
+
   /** Takes away the data of a server that does not run. Returns whether it has deleted any. */
   #clear(
     owner: Owner,
@@ -520,6 +554,7 @@ export class Projects implements ProjectOperations {
       await follower.stop();
     }
 
+    if (old) this.#warnOfLostFolders([old], caller);
     await old?.stop();
     await old?.remove({ isForced: true, keepsData: true, removal });
     if (old && request.renewsData) this.#host.folders.data.removeContainer(old.spec, removal);
