@@ -1,6 +1,6 @@
 /** A server that starts empty beside data says so first, and why, and what to do. */
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
-import { chmodSync, readdirSync, rmSync } from "node:fs";
+import { chmodSync, readdirSync, renameSync, rmSync } from "node:fs";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { describeUnusedData } from "../host/unused_data.ts";
 import { shellWord } from "../stack/program.ts";
@@ -140,4 +140,45 @@ Deno.test("a command that may not read our own folder says how to get it back", 
     assertEquals(code, 1, line);
     assertStringIncludes(stderr, `sudo chown -R $USER ${shellWord(`${folder.path}/.groundwork`)}"`);
   }
+});
+
+Deno.test("`up` and `down` say that the folder of a running server is gone", async () => {
+  const cases = [["./rd", "rd"], ["data", ".home/projects/shop/volumes"]] as const;
+  for (const [source, folder] of cases) {
+    const file = `name: shop\n${redisWith(`${source}:/data`)}`;
+    await using machine = await TestMachine.start(["shop"], { "compose.yaml": file });
+    await countVisit(await machine.up("."));
+    rmSync(folder, { recursive: true });
+
+    const { code, stderr } = await machine.run(".", "up -d");
+    assertEquals(code, 1, source);
+    assertMatch(stderr, /The data folder of db, .* is gone.* restart db/);
+    assertMatch((await machine.run(".", "down")).stderr, /The data folder of db, .* is gone/);
+    assertEquals(await countVisit(await machine.up(".")), 1);
+  }
+});
+
+Deno.test("`up` says that another mount does not have the earlier data", async () => {
+  const fileOn = (source: string) =>
+    `name: shop\n${redisWith(`${source}:/data`, "volumes: { data: , data2: }")}`;
+  await using machine = await TestMachine.start(["shop"], { "compose.yaml": fileOn("data") });
+  await machine.up(".");
+  const changes = [
+    ["data2", "data2 in place of data"],
+    ["./rd", "rd in place of data2"],
+    ["./rd2", "rd2 in place of rd"],
+    ["data", "data in place of rd2"],
+  ] as const;
+  for (const [source, expected] of changes) {
+    machine.write("compose.yaml", fileOn(source));
+    assertStringIncludes(await firstLineOfUp(machine), `db now mounts ${expected}, so`);
+  }
+
+  // A folder that is renamed takes its data along.
+  machine.write("compose.yaml", fileOn("./rd"));
+  await machine.up(".");
+  await machine.ok(".", "compose stop");
+  renameSync("rd", "rd3");
+  machine.write("compose.yaml", fileOn("./rd3"));
+  assertEquals(await firstLineOfUp(machine), "Replacing shop-db-1");
 });

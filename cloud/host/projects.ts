@@ -1,7 +1,9 @@
 /** Compose's operations on the containers of a host. */
+import { existsSync } from "node:fs";
 import { commandLine } from "../../_internal/cli/command_name.ts";
 import { Mutex } from "../../_internal/sync/mutex.ts";
 import { serviceNamed } from "../services/catalog.ts";
+import { realPathOf } from "../stack/checkout.ts";
 import { findUndoable, newCommand, type Removal } from "../stack/deletion_gate.ts";
 import {
   type ContainerSpec,
@@ -94,6 +96,15 @@ function removalOf(request: RemovingRequest, caller: Caller): Removal {
   return { consent: { checkout, confirmed }, command, say: notesFor(caller) };
 }
 
+/** Whether the data of one mount stays behind when the file names another. A renamed folder takes it along. */
+function isLeftBehind(before: Storage, now: Storage): boolean {
+  // Each checkout of a project has its own folder of one name.
+  if (before.type === now.type && before.name === now.name) return false;
+  if (before.type !== "bind") return true;
+  if (!existsSync(before.path!)) return false;
+  return now.type !== "bind" || realPathOf(before.path!) !== realPathOf(now.path!);
+}
+
 /** Returns a note for a service whose new container does not see the data of its old one. */
 function describeHidden(service: string, before: Storage, now: Storage): string | undefined {
   if (before.type === "anonymous" && now.type !== "anonymous") {
@@ -102,6 +113,11 @@ function describeHidden(service: string, before: Storage, now: Storage): string 
       "until down, and comes back without the mount";
   }
   if (before.type !== "volume" && before.type !== "bind") return undefined;
+  if (now.type === "volume" || now.type === "bind") {
+    if (!isLeftBehind(before, now)) return undefined;
+    return `${service} now mounts ${now.name} in place of ${before.name}, so it starts without ` +
+      "its earlier data. That is kept, and comes back with the earlier mount";
+  }
   if (now.type !== "anonymous" && now.type !== "tmpfs") return undefined;
   return `${service} no longer mounts ${before.name}, so it starts without that data. The data ` +
     "is kept, and comes back with the mount";
