@@ -152,3 +152,9 @@ export class TestMachine implements AsyncDisposable {
 export function redisWith(mounts: string, more = "volumes: { data: }", keys = ""): string {
   return `services:\n  db: { image: redis:7, ports: ["6379"], volumes: [${mounts}], ${keys} }\n${more}`;
 }
+
+/** Returns the options that `snapshot list` suggests. A folder goes by the end of its name, since its path has spaces. */
+export function otherDataIn(stderr: string): string[] {
+  return [...stderr.matchAll(/--of (?:.*(?=@))?(?<mark>[^\s']+)/g)]
+    .map(({ groups }) => `--of ${groups!["mark"]}`);
+}

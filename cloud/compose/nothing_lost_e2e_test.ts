@@ -12,7 +12,7 @@ import { RedisClient } from "../../cache/redis_client/mod.ts";
 import { PostgresConnection } from "../../orm/postgres/mod.ts";
 import type { SnapshotInfo } from "../stack/snapshots.ts";
 import type { Outcome } from "./_test_commands.ts";
-import { TestMachine } from "./_test_machine.ts";
+import { otherDataIn, TestMachine } from "./_test_machine.ts";
 
 const SEEDS = IS_SOAK ? 500 : 4;
 const STEPS = 24;
@@ -199,8 +199,8 @@ class Day {
   /** Restores each snapshot that has not been searched, of a server and of the data that `list` names, and calls `read`. */
   async #searchSnapshots(setting: Setting, read: () => Promise<void>): Promise<void> {
     const { stderr } = await this.#try(setting, "snapshot list --service SERVICE");
-    for (const of of ["", ...stderr.match(/ --of \S+/g) ?? []]) {
-      const options = `--service SERVICE${of.replaceAll("'", "")}`;
+    for (const of of ["", ...otherDataIn(stderr)]) {
+      const options = `--service SERVICE ${of}`.trim();
       const list = async (): Promise<SnapshotInfo[]> =>
         JSON.parse((await this.#try(setting, `snapshot list --json ${options}`)).stdout);
       const fresh = (await list()).filter(({ savedAt }) => !this.#searchedSnapshots.has(savedAt));

@@ -1,7 +1,7 @@
 /** A snapshot follows the data that it was taken from, and is always listed somewhere. */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { cpSync, readdirSync, renameSync, rmSync } from "node:fs";
-import { TestMachine } from "./_test_machine.ts";
+import { otherDataIn, TestMachine } from "./_test_machine.ts";
 import { countVisit, urlsIn } from "./_test_project.ts";
 
 function postgresOn(source: string, service = "db"): string {
@@ -29,7 +29,7 @@ async function listIn(machine: TestMachine, folder = "shop"): Promise<[string[],
   const { code, stdout, stderr } = await machine.run(folder, "snapshot list --json");
   assertEquals(code, 0, stderr);
   const names = JSON.parse(stdout).map(({ name }: { name: string }) => name);
-  return [names, stderr.match(/--of \S+/g)?.map((hint) => hint.replaceAll("'", "")) ?? []];
+  return [names, otherDataIn(stderr)];
 }
 
 Deno.test("each branch's folder has its own snapshots, and those of a deleted one are named", async () => {
@@ -108,7 +108,7 @@ Deno.test("`--purge` names the snapshots that stay, with a command that deletes 
 
     const [command] = /snapshot delete [^"]+/.exec(said) ?? [];
     assert(command !== undefined, said);
-    await machine.ok("shop", command.replaceAll("'", ""));
+    await machine.ok("shop", command);
     assertEquals([await listIn(machine), await machine.binned()], [[[], []], []]);
   }
 });

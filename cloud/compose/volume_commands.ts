@@ -185,9 +185,11 @@ export async function removeVolumes(
   for (const [root, entries] of Map.groupBy(chosen, ({ root }) => root)) {
     await reportingBin(root, isOwn, undefined, () => {
       for (const { name, folder: path, description, restore } of entries) {
+        const notes = hasPurgeFlag ? new DataStore(root).describeSnapshotsAt(path) : [];
         const stem = stemOf(name.split(/[\\/]/).at(-1)!);
         discard({ root, path, stem, description, users: [] }, "named", console.error, command);
         console.log(`Deleted ${restore ? name : description}.`);
+        for (const note of notes) console.error(note);
       }
     });
   }

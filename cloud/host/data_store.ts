@@ -25,7 +25,7 @@ import { commandLine } from "../../_internal/cli/command_name.ts";
 import { makePrivateFolder } from "../../_internal/disk/private_files.ts";
 import { systemClock } from "../../_internal/time.ts";
 import { serviceNamed } from "../services/catalog.ts";
-import { NO_VOLUME, SNAPSHOTS_FOLDER, SnapshotStore } from "../services/postgres/snapshot_store.ts";
+import { NO_VOLUME } from "../services/postgres/snapshot_store.ts";
 import { type Checkout, checkoutAt, realPathOf } from "../stack/checkout.ts";
 import { idOf } from "../stack/defined_service.ts";
 import {
@@ -62,7 +62,7 @@ import {
   describeUnpurged,
   formerProjectsIn,
   snapshotMarksOf,
-  volumeMarkOf,
+  volumeMarksOf,
 } from "./snapshot_owners.ts";
 
 /** The container that some data is of. */
@@ -425,6 +425,19 @@ export class DataStore {
     this.#discardVolume({ name, ...project && { project } }, folder, name, removal);
   }
 
+  /** Returns the sentences about the snapshots that would outlast a purge of a volume's or a container's folder. */
+  describeSnapshotsAt(place: string): string[] {
+    const volume = this.listVolumes().find(({ folder }) => folder === place);
+    if (volume !== undefined) {
+      return volumeMarksOf(volume.name, place)
+        .flatMap((mark) => describeUnpurged(this.root, volume.project, volume, [mark]) ?? []);
+    }
+
+    const project = basename(resolve(place, "..", ".."));
+    return this.listContainers(project).filter(({ folder }) => folder === place)
+      .flatMap(({ owner }) => describeUnpurged(this.root, project, owner, [NO_VOLUME]) ?? []);
+  }
+
   /** Returns the name of a container that uses this volume: one of some, or of another project. */
   findUserOfVolume(
     owner: Owner,
@@ -497,30 +510,17 @@ export class DataStore {
   }
 
   #discardVolume(owner: Owner, place: string, name: string, removal: Removal): boolean {
-    const subpaths = dataEntriesOf(place).filter((entry) => entry.startsWith("_"))
-      .map((entry) => decodeURIComponent(entry.slice(1)));
+    const marks = volumeMarksOf(name, place);
     const title = { stem: name, description: `the volume ${name}` };
     if (!this.#discardPlace(place, title, removal)) return false;
-
-    for (const subpath of subpaths) {
-      this.#pointOutSnapshots(owner, [volumeMarkOf(name, subpath)], removal);
-    }
+    for (const mark of marks) this.#pointOutSnapshots(owner, [mark], removal);
     return true;
   }
 
   /** Snapshots outlast a purge, so its user must hear of them. */
   #pointOutSnapshots(owner: Owner, marks: readonly string[], { command, say }: Removal): void {
     if (command?.purges !== "all" || this.isTemporary) return;
-    const { project = this.#hostProject, service = owner.name } = owner;
-    const parent = join(this.root, project ?? SHARED_FOLDER, SNAPSHOTS_FOLDER);
-    const scope = { root: this.root, project, marks };
-    const store = new SnapshotStore(join(parent, encodeURIComponent(service)), scope);
-
-    const note = describeUnpurged(store, [
-      ...project === undefined ? [] : ["--project-name", project],
-      ...owner.service === undefined ? [] : ["--service", service],
-      ...["--of", marks.at(-1)!],
-    ]);
+    const note = describeUnpurged(this.root, owner.project ?? this.#hostProject, owner, marks);
     if (note !== undefined) say(note);
   }
 
