@@ -182,3 +182,20 @@ Deno.test("`up` says that another mount does not have the earlier data", async (
   machine.write("compose.yaml", fileOn("./rd3"));
   assertEquals(await firstLineOfUp(machine), "Replacing shop-db-1");
 });
+
+Deno.test("both remedies for a folder that is gone work", async () => {
+  const file = `name: shop\n${redisWith("./rd:/data", "", "command: --appendonly yes")}`;
+  await using machine = await TestMachine.start(["shop"], { "compose.yaml": file });
+  const url = await machine.up(".");
+  await countVisit(url);
+  renameSync("rd", "rd.moved");
+  assertEquals((await machine.run(".", "up -d")).code, 1);
+  renameSync("rd.moved", "rd");
+  assertEquals(await countVisit(await machine.up(".")), 2);
+
+  rmSync("rd", { recursive: true });
+  const { stderr } = await machine.run(".", "up -d");
+  assertEquals((await machine.ok(".", "exec db redis-cli GET visits")).trim(), "2");
+  await machine.ok(".", /restart db[^"]*/.exec(stderr)![0]);
+  assertEquals(await countVisit(await machine.up(".")), 1);
+});
