@@ -12,7 +12,7 @@ import { RedisClient } from "../../cache/redis_client/mod.ts";
 import { PostgresConnection } from "../../orm/postgres/mod.ts";
 import type { SnapshotInfo } from "../stack/snapshots.ts";
 import type { Outcome } from "./_test_commands.ts";
-import { TestMachine } from "./_test_machine.ts";
+import { otherDataIn, TestMachine } from "./_test_machine.ts";
 
 const SEEDS = IS_SOAK ? 500 : 4;
 const STEPS = 24;
@@ -196,18 +196,22 @@ class Day {
     }
   }
 
-  /** Restores each snapshot of a server that has not been searched, and calls `read`. */
+  /** Restores each snapshot that has not been searched, of a server and of the data that `list` names, and calls `read`. */
   async #searchSnapshots(setting: Setting, read: () => Promise<void>): Promise<void> {
-    const list = async (): Promise<SnapshotInfo[]> =>
-      JSON.parse((await this.#try(setting, "snapshot list --json --service SERVICE")).stdout);
-    const fresh = (await list()).filter(({ savedAt }) => !this.#searchedSnapshots.has(savedAt));
+    const { stderr } = await this.#try(setting, "snapshot list --service SERVICE");
+    for (const of of ["", ...otherDataIn(stderr)]) {
+      const options = `--service SERVICE ${of}`.trim();
+      const list = async (): Promise<SnapshotInfo[]> =>
+        JSON.parse((await this.#try(setting, `snapshot list --json ${options}`)).stdout);
+      const fresh = (await list()).filter(({ savedAt }) => !this.#searchedSnapshots.has(savedAt));
 
-    // Each restore renames `before-restore`, which sorts first.
-    for (const name of fresh.map(({ name }) => name).sort()) {
-      await this.#try(setting, `snapshot restore ${name} --service SERVICE`);
-      await read();
+      // Each restore renames `before-restore`, which sorts first.
+      for (const name of fresh.map(({ name }) => name).sort()) {
+        await this.#try(setting, `snapshot restore ${name} ${options}`);
+        await read();
+      }
+      for (const { savedAt } of await list()) this.#searchedSnapshots.add(savedAt);
     }
-    for (const { savedAt } of await list()) this.#searchedSnapshots.add(savedAt);
   }
 
   #write(setting: Setting): void {

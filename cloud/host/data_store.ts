@@ -25,6 +25,7 @@ import { commandLine } from "../../_internal/cli/command_name.ts";
 import { makePrivateFolder } from "../../_internal/disk/private_files.ts";
 import { systemClock } from "../../_internal/time.ts";
 import { serviceNamed } from "../services/catalog.ts";
+import { NO_VOLUME } from "../services/postgres/snapshot_store.ts";
 import { type Checkout, checkoutAt, realPathOf } from "../stack/checkout.ts";
 import { idOf } from "../stack/defined_service.ts";
 import {
@@ -57,6 +58,12 @@ import { type ForkOrigin, readForkOrigin } from "./forks.ts";
 import { findMoved, marksOfMount } from "./moved_folders.ts";
 import { projectsIn, readOrigin } from "./project_index.ts";
 import { isUnfinished, tryReadRecords } from "./records.ts";
+import {
+  describeUnpurged,
+  formerProjectsIn,
+  snapshotMarksOf,
+  volumeMarksOf,
+} from "./snapshot_owners.ts";
 
 /** The container that some data is of. */
 export type Owner = Pick<ContainerSpec, "name" | "project" | "service">;
@@ -319,8 +326,9 @@ export class DataStore {
   /** Says whose a server's snapshots are, unless the store is temporary. */
   snapshotScopeOf(owner: Owner, { storage }: ServerData): SnapshotScope | undefined {
     if (this.isTemporary) return undefined;
-    const marks = snapshotMarksOf(owner.project, storage);
-    return { root: this.root, project: this.#hostProject, marks };
+    const { root } = this;
+    const marks = snapshotMarksOf(root, owner.project, storage);
+    return { root, project: this.#hostProject, marks, formerProjects: formerProjectsIn(root) };
   }
 
   /** Returns the folder of the data that a container has in no mount. */
@@ -335,6 +343,11 @@ export class DataStore {
   folderOf(owner: Owner, data: ServerData): string {
     return this.#keptInPlace(owner, data) ??
       join(this.#placeOf(owner, data.storage), fileName(`_${data.storage.subpath}`));
+  }
+
+  /** Returns a server's own folder. It may not exist yet. */
+  serverFolderOf(owner: Owner, data: ServerData): string {
+    return join(this.folderOf(owner, data), serverId(data));
   }
 
   /** Returns the folder of the files that programs see in a volume. It may not exist yet. */
@@ -360,7 +373,7 @@ export class DataStore {
     this.#latest = undefined;
     if (storage.type === "tmpfs") deleteExempt(this.#placeOf(owner, storage));
     if (storage.type === "bind") this.#prepareBind(owner, storage, say);
-    if (!existsSync(this.#serverFolder(owner, data))) {
+    if (!existsSync(this.serverFolderOf(owner, data))) {
       if (isMounted(storage.type)) this.#pointOutHidden(owner, data, say);
       if (storage.type === "volume") this.#pointOutRenamed(owner, data, say);
     }
@@ -376,7 +389,7 @@ export class DataStore {
     if (this.#findServer(owner, data) !== undefined) return;
     if (storage.type === "bind") this.binds.bringHome(storage);
     if (released === undefined || this.#keptInPlace(owner, data) !== undefined) return;
-    const target = this.#serverFolder(owner, data);
+    const target = this.serverFolderOf(owner, data);
     if (existsSync(target)) return;
 
     // A mounted folder moves with its project, whose name then changes.
@@ -396,7 +409,15 @@ export class DataStore {
   reset(owner: Owner, data: ServerData, removal: Removal): boolean {
     this.upgrade(owner, data);
     const place = this.#placeOf(owner, data.storage);
-    return this.#discard(this.#serverFolder(owner, data), place, dataOf(owner), removal);
+    const marks = snapshotMarksOf(this.root, owner.project, data.storage);
+    const isDeleted = this.#discard(
+      this.serverFolderOf(owner, data),
+      place,
+      dataOf(owner),
+      removal,
+    );
+    if (isDeleted) this.#pointOutSnapshots(owner, marks, removal);
+    return isDeleted;
   }
 
   /** Takes away the data that a container has in no mount. Returns whether it has deleted any. */
@@ -404,12 +425,27 @@ export class DataStore {
     const place = this.containerPlace(owner);
     const hadTmpfs = this.#discardPlace(tmpfsBeside(place), dataOf(owner), removal);
     const title = titleOf({ owner, fork: readForkOrigin(place) });
-    return this.#discardPlace(place, title, removal) || hadTmpfs;
+    const isDeleted = this.#discardPlace(place, title, removal) || hadTmpfs;
+    if (isDeleted) this.#pointOutSnapshots(owner, [NO_VOLUME], removal);
+    return isDeleted;
   }
 
   /** Takes away a volume that no container uses. */
-  removeVolume({ name, folder }: StoredVolume, removal: Removal): void {
-    this.#discardPlace(folder, { stem: name, description: `the volume ${name}` }, removal);
+  removeVolume({ name, folder, project }: StoredVolume, removal: Removal): void {
+    this.#discardVolume({ name, ...project && { project } }, folder, name, removal);
+  }
+
+  /** Returns the sentences about the snapshots that would outlast a purge of a volume's or a container's folder. */
+  describeSnapshotsAt(place: string): string[] {
+    const volume = this.listVolumes().find(({ folder }) => folder === place);
+    if (volume !== undefined) {
+      return volumeMarksOf(volume.name, place)
+        .flatMap((mark) => describeUnpurged(this.root, volume.project, volume, [mark]) ?? []);
+    }
+
+    const project = basename(resolve(place, "..", ".."));
+    return this.listContainers(project).filter(({ folder }) => folder === place)
+      .flatMap(({ owner }) => describeUnpurged(this.root, project, owner, [NO_VOLUME]) ?? []);
   }
 
   /** Returns the name of a container that uses this volume: one of some, or of another project. */
@@ -443,7 +479,8 @@ export class DataStore {
       ? storage.type === "volume" && !storage.isExternal
       : released!.type === "volume";
     const place = kept ?? this.#placeOf(owner, storage);
-    return isRemovable && this.#discardPlace(place, volumeOf(owner, storage), removal);
+    const name = volumeNameOf(owner.project, storage);
+    return isRemovable && this.#discardVolume(owner, place, name, removal);
   }
 
   /**
@@ -480,6 +517,21 @@ export class DataStore {
     if (dataEntriesOf(place).length > 0) return this.#discard(place, place, title, removal);
     deleteExempt(place);
     return false;
+  }
+
+  #discardVolume(owner: Owner, place: string, name: string, removal: Removal): boolean {
+    const marks = volumeMarksOf(name, place);
+    const title = { stem: name, description: `the volume ${name}` };
+    if (!this.#discardPlace(place, title, removal)) return false;
+    for (const mark of marks) this.#pointOutSnapshots(owner, [mark], removal);
+    return true;
+  }
+
+  /** Snapshots outlast a purge, so its user must hear of them. */
+  #pointOutSnapshots(owner: Owner, marks: readonly string[], { command, say }: Removal): void {
+    if (command?.purges !== "all" || this.isTemporary) return;
+    const note = describeUnpurged(this.root, owner.project ?? this.#hostProject, owner, marks);
+    if (note !== undefined) say(note);
   }
 
   #mountOf(place: string): LiveData["mount"] {
@@ -547,10 +599,6 @@ export class DataStore {
       if (specs === undefined && mayUse()) return `the project ${basename(folder)}`;
     }
     return undefined;
-  }
-
-  #serverFolder(owner: Owner, data: ServerData): string {
-    return join(this.folderOf(owner, data), serverId(data));
   }
 
   #volumePlace(project: string, name: string): string {
@@ -650,7 +698,7 @@ export class DataStore {
     const { storage, releasedStorage: released } = data;
     if (owner.project === undefined || storage.isGlobal) return;
     const hasData = (project: string): boolean =>
-      existsSync(this.#serverFolder({ ...owner, project }, data)) ||
+      existsSync(this.serverFolderOf({ ...owner, project }, data)) ||
       released?.type === "volume" &&
         existsSync(join(this.#releasedPlace(project, released), serverId(data)));
 
@@ -681,16 +729,6 @@ export function dataOf({ name, project, service }: Owner): Title {
 
 export function titleOf({ owner, fork }: Omit<StoredContainer, "folder">): Title {
   return fork ? { stem: owner.name, description: `the fork ${owner.name}` } : dataOf(owner);
-}
-
-/** Returns the texts by which snapshots know the data in a mount. A folder keeps its snapshots if it is moved, or made anew. */
-export function snapshotMarksOf(project: string | undefined, storage: Storage): string[] {
-  if (storage.type === "volume") return [volumeNameOf(project, storage)];
-  if (storage.type !== "bind") return ["no-volume"];
-
-  const { path, identity, parentIdentity } = marksOfMount(realPathOf(storage.path!));
-  const inParent = parentIdentity && `${parentIdentity}/${basename(path)}`;
-  return [path, identity ?? [], inParent ?? []].flat();
 }
 
 function volumeOf({ project }: Owner, storage: Storage): Title {

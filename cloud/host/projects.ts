@@ -1,6 +1,9 @@
 /** Compose's operations on the containers of a host. */
+import { existsSync } from "node:fs";
+import { commandLine } from "../../_internal/cli/command_name.ts";
 import { Mutex } from "../../_internal/sync/mutex.ts";
 import { serviceNamed } from "../services/catalog.ts";
+import { realPathOf } from "../stack/checkout.ts";
 import { newCommand, type Removal } from "../stack/deletion_gate.ts";
 import { hasData } from "../stack/kept_data.ts";
 import { findUndoable } from "../stack/undoable.ts";
@@ -8,6 +11,7 @@ import {
   type ContainerSpec,
   describeAddress,
   type EngineAddress,
+  type ServerData,
   type Storage,
   volumeNameOf,
 } from "./container_spec.ts";
@@ -30,6 +34,7 @@ import type {
 } from "./project_operations.ts";
 import { earlierLines, lineReaderOf } from "./_project_output.ts";
 import { describeMarkers } from "./set_up.ts";
+import { packSnapshotFile } from "./_snapshot_file.ts";
 import { startInOrder } from "./start_in_order.ts";
 import type { Peer, Surroundings } from "./surroundings.ts";
 
@@ -93,6 +98,15 @@ function removalOf(request: RemovingRequest, caller: Caller): Removal {
   return { consent: { checkout, confirmed }, command, say: notesFor(caller) };
 }
 
+/** Whether the data of one mount stays behind when the file names another. A renamed folder takes it along. */
+function isLeftBehind(before: Storage, now: Storage): boolean {
+  // Each checkout of a project has its own folder of one name.
+  if (before.type === now.type && before.name === now.name) return false;
+  if (before.type !== "bind") return true;
+  if (!existsSync(before.path!)) return false;
+  return now.type !== "bind" || realPathOf(before.path!) !== realPathOf(now.path!);
+}
+
 /** Returns a note for a service whose new container does not see the data of its old one. */
 function describeHidden(service: string, before: Storage, now: Storage): string | undefined {
   if (before.type === "anonymous" && now.type !== "anonymous") {
@@ -101,6 +115,11 @@ function describeHidden(service: string, before: Storage, now: Storage): string 
       "until down, and comes back without the mount";
   }
   if (before.type !== "volume" && before.type !== "bind") return undefined;
+  if (now.type === "volume" || now.type === "bind") {
+    if (!isLeftBehind(before, now)) return undefined;
+    return `${service} now mounts ${now.name} in place of ${before.name}, so it starts without ` +
+      "its earlier data. That is kept, and comes back with the earlier mount";
+  }
   if (now.type !== "anonymous" && now.type !== "tmpfs") return undefined;
   return `${service} no longer mounts ${before.name}, so it starts without that data. The data ` +
     "is kept, and comes back with the mount";
@@ -145,6 +164,7 @@ export class Projects implements ProjectOperations {
       if (!request.starts) return;
       await startInOrder(containers, { ...request, spared }, caller);
       await this.#resumeForks(containers, caller);
+      this.#refuseLostFolders(containers);
     }, request);
   }
 
@@ -154,18 +174,21 @@ export class Projects implements ProjectOperations {
       await startInOrder(this.#select(request), options, caller);
       await this.#resumeForks(this.#select(request), caller);
       await this.#startForks(request, caller);
+      this.#refuseLostFolders(this.#select(request));
     });
   }
 
   stop(request: StopRequest, caller: Caller): Promise<void> {
     const running = [...this.#select(request), ...this.#selectForks(request)]
       .filter(({ isActive }) => isActive);
+    this.#warnOfLostFolders(running, caller);
     return this.#changeEach(running, "Stopped", caller, (one) => one.stop(request.timeoutMs));
   }
 
   kill(request: Selection, caller: Caller): Promise<void> {
     const running = [...this.#select(request), ...this.#selectForks(request)]
       .filter(({ isActive }) => isActive);
+    this.#warnOfLostFolders(running, caller);
     return this.#changeEach(running, "Killed", caller, (one) => one.kill());
   }
 
@@ -183,6 +206,7 @@ export class Projects implements ProjectOperations {
     return this.#change(async () => {
       const containers = this.#select(request);
       const all = [...containers, ...this.#selectForks(request)];
+      this.#warnOfLostFolders(all, caller);
       await Promise.all(all.map((container) => container.stop(request.timeoutMs)));
       const spared = new Set(request.services);
       await startInOrder(containers, { spared }, caller);
@@ -255,10 +279,12 @@ export class Projects implements ProjectOperations {
         const server = container?.isActive ? container.spec.server : undefined;
         if (server !== undefined) {
           const consent = isSameMount(server.storage, kept!.storage) ? removal.consent : "none";
-          const clear = () => data.reset(owner, server, { ...removal, consent });
+          const clear = () => this.#clear(owner, server, container, { ...removal, consent });
           await container!.restart(undefined, clear);
           done.push(service);
-        } else if (kept !== undefined && data.reset(owner, kept, removal)) done.push(service);
+        } else if (kept !== undefined && this.#clear(owner, kept, container, removal)) {
+          done.push(service);
+        }
       }
       await this.#setUpAgain({ project, services: done }, caller);
       for (const text of markers) caller.tell({ type: "note", text, isLast: true });
@@ -377,6 +403,49 @@ export class Projects implements ProjectOperations {
       return Promise.reject(new HostError("conflict", `service "${service}" is not running`));
     }
     return this.#change(async () => this.#viewOf(await this.#host.fork(original, name)));
+  }
+
+  #describeLostFolder(container: HostedContainer): string | undefined {
+    const { name, service = name } = container.spec;
+    const folder = this.#host.folders.lostFolderOf(container);
+    return folder &&
+      `The data folder of ${service}, ${folder}, is gone: it was deleted, moved or ` +
+        "replaced while the server ran";
+  }
+
+  /** @throws {Error} If a server runs without the folder that it has started on. */
+  #refuseLostFolders(containers: readonly HostedContainer[]): void {
+    const problems = containers.flatMap((container) => {
+      const problem = this.#describeLostFolder(container);
+      if (problem === undefined) return [];
+      const { project, service } = container.spec;
+      const restart = commandLine(`restart ${service} --project-name ${project}`);
+      return `${problem}. If you have moved it, move it back. Otherwise read what you still need ` +
+        `with a client, and then run "${restart}", which drops the data in memory`;
+    });
+    if (problems.length > 0) throw new Error(problems.join("\n"));
+  }
+
+  #warnOfLostFolders(containers: readonly HostedContainer[], caller: Caller): void {
+    for (const container of containers) {
+      const problem = this.#describeLostFolder(container);
+      if (problem !== undefined) notesFor(caller)(`${problem}. The data in memory is dropped`);
+    }
+  }
+
+  /** Takes away the data of a server that does not run. Returns whether it has deleted any. */
+  #clear(
+    owner: Owner,
+    kept: ServerData,
+    container: HostedContainer | undefined,
+    removal: Removal,
+  ): boolean {
+    const { data } = this.#host.folders;
+    const server = container?.spec.server;
+    const isOnData = server?.kind === kept.kind &&
+      data.serverFolderOf(owner, server) === data.serverFolderOf(owner, kept);
+    packSnapshotFile(owner, kept, data, isOnData ? container : undefined);
+    return data.reset(owner, kept, removal);
   }
 
   async #describeMarkers(selection: Selection): Promise<string[]> {
@@ -505,6 +574,7 @@ export class Projects implements ProjectOperations {
       await follower.stop();
     }
 
+    if (old) this.#warnOfLostFolders([old], caller);
     await old?.stop();
     await old?.remove({ isForced: true, keepsData: true, removal });
     if (old && request.renewsData) this.#host.folders.data.removeContainer(old.spec, removal);
