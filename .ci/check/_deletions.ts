@@ -55,7 +55,7 @@ export const ALLOWED: Readonly<Record<string, Allowed>> = {
   "services/git/_copy_repositories.ts": { "join(folder": UNFINISHED },
   "services/postgres/_shell.ts": { "folder": SCRATCH },
   "services/postgres/_snapshots.ts": {
-    "checkedOf(folder": UNFINISHED,
+    "replacementOf(folder": UNFINISHED,
     "stagingOf(folder": UNFINISHED,
   },
   "services/postgres/snapshot_store.ts": { "folder": UNFINISHED },

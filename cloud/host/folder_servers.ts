@@ -8,6 +8,7 @@ import type { Guest } from "../exec/guest.ts";
 import { REAL_VARIABLE } from "../runtime/installed.ts";
 import { serviceNamed } from "../services/catalog.ts";
 import { loadService } from "../services/load_services.ts";
+import { isLost } from "../stack/data_folder.ts";
 import { idOf } from "../stack/defined_service.ts";
 import type { ServiceDefinition, Settings } from "../stack/definition.ts";
 import { forward, Forwarder } from "../stack/forwarder.ts";
@@ -142,7 +143,7 @@ export class FolderServers implements Servers {
 
     // A restore of a snapshot replaces the server's own folder, so only the parent must stay the same.
     const { path, parentInode } = open;
-    return existsSync(path) && inodeOf(dirname(path)) === parentInode ? undefined : path;
+    return !isLost(path) && inodeOf(dirname(path)) === parentInode ? undefined : path;
   }
 
   /** Keeps the host's containers for its next start. */

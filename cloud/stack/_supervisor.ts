@@ -1,10 +1,11 @@
 /** Watches running services: starts again what has died, and notices what refuses work. */
-import { existsSync, statfsSync } from "node:fs";
+import { statfsSync } from "node:fs";
 import { join } from "node:path";
 import { assert } from "../../_internal/assert.ts";
 import { backoffMs } from "../../_internal/backoff.ts";
 import { messageOf } from "../../_internal/message_of.ts";
 import { deadline, systemClock, type Timer } from "../../_internal/time.ts";
+import { isLost } from "./data_folder.ts";
 import type { HealthReport, Service } from "./service.ts";
 import type { LogLevel } from "./log.ts";
 
@@ -184,7 +185,7 @@ export class Supervisor {
     const { service, folder } = watched;
     if (service.backup === undefined) return true;
     const path = join(this.#host.dataDir, service.name);
-    const exists = existsSync(path);
+    const exists = !isLost(path);
     if (folder === "lost") {
       if (!exists) return false;
       watched.folder = "present";

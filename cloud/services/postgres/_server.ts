@@ -232,11 +232,18 @@ export class PostgresServer implements Server<ClusterImage>, SessionHost {
   }
 
   async check(): Promise<void> {
-    if (this.open === undefined) return;
+    const { open } = this;
+    if (open === undefined) return;
     const { failure } = this.engine;
     if (failure) throw failure;
-    await using session = this.engine.session();
-    await session.query("SELECT");
+
+    try {
+      await using session = this.engine.session();
+      await session.query("SELECT");
+    } catch (error) {
+      // A restore may have closed that engine meanwhile.
+      if (this.open === open) throw error;
+    }
   }
 
   stats(): Record<string, number> {

@@ -9,6 +9,7 @@ import { existsSync, readdirSync } from "node:fs";
 import { messageOf } from "../../../_internal/message_of.ts";
 import { changesSince, type TableChange } from "../../../orm/engine/internal.ts";
 import { Engine, type EngineOptions } from "../../../orm/engine/mod.ts";
+import { replacementOf } from "../../stack/data_folder.ts";
 import { moveTree, removeTree } from "../../stack/move_tree.ts";
 import { isEntryOf } from "../../stack/defined_service.ts";
 import type { SnapshotReply, SnapshotRequest, SnapshotScope } from "../../stack/snapshots.ts";
@@ -29,12 +30,13 @@ export interface SnapshotHost {
 }
 
 const stagingOf = (folder: string): string => `${folder}.restoring`;
-const checkedOf = (folder: string): string => `${folder}.restored`;
 
 /** Completes or discards a restore that a crash has interrupted. */
 export function recoverRestore(folder: string): void {
-  if (!existsSync(folder) && existsSync(checkedOf(folder))) moveTree(checkedOf(folder), folder);
-  removeTree(checkedOf(folder));
+  if (!existsSync(folder) && existsSync(replacementOf(folder))) {
+    moveTree(replacementOf(folder), folder);
+  }
+  removeTree(replacementOf(folder));
   removeTree(stagingOf(folder));
 }
 
@@ -108,7 +110,7 @@ export class Snapshots {
     if (readdirSync(source).length === 0) throw new Error(`${source} is empty`);
     await using saved = await Engine.open(source, options);
     await saved.backup(stagingOf(folder));
-    moveTree(stagingOf(folder), checkedOf(folder));
+    moveTree(stagingOf(folder), replacementOf(folder));
   }
 
   async #swap(): Promise<void> {
@@ -117,11 +119,11 @@ export class Snapshots {
     try {
       await this.#host.suspend();
       takeBack = this.#store.adopt(folder);
-      moveTree(checkedOf(folder), folder);
+      moveTree(replacementOf(folder), folder);
       await this.#host.resume();
     } catch (error) {
       if (takeBack !== undefined) {
-        if (existsSync(folder)) moveTree(folder, checkedOf(folder));
+        if (existsSync(folder)) moveTree(folder, replacementOf(folder));
         takeBack();
       }
       await this.#host.resume();
