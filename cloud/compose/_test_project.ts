@@ -79,7 +79,8 @@ export async function countVisit(url: string): Promise<number> {
     await using client = await RedisClient.connect(url);
     return await client.incr("visits");
   }
-  await using db = open(url);
+  // The engine may load at the first connection, which takes long from source on a busy machine.
+  await using db = open(url, { postgres: { connectTimeoutMs: 0 } });
   await db.run(sql`CREATE TABLE IF NOT EXISTS visits (id int)`);
   await db.run(sql`INSERT INTO visits VALUES (1)`);
   return (await db.query(sql`TABLE visits`)).length;

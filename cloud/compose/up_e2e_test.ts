@@ -141,7 +141,10 @@ test("`up` names the file and line of a mistake, and leaves nothing behind", asy
       { "compose.yaml": 'services:\n  a: &a { image: redis, volumes: ["./d:/data"] }\n  b: *a' },
       /^compose\.yaml:3: services\.b: a has its data in d too/,
     ],
-    [{ "db/more.sql": "SELECT 1;\n\nSELECT nothing;\n" }, /^compose\.yaml:3: .*db\/more\.sql:3: /],
+    [
+      { "db/more.sql": "SELECT 1;\n\nSELECT nothing;\n" },
+      /^cache starts empty, .* redis-data\..*\ncompose\.yaml:3: .*db\/more\.sql:3: /,
+    ],
     [{ "db/more.sh": "uname\n" }, /more\.sh: .*--allow-shell/],
     [
       { "compose.yaml": `${first}  more: { image: redis, ports: ["${taken.addr.port}:6379"] }` },
