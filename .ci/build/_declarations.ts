@@ -5,6 +5,7 @@ import ts from "npm:typescript@5.9.3";
 import { cached, writeFile } from "./compile.ts";
 import { run } from "../_programs.ts";
 import { listPublished, readConfig, ROOT } from "../_project.ts";
+import { bypassBarrels } from "./_bypass_barrels.ts";
 import { pruneDeclarations } from "./_prune_declarations.ts";
 import { freeNames, NODE_FOLDER, relativeSpecifier } from "./rewrite.ts";
 
@@ -39,7 +40,7 @@ function declare(globals: string): [path: string, text: string][] {
   const program = loadProgram(entries, globals);
   const supplied = Deno.readTextFileSync(join(ROOT, TYPES))
     .match(/(?<=^export type (?:\* as )?)\w+/gm)!;
-  return [...pruneDeclarations(entries, (path) => {
+  const pruned = pruneDeclarations(entries, (path) => {
     let text = "";
     const source = program.getSourceFile(join(ROOT, path));
     const { diagnostics: [problem] } = program.emit(source, (_, written) => text = written);
@@ -54,7 +55,8 @@ function declare(globals: string): [path: string, text: string][] {
       text += `import type { ${missing.join(", ")} } from "${relativeSpecifier(path, TYPES)}";\n`;
     }
     return text;
-  })];
+  });
+  return [...bypassBarrels(new Map(pruned), entries)];
 }
 
 /** Writes the declarations. An installation from a git URL builds the same source twice. */
@@ -62,6 +64,7 @@ export async function writeDeclarations(out: string): Promise<void> {
   const globals = (await run(ROOT, [Deno.execPath(), "types"])).replaceAll(/^\/\/\/ <.*/gm, "");
   const sources = [
     ...listPublished(),
+    ".ci/build/_bypass_barrels.ts",
     ".ci/build/_declarations.ts",
     ".ci/build/_prune_declarations.ts",
   ]
