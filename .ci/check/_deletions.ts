@@ -58,7 +58,7 @@ export const ALLOWED: Readonly<Record<string, Allowed>> = {
     "replacementOf(folder": UNFINISHED,
     "stagingOf(folder": UNFINISHED,
   },
-  "services/postgres/snapshot_store.ts": { "folder": UNFINISHED },
+  "stack/snapshot_store.ts": { "folder": UNFINISHED },
   "services/prometheus/_dashboards.ts": { "this.#path(id": BY_CLIENT },
   "services/redis/_fork_file.ts": { "path": "a copy that has been loaded" },
   "services/s3/_folder_buckets.ts": { "join(this.#path": "an empty folder" },

@@ -13,7 +13,7 @@ import {
   NO_VOLUME,
   SNAPSHOTS_FOLDER,
   SnapshotStore,
-} from "../services/postgres/snapshot_store.ts";
+} from "../stack/snapshot_store.ts";
 import { plainWord } from "../stack/kept_data.ts";
 import { dataEntriesOf } from "../stack/place_info.ts";
 import { shellWord } from "../stack/program.ts";

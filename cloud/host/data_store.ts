@@ -25,7 +25,7 @@ import { commandLine } from "../../_internal/cli/command_name.ts";
 import { makePrivateFolder } from "../../_internal/disk/private_files.ts";
 import { systemClock } from "../../_internal/time.ts";
 import { serviceNamed } from "../services/catalog.ts";
-import { NO_VOLUME } from "../services/postgres/snapshot_store.ts";
+import { NO_VOLUME } from "../stack/snapshot_store.ts";
 import { type Checkout, checkoutAt, realPathOf } from "../stack/checkout.ts";
 import { idOf } from "../stack/defined_service.ts";
 import {

@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import { existsSync } from "node:fs";
 import { basename, join, posix } from "node:path";
 import { commandLine } from "../../_internal/cli/command_name.ts";
-import { NO_VOLUME, SNAPSHOTS_FOLDER, SnapshotStore } from "../services/postgres/snapshot_store.ts";
+import { NO_VOLUME, SNAPSHOTS_FOLDER, SnapshotStore } from "../stack/snapshot_store.ts";
 import { identityOf, realPathOf } from "../stack/checkout.ts";
 import { dataEntriesOf } from "../stack/place_info.ts";
 import { shellWord } from "../stack/program.ts";

@@ -14,7 +14,12 @@ import { moveTree, removeTree } from "../../stack/move_tree.ts";
 import { isEntryOf } from "../../stack/defined_service.ts";
 import type { SnapshotReply, SnapshotRequest, SnapshotScope } from "../../stack/snapshots.ts";
 import { POSTGRES } from "./definition.ts";
-import { BEFORE_RESTORE, checkName, isBeforeRestore, SnapshotStore } from "./snapshot_store.ts";
+import {
+  BEFORE_RESTORE,
+  checkName,
+  isBeforeRestore,
+  SnapshotStore,
+} from "../../stack/snapshot_store.ts";
 
 /** The parts of a server that its snapshots need. */
 export interface SnapshotHost {

@@ -12,16 +12,16 @@
  */
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
-import { makePrivateFolder } from "../../../_internal/disk/private_files.ts";
-import { replaceContents } from "../../../_internal/disk/replace_contents.ts";
-import { systemClock } from "../../../_internal/time.ts";
-import { describeBinned, listBin } from "../../stack/bin.ts";
-import { deleteExempt, discard, newCommand } from "../../stack/deletion_gate.ts";
-import { moveTree } from "../../stack/move_tree.ts";
-import { folderSize } from "../../stack/folder_size.ts";
-import { dataEntriesOf } from "../../stack/place_info.ts";
-import { shellWord } from "../../stack/program.ts";
-import type { SnapshotInfo, SnapshotScope } from "../../stack/snapshots.ts";
+import { makePrivateFolder } from "../../_internal/disk/private_files.ts";
+import { replaceContents } from "../../_internal/disk/replace_contents.ts";
+import { systemClock } from "../../_internal/time.ts";
+import { describeBinned, listBin } from "./bin.ts";
+import { deleteExempt, discard, newCommand } from "./deletion_gate.ts";
+import { moveTree } from "./move_tree.ts";
+import { folderSize } from "./folder_size.ts";
+import { dataEntriesOf } from "./place_info.ts";
+import { shellWord } from "./program.ts";
+import type { SnapshotInfo, SnapshotScope } from "./snapshots.ts";
 
 /** The snapshot that has what the latest restore has replaced. Those of earlier restores have numbers. */
 export const BEFORE_RESTORE = "before-restore";
