@@ -95,7 +95,7 @@ async function rowsAt(url: string, added?: number): Promise<number[]> {
     if (added !== undefined) await client.sadd("kept", `${added}`);
     return [...await client.smembers("kept")].map(Number);
   }
-  await using connection = await PostgresConnection.connect(url, { connectTimeoutMs: 0 });
+  await using connection = await PostgresConnection.connect(`${url}?connect_timeout=0`);
   await connection.query("CREATE TABLE IF NOT EXISTS kept (id int)");
   if (added !== undefined) await connection.query(`INSERT INTO kept VALUES (${added})`);
   return (await connection.query("TABLE kept")).rows.flatMap(Object.values);

@@ -8,6 +8,8 @@ import { countVisit, projectWith, type TestProject, urlsIn } from "./_test_proje
 const LATEST = setting("GROUNDWORK_LATEST");
 const ignore = LATEST === undefined;
 const NEEDS = ignore ? " (needs GROUNDWORK_LATEST)" : "";
+/** The last release without a bin, which has forks. */
+const WITHOUT_BIN = setting("GROUNDWORK_WITHOUT_BIN");
 /** The latest release that keeps all data in `.groundwork`. */
 const LOCAL_ONLY = [LATEST, setting("GROUNDWORK_RELEASED")]
   .find((path) => path !== undefined && !existsSync(`${path}/cloud/stack/user_folder.ts`));
@@ -59,31 +61,38 @@ volumes: { data: , shared: { external: true } }`,
   assert(existsSync(join(project.path, "state/groundwork-data/_/redis")));
 });
 
-Deno.test(`\`undo\` brings back the data and forks of the release's host${NEEDS}`, {
-  ignore,
-}, async () => {
-  await using project = projectWith({
-    "compose.yaml": `name: shop
+Deno.test(
+  `\`undo\` brings back the data and forks of the release's host${
+    WITHOUT_BIN ? "" : " (needs GROUNDWORK_WITHOUT_BIN)"
+  }`,
+  {
+    ignore: WITHOUT_BIN === undefined,
+  },
+  async () => {
+    await using project = projectWith({
+      "compose.yaml": `name: shop
 services:
   db: { ${REDIS}, volumes: ["data:/data"] }
   plain: { ${REDIS} }
 volumes: { data: }`,
-  });
-  assertEquals(await visitAll(await released(project, "up -d")), [1, 1]);
-  assertEquals(await countVisit((await released(project, "fork db scratch")).trim()), 2);
+    });
+    assertEquals(await visitAll(await released(project, "up -d", WITHOUT_BIN)), [1, 1]);
+    const fork = await released(project, "fork db scratch", WITHOUT_BIN);
+    assertEquals(await countVisit(fork.trim()), 2);
 
-  // Two clones have the same build, which two installations have not.
-  const info = join(project.store, "shop/stack.json");
-  writeFileSync(
-    info,
-    JSON.stringify({ ...JSON.parse(readFileSync(info, "utf8")), build: "0.1.0" }),
-  );
-  await project.ok("down -v");
-  await project.ok("undo");
-  const printed = await project.ok("up -d");
-  assertEquals(await visitAll(printed), [2, 2]);
-  assertEquals(await countVisit(/^scratch .* (\S+)$/m.exec(printed)![1]!), 3);
-});
+    // Two clones have the same build, which two installations have not.
+    const info = join(project.store, "shop/stack.json");
+    writeFileSync(
+      info,
+      JSON.stringify({ ...JSON.parse(readFileSync(info, "utf8")), build: "0.1.0" }),
+    );
+    await project.ok("down -v");
+    await project.ok("undo");
+    const printed = await project.ok("up -d");
+    assertEquals(await visitAll(printed), [2, 2]);
+    assertEquals(await countVisit(/^scratch .* (\S+)$/m.exec(printed)![1]!), 3);
+  },
+);
 
 Deno.test(`a release without a user's folder hides no data in it${NEEDS}`, {
   ignore: LOCAL_ONLY === undefined,
