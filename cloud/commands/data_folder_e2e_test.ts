@@ -58,7 +58,8 @@ Deno.test("a stack whose folder is deleted shuts down, with a failure", {
   const data = join(folder.path, "data");
   const stack = new StartedStack(data, ["postgres", "redis", "files", "console"]);
   await stack.until(/Ctrl-C/);
-  fs.rmSync(data, { recursive: true, maxRetries: 10 });
+  // A server may add a file while its folder is being emptied, so the folder leaves its path at once.
+  fs.renameSync(data, `${data}.deleted`);
   const { code, stderr } = await stack.end();
   assertStringIncludes(stderr, "stack.lock was deleted");
   assertEquals([code, fs.existsSync(data)], [1, false]);
