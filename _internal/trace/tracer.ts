@@ -1,13 +1,11 @@
 /** The one active trace: every client of the package continues it, and every server accepts it. */
-import { AsyncLocalStorage } from "node:async_hooks";
-import { Buffer } from "node:buffer";
 import { callSafely } from "../call_safely.ts";
 import { checkOptions, either, numeric } from "../options.ts";
-import { activeSpan, type ActiveTrace, activeTracer, setTraceStorage } from "./active_trace.ts";
+import { activeSpan, runInTrace } from "./active_trace.ts";
 import { type Attributes, Span, SPAN_OBSERVER, type SpanExporter, type SpanKind } from "./span.ts";
 import { RANDOM_FLAG, SAMPLED_FLAG, type TraceContext } from "./trace_context.ts";
 
-export { activeSpan, activeTracer, outsideTrace } from "./active_trace.ts";
+export { activeSpan, activeTracer, inClientSpan, outsideTrace } from "./active_trace.ts";
 
 /** Options of a {@linkcode Tracer}. */
 export interface TracerOptions {
@@ -32,16 +30,12 @@ export interface SpanOptions {
   parent?: TraceContext | null;
 }
 
-const active = new AsyncLocalStorage<ActiveTrace | undefined>();
-setTraceStorage(active);
-
 let digits = "";
 
 /** Random digits are drawn in bulk, since one call costs more than the rest of a span. */
 function randomId(length: number): string {
   if (digits.length < length) {
-    const bytes = crypto.getRandomValues(new Uint8Array(1_024));
-    digits = Buffer.from(bytes.buffer).toString("hex");
+    digits = crypto.getRandomValues(new Uint8Array(1_024)).toHex();
   }
   const id = digits.slice(0, length);
   digits = digits.slice(length);
@@ -121,12 +115,14 @@ export class Tracer {
     work: (span: Span) => Result | Promise<Result>,
     options?: SpanOptions,
   ): Promise<Result> {
-    using span = this.startSpan(name, options);
+    const span = this.startSpan(name, options);
     try {
-      return await active.run({ tracer: this, span }, work, span);
+      return await runInTrace({ tracer: this, span }, () => work(span));
     } catch (error) {
       span.fail(error);
       throw error;
+    } finally {
+      span.end();
     }
   }
 
@@ -140,21 +136,8 @@ export class Tracer {
   }
 }
 
-/**
- * Runs a client's request in a child of the active span. Outside of a trace it only calls `send`,
- * without a span; a hot path asks {@linkcode activeSpan} first and saves the attributes too.
- */
-export function inClientSpan<Result>(
-  name: string,
-  attributes: Attributes,
-  send: (span: Span | undefined) => Promise<Result>,
-): Promise<Result> {
-  const tracer = activeTracer();
-  return tracer ? tracer.run(name, send, { kind: "client", attributes }) : send(undefined);
-}
-
 /** Continues callers' traces, in logs and onward calls, for servers that export no spans. */
-const PROPAGATING = new Tracer();
+let propagating: Tracer | undefined;
 
 /**
  * Runs a request in a server span that continues the caller's trace. A server calls it if it has a
@@ -168,5 +151,5 @@ export function inServerSpan<Result>(
   handle: (span: Span) => Result | Promise<Result>,
 ): Promise<Result> {
   const options = { kind: "server", parent: caller ?? null, attributes } as const;
-  return (tracer ?? PROPAGATING).run(name, handle, options);
+  return (tracer ?? (propagating ??= new Tracer())).run(name, handle, options);
 }
