@@ -10,7 +10,15 @@ interface BuiltIns {
   "node:zlib": typeof import("node:zlib");
 }
 
+let fallback: ((name: string) => unknown) | undefined;
+
+/** Supplies the modules on Node.js before 20.16, which lacks `process.getBuiltinModule()`. */
+export function loadBuiltInsWith(load: (name: string) => unknown): void {
+  fallback = load;
+}
+
 /** Returns a `node:` module if the host has it. Unlike an import, it is invisible to bundlers. */
 export function builtIn<Name extends keyof BuiltIns>(name: Name): BuiltIns[Name] | undefined {
-  return globalThis.process?.getBuiltinModule?.(name) as BuiltIns[Name] | undefined;
+  const found = globalThis.process?.getBuiltinModule?.(name) ?? fallback?.(name);
+  return found as BuiltIns[Name] | undefined;
 }

@@ -1,4 +1,5 @@
 /** Text for logs: what a stranger sent may neither forge a line nor steer a terminal. */
+import { inspect } from "./inspect.ts";
 
 const UNSAFE_IN_LOG = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu;
 
@@ -33,7 +34,7 @@ export function describeError(error: unknown): string {
 
 function describeOne(error: unknown): string {
   if (!(error instanceof Error)) {
-    return escapeControls(typeof error === "string" ? error : Deno.inspect(error, { depth: 2 }));
+    return escapeControls(typeof error === "string" ? error : inspect(error, { depth: 2 }));
   }
   const stack = typeof error.stack === "string" ? error.stack : "";
   const frames: string[] = [];

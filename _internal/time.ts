@@ -166,7 +166,7 @@ export const callerClock: Clock = {
 };
 
 /** The latest result of `preciseNow()` for a clock, and what to add to its monotonic time for the next. */
-const readings = new WeakMap<Clock, { originMs: number; latestMs: number }>([
+const readings = /* @__PURE__ */ new WeakMap<Clock, { originMs: number; latestMs: number }>([
   [systemClock, { originMs, latestMs: 0 }],
 ]);
 /** The greatest fraction of a millisecond. Microseconds that are rounded stay within it too. */
@@ -216,7 +216,7 @@ export function formatPreciseTime(timeMs: number): string {
   return new Date(Math.floor(timeMs)).toISOString().replace("Z", `${nanos}Z`);
 }
 
-const RESOLVED = Promise.resolve();
+const RESOLVED = /* @__PURE__ */ Promise.resolve();
 
 /** Calls `run` in a microtask. Jest's fake timers hold back `queueMicrotask()`, but not this. */
 export function microtask(run: () => void): void {

@@ -8,8 +8,11 @@
 export function warnOnce(code: `GROUNDWORK_${string}`): (message: string) => void {
   let hasWarned = false;
   return (message) => {
-    // Importing `node:process` would open the standard streams, which takes 5 ms.
-    if (!hasWarned) globalThis.process?.emitWarning(message, { code });
+    if (hasWarned) return;
     hasWarned = true;
+
+    // Importing `node:process` would open the standard streams, which takes 5 ms.
+    if (globalThis.process?.emitWarning) globalThis.process.emitWarning(message, { code });
+    else console.warn(`[${code}] ${message}`);
   };
 }

@@ -1,4 +1,4 @@
-import { crc32 } from "node:zlib";
+import { textCrc32 } from "../_internal/bytes/crc32.ts";
 import { checkOptions } from "../_internal/options.ts";
 import { partitionPoint } from "../_internal/partition_point.ts";
 import { CACHE_POLICY, RING_RULES } from "./_options.ts";
@@ -59,7 +59,7 @@ export class HashRing {
   constructor(nodes: Iterable<string> = [], options: HashRingOptions = {}) {
     options = checkOptions("HashRing", options, RING_RULES, CACHE_POLICY);
     this.#replicas = options.replicas ?? DEFAULT_REPLICAS;
-    this.#hash = options.hash ?? ((text) => crc32(text));
+    this.#hash = options.hash ?? textCrc32();
     this.add(...nodes);
   }
 

@@ -1,4 +1,4 @@
-import { unicodeWidth } from "@std/cli";
+import { unicodeWidth } from "@std/cli/unicode-width";
 import { checkOptions, numeric, truthy } from "../_internal/options.ts";
 import type { SourceText, Span } from "./span.ts";
 

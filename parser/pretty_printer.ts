@@ -1,6 +1,6 @@
 import { checkOptions } from "../_internal/options.ts";
 import { POLICY } from "./_options.ts";
-import { unicodeWidth } from "@std/cli";
+import { unicodeWidth } from "@std/cli/unicode-width";
 
 /**
  * A document for {@linkcode printDocument}: text, a line break that may become a space, or documents combined. Made by

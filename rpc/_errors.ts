@@ -1,3 +1,4 @@
+import { inspect } from "../_internal/inspect.ts";
 import { defineMember } from "../_internal/records.ts";
 import { encodeMessagePack } from "./message_pack.ts";
 import { RemoteError, RpcError, type RpcErrorCode } from "./rpc_error.ts";
@@ -24,19 +25,13 @@ const MAX_TEXT = 10_000;
 /** An object that is thrown may contain errors, which are printed with their stacks. */
 const STACK_LINES = /\n +at .*/g;
 
-function inspect(value: unknown): string {
-  if (typeof Deno !== "undefined") return Deno.inspect(value).replace(STACK_LINES, "");
-  // A browser has no inspector.
-  return typeof value === "object" && value !== null ? "An object was thrown" : String(value);
-}
-
 /** Describes what was thrown, without its stack. */
 export function describeError(error: unknown, causes = MAX_CAUSES): ErrorData {
   if (!(error instanceof Error)) {
     return {
       name: "Error",
       message: shorten(
-        typeof error === "string" ? error : inspect(error),
+        typeof error === "string" ? error : inspect(error).replace(STACK_LINES, ""),
       ),
     };
   }

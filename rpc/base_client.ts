@@ -136,7 +136,7 @@ export abstract class BaseRpcClient implements AsyncDisposable {
       abandoned.abort(error);
       if (connection === undefined) opening.then((stream) => stream.close(), () => {});
       else connection.end(error as RpcError);
-      const isDenied = typeof Deno !== "undefined" && error instanceof Deno.errors.NotCapable;
+      const isDenied = error instanceof Error && error.name === "NotCapable";
       if (error instanceof RpcError || isDenied) throw error;
       throw new RpcError(
         "unavailable",

@@ -9,9 +9,10 @@ const MESSAGE_BYTES = 1_048_576;
 /** Unread input at which a platform WebSocket is closed: it has no way to slow its peer down. */
 const MAX_UNREAD_BYTES = 268_435_456;
 
-/** The error that a socket would throw; a browser has no such classes. */
+/** The error that a socket would throw; only Deno has such classes. */
 function streamError(name: "BrokenPipe" | "ConnectionRefused", message: string): Error {
-  return typeof Deno === "undefined" ? new Error(message) : new Deno.errors[name](message);
+  const DenoError = globalThis.Deno?.errors[name];
+  return DenoError ? new DenoError(message) : Object.assign(new Error(message), { name });
 }
 
 /** Chunks that come by themselves, read as a stream. */

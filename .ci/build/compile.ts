@@ -1,7 +1,7 @@
 /** Compiles single files for the npm package, and for the tests that run against it. */
 import { dirname, join } from "@std/path";
 import { createHash } from "node:crypto";
-import { minifySync, transformSync } from "npm:rolldown@1.6.0/utils";
+import { minifySync, parseSync, transformSync } from "npm:rolldown@1.6.0/utils";
 import ts from "npm:typescript@5.9.3";
 import { deno, ROOT } from "../_project.ts";
 import { NODE_FOLDER, redirectBuiltIns, relativeSpecifier } from "./rewrite.ts";
@@ -23,6 +23,8 @@ const OPTIONS: ts.CompilerOptions = {
  * would also import a helper for a tagged template that ends a script element.
  */
 const NEEDS_TYPESCRIPT = /\busing [\w$]+(?::| =| of )|\benum \w+ \{|\bimport\((?!")|<\/script/i;
+/** Marks a call that a user's bundler may leave out if its result is unused. */
+const PURE = "@__PURE__";
 const ONLY_WITHOUT_COMMENTS = {
   module: true,
   compress: false,
@@ -63,11 +65,19 @@ export function cached(inputs: string[], make: () => string): string {
   return text;
 }
 
+/** Removes all comments but the marks of pure calls. */
+function withOnlyPureMarks(code: string): string {
+  const others = parseSync("file.js", code).comments.filter(({ value }) => value.trim() !== PURE);
+  return others.reduceRight((text, { start, end }) => text.slice(0, start) + text.slice(end), code);
+}
+
 /** Removes types and comments. Rolldown's compiler is many times faster than TypeScript's. */
 function toJavaScript(path: string, source: string): string {
+  const hasMarks = source.includes(PURE);
   if (NEEDS_TYPESCRIPT.test(source)) {
-    const compilerOptions = { ...OPTIONS, removeComments: true };
-    return ts.transpileModule(source, { fileName: path, compilerOptions }).outputText;
+    const compilerOptions = { ...OPTIONS, removeComments: !hasMarks };
+    const { outputText } = ts.transpileModule(source, { fileName: path, compilerOptions });
+    return hasMarks ? withOnlyPureMarks(outputText) : outputText;
   }
 
   const { code, errors: [error] } = transformSync(path, source, {
@@ -75,6 +85,7 @@ function toJavaScript(path: string, source: string): string {
     typescript: { onlyRemoveTypeImports: true, rewriteImportExtensions: "rewrite" },
   });
   if (error !== undefined) throw new Error(`Cannot compile ${path}: ${error.message}`);
+  if (hasMarks) return withOnlyPureMarks(code);
   return minifySync(path.replace(/ts$/, "js"), code, ONLY_WITHOUT_COMMENTS).code;
 }
 

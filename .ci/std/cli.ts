@@ -1,7 +1,6 @@
 /** Typed facade of `@std/cli` over the plain JavaScript build on npm. */
 import * as args from "npm:deno-std@1.4.0/cli/parse_args.js";
 import * as secret from "npm:deno-std@1.4.0/cli/prompt_secret.js";
-import { eastAsianWidth } from "npm:get-east-asian-width@1.3.0";
 
 /** Options that the command lines of this project use; the real type infers the result's shape. */
 interface ParseOptions {
@@ -27,12 +26,4 @@ export const promptSecret: (
   message?: string,
   options?: { mask?: string; clear?: boolean },
 ) => string | null = secret.promptSecret;
-
-/** The npm build of the package lacks the table that the real function reads. */
-export function unicodeWidth(text: string): number {
-  let width = 0;
-  for (const character of text) {
-    if (!/[\p{M}\p{Cf}\p{Cc}]/u.test(character)) width += eastAsianWidth(character.codePointAt(0)!);
-  }
-  return width;
-}
+export { unicodeWidth } from "./unicode_width.ts";

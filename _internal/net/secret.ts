@@ -1,23 +1,36 @@
 /** Passwords and tokens: reading them from a request, and comparing them in constant time. */
-import { Buffer } from "node:buffer";
-import { createHash, timingSafeEqual } from "node:crypto";
+import { builtIn } from "../built_in.ts";
+import { sha256 } from "../bytes/sha256.ts";
 
 /** The value of `WWW-Authenticate` that makes a browser or git ask for the password. */
 export const BASIC_CHALLENGE = 'Basic realm="groundwork", charset="UTF-8"';
 
+let loadedCrypto: typeof import("node:crypto") | undefined;
+
+function nodeCrypto(): typeof loadedCrypto {
+  return loadedCrypto ??= builtIn("node:crypto");
+}
+
 /** The SHA-256 of a secret: of one length for all, so that comparing reveals nothing of the length. */
-export function digestOf(secret: string | Uint8Array): Buffer {
-  return createHash("sha256").update(secret).digest();
+export function digestOf(secret: string | Uint8Array): Uint8Array {
+  return nodeCrypto()?.createHash("sha256").update(secret).digest() ??
+    sha256(typeof secret === "string" ? new TextEncoder().encode(secret) : secret);
 }
 
 /** Compares digests, signatures or proofs in a time that depends on their lengths alone. */
 export function isSameDigest(a: Uint8Array, b: Uint8Array): boolean {
-  return a.length === b.length && timingSafeEqual(a, b);
+  if (a.length !== b.length) return false;
+  const native = nodeCrypto();
+  if (native !== undefined) return native.timingSafeEqual(a, b);
+
+  let difference = 0;
+  for (let i = 0; i < a.length; i++) difference |= a[i]! ^ b[i]!;
+  return difference === 0;
 }
 
 /** Compares two secrets in a time that reveals neither where they differ nor whether their lengths do. */
 export function isSameSecret(a: string | Uint8Array, b: string | Uint8Array): boolean {
-  return timingSafeEqual(digestOf(a), digestOf(b));
+  return isSameDigest(digestOf(a), digestOf(b));
 }
 
 /** The contents of an `Authorization` field. */
@@ -30,13 +43,23 @@ export interface Credentials {
   readonly secret: string;
 }
 
+/** Decodes Base64 of either alphabet up to its padding, and skips any other character. */
+function decodePair(value: string): string {
+  const digits = value.replace(/=.*|[^\w+/-]/g, "").replaceAll("-", "+").replaceAll("_", "/");
+  const binary = atob(digits.length % 4 === 1 ? digits.slice(0, -1) : digits);
+  if (!/[\x80-\xff]/.test(binary)) return binary;
+
+  const bytes = Uint8Array.from(binary, (char) => char.charCodeAt(0));
+  return new TextDecoder("utf-8", { ignoreBOM: true }).decode(bytes);
+}
+
 /** Reads an `Authorization` field (RFC 7617, RFC 6750). Returns nothing for one that is malformed. */
 export function readAuthorization(field: string | null | undefined): Credentials | undefined {
   const [, word, value] = /^(\w+) +(\S.*)$/.exec(field ?? "") ?? [];
   if (word === undefined || value === undefined) return undefined;
   const scheme = word.toLowerCase();
   if (scheme !== "basic") return { scheme, username: "", secret: value };
-  const pair = Buffer.from(value, "base64").toString();
+  const pair = decodePair(value);
   const colon = pair.indexOf(":");
   if (colon < 0) return undefined;
   return { scheme, username: pair.slice(0, colon), secret: pair.slice(colon + 1) };
@@ -59,7 +82,7 @@ export class Secrets {
   /** Tells whether a text is one of the secrets. */
   has(text: string): boolean {
     const given = digestOf(text);
-    return this.#digests.some((digest) => timingSafeEqual(digest, given));
+    return this.#digests.some((digest) => isSameDigest(digest, given));
   }
 
   /**

@@ -2,7 +2,9 @@
  * What the modules use of `Deno`, for Node.js. The npm package imports this into each file whose
  * code names `Deno`: on Deno it is the real one, on Node.js it stands on the `node:` modules.
  */
+import { createRequire } from "node:module";
 import process from "node:process";
+import { loadBuiltInsWith } from "../built_in.ts";
 import { errors, translate } from "./errors.ts";
 import * as files from "./files.ts";
 import { createHttpClient } from "./http_client.ts";
@@ -36,6 +38,8 @@ function makeDeno(): Record<string, unknown> {
   }
   return Object.defineProperty(deno, "ppid", { enumerable: true, get: () => process.ppid });
 }
+
+if (process.getBuiltinModule === undefined) loadBuiltInsWith(createRequire(process.execPath));
 
 export const Deno: Record<string, unknown> = (globalThis as { Deno?: Record<string, unknown> })
   .Deno ?? makeDeno();

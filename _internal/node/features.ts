@@ -3,7 +3,8 @@
  * build of the npm package (`.ci/build/rewrite.ts`) redirects each use to this file, so that an import
  * changes no built-in. The runtime's own version is used where there is one.
  *
- * It imports nothing, since browsers load it too.
+ * It imports nothing, since browsers load it too. The calls are marked as pure, so that a bundler
+ * leaves out what a program does not use.
  */
 
 // These two must be shared: the user's `using` looks them up on `Symbol`.
@@ -20,7 +21,7 @@ function orElse<F>(owner: object, name: string, replacement: F): F {
     replacement;
 }
 
-export const promiseWithResolvers = orElse(Promise, "withResolvers", <T>() => {
+export const promiseWithResolvers = /* @__PURE__ */ orElse(Promise, "withResolvers", <T>() => {
   let resolve!: (value: T | PromiseLike<T>) => void;
   let reject!: (reason?: unknown) => void;
   const promise = new Promise<T>((yes, no) => {
@@ -30,20 +31,20 @@ export const promiseWithResolvers = orElse(Promise, "withResolvers", <T>() => {
   return { promise, resolve, reject };
 });
 
-export const promiseTry = orElse(
+export const promiseTry = /* @__PURE__ */ orElse(
   Promise,
   "try",
   (run: (...args: unknown[]) => unknown, ...args: unknown[]) =>
     new Promise((resolve) => resolve(run(...args))),
 );
 
-export const urlParse = orElse(
+export const urlParse = /* @__PURE__ */ orElse(
   URL,
   "parse",
   (url: string, base?: string) => URL.canParse(url, base) ? new URL(url, base) : null,
 );
 
-export const arrayFromAsync = orElse(Array, "fromAsync", async <T>(
+export const arrayFromAsync = /* @__PURE__ */ orElse(Array, "fromAsync", async <T>(
   items: AsyncIterable<T> | Iterable<T>,
   map: Step<T, unknown> = (item) => item,
 ) => {
@@ -52,7 +53,7 @@ export const arrayFromAsync = orElse(Array, "fromAsync", async <T>(
   return all;
 });
 
-export const objectGroupBy = orElse(
+export const objectGroupBy = /* @__PURE__ */ orElse(
   Object,
   "groupBy",
   <T>(items: Iterable<T>, key: Step<T, PropertyKey>) => {
@@ -63,31 +64,36 @@ export const objectGroupBy = orElse(
   },
 );
 
-export const mapGroupBy = orElse(Map, "groupBy", <T, K>(items: Iterable<T>, key: Step<T, K>) => {
-  const groups = new Map<K, T[]>();
-  let index = 0;
-  for (const item of items) {
-    const name = key(item, index++);
-    const group = groups.get(name);
-    if (group) group.push(item);
-    else groups.set(name, [item]);
-  }
-  return groups;
-});
+export const mapGroupBy = /* @__PURE__ */ orElse(
+  Map,
+  "groupBy",
+  <T, K>(items: Iterable<T>, key: Step<T, K>) => {
+    const groups = new Map<K, T[]>();
+    let index = 0;
+    for (const item of items) {
+      const name = key(item, index++);
+      const group = groups.get(name);
+      if (group) group.push(item);
+      else groups.set(name, [item]);
+    }
+    return groups;
+  },
+);
 
 interface Base64Options {
   alphabet?: "base64" | "base64url";
   omitPadding?: boolean;
 }
 
-export const bytesFromHex = orElse(Uint8Array, "fromHex", (text: string) => {
+export const bytesFromHex = /* @__PURE__ */ orElse(Uint8Array, "fromHex", (text: string) => {
   if (!/^[\da-f]*$/i.test(text) || text.length % 2 === 1) {
     throw new SyntaxError("Cannot decode the text: it is not pairs of hexadecimal digits");
   }
-  return new Uint8Array(globalThis.Buffer.from(text, "hex"));
+  if (globalThis.Buffer) return new Uint8Array(globalThis.Buffer.from(text, "hex"));
+  return Uint8Array.from(text.match(/../g) ?? [], (pair) => parseInt(pair, 16));
 });
 
-export const bytesFromBase64 = orElse(
+export const bytesFromBase64 = /* @__PURE__ */ orElse(
   Uint8Array,
   "fromBase64",
   (text: string, { alphabet = "base64" }: Base64Options = {}) => {
@@ -97,22 +103,38 @@ export const bytesFromBase64 = orElse(
     if (!valid.test(digits) || !isWhole) {
       throw new SyntaxError("Cannot decode the text: it is not Base64");
     }
-    return new Uint8Array(globalThis.Buffer.from(digits, alphabet));
+    if (globalThis.Buffer) return new Uint8Array(globalThis.Buffer.from(digits, alphabet));
+    const binary = atob(digits.replaceAll("-", "+").replaceAll("_", "/"));
+    return Uint8Array.from(binary, (char) => char.charCodeAt(0));
   },
 );
 
-class BytesMethods {
-  readonly #buffer;
+/** Encodes with `Buffer` where the host has it, which is many times faster. */
+function encodeBytes(bytes: Uint8Array, encoding: "hex" | "base64" | "base64url"): string {
+  const { buffer, byteOffset, length } = bytes;
+  if (globalThis.Buffer) {
+    return globalThis.Buffer.from(buffer, byteOffset, length).toString(encoding);
+  }
+  if (encoding === "hex") {
+    return Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
+  }
 
-  constructor({ buffer, byteOffset, length }: Uint8Array) {
-    this.#buffer = globalThis.Buffer.from(buffer, byteOffset, length);
+  const text = btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(""));
+  return encoding === "base64" ? text : text.replaceAll("+", "-").replaceAll("/", "_");
+}
+
+class BytesMethods {
+  readonly #bytes: Uint8Array;
+
+  constructor(bytes: Uint8Array) {
+    this.#bytes = bytes;
   }
   toHex(): string {
-    return this.#buffer.toString("hex");
+    return encodeBytes(this.#bytes, "hex");
   }
   toBase64({ alphabet = "base64", omitPadding = false }: Base64Options = {}): string {
-    const length = this.#buffer.length * 4 / 3;
-    const text = this.#buffer.toString(alphabet);
+    const length = this.#bytes.length * 4 / 3;
+    const text = encodeBytes(this.#bytes, alphabet);
     return omitPadding
       ? text.slice(0, Math.ceil(length))
       : text.padEnd(Math.ceil(length / 4) * 4, "=");
@@ -222,19 +244,22 @@ function supplying<T>(
     Object.prototype.isPrototypeOf.call(prototype, value as object) ? new Methods(value) : value;
 }
 
-export const withBytesMethods: (value: Uint8Array) => unknown = "toHex" in Uint8Array.prototype
-  ? (value) => value
+function supplyingBytes(): (value: Uint8Array) => unknown {
+  if ("toHex" in Uint8Array.prototype) return (value) => value;
   // Not by prototype: under Jest, the results of `node:` modules belong to another realm.
-  : (value) => ArrayBuffer.isView(value) ? new BytesMethods(value) : value;
-export const withArrayBufferMethods = supplying(
+  return (value) => ArrayBuffer.isView(value) ? new BytesMethods(value) : value;
+}
+
+export const withBytesMethods = /* @__PURE__ */ supplyingBytes();
+export const withArrayBufferMethods = /* @__PURE__ */ supplying(
   ArrayBuffer.prototype,
   "transfer",
   ArrayBufferMethods,
 );
-export const withSetMethods = supplying(Set.prototype, "union", SetMethods);
+export const withSetMethods = /* @__PURE__ */ supplying(Set.prototype, "union", SetMethods);
 
 const ITERATOR_PROTOTYPE = Object.getPrototypeOf(Object.getPrototypeOf([].values()));
-const supplyIterator = supplying(ITERATOR_PROTOTYPE, "toArray", IteratorMethods);
+const supplyIterator = /* @__PURE__ */ supplying(ITERATOR_PROTOTYPE, "toArray", IteratorMethods);
 
 /** Nearly every receiver of `map()` and its like is an array, for which V8 inlines this. */
 export function withIteratorMethods(value: Iterable<unknown>): unknown {
@@ -304,11 +329,18 @@ class AsyncCleanUpStack {
   }
 }
 
-export const DisposableStack: unknown = globalThis.DisposableStack ?? CleanUpStack;
-export const AsyncDisposableStack: unknown = globalThis.AsyncDisposableStack ?? AsyncCleanUpStack;
+function globalOr(name: string, replacement: unknown): unknown {
+  return Reflect.get(globalThis, name) ?? replacement;
+}
+
+export const DisposableStack = /* @__PURE__ */ globalOr("DisposableStack", CleanUpStack);
+export const AsyncDisposableStack = /* @__PURE__ */ globalOr(
+  "AsyncDisposableStack",
+  AsyncCleanUpStack,
+);
 
 /** Reports an error as uncaught, without interrupting the caller. */
-export const reportError = orElse(
+export const reportError = /* @__PURE__ */ orElse(
   globalThis,
   "reportError",
   (error: unknown) =>

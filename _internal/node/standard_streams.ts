@@ -3,6 +3,7 @@ import * as fs from "node:fs";
 import process from "node:process";
 import { Writable } from "node:stream";
 import { isatty } from "node:tty";
+import { hasPendingWrites, writeToProcess } from "../process_output.ts";
 import { toWebStream } from "../web_stream.ts";
 import { translate } from "./errors.ts";
 
@@ -42,20 +43,12 @@ async function readInput(target: Uint8Array): Promise<number | null> {
   return part.length;
 }
 
-/** The count of writes through `Deno.stdout` and `Deno.stderr` that have not finished. */
-let pendingWrites = 0;
-
-function writeOutput(stream: Writable, bytes: Uint8Array): Promise<number> {
-  pendingWrites++;
-  return new Promise((resolve, reject) => {
-    // The stream also emits a failure, after the callback.
-    stream.once("error", reject).write(bytes, (error) => {
-      pendingWrites--;
-      if (error) return reject(translate(error));
-      stream.off("error", reject);
-      resolve(bytes.length);
-    });
-  });
+async function writeOutput(stream: Writable, bytes: Uint8Array): Promise<number> {
+  try {
+    return await writeToProcess(stream, bytes);
+  } catch (error) {
+    throw translate(error);
+  }
 }
 
 /**
@@ -63,7 +56,7 @@ function writeOutput(stream: Writable, bytes: Uint8Array): Promise<number> {
  * through `Deno` is unfinished, the program has given up on its reader.
  */
 export async function flushOutput(): Promise<void> {
-  for (const stream of pendingWrites === 0 ? [process.stdout, process.stderr] : []) {
+  for (const stream of hasPendingWrites() ? [] : [process.stdout, process.stderr]) {
     if (stream.writableLength > 0) await writeOutput(stream, new Uint8Array(0)).catch(() => {});
   }
 }

@@ -46,9 +46,7 @@ function parseRule(line: string, at: number): Rule[] {
   }
   return [{
     name,
-    digest: name === "*"
-      ? undefined
-      : /^sha256:(.*)/.exec(secret)?.[1] ?? digestOf(secret).toString("hex"),
+    digest: name === "*" ? undefined : /^sha256:(.*)/.exec(secret)?.[1] ?? digestOf(secret).toHex(),
     write: access === "write",
     patterns,
   }];

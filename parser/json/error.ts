@@ -1,4 +1,4 @@
-import { unicodeWidth } from "@std/cli";
+import { unicodeWidth } from "@std/cli/unicode-width";
 
 /**
  * The kind of a syntax error:

@@ -11,7 +11,7 @@ import type { LogApiOptions } from "./options.ts";
 const MAX_AGENTS = 4_096;
 
 function keyOf(token: string): string {
-  return digestOf(token).toString("hex");
+  return digestOf(token).toHex();
 }
 
 /** The tokens that can only send. */
