@@ -4,7 +4,7 @@ import { isInternalFailure } from "../_internal/is_internal_failure.ts";
 import type { Clock } from "../_internal/time.ts";
 import { readTraceContext } from "../_internal/trace/trace_context.ts";
 import { inServerSpan, type Tracer } from "../_internal/trace/tracer.ts";
-import type { Deadline, Deadlines } from "./_deadlines.ts";
+import type { Deadline, DeadlineKeeper } from "./_deadlines.ts";
 import { describeError, type ErrorData, fieldsOf } from "./_errors.ts";
 import type { Latencies } from "./_latencies.ts";
 import type { ArgumentsSchema, Method } from "./_methods.ts";
@@ -30,7 +30,7 @@ export interface ServerHost {
   readonly limits: RpcServerLimits;
   readonly clock: Clock;
   readonly tracer: Tracer | undefined;
-  readonly deadlines: Deadlines;
+  readonly deadlines: DeadlineKeeper;
   /** Runs the interceptors around a method; undefined without any. */
   readonly intercept: ((context: RpcContext, run: () => unknown) => unknown) | undefined;
   readonly mapError: ((error: unknown, context: RpcContext) => unknown) | undefined;

@@ -9,6 +9,9 @@ export interface Deadline {
   slot?: Set<Deadline> | undefined;
 }
 
+/** Expires deadlines. */
+export type DeadlineKeeper = Pick<Deadlines, "add" | "remove" | "clear">;
+
 /**
  * Deadlines of many calls behind one timer. Adding and removing are O(1), and nothing is left of a deadline that was removed, so calls
  * that end early cost no memory until their time would be over.

@@ -1,14 +1,12 @@
-import { AsyncLocalStorage } from "node:async_hooks";
 import { followCalls, type RpcContext, runningCall } from "./context.ts";
 import { RpcError } from "./rpc_error.ts";
-
-const storage = new AsyncLocalStorage<RpcContext | undefined>();
 
 /**
  * A typed value that methods get from outside their arguments, such as the user who is logged in.
  *
  * It follows a call across `await`, through an `AsyncLocalStorage`. Calls pay for that only once the
- * program has made a `CallVariable`.
+ * program has made a `CallVariable`. On a host without that class, read it before the first `await`,
+ * or pass the context to `get()`.
  *
  * @example
  * ```ts
@@ -32,7 +30,7 @@ export class CallVariable<Value> {
 
   /** Makes a variable without a value. */
   constructor() {
-    followCalls(storage);
+    followCalls();
   }
 
   /** Sets the value for one call, or for all calls of a request before the server is given that request. */

@@ -1,4 +1,5 @@
 import type { AsyncLocalStorage } from "node:async_hooks";
+import { builtIn } from "../_internal/built_in.ts";
 import { RpcError } from "./rpc_error.ts";
 
 /** A call as the server sees it. */
@@ -60,9 +61,10 @@ export function runningCall(): RpcContext | undefined {
   return current ?? storage?.getStore();
 }
 
-/** Makes calls keep their context across `await` from now on. */
-export function followCalls(given: AsyncLocalStorage<RpcContext | undefined>): void {
-  storage = given;
+/** Makes calls keep their context across `await` from now on, if the host can. */
+export function followCalls(): void {
+  const hooks = builtIn("node:async_hooks");
+  if (hooks !== undefined) storage ??= new hooks.AsyncLocalStorage();
 }
 
 /** Runs code as a part of a call, or of none. */

@@ -31,6 +31,7 @@ export * from "./codec_error.ts";
 export { CallVariable } from "./call_variable.ts";
 export { callContext, type RpcContext } from "./context.ts";
 export { HttpRpcClient, type HttpRpcClientOptions } from "./http/client.ts";
+export { RpcHandler } from "./http/handler.ts";
 export * from "./interceptors.ts";
 export { DEFAULT_RPC_SERVER_LIMITS, type RpcServerLimits } from "./limits.ts";
 export {

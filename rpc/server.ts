@@ -1,85 +1,45 @@
-import { getOrInsert } from "../_internal/get_or_insert.ts";
-import { type LogEntry, logEntry } from "../_internal/log.ts";
 import { authorityOf } from "../_internal/net/address.ts";
 import { listen, type Listener } from "../_internal/net/listen.ts";
 import { ListenError } from "../_internal/net/listen_error.ts";
-import { passwordRefusal, Secrets } from "../_internal/net/secret.ts";
+import { passwordRefusal } from "../_internal/net/secret.ts";
 import { checkServerTls, type ServerTls } from "../_internal/net/server_tls.ts";
 import { checkOptions, numeric, pickOptions } from "../_internal/options.ts";
-import { type Clock, deadline, systemClock } from "../_internal/time.ts";
-import { outsideTrace, type Tracer } from "../_internal/trace/tracer.ts";
+import { deadline } from "../_internal/time.ts";
+import { outsideTrace } from "../_internal/trace/active_trace.ts";
 import { type ConnectionInfo, upgradeWebSocket } from "../web/websocket/internal.ts";
 import { debugPage } from "./_debug_page.ts";
 import { Deadlines } from "./_deadlines.ts";
 import { FetchStreams } from "./_fetch_stream.ts";
 import { UPGRADE_NAME } from "./_http_stream.ts";
-import { Latencies, type MethodStats } from "./_latencies.ts";
-import {
-  type ArgumentsSchema,
-  checkRegisterOptions,
-  type Offer,
-  offerOf,
-  type RegisterOptions,
-  schemaOf,
-} from "./_methods.ts";
+import type { MethodStats } from "./_latencies.ts";
+import type { ArgumentsSchema, RegisterOptions } from "./_methods.ts";
 import { ServerConnection } from "./_server_connection.ts";
-import type { BoundMethod, ServerHost } from "./_call_runner.ts";
 import type { FrameChannel, RpcStream } from "./_channel.ts";
 import { KeepAlive } from "./_keep_alive.ts";
-import { CODECS, FUNCTIONS, limitsOf, NON_NEGATIVE, TRACER } from "./_options.ts";
 import { Refusal } from "./_call_frame.ts";
-import { DEFAULT_CODECS, type RpcCodec } from "./codec.ts";
-import type { RpcContext } from "./context.ts";
+import {
+  CLOSE_RULES,
+  POLICY,
+  type RpcLogEntry,
+  type RpcServerOptions,
+  type RpcServerStats,
+  SERVER_RULES,
+} from "./core/server_options.ts";
+import { ServiceHost } from "./core/service_host.ts";
 import { isCallRequest } from "./http/message.ts";
 import { ServedRequests } from "./http/served_requests.ts";
-import type { RpcServerInterceptor } from "./interceptors.ts";
-import { DEFAULT_RPC_SERVER_LIMITS, type RpcServerLimits } from "./limits.ts";
 import { RpcError } from "./rpc_error.ts";
 import { fromWebSocket } from "./transports.ts";
 
-export type { ArgumentsSchema, MethodStats, RegisterOptions, RpcStream };
-
-/** An entry in a server's log. */
-export interface RpcLogEntry extends Pick<LogEntry, "time" | "traceId" | "spanId"> {
-  /** `info` for what is usual, `error` for what a person should see. */
-  level: "info" | "error";
-  /** The event. */
-  message: string;
-  /** The client's address. */
-  remoteAddr?: Deno.Addr | undefined;
-  /** The error that was thrown. */
-  error?: unknown;
-}
-
-/** Options of an {@linkcode RpcServer}. */
-export interface RpcServerOptions {
-  /** Services by name, as {@linkcode RpcServer.register} takes them. */
-  services?: Readonly<Record<string, object>>;
-  /**
-   * The password that each call must have in its metadata, as `authorization: "Bearer …"`. A call without it fails with the code
-   * `unauthenticated`, before any interceptor. @default {anybody who connects may call}
-   */
-  password?: string;
-  /** Codecs that clients may choose from. @default {MessagePack, JSON, CBOR} */
-  codecs?: readonly RpcCodec[];
-  /** Run around every call, the first one outermost. For a stream they return before its first item: see `mapError`. */
-  interceptors?: readonly RpcServerInterceptor[];
-  /**
-   * Returns the error that the client gets in place of one that a method, its stream, a schema or an interceptor threw. Use it to hide
-   * internal errors: unlike an interceptor, it also sees errors in the middle of a stream.
-   */
-  mapError?: (error: unknown, context: RpcContext) => unknown;
-  /** The properties of a thrown error that are sent beside its name, message, `code` and causes, such as `status`; `true` for all its own enumerable ones. @default {none} */
-  errorFields?: readonly string[] | true;
-  /** Bounds on what clients may do; those not given are {@linkcode DEFAULT_RPC_SERVER_LIMITS}. */
-  limits?: Partial<RpcServerLimits>;
-  /** Takes what happens to connections. @default {nothing is logged} */
-  log?: (entry: RpcLogEntry) => void;
-  /** The time for deadlines, timeouts, latencies and the log. @default {the system's clock} */
-  clock?: Clock;
-  /** Records a span for each call. A caller's trace is continued without one too. */
-  tracer?: Tracer;
-}
+export type {
+  ArgumentsSchema,
+  MethodStats,
+  RegisterOptions,
+  RpcLogEntry,
+  RpcServerOptions,
+  RpcServerStats,
+  RpcStream,
+};
 
 /** Where an {@linkcode RpcServer} listens. */
 export interface RpcListenOptions {
@@ -95,34 +55,6 @@ export interface RpcListenOptions {
   signal?: AbortSignal;
 }
 
-/** Counts of a running server. */
-export interface RpcServerStats {
-  /** Open connections. */
-  connections: number;
-  /** Calls that run. */
-  active: number;
-  /** Calls that have ended. */
-  calls: number;
-  /** Each method by its name, `Service.method`. */
-  methods: Record<string, MethodStats>;
-}
-
-const SERVER_RULES = {
-  services: "object",
-  password: "secret",
-  codecs: CODECS,
-  interceptors: FUNCTIONS,
-  mapError: "function",
-  errorFields: {
-    expected: "an array of strings, or true",
-    test: (value: unknown) =>
-      value === true || Array.isArray(value) && value.every((name) => typeof name === "string"),
-  },
-  limits: "object",
-  log: "log",
-  clock: "clock",
-  tracer: TRACER,
-} as const;
 const LISTEN_RULES = {
   port: numeric("port"),
   hostname: "string",
@@ -132,21 +64,7 @@ const LISTEN_RULES = {
   signal: "signal",
 } as const;
 const START_RULES = { ...SERVER_RULES, ...LISTEN_RULES };
-/** A password from an unset variable must not open the server. */
-const POLICY = { guards: ["password"] };
-const CLOSE_RULES = { timeoutMs: NON_NEGATIVE };
 const TLS_POLICY = { aliases: { requestCert: "authorities" } };
-
-function requirePassword(secrets: Secrets): RpcServerInterceptor {
-  return ({ metadata }, next) => {
-    if (secrets.authenticate(metadata.authorization) !== undefined) return next();
-    throw Object.assign(new Error("The password is missing or wrong"), { code: "unauthenticated" });
-  };
-}
-
-interface Service extends Offer {
-  target: object;
-}
 
 /**
  * Serves the methods of ordinary classes to {@linkcode RpcClient}s. Any number of calls share a connection, and a slow one holds up no
@@ -178,48 +96,20 @@ export class RpcServer implements AsyncDisposable {
   url = "";
   /** Resolves when the server is closed and its last connection has ended. */
   readonly finished: Promise<void>;
-  readonly #services = new Map<string, Service>();
-  readonly #latencies = new Map<string, Latencies>();
   readonly #connections = new Set<ServerConnection>();
   readonly #listeners: Listener[] = [];
   readonly #running = new Set<Promise<void>>();
   readonly #fetchStreams = new FetchStreams();
   readonly #requests: ServedRequests;
-  readonly #host: ServerHost;
-  readonly #secrets: Secrets;
-  readonly #log: RpcServerOptions["log"];
+  readonly #host: ServiceHost;
   readonly #finished = Promise.withResolvers<void>();
   readonly #keepAlive: KeepAlive;
   #closing: Promise<void> | undefined;
 
   /** Makes a server that does not listen yet. */
   constructor(options: RpcServerOptions = {}) {
-    options = checkOptions("RpcServer", options, SERVER_RULES, POLICY);
-    const { codecs = DEFAULT_CODECS, clock = systemClock, tracer } = options;
-    this.#secrets = new Secrets(options.password);
-    const guards = this.#secrets.isRequired ? [requirePassword(this.#secrets)] : [];
-    const interceptors = [...guards, ...options.interceptors ?? []];
-    const limits = limitsOf("RpcServer", DEFAULT_RPC_SERVER_LIMITS, options.limits);
-    this.#log = options.log;
-    this.#host = {
-      codecs,
-      limits,
-      clock,
-      tracer,
-      mapError: options.mapError,
-      errorFields: options.errorFields ?? [],
-      deadlines: new Deadlines(clock),
-      intercept: interceptors.length === 0
-        ? undefined
-        : (context, run) =>
-          interceptors.reduceRight<() => unknown>(
-            (next, interceptor) => () => interceptor(context, next),
-            run,
-          )(),
-      logError: (message, details) => this.#logError(message, details),
-      find: (service, method) => this.#find(service, method),
-      latencies: (service, method) => this.#latenciesOf(`${service}.${method}`),
-    };
+    this.#host = new ServiceHost("RpcServer", options, Deadlines);
+    const { clock, limits } = this.#host;
     this.#requests = new ServedRequests(this.#host);
     this.#keepAlive = new KeepAlive(clock, limits.keepAliveMs, () => this.#greeted());
     this.finished = this.#finished.promise;
@@ -248,45 +138,14 @@ export class RpcServer implements AsyncDisposable {
    * @throws {RpcError} With the code `not_found` if `methods` or `schemas` name one that is not there, or there is none at all.
    */
   register(name: string, service: object, options: RegisterOptions = {}): this {
-    if (typeof service !== "object" || service === null) {
-      throw new RpcError(
-        "invalid_argument",
-        `Cannot register ${name}: the service is not an object`,
-      );
-    }
-    if (!/^[\w$-]+(\.[\w$-]+)*$/.test(name)) {
-      throw new RpcError("invalid_argument", `Cannot register '${name}': it is not a name`);
-    }
-    const offer = offerOf(name, service, checkRegisterOptions("register()", options));
-    if (offer.methods.size === 0) {
-      throw new RpcError("not_found", `Cannot register ${name}: it has no methods`);
-    }
-    this.#services.set(name, { target: service, ...offer });
+    this.#host.register(name, service, options);
     for (const connection of this.#connections) connection.rebind();
     return this;
   }
 
   /** The names of all methods that can be called, by service. */
   get services(): Record<string, string[]> {
-    return Object.fromEntries(
-      [...this.#services].map(([name, { methods }]) => [name, [...methods.keys()]]),
-    );
-  }
-
-  #find(name: string, method: string): BoundMethod | undefined {
-    const service = this.#services.get(name);
-    const run = service?.methods.get(method);
-    if (run === undefined) return undefined;
-    return {
-      target: service!.target,
-      run,
-      schema: schemaOf(service!, method),
-      latencies: this.#latenciesOf(`${name}.${method}`),
-    };
-  }
-
-  #latenciesOf(name: string): Latencies {
-    return getOrInsert(this.#latencies, name, () => new Latencies());
+    return this.#host.names();
   }
 
   /**
@@ -306,7 +165,7 @@ export class RpcServer implements AsyncDisposable {
           tls: tls === undefined ? tls : checkServerTls("the tls of RpcServer", tls, TLS_POLICY),
           handshakeTimeoutMs: limits.handshakeTimeoutMs,
           clock,
-          warn: (message, details) => this.#logError(message, details),
+          warn: (message, details) => this.#host.logError(message, details),
         }, (connection) => this.#track(this.serve(connection, connection.remoteAddr)));
       }
     } catch (error) {
@@ -329,16 +188,6 @@ export class RpcServer implements AsyncDisposable {
       else signal.addEventListener("abort", onAbort, { once: true });
       void this.finished.then(() => signal.removeEventListener("abort", onAbort));
     }
-  }
-
-  #logError(message: string, details: object): void {
-    const entry: Pick<LogEntry, "time" | "message"> = logEntry(
-      "error",
-      message,
-      details,
-      this.#host.clock,
-    );
-    this.#log?.({ ...entry, level: "error" });
   }
 
   #track(work: Promise<void>): void {
@@ -373,7 +222,7 @@ export class RpcServer implements AsyncDisposable {
     } catch (error) {
       // A client that is cut off is usual; one that breaks the protocol should be seen.
       const isFault = error instanceof RpcError || (error as Error).name === "CodecError";
-      if (isFault) this.#logError("A connection failed", { remoteAddr, error });
+      if (isFault) this.#host.logError("A connection failed", { remoteAddr, error });
     } finally {
       greeting.cancel();
       this.#connections.delete(connection);
@@ -426,7 +275,7 @@ export class RpcServer implements AsyncDisposable {
     if (request.method !== "GET" && request.method !== "HEAD") {
       return new Response("Method not allowed\n", { status: 405, headers: { allow: "GET, HEAD" } });
     }
-    const refusal = passwordRefusal(this.#secrets, request);
+    const refusal = passwordRefusal(this.#host.secrets, request);
     if (refusal !== undefined) return refusal;
     const headers = { "cache-control": "no-store" };
     if (request.headers.get("accept")?.includes("application/json")) {
@@ -463,15 +312,9 @@ export class RpcServer implements AsyncDisposable {
 
   /** Counts so far. */
   stats(): RpcServerStats {
-    const methods: Record<string, MethodStats> = {};
-    let calls = 0;
-    for (const [name, latencies] of this.#latencies) {
-      methods[name] = latencies.stats();
-      calls += latencies.calls;
-    }
     let active = this.#requests.active;
     for (const connection of this.#connections) active += connection.active;
-    return { connections: this.#connections.size, active, calls, methods };
+    return { connections: this.#connections.size, active, ...this.#host.counts() };
   }
 
   /**

@@ -21,7 +21,7 @@ const ALLOWED: Readonly<Record<string, Record<string, number>>> = {
     ...{ "web": 45, "web/server": 28, "web/static": 10, "web/middleware": 9 },
     ...{ "web/websocket": 25, "web/http_client": 20, "web/http2": 30, "web/telemetry": 1 },
   },
-  raft: { "rpc": 44, "rpc/http": 3, "rpc/core": 2, ...WEBSOCKET_SERVER },
+  raft: { "rpc": 44, "rpc/http": 3, "rpc/core": 4, ...WEBSOCKET_SERVER },
   cache: {},
   orm: {},
   git: { "parser/regexp": 6 },

@@ -235,7 +235,7 @@ class IteratorMethods<T> {
  * `withSetMethods(x).union(y)`. It returns anything that is not of the built-in's kind as it is.
  */
 function supplying<T>(
-  prototype: object,
+  { prototype }: { prototype: object },
   method: string,
   Methods: new (value: T) => unknown,
 ): (value: T) => unknown {
@@ -252,14 +252,18 @@ function supplyingBytes(): (value: Uint8Array) => unknown {
 
 export const withBytesMethods = /* @__PURE__ */ supplyingBytes();
 export const withArrayBufferMethods = /* @__PURE__ */ supplying(
-  ArrayBuffer.prototype,
+  ArrayBuffer,
   "transfer",
   ArrayBufferMethods,
 );
-export const withSetMethods = /* @__PURE__ */ supplying(Set.prototype, "union", SetMethods);
+export const withSetMethods = /* @__PURE__ */ supplying(Set, "union", SetMethods);
 
 const ITERATOR_PROTOTYPE = Object.getPrototypeOf(Object.getPrototypeOf([].values()));
-const supplyIterator = /* @__PURE__ */ supplying(ITERATOR_PROTOTYPE, "toArray", IteratorMethods);
+const supplyIterator = /* @__PURE__ */ supplying(
+  { prototype: ITERATOR_PROTOTYPE },
+  "toArray",
+  IteratorMethods,
+);
 
 /** Nearly every receiver of `map()` and its like is an array, for which V8 inlines this. */
 export function withIteratorMethods(value: Iterable<unknown>): unknown {

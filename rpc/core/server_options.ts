@@ -1,0 +1,84 @@
+/** The options and counts that `RpcServer` and `RpcHandler` share. */
+import type { LogEntry } from "../../_internal/log.ts";
+import type { Clock } from "../../_internal/time.ts";
+import type { Tracer } from "../../_internal/trace/tracer.ts";
+import type { MethodStats } from "../_latencies.ts";
+import { CODECS, FUNCTIONS, NON_NEGATIVE, TRACER } from "../_options.ts";
+import type { RpcCodec } from "../codec.ts";
+import type { RpcContext } from "../context.ts";
+import type { RpcServerInterceptor } from "../interceptors.ts";
+import type { RpcServerLimits } from "../limits.ts";
+
+/** An entry in a server's log. */
+export interface RpcLogEntry extends Pick<LogEntry, "time" | "traceId" | "spanId"> {
+  /** `info` for what is usual, `error` for what a person should see. */
+  level: "info" | "error";
+  /** The event. */
+  message: string;
+  /** The client's address. */
+  remoteAddr?: Deno.Addr | undefined;
+  /** The error that was thrown. */
+  error?: unknown;
+}
+
+/** Options of an {@linkcode RpcServer} or an {@linkcode RpcHandler}. */
+export interface RpcServerOptions {
+  /** Services by name, as {@linkcode RpcServer.register} takes them. */
+  services?: Readonly<Record<string, object>>;
+  /**
+   * The password that each call must have in its metadata, as `authorization: "Bearer …"`. A call without it fails with the code
+   * `unauthenticated`, before any interceptor. @default {anybody who connects may call}
+   */
+  password?: string;
+  /** Codecs that clients may choose from. @default {MessagePack, JSON, CBOR} */
+  codecs?: readonly RpcCodec[];
+  /** Run around every call, the first one outermost. For a stream they return before its first item: see `mapError`. */
+  interceptors?: readonly RpcServerInterceptor[];
+  /**
+   * Returns the error that the client gets in place of one that a method, its stream, a schema or an interceptor threw. Use it to hide
+   * internal errors: unlike an interceptor, it also sees errors in the middle of a stream.
+   */
+  mapError?: (error: unknown, context: RpcContext) => unknown;
+  /** The properties of a thrown error that are sent beside its name, message, `code` and causes, such as `status`; `true` for all its own enumerable ones. @default {none} */
+  errorFields?: readonly string[] | true;
+  /** Bounds on what clients may do; those not given are {@linkcode DEFAULT_RPC_SERVER_LIMITS}. */
+  limits?: Partial<RpcServerLimits>;
+  /** Takes what happens to connections. @default {nothing is logged} */
+  log?: (entry: RpcLogEntry) => void;
+  /** The time for deadlines, timeouts, latencies and the log. @default {the system's clock} */
+  clock?: Clock;
+  /** Records a span for each call. A caller's trace is continued without one too. */
+  tracer?: Tracer;
+}
+
+/** Counts of a running server. */
+export interface RpcServerStats {
+  /** Open connections. */
+  connections: number;
+  /** Calls that run. */
+  active: number;
+  /** Calls that have ended. */
+  calls: number;
+  /** Each method by its name, `Service.method`. */
+  methods: Record<string, MethodStats>;
+}
+
+export const SERVER_RULES = {
+  services: "object",
+  password: "secret",
+  codecs: CODECS,
+  interceptors: FUNCTIONS,
+  mapError: "function",
+  errorFields: {
+    expected: "an array of strings, or true",
+    test: (value: unknown) =>
+      value === true || Array.isArray(value) && value.every((name) => typeof name === "string"),
+  },
+  limits: "object",
+  log: "log",
+  clock: "clock",
+  tracer: TRACER,
+} as const;
+/** A password from an unset variable must not open the server. */
+export const POLICY = { guards: ["password"] };
+export const CLOSE_RULES = { timeoutMs: NON_NEGATIVE };

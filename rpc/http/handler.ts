@@ -1,0 +1,86 @@
+import { checkOptions } from "../../_internal/options.ts";
+import { deadline } from "../../_internal/time.ts";
+import type { RegisterOptions } from "../_methods.ts";
+import { CLOSE_RULES, type RpcServerOptions, type RpcServerStats } from "../core/server_options.ts";
+import { ServiceHost } from "../core/service_host.ts";
+import { RequestDeadlines } from "./_request_deadlines.ts";
+import { isCallRequest } from "./message.ts";
+import { ServedRequests } from "./served_requests.ts";
+
+const NOT_A_CALL =
+  "This route takes only the calls of an HttpRpcClient. Other clients need an RpcServer.\n";
+
+/**
+ * Serves the calls of an {@linkcode HttpRpcClient} as a fetch handler, with only Web APIs. Streams
+ * and remote objects need a connection, and so an `RpcServer`.
+ *
+ * @example
+ * ```ts
+ * import { HttpRpcClient, RpcHandler } from "@groundwork/std/rpc/http";
+ * import { serve } from "@groundwork/std/web";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const Text = { upper: (text: string) => text.toUpperCase() };
+ * const handler = new RpcHandler({ services: { Text } });
+ * await using web = serve({ port: 0 }, handler.fetch);
+ *
+ * const client = new HttpRpcClient(web.url);
+ * assertEquals(await client.service<typeof Text>("Text").upper("hi"), "HI");
+ * ```
+ */
+export class RpcHandler implements AsyncDisposable {
+  readonly #host: ServiceHost;
+  readonly #requests: ServedRequests;
+
+  /** Makes a handler. It holds no timer or socket between calls. */
+  constructor(options: RpcServerOptions = {}) {
+    this.#host = new ServiceHost("RpcHandler", options, RequestDeadlines);
+    this.#requests = new ServedRequests(this.#host);
+    for (const [name, service] of Object.entries(options.services ?? {})) {
+      this.register(name, service);
+    }
+  }
+
+  /**
+   * Offers the methods of an object, as `RpcServer.register()` does.
+   *
+   * @throws {RpcError} With the code `not_found` if `methods` or `schemas` name a missing method, or the object has none.
+   */
+  register(name: string, service: object, options: RegisterOptions = {}): this {
+    this.#host.register(name, service, options);
+    return this;
+  }
+
+  /** Answers a call at any path, and never rejects. A `remoteAddr` in the host's second argument reaches the call's context. */
+  readonly fetch = (request: Request, info?: unknown): Promise<Response> => {
+    if (isCallRequest(request)) {
+      const { remoteAddr } = (info ?? {}) as { remoteAddr?: Deno.Addr };
+      return this.#requests.respond(request, remoteAddr);
+    }
+    const status = request.method === "POST" ? 400 : 405;
+    return Promise.resolve(new Response(NOT_A_CALL, { status, headers: { allow: "POST" } }));
+  };
+
+  /** Counts so far. */
+  stats(): Omit<RpcServerStats, "connections"> {
+    return { active: this.#requests.active, ...this.#host.counts() };
+  }
+
+  /**
+   * Takes no more calls, and waits for those that run.
+   *
+   * @param options.timeoutMs The longest wait, in milliseconds; by default the limit `shutdownTimeoutMs`.
+   */
+  async close(options: { timeoutMs?: number } = {}): Promise<void> {
+    const { clock, deadlines, limits } = this.#host;
+    const { timeoutMs = limits.shutdownTimeoutMs } = checkOptions("close()", options, CLOSE_RULES);
+    await deadline(this.#requests.drain(), timeoutMs, () => {}, clock);
+    this.#requests.close();
+    deadlines.clear();
+  }
+
+  /** The same as {@linkcode RpcHandler.close}. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+}
