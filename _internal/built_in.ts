@@ -6,7 +6,11 @@ interface BuiltIns {
   "node:buffer": typeof import("node:buffer");
   "node:crypto": typeof import("node:crypto");
   "node:fs": typeof import("node:fs");
+  "node:os": typeof import("node:os");
+  "node:stream": typeof import("node:stream");
   "node:util": typeof import("node:util");
+  "node:v8": typeof import("node:v8");
+  "node:vm": typeof import("node:vm");
   "node:zlib": typeof import("node:zlib");
 }
 
@@ -21,4 +25,18 @@ export function loadBuiltInsWith(load: (name: string) => unknown): void {
 export function builtIn<Name extends keyof BuiltIns>(name: Name): BuiltIns[Name] | undefined {
   const found = globalThis.process?.getBuiltinModule?.(name) ?? fallback?.(name);
   return found as BuiltIns[Name] | undefined;
+}
+
+/**
+ * Returns a `node:` module for a task that cannot be done without it.
+ *
+ * @throws {TypeError} If the host lacks it.
+ */
+export function requireBuiltIn<Name extends keyof BuiltIns>(
+  name: Name,
+  task: string,
+): BuiltIns[Name] {
+  const found = builtIn(name);
+  if (found === undefined) throw new TypeError(`Cannot ${task}: this runtime has no ${name}`);
+  return found;
 }

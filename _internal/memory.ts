@@ -2,10 +2,8 @@
  * The end of the heap. V8 aborts the process there, and estimates of object sizes come out 2 to 5
  * times too low, so whatever stores its clients' data asks {@linkcode heapGuard} before it grows.
  */
-import { totalmem } from "node:os";
-import process from "node:process";
-import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from "node:v8";
-import { runInNewContext } from "node:vm";
+import { builtIn } from "./built_in.ts";
+import { isWorkerd } from "./runtime.ts";
 import { systemClock } from "./time.ts";
 
 const MIB = 2 ** 20;
@@ -21,13 +19,22 @@ const MEASURE_EVERY_BYTES = 256 * 1024;
 const MIN_CALL_BYTES = 2_048;
 
 /** Bun's heap has no limit. It makes up V8's statistics, by a walk over all objects. */
-const IS_BUN = "bun" in process.versions;
+const IS_BUN = "Bun" in globalThis;
 /** The limit that V8 would set. */
 const BUN_HEAP_BYTES = 4_096 * MIB;
 
+let loadedV8: typeof import("node:v8") | undefined;
+
+/** A browser has no such module, and that of workerd measures nothing. */
+function v8(): typeof loadedV8 {
+  return loadedV8 ??= isWorkerd() ? undefined : builtIn("node:v8");
+}
+
 /** Returns the bytes in use on the heap, garbage included. */
 export function heapUsedBytes(): number {
-  return IS_BUN ? process.memoryUsage().heapUsed : getHeapStatistics().used_heap_size;
+  return IS_BUN
+    ? globalThis.process.memoryUsage().heapUsed
+    : v8()?.getHeapStatistics().used_heap_size ?? 0;
 }
 
 /**
@@ -35,9 +42,14 @@ export function heapUsedBytes(): number {
  * V8 reports only its sum with the young generation, whose size depends on the runtime.
  */
 export function heapLimitBytes(): number {
-  if (IS_BUN) return Math.min(BUN_HEAP_BYTES, totalmem() / 2);
-  const totalBytes = getHeapStatistics().heap_size_limit;
-  const youngMib = "deno" in process.versions ? 96 : parseInt(process.versions.v8) >= 13 ? 192 : 48;
+  if (IS_BUN) return Math.min(BUN_HEAP_BYTES, builtIn("node:os")!.totalmem() / 2);
+  const totalBytes = v8()?.getHeapStatistics().heap_size_limit;
+  if (totalBytes === undefined) return Infinity;
+  const youngMib = "deno" in globalThis.process.versions
+    ? 96
+    : parseInt(globalThis.process.versions.v8) >= 13
+    ? 192
+    : 48;
   return Math.max(totalBytes - youngMib * MIB, totalBytes / 4);
 }
 
@@ -46,8 +58,8 @@ const LARGE_VALUE_BYTES = 32 * 1024;
 
 /** Returns the bytes that are not available to a value. Two values of 100 KB fill a whole page. */
 function occupiedBytes(valueBytes: number): number {
-  if (IS_BUN || valueBytes < LARGE_VALUE_BYTES) return heapUsedBytes();
-  return getHeapSpaceStatistics().reduce(
+  if (IS_BUN || valueBytes < LARGE_VALUE_BYTES || v8() === undefined) return heapUsedBytes();
+  return v8()!.getHeapSpaceStatistics().reduce(
     (sum, space) =>
       sum + (space.space_name === "old_space" ? space.space_size : space.space_used_size),
     0,
@@ -62,9 +74,9 @@ export function collectGarbage(): void {
     collector = (globalThis as { gc?: () => void }).gc;
     if (collector === undefined) {
       // The flag acts on contexts that are made while it is set, so the program's own stays as it is.
-      setFlagsFromString("--expose-gc");
-      collector = runInNewContext("gc") as () => void;
-      setFlagsFromString("--no-expose-gc");
+      v8()!.setFlagsFromString("--expose-gc");
+      collector = builtIn("node:vm")!.runInNewContext("gc") as () => void;
+      v8()!.setFlagsFromString("--no-expose-gc");
     }
   }
   collector();
@@ -72,13 +84,16 @@ export function collectGarbage(): void {
 
 /** Tells when the live data of this thread, whoever owns it, fills 70 % of the heap. */
 class HeapGuard {
-  readonly #heapBytes = heapLimitBytes();
-  /** The most that may be live, in bytes. */
-  readonly limitBytes: number = Math.floor(this.#heapBytes * LIVE_SHARE);
+  #limitBytes: number | undefined;
   #unmeasuredBytes = 0;
   /** In use after the last collection, less what has been released since. */
   #liveBytes = 0;
   #collectAtMs = 0;
+
+  /** The most that may be live, in bytes; `Infinity` where the heap cannot be measured. */
+  get limitBytes(): number {
+    return this.#limitBytes ??= Math.floor(heapLimitBytes() * LIVE_SHARE);
+  }
 
   /**
    * Returns by how many bytes the heap is over its limit, and 0 if there is room. Call it before
@@ -93,7 +108,7 @@ class HeapGuard {
     const usedBytes = occupiedBytes(growthBytes);
     this.#liveBytes = Math.min(this.#liveBytes, usedBytes);
     if (usedBytes + growthBytes <= this.limitBytes) return 0;
-    const hasGrown = usedBytes - this.#liveBytes > this.#heapBytes * GROWTH_SHARE;
+    const hasGrown = usedBytes - this.#liveBytes > this.limitBytes / LIVE_SHARE * GROWTH_SHARE;
     if (hasGrown || systemClock.monotonic() >= this.#collectAtMs) this.#collect(growthBytes);
     return Math.max(0, this.#liveBytes + growthBytes - this.limitBytes);
   }
@@ -113,4 +128,4 @@ class HeapGuard {
 }
 
 /** The guard of this thread's heap, which all servers on the thread share. */
-export const heapGuard: HeapGuard = new HeapGuard();
+export const heapGuard: HeapGuard = /* @__PURE__ */ new HeapGuard();

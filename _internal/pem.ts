@@ -2,7 +2,7 @@
  * The reader of PEM (RFC 7468) for every certificate, key and revocation list. The runtimes' parsers
  * refuse files that OpenSSL takes, so they only get the blocks, in their strict form.
  */
-import { Buffer } from "node:buffer";
+import { decodeBase64Loosely } from "./bytes/base64.ts";
 
 /** One block of a PEM text. */
 export interface PemBlock {
@@ -19,7 +19,7 @@ const BASE64 = /^[A-Za-z0-9+/]+={0,2}$/;
 
 /** Writes a block. `headers` are the `Name: value` lines of an encrypted key in OpenSSL's old form. */
 export function formatPem(label: string, bytes: Uint8Array, headers: string[] = []): string {
-  const body = Buffer.from(bytes).toString("base64").match(/.{1,64}/g) ?? [];
+  const body = bytes.toBase64().match(/.{1,64}/g) ?? [];
   const lines = headers.length === 0 ? body : [...headers, "", ...body];
   return `-----BEGIN ${label}-----\n${lines.join("\n")}\n-----END ${label}-----\n`;
 }
@@ -35,7 +35,7 @@ export function readPem(text: string): PemBlock[] {
     const lines = body!.split(/[\r\n]+/).map((line) => line.trim());
     const base64 = lines.filter((line) => !line.includes(":")).join("").replace(/\s/g, "");
     if (!BASE64.test(base64)) throw new TypeError(`The PEM block ${label} is not Base64`);
-    const bytes = new Uint8Array(Buffer.from(base64, "base64"));
+    const bytes = decodeBase64Loosely(base64);
     const headers = lines.filter((line) => line.includes(":"));
     return { label: label!, bytes, text: formatPem(label!, bytes, headers) };
   });

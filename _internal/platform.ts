@@ -6,28 +6,12 @@
  */
 import * as fs from "node:fs";
 import process from "node:process";
-import { resolve } from "@std/path";
+import { absolutePath, renamePatiently } from "./disk/file_names.ts";
 import { skipsSyncs } from "./disk/throwaway.ts";
 import { isWindows, syncFolderWith } from "./platform_rules.ts";
 import { systemClock } from "./time.ts";
 
-export { isWindows };
-
-/**
- * The absolute path of a file, with `/` between its parts on every system: `C:/data/x` on Windows.
- * A relative one is resolved now, so that it stays the same file after a change of directory.
- */
-export function absolutePath(path: string | URL): string {
-  const absolute = resolve(typeof path === "string" ? path : fileOf(path));
-  return isWindows() ? absolute.replaceAll("\\", "/") : absolute;
-}
-
-function fileOf(url: URL): string {
-  if (url.protocol !== "file:") throw new TypeError(`Not the URL of a file: ${url.href}`);
-  const path = decodeURIComponent(url.pathname);
-  if (!isWindows()) return path;
-  return url.host === "" ? path.replace(/^\/(?=[A-Za-z]:)/, "") : `//${url.host}${path}`;
-}
+export { absolutePath, isWindows };
 
 /**
  * Makes creations, renames and removals in a folder durable. Windows has no such call, as NTFS
@@ -45,23 +29,9 @@ export function syncFolder(path: string): void {
   });
 }
 
-const HELD = new Set(["EPERM", "EACCES", "EBUSY"]);
-const REPLACE_TRIES = 12;
-
-/**
- * Renames a file over one that may exist. On Windows a virus scanner or an indexer may have either
- * open for a moment: there it tries again, for four seconds at most.
- */
+/** Renames a file over one that may exist; see {@linkcode renamePatiently}. */
 export function replaceFile(from: string, to: string): void {
-  for (let attempt = 1;; attempt++) {
-    try {
-      return fs.renameSync(from, to);
-    } catch (error) {
-      const held = HELD.has((error as { code?: string }).code ?? "");
-      if (!held || !isWindows() || attempt === REPLACE_TRIES) throw error;
-    }
-    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, Math.min(2 ** attempt, 500));
-  }
+  renamePatiently(() => fs.renameSync(from, to));
 }
 
 /** The user's home folder: `HOME`, or `USERPROFILE`, which Windows' own shells set alone. */

@@ -8,6 +8,11 @@ export function isDeno(): boolean {
   return "Deno" in globalThis;
 }
 
+/** Whether this is Cloudflare's workerd. */
+export function isWorkerd(): boolean {
+  return "WebSocketPair" in globalThis;
+}
+
 /** Returns the name and the version of the runtime, such as `Node.js 20.20.2`. */
 export function runtimeName(): string {
   const { bun, deno, node } = globalThis.process.versions;
