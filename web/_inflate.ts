@@ -1,6 +1,6 @@
 /** Bodies with a content coding: RFC 9110, section 8.4. */
-import { type Duplex, pipeline, Readable } from "node:stream";
-import { createBrotliDecompress, createGunzip, createInflate } from "node:zlib";
+import type { Readable } from "node:stream";
+import { builtIn, requireBuiltIn } from "../_internal/built_in.ts";
 import { listOf } from "./_headers.ts";
 import { HttpError } from "./http_error.ts";
 import { LazyRequest, type RequestSource } from "./server/http1_request.ts";
@@ -8,12 +8,23 @@ import { LazyRequest, type RequestSource } from "./server/http1_request.ts";
 /** The most codings of one body: each costs an engine. */
 const MAX_CODINGS = 2;
 
-const ENGINES: Readonly<Record<string, () => Duplex>> = {
-  gzip: createGunzip,
-  "x-gzip": createGunzip,
-  deflate: createInflate,
-  br: createBrotliDecompress,
+/** A coding's decoder in `node:zlib`, and its format in a `DecompressionStream`. */
+interface Engine {
+  readonly create: "createGunzip" | "createInflate" | "createBrotliDecompress";
+  readonly format?: CompressionFormat;
+}
+
+const ENGINES: Readonly<Record<string, Engine>> = {
+  gzip: { create: "createGunzip", format: "gzip" },
+  "x-gzip": { create: "createGunzip", format: "gzip" },
+  deflate: { create: "createInflate", format: "deflate" },
+  br: { create: "createBrotliDecompress" },
 };
+
+function canDecode(coding: string): boolean {
+  if (!Object.hasOwn(ENGINES, coding)) return false;
+  return ENGINES[coding]!.format !== undefined || builtIn("node:zlib") !== undefined;
+}
 
 /**
  * The codings to undo, in that order; none where one is not known, as the handler has to deal with such a
@@ -23,7 +34,7 @@ export function codingsOf(headers: Headers): string[] {
   const codings = listOf(headers.get("content-encoding") ?? "")
     .filter((coding) => coding !== "identity");
   const isKnown = codings.length <= MAX_CODINGS &&
-    codings.every((coding) => Object.hasOwn(ENGINES, coding));
+    codings.every(canDecode);
   return isKnown ? codings.reverse() : [];
 }
 
@@ -32,10 +43,35 @@ export function codingsOf(headers: Headers): string[] {
  * them. `Duplex.toWeb()` cannot be used: it throws uncaught when its reader cancels.
  */
 export function decode(source: AsyncIterable<Uint8Array>, codings: readonly string[]): Readable {
+  const { pipeline, Readable } = requireBuiltIn("node:stream", "unpack a body");
+  const zlib = requireBuiltIn("node:zlib", "unpack a body");
+  // `pipeline()` stops listening when its input ends, but a damaged end is found later.
+  const ignore = () => {};
   return codings.reduce<Readable>(
-    (stream, coding) => pipeline(stream, ENGINES[coding]!(), () => {}),
+    (stream, coding) =>
+      pipeline(stream, zlib[ENGINES[coding]!.create](), ignore).on("error", ignore),
     Readable.from(source, { objectMode: false }),
   );
+}
+
+/** Decoded bytes, read one chunk at a time. */
+interface Decoding {
+  read(): Promise<IteratorResult<Uint8Array, unknown> | ReadableStreamReadResult<Uint8Array>>;
+  stop(): void;
+}
+
+function startDecoding(source: ReadableStream<Uint8Array>, codings: readonly string[]): Decoding {
+  if (builtIn("node:zlib") !== undefined) {
+    const stream = decode(source, codings);
+    const chunks = stream[Symbol.asyncIterator]();
+    return { read: () => chunks.next(), stop: () => void stream.destroy() };
+  }
+
+  const reader = codings.reduce(
+    (stream, coding) => stream.pipeThrough(new DecompressionStream(ENGINES[coding]!.format!)),
+    source as ReadableStream<Uint8Array<ArrayBuffer>>,
+  ).getReader();
+  return { read: () => reader.read(), stop: () => void reader.cancel().catch(() => {}) };
 }
 
 /** The same request with its body unpacked, if it came compressed. */
@@ -61,7 +97,16 @@ export function inflated(request: Request, maxBytes: number): Request {
       return headers;
     },
     makeRequest: (headers) =>
-      new Request(request, { headers, body: body(), duplex: "half" } as RequestInit),
+      new Request(
+        request.url,
+        {
+          method: request.method,
+          signal: request.signal,
+          headers,
+          body: body(),
+          duplex: "half",
+        } as RequestInit,
+      ),
     readBody: () => new Response(body()).bytes(),
   };
   return new LazyRequest(source) as unknown as Request;
@@ -77,14 +122,13 @@ function inflate(
   codings: readonly string[],
   maxBytes: number,
 ): ReadableStream<Uint8Array> {
-  const stream = decode(source, codings);
-  const chunks = stream[Symbol.asyncIterator]();
+  const decoding = startDecoding(source, codings);
   let size = 0;
   return new ReadableStream<Uint8Array>({
     async pull(controller) {
-      let result: IteratorResult<Uint8Array>;
+      let result: Awaited<ReturnType<Decoding["read"]>>;
       try {
-        result = await chunks.next();
+        result = await decoding.read();
       } catch (error) {
         if (error instanceof HttpError) throw error;
         throw new HttpError(400, "Cannot unpack the request's body: it is damaged", {
@@ -94,12 +138,12 @@ function inflate(
       if (result.done) return controller.close();
       size += result.value.byteLength;
       if (size > maxBytes) {
-        stream.destroy();
+        decoding.stop();
         throw new HttpError(413, "Request body too large");
       }
       // Node's buffers are parts of larger ones: a copy can be handed over.
       controller.enqueue(new Uint8Array(result.value));
     },
-    cancel: () => void stream.destroy(),
+    cancel: decoding.stop,
   }, { highWaterMark: 0 });
 }

@@ -30,7 +30,7 @@ import { HttpError } from "./http_error.ts";
 import { requestIds } from "./_request_labels.ts";
 import { forwarded } from "./_forwarded.ts";
 import { TrustedProxies } from "./_trusted_proxies.ts";
-import { Signer } from "./cookies.ts";
+import { Signer } from "./_signer.ts";
 import { type Log, logEntry } from "../_internal/log.ts";
 import { RouteGroup } from "./route_group.ts";
 import type {

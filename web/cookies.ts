@@ -1,6 +1,3 @@
-import { Buffer } from "node:buffer";
-import { createHmac } from "node:crypto";
-import { isSameDigest } from "../_internal/net/secret.ts";
 import {
   checkOptions,
   oneOf,
@@ -192,47 +189,4 @@ function encode(value: string): string {
     /[^\x21\x23\x24\x26-\x2b\x2d-\x3a\x3c-\x5b\x5d-\x7e]+/g,
     (text) => encodeURIComponent(text.toWellFormed()),
   );
-}
-
-/** Signs texts, and knows texts that were signed with one of several keys. */
-export class Signer {
-  readonly #keys: readonly string[];
-
-  /**
-   * The first key signs; all of them verify, so keys can be changed while old cookies live.
-   *
-   * @throws {TypeError} If there is no key, or one is shorter than 16 characters.
-   */
-  constructor(owner: string, keys: readonly string[]) {
-    if (!Array.isArray(keys) || keys.length === 0) {
-      throw new TypeError(`Cannot use ${owner}: there is no key`);
-    }
-    for (const key of keys) {
-      if (typeof key === "string" && key.length >= 16) continue;
-      throw new TypeError(`Cannot use ${owner}: a key is missing or has less than 16 characters`);
-    }
-    this.#keys = keys;
-  }
-
-  /** The text with its signature; `purpose` keeps it from being used for something else. */
-  sign(purpose: string, text: string): string {
-    return `${text}.${mac(this.#keys[0]!, purpose, text).toString("base64url")}`;
-  }
-
-  /** The text that was signed; `undefined` if the signature is invalid. */
-  verify(purpose: string, signed: string): string | undefined {
-    const dot = signed.lastIndexOf(".");
-    if (dot < 0) return undefined;
-    const text = signed.slice(0, dot);
-    const given = Buffer.from(signed.slice(dot + 1), "base64url");
-    let isValid = false;
-    for (const key of this.#keys) {
-      isValid = isSameDigest(given, mac(key, purpose, text)) || isValid;
-    }
-    return isValid ? text : undefined;
-  }
-}
-
-function mac(key: string, purpose: string, text: string): Buffer {
-  return createHmac("sha256", key).update(`${purpose.length}:${purpose}${text}`).digest();
 }

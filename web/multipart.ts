@@ -7,10 +7,11 @@
  * @module
  */
 import { dirname, join } from "@std/path";
-import { Buffer } from "node:buffer";
+import { concat, startsWith } from "@std/bytes";
+import { decodeUtf8Loosely } from "../_internal/bytes/utf8.ts";
 import { LIMITS } from "./_options.ts";
 import { checkLimits, checkOptions, truthy } from "../_internal/options.ts";
-import { absolutePath, replaceFile } from "../_internal/platform.ts";
+import { absolutePath, renamePatiently } from "../_internal/disk/file_names.ts";
 import { hexDigit, trimBlanks } from "./_headers.ts";
 import { HttpError } from "./http_error.ts";
 
@@ -54,7 +55,27 @@ const CR = 0x0d;
 const LF = 0x0a;
 const DASH = 0x2d;
 
-const NOTHING = Buffer.alloc(0);
+const NOTHING = new Uint8Array(0);
+const END_OF_HEAD = new Uint8Array([CR, LF, CR, LF]);
+
+/** Finds a run of bytes. `Buffer`, where there is one, is many times faster than a loop. */
+function indexOf(bytes: Uint8Array, wanted: Uint8Array): number {
+  const native = globalThis.Buffer?.from(bytes.buffer, bytes.byteOffset, bytes.length);
+  if (native !== undefined) return native.indexOf(wanted);
+
+  for (let at = bytes.indexOf(wanted[0]!); at >= 0; at = bytes.indexOf(wanted[0]!, at + 1)) {
+    let length = 1;
+    while (length < wanted.length && bytes[at + length] === wanted[length]) length++;
+    if (length === wanted.length) return at;
+  }
+  return -1;
+}
+
+/** Writes each byte of a text's UTF-8 as one character. */
+function toByteString(text: string): string {
+  const encode = (char: string) => String.fromCharCode(...new TextEncoder().encode(char));
+  return text.replace(/\P{ASCII}/gu, encode);
+}
 
 function bad(why: string): never {
   throw new HttpError(400, `Cannot read the form: ${why}`);
@@ -63,27 +84,26 @@ function bad(why: string): never {
 /** Takes a body apart at its boundaries, whatever chunks it comes in. */
 class Splitter {
   readonly #reader: ReadableStreamDefaultReader<Uint8Array>;
-  readonly #delimiter: Buffer;
+  readonly #delimiter: Uint8Array;
   /** The unconsumed input. The first boundary has no line before it: it gets one. */
-  #buffer: Buffer = Buffer.from("\r\n");
+  #buffer: Uint8Array = new Uint8Array([CR, LF]);
 
   constructor(body: ReadableStream<Uint8Array>, boundary: string) {
     this.#reader = body.getReader();
-    this.#delimiter = Buffer.from(`\r\n--${boundary}`, "latin1");
+    this.#delimiter = Uint8Array.from(`\r\n--${boundary}`, (char) => char.charCodeAt(0));
   }
 
   async #fill(): Promise<void> {
     const { done, value } = await this.#reader.read();
     if (done) bad("it ends before its last boundary");
-    const bytes = Buffer.from(value.buffer, value.byteOffset, value.byteLength);
-    this.#buffer = this.#buffer.length === 0 ? bytes : Buffer.concat([this.#buffer, bytes]);
+    this.#buffer = this.#buffer.length === 0 ? value : concat([this.#buffer, value]);
   }
 
   /** The next stretch of what lies before the boundary; `undefined` at the boundary, which is taken. */
   async next(): Promise<Uint8Array | undefined> {
     while (true) {
       const buffer = this.#buffer;
-      const index = buffer.indexOf(this.#delimiter);
+      const index = indexOf(buffer, this.#delimiter);
       if (index === 0) {
         this.#buffer = buffer.subarray(this.#delimiter.length);
         return undefined;
@@ -98,7 +118,7 @@ class Splitter {
   }
 
   /** How many bytes at the end may be the beginning of a boundary. */
-  #held(buffer: Buffer): number {
+  #held(buffer: Uint8Array): number {
     const delimiter = this.#delimiter;
     for (
       let start = buffer.indexOf(CR, Math.max(0, buffer.length - delimiter.length + 1));
@@ -106,7 +126,7 @@ class Splitter {
       start = buffer.indexOf(CR, start + 1)
     ) {
       const length = buffer.length - start;
-      if (buffer.compare(delimiter, 0, length, start) === 0) return length;
+      if (startsWith(delimiter, buffer.subarray(start))) return length;
     }
     return 0;
   }
@@ -143,13 +163,13 @@ class Splitter {
         this.#buffer = buffer.subarray(2);
         return "";
       }
-      const end = buffer.indexOf("\r\n\r\n");
+      const end = indexOf(buffer, END_OF_HEAD);
       if (end > maxBytes || (end < 0 && buffer.length > maxBytes)) {
         throw new HttpError(431, "The headers of a part are too large");
       }
       if (end >= 0) {
         this.#buffer = buffer.subarray(end + 4);
-        return buffer.toString("utf8", 0, end);
+        return decodeUtf8Loosely(buffer, 0, end);
       }
       await this.#fill();
     }
@@ -245,7 +265,8 @@ export class MultipartPart {
       }
       chunks.push(chunk);
     }
-    return Buffer.concat(chunks).toString("utf8");
+    const bytes = chunks.length === 1 ? chunks[0]! : concat(chunks);
+    return decodeUtf8Loosely(bytes, 0, bytes.length);
   }
 
   /** Reads the content into a file in memory. */
@@ -266,6 +287,9 @@ export class MultipartPart {
    */
   async save(path: string | URL, options: { overwrite?: boolean } = {}): Promise<number> {
     options = checkOptions("save()", options, SAVE_RULES);
+    if (typeof Deno === "undefined") {
+      throw new TypeError("Cannot save a part: this runtime has no files");
+    }
     const target = absolutePath(path);
     // An upload that breaks off must neither leave half a file nor destroy the one it replaces.
     const written = options.overwrite
@@ -275,7 +299,7 @@ export class MultipartPart {
     const file = await Deno.open(written, { write: true, createNew: true, mode });
     try {
       await this.body.pipeTo(file.writable);
-      if (written !== target) replaceFile(written, target);
+      if (written !== target) renamePatiently(() => Deno.renameSync(written, target));
     } catch (error) {
       await Deno.remove(written);
       throw error;
@@ -357,7 +381,7 @@ function parseHeaders(head: string): Headers {
     const colon = line.indexOf(":");
     if (colon < 0) bad("a part has a malformed header");
     // Values are bytes: what is UTF-8 stays readable in the disposition, which is parsed apart.
-    const value = Buffer.from(trimBlanks(line.slice(colon + 1)), "utf8").toString("latin1");
+    const value = toByteString(trimBlanks(line.slice(colon + 1)));
     try {
       headers.append(trimBlanks(line.slice(0, colon)), value);
     } catch {
@@ -394,11 +418,11 @@ function parseDisposition(head: string): Map<string, string> {
 /** Decodes `application/x-www-form-urlencoded` as it comes, for the same reason as files. */
 class UrlencodedDecoder {
   readonly #form: FormData;
-  #bytes: Buffer = Buffer.allocUnsafe(1_024);
+  #bytes: Uint8Array = new Uint8Array(64);
   #length = 0;
   #name: string | undefined;
   /** The characters of an escape that has begun, and how many there are. */
-  readonly #escape = Buffer.alloc(3);
+  readonly #escape = new Uint8Array(3);
   #escapeLength = 0;
   #fieldsLeft: number;
 
@@ -411,8 +435,8 @@ class UrlencodedDecoder {
     // An escape that is none is written as it stands: two bytes from the chunk before, at most.
     const needed = this.#length + chunk.length + 3;
     if (needed > this.#bytes.length) {
-      const larger = Buffer.allocUnsafe(Math.max(needed, this.#bytes.length * 2));
-      this.#bytes.copy(larger, 0, 0, this.#length);
+      const larger = new Uint8Array(Math.max(needed, this.#bytes.length * 2));
+      larger.set(this.#bytes);
       this.#bytes = larger;
     }
     const bytes = this.#bytes;
@@ -443,14 +467,13 @@ class UrlencodedDecoder {
 
   /** Writes an escape that is none as it stands. */
   #endEscape(): void {
-    this.#escape.copy(this.#bytes, this.#length, 0, this.#escapeLength);
-    this.#length += this.#escapeLength;
+    for (let i = 0; i < this.#escapeLength; i++) this.#bytes[this.#length++] = this.#escape[i]!;
     this.#escapeLength = 0;
   }
 
   #take(): string {
     this.#endEscape();
-    const text = this.#bytes.toString("utf8", 0, this.#length);
+    const text = decodeUtf8Loosely(this.#bytes, 0, this.#length);
     this.#length = 0;
     return text;
   }

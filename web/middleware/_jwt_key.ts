@@ -1,8 +1,8 @@
 /** Turns the forms in which JWT keys are given into keys of Web Crypto, and refuses weak ones. */
-import { Buffer } from "node:buffer";
-import { createPrivateKey, createPublicKey, X509Certificate } from "node:crypto";
+import { builtIn, requireBuiltIn } from "../../_internal/built_in.ts";
+import { decodeBase64Loosely } from "../../_internal/bytes/base64.ts";
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
-import { readPem } from "../../_internal/pem.ts";
+import { formatPem, readPem } from "../../_internal/pem.ts";
 import type { JwtAlgorithm, JwtKey } from "./jwt.ts";
 
 type Usage = "sign" | "verify";
@@ -66,8 +66,8 @@ export function checkVerifyingKey(key: JwtKey, algorithm: JwtAlgorithm): void {
   if (key instanceof CryptoKey) return void checkStrength(key);
   const { format, data } = materialOf(key, algorithm, "verify");
   if (format !== "spki") return;
-  const parsed = createPublicKey({ key: Buffer.from(data), format: "der", type: "spki" });
-  checkRsaBits(parsed.asymmetricKeyDetails?.modulusLength);
+  const parsed = builtIn("node:crypto")?.createPublicKey(formatPem("PUBLIC KEY", data));
+  checkRsaBits(parsed?.asymmetricKeyDetails?.modulusLength);
 }
 
 /** Whether a JWK is meant for signatures (RFC 7517, sections 4.2 and 4.3), and long enough. */
@@ -76,7 +76,7 @@ export function isSignatureKey({ use = "sig", key_ops: operations, n }: JsonWebK
     (Array.isArray(operations) && operations.some((name) => name === "sign" || name === "verify"));
   if (use !== "sig" || !mayBeUsed) return false;
   if (typeof n !== "string") return true;
-  return BigInt(`0x0${Buffer.from(n, "base64url").toString("hex")}`).toString(2).length >=
+  return BigInt(`0x0${decodeBase64Loosely(n).toHex()}`).toString(2).length >=
     MIN_RSA_BITS;
 }
 
@@ -119,9 +119,10 @@ function materialOf(
     const { use: _use, key_ops: _operations, alg: _algorithm, ...data } = key;
     return { format: "jwk", data };
   }
-  const bytes = Buffer.from(key);
-  if (!algorithm.startsWith("HS")) return fromPem(bytes.toString(), algorithm, usage);
-  if (bytes.includes("-----BEGIN ")) {
+  const bytes = typeof key === "string" ? new TextEncoder().encode(key) : key;
+  const text = typeof key === "string" ? key : new TextDecoder().decode(key);
+  if (!algorithm.startsWith("HS")) return fromPem(text, algorithm, usage);
+  if (text.includes("-----BEGIN ")) {
     // Otherwise anyone who knows the public key could sign with it.
     throw new TypeError(`Cannot use a key pair for ${algorithm}: it needs a secret`);
   }
@@ -141,12 +142,14 @@ function fromPem(pem: string, algorithm: JwtAlgorithm, usage: Usage): Material {
     throw new TypeError(`A key for ${algorithm} must be a JWK, or PEM text with ${kind}`);
   }
   const { label, bytes, text } = block;
+  const converter = () => requireBuiltIn("node:crypto", `convert the ${label} to PKCS #8 or SPKI`);
   if (usage === "sign") {
     if (label === "PRIVATE KEY") return { format: "pkcs8", data: bytes };
-    const data = createPrivateKey(text).export({ type: "pkcs8", format: "der" });
+    const data = converter().createPrivateKey(text).export({ type: "pkcs8", format: "der" });
     return { format: "pkcs8", data: new Uint8Array(data) };
   }
   if (label === "PUBLIC KEY") return { format: "spki", data: bytes };
+  const { createPublicKey, X509Certificate } = converter();
   const key = label === "CERTIFICATE" ? new X509Certificate(text).publicKey : createPublicKey(text);
   return { format: "spki", data: new Uint8Array(key.export({ type: "spki", format: "der" })) };
 }

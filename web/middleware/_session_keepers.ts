@@ -4,13 +4,14 @@
  * A visitor's requests overlap. So a request saves only what it has changed, on top of what the session
  * holds by then, and saves nothing if another request has destroyed or rotated the session meanwhile.
  */
-import { Buffer } from "node:buffer";
-import { createHash } from "node:crypto";
+import { decodeBase64Loosely, toBase64Url } from "../../_internal/bytes/base64.ts";
+import { decodeUtf8Loosely } from "../../_internal/bytes/utf8.ts";
+import { digestOf } from "../../_internal/net/secret.ts";
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { tryParseJson } from "../../_internal/is_json.ts";
 import { Mutex } from "../../_internal/sync/mutex.ts";
 import { callerClock } from "../../_internal/time.ts";
-import type { Signer } from "../cookies.ts";
+import type { Signer } from "../_signer.ts";
 import type { SessionStore } from "./session.ts";
 
 /** A session's values and its unread flash messages. */
@@ -47,12 +48,12 @@ export interface Keeper {
 const END_MARK_TTL_MS = 300_000;
 
 function newId(): string {
-  return Buffer.from(crypto.getRandomValues(new Uint8Array(24))).toString("base64url");
+  return toBase64Url(crypto.getRandomValues(new Uint8Array(24)));
 }
 
 /** A name in the shape of an id. */
 function hashOf(text: string): string {
-  return createHash("sha256").update(text).digest("base64url").slice(0, 32);
+  return toBase64Url(digestOf(text)).slice(0, 32);
 }
 
 function parse(text: string | null | undefined): Kept | undefined {
@@ -165,13 +166,14 @@ export function inCookie(signer: Signer, name: string, ttlMs: number): Keeper {
   const inUse = new Map<string, InUse>();
   const textOf = (id: string, content: Content) =>
     JSON.stringify({ at: callerClock.now(), content, id });
-  const sign = (text: string) => signer.sign(purpose, Buffer.from(text).toString("base64url"));
+  const sign = (text: string) => signer.sign(purpose, toBase64Url(text));
 
   return {
     load(cookie) {
       const signed = signer.verify(purpose, cookie);
       if (signed === undefined) return undefined;
-      const text = Buffer.from(signed, "base64url").toString();
+      const bytes = decodeBase64Loosely(signed);
+      const text = decodeUtf8Loosely(bytes, 0, bytes.length);
       const kept = parse(text);
       if (kept === undefined || kept.at + ttlMs < callerClock.now()) return undefined;
 

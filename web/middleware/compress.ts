@@ -1,13 +1,6 @@
 import type { Transform } from "node:stream";
-import {
-  brotliCompressSync,
-  constants,
-  createBrotliCompress,
-  createDeflate,
-  createGzip,
-  deflateSync,
-  gzipSync,
-} from "node:zlib";
+import { builtIn } from "../../_internal/built_in.ts";
+import { isWorkerd } from "../../_internal/runtime.ts";
 import {
   checkOptions,
   checkValue,
@@ -52,8 +45,11 @@ export interface CompressOptions {
   thresholdBytes?: number;
 }
 
+type Zlib = typeof import("node:zlib");
+
+const BROTLI_PARAM_QUALITY = 1;
 /** Brotli's default of 11 is for files that are compressed once. */
-const BROTLI = { params: { [constants.BROTLI_PARAM_QUALITY]: 4 } };
+const BROTLI = { params: { [BROTLI_PARAM_QUALITY]: 4 } };
 
 /** A body that is there at once is compressed in one go up to this size; it blocks for about 1 ms. */
 const MAX_SYNC_BYTES = 64 * 1024;
@@ -86,8 +82,10 @@ const COMPRESSIBLE =
  */
 export function compress(options: CompressOptions = {}): Middleware {
   options = checkOptions("compress()", options, RULES, POLICY);
-  const encodings = options.encodings ?? ["br", "gzip", "deflate"];
-  for (const name of encodings) checkValue("compress()", "encodings", name, ENCODING);
+  const wanted = options.encodings ?? ["br", "gzip", "deflate"];
+  for (const name of wanted) checkValue("compress()", "encodings", name, ENCODING);
+  const zlib = builtIn("node:zlib");
+  const encodings = wanted.filter((name) => name !== "br" || zlib !== undefined || isWorkerd());
   const thresholdBytes = options.thresholdBytes ?? 1024;
   return async (c, next) => {
     const response = await next();
@@ -118,9 +116,13 @@ export function compress(options: CompressOptions = {}): Middleware {
     if (peeked.isComplete && peeked.bytes!.byteLength < thresholdBytes) {
       return withBody(varied, peeked.body);
     }
+    if (zlib === undefined || isWorkerd()) {
+      return compressByHost(withBody(varied, peeked.body), encoding, isStream);
+    }
+
     const compressed = peeked.isComplete && peeked.bytes!.byteLength <= MAX_SYNC_BYTES
-      ? compressBytes(encoding, peeked.bytes!)
-      : compressStream(encoding, new Response(peeked.body).body!);
+      ? compressBytes(zlib, encoding, peeked.bytes!)
+      : compressStream(zlib, encoding, new Response(peeked.body).body!);
     const answer = withBody(varied, compressed);
     markCompressed(answer.headers, encoding);
     if (compressed instanceof Uint8Array) {
@@ -128,6 +130,23 @@ export function compress(options: CompressOptions = {}): Middleware {
     }
     return answer;
   };
+}
+
+/** Compresses without `node:zlib`. */
+function compressByHost(
+  response: Response,
+  encoding: CompressEncoding,
+  isStream: boolean,
+): Response {
+  // `CompressionStream` cannot flush, so it would hold back the chunks of a slow stream.
+  if (isStream) return response;
+  markCompressed(response.headers, encoding);
+  // workerd itself encodes each body as its header says.
+  if (isWorkerd()) return response;
+  return withBody(
+    response,
+    response.body!.pipeThrough(new CompressionStream(encoding as CompressionFormat)),
+  );
 }
 
 function markCompressed(headers: Headers, encoding: CompressEncoding): void {
@@ -187,37 +206,42 @@ function parseWeights(header: string): Map<string, number> {
   return weights;
 }
 
-function compressBytes(encoding: CompressEncoding, bytes: Uint8Array): Uint8Array<ArrayBuffer> {
+function compressBytes(
+  zlib: Zlib,
+  encoding: CompressEncoding,
+  bytes: Uint8Array,
+): Uint8Array<ArrayBuffer> {
   switch (encoding) {
     case "br":
-      return new Uint8Array(brotliCompressSync(bytes, BROTLI));
+      return new Uint8Array(zlib.brotliCompressSync(bytes, BROTLI));
     case "gzip":
-      return new Uint8Array(gzipSync(bytes));
+      return new Uint8Array(zlib.gzipSync(bytes));
     case "deflate":
-      return new Uint8Array(deflateSync(bytes));
+      return new Uint8Array(zlib.deflateSync(bytes));
   }
 }
 
-function createCompressor(encoding: CompressEncoding): Transform & {
+function createCompressor(zlib: Zlib, encoding: CompressEncoding): Transform & {
   flush(callback: () => void): void;
 } {
   switch (encoding) {
     case "br":
-      return createBrotliCompress(BROTLI);
+      return zlib.createBrotliCompress(BROTLI);
     case "gzip":
-      return createGzip();
+      return zlib.createGzip();
     case "deflate":
-      return createDeflate();
+      return zlib.createDeflate();
   }
 }
 
 /** One chunk in, its compressed form out: the reader sets the pace. */
 function compressStream(
+  zlib: Zlib,
   encoding: CompressEncoding,
   source: ReadableStream<Uint8Array>,
 ): ReadableStream<Uint8Array> {
   const reader = source.getReader();
-  const compressor = createCompressor(encoding);
+  const compressor = createCompressor(zlib, encoding);
   return new ReadableStream<Uint8Array>({
     start(controller) {
       compressor.on("data", (chunk: Uint8Array) => controller.enqueue(new Uint8Array(chunk)));

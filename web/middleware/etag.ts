@@ -1,4 +1,5 @@
-import { createHash } from "node:crypto";
+import { builtIn } from "../../_internal/built_in.ts";
+import { toBase64Url } from "../../_internal/bytes/base64.ts";
 import { checkOptions, numeric, type OptionRules, truthy } from "../../_internal/options.ts";
 import { dropBody, isStreaming, trimBlanks, withBody } from "../_headers.ts";
 import { peekBody } from "../_peek_body.ts";
@@ -51,6 +52,7 @@ export interface EtagOptions {
 export function etag(options: EtagOptions = {}): Middleware {
   options = checkOptions("etag()", options, RULES, POLICY);
   const maxBytes = options.maxBytes ?? 1024 * 1024;
+  const nodeCrypto = builtIn("node:crypto");
   return async (c, next) => {
     let response = await next();
     if ((c.method !== "GET" && c.method !== "HEAD") || response.status !== 200) return response;
@@ -62,7 +64,9 @@ export function etag(options: EtagOptions = {}): Middleware {
       const { bytes, isComplete, body } = await peekBody(response.body, maxBytes + 1);
       response = withBody(response, body);
       if (!isComplete) return response;
-      const hash = createHash("sha256").update(bytes).digest("base64url").slice(0, 27);
+      const digest = nodeCrypto?.createHash("sha256").update(bytes).digest("base64url") ??
+        toBase64Url(new Uint8Array(await crypto.subtle.digest("SHA-256", bytes)));
+      const hash = digest.slice(0, 27);
       tag = `${options.weak ? "W/" : ""}"${hash}"`;
       response.headers.set("etag", tag);
     }

@@ -1,4 +1,5 @@
-import { Buffer } from "node:buffer";
+import { decodeBase64Loosely, toBase64Url } from "../../_internal/bytes/base64.ts";
+import { decodeUtf8Loosely } from "../../_internal/bytes/utf8.ts";
 import { stringifyWhole } from "../../_internal/json_loss.ts";
 import { callerClock, timeoutSignal } from "../../_internal/time.ts";
 import { checkOptions, either, numeric, type OptionRules } from "../../_internal/options.ts";
@@ -158,7 +159,7 @@ const KEY_SET_RULES: OptionRules<RemoteKeySetOptions> = {
 const encoder = new TextEncoder();
 
 function encodeJson(value: unknown): string {
-  return Buffer.from(stringifyWhole("sign the token", value)).toString("base64url");
+  return toBase64Url(stringifyWhole("sign the token", value));
 }
 
 /**
@@ -187,7 +188,7 @@ export async function signJwt(
   const text = `${encodeJson(header)}.${encodeJson(claims)}`;
   const own = await importKey(key, algorithm, "sign");
   const signature = await crypto.subtle.sign(schemeOf(algorithm).sign, own, encoder.encode(text));
-  return `${text}.${Buffer.from(signature).toString("base64url")}`;
+  return `${text}.${toBase64Url(new Uint8Array(signature))}`;
 }
 
 /** Hono's `sign()` and `verify()` take the secret in place of the options. */
@@ -201,7 +202,8 @@ function refuseBareSecret(name: string, first: string, options: unknown): void {
 function decodeJson(part: string): Record<string, unknown> {
   try {
     if (!/^[\w-]+$/.test(part)) throw new JwtError("malformed");
-    const value = JSON.parse(Buffer.from(part, "base64url").toString());
+    const bytes = decodeBase64Loosely(part);
+    const value = JSON.parse(decodeUtf8Loosely(bytes, 0, bytes.length));
     if (typeof value === "object" && value !== null && !Array.isArray(value)) return value;
   } catch {
     // Thrown below.
@@ -236,7 +238,7 @@ export async function verifyJwt(token: string, options: VerifyJwtOptions): Promi
   const isGood = /^[\w-]+$/.test(signature) && await crypto.subtle.verify(
     schemeOf(algorithm).sign,
     await importKey(key, algorithm, "verify"),
-    Buffer.from(signature, "base64url"),
+    decodeBase64Loosely(signature),
     encoder.encode(`${head}.${body}`),
   );
   if (!isGood) throw new JwtError("bad_signature");

@@ -4,7 +4,8 @@ import { stringifyWhole } from "../../_internal/json_loss.ts";
 import { callerClock } from "../../_internal/time.ts";
 import { checkOptions, checkValue, numeric, type OptionRules } from "../../_internal/options.ts";
 import type { Context, MiddlewareWith } from "../context.ts";
-import { checkCookieOptions, type CookieOptions, Signer } from "../cookies.ts";
+import { checkCookieOptions, type CookieOptions } from "../cookies.ts";
+import { Signer } from "../_signer.ts";
 import { type Content, type Found, inCookie, inStore } from "./_session_keepers.ts";
 import {
   openStore,

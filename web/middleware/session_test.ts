@@ -1,7 +1,7 @@
 import { assertEquals, assertNotEquals, assertThrows } from "@std/assert";
 import { Buffer } from "node:buffer";
 import { App } from "../app.ts";
-import { Signer } from "../cookies.ts";
+import { Signer } from "../_signer.ts";
 import { MemorySessionStore, type Session, session, type SessionOptions } from "./session.ts";
 
 const KEYS = ["a key of 16 characters"];

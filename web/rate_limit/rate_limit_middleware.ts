@@ -1,4 +1,4 @@
-import { createHash } from "node:crypto";
+import { digestOf } from "../../_internal/net/secret.ts";
 import { unawaited } from "../_callbacks.ts";
 import { checkOptions, type OptionRules } from "../../_internal/options.ts";
 import { quote } from "../_headers.ts";
@@ -96,7 +96,7 @@ function toSeconds(ms: number): number {
 }
 
 function bounded(key: string): string {
-  return key.length > MAX_KEY_LENGTH ? createHash("sha256").update(key).digest("hex") : key;
+  return key.length > MAX_KEY_LENGTH ? digestOf(key).toHex() : key;
 }
 
 function addressKey(address: Deno.Addr): string {

@@ -5,7 +5,7 @@
  *     set:    lock (an Int32), then 16 slots
  *     slot:   hash of the key, expiry in epoch milliseconds, length of the state, the state
  */
-import { createHash, randomInt } from "node:crypto";
+import { digestOf } from "../../_internal/net/secret.ts";
 import { callerClock } from "../../_internal/time.ts";
 import { whole } from "../_options.ts";
 import { checkOptions } from "../../_internal/options.ts";
@@ -41,7 +41,8 @@ export class SharedMemoryRateLimitStore implements RateLimitStore {
     const sets = Math.ceil((options.maxKeys ?? 65_536) / SLOTS);
     const stateLength = options.stateLength ?? 4;
     const buffer = new SharedArrayBuffer(8 * (HEADER + sets * (1 + SLOTS * (STATE + stateLength))));
-    new Float64Array(buffer).set([randomInt(2 ** 47), stateLength]);
+    const salt = Number(BigInt.asUintN(47, crypto.getRandomValues(new BigUint64Array(1))[0]!));
+    new Float64Array(buffer).set([salt, stateLength]);
     return buffer;
   }
 
@@ -66,13 +67,14 @@ export class SharedMemoryRateLimitStore implements RateLimitStore {
    */
   update(key: string, change: RateStateChange): void {
     // Salted, so that no client can choose keys that displace another's.
-    const digest = createHash("sha256").update(`${this.#cells[0]}:${key}`).digest();
+    const { buffer, byteOffset } = digestOf(`${this.#cells[0]}:${key}`);
+    const digest = new DataView(buffer, byteOffset);
     const setCells = 1 + SLOTS * this.#slotCells;
     const sets = (this.#cells.length - HEADER) / setCells;
-    const set = HEADER + digest.readUInt32BE(0) % sets * setCells;
+    const set = HEADER + digest.getUint32(0) % sets * setCells;
     this.#lock(set * 2);
     try {
-      this.#updateSet(set, digest.readUIntBE(4, 6), change);
+      this.#updateSet(set, digest.getUint32(4) * 2 ** 16 + digest.getUint16(8), change);
     } finally {
       Atomics.store(this.#locks, set * 2, 0);
       Atomics.notify(this.#locks, set * 2);

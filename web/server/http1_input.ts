@@ -1,12 +1,11 @@
 /** The reading half of an HTTP/1 connection: a buffer, and one read at a time that fills it. */
-import { Buffer } from "node:buffer";
 import type { ByteStream } from "../../_internal/net/byte_stream.ts";
 import type { ByteBuffer } from "./http1_parser.ts";
 
 const FIRST_BUFFER_BYTES = 4_096;
 
 export class Input {
-  buffer: ByteBuffer = Buffer.allocUnsafeSlow(FIRST_BUFFER_BYTES) as ByteBuffer;
+  buffer: ByteBuffer = globalThis.Buffer.allocUnsafeSlow(FIRST_BUFFER_BYTES) as ByteBuffer;
   /** The unconsumed input lies from `start` to `end`. */
   start = 0;
   end = 0;
@@ -105,7 +104,7 @@ export class Input {
     if (this.end < this.buffer.length) return;
     let target = this.buffer;
     if (length > this.buffer.length / 2) {
-      target = Buffer.allocUnsafeSlow(this.buffer.length * 2) as ByteBuffer;
+      target = globalThis.Buffer.allocUnsafeSlow(this.buffer.length * 2) as ByteBuffer;
     }
     this.buffer.copy(target, 0, this.start, this.end);
     this.buffer = target;
@@ -117,7 +116,7 @@ export class Input {
   resize(bytes: number | undefined): void {
     const size = bytes ?? FIRST_BUFFER_BYTES;
     if (this.#reading || !this.isEmpty || this.buffer.length === size) return;
-    this.buffer = Buffer.allocUnsafeSlow(size) as ByteBuffer;
+    this.buffer = globalThis.Buffer.allocUnsafeSlow(size) as ByteBuffer;
     this.start = this.end = 0;
   }
 }

@@ -1,5 +1,4 @@
 /** The writing half of an HTTP/1 connection: responses gather in a buffer, one write at a time. */
-import { Buffer } from "node:buffer";
 import type { ByteStream } from "../../_internal/net/byte_stream.ts";
 import type { ByteBuffer } from "./http1_parser.ts";
 
@@ -96,7 +95,8 @@ export class Output {
   }
 
   #takeBuffer(): ByteBuffer {
-    return this.#host.outputs.pop() ?? Buffer.allocUnsafeSlow(OUTPUT_BYTES) as ByteBuffer;
+    return this.#host.outputs.pop() ??
+      globalThis.Buffer.allocUnsafeSlow(OUTPUT_BYTES) as ByteBuffer;
   }
 
   /** Starts to write what has gathered, and does not wait. What is put meanwhile follows. */
@@ -160,7 +160,7 @@ export class Output {
   /** Takes text of any length: waits only where there is no room for it. */
   async writeText(text: string): Promise<void> {
     if (text.length > this.room) await this.flush();
-    if (text.length > OUTPUT_BYTES) await this.writeBytes(Buffer.from(text, "latin1"));
+    if (text.length > OUTPUT_BYTES) await this.writeBytes(globalThis.Buffer.from(text, "latin1"));
     else this.putText(text);
   }
 
@@ -176,9 +176,9 @@ export class Output {
 /** How many bytes a text has in UTF-8; a loop finds out while it is ASCII and short. */
 export function utf8Length(text: string): number {
   const { length } = text;
-  if (length > LOOP_CHARS) return Buffer.byteLength(text);
+  if (length > LOOP_CHARS) return globalThis.Buffer.byteLength(text);
   for (let index = 0; index < length; index++) {
-    if (text.charCodeAt(index) > 0x7f) return Buffer.byteLength(text);
+    if (text.charCodeAt(index) > 0x7f) return globalThis.Buffer.byteLength(text);
   }
   return length;
 }

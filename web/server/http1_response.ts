@@ -3,9 +3,8 @@
  *
  * Its public interface costs more than the rest of a request: `body` makes a stream, `headers` a
  * sorted copy. Deno keeps a static body and the list of fields behind symbols; they are used where
- * a check at the start shows that they say what the public interface says, and only then.
+ * a check at first use shows that they say what the public interface says, and only then.
  */
-import { Buffer } from "node:buffer";
 import { isDecoded, isOfCodedBody } from "../_decoded_response.ts";
 
 /** A response as it goes out. */
@@ -155,24 +154,39 @@ function areFaithful(symbols: Symbols): boolean {
   return make.every((response, index) => {
     const fast = readFast(response(), symbols);
     if (fast === undefined || view(fast) !== view(readPublic(response()))) return false;
-    const body = fast.body instanceof Uint8Array
-      ? Buffer.from(fast.body).toString("latin1")
-      : fast.body;
+    const body = fast.body instanceof Uint8Array ? String.fromCharCode(...fast.body) : fast.body;
     return body === bodies[index];
   });
 }
 
-const symbols = findSymbols();
-const usable = symbols !== undefined && areFaithful(symbols) ? symbols : undefined;
+/** The ways to a response's content that this runtime has. */
+interface Shortcuts {
+  readonly deno: Symbols | undefined;
+  readonly writesSlots: boolean;
+  /** The symbol behind which Node.js 20 and 22 keep a response's body. */
+  readonly nodeState: symbol | undefined;
+}
 
-/** The symbol behind which Node.js 20 and 22 keep a response's body. */
-const NODE_STATE = Object.getOwnPropertySymbols(new Response())
-  .find((symbol) => symbol.description === "state");
+let shortcuts: Shortcuts | undefined;
+
+/** Runs at first use: workerd forbids making a response while a module loads. */
+function findShortcuts(): Shortcuts {
+  const symbols = findSymbols();
+  const deno = symbols !== undefined && areFaithful(symbols) ? symbols : undefined;
+  const writesSlots = deno !== undefined &&
+    putFields(new Response(new Uint8Array(1)), [["a", "b"]], deno).headers.get("a") === "b";
+  const nodeState = Object.getOwnPropertySymbols(new Response())
+    .find((symbol) => symbol.description === "state");
+  return { deno, writesSlots, nodeState };
+}
 
 /** Finds the whole body of a response of Node.js, so that it can be sent with its length. */
-function wholeBody(response: Response): string | Uint8Array | undefined {
-  if (NODE_STATE === undefined || response.body?.locked) return undefined;
-  const state = (response as unknown as Slots)[NODE_STATE];
+function wholeBody(
+  response: Response,
+  nodeState: symbol | undefined,
+): string | Uint8Array | undefined {
+  if (nodeState === undefined || response.body?.locked) return undefined;
+  const state = (response as unknown as Slots)[nodeState];
   const { source, length } = (state as { body?: { source?: unknown; length?: unknown } }).body ??
     {};
   // Reading a clone takes the bytes away.
@@ -187,12 +201,13 @@ function wholeBody(response: Response): string | Uint8Array | undefined {
  * @throws {TypeError} If its body has been read already.
  */
 export function readResponse(response: Response): Outgoing {
-  if (usable !== undefined) {
-    const fast = readFast(response, usable);
+  const { deno, nodeState } = shortcuts ??= findShortcuts();
+  if (deno !== undefined) {
+    const fast = readFast(response, deno);
     if (fast !== undefined) return fast;
   }
   const outgoing = readPublic(response);
-  outgoing.body = wholeBody(response) ?? outgoing.body;
+  outgoing.body = wholeBody(response, nodeState) ?? outgoing.body;
   return outgoing;
 }
 
@@ -203,15 +218,15 @@ function putFields(response: Response, fields: Outgoing["fields"], { inner }: Sy
   return response;
 }
 
-const writesSlots = usable !== undefined &&
-  putFields(new Response(new Uint8Array(1)), [["a", "b"]], usable).headers.get("a") === "b";
-
 /** Gives a new response fields that a parser has checked: `Headers` takes over 1 µs for each. */
 export function withCheckedFields(response: Response, fields: Outgoing["fields"]): Response {
-  if (writesSlots) return putFields(response, fields, usable!);
+  const { deno, writesSlots } = shortcuts ??= findShortcuts();
+  if (writesSlots) return putFields(response, fields, deno!);
   for (const [name, value] of fields) response.headers.append(name, value);
   return response;
 }
 
 /** Whether responses are read by Deno's own slots here; for tests. */
-export const readsSlots: boolean = usable !== undefined;
+export function readsSlots(): boolean {
+  return findShortcuts().deno !== undefined;
+}

@@ -935,7 +935,7 @@ Deno.test("`readResponse()` says what the public interface says", async () => {
     () => new Response("b", { headers: [["set-cookie", "a=1"], ["set-cookie", "b=2"]] }),
   ];
   assert(
-    readsSlots || !("Deno" in globalThis),
+    readsSlots() || !("Deno" in globalThis),
     "Deno's slots are found in the version that the project is pinned to",
   );
   for (const [index, response] of make.entries()) {

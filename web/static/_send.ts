@@ -1,6 +1,5 @@
 /** One file as a response: validators, conditions, ranges, precompressed variants. */
-import { createHash } from "node:crypto";
-import { contentType } from "@std/media-types";
+import { requireBuiltIn } from "../../_internal/built_in.ts";
 import { basename, extname } from "@std/path";
 import { unawaited } from "../_callbacks.ts";
 import { systemClock } from "../../_internal/time.ts";
@@ -22,6 +21,8 @@ const SMALL_FILE_BYTES = 65_536;
 const MAX_KEPT_HASHES = 1_000;
 const CODINGS: readonly Coding[] = ["br", "gzip"];
 const CODING_SUFFIX: Readonly<Record<Coding, string>> = { br: ".br", gzip: ".gz" };
+
+let mediaTypes: typeof import("./_media_types.ts") | undefined;
 
 /** A file to send. */
 export interface SentFile {
@@ -47,6 +48,8 @@ export async function sendFile(
   options: ServeFileOptions,
 ): Promise<Response> {
   if (!original.isFile) return plain(404);
+  mediaTypes ??= await import("./_media_types.ts");
+
   let variant: Variant = { path, coding: undefined, info: original };
   let varies = false;
   if (options.precompressed) {
@@ -205,7 +208,7 @@ function typeOf(path: string, types: Readonly<Record<string, string>> | undefine
   const extension = extname(path).toLowerCase();
   if (extension === "") return "application/octet-stream";
   if (types !== undefined && Object.hasOwn(types, extension)) return types[extension]!;
-  return contentType(extension) ?? "application/octet-stream";
+  return mediaTypes!.contentType(extension) ?? "application/octet-stream";
 }
 
 function applyHeaders(headers: Headers, extra: Readonly<Record<string, string>> | undefined): void {
@@ -239,7 +242,7 @@ async function hashFile(path: string, info: Deno.FileInfo): Promise<string> {
   const identity = `${info.dev}:${info.ino}:${info.size}:${info.mtime?.getTime()}`;
   const kept = hashes.get(path);
   if (kept?.identity === identity) return kept.hash;
-  const digest = createHash("sha256");
+  const digest = requireBuiltIn("node:crypto", "hash a file").createHash("sha256");
   const file = await Deno.open(path, { read: true });
   for await (const chunk of file.readable) digest.update(chunk);
   const hash = digest.digest("base64url").slice(0, 32);

@@ -82,6 +82,9 @@ export async function serveFile(
 ): Promise<Response> {
   options = checkOptions("serveFile()", options, FILE_RULES);
   if (request.method !== "GET" && request.method !== "HEAD") return methodNotAllowed();
+  if (typeof Deno === "undefined") {
+    throw new TypeError("Cannot serve a file: this runtime has no files");
+  }
   try {
     const info = Deno.statSync(path);
     return await sendFile(request, { path, askedPath: path, info, isAllowed: undefined }, options);

@@ -1,5 +1,5 @@
 /** One request to a collector, and the meaning of its response: OTLP, section "OTLP/HTTP Response". */
-import { Buffer } from "node:buffer";
+import { concat } from "@std/bytes";
 import { tryParseJson } from "../../_internal/is_json.ts";
 import { dropBody } from "../_headers.ts";
 
@@ -79,5 +79,5 @@ async function readStart({ body }: Response): Promise<string> {
   } catch {
     // The status has arrived, and sending an accepted batch again would duplicate it.
   }
-  return Buffer.concat(chunks).toString();
+  return new TextDecoder().decode(concat(chunks));
 }

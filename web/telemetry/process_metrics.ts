@@ -1,4 +1,3 @@
-import process from "node:process";
 import { heapLimitBytes } from "../../_internal/memory.ts";
 import { sleep, systemClock } from "../../_internal/time.ts";
 import type { Labels, MetricSnapshot } from "./metric_types.ts";
@@ -19,6 +18,9 @@ import type { Labels, MetricSnapshot } from "./metric_types.ts";
  * ```
  */
 export async function processMetrics(): Promise<MetricSnapshot[]> {
+  const { process } = globalThis;
+  if (process === undefined) return [];
+
   const { user, system } = process.cpuUsage();
   const { rss, heapUsed, heapTotal, external } = process.memoryUsage();
   const { deno = "", v8 } = process.versions;

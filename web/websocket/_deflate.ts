@@ -3,7 +3,7 @@
  * direction, because Deno ignores the `dictionary` that would carry it between synchronous calls.
  */
 import type { Transform } from "node:stream";
-import { constants, createDeflateRaw, createInflateRaw } from "node:zlib";
+import { requireBuiltIn } from "../../_internal/built_in.ts";
 import { concat } from "@std/bytes";
 import { MAX_WINDOW_BITS, type WebSocketCompression } from "./_extension.ts";
 import { CloseCode, Violation } from "./protocol.ts";
@@ -12,7 +12,6 @@ import { CloseCode, Violation } from "./protocol.ts";
 const TAIL = Uint8Array.of(0x00, 0x00, 0xff, 0xff);
 /** zlib has no window of 8 bits, but one of 9 never reaches back over 250 bytes. */
 const MIN_ZLIB_BITS = 9;
-const flush = constants.Z_SYNC_FLUSH;
 
 type ZlibStream = Transform & { readonly bytesWritten: number };
 
@@ -76,6 +75,11 @@ export class MessageDeflate {
   readonly #incoming: Direction;
 
   constructor(agreed: WebSocketCompression, isServer: boolean) {
+    const { constants, createDeflateRaw, createInflateRaw } = requireBuiltIn(
+      "node:zlib",
+      "compress messages",
+    );
+    const flush = constants.Z_SYNC_FLUSH;
     const [own, peer] = isServer ? ["server", "client"] as const : ["client", "server"] as const;
     const windowBits = Math.max(MIN_ZLIB_BITS, agreed[`${own}MaxWindowBits`] ?? MAX_WINDOW_BITS);
     // zlib writes nothing for a second flush without input.

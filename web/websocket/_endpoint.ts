@@ -1,9 +1,8 @@
 /** One end of an open WebSocket: what each frame means, the heartbeat, and the closing handshake. */
-import { Buffer } from "node:buffer";
 import { messageOf } from "../../_internal/message_of.ts";
 import { reportCallback } from "../_callbacks.ts";
 import { callSafely } from "../../_internal/call_safely.ts";
-import { outsideTrace } from "../../_internal/trace/tracer.ts";
+import { outsideTrace } from "../../_internal/trace/active_trace.ts";
 import { sleep, systemClock, type Timer } from "../../_internal/time.ts";
 import { turnIfDue } from "../../_internal/event_loop.ts";
 import { type ByteStream, closeStream } from "../../_internal/net/byte_stream.ts";
@@ -231,7 +230,7 @@ export class Endpoint implements WebSocketConnection {
   #sendClose(code: number, reason: string): void {
     if (!this.isOpen) return;
     this.#ending = { code, reason };
-    const payload = Uint8Array.of(code >> 8, code, ...Buffer.from(reason));
+    const payload = Uint8Array.of(code >> 8, code, ...globalThis.Buffer.from(reason));
     this.#writer.write(Opcode.Close, code === CloseCode.NoStatus ? "" : payload);
     this.#inbox.end();
     this.#timer?.cancel();
@@ -253,7 +252,7 @@ export class Endpoint implements WebSocketConnection {
 /** Throws unless a close frame may carry the code and the reason. */
 export function checkClose(code: number, reason: string): void {
   if (!isSendable(code)) throw new RangeError(`Cannot close a WebSocket with the code ${code}`);
-  if (Buffer.byteLength(reason) > MAX_CONTROL_BYTES - 2) {
+  if (globalThis.Buffer.byteLength(reason) > MAX_CONTROL_BYTES - 2) {
     throw new RangeError("Cannot close a WebSocket with a reason of over 123 bytes");
   }
 }

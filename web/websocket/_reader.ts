@@ -4,7 +4,7 @@
  * A frame: FIN, three reserved bits and the opcode; MASK and a length of 7 bits, where 126 and 127
  * announce one of 16 and 64 bits; the masking key of a client; the payload.
  */
-import { isUtf8 } from "node:buffer";
+import { requireBuiltIn } from "../../_internal/built_in.ts";
 import { ByteWriter } from "../../_internal/bytes/byte_writer.ts";
 import type { Input } from "../server/http1_input.ts";
 import type { WebSocketLimits } from "./_limits.ts";
@@ -185,6 +185,7 @@ function checkTextSoFar(bytes: Uint8Array): number {
   // The lead byte's high ones count its bytes. Any continuation byte fits, but 0x80 after E0 and F0.
   const completed = new Uint8Array(Math.max(bytes.length - last, Math.clz32(~lead << 24)));
   completed.fill(lead === 0xe0 || lead === 0xf0 ? 0xbf : 0x80).set(bytes.subarray(last));
+  const { isUtf8 } = requireBuiltIn("node:buffer", "read WebSocket frames");
   if (!isUtf8(bytes.subarray(0, last)) || !isUtf8(completed)) throw invalidText();
   return last;
 }

@@ -16,7 +16,7 @@ const waiting = new WeakMap<Request, () => Response>();
 
 /** Whether this runtime has WebSockets of its own to offer. */
 export function canUpgradeInDeno(): boolean {
-  return typeof Deno.upgradeWebSocket === "function";
+  return typeof Deno !== "undefined" && typeof Deno.upgradeWebSocket === "function";
 }
 
 /** Accepts a request of `Deno.serve`, and returns the response for the handler to return. */

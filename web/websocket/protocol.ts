@@ -1,5 +1,5 @@
 /** The words and numbers of RFC 6455. */
-import { createHash } from "node:crypto";
+import { requireBuiltIn } from "../../_internal/built_in.ts";
 
 /** A message: text or bytes. */
 export type WebSocketMessage = string | Uint8Array;
@@ -81,6 +81,7 @@ export class WebSocketError extends Error {
 
 /** The `Sec-WebSocket-Accept` for a key: section 4.2.2. */
 export function acceptValue(key: string): string {
+  const { createHash } = requireBuiltIn("node:crypto", "open a WebSocket");
   return createHash("sha1").update(`${key}258EAFA5-E914-47DA-95CA-C5AB0DC85B11`).digest("base64");
 }
 
