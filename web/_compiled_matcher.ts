@@ -21,6 +21,7 @@ import {
   type RouteMatch,
   type TreeNode,
 } from "./_route_tree.ts";
+import type { Compile } from "./_route_set.ts";
 
 type Find<T> = (method: string, path: string) => RouteMatch<T> | undefined;
 
@@ -35,6 +36,14 @@ const MAX_COMPARED = 3;
 
 /** Longest literal that is compared character by character; measured on the GitHub API's routes. */
 const MAX_UNROLLED = 8;
+
+/** Returns the compiler for a router's option `matcher`. */
+export function compilerFor(strategy: "auto" | "compiled" | "tree" = "auto"): Compile {
+  return (trees, others, walk) => {
+    const compiles = strategy === "auto" ? CompiledMatcher.isAllowed() : strategy === "compiled";
+    return compiles ? new CompiledMatcher(trees, others, walk) : walk;
+  };
+}
 
 /** Finds routes with generated code; see the top of the file. */
 export class CompiledMatcher<T> implements Matcher<T> {

@@ -1,9 +1,11 @@
 /** The routes of an application, as its groups register them and it finds them. */
 import type { Chain } from "./_compose.ts";
 import { normalizePath } from "./_path.ts";
-import { withUrl } from "./server/http1_request.ts";
+import type { Features } from "./features/features.ts";
+import { copyRequest } from "./request/copy_request.ts";
 import type { Context, Middleware, RouteHandler } from "./context.ts";
-import { type RouteMatch, Router } from "./router.ts";
+import { RouteSet } from "./_route_set.ts";
+import type { RouteMatch } from "./_route_tree.ts";
 
 /** A route's value in the router. */
 export interface Endpoint {
@@ -32,9 +34,14 @@ export function includesMethod({ method }: Scope, asked: string): boolean {
   return method === "*" || method === asked || (method === "GET" && asked === "HEAD");
 }
 
-/** The part of an application that groups register with. */
+/**
+ * The part of an application that groups register with.
+ *
+ * @internal
+ */
 export interface RouteTable {
-  readonly router: Router<Endpoint>;
+  readonly router: RouteSet<Endpoint>;
+  readonly features: Features;
   /** The groups, for requests below them that match no route. */
   readonly groups: { readonly prefix: string; readonly middleware: () => Middleware[] }[];
   readonly passing: PassingRoute[];
@@ -62,8 +69,11 @@ export function checkNotJoined(table: RouteTable, action: string): void {
  * A test for the paths that a pattern matches, where a trailing slash is ignored. An encoded slash
  * counts as a slash too: a handler may read it as one, and what the pattern guards stays guarded.
  */
-export function pathMatcher(pattern: string): (path: string) => RouteMatch<true> | undefined {
-  const router = new Router<true>({ trailingSlash: "ignore" });
+export function pathMatcher(
+  pattern: string,
+  features?: Features,
+): (path: string) => RouteMatch<true> | undefined {
+  const router = new RouteSet<true>({ trailingSlash: "ignore" }, features?.compilerFor?.());
   router.add("*", pattern, true);
   // A malformed path throws here, and is answered with 400.
   return (path) =>
@@ -77,7 +87,12 @@ export function withSlashesDecoded(path: string): string {
 }
 
 /** The same request for another path. */
-export function withPath(request: Request, rawPath: string, path: string): Request {
+export function withPath(
+  request: Request,
+  rawPath: string,
+  path: string,
+  { withUrl = copyRequest }: Features,
+): Request {
   const { url } = request;
   const start = url.indexOf(rawPath, url.indexOf("://") + 3);
   return withUrl(request, url.slice(0, start) + path + url.slice(start + rawPath.length));

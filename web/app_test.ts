@@ -137,11 +137,7 @@ Deno.test("`Middleware` that misbehaves is a 500 that names the mistake", async 
   }, (c) => c.text("x"));
   app.get("/string", (() => "text") as never);
   app.get("/promise", (() => Promise.resolve(null)) as never);
-  app.get("/early-res", (c, next) => {
-    c.res;
-    return next();
-  }, (c) => c.text("x"));
-  for (const path of ["/nothing", "/twice", "/string", "/promise", "/early-res"]) {
+  for (const path of ["/nothing", "/twice", "/string", "/promise"]) {
     assertEquals((await app.request(path)).status, 500, path);
   }
   assertEquals(errors.map((error) => (error as Error).message), [
@@ -149,7 +145,6 @@ Deno.test("`Middleware` that misbehaves is a 500 that names the mistake", async 
     "Cannot call next() twice in one middleware",
     "A handler must return a Response, not string",
     "A handler must return a Response, not null",
-    "Cannot read c.res: there is no response until next() has resolved; set headers with c.header()",
   ]);
 });
 

@@ -1,32 +1,19 @@
-import { refuseMembers } from "../_internal/refuse_members.ts";
-import { callerClock, type Timer } from "../_internal/time.ts";
-import type { AppRequest } from "./app_request.ts";
-import { bodyFromSource, type StreamSource } from "./body_writer.ts";
-import {
-  checkCookieOptions,
-  cookieName,
-  type CookieOptions,
-  formatCookie,
-  parseCookies,
-} from "./cookies.ts";
-import type { ConnectionInfo } from "./handler.ts";
-import { contentDisposition } from "./content_disposition.ts";
 import { ownResponse } from "./_decoded_response.ts";
-import { DisconnectWatch, isOfDenoServe } from "./_disconnect.ts";
+import type { DisconnectWatch } from "./_disconnect.ts";
+import { addValue, isSharedField } from "./_headers.ts";
 import { jsonText } from "./_json_text.ts";
-import { markReported } from "./_logged_errors.ts";
-import { asLazyRequest, markReplacement } from "./server/http1_request.ts";
-import { linkRequest, middlewareParams } from "./_request_members.ts";
-import { addValue, isSharedField, markStreaming } from "./_headers.ts";
 import { encodeLocation, pathOf, plainQueryValue, queryOf } from "./_path.ts";
-import {
-  decodeLastEventId,
-  sseBody,
-  type SseEvent,
-  type SseOptions,
-  type SseStream,
-} from "./sse.ts";
-import { serveFile, type ServeFileOptions } from "./static/serve_file.ts";
+import { linkRequest, middlewareParams } from "./_request_members.ts";
+import type { AppRequest } from "./app_request.ts";
+import type { StreamSource } from "./body_writer.ts";
+import type { CookieOptions } from "./cookies.ts";
+import type { Deadline } from "./features/deadline.ts";
+import { type Exchange, type Features, handMadeFeatures, lacks } from "./features/features.ts";
+import type { Bindings, ConnectionInfo, ExecutionContext } from "./handler.ts";
+import { forOthers } from "./request/hand_over.ts";
+import { keepBody } from "./request/kept_body.ts";
+import type { SseEvent, SseOptions, SseStream } from "./sse.ts";
+import type { ServeFileOptions } from "./static/serve_file.ts";
 
 /** Headers of a response, as a plain record: the cheapest form. */
 export type HeaderRecord = Readonly<Record<string, string>>;
@@ -156,12 +143,6 @@ function contentType(type: string): ContentType {
 const TEXT = contentType("text/plain;charset=UTF-8");
 const HTML = contentType("text/html; charset=utf-8");
 const JSON_TYPE = contentType("application/json");
-const EVENTS = contentType("text/event-stream; charset=utf-8");
-const EVENT_HEADERS: HeaderRecord = {
-  "cache-control": "no-cache, no-transform",
-  // Tells nginx and its like not to collect the events before it passes them on.
-  "x-accel-buffering": "no",
-};
 
 /**
  * One request on its way through an {@linkcode App}: what was asked, what the route captured, the
@@ -195,6 +176,7 @@ export class Context<
   readonly #host: ContextHost;
   #request: Request;
   #response: Response | undefined = undefined;
+  #draft: Response | undefined = undefined;
   /** All headers that were set on the context, in order: each response in turn gets them. */
   #staged: StagedHeader[] | undefined = undefined;
   /** The response whose copy took its place, as its own headers cannot be changed. */
@@ -216,6 +198,12 @@ export class Context<
   readonly params: PathParameters;
   /** The pattern of the route, or `undefined` where none matched: a label for metrics. */
   readonly pattern: string | undefined;
+  /**
+   * The optional parts that this request has.
+   *
+   * @internal
+   */
+  features: Features;
 
   /** Made by {@linkcode App.fetch}; made by hand, `path` is taken from the request. */
   constructor(
@@ -225,7 +213,9 @@ export class Context<
     params: PathParameters,
     pattern: string | undefined,
     path: string = pathOf(request.url),
+    features: Features = handMadeFeatures,
   ) {
+    this.features = features;
     this.#host = host;
     this.#request = request;
     this.info = info;
@@ -236,14 +226,16 @@ export class Context<
 
   /** The platform's `Request`, which also has Hono's `param()`, `query()`, `header()` and the like. */
   get req(): AppRequest<PathParameters> {
-    return linkRequest(this.#request, this);
+    return linkRequest(forOthers(this.#request), this);
   }
 
   /** Middleware replaces the request here, e.g. to put a limit on its body. */
   set req(request: Request) {
     const { method } = request;
-    if (method === "GET") markReplacement(request, this.#request);
-    this.#request = method === "GET" || method === "HEAD" ? request : asLazyRequest(request);
+    if (method === "GET") this.features.markReplacement?.(request, this.#request);
+    this.#request = method === "GET" || method === "HEAD"
+      ? request
+      : (this.features.keepBody ?? keepBody)(request);
     this.#search = undefined;
     this.#url = undefined;
     this.#cookies = undefined;
@@ -260,20 +252,73 @@ export class Context<
   }
 
   /**
-   * The response, once there is one: what `next()` resolved to. Before that reading it throws.
-   *
-   * @throws {TypeError} If there is no response yet.
+   * The response, once there is one: what `next()` resolved to. Before that it is an empty draft, whose
+   * headers the response gets, as if {@linkcode Context.header} had set them.
    */
   get res(): Response {
-    if (this.#response !== undefined) return this.#response;
-    throw new TypeError(
-      "Cannot read c.res: there is no response until next() has resolved; set headers with c.header()",
-    );
+    return this.#response ?? (this.#draft ??= new Response());
   }
 
   set res(response: Response | undefined) {
-    if (response === undefined) this.#response = this.#copied = undefined;
-    else this.accept(response);
+    if (response === undefined) {
+      this.#response = this.#copied = undefined;
+      return;
+    }
+    // A 304 has the fields of the response that it stands for: RFC 9110, section 15.4.5.
+    if (response.status === 304 && this.#response !== undefined && response !== this.#response) {
+      const fields = stagedOf(this.#response).filter(({ name }) =>
+        name === "content-location" || !describesBody(name)
+      );
+      response = withHeaders(response, fields, setEarly);
+    }
+    this.accept(response);
+  }
+
+  /** Treats the headers of the draft as set on the context. */
+  #takeDraft(): void {
+    if (this.#draft === undefined) return;
+    const fields = stagedOf(this.#draft);
+    this.#draft = undefined;
+    for (const { name, value } of fields) this.header(name, value);
+  }
+
+  /**
+   * The host's second argument to `fetch()`, such as the bindings of a Cloudflare Worker.
+   *
+   * @throws {TypeError} If there is none, as under `serve()` and `Deno.serve()`.
+   */
+  get env(): Bindings {
+    if (this.info.env !== undefined) return this.info.env;
+    throw new TypeError(
+      "Cannot use c.env: this host has no bindings; read settings with Deno.env.get() or process.env",
+    );
+  }
+
+  set env(value: Bindings) {
+    Object.defineProperty(this, "env", { value, writable: true });
+  }
+
+  /**
+   * The host's third argument to `fetch()`, as Cloudflare Workers have it.
+   *
+   * @throws {TypeError} If there is none.
+   */
+  get executionCtx(): ExecutionContext {
+    if (this.info.executionCtx !== undefined) return this.info.executionCtx;
+    throw new TypeError("Cannot use c.executionCtx: this host has none; write c.waitUntil()");
+  }
+
+  set executionCtx(value: ExecutionContext) {
+    Object.defineProperty(this, "executionCtx", { value, writable: true });
+  }
+
+  /**
+   * Lets work go on after the response, also on a host that would stop it there. Its failure is logged.
+   * The shutdown of `serve()` does not wait for it.
+   */
+  waitUntil(work: Promise<unknown>): void {
+    const logged = Promise.resolve(work).catch((error) => this.#host.reportError(error, this));
+    this.info.executionCtx?.waitUntil(logged);
   }
 
   /** The same as {@linkcode Context.hasRes}, under Hono's name. */
@@ -336,12 +381,9 @@ export class Context<
    * @throws {TypeError} If it is signed and the application has no `cookieKeys`.
    */
   cookie(name: string, options: Pick<CookieOptions, "prefix" | "signed"> = {}): string | undefined {
-    options = checkCookieOptions(options);
-    this.#cookies ??= parseCookies(this.#request.headers.get("cookie") ?? "");
-    const fullName = cookieName(name, options.prefix);
-    const value = this.#cookies.get(fullName);
-    if (value === undefined || !options.signed) return value;
-    return this.#host.verifyCookie?.(fullName, value);
+    const jar = this.features.cookies ?? lacks("c.cookie()", "cookies");
+    this.#cookies ??= jar.parse(this.#request);
+    return jar.read(this.#cookies, name, options, this.#host);
   }
 
   /**
@@ -352,14 +394,11 @@ export class Context<
    * @throws {TypeError} If browsers would drop it: see {@linkcode formatCookie}.
    */
   setCookie(name: string, value: string, options: CookieOptions = {}): void {
-    options = checkCookieOptions(options);
-    const { prefix } = options;
-    const fullName = cookieName(name, prefix);
-    const text = options.signed ? this.#host.signCookie!(fullName, value) : value;
-    const secure = options.secure ??
-      (prefix !== undefined || (this.info.secure ?? this.#request.url.startsWith("https:")));
-    const cookie = formatCookie(name, text, { ...options, secure });
-    const isSame = (header: string) => header.startsWith(`${fullName}=`);
+    const jar = this.features.cookies ?? lacks("c.setCookie()", "cookies");
+    const isSecure = this.info.secure ?? this.#request.url.startsWith("https:");
+    const cookie = jar.format(name, value, options, isSecure, this.#host);
+
+    const isSame = (header: string) => header.startsWith(cookie.slice(0, cookie.indexOf("=") + 1));
     this.#staged = this.#staged?.filter((header) =>
       header.name !== "set-cookie" || !isSame(header.value)
     );
@@ -423,7 +462,7 @@ export class Context<
     value: string | undefined,
     mode: HeaderMode | { append?: boolean } = "set",
   ): void {
-    bound(this);
+    bound(this).#takeDraft();
     if (value === undefined) return this.#removeHeader(name);
     if (typeof mode === "object") mode = mode.append ? "append" : "set";
     if (mode === "set" && this.#staged !== undefined && !isSharedField(name)) this.#unstage(name);
@@ -473,7 +512,8 @@ export class Context<
    * {@linkcode contentDisposition}.
    */
   attachment(filename?: string): void {
-    this.header("content-disposition", contentDisposition("attachment", filename));
+    const disposition = this.features.contentDisposition ?? lacks("c.attachment()", "streaming");
+    this.header("content-disposition", disposition("attachment", filename));
   }
 
   /** A response of plain text. */
@@ -552,12 +592,8 @@ export class Context<
    * stopped when it is gone. A failure breaks the connection and goes to the log.
    */
   stream(source: StreamSource, status: number = this.#status, headers?: HeaderRecord): Response {
-    const body = bodyFromSource(
-      source,
-      this.#clientSignal(),
-      this.#reporter(),
-    );
-    return this.#answer(markStreaming(body), status, undefined, headers);
+    const stream = this.features.stream ?? lacks("c.stream()", "streaming");
+    return this.body(stream(source, this.#exchange()), status, headers);
   }
 
   /**
@@ -584,28 +620,14 @@ export class Context<
     source: AsyncIterable<SseEvent> | ((stream: SseStream) => void | Promise<void>),
     options: SseOptions = {},
   ): Response {
-    const field = this.#request.headers.get("last-event-id");
-    const lastEventId = field === null ? undefined : decodeLastEventId(field);
-    const signal = this.#clientSignal();
-    const body = sseBody(
-      source,
-      lastEventId,
-      options,
-      signal,
-      this.#reporter(),
-      this.info.closing,
-    );
-    return this.#answer(markStreaming(body), 200, EVENTS, EVENT_HEADERS);
+    const sse = this.features.sse ?? lacks("c.sse()", "streaming");
+    return sse(source, options, this.#exchange());
   }
 
   /** Answers with a file; see {@linkcode serveFile}. The path is the application's, not a URL's. */
   async file(path: string, options?: ServeFileOptions): Promise<Response> {
-    const response = await serveFile(this.#request, path, options);
-    for (const name of ["content-type", "cache-control"]) {
-      const chosen = response.ok ? this.#chosen(name) : undefined;
-      if (chosen !== undefined) response.headers.set(name, chosen);
-    }
-    return response;
+    const send = this.features.file ?? lacks("c.file()");
+    return await send(path, options, this.#exchange());
   }
 
   /**
@@ -618,8 +640,8 @@ export class Context<
   }
 
   #clientSignal(): AbortSignal {
-    if (!isOfDenoServe(this.info)) return this.#request.signal;
-    return (this.#disconnect ??= new DisconnectWatch()).signalOf(this.#request);
+    this.#disconnect ??= this.features.watchDisconnect?.(this.info);
+    return this.#disconnect?.signalOf(this.#request) ?? this.#request.signal;
   }
 
   /**
@@ -642,10 +664,8 @@ export class Context<
    * answer is made, so it does not cut a streamed body. Read {@linkcode signal} after it.
    */
   setDeadline(timeoutMs: number): void {
-    const atMs = callerClock.now() + timeoutMs;
-    if (this.#deadline !== undefined && this.#deadline.atMs <= atMs) return;
-    this.#deadline?.clear();
-    this.#deadline = new Deadline(atMs, timeoutMs, this.#deadline);
+    const closer = this.features.closerDeadline ?? lacks("c.setDeadline()", "timeout");
+    this.#deadline = closer(this.#deadline, timeoutMs);
   }
 
   /** Ends the deadline; the application calls it when there is a response. */
@@ -655,6 +675,7 @@ export class Context<
 
   /** Makes the response that the application gives for an error, as if nothing had caught it. */
   errorResponse(error: unknown): Promise<Response> {
+    this.#takeDraft();
     // The response that an outer layer may have had is void, but not what the layers had set.
     this.#response = this.#copied = undefined;
     this.#staged = this.#staged?.filter(fitsError);
@@ -664,6 +685,7 @@ export class Context<
 
   /** Makes a response the current one, with the headers that were set on the context. */
   accept(response: Response): Response {
+    this.#takeDraft();
     const before = this.#response;
     if (response === before) return response;
     // A layer that kept what next() gave it: the copy has all that was set since.
@@ -684,11 +706,13 @@ export class Context<
     )?.value;
   }
 
-  #reporter(): (error: unknown) => void {
-    return (error) => {
-      this.#host.reportError(error, this);
-      // The stream fails with it, and the server would tell it once more.
-      markReported(error);
+  #exchange(): Exchange {
+    return {
+      request: this.#request,
+      info: this.info,
+      signal: () => this.#clientSignal(),
+      chosen: (name) => this.#chosen(name),
+      report: (error) => this.#host.reportError(error, this),
     };
   }
 
@@ -754,52 +778,6 @@ function bound<Self>(context: Self): Self {
   );
 }
 
-const NO_RENDERER = "write c.html(templates.render(name, data)) with a TemplateSet";
-
-refuseMembers("c", Context.prototype, {
-  env: "read settings with Deno.env.get() or process.env, and the connection from c.info",
-  executionCtx: "a promise runs on after the response without waitUntil(); catch its errors",
-  event: "write c.req",
-  render: NO_RENDERER,
-  setRenderer: NO_RENDERER,
-  setLayout: NO_RENDERER,
-  getLayout: NO_RENDERER,
-});
-
-/** A point in time that aborts a signal; one that replaces another aborts the other's signal too. */
-class Deadline {
-  readonly atMs: number;
-  readonly #controller = new AbortController();
-  readonly #timer: Timer;
-  #combined: AbortSignal | undefined;
-  #with: AbortSignal | undefined;
-
-  constructor(atMs: number, timeoutMs: number, replaced: Deadline | undefined) {
-    this.atMs = atMs;
-    this.#timer = callerClock.after(timeoutMs, () => {
-      const reason = new DOMException("The deadline has passed", "TimeoutError");
-      this.#controller.abort(reason);
-      replaced?.abort(reason);
-    });
-  }
-
-  signalWith(signal: AbortSignal): AbortSignal {
-    if (this.#combined === undefined || this.#with !== signal) {
-      this.#with = signal;
-      this.#combined = AbortSignal.any([signal, this.#controller.signal]);
-    }
-    return this.#combined;
-  }
-
-  abort(reason: unknown): void {
-    this.#controller.abort(reason);
-  }
-
-  clear(): void {
-    this.#timer.cancel();
-  }
-}
-
 /** The type that the platform gives a response of text by itself: nobody chose it. */
 const IMPLICIT_TYPE = TEXT.type;
 
@@ -848,6 +826,10 @@ function withHeaders(
     for (const header of staged) put(copy.headers, header);
     return copy;
   }
+}
+
+function stagedOf({ headers }: Response): StagedHeader[] {
+  return Array.from(headers, ([name, value]) => ({ name, value, mode: "set" }));
 }
 
 function toCookieHeader(value: string): StagedHeader {

@@ -22,6 +22,18 @@ export interface UpgradedConnection extends ByteStream {
   close(): void;
 }
 
+/** The settings and services that a host passes to a handler, by name. Cast it to your own type. */
+// deno-lint-ignore no-explicit-any
+export type Bindings = Record<string, any>;
+
+/** The lifetime of a request on a host such as Cloudflare Workers. */
+export interface ExecutionContext {
+  /** Keeps the program running until the promise settles. */
+  waitUntil(work: Promise<unknown>): void;
+  /** Passes the request to the origin server if the program throws. */
+  passThroughOnException?(): void;
+}
+
 /**
  * The connection that a request came over, as far as it is known. `Deno.serve` gives its handlers an
  * object that fits, with the optional members left out; the project's own servers give all of it.
@@ -29,6 +41,10 @@ export interface UpgradedConnection extends ByteStream {
 export interface ConnectionInfo {
   /** The client's address. */
   readonly remoteAddr: Deno.Addr;
+  /** The second argument of a host that passes bindings in place of a connection. */
+  readonly env?: Bindings | undefined;
+  /** The third argument of such a host. */
+  readonly executionCtx?: ExecutionContext | undefined;
   /** The server's address, on this connection. */
   readonly localAddr?: Deno.Addr;
   /** Whether the connection is encrypted. */

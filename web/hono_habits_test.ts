@@ -127,7 +127,7 @@ Deno.test("`Context` takes a status, options and headers as Hono's does", async 
 Deno.test("`Context` says what to write for the members that it lacks", async () => {
   const habits: [RouteHandler, string][] = [
     [(c) => untyped(c).env.DB, "Deno.env.get()"],
-    [(c) => untyped(c).executionCtx.waitUntil(), "without waitUntil()"],
+    [(c) => untyped(c).executionCtx.waitUntil(), "write c.waitUntil()"],
     [(c) => untyped(c).render("page"), "c.html("],
     [(c) => untyped(c.req).valid("json"), "validate({ json: schema }"],
     [(c) => c.json(c.error), "try { await next(); }"],

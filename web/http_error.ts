@@ -1,4 +1,4 @@
-import { STATUS_TEXT } from "@std/http";
+import { errorPhrase } from "./_error_phrase.ts";
 import { HEADERS } from "./_options.ts";
 import { checkOptions, type OptionRules, truthy } from "../_internal/options.ts";
 
@@ -72,7 +72,7 @@ export class HttpError extends Error {
     const init: HttpErrorInit = isInit(message)
       ? { expose: true, ...checkOptions("HttpError", message, INIT_RULES) }
       : checkOptions("HttpError", options, RULES);
-    super((isInit(message) ? init.message : message) ?? statusText(status), init);
+    super((isInit(message) ? init.message : message) ?? errorPhrase(status), init);
     this.status = status;
     this.headers = init.headers;
     this.expose = init.expose ?? status < 500;
@@ -88,7 +88,7 @@ export class HttpError extends Error {
 
     const headers = new Headers(this.headers);
     if (!headers.has("content-type")) headers.set("content-type", "text/plain;charset=UTF-8");
-    const text = this.expose ? this.message : statusText(this.status);
+    const text = this.expose ? this.message : errorPhrase(this.status);
     return new Response(text, { status: this.status, headers });
   }
 
@@ -101,19 +101,4 @@ export class HttpError extends Error {
 /** An `Error` in the place of the message is a message. */
 function isInit(message: string | HttpErrorInit | undefined): message is HttpErrorInit {
   return typeof message === "object" && message !== null && !(message instanceof Error);
-}
-
-/**
- * The usual text of a status, e.g. `Not Found`.
- *
- * @example
- * ```ts
- * import { statusText } from "@groundwork/std/web";
- * import { assertEquals } from "@std/assert";
- *
- * assertEquals(statusText(404), "Not Found");
- * ```
- */
-export function statusText(status: number): string {
-  return STATUS_TEXT[status as keyof typeof STATUS_TEXT] ?? `Status ${status}`;
 }

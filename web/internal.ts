@@ -16,5 +16,6 @@ export { TrustedProxies } from "./_trusted_proxies.ts";
 export { Context, type ContextHost, type Middleware } from "./context.ts";
 export { parseCookies } from "./cookies.ts";
 export type { ConnectionInfo, Handler, QuicProtocol, UpgradedConnection } from "./handler.ts";
-export { HttpError, statusText } from "./http_error.ts";
+export { HttpError } from "./http_error.ts";
+export { statusText } from "./status_text.ts";
 export { type MultipartPart, readMultipart } from "./multipart.ts";

@@ -16,11 +16,13 @@
  */
 export * from "./handler.ts";
 export * from "./app.ts";
+export { CoreApp, type CoreAppOptions } from "./core/core_app.ts";
 export type * from "./app_request.ts";
 export * from "./context.ts";
 export { BodyWriter, type StreamSource } from "./body_writer.ts";
 export { type ByteStream, fromNodeSocket, streamPair } from "../_internal/net/byte_stream.ts";
 export * from "./http_error.ts";
+export { statusText } from "./status_text.ts";
 export * from "./multipart.ts";
 export * from "./path_params.ts";
 export * from "./route_group.ts";

@@ -23,7 +23,7 @@ import { jsonSchemaOf } from "./_json_schema_of.ts";
 import { parsePattern, type PatternSegment } from "./_pattern.ts";
 import { type Endpoint, includesMethod, pathMatcher, scopes, tables } from "./_route_table.ts";
 import type { Middleware } from "./context.ts";
-import { statusText } from "./http_error.ts";
+import { statusText } from "./status_text.ts";
 import type { RouteDescription, Validator } from "./middleware/mod.ts";
 
 /** @internal */

@@ -1,5 +1,6 @@
 import { getOrInsert } from "../_internal/get_or_insert.ts";
-import { refuseMembers } from "../_internal/refuse_members.ts";
+import { type Features, lacks } from "./features/features.ts";
+import { callHandler, forOthers } from "./request/hand_over.ts";
 import { compose } from "./_compose.ts";
 import { markMounted } from "./_mount.ts";
 import {
@@ -30,7 +31,7 @@ import type {
 } from "./route_types.ts";
 import type { Params } from "./router.ts";
 import type { WebSocketConnection } from "./websocket/websocket_connection.ts";
-import { WebSocketAcceptor, type WebSocketServerOptions } from "./websocket/accept.ts";
+import type { WebSocketServerOptions } from "./websocket/accept.ts";
 
 type Registered = Middleware | readonly Middleware[] | RouteHandler;
 
@@ -143,19 +144,8 @@ export class RouteGroup<
     ) => unknown,
     options: WebSocketServerOptions = {},
   ): this {
-    if (typeof handler !== "function") {
-      throw new TypeError(`Cannot add the WebSocket route "${pattern}": it has no handler`);
-    }
-    const acceptor = new WebSocketAcceptor(options);
-    return this.on("GET", pattern, (c) => {
-      const around = entered.get(c) ?? [];
-      const report = (error: unknown) => {
-        // The request has left the joined applications by now.
-        entered.set(c, around);
-        void c.errorResponse(error);
-      };
-      return acceptor.accept(c.req, c.info, (socket) => handler(socket, c), report);
-    });
+    const route = this.#table.features.webSocketRoute ?? lacks("app.ws()");
+    return this.on("GET", pattern, route(pattern, handler, options));
   }
 
   /**
@@ -200,7 +190,7 @@ export class RouteGroup<
     if (typeof first !== "string") this.#middleware.push(first, ...rest);
     else {
       const scope = { method: "*", pattern: join(this.#prefix, first) };
-      this.#middleware.push(...rest.map((entry) => onlyFor(scope, entry)));
+      this.#middleware.push(...rest.map((entry) => onlyFor(this.#table.features, scope, entry)));
     }
     return this;
   }
@@ -282,7 +272,12 @@ export class RouteGroup<
       return getOrInsert(
         moved,
         middleware,
-        () => onlyFor({ ...scope, pattern: join(base, scope.pattern) }, scope.inner),
+        () =>
+          onlyFor(
+            this.#table.features,
+            { ...scope, pattern: join(base, scope.pattern) },
+            scope.inner,
+          ),
       );
     };
     const around = (inner: readonly Middleware[]) => [...outer, ...inner.map(move)];
@@ -338,9 +333,9 @@ export class RouteGroup<
     const handler = markReadsRest((context: Context): Response | Promise<Response> => {
       const { req, path, info } = context;
       const rest = restOf(context) ?? "";
-      const request = withPath(req, path, rest || "/");
+      const request = forOthers(withPath(req, path, rest || "/", this.#table.features));
       markMounted(request, context, path.slice(0, path.length - rest.length));
-      return typeof mounted === "function" ? mounted(request, info) : mounted.fetch(request, info);
+      return callHandler(mounted, request, info);
     });
     if (prefix !== "") this.#add("*", prefix, [handler]);
     return this.#add("*", `${prefix}/*`, [handler]);
@@ -360,7 +355,11 @@ export class RouteGroup<
     }
     const full = join(this.#prefix, pattern);
     const own = (handlers.slice(0, -1).flat() as Middleware[])
-      .map((entry) => readsRest(entry) ? onlyFor({ method: "*", pattern: full }, entry) : entry);
+      .map((entry) =>
+        readsRest(entry)
+          ? onlyFor(this.#table.features, { method: "*", pattern: full }, entry)
+          : entry
+      );
     const middleware = [...this.chainOfMiddleware(), ...own];
     const handler = handlers.at(-1) as RouteHandler;
     if (typeof handler !== "function") {
@@ -369,7 +368,11 @@ export class RouteGroup<
     if (handler.length >= 2 && !readsRest(handler)) {
       // As a route it would lose against more specific ones, which it may be meant to guard.
       const scope = { method, pattern: full };
-      this.use(...(handlers.flat() as Middleware[]).map((entry) => onlyFor(scope, entry)));
+      this.use(
+        ...(handlers.flat() as Middleware[]).map((entry) =>
+          onlyFor(this.#table.features, scope, entry)
+        ),
+      );
       this.#registerPassing(scope, this.chainOfMiddleware());
       return this;
     }
@@ -387,14 +390,10 @@ export class RouteGroup<
 
   #registerPassing(scope: Scope, middleware: Middleware[]): void {
     checkNotJoined(this.#table, `add the route ${scope.method} "${scope.pattern}"`);
-    this.#table.passing.push({ ...scope, matches: pathMatcher(scope.pattern), middleware });
+    const matches = pathMatcher(scope.pattern, this.#table.features);
+    this.#table.passing.push({ ...scope, matches, middleware });
   }
 }
-
-refuseMembers("app", RouteGroup.prototype, {
-  basePath: 'write const api = app.group("/api"), add the routes to api, and serve app',
-  query: 'write app.on("QUERY", pattern, handler)',
-});
 
 function join(prefix: string, pattern: string): string {
   if (pattern === "*") return `${prefix}/*`;
@@ -402,8 +401,8 @@ function join(prefix: string, pattern: string): string {
   return pattern === "/" ? prefix : prefix + pattern;
 }
 
-function onlyFor(scope: Scope, inner: Middleware): Middleware {
-  const matcher = pathMatcher(scope.pattern);
+function onlyFor(features: Features, scope: Scope, inner: Middleware): Middleware {
+  const matcher = pathMatcher(scope.pattern, features);
   const needsRest = readsRest(inner);
   const hasParams = scope.pattern.includes(":");
   const wrapper: Middleware = (context, next) => {

@@ -2,6 +2,7 @@ import { LIST } from "../_options.ts";
 import { checkOptions, type OptionRules } from "../../_internal/options.ts";
 import { IpRanges } from "../_ip_ranges.ts";
 import type { Middleware } from "../context.ts";
+import { UNKNOWN_ADDRESS } from "../request/connection_of.ts";
 import { HttpError } from "../http_error.ts";
 
 const RULES: OptionRules<IpRulesOptions> = { allow: LIST, deny: LIST };
@@ -45,6 +46,9 @@ export function ipRules(options: IpRulesOptions): Middleware {
     const { remoteAddr } = c.info;
     // A client on a Unix socket has no address, so it matches no allowed range.
     const address = "hostname" in remoteAddr ? remoteAddr.hostname : "";
+    if (address === UNKNOWN_ADDRESS && c.info.env !== undefined) {
+      throw new TypeError("Cannot use ipRules(): this host does not tell the client's address");
+    }
     if (deny.has(address) || (allow !== undefined && !allow.has(address))) throw new HttpError(403);
     return next();
   };

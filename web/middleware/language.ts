@@ -1,6 +1,7 @@
 import { checkOptions, type OptionRules } from "../../_internal/options.ts";
 import { trimBlanks } from "../_headers.ts";
 import type { MiddlewareWith } from "../context.ts";
+import { withCookies } from "../features/cookies.ts";
 
 const RULES: OptionRules<LanguageOptions> = {
   supported: "strings",
@@ -63,7 +64,7 @@ export function language(options: LanguageOptions): MiddlewareWith<{ language: s
   return (c, next) => {
     const asked = [
       query === undefined ? undefined : c.query(query),
-      cookie === undefined ? undefined : c.cookie(cookie),
+      cookie === undefined ? undefined : withCookies(c).cookie(cookie),
       ...preferences(c.req.headers.get("accept-language") ?? ""),
     ];
     const chosen = asked.map((tag) => tag === undefined ? undefined : find(tag))

@@ -1,7 +1,9 @@
 import { checkOptions, either, oneOf, type OptionRules } from "../../_internal/options.ts";
 import { peekBody } from "../_peek_body.ts";
+import { connectionOf } from "../request/connection_of.ts";
+import { callHandler, ownHandler } from "../request/hand_over.ts";
 import { asLazyRequest } from "../server/http1_request.ts";
-import type { ConnectionInfo, Handler } from "../handler.ts";
+import type { ConnectionInfo, ExecutionContext, Handler } from "../handler.ts";
 
 const RULES: OptionRules<MethodOverrideOptions> = {
   field: either("string", oneOf(false)),
@@ -46,7 +48,7 @@ const SHORT_FIELD =
  * const body = new URLSearchParams({ _method: "DELETE" });
  * const request = new Request("http://localhost/posts/7", { method: "POST", body });
  * const info = { remoteAddr: { transport: "tcp", hostname: "127.0.0.1", port: 0 } } as const;
- * assertEquals(await (await handler(request, info)).text(), "Deleted 7");
+ * assertEquals(await (await callHandler(handler, request, info)).text(), "Deleted 7");
  * ```
  */
 export function methodOverride(handler: Handler, options: MethodOverrideOptions = {}): Handler {
@@ -57,8 +59,9 @@ export function methodOverride(handler: Handler, options: MethodOverrideOptions 
   }
   options = checkOptions("methodOverride()", options, RULES, { aliases: { form: "field" } });
   const { field = "_method", header } = options;
-  return async (request: Request, info: ConnectionInfo): Promise<Response> => {
-    if (request.method !== "POST") return await handler(request, info);
+  return ownHandler(async (request: Request, second: ConnectionInfo, third?: ExecutionContext) => {
+    const info = connectionOf(request, second, third);
+    if (request.method !== "POST") return await callHandler(handler, request, info);
     let method = header === undefined ? null : request.headers.get(header);
     let body: BodyInit | null | undefined;
     const type = request.headers.get("content-type") ?? "";
@@ -77,10 +80,10 @@ export function methodOverride(handler: Handler, options: MethodOverrideOptions 
     }
     const wanted = method?.toUpperCase();
     if (wanted === undefined || !METHODS.has(wanted)) {
-      return await handler(request, info);
+      return await callHandler(handler, request, info);
     }
-    return await handler(withMethod(request, wanted, body ?? request.body), info);
-  };
+    return await callHandler(handler, withMethod(request, wanted, body ?? request.body), info);
+  });
 }
 
 function withMethod(

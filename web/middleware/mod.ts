@@ -5,6 +5,9 @@
  *
  * @module
  */
+export { cookies, type CookiesOptions } from "../features/cookies.ts";
+export { forms } from "../features/forms.ts";
+export { streaming } from "../features/streaming.ts";
 export { basicAuth, type BasicAuthOptions } from "./basic_auth.ts";
 export { bearerAuth, type BearerAuthOptions } from "./bearer_auth.ts";
 export { bodyLimit, type BodyLimitOptions } from "./body_limit.ts";

@@ -4,6 +4,7 @@ import { stringifyWhole } from "../../_internal/json_loss.ts";
 import { callerClock } from "../../_internal/time.ts";
 import { checkOptions, checkValue, numeric, type OptionRules } from "../../_internal/options.ts";
 import type { Context, MiddlewareWith } from "../context.ts";
+import { withCookies } from "../features/cookies.ts";
 import { checkCookieOptions, type CookieOptions } from "../cookies.ts";
 import { Signer } from "../_signer.ts";
 import { type Content, type Found, inCookie, inStore } from "./_session_keepers.ts";
@@ -336,7 +337,7 @@ export function session<Values extends object = Record<string, unknown>>(
   };
 
   return async (c, next) => {
-    const value = c.cookie(name, cookie);
+    const value = withCookies(c).cookie(name, cookie);
     using found = value === undefined ? undefined : await keeper.load(value);
     const session = new Session(found?.content);
     c.set("session", session);

@@ -1,5 +1,6 @@
 import { checkOptions, integer, numeric, type OptionRules } from "../../_internal/options.ts";
 import type { Middleware } from "../context.ts";
+import { closerDeadline } from "../features/deadline.ts";
 import { HttpError } from "../http_error.ts";
 
 const RULES: OptionRules<TimeoutOptions> = {
@@ -56,6 +57,7 @@ export function timeout(options: TimeoutOptions | number): Middleware {
     throw new RangeError(`Cannot set a timeout of ${timeoutMs} ms`);
   }
   return async (c, next) => {
+    if (c.features.closerDeadline === undefined) c.features = { ...c.features, closerDeadline };
     c.setDeadline(timeoutMs);
     const { signal } = c;
     let onAbort = () => {};

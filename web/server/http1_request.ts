@@ -1,13 +1,20 @@
 /**
  * A `Request` that is made only as far as it is looked at: its method, URL and body come from what the
  * connection parsed, and a real `Request` (6 µs, and 8 µs for its stream) exists only once something
- * asks for more. It passes for one everywhere: `instanceof`, `fetch()`, `new Request()`.
+ * asks for more. On Deno and on Node.js 20 and 22 it passes for one everywhere: `instanceof`, `fetch()`,
+ * `new Request()`. Elsewhere, other people's code gets the request of `_native_request.ts`.
  *
  * Its body can be read again, in another form too: a webhook's signature covers the text, and its
  * content is JSON. The platform's own requests throw at the second reading.
  */
-import { invalidBody } from "../_body_error.ts";
 import { readForm } from "../multipart.ts";
+import { BodyReaders, CONTENT } from "../request/body_readers.ts";
+import { copyRequest } from "../request/copy_request.ts";
+import { FOR_OTHERS } from "../request/hand_over.ts";
+import { keepBody } from "../request/kept_body.ts";
+import { copyMembers } from "../request/mix_in.ts";
+import { mirrorHeaders } from "./_mirror_headers.ts";
+import { BEHIND, nativeRequest } from "./_native_request.ts";
 
 /** Where a lazy request comes from: an exchange of HTTP/1, a stream of HTTP/2. */
 export interface RequestSource {
@@ -31,6 +38,7 @@ export class LazyRequest {
   #url: string | undefined;
   #headers: Headers | undefined;
   #real: Request | undefined;
+  #native: Request | undefined;
   /** The body, once it was read as a whole. */
   #content: Promise<Uint8Array<ArrayBuffer>> | undefined;
   #bytes: Uint8Array<ArrayBuffer> | undefined;
@@ -38,15 +46,13 @@ export class LazyRequest {
   #form: Promise<FormData> | undefined;
 
   constructor(source: RequestSource) {
+    if (!isComplete) completePrototype();
     this.#source = source;
-  }
-
-  static isLazy(request: object): boolean {
-    return #source in request;
   }
 
   /** Whether a body is on its way. Fields do not tell in HTTP/2 and HTTP/3, nor does `body` for a GET. */
   static hasBody(request: Request): boolean {
+    request = lazyBehind(request);
     return #source in request ? request.#source.hasBody : request.body !== null;
   }
 
@@ -60,6 +66,7 @@ export class LazyRequest {
 
   /** The request that this one was made from, if it stands for another server's. */
   static given(request: Request): Request | undefined {
+    request = lazyBehind(request);
     const source = #source in request ? request.#source : undefined;
     return source instanceof GivenRequest ? source.request : undefined;
   }
@@ -68,7 +75,32 @@ export class LazyRequest {
     return request.#real ??= request.#makeReal();
   }
 
+  [FOR_OTHERS](): Request {
+    return acceptsStandIns() ? this as unknown as Request : this.#native ??= this.#makeNative();
+  }
+
+  #makeNative(): Request {
+    const standIn = this as unknown as Request;
+    const fields = this.#headers ?? this.#source.fields?.() ?? this.headers;
+    try {
+      const request = nativeRequest(standIn, fields, this.#source.hasBody);
+      this.#headers = request.headers;
+      if (this.#real !== undefined) mirrorHeaders(request.headers, this.#real.headers);
+      return request;
+    } catch (error) {
+      // The platform has no such request, so nothing could take one.
+      if (error instanceof TypeError) return standIn;
+      throw error;
+    }
+  }
+
   #makeReal(): Request {
+    const real = this.#construct();
+    if (real.headers !== this.headers) mirrorHeaders(this.headers, real.headers);
+    return real;
+  }
+
+  #construct(): Request {
     const { method, signal } = this.#source;
     if (this.#bytes === undefined || method === "GET" || method === "HEAD") {
       return this.#source.makeRequest(this.headers);
@@ -86,18 +118,17 @@ export class LazyRequest {
   }
 
   get headers(): Headers {
-    if (this.#real !== undefined) return this.#real.headers;
     return this.#headers ??= this.#source.makeHeaders();
   }
 
   get signal(): AbortSignal {
-    return this.#real?.signal ?? this.#source.signal;
+    return this.#source.signal;
   }
 
   get body(): ReadableStream<Uint8Array> | null {
     const { method } = this.#source;
     if (method === "GET" || method === "HEAD") return null;
-    return LazyRequest.real(this).body;
+    return (this.#real ??= this.#makeReal()).body;
   }
 
   get bodyUsed(): boolean {
@@ -112,36 +143,17 @@ export class LazyRequest {
     return LazyRequest.real(this).clone();
   }
 
-  #read(): Promise<Uint8Array<ArrayBuffer>> {
+  [CONTENT](): Promise<Uint8Array<ArrayBuffer>> {
     if (this.#content === undefined) {
       if (this.#form !== undefined && this.bodyUsed) {
         throw new TypeError("Cannot read a body after formData(): call text() or bytes() first");
       }
-      const reading = this.#real === undefined ? this.#source.readBody() : this.#real.bytes();
+      // The platform's request leaves the body of a GET where it is.
+      const real = this.method === "GET" || this.method === "HEAD" ? undefined : this.#real;
+      const reading = real === undefined ? this.#source.readBody() : real.bytes();
       this.#content = reading.then((bytes) => this.#bytes = bytes);
     }
     return this.#content;
-  }
-
-  /** The bytes are the request's own: who changes them changes what is read later. */
-  async bytes(): Promise<Uint8Array<ArrayBuffer>> {
-    return await this.#read();
-  }
-
-  async arrayBuffer(): Promise<ArrayBuffer> {
-    const { buffer, byteOffset, byteLength } = await this.#read();
-    return byteLength === buffer.byteLength
-      ? buffer
-      : buffer.slice(byteOffset, byteOffset + byteLength);
-  }
-
-  async text(): Promise<string> {
-    return decoder.decode(await this.#read());
-  }
-
-  async blob(): Promise<Blob> {
-    const type = this.headers.get("content-type") ?? "";
-    return new Blob([await this.#read()], { type });
   }
 
   async formData(): Promise<FormData> {
@@ -151,22 +163,31 @@ export class LazyRequest {
     }
     return await readForm({ headers, body: new Blob([await this.#content]).stream() });
   }
+}
 
-  async json(): Promise<unknown> {
-    const text = await this.text();
-    try {
-      return JSON.parse(text);
-    } catch (error) {
-      throw invalidBody(error);
-    }
+function lazyBehind(request: Request): Request {
+  return (request as { [BEHIND]?: Request })[BEHIND] ?? request;
+}
+
+let isAccepted: boolean | undefined;
+
+/** Whether the platform takes a stand-in. It does not if it keeps a request's state out of reach. */
+function acceptsStandIns(): boolean {
+  if (isAccepted !== undefined) return isAccepted;
+  const standIn = withUrl(new Request("http://localhost/"), "http://localhost/");
+  try {
+    return isAccepted = Reflect.get(Request.prototype, "method", standIn) === "GET";
+  } catch {
+    return isAccepted = false;
   }
 }
 
-const decoder = new TextDecoder();
+let isComplete = false;
 
 /** Everything else a real request has is answered by one, made on demand. */
 function completePrototype(): void {
-  const prototype = LazyRequest.prototype;
+  isComplete = true;
+  const prototype = copyMembers(LazyRequest.prototype, BodyReaders);
   const sample = new Request("http://localhost/");
   const names = Reflect.ownKeys(Request.prototype).concat(Object.getOwnPropertySymbols(sample));
   for (const name of names) {
@@ -186,7 +207,6 @@ function completePrototype(): void {
   Object.defineProperty(prototype, "constructor", { value: Request, configurable: true });
   Object.setPrototypeOf(prototype, Request.prototype);
 }
-completePrototype();
 
 /** An existing request as the source of another, for example with a different URL. */
 class GivenRequest implements RequestSource {
@@ -228,8 +248,8 @@ class GivenRequest implements RequestSource {
     return this.#url === undefined ? this.#request.headers : new Headers(this.#request.headers);
   }
 
-  makeRequest(): Request {
-    return this.#url === undefined ? this.#request : new Request(this.#url, this.#request);
+  makeRequest(headers: Headers): Request {
+    return this.#url === undefined ? this.#request : copyRequest(this.#request, this.#url, headers);
   }
 
   readBody(): Promise<Uint8Array<ArrayBuffer>> {
@@ -239,7 +259,8 @@ class GivenRequest implements RequestSource {
 
 /** A request of another server, whose body can be read again here too. */
 export function asLazyRequest(request: Request): Request {
-  if (LazyRequest.isLazy(request)) return request;
+  if (CONTENT in request) return request;
+  if (!acceptsStandIns()) return keepBody(request, { readsClone: true, readForm });
   return new LazyRequest(new GivenRequest(request, undefined)) as unknown as Request;
 }
 
@@ -254,11 +275,12 @@ const origins = new WeakMap<Request, Request>();
 /** Records that a request takes the place of another. */
 export function markReplacement(request: Request, replaced: Request): void {
   const origin = originOf(replaced);
-  if (origin !== request) origins.set(request, origin);
+  if (lazyBehind(origin) !== lazyBehind(request)) origins.set(request, origin);
 }
 
 /** The request as its server made it, before a path was changed or middleware replaced it. */
 export function originOf(request: Request): Request {
   const given = LazyRequest.given(request);
-  return origins.get(request) ?? (given === undefined ? request : originOf(given));
+  return origins.get(request) ?? origins.get(lazyBehind(request)) ??
+    (given === undefined ? request : originOf(given));
 }

@@ -5,6 +5,7 @@ import type { OptionRules } from "../../_internal/options.ts";
 import type { Listener, ListenOptions } from "../../_internal/net/listen.ts";
 import type { ServerTls } from "../../_internal/net/server_tls.ts";
 import { QuicSide } from "./quic_side.ts";
+import { callHandler, forOthers } from "../request/hand_over.ts";
 import { traced } from "./_traced_handler.ts";
 import { type ByteStream, closeStream } from "../../_internal/net/byte_stream.ts";
 import type { Handler, ProtocolHandler, ProtocolHost, QuicProtocol } from "../handler.ts";
@@ -70,8 +71,9 @@ export function completeLimits(given: Partial<Http1Limits> | undefined): Http1Li
 
 /** JavaScript callers pass what they like; name the mistake at once. */
 function toHandler(handler: Handler | { fetch: Handler }): Handler {
-  if (typeof handler === "function") return handler;
-  if (typeof handler?.fetch === "function") return (request, info) => handler.fetch(request, info);
+  if (typeof handler === "function" || typeof handler?.fetch === "function") {
+    return (request, info) => callHandler(handler, request, info);
+  }
   throw new TypeError("Cannot serve without a handler: it must be a function, or have a fetch()");
 }
 
@@ -214,7 +216,7 @@ export class HttpHost implements ConnectionHost {
   }
 
   onError(error: unknown, request: Request): Response | Promise<Response> {
-    if (this.#onError !== undefined) return this.#onError(error, request);
+    if (this.#onError !== undefined) return this.#onError(error, forOthers(request));
     // A thrown response is sent as it is.
     if (error instanceof Response) return error;
     const known = error instanceof HttpError ? error : toBodyError(error);

@@ -1,0 +1,428 @@
+import { reportCallback } from "../_callbacks.ts";
+import { callSafely } from "../../_internal/call_safely.ts";
+import { ROUTER_RULES } from "../_options.ts";
+import { checkOptions, type OptionRules } from "../../_internal/options.ts";
+import { type Chain, checkResponse, compose, responseOf } from "../_compose.ts";
+import { linkToMount } from "../_mount.ts";
+import {
+  checkNotJoined,
+  type Endpoint,
+  entered,
+  includesMethod,
+  pathMatcher,
+  type RouteTable,
+  withPath,
+} from "../_route_table.ts";
+import { describeError, escapeControls } from "../../_internal/log_text.ts";
+import { MalformedPathError, normalizePath, pathOf } from "../_path.ts";
+import { Context, type ContextHost, type Middleware, type RouteHandler } from "../context.ts";
+import type { Bindings, ConnectionInfo, ExecutionContext } from "../handler.ts";
+import { HttpError } from "../http_error.ts";
+import { RouteGroup } from "../route_group.ts";
+import type {
+  AllVariables,
+  MiddlewareList,
+  ProvidedBy,
+  UnlessGeneric,
+  VariablesBehind,
+} from "../route_types.ts";
+import { toBodyError } from "../_body_error.ts";
+import { RouteSet } from "../_route_set.ts";
+import type { Features } from "../features/features.ts";
+import { connectionOf } from "../request/connection_of.ts";
+import { ownHandler } from "../request/hand_over.ts";
+import { keepBody } from "../request/kept_body.ts";
+import type { Params, RouteMatch, RouterOptions } from "../router.ts";
+
+const CORE_RULES: OptionRules<CoreAppOptions> = {
+  trailingSlash: ROUTER_RULES.trailingSlash,
+  literalColons: ROUTER_RULES.literalColons,
+  logError: "function",
+};
+
+/** Makes the response for a failure that nothing below an {@linkcode App} handled. */
+export type ErrorHandler<Variables extends object> = (
+  error: unknown,
+  context: Context<Record<string, string | undefined>, Variables>,
+) => Response | Promise<Response>;
+
+/** Options of a {@linkcode CoreApp}. */
+export interface CoreAppOptions extends Omit<RouterOptions, "matcher"> {
+  /**
+   * Takes each error that became a 500 or broke a stream; with its trace, which the client never
+   * sees.
+   *
+   * @default {console.error}
+   */
+  logError?: (error: unknown, context: Context) => void;
+}
+
+/**
+ * An application for small bundles: the routes, middleware and error handling of `App`, which extends it.
+ *
+ * Cookies, streams and `parseBody()` need the middleware `cookies()`, `streaming()` and `forms()`.
+ * `c.file()`, `ws()`, compressed requests, trusted proxies and the compiled router need `App`.
+ *
+ * @example
+ * ```ts
+ * import { CoreApp } from "@groundwork/std/web/core";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const app = new CoreApp().get("/users/:id", (c) => c.json({ id: c.param("id") }));
+ * assertEquals(await (await app.request("/users/7")).json(), { id: "7" });
+ * ```
+ *
+ * @typeParam Variables The variables that middleware sets with {@linkcode Context.set}.
+ * @typeParam Base The prefix that {@linkcode RouteGroup.route} will give it.
+ */
+export class CoreApp<Variables extends object = Record<string, unknown>, Base extends string = "">
+  extends RouteGroup<Base, Variables>
+  implements ContextHost {
+  /** Exists for the type checker only. */
+  declare readonly "~base"?: Base;
+  readonly #router: RouteSet<Endpoint>;
+  readonly #options: CoreAppOptions;
+  #notFoundHandler: RouteHandler = (c) => c.text("Not Found", 404);
+  readonly #table: RouteTable;
+  #fallback: Chain | undefined;
+
+  /**
+   * Answers a request: a handler for any server that is fetch-style. Bound to the application, so
+   * it can be handed over as it is. Never throws, unless the error handler's own response fails twice.
+   * A second argument without `remoteAddr` becomes `c.env`, and a third `c.executionCtx`.
+   */
+  readonly fetch: (
+    request: Request,
+    info?: ConnectionInfo | Bindings,
+    executionCtx?: ExecutionContext,
+  ) => Response | Promise<Response>;
+
+  /** Makes an application without routes. */
+  constructor(options?: CoreAppOptions);
+  /**
+   * Makes an application with optional parts, of options that are checked already.
+   *
+   * @internal
+   */
+  constructor(options: CoreAppOptions & RouterOptions, features: Features);
+  constructor(options: CoreAppOptions & RouterOptions = {}, features?: Features) {
+    if (features === undefined) {
+      options = checkOptions<CoreAppOptions>("CoreApp", options, CORE_RULES);
+    }
+    const router = new RouteSet<Endpoint>(options, features?.compilerFor?.(options.matcher));
+    const table: RouteTable = { router, features: features ?? {}, groups: [], passing: [] };
+    super(table, "", undefined);
+    this.#router = router;
+    this.#table = table;
+    this.#options = options;
+    this.fetch = (request, info, executionCtx) =>
+      this.#handle(request, connectionOf(request, info, executionCtx));
+    ownHandler(this.fetch);
+  }
+
+  /** The routes in the order of registration. */
+  get routes(): readonly { readonly method: string; readonly pattern: string }[] {
+    return this.#router.routes.map(({ method, pattern }) => ({ method, pattern }));
+  }
+
+  /** Sets what answers where no route matches. The application's middleware runs around it. */
+  notFound(handler: RouteHandler<Record<string, string | undefined>, Variables>): this {
+    this.#notFoundHandler = handler;
+    this.#fallback = undefined;
+    return this;
+  }
+
+  /** Sets what answers for an error that nothing below handled. It is not logged then. */
+  onError(handler: ErrorHandler<Variables>): this {
+    checkNotJoined(this.#table, "set the error handler");
+    this.#table.onError = handler;
+    return this;
+  }
+
+  /** Adds middleware around the routes that are registered from now on; see {@linkcode RouteGroup}. */
+  override use<List extends Middleware<Variables>[]>(
+    this: UnlessGeneric<Variables>,
+    ...middleware: List | Middleware<Variables>[]
+  ): unknown extends ProvidedBy<List> ? this
+    : CoreApp<VariablesBehind<Variables, List>, Base> & this;
+  /** Adds middleware for a pattern. The result's handlers know the variables that it provides. */
+  override use<List extends Middleware<Variables>[]>(
+    this: UnlessGeneric<Variables>,
+    pattern: string,
+    ...middleware: List | Middleware<Variables>[]
+  ): unknown extends ProvidedBy<List> ? this
+    : CoreApp<VariablesBehind<Variables, List>, Base> & this;
+  /** Adds middleware around the routes that are registered from now on. */
+  override use(...middleware: Middleware<Variables>[]): this;
+  /** Adds middleware around the routes whose path matches a pattern. */
+  override use(pattern: string, ...middleware: Middleware<Variables>[]): this;
+  /** Adds typed middleware. The result's handlers know its variables. */
+  override use<Added extends object[], List extends unknown[] = unknown[]>(
+    ...middleware: MiddlewareList<Added> & List
+  ): CoreApp<VariablesBehind<Variables & AllVariables<Added>, List>, Base> & this;
+  /** Adds typed middleware for a pattern. The result's handlers know its variables. */
+  override use<Added extends object[], List extends unknown[] = unknown[]>(
+    pattern: string,
+    ...middleware: MiddlewareList<Added> & List
+  ): CoreApp<VariablesBehind<Variables & AllVariables<Added>, List>, Base> & this;
+  override use(first: string | Middleware<Variables>, ...rest: Middleware<Variables>[]): this {
+    this.#fallback = undefined;
+    return typeof first === "string" ? super.use(first, ...rest) : super.use(first, ...rest);
+  }
+
+  /**
+   * Makes a request of the application without a server: for tests. `env` becomes `c.env`.
+   *
+   * @throws {TypeError} If the path and the options make no valid request.
+   */
+  async request(
+    input: string | URL | Request,
+    init?: RequestInit,
+    env?: Bindings,
+    executionCtx?: ExecutionContext,
+  ): Promise<Response> {
+    const request = input instanceof Request
+      ? new Request(input, init)
+      : new Request(new URL(input, "http://localhost"), init);
+    return await this.fetch(request, env, executionCtx);
+  }
+
+  /** Logs an error that became a 500 or broke a stream. */
+  reportError(error: unknown, context: Context): void {
+    const { logError } = this.#options;
+    if (logError !== undefined) {
+      return callSafely(() => logError(error, context), reportCallback("logError"));
+    }
+    console.error(
+      `Error: ${context.method} ${escapeControls(context.path)}:`,
+      describeError(error),
+    );
+  }
+
+  /** Makes the response for what is not there: by {@linkcode CoreApp.notFound}. */
+  notFoundResponse(context: Context): Response | Promise<Response> {
+    return this.#notFoundHandler(context);
+  }
+
+  /** Turns an error into a response: by the error handler, else by the defaults. */
+  async errorResponse(thrown: unknown, context: Context): Promise<Response> {
+    // A thrown response is sent as it is.
+    if (thrown instanceof Response) return thrown;
+    let cause = toBodyError(thrown) ?? thrown;
+    for (const { onError } of [...entered.get(context) ?? [], this.#table]) {
+      if (onError === undefined) continue;
+      try {
+        return checkResponse(await onError(cause, context));
+      } catch (thrown) {
+        cause = thrown;
+      }
+    }
+    const carried = responseInError(cause);
+    if (carried !== undefined) return carried;
+    const known = toHttpError(cause, context);
+    if (known === undefined || known.status >= 500) this.reportError(cause, context);
+    return (known ?? new HttpError(500)).toResponse();
+  }
+
+  #handle(received: Request, connection: ConnectionInfo): Response | Promise<Response> {
+    const { features } = this.#table;
+    const [asked, info] = features.forwarded?.(received, connection) ?? [received, connection];
+    const rawPath = pathOf(asked.url);
+    const path = normalizePath(rawPath);
+    // Handlers that read the path themselves must read the one that was routed.
+    let request = path === rawPath ? asked : withPath(asked, rawPath, path, features);
+    if (request.method !== "GET" && request.method !== "HEAD") {
+      request = (features.keepBody ?? keepBody)(request);
+      request = features.inflated?.(request) ?? request;
+    }
+    let match: RouteMatch<Endpoint> | undefined;
+    try {
+      match = this.#router.match(request.method, path);
+    } catch (error) {
+      const context = new Context(this, request, info, {}, undefined, path, features);
+      const handler: RouteHandler = () => {
+        throw error;
+      };
+      return this.#run(compose(this.chainOfMiddleware(), handler), context);
+    }
+    if (match === undefined || match.redirect !== undefined) {
+      return this.#handleUnmatched(request, info, path, match?.redirect);
+    }
+    const { route } = match;
+    const context: Context = new Context(
+      this,
+      request,
+      info,
+      match.params,
+      route.pattern,
+      path,
+      features,
+    );
+    linkToMount(received, context);
+    return this.#run(route.value.chain, context);
+  }
+
+  /** A redirect of the trailing slash, automatic OPTIONS, 405 or 404. */
+  #handleUnmatched(
+    request: Request,
+    info: ConnectionInfo,
+    path: string,
+    redirect: "add" | "remove" | undefined,
+  ): Response | Promise<Response> {
+    // Filled below from the patterns whose middleware runs.
+    const params: Params = {};
+    const context = new Context(this, request, info, params, undefined, path, this.#table.features);
+    if (redirect !== undefined) {
+      const handler: RouteHandler = (c) => c.redirect(toggleSlash(c.req.url, path, redirect), 308);
+      return this.#run(compose(this.chainOfMiddleware(), handler), context);
+    }
+    const isOptions = request.method === "OPTIONS";
+    const isWholeServer = isOptions && (path === "*" || path === "/*");
+    // The method that a preflight asks about selects the middleware that answers it.
+    const wanted = isOptions ? request.headers.get("access-control-request-method") : null;
+    const allowed: string[] = [];
+    let isOnlyCaught = true;
+    let neighbour: RouteMatch<Endpoint> | undefined;
+    for (const method of this.#router.candidateMethods()) {
+      const match = isWholeServer ? undefined : this.#router.match(method, path);
+      if (match === undefined && !isWholeServer) continue;
+      allowed.push(method);
+      if (match === undefined || !CATCH_ALL.test(match.route.pattern)) isOnlyCaught = false;
+      if (match !== undefined && (neighbour === undefined || method === wanted)) {
+        neighbour = match;
+      }
+    }
+    // A route for every path says nothing of this one: `POST /typo` beside `GET /*` is not there.
+    if ((allowed.length === 0 || (isOnlyCaught && !isOptions)) && !isWholeServer) {
+      return this.#run(this.#fallbackFor(context), context);
+    }
+    if (!allowed.includes("OPTIONS")) allowed.push("OPTIONS");
+    const allow = allowed.join(", ");
+    const handler: RouteHandler = isOptions
+      ? (c) => c.body(null, 204, { allow })
+      : refuse(405, "Method Not Allowed", { allow });
+    addParams(context, neighbour);
+    const middleware = neighbour?.route.value.middleware ?? this.chainOfMiddleware();
+    return this.#run(compose(this.#withPassing(middleware, context), handler), context);
+  }
+
+  /** The chain for a path without a route, with the middleware of the group that it is below. */
+  #fallbackFor(context: Context): Chain {
+    let closest: RouteMatch<true> | undefined;
+    let group: RouteTable["groups"][number] | undefined;
+    for (const candidate of this.#table.groups) {
+      const isCloser = candidate.prefix.length > (group?.prefix.length ?? 0);
+      const match = isCloser ? pathMatcher(`${candidate.prefix}/*`)(context.path) : undefined;
+      if (match === undefined) continue;
+      group = candidate;
+      closest = match;
+    }
+    addParams(context, closest);
+
+    const handler: RouteHandler = (c) => this.#notFoundHandler(c);
+    if (group === undefined && this.#table.passing.length === 0) {
+      return this.#fallback ??= compose(this.chainOfMiddleware(), handler);
+    }
+    const middleware = group?.middleware() ?? this.chainOfMiddleware();
+    return compose(this.#withPassing(middleware, context), handler);
+  }
+
+  /** Adds to some middleware that of the passing routes for a request, where it is not there yet. */
+  #withPassing(middleware: readonly Middleware[], context: Context): Middleware[] {
+    const all = [...middleware];
+    for (const route of this.#table.passing) {
+      const match = includesMethod(route, context.method) ? route.matches(context.path) : undefined;
+      if (match === undefined) continue;
+      addParams(context, match);
+      all.push(...route.middleware.filter((entry) => !all.includes(entry)));
+    }
+    return all;
+  }
+
+  #run(chain: Chain, context: Context): Response | Promise<Response> {
+    let result: Response | Promise<Response>;
+    try {
+      result = chain(context);
+      if (!(result instanceof Promise)) return this.#finish(result, context);
+    } catch (error) {
+      return this.#fail(error, context);
+    }
+    return this.#runLater(result, context);
+  }
+
+  async #runLater(result: Promise<Response>, context: Context): Promise<Response> {
+    try {
+      return await this.#finish(await result, context);
+    } catch (error) {
+      return await this.#fail(error, context);
+    }
+  }
+
+  #finish(result: Response, context: Context): Response | Promise<Response> {
+    const response = context.handOver(context.accept(responseOf(context, result)));
+    context.clearDeadline();
+    const { finishUpgrade, headOf } = this.#table.features;
+    if (response.status === 101) return finishUpgrade?.(context, response) ?? response;
+    if (context.method !== "HEAD" || response.body === null) return response;
+    return headOf?.(response) ?? withoutBody(response);
+  }
+
+  async #fail(error: unknown, context: Context): Promise<Response> {
+    try {
+      return await this.#finish(await context.errorResponse(error), context);
+    } catch (thrown) {
+      // A header that middleware set cannot be sent, or the log is broken.
+      context.clearDeadline();
+      console.error(`Error: cannot answer with an error: ${describeError(thrown)}`);
+      return new HttpError(500).toResponse();
+    }
+  }
+}
+
+/** The response of an error like Hono's own `HTTPException`, which middleware written for Hono throws. */
+function responseInError(error: unknown): Response | undefined {
+  if (!(error instanceof Error) || error instanceof HttpError) return undefined;
+  const response = "getResponse" in error && typeof error.getResponse === "function"
+    ? error.getResponse()
+    : undefined;
+  return response instanceof Response ? response : undefined;
+}
+
+/** Gives a request without a route the named parameters of a pattern whose middleware runs for it. */
+function addParams({ params }: Context, match: RouteMatch<unknown> | undefined): void {
+  for (const [name, value] of Object.entries(match?.params ?? {})) {
+    if (name !== "*" && !Object.hasOwn(params, name)) params[name] = value;
+  }
+}
+
+/** A pattern that takes every path. */
+const CATCH_ALL = /^\/\*\w*$/;
+
+/** Maps an error that is not a bug in the program to its own status. */
+function toHttpError(error: unknown, context: Context): HttpError | undefined {
+  if (error instanceof HttpError) return error;
+  if (error instanceof MalformedPathError) return new HttpError(400, "Malformed path");
+  const { signal } = context;
+  if (!signal.aborted || error !== signal.reason) return undefined;
+  // A handler rethrew the reason for its cancellation: its deadline, or a client that is gone and reads nothing.
+  return new HttpError(context.req.signal.aborted ? 499 : 503);
+}
+
+function refuse(status: number, message: string, headers?: HeadersInit): RouteHandler {
+  return () => {
+    throw new HttpError(status, message, headers === undefined ? {} : { headers });
+  };
+}
+
+/** Same path with the slash added or removed, same query. */
+function toggleSlash(url: string, path: string, redirect: "add" | "remove"): string {
+  const start = url.indexOf("?");
+  const query = start < 0 ? "" : url.slice(start);
+  return (redirect === "add" ? path + "/" : path.slice(0, -1)) + query;
+}
+
+/** The same headers without the body. */
+function withoutBody(response: Response): Response {
+  response.body!.cancel().catch(() => {});
+  return new Response(null, response);
+}

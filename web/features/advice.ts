@@ -1,0 +1,31 @@
+import { refuseMembers } from "../../_internal/refuse_members.ts";
+import { RequestMembers } from "../_request_members.ts";
+import { Context } from "../context.ts";
+import { CoreApp } from "../core/core_app.ts";
+import { RouteGroup } from "../route_group.ts";
+
+const NO_RENDERER = "write c.html(templates.render(name, data)) with a TemplateSet";
+
+/** Makes the members of Hono that we lack throw an error that says what to write. */
+export function adviseOnHonoMembers(): void {
+  refuseMembers("app", RouteGroup.prototype, {
+    basePath: 'write const api = app.group("/api"), add the routes to api, and serve app',
+    query: 'write app.on("QUERY", pattern, handler)',
+  });
+
+  refuseMembers("c.req", RequestMembers.prototype, {
+    valid: "write validate({ json: schema }, (c, { json }) => …) as the route's handler",
+    addValidatedData: "write validate({ json: schema }, (c, { json }) => …), or c.set(name, value)",
+    matchedRoutes: "one route handles a request; c.pattern has its pattern",
+  });
+
+  refuseMembers("c", Context.prototype, {
+    event: "write c.req",
+    render: NO_RENDERER,
+    setRenderer: NO_RENDERER,
+    setLayout: NO_RENDERER,
+    getLayout: NO_RENDERER,
+  });
+
+  refuseMembers("app", CoreApp.prototype, { fire: "write serve({ port }, app)" });
+}

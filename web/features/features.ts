@@ -1,0 +1,97 @@
+/**
+ * The optional parts of an application. An `App` has all of them. A `CoreApp` imports none, and gets some
+ * from middleware, so that its bundle holds only what the program uses.
+ */
+import type { DisconnectWatch } from "../_disconnect.ts";
+import type { Compile } from "../_route_set.ts";
+import type { ParseBodyOptions, ParsedBody } from "../app_request.ts";
+import type { StreamSource } from "../body_writer.ts";
+import type { Context, ContextHost, Middleware, RouteHandler } from "../context.ts";
+import type { CookieOptions } from "../cookies.ts";
+import type { ConnectionInfo } from "../handler.ts";
+import type { RouterOptions } from "../router.ts";
+import type { SseOptions } from "../sse.ts";
+import type { ServeFileOptions } from "../static/serve_file.ts";
+import type { WebSocketServerOptions } from "../websocket/accept.ts";
+import type { WebSocketConnection } from "../websocket/websocket_connection.ts";
+import type { Deadline } from "./deadline.ts";
+
+/** The private state of a context that a feature needs to make a response. */
+export interface Exchange {
+  readonly request: Request;
+  readonly info: ConnectionInfo;
+  /** Aborts when the client is gone, whatever the deadline. */
+  signal(): AbortSignal;
+  /** The value that `c.header()` gave a header. */
+  chosen(name: string): string | undefined;
+  report(error: unknown): void;
+}
+
+/** Reads and writes cookies. The host signs them, unless the jar has keys of its own. */
+export interface CookieJar {
+  parse(request: Request): Map<string, string>;
+  read(
+    cookies: Map<string, string>,
+    name: string,
+    options: CookieOptions,
+    host: ContextHost,
+  ): string | undefined;
+  format(
+    name: string,
+    value: string,
+    options: CookieOptions,
+    isSecure: boolean,
+    host: ContextHost,
+  ): string;
+}
+
+/**
+ * The parts that an application or a request has.
+ *
+ * @internal
+ */
+export interface Features {
+  // The methods that need these throw without them.
+  cookies?: CookieJar;
+  parseBody?(request: Request, options: ParseBodyOptions): Promise<ParsedBody>;
+  stream?(source: StreamSource, exchange: Exchange): ReadableStream<Uint8Array>;
+  sse?(source: Parameters<Context["sse"]>[0], options: SseOptions, exchange: Exchange): Response;
+  contentDisposition?(type: "attachment", filename?: string): string;
+  file?(path: string, options: ServeFileOptions | undefined, exchange: Exchange): Promise<Response>;
+  closerDeadline?(current: Deadline | undefined, timeoutMs: number): Deadline;
+  webSocketRoute?(
+    pattern: string,
+    handler: (socket: WebSocketConnection, context: Context) => unknown,
+    options: WebSocketServerOptions,
+  ): RouteHandler;
+
+  // Without these, the core takes a plainer way.
+  compilerFor?(strategy?: RouterOptions["matcher"]): Compile;
+  /** Applies what a trusted proxy says of the client. */
+  forwarded?(request: Request, info: ConnectionInfo): [Request, ConnectionInfo];
+  keepBody?(request: Request): Request;
+  inflated?(request: Request): Request;
+  withUrl?(request: Request, url: string): Request;
+  markReplacement?(request: Request, replaced: Request): void;
+  watchDisconnect?(info: ConnectionInfo): DisconnectWatch | undefined;
+  finishUpgrade?(context: Context, response: Response): Response;
+  /** Finds the length of a body that `HEAD` drops. */
+  headOf?(response: Response): Promise<Response> | undefined;
+}
+
+/** The features of a context that no application made. Loading `App` fills them in. */
+export const handMadeFeatures: Features = {};
+
+/** Throws the error for a method whose feature is missing, with the middleware that adds it. */
+export function lacks(method: string, middleware?: string): never {
+  const advice = middleware === undefined ? "use App" : `add the middleware ${middleware}()`;
+  throw new TypeError(`Cannot use ${method} in a CoreApp: ${advice}`);
+}
+
+/** Makes a middleware that gives requests some features. */
+export function adding(features: Features): Middleware {
+  return (c, next) => {
+    c.features = { ...c.features, ...features };
+    return next();
+  };
+}

@@ -1,0 +1,43 @@
+/** Reading a request's body any number of times, in any form. */
+import { invalidBody } from "../_body_error.ts";
+
+/** The method that resolves to the whole body, the same bytes each time. */
+export const CONTENT = Symbol("content");
+
+const decoder = new TextDecoder();
+
+/** A mixin with the methods of `Request` that read the body, for a request with {@linkcode CONTENT}. */
+export abstract class BodyReaders {
+  abstract readonly headers: Headers;
+  abstract [CONTENT](): Promise<Uint8Array<ArrayBuffer>>;
+
+  /** The bytes are the request's own: changing them changes what is read later. */
+  async bytes(): Promise<Uint8Array<ArrayBuffer>> {
+    return await this[CONTENT]();
+  }
+
+  async arrayBuffer(): Promise<ArrayBuffer> {
+    const { buffer, byteOffset, byteLength } = await this[CONTENT]();
+    return byteLength === buffer.byteLength
+      ? buffer
+      : buffer.slice(byteOffset, byteOffset + byteLength);
+  }
+
+  async text(): Promise<string> {
+    return decoder.decode(await this[CONTENT]());
+  }
+
+  async blob(): Promise<Blob> {
+    const type = this.headers.get("content-type") ?? "";
+    return new Blob([await this[CONTENT]()], { type });
+  }
+
+  async json(): Promise<unknown> {
+    const text = await this.text();
+    try {
+      return JSON.parse(text);
+    } catch (error) {
+      throw invalidBody(error);
+    }
+  }
+}

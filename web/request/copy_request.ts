@@ -1,0 +1,15 @@
+/** Makes a request of the platform that is like another, and takes its body. */
+export function copyRequest(
+  request: Request,
+  url: string,
+  headers: Headers = request.headers,
+): Request {
+  const { method, signal } = request;
+  // A request that keeps its body can be cloned after reading.
+  const { body } = request.bodyUsed ? request.clone() : request;
+  const hasBody = method !== "GET" && method !== "HEAD";
+  return new Request(
+    url,
+    { method, headers, signal, body: hasBody ? body : null, duplex: "half" } as RequestInit,
+  );
+}

@@ -1,0 +1,59 @@
+/** Lets the body of the platform's own request be read again. */
+import { invalidBody } from "../_body_error.ts";
+import { BodyReaders, CONTENT } from "./body_readers.ts";
+import { mixerOf } from "./mix_in.ts";
+
+/** How the body is read, if not by the platform's own methods. */
+interface Reading {
+  /** Reads a clone, so that `fetch()` still takes the request afterwards. */
+  readonly readsClone?: boolean;
+  readForm?(source: Response): Promise<FormData>;
+}
+
+interface Kept extends Reading {
+  /** The request's methods as they were. */
+  readonly base: Request;
+  content?: Promise<Uint8Array<ArrayBuffer>>;
+  bytes?: Uint8Array<ArrayBuffer>;
+}
+
+const KEPT = Symbol("kept");
+
+type Keeping = Request & { [KEPT]: Kept };
+
+class KeptBody {
+  [CONTENT](this: Keeping): Promise<Uint8Array<ArrayBuffer>> {
+    const kept = this[KEPT];
+    return kept.content ??=
+      (kept.readsClone ? this.clone().arrayBuffer() : kept.base.arrayBuffer.call(this))
+        .then((buffer) => kept.bytes = new Uint8Array(buffer));
+  }
+
+  get bodyUsed(): boolean {
+    const { base, content } = (this as unknown as Keeping)[KEPT];
+    return content !== undefined || Reflect.get(base, "bodyUsed", this);
+  }
+
+  clone(this: Keeping): Request {
+    const { base, bytes } = this[KEPT];
+    if (bytes === undefined) return base.clone.call(this);
+    const { url, method, headers, signal } = this;
+    return new Request(url, { method, headers, signal, body: bytes });
+  }
+
+  async formData(this: Keeping): Promise<FormData> {
+    const source = new Response(await this.bytes(), { headers: this.headers });
+    return await (this[KEPT].readForm?.(source) ??
+      source.formData().catch((error) => Promise.reject(invalidBody(error))));
+  }
+}
+
+const mixIn = mixerOf(BodyReaders, KeptBody);
+
+/** Returns the same request, which now keeps its body once that is read. */
+export function keepBody(request: Request, reading?: Reading): Request {
+  if (CONTENT in request) return request;
+  (request as Keeping)[KEPT] = { ...reading, base: Object.getPrototypeOf(request) };
+  mixIn(request);
+  return request;
+}

@@ -1,0 +1,16 @@
+import { STATUS_TEXT } from "@std/http";
+
+/**
+ * The usual text of a status, e.g. `Not Found`.
+ *
+ * @example
+ * ```ts
+ * import { statusText } from "@groundwork/std/web";
+ * import { assertEquals } from "@std/assert";
+ *
+ * assertEquals(statusText(404), "Not Found");
+ * ```
+ */
+export function statusText(status: number): string {
+  return STATUS_TEXT[status as keyof typeof STATUS_TEXT] ?? `Status ${status}`;
+}
