@@ -46,18 +46,19 @@ export async function openFetchStream(
     const headers = new Headers(given.headers);
     headers.set(FIELD, value);
     headers.set("content-type", "application/octet-stream");
-    // A redirect to a login page would otherwise look like a success.
+    // A redirect to a login page would otherwise look like a success. workerd lacks "error".
     const response = await fetch(url, {
       ...given,
       method: "POST",
-      redirect: "error",
+      redirect: "manual",
       headers,
       body,
       signal,
     });
     if (response.status === status && !signal.aborted) return response;
     await response.body?.cancel().catch(ignore);
-    throw new Error(`${url.origin}${url.pathname} responds with ${response.status}`);
+    const what = response.type === "opaqueredirect" ? "a redirect" : response.status;
+    throw new Error(`${url.origin}${url.pathname} responds with ${what}`);
   };
   const reader = (await post(OPEN, 200, null)).body!.getReader();
   const read = readFrom(reader);

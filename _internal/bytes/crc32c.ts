@@ -3,17 +3,22 @@
  * step with sixteen tables: about 1.6 GB/s, against 1.3 with eight tables.
  */
 const TABLES = new Int32Array(16 * 256);
-for (let i = 0; i < 256; i++) {
-  let crc = i;
-  for (let bit = 0; bit < 8; bit++) crc = crc & 1 ? crc >>> 1 ^ 0x82f63b78 : crc >>> 1;
-  TABLES[i] = crc;
-}
-for (let i = 0; i < 256; i++) {
-  let crc = TABLES[i]!;
-  for (let table = 1; table < 16; table++) {
-    crc = TABLES[crc & 255]! ^ crc >>> 8;
-    TABLES[table * 256 + i] = crc;
+let isFilled = false;
+
+function fillTables(): void {
+  for (let i = 0; i < 256; i++) {
+    let crc = i;
+    for (let bit = 0; bit < 8; bit++) crc = crc & 1 ? crc >>> 1 ^ 0x82f63b78 : crc >>> 1;
+    TABLES[i] = crc;
   }
+  for (let i = 0; i < 256; i++) {
+    let crc = TABLES[i]!;
+    for (let table = 1; table < 16; table++) {
+      crc = TABLES[crc & 255]! ^ crc >>> 8;
+      TABLES[table * 256 + i] = crc;
+    }
+  }
+  isFilled = true;
 }
 
 /** The CRC-32C of a range, continuing from `seed`, the CRC of what came before it. */
@@ -23,6 +28,7 @@ export function crc32c(
   length: number = d.length - start,
   seed = 0,
 ): number {
+  if (!isFilled) fillTables();
   const t = TABLES;
   let crc = ~seed;
   let i = start;
