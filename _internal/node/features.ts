@@ -357,7 +357,9 @@ const IS_DENO = "Deno" in globalThis;
 
 /** Adds `duplex`, without which Node.js takes no stream as the body of a request. */
 export function withDuplex(init?: RequestInit): RequestInit | undefined {
-  if (IS_DENO || typeof init?.body !== "object" || init.body === null) return init;
+  // Spreading a request would copy nothing of it.
+  if (IS_DENO || init instanceof Request) return init;
+  if (typeof init?.body !== "object" || init.body === null) return init;
   return "duplex" in init ? init : { ...init, duplex: "half" } as RequestInit;
 }
 
