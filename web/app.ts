@@ -7,10 +7,13 @@ import { type Log, logEntry } from "../_internal/log.ts";
 import { describeError, escapeControls, formatTime } from "../_internal/log_text.ts";
 import { checkOptions, numeric, type OptionRules } from "../_internal/options.ts";
 import { systemClock } from "../_internal/time.ts";
+import { activeSpan } from "../_internal/trace/active_trace.ts";
+import { isDenoTracing } from "../_internal/trace/open_telemetry.ts";
 import { forwarded } from "./_forwarded.ts";
 import { inflated } from "./_inflate.ts";
+import { isMounted } from "./_mount.ts";
 import { LIST, ROUTER_RULES } from "./_options.ts";
-import { requestIds } from "./_request_labels.ts";
+import { methodLabel, requestIds } from "./_request_labels.ts";
 import { Signer } from "./_signer.ts";
 import { TrustedProxies } from "./_trusted_proxies.ts";
 import type { Context, Middleware } from "./context.ts";
@@ -20,6 +23,7 @@ import { ALL_FEATURES } from "./features/all.ts";
 import { type Features, handMadeFeatures } from "./features/features.ts";
 import type {
   AllVariables,
+  EitherMiddleware,
   MiddlewareList,
   ProvidedBy,
   UnlessGeneric,
@@ -72,6 +76,14 @@ export interface AppOptions extends CoreAppOptions, RouterOptions {
 /** The default limit on a compressed request's size after decompression. */
 const MAX_INFLATED_BYTES = 104_857_600;
 
+/** Gives the span that a server has made for a request the name of its route. */
+function nameServerSpan(c: Context): void {
+  // Under `request()` there is no server, and the active span is the caller's.
+  const span = "completed" in c.info && !isMounted(c) ? activeSpan() : undefined;
+  span?.updateName(`${methodLabel(c.method)} ${c.pattern}`);
+  span?.setAttributes({ "http.route": c.pattern });
+}
+
 function featuresOf(
   { trustedProxies, maxInflatedBytes = MAX_INFLATED_BYTES }: AppOptions,
 ): Features {
@@ -79,6 +91,7 @@ function featuresOf(
   return {
     ...ALL_FEATURES,
     inflated: (request) => inflated(request, maxInflatedBytes),
+    ...isDenoTracing() && { onRoute: nameServerSpan },
     ...proxies && { forwarded: (request, info) => forwarded(proxies, request, info) },
   };
 }
@@ -145,6 +158,11 @@ export class App<Variables extends object = Record<string, unknown>, Base extend
   override use(...middleware: Middleware<Variables>[]): this;
   /** Adds middleware around the routes whose path matches a pattern. */
   override use(pattern: string, ...middleware: Middleware<Variables>[]): this;
+  /** Adds middleware that was written for Hono, after a pattern if there is one. */
+  override use(
+    first: string | EitherMiddleware<Variables>,
+    ...rest: EitherMiddleware<Variables>[]
+  ): this;
   /** Adds typed middleware. The result's handlers know its variables. */
   override use<Added extends object[], List extends unknown[] = unknown[]>(
     ...middleware: MiddlewareList<Added> & List
@@ -154,8 +172,8 @@ export class App<Variables extends object = Record<string, unknown>, Base extend
     pattern: string,
     ...middleware: MiddlewareList<Added> & List
   ): App<VariablesBehind<Variables & AllVariables<Added>, List>, Base> & this;
-  override use(first: string | Middleware<Variables>, ...rest: Middleware<Variables>[]): this {
-    return typeof first === "string" ? super.use(first, ...rest) : super.use(first, ...rest);
+  override use(...given: unknown[]): this {
+    return super.use(...given as Middleware<Variables>[]);
   }
 
   /** Logs an error that became a 500 or broke a stream. */

@@ -21,6 +21,7 @@ import type { ConnectionInfo } from "./handler.ts";
 import type { JoinedPathParams } from "./path_params.ts";
 import type {
   AllVariables,
+  EitherMiddleware,
   Joinable,
   JoinedRoutes,
   MiddlewareList,
@@ -171,6 +172,8 @@ export class RouteGroup<
   use(...middleware: Middleware<Variables>[]): this;
   /** Adds middleware around the routes whose path matches a pattern. */
   use(pattern: string, ...middleware: Middleware<Variables>[]): this;
+  /** Adds middleware that was written for Hono, after a pattern if there is one. */
+  use(first: string | EitherMiddleware<Variables>, ...rest: EitherMiddleware<Variables>[]): this;
   /** Adds typed middleware. The result's handlers know its variables. */
   use<Added extends object[], List extends unknown[] = unknown[]>(
     ...middleware: MiddlewareList<Added> & List
@@ -180,7 +183,8 @@ export class RouteGroup<
     pattern: string,
     ...middleware: MiddlewareList<Added> & List
   ): RouteGroup<Prefix, VariablesBehind<Variables & AllVariables<Added>, List>> & this;
-  use(first: string | Middleware<Variables>, ...rest: Middleware<Variables>[]): this {
+  use(...given: unknown[]): this {
+    const [first, ...rest] = given as [string | Middleware, ...Middleware[]];
     // A list may be empty; a pattern without a guard is a mistake.
     if (first === undefined && rest.length === 0) return this;
     const middleware = typeof first === "string" ? rest : [first, ...rest];

@@ -195,4 +195,21 @@ export interface RouteMethod<
       Result
     >,
   ): WithRoute<Self, Method, Prefix, Pattern, Input, Result>;
+  /** Adds a route behind middleware that was written for Hono. */
+  <Pattern extends string, Result extends Response | Promise<Response>, Input = unknown>(
+    pattern: Pattern,
+    ...handlers: [
+      EitherMiddleware<Variables> | readonly EitherMiddleware<Variables>[],
+      ...EitherMiddleware<Variables>[],
+      TypedHandler<JoinedPathParams<Prefix, Pattern>, Variables, Input, Result>,
+    ]
+  ): WithRoute<Self, Method, Prefix, Pattern, Input, Result>;
 }
+
+/**
+ * A middleware of ours or of Hono. No type of ours can be assigned to Hono's context, which has private
+ * members. A method's parameters are compared in both directions, so one member is enough to recognize it.
+ */
+export type EitherMiddleware<Variables extends object> =
+  | Middleware<Variables>
+  | { run(context: { setRenderer: unknown }, next: () => Promise<void>): Promise<unknown> }["run"];

@@ -1,4 +1,6 @@
 /** Programs that the types of `web` must accept or refuse; see `library_types.ts`. Nothing here runs. */
+import { cors as honoCors } from "npm:hono@4.13.19/cors";
+import { etag as honoEtag } from "npm:hono@4.13.19/etag";
 import { JsonSchema } from "../../parser/json/mod.ts";
 import * as web from "../../web/mod.ts";
 import { App, client, type Context, type Middleware, validate } from "../../web/mod.ts";
@@ -185,4 +187,22 @@ export async function routesKnowTheirOwnMiddleware(name: string | undefined): Pr
   const response = await client<typeof app, { default: unknown }>("").get("/me");
   // @ts-expect-error: JSON leaves out a property that is undefined
   if (response.ok) (await response.json()).name.trim();
+}
+
+export function middlewareOfHonoFits(): void {
+  const app = new App().use(honoEtag()).use("/api/*", honoCors(), web.logger());
+  app.group("/a").use(honoCors());
+  new web.CoreApp().use(honoCors(), honoEtag());
+  app.get("/:id", honoEtag(), (c) => typeOf(c.params).is<{ id: string }>());
+  app.get("/:id", honoCors(), honoEtag(), (c) => typeOf(c.param("id")).is<string>());
+  // @ts-expect-error: another function is still not a middleware
+  app.use((text: string) => Promise.resolve(text));
+}
+
+export function anAppIsAWorker(): void {
+  interface Env {
+    NAME: string;
+  }
+  const app = new web.CoreApp().get("/", (c) => c.text((c.env as Env).NAME));
+  app satisfies { fetch(request: Request, env: Env, context: { waitUntil(): void }): unknown };
 }

@@ -1,11 +1,16 @@
 /** The active trace. It is apart from `Tracer`, which a client that only continues traces does not need. */
 import { builtIn } from "../built_in.ts";
-import type { Attributes, Span } from "./span.ts";
+import { toOtelSpan } from "./lent_span.ts";
+import { activeOtelSpan, contextWith, otelApi, startOtelSpan } from "./open_telemetry.ts";
+import { type Attributes, Span } from "./span.ts";
 import type { Tracer } from "./tracer.ts";
 
+/** The methods of a tracer. */
+export type SpanStarter = Pick<Tracer, "startSpan" | "run">;
+
 /** The span that code runs in, and its tracer. */
-export interface ActiveTrace {
-  tracer: Tracer;
+interface ActiveTrace {
+  tracer: SpanStarter;
   span: Span;
 }
 
@@ -35,32 +40,65 @@ function synchronousStorage(): TraceStorage {
   };
 }
 
-/** Calls `work` with a span as the active span. */
-export function runInTrace<Result>(trace: ActiveTrace, work: () => Result): Result {
+function runInTrace<Result>(trace: ActiveTrace, work: () => Result): Result {
   if (active === undefined) {
     const hooks = builtIn("node:async_hooks");
     active = hooks ? new hooks.AsyncLocalStorage<ActiveTrace | undefined>() : synchronousStorage();
   }
-  return active.run(trace, work);
+  const api = otelApi();
+  if (api === undefined) return active.run(trace, work);
+  return active.run(trace, () => api.context.with(contextWith(api, toOtelSpan(trace.span)), work));
 }
 
+/** Runs `work` with a span as the active one, which ends when it settles and fails if it throws. */
+export async function runInSpan<Result>(
+  tracer: SpanStarter,
+  span: Span,
+  work: (span: Span) => Result | Promise<Result>,
+): Promise<Result> {
+  try {
+    return await runInTrace({ tracer, span }, () => work(span));
+  } catch (error) {
+    span.fail(error);
+    throw error;
+  } finally {
+    span.end();
+  }
+}
+
+/** Continues a trace that OpenTelemetry began, outside of any span of a `Tracer`. */
+const OTEL_TRACER: SpanStarter = {
+  startSpan(name, { kind = "internal", attributes, parent = activeSpan() } = {}) {
+    const api = otelApi();
+    const start = { name, kind, attributes, parent: parent ? toOtelSpan(parent) : undefined };
+    // Without a tracer provider, the ids are only passed on.
+    return (api && startOtelSpan(api, start)) ??
+      new Span({ ...parent ?? activeSpan()!, name, kind, parentSpanId: undefined }, undefined);
+  },
+  run: (name, work, options) => runInSpan(OTEL_TRACER, OTEL_TRACER.startSpan(name, options), work),
+};
+
 /**
- * Returns the span that the calling code runs in, across `await`; `undefined` outside of any.
+ * Returns the span that the calling code runs in, across `await`; `undefined` outside of any. It may
+ * be a span that was made with OpenTelemetry's API.
  *
  * @see {@linkcode Span} for an example.
  */
 export function activeSpan(): Span | undefined {
-  return active?.getStore()?.span;
+  const api = otelApi();
+  return (api && activeOtelSpan(api)) ?? active?.getStore()?.span;
 }
 
 /** Returns the tracer of the active span; `undefined` outside of any. */
-export function activeTracer(): Tracer | undefined {
-  return active?.getStore()?.tracer;
+export function activeTracer(): SpanStarter | undefined {
+  return active?.getStore()?.tracer ?? (otelApi() && activeSpan() && OTEL_TRACER);
 }
 
 /** Starts work that outlives the request at hand, such as a connection's read loop, in no trace. */
 export function outsideTrace<Result>(start: () => Result): Result {
-  return active?.getStore() === undefined ? start() : active.run(undefined, start);
+  const api = otelApi();
+  const leave = api ? () => api.context.with(contextWith(api, undefined), start) : start;
+  return active?.getStore() === undefined ? leave() : active.run(undefined, leave);
 }
 
 /**

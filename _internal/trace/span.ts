@@ -63,6 +63,11 @@ function toEpochMs(monotonicMs: number): number {
   return originMs + monotonicMs;
 }
 
+/** The attributes of an `exception` event. */
+export function exceptionAttributes({ name, message, stack }: Partial<Error>): Attributes {
+  return { "exception.type": name, "exception.message": message, "exception.stacktrace": stack };
+}
+
 function bounded(attributes: Attributes): Attributes {
   return Object.fromEntries(
     Object.entries(attributes).filter(([, value]) => value !== undefined).slice(0, MAX_ITEMS).map(
@@ -98,7 +103,7 @@ export class Span implements TraceContext, Disposable {
   readonly flags: number;
   /** The vendors' `tracestate`. */
   readonly traceState: string;
-  readonly #start: SpanStart;
+  #start: SpanStart;
   readonly #monotonicStartMs = systemClock.monotonic();
   readonly #startMs = toEpochMs(this.#monotonicStartMs);
   readonly #events: SpanEvent[] = [];
@@ -122,6 +127,11 @@ export class Span implements TraceContext, Disposable {
     return (this.flags & SAMPLED_FLAG) !== 0;
   }
 
+  /** Replaces the name. */
+  updateName(name: string): void {
+    this.#start = { ...this.#start, name };
+  }
+
   /** Adds or replaces attributes. */
   setAttributes(attributes: Attributes): void {
     if (this.#exporter === undefined) return;
@@ -139,12 +149,7 @@ export class Span implements TraceContext, Disposable {
   fail(reason: unknown): void {
     const isError = reason instanceof Error;
     this.#error = String(isError ? reason.message : reason).slice(0, MAX_TEXT_LENGTH);
-    if (!isError) return;
-    this.addEvent("exception", {
-      "exception.type": reason.name,
-      "exception.message": reason.message,
-      "exception.stacktrace": reason.stack,
-    });
+    if (isError) this.addEvent("exception", exceptionAttributes(reason));
   }
 
   /** Ends the span and exports it. Later calls do nothing. */

@@ -1,7 +1,9 @@
 /** The one active trace: every client of the package continues it, and every server accepts it. */
 import { callSafely } from "../call_safely.ts";
 import { checkOptions, either, numeric } from "../options.ts";
-import { activeSpan, runInTrace } from "./active_trace.ts";
+import { activeSpan, runInSpan, type SpanStarter } from "./active_trace.ts";
+import { toOtelSpan } from "./lent_span.ts";
+import { AdoptedSpan, otelApi, startOtelSpan } from "./open_telemetry.ts";
 import { type Attributes, Span, SPAN_OBSERVER, type SpanExporter, type SpanKind } from "./span.ts";
 import { RANDOM_FLAG, SAMPLED_FLAG, type TraceContext } from "./trace_context.ts";
 
@@ -9,7 +11,10 @@ export { activeSpan, activeTracer, inClientSpan, outsideTrace } from "./active_t
 
 /** Options of a {@linkcode Tracer}. */
 export interface TracerOptions {
-  /** Takes sampled spans. Without one, ids are still propagated and logged. */
+  /**
+   * Takes sampled spans. Without one, they go to OpenTelemetry's tracer provider if the program has
+   * registered one, and ids are propagated and logged in any case.
+   */
   exporter?: SpanExporter;
   /**
    * The share of new traces that are sampled, from 0 to 1, or a function that decides by the name of
@@ -96,13 +101,26 @@ export class Tracer {
   startSpan(name: string, options: SpanOptions = {}): Span {
     const { kind = "internal", attributes, parent = activeSpan() } = options;
     const traceId = parent?.traceId ?? randomId(32);
+    const flags = parent?.flags ?? RANDOM_FLAG | (this.#samples(name, traceId) ? SAMPLED_FLAG : 0);
+
+    const api = this.#exporter === undefined && flags & SAMPLED_FLAG ? otelApi() : undefined;
+    const adopted = api &&
+      startOtelSpan(api, {
+        name,
+        kind,
+        attributes,
+        parent: parent ? toOtelSpan(parent) : undefined,
+        observer: withObserver(undefined),
+      });
+    if (adopted !== undefined) return adopted;
+
     const span = new Span({
       name,
       kind,
       traceId,
       spanId: randomId(16),
       parentSpanId: parent?.spanId,
-      flags: parent?.flags ?? RANDOM_FLAG | (this.#samples(name, traceId) ? SAMPLED_FLAG : 0),
+      flags,
       traceState: parent?.traceState ?? "",
     }, withObserver(this.#exporter));
     if (attributes !== undefined) span.setAttributes(attributes);
@@ -115,15 +133,7 @@ export class Tracer {
     work: (span: Span) => Result | Promise<Result>,
     options?: SpanOptions,
   ): Promise<Result> {
-    const span = this.startSpan(name, options);
-    try {
-      return await runInTrace({ tracer: this, span }, () => work(span));
-    } catch (error) {
-      span.fail(error);
-      throw error;
-    } finally {
-      span.end();
-    }
+    return await runInSpan(this, this.startSpan(name, options), work);
   }
 
   #samples(name: string, traceId: string): boolean {
@@ -136,6 +146,13 @@ export class Tracer {
   }
 }
 
+/** Chooses the parent of a server span: the span in which OpenTelemetry has the request, or the caller's. */
+export function serverParent(caller: TraceContext | undefined): TraceContext | null {
+  const host = otelApi() && activeSpan();
+  const isSameTrace = caller === undefined || caller.traceId === host?.traceId;
+  return host instanceof AdoptedSpan && isSameTrace ? host : caller ?? null;
+}
+
 /** Continues callers' traces, in logs and onward calls, for servers that export no spans. */
 let propagating: Tracer | undefined;
 
@@ -144,12 +161,12 @@ let propagating: Tracer | undefined;
  * `tracer` or the request has a trace context, and otherwise runs the request as it is.
  */
 export function inServerSpan<Result>(
-  tracer: Tracer | undefined,
+  tracer: SpanStarter | undefined,
   caller: TraceContext | undefined,
   name: string,
   attributes: Attributes,
   handle: (span: Span) => Result | Promise<Result>,
 ): Promise<Result> {
-  const options = { kind: "server", parent: caller ?? null, attributes } as const;
+  const options = { kind: "server", parent: serverParent(caller), attributes } as const;
   return (tracer ?? (propagating ??= new Tracer())).run(name, handle, options);
 }

@@ -21,6 +21,7 @@ import { HttpError } from "../http_error.ts";
 import { RouteGroup } from "../route_group.ts";
 import type {
   AllVariables,
+  EitherMiddleware,
   MiddlewareList,
   ProvidedBy,
   UnlessGeneric,
@@ -156,6 +157,11 @@ export class CoreApp<Variables extends object = Record<string, unknown>, Base ex
   override use(...middleware: Middleware<Variables>[]): this;
   /** Adds middleware around the routes whose path matches a pattern. */
   override use(pattern: string, ...middleware: Middleware<Variables>[]): this;
+  /** Adds middleware that was written for Hono, after a pattern if there is one. */
+  override use(
+    first: string | EitherMiddleware<Variables>,
+    ...rest: EitherMiddleware<Variables>[]
+  ): this;
   /** Adds typed middleware. The result's handlers know its variables. */
   override use<Added extends object[], List extends unknown[] = unknown[]>(
     ...middleware: MiddlewareList<Added> & List
@@ -165,9 +171,9 @@ export class CoreApp<Variables extends object = Record<string, unknown>, Base ex
     pattern: string,
     ...middleware: MiddlewareList<Added> & List
   ): CoreApp<VariablesBehind<Variables & AllVariables<Added>, List>, Base> & this;
-  override use(first: string | Middleware<Variables>, ...rest: Middleware<Variables>[]): this {
+  override use(...given: unknown[]): this {
     this.#fallback = undefined;
-    return typeof first === "string" ? super.use(first, ...rest) : super.use(first, ...rest);
+    return super.use(...given as Middleware<Variables>[]);
   }
 
   /**
@@ -259,6 +265,7 @@ export class CoreApp<Variables extends object = Record<string, unknown>, Base ex
       features,
     );
     linkToMount(received, context);
+    features.onRoute?.(context);
     return this.#run(route.value.chain, context);
   }
 

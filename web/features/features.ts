@@ -74,6 +74,8 @@ export interface Features {
   withUrl?(request: Request, url: string): Request;
   markReplacement?(request: Request, replaced: Request): void;
   watchDisconnect?(info: ConnectionInfo): DisconnectWatch | undefined;
+  /** Is told of each request that has found its route. */
+  onRoute?(context: Context): void;
   finishUpgrade?(context: Context, response: Response): Response;
   /** Finds the length of a body that `HEAD` drops. */
   headOf?(response: Response): Promise<Response> | undefined;

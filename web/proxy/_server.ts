@@ -5,6 +5,7 @@ import {
   DEFAULT_PORT,
   type Handler,
   listen,
+  ownHandler,
   passwordGuard,
   type QuicProtocol,
 } from "../internal.ts";
@@ -144,7 +145,7 @@ export class ProxyServer implements AsyncDisposable {
     const { hostname, port, isSecure, httpPort, admin } = portsOf(this.#config);
     const { log, wrap = (handler) => handler } = this.#options;
     const options = { ...this.#options.serveOptions, log };
-    const handler = wrap(this.#forward);
+    const handler = ownHandler(wrap(this.#forward));
     const keep = (server: HttpServer | TlsServer): string => {
       this.#servers.push(server);
       return server.url;

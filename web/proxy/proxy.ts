@@ -1,6 +1,6 @@
 import { Mutex } from "../../_internal/sync/mutex.ts";
 import { systemClock } from "../../_internal/time.ts";
-import { type ConnectionInfo, HttpError, pathOf, TrustedProxies } from "../internal.ts";
+import { type ConnectionInfo, HttpError, ownHandler, pathOf, TrustedProxies } from "../internal.ts";
 import { HttpCache } from "./_cache.ts";
 import { Call, placeOf } from "./_call.ts";
 import { Environment } from "./_environment.ts";
@@ -54,6 +54,7 @@ export class ReverseProxy implements AsyncDisposable {
   private constructor(options: ReverseProxyOptions) {
     this.#environment = new Environment(options);
     this.#metrics = options.metrics && new ProxyMetrics(options.metrics, () => this.stats());
+    ownHandler(this.fetch);
   }
 
   /**

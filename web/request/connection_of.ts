@@ -13,7 +13,9 @@ export function connectionOf(
   env: Bindings | undefined,
   executionCtx: ExecutionContext | undefined,
 ): ConnectionInfo {
-  if (typeof env !== "object" || env === null) return executionCtx ? { ...IN_PROCESS, executionCtx } : IN_PROCESS;
+  if (typeof env !== "object" || env === null) {
+    return executionCtx ? { ...IN_PROCESS, executionCtx } : IN_PROCESS;
+  }
   return "remoteAddr" in env
     ? env as ConnectionInfo
     : new HostConnection(request, env, executionCtx);

@@ -5,7 +5,7 @@ import { methodLabel } from "../_request_labels.ts";
 import { pathOf } from "../_path.ts";
 
 /** Runs each request in a server span that continues the caller's trace. */
-export function traced(tracer: Tracer, handler: Handler): Handler {
+export function traced(tracer: Tracer | undefined, handler: Handler): Handler {
   return (request, info) => {
     const method = methodLabel(request.method);
     const attributes = {

@@ -5,6 +5,7 @@ import type { OptionRules } from "../../_internal/options.ts";
 import type { Listener, ListenOptions } from "../../_internal/net/listen.ts";
 import type { ServerTls } from "../../_internal/net/server_tls.ts";
 import { QuicSide } from "./quic_side.ts";
+import { isDenoTracing } from "../../_internal/trace/open_telemetry.ts";
 import { callHandler, forOthers } from "../request/hand_over.ts";
 import { traced } from "./_traced_handler.ts";
 import { type ByteStream, closeStream } from "../../_internal/net/byte_stream.ts";
@@ -117,7 +118,7 @@ export class HttpHost implements ConnectionHost {
   ) {
     const { http3, tracer, clock = systemClock, shutdownTimeoutMs = 10_000 } = options;
     const plain = toHandler(handler);
-    this.#application = tracer === undefined ? plain : traced(tracer, plain);
+    this.#application = tracer === undefined && !isDenoTracing() ? plain : traced(tracer, plain);
     this.#tls = tls;
     this.#quic = http3 && new QuicSide(http3, tls, (message, more) => this.warn(message, more));
     this.handler = this.#quic?.announcing(this.#application) ?? this.#application;

@@ -1,7 +1,7 @@
 import { checkOptions, truthy } from "../../_internal/options.ts";
 import type { Span } from "../../_internal/trace/span.ts";
 import { readTraceContext, writeTraceContext } from "../../_internal/trace/trace_context.ts";
-import { activeTracer, type Tracer } from "../../_internal/trace/tracer.ts";
+import { activeTracer, serverParent, type Tracer } from "../../_internal/trace/tracer.ts";
 import { fullPatternOf } from "../_mount.ts";
 import { methodLabel } from "../_request_labels.ts";
 import type { MiddlewareWith } from "../context.ts";
@@ -22,7 +22,8 @@ export function trace(
   options = checkOptions("trace()", options, RULES);
   return (c, next) => {
     const method = methodLabel(c.method);
-    const caller = options.acceptIncoming === false ? undefined : readTraceContext(c.req.headers);
+    const caller = readTraceContext(c.req.headers);
+    const parent = caller && options.acceptIncoming === false ? null : serverParent(caller);
     return tracer.run(c.pattern === undefined ? method : `${method} ${c.pattern}`, async (span) => {
       c.set("span", span);
       let thrown: unknown;
@@ -36,7 +37,7 @@ export function trace(
         "url.scheme": c.req.url.startsWith("https:") ? "https" : "http",
       });
       return response;
-    }, { kind: "server", parent: caller ?? null });
+    }, { kind: "server", parent });
   };
 }
 

@@ -1,5 +1,6 @@
 /** Uses of the platform's API that must accept what we hand to a program, on every runtime. */
 import { App } from "../app.ts";
+import { CoreApp } from "../core/mod.ts";
 import type { Handler } from "../handler.ts";
 import { bodyLimit, methodOverride } from "../middleware/mod.ts";
 import { serve } from "../server/mod.ts";
@@ -53,12 +54,14 @@ const USES: Record<string, [use: (request: Request) => unknown, expected: string
 
 type Respond = (request: Request) => Promise<Response>;
 
-const appOf = (respond: Respond, app = new App()) => app.all("/*", (c) => respond(c.req));
+const appOf = (respond: Respond, app: Pick<CoreApp, "all"> = new App()) =>
+  app.all("/*", (c) => respond(c.req));
 
 /** The ways in which a request reaches a program. */
 const WAYS: Record<string, (respond: Respond) => Handler> = {
   "a plain handler": (respond) => respond,
   "c.req": (respond) => appOf(respond).fetch,
+  "CoreApp": (respond) => appOf(respond, new CoreApp()).fetch,
   "c.req.raw": (respond) => new App().all("/*", (c) => respond(c.req.raw)).fetch,
   "another server's request": (respond) => async (request) => {
     const { url, method, headers } = request;

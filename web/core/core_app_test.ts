@@ -1,0 +1,140 @@
+import { assertEquals, assertThrows } from "@std/assert";
+import {
+  App,
+  Context,
+  cookies,
+  forms,
+  ipRules,
+  language,
+  methodOverride,
+  session,
+  statusText,
+  streaming,
+  timeout,
+} from "../mod.ts";
+import { CoreApp, HttpError, type RouteHandler } from "./mod.ts";
+
+const KEYS = ["a key of sixteen or more characters"];
+const FORM = {
+  method: "POST",
+  body: new URLSearchParams("a=1"),
+  headers: { cookie: "theme=dark" },
+};
+
+const textOf = async (response: Response | Promise<Response>) => await (await response).text();
+const showError = (error: unknown) => new Response((error as Error).message, { status: 500 });
+
+Deno.test("`CoreApp` names the middleware that a method needs, and works with it", async () => {
+  const cases: [string, RouteHandler, typeof forms, string][] = [
+    ["c.cookie()", (c) => c.text(c.cookie("theme")!), cookies, "dark"],
+    ["c.req.parseBody()", async (c) => c.json(await c.req.parseBody()), forms, '{"a":"1"}'],
+    ["c.stream()", (c) => c.stream(new Blob(["x"]).stream()), streaming, "x"],
+    ["c.sse()", (c) => c.sse((it) => it.send({ data: 1 })), streaming, "data: 1\n\n"],
+  ];
+  for (const [method, handler, middleware, expected] of cases) {
+    const app = new CoreApp().onError(showError).post("/without", handler).post(
+      "/with",
+      middleware(),
+      handler,
+    );
+    assertEquals(
+      await textOf(app.request("/without", FORM)),
+      `Cannot use ${method} in a CoreApp: add the middleware ${middleware.name}()`,
+    );
+    assertEquals(await textOf(app.request("/with", FORM)), expected);
+  }
+  assertThrows(() => new CoreApp().ws("/", () => {}), TypeError, "use App");
+  assertThrows(() => new CoreApp({ trustedProxies: [] } as never), TypeError, "unknown option");
+});
+
+Deno.test("middleware brings what it needs to a `CoreApp`", async () => {
+  const app = new CoreApp().use(
+    timeout(60_000),
+    language({ supported: ["en", "de"], cookie: "lang" }),
+    session<{ user: string }>(),
+  ).get("/", (c) => {
+    c.get("session").set("user", "ada");
+    return c.text(c.get("language"));
+  });
+  const response = await app.request("/", { headers: { cookie: "lang=de" } });
+  assertEquals([await response.text(), response.headers.getSetCookie().length], ["de", 1]);
+});
+
+Deno.test("`cookies()` reads what an `App` has signed", async () => {
+  const { headers } = await new App({ cookieKeys: KEYS }).get("/", (c) => {
+    c.setCookie("user", "ada", { signed: true });
+    return c.body(null);
+  }).request("/");
+  const cookie = headers.get("set-cookie")!.split(";")[0]!;
+
+  const app = new CoreApp().use(cookies({ keys: KEYS })).get(
+    "/",
+    (c) => c.text(c.cookie("user", { signed: true }) ?? "forged"),
+  );
+  const send = (cookie: string) => textOf(app.request("/", { headers: { cookie } }));
+  assertEquals([await send(cookie), await send(cookie.replace("ada", "bob"))], ["ada", "forged"]);
+});
+
+Deno.test("`CoreApp` reads a body again, also behind `mount()`, and refuses a malformed one", async () => {
+  const inner = new CoreApp()
+    .post("/form", async (c) => c.json([await c.req.text(), ...await c.req.formData()]))
+    .post("/json", async (c) => c.json(await c.req.json()));
+  const app = new CoreApp().use((c, next) => c.req.text().then(next)).mount("/in", inner);
+
+  assertEquals(await textOf(app.request("/in//form", FORM)), '["a=1",["a","1"]]');
+  assertEquals((await app.request("/in/json", FORM)).status, 400);
+  assertEquals((await app.request("/in/form", { method: "POST", body: "text" })).status, 400);
+});
+
+Deno.test("a host's bindings and `waitUntil()` reach every handler", async () => {
+  const errors: unknown[] = [];
+  const waited: Promise<unknown>[] = [];
+  const host = [{ NAME: "shop" }, { waitUntil: (work: Promise<unknown>) => waited.push(work) }];
+  const inner = new App({ logError: (error) => errors.push(error) }).get("/", (c) => {
+    c.waitUntil(Promise.reject("late"));
+    return c.text(c.env.NAME);
+  });
+  const foreign = (_: Request, env: object) => new Response(Object.values(env).join());
+
+  for (
+    const handler of [
+      inner.fetch,
+      new CoreApp().mount("/", inner).fetch,
+      new App().mount("/", foreign).fetch,
+      methodOverride(inner.fetch),
+    ]
+  ) {
+    assertEquals(
+      await textOf(Reflect.apply(handler, undefined, [new Request("http://localhost/"), ...host])),
+      "shop",
+    );
+  }
+  assertEquals((await Promise.all(waited)).length, 3);
+  assertEquals(errors, ["late", "late", "late"]);
+});
+
+Deno.test("`ipRules()` admits nobody whose address the host does not tell", async () => {
+  const app = new CoreApp({ logError() {} }).use(ipRules({ deny: ["192.0.2.1"] }));
+  const claimed = { headers: { "cf-connecting-ip": "192.0.2.2" } };
+  assertEquals((await app.request("/", claimed, {})).status, 500);
+  assertEquals(
+    (await app.request("/", claimed, { requestIP: () => ({ address: "192.0.2.1" }) })).status,
+    403,
+  );
+});
+
+Deno.test("a `Context` that is made by hand has the methods of an `App`'s", () => {
+  const info = { remoteAddr: { transport: "unix", path: "" } } as const;
+  assertEquals(
+    new Context(new App(), new Request("http://localhost/", FORM), info, {}, undefined).cookie(
+      "theme",
+    ),
+    "dark",
+  );
+});
+
+Deno.test("`HttpError` has the phrases of `statusText()`", () => {
+  for (let status = 400; status < 600; status++) {
+    assertEquals(new HttpError(status).message, statusText(status));
+  }
+});
