@@ -52,3 +52,7 @@ export * from "./template/mod.ts";
 export * from "./rate_limit/mod.ts";
 export * from "./telemetry/mod.ts";
 export * from "./proxy/mod.ts";
+
+// Some of the entries above export only the types of these classes.
+export { Context } from "./context.ts";
+export { Span, Tracer } from "./telemetry/mod.ts";

@@ -7,3 +7,49 @@ export { CoreApp, type CoreAppOptions, type ErrorHandler } from "./core_app.ts";
 export { HttpError, type HttpErrorInit, type HttpErrorOptions } from "../http_error.ts";
 export type { Context, Middleware, Next, RouteHandler } from "../context.ts";
 export type { Bindings, ConnectionInfo, ExecutionContext } from "../handler.ts";
+
+// Types that the signatures above name.
+export type { ByteStream } from "../../_internal/net/byte_stream.ts";
+export type { AppRequest, ParseBodyOptions, ParsedBody } from "../app_request.ts";
+export type { BodyWriter, StreamSource } from "../body_writer.ts";
+export type {
+  ContextHost,
+  HeaderMode,
+  HeaderRecord,
+  JsonResponse,
+  MiddlewareResult,
+  PlainResponse,
+  ResponseHeaders,
+  StatusOrInit,
+  StatusResponse,
+} from "../context.ts";
+export type { CookieOptions } from "../cookies.ts";
+export type { UpgradedConnection } from "../handler.ts";
+export type {
+  Flat,
+  JoinedPathParams,
+  NamedParam,
+  PathParams,
+  SegmentParams,
+  SegmentsParams,
+  WithoutConstraints,
+} from "../path_params.ts";
+export type { RouteGroup } from "../route_group.ts";
+export type {
+  EitherMiddleware,
+  Joinable,
+  JoinedPattern,
+  JoinedRoutes,
+  RouteMethod,
+  RouteRecord,
+  TypedHandler,
+  WithRoute,
+} from "../route_types.ts";
+export type { RouterOptions } from "../router.ts";
+export type { SseEvent, SseOptions, SseStream } from "../sse.ts";
+export type { CacheRule, CacheRuleFile } from "../static/cache_rule.ts";
+export type { ServeFileOptions } from "../static/serve_file.ts";
+export type { WebSocketServerOptions } from "../websocket/accept.ts";
+export type { WebSocketCompression, WebSocketLimits } from "../websocket/mod.ts";
+export type { WebSocketMessage } from "../websocket/protocol.ts";
+export type { WebSocketClosed, WebSocketConnection } from "../websocket/websocket_connection.ts";

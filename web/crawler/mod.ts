@@ -22,3 +22,13 @@ export * from "./format_crawl_result.ts";
 export * from "./html_tokenizer.ts";
 export { normalizeUrl } from "./normalize_url.ts";
 export * from "./robots_txt.ts";
+
+// Types that the signatures above name.
+export type { ByteStream } from "../../_internal/net/byte_stream.ts";
+export type {
+  ClientTlsOptions,
+  Dialer,
+  DialOptions,
+  DialTarget,
+  Resolver,
+} from "../http_client/mod.ts";

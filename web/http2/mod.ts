@@ -32,3 +32,25 @@ export { DEFAULT_HTTP2_LIMITS, type Http2Limits } from "./http2_limits.ts";
 export * from "./server.ts";
 export * from "./stream.ts";
 export * from "./tls_server.ts";
+
+// Types that the signatures above name.
+export type { Log, LogEntry } from "../../_internal/log.ts";
+export type { ServerTls, TlsClientChecks, TlsFiles } from "../../_internal/net/server_tls.ts";
+export type { Clock, Timer } from "../../_internal/time.ts";
+export type { Attributes, Span, SpanKind } from "../../_internal/trace/span.ts";
+export type { SpanIds, TraceContext } from "../../_internal/trace/trace_context.ts";
+export type { SpanOptions, Tracer } from "../../_internal/trace/tracer.ts";
+export type {
+  Bindings,
+  ExecutionContext,
+  QuicHost,
+  QuicListener,
+  QuicProtocol,
+} from "../handler.ts";
+export type {
+  HttpServerStats,
+  ServeConnectionOptions,
+  ServeOptions,
+  TlsOptions,
+} from "../server/http1.ts";
+export type { Http1Limits } from "../server/http1_limits.ts";

@@ -23,3 +23,15 @@ export {
 export { Http3Error, type Http3ErrorCode, type Http3ErrorOptions } from "./http3_error.ts";
 export { DEFAULT_HTTP3_LIMITS, type Http3Limits } from "./http3_limits.ts";
 export { http3, type Http3Options } from "./server.ts";
+
+// Types that the signatures above name.
+export type { ByteStream } from "../../_internal/net/byte_stream.ts";
+export type { Clock, Timer } from "../../_internal/time.ts";
+export type {
+  Bindings,
+  ConnectionInfo,
+  ExecutionContext,
+  Handler,
+  ProtocolHost,
+  UpgradedConnection,
+} from "../handler.ts";

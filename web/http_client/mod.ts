@@ -21,3 +21,7 @@ export {
   type HttpClientStats,
   type Resolver,
 } from "./http_client.ts";
+
+// Types that the signatures above name.
+export type { ByteStream } from "../../_internal/net/byte_stream.ts";
+export type { UpgradedConnection } from "../handler.ts";

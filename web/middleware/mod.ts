@@ -74,3 +74,36 @@ export {
   type ValidatorOutput,
   type ValidInput,
 } from "./validate.ts";
+
+// Types that the signatures above name.
+export type { Log, LogEntry } from "../../_internal/log.ts";
+export type { ByteStream } from "../../_internal/net/byte_stream.ts";
+export type { AppRequest, ParseBodyOptions, ParsedBody } from "../app_request.ts";
+export type { BodyWriter, StreamSource } from "../body_writer.ts";
+export type {
+  Context,
+  HeaderMode,
+  HeaderRecord,
+  JsonResponse,
+  Middleware,
+  MiddlewareResult,
+  MiddlewareWith,
+  Next,
+  PlainResponse,
+  ResponseHeaders,
+  RouteHandler,
+  StatusOrInit,
+  StatusResponse,
+} from "../context.ts";
+export type { CookieOptions } from "../cookies.ts";
+export type {
+  Bindings,
+  ConnectionInfo,
+  ExecutionContext,
+  Handler,
+  UpgradedConnection,
+} from "../handler.ts";
+export type { HttpError } from "../http_error.ts";
+export type { SseEvent, SseOptions, SseStream } from "../sse.ts";
+export type { CacheRule, CacheRuleFile } from "../static/cache_rule.ts";
+export type { ServeFileOptions } from "../static/serve_file.ts";

@@ -37,3 +37,26 @@ export { type RedisLike, RedisRateLimitStore } from "./redis_rate_limit_store.ts
 export { Bulkhead, type BulkheadOptions } from "./bulkhead.ts";
 export { OverloadError, type OverloadErrorCode } from "./overload_error.ts";
 export { LoadShedder, type LoadShedderOptions, type Priority } from "./load_shed.ts";
+
+// Types that the signatures above name.
+export type { ByteStream } from "../../_internal/net/byte_stream.ts";
+export type { AppRequest, ParseBodyOptions, ParsedBody } from "../app_request.ts";
+export type { BodyWriter, StreamSource } from "../body_writer.ts";
+export type {
+  Context,
+  HeaderMode,
+  HeaderRecord,
+  JsonResponse,
+  Middleware,
+  MiddlewareResult,
+  Next,
+  PlainResponse,
+  ResponseHeaders,
+  StatusOrInit,
+  StatusResponse,
+} from "../context.ts";
+export type { CookieOptions } from "../cookies.ts";
+export type { Bindings, ConnectionInfo, ExecutionContext, UpgradedConnection } from "../handler.ts";
+export type { SseEvent, SseOptions, SseStream } from "../sse.ts";
+export type { CacheRule, CacheRuleFile } from "../static/cache_rule.ts";
+export type { ServeFileOptions } from "../static/serve_file.ts";

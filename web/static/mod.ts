@@ -19,3 +19,22 @@ export {
   type StaticFilesOptions,
   type StaticHandler,
 } from "./static.ts";
+
+// Types that the signatures above name.
+export type { ByteStream } from "../../_internal/net/byte_stream.ts";
+export type { AppRequest, ParseBodyOptions, ParsedBody } from "../app_request.ts";
+export type { BodyWriter, StreamSource } from "../body_writer.ts";
+export type {
+  Context,
+  HeaderMode,
+  HeaderRecord,
+  JsonResponse,
+  Next,
+  PlainResponse,
+  ResponseHeaders,
+  StatusOrInit,
+  StatusResponse,
+} from "../context.ts";
+export type { CookieOptions } from "../cookies.ts";
+export type { Bindings, ConnectionInfo, ExecutionContext, UpgradedConnection } from "../handler.ts";
+export type { SseEvent, SseOptions, SseStream } from "../sse.ts";

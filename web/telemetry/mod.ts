@@ -45,3 +45,28 @@ export {
   writeTraceContext,
 } from "../../_internal/trace/trace_context.ts";
 export { OtlpExporter, type OtlpExporterOptions, type OtlpExporterStats } from "./otlp_exporter.ts";
+
+// Types that the signatures above name.
+export type { Log, LogEntry } from "../../_internal/log.ts";
+export type { ByteStream } from "../../_internal/net/byte_stream.ts";
+export type { AppRequest, ParseBodyOptions, ParsedBody } from "../app_request.ts";
+export type { BodyWriter, StreamSource } from "../body_writer.ts";
+export type {
+  Context,
+  HeaderMode,
+  HeaderRecord,
+  JsonResponse,
+  Middleware,
+  MiddlewareResult,
+  MiddlewareWith,
+  Next,
+  PlainResponse,
+  ResponseHeaders,
+  StatusOrInit,
+  StatusResponse,
+} from "../context.ts";
+export type { CookieOptions } from "../cookies.ts";
+export type { Bindings, ConnectionInfo, ExecutionContext, UpgradedConnection } from "../handler.ts";
+export type { SseEvent, SseOptions, SseStream } from "../sse.ts";
+export type { CacheRule, CacheRuleFile } from "../static/cache_rule.ts";
+export type { ServeFileOptions } from "../static/serve_file.ts";

@@ -21,3 +21,14 @@ export {
   WebSocketRooms,
   type WebSocketServerOptions,
 } from "./websocket.ts";
+
+// Types that the signatures above name.
+export type { ByteStream } from "../../_internal/net/byte_stream.ts";
+export type { Bindings, ConnectionInfo, ExecutionContext, UpgradedConnection } from "../handler.ts";
+export type {
+  ClientTlsOptions,
+  Dialer,
+  DialOptions,
+  DialTarget,
+  Resolver,
+} from "../http_client/dial.ts";
