@@ -35,8 +35,6 @@ export const LIMITS: OptionPolicy = {
   error: (message, fault) => fault === "name" ? new TypeError(message) : new RangeError(message),
 };
 
-const NUMERIC_LIMIT = numeric("positive");
-
 /** Like `checkLimits()`, for the servers' limits, which also take decimal strings. */
 export function completeNumericLimits<Limits extends Record<keyof Limits, number>>(
   owner: string,
@@ -44,7 +42,8 @@ export function completeNumericLimits<Limits extends Record<keyof Limits, number
   given: Partial<Limits> = {},
   policy: OptionPolicy = LIMITS,
 ): Limits {
-  const rules = Object.fromEntries(Object.keys(defaults).map((name) => [name, NUMERIC_LIMIT]));
+  const rule = numeric("positive");
+  const rules = Object.fromEntries(Object.keys(defaults).map((name) => [name, rule]));
   const checked = Object.entries(checkOptions(owner, given as object, rules, policy));
   return { ...defaults, ...Object.fromEntries(checked.filter(([, value]) => value !== undefined)) };
 }

@@ -175,20 +175,20 @@ export class Context<
 > {
   readonly #host: ContextHost;
   #request: Request;
-  #response: Response | undefined = undefined;
-  #draft: Response | undefined = undefined;
+  #response: Response | undefined;
+  #draft: Response | undefined;
   /** All headers that were set on the context, in order: each response in turn gets them. */
-  #staged: StagedHeader[] | undefined = undefined;
+  #staged: StagedHeader[] | undefined;
   /** The response whose copy took its place, as its own headers cannot be changed. */
-  #copied: Response | undefined = undefined;
-  #variables: Partial<Variables> | undefined = undefined;
-  #search: URLSearchParams | undefined = undefined;
-  #url: URL | undefined = undefined;
-  #cookies: Map<string, string> | undefined = undefined;
-  #deadline: Deadline | undefined = undefined;
-  #disconnect: DisconnectWatch | undefined = undefined;
+  #copied: Response | undefined;
+  #variables: Partial<Variables> | undefined;
+  #search: URLSearchParams | undefined;
+  #url: URL | undefined;
+  #cookies: Map<string, string> | undefined;
+  #deadline: Deadline | undefined;
+  #disconnect: DisconnectWatch | undefined;
   #status = 200;
-  #failure: { readonly error: unknown } | undefined = undefined;
+  #failure: { readonly error: unknown } | undefined;
 
   /** The connection that the request came over. */
   readonly info: ConnectionInfo;
@@ -290,7 +290,7 @@ export class Context<
   get env(): Bindings {
     if (this.info.env !== undefined) return this.info.env;
     throw new TypeError(
-      "Cannot use c.env: this host has no bindings; read settings with Deno.env.get() or process.env",
+      "Cannot use c.env: this host has none; use Deno.env.get() or process.env",
     );
   }
 
@@ -398,19 +398,12 @@ export class Context<
     const isSecure = this.info.secure ?? this.#request.url.startsWith("https:");
     const cookie = jar.format(name, value, options, isSecure, this.#host);
 
-    const isSame = (header: string) => header.startsWith(cookie.slice(0, cookie.indexOf("=") + 1));
-    this.#staged = this.#staged?.filter((header) =>
-      header.name !== "set-cookie" || !isSame(header.value)
-    );
-    if (this.#response !== undefined) {
-      const others = this.#response.headers.getSetCookie().filter((header) => !isSame(header));
-      this.#response = withHeaders(
-        this.#response,
-        others.map(toCookieHeader),
-        setLate,
-        "set-cookie",
-      );
-    }
+    const start = cookie.slice(0, cookie.indexOf("=") + 1);
+    const stays = (header: StagedHeader) =>
+      header.name !== "set-cookie" || !header.value.startsWith(start);
+    this.#staged = this.#staged?.filter(stays);
+    const others = this.#response?.headers.getSetCookie().map(toCookieHeader).filter(stays);
+    this.#change(others ?? [], "set-cookie");
     this.header("set-cookie", cookie, "append");
   }
 
@@ -463,23 +456,23 @@ export class Context<
     mode: HeaderMode | { append?: boolean } = "set",
   ): void {
     bound(this).#takeDraft();
-    if (value === undefined) return this.#removeHeader(name);
+    if (value === undefined) {
+      this.#unstage(name);
+      return this.#change([], name);
+    }
     if (typeof mode === "object") mode = mode.append ? "append" : "set";
     if (mode === "set" && this.#staged !== undefined && !isSharedField(name)) this.#unstage(name);
 
     const header = { name, value, mode };
     (this.#staged ??= []).push(header);
-    const response = this.#response;
-    if (response === undefined) return;
-    this.#response = withHeaders(response, [header], setLate);
-    if (this.#response !== response) this.#copied = response;
+    this.#change([header]);
   }
 
-  #removeHeader(name: string): void {
-    this.#unstage(name);
+  /** Removes a header from the response, if there is one yet, and then puts others on it. */
+  #change(added: readonly StagedHeader[], removed?: string): void {
     const response = this.#response;
     if (response === undefined) return;
-    this.#response = withHeaders(response, [], setLate, name);
+    this.#response = withHeaders(response, added, setLate, removed);
     if (this.#response !== response) this.#copied = response;
   }
 

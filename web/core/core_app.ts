@@ -35,7 +35,7 @@ import { ownHandler } from "../request/hand_over.ts";
 import { keepBody } from "../request/kept_body.ts";
 import type { Params, RouteMatch, RouterOptions } from "../router.ts";
 
-const CORE_RULES: OptionRules<CoreAppOptions> = {
+const RULES: OptionRules<CoreAppOptions> = {
   trailingSlash: ROUTER_RULES.trailingSlash,
   literalColons: ROUTER_RULES.literalColons,
   logError: "function",
@@ -108,7 +108,7 @@ export class CoreApp<Variables extends object = Record<string, unknown>, Base ex
   constructor(options: CoreAppOptions & RouterOptions, features: Features);
   constructor(options: CoreAppOptions & RouterOptions = {}, features?: Features) {
     if (features === undefined) {
-      options = checkOptions<CoreAppOptions>("CoreApp", options, CORE_RULES);
+      options = checkOptions<CoreAppOptions>("CoreApp", options, RULES);
     }
     const router = new RouteSet<Endpoint>(options, features?.compilerFor?.(options.matcher));
     const table: RouteTable = { router, features: features ?? {}, groups: [], passing: [] };
@@ -305,9 +305,9 @@ export class CoreApp<Variables extends object = Record<string, unknown>, Base ex
     }
     if (!allowed.includes("OPTIONS")) allowed.push("OPTIONS");
     const allow = allowed.join(", ");
-    const handler: RouteHandler = isOptions
-      ? (c) => c.body(null, 204, { allow })
-      : refuse(405, "Method Not Allowed", { allow });
+    const handler: RouteHandler = isOptions ? (c) => c.body(null, 204, { allow }) : () => {
+      throw new HttpError(405, undefined, { headers: { allow } });
+    };
     addParams(context, neighbour);
     const middleware = neighbour?.route.value.middleware ?? this.chainOfMiddleware();
     return this.#run(compose(this.#withPassing(middleware, context), handler), context);
@@ -413,12 +413,6 @@ function toHttpError(error: unknown, context: Context): HttpError | undefined {
   if (!signal.aborted || error !== signal.reason) return undefined;
   // A handler rethrew the reason for its cancellation: its deadline, or a client that is gone and reads nothing.
   return new HttpError(context.req.signal.aborted ? 499 : 503);
-}
-
-function refuse(status: number, message: string, headers?: HeadersInit): RouteHandler {
-  return () => {
-    throw new HttpError(status, message, headers === undefined ? {} : { headers });
-  };
 }
 
 /** Same path with the slash added or removed, same query. */

@@ -174,9 +174,9 @@ let isAccepted: boolean | undefined;
 /** Whether the platform takes a stand-in. It does not if it keeps a request's state out of reach. */
 function acceptsStandIns(): boolean {
   if (isAccepted !== undefined) return isAccepted;
-  const standIn = withUrl(new Request("http://localhost/"), "http://localhost/");
+  const standIn = Object.assign(Object.create(Request.prototype), new Request("http://localhost/"));
   try {
-    return isAccepted = Reflect.get(Request.prototype, "method", standIn) === "GET";
+    return isAccepted = standIn.method === "GET";
   } catch {
     return isAccepted = false;
   }
@@ -260,7 +260,8 @@ class GivenRequest implements RequestSource {
 /** A request of another server, whose body can be read again here too. */
 export function asLazyRequest(request: Request): Request {
   if (CONTENT in request) return request;
-  if (!acceptsStandIns()) return keepBody(request, { readsClone: true, readForm });
+  // Programs on Bun rely on passing on a request that they have read, and a clone is cheap there.
+  if (!acceptsStandIns()) return keepBody(request, { readsClone: "Bun" in globalThis, readForm });
   return new LazyRequest(new GivenRequest(request, undefined)) as unknown as Request;
 }
 

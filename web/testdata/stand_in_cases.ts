@@ -7,6 +7,7 @@ import { serve } from "../server/mod.ts";
 
 const BODY = "name=Ada";
 const WHOLE = `POST kept ${BODY}`;
+const AFTER_READING = "a copy after reading, which only the requests of serve() promise";
 
 async function describe(request: Request): Promise<string> {
   return `${request.method} ${request.headers.get("x-note")} ${await request.text()}`;
@@ -29,10 +30,11 @@ const USES: Record<string, [use: (request: Request) => unknown, expected: string
   ],
   "new Request(url, request)": [(request) => describe(new Request(request.url, request)), WHOLE],
   "fetch(request)": [sendOn, WHOLE],
-  "a copy after reading, which only ours allows": [
+  [AFTER_READING]: [
     async (request) => await request.text() && describe(new Request(request)),
     WHOLE,
   ],
+  "a clone after reading": [async (it) => await it.text() && describe(it.clone()), WHOLE],
   "clone()": [async (request) => await describe(request.clone()) && describe(request), WHOLE],
   "a getter of the prototype": [(it) => Reflect.get(Request.prototype, "method", it), "POST"],
   "a method of the prototype": [(request) => Request.prototype.text.call(request), BODY],
@@ -92,9 +94,11 @@ export async function standInFailures(): Promise<string[]> {
   const failures: string[] = [];
   for (const [way, handlerOf] of Object.entries(WAYS)) {
     const isPacked = way === "a compressed body";
+    const keepsRequest = way !== "another server's request" && way !== "bodyLimit()";
     const onError = (_: unknown, request: Request) => respond(request);
     await using server = serve({ port: 0, onError }, handlerOf(respond));
     for (const [name, [, expected]] of Object.entries(USES)) {
+      if (name === AFTER_READING && !keepsRequest) continue;
       const headers = {
         "x-use": name,
         "x-note": "kept",
