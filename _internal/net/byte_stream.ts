@@ -2,6 +2,8 @@ import type { X509Certificate } from "node:crypto";
 import type { Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
 
+export { writeAll } from "./write_all.ts";
+
 /**
  * Bytes both ways: what a server needs of a connection, and no more. `Deno.Conn` fits as it is;
  * {@linkcode fromNodeSocket} and {@linkcode streamPair} make others.
@@ -53,16 +55,6 @@ export function closeStream(stream: Pick<ByteStream, "close">): void {
     stream.close();
   } catch {
     // It is closed either way.
-  }
-}
-
-/** Writes all bytes, since one `write()` may take only some. */
-export async function writeAll(
-  stream: Pick<ByteStream, "write">,
-  bytes: Uint8Array,
-): Promise<void> {
-  for (let done = 0; done < bytes.length;) {
-    done += await stream.write(done === 0 ? bytes : bytes.subarray(done)) ?? bytes.length - done;
   }
 }
 

@@ -2,44 +2,27 @@
  * Opening connections. {@linkcode dial} is for most clients; {@linkcode dialSocket} and
  * {@linkcode startTls} are for a protocol that upgrades to TLS later.
  */
-import { connect, isIP, type Socket } from "node:net";
-import * as nodeTls from "node:tls";
-import { pemCertificates, pemPrivateKey } from "../pem.ts";
+import type { Socket } from "node:net";
+import type * as nodeTls from "node:tls";
 import { systemClock, type Timer } from "../time.ts";
 import { type Address, describeAddress } from "./address.ts";
 import { closeStream, completeHandshake, type Connection, NodeStream } from "./byte_stream.ts";
-import { PEM_TEXT, PEM_TEXTS } from "./server_tls.ts";
+import { PEM_TEXT, PEM_TEXTS } from "./pem_rules.ts";
+import {
+  certificatesOf,
+  type ClientTls,
+  type DialTls,
+  identityOf,
+  type OnFailure,
+  openSocket,
+  openUnlessAborted,
+  secureSocket,
+} from "./open_socket.ts";
 
-/** The `tls` option of a client. All values are PEM text. */
-export interface ClientTls {
-  /** Authorities, or self-signed certificates of servers, to trust beside those of the system. */
-  caCerts?: readonly string[] | undefined;
-  /** The client's own certificate chain. */
-  cert?: string | undefined;
-  /** The key of {@linkcode cert}. */
-  key?: string | undefined;
-}
+export type { ClientTls, DialTls };
 
 /** The rules of {@linkcode ClientTls}, for `checkOptions()`. */
 export const CLIENT_TLS_RULES = { caCerts: PEM_TEXTS, cert: PEM_TEXT, key: PEM_TEXT } as const;
-
-/** The client's side of a TLS handshake. */
-export interface DialTls extends ClientTls {
-  /** The name that the certificate must have. Default: the host that is dialled. */
-  serverName?: string | undefined;
-  /** The protocols for ALPN; the connection's `protocol` is the one agreed on. */
-  alpnProtocols?: readonly string[] | undefined;
-  /** Authorities to trust instead of those of the system. */
-  authorities?: readonly string[] | undefined;
-  /** `chain` does not check the name, and `none` checks nothing. Default: `full`. */
-  verify?: "full" | "chain" | "none" | undefined;
-  /** The password of an encrypted key. */
-  passphrase?: string | undefined;
-  /** The oldest version of TLS to accept. */
-  minVersion?: nodeTls.SecureVersion | undefined;
-  /** The newest version of TLS to offer. */
-  maxVersion?: nodeTls.SecureVersion | undefined;
-}
 
 /** Bounds on an attempt. They have no effect on the connection once it is open. */
 export interface DialLimits {
@@ -58,10 +41,6 @@ export interface DialOptions extends DialLimits {
 }
 
 const ABORT_GRACE_MS = 2_000;
-const KEEP_ALIVE_DELAY_MS = 60_000;
-
-/** Registers what closes the part of a connection that is open; calls it if the attempt has failed. */
-type OnFailure = (close: () => void) => void;
 
 /** Runs an attempt within its limits, and leaves nothing open when it fails or comes too late. */
 async function attempt<Opened>(
@@ -69,27 +48,22 @@ async function attempt<Opened>(
   { signal, timeoutMs = Infinity }: DialLimits,
   open: (onFailure: OnFailure) => Promise<Opened>,
 ): Promise<Opened> {
-  signal?.throwIfAborted();
-  const { promise: stopped, reject } = Promise.withResolvers<never>();
-  const onAbort = () => reject(signal!.reason);
-  signal?.addEventListener("abort", onAbort);
-  const timer = systemClock.after(timeoutMs, () => {
-    reject(new Deno.errors.TimedOut(`Cannot connect to ${place}: timed out after ${timeoutMs} ms`));
-  });
-  let hasFailed = false;
-  let closeOpened: (() => void) | undefined;
+  let timer: Timer | undefined;
+  const timedOut = () =>
+    new Promise<never>((_, reject) => {
+      timer = systemClock.after(timeoutMs, () => {
+        reject(
+          new Deno.errors.TimedOut(`Cannot connect to ${place}: timed out after ${timeoutMs} ms`),
+        );
+      });
+    });
   try {
-    return await Promise.race([
-      open((close) => hasFailed ? close() : closeOpened = close),
-      stopped,
-    ]);
-  } catch (error) {
-    hasFailed = true;
-    closeOpened?.();
-    throw error;
+    return await openUnlessAborted(
+      signal,
+      (onFailure) => Promise.race([open(onFailure), timedOut()]),
+    );
   } finally {
-    timer.cancel();
-    signal?.removeEventListener("abort", onAbort);
+    timer?.cancel();
   }
 }
 
@@ -115,57 +89,6 @@ async function openConn<Conn extends Pick<Connection, "close">>(
     isPending = false;
     timer?.cancel();
   }
-}
-
-/** A text without a block is passed on, for the runtime to refuse. */
-function certificatesOf(texts: readonly string[]): string[] {
-  return texts.map((text) => pemCertificates(text).join("") || text);
-}
-
-function identityOf({ cert, key }: ClientTls): { cert: string; key: string } | undefined {
-  if (cert === undefined || key === undefined) return undefined;
-  return { cert: certificatesOf([cert])[0]!, key: pemPrivateKey(key) ?? key };
-}
-
-/** Waits for an event of a socket; its error or end rejects. */
-function opened<Opened extends Socket>(socket: Opened, event: string, onFailure: OnFailure) {
-  // What may still come has no reader.
-  onFailure(() => socket.on("error", () => {}).destroy());
-  return new Promise<Opened>((resolve, reject) => {
-    const onClose = () => reject(new Error("The server closed the connection"));
-    socket.once("error", reject).once("close", onClose).once(event, () => {
-      resolve(socket.off("error", reject).off("close", onClose));
-    });
-  });
-}
-
-async function openSocket(address: Address, keepAlive: boolean, onFailure: OnFailure) {
-  if ("path" in address) return await opened(connect(address.path), "connect", onFailure);
-  const socket = await opened(connect(address.port, address.hostname), "connect", onFailure);
-  if (keepAlive) socket.setKeepAlive(true, KEEP_ALIVE_DELAY_MS);
-  return socket.setNoDelay(true);
-}
-
-function secure(socket: Socket, host: string, tls: DialTls, onFailure: OnFailure) {
-  const { authorities, caCerts, verify = "full", alpnProtocols } = tls;
-  const { passphrase, minVersion, maxVersion } = tls;
-  const ca = authorities
-    ? certificatesOf([...authorities, ...caCerts ?? []])
-    : caCerts && [...nodeTls.rootCertificates, ...certificatesOf(caCerts)];
-  const secured = nodeTls.connect({
-    socket,
-    host,
-    ...isIP(host) === 0 && { servername: host },
-    ...ca && { ca },
-    ...identityOf(tls),
-    ...alpnProtocols && { ALPNProtocols: [...alpnProtocols] },
-    ...passphrase !== undefined && { passphrase },
-    ...minVersion && { minVersion },
-    ...maxVersion && { maxVersion },
-    rejectUnauthorized: verify !== "none",
-    ...verify !== "full" && { checkServerIdentity: () => undefined },
-  });
-  return opened(secured, "secureConnect", onFailure);
 }
 
 async function openTcp(hostname: string, port: number, keepAlive: boolean, onFailure: OnFailure) {
@@ -223,7 +146,7 @@ async function openTls(
     }
   }
   const socket = await openSocket(address, keepAlive, onFailure);
-  return new NodeStream(await secure(socket, name, tls, onFailure));
+  return new NodeStream(await secureSocket(socket, name, tls, onFailure));
 }
 
 /**
@@ -256,7 +179,7 @@ export function startTls(
   tls: DialTls & { serverName: string },
   limits: DialLimits = {},
 ): Promise<nodeTls.TLSSocket> {
-  const open = (onFailure: OnFailure) => secure(socket, tls.serverName, tls, onFailure);
+  const open = (onFailure: OnFailure) => secureSocket(socket, tls.serverName, tls, onFailure);
   return attempt(tls.serverName, limits, open).catch((error) => {
     socket.destroy();
     throw error;

@@ -5,6 +5,9 @@ import { checkOptions, type CustomRule, either, type OptionPolicy } from "../opt
 import { pemCertificates, pemPrivateKey } from "../pem.ts";
 import { absolutePath } from "../platform.ts";
 import { decodeText } from "../text_file.ts";
+import { PEM_TEXT, PEM_TEXTS } from "./pem_rules.ts";
+
+export { PEM_TEXT, PEM_TEXTS };
 
 /** A certificate with its key, as PEM text. One text may hold both. */
 export interface TlsCertificate {
@@ -79,22 +82,6 @@ export class CertificateError extends Error {
     this.code = code;
   }
 }
-
-const toText = (value: unknown) => value instanceof Uint8Array ? decodeText(value).text : value;
-
-/** The rule for PEM text. The bytes of a file are decoded, since `node:tls` takes those too. */
-export const PEM_TEXT: CustomRule = {
-  expected: "PEM text",
-  test: (value) => typeof value === "string" && value !== "",
-  convert: toText,
-};
-
-/** The rule for an array of PEM texts. */
-export const PEM_TEXTS: CustomRule = {
-  expected: "an array of PEM texts",
-  test: (value) => Array.isArray(value) && value.every(PEM_TEXT.test),
-  convert: (value) => Array.isArray(value) ? value.map(toText) : value,
-};
 
 const FILE: CustomRule = {
   expected: "the path of a file",
