@@ -1,7 +1,5 @@
 import { fitDecimal } from "./_encode.ts";
 import { inFormOf } from "./_foreign_values.ts";
-import { quote } from "./_sql_tokens.ts";
-import { conversionSql } from "./migrations/convert_kind.ts";
 import type { Column, ColumnDefinition } from "./column.ts";
 import { DatabaseError } from "./errors.ts";
 import { dialectText, identifier, join, Sql, sql, SqlSource, valueFor } from "./sql.ts";
@@ -54,9 +52,9 @@ function rounded(fraction: Sql): Sql {
 function fromText(column: Column, text: Sql): Sql {
   const { kind } = column.definition;
   if (!["integer", "bigint", "real", "boolean"].includes(kind)) return inFormOf(column, text);
-  const conversion = conversionSql(column.table, column.name, "text", kind);
-  const head = onSqlite(`(SELECT ${conversion} FROM (SELECT `);
-  return sql`${head}${text}${onSqlite(` AS ${quote(column.name)}))`)}`.reads(kind);
+  const part = (index: 0 | 1) =>
+    dialectText((dialect) => dialect.fromText?.(column.table, column.name, kind)[index] ?? "");
+  return sql`${part(0)}${text}${part(1)}`.reads(kind);
 }
 
 /** A value that the program computes anew at each run of a prepared statement. */

@@ -3,12 +3,7 @@ import type { Duplex } from "node:stream";
 import type { PoolOptions, ServerSocket } from "./postgres/mod.ts";
 import { postgresDialect } from "./postgres_dialect.ts";
 import { PostgresDriver } from "./postgres_driver.ts";
-
-/** What the driver uses of `Engine`. Importing that type would make Deno download the engine. */
-interface Engine {
-  socket(): Duplex;
-  close(): Promise<void>;
-}
+import type { Engine } from "./postgres/engine_types.ts";
 
 function toServerSocket(stream: Duplex): ServerSocket {
   const chunks = stream[Symbol.asyncIterator]();
@@ -51,7 +46,9 @@ export class EngineDriver extends PostgresDriver {
   }
 
   async #connect(path: string | undefined): Promise<ServerSocket> {
-    this.#engine ??= import("./engine/mod.ts").then(({ Engine }) => Engine.open(path));
+    this.#engine ??=
+      // @ts-types="./postgres/engine_types.ts"
+      import("./engine/mod.ts").then(({ Engine }) => Engine.open(path));
     return toServerSocket((await this.#engine).socket());
   }
 }

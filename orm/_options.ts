@@ -46,6 +46,15 @@ export const SQLITE_RULES = {
 /** The rules of the options of `sqlite()`, which `open()` takes too. */
 export const SQLITE_DATABASE_RULES = { ...SQLITE_RULES, ...DATABASE_RULES, workers: integer(0) };
 
+/** The rules of the options of `postgres()`, which `open()` takes too. */
+export const POSTGRES_DATABASE_RULES = {
+  ...DATABASE_RULES,
+  readOnly: truthy,
+  maxConnections: integer(1),
+  prepare: truthy,
+  postgres: "object",
+} as const;
+
 /** The rules of a foreign key's actions, whose words are checked when they become SQL. */
 export const REFERENCE_RULES = { onDelete: "string", onUpdate: "string" } as const;
 

@@ -1,6 +1,6 @@
 /** The spans of statements, with OpenTelemetry's attributes for databases. Parameters stay out. */
 import type { Attributes } from "../_internal/trace/span.ts";
-import { activeTracer, inClientSpan } from "../_internal/trace/tracer.ts";
+import { activeTracer } from "../_internal/trace/active_trace.ts";
 
 /** Returns a statement's first keyword. Unlike its text, that has few values, as a span's name should. */
 export function operationOf(text: string): string {
@@ -13,7 +13,8 @@ export function inStatementSpan<Result>(
   text: string,
   run: () => Promise<Result>,
 ): Promise<Result> {
-  return inClientSpan(operationOf(text), { ...database, "db.query.text": text }, run);
+  const attributes = { ...database, "db.query.text": text };
+  return activeTracer()?.run(operationOf(text), run, { kind: "client", attributes }) ?? run();
 }
 
 /** Passes on the batches of a statement within a span, from the first request to the last batch. */
@@ -23,11 +24,13 @@ export async function* withStatementSpan<Batch>(
   batches: AsyncIterable<Batch>,
 ): AsyncGenerator<Batch, void, void> {
   const attributes = { ...database, "db.query.text": text };
-  using span = activeTracer()?.startSpan(operationOf(text), { kind: "client", attributes });
+  const span = activeTracer()?.startSpan(operationOf(text), { kind: "client", attributes });
   try {
     yield* batches;
   } catch (error) {
     span?.fail(error);
     throw error;
+  } finally {
+    span?.end();
   }
 }

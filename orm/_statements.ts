@@ -1,5 +1,3 @@
-import type { DriverConnection } from "./driver.ts";
-
 /** Quoted parts, comments, words and single characters. What is not closed reaches to the end. */
 const COMMON = /'[^']*'?|"[^"]*"?|--[^\n]*|[\p{L}\p{N}_][\p{L}\p{N}_$]*|\S/u.source;
 const SQLITE = /`[^`]*`?|\[[^\]]*\]?|\/\*[^]*?(?:\*\/|$)/.source;
@@ -107,16 +105,6 @@ export function splitStatements(
 export function statementsIn(script: string, dialect: string): ScriptStatement[] {
   const { statements, rest } = splitStatements(script, dialect);
   return rest === "" ? statements : [...statements, { text: rest }];
-}
-
-/** Runs one statement of a script, with its data. */
-export async function runStatement(
-  connection: DriverConnection,
-  { text, data }: ScriptStatement,
-): Promise<void> {
-  const copy = data === undefined ? undefined : connection.copyIn?.(text);
-  if (copy === undefined) return await connection.script(text);
-  await ReadableStream.from([data!]).pipeTo(copy.writable);
 }
 
 /** Comments, and the lines with which pg_dump guards psql's own commands. */

@@ -1,4 +1,14 @@
-import { readInterval } from "./postgres/readers.ts";
+import type { ValueKind } from "./dialect.ts";
+import { readInterval } from "./postgres/interval_text.ts";
+
+/** The kinds whose values are moments in time. */
+export const MOMENTS: readonly ValueKind[] = [
+  "seconds",
+  "milliseconds",
+  "timestamp",
+  "datetime",
+  "instant",
+];
 
 /** Dates before Christ, past the year 9999 and without end: PostgreSQL has them, and text does not sort them. */
 const FAR = /^(?:-?infinity|\d{4,7}-\d\d-\d\d(?:[T ].*)?(?: BC)?)$/;

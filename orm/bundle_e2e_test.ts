@@ -1,5 +1,7 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
-import { fromFileUrl } from "@std/path";
+import { fromFileUrl, toFileUrl } from "@std/path";
+import { runInNewContext } from "node:vm";
+import { temporaryFolder } from "../_internal/testing/folders.ts";
 import { denoRun } from "./testdata/deno_run.ts";
 
 async function deno(...args: string[]): Promise<{ stdout: string; stderr: string }> {
@@ -10,7 +12,7 @@ async function deno(...args: string[]): Promise<{ stdout: string; stderr: string
   return { stdout, stderr };
 }
 
-Deno.test("a bundle starts no file that lies beside it", async () => {
+Deno.test("a bundle holds the SQL engine, and starts no file that lies beside it", async () => {
   const folder = await Deno.makeTempDir();
   try {
     const [, , , ...source] = denoRun("./testdata/bundled_app.ts", import.meta);
@@ -23,7 +25,37 @@ Deno.test("a bundle starts no file that lies beside it", async () => {
     assertEquals(stderr, "");
     assertStringIncludes(stdout, '[{"n":1}]');
     assertStringIncludes(stdout, "from a bundle");
+    assertStringIncludes(stdout, '[{"engine":2}]');
   } finally {
     await Deno.remove(folder, { recursive: true });
   }
+});
+
+Deno.test("`deno check` of the ORM does not read the SQL engine", async () => {
+  using folder = temporaryFolder();
+  const unreadable = `${folder.path}/engine.ts`;
+  Deno.writeTextFileSync(unreadable, "This is not TypeScript.");
+
+  const map = JSON.parse(Deno.readTextFileSync(new URL("../.ci/std_npm.json", import.meta.url)));
+  const std = Object.keys(map.imports).filter((name) => name.startsWith("@std/"));
+  const imports = Object.fromEntries(std.map((name) => [name, import.meta.resolve(name)]));
+  imports[import.meta.resolve("./engine/mod.ts")] = toFileUrl(unreadable).href;
+  Deno.writeTextFileSync(`${folder.path}/map.json`, JSON.stringify({ imports }));
+  await deno("check", `--import-map=${folder.path}/map.json`, import.meta.resolve("./mod.ts"));
+});
+
+Deno.test("models and validators run from a browser's bundle, without a runtime's globals", async () => {
+  const [, , , ...source] = denoRun("./testdata/bundled_models.ts", import.meta);
+  const entry = fromFileUrl(source.pop()!);
+  const { stdout } = await deno("bundle", "--quiet", "--platform=browser", ...source, entry);
+
+  const printed: string[] = [];
+  const web = {
+    console: { log: (line: string) => printed.push(line) },
+    performance,
+    TextDecoder,
+    TextEncoder,
+  };
+  runInNewContext(stdout, web, { contextCodeGeneration: { strings: false } });
+  assertEquals(printed, ['{"value":{"name":"Ada","wait":"PT1H","price":"1.50"}}', '[["name"]]']);
 });

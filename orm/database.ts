@@ -1,23 +1,13 @@
 import { backoffMs } from "../_internal/backoff.ts";
-import { checkOptions, pickOptions } from "../_internal/options.ts";
+import { checkOptions } from "../_internal/options.ts";
 import { sleep } from "../_internal/time.ts";
 import { enclosing, refuseWithin } from "./_enclosing.ts";
-import {
-  BAD_QUERY,
-  DATABASE_RULES,
-  GUARDS_READ_ONLY,
-  GUARDS_TRANSACTION,
-  SQLITE_DATABASE_RULES,
-  SQLITE_RULES,
-  TRANSACTION_RULES,
-} from "./_options.ts";
+import { BAD_QUERY, DATABASE_RULES, GUARDS_TRANSACTION, TRANSACTION_RULES } from "./_options.ts";
 import type { DriverValue } from "./dialect.ts";
 import type { Driver, DriverConnection, DriverResult, StreamQueryOptions } from "./driver.ts";
 import { DatabaseError } from "./errors.ts";
 import { type DatabaseOptions, Session, type TransactionOptions } from "./session.ts";
 import type { CompiledQuery } from "./sql.ts";
-import { SqliteDriver, type SqliteOptions } from "./sqlite/sqlite_driver.ts";
-import { SqliteWorkerDriver } from "./sqlite/sqlite_worker_driver.ts";
 import { Transaction } from "./transaction.ts";
 
 const MAX_RETRIES = 100;
@@ -173,52 +163,4 @@ export class Database extends Session implements AsyncDisposable {
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }
-}
-
-/** Options of {@linkcode sqlite}. */
-export interface SqliteDatabaseOptions extends SqliteOptions, DatabaseOptions {
-  /**
-   * How many worker threads run the statements, so that they do not block the event loop
-   * ({@linkcode SqliteWorkerDriver}); none by default.
-   */
-  workers?: number;
-}
-
-/**
- * Opens a SQLite database in a file, and makes the file where there is none. Needs
- * `--allow-read` and `--allow-write` for it.
- *
- * @throws {DatabaseError} With code `connection` if it cannot be opened; with workers, at the first
- * statement.
- *
- * @example
- * ```ts
- * import { sql, sqlite } from "@groundwork/std/orm";
- * import { assertEquals } from "@std/assert";
- *
- * const folder = await Deno.makeTempDir();
- * const db = sqlite(`${folder}/app.db`);
- * assertEquals(await db.query(sql`SELECT 1 + 1 AS sum`), [{ sum: 2 }]);
- *
- * await db.close();
- * await Deno.remove(folder, { recursive: true });
- * ```
- */
-export function sqlite(path: string, options: SqliteDatabaseOptions = {}): Database {
-  options = checkOptions("sqlite()", options, SQLITE_DATABASE_RULES, GUARDS_READ_ONLY);
-  const { workers = 0 } = options;
-  const own = pickOptions(options, SQLITE_RULES);
-  const driver = workers === 0
-    ? new SqliteDriver(path, own)
-    : new SqliteWorkerDriver(path, { ...own, workers });
-  return new Database(driver, pickOptions(options, DATABASE_RULES));
-}
-
-/**
- * Opens a SQLite database in memory.
- *
- * @see {@linkcode Database} for an example.
- */
-export function memory(options: SqliteDatabaseOptions = {}): Database {
-  return sqlite(":memory:", options);
 }

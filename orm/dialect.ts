@@ -1,6 +1,8 @@
 import type { DriverConnection } from "./driver.ts";
 import type { Renames, SchemaDescription, SchemaDiff } from "./migrations/schema_description.ts";
 import type { TableBase } from "./table.ts";
+import type { ColumnDefinition } from "./column.ts";
+import type { StoredColumn } from "./sql.ts";
 
 /** The kinds of values that every database here can store; each names what a program sees. */
 export type ValueKind =
@@ -128,6 +130,24 @@ export interface SchemaDialect {
   apply(connection: DriverConnection, text: string, history?: readonly string[]): Promise<void>;
 }
 
+/**
+ * The checks of one database for values that other programs wrote.
+ *
+ * @internal
+ */
+export interface StoredValueChecks {
+  /** Counts the writes that may store anything. */
+  foreignWrites: number;
+  /** Counts the builders' changes. */
+  ownWrites: number;
+  /** Finds the columns that need normalizing. `read` returns the first row of a query. */
+  find(
+    dialect: Dialect,
+    columns: readonly StoredColumn[],
+    read: (text: string) => Promise<DriverValue[] | undefined>,
+  ): StoredColumn[] | Promise<StoredColumn[]>;
+}
+
 /** How one kind of database spells things. Small, so that a further one needs no change elsewhere. */
 export interface Dialect {
   /** `sqlite` or `postgres`. */
@@ -187,10 +207,20 @@ export interface Dialect {
   foreign?(kind: ValueKind, value: string): string | undefined;
   /** What brings a value in any of the forms that can be read into the form that compares. */
   foreignKey?(kind: ValueKind): Wrapping | undefined;
+  /** Returns the checks for such values. A database and its transactions pass the same object. */
+  storedValueChecks?(database: object): StoredValueChecks;
+  /** Converts text that is assigned to a column of numbers or booleans, where the database does not. */
+  fromText?(table: string, column: string, kind: ValueKind): Wrapping;
+  /** The comment that records a column's kind, where its type does not tell it. */
+  kindComment?(definition: ColumnDefinition, type: string): string;
+  /** The comment that marks a table whose columns have such comments. */
+  kindsMark?(): string;
   /** What follows an expression to ask whether it is in the list that is this parameter. */
   membership(kind: ValueKind, negated: boolean, placeholder: string): string;
   /** What makes values of this kind compare, sort and group by what they mean; `undefined` for nothing. */
   comparable(kind: ValueKind): Wrapping | undefined;
+  /** Rewrites the texts of a template with decimals, where these do not compare by themselves. */
+  decimalTemplate?(strings: readonly string[], isDecimal: readonly boolean[]): string[];
   /** What makes an aggregate of an expression of this kind. */
   aggregate(name: "sum" | "avg" | "min" | "max", kind: ValueKind | undefined): Wrapping;
   /**

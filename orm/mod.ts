@@ -33,7 +33,16 @@ export {
 export * from "./column.ts";
 export * from "./database.ts";
 export { Delete } from "./delete.ts";
-export * from "./dialect.ts";
+export type {
+  ArrayKind,
+  Dialect,
+  DriverValue,
+  JsonDialect,
+  ScalarKind,
+  SchemaDialect,
+  ValueKind,
+  Wrapping,
+} from "./dialect.ts";
 export * from "./draw_tree.ts";
 export * from "./driver.ts";
 export * from "./errors.ts";
@@ -52,7 +61,8 @@ export { readMigrations, writeMigration } from "./migrations/migration_files.ts"
 export * from "./model.ts";
 export * from "./open.ts";
 export type { Page, PageOptions } from "./paging/page.ts";
-export * from "./postgres_dialect.ts";
+export { postgres, type PostgresOptions } from "./postgres/database.ts";
+export { postgresDialect } from "./postgres_dialect.ts";
 export * from "./postgres_driver.ts";
 export * from "./query.ts";
 export * from "./query_process.ts";
@@ -84,6 +94,7 @@ export {
 export * from "./migrations/schema_description.ts";
 export * from "./session.ts";
 export * from "./shell.ts";
+export * from "./sqlite/open_sqlite.ts";
 export * from "./sqlite/sqlite_dialect.ts";
 export { SqliteDriver, type SqliteOptions } from "./sqlite/sqlite_driver.ts";
 export * from "./sqlite/sqlite_worker_driver.ts";
@@ -114,3 +125,44 @@ export { Transaction } from "./transaction.ts";
 export { Update } from "./update.ts";
 export * from "./validators.ts";
 export * from "./view.ts";
+
+// The types that the signatures above refer to.
+export type { CodedError, ErrorKind } from "../_internal/coded_error.ts";
+export type { Log, LogEntry as BaseLogEntry } from "../_internal/log.ts";
+export type {
+  AuthenticationMethod,
+  BasicConnection,
+  BasicPoolOptions,
+  BatchQuery,
+  ChangeStream,
+  ConnectionOptions,
+  CopyBoth,
+  CopyIn,
+  CursorOptions,
+  Field,
+  HostOptions,
+  IntegerMode,
+  Notification,
+  PoolLease,
+  PoolOptions,
+  PoolStatistics,
+  PostgresConnection,
+  PostgresListener,
+  PostgresPool,
+  PostgresTransaction,
+  Queryable,
+  QueryOptions,
+  QueryResult,
+  ServerFields,
+  ServerSocket,
+  SslMode,
+  SubscribeOptions,
+  Subscription,
+  TableChange,
+  TargetSessionAttributes,
+  TlsVersion,
+  TransactionOptions as PostgresTransactionOptions,
+  TypeCodec,
+  TypeInfo,
+  TypeRegistry,
+} from "./postgres/mod.ts";

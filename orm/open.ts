@@ -1,12 +1,19 @@
-import { checkOptions, integer, pickOptions, truthy } from "../_internal/options.ts";
+import { checkOptions, integer, pickOptions } from "../_internal/options.ts";
 import { EngineDriver } from "./_engine_driver.ts";
-import { DATABASE_RULES, GUARDS_READ_ONLY, SQLITE_DATABASE_RULES } from "./_options.ts";
+import {
+  DATABASE_RULES,
+  GUARDS_READ_ONLY,
+  POSTGRES_DATABASE_RULES,
+  SQLITE_DATABASE_RULES,
+} from "./_options.ts";
 import { withReplicas } from "./_replicas.ts";
 import type { PoolOptions } from "./postgres/pool.ts";
-import { Database, sqlite, type SqliteDatabaseOptions } from "./database.ts";
+import { Database } from "./database.ts";
+import { sqlite, type SqliteDatabaseOptions } from "./sqlite/open_sqlite.ts";
 import { DatabaseError } from "./errors.ts";
 import { postgresDialect } from "./postgres_dialect.ts";
 import { PostgresDriver } from "./postgres_driver.ts";
+import { toPoolOptions } from "./postgres/pool_driver.ts";
 
 /**
  * Options of {@linkcode open}. Of those of SQLite, `readOnly`, `log` and `slowMs` count for PostgreSQL,
@@ -31,9 +38,7 @@ export interface OpenOptions extends SqliteDatabaseOptions {
 const RULES = {
   ...SQLITE_DATABASE_RULES,
   connections: integer(1),
-  maxConnections: integer(1),
-  prepare: truthy,
-  postgres: "object",
+  ...POSTGRES_DATABASE_RULES,
   replicas: "array",
 } as const;
 
@@ -94,13 +99,7 @@ export function open(url: string, options: OpenOptions = {}): Database {
     return sqlite(file.path, { ...own, ...file.options });
   }
   if (/^(?:postgres(?:ql)?:\/\/|engine:.)/.test(url)) {
-    const pool = {
-      ...postgres,
-      ...(prepare !== undefined && { prepare }),
-      ...(maxConnections !== undefined && { max: maxConnections }),
-      ...(own.readOnly &&
-        { settings: { ...postgres?.settings, default_transaction_read_only: "on" } }),
-    };
+    const pool = toPoolOptions({ maxConnections, prepare, postgres, readOnly: own.readOnly });
     const driverOf = (target: string) =>
       target.startsWith("engine:")
         ? new EngineDriver(target, pool)

@@ -2,15 +2,14 @@ import { type LogEntry as SharedLogEntry, logEntry } from "../_internal/log.ts";
 import { checkOptions, truthy } from "../_internal/options.ts";
 import { refuseMembers } from "../_internal/refuse_members.ts";
 import { systemClock } from "../_internal/time.ts";
-import { activeSpan } from "../_internal/trace/tracer.ts";
+import { activeSpan } from "../_internal/trace/active_trace.ts";
 import { refuseExtra } from "./_conditions.ts";
 import type { Executor, Hook, HookEvent, HookMoment } from "./_executor.ts";
-import { ForeignValues } from "./_foreign_values.ts";
 import type { SelectionFields } from "./_mapper.ts";
 import { MISSING_IN_SESSION } from "./_missing_members.ts";
 import { BAD_QUERY, withBatchRows } from "./_options.ts";
 import { inStatementSpan, withStatementSpan } from "./_spans.ts";
-import type { Dialect, DriverValue } from "./dialect.ts";
+import type { Dialect, DriverValue, StoredValueChecks } from "./dialect.ts";
 import type { DriverResult, StreamQueryOptions } from "./driver.ts";
 import { Delete } from "./delete.ts";
 import { DatabaseError } from "./errors.ts";
@@ -91,7 +90,7 @@ export abstract class Session implements Executor {
   /** By moment, operation and table; shared by a database and its transactions. */
   readonly #hooks: Map<string, Hook[]>;
   readonly #options: DatabaseOptions;
-  readonly #foreign: ForeignValues;
+  readonly #foreign: StoredValueChecks | undefined;
   /** The PostgreSQL driver makes the spans of its statements itself. */
   readonly #isSqlite: boolean;
 
@@ -105,7 +104,7 @@ export abstract class Session implements Executor {
     this.#options = options;
     this.#hooks = hooks;
     this.#isSqlite = dialect.name === "sqlite";
-    this.#foreign = ForeignValues.of(hooks);
+    this.#foreign = dialect.storedValueChecks?.(hooks);
   }
 
   /** The hooks and the options, for a session within this one. */
@@ -115,12 +114,12 @@ export abstract class Session implements Executor {
 
   /** Forgets what was seen of the values in the tables: a statement written by hand changes anything. */
   protected forgetValues(): void {
-    this.#foreign.foreignWrites++;
+    if (this.#foreign) this.#foreign.foreignWrites++;
   }
 
   /** Finds columns that hold what other programs wrote; a promise only where it has to look. */
   findForeign(columns: readonly StoredColumn[]): StoredColumn[] | Promise<StoredColumn[]> {
-    if (this.#options.checkStoredValues === false) return [];
+    if (!this.#foreign || this.#options.checkStoredValues === false) return [];
     this.check();
     const read = async (text: string) => (await this.send({ text, parameters: [] }, true)).rows[0];
     return this.#foreign.find(this.dialect, columns, read);
@@ -167,7 +166,7 @@ export abstract class Session implements Executor {
       throw new DatabaseError("bad_query", "Cannot execute() sql`…`: call query() or run()");
     }
     this.check();
-    if (!replica) this.#foreign.ownWrites++;
+    if (!replica && this.#foreign) this.#foreign.ownWrites++;
     if (this.#isSqlite && activeSpan() !== undefined) return this.#traced(query, wide, replica);
     return this.#options.log === undefined
       ? this.send(query, wide, replica)

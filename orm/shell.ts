@@ -8,6 +8,8 @@ import type { Database } from "./database.ts";
 import { introspect } from "./migrations/introspect.ts";
 import type { SchemaDescription, TableDescription } from "./migrations/schema_description.ts";
 import { raw } from "./sql.ts";
+import { schemaDialectOf } from "./postgres_dialect.ts";
+import { copyInOf } from "./postgres/copy_in.ts";
 
 /** What opens a transaction, ends it, and what is a setting of the session. */
 const BEGINS = /^\s*(?:BEGIN|START\s+TRANSACTION)\b/i;
@@ -132,7 +134,7 @@ export class Shell implements AsyncDisposable {
 
   async #startCopy(text: string): Promise<string> {
     this.#connection ??= await this.#database.reserve();
-    const { writable, rowCount } = this.#connection.copyIn!(text);
+    const { writable, rowCount } = copyInOf(this.#connection)!(text);
     this.#copy = { writer: writable.getWriter(), rowCount };
     return "Copying up to a line with \\.";
   }
@@ -193,7 +195,7 @@ export class Shell implements AsyncDisposable {
   #introspect(): Promise<SchemaDescription> {
     return this.#connection === undefined
       ? introspect(this.#database)
-      : this.#database.dialect.schema.introspect(this.#connection);
+      : schemaDialectOf(this.#database.dialect).introspect(this.#connection);
   }
 
   async #list(all: boolean): Promise<string> {

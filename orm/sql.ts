@@ -1,5 +1,4 @@
 import { refuseMembers } from "../_internal/refuse_members.ts";
-import { readDecimals, withKey } from "./_decimal_template.ts";
 import { MISSING_IN_EXPRESSION, MISSING_IN_TAG } from "./_missing_members.ts";
 import type { Dialect, DriverValue, ValueKind } from "./dialect.ts";
 import { DatabaseError } from "./errors.ts";
@@ -458,6 +457,23 @@ function interpolated(content: unknown): Sql {
     value(content);
 }
 
+/** Returns the texts of a template with decimals, which a dialect may have to rewrite. */
+function aroundDecimals(
+  strings: readonly string[],
+  decimals: readonly boolean[],
+): readonly SqlChunk[] {
+  if (strings.join("") === "") return strings;
+
+  let rewritten: string[] | undefined;
+  return strings.map((text, at) => ({
+    type: "dialect",
+    render: (dialect) =>
+      dialect.decimalTemplate
+        ? (rewritten ??= dialect.decimalTemplate(strings, decimals))[at]!
+        : text,
+  }));
+}
+
 const isDecimal = (content: unknown) => content instanceof Sql && content.kind === "numeric";
 
 /**
@@ -489,14 +505,11 @@ export function sql<T = unknown>(
     );
   }
   const chunks: SqlChunk[] = [];
-  const decimals = values.some(isDecimal) ? readDecimals(strings, values, isDecimal) : undefined;
-  for (let at = 0; at < strings.length; at++) {
-    if (decimals !== undefined) {
-      for (const text of decimals.texts[at]!) if (text !== "") chunks.push(text);
-    } else if (strings[at] !== "") chunks.push(strings[at]!);
+  const texts = values.some(isDecimal) ? aroundDecimals(strings, values.map(isDecimal)) : strings;
+  for (let at = 0; at < texts.length; at++) {
+    if (texts[at] !== "") chunks.push(texts[at]!);
     if (at >= values.length) continue;
-    const content = interpolated(values[at]).chunks;
-    for (const one of decimals?.keyed.has(at) ? withKey(content) : content) chunks.push(one);
+    for (const chunk of interpolated(values[at]).chunks) chunks.push(chunk);
   }
   return new Sql<T>(chunks);
 }

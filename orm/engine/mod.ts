@@ -33,3 +33,40 @@ export type { Compilations } from "./executor/plan_cache.ts";
 export { DEFAULT_ENGINE_SERVER_LIMITS, type EngineServerLimits } from "./server_limits.ts";
 export { SqlError, type SqlErrorFields } from "./sql_error.ts";
 export * from "./table_source.ts";
+
+// The types that the signatures above refer to.
+export type { CodedError, ErrorKind } from "../../_internal/coded_error.ts";
+export type { LogEntry } from "../../_internal/log.ts";
+export type { Clock, Timer } from "../../_internal/time.ts";
+export type { Attributes, Span, SpanKind } from "../../_internal/trace/span.ts";
+export type { SpanIds, TraceContext } from "../../_internal/trace/trace_context.ts";
+export type { SpanOptions, Tracer } from "../../_internal/trace/tracer.ts";
+export type {
+  Codec,
+  CodecTypes,
+  CommittedOperation,
+  DatabaseIterator,
+  DeleteOperation,
+  DeleteRangeOperation,
+  Encoded,
+  Encoding,
+  IteratorOptions,
+  KeyRange,
+  Namespace,
+  NamespaceEvent,
+  NamespaceIteratorOptions,
+  NamespaceOptions,
+  NamespacePutOptions,
+  NamespaceRange,
+  NamespaceTarget,
+  Operation,
+  PutOperation,
+  PutOptions,
+  ReadOptions,
+  Snapshot,
+  Tuple,
+  TupleElement,
+  WatchEvent,
+  WatchOptions,
+  WriteOptions,
+} from "../../kv/mod.ts";

@@ -9,6 +9,7 @@ import { quote } from "../_sql_tokens.ts";
 import type { Dialect } from "../dialect.ts";
 import type { DriverConnection } from "../driver.ts";
 import { DatabaseError } from "../errors.ts";
+import { schemaDialectOf } from "../postgres_dialect.ts";
 
 /** Two migrations of different branches that disagree. */
 export interface MigrationConflict {
@@ -123,9 +124,9 @@ export async function findFailure(
 ): Promise<Failure | undefined> {
   let at = 0;
   try {
-    await dialect.schema.scratch(connection, async (scratch) => {
+    await schemaDialectOf(dialect).scratch(connection, async (scratch) => {
       for (const text of trialTexts(steps.map((step) => step.text))) {
-        await dialect.schema.apply(scratch, text, []);
+        await schemaDialectOf(dialect).apply(scratch, text, []);
         if (dialect.name === "sqlite") await refuseDangling(scratch);
         at++;
       }

@@ -5,6 +5,7 @@ import { lossesOf } from "./schema_diff.ts";
 import { namesIn } from "../_sql_tokens.ts";
 import type { Dialect } from "../dialect.ts";
 import type { DriverConnection } from "../driver.ts";
+import { schemaDialectOf } from "../postgres_dialect.ts";
 
 /** The columns that a generated step drops, by the keys that their tables have before it. */
 function droppedColumns({ text, inverse }: Step): Map<string, string[]> {
@@ -43,7 +44,7 @@ export async function unseenDependents(
   const dropped = dialect.name === "sqlite" ? new Map<string, string[]>() : droppedColumns(step);
   if (dropped.size === 0) return [];
   const schemas = [...dropped.keys()].flatMap((key) => key.split(".").slice(0, -1));
-  const { tables } = await dialect.schema.introspect(connection, schemas);
+  const { tables } = await schemaDialectOf(dialect).introspect(connection, schemas);
 
   const named = namesIn(step.text);
   const added = statementsOf(step.text, "postgres").flatMap((one) => readDefinition(one) ?? [])

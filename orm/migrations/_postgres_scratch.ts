@@ -7,9 +7,10 @@
  */
 import { read } from "./schema_diff.ts";
 import { quote, unquote } from "../_sql_tokens.ts";
-import { runStatement, statementsIn } from "../_statements.ts";
+import { statementsIn } from "../_statements.ts";
 import type { DriverConnection, DriverQueryOptions, DriverResult } from "../driver.ts";
 import type { CompiledQuery } from "../sql.ts";
+import { runStatement } from "./_run_statement.ts";
 
 /** The condition that a row of `pg_namespace` is a stand-in of the trial in progress. */
 export const IS_SCRATCH =

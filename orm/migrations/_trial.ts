@@ -3,9 +3,11 @@ import { rebase } from "./_rebase.ts";
 import type { Step } from "./_step.ts";
 import type { SchemaDescription } from "./schema_description.ts";
 import { NO_TRANSACTION, withLabelsFromStart } from "./schema_diff.ts";
-import { type Database, memory } from "../database.ts";
+import type { Database } from "../database.ts";
+import { memory } from "../sqlite/open_sqlite.ts";
 import type { Dialect } from "../dialect.ts";
 import type { DriverConnection } from "../driver.ts";
+import { schemaDialectOf } from "../postgres_dialect.ts";
 
 /** Runs a function on a connection of the database that is given, or of an empty SQLite database. */
 export async function onConnection<T>(
@@ -32,7 +34,7 @@ export function describeSteps(
   db: Database | undefined,
 ): Promise<SchemaDescription> {
   return onConnection(db, async (connection, dialect) => {
-    const { schema } = dialect;
+    const schema = schemaDialectOf(dialect);
     const texts = (await rebase(dialect, connection, steps)).map(({ text }) => text);
     return await schema.scratch(connection, async (scratch) => {
       for (const text of trialTexts([...texts, ...further])) await schema.apply(scratch, text);

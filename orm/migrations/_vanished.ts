@@ -14,6 +14,7 @@ import { namesIn, normalize, unquote } from "../_sql_tokens.ts";
 import type { Dialect } from "../dialect.ts";
 import type { DriverConnection } from "../driver.ts";
 import { DatabaseError } from "../errors.ts";
+import { schemaDialectOf } from "../postgres_dialect.ts";
 
 const DROPS_TABLE = /^DROP\s+TABLE\b/i;
 const RENAMES = /^ALTER\s+TABLE\b.*\bRENAME\b/is;
@@ -189,12 +190,12 @@ async function succeeds(run: () => Promise<void>): Promise<boolean> {
  * runs if none of them may have missed a migration. The connection must be in no transaction.
  */
 export async function findVanished(
-  { name: dialect, schema }: Dialect,
+  dialect: Dialect,
   connection: DriverConnection,
   steps: readonly Step[],
   from = 0,
 ): Promise<Vanished[]> {
-  const suspects = suspectsOf(steps, dialect, from);
+  const suspects = suspectsOf(steps, dialect.name, from);
   const all = new Set(suspects.flat());
   const first = steps.findIndex(({ name }) => all.has(name));
   const last = suspects.findLastIndex(({ length }) => length > 0);
@@ -207,12 +208,12 @@ export async function findVanished(
     for (
       const [at, text] of trialTexts(steps.slice(0, last + 1).map((one) => one.text)).entries()
     ) {
-      const hasRun = await succeeds(() => schema.apply(scratch, text));
+      const hasRun = await succeeds(() => schemaDialectOf(dialect).apply(scratch, text));
       if (at < first - 1) continue;
 
       const step = steps[at]!;
-      const after = schemaParts(await schema.introspect(scratch), dialect);
-      const change = new StepChange(step, after, dialect);
+      const after = schemaParts(await schemaDialectOf(dialect).introspect(scratch), dialect.name);
+      const change = new StepChange(step, after, dialect.name);
       const authorsAfter = new Map([...after.keys()].map((key) => [key, step.name]));
       for (const [key, part] of before) {
         const [author, keyAfter] = [authors.get(key)!, change.keyAfter(part)];
@@ -225,6 +226,6 @@ export async function findVanished(
     }
   };
   // On PostgreSQL, a step that fails ends the trial.
-  await succeeds(() => schema.scratch(connection, compareSteps));
+  await succeeds(() => schemaDialectOf(dialect).scratch(connection, compareSteps));
   return vanished;
 }

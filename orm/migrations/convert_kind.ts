@@ -7,7 +7,7 @@
 import { roundDecimal, writeDecimal } from "../_decimal.ts";
 import { check, elementOf, safeInteger } from "../_encode.ts";
 import { quote, quoteText } from "../_sql_tokens.ts";
-import { readBoolean, readDay, readInstant, readMoment, writeMoment } from "../_times.ts";
+import { MOMENTS, readBoolean, readDay, readInstant, readMoment, writeMoment } from "../_times.ts";
 import type { ValueKind } from "../dialect.ts";
 import { type SizedKind, writeLabel } from "./sqlite_sizes.ts";
 
@@ -15,8 +15,6 @@ type Stored = number | bigint | string | Uint8Array;
 
 const NUMBERS: readonly ValueKind[] = ["integer", "bigint", "real", "numeric"];
 const EPOCHS: readonly ValueKind[] = ["seconds", "milliseconds"];
-/** The kinds whose values are moments in time. */
-export const MOMENTS: readonly ValueKind[] = [...EPOCHS, "timestamp", "datetime", "instant"];
 
 /** Kinds of which each holds all values of those before it. */
 const WIDENING: readonly (readonly ValueKind[])[] = [

@@ -12,6 +12,7 @@ import type { Database } from "../database.ts";
 import type { Migration } from "./migrate.ts";
 import type { Renames, SchemaDescription, SchemaDiff } from "./schema_description.ts";
 import type { TableBase } from "../table.ts";
+import { schemaDialectOf } from "../postgres_dialect.ts";
 
 /** Options of {@linkcode introspect}. */
 export interface IntrospectOptions {
@@ -62,7 +63,7 @@ export function introspect(
     BAD_QUERY,
   );
   return db.exclusive(async (connection) => {
-    const schema = await db.dialect.schema.introspect(connection, schemas);
+    const schema = await schemaDialectOf(db.dialect).introspect(connection, schemas);
     return values && db.dialect.name === "sqlite"
       ? await withHeldKinds(connection, schema)
       : schema;
@@ -79,14 +80,13 @@ export function describeModels(
   tables: Iterable<TableBase>,
   db?: Database,
 ): Promise<SchemaDescription> {
-  return onConnection(
-    db,
-    (connection, { schema }) =>
-      schema.scratch(connection, async (scratch) => {
-        for (const text of schema.create([...tables])) await scratch.script(text);
-        return await schema.introspect(scratch);
-      }),
-  );
+  return onConnection(db, (connection, dialect) => {
+    const schema = schemaDialectOf(dialect);
+    return schema.scratch(connection, async (scratch) => {
+      for (const text of schema.create([...tables])) await scratch.script(text);
+      return await schema.introspect(scratch);
+    });
+  });
 }
 
 /**
@@ -162,7 +162,10 @@ export function diffSchemas(
   renames: Renames = {},
   db?: Database,
 ): Promise<SchemaDiff> {
-  return onConnection(db, (connection, { schema }) => schema.diff(connection, from, to, renames));
+  return onConnection(
+    db,
+    (connection, dialect) => schemaDialectOf(dialect).diff(connection, from, to, renames),
+  );
 }
 
 /**

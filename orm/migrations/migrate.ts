@@ -25,7 +25,7 @@ import {
   within,
 } from "./schema_diff.ts";
 import { KINDS_VERSIONS, kindsVersion } from "./sqlite_kinds.ts";
-import { runStatement, type ScriptStatement, statementsIn } from "../_statements.ts";
+import { type ScriptStatement, statementsIn } from "../_statements.ts";
 import type { Database } from "../database.ts";
 import type { Dialect } from "../dialect.ts";
 import type { DriverConnection } from "../driver.ts";
@@ -41,6 +41,8 @@ import {
 } from "./introspect.ts";
 import type { Renames } from "./schema_description.ts";
 import type { TableBase } from "../table.ts";
+import { schemaDialectOf } from "../postgres_dialect.ts";
+import { runStatement } from "./_run_statement.ts";
 
 /** One migration, as it is kept in two files. */
 export interface Migration {
@@ -214,7 +216,7 @@ function withLock(
   plan: Planner,
 ): Promise<string[]> {
   const { dialect } = db;
-  const { schema } = dialect;
+  const schema = schemaDialectOf(dialect);
   const byName = new Map(migrations.map((migration) => [migration.name, migration]));
   return db.exclusive(async (connection) => {
     const unlock = await schema.lock(connection);
@@ -354,7 +356,7 @@ async function commitNewLabels(
 ): Promise<string> {
   const { early, rest } = splitNewLabels(text);
   if (early.length === 0) return text;
-  for (const statement of [...early, "COMMIT", dialect.schema.begin]) {
+  for (const statement of [...early, "COMMIT", schemaDialectOf(dialect).begin]) {
     await connection.script(statement);
   }
   return rest;
@@ -368,7 +370,7 @@ async function applyStep(
   history: readonly string[],
 ): Promise<void> {
   try {
-    await dialect.schema.apply(connection, text, history);
+    await schemaDialectOf(dialect).apply(connection, text, history);
   } catch (error) {
     const isSqlites = kindsVersion(text) !== KINDS_VERSIONS.none || /\bAUTOINCREMENT\b/.test(text);
     if (!(error instanceof DatabaseError) || dialect.name === "sqlite" || !isSqlites) throw error;
@@ -542,7 +544,7 @@ function inOneStep(
   db: Database,
   run: (connection: DriverConnection) => Promise<void>,
 ): Promise<void> {
-  const { schema } = db.dialect;
+  const schema = schemaDialectOf(db.dialect);
   return db.exclusive(async (connection) => {
     const unlock = await schema.lock(connection);
     try {
@@ -592,7 +594,7 @@ export async function adoptDatabase(
   }
   const adopted = [...migrations];
   if (adopted.length === 0) {
-    const statements = db.dialect.schema.statements(await introspect(db, options));
+    const statements = schemaDialectOf(db.dialect).statements(await introspect(db, options));
     adopted.push({
       name: `0001_${checkTitle(title)}`,
       up: migrationText({ statements, losses: [] }),
@@ -648,7 +650,7 @@ export async function pushSchema(
   if (options.dryRun || statements.length === 0) return statements;
   await inOneStep(db, async (connection) => {
     const rest = await commitNewLabels(db, connection, migrationText({ statements, losses }));
-    await db.dialect.schema.apply(connection, rest, []);
+    await schemaDialectOf(db.dialect).apply(connection, rest, []);
   });
   return statements;
 }

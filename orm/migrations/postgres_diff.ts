@@ -19,6 +19,7 @@ import type {
   SchemaDiff,
   TableDescription,
 } from "./schema_description.ts";
+import { createEnum } from "./postgres_create.ts";
 
 /** A column as CREATE TABLE and ADD COLUMN define it. */
 export function columnDefinition(column: ColumnDescription): string {
@@ -42,11 +43,6 @@ export function ownSequences(
     .map(({ sequence, name }) =>
       `ALTER SEQUENCE ${sequence} OWNED BY ${qualified(table)}.${quote(name)}`
     );
-}
-
-/** Creates an enum unless it exists: tables share it, and it outlives them. */
-export function createEnum(sql: string): string {
-  return `DO $enum$ BEGIN ${sql}; EXCEPTION WHEN duplicate_object THEN NULL; END $enum$`;
 }
 
 /** The labels in the definition of an enum; `undefined` for any other definition. */

@@ -1,15 +1,16 @@
 import { introspect } from "./_postgres_catalog.ts";
-import { createEnum, diff, ownSequences } from "./postgres_diff.ts";
+import { diff, ownSequences } from "./postgres_diff.ts";
 import { scratch } from "./_postgres_scratch.ts";
 import { read, withLabelsFromStart } from "./schema_diff.ts";
-import { createTableSql, indexSql, referenceSql, tablesAmong, viewSql } from "./schema_sql.ts";
-import { namesIn, qualified, quote, quoteText } from "../_sql_tokens.ts";
-import { runStatement, statementsIn } from "../_statements.ts";
+import { namesIn, qualified, quote } from "../_sql_tokens.ts";
+import { statementsIn } from "../_statements.ts";
 import { RECREATES, viewsOf } from "../_views.ts";
 import type { Dialect, SchemaDialect } from "../dialect.ts";
 import type { DriverConnection } from "../driver.ts";
 import type { SchemaDescription } from "./schema_description.ts";
-import { TABLE, type TableBase } from "../table.ts";
+import { createStatements } from "./postgres_create.ts";
+import { runStatement } from "./_run_statement.ts";
+import { copyInOf } from "../postgres/copy_in.ts";
 
 function statementsOf(schema: SchemaDescription): string[] {
   const tables = [...schema.tables.values()];
@@ -58,38 +59,6 @@ function describeAfter(
   });
 }
 
-/** The types of enumerations that are to be the database's own; several tables may share one. */
-function enumTypes(tables: readonly TableBase[]): string[] {
-  const types = new Map<string, string>();
-  for (const table of tables) {
-    for (const { definition } of table[TABLE].columns.values()) {
-      const { databaseType, values } = definition;
-      if (databaseType === undefined || values === undefined) continue;
-      const name = databaseType.replace(/\[\]$/, "");
-      types.set(name, `CREATE TYPE ${name} AS ENUM (${values.map(quoteText).join(", ")})`);
-    }
-  }
-  return [...types.values()].map(createEnum);
-}
-
-function create(dialect: Dialect, models: readonly TableBase[]): string[] {
-  const tables = tablesAmong(models);
-  const schemas = new Set(tables.flatMap((table) => table[TABLE].options.schema ?? []));
-  return [
-    ...[...schemas].map((schema) => `CREATE SCHEMA IF NOT EXISTS ${quote(schema)}`),
-    ...enumTypes(tables),
-    ...tables.flatMap((
-      table,
-    ) => [
-      createTableSql(dialect, table, { references: false }),
-      ...indexSql(dialect, table[TABLE]).values(),
-    ]),
-    // Tables may point at each other.
-    ...tables.flatMap((table) => referenceSql(dialect, table)),
-    ...viewSql(dialect, models),
-  ];
-}
-
 /** The statements that make what is attached to each view, its owner first. */
 const ATTACHMENTS = `SELECT c.oid::regclass::text, sql FROM pg_class c, LATERAL (
   SELECT 0, format('ALTER TABLE %s OWNER TO %s', c.oid::regclass, relowner::regrole)
@@ -109,7 +78,7 @@ async function apply(connection: DriverConnection, text: string): Promise<void> 
   const attachments = async () => await read(connection, ATTACHMENTS) as [string, string][];
   const before = text.includes(RECREATES.trim()) ? await attachments() : [];
   // A trial splits the text by itself.
-  if (connection.copyIn === undefined) await connection.script(text);
+  if (copyInOf(connection) === undefined) await connection.script(text);
   else {for (const statement of statementsIn(text, "postgres")) {
       await runStatement(connection, statement);
     }}
@@ -133,7 +102,7 @@ const LOCK_KEY = "1735551332, hashtext(current_schema())";
 export const postgresSchema = (dialect: Dialect): SchemaDialect => ({
   introspect,
   statements: statementsOf,
-  create: (models) => create(dialect, models),
+  create: (models) => createStatements(dialect, models),
   scratch,
   diff: (connection, from, to, renames) =>
     diff(dialect, from, to, renames, (statements) => describeAfter(connection, from, statements)),

@@ -1,6 +1,5 @@
 import { fit } from "../_assignments.ts";
 import { namesIn, qualified } from "../_sql_tokens.ts";
-import { kindComment, KINDS_VERSIONS, kindsMark } from "./sqlite_kinds.ts";
 import type { Column, ColumnDefinition, ReferenceOptions } from "../column.ts";
 import type { Dialect, ValueKind } from "../dialect.ts";
 import { Sql } from "../sql.ts";
@@ -75,7 +74,7 @@ export function columnSql(dialect: Dialect, column: Column, references: boolean)
   const type = typeOf(dialect, definition);
   const parts = [
     dialect.identifier(column.name),
-    dialect.name === "sqlite" ? kindComment(definition.kind, definition, type) : "",
+    dialect.kindComment?.(definition, type) ?? "",
     type,
   ];
   const numbered = (definition.kind === "integer" || definition.kind === "bigint") &&
@@ -134,7 +133,7 @@ export function createTableSql(
     const clause = referenceClause(dialect, key.references(), key.options ?? {});
     lines.push(`FOREIGN KEY (${names(dialect, key.columns)}) ${clause}`);
   }
-  const mark = dialect.name === "sqlite" ? kindsMark(KINDS_VERSIONS.sizes) : "";
+  const mark = dialect.kindsMark?.() ?? "";
   return `CREATE TABLE ${nameText(dialect, info)} (${mark}\n  ${lines.join(",\n  ")}\n)`;
 }
 

@@ -1,12 +1,10 @@
 import { DatabaseError } from "../errors.ts";
 import { malformed } from "./_bytes.ts";
 import {
-  ANSWER,
   areSimple,
   type Channel,
   describes,
   isReusable,
-  MESSAGE,
   Operation,
   type QueryResult,
   type ReadSettings,
@@ -22,6 +20,8 @@ import {
   writeParse,
 } from "./_operations.ts";
 import { PostgresError, type ServerFields } from "./errors.ts";
+import * as ANSWER from "./_answer_types.ts";
+import * as MESSAGE from "./_message_types.ts";
 
 /** One statement of a batch. */
 export interface BatchQuery {

@@ -1,6 +1,6 @@
 import type { Backoff } from "../../_internal/backoff.ts";
 import { systemClock } from "../../_internal/time.ts";
-import type { PostgresConnection } from "./connection.ts";
+import type { BasicConnection } from "./basic_connection.ts";
 import { ConnectError, PostgresError } from "./errors.ts";
 import { DatabaseError } from "../errors.ts";
 import { placeOf } from "./_transport.ts";
@@ -17,7 +17,7 @@ const STATE = "SELECT pg_catalog.pg_is_in_recovery(), " +
   "pg_catalog.current_setting('transaction_read_only') = 'on'";
 
 function reportedState(
-  { parameters }: PostgresConnection,
+  { parameters }: BasicConnection,
 ): { standby: boolean; readOnly: boolean } | undefined {
   const standby = parameters.get("in_hot_standby");
   const readOnly = parameters.get("default_transaction_read_only");
@@ -27,7 +27,7 @@ function reportedState(
 
 /** Whether a server has reported, since the login, a role other than the one that it was chosen for. */
 export function hasChangedRole(
-  connection: PostgresConnection,
+  connection: BasicConnection,
   wanted: TargetSessionAttributes | undefined,
 ): boolean {
   if (wanted === undefined) return false;
@@ -37,7 +37,7 @@ export function hasChangedRole(
 
 /** What a server lets its sessions do. */
 async function stateOf(
-  connection: PostgresConnection,
+  connection: BasicConnection,
   connectTimeoutMs: number,
   signal: AbortSignal | undefined,
 ): Promise<{ standby: boolean; readOnly: boolean }> {
@@ -88,11 +88,11 @@ type OneServer = Omit<ConnectionOptions, "hosts">;
  * Connects to the first server that will do, as libpq does (PostgreSQL 15, section 34.1.1.3). For
  * `prefer-standby` it goes through them a second time, and then takes any.
  */
-export async function connectToFirst(
+export async function connectToFirst<Connection extends BasicConnection>(
   options: ConnectionOptions,
-  connect: (options: OneServer) => Promise<PostgresConnection>,
-  signal: AbortSignal | undefined,
-): Promise<PostgresConnection> {
+  connect: (options: OneServer) => Promise<Connection>,
+  signal?: AbortSignal,
+): Promise<Connection> {
   const { hosts = [], host, port, targetSessionAttributes: wanted = "any", ...rest } = options;
   const places = hosts.length > 0
     ? hosts
@@ -103,7 +103,7 @@ export async function connectToFirst(
   for (const pass of passes) {
     errors = [];
     for (const place of places) {
-      let connection: PostgresConnection | undefined;
+      let connection: Connection | undefined;
       try {
         const one = { ...rest, ...place };
         connection = await connect(one);

@@ -1,49 +1,13 @@
 import { DatabaseError } from "../errors.ts";
 import { type Bytes, bytesOf, malformed, MessageReader, readText } from "./_bytes.ts";
 import { compileRow, type Field, readFields, type RowReader } from "./_rows.ts";
-import type { Reader } from "./readers.ts";
+import { OID, type Reader } from "./_plain_readers.ts";
 import type { MessageWriter } from "./writer.ts";
 import { PostgresError, ProtocolError, type ServerFields } from "./errors.ts";
 import type { IntegerMode } from "./options.ts";
-import type { TypeCatalog } from "./_types.ts";
-
-/** The types of messages, by their letter. Those of the two directions overlap. */
-export const MESSAGE = {
-  bind: 0x42, // B
-  close: 0x43, // C
-  describe: 0x44, // D
-  execute: 0x45, // E
-  flush: 0x48, // H
-  parse: 0x50, // P
-  query: 0x51, // Q
-  sync: 0x53, // S
-  terminate: 0x58, // X
-  password: 0x70, // p
-  copyData: 0x64, // d
-  copyDone: 0x63, // c
-  copyFail: 0x66, // f
-} as const;
-
-/** The kinds of server messages that operations get. */
-export const ANSWER = {
-  parseComplete: 0x31,
-  bindComplete: 0x32,
-  closeComplete: 0x33,
-  commandComplete: 0x43, // C
-  dataRow: 0x44, // D
-  error: 0x45, // E
-  copyIn: 0x47, // G
-  copyOut: 0x48, // H
-  emptyQuery: 0x49, // I
-  copyBoth: 0x57, // W
-  rowDescription: 0x54, // T
-  readyForQuery: 0x5a, // Z
-  copyDone: 0x63, // c
-  copyData: 0x64, // d
-  noData: 0x6e, // n
-  portalSuspended: 0x73, // s
-  parameterDescription: 0x74, // t
-} as const;
+import type { Types } from "./_plain_types.ts";
+import * as ANSWER from "./_answer_types.ts";
+import * as MESSAGE from "./_message_types.ts";
 
 /**
  * SQL that leaves a setting, a lock or a temporary object in the session without a command tag that
@@ -99,7 +63,7 @@ export class Statement {
   }
 
   /** The function that reads rows. */
-  rowReader(types: TypeCatalog, settings: ReadSettings): RowReader {
+  rowReader(types: Types, settings: ReadSettings): RowReader {
     const wanted = `${settings.asArray}${settings.integers}${settings.format}${types.version}`;
     if (this.#readerFor === wanted && this.#reader !== undefined) return this.#reader;
     const fields = this.fields ?? [];
@@ -118,7 +82,7 @@ export class Statement {
   #formatsFor = "";
 
   /** The columns' formats as Bind has them: their number and each. */
-  resultFormats(types: TypeCatalog, settings: ReadSettings): Uint8Array {
+  resultFormats(types: Types, settings: ReadSettings): Uint8Array {
     const wanted = `${settings.integers}${settings.format}${types.version}`;
     if (this.#formatsFor === wanted) return this.#formats;
     const fields = this.fields ?? [];
@@ -168,7 +132,7 @@ export function statementKey(text: string, types: readonly number[] | undefined)
 /** The part of a connection that an operation uses. */
 export interface Channel {
   readonly writer: MessageWriter;
-  readonly types: TypeCatalog;
+  readonly types: Types;
   readonly bytes: Bytes;
   readonly view: DataView;
   /** Whether statements are kept under names. */
@@ -345,7 +309,7 @@ export function writeBind(
 }
 
 /** Whether the values say themselves how they are written, whatever their types are. */
-export function areSimple(types: TypeCatalog, values: readonly unknown[]): boolean {
+export function areSimple(types: Types, values: readonly unknown[]): boolean {
   if (types.hasSerializers) return values.length === 0;
   for (let i = 0; i < values.length; i++) {
     const value = values[i];
@@ -381,7 +345,7 @@ export class RowCollector {
   deferred: Uint8Array<ArrayBuffer>[] | undefined;
 
   /** Reads the deferred rows, which came as text. */
-  readDeferred(types: TypeCatalog, statement: Statement, settings: ReadSettings): void {
+  readDeferred(types: Types, statement: Statement, settings: ReadSettings): void {
     const { deferred = [] } = this;
     this.deferred = undefined;
     this.read = statement.rowReader(types, { ...settings, format: "text" });
@@ -458,15 +422,14 @@ export function describes(
 }
 
 /** The types that have to be looked up before a statement's values can be written and read. */
-export function unknownTypes(types: TypeCatalog, statement: Statement): number[] {
+export function unknownTypes(types: Types, statement: Statement): number[] {
   return types.unknown([
     ...statement.parameters ?? [],
     ...(statement.fields ?? []).map((field) => field.type),
   ]);
 }
 
-const OID = { int2: 21, int4: 23, float4: 700, date: 1082, timestamp: 1114, timestamptz: 1184 };
-const MOMENTS = [OID.date, OID.timestamp, OID.timestamptz];
+const MOMENTS: readonly number[] = [OID.date, OID.timestamp, OID.timestamptz];
 
 /** Whether a value sent as this type is still right for a column whose type was widened since. */
 function survivesWidening(channel: Channel, type: number | undefined, value: unknown): boolean {

@@ -1,4 +1,6 @@
-import { decodeText } from "../../_internal/text_file.ts";
+import { readFile, stat } from "node:fs/promises";
+import process from "node:process";
+import { decodeUnicode } from "../../_internal/bytes/byte_order_mark.ts";
 import { ConnectError } from "./errors.ts";
 import { endpointOf } from "./_transport.ts";
 import type { ConnectionOptions } from "./options.ts";
@@ -38,9 +40,13 @@ export function findPassword(text: string, options: ConnectionOptions): string |
   return undefined;
 }
 
+/** Whether something is allowed without a prompt. Only Deno asks. */
+function isGranted(permission: Deno.PermissionDescriptor): boolean {
+  return (globalThis.Deno?.permissions.querySync(permission).state ?? "granted") === "granted";
+}
+
 function variable(name: string): string | undefined {
-  const { state } = Deno.permissions.querySync({ name: "env", variable: name });
-  return state === "granted" ? Deno.env.get(name) : undefined;
+  return isGranted({ name: "env", variable: name }) ? process.env[name] : undefined;
 }
 
 /** The file that libpq would look at, as far as the program may know it without asking anybody. */
@@ -48,7 +54,7 @@ function defaultFile(): string | undefined {
   const named = variable("PGPASSFILE");
   if (named) return named;
   const data = variable("APPDATA");
-  if (Deno.build.os === "windows") return data && `${data}\\postgresql\\pgpass.conf`;
+  if (process.platform === "win32") return data && `${data}\\postgresql\\pgpass.conf`;
   const home = variable("HOME");
   return home && `${home}/.pgpass`;
 }
@@ -61,19 +67,16 @@ function defaultFile(): string | undefined {
 export async function readPassword(options: ConnectionOptions): Promise<string | undefined> {
   const path = options.passwordFile ?? defaultFile();
   if (path === undefined) return undefined;
-  if (options.passwordFile === undefined) {
-    const { state } = await Deno.permissions.query({ name: "read", path });
-    if (state !== "granted") return undefined;
-  }
+  if (options.passwordFile === undefined && !isGranted({ name: "read", path })) return undefined;
   let text: string;
   try {
-    const { mode } = await Deno.stat(path);
-    if (mode !== null && (mode & 0o077) !== 0) {
+    const { mode } = await stat(path);
+    if (process.platform !== "win32" && (mode & 0o077) !== 0) {
       throw new ConnectError(`Refused to use ${path}: others may read it; set its mode to 0600`);
     }
-    text = decodeText(await Deno.readFile(path), path).text;
+    text = decodeUnicode(await readFile(path), path);
   } catch (cause) {
-    if (options.passwordFile === undefined && cause instanceof Deno.errors.NotFound) {
+    if (options.passwordFile === undefined && (cause as { code?: string }).code === "ENOENT") {
       return undefined;
     }
     if (cause instanceof ConnectError) throw cause;

@@ -5,7 +5,8 @@
  * @module
  */
 import { malformed, type MessageReader } from "./_bytes.ts";
-import { EPOCH_MS, type Reader } from "./readers.ts";
+import type { Reader } from "./_plain_readers.ts";
+import { EPOCH_MS } from "./readers.ts";
 
 /** One committed change to a table. */
 export interface TableChange {

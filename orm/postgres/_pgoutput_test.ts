@@ -3,7 +3,7 @@ import { assertEquals, assertRejects } from "@std/assert";
 import { Buffer } from "node:buffer";
 import { bytesOf, MessageReader } from "./_bytes.ts";
 import { ChangeDecoder } from "./_pgoutput.ts";
-import type { Reader } from "./readers.ts";
+import type { Reader } from "./_plain_readers.ts";
 import { ProtocolError } from "./errors.ts";
 
 const int = (value: number, sizeBytes: number) =>

@@ -1,6 +1,6 @@
 import { compileFunction } from "../../_internal/generated_code.ts";
 import { type Bytes, malformed, type MessageReader, readText } from "./_bytes.ts";
-import type { Reader } from "./readers.ts";
+import type { Reader } from "./_plain_readers.ts";
 
 /** A column of a result. */
 export interface Field {

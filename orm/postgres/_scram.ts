@@ -1,6 +1,5 @@
 import { createHash, createHmac } from "node:crypto";
-import { decodeBase64, encodeBase64 } from "@std/encoding";
-import { digestOf, isSameDigest } from "../../_internal/net/secret.ts";
+import { isSameDigest } from "../../_internal/net/secret.ts";
 import { preparePassword } from "./saslprep.ts";
 import { ConnectError } from "./errors.ts";
 
@@ -79,7 +78,7 @@ export class ScramClient {
     }
     let salt: Bytes;
     try {
-      salt = decodeBase64(parts[2]!);
+      salt = Uint8Array.fromBase64(parts[2]!);
     } catch (cause) {
       throw new ConnectError("The server's SCRAM salt is not base64", { cause });
     }
@@ -88,14 +87,14 @@ export class ScramClient {
     const channel = new Uint8Array(header.length + this.#binding.length);
     channel.set(header);
     channel.set(this.#binding, header.length);
-    const withoutProof = `c=${encodeBase64(channel)},r=${nonce}`;
+    const withoutProof = `c=${channel.toBase64()},r=${nonce}`;
     const message = `${this.#firstBare},${serverFirst},${withoutProof}`;
     const clientKey = hmac(salted, "Client Key");
-    const signature = hmac(digestOf(clientKey), message);
+    const signature = hmac(createHash("sha256").update(clientKey).digest(), message);
     const proof = new Uint8Array(clientKey.length);
     for (let i = 0; i < proof.length; i++) proof[i] = clientKey[i]! ^ signature[i]!;
     this.#serverSignature = hmac(hmac(salted, "Server Key"), message);
-    return `${withoutProof},p=${encodeBase64(proof)}`;
+    return `${withoutProof},p=${proof.toBase64()}`;
   }
 
   /**
@@ -110,7 +109,7 @@ export class ScramClient {
     const given = /^v=([A-Za-z0-9+/]+={0,2})(?:,.*)?$/s.exec(serverFinal)?.[1];
     let bytes: Uint8Array | undefined;
     try {
-      bytes = given === undefined ? undefined : decodeBase64(given);
+      bytes = given === undefined ? undefined : Uint8Array.fromBase64(given);
     } catch {
       // Not base64: as good as a wrong signature.
     }

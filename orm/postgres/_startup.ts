@@ -1,7 +1,6 @@
 import { callListener } from "./_call_listener.ts";
 import { allocate, type Bytes, malformed, MessageReader } from "./_bytes.ts";
 import { readServerFields } from "./_fields.ts";
-import { MESSAGE } from "./_operations.ts";
 import { certificateHash } from "./certificate_hash.ts";
 import { md5Password, type ScramBinding, ScramClient } from "./_scram.ts";
 import type { Transport } from "./_transport.ts";
@@ -9,6 +8,7 @@ import { MessageWriter } from "./writer.ts";
 import { ConnectError, PostgresError } from "./errors.ts";
 import { readPassword } from "./_password_file.ts";
 import type { AuthenticationMethod, ConnectionOptions } from "./options.ts";
+import * as MESSAGE from "./_message_types.ts";
 
 /** The session details that the server sent at login. */
 export interface Session {

@@ -2,10 +2,8 @@ import { systemClock, type Timer } from "../../_internal/time.ts";
 import { DatabaseError } from "../errors.ts";
 import { malformed } from "./_bytes.ts";
 import {
-  ANSWER,
   type Channel,
   describes,
-  MESSAGE,
   Operation,
   type ReadSettings,
   RowCollector,
@@ -22,6 +20,8 @@ import {
   writeQuery,
 } from "./_operations.ts";
 import type { ServerFields } from "./errors.ts";
+import * as ANSWER from "./_answer_types.ts";
+import * as MESSAGE from "./_message_types.ts";
 
 /** Has a statement parsed and described, and its types looked up. */
 export class DescribeOperation extends Operation {

@@ -1,8 +1,14 @@
 import type { Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
 import { messageOf } from "../../_internal/message_of.ts";
-import { writeAll } from "../../_internal/net/byte_stream.ts";
-import { dial, dialSocket, startTls } from "../../_internal/net/dial.ts";
+import { writeAll } from "../../_internal/net/write_all.ts";
+import type { dial } from "../../_internal/net/dial.ts";
+import {
+  type DialTls,
+  openSocket,
+  openUnlessAborted,
+  secureSocket,
+} from "../../_internal/net/open_socket.ts";
 import { ConnectError } from "./errors.ts";
 import type { ConnectionOptions, ServerSocket, SslMode } from "./options.ts";
 
@@ -166,13 +172,17 @@ function requestTls(socket: Socket): Promise<number> {
   });
 }
 
+/** Opens a connection without TLS more cheaply than `node:net` does. */
+export type DialPlain = typeof dial;
+
 /** Opens a stream to the server, with TLS as far as the options say. The signal ends the attempt. */
 export async function openTransport(
   options: ConnectionOptions,
   signal: AbortSignal,
+  dialPlain?: DialPlain,
 ): Promise<Transport> {
   const { host, port, path } = endpointOf(options);
-  const address = { hostname: options.hostAddress ?? host, port };
+  const address = path === undefined ? { hostname: options.hostAddress ?? host, port } : { path };
   const { sslMode: mode = "prefer", keepAlive = true } = options;
   if (options.socket !== undefined) {
     if (mode !== "disable" && mode !== "allow" && mode !== "prefer") {
@@ -180,9 +190,17 @@ export async function openTransport(
     }
     return new PlainTransport(await openOwnSocket(options.socket, signal));
   }
-  if (path !== undefined) return new PlainTransport(await dial({ path }, { signal }));
-  if (mode === "disable") return new PlainTransport(await dial(address, { keepAlive, signal }));
-  const socket = await dialSocket(address, { keepAlive, signal });
+
+  const isPlain = path !== undefined || mode === "disable";
+  if (isPlain && dialPlain) {
+    return new PlainTransport(await dialPlain(address, { keepAlive, signal }));
+  }
+  const socket = await openUnlessAborted(
+    signal,
+    (onFailure) => openSocket(address, keepAlive, onFailure),
+  );
+  if (isPlain) return new NodeTransport(socket, undefined, false);
+
   const destroy = () => socket.destroy();
   signal.addEventListener("abort", destroy);
   try {
@@ -225,8 +243,7 @@ async function secure(
   const checksChain = mode === "verify-ca" ||
     (mode === "require" && options.caCertificates !== undefined);
   try {
-    const secured = await startTls(socket, {
-      serverName: endpointOf(options).host,
+    const tls: DialTls = {
       verify: mode === "verify-full" ? "full" : checksChain ? "chain" : "none",
       authorities: options.caCertificates,
       cert: options.certificate,
@@ -234,7 +251,12 @@ async function secure(
       passphrase: options.privateKeyPassword,
       minVersion: options.minTlsVersion ?? "TLSv1.2",
       maxVersion: options.maxTlsVersion,
-    }, { signal });
+    };
+    const { host } = endpointOf(options);
+    const secured = await openUnlessAborted(
+      signal,
+      (onFailure) => secureSocket(socket, host, tls, onFailure),
+    );
     return new NodeTransport(secured, secured.getPeerCertificate().raw, true);
   } catch (cause) {
     const reason = messageOf(cause);

@@ -1,12 +1,10 @@
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { findJsonLoss } from "../../_internal/json_loss.ts";
 import { DatabaseError } from "../errors.ts";
-import { type Bytes, malformed, readText } from "./_bytes.ts";
+import { readText } from "./_bytes.ts";
 import {
   EPOCH_MS,
   readArrayBinary,
-  readArrayText,
-  type Reader,
   READERS,
   readMultirangeBinary,
   readMultirangeText,
@@ -14,12 +12,14 @@ import {
   readRangeText,
   readRecordBinary,
   readRecordText,
-  TEXT_ONLY,
 } from "./readers.ts";
 import type { MessageWriter } from "./writer.ts";
 import type { IntegerMode } from "./options.ts";
 import type { TypeCodec, TypeInfo, TypeRegistryOptions } from "./types.ts";
 import { Interval, JsonParameter, Range } from "./values.ts";
+import { OID, plainReader, type Reader, TEXT_ONLY } from "./_plain_readers.ts";
+import { type CatalogQuery, type Types, writePlainBinary } from "./_plain_types.ts";
+import { readArrayText } from "./array_text.ts";
 
 interface BaseType {
   readonly name: string;
@@ -153,10 +153,11 @@ function builtIn(): Map<number, TypeInfo> {
   return types;
 }
 
-const BUILT_IN: ReadonlyMap<number, TypeInfo> = builtIn();
+/** Made for the first catalog, and shared by all. */
+let builtInTypes: ReadonlyMap<number, TypeInfo> | undefined;
 
 /** The text of `pg_type` for types that are not built in; `$1` is their object identifiers. */
-export const TYPE_QUERY: string = `\
+const TYPE_QUERY: string = `\
 SELECT t.oid::int8::text, t.typname::text, t.typtype::text, t.typelem::int8::text,
   t.typbasetype::int8::text, coalesce(r.rngsubtype, m.rngsubtype, 0)::int8::text,
   t.typcategory::text, t.typdelim::text,
@@ -169,7 +170,7 @@ LEFT JOIN pg_catalog.pg_range m ON m.rngmultitypid = t.oid
 WHERE t.oid = ANY ($1::oid[])`;
 
 /** The same for servers before version 14, which have no multiranges. */
-export const TYPE_QUERY_13: string = TYPE_QUERY
+const TYPE_QUERY_13: string = TYPE_QUERY
   .replace("LEFT JOIN pg_catalog.pg_range m ON m.rngmultitypid = t.oid\n", "")
   .replace(", m.rngsubtype", "");
 
@@ -183,68 +184,17 @@ const KINDS: Readonly<Record<string, TypeInfo["kind"]>> = {
   m: "multirange",
 };
 
-/** The integers of 64 bits, by how a program wants them. */
-const INT8: Readonly<Record<IntegerMode, Reader>> = {
-  bigint: {
-    text: toBigInt,
-    binary: (bytes, start, end) => readInt8(bytes, start, end),
-    prefersBinary: true,
-  },
-  number: {
-    text: (text) => safe(Number(toBigInt(text)), text),
-    binary: (bytes, start, end) => safe(int8Number(bytes, start, end), undefined),
-    prefersBinary: true,
-  },
-  mixed: {
-    text: (text) => mixed(toBigInt(text)),
-    binary: (bytes, start, end) => mixed(readInt8(bytes, start, end)),
-    prefersBinary: true,
-  },
-  string: {
-    text: (text) => text,
-    binary: (bytes, start, end) => String(readInt8(bytes, start, end)),
-    inline: "text",
-  },
-};
-
-function toBigInt(text: string): bigint {
-  if (!/^-?\d{1,19}$/.test(text)) malformed("an integer is not one");
-  return BigInt(text);
-}
-
-function readInt8(bytes: Bytes, start: number, end: number): bigint {
-  if (end - start !== 8) malformed("a value does not have its type's length");
-  return bytes.readBigInt64BE(start);
-}
-
-function int8Number(bytes: Bytes, start: number, end: number): number {
-  if (end - start !== 8) malformed("a value does not have its type's length");
-  return bytes.readInt32BE(start) * 0x100000000 + bytes.readUInt32BE(start + 4);
-}
-
-function safe(value: number, text: string | undefined): number {
-  if (Number.isSafeInteger(value)) return value;
-  throw new DatabaseError(
-    "bad_value",
-    `Cannot read the integer ${text ?? value} as a number: it is past 2^53`,
-  );
-}
-
-function mixed(value: bigint): number | bigint {
-  const number = Number(value);
-  return Number.isSafeInteger(number) ? number : value;
-}
-
-const PLAIN = new Set(["bool", "int2", "int4", "int8", "oid", "float4", "float8", "bytea"]);
-
 /** How deep types may be built of types. */
 const MAX_TYPE_DEPTH = 16;
+/** How deep types may be built of types: so often are they looked up for one query. */
+const MAX_TYPE_LOOKUPS = 16;
 /** How many types are remembered. */
 const MAX_TYPES = 10_000;
 
 /** The known types, with the readers and writers of their values. */
-export class TypeCatalog {
+export class TypeCatalog implements Types {
   readonly #plain: boolean;
+  readonly #builtIn = builtInTypes ??= builtIn();
   readonly #types = new Map<number, TypeInfo>();
   readonly #codecs = new Map<number, TypeCodec>();
   readonly #modes = new Map<IntegerMode, Map<number, Reader>>();
@@ -275,7 +225,7 @@ export class TypeCatalog {
 
   /** What is known about a type. */
   info(oid: number): TypeInfo | undefined {
-    return BUILT_IN.get(oid) ?? this.#types.get(oid);
+    return this.#builtIn.get(oid) ?? this.#types.get(oid);
   }
 
   #forget(): void {
@@ -295,12 +245,21 @@ export class TypeCatalog {
 
   /** A composite's fields change without notice, so types that contain one are looked up each time. */
   #isSettled(oid: number, depth = 0): boolean {
-    if (oid === 0 || BUILT_IN.has(oid) || this.#codecs.has(oid) || depth > MAX_TYPE_DEPTH) {
+    if (oid === 0 || this.#builtIn.has(oid) || this.#codecs.has(oid) || depth > MAX_TYPE_DEPTH) {
       return true;
     }
     const type = this.#types.get(oid);
     return type !== undefined && type.kind !== "composite" &&
       this.#isSettled(type.element, depth + 1);
+  }
+
+  /** Looks types up, together with the types that they are built of. */
+  async lookUp(oids: readonly number[], serverVersion: string, query: CatalogQuery): Promise<void> {
+    const text = parseInt(serverVersion, 10) < 14 ? TYPE_QUERY_13 : TYPE_QUERY;
+    let asked = oids;
+    for (let lookups = 0; asked.length > 0 && lookups < MAX_TYPE_LOOKUPS; lookups++) {
+      asked = this.learn(asked, await query(text, `{${asked.join(",")}}`));
+    }
   }
 
   /**
@@ -353,13 +312,13 @@ export class TypeCatalog {
     if (codec !== undefined) return { text: (text) => codec.parse(text) };
     const type = this.info(oid);
     if (type === undefined || depth > MAX_TYPE_DEPTH) return TEXT_ONLY;
-    if (this.#plain && !PLAIN.has(type.name)) return TEXT_ONLY;
+    const plain = plainReader(oid, integers);
+    if (plain !== undefined || this.#plain) return plain ?? TEXT_ONLY;
     const inner = (part: number) => this.reader(part, integers, depth + 1);
     switch (type.kind) {
       case "base":
-        if (oid === 20) return INT8[integers];
         // A type of an extension may bear the name of one that is built in.
-        return BUILT_IN.has(oid) ? READERS[type.name] ?? TEXT_ONLY : TEXT_ONLY;
+        return this.#builtIn.has(oid) ? READERS[type.name] ?? TEXT_ONLY : TEXT_ONLY;
       case "enum":
         return { text: (text) => text, binary: readText, inline: "text" };
       case "domain":
@@ -438,35 +397,8 @@ export class TypeCatalog {
       return 0;
     }
     if (!textOnly && this.#codecs.get(oid)?.serialize === undefined) {
-      if (typeof value === "number") {
-        if (oid === 23 && (value | 0) === value) {
-          writer.u32(4);
-          writer.u32(value);
-          return 1;
-        }
-        if (oid === 701) {
-          writer.u32(8);
-          writer.float64(value);
-          return 1;
-        }
-      } else if (typeof value === "bigint") {
-        if (oid === 20 && BigInt.asIntN(64, value) === value) {
-          writer.u32(8);
-          writer.int64(value);
-          return 1;
-        }
-      } else if (typeof value === "boolean") {
-        if (oid === 16) {
-          writer.u32(1);
-          writer.byte(value ? 1 : 0);
-          return 1;
-        }
-      } else if (value instanceof Uint8Array) {
-        if (oid === 17) {
-          writer.sizedBytes(value);
-          return 1;
-        }
-      } else if (value instanceof Date && (oid === 1184 || oid === 1114)) {
+      if (writePlainBinary(writer, oid, value)) return 1;
+      if (value instanceof Date && (oid === OID.timestamptz || oid === OID.timestamp)) {
         writer.u32(8);
         writer.int64(BigInt(timeOf(value) - EPOCH_MS) * 1000n);
         return 1;

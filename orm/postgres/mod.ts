@@ -48,3 +48,8 @@ export * from "./subscribe.ts";
 export type { TableChange } from "./_pgoutput.ts";
 export * from "./types.ts";
 export * from "./values.ts";
+
+// The types that the signatures above refer to.
+export type { CodedError, ErrorKind } from "../../_internal/coded_error.ts";
+export type { BasicConnection } from "./basic_connection.ts";
+export type { BasicPoolOptions } from "./connection_pool.ts";

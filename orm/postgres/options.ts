@@ -1,5 +1,7 @@
+import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
-import { PEM_TEXT, PEM_TEXTS } from "../../_internal/net/server_tls.ts";
+import process from "node:process";
+import { PEM_TEXT, PEM_TEXTS } from "../../_internal/net/pem_rules.ts";
 import {
   checkOptions,
   either,
@@ -9,7 +11,7 @@ import {
   type Rule,
   truthy,
 } from "../../_internal/options.ts";
-import { decodeText } from "../../_internal/text_file.ts";
+import { decodeUnicode } from "../../_internal/bytes/byte_order_mark.ts";
 import { AMOUNT, BAD_QUERY, guarding } from "../_options.ts";
 import type { TypeRegistry } from "./types.ts";
 import type { ServerFields } from "./errors.ts";
@@ -256,7 +258,7 @@ function truth(name: string, value: string): boolean {
 }
 
 function readText(path: string): string {
-  return decodeText(Deno.readFileSync(path), path).text;
+  return decodeUnicode(globalThis.Deno?.readFileSync(path) ?? readFileSync(path), path);
 }
 
 /** How a parameter of a URL becomes an option. */
@@ -475,11 +477,11 @@ const VARIABLES: Readonly<Record<string, string>> = {
 export function environmentOptions(): ConnectionOptions {
   const options: ConnectionOptions = {};
   setPlaces(options, {
-    hosts: (Deno.env.get("PGHOST") ?? "").split(","),
-    ports: (Deno.env.get("PGPORT") ?? "").split(","),
+    hosts: (process.env.PGHOST ?? "").split(","),
+    ports: (process.env.PGPORT ?? "").split(","),
   });
   for (const [variable, name] of Object.entries(VARIABLES)) {
-    const value = Deno.env.get(variable);
+    const value = process.env[variable];
     if (value) setParameter(options, name, value);
   }
   return settleAuthorities(options);

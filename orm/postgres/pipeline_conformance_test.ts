@@ -9,7 +9,6 @@ import { assertEquals } from "@std/assert";
 import { SUITES } from "../../_internal/testing/suites.ts";
 import { bytesOf, MessageReader } from "./_bytes.ts";
 import {
-  MESSAGE,
   writeBind,
   writeClose,
   writeDescribe,
@@ -25,6 +24,7 @@ import { catalogOf } from "./_types.ts";
 import { MessageWriter } from "./writer.ts";
 import { optionsOf } from "./options.ts";
 import { TypeRegistry } from "./types.ts";
+import * as MESSAGE from "./_message_types.ts";
 
 /** A message to send: its name, and what writes it. */
 type Step = ((writer: MessageWriter) => void) | number;

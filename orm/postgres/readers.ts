@@ -1,42 +1,14 @@
-import { shortestFloat32 } from "../../_internal/float_text.ts";
 import { DatabaseError } from "../errors.ts";
 import { type Bytes, malformed, readText } from "./_bytes.ts";
 import { Interval, Range } from "./values.ts";
-
-/**
- * How the values of one type are read. `binary` is missing where the type has no form of its own in
- * it, or none that we know.
- */
-export interface Reader {
-  /** Reads the text form. */
-  text(text: string): unknown;
-  /** Reads the text form from its bytes, for values that may exceed the longest string. */
-  textBytes?(bytes: Bytes, start: number, end: number): unknown;
-  /** Reads the binary form, which lies from `start` to `end` and is checked against that. */
-  binary?(bytes: Bytes, start: number, end: number): unknown;
-  /** Whether the binary form is the faster one to read. */
-  prefersBinary?: boolean;
-  /** Its kind, where the generated row readers have code of their own for it. */
-  inline?: "text" | "int2" | "int4" | "bool" | "float8";
-}
-
-/** Fails the query, not the connection: the session prints values in a style that is not read here. */
-function refuseStyle(text: string, setting: string): never {
-  throw new DatabaseError(
-    "bad_value",
-    `Cannot read ${JSON.stringify(text.slice(0, 60))}: set ${setting}`,
-  );
-}
+import { readBinaryBytea, type Reader, size } from "./_plain_readers.ts";
+import { MAX_DIMENSIONS, readPart } from "./array_text.ts";
+import { readInterval, refuseStyle } from "./interval_text.ts";
 
 const DATE_STYLE = "DateStyle to ISO";
-const INTERVAL_STYLE = "IntervalStyle to postgres or iso_8601";
 
 function readDate(text: string): string {
   return /^(?:\d{4}|-?infinity)/.test(text) ? text : refuseStyle(text, DATE_STYLE);
-}
-
-function size(start: number, end: number, expected: number): void {
-  if (end - start !== expected) malformed("a value does not have its type's length");
 }
 
 /** The days from 1970-01-01 to 2000-01-01, from which PostgreSQL counts. */
@@ -154,57 +126,6 @@ function readBinaryTimeTz(bytes: Bytes, start: number, end: number): string {
   return formatTime(bytes.readBigInt64BE(start)) + zone;
 }
 
-const INTERVAL_UNITS: Readonly<Record<string, readonly [number, number]>> = {
-  year: [12, 0],
-  years: [12, 0],
-  mon: [1, 0],
-  mons: [1, 0],
-  day: [0, 1],
-  days: [0, 1],
-};
-
-/** Reads the styles `postgres` and `iso_8601`. */
-export function readInterval(text: string): Interval {
-  if (text[0] === "P") return readIsoInterval(text);
-  let months = 0;
-  let days = 0;
-  let micros = 0n;
-  const words = text.split(" ");
-  for (let i = 0; i < words.length; i++) {
-    const word = words[i]!;
-    const clock = /^([+-]?)(\d+):(\d\d):(\d\d)(?:\.(\d{1,6}))?$/.exec(word);
-    if (clock !== null) {
-      const [, sign, hours = "", minutes = "", seconds = "", fraction = ""] = clock;
-      micros = (BigInt(hours) * 3600n + BigInt(minutes) * 60n + BigInt(seconds)) * 1_000_000n +
-        BigInt(fraction.padEnd(6, "0"));
-      if (sign === "-") micros = -micros;
-      continue;
-    }
-    const unit = INTERVAL_UNITS[words[++i] ?? ""];
-    if (unit === undefined || !/^[+-]?\d+$/.test(word)) {
-      refuseStyle(text, INTERVAL_STYLE);
-    }
-    months += Number(word) * unit[0];
-    days += Number(word) * unit[1];
-  }
-  return new Interval(months, days, micros);
-}
-
-function readIsoInterval(text: string): Interval {
-  const number = "(?:([+-]?\\d+)";
-  const pattern = new RegExp(
-    `^P${number}Y)?${number}M)?${number}D)?(?:T${number}H)?${number}M)?(?:([+-]?)(\\d+)(?:\\.(\\d{1,6}))?S)?)?$`,
-  );
-  const parts = pattern.exec(text);
-  if (parts === null) refuseStyle(text, INTERVAL_STYLE);
-  const [, years = 0, months = 0, days = 0, hours = 0, minutes = 0, sign, seconds = 0, fraction] =
-    parts;
-  const tail = BigInt(seconds) * 1_000_000n + BigInt((fraction ?? "").padEnd(6, "0"));
-  const micros = BigInt(hours) * 3_600_000_000n + BigInt(minutes) * 60_000_000n +
-    (sign === "-" ? -tail : tail);
-  return new Interval(Number(years) * 12 + Number(months), Number(days), micros);
-}
-
 /** Infinite intervals (PostgreSQL 17) read as numbers, like infinite timestamps. */
 function readAnyInterval(text: string): Interval | number {
   return text === "infinity" ? Infinity : text === "-infinity" ? -Infinity : readInterval(text);
@@ -253,47 +174,6 @@ function readBinaryUuid(bytes: Bytes, start: number, end: number): string {
     text += (i === 4 || i === 6 || i === 8 || i === 10 ? "-" : "") + HEX[bytes[start + i]!]!;
   }
   return text;
-}
-
-/** Reads bytea's text form: `\x` and hexadecimal, or the old one with octal escapes. */
-function readBytea(text: string): Uint8Array<ArrayBuffer> {
-  if (text.startsWith("\\x")) {
-    try {
-      return Uint8Array.fromHex(text.slice(2));
-    } catch {
-      malformed("a bytea is not hexadecimal");
-    }
-  }
-  const bytes: number[] = [];
-  for (let i = 0; i < text.length; i++) {
-    if (text[i] !== "\\") bytes.push(text.charCodeAt(i) & 0xff);
-    else if (text[i + 1] === "\\") {
-      bytes.push(0x5c);
-      i++;
-    } else {
-      bytes.push(parseInt(text.slice(i + 1, i + 4), 8) & 0xff);
-      i += 3;
-    }
-  }
-  return Uint8Array.from(bytes);
-}
-
-const HEX_PART_BYTES = 1024 * 1024;
-
-function readByteaInParts(bytes: Bytes, start: number, end: number): Uint8Array<ArrayBuffer> {
-  if (end - start <= HEX_PART_BYTES || bytes.latin1Slice(start, start + 2) !== "\\x") {
-    return readBytea(readText(bytes, start, end));
-  }
-  const value = new Uint8Array((end - start - 2) >>> 1);
-  for (let at = start + 2; at < end; at += HEX_PART_BYTES) {
-    const digits = bytes.latin1Slice(at, Math.min(end, at + HEX_PART_BYTES));
-    value.set(readBytea(`\\x${digits}`), (at - start - 2) / 2);
-  }
-  return value;
-}
-
-function readBinaryBytea(bytes: Bytes, start: number, end: number): Uint8Array<ArrayBuffer> {
-  return new Uint8Array(bytes.subarray(start, end));
 }
 
 function parseJson(text: string): unknown {
@@ -367,70 +247,13 @@ function readBinaryBits(bytes: Bytes, start: number, end: number): string {
   return text.slice(0, count);
 }
 
-function readInteger(text: string): number {
-  if (!/^-?\d{1,10}$/.test(text)) malformed("an integer is not one");
-  return Number(text);
-}
-
-function readFloat(text: string): number {
-  const value = Number(text);
-  if (Number.isNaN(value) && text !== "NaN") malformed("a float is not one");
-  return value;
-}
-
-function fixed(
-  count: number,
-  read: (bytes: Bytes, at: number) => unknown,
-): NonNullable<Reader["binary"]> {
-  return (bytes, start, end) => {
-    size(start, end, count);
-    return read(bytes, start);
-  };
-}
-
 const same = (text: string): string => text;
 
 /** Types whose two forms are the same text. */
 export const TEXT: Reader = { text: same, binary: readText, inline: "text" };
 
-/** Types that are read as text, and only so. */
-export const TEXT_ONLY: Reader = { text: same, inline: "text" };
-
-/** The readers of built-in types, by name; any other is read as text. */
+/** The readers of the built-in types that are not plain, by name; any other is read as text. */
 export const READERS: Readonly<Record<string, Reader>> = {
-  bool: {
-    text: (text) => text === "t",
-    binary: fixed(1, (bytes, at) => bytes[at] === 1),
-    prefersBinary: true,
-    inline: "bool",
-  },
-  int2: {
-    text: readInteger,
-    binary: fixed(2, (bytes, at) => bytes.readInt16BE(at)),
-    prefersBinary: true,
-    inline: "int2",
-  },
-  int4: {
-    text: readInteger,
-    binary: fixed(4, (bytes, at) => bytes.readInt32BE(at)),
-    prefersBinary: true,
-    inline: "int4",
-  },
-  oid: {
-    text: readInteger,
-    binary: fixed(4, (bytes, at) => bytes.readUInt32BE(at)),
-    prefersBinary: true,
-  },
-  float4: {
-    text: readFloat,
-    binary: fixed(4, (bytes, at) => shortestFloat32(bytes.readFloatBE(at))),
-  },
-  float8: {
-    text: readFloat,
-    binary: fixed(8, (bytes, at) => bytes.readDoubleBE(at)),
-    prefersBinary: true,
-    inline: "float8",
-  },
   numeric: { text: same, binary: readBinaryNumeric },
   text: TEXT,
   varchar: TEXT,
@@ -440,12 +263,6 @@ export const READERS: Readonly<Record<string, Reader>> = {
   unknown: TEXT,
   cstring: TEXT,
   xml: TEXT,
-  bytea: {
-    text: readBytea,
-    textBytes: readByteaInParts,
-    binary: readBinaryBytea,
-    prefersBinary: true,
-  },
   json: { text: parseJson, binary: (bytes, start, end) => parseJson(readText(bytes, start, end)) },
   jsonb: { text: parseJson, binary: readBinaryJsonb },
   uuid: { text: same, binary: readBinaryUuid },
@@ -463,90 +280,6 @@ export const READERS: Readonly<Record<string, Reader>> = {
   varbit: { text: same, binary: readBinaryBits },
   void: { text: () => undefined, binary: () => undefined },
 };
-
-/** How deep arrays go: PostgreSQL's own limit. */
-const MAX_DIMENSIONS = 6;
-
-/** What ends an element that is not in quotes. */
-function plainEnd(text: string, from: number, stops: string): number {
-  let at = from;
-  while (at < text.length && !stops.includes(text[at]!)) {
-    if (text[at] === "\\") at++;
-    at++;
-  }
-  return at;
-}
-
-/** Reads what is in quotes from `from`, just past the opening one; gives it and where it ends. */
-function readQuoted(text: string, from: number): [string, number] {
-  let value = "";
-  let at = from;
-  let plain = from;
-  for (; at < text.length; at++) {
-    const unit = text[at];
-    if (unit === "\\") {
-      value += text.slice(plain, at);
-      plain = ++at;
-    } else if (unit === '"') {
-      value += text.slice(plain, at);
-      // Composites and ranges double a quote, arrays escape it.
-      if (text[at + 1] !== '"') return [value, at + 1];
-      plain = ++at;
-    }
-  }
-  malformed("a quoted element has no end");
-}
-
-/** Reads a part that may be in quotes, up to one of `stops`; `null` where there is nothing. */
-function readPart(text: string, from: number, stops: string): [string | null, number] {
-  if (text[from] === '"') {
-    const [value, end] = readQuoted(text, from + 1);
-    if (end < text.length && !stops.includes(text[end]!)) malformed("an element goes on");
-    return [value, end];
-  }
-  const end = plainEnd(text, from, stops);
-  if (end === from) return [null, end];
-  return [text.slice(from, end).replace(/\\(.)/gs, "$1"), end];
-}
-
-/** Reads an array's text form: `{1,NULL,"a b"}`, `{{1},{2}}`, `[0:1]={1,2}`. */
-export function readArrayText(
-  text: string,
-  delimiter: string,
-  element: (text: string) => unknown,
-): unknown[] {
-  let at = text[0] === "[" ? text.indexOf("=") + 1 : 0;
-  const open: unknown[][] = [];
-  const stops = `${delimiter}}`;
-  for (;;) {
-    if (text[at] === "{") {
-      if (open.length === MAX_DIMENSIONS) malformed("an array has too many dimensions");
-      open.push([]);
-      at++;
-      if (text[at] !== "}") continue;
-    } else {
-      const current = open.at(-1);
-      if (current === undefined) malformed("an array does not begin with a brace");
-      const quoted = text[at] === '"';
-      const [value, end] = readPart(text, at, stops);
-      if (value === null) malformed("an array has an empty element");
-      current.push(!quoted && value === "NULL" ? null : element(value));
-      at = end;
-    }
-    while (text[at] === "}") {
-      const closed = open.pop();
-      if (closed === undefined) malformed("an array has a brace too many");
-      at++;
-      if (open.length === 0) {
-        if (at !== text.length) malformed("an array goes on");
-        return closed;
-      }
-      open.at(-1)!.push(closed);
-    }
-    if (text[at] !== delimiter) malformed("an array has no end");
-    at++;
-  }
-}
 
 /** Reads an array's binary form: dimensions, flags, the elements' type, sizes, elements. */
 export function readArrayBinary(

@@ -14,6 +14,10 @@ import type {
   Wrapping,
 } from "../dialect.ts";
 import { DatabaseError } from "../errors.ts";
+import { conversionSql } from "../migrations/convert_kind.ts";
+import { kindComment, KINDS_VERSIONS, kindsMark } from "../migrations/sqlite_kinds.ts";
+import { ForeignValues } from "./foreign_values.ts";
+import { compareDecimals } from "./_decimal_template.ts";
 
 const TYPE_NAMES: Readonly<Record<ScalarKind, string>> = {
   integer: "INTEGER",
@@ -117,6 +121,19 @@ export const sqliteDialect: Dialect = {
     return schema ??= sqliteSchema(sqliteDialect);
   },
   placeholder: () => "?",
+  storedValueChecks: (database) => ForeignValues.of(database),
+  fromText: (
+    table,
+    column,
+    kind,
+  ) => [
+    `(SELECT ${conversionSql(table, column, "text", kind)} FROM (SELECT `,
+    ` AS ${quote(column)}))`,
+  ],
+  kindComment: (definition, type) => kindComment(definition.kind, definition, type),
+  decimalTemplate: (strings, isDecimal) =>
+    compareDecimals(strings, isDecimal, sqliteDialect.comparable("numeric")!),
+  kindsMark: () => kindsMark(KINDS_VERSIONS.sizes),
   identifier: quote,
   typeName,
   castName: typeName,

@@ -1,5 +1,5 @@
 /** Runs one test on every database: SQLite in memory, the SQL engine, and an empty database of PostgreSQL. */
-import { type Database, memory, open } from "../mod.ts";
+import { type Database, memory, postgres } from "../mod.ts";
 import { cluster, postgresTest, serverTest } from "../postgres/_test_cluster.ts";
 
 /** Registers a test for each database; on PostgreSQL it is ignored where there is no server. */
@@ -14,7 +14,7 @@ export function databaseTest(
   });
   const register = onEngine ? serverTest : postgresTest;
   register(`${name} (PostgreSQL)`, async () => {
-    await using db = open(await cluster.createDatabase());
+    await using db = postgres(await cluster.createDatabase());
     await run(db);
   });
 }

@@ -1,6 +1,5 @@
-import type { Dialect } from "./dialect.ts";
-import { DatabaseError } from "./errors.ts";
-import type { DialectText, SqlChunk } from "./sql.ts";
+import type { Wrapping } from "../dialect.ts";
+import { DatabaseError } from "../errors.ts";
 
 const OPERATOR = "(?:<=|>=|<>|!=|==|=|<|>)";
 const LITERAL = "(?:-?\\d+(?:\\.\\d+)?|'[^']*')";
@@ -20,46 +19,32 @@ const BETWEEN = /^\s*(?:NOT\s+)?BETWEEN\s*$/i;
 const CLAUSES =
   /\b(?:SET|SELECT|FROM|WHERE|ON|HAVING|VALUES|CHECK|(?:ORDER|GROUP|PARTITION)\s+BY)\b/gi;
 
-const isNative = (dialect: Dialect) => dialect.comparable("numeric") === undefined;
-
-function refusal(): DialectText {
-  return {
-    type: "dialect",
-    render(dialect) {
-      if (isNative(dialect)) return "";
-      throw new DatabaseError(
-        "bad_query",
-        "Cannot use a decimal with an operator or a function of SQLite, which would round it or " +
-          "compare it as text: use add(), subtract(), multiply(), divide(), sum(), eq(), gt(), asc() " +
-          'and the like, or cast(…, "real")',
-      );
-    },
-  };
-}
-
-/** What stands around a decimal so that it compares by its value. */
-function key(index: 0 | 1): DialectText {
-  return { type: "dialect", render: (dialect) => dialect.comparable("numeric")?.[index] ?? "" };
+function refuse(): never {
+  throw new DatabaseError(
+    "bad_query",
+    "Cannot use a decimal with an operator or a function of SQLite, which would round it or " +
+      "compare it as text: use add(), subtract(), multiply(), divide(), sum(), eq(), gt(), asc() " +
+      'and the like, or cast(…, "real")',
+  );
 }
 
 /**
- * The texts of a template and which of its values are to be compared by what they mean: SQLite keeps
- * decimals as text. Comparisons come out right, whatever else would not is refused there.
+ * Rewrites the texts of a template so that its decimals, which SQLite keeps as text, compare by their
+ * values. `key` is what stands around a decimal for that. Other operations on decimals are refused.
  */
-export function readDecimals(
+export function compareDecimals(
   strings: readonly string[],
-  values: readonly unknown[],
-  isDecimal: (content: unknown) => boolean,
-): { texts: SqlChunk[][]; keyed: ReadonlySet<number> } {
-  const texts: SqlChunk[][] = strings.map((text) => [text]);
+  isDecimal: readonly boolean[],
+  key: Wrapping,
+): string[] {
+  const texts = strings.map((text) => [text]);
   const keyed = new Set<number>();
-  const refuse = (at: number) => texts[at + 1]!.unshift(refusal());
   let before = "";
-  for (let at = 0; at < values.length; at++) {
+  for (let at = 0; at < isDecimal.length; at++) {
     const left = strings[at]!;
     const right = strings[at + 1]!;
     before += left;
-    if (!isDecimal(values[at])) {
+    if (!isDecimal[at]) {
       before += "?";
       continue;
     }
@@ -68,39 +53,38 @@ export function readDecimals(
     if (
       CALCULATED.test(right) || CALCULATES.test(left) || CALLED.test(left) || LISTED.test(right)
     ) {
-      refuse(at);
-      continue;
+      refuse();
     }
     if (BETWEEN.test(right)) {
       const isWhole = /^\s*AND\s*$/i.test(strings[at + 2] ?? "") &&
         ENDS.test(strings[at + 3] ?? "");
       if (isWhole) { for (const one of [at, at + 1, at + 2]) keyed.add(one); }
-      else refuse(at);
+      else refuse();
       continue;
     }
     const after = COMPARED.exec(right);
     if (after !== null) {
       const rest = right.slice(after[0].length);
       const literal = FIRST_LITERAL.exec(rest)?.[0];
-      if (rest === "" && at + 1 < values.length && ENDS.test(strings[at + 2]!)) {
+      if (rest === "" && at + 1 < isDecimal.length && ENDS.test(strings[at + 2]!)) {
         keyed.add(at).add(at + 1);
       } else if (literal !== undefined && ENDS.test(rest.slice(literal.length))) {
         keyed.add(at);
         const tail = rest.slice(literal.length);
-        texts[at + 1] = [after[0], key(0), literal, key(1), ...(tail === "" ? [] : [tail])];
-      } else refuse(at);
+        texts[at + 1] = [after[0], key.join(literal), tail];
+      } else refuse();
       continue;
     }
     const operator = clause === "SET" ? null : COMPARES.exec(left);
     if (operator !== null && !keyed.has(at)) {
       const literal = LAST_LITERAL.exec(left.slice(0, operator.index));
-      const last = texts[at]!.at(-1);
+      const last = texts[at]!.at(-1)!;
       if (
-        literal === null || typeof last !== "string" || !last.endsWith(left.slice(literal.index))
+        literal === null || !last.endsWith(left.slice(literal.index))
       ) {
         // The other side is a value, or something of which we know nothing.
         if (left === operator[0] && at > 0 && ENDS.test(right)) keyed.add(at - 1).add(at);
-        else refuse(at);
+        else refuse();
         continue;
       }
       keyed.add(at);
@@ -109,19 +93,18 @@ export function readDecimals(
         -1,
         1,
         last.slice(0, start),
-        key(0),
-        literal[1]!,
-        key(1),
+        key.join(literal[1]!),
         last.slice(start + literal[1]!.length),
       );
       continue;
     }
     if (/BY$/.test(clause)) keyed.add(at);
   }
-  return { texts, keyed };
-}
 
-/** A value's parts, in the form that compares. */
-export function withKey(chunks: readonly SqlChunk[]): SqlChunk[] {
-  return [key(0), ...chunks, key(1)];
+  for (const at of keyed) {
+    if (at >= isDecimal.length) continue;
+    texts[at]!.push(key[0]);
+    texts[at + 1]!.unshift(key[1]);
+  }
+  return texts.map((parts) => parts.join(""));
 }

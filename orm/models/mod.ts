@@ -1,0 +1,247 @@
+/**
+ * The ORM's tables, columns, relations, expressions and validators, without a database. It uses only
+ * Web APIs, so a browser or a worker can share a server's models. `@groundwork/std/orm` exports the
+ * same objects.
+ *
+ * @example
+ * ```ts
+ * import { insertSchema, integer, table, text } from "@groundwork/std/orm/models";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const users = table("users", { id: integer().primaryKey(), name: text().notNull() });
+ * const result = await insertSchema(users)["~standard"].validate({ name: "Ada" });
+ * assertEquals(result, { value: { name: "Ada" } });
+ * ```
+ *
+ * @module
+ */
+export {
+  bigint,
+  blob,
+  boolean,
+  Column,
+  ColumnBuilder,
+  type ColumnDefinition,
+  date,
+  dynamic,
+  enumeration,
+  type InsertMode,
+  instant,
+  integer,
+  interval,
+  json,
+  numeric,
+  real,
+  type ReferenceOptions,
+  type ReferentialAction,
+  text,
+  time,
+  timestamp,
+  type TimestampOptions,
+  uuid,
+  varchar,
+} from "../column.ts";
+export { DatabaseError, type DatabaseErrorCode, type DatabaseErrorDetails } from "../errors.ts";
+export {
+  add,
+  and,
+  type ArithmeticOperator,
+  arrayContained,
+  arrayContains,
+  arrayOverlaps,
+  asc,
+  avg,
+  between,
+  type CaseOptions,
+  caseWhen,
+  cast,
+  coalesce,
+  comparable,
+  count,
+  countDistinct,
+  cumeDist,
+  denseRank,
+  desc,
+  divide,
+  eq,
+  escapeLike,
+  exists,
+  filter,
+  firstValue,
+  type FrameBound,
+  gt,
+  gte,
+  ilike,
+  inArray,
+  isNotNull,
+  isNull,
+  jsonContains,
+  jsonGet,
+  jsonHas,
+  jsonLength,
+  jsonNumber,
+  type JsonStep,
+  jsonText,
+  lag,
+  lastValue,
+  lead,
+  like,
+  lower,
+  lt,
+  lte,
+  max,
+  min,
+  multiply,
+  ne,
+  not,
+  notExists,
+  notInArray,
+  now,
+  nthValue,
+  ntile,
+  type Operand,
+  optionalOr,
+  or,
+  Order,
+  orderList,
+  orderOf,
+  over,
+  percentRank,
+  rank,
+  rowNumber,
+  subtract,
+  sum,
+  upper,
+  type WindowFrame,
+  type WindowOptions,
+} from "../expressions.ts";
+export { model, type ModelClass } from "../model.ts";
+export {
+  type ChosenRow,
+  type FindOptions,
+  type FindPageOptions,
+  type Include,
+  type Loaded,
+  type LoadedRelations,
+  many,
+  manyThrough,
+  one,
+  type Relation,
+  type RelationAt,
+  type RelationKey,
+  type RelationMap,
+  type RelationNames,
+  type RelationOf,
+  type RelationsOf,
+  Schema,
+  type TableMap,
+  type TargetOf,
+} from "../schema.ts";
+export {
+  type Codec,
+  type CompiledQuery,
+  type CompiledTemplate,
+  type Derived,
+  type DialectText,
+  type Identifier,
+  identifier,
+  join,
+  type NamedPlaceholder,
+  type Parameter,
+  type ParameterList,
+  placeholder,
+  raw,
+  Sql,
+  sql,
+  type SqlChunk,
+  SqlSource,
+  type StoredColumn,
+  type TableName,
+  value,
+} from "../sql.ts";
+export {
+  alias,
+  type ColumnMap,
+  type ColumnsOf,
+  type ForeignKeyDefinition,
+  type IndexDefinition,
+  type InferInsert,
+  type InferSelect,
+  type InferUpdate,
+  type InsertOf,
+  type KeysOf,
+  type NameOf,
+  type RowOf,
+  TABLE,
+  type Table,
+  table,
+  type TableBase,
+  type TableConventions,
+  type TableInfo,
+  type TableOptions,
+  tableWith,
+  type UpdateOf,
+} from "../table.ts";
+export {
+  insertSchema,
+  type RowIssue,
+  type RowResult,
+  type RowSchema,
+  type RowSchemaOptions,
+  updateSchema,
+  type ValidRow,
+} from "../validators.ts";
+export { view, type ViewBuilder } from "../view.ts";
+
+// The types that the signatures above refer to.
+export type { CodedError, ErrorKind } from "../../_internal/coded_error.ts";
+export type { LogEntry as BaseLogEntry } from "../../_internal/log.ts";
+export type { Executor, Hook, HookEvent, HookMoment } from "../_executor.ts";
+export type { SelectionFields } from "../_mapper.ts";
+export type { Outcome } from "../_outcome.ts";
+export type { Change, ChangeResult, ChangeState, PreparedChange, RowChange } from "../change.ts";
+export type { Delete } from "../delete.ts";
+export type {
+  ArrayKind,
+  Dialect,
+  DriverValue,
+  JsonDialect,
+  SchemaDialect,
+  ValueKind,
+  Wrapping,
+} from "../dialect.ts";
+export type {
+  DriverConnection,
+  DriverQueryOptions,
+  DriverResult,
+  StreamQueryOptions,
+} from "../driver.ts";
+export type { ConflictOptions, Insert } from "../insert.ts";
+export type {
+  ColumnDescription,
+  ConstraintDescription,
+  OtherDescription,
+  ReferenceDescription,
+  Renames,
+  SchemaDescription,
+  SchemaDiff,
+  TableDescription,
+} from "../migrations/schema_description.ts";
+export type { Page, PageOptions } from "../paging/page.ts";
+export type {
+  FieldValue,
+  LockOptions,
+  Nullable,
+  PreparedQuery,
+  ResultOf,
+  RowOfSource,
+  Scope,
+  Select,
+  StreamOptions,
+  Subquery,
+  SubqueryRow,
+  ValueOf,
+} from "../query.ts";
+export type { DatabaseOptions, LogEntry, Session, TransactionOptions } from "../session.ts";
+export type { Transaction } from "../transaction.ts";
+export type { Update } from "../update.ts";

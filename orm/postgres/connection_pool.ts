@@ -1,0 +1,466 @@
+import { integer, oneOf, type OptionRules, pickOptions } from "../../_internal/options.ts";
+import { deadline, systemClock, type Timer } from "../../_internal/time.ts";
+import { outsideTrace } from "../../_internal/trace/active_trace.ts";
+import { AMOUNT } from "../_options.ts";
+import { DatabaseError } from "../errors.ts";
+import { callListener } from "./_call_listener.ts";
+import { hasChangedRole } from "./_hosts.ts";
+import { LEAVES } from "./_operations.ts";
+import type { BatchQuery } from "./connection.ts";
+import {
+  checkConnectionOptions,
+  CONNECTION_RULES,
+  type ConnectionOptions,
+  mergeOptions,
+  optionsOf,
+} from "./options.ts";
+import { Queue } from "./_queue.ts";
+import type { BasicConnection } from "./basic_connection.ts";
+
+/** Options of a pool, beyond those of its connections. */
+export interface BasicPoolOptions<Connection> extends ConnectionOptions {
+  /** The most connections; 10 by default. */
+  max?: number;
+  /** How long to wait for a connection, in milliseconds; 30,000 by default, 0 for no limit. */
+  acquireTimeoutMs?: number;
+  /** How many callers may wait; 100,000 by default. */
+  maxWaiting?: number;
+  /** How long a connection stays unused before it is closed; 30,000 by default, 0 for ever. */
+  idleTimeoutMs?: number;
+  /**
+   * How long a connection is used altogether, less up to a tenth so that not all end together;
+   * 3,600,000 by default, 0 for ever.
+   */
+  maxLifetimeMs?: number;
+  /**
+   * A connection that was idle for this long is pinged before it is used; 15,000
+   * by default, 0 for never.
+   */
+  healthCheckAfterMs?: number;
+  /**
+   * How many queries of callers that wait may be sent together on one connection, if there are more
+   * callers than connections; 16 by default, 1 for none.
+   */
+  pipelining?: number;
+  /**
+   * Whether a connection that a caller had to itself is cleaned of settings, temporary tables,
+   * advisory locks and LISTENs: where a command was seen that may have left any (`auto`, the default),
+   * `always` or `never`. A transaction that was left open is always rolled back.
+   */
+  reset?: "auto" | "always" | "never";
+  /** Sets a session up before its first use, and again after each reset. If it throws, the connection is closed. */
+  onConnect?: (connection: Connection) => unknown;
+  /** Called when a connection has left the pool; its `lost` says why. */
+  onClose?: (connection: Connection) => void;
+}
+
+const RULES: OptionRules<BasicPoolOptions<never>> = {
+  ...CONNECTION_RULES,
+  max: integer(1),
+  acquireTimeoutMs: "nonNegative",
+  maxWaiting: AMOUNT,
+  idleTimeoutMs: AMOUNT,
+  maxLifetimeMs: AMOUNT,
+  healthCheckAfterMs: AMOUNT,
+  pipelining: AMOUNT,
+  reset: oneOf("auto", "always", "never"),
+  onConnect: "function",
+  onClose: "function",
+};
+
+/** Checks the two arguments of a pool, and merges them. */
+export function poolOptionsOf<Connection>(
+  target: string | URL | BasicPoolOptions<Connection>,
+  options: BasicPoolOptions<Connection>,
+): BasicPoolOptions<Connection> {
+  const check = (given: typeof options) => checkConnectionOptions("PostgresPool", given, RULES);
+  const base = typeof target === "string" || target instanceof URL
+    ? optionsOf(target)
+    : check(target);
+  return mergeOptions(base, check(options));
+}
+
+/** A connection that one caller has to itself, until it calls `release()` once. */
+export interface Lease<Connection> {
+  readonly connection: Connection;
+  release(): Promise<void>;
+}
+
+/** How a pool is used at the moment. */
+export interface PoolStatistics {
+  /** Connections that are open. */
+  readonly open: number;
+  /** Connections that are being opened. */
+  readonly opening: number;
+  /** Open connections that nobody uses. */
+  readonly idle: number;
+  /** Callers that wait. */
+  readonly waiting: number;
+}
+
+/** Puts a session back into its first state, but for its prepared statements. */
+const RESET = "CLOSE ALL; SET SESSION AUTHORIZATION DEFAULT; RESET ALL; UNLISTEN *; " +
+  "SELECT pg_advisory_unlock_all(); DISCARD TEMP; DISCARD SEQUENCES";
+
+/** Statements that change the session for whatever is sent behind them. */
+const SETS = /^\s*(?:SET|BEGIN|START)\b/i;
+
+const noop = (): void => {};
+
+/** One connection of a pool. */
+class Slot<Connection> {
+  readonly connection: Connection;
+  readonly expiresAt: number;
+  /** How many callers use it. */
+  users = 0;
+  /** When it was last used. */
+  usedAt = systemClock.now();
+
+  constructor(connection: Connection, expiresAt: number) {
+    this.connection = connection;
+    this.expiresAt = expiresAt;
+  }
+}
+
+/** Somebody who waits for a connection. */
+interface Waiter<Connection> {
+  /** Whether others may use it at the same time. */
+  readonly shares: boolean;
+  readonly deadline: number;
+  /** Gets the connection. */
+  readonly take: (slot: Slot<Connection>) => void;
+  readonly fail: (error: unknown) => void;
+}
+
+/** Opens, shares, cleans and closes connections. Callers are served first come, first served. */
+export class ConnectionPool<Connection extends BasicConnection> {
+  readonly #options: BasicPoolOptions<Connection>;
+  /** Those of a connection among them. */
+  readonly connectionOptions: ConnectionOptions;
+  readonly #connect: (options: ConnectionOptions) => Promise<Connection>;
+  readonly #max: number;
+  readonly #slots = new Set<Slot<Connection>>();
+  /** Those that nobody uses; the one used last is used next. */
+  readonly #idle: Slot<Connection>[] = [];
+  readonly #waiting = new Queue<Waiter<Connection>>();
+  #opening = 0;
+  /** Ends the waiting of the first. */
+  #timer: Timer | undefined;
+  #sweeper: Timer | undefined;
+  #closing: Promise<void> | undefined;
+  /** Whether closing waits for nobody any more. */
+  #ended = false;
+  #onChange: () => void = noop;
+
+  constructor(
+    options: BasicPoolOptions<Connection>,
+    connect: (options: ConnectionOptions) => Promise<Connection>,
+  ) {
+    this.#options = options;
+    this.#connect = connect;
+    this.connectionOptions = pickOptions(options, CONNECTION_RULES);
+    this.#max = options.max ?? 10;
+  }
+
+  /** How it is used at the moment. */
+  get statistics(): PoolStatistics {
+    return {
+      open: this.#slots.size,
+      opening: this.#opening,
+      idle: this.#idle.length,
+      waiting: this.#waiting.length,
+    };
+  }
+
+  /** Waits for a connection of one's own. */
+  async acquire(signal?: AbortSignal): Promise<Lease<Connection>> {
+    const slot = await this.#wait(false, signal);
+    return { connection: slot.connection, release: () => outsideTrace(() => this.#clean(slot)) };
+  }
+
+  /** Refuses further callers, waits for the present ones, and closes. */
+  close(timeoutMs = Infinity): Promise<void> {
+    return this.#closing ??= this.#close(timeoutMs);
+  }
+
+  async #close(timeoutMs: number): Promise<void> {
+    this.#sweeper?.cancel();
+    const endMs = systemClock.monotonic() + timeoutMs;
+    while (this.#waiting.length > 0 || this.#opening > 0 || this.#idle.length < this.#slots.size) {
+      const leftMs = endMs - systemClock.monotonic();
+      if (leftMs <= 0) break;
+      await deadline(new Promise<void>((resolve) => this.#onChange = resolve), leftMs, noop);
+    }
+    this.#ended = true;
+    this.#timer?.cancel();
+    for (let waiter; (waiter = this.#waiting.popFront()) !== undefined;) waiter.fail(closedError());
+    const slots = [...this.#slots];
+    await Promise.all(slots.map((slot) => {
+      if (slot.users === 0) return slot.connection.close();
+      slot.connection.destroy();
+      return slot.connection.ended;
+    }));
+  }
+
+  /** Runs something on a connection that others may use at the same time. */
+  share<T>(
+    queries: string | readonly BatchQuery[],
+    run: (connection: Connection) => Promise<T>,
+    signal?: AbortSignal,
+  ): Promise<T> {
+    const slot = this.#waiting.length === 0 ? this.#takeIdle() : undefined;
+    if (slot !== undefined) return this.#runOn(slot, run);
+    const isPrivate = (text: string) => SETS.test(text) || LEAVES.test(text);
+    const alone = Array.isArray(queries)
+      ? queries.some(({ text }) => isPrivate(text))
+      : isPrivate(queries as string);
+    return this.#wait(!alone, signal).then((other) => this.#runOn(other, run));
+  }
+
+  #runOn<T>(slot: Slot<Connection>, run: (connection: Connection) => Promise<T>): Promise<T> {
+    const result = run(slot.connection);
+    const done = () => this.#leave(slot);
+    result.then(done, done);
+    return result;
+  }
+
+  /** Takes a connection that nobody uses and that is known to live. */
+  #takeIdle(): Slot<Connection> | undefined {
+    if (this.#closing !== undefined) return undefined;
+    const slot = this.#idle.at(-1);
+    if (slot === undefined) return undefined;
+    const { healthCheckAfterMs = 15_000 } = this.#options;
+    if (healthCheckAfterMs > 0 && systemClock.now() - slot.usedAt >= healthCheckAfterMs) {
+      return undefined;
+    }
+    this.#idle.pop();
+    slot.users = 1;
+    return slot;
+  }
+
+  #wait(shares: boolean, signal: AbortSignal | undefined): Promise<Slot<Connection>> {
+    return new Promise((resolve, reject) => {
+      if (this.#closing !== undefined) return reject(closedError());
+      const aborted = () =>
+        new DatabaseError("aborted", "The wait for a connection was aborted", {
+          cause: signal?.reason,
+        });
+      if (signal?.aborted) return reject(aborted());
+      const { maxWaiting = 100_000, acquireTimeoutMs = 30_000 } = this.#options;
+      const slot = this.#waiting.length === 0 ? this.#takeIdle() : undefined;
+      if (slot !== undefined) return resolve(slot);
+      if (this.#waiting.length >= maxWaiting) {
+        return reject(new DatabaseError("busy", `${maxWaiting} callers wait for a connection`));
+      }
+      const abort = () => {
+        if (this.#waiting.remove(waiter)) reject(aborted());
+      };
+      const waiter: Waiter<Connection> = {
+        shares,
+        deadline: acquireTimeoutMs === 0 ? Infinity : systemClock.now() + acquireTimeoutMs,
+        take: (slot) => {
+          signal?.removeEventListener("abort", abort);
+          resolve(slot);
+        },
+        fail: (error) => {
+          signal?.removeEventListener("abort", abort);
+          reject(error);
+        },
+      };
+      signal?.addEventListener("abort", abort, { once: true });
+      this.#waiting.pushBack(waiter);
+      this.#armTimer();
+      this.#serve();
+    });
+  }
+
+  /** All wait equally long, so the first is the first whose time is over. */
+  #armTimer(): void {
+    const first = this.#waiting.peekFront();
+    if (this.#timer !== undefined || first === undefined || first.deadline === Infinity) return;
+    this.#timer = systemClock.after(first.deadline - systemClock.now(), () => {
+      this.#timer = undefined;
+      for (let waiter; (waiter = this.#waiting.peekFront()) !== undefined;) {
+        if (waiter.deadline > systemClock.now()) break;
+        this.#waiting.popFront();
+        const { acquireTimeoutMs = 30_000 } = this.#options;
+        waiter.fail(
+          new DatabaseError("busy", `No connection was free within ${acquireTimeoutMs} ms`),
+        );
+      }
+      this.#onChange();
+      this.#armTimer();
+    });
+  }
+
+  /** Gives those who wait what is free, and opens more. */
+  #serve(): void {
+    while (this.#waiting.length > 0 && this.#idle.length > 0) {
+      const slot = this.#idle.pop()!;
+      const { healthCheckAfterMs = 15_000 } = this.#options;
+      if (healthCheckAfterMs > 0 && systemClock.now() - slot.usedAt >= healthCheckAfterMs) {
+        outsideTrace(() => this.#check(slot));
+      } else this.#give(slot);
+    }
+    while (
+      this.#opening < this.#waiting.length && this.#slots.size + this.#opening < this.#max
+    ) outsideTrace(() => this.#open());
+  }
+
+  /** Pings a connection. */
+  async #check(slot: Slot<Connection>): Promise<void> {
+    slot.users = 1;
+    await slot.connection.ping();
+    this.#leave(slot);
+  }
+
+  /** Gives a connection to the first who waits, and if those share, to more of them. */
+  #give(slot: Slot<Connection>): void {
+    slot.users = 0;
+    const { pipelining = 16 } = this.#options;
+    const connections = Math.max(1, this.#slots.size);
+    let share = Math.min(pipelining, Math.ceil(this.#waiting.length / connections));
+    for (let waiter; (waiter = this.#waiting.peekFront()) !== undefined;) {
+      if (slot.users > 0 && (!waiter.shares || share <= 0)) break;
+      this.#waiting.popFront();
+      slot.users++;
+      share--;
+      waiter.take(slot);
+      if (!waiter.shares) break;
+    }
+    this.#disarm();
+  }
+
+  #disarm(): void {
+    if (this.#waiting.length > 0 || this.#timer === undefined) return;
+    this.#timer.cancel();
+    this.#timer = undefined;
+  }
+
+  async #open(): Promise<void> {
+    this.#opening++;
+    let connection: Connection | undefined;
+    try {
+      connection = await this.#connect(this.connectionOptions);
+      await this.#setUp(connection);
+    } catch (error) {
+      connection?.destroy();
+      this.#opening--;
+      this.#waiting.popFront()?.fail(error);
+      this.#disarm();
+      this.#onChange();
+      this.#serve();
+      return;
+    }
+    this.#opening--;
+    if (this.#ended) {
+      connection.destroy();
+      return;
+    }
+    const { maxLifetimeMs = 3_600_000, idleTimeoutMs = 30_000 } = this.#options;
+    const lifetimeMs = maxLifetimeMs * (1 - Math.random() / 10);
+    const slot = new Slot(
+      connection,
+      maxLifetimeMs === 0 ? Infinity : systemClock.now() + lifetimeMs,
+    );
+    this.#slots.add(slot);
+    connection.ended.then(() => this.#forget(slot));
+    if (idleTimeoutMs > 0 && this.#sweeper === undefined && this.#closing === undefined) {
+      this.#sweeper = systemClock.every(Math.min(idleTimeoutMs, 1_000), () => this.#sweep())
+        .unref();
+    }
+    slot.users = 1;
+    this.#leave(slot);
+  }
+
+  async #setUp(connection: Connection): Promise<void> {
+    await this.#options.onConnect?.(connection);
+    connection.takeTouched();
+  }
+
+  /** A connection has ended. */
+  #forget(slot: Slot<Connection>): void {
+    if (!this.#slots.delete(slot)) return;
+    const at = this.#idle.indexOf(slot);
+    if (at >= 0) this.#idle.splice(at, 1);
+    if (this.#slots.size === 0 && this.#closing === undefined) {
+      this.#sweeper?.cancel();
+      this.#sweeper = undefined;
+    }
+    this.#onChange();
+    if (this.#waiting.length > 0) this.#serve();
+    callListener("onClose", () => this.#options.onClose?.(slot.connection));
+  }
+
+  /** Closes what was unused for too long. */
+  #sweep(): void {
+    const { idleTimeoutMs = 30_000 } = this.#options;
+    const now = systemClock.now();
+    for (const slot of [...this.#idle]) {
+      if (now - slot.usedAt < idleTimeoutMs && now < slot.expiresAt) continue;
+      this.#idle.splice(this.#idle.indexOf(slot), 1);
+      slot.connection.close();
+    }
+  }
+
+  /** One caller is done with a connection that is in its first state. */
+  #leave(slot: Slot<Connection>): void {
+    if (--slot.users > 0) return;
+    const { connection } = slot;
+    if (connection.closed) {
+      this.#onChange();
+      return;
+    }
+    const { reset = "auto" } = this.#options;
+    if (connection.transactionStatus !== "idle" || (reset !== "never" && connection.touched)) {
+      // A statement of a caller who shares it opened a transaction, or left something behind.
+      slot.users = 1;
+      outsideTrace(() => this.#clean(slot));
+      return;
+    }
+    slot.usedAt = systemClock.now();
+    if (
+      slot.usedAt >= slot.expiresAt ||
+      hasChangedRole(connection, this.#options.targetSessionAttributes)
+    ) {
+      connection.close();
+      this.#onChange();
+      return;
+    }
+    if (this.#waiting.length > 0) this.#give(slot);
+    else {
+      this.#idle.push(slot);
+      this.#onChange();
+    }
+  }
+
+  /** Brings a connection that a caller had to itself back into its first state. */
+  async #clean(slot: Slot<Connection>): Promise<void> {
+    const { connection } = slot;
+    const { reset = "auto" } = this.#options;
+    try {
+      connection.endCursor();
+      if (connection.pending > 0) {
+        // The caller released it without waiting for all of its queries.
+        await connection.script("SELECT 1").catch(noop);
+      }
+      if (!connection.closed && connection.transactionStatus !== "idle") {
+        await connection.script("ROLLBACK");
+      }
+      const touched = connection.takeTouched();
+      if (!connection.closed && (reset === "always" || (reset === "auto" && touched))) {
+        // Not as one script: DISCARD must not run in the transaction that a script is.
+        await Promise.all(RESET.split("; ").map((text) => connection.script(text)));
+        await this.#setUp(connection);
+      }
+    } catch {
+      connection.destroy();
+    }
+    this.#leave(slot);
+  }
+}
+
+/** The error for a caller who comes after `close()`. */
+export function closedError(): DatabaseError {
+  return new DatabaseError("closed", "The pool is closed");
+}

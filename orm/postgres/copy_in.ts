@@ -1,0 +1,33 @@
+/** `COPY … FROM STDIN`, apart from the connection so that a program without it does not bundle it. */
+import type { DriverConnection } from "../driver.ts";
+import { Settle } from "./_operations.ts";
+import { CopyInOperation } from "./_streams.ts";
+import type { BasicConnection } from "./basic_connection.ts";
+import { LeasedConnection } from "./pool_driver.ts";
+
+/** A COPY into a table that has been started. */
+export interface CopyIn {
+  /** Where the data goes; text is sent as UTF-8. */
+  readonly writable: WritableStream<Uint8Array | string>;
+  /** How many rows were copied, once `writable` is closed; rejects if none were. */
+  readonly rowCount: Promise<number>;
+}
+
+/** Starts a COPY into a table. */
+export function startCopyIn(connection: BasicConnection, text: string): CopyIn {
+  let operation!: CopyInOperation;
+  const copied = new Promise<number>((resolve, reject) => {
+    operation = new CopyInOperation(text, connection.drained, new Settle(resolve, reject));
+    connection.enqueue(operation, undefined, (error) => operation.fail(error));
+  });
+  const rowCount = connection.traced(text, copied);
+  // Whoever writes hears of the error too.
+  rowCount.catch(() => {});
+  return { writable: operation.writable, rowCount };
+}
+
+/** Returns the function that starts a COPY in a driver's session, if the session can copy. */
+export function copyInOf(session: DriverConnection): DriverConnection["copyIn"] {
+  if (session instanceof LeasedConnection) return (text) => startCopyIn(session.connection, text);
+  return session.copyIn?.bind(session);
+}

@@ -1,0 +1,77 @@
+/**
+ * The ORM on a PostgreSQL server, for programs whose size matters. Unlike `open()`, it brings neither
+ * SQLite nor the SQL engine. Declare the tables with `@groundwork/std/orm/models`.
+ *
+ * @module
+ */
+import { checkOptions, pickOptions } from "../../_internal/options.ts";
+import { DATABASE_RULES, GUARDS_READ_ONLY, POSTGRES_DATABASE_RULES } from "../_options.ts";
+import { Database } from "../database.ts";
+import type { Driver } from "../driver.ts";
+import type { DatabaseOptions } from "../session.ts";
+import { connectToFirst } from "./_hosts.ts";
+import { logIn } from "./_login.ts";
+import { PLAIN_TYPES } from "./_plain_types.ts";
+import { BasicConnection } from "./basic_connection.ts";
+import { type BasicPoolOptions, ConnectionPool, poolOptionsOf } from "./connection_pool.ts";
+import type { ConnectionOptions } from "./options.ts";
+import { ORM_SETTINGS, poolDriver, toPoolOptions } from "./pool_driver.ts";
+import { queryDialect } from "./query_dialect.ts";
+
+/** Options of {@linkcode postgres}. They mean the same as those of `open()`. */
+export interface PostgresOptions extends DatabaseOptions {
+  /** The most connections to a server at a time; 10 by default. */
+  maxConnections?: number;
+  /** Whether statements are kept prepared on the server; `false` behind PgBouncer in transaction mode. */
+  prepare?: boolean;
+  /** Whether transactions are read-only by default. */
+  readOnly?: boolean;
+  /** Further options of the pool: TLS, timeouts, settings, `onConnect`. */
+  postgres?: BasicPoolOptions<BasicConnection>;
+}
+
+function connect(options: ConnectionOptions): Promise<BasicConnection> {
+  return connectToFirst(
+    options,
+    async (server) => new BasicConnection(await logIn(server), PLAIN_TYPES),
+  );
+}
+
+function driverOf(url: string, options: BasicPoolOptions<BasicConnection>): Driver {
+  const merged = poolOptionsOf(url, {
+    ...options,
+    settings: { ...ORM_SETTINGS, ...options.settings },
+  });
+  const pool = new ConnectionPool(merged, connect);
+  return poolDriver({
+    prepares: merged.prepare !== false,
+    query: (text, values, how) =>
+      pool.share(text, (connection) => connection.query(text, values, how)),
+    acquire: (signal) => pool.acquire(signal),
+    close: () => pool.close(),
+  }, queryDialect);
+}
+
+/**
+ * Opens a database on a PostgreSQL server, by a URL in libpq's syntax. It connects when it is first
+ * used, and needs `--allow-net`. For read replicas, use `open()`.
+ *
+ * @throws {DatabaseError} With code `bad_query` for another URL, or an unknown option.
+ *
+ * @example
+ * ```ts
+ * import { sql } from "@groundwork/std/orm/models";
+ * import { postgres } from "@groundwork/std/orm/postgres/database";
+ * import { startPostgres } from "@groundwork/std/testing";
+ * import { assertEquals } from "@std/assert";
+ *
+ * await using server = await startPostgres();
+ * await using db = postgres(server.url);
+ * assertEquals(await db.query(sql`SELECT 1 + 1 AS sum`), [{ sum: 2 }]);
+ * ```
+ */
+export function postgres(url: string, options: PostgresOptions = {}): Database {
+  options = checkOptions("postgres()", options, POSTGRES_DATABASE_RULES, GUARDS_READ_ONLY);
+  const driver = driverOf(String(url), toPoolOptions(options));
+  return new Database(driver, pickOptions(options, DATABASE_RULES));
+}

@@ -1,0 +1,11 @@
+import type { Duplex } from "node:stream";
+
+/**
+ * The part of the SQL engine that `open("engine:…")` uses. The type checker reads this file in place of
+ * the engine's source, while bundlers still follow the import.
+ */
+export declare class Engine {
+  static open(path?: string): Promise<Engine>;
+  socket(): Duplex;
+  close(): Promise<void>;
+}
