@@ -40,6 +40,17 @@ export {
   type TargetSessionAttributes,
   type TlsVersion,
 } from "./options.ts";
+export { asPgPool } from "./pg/as_pg_pool.ts";
+export { PgCursor } from "./pg/pg_cursor.ts";
+export type {
+  PgClient,
+  PgModule,
+  PgPool,
+  PgQuery,
+  PgResult,
+  PgRowReader,
+  PgTypes,
+} from "./pg/types.ts";
 export { type PoolOptions, type PoolStatistics, PostgresPool } from "./pool.ts";
 export { PoolLease } from "./pool_lease.ts";
 export type { Queryable } from "./queryable.ts";

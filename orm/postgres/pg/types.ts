@@ -1,0 +1,89 @@
+/** The shapes of `pg` that other libraries rely on. */
+
+/** Chooses how values are read, like `pg.types`. */
+export interface PgTypes {
+  /** Returns the parser of a type's text. */
+  getTypeParser(oid: number, format: "text"): (text: string) => unknown;
+}
+
+/** The parts of the `pg` package that the adapter can use. */
+export interface PgModule<Pool extends object = object> {
+  /** The class by which Drizzle recognizes a pool. */
+  Pool: new () => Pool;
+  /** The class of the server's errors. */
+  DatabaseError: new (message: string, length: number, name: "error") => Error;
+  /** The parsers, including those from `setTypeParser()`. */
+  types: PgTypes;
+}
+
+/** A statement with its options. */
+export interface PgQuery {
+  /** The SQL. Without values it may hold several statements, and then gives an array of results. */
+  text: string;
+  /** The parameters. */
+  values?: readonly unknown[] | undefined;
+  /** Any name keeps the statement prepared. */
+  name?: string | undefined;
+  /** Gives rows as arrays. */
+  rowMode?: "array" | undefined;
+  /** The parsers for this statement. */
+  types?: PgTypes | undefined;
+}
+
+/** The result of a statement, typed as Kysely expects it. */
+export interface PgResult<Row> {
+  /** The first word of the command's tag. Other commands give other words, such as `CREATE`. */
+  command: "SELECT" | "INSERT" | "UPDATE" | "DELETE" | "MERGE";
+  /** The number of rows read or changed. It is `null` for a command that counts no rows. */
+  rowCount: number;
+  /** The rows. */
+  rows: Row[];
+  /** The columns. */
+  fields: {
+    name: string;
+    tableID: number;
+    columnID: number;
+    dataTypeID: number;
+    dataTypeModifier: number;
+  }[];
+}
+
+/** Reads the rows of a statement in batches. */
+export interface PgRowReader<Row> {
+  /** Returns up to `count` rows, and none at the end. */
+  read(count: number): Promise<Row[]>;
+  /** Drops the remaining rows. */
+  close(): Promise<void>;
+}
+
+/** A connection that one caller has to itself. */
+export interface PgClient {
+  /** Runs a statement. */
+  query<Row = Record<string, unknown>>(
+    query: string | PgQuery,
+    values?: readonly unknown[],
+  ): Promise<PgResult<Row>>;
+  /** Starts a `PgCursor`. */
+  query<Row>(cursor: PgRowReader<Row>): PgRowReader<Row>;
+  /** Returns the connection to the pool, or closes it if given an error or `true`. */
+  release(destroy?: boolean | Error): void;
+}
+
+/** A `PostgresPool` with the promise API of `pg.Pool`. */
+export interface PgPool {
+  /** The number of connections. */
+  readonly totalCount: number;
+  /** The number of unused connections. */
+  readonly idleCount: number;
+  /** The number of callers that wait for a connection. */
+  readonly waitingCount: number;
+  /** Runs a statement on any connection. */
+  query<Row = Record<string, unknown>>(
+    query: string | PgQuery,
+    values?: readonly unknown[],
+  ): Promise<PgResult<Row>>;
+  /** Takes a connection, which the caller must release. */
+  connect(): Promise<PgClient>;
+  /** Closes the `PostgresPool`, for all of its users. */
+  end(): Promise<void>;
+}
