@@ -33,13 +33,13 @@ Deno.test("a bundle holds the SQL engine, and starts no file that lies beside it
 
 Deno.test("`deno check` of the ORM does not read the SQL engine", async () => {
   using folder = temporaryFolder();
-  const unreadable = `${folder.path}/engine.ts`;
-  Deno.writeTextFileSync(unreadable, "This is not TypeScript.");
+  const illTyped = `${folder.path}/engine.ts`;
+  Deno.writeTextFileSync(illTyped, "export const isChecked: false = true;");
 
   const map = JSON.parse(Deno.readTextFileSync(new URL("../.ci/std_npm.json", import.meta.url)));
   const std = Object.keys(map.imports).filter((name) => name.startsWith("@std/"));
   const imports = Object.fromEntries(std.map((name) => [name, import.meta.resolve(name)]));
-  imports[import.meta.resolve("./engine/mod.ts")] = toFileUrl(unreadable).href;
+  imports[import.meta.resolve("./engine/mod.ts")] = toFileUrl(illTyped).href;
   Deno.writeTextFileSync(`${folder.path}/map.json`, JSON.stringify({ imports }));
   await deno("check", `--import-map=${folder.path}/map.json`, import.meta.resolve("./mod.ts"));
 });
