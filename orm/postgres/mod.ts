@@ -40,6 +40,17 @@ export {
   type TargetSessionAttributes,
   type TlsVersion,
 } from "./options.ts";
+export { asPgPool } from "./pg/as_pg_pool.ts";
+export { PgCursor } from "./pg/pg_cursor.ts";
+export type {
+  PgClient,
+  PgModule,
+  PgPool,
+  PgQuery,
+  PgResult,
+  PgRowReader,
+  PgTypes,
+} from "./pg/types.ts";
 export { type PoolOptions, type PoolStatistics, PostgresPool } from "./pool.ts";
 export { PoolLease } from "./pool_lease.ts";
 export type { Queryable } from "./queryable.ts";
@@ -48,3 +59,8 @@ export * from "./subscribe.ts";
 export type { TableChange } from "./_pgoutput.ts";
 export * from "./types.ts";
 export * from "./values.ts";
+
+// The types that the signatures above refer to.
+export type { CodedError, ErrorKind } from "../../_internal/coded_error.ts";
+export type { BasicConnection } from "./basic_connection.ts";
+export type { BasicPoolOptions } from "./connection_pool.ts";
