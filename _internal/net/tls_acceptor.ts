@@ -128,7 +128,7 @@ export class TlsAcceptor {
 }
 
 /** The first byte that a client of TLS sends. */
-const TLS_HANDSHAKE = 0x16;
+export const TLS_HANDSHAKE = 0x16;
 
 /**
  * Tells by a client's first byte whether it speaks TLS, and leaves the byte to be read. It rejects

@@ -5,6 +5,8 @@ import { type Claim, Doors, mainDoorOf } from "./doors.ts";
 import { type Driver, type Server, warnOnConsole } from "./driver.ts";
 import { type ClockSetting, JumpingClock } from "./_jumping_clock.ts";
 import { NetworkFaults } from "./_network_faults.ts";
+import { reportExit } from "./server_exits.ts";
+import { withServerLog } from "./server_log.ts";
 import { TestServiceError } from "./test_service_error.ts";
 
 /** A server's data and time at one moment. */
@@ -61,7 +63,7 @@ export class Instance<Data> {
     let shown = state === undefined ? warnOnConsole(driver.definition.name) : undefined;
     const log: Log = (entry) => shown?.(entry);
     instance.#server = await doors.around(() =>
-      driver.open({
+      driver.open(withServerLog(driver.definition, {
         settings,
         folder: undefined,
         data: state?.data,
@@ -70,8 +72,12 @@ export class Instance<Data> {
         stack: undefined,
         log,
         warn: (message) => log(logEntry("warn", message, {})),
-        ended() {},
-      })
+        ended(reason) {
+          // The driver of an installed program knows more, and reports that itself.
+          const isOurFailure = reason === "failure" && settings["installed"] === undefined;
+          if (isOurFailure) reportExit(`our own ${driver.definition.name} failed`);
+        },
+      }))
     ).catch((error) => {
       instance.faults[Symbol.dispose]();
       throw error;

@@ -33,6 +33,8 @@ export interface DriverContext<Options, Data> {
   readonly stack: ServiceContext | undefined;
   /** The server's log. Outside a stack, only the warnings of the first start are shown. */
   readonly log: Log;
+  /** Takes whole lines that the original server would print. It is missing if nobody reads them. */
+  readonly print?: ((text: string) => void) | undefined;
   /** Writes a warning about the settings to that log. */
   warn(message: string): void;
   /** Tells that the server has ended by itself. It is then closed. */

@@ -10,6 +10,7 @@ import { logOf } from "../stack/service_log.ts";
 import type { SnapshotReply, SnapshotRequest } from "../stack/snapshots.ts";
 import { type Claim, Doors } from "./doors.ts";
 import type { Driver, Server } from "./driver.ts";
+import { withServerLog } from "./server_log.ts";
 
 /** How often the count of a server's commands goes to the stack's metrics. */
 const SAMPLE_MS = 250;
@@ -44,7 +45,7 @@ export class DriverService<Options extends object, Data, Open extends Server<Dat
     const doors = new Doors(context.hostname, this.#claimIn(context), false);
     const log = logOf(context, this.name);
     const server: Open = await doors.around(() =>
-      this.#driver.open({
+      this.#driver.open(withServerLog<Options, Data>(this.#driver.definition, {
         settings: this.options,
         folder: resolve(context.dataDir, this.name),
         data: undefined,
@@ -54,7 +55,7 @@ export class DriverService<Options extends object, Data, Open extends Server<Dat
         log,
         warn: (message) => log(logEntry("warn", message, {})),
         ended: (reason) => void this.#onEnded(doors, reason),
-      })
+      }))
     );
 
     this.#running = { server, doors, context, sampler: this.#reportCommands(server, context) };

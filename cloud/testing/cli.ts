@@ -28,6 +28,8 @@ import {
 import { isInterruption, runChild } from "./_child.ts";
 import type { Descriptor } from "../runtime/control.ts";
 import { REAL_PATH_VARIABLE, wantsInstalled } from "../runtime/installed.ts";
+import { SERVER_LOG_VARIABLE } from "../runtime/server_log.ts";
+import { ExitLog } from "./_exit_log.ts";
 import { startDocker } from "./_docker.ts";
 import { readServiceFlags, SERVICE_OPTIONS } from "./_flags.ts";
 import { askForInstalled, chooseInstalled } from "./_installed.ts";
@@ -257,6 +259,8 @@ async function runWithoutSockets(needsDocker: boolean): Promise<number> {
 }
 
 async function run(given: Given): Promise<number> {
+  using _exits = new ExitLog();
+  if (given.flags["server-log"]) globalThis.process.env[SERVER_LOG_VARIABLE] = "1";
   if (given.text["reuse-workers"] !== "check") return await runOnce(given);
 
   const { checkReuse }: typeof import("../parallel/reuse_check.ts") = await import(
@@ -395,6 +399,7 @@ export const COMMANDS: Command<void> = command<void, Options>({
     "--real[=any]":
       "Run the installed PostgreSQL and Redis in place of ours; with any, in whichever version.",
     "--real-path <folder>...": "With --real: take the programs from this folder.",
+    "--server-log": "Print the log of each server and fork during the run.",
     "--time <time>":
       "Set the servers' clocks to an ISO 8601 time or now, and GROUNDWORK_CLOCK_URL.",
     "--freeze-time": "Stop the servers' clocks, at --time or at the present.",

@@ -9,6 +9,7 @@ import { clusters, type Engine } from "./engine.ts";
 import type { EngineServerOptions } from "./engine_server.ts";
 import { checkLimit, POLICY } from "./options.ts";
 import { DEFAULT_ENGINE_SERVER_LIMITS } from "./server_limits.ts";
+import { acceptTls, FIRST_WITH_DIRECT_TLS } from "./wire/direct_tls.ts";
 import { LocalSocket } from "./wire/local_socket.ts";
 import { policyOf, Reception } from "./wire/reception.ts";
 
@@ -27,6 +28,8 @@ export interface AdmissionOptions
 /** The clients of one engine. */
 export interface FrontDoor {
   readonly activity: Activity;
+  /** Whether its version lets a client begin a handshake without asking. */
+  readonly takesDirectTls: boolean;
   /** Returns the number of clients that are logged in. */
   connections(): number;
   accept(socket: Socket): void;
@@ -43,7 +46,7 @@ export interface FrontDoor {
 /** The rules of an `EngineServer`, which any number of engines can share. */
 export interface SharedAdmission {
   /** Present with a certificate: it runs the server's side of a handshake. */
-  readonly secure: ((socket: Socket) => Promise<Socket>) | undefined;
+  readonly secure: ((socket: Socket, isDirect: boolean) => Promise<Socket>) | undefined;
   doorOf(engine: Engine): FrontDoor;
 }
 
@@ -65,6 +68,7 @@ export function prepareAdmission(options: AdmissionOptions): SharedAdmission {
     const reception = new Reception(clusters.get(engine)!, settings, activity);
     return {
       activity,
+      takesDirectTls: clusters.get(engine)!.config.version >= FIRST_WITH_DIRECT_TLS,
       connections: () => reception.connections,
       accept: (socket) => reception.acceptTcp(socket, policy),
       acceptRelayed: (relay, socket, isAuthenticated) =>
@@ -78,5 +82,8 @@ export function prepareAdmission(options: AdmissionOptions): SharedAdmission {
     };
   }
 
-  return { secure: policy.tls && ((socket) => policy.tls!.accept(socket)), doorOf };
+  return {
+    secure: policy.tls && ((socket, isDirect) => acceptTls(policy, socket, isDirect)),
+    doorOf,
+  };
 }

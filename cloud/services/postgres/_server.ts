@@ -62,7 +62,7 @@ async function storedTlsOf(
 }
 
 async function admissionOf(engine: Engine, context: PostgresContext): Promise<SharedAdmission> {
-  const { settings, stack, folder } = context;
+  const { settings, stack, folder, print } = context;
   const takesUnknownNames = folder === undefined && !isNamed(settings);
   const method = settings.trust || takesUnknownNames ? "trust" : "scram-sha-256";
   const ownRules = stack?.access?.password === undefined ? settings.hba : undefined;
@@ -80,14 +80,16 @@ async function admissionOf(engine: Engine, context: PostgresContext): Promise<Sh
     ...tls && { tls },
     ...maxConnections !== undefined && { maxConnections: Number(maxConnections) },
     onRefusal: (message) => noteRefusal(POSTGRES, message),
-    ...stack?.print && { serverLog: stack.print },
-    log: ({ level, message, address }) =>
+    ...print && { serverLog: print },
+    log: ({ level, message, address }) => {
+      if (stack === undefined) print?.(`${message}\n`);
       stack?.record?.({
         level: level === "error" ? level : "warn",
         service: POSTGRES.id,
         message,
         remoteAddress: address,
-      }),
+      });
+    },
   });
 }
 
@@ -149,9 +151,10 @@ export class PostgresServer implements Server<ClusterImage>, SessionHost {
   /** Serves an engine from now on. */
   async attach(engine: Engine): Promise<void> {
     assert(this.open === undefined, "a server has one engine");
-    const { settings, folder } = this.#context;
+    const { settings, folder, print } = this.#context;
     this.#admission = ADMISSIONS.get(settings) ?? await admissionOf(engine, this.#context);
-    if (folder === undefined) ADMISSIONS.set(settings, this.#admission);
+    // Each fork prints under its own name.
+    if (folder === undefined && print === undefined) ADMISSIONS.set(settings, this.#admission);
     this.open = { engine, door: this.#admission.doorOf(engine) };
   }
 
@@ -172,7 +175,11 @@ export class PostgresServer implements Server<ClusterImage>, SessionHost {
 
     try {
       const { secure } = this.#admission;
-      const client = secure && await agreeOnTls(socket) ? await secure(socket) : socket;
+      const handshake = secure && await agreeOnTls(socket);
+      const isDirect = handshake === "direct";
+      if (isDirect && !this.open!.door.takesDirectTls) return void socket.destroy();
+
+      const client = handshake ? await secure!(socket, isDirect) : socket;
       new PostgresSession(this, client);
     } catch {
       // The client has left, or has been told by TLS why its handshake failed.

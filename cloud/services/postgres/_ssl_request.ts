@@ -1,6 +1,7 @@
 /** The start of a connection with TLS (PostgreSQL's manual, "SSL Session Encryption"). */
 import type { Buffer } from "node:buffer";
 import type { Socket } from "node:net";
+import { TLS_HANDSHAKE } from "../../../_internal/net/tls_acceptor.ts";
 
 export const SSL_REQUEST = 80_877_103;
 export const GSS_REQUEST = 80_877_104;
@@ -22,19 +23,24 @@ function readRequest(client: Socket): Promise<Buffer> {
   });
 }
 
-/** Answers a client's requests for encryption, and tells whether a handshake follows. */
-export async function agreeOnTls(client: Socket): Promise<boolean> {
+/** Answers a client's requests for encryption, and tells how its handshake begins, if one follows. */
+export async function agreeOnTls(client: Socket): Promise<"requested" | "direct" | undefined> {
   let request = await readRequest(client);
+  if (request[0] === TLS_HANDSHAKE) {
+    client.unshift(request);
+    return "direct";
+  }
+
   if (request.readInt32BE(4) === GSS_REQUEST) {
     client.write("N");
     request = await readRequest(client);
   }
   if (request.readInt32BE(4) !== SSL_REQUEST) {
     client.unshift(request);
-    return false;
+    return undefined;
   }
 
   if (client.readableLength > 0) throw new Error("The client has sent data before the handshake");
   client.write("S");
-  return true;
+  return "requested";
 }

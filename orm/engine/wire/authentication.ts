@@ -22,6 +22,8 @@ export interface LoginPolicy {
   /** A second password, which is right for every role. */
   localSecret?: string | undefined;
   tls: TlsAcceptor | undefined;
+  /** The same for direct handshakes. Only it refuses clients that offer other protocols by ALPN. */
+  readonly directTls?: TlsAcceptor | undefined;
   addresses: LoginAttempt["addresses"];
   /** The client's own socket, if a relay in this process stands between it and the server. */
   socket?: Socket;

@@ -164,6 +164,15 @@ export class Channel {
     this.flush();
   }
 
+  /** Waits for the client's first byte. If it is `byte`, leaves the stream with all its input to another reader. */
+  async yieldIfFirstIs(byte: number): Promise<boolean> {
+    while (this.#buffered === 0) await this.pending(0, false);
+    if (this.#chunks[0]![0] !== byte) return false;
+
+    this.stream.off("data", this.#receive).pause().unshift(Buffer.concat(this.#chunks));
+    return true;
+  }
+
   /** The next message. Those of the startup have no type. */
   async read(maxBytes: number, typed = true): Promise<Message> {
     await this.receive(maxBytes, typed);

@@ -10,6 +10,7 @@ import type { Cluster } from "../session/cluster.ts";
 import { SqlError } from "../sql_error.ts";
 import type { LoginPolicy } from "./authentication.ts";
 import type { ConnectionOptions } from "./connection.ts";
+import { ALPN_PROTOCOL } from "./direct_tls.ts";
 import { parseRules } from "./hba.ts";
 import { ScramVerifier } from "./scram.ts";
 import { serveClient } from "./startup.ts";
@@ -51,6 +52,7 @@ export function policyOf(
     verifier: isAsked ? ScramVerifier.of(password) : ScramVerifier.decoy(""),
     localSecret: localSecret || undefined,
     tls: tls && new TlsAcceptor(tls),
+    directTls: tls && new TlsAcceptor(tls, [ALPN_PROTOCOL]),
     addresses: undefined,
   };
 }

@@ -5,6 +5,7 @@ import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import type { TLSSocket } from "node:tls";
 import { isSameDigest } from "../../../_internal/net/secret.ts";
+import { TLS_HANDSHAKE } from "../../../_internal/net/tls_acceptor.ts";
 import { DEFAULT_ENGINE_SERVER_LIMITS } from "../server_limits.ts";
 import { type Backend, toSqlError } from "../session/backend.ts";
 import type { Cluster } from "../session/cluster.ts";
@@ -14,6 +15,7 @@ import { isOn } from "../state/settings.ts";
 import { authenticate, type LoginPolicy, takeLocalSecret } from "./authentication.ts";
 import { Channel, type Message, protocolViolation } from "./channel.ts";
 import { Connection, type ConnectionOptions } from "./connection.ts";
+import { acceptTls, FIRST_WITH_DIRECT_TLS } from "./direct_tls.ts";
 import { linkOf } from "./link.ts";
 import { ScramVerifier, sendAuthentication } from "./scram.ts";
 import { LocalSocket } from "./local_socket.ts";
@@ -160,17 +162,26 @@ class Startup {
   /** Returns the first message that is not a request for encryption, after its code. */
   async #negotiateEncryption(): Promise<[number, Message]> {
     const tls = this.#tls;
+    const isRelayed = this.admission?.socket !== undefined;
+    const isDirect = tls !== undefined && !isRelayed &&
+      this.cluster.config.version >= FIRST_WITH_DIRECT_TLS &&
+      await this.channel.yieldIfFirstIs(TLS_HANDSHAKE);
+    if (isDirect) {
+      this.channel = new Channel(
+        await acceptTls(this.admission!, this.channel.stream as Socket, true),
+      );
+    }
+
     for (const requests = new Set([SSL, GSS]);;) {
       const message = await this.channel.read(MAX_STARTUP_BYTES, false);
       const code = message.int32();
       this.hasBegun = true;
       if (!requests.delete(code)) return [code, message];
-      if (code === SSL && tls) {
+      if (code === SSL && tls && !isDirect) {
         this.channel.yieldToTls();
-        const secured = await tls.accept(this.channel.stream as Socket).catch(() => {
-          throw protocolViolation("could not accept SSL connection");
-        });
-        this.channel = new Channel(secured);
+        this.channel = new Channel(
+          await acceptTls(this.admission!, this.channel.stream as Socket, false),
+        );
       } else this.channel.out.text("N");
     }
   }

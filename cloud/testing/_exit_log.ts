@@ -1,0 +1,21 @@
+/** The command's side of `cloud/runtime/server_exits.ts`. */
+import { existsSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { EXITS_VARIABLE } from "../runtime/server_exits.ts";
+import { override } from "./projects.ts";
+
+/** Collects the reports of servers that end by themselves, and prints them when it is disposed of. */
+export class ExitLog implements Disposable {
+  /** The first report makes the file. */
+  readonly #path = join(tmpdir(), `groundwork-exits-${crypto.randomUUID()}`);
+  readonly #restore = override(globalThis.process.env, { [EXITS_VARIABLE]: this.#path });
+
+  [Symbol.dispose](): void {
+    this.#restore();
+    if (!existsSync(this.#path)) return;
+
+    console.error(readFileSync(this.#path, "utf8").trimEnd());
+    rmSync(this.#path);
+  }
+}
