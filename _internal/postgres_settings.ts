@@ -1,7 +1,19 @@
-/** Names of PostgreSQL's settings that both the engine and those who start it need. */
+/** Names and defaults of PostgreSQL's settings that both the engine and those who start it need. */
 
 /** The startup parameter in which a client may send a server's `localSecret`. */
 export const LOCAL_SECRET_PARAMETER = "groundwork.local_secret";
+
+/** The order of strings, unless an image or a setting names a locale. */
+export const DEFAULT_LOCALE = "C";
+/** The locale that orders by code point, and knows the cases of all letters. */
+export const UNICODE_LOCALE = "C.UTF-8";
+/** `max_prepared_transactions`. PostgreSQL's own default is 0. */
+export const DEFAULT_PREPARED_TRANSACTIONS = 100;
+
+/** Returns the locale of upper and lower case where only that of the order is given. */
+export function defaultCtypeOf(locale: string): string {
+  return locale === DEFAULT_LOCALE ? UNICODE_LOCALE : locale;
+}
 
 /** The settings that have come since version 13, or have gone since 9.6. */
 const RANGES: readonly { first: number; last?: number; names: readonly string[] }[] = [

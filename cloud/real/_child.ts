@@ -5,15 +5,15 @@ import { listenSockets } from "../../_internal/net/listen.ts";
 import { isWindows } from "../../_internal/platform.ts";
 import { sleep, systemClock } from "../../_internal/time.ts";
 import { HOSTNAME } from "../runtime/control.ts";
-import type { Workspace } from "./_workspace.ts";
+import { baseVariables, type Variables } from "./_environment.ts";
+import type { AbortSignalName, Workspace } from "./_workspace.ts";
 
 const { process } = globalThis;
 
 /** The end of a program's output that is kept for errors. */
 const MAX_OUTPUT_LENGTH = 8_192;
+const MAX_LINE_LENGTH = 1_048_576;
 const REPORTED_LINES = 8;
-/** Variables that would lead a program to another server, or change its locale. */
-const FOREIGN_VARIABLE = /^(?:PG|LC_|LANG|TZ$)/;
 const POLL_MS = 2;
 /** A server loads all its data first. */
 const START_TIMEOUT_MS = 600_000;
@@ -22,28 +22,32 @@ const PORT_IS_TAKEN = /Address already in use|could not bind|Could not create se
 
 /** Options of a {@linkcode Child}. */
 export interface ChildOptions {
-  readonly env?: Readonly<Record<string, string>>;
-  /** The signal that ends it at once, with its children. */
-  readonly abortSignal: "QUIT" | "KILL";
+  readonly env?: Variables;
+  /** The signal that ends it if this process is killed. */
+  readonly abortSignal: AbortSignalName;
 }
 
 export class Child {
   /** Resolves to its exit code once it and its children have ended. */
   readonly ended: Promise<number | null>;
-  /** Hears its further output. */
+  /** Hears its further output, in whole lines. */
   onOutput: ((text: string) => void) | undefined;
+  /** If it has ended without being told to: words such as `was killed by SIGKILL`. */
+  unexpectedExit: string | undefined;
+  /** Whether it has been told to end. */
+  isStopping = false;
   readonly #name: string;
   readonly #pid: number | undefined;
   #output = "";
+  #unfinishedLine = "";
+  #sentSignal: NodeJS.Signals | undefined;
   #isRunning = true;
 
   constructor(workspace: Workspace, argv: readonly string[], { env, abortSignal }: ChildOptions) {
-    const inherited = Object.entries(process.env).filter(([name]) => !FOREIGN_VARIABLE.test(name));
     const child = spawn(argv[0]!, argv.slice(1), {
       ...workspace.account,
       cwd: workspace.root,
-      // On macOS, PostgreSQL does not start without a valid locale.
-      env: { ...Object.fromEntries(inherited), LC_ALL: "C", ...env },
+      env: { ...baseVariables(workspace.root), ...env },
       stdio: ["ignore", "pipe", "pipe"],
       // Ctrl-C is for the tests, whose teardown still needs the server.
       detached: !isWindows(),
@@ -56,6 +60,12 @@ export class Child {
     for (const stream of [child.stdout, child.stderr]) {
       stream?.setEncoding("utf8").on("data", (text: string) => this.#hear(text));
     }
+    // On Windows, pg_ctl exits at once and leaves its output to the server.
+    child.once(isWindows() ? "close" : "exit", (code: number | null, signal: string | null) => {
+      if (workspace.isClosing) return;
+      if (this.isStopping && (signal ?? this.#sentSignal) === this.#sentSignal) return;
+      this.unexpectedExit = signal ? `was killed by ${signal}` : `exited with code ${code}`;
+    });
     this.ended = new Promise<number | null>((resolve) => {
       child.once("close", resolve).once("error", (error) => {
         this.#hear(error.message);
@@ -73,13 +83,20 @@ export class Child {
 
   #hear(text: string): void {
     this.#output = (this.#output + text).slice(-MAX_OUTPUT_LENGTH);
-    this.onOutput?.(text);
+
+    const pending = this.#unfinishedLine + text;
+    const end = pending.length > MAX_LINE_LENGTH ? pending.length : pending.lastIndexOf("\n") + 1;
+    this.#unfinishedLine = pending.slice(end);
+    if (end > 0) this.onOutput?.(pending.slice(0, end));
+  }
+
+  lastLines(): string[] {
+    return this.#output.split(/\r?\n/).filter((line) => line.trim() !== "").slice(-REPORTED_LINES);
   }
 
   /** Returns an error with the last lines of its output. */
   failure(): Error {
-    const lines = this.#output.split(/\r?\n/).filter((line) => line.trim() !== "");
-    return new Error([`${this.#name} has failed:`, ...lines.slice(-REPORTED_LINES)].join("\n  "));
+    return new Error([`${this.#name} has failed:`, ...this.lastLines()].join("\n  "));
   }
 
   /** @throws {Error} If it fails. */
@@ -100,8 +117,12 @@ export class Child {
 
   /** Sends it a signal, and waits for its end. */
   async end(signal: NodeJS.Signals): Promise<void> {
+    this.isStopping = true;
+    this.#sentSignal = signal;
     try {
-      if (this.#isRunning && this.#pid !== undefined) process.kill(this.#pid, signal);
+      // The ID of a process that has exited may be another's by now.
+      const isAlive = this.#isRunning && this.unexpectedExit === undefined;
+      if (isAlive && this.#pid !== undefined) process.kill(this.#pid, signal);
     } catch {
       // It has ended, and its children are about to.
     }

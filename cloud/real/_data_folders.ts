@@ -10,7 +10,8 @@ import { Mutex } from "../../_internal/sync/mutex.ts";
 import type { DriverContext } from "../runtime/driver.ts";
 import { copyTree } from "./_copy_tree.ts";
 import { readDeclared } from "./_declared.ts";
-import { findProgram, type Program } from "./_find_program.ts";
+import { describeChoice, findProgram, isDeclared, type Program } from "./_find_program.ts";
+import { explainFullDisk, type Measure, sizeBytesOf } from "./_full_disk.ts";
 import type { Installation } from "./installation.ts";
 import { removeFolder, Workspace } from "./_workspace.ts";
 
@@ -30,7 +31,10 @@ export interface InstalledSettings {
   readonly version?: string | number;
 }
 
-type Context = Pick<DriverContext<InstalledSettings, Copy>, "settings" | "folder" | "data">;
+type Context = Pick<
+  DriverContext<InstalledSettings, Copy>,
+  "settings" | "folder" | "data" | "warn"
+>;
 
 /**
  * Where the data rests in a host's folder while its server is stopped. The server cannot run there: the path is
@@ -62,8 +66,12 @@ export class DataFolders implements AsyncDisposable {
       return new DataFolders(Workspace.join(data.root), data.program, context);
     }
 
-    const program = installed?.program ??
-      findProgram(kind, kind, readDeclared(kind, undefined, version));
+    const declared = readDeclared(kind, undefined, version);
+    const program = installed?.program ?? findProgram(kind, kind, declared);
+    if (installed?.program === undefined && !isDeclared(program, declared)) {
+      context.warn(`it is ${describeChoice(program, declared)}`);
+    }
+
     await using resources = new AsyncDisposableStack();
     const workspace = resources.use(await Workspace.create());
     const folders = new DataFolders(workspace, workspace.bringWithinReach(program), context);
@@ -84,15 +92,24 @@ export class DataFolders implements AsyncDisposable {
   }
 
   /** Returns a new folder for the server to run on, with the data of a copy. */
-  async clone(copy: string): Promise<string> {
-    const folder = this.workspace.makeFolder();
+  clone(copy: string): Promise<string> {
+    return this.#fillFolder(
+      () => sizeBytesOf(copy),
+      (folder) => copyTree(this.workspace, copy, folder),
+    );
+  }
+
+  /** Returns a new folder that `write` has filled. A failure frees its space. */
+  async #fillFolder(measure: Measure, write: (folder: string) => Promise<void>): Promise<string> {
+    let folder: string | undefined;
     try {
-      await copyTree(this.workspace, copy, folder);
+      folder = this.workspace.makeFolder();
+      await write(folder);
+      return folder;
     } catch (error) {
-      removeFolder(folder);
-      throw error;
+      if (folder !== undefined) removeFolder(folder);
+      throw await explainFullDisk(error, this.workspace, measure);
     }
-    return folder;
   }
 
   /** Notes that the server's data equals a copy. */
@@ -107,16 +124,16 @@ export class DataFolders implements AsyncDisposable {
   }
 
   /** Returns a copy of the server's data. If there is none yet, `write` fills an empty folder with one. */
-  capture(write: (folder: string) => Promise<void>): Promise<Copy> {
+  capture(measure: Measure, write: (folder: string) => Promise<void>): Promise<Copy> {
     return this.#mutex.run(async () => {
-      const folder = this.#current ?? await this.#makeCopy(write);
+      const folder = this.#current ?? await this.#makeCopy(measure, write);
       const claim = `${folder}.${crypto.randomUUID()}`;
       writeFileSync(claim, "");
       return { root: this.workspace.root, folder, claim, program: this.program };
     });
   }
 
-  async #makeCopy(write: (folder: string) => Promise<void>): Promise<string> {
+  async #makeCopy(measure: Measure, write: (folder: string) => Promise<void>): Promise<string> {
     const names = readdirSync(this.workspace.root);
     for (const copy of this.#copies) {
       if (names.some((name) => name.startsWith(`${basename(copy)}.`))) continue;
@@ -124,10 +141,9 @@ export class DataFolders implements AsyncDisposable {
       removeFolder(copy);
     }
 
-    const folder = this.workspace.makeFolder();
     const useCount = this.#useCount;
+    const folder = await this.#fillFolder(measure, write);
     this.#copies.add(folder);
-    await write(folder);
     if (this.#useCount === useCount) this.#current = folder;
     return folder;
   }

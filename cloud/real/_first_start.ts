@@ -3,6 +3,7 @@ import { appendFileSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { NodeStream } from "../../_internal/net/byte_stream.ts";
 import { isWindows } from "../../_internal/platform.ts";
+import { DEFAULT_PREPARED_TRANSACTIONS } from "../../_internal/postgres_settings.ts";
 import { quote, quoteText } from "../../orm/internal.ts";
 import { type PostgresConnection, PostgresError } from "../../orm/postgres/mod.ts";
 import { HOSTNAME } from "../runtime/control.ts";
@@ -24,10 +25,13 @@ import {
 } from "../services/postgres/internal.ts";
 import type { Copy, DataFolders, InstalledSettings } from "./_data_folders.ts";
 import { majorOf } from "./_find_program.ts";
+import { confineStandIn } from "./_icu_stand_in.ts";
 import { listInitScripts } from "./_image_extensions.ts";
 import { initdb } from "./_initdb.ts";
-import { LOGIN_FILE, TRUSTED_RULE, writeCertificate } from "./_postgres_files.ts";
+import { FIRST_RULES, LOGIN_FILE, sortSettings, writeCertificate } from "./_postgres_files.ts";
 import { Postmaster } from "./_postmaster.ts";
+import { offerFolders } from "./_readable_folders.ts";
+import { redirectStoredLinks } from "./_stored_links.ts";
 import { keepAsTemplate } from "./_unknown_names.ts";
 
 /** The settings of the driver. `migrations` and `prepare` are `true` if a function will use the server's port. */
@@ -51,7 +55,7 @@ function loginRulesOf(context: PostgresContext, major: number): string {
   const { hba, trust, settings } = context.settings;
   const isMd5 = major < FIRST_WITH_SCRAM || settings?.["password_encryption"] === "md5";
   const method = trust || takesUnknownNames(context) ? "trust" : isMd5 ? "md5" : "scram-sha-256";
-  return `${TRUSTED_RULE}\n${hba ?? `host all all all ${method}`}\n`;
+  return `${FIRST_RULES}\n${hba ?? `host all all all ${method}`}\n`;
 }
 
 async function runQuery(connection: PostgresConnection, sql: string, data?: string): Promise<void> {
@@ -66,12 +70,12 @@ class SetUpServer implements InitTarget, AsyncDisposable {
   /** The trusted way asks for no password, but `psql` tells by it that it is beside the server. */
   readonly secret: string = crypto.randomUUID();
   readonly #folders: DataFolders;
-  readonly #settings: PostgresSettings;
+  readonly #context: PostgresContext;
   postmaster: Postmaster;
 
-  constructor(folders: DataFolders, settings: PostgresSettings, postmaster: Postmaster) {
+  constructor(folders: DataFolders, context: PostgresContext, postmaster: Postmaster) {
     this.#folders = folders;
-    this.#settings = settings;
+    this.#context = context;
     this.postmaster = postmaster;
   }
 
@@ -102,14 +106,19 @@ class SetUpServer implements InitTarget, AsyncDisposable {
 
   applyFiles(before: ServerFiles, after: ServerFiles): void {
     for (const name of SERVER_FILES.filter((name) => after[name] !== before[name])) {
-      const text = name === LOGIN_FILE ? `${TRUSTED_RULE}\n${after[name]}` : after[name]!;
+      const text = name === LOGIN_FILE ? `${FIRST_RULES}\n${after[name]}` : after[name]!;
       this.#folders.workspace.writeFile(join(this.postmaster.folder, name), text);
     }
   }
 
   async reload(): Promise<void> {
+    await redirectStoredLinks(this.postmaster, this.#context);
     await this.postmaster.stop("fast");
-    this.postmaster = await Postmaster.start(this.#folders, this.#settings, this.postmaster.folder);
+    this.postmaster = await Postmaster.start(
+      this.#folders,
+      this.#context.settings,
+      this.postmaster.folder,
+    );
 
     // A fork begins with a backup, which needs more than the minimal log.
     await using admin = await this.postmaster.administer();
@@ -130,10 +139,24 @@ class SetUpServer implements InitTarget, AsyncDisposable {
   }
 }
 
-async function createDatabases(postmaster: Postmaster, names: ReadonlySet<string>): Promise<void> {
+async function createDatabases(
+  postmaster: Postmaster,
+  names: ReadonlySet<string>,
+  owner: string,
+): Promise<void> {
   if (names.size === 0) return;
   await using admin = await postmaster.administer();
-  for (const name of names) await admin.script(`CREATE DATABASE ${quote(name)}`);
+  for (const name of names) {
+    await admin.script(`CREATE DATABASE ${quote(name)} OWNER ${quote(owner)}`);
+  }
+}
+
+/** Returns the lines of `postgresql.conf` that the project's own settings override. */
+function defaultsOf({ timeZone = "UTC", installed }: InstalledPostgresSettings): string {
+  // `initdb` takes an unknown zone for UTC, and the server refuses it.
+  const zone = `timezone = ${quoteText(timeZone)}\n`;
+  if (installed?.image !== undefined) return zone;
+  return `${zone}max_prepared_transactions = ${DEFAULT_PREPARED_TRANSACTIONS}\n`;
 }
 
 /** Returns a new data folder, whose server has shut down. */
@@ -143,28 +166,36 @@ export async function runFirstStart(
 ): Promise<string> {
   const { workspace, program } = folders;
   const { settings, stack, warn } = context;
-  const folder = await initdb(folders, settings, warn);
+  const { dropped } = sortSettings(settings);
+  if (dropped.length > 0) warn(`these settings have no effect with --real: ${dropped.join(", ")}`);
+
+  const { folder, replacedLocale } = await initdb(folders, settings, warn);
   workspace.writeFile(join(folder, LOGIN_FILE), loginRulesOf(context, majorOf(program)));
   writeCertificate(workspace, settings, folder);
-  // `initdb` takes an unknown zone for UTC, and the server refuses it.
-  const zone = `timezone = ${quoteText(settings.timeZone ?? "UTC")}\n`;
-  appendFileSync(join(folder, CONFIG_FILE), zone);
+  appendFileSync(join(folder, CONFIG_FILE), defaultsOf(settings));
 
-  const { migrations, init = [] } = settings;
-  const { database } = loginOf(settings);
+  const { migrations, init = [], readableFolders = [] } = settings;
+  const { user, database } = loginOf(settings);
   const databases = new Set([database, ...settings.databases ?? []]);
   databases.delete(DEFAULT_NAME);
   const initScripts = listInitScripts(workspace, settings);
   const hasScripts = initScripts.length + init.length > 0;
   const isFilled = hasScripts || typeof migrations === "string";
-  if (databases.size === 0 && !isFilled) return folder;
 
   await using server = new SetUpServer(
     folders,
-    settings,
+    context,
     await Postmaster.start(folders, settings, folder),
   );
-  await createDatabases(server.postmaster, databases);
+  await server.postmaster.createAdmin();
+  if (replacedLocale !== undefined) await confineStandIn(server.postmaster, replacedLocale);
+  const extensionLine = await offerFolders(workspace, server.postmaster, readableFolders, warn);
+  if (extensionLine !== undefined) {
+    appendFileSync(join(folder, CONFIG_FILE), extensionLine);
+    await server.reload();
+  }
+
+  await createDatabases(server.postmaster, databases, user);
   if (hasScripts) {
     const print = (line: string) => stack?.log(`postgres: ${line}`);
     await runInitScriptsOn(server, { ...settings, initScripts }, { print, warn })
@@ -173,6 +204,7 @@ export async function runFirstStart(
       });
   }
   if (typeof migrations === "string") await migrate(server, database, migrations);
+  if (isFilled) await redirectStoredLinks(server.postmaster, context);
 
   const isDone = migrations !== true && !settings.prepare;
   if (isFilled && isDone && takesUnknownNames(context)) await keepAsTemplate(server.postmaster);

@@ -10,14 +10,19 @@ import type { Workspace } from "./_workspace.ts";
 export const LOGIN_FILE = "pg_hba.conf";
 /** Node.js has no Unix sockets on Windows, so trusted clients come from this address there. */
 export const TRUSTED_ADDRESS = "127.0.0.2";
-/** It is the file's first rule, whatever follows. */
-export const TRUSTED_RULE: string = isWindows()
-  ? `host all all ${TRUSTED_ADDRESS}/32 trust`
-  : "local all all trust";
+/** The driver's own superuser. PostgreSQL refuses to alter a role with this prefix, and dumps leave it out. */
+export const ADMIN_ROLE = "pg_groundwork";
+/** They begin the file, whatever follows. */
+export const FIRST_RULES: string = [
+  ...["all", "replication"].map((database) =>
+    isWindows() ? `host ${database} all ${TRUSTED_ADDRESS}/32 trust` : `local ${database} all trust`
+  ),
+  `host all,replication ${ADMIN_ROLE} all reject`,
+].join("\n");
 
 /** Settings that name a container's files, addresses or commands, which must not count on this machine. */
 const OF_CONTAINER =
-  /^(?:port|listen_addresses|unix_socket_\w+|data_directory|(?:config|hba|ident|external_pid|ssl_\w+)_file|\w+_command|archive_library|log_directory|stats_temp_directory|dynamic_shared_memory_type|huge_pages)$/;
+  /^(?:port|listen_addresses|unix_socket_\w+|data_directory|(?:config|hba|ident|external_pid|ssl_\w+)_file|\w+_command|krb_server_keyfile|ssl_crl_dir|archive_library|log_directory|stats_temp_directory|dynamic_shared_memory_type|huge_pages)$/;
 /** A copied `postgresql.conf` repeats its `initdb`'s locale in these, and this machine may lack that. */
 const ENGLISH_LOCALE = /^lc_\w+=en_US\b/;
 
@@ -32,21 +37,11 @@ function tlsSettingsOf({ tls }: PostgresSettings): Record<string, string> {
   };
 }
 
-/** Returns the project's settings, and then those that keep the server private and its writes in the cache. */
-export function serverArgumentsOf(
-  settings: PostgresSettings,
-  folder: string,
-  port: number,
-): string[] {
-  const given = Object.entries(settings.settings ?? {})
-    .filter(([name]) => !OF_CONTAINER.test(name.toLowerCase()))
-    .map(([name, value]) => `${name.toLowerCase()}=${value}`)
-    // A fork begins with a backup, which needs more than the minimal log.
-    .filter((setting) => !ENGLISH_LOCALE.test(setting) && setting !== "wal_level=minimal");
-  const own = {
-    port,
+/** Returns the settings that keep the server private and its writes in the cache. */
+function fixedSettingsOf(settings: PostgresSettings): Record<string, string> {
+  return {
     listen_addresses: HOSTNAME,
-    unix_socket_directories: isWindows() ? "" : `"${folder}"`,
+    krb_server_keyfile: "",
     fsync: "off",
     full_page_writes: "off",
     archive_mode: "off",
@@ -54,7 +49,46 @@ export function serverArgumentsOf(
     log_destination: "stderr",
     ...tlsSettingsOf(settings),
   };
-  return [...given, ...Object.entries(own).map((pair) => pair.join("="))]
+}
+
+/** Returns the project's settings that apply, and those that would change something but cannot, as `name=value`. */
+export function sortSettings(settings: PostgresSettings): { applied: string[]; dropped: string[] } {
+  const fixed = new Map(Object.entries(fixedSettingsOf(settings)));
+  const applied: string[] = [];
+  const dropped: string[] = [];
+
+  for (const [written, value] of Object.entries(settings.settings ?? {})) {
+    const name = written.toLowerCase().replaceAll("-", "_");
+    const setting = `${name}=${value}`;
+    const isEnglish = ENGLISH_LOCALE.test(setting);
+    const isSoAnyway = isEnglish
+      ? settings.locale?.startsWith("en_US")
+      : fixed.get(name) === String(value).replace(/^(?:off|false|no|0)$/i, "off");
+    if (isSoAnyway) continue;
+
+    // A fork begins with a backup, which needs more than the minimal log.
+    const isDropped = isEnglish || fixed.has(name) || OF_CONTAINER.test(name) ||
+      /^wal_level=minimal$/i.test(setting);
+    (isDropped ? dropped : applied).push(setting);
+  }
+  return { applied, dropped };
+}
+
+/** Returns the arguments of `postgres`. They also override what init scripts write into its files. */
+export function serverArgumentsOf(
+  settings: PostgresSettings,
+  folder: string,
+  port: number,
+): string[] {
+  const own = {
+    port,
+    unix_socket_directories: isWindows() ? "" : `"${folder}"`,
+    data_directory: folder,
+    hba_file: join(folder, LOGIN_FILE),
+    ident_file: join(folder, "pg_ident.conf"),
+    ...fixedSettingsOf(settings),
+  };
+  return [...sortSettings(settings).applied, ...Object.entries(own).map((pair) => pair.join("="))]
     .flatMap((setting) => ["-c", setting]);
 }
 

@@ -129,6 +129,11 @@ export class PostgresRelay {
     });
   }
 
+  /** Serves a client that has begun its handshake without asking. The server decides whether it takes that. */
+  serveDirect(client: Socket): void {
+    this.#join(client, this.#dial(false, true), (chunk) => chunk);
+  }
+
   #dial(isTrusted: boolean, isEncrypted: boolean): Socket {
     const server = this.postmaster.dial(isTrusted).on("error", () => {});
     if (this.#isHeld) server.cork();

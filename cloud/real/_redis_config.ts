@@ -27,6 +27,10 @@ const NEEDED_COMMAND = /^(?:auth|client|config|debug|info|save|script|shutdown)$
 const LOGIN_LINE = /^(?:requirepass|user .*)$/;
 /** The lines of a rewritten file that belong to one process. */
 const OF_PROCESS = /^(?:dir|port|pidfile|logfile)$/;
+/** The lines that ask for files or sockets which the server does not get. */
+const DROPPED_LINE =
+  /^\s*(?:appendonly\s+["']?yes|save\s+["']?\d|(?:unixsocket|logfile)\s+["']?[^"'\s])/i;
+const FIRST_WITH_MODULES = 8;
 const FIRST_TO_PROTECT_DEBUG = 7;
 const MODULE = /^(?:rejson|redisearch|redistimeseries|redisbloom)\.so$/;
 
@@ -37,13 +41,23 @@ export const readProjectSetup: (context: RedisContext) => RedisSetup = settingsR
       throw new TestServiceError("unsupported", "A Sentinel cannot run on an installed Redis");
     }
     const { version: _, ...others } = settings;
-    return readSetup(others, warn, NEEDED_COMMAND, (line) => LOGIN_LINE.test(keyOf(line)));
+    const dropped = new Set<string>();
+    const isLogin = (line: string) => LOGIN_LINE.test(keyOf(line));
+    const setup = readSetup(others, warn, NEEDED_COMMAND, isLogin, (line) => {
+      if (DROPPED_LINE.test(line)) dropped.add(keyOf(line));
+    });
+    if (dropped.size > 0) {
+      warn(`these settings have no effect with --real: ${[...dropped].join(", ")}`);
+    }
+    return setup;
   },
 );
 
 /** Redis Stack and Redis 8 come with modules, which not every package of them has. */
 function moduleLines({ settings, warn }: RedisContext, program: Program): string[] {
-  if (!settings.json) return [];
+  const { json = parseInt(String(settings.version)) >= FIRST_WITH_MODULES } = settings;
+  if (!json) return [];
+
   const paths = ["lib/*.so", "lib/redis/modules/*.so"]
     .flatMap((pattern) => expand(prefixOf(program), pattern))
     .filter((path) => MODULE.test(basename(path)));
@@ -51,9 +65,20 @@ function moduleLines({ settings, warn }: RedisContext, program: Program): string
   return paths.map((path) => `loadmodule ${quote(utf8ByteString(path))}`);
 }
 
-function replicaLines({ replicaOf, addresses }: InstalledRedisSettings): string[] {
+function replicaLines(
+  { settings: { replicaOf, addresses }, folder, warn }: RedisContext,
+): string[] {
   if (replicaOf === undefined) return [];
+  if (folder === undefined && addresses?.[replicaOf] === undefined) {
+    // On this machine, that address may be the developer's own server.
+    warn(`replicaof ${replicaOf} has no effect without --docker`);
+    return [];
+  }
   return [`replicaof ${(addresses?.[replicaOf] ?? replicaOf).replace(/:(?=\d+$)/, " ")}`];
+}
+
+export function adminRulesOf({ secret }: Access): string[] {
+  return ["on", `>${secret}`, "~*", "+@all"];
 }
 
 /** Returns the file of a server that is not a fork. */
@@ -72,8 +97,8 @@ export function newConfig(
   const text = [
     ...lines,
     ...moduleLines(context, program),
-    ...replicaLines(context.settings),
-    `user ${ADMIN_USER} on >${access.secret} ~* +@all`,
+    ...replicaLines(context),
+    `user ${ADMIN_USER} ${adminRulesOf(access).join(" ")}`,
     ...isProtected
       ? ["enable-debug-command yes", `rename-command debug ${access.debugCommand}`]
       : [],

@@ -1,4 +1,5 @@
 /** The installed programs of tests. `GROUNDWORK_REAL_PATH` chooses others than the machine's usual ones. */
+import { PostgresConnection } from "../../orm/postgres/mod.ts";
 import { serviceNamed } from "../services/catalog.ts";
 import { startService } from "../testing/start.ts";
 import type { TestService } from "../testing/test_service.ts";
@@ -23,8 +24,22 @@ export function needing(kinds: readonly Kind[], name: string): { name: string; i
   return { name: name + reason, ignore: missing.length > 0 };
 }
 
+/** Runs statements in a session of their own, and returns the rows of the last. */
+export async function rowsOf(url: string, sql: string): Promise<object[]> {
+  await using client = await PostgresConnection.connect(url);
+  return (await client.script(sql)).at(-1)!.rows;
+}
+
+export async function valueOf(url: string, sql: string): Promise<unknown> {
+  return Object.values((await rowsOf(url, sql))[0]!)[0];
+}
+
 /** Starts an installed program as the test helpers start ours. */
-export function startInstalled(kind: Kind, options: object = {}): Promise<TestService> {
-  const installed = { program: PROGRAMS[kind] };
+export function startInstalled(
+  kind: Kind,
+  options: object = {},
+  installation: object = {},
+): Promise<TestService> {
+  const installed = { program: PROGRAMS[kind], ...installation };
   return startService(serviceNamed(kind), options, kind, { installed });
 }

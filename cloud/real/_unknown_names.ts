@@ -12,12 +12,18 @@ import type { Postmaster } from "./_postmaster.ts";
 const TEMPLATE = "groundwork_template";
 /** Roles from this OID on were made by clients. */
 const FIRST_USER_OID = 16_384;
-const LOOK_UP = `SELECT
+const BOOTSTRAP_OID = 10;
+const LOOK_UP = `SELECT ${BOOTSTRAP_OID}::regrole::text AS owner,
+  (SELECT count(DISTINCT datcollate) > 1 FROM pg_database WHERE datname ~ '^template[01]$') AS "hasStandIn",
   EXISTS (SELECT FROM pg_roles WHERE rolname = $1 OR oid >= ${FIRST_USER_OID}) AS "keepsRole",
   EXISTS (SELECT FROM pg_database WHERE datname = $2::name) AS "hasDatabase",
   EXISTS (SELECT FROM pg_database WHERE datname = '${TEMPLATE}') AS "hasTemplate"`;
 
 interface Found {
+  /** The first role's name, quoted. */
+  readonly owner: string;
+  /** Whether ICU stands in for the locale, which `template0` then lacks. */
+  readonly hasStandIn: boolean;
   readonly keepsRole: boolean;
   readonly hasDatabase: boolean;
   readonly hasTemplate: boolean;
@@ -60,8 +66,14 @@ export class UnknownNames {
       const found = (await admin.query<Found>(LOOK_UP, [user, database])).rows[0]!;
       const isMissing = !found.hasDatabase && !this.#databases.has(database);
       if (isMissing && (found.hasTemplate || !this.#isMigrated)) {
-        const template = found.hasTemplate ? TEMPLATE : "template0";
-        await admin.script(`CREATE DATABASE ${quote(database)} TEMPLATE ${template}`);
+        const template = found.hasTemplate
+          ? TEMPLATE
+          : found.hasStandIn
+          ? "template1"
+          : "template0";
+        await admin.script(
+          `CREATE DATABASE ${quote(database)} TEMPLATE ${template} OWNER ${found.owner}`,
+        );
       }
 
       this.#databases.add(database);

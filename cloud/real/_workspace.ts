@@ -15,10 +15,11 @@ import {
   realpathSync,
   rmSync,
   statSync,
+  symlinkSync,
   writeFileSync,
 } from "node:fs";
 import { tmpdir } from "node:os";
-import { join, relative } from "node:path";
+import { basename, join, relative, resolve } from "node:path";
 import { isWindows } from "../../_internal/platform.ts";
 import { isDeno, runtimePath } from "../../_internal/runtime.ts";
 import { ancestorsOf } from "./_expand.ts";
@@ -32,7 +33,12 @@ export interface Account {
   readonly gid: number;
 }
 
+/** `TERM` goes to the program alone, which lets its children finish. The others go to its whole group. */
+export type AbortSignalName = "TERM" | "QUIT" | "KILL";
+
 const PIDS_FOLDER = "pids";
+/** The guard removes this folder before it ends any program. */
+const OPEN_MARK = "open";
 /** The path of a Unix socket, for which a server adds 45 bytes, has at most 103. */
 const MAX_PARENT_BYTES = 58;
 const OTHERS_MAY_ENTER = 0o001;
@@ -41,22 +47,26 @@ const UNPRIVILEGED_USERS = ["nobody", "daemon"];
 
 /** A file in `pids/` is named `PID.SIGNAL`, and its process leads a group. */
 const UNIX_GUARD = `read -r _
+rmdir "$GUARDED/${OPEN_MARK}"
 signal() {
   found=
   for file in "$GUARDED"/pids/*.*; do
     name=\${file##*/}
-    kill -s "\${1:-\${name#*.}}" -- "-\${name%.*}" && found=1
+    sent=\${1:-\${name#*.}}
+    [ "$sent" = TERM ] && group= || group=-
+    kill -s "$sent" -- "$group\${name%.*}" && found=1
   done
   [ -n "$found" ]
 }
 signal
-for _ in 1 2 3 4 5; do signal 0 || break; sleep 1; done
+for pause in 1 1 1 1 1 5 10; do signal 0 || break; sleep $pause; done
 signal KILL
 rm -rf "$GUARDED" || { sleep 1; rm -rf "$GUARDED"; }`;
 /** The same for this runtime. PostgreSQL's further processes end by themselves after the first. */
 const WINDOWS_GUARD = `import("node:fs").then(({ existsSync, readdirSync, rmSync }) => {
   const root = process.env.GUARDED;
   process.stdin.resume().once("close", () => {
+    rmSync(root + "/${OPEN_MARK}", { recursive: true, force: true });
     for (const name of existsSync(root + "/pids") ? readdirSync(root + "/pids") : []) {
       try { process.kill(parseInt(name), "SIGKILL"); } catch {}
     }
@@ -76,8 +86,10 @@ function findAccount(): Account | undefined {
   throw new Error("as root it needs the user nobody, which /etc/passwd lacks");
 }
 
-function isOpenToOthers(path: string): boolean {
-  return ancestorsOf(realpathSync(path)).every((part) => statSync(part).mode & OTHERS_MAY_ENTER);
+/** A link is followed from its own folder, so the way to it counts as much as the way to its target. */
+export function isOpenToOthers(path: string): boolean {
+  const parts = ancestorsOf(resolve(path)).flatMap((part) => ancestorsOf(realpathSync(part)));
+  return parts.every((part) => statSync(part).mode & OTHERS_MAY_ENTER);
 }
 
 function chooseParent(account: Account | undefined): string {
@@ -128,6 +140,7 @@ export class Workspace implements AsyncDisposable {
     const root = mkdtempSync(join(chooseParent(account), "groundwork-real-"));
     try {
       mkdirSync(join(root, PIDS_FOLDER), { mode: 0o700 });
+      mkdirSync(join(root, OPEN_MARK));
       // The account may pass through to its own folders, and list nothing.
       if (account !== undefined) chmodSync(root, 0o711);
       const guard = startGuard(root);
@@ -142,6 +155,11 @@ export class Workspace implements AsyncDisposable {
   /** Returns the workspace of another server, for a fork that ends before that server does. */
   static join(root: string): Workspace {
     return new Workspace(root, findAccount());
+  }
+
+  /** Whether its guard is ending the programs, such as the forks of a server that has stopped. */
+  get isClosing(): boolean {
+    return !existsSync(join(this.root, OPEN_MARK));
   }
 
   /** Makes an empty folder that only its programs and this process can enter. */
@@ -165,6 +183,23 @@ export class Workspace implements AsyncDisposable {
   bringWithinReach(program: Program): Program {
     if (this.account === undefined || isOpenToOthers(program.path)) return program;
 
+    const real = { ...program, path: realpathSync(program.path) };
+    const target = isOpenToOthers(real.path) ? real.path : this.#copyInstallation(real);
+    if (basename(target) === basename(program.path)) return { ...program, path: target };
+
+    // Redis decides by its name what it does. A link beside the file keeps the way to its modules.
+    const beside = join(target, "..", basename(program.path));
+    if (existsSync(beside) && realpathSync(beside) === realpathSync(target)) {
+      return { ...program, path: beside };
+    }
+
+    const link = join(this.root, basename(program.path));
+    symlinkSync(target, link);
+    return { ...program, path: link };
+  }
+
+  /** Returns the path of the program in the copy. */
+  #copyInstallation(program: Program): string {
     const prefix = prefixOf(program);
     const copy = join(this.root, "program");
     const parts = prefix === join(program.path, "..") ? ["."] : ["bin", "lib", "share"];
@@ -172,11 +207,11 @@ export class Workspace implements AsyncDisposable {
       cpSync(join(prefix, part), join(copy, part), { recursive: true, verbatimSymlinks: true });
     }
     chmodSync(copy, 0o755);
-    return { ...program, path: join(copy, relative(prefix, program.path)) };
+    return join(copy, relative(prefix, program.path));
   }
 
   /** Has a process get a signal if this one is killed, until the result is disposed of. */
-  guard(pid: number, signal: "QUIT" | "KILL"): Disposable {
+  guard(pid: number, signal: AbortSignalName): Disposable {
     const path = join(this.root, PIDS_FOLDER, `${pid}.${signal}`);
     writeFileSync(path, "");
     return { [Symbol.dispose]: () => rmSync(path, { force: true }) };

@@ -1,11 +1,15 @@
 /** The choice of an installed program for a server's spec. */
 import type { ContainerSpec } from "../host/container_spec.ts";
 import { readDeclared } from "./_declared.ts";
-import { describeProgram, findProgram, majorOf, type Program } from "./_find_program.ts";
+import { describeChoice, findProgram, type Program } from "./_find_program.ts";
 
 /** The setting `installed` of the drivers. Without a program, a driver looks for one itself. */
 export interface Installation {
   readonly program?: Program;
+  /** The name of its service. */
+  readonly name?: string;
+  /** For PostgreSQL: its port in the container. */
+  readonly port?: number;
   /** The image that it stands in for. */
   readonly image?: string;
   /** Whether a mount hides the scripts that the image has for its first start. */
@@ -32,16 +36,14 @@ export function chooseProgram(spec: ContainerSpec): Choice {
   const declared = readDeclared(kind, installed?.image, settings["version"]);
   const program = findProgram(name, kind, declared);
 
-  const { product = program.product, major = majorOf(program) } = declared;
-  const isOther = product !== program.product || major !== majorOf(program);
-  const difference = isOther ? ` in place of ${product} ${declared.major ?? ""}`.trimEnd() : "";
   return {
     installation: {
       ...installed?.settings,
       ...installed?.image && { image: installed.image },
       hidesImageScripts: spec.mounts.some(({ target }) => INIT_FOLDER.test(target)),
       program,
+      name,
     },
-    description: `${name} is ${describeProgram(program)}${difference}`,
+    description: `${name} is ${describeChoice(program, declared)}`,
   };
 }

@@ -14,12 +14,19 @@ import {
   runFirstStart,
   takesUnknownNames,
 } from "./_first_start.ts";
+import { explainFullDisk, sizeBytesOf } from "./_full_disk.ts";
 import { withImageLibrary } from "./_image_extensions.ts";
 import { writeCertificate } from "./_postgres_files.ts";
 import { PostgresRelay } from "./_postgres_relay.ts";
 import { Postmaster } from "./_postmaster.ts";
+import { redirectStoredLinks } from "./_stored_links.ts";
 import { keepAsTemplate, UnknownNames } from "./_unknown_names.ts";
+import { watch } from "./_watch.ts";
 import { removeFolder } from "./_workspace.ts";
+
+function failToCopy(cause: unknown): never {
+  throw new Error(`Cannot copy the installed PostgreSQL: ${messageOf(cause)}`, { cause });
+}
 
 /** An installed server with its clients. A reset replaces its process behind the same door. */
 class InstalledPostgres implements Server<Copy>, SessionHost {
@@ -31,7 +38,6 @@ class InstalledPostgres implements Server<Copy>, SessionHost {
   readonly #folders: DataFolders;
   #relay!: PostgresRelay;
   #needsTemplate = false;
-  #isClosed = false;
 
   constructor(context: PostgresContext, folders: DataFolders) {
     this.#context = context;
@@ -59,18 +65,18 @@ class InstalledPostgres implements Server<Copy>, SessionHost {
   }
 
   async #run(folder: string): Promise<PostgresRelay> {
-    const { settings, stack } = this.#context;
-    const postmaster = await Postmaster.start(this.#folders, settings, folder);
+    const { settings } = this.#context;
+    const postmaster = await Postmaster.start(this.#folders, settings, folder).catch(
+      async (error) => {
+        throw await explainFullDisk(error, this.#folders.workspace, () => sizeBytesOf(folder));
+      },
+    );
     await finishRecovery(postmaster).catch(async (error) => {
       await postmaster.stop("immediate");
       throw error;
     });
 
-    postmaster.child.onOutput = stack?.print;
-    void postmaster.child.ended.then((code) => {
-      if (this.#isClosed || this.#relay.postmaster !== postmaster) return;
-      this.#context.ended(code === 0 ? "shutdown" : "failure");
-    });
+    watch(POSTGRES.name, postmaster.child, this.#context);
 
     const { migrations, prepare, init = [], initScripts = [] } = settings;
     const isMigrated = Boolean(migrations ?? prepare) || [init, initScripts].flat().length > 0;
@@ -85,8 +91,9 @@ class InstalledPostgres implements Server<Copy>, SessionHost {
 
   async accept(client: Socket): Promise<void> {
     try {
-      const isEncrypted = this.#context.settings.tls !== undefined && await agreeOnTls(client);
-      if (isEncrypted) this.#relay.serveEncrypted(client);
+      const handshake = this.#context.settings.tls !== undefined && await agreeOnTls(client);
+      if (handshake === "direct") this.#relay.serveDirect(client);
+      else if (handshake) this.#relay.serveEncrypted(client);
       else new PostgresSession(this, client);
     } catch {
       // The client has left, or the server has ended.
@@ -106,20 +113,22 @@ class InstalledPostgres implements Server<Copy>, SessionHost {
   }
 
   capture(): Promise<Copy> {
-    return this.#folders.capture(async (target) => {
-      const relay = this.#relay;
-      using _hold = relay.hold();
-      if (this.#needsTemplate) {
-        // A pool that the migrations have left open steps aside, and logs in again after the hold.
-        for (const session of this.sessions) session.reattach();
-        await keepAsTemplate(relay.postmaster);
-        this.#needsTemplate = false;
-      }
+    return this.#folders.capture(
+      () => sizeBytesOf(this.#relay.postmaster.folder),
+      async (target) => {
+        const relay = this.#relay;
+        using _hold = relay.hold();
+        await redirectStoredLinks(relay.postmaster, this.#context).catch(failToCopy);
+        if (this.#needsTemplate) {
+          // A pool that the migrations have left open steps aside, and logs in again after the hold.
+          for (const session of this.sessions) session.reattach();
+          await keepAsTemplate(relay.postmaster);
+          this.#needsTemplate = false;
+        }
 
-      await writeBaseBackup(this.#folders.workspace, relay.postmaster, target).catch((cause) => {
-        throw new Error(`Cannot copy the installed PostgreSQL: ${messageOf(cause)}`, { cause });
-      });
-    });
+        await writeBaseBackup(this.#folders.workspace, relay.postmaster, target).catch(failToCopy);
+      },
+    );
   }
 
   async restore(copy: Copy): Promise<void> {
@@ -147,10 +156,12 @@ class InstalledPostgres implements Server<Copy>, SessionHost {
   }
 
   async close(): Promise<void> {
-    this.#isClosed = true;
     await using folders = this.#folders;
     const { postmaster } = this.#relay;
-    await postmaster.stop(this.#context.folder === undefined ? "immediate" : "fast");
+    const isKept = this.#context.folder !== undefined;
+    // A server that has died or has no connection left must still be stopped.
+    if (isKept) await redirectStoredLinks(postmaster, this.#context).catch(() => {});
+    await postmaster.stop(isKept ? "fast" : "immediate");
     for (const session of this.sessions) session.destroy();
     await folders.putAway(postmaster.folder);
   }

@@ -10,7 +10,7 @@ import { until } from "../../_internal/testing/until.ts";
 import { PostgresConnection } from "../../orm/postgres/mod.ts";
 import { folderWith } from "../testing/_test_folder.ts";
 import { executableIn } from "./_find_program.ts";
-import { needing, PROGRAMS, startInstalled } from "./_test_programs.ts";
+import { needing, PROGRAMS, rowsOf, startInstalled, valueOf } from "./_test_programs.ts";
 
 const SEEDS = IS_SOAK ? 12 : 1;
 const SCHEMA = `
@@ -71,15 +71,6 @@ const STEPS = {
 
 function test(name, run) {
   Deno.test({ ...needing(["postgres"], name), fn: run });
-}
-
-async function rowsOf(url, sql) {
-  await using client = await PostgresConnection.connect(url);
-  return (await client.script(sql)).at(-1).rows;
-}
-
-async function valueOf(url, sql) {
-  return Object.values((await rowsOf(url, sql))[0])[0];
 }
 
 async function dump({ url, env }) {

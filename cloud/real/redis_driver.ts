@@ -23,6 +23,7 @@ import { type Copy, DataFolders } from "./_data_folders.ts";
 import {
   type Access,
   ADMIN_USER,
+  adminRulesOf,
   forkConfig,
   type InstalledRedisSettings,
   newConfig,
@@ -30,10 +31,16 @@ import {
   type RedisContext,
 } from "./_redis_config.ts";
 import { ScriptWatch } from "./_script_watch.ts";
+import { watch } from "./_watch.ts";
 
 interface ForkState {
   readonly access: Access;
   readonly scripts: readonly string[];
+}
+
+interface Login {
+  readonly username?: string;
+  readonly password?: string;
 }
 
 const CONFIG_FILE = "redis.conf";
@@ -77,7 +84,6 @@ class InstalledRedis implements Server<Copy> {
   #port = 0;
   /** While writes are refused, the value of `MIN_REPLICAS` before that. */
   #usualMinReplicas: string | undefined;
-  #isClosed = false;
 
   constructor(context: RedisContext, setup: RedisSetup, folders: DataFolders) {
     this.foundSettings = setup.password === undefined ? {} : { password: setup.password };
@@ -88,7 +94,7 @@ class InstalledRedis implements Server<Copy> {
 
   /** If it rejects, the server must be closed. */
   async start(): Promise<void> {
-    const { settings, data, stack } = this.#context;
+    const { settings, data } = this.#context;
     const { workspace } = this.#folders;
     const existing = await this.#folders.takeExisting();
     this.#folder = existing ?? workspace.makeFolder();
@@ -100,7 +106,6 @@ class InstalledRedis implements Server<Copy> {
     const { access, scripts } = this.#takeState();
     this.#access = access;
     await onFreePort((port) => this.#run(port));
-    this.#child!.onOutput = stack?.print;
 
     using admin = await this.#logIn();
     const loads = scripts.map((script) => ["SCRIPT", "LOAD", script]);
@@ -110,9 +115,7 @@ class InstalledRedis implements Server<Copy> {
     if (data !== undefined) this.#folders.noteEqualTo(data.folder);
 
     // A client may end the server, by SHUTDOWN.
-    void this.#child!.ended.then((code) => {
-      if (!this.#isClosed) this.#context.ended(code === 0 ? "shutdown" : "failure");
-    });
+    watch(REDIS.name, this.#child!, this.#context);
   }
 
   /** Only a fork's first start keeps its original's settings. A restart loses them, as it does in the original. */
@@ -146,7 +149,7 @@ class InstalledRedis implements Server<Copy> {
     this.#child = new Child(workspace, argv, { abortSignal: "KILL" });
 
     await this.#child.until(async () => {
-      using admin = await this.#logIn().catch(() => undefined);
+      using admin = await this.#connect(this.#adminLogin).catch(() => undefined);
       return (await admin?.info("persistence"))?.get("loading") === "0";
     });
   }
@@ -166,11 +169,26 @@ class InstalledRedis implements Server<Copy> {
     );
   }
 
-  #logIn(): Promise<RedisSession> {
+  get #adminLogin(): Login {
+    return { username: ADMIN_USER, password: this.#access.secret };
+  }
+
+  /** A suite may delete all users but the default one, which then brings ours back. */
+  async #logIn(): Promise<RedisSession> {
+    try {
+      return await this.#connect(this.#adminLogin);
+    } catch {
+      const { password } = this.#setup;
+      using session = await this.#connect(password === undefined ? {} : { password });
+      await ask(session, ["ACL", "SETUSER", ADMIN_USER, ...adminRulesOf(this.#access)]);
+      return await this.#connect(this.#adminLogin);
+    }
+  }
+
+  #connect(login: Login): Promise<RedisSession> {
     // Its port may be somebody else's by now.
     if (!this.#child!.isRunning) return Promise.reject(this.#child!.failure());
 
-    const login = { username: ADMIN_USER, password: this.#access.secret };
     const address = { hostname: HOSTNAME, port: this.#port, ownUse: new OwnUse(), ...login };
     return RedisSession.forUser(address, COMMAND_TIMEOUT_MS);
   }
@@ -190,13 +208,13 @@ class InstalledRedis implements Server<Copy> {
     const server = this.#child!.isRunning && await dial(address).catch(() => undefined);
     if (!server) return closeStream(client);
 
-    const watch = this.#scripts.follow();
+    const follow = this.#scripts.follow();
     await splice({
       remoteAddr: client.remoteAddr,
       read: async (buffer) => {
         const count = await client.read(buffer);
         this.#folders.noteUse();
-        if (count !== null) watch(buffer.subarray(0, count));
+        if (count !== null) follow(buffer.subarray(0, count));
         return count;
       },
       write: (bytes) => {
@@ -208,8 +226,13 @@ class InstalledRedis implements Server<Copy> {
     }, server);
   }
 
+  async #usedBytes(): Promise<number> {
+    using admin = await this.#logIn();
+    return Number((await admin.info("memory")).get("used_memory"));
+  }
+
   capture(): Promise<Copy> {
-    return this.#folders.capture(async (target) => {
+    return this.#folders.capture(() => this.#usedBytes(), async (target) => {
       const { workspace } = this.#folders;
       using admin = await this.#logIn();
       await save(admin);
@@ -259,7 +282,6 @@ class InstalledRedis implements Server<Copy> {
   }
 
   async close(): Promise<void> {
-    this.#isClosed = true;
     await using folders = this.#folders;
     for (const client of this.#clients.keys()) closeStream(client);
     try {

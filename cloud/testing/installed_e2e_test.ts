@@ -17,9 +17,9 @@ import { folderWith } from "./_test_folder.ts";
 
 const GROUNDWORK = new URL("../groundwork.ts", import.meta.url).href;
 const POSTGRES_IMAGE = `postgres:${parseInt(PROGRAMS.postgres?.version)}`;
-const REDIS_IMAGE = `${PROGRAMS.redis?.product === "Valkey" ? "valkey/valkey" : "redis"}:${
-  parseInt(PROGRAMS.redis?.version)
-}`;
+const REDIS_IMAGE = `${
+  PROGRAMS.redis?.product === "Valkey" ? "valkey/valkey" : "redis"
+}:${PROGRAMS.redis?.version}`;
 const COMPOSE_FILE = JSON.stringify({
   services: {
     db: {
@@ -80,6 +80,7 @@ test(
     });
 
     assertEquals(code, 0, output);
+    assertEquals(output.includes("during the run"), false, output);
     const { postgres, redis } = PROGRAMS;
     assertMatch(
       output,

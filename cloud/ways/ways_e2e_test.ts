@@ -1,5 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
+import { startDecoys } from "../real/_test_decoys.ts";
+import { testInNamespaces } from "../real/_test_namespaces.ts";
 import { needing } from "../real/_test_programs.ts";
 import { testableServices } from "../testing/start.ts";
 import { BROKER } from "./_test_broker.ts";
@@ -62,27 +64,40 @@ Deno.test("Every server that tests can start has a table", () => {
   assertEquals(TABLES.map(({ server }): string => server).toSorted(), names.toSorted());
 });
 
+async function checkWay(t: Deno.TestContext, way: Way): Promise<void> {
+  const tables = TABLES.filter(({ server }) => way.servers?.includes(server) ?? true);
+  const rows = tables.flatMap((table) => rowsOf(table, way));
+  await using project = new Project(tables);
+  const servers = await way.start(project);
+
+  for (const row of rows) {
+    const server = servers.get(row.on);
+    if ("line" in row) await row.provoke?.(server);
+    else {
+      const ask = () => row.ask(server).catch(answerOfRefusal);
+      await t.step(row.title, async () => check(await ask(), row, way));
+    }
+  }
+
+  const log = await servers.stop();
+  for (const row of rows) {
+    if ("line" in row) await t.step(row.title, () => check(row.line.test(log), row, way));
+  }
+}
+
 for (const way of WAYS) {
   const title = `The servers of \`${way.name}\` answer as the table says`;
   const { name, ignore } = needing(way.isInstalled ? ["postgres", "redis"] : [], title);
-  Deno.test(name, { ignore: ignore || Deno.build.os === "windows" }, async (t) => {
-    const tables = TABLES.filter(({ server }) => way.servers?.includes(server) ?? true);
-    const rows = tables.flatMap((table) => rowsOf(table, way));
-    await using project = new Project(tables);
-    const servers = await way.start(project);
+  Deno.test(name, { ignore: ignore || Deno.build.os === "windows" }, (t) => checkWay(t, way));
+  if (!way.isInstalled) continue;
 
-    for (const row of rows) {
-      const server = servers.get(row.on);
-      if ("line" in row) await row.provoke?.(server);
-      else {
-        const ask = () => row.ask(server).catch(answerOfRefusal);
-        await t.step(row.title, async () => check(await ask(), row, way));
-      }
-    }
-
-    const log = await servers.stop();
-    for (const row of rows) {
-      if ("line" in row) await t.step(row.title, () => check(row.line.test(log), row, way));
-    }
-  });
+  const mark = way.name === "run --real" ? "" : " (soak)";
+  testInNamespaces(
+    `The machine's own servers see no connection of \`${way.name}\`${mark}`,
+    async (t) => {
+      await using decoys = await startDecoys();
+      await checkWay(t, way);
+      assertEquals(decoys.visits, []);
+    },
+  );
 }

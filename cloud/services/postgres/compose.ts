@@ -138,10 +138,13 @@ function read(container: Container): Reading {
   const hba = readLoginRules(container, { hbaFile, dataFolder, hasTls: ssl.tls !== undefined });
   const ofBitnami = (name: string) => container.isBitnami ? namesOf(container, name) : [];
   const isByBytes = isAlpine(container) && !initdb.isIcu && !IS_C.test(initdb.locale);
+  const ownPort = Number(
+    port ?? container.integer("PGPORT", ...ofBitnami("PORT_NUMBER")) ?? DEFAULT_PORT,
+  );
   return {
-    port: Number(port ?? container.integer("PGPORT", ...ofBitnami("PORT_NUMBER")) ?? DEFAULT_PORT),
+    port: ownPort,
     authorityFile: ssl.authorityFile,
-    installed,
+    installed: installed && { ...installed, port: ownPort },
     settings: {
       user,
       database,

@@ -86,6 +86,7 @@ function passwordOf(config: Config): string | undefined {
  *
  * @param needed Matches the commands that must keep their names.
  * @param isChecked Tells whether our server is to understand a line. An installed one judges for itself.
+ * @param onLine Hears each line as it was given, including those that have no effect.
  * @throws {Error} For a parameter that is unknown or has a bad value, with its file and line.
  */
 export function readSetup(
@@ -93,6 +94,7 @@ export function readSetup(
   warn: (message: string) => void,
   needed = NEEDED_COMMAND,
   isChecked: (line: string) => boolean = () => true,
+  onLine: (line: string) => void = () => {},
 ): RedisSetup {
   const { config: path, args, password } = settings;
   const options = defined({ version: settings.version, json: settings.json });
@@ -100,7 +102,9 @@ export function readSetup(
   const config = new Config(settings.version);
   const load = (source: string, read: () => string[]): string[] => {
     try {
-      const lines = keepSafe(read(), warn, needed);
+      const given = read();
+      for (const line of given) onLine(line);
+      const lines = keepSafe(given, warn, needed);
       config.load(lines.map((line) => isChecked(line) ? line : "").join("\n"));
       return lines;
     } catch (cause) {

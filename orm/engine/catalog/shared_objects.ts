@@ -1,4 +1,5 @@
 // Roles and databases. The catalog of every database has a copy of those that were created or altered.
+import { DEFAULT_LOCALE, defaultCtypeOf } from "../../../_internal/postgres_settings.ts";
 import { type Locale, type Order, orderOfLocale } from "../types/locale.ts";
 import { SqlError } from "../sql_error.ts";
 import { BOOTSTRAP_ROLE, DATABASE_OWNER, EVERYBODY } from "./acl.ts";
@@ -156,10 +157,12 @@ export class SharedObjects {
 
   /** The locale that a database orders strings by. */
   localeOf(entry: DatabaseEntry | undefined): Locale {
-    const { locale = "C", ctype } = this.host.config;
+    const { locale = DEFAULT_LOCALE, ctype } = this.host.config;
     const chosen = entry?.locale ?? { provider: "libc", locale, ctype };
     // Without a word on its letters, a database in the order of `C` has those of Unicode.
-    return chosen.ctype || chosen.locale !== "C" ? chosen : { ...chosen, ctype: "C.UTF-8" };
+    return chosen.ctype || chosen.locale !== DEFAULT_LOCALE
+      ? chosen
+      : { ...chosen, ctype: defaultCtypeOf(chosen.locale) };
   }
 
   get defaultLocale(): Locale {

@@ -1,3 +1,8 @@
+import {
+  DEFAULT_LOCALE,
+  DEFAULT_PREPARED_TRANSACTIONS,
+  defaultCtypeOf,
+} from "../../../_internal/postgres_settings.ts";
 import { BOOTSTRAP_ROLE, ownerOf } from "../catalog/acl.ts";
 import { isMissing } from "../catalog/missing.ts";
 import type { CatalogObject, Routine } from "../catalog/objects.ts";
@@ -144,15 +149,15 @@ const DEFINITIONS = new Map(Object.entries<[string, Normalize?]>({
   integer_datetimes: ["on"],
   intervalstyle: ["postgres", calendar],
 
-  lc_collate: ["C"],
-  lc_ctype: ["C.UTF-8"],
+  lc_collate: [DEFAULT_LOCALE],
+  lc_ctype: [defaultCtypeOf(DEFAULT_LOCALE)],
   lc_messages: ["C", english],
   lc_monetary: ["C", dollars],
   lc_numeric: ["C", english],
   lc_time: ["C", english],
   lock_timeout: ["0", duration],
   max_identifier_length: ["63"],
-  max_prepared_transactions: ["100"],
+  max_prepared_transactions: [String(DEFAULT_PREPARED_TRANSACTIONS)],
   max_index_keys: ["32"],
   password_encryption: ["scram-sha-256", oneOf("scram-sha-256", "md5")],
 

@@ -1,0 +1,36 @@
+/** A developer's own PostgreSQL and Redis, on the usual ports and sockets. Only for `testInNamespaces()`. */
+import { once } from "node:events";
+import { chmodSync } from "node:fs";
+import { connect, createServer } from "node:net";
+import { pipeline } from "node:stream";
+import { startInstalled } from "./_test_programs.ts";
+
+const HOST = "127.0.0.1";
+const ADDRESSES = {
+  postgres: [5_432, "/run/postgresql/.s.PGSQL.5432", "/tmp/.s.PGSQL.5432"],
+  redis: [6_379, "/run/redis/redis-server.sock", "/tmp/redis.sock"],
+};
+
+/** Starts both, which take any login. `visits` gets the address of each connection. */
+export async function startDecoys(): Promise<AsyncDisposable & { visits: (string | number)[] }> {
+  await using resources = new AsyncDisposableStack();
+  const visits: (string | number)[] = [];
+
+  for (const kind of ["postgres", "redis"] as const) {
+    const { port } = resources.use(await startInstalled(kind));
+    for (const address of ADDRESSES[kind]) {
+      const door = createServer((client) => {
+        visits.push(address);
+        pipeline(client, connect(port, HOST), client, () => {});
+      });
+      const isPath = typeof address === "string";
+      await once(
+        door.listen(isPath ? { path: address } : { host: HOST, port: address }),
+        "listening",
+      );
+      resources.defer(() => void door.close());
+      if (isPath) chmodSync(address, 0o777);
+    }
+  }
+  return Object.assign(resources.move(), { visits });
+}

@@ -1,0 +1,42 @@
+/** Tests that use the usual ports, sockets and shared memory of servers, and so must not see this machine's. */
+import { runTestAgain } from "../../_internal/testing/deno.ts";
+import { succeeds } from "../../_internal/testing/programs.ts";
+import { needing } from "./_test_programs.ts";
+
+const INSIDE = "GROUNDWORK_OWN_NAMESPACES";
+/** The folders of /tmp stay within reach, and its sockets do not. The shell stays to reap orphans. */
+const SET_UP = `ip link set lo up
+mount -t tmpfs shm /dev/shm
+mount -t tmpfs run /run
+test /var/run -ef /run
+mkdir /run/postgresql /run/redis /run/outer
+mount --rbind /tmp /run/outer
+mount -t tmpfs tmp /tmp
+find /run/outer -mindepth 1 -maxdepth 1 -type d -exec ln -s -t /tmp {} +
+"$@" || exit`;
+/** A user namespace has only one user, and PostgreSQL does not run as root. */
+const UNSHARE = [
+  "--net",
+  "--mount",
+  "--ipc",
+  "--pid",
+  "--kill-child",
+  "--mount-proc",
+  "sh",
+  "-ec",
+  SET_UP,
+  "sh",
+];
+
+/** Defines a test of the installed programs, which starts its file again in namespaces of its own. */
+export function testInNamespaces(title: string, run: (t: Deno.TestContext) => Promise<void>): void {
+  if (Deno.env.has(INSIDE)) return Deno.test(title, run);
+
+  const canIsolate = succeeds("unshare", ...UNSHARE, "true");
+  const { name, ignore } = needing(
+    ["postgres", "redis"],
+    canIsolate ? title : `${title} (needs root, unshare and ip)`,
+  );
+  const options = { wrapper: ["unshare", ...UNSHARE], env: { [INSIDE]: "1", TMPDIR: "/tmp" } };
+  Deno.test(name, { ignore: ignore || !canIsolate }, () => runTestAgain(title, options));
+}
