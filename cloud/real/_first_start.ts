@@ -28,7 +28,13 @@ import { majorOf } from "./_find_program.ts";
 import { confineStandIn } from "./_icu_stand_in.ts";
 import { listInitScripts } from "./_image_extensions.ts";
 import { initdb } from "./_initdb.ts";
-import { FIRST_RULES, LOGIN_FILE, sortSettings, writeCertificate } from "./_postgres_files.ts";
+import {
+  FIRST_RULES,
+  fixedSettingsOf,
+  LOGIN_FILE,
+  sortSettings,
+  writeCertificate,
+} from "./_postgres_files.ts";
 import { Postmaster } from "./_postmaster.ts";
 import { offerFolders } from "./_readable_folders.ts";
 import { redirectStoredLinks } from "./_stored_links.ts";
@@ -159,6 +165,25 @@ function defaultsOf({ timeZone = "UTC", installed }: InstalledPostgresSettings):
   return `${zone}max_prepared_transactions = ${DEFAULT_PREPARED_TRANSACTIONS}\n`;
 }
 
+function warnOfDropped(settings: PostgresSettings, warn: PostgresContext["warn"]): void {
+  const { dropped } = sortSettings(settings);
+  if (dropped.length > 0) warn(`these settings have no effect with --real: ${dropped.join(", ")}`);
+}
+
+/** Names the settings that init scripts have stored, and that the server's arguments override. */
+async function warnOfOverridden(
+  postmaster: Postmaster,
+  { settings, warn }: PostgresContext,
+): Promise<void> {
+  await using admin = await postmaster.administer();
+  const { rows } = await admin.query<{ name: string; setting: string }>(
+    "SELECT name, setting FROM pg_file_settings WHERE lower(name) = ANY($1) ORDER BY seqno",
+    [Object.keys(fixedSettingsOf(settings))],
+  );
+  const stored = Object.fromEntries(rows.map(({ name, setting }) => [name, setting]));
+  warnOfDropped({ ...settings, settings: stored }, warn);
+}
+
 /** Returns a new data folder, whose server has shut down. */
 export async function runFirstStart(
   folders: DataFolders,
@@ -166,8 +191,7 @@ export async function runFirstStart(
 ): Promise<string> {
   const { workspace, program } = folders;
   const { settings, stack, warn } = context;
-  const { dropped } = sortSettings(settings);
-  if (dropped.length > 0) warn(`these settings have no effect with --real: ${dropped.join(", ")}`);
+  warnOfDropped(settings, warn);
 
   const { folder, replacedLocale } = await initdb(folders, settings, warn);
   workspace.writeFile(join(folder, LOGIN_FILE), loginRulesOf(context, majorOf(program)));
@@ -202,6 +226,7 @@ export async function runFirstStart(
       .catch(({ message }) => {
         throw new TestServiceError("migration_failed", `Cannot run the init script ${message}`);
       });
+    await warnOfOverridden(server.postmaster, context);
   }
   if (typeof migrations === "string") await migrate(server, database, migrations);
   if (isFilled) await redirectStoredLinks(server.postmaster, context);

@@ -38,7 +38,7 @@ function tlsSettingsOf({ tls }: PostgresSettings): Record<string, string> {
 }
 
 /** Returns the settings that keep the server private and its writes in the cache. */
-function fixedSettingsOf(settings: PostgresSettings): Record<string, string> {
+export function fixedSettingsOf(settings: PostgresSettings): Record<string, string> {
   return {
     listen_addresses: HOSTNAME,
     krb_server_keyfile: "",

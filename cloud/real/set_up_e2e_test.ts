@@ -71,15 +71,24 @@ test(["postgres", "redis"], "run --real names the settings that cannot apply", a
       image: "postgres",
       environment: { POSTGRES_PASSWORD: "x", POSTGRES_INITDB_ARGS: "--locale=C --wal-segsize=32" },
       command: "-c archive_mode=on -c fsync=off -c work_mem=1MB -c archive_command=true",
+      volumes: ["./init.sql:/docker-entrypoint-initdb.d/init.sql"],
     },
     cache: { image: `redis:${PROGRAMS.redis.version}`, command: "--appendonly yes --save 60 1" },
   };
-  await using project = projectWith({ "compose.yaml": JSON.stringify({ services }) });
+  await using project = projectWith({
+    "compose.yaml": JSON.stringify({ services }),
+    "init.sql": "ALTER SYSTEM SET logging_collector = on; ALTER SYSTEM SET fsync = false;",
+  });
   const { code, stderr } = await project.gw("run --real=any --compose -- true");
 
   assertEquals(code, 0, stderr);
   for (
-    const names of ["archive_mode=on, archive_command=true", "--wal-segsize", "appendonly, save"]
+    const names of [
+      "archive_mode=on, archive_command=true",
+      "logging_collector=on",
+      "--wal-segsize",
+      "appendonly, save",
+    ]
   ) {
     assertStringIncludes(stderr, `no effect with --real: ${names}\n`);
   }
