@@ -19,6 +19,10 @@ const NO_RUNNER = "the command started no Vitest, Jest, node:test, Mocha or AVA 
 const GUIDE = "docs/guides/parallel.md in the package @groundwork/std";
 /** With less idle time than this, tests may have waited for a core. */
 const BUSY_IDLE_SHARE = 0.15;
+/** A wait for a fork is named from this length on. It is half of Mocha's default timeout. */
+const LONG_WAIT_MS = 1_000;
+/** After a failure, a wait inside a test is named from this length on. */
+const SHORT_WAIT_MS = 100;
 
 /** A custom pool or runner has workers of its own, which the lifted settings let run at once. */
 function hasUnknownWorkers(events: readonly RunEvent[]): boolean {
@@ -95,6 +99,24 @@ function listWarnings(events: readonly RunEvent[], run: Circumstances): string[]
   return lines;
 }
 
+/** Says how long workers have waited for their forks. */
+function listWaits(events: readonly RunEvent[], { hasFailed }: Circumstances): string[] {
+  const waits = eventsOf(events, "forkWait").filter(({ service, durationMs }) => {
+    // AVA and node:test can limit the time of a whole file, which includes the wait before its tests.
+    if (service === undefined) return hasFailed && durationMs >= LONG_WAIT_MS;
+    return durationMs >= (hasFailed ? SHORT_WAIT_MS : LONG_WAIT_MS);
+  });
+
+  return [...Map.groupBy(waits, ({ service }) => service)].map(([service, waits]) => {
+    const workers = count(new Set(waits.map(({ worker }) => worker)).size, "worker");
+    const longestMs = waits.reduce((most, { durationMs }) => Math.max(most, durationMs), 0);
+    const occasion = service === undefined
+      ? "forks before the first test of a file"
+      : `a fork of ${service} while connecting, which can count against a test's timeout`;
+    return `${workers} waited up to ${seconds(longestMs)} for ${occasion}.`;
+  });
+}
+
 /** Returns what differed from a serial run, and so may explain a failure. */
 function listDifferences(events: readonly RunEvent[], run: Circumstances): string[] {
   const lines: string[] = [];
@@ -117,7 +139,9 @@ function listDifferences(events: readonly RunEvent[], run: Circumstances): strin
     eventsOf(events, "globals").flatMap(({ names }) => names),
     (names) => `Workers lack what the runner's process put on globalThis: ${names}.`,
   );
-  if (run.idleShare < BUSY_IDLE_SHARE) {
+  const hasWaited = eventsOf(events, "forkWait")
+    .some(({ service, durationMs }) => service !== undefined && durationMs >= LONG_WAIT_MS);
+  if (run.idleShare < BUSY_IDLE_SHARE && !hasWaited) {
     lines.push("All cores were busy: if tests ran out of time, use fewer workers.");
   }
 
@@ -151,6 +175,7 @@ function listFindings(events: readonly RunEvent[], run: Circumstances): string[]
   if (isParallel && crashes.length === 0 && eventsOf(events, "fork").length === 0) {
     lines.push("No worker used a service that we could fork.");
   }
+  lines.push(...listWaits(events, run));
   lines.push(...listWarnings(events, run), ...listReuseLines(events, run.isGlobalSetup));
   // Even one worker stops at another place than a runner that had all files in one process.
   if (run.hasFailed && mostWorkers(events) > 0 && eventsOf(events, "bail").length > 0) {

@@ -186,3 +186,25 @@ Deno.test("a short run says that lifting singleFork has made each file load its 
   assertEquals(hintOf([...loading(1_500), lifted]), "", "the tests took most of the time");
   assertEquals(hintOf([...loading(20_000), lifted, { type: "file", isReused: false }]), "");
 });
+
+Deno.test("a wait for a fork is named with its length, in place of the busy cores", () => {
+  const waits = (...durations: number[]): RunEvent[] => [
+    ...TWO_WORKERS,
+    ...durations.map((durationMs, index): RunEvent => (
+      { type: "forkWait", worker: `1.${index}`, service: "db", durationMs }
+    )),
+  ];
+  const line = "2 workers waited up to 3.8 s for a fork of db while connecting";
+  assertStringIncludes(textOf(waits(3_800, 1_500)), line);
+  assertNotMatch(textOf(waits(3_800), { ...FAILED, idleShare: 0 }), /cores/);
+  assertEquals(textOf(waits(300)), LAST_LINE);
+  assertStringIncludes(textOf(waits(300), FAILED), "1 worker waited up to 0.3 s");
+
+  const early: RunEvent[] = [...TWO_WORKERS, {
+    type: "forkWait",
+    worker: "1.0",
+    durationMs: 12_000,
+  }];
+  assertEquals(textOf(early), LAST_LINE);
+  assertStringIncludes(textOf(early, FAILED), "12.0 s for forks before the first test");
+});

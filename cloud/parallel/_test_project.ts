@@ -25,6 +25,22 @@ exports.redis = (command) => new Promise((resolve, reject) => {
   socket.write(command + "\\r\\n");
 });
 
+/** Returns the ports of the forks that listen now. */
+exports.forkPorts = () => {
+  const { folder } = net.Socket[Symbol.for("groundwork.parallel")].settings;
+  return fs.readdirSync(folder + "/listeners").flatMap((name) => /^fork.(.+)/.exec(name)?.[1] ?? []);
+};
+
+/** Fails unless this worker's fork of Redis exists before its first connection. */
+exports.checkForkIsReady = async () => {
+  const ports = exports.forkPorts();
+  const socket = net.connect(new URL(process.env.REDIS_URL).port, "localhost");
+  await require("node:events").once(socket, "connect");
+  const port = String(socket.remotePort);
+  socket.destroy();
+  assert.ok(ports.includes(port), "The fork was made during the test");
+};
+
 /** Waits until two test files have come to a point. */
 exports.meet = async (point, name) => {
   fs.writeFileSync(__dirname + "/" + point + "." + name, "");

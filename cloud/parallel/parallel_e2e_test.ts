@@ -174,8 +174,10 @@ function runPoolOf(script) {
   const files = {
     [`${root}/package.json`]: '{ "name": "vitest", "version": "2.1.9" }',
     [`${root}/main.js`]:
-      `for (const _ of "ab") require("child_process").fork(__dirname + "/${script}");`,
-    [normalize(`${root}/${script}`)]: 'require(process.cwd() + "/kit.cjs").redis("PING");',
+      `for (const _ of "ab") require("child_process").fork(__dirname + "/${script}")
+        .send({ __tinypool_worker_message__: true, source: "port" });`,
+    [normalize(`${root}/${script}`)]:
+      'process.once("message", () => require(process.cwd() + "/kit.cjs").redis("PING"));',
   };
   return runProject({ options: "--parallel=2 redis", script: `node ${root}/main.js`, files });
 }
@@ -204,4 +206,33 @@ Deno.test("a command without a known runner runs as it is, and says so", { ignor
 Deno.test("without --parallel nothing is preloaded", { ignore }, async () => {
   const { output } = await runProject({ options: "redis", script: "env", files: {} });
   assertNotMatch(output, /NODE_OPTIONS|groundwork-parallel/);
+});
+
+Deno.test("forks are ready before each file, and that of an unused service is made once", {
+  ignore,
+}, async () => {
+  const files = testsWith(`console.log("ports", kit.forkPorts().join());
+    await kit.checkForkIsReady();
+    assert.equal(await kit.redis("INCR count"), ":1");`);
+  const options = "--parallel=1 --isolate file redis postgres mail";
+  const { code, output } = await runProject({ options, script: TEST, files });
+  assertEquals(code, 0, output);
+  // Two are Redis', and one is PostgreSQL's.
+  assertEquals(new Set(output.match(/(?<=ports [\d,]*)\d+/g)).size, 3, output);
+  assertMatch(output, /1 worker, 2 forks/);
+});
+
+Deno.test("a fork has what a set-up wrote between the worker's start and its first connection", {
+  ignore,
+}, async () => {
+  const files = {
+    ...testsWith(`await kit.meet("started", name);
+      await kit.meet("seeded", name);
+      assert.equal(await kit.redis("GET seed"), "late");`),
+    "late.cjs": `const kit = require("./kit.cjs");
+      kit.meet("started", "late").then(() => kit.redis("SET seed late")).then(() => kit.meet("seeded", "late"));`,
+  };
+  const script = "node seed.cjs; node late.cjs & node --test test/a.test.js";
+  const { code, output } = await runProject({ options: "--parallel=1 redis", script, files });
+  assertEquals(code, 0, output);
 });

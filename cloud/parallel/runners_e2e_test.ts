@@ -61,6 +61,7 @@ function run(modules, options, { script, files }) {
   return runProject({ options, script: `node seed.cjs; ${script}`, files, modules });
 }
 
+const IS_READY = "await kit.checkForkIsReady();";
 const check = (name) => `await kit.check("${name}")`;
 
 /** Adds a file that follows another in a worker. */
@@ -73,10 +74,19 @@ async function checkLifting(modules, runner, major) {
   const { code, output } = await run(
     modules,
     "--parallel=2 redis",
-    withThirdFile(PROJECTS[runner](check, major)),
+    withThirdFile(PROJECTS[runner]((name) => `${IS_READY} ${check(name)}`, major)),
   );
   assertEquals(code, 0, output);
   assertMatch(output, /^groundwork: 2 workers, 2 forks, [\d.]+ s$/m);
+}
+
+async function checkThreads(modules, major) {
+  const { script, files } = PROJECTS.vitest(() => IS_READY, major);
+  const { code, output } = await run(modules, "--parallel=2 redis", {
+    script: `${script} --pool=threads`,
+    files,
+  });
+  assertEquals(code, 0, output);
 }
 
 async function checkFailsWithoutForks(modules) {
@@ -88,7 +98,8 @@ async function checkFailsWithoutForks(modules) {
 }
 
 async function checkForkPerFile(modules, runner, major) {
-  const body = () => 'if (await kit.redis("INCR files") !== ":1") throw new Error("Not new")';
+  const body = () =>
+    `${IS_READY} if (await kit.redis("INCR files") !== ":1") throw new Error("Not new")`;
   const project = withThirdFile(PROJECTS[runner](body, major));
   const { code, output } = await run(modules, "--parallel=2 --isolate file redis", project);
   assertEquals(code, 0, output);
@@ -173,6 +184,13 @@ for (const [index, generation] of GENERATIONS.entries()) {
       await t.step(
         `lifts ${runner}, and gives each worker a fork`,
         () => checkLifting(modules, runner, major),
+      );
+    }
+    // Vitest 4 has replaced Tinypool with pools of its own.
+    if ([3, 4].includes(generation.vitest)) {
+      await t.step(
+        "Vitest's threads find their forks ready",
+        () => checkThreads(modules, generation.vitest),
       );
     }
     if (generation !== WITH_ALL_CHECKS) return;

@@ -14,8 +14,11 @@ import { Checkpoints, type Describe } from "./_checkpoints.ts";
 import { type ClientProcess, findClientProcess } from "./_client_process.ts";
 import { Desk } from "./_desk.ts";
 import { OriginalReaders } from "./_original_readers.ts";
+import { isIdleRequest, OriginalVersions } from "./_original_versions.ts";
 import {
   type Answer,
+  type DataAnswer,
+  type DataRequest,
   type Question,
   type Route,
   RunFolder,
@@ -47,6 +50,7 @@ export class Switchboard implements Gatekeeper {
   readonly #describe: Describe | undefined;
   readonly #folder: RunFolder;
   readonly #workers: Workers;
+  readonly #versions: OriginalVersions;
   readonly #forks: WorkerForks;
   readonly #checkpoints: Checkpoints;
   readonly #readers: OriginalReaders;
@@ -60,13 +64,19 @@ export class Switchboard implements Gatekeeper {
     this.#describe = describe;
     this.#folder = new RunFolder(folder);
     this.#workers = new Workers(this.#folder);
-    this.#forks = new WorkerForks(host, this.#folder, this.#workers, threadCountFor(workers));
+    this.#versions = new OriginalVersions(host);
+    this.#forks = new WorkerForks(
+      host,
+      this.#folder,
+      this.#workers,
+      this.#versions,
+      threadCountFor(workers),
+    );
     this.#checkpoints = new Checkpoints(this.#forks, describe);
     this.#readers = new OriginalReaders(this.#folder);
     this.#desk = new Desk(
       this.#folder,
-      (question) =>
-        "step" in question ? this.#checkpoints.answer(question) : this.#answer(question),
+      (question) => "step" in question ? this.#takeStep(question) : this.#answer(question),
     );
   }
 
@@ -109,7 +119,11 @@ export class Switchboard implements Gatekeeper {
   }
 
   checkExec(container: HostedContainer): void {
-    if (!this.#forks.isForkedNow(container)) return this.#readers.noteExec(container);
+    if (!this.#forks.isForkedNow(container)) {
+      this.#versions.noteUse(container);
+      return this.#readers.noteExec(container);
+    }
+
     const reason = `Cannot run a program in ${nameOf(container)} while workers have forks of it, ` +
       "since it would reach the original. Connect to the published port instead";
     this.#refuse(reason);
@@ -118,6 +132,16 @@ export class Switchboard implements Gatekeeper {
 
   close(): void {
     this.#desk[Symbol.dispose]();
+  }
+
+  async #takeStep(request: DataRequest): Promise<DataAnswer> {
+    if (request.step !== "prepare") return await this.#checkpoints.answer(request);
+
+    const originals = [...this.#places.values()].map((place) =>
+      this.#serverBehind(place).container
+    );
+    await this.#forks.prepare(request.worker, originals);
+    return {};
   }
 
   async #answer({ worker, port, mayWrite }: Question): Promise<Answer> {
@@ -191,9 +215,19 @@ export class Switchboard implements Gatekeeper {
     const findName = (): string =>
       this.#folder.read<string>("clients", portOf(client.remoteAddr)) ??
         processOf(client)?.name ?? "A program";
-    using reader = this.#readers.follow(this.#serverBehind(place).container, findName);
+    const original = this.#serverBehind(place).container;
+    using reader = this.#readers.follow(original, findName);
+
+    // A request takes effect at some time before its response, so both count.
+    let isIdle = false;
+    const noteUse = (): void => {
+      if (!isIdle) this.#versions.noteUse(original);
+    };
 
     const check = (bytes: Uint8Array): void => {
+      isIdle = isIdleRequest(bytes);
+      noteUse();
+
       const port = this.#forks.isForkedNow(container) ? this.#workers.findCalledPort() : undefined;
       if (port === undefined) return reader.take(bytes);
 
@@ -204,7 +238,7 @@ export class Switchboard implements Gatekeeper {
       this.#refuse(reason);
       throw new Error(reason);
     };
-    await forward(checkingReads(client, check), container.findPort(target));
+    await forward(observed(client, check, noteUse), container.findPort(target));
   }
 
   /** The client sees only a closed connection, so the user hears the reason at once, and at the end. */
@@ -216,8 +250,12 @@ export class Switchboard implements Gatekeeper {
   }
 }
 
-/** Returns a stream that calls a function before it hands over bytes that it has read. */
-function checkingReads(stream: ByteStream, check: (bytes: Uint8Array) => void): ByteStream {
+/** Returns a stream that calls `check` before it hands over bytes that it has read. */
+function observed(
+  stream: ByteStream,
+  check: (bytes: Uint8Array) => void,
+  beforeWrite: () => void,
+): ByteStream {
   return {
     remoteAddr: stream.remoteAddr,
     async read(buffer: Uint8Array): Promise<number | null> {
@@ -225,7 +263,10 @@ function checkingReads(stream: ByteStream, check: (bytes: Uint8Array) => void): 
       if (count !== null) check(buffer.subarray(0, count));
       return count;
     },
-    write: (bytes) => stream.write(bytes),
+    write(bytes) {
+      beforeWrite();
+      return stream.write(bytes);
+    },
     closeWrite: () => stream.closeWrite(),
     close: () => stream.close(),
   };

@@ -1,9 +1,15 @@
 import { availableParallelism } from "node:os";
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
+import { systemClock } from "../../_internal/time.ts";
 import type { Host } from "../host/host.ts";
 import type { HostedContainer } from "../host/hosted_container.ts";
+import type { OriginalVersions } from "./_original_versions.ts";
 import type { RunFolder } from "./preload/run_folder.ts";
+import { SpareForks } from "./_spare_forks.ts";
 import { isAlive, type Workers } from "./_workers.ts";
+
+/** Nearly every suite that declares these uses them. Other servers get spare forks once they have had a client. */
+const EXPECTED_KINDS = ["postgres", "redis"];
 
 interface Fork {
   readonly generation: string;
@@ -24,22 +30,60 @@ export class WorkerForks {
   readonly #host: Host;
   readonly #folder: RunFolder;
   readonly #workers: Workers;
+  readonly #versions: OriginalVersions;
+  readonly #spares: SpareForks;
   readonly #threadCount: number;
   readonly #forks = new Map<HostedContainer, Map<string, Fork>>();
   /** The first worker that has used a container which a test has started. */
   readonly #owners = new WeakMap<HostedContainer, string>();
   #count = 0;
 
-  constructor(host: Host, folder: RunFolder, workers: Workers, threadCount: number) {
+  constructor(
+    host: Host,
+    folder: RunFolder,
+    workers: Workers,
+    versions: OriginalVersions,
+    threadCount: number,
+  ) {
     this.#host = host;
     this.#folder = folder;
     this.#workers = workers;
+    this.#versions = versions;
     this.#threadCount = threadCount;
+    this.#spares = new SpareForks({
+      fork: (worker, original) => this.#fork(worker, original),
+      remove: (fork) => this.#removeContainer(fork),
+      versionOf: (original) => versions.versionOf(original),
+    });
+  }
+
+  /** Makes the forks that a worker lacks and is likely to need, so that no test has to wait for them. */
+  async prepare(worker: string, originals: readonly HostedContainer[]): Promise<void> {
+    const state = this.#workers.stateOf(worker);
+    if (state === undefined) return;
+
+    const missing = originals.filter((original) => {
+      const { kind, links } = original.spec.server!;
+      const forks = this.#forks.get(original);
+      const canFork = original.record.createdMs <= state.sinceMs && links.length === 0;
+      const isLikely = EXPECTED_KINDS.includes(kind) || forks !== undefined ||
+        this.#versions.isUsed(original);
+      return canFork && isLikely && forks?.get(worker)?.generation !== state.generation;
+    });
+    if (missing.length === 0) return;
+
+    const startMs = systemClock.monotonic();
+    await Promise.all(missing.map((original) => this.#spares.prepare(worker, original)));
+    this.#folder.record({
+      type: "forkWait",
+      worker,
+      durationMs: systemClock.monotonic() - startMs,
+    });
   }
 
   /**
-   * Returns a worker's container: its fork, which is made at its first use, or the original if a
-   * test has started that.
+   * Returns a worker's container: its fork, with the original's data at its first use, or the
+   * original if a test has started that.
    *
    * @throws {Error} If the worker can have neither.
    */
@@ -65,7 +109,7 @@ export class WorkerForks {
       forks.delete(name);
       void this.#remove(fork);
     }
-    const container = this.#fork(worker, original);
+    const container = this.#obtain(worker, original);
     forks.set(worker, { generation, container });
     try {
       return await container;
@@ -107,7 +151,10 @@ export class WorkerForks {
   async removeForksOf(original: HostedContainer): Promise<void> {
     const forks = [...this.#forks.get(original)?.values() ?? []];
     this.#forks.delete(original);
-    await Promise.all(forks.map((fork) => this.#remove(fork)));
+    await Promise.all([
+      this.#spares.removeAllOf(original),
+      ...forks.map((fork) => this.#remove(fork)),
+    ]);
   }
 
   #claim(worker: string, container: HostedContainer): HostedContainer {
@@ -122,20 +169,38 @@ export class WorkerForks {
     return container;
   }
 
+  async #obtain(worker: string, original: HostedContainer): Promise<HostedContainer> {
+    const startMs = systemClock.monotonic();
+    const fork = await this.#spares.take(worker, original) ??
+      await this.#fork(worker, original).catch(async (error) => {
+        // Spares that nobody needs may have taken the room.
+        if (await this.#spares.giveUp()) return await this.#fork(worker, original);
+        throw error;
+      });
+
+    const durationMs = systemClock.monotonic() - startMs;
+    this.#folder.record({ type: "fork" });
+    this.#folder.record({ type: "forkWait", worker, service: nameOf(original), durationMs });
+    return fork;
+  }
+
   async #fork(worker: string, original: HostedContainer): Promise<HostedContainer> {
     const thread = Number(worker.split(".")[1]) % this.#threadCount;
     const name = `${original.spec.name}-fork-${++this.#count}`;
     const fork = await this.#host.fork(original, name, thread);
 
     for (const { port } of fork.ports) this.#folder.write("listeners", `fork.${port}`, port);
-    this.#folder.record({ type: "fork" });
     return fork;
   }
 
   async #remove({ container }: Fork): Promise<void> {
     // Whoever has asked for a fork that failed has been told why.
     const fork = await container.catch(() => undefined);
-    for (const { port } of fork?.ports ?? []) this.#folder.remove("listeners", `fork.${port}`);
-    await fork?.remove({ isForced: true });
+    if (fork !== undefined) await this.#removeContainer(fork);
+  }
+
+  async #removeContainer(fork: HostedContainer): Promise<void> {
+    for (const { port } of fork.ports) this.#folder.remove("listeners", `fork.${port}`);
+    await fork.remove({ isForced: true });
   }
 }

@@ -1,7 +1,6 @@
-import { readdirSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { threadId } from "node:worker_threads";
-import { existsSync } from "./real_files.ts";
+import { existsSync, readdirSync } from "./real_files.ts";
 import type {
   Answer,
   DataAnswer,
@@ -12,6 +11,8 @@ import type {
 } from "./run_folder.ts";
 
 const { process } = globalThis;
+/** A test may stub `process.kill()`. */
+const { kill } = process;
 
 const PAUSE_MS = 1;
 /** Fake timers may have replaced the clocks, so the wait is counted in pauses. */
@@ -54,7 +55,7 @@ export function ask(folder: RunFolder, { desk }: ServicePort, question: Question
 function isOpen(folder: RunFolder, desk: string): boolean {
   const pid = folder.read<number>("desks", desk);
   try {
-    return pid !== undefined && process.kill(pid, 0);
+    return pid !== undefined && kill(pid, 0);
   } catch {
     return false;
   }
@@ -63,6 +64,18 @@ function isOpen(folder: RunFolder, desk: string): boolean {
 function listDesks(folder: RunFolder): string[] {
   const desks = existsSync(folder.path) ? readdirSync(folder.pathOf("desks")) : [];
   return desks.filter((desk) => isOpen(folder, desk));
+}
+
+/** Asks every host of the run, and blocks this thread until all have answered. */
+export function waitForHosts(folder: RunFolder, request: DataRequest): void {
+  const posted = listDesks(folder).map((desk) => ({ desk, id: post(folder, desk, request) }));
+
+  for (const { desk, id } of posted) {
+    for (let pauses = 0; pauses < MAX_PAUSES && isOpen(folder, desk); pauses++) {
+      pause();
+      if (takeAnswer(folder, id) !== undefined) break;
+    }
+  }
 }
 
 async function askDesk(folder: RunFolder, desk: string, request: DataRequest): Promise<DataAnswer> {

@@ -7,6 +7,7 @@ import { isMainThread, threadId } from "node:worker_threads";
 import { followChildren } from "./children.ts";
 import { Connections } from "./connections.ts";
 import { announceRun, type CurrentRun, currentRun } from "./current_run.ts";
+import { prepareForksEarly } from "./early_forks.ts";
 import { honourEnvFiles } from "./env_files.ts";
 import { findPackage, findRunner, type FoundRunner, type Package } from "./find_runner.ts";
 import { JEST } from "./jest.ts";
@@ -144,6 +145,7 @@ function joinRun(settings: RunSettings, preload: PreloadSettings, own: Package |
 
   separateListeners(files, worker);
   followChildren({ nodeOption, worker, slots: undefined });
+  prepareForksEarly(files, worker);
   if (found?.runner === MOCHA) runAsCopy(found.root, worker, settings, files);
   if (isMainThread && VITEST.isWorker(process.argv[1] ?? "")) {
     const isKept = KEPT_VARIABLE in process.env;

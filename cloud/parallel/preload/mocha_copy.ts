@@ -3,6 +3,7 @@
  * the suites and tests of the files that it claims before another copy. It reports to `mocha.ts`.
  */
 import { createRequire } from "node:module";
+import { waitForHosts } from "./ask.ts";
 import { Origins } from "./mocha_origins.ts";
 import { describeError, States, withContents } from "./mocha_states.ts";
 import {
@@ -39,6 +40,7 @@ function hashOf(text: string): string {
 /** The place of a copy in its run. */
 interface Seat {
   readonly files: RunFolder;
+  readonly worker: string;
   /** The ID of the leader's process, with which the names of the copies' files begin. */
   readonly leader: number;
   readonly number: string;
@@ -56,6 +58,7 @@ class Copy {
   #listing: Listing = {};
   #events: CopyEvent[] = [];
   #hasOutcome = false;
+  #hasForks = false;
 
   constructor(mocha: MochaClass, runner: MochaRunner, origins: Origins, seat: Seat) {
     this.#mocha = mocha;
@@ -74,6 +77,8 @@ class Copy {
     runner.runSuite = (suite, done) => {
       // Only now has Mocha applied `only`.
       if (suite.root) this.#reportItems();
+      // Even a copy without files runs the root's hooks.
+      if (suite.root && suite._beforeAll.length + suite._afterAll.length > 0) this.#prepareForks();
       const isOutermost = suite.parent?.root;
       if (isOutermost && !this.#begin(suite)) return done();
       runSuite.call(runner, suite, done);
@@ -92,6 +97,12 @@ class Copy {
     });
     // A test may end the process.
     process.once("exit", () => this.#events.length > 0 && this.#flush(false));
+  }
+
+  #prepareForks(): void {
+    const { files, worker } = this.#seat;
+    if (!this.#hasForks) waitForHosts(files, { worker, step: "prepare" });
+    this.#hasForks = true;
   }
 
   #reportItems(): void {
@@ -141,6 +152,7 @@ class Copy {
   #begin(item: Item): boolean {
     if (this.#testsOf(item).length === 0 || !this.#owns(item)) return false;
     this.#origins.runningFile = this.#origins.fileOf(item);
+    this.#prepareForks();
 
     // The leader has another copy's items so far, whose titles may differ.
     this.#reportStates(withContents(item));
@@ -242,6 +254,7 @@ export function runAsCopy(
 
   const seat = {
     files,
+    worker,
     leader: parseInt(worker),
     number,
     maxClaims: isolate === "file" ? 1 : Infinity,

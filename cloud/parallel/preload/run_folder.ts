@@ -115,8 +115,11 @@ export type Answer = Route | { readonly refusal: string };
 /** Asks for a step with all the data of a worker. */
 export interface DataRequest {
   readonly worker: string;
-  /** `checkRollBack` is refused if `rollBack` would not bring back all that the worker had at its checkpoint. */
-  readonly step: "checkpoint" | "checkRollBack" | "rollBack";
+  /**
+   * `prepare` makes the forks that the worker is likely to need. `checkRollBack` is refused if `rollBack` would
+   * not bring back all that the worker had at its checkpoint.
+   */
+  readonly step: "prepare" | "checkpoint" | "checkRollBack" | "rollBack";
 }
 
 /** The answer to a {@linkcode DataRequest}. */
@@ -135,7 +138,15 @@ export type RunEvent =
   | { readonly type: "serial"; readonly reason: string }
   | { readonly type: "worker"; readonly running: number }
   | { readonly type: "stranger" }
+  /** A worker has begun to use a fork. */
   | { readonly type: "fork" }
+  /** A worker has waited for a fork as it connected to a service, or without `service` before a file. */
+  | {
+    readonly type: "forkWait";
+    readonly worker: string;
+    readonly service?: string;
+    readonly durationMs: number;
+  }
   | { readonly type: "mockedFiles" }
   | { readonly type: "refusal"; readonly reason: string }
   | { readonly type: "write" }
