@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { DATABASE_CLIENTS } from "../exec/names.ts";
 import { PIPES_VARIABLE } from "../parallel/preload/variables.ts";
+import { removeAfterKill } from "../runtime/remove_after_kill.ts";
 import { commandOf, scriptsOf } from "../stack/launch.ts";
 import type { MachineSettings } from "./machine_settings.ts";
 
@@ -47,12 +48,15 @@ export function addClientsToPath(
   parent: string = tmpdir(),
 ): ClientsInPath {
   let folder: string | undefined;
+  let guard: Disposable | undefined;
   const remove = (): void => {
     if (folder !== undefined) rmSync(folder, { recursive: true, force: true, maxRetries: 3 });
+    guard?.[Symbol.dispose]();
   };
 
   try {
     folder = mkdtempSync(join(parent, "groundwork-clients-"));
+    guard = removeAfterKill(folder);
     writeScripts(folder, settings);
   } catch (error) {
     // Most commands need none of them, so a temporary folder that is full or read-only stops no run.

@@ -44,7 +44,7 @@ function hintAtSingleFork(events: readonly RunEvent[], run: Measurements): strin
 
   const canReuse = eventsOf(events, "runner").some(({ canReuse }) => canReuse);
   const reuse = canReuse ? `add ${reuseOptionOf(run)}, or ` : "";
-  return `With singleFork lifted, each of ${files.length} files loaded its packages again, which took ` +
+  return `With singleFork turned off, each of ${files.length} files loaded its packages again, which took ` +
     `${seconds(againMs)} more than loading them once. To avoid that, ${reuse}run serially.`;
 }
 

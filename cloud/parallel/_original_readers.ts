@@ -14,13 +14,15 @@ export interface Reader extends Disposable {
 interface Original {
   /** The runners whose workers have written to their forks. */
   readonly writers: Set<string>;
+  /** The runners whose workers have used forks, each with the changes to the original recorded since. */
+  readonly changes: Map<string, Set<string>>;
   /** For each consumer that waits for messages, the function that names it. */
   readonly consumers: Set<() => string>;
   /** The latest use that has been recorded of each client. */
   readonly uses: Map<string, Use>;
 }
 
-/** Records who uses an original that lacks what the workers have written to their forks. */
+/** Records who uses an original that lacks what the workers have written to their forks, and who changes it. */
 export class OriginalReaders {
   readonly #folder: RunFolder;
   readonly #originals = new WeakMap<HostedContainer, Original>();
@@ -43,8 +45,9 @@ export class OriginalReaders {
   }
 
   /** A later runner's forks are copies of the original too. */
-  noteForkUse(container: HostedContainer): void {
-    const { writers } = this.#originalOf(container);
+  noteForkUse(container: HostedContainer, worker: string): void {
+    const { writers, changes } = this.#originalOf(container);
+    getOrInsert(changes, runnerOf(worker), () => new Set());
     if (![...writers].every(isAlive)) this.#record(container, "A later test runner", "read");
   }
 
@@ -65,6 +68,9 @@ export class OriginalReaders {
     const take = (bytes: Uint8Array): void => {
       for (const use of requests.take(bytes)) {
         if (use === "wait") consumers.add(name);
+        if (use === "clean" || use === "write") {
+          this.#recordChange(container, name, use === "clean");
+        }
         if (writers.size > 0 && use !== "encrypt") this.#record(container, name(), use);
       }
     };
@@ -77,8 +83,31 @@ export class OriginalReaders {
   }
 
   #originalOf(container: HostedContainer): Original {
-    const create = (): Original => ({ writers: new Set(), consumers: new Set(), uses: new Map() });
+    const create = (): Original => ({
+      writers: new Set(),
+      changes: new Map(),
+      consumers: new Set(),
+      uses: new Map(),
+    });
     return getOrInsert(this.#originals, container, create);
+  }
+
+  /** Only the later events show whether tests were still running. */
+  #recordChange(container: HostedContainer, name: () => string, isCertain: boolean): void {
+    for (const [runner, recorded] of this.#originalOf(container).changes) {
+      const client = name();
+      const key = `${client} ${isCertain}`;
+      if (recorded.has(key)) continue;
+
+      recorded.add(key);
+      this.#folder.record({
+        type: "change",
+        service: nameOf(container),
+        client,
+        runner: Number(runner),
+        isCertain,
+      });
+    }
   }
 
   #record(container: HostedContainer, client: string, use: Use): void {

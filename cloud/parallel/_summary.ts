@@ -7,6 +7,8 @@ import { listReuseLines, listUnfinished } from "./_reuse_summary.ts";
 /** How a run has ended. */
 export interface Ending extends Pick<Measurements, "isGlobalSetup"> {
   readonly hasFailed: boolean;
+  /** Whether a cause of the failure is known that is not among the events. */
+  readonly hasKnownCause?: boolean;
   readonly wasInterrupted?: boolean;
   /** The command that runs the same tests serially, if we know it. */
   readonly serialCommand?: string;
@@ -15,7 +17,7 @@ export interface Ending extends Pick<Measurements, "isGlobalSetup"> {
 /** The facts about a run that are not among its events. */
 export type Circumstances = Ending & Measurements & Pick<RunSettings, "isolate">;
 
-const NO_RUNNER = "the command started no Vitest, Jest, node:test, Mocha or AVA that we could lift";
+const NO_RUNNER = "We saw no Vitest, Jest, node:test, Mocha or AVA, so the command got no forks.";
 const GUIDE = "docs/guides/parallel.md in the package @groundwork/std";
 /** With less idle time than this, tests may have waited for a core. */
 const BUSY_IDLE_SHARE = 0.15;
@@ -38,6 +40,10 @@ export function lacksIsolation(
   return isolate === "file" && (hasNoRunner || hasUnknownWorkers(events));
 }
 
+function hasForkFailed(events: readonly RunEvent[]): boolean {
+  return eventsOf(events, "forkFailure").length > 0;
+}
+
 /** Returns why some or all tests ran one file at a time. */
 function reasonsForSerial(events: readonly RunEvent[], run: Circumstances): string[] {
   const given = eventsOf(events, "serial").map(({ reason }) => reason);
@@ -45,9 +51,8 @@ function reasonsForSerial(events: readonly RunEvent[], run: Circumstances): stri
   if (given.length > 0 || wasRefused || mostWorkers(events) > 1 || run.workers === 1) return given;
 
   const [runner] = eventsOf(events, "runner");
-  if (runner === undefined) return [NO_RUNNER];
   // Without a worker, the runner had no files, or has failed before them.
-  if (mostWorkers(events) === 0) return [];
+  if (runner === undefined || mostWorkers(events) === 0) return [];
   const advice = runner.advice === undefined ? "" : `. If it has several: ${runner.advice}`;
   return [`${runner.name} never had two files running at once${advice}`];
 }
@@ -59,22 +64,46 @@ function sharedPorts(events: readonly RunEvent[]): number[] {
     .map(([port]) => port);
 }
 
-/** Names the clients that have missed the tests' data in an original. */
-function nameReaders(events: readonly RunEvent[]): string[] {
-  const uses = eventsOf(events, "original");
-  const byClient = Map.groupBy(uses, ({ client, service }) => `${client} ${service}`);
+/** Returns the changes to originals after which a runner still had tests running. The others are clean-ups. */
+function changesDuringTests(events: readonly RunEvent[]): Extract<RunEvent, { type: "change" }>[] {
+  return eventsOf(events, "change").filter((change) => {
+    const later = events.slice(events.indexOf(change));
+    return eventsOf(later, "testsEnd").some(({ runner }) => runner === change.runner);
+  });
+}
 
-  // A client's last use says most. One that ends by cleaning has listed only what it cleans.
-  const lastUses = [...byClient.values()].map((uses) => uses.at(-1)!);
-  return lastUses.filter(({ use }) => use !== "clean").map(({ client, service, use }) =>
-    `${client} ${use === "wait" ? "waited for messages from" : "used"} the original ${service}, ` +
-    "which has nothing that the tests wrote to their forks. A serial run may have another result."
-  );
+/** Names the clients that have missed the tests' data in an original, or whose changes the tests have missed. */
+function nameOutsiders(events: readonly RunEvent[]): string[] {
+  const keyOf = ({ client, service }: { client: string; service: string }) =>
+    `${client} ${service}`;
+  const lines = new Map<string, string>();
+
+  for (const [key, uses] of Map.groupBy(eventsOf(events, "original"), keyOf)) {
+    // A client's last use says most. One that ends by cleaning has listed only what it cleans.
+    const { client, service, use } = uses.at(-1)!;
+    if (use === "clean") continue;
+    const verb = use === "wait" ? "waited for messages from" : "used";
+    lines.set(
+      key,
+      `${client} ${verb} the original ${service}, which has nothing that the tests wrote to their forks.`,
+    );
+  }
+
+  for (const [key, changes] of Map.groupBy(changesDuringTests(events), keyOf)) {
+    if (lines.has(key)) continue;
+    const { client, service } = changes[0]!;
+    const verb = changes.some(({ isCertain }) => isCertain) ? "changed" : "may have changed";
+    lines.set(
+      key,
+      `${client} ${verb} the original ${service} while tests ran on earlier forks of it.`,
+    );
+  }
+  return [...lines.values()].map((line) => `${line} A serial run may have another result.`);
 }
 
 /** Returns what may have made a run pass that fails serially, or the other way round. */
 function listWarnings(events: readonly RunEvent[], run: Circumstances): string[] {
-  const lines = nameReaders(events);
+  const lines = nameOutsiders(events);
 
   const hasWritten = eventsOf(events, "write").length > 0;
   const isSplit = mostWorkers(events) > 1 || run.isolate === "file";
@@ -160,6 +189,13 @@ function listFindings(events: readonly RunEvent[], run: Circumstances): string[]
       "services, so do not trust this result, and run without --parallel.",
     ]
     : reasonsForSerial(events, run).map((reason) => `Tests ran serially: ${reason}.`);
+  const hasSeenRunner = events.some(({ type }) =>
+    ["runner", "serial", "unforked", "refusal"].includes(type)
+  );
+  if (!hasSeenRunner && run.workers > 1) lines.push(NO_RUNNER);
+  for (const { name } of run.hasFailed ? eventsOf(events, "unforked") : []) {
+    lines.push(`${name} had no forks, so its workers and files shared the same data.`);
+  }
   if (lacksIsolation(events, run.isolate)) {
     lines.push("Cannot give each test file its own forks under this command.");
   }
@@ -172,7 +208,8 @@ function listFindings(events: readonly RunEvent[], run: Circumstances): string[]
   }
 
   const isParallel = mostWorkers(events) > 1;
-  if (isParallel && crashes.length === 0 && eventsOf(events, "fork").length === 0) {
+  const hasAsked = eventsOf(events, "fork").length > 0 || hasForkFailed(events);
+  if (isParallel && crashes.length === 0 && !hasAsked) {
     lines.push("No worker used a service that we could fork.");
   }
   lines.push(...listWaits(events, run));
@@ -188,15 +225,21 @@ function listFindings(events: readonly RunEvent[], run: Circumstances): string[]
 }
 
 export function summarize(events: readonly RunEvent[], run: Circumstances): string[] {
-  const workers = count(Math.max(mostWorkers(events), 1), "worker");
+  // A runner that we know may run the tests in its own process. We cannot count the workers of another.
+  const isCounted = events.some(({ type }) => type === "runner" || type === "serial") &&
+    !hasUnknownWorkers(events);
+  const workers = isCounted ? `${count(Math.max(mostWorkers(events), 1), "worker")}, ` : "";
   const forks = count(eventsOf(events, "fork").length, "fork");
-  const hint = run.wasInterrupted ? undefined : findHint(events, run);
+
+  // An interrupted run has no result to explain, and a known cause needs no guesses beside it.
+  const isExplained = run.wasInterrupted ||
+    (run.hasFailed && (run.hasKnownCause || hasForkFailed(events)));
+  const hint = isExplained ? undefined : findHint(events, run);
   const lines = [
     ...eventsOf(events, "refusal").map(({ reason }) => `${reason}.`),
     ...listUnfinished(events),
-    // An interrupted run has no result to explain.
-    ...run.wasInterrupted ? [] : listFindings(events, run),
-    `${workers}, ${forks}, ${seconds(run.elapsedMs)}`,
+    ...isExplained ? [] : listFindings(events, run),
+    `${workers}${forks}, ${seconds(run.elapsedMs)}`,
     ...hint === undefined ? [] : [hint],
   ];
   return [...new Set(lines)].map((line) => `groundwork: ${line}`);

@@ -177,7 +177,7 @@ Deno.test("a short run says that lifting singleFork has made each file load its 
   const short = { elapsedMs: 6_000 };
   assertEquals(
     hintOf([...loading(1_500), lifted], short),
-    "groundwork: With singleFork lifted, each of 5 files loaded its packages again, which took " +
+    "groundwork: With singleFork turned off, each of 5 files loaded its packages again, which took " +
       "6.0 s more than loading them once. To avoid that, add --reuse-workers, or run serially.",
   );
 

@@ -65,6 +65,6 @@ Deno.test("a lifted singleFork is named, from a flag or a file (soak)", { ignore
       files: { ...RUNS[0].files, ...SLOW_PACKAGE, ...files },
       modules: installed.modules,
     });
-    assertMatch(output, /With singleFork lifted, each of 2 files loaded its packages again/);
+    assertMatch(output, /With singleFork turned off, each of 2 files loaded its packages again/);
   }
 });

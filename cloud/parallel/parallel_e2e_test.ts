@@ -200,7 +200,7 @@ Deno.test("a command without a known runner runs as it is, and says so", { ignor
     files: {},
   });
   assertEquals(code, 0, output);
-  assertMatch(output, /Tests ran serially: the command started no Vitest/);
+  assertMatch(output, /We saw no Vitest.*got no forks.\ngroundwork: 0 forks, /);
 });
 
 Deno.test("without --parallel nothing is preloaded", { ignore }, async () => {

@@ -2,10 +2,13 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { availableParallelism, cpus, tmpdir } from "node:os";
 import { join } from "node:path";
 import { systemClock } from "../../_internal/time.ts";
+import { listInvocations, readManifest } from "../compose/package_scripts.ts";
+import { removeAfterKill } from "../runtime/remove_after_kill.ts";
 import { lightenOptimizer } from "./_lighter_optimizer.ts";
 import { Preload } from "./_preload.ts";
 import { readUnfinished } from "./preload/progress.ts";
 import { PARTS, type RunEvent, RunFolder, type RunSettings } from "./preload/run_folder.ts";
+import { announceUnforked, findUnforked } from "./preload/unforked.ts";
 import { PIPES_VARIABLE } from "./preload/variables.ts";
 import { type Ending, lacksIsolation, summarize } from "./_summary.ts";
 
@@ -36,12 +39,14 @@ export class ParallelRun implements Disposable {
   readonly preload: Preload;
   readonly #startedMs = systemClock.monotonic();
   readonly #firstCoreTimes = readCoreTimes();
+  readonly #guard: Disposable;
   #tuning: Disposable | undefined;
 
   constructor(options: ParallelOptions) {
     const { workers = availableParallelism(), isolate = "worker", reuseWorkers = false } = options;
     const { fresh = [], check } = options;
     const folder = mkdtempSync(join(tmpdir(), "groundwork-parallel-"));
+    this.#guard = removeAfterKill(folder);
     for (const part of PARTS) mkdirSync(join(folder, part));
     writeFileSync(join(folder, "events"), "");
 
@@ -55,6 +60,15 @@ export class ParallelRun implements Disposable {
   takeProcess(): this {
     this.#tuning = lightenOptimizer();
     return this;
+  }
+
+  /** Warns of the runners without forks that a command line or its scripts start. */
+  warnOfUnforked(line: string): void {
+    for (const { command, words } of listInvocations(line, readManifest("."))) {
+      // `bun test` is a runner, although it looks like a package manager with a script.
+      const name = findUnforked(command.words) ?? findUnforked(words);
+      if (name !== undefined) announceUnforked(new RunFolder(this.settings.folder), name);
+    }
   }
 
   /** Returns what its processes have recorded, once the command has ended. */
@@ -82,5 +96,6 @@ export class ParallelRun implements Disposable {
   [Symbol.dispose](): void {
     this.#tuning?.[Symbol.dispose]();
     rmSync(this.settings.folder, { recursive: true, force: true, maxRetries: 3 });
+    this.#guard[Symbol.dispose]();
   }
 }

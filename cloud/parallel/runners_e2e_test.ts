@@ -1,5 +1,6 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals, assertMatch } from "@std/assert";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { runProject, twoFiles } from "./_test_project.ts";
 import { GENERATIONS, install } from "./_test_runners.ts";
 
@@ -78,6 +79,37 @@ async function checkLifting(modules, runner, major) {
   );
   assertEquals(code, 0, output);
   assertMatch(output, /^groundwork: 2 workers, 2 forks, [\d.]+ s$/m);
+}
+
+/** The arguments and the file that give a runner a global teardown which empties Redis. */
+const TEARDOWNS = {
+  vitest: ["--config teardown.config.mjs", 'module.exports = () => () => kit.redis("FLUSHALL");'],
+  jest: ["--globalTeardown ./teardown.cjs", 'module.exports = () => kit.redis("FLUSHALL");'],
+  mocha: ["--require ./teardown.cjs", 'exports.mochaGlobalTeardown = () => kit.redis("FLUSHALL");'],
+};
+
+async function checkChanges(modules, runner, major, options = "--parallel=2 redis") {
+  const body = () =>
+    'await kit.redis("INCR count"); await kit.meet("used", "tests"); await kit.meet("swept", "tests");';
+  const { script, files } = PROJECTS[runner](body, major);
+  const [args, teardown] = TEARDOWNS[runner];
+  const { code, output } = await run(modules, options, {
+    script: `node sweep.cjs & ${script} ${args}`,
+    files: {
+      ...files,
+      "teardown.cjs": `const kit = require("./kit.cjs"); ${teardown}`,
+      "teardown.config.mjs":
+        `export default { test: { globals: true, testTimeout: ${TIMEOUT_MS}, globalSetup: "./teardown.cjs" } };`,
+      "sweep.cjs": `const kit = require("./kit.cjs");
+        kit.meet("used", "sweep").then(() => kit.redis("DEL seed")).then(() => kit.meet("swept", "sweep"));`,
+    },
+  });
+  assertEquals(code, 0, output);
+  assertEquals(
+    output.match(/(?<=^groundwork: ).*(?= the original)/gm),
+    ["sweep.cjs changed"],
+    output,
+  );
 }
 
 async function checkThreads(modules, major) {
@@ -200,9 +232,23 @@ for (const [index, generation] of GENERATIONS.entries()) {
     await t.step("Mocha reports as in a serial run", () => checkMochaReport(modules));
     for (const runner of ["vitest", "jest", "mocha"]) {
       await t.step(
+        `a deletion is named during the tests of ${runner}, but not in its teardown`,
+        () => checkChanges(modules, runner, generation[runner]),
+      );
+      await t.step(
         `--isolate file gives each file of ${runner} a fork`,
         () => checkForkPerFile(modules, runner, generation[runner]),
       );
     }
+  });
+}
+
+for (const { node, vitest } of GENERATIONS) {
+  Deno.test(`Vitest ${vitest}'s teardown is told from its tests (soak)`, {
+    ignore: ignore || !IS_SOAK,
+  }, async () => {
+    using installed = await install({ node, vitest });
+    await checkChanges(installed.modules, "vitest", vitest);
+    await checkChanges(installed.modules, "vitest", vitest, "--parallel=2 --reuse-workers redis");
   });
 }

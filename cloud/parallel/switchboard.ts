@@ -167,7 +167,7 @@ export class Switchboard implements Gatekeeper {
     const route = { port, descriptor: this.#describe?.(own) };
     if (own === container) return route;
 
-    this.#readers.noteForkUse(container);
+    this.#readers.noteForkUse(container, worker);
     const isWatched = WATCHED_KINDS.includes(container.spec.server!.kind);
     if (mayWrite || !isWatched) this.#readers.noteWrite(container, worker);
     return { ...route, awaitsWrite: !this.#readers.isWritten(container, worker) };

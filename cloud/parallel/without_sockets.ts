@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import process from "node:process";
+import { removeAfterKill } from "../runtime/remove_after_kill.ts";
 import { Preload } from "./_preload.ts";
 import { PIPES_VARIABLE } from "./preload/variables.ts";
 
@@ -17,6 +18,7 @@ export async function runOverPipes(
   run: (argv: readonly string[], env: Record<string, string>) => Promise<number>,
 ): Promise<number> {
   const pipes = mkdtempSync(join(tmpdir(), "groundwork-pipes-"));
+  using _guard = removeAfterKill(pipes);
   try {
     const env = new Preload(pipes, { pipes }).variablesFor(process.env);
     console.error(NOTICE);

@@ -3,6 +3,7 @@ import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { systemClock } from "../../_internal/time.ts";
 import type { Host } from "../host/host.ts";
 import type { HostedContainer } from "../host/hosted_container.ts";
+import { tellRun } from "../runtime/refusals.ts";
 import type { OriginalVersions } from "./_original_versions.ts";
 import type { RunFolder } from "./preload/run_folder.ts";
 import { SpareForks } from "./_spare_forks.ts";
@@ -93,6 +94,7 @@ export class WorkerForks {
       return this.#claim(worker, original);
     }
     if (original.spec.server!.links.length > 0) {
+      this.#noteFailure();
       throw new Error(
         `Cannot fork ${nameOf(original)}: its forks would share the services it dials`,
       );
@@ -116,6 +118,7 @@ export class WorkerForks {
     } catch (error) {
       // The next connection tries again.
       if (forks.get(worker)?.container === container) forks.delete(worker);
+      this.#noteFailure();
       throw error;
     }
   }
@@ -155,6 +158,11 @@ export class WorkerForks {
       this.#spares.removeAllOf(original),
       ...forks.map((fork) => this.#remove(fork)),
     ]);
+  }
+
+  #noteFailure(): void {
+    this.#folder.record({ type: "forkFailure" });
+    tellRun({ type: "knownCause" });
   }
 
   #claim(worker: string, container: HostedContainer): HostedContainer {

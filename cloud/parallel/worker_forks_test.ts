@@ -7,7 +7,7 @@ Deno.test("`WorkerForks.containerFor()` tries a fork again that has failed, and 
   const results = [() => Promise.reject(new Error("No memory")), () => Promise.resolve(fork)];
   const host = { fork: () => results.shift()() };
   const workers = { stateOf: () => ({ sinceMs: 2, generation: "0" }) };
-  const forks = new WorkerForks(host, { record() {} }, workers, 1);
+  const forks = new WorkerForks(host, { record() {} }, workers, {}, 1);
   const original = { record: { createdMs: 1 }, spec: { name: "db", server: { links: [] } } };
 
   await assertRejects(() => forks.containerFor("1.0", original), Error, "No memory");

@@ -1,38 +1,56 @@
 /**
- * The requests that our servers have refused as not supported in a test run. They are on other threads and in other
- * processes than the run's command, so each refusal is a line of JSON in a file that a variable names.
+ * The requests and logins that servers have refused in a test run, and which of our servers had clients. Servers are
+ * on other threads and in other processes than the run's command, so each note is a line of JSON in a file that a
+ * variable names.
  */
 import { appendFileSync } from "node:fs";
+import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { optionalVariable } from "./_variable.ts";
 
 export const REFUSALS_VARIABLE = "GROUNDWORK_REFUSALS";
 
-/** For each thread. A suite may repeat one statement in every test. */
-const MAX_REFUSALS = 20;
+/** For each thread and type. A suite may repeat one statement in every test. */
+const MAX_NOTES = 20;
 const MAX_MESSAGE_LENGTH = 200;
 
-/** An error that the original server may not have. */
-export interface Refusal {
-  /** The server's title: `PostgreSQL`. */
-  readonly title: string;
-  readonly message: string;
+/** A login to PostgreSQL. */
+export interface Login {
+  readonly user: string;
+  readonly database: string;
 }
 
-const noted = new Set<string>();
+/** A fact for the last lines of a failed run. A `title` is that of a server: `PostgreSQL`. */
+export type ServerNote =
+  /** An error that the original server may not have. */
+  | { readonly type: "refusal"; readonly title: string; readonly message: string }
+  /** One of our servers, which `--real` would replace, has had a client. */
+  | { readonly type: "client"; readonly title: string }
+  | { readonly type: "unknownDatabase" | "refusedRole" } & Login
+  /** A server has died or a fork has failed. The user has been told, and needs no guesses. */
+  | { readonly type: "knownCause" }
+  /** A login has worked after it had failed. */
+  | { readonly type: "admitted" } & Login;
+
+const noted = new Map<ServerNote["type"], Set<string>>();
 
 /** Tells the test run, if there is one. */
-export function noteRefusal({ title }: { readonly title: string }, message: string): void {
-  if (noted.size >= MAX_REFUSALS) return;
+export function tellRun(note: ServerNote): void {
+  const known = getOrInsert(noted, note.type, () => new Set<string>());
+  if (known.size >= MAX_NOTES) return;
   try {
     const path = optionalVariable(REFUSALS_VARIABLE);
     if (!path) return;
 
-    const refusal: Refusal = { title, message: message.slice(0, MAX_MESSAGE_LENGTH) };
-    const line = `${JSON.stringify(refusal)}\n`;
-    if (noted.has(path + line)) return;
-    noted.add(path + line);
+    const line = `${JSON.stringify(note)}\n`;
+    if (known.has(path + line)) return;
+    known.add(path + line);
     appendFileSync(path, line, { mode: 0o600 });
   } catch {
-    // Without the permission or the disk space, the client still gets its error.
+    // Without the permission or the disk space, the client still gets its response.
   }
+}
+
+/** Tells the test run that a request is not supported. */
+export function noteRefusal({ title }: { readonly title: string }, message: string): void {
+  tellRun({ type: "refusal", title, message: message.slice(0, MAX_MESSAGE_LENGTH) });
 }

@@ -3,6 +3,7 @@ import { commandLine } from "../../_internal/cli/command_name.ts";
 import type { Preparation } from "../compose/for_tests.ts";
 import { listInvocations, readManifest } from "../compose/package_scripts.ts";
 import { shellWord } from "../stack/program.ts";
+import { findDependent } from "./_workspace_packages.ts";
 
 /** The arguments of `run`, before and after `--`. */
 export interface RunArguments {
@@ -30,14 +31,15 @@ export function adviseReal({ own, child }: RunArguments): string[] {
 
 /** Suggests `--docker` to a project whose tests start their own containers. */
 export function adviseDocker({ own, child }: RunArguments): string[] {
-  const manifest = readManifest(".");
-  const usesTestcontainers = manifest.dependencies.some((name) => /^@?testcontainers\b/.test(name));
-  const callsDocker = listInvocations(lineOf(child), manifest)
-    .some(({ words }) => /^docker(?:-compose)?$/.test(words[0]!));
-  if (!usesTestcontainers && !callsDocker) return [];
+  if (own.includes("--docker")) return [];
 
-  const reason = usesTestcontainers
-    ? "This project uses Testcontainers"
+  const dependent = findDependent(/^@?testcontainers\b/);
+  const callsDocker = listInvocations(lineOf(child), readManifest("."))
+    .some(({ words }) => /^docker(?:-compose)?$/.test(words[0]!));
+  if (dependent === undefined && !callsDocker) return [];
+
+  const reason = dependent !== undefined
+    ? `${dependent === "." ? "This project" : dependent} uses Testcontainers`
     : "The command calls docker";
   const line = runLineOf({ own: [...own, "--docker"], child });
   return [`${reason}. To stand in for Docker, ${line ? `run: ${line}` : "add --docker."}`];

@@ -24,6 +24,14 @@ function entriesOf(folder: string) {
   }
 }
 
+/** Returns the paths of the project's own folders in a folder. */
+export function subfoldersOf(folder: string): string[] {
+  return entriesOf(folder).filter((entry) =>
+    entry.isDirectory() && !FOREIGN_FOLDER.test(entry.name)
+  )
+    .map(({ name }) => join(folder, name));
+}
+
 /** Returns the folders above the current one in its repository. */
 function foldersAbove(): string[] {
   const folders: string[] = [];
@@ -41,10 +49,7 @@ function foldersBelow(): string[] {
 
   let level = isPackage(".") ? ["."] : [];
   for (let depth = 0; depth < MAX_DEPTH; depth++) {
-    level = level.flatMap((folder) =>
-      entriesOf(folder).filter((entry) => entry.isDirectory() && !FOREIGN_FOLDER.test(entry.name))
-        .map(({ name }) => join(folder, name))
-    ).slice(0, MAX_FOLDERS);
+    level = level.flatMap(subfoldersOf).slice(0, MAX_FOLDERS);
     found.push(...level);
   }
   return found.filter((folder) => SETTINGS_FOLDER.test(basename(folder)) || isPackage(folder));

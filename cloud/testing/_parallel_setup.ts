@@ -10,6 +10,7 @@ import { resolveSettings } from "../stack/resolve_settings.ts";
 import { Channel } from "../stack/thread/channel.ts";
 import { unwrap } from "../runtime/control.ts";
 import type { HostThread, PortableWanted, RunnerThread } from "./_host_thread.ts";
+import { hadKnownCause } from "./_refusal_log.ts";
 import type { SharedServices } from "./_shared_host.ts";
 import type { Wanted } from "./_wanted.ts";
 
@@ -39,7 +40,7 @@ export function joinRun(options: ParallelOptions): RunSettings {
   run.preload.loadHere();
   // After a listener of Vitest 3, no other one runs.
   process.prependOnceListener("exit", (code) => {
-    const ending = { hasFailed: code !== 0, isGlobalSetup: true };
+    const ending = { hasFailed: code !== 0, hasKnownCause: hadKnownCause(), isGlobalSetup: true };
     for (const line of run.summarize(ending)) console.error(line);
     process.exitCode ||= run.exitCodeAfter(code);
     run[Symbol.dispose]();

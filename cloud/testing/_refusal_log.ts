@@ -3,7 +3,8 @@ import { readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { tryParseJson } from "../../_internal/is_json.ts";
-import { type Refusal, REFUSALS_VARIABLE } from "../runtime/refusals.ts";
+import { REFUSALS_VARIABLE, type ServerNote } from "../runtime/refusals.ts";
+import { removeAfterKill } from "../runtime/remove_after_kill.ts";
 import { override } from "./projects.ts";
 
 // Importing `node:process` would open the standard streams, which takes 5 ms.
@@ -13,13 +14,14 @@ const MAX_QUOTED = 3;
 
 /** Collects the refusals of the servers that start from now on, until it is disposed of. */
 export class RefusalLog implements Disposable {
-  /** The first refusal makes the file. */
+  /** The first note makes the file. */
   readonly #path = join(tmpdir(), `groundwork-refusals-${crypto.randomUUID()}`);
+  readonly #guard = removeAfterKill(this.#path);
   readonly #restore = override(process.env, { [REFUSALS_VARIABLE]: this.#path });
 
   /** Returns the lines that quote the refusals and end with the advice, or none if nothing was refused. */
   explain(advice: readonly string[]): string[] {
-    const refusals = this.#read();
+    const refusals = this.notes().filter((note) => note.type === "refusal");
     if (refusals.length === 0) return [];
 
     const quoted = refusals.slice(0, MAX_QUOTED).map(({ title, message }) =>
@@ -31,12 +33,24 @@ export class RefusalLog implements Disposable {
     return [heading, ...quoted, ...more, ...advice];
   }
 
-  #read(): Refusal[] {
+  /** Returns one line that offers the real servers, if ours have had a client and `explain()` has no lines. */
+  offerReal(remedy: string): string[] {
+    const notes = this.notes();
+    const titles = notes.flatMap((note) => note.type === "client" ? note.title : []).sort();
+    if (titles.length === 0 || notes.some(({ type }) => type === "refusal")) return [];
+    return [`groundwork: To rule out our own ${titles.join(" and ")} as the cause, ${remedy}.`];
+  }
+
+  hasKnownCause(): boolean {
+    return this.notes().some(({ type }) => type === "knownCause");
+  }
+
+  notes(): ServerNote[] {
     try {
       const lines = new Set(readFileSync(this.#path, "utf8").split("\n"));
-      return [...lines].flatMap((line) => tryParseJson<Refusal>(line) ?? []);
+      return [...lines].flatMap((line) => tryParseJson<ServerNote>(line) ?? []);
     } catch {
-      // Nothing was refused.
+      // Nothing was noted.
       return [];
     }
   }
@@ -44,7 +58,16 @@ export class RefusalLog implements Disposable {
   [Symbol.dispose](): void {
     this.#restore();
     rmSync(this.#path, { force: true });
+    this.#guard[Symbol.dispose]();
   }
+}
+
+/** That of the latest global set-up. Watch mode sets up again for each run. */
+let latest: { readonly onExit: (code: number) => void; hasKnownCause: boolean } | undefined;
+
+/** Once a global set-up has ended, tells whether one of its servers has died or a fork has failed. */
+export function hadKnownCause(): boolean {
+  return latest?.hasKnownCause ?? false;
 }
 
 /** Explains a failure of this process as it exits, unless an enclosing `run` does. Returns the teardown. */
@@ -55,13 +78,21 @@ export function explainAtExit(): () => void {
   let lines: string[] | undefined;
   const end = (): void => {
     if (lines !== undefined) return;
-    lines = log.explain(["To run the tests on the real servers, set GROUNDWORK_REAL=1."]);
+    setUp.hasKnownCause = log.hasKnownCause();
+    lines = setUp.hasKnownCause ? [] : [
+      ...log.explain(["To run the tests on the real servers, set GROUNDWORK_REAL=1."]),
+      ...log.offerReal("set GROUNDWORK_REAL=1"),
+    ];
     log[Symbol.dispose]();
   };
   const onExit = (code: number): void => {
     end();
     if (code !== 0) lines!.forEach((line) => console.error(line));
   };
+
+  const setUp = { onExit, hasKnownCause: false };
+  if (latest !== undefined) process.off("exit", latest.onExit);
+  latest = setUp;
 
   // After a listener of Vitest 3, no other one runs. Jest ignores the teardown.
   process.prependOnceListener("exit", onExit);

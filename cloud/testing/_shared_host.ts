@@ -13,6 +13,7 @@ import { Switchboard } from "../parallel/switchboard.ts";
 import { threadCountFor } from "../parallel/worker_forks.ts";
 import { type Descriptor, send } from "../runtime/control.ts";
 import { openControlPort } from "../runtime/control_port.ts";
+import { removeAfterKill } from "../runtime/remove_after_kill.ts";
 import { MemoryServers } from "./_memory_servers.ts";
 import { type Descriptors, envOf, readShared } from "./shared.ts";
 import { specOfWanted, type Wanted } from "./_wanted.ts";
@@ -87,9 +88,11 @@ export async function startShared(
   const refusals = new Map<Wanted, () => Promise<void>>();
   const missing: string[] = [];
 
+  const guard = jobs.length > 0 ? removeAfterKill(filesFolder) : undefined;
   const stop = async (): Promise<void> => {
     await Promise.all([host.close(), ...[...refusals.values()].map((end) => end())]);
     rmSync(filesFolder, { recursive: true, force: true });
+    guard?.[Symbol.dispose]();
   };
   const start = async (servers: readonly HostedContainer[], all: readonly HostedContainer[]) => {
     await startInOrder(all, { spared: new Set() }, {

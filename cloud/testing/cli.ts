@@ -15,6 +15,7 @@ import { addClientsToPath } from "../clients/clients_in_path.ts";
 import { overridingNames } from "../host/variables.ts";
 import type { ParallelOptions, ParallelRun } from "../parallel/parallel_run.ts";
 import type { RunEvent } from "../parallel/preload/run_folder.ts";
+import { PIPES_VARIABLE } from "../parallel/preload/variables.ts";
 import { wordsOf } from "../services/catalog.ts";
 import type { ServiceDefinition } from "../stack/definition.ts";
 import {
@@ -31,6 +32,7 @@ import { REAL_PATH_VARIABLE, wantsInstalled } from "../runtime/installed.ts";
 import { startDocker } from "./_docker.ts";
 import { readServiceFlags, SERVICE_OPTIONS } from "./_flags.ts";
 import { askForInstalled, chooseInstalled } from "./_installed.ts";
+import { adviseLogins } from "./_login_advice.ts";
 import { RefusalLog } from "./_refusal_log.ts";
 import { readTime } from "./_read_time.ts";
 import { exportAllowedPorts, refuseRealServers } from "./_real_servers.ts";
@@ -223,8 +225,7 @@ function adviseAfterFailure(
   args: RunArguments,
 ): string[] {
   // A job that runs the command has the services that it needs.
-  const mayNeedDocker = !args.own.includes("--docker") && !plan?.preparation?.hasCommand;
-  const docker = mayNeedDocker ? adviseDocker(args) : [];
+  const docker = plan?.preparation?.hasCommand ? [] : adviseDocker(args);
   if (plan?.preparation === undefined) return docker;
 
   const lostPorts = plan.ports.filter((port) => actualPortOf(port, running) !== port.expected)
@@ -278,20 +279,20 @@ async function runOnce(given: Given, round?: CheckRound): Promise<number> {
   const explain = () => refusals.explain(adviseReal(runArguments));
 
   const lastLines: string[] = [];
-  const code = await runServices(given, runArguments, lastLines, round).catch((error) => {
+  const code = await runServices(given, runArguments, refusals, lastLines, round).catch((error) => {
     // A setting, an init script or a migration may have been refused.
     if (error instanceof Error) error.message = [error.message, ...explain()].join("\n");
     throw error;
   });
-  if (code !== 0 && !isInterruption(code)) explain().forEach((line) => console.error(line));
   for (const line of lastLines) console.error(line);
   return code;
 }
 
-/** @param lastLines Gets the sentences about what set-ups have left undone. */
+/** @param lastLines Gets the sentences about what servers have refused, and set-ups have left undone. */
 async function runServices(
   given: Given,
   { own, child }: RunArguments,
+  refusals: RefusalLog,
   lastLines: string[],
   round: CheckRound | undefined,
 ): Promise<number> {
@@ -301,7 +302,16 @@ async function runServices(
   exportAllowedPorts(given.lists["allow-port"] ?? []);
   exportReal(given);
   const kept = readKept(given);
-  using plan = await planOf(given, named, lineOf(child));
+  using plan = await planOf(given, named, lineOf(child)).catch((error) => {
+    // The file may be meant for deployment, while the tests start their own containers.
+    const isOfFile = error instanceof Error && !(error instanceof UsageError);
+    const isChosen = given.flags["compose"] || given.text["job"] !== undefined ||
+      Object.keys(readProjectOptions(given)).length > 0;
+    if (isOfFile && !isChosen) {
+      error.message = [error.message, ...adviseDocker({ own, child })].join("\n");
+    }
+    throw error;
+  });
   const kinds = plan?.servers.map(({ kind }) => kind) ?? named;
   const needsDocker = given.flags["docker"];
   if (kinds.length === 0 && !needsDocker) {
@@ -351,15 +361,24 @@ async function runServices(
     );
     const env = { ...variables, ...clients.env, ...clock && { GROUNDWORK_CLOCK_URL: clock.url } };
     const preload = parallel?.preload.variablesFor({ ...globalThis.process.env, ...env });
+    parallel?.warnOfUnforked(lineOf(child));
     const code = await runChild(child, { ...env, ...preload }, docker);
 
     const ending = {
       hasFailed: code !== 0 && !isInterruption(code),
+      hasKnownCause: refusals.hasKnownCause(),
       wasInterrupted: isInterruption(code),
       serialCommand: serialCommandOf(own, child),
     };
-    const advice = ending.hasFailed ? adviseAfterFailure(plan, running, { own, child }) : [];
-    for (const line of advice) console.error(line);
+    if (ending.hasFailed && !ending.hasKnownCause) {
+      for (const line of adviseAfterFailure(plan, running, { own, child })) console.error(line);
+      const canBeReal = !wantsInstalled() && !time && !globalThis.process.env[PIPES_VARIABLE];
+      lastLines.unshift(
+        ...adviseLogins(refusals.notes(), wanted),
+        ...refusals.explain(adviseReal({ own, child })),
+        ...canBeReal ? refusals.offerReal("add --real") : [],
+      );
+    }
     for (const line of parallel?.summarize(ending) ?? []) console.error(line);
     if (round !== undefined) round.events = parallel!.events();
     return parallel?.exitCodeAfter(code) ?? code;

@@ -128,7 +128,10 @@ export async function planJob(job: FoundJob, source: SourceOptions): Promise<Tes
   const unserved = setNames.filter((name) =>
     !(name in known) && job.variables[name]!.includes("\0")
   );
-  const unknown = [...job.unknown, ...unserved].filter((name) => process.env[name] === undefined);
+  const offered = plan.servers.flatMap(({ variables }) => Object.keys(variables));
+  const valueless = [...job.unknown, ...unserved].filter((name) => process.env[name] === undefined);
+  const unknown = valueless.filter((name) => !offered.includes(name));
+  const replaced = valueless.filter((name) => offered.includes(name));
   const refused = [...refusals].map(([name, reason]) => `${name} (${reason})`);
   return {
     ...plan,
@@ -137,6 +140,9 @@ export async function planJob(job: FoundJob, source: SourceOptions): Promise<Tes
     omissions: [
       ...describeChoice(job),
       ...unknown.length > 0 ? [`not set, since only CI knows them: ${unknown.join(", ")}`] : [],
+      ...replaced.length > 0
+        ? [`using our services' values, since only CI knows the job's: ${replaced.join(", ")}`]
+        : [],
       ...job.notes,
       ...findServerSteps(job.choice).map((name) =>
         `not run: the step "${name}", which may start a server`

@@ -75,7 +75,7 @@ function followTestRuns(prototype: TestRunner, lifting: Lifting): void {
     if (options.serial && tests.length > 1 && workers > 1) {
       const reason = maxWorkers > 1
         ? "Jest chose to use no workers, as it does for a few files that were quick the last time"
-        : "globalSetup() cannot lift Jest's --runInBand and maxWorkers: 1";
+        : "globalSetup() cannot override Jest's --runInBand and maxWorkers: 1";
       files.record({ type: "serial", reason });
     }
     return runTests.call(this, tests, ...others);

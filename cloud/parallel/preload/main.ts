@@ -23,6 +23,7 @@ import { RunFolder, type RunSettings, type WorkerState } from "./run_folder.ts";
 import { recordStartUp, staySerial } from "./runner.ts";
 import { Slots } from "./slots.ts";
 import { TestFiles } from "./test_files.ts";
+import { announceUnforked, findUnforked } from "./unforked.ts";
 import { KEPT_VARIABLE, RUNNER_VARIABLE, WORKER_VARIABLE } from "./variables.ts";
 import { VITEST } from "./vitest.ts";
 import { followFiles } from "./vitest_worker.ts";
@@ -43,9 +44,15 @@ function lead(found: FoundRunner, settings: RunSettings, files: RunFolder): Slot
   const [oldest, newest] = runner.majors;
   const lifting = { ...settings, files, major, root };
 
-  const obstacle = major < oldest || major > newest
-    ? `only versions ${oldest} to ${newest} can be lifted`
-    : runner.lift(lifting);
+  if (major < oldest || major > newest) {
+    const known = newest === Infinity ? `${oldest} and later` : `${oldest} to ${newest}`;
+    const unknown = `${name} (only versions ${known} are supported)`;
+    if (settings.isolate === "file") staySerial(lifting, unknown);
+    announceUnforked(files, unknown);
+    return undefined;
+  }
+
+  const obstacle = runner.lift(lifting);
   if (obstacle) {
     staySerial(lifting, `${name}: ${obstacle}`);
     return undefined;
@@ -136,6 +143,8 @@ function joinRun(settings: RunSettings, preload: PreloadSettings, own: Package |
   announceRun(run);
 
   if (worker === undefined) {
+    const unforked = own && findUnforked([String(own.name), ...process.argv.slice(2)]);
+    if (unforked) announceUnforked(files, unforked);
     if (found) connections.clientName = `${found.runner.name}'s own process`;
     followChildren({ nodeOption, worker, slots });
     if (settings.reuseWorkers) run.reuseWorkers(settings.fresh);

@@ -19,7 +19,7 @@ import {
   stopMarkOf,
   type Suite,
 } from "./mocha_types.ts";
-import { type Lifting, type Runner, staySerial } from "./runner.ts";
+import { type Lifting, recordTestsEnd, type Runner, staySerial } from "./runner.ts";
 
 const { process } = globalThis;
 
@@ -217,6 +217,7 @@ export const MOCHA: Runner = {
   name: "Mocha",
   packages: ["mocha"],
   majors: [9, 12],
+  hasIdleWorkers: () => true,
   // The workers of Mocha's own parallel mode get forks too.
   isWorker: (word) => word === process.argv[1] || /[\\/]nodejs[\\/]worker\.c?js$/.test(word),
 
@@ -230,7 +231,9 @@ export const MOCHA: Runner = {
     };
     classes.prototype.run = function (...args) {
       explainOwnRun(this, lifting);
-      return run.apply(this, args);
+      const runner = run.apply(this, args);
+      runner.on("end", () => recordTestsEnd(lifting.files));
+      return runner;
     };
   },
 };

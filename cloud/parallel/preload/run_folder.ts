@@ -147,6 +147,19 @@ export type RunEvent =
     readonly service?: string;
     readonly durationMs: number;
   }
+  | { readonly type: "forkFailure" }
+  /** A runner gets no forks. It may still run its files at once. */
+  | { readonly type: "unforked"; readonly name: string }
+  /** The runner with this process ID has had tests running until now. */
+  | { readonly type: "testsEnd"; readonly runner: number }
+  /** A client has changed an original, or may have, after workers of this runner began to use forks of it. */
+  | {
+    readonly type: "change";
+    readonly service: string;
+    readonly client: string;
+    readonly runner: number;
+    readonly isCertain: boolean;
+  }
   | { readonly type: "mockedFiles" }
   | { readonly type: "refusal"; readonly reason: string }
   | { readonly type: "write" }

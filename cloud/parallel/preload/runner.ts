@@ -34,6 +34,8 @@ export interface Runner {
   beforeMessage?(message: unknown, receiver: object, lifting: Lifting): void;
   /** Tells whether a message to a worker says that it has no more work. */
   isFarewell?(message: unknown): boolean;
+  /** Tells whether its workers may outlast the global teardown. It then calls {@linkcode recordTestsEnd} itself. */
+  hasIdleWorkers?(major: number): boolean;
   /** Is told of a worker that has ended before the runner was done with it. */
   afterCrash?(exitCode: number, lifting: Lifting): void;
 }
@@ -47,6 +49,11 @@ export function refuse(files: RunFolder, reason: string): never {
 /** The `afterCrash()` of a runner that reports a lost worker itself, and goes on. */
 export function recordCrash(exitCode: number, { files }: Lifting): void {
   if (exitCode !== 0) files.record({ type: "crash", exitCode });
+}
+
+/** Records that the runner of this process has had tests running until now. */
+export function recordTestsEnd(files: RunFolder): void {
+  files.record({ type: "testsEnd", runner: globalThis.process.pid });
 }
 
 /** Records that a worker which runs many files is ready for its first test. */

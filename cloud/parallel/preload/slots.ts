@@ -1,5 +1,5 @@
 import type { WorkerState } from "./run_folder.ts";
-import type { Lifting, Runner } from "./runner.ts";
+import { type Lifting, recordTestsEnd, type Runner } from "./runner.ts";
 
 const { process } = globalThis;
 
@@ -63,6 +63,7 @@ export class Slots {
       isReleased = true;
       this.#taken.delete(number);
       files.remove("workers", worker);
+      if (!runner.hasIdleWorkers?.(lifting.major)) recordTestsEnd(files);
     };
     const beforeMessage = (message: unknown): void => {
       runner.beforeMessage?.(message, slot, lifting);

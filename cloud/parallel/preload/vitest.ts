@@ -1,7 +1,14 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { MessagePort } from "node:worker_threads";
-import { type Lifting, recordCrash, refuse, replaceOwnOptions, type Runner } from "./runner.ts";
+import {
+  type Lifting,
+  recordCrash,
+  recordTestsEnd,
+  refuse,
+  replaceOwnOptions,
+  type Runner,
+} from "./runner.ts";
 
 const { process } = globalThis;
 
@@ -111,16 +118,24 @@ function beforeMessage(message: unknown, receiver: object, lifting: Lifting): vo
   usedWorkers.add(receiver);
 }
 
+/** Records when a worker of Tinypool has finished the files of a message. */
+function followTask(message: unknown, port: MessagePort, { files }: Lifting): void {
+  const { task, taskId } = Object(message) as { task?: Work; taskId?: number };
+  if (!Array.isArray(task?.files)) return;
+  port.once("message", (reply) => reply?.taskId === taskId && recordTestsEnd(files));
+}
+
 export const VITEST: Runner = {
   name: "Vitest",
   packages: ["vitest"],
   majors: [1, 5],
   adviceFor: (major) =>
     major < FLAT_OPTIONS_MAJOR
-      ? "singleFork and singleThread of a workspace's project cannot be lifted"
+      ? "singleFork and singleThread of a workspace's project cannot be overridden"
       : undefined,
   isWorker: (word) => TINYPOOL_SCRIPT.test(word) || OWN_SCRIPT.test(word),
   isFarewell: (message) => (message as { type?: string } | null)?.type === "stop",
+  hasIdleWorkers: (major) => major < FLAT_OPTIONS_MAJOR,
   beforeMessage,
   afterCrash: recordCrash,
 
@@ -146,6 +161,7 @@ export const VITEST: Runner = {
     const { postMessage } = MessagePort.prototype;
     MessagePort.prototype.postMessage = function (...args) {
       beforeMessage(args[0], this, lifting);
+      followTask(args[0], this, lifting);
       return postMessage.apply(this, args);
     };
   },

@@ -7,6 +7,7 @@ import { Buffer } from "node:buffer";
 import type { Socket } from "node:net";
 import { Duplex } from "node:stream";
 import { EngineLink } from "./_engine_link.ts";
+import { noteLogin } from "./_failed_logins.ts";
 import {
   encodeMessage,
   endOfMessage,
@@ -180,6 +181,8 @@ export class PostgresSession extends Duplex {
   /** Returns whether the message is for the client. */
   #noteResponse(message: Buffer): boolean {
     const type = typeOf(message);
+    const endsLogin = this.#clientKey === undefined && (type === "K" || type === "E");
+    if (endsLogin && this.#startup !== undefined) noteLogin(this.#startup, message);
     if (type === "K") {
       this.#engineKey = Buffer.from(message.subarray(HEADER_BYTES));
       this.#clientKey ??= this.#engineKey;

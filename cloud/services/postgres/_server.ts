@@ -16,7 +16,7 @@ import {
 } from "../../../orm/engine/internal.ts";
 import type { Engine } from "../../../orm/engine/mod.ts";
 import type { DriverContext, Server } from "../../runtime/driver.ts";
-import { noteRefusal } from "../../runtime/refusals.ts";
+import { noteRefusal, tellRun } from "../../runtime/refusals.ts";
 import type { SnapshotReply, SnapshotRequest } from "../../stack/snapshots.ts";
 import { isNamed, loginOf, POSTGRES, type PostgresSettings } from "./definition.ts";
 import { IdleWork } from "./_idle_work.ts";
@@ -164,6 +164,7 @@ export class PostgresServer implements Server<ClusterImage>, SessionHost {
   }
 
   async #accept(socket: Socket): Promise<void> {
+    tellRun({ type: "client", title: POSTGRES.title });
     if (this.#context.folder !== undefined) {
       // A client waits for the end of a restore.
       if (this.open === undefined) await this.#mutex.run(() => {});

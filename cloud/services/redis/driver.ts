@@ -13,7 +13,7 @@ import {
 import type { RedisServer, RedisServerOptions } from "../../../cache/redis/mod.ts";
 import { HOSTNAME } from "../../runtime/control.ts";
 import { type Driver, settingsReader } from "../../runtime/driver.ts";
-import { noteRefusal } from "../../runtime/refusals.ts";
+import { noteRefusal, tellRun } from "../../runtime/refusals.ts";
 import { TestServiceError } from "../../runtime/test_service_error.ts";
 import { readScripts, runFirstStart, scriptError } from "../../stack/first_start.ts";
 import { APPEND_FILE } from "./append_set.ts";
@@ -126,7 +126,10 @@ export const driver: Driver<RedisContext["settings"], RedisData, OpenRedisServer
   async open(context) {
     const { settings, folder, stack } = context;
     const setup = setupOf(context);
-    const { port, tlsPort } = await openDoors(context, (client) => GREETERS.get(server)!(client));
+    const { port, tlsPort } = await openDoors(context, (client) => {
+      tellRun({ type: "client", title: REDIS.title });
+      return GREETERS.get(server)!(client);
+    });
 
     let open: OpenRedisServer | undefined = undefined;
     const log: Start["log"] = ({ level, message }) => {

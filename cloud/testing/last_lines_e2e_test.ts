@@ -1,0 +1,180 @@
+// @ts-nocheck: tests need no type annotations
+/** The first and last lines of `groundwork run` say only what it has observed. */
+import {
+  assert,
+  assertEquals,
+  assertMatch,
+  assertNotMatch,
+  assertStringIncludes,
+} from "@std/assert";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { readdirSync } from "node:fs";
+import { isInstalled } from "../../_internal/testing/programs.ts";
+import { until } from "../../_internal/testing/until.ts";
+import { runProject, twoFiles } from "../parallel/_test_project.ts";
+import { needing } from "../real/_test_programs.ts";
+import { commandLine, run } from "../stack/_test_cli.ts";
+import { folderWith } from "./_test_folder.ts";
+
+const ENTRY = new URL("../groundwork.ts", import.meta.url).href;
+const OTHER_CAUSES = /No worker used|cores|may depend|serially|--real|--docker\b/;
+
+function test(name, fn, programs = []) {
+  const { ignore, ...test } = needing(programs, name);
+  Deno.test({ ...test, ignore: ignore || !isInstalled("node") || Deno.build.os !== "linux", fn });
+}
+
+function nodeTests(body) {
+  return twoFiles("js", (name) =>
+    `const kit = require("../kit.cjs");
+    require("node:test")("${name}", async () => { ${body} });`);
+}
+
+test("a runner without forks is named once, before its tests", async () => {
+  const files = {
+    "package.json": JSON.stringify({ scripts: { unit: "bun test" } }),
+    "node_modules/playwright/package.json": '{ "name": "playwright", "version": "1.50.0" }',
+    "node_modules/playwright/cli.js": 'console.error("Playwright runs");',
+  };
+  const playwright = "node node_modules/playwright/cli.js test";
+  const script = `deno() { :; }; npm() { :; }; echo Begun >&2
+    deno test --parallel; npm run unit; ${playwright}; ${playwright}`;
+  const { output } = await runProject({ options: "--parallel=2 redis", script, files });
+  assertEquals(
+    output.match(/(?<=^groundwork: ).*(?= gets no forks)|^Begun|^Playwright runs/gm),
+    ["deno test", "bun test", "Begun", "Playwright", "Playwright runs", "Playwright runs"],
+    output,
+  );
+  assertNotMatch(output, /serially|lift|1 worker/);
+});
+
+test("a program that only deletes from the original is named if tests still run", async () => {
+  const files = {
+    ...nodeTests(
+      'await kit.redis("GET seed"); await kit.meet("read", "a"); await kit.meet("swept", "a");',
+    ),
+    "sweep.cjs": `const kit = require("./kit.cjs");
+      kit.meet("read", "b").then(() => kit.redis("DEL seed")).then(() => kit.meet("swept", "b"));`,
+    "clean.cjs": 'require("./kit.cjs").redis("FLUSHALL");',
+  };
+  const script = "node sweep.cjs & node --test test/a.test.js; node clean.cjs";
+  const { code, output } = await runProject({ options: "--parallel=1 redis", script, files });
+  assertEquals(code, 0, output);
+  assertEquals(
+    output.match(/\S+(?= changed the original redis while tests ran)/g),
+    ["sweep.cjs"],
+    output,
+  );
+});
+
+test("after a fork has failed, no other cause is suggested", async () => {
+  const services = {
+    main: { image: "redis:7" },
+    copy: { image: "redis:7", command: "redis-server --replicaof main 6379", ports: ["6379"] },
+  };
+  const files = {
+    ...nodeTests('await kit.redis("PING");'),
+    "compose.yaml": JSON.stringify({ name: "shop", services }),
+  };
+  const script = `docker compose up -d; export REDIS_URL=redis://$(docker compose port copy 6379)
+    node --test test/*.js >/dev/null`;
+  const { code, output } = await runProject({ options: "--parallel=2 --docker", script, files });
+  assertEquals(code, 1, output);
+  assertStringIncludes(output, "Cannot fork copy");
+  assertNotMatch(output, OTHER_CAUSES);
+});
+
+test("a failed run offers --real in one line, if it has used our PostgreSQL or Redis", async () => {
+  const outputOf = async (options, script) => (await runProject({ options, script })).output;
+  assertEquals(
+    await outputOf("redis", "node seed.cjs; false"),
+    "groundwork: To rule out our own Redis as the cause, add --real.\n",
+  );
+  assertEquals(await outputOf("redis", "false"), "");
+  assertEquals(await outputOf("redis --freeze-time", "node seed.cjs; false"), "");
+});
+
+for (const [mode, programs] of [["--compose", []], ["--compose --real=any", ["postgres"]]]) {
+  test(`a login to an undeclared database gets the flags that create it: ${mode}`, async () => {
+    const environment = { POSTGRES_USER: "shop", POSTGRES_PASSWORD: "secret", LANG: "C" };
+    const files = {
+      "compose.yaml": JSON.stringify({ services: { db: { image: "postgres:15", environment } } }),
+    };
+    const login = "psql -d shop_test -Atc 'SELECT current_database()'";
+    // A migration tool finds out in this way that it must create its database.
+    const probe = "psql -d made -c '' || psql -c 'CREATE DATABASE made'; psql -d made -c ''";
+    const script = `${probe}; psql -U tester -d other -c '' || ${login}`;
+
+    const { output } = await runProject({ options: mode, script, files });
+    assertMatch(output, /no database "shop_test".* add --postgres-databases shop_test$/m);
+    assertMatch(
+      output,
+      /add --postgres-user tester --postgres-password PASSWORD --postgres-database other$/m,
+    );
+    assertNotMatch(output, /groundwork: .*made/);
+    assertEquals(output.includes("our own PostgreSQL as the cause"), programs.length === 0);
+
+    const options = `${mode} --postgres-databases shop_test`;
+    const advised = await runProject({ options, script: `${login}; echo $PGDATABASE`, files });
+    assertStringIncludes(advised.output, "shop_test\nshop\n");
+  }, programs);
+}
+
+test("Testcontainers anywhere in a workspace leads to --docker", async () => {
+  const db = { image: "postgres:16", environment: ["POSTGRES_USER=${DB_USER}"] };
+  using folder = folderWith({
+    ".git": "",
+    "pnpm-workspace.yaml": "packages: [apps/*]",
+    "apps/api/package.json": JSON.stringify({
+      devDependencies: { "@testcontainers/postgresql": "11" },
+    }),
+    "apps/web/package.json": "{}",
+  });
+  const errorIn = async (path) =>
+    (await run(["run", "--", "pnpm", "test"], {}, ENTRY, `${folder.path}/${path}`)).stderr;
+
+  assertMatch(await errorIn("."), /apps\/api uses Testcontainers.* run --docker -- pnpm test/);
+  assertMatch(await errorIn("apps/web"), /apps\/api uses Testcontainers/);
+  Deno.writeTextFileSync(`${folder.path}/compose.yml`, JSON.stringify({ services: { db } }));
+  assertMatch(await errorIn("apps/api"), /DB_USER[^]*This project uses Testcontainers.* --docker/);
+});
+
+test("a job's secret that a service's variable replaces is not called unset", async () => {
+  const files = {
+    ".github/workflows/ci.yml": `jobs:
+      test:
+        services: { cache: { image: "redis:7", ports: ["6379"] } }
+        env: { REDIS_URL: "\${{ secrets.URL }}", TOKEN: "\${{ secrets.TOKEN }}" }`,
+  };
+  const { output } = await runProject({ options: "--job test", script: "echo $REDIS_URL", files });
+  assertMatch(output, /^redis:\/\/127/);
+  assertStringIncludes(output, "not set, since only CI knows them: TOKEN\n");
+  assertStringIncludes(
+    output,
+    "using our services' values, since only CI knows the job's: REDIS_URL\n",
+  );
+});
+
+test("a killed run leaves nothing in the temporary folder", async () => {
+  using folder = folderWith({});
+  const script = 'redis-cli -u "$REDIS_URL" PING; exec cat';
+  const words = ["run", "--parallel=1", "redis", "--", "sh", "-c", script];
+  const child = spawn(Deno.execPath(), commandLine(words, ENTRY), {
+    env: { ...Deno.env.toObject(), TMPDIR: folder.path },
+    stdio: ["pipe", "pipe", "ignore"],
+  });
+  const closed = once(child, "close");
+  await once(child.stdout, "data");
+
+  const list = () =>
+    readdirSync(folder.path).filter((name) =>
+      /^groundwork-(?:clients|parallel|refusals)-/.test(name)
+    );
+  const before = list();
+  child.kill("SIGKILL");
+  child.stdin.end();
+  await closed;
+  assert(before.length >= 2);
+  await until(() => list().length === 0);
+});
