@@ -2,7 +2,8 @@
  * Deletes a run's temporary files if its process is killed. A shell reads their paths from a pipe, and deletes
  * them at the end of the pipe, which comes however this process ends. Windows has no such shell.
  */
-import { spawn } from "node:child_process";
+import { type ChildProcess, spawn } from "node:child_process";
+import { once } from "node:events";
 import type { Socket } from "node:net";
 import { resolve } from "node:path";
 import { isWindows } from "../../_internal/platform.ts";
@@ -11,11 +12,11 @@ import { isWindows } from "../../_internal/platform.ts";
 const SCRIPT = `while IFS= read -r path; do set -- "$@" "$path"; done
 rm -rf -- "$@" || { sleep 1; rm -rf -- "$@"; }`;
 
-let guard: Socket | undefined;
+let guard: ChildProcess | undefined;
 let pathCount = 0;
 
 /** No run fails for want of a guard. */
-function startGuard(): Socket | undefined {
+function startGuard(): ChildProcess | undefined {
   if (Deno.permissions.querySync({ name: "run" }).state !== "granted") return undefined;
   try {
     const shell = spawn("/bin/sh", ["-c", SCRIPT], {
@@ -26,7 +27,7 @@ function startGuard(): Socket | undefined {
     shell.on("error", () => {}).unref();
     const pipe = shell.stdin.on("error", () => {}) as Socket;
     pipe.unref?.();
-    return pipe;
+    return shell;
   } catch {
     return undefined;
   }
@@ -44,9 +45,17 @@ export function removeAfterKill(path: string): Disposable {
   if (isWindows() || line.includes("\n")) return guarded;
 
   if (pathCount++ === 0) guard = startGuard();
-  guard?.write(`${line}\n`);
+  guard?.stdin!.write(`${line}\n`);
   guarded.defer(() => {
-    if (--pathCount === 0) guard?.end();
+    if (--pathCount === 0) guard?.stdin!.end();
   });
   return guarded;
+}
+
+/** Waits for the shell's exit if it guards no path any more, so that a run leaves no process behind. */
+export async function waitForGuard(): Promise<void> {
+  if (pathCount > 0 || guard?.pid === undefined) return;
+  if (guard.exitCode !== null || guard.signalCode !== null) return;
+  guard.ref();
+  await once(guard, "exit");
 }

@@ -3,6 +3,7 @@
  * so their reports wait for its last lines in a file that a variable names.
  */
 import { appendFileSync } from "node:fs";
+import { tellRun } from "./refusals.ts";
 import { optionalVariable } from "./_variable.ts";
 
 export const EXITS_VARIABLE = "GROUNDWORK_SERVER_EXITS";
@@ -13,6 +14,8 @@ export const EXITS_VARIABLE = "GROUNDWORK_SERVER_EXITS";
  * @param event A clause such as `db on port 5432 was killed by SIGKILL`.
  */
 export function reportExit(event: string, lastLines: readonly string[] = []): void {
+  tellRun({ type: "knownCause" });
+
   const sentence = `groundwork: ${event} during the run.`;
   const heading = lastLines.length > 0 ? `${sentence} Its last lines:` : sentence;
   const report = [heading, ...lastLines].join("\n  ");

@@ -2,6 +2,7 @@
 import { existsSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { removeAfterKill } from "../runtime/remove_after_kill.ts";
 import { EXITS_VARIABLE } from "../runtime/server_exits.ts";
 import { override } from "./projects.ts";
 
@@ -9,9 +10,11 @@ import { override } from "./projects.ts";
 export class ExitLog implements Disposable {
   /** The first report makes the file. */
   readonly #path = join(tmpdir(), `groundwork-exits-${crypto.randomUUID()}`);
+  readonly #guard = removeAfterKill(this.#path);
   readonly #restore = override(globalThis.process.env, { [EXITS_VARIABLE]: this.#path });
 
   [Symbol.dispose](): void {
+    using _guard = this.#guard;
     this.#restore();
     if (!existsSync(this.#path)) return;
 

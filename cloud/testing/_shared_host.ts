@@ -13,7 +13,7 @@ import { Switchboard } from "../parallel/switchboard.ts";
 import { threadCountFor } from "../parallel/worker_forks.ts";
 import { type Descriptor, send } from "../runtime/control.ts";
 import { openControlPort } from "../runtime/control_port.ts";
-import { removeAfterKill } from "../runtime/remove_after_kill.ts";
+import { removeAfterKill, waitForGuard } from "../runtime/remove_after_kill.ts";
 import { MemoryServers } from "./_memory_servers.ts";
 import { type Descriptors, envOf, readShared } from "./shared.ts";
 import { specOfWanted, type Wanted } from "./_wanted.ts";
@@ -93,6 +93,7 @@ export async function startShared(
     await Promise.all([host.close(), ...[...refusals.values()].map((end) => end())]);
     rmSync(filesFolder, { recursive: true, force: true });
     guard?.[Symbol.dispose]();
+    await waitForGuard();
   };
   const start = async (servers: readonly HostedContainer[], all: readonly HostedContainer[]) => {
     await startInOrder(all, { spared: new Set() }, {

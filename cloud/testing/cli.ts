@@ -29,6 +29,7 @@ import {
 import { isInterruption, runChild } from "./_child.ts";
 import type { Descriptor } from "../runtime/control.ts";
 import { REAL_PATH_VARIABLE, wantsInstalled } from "../runtime/installed.ts";
+import { waitForGuard } from "../runtime/remove_after_kill.ts";
 import { SERVER_LOG_VARIABLE } from "../runtime/server_log.ts";
 import { ExitLog } from "./_exit_log.ts";
 import { startDocker } from "./_docker.ts";
@@ -451,7 +452,7 @@ signal that ended it; 127 if it is not found; 126 if it cannot be run. Needs all
     "postgres --postgres-port 5432 -- npm test",
     "postgres --migrations db/migrations -- npm run dev",
   ],
-  run,
+  run: (given) => run(given).finally(waitForGuard),
 });
 
 /** Runs the command line, and returns its exit code. */

@@ -8,6 +8,7 @@ import type { ServiceDefinition, Settings } from "../stack/definition.ts";
 import { useDocker } from "./_docker.ts";
 import { Handle } from "./_handle.ts";
 import { askForInstalled, chooseInstalled } from "./_installed.ts";
+import { waitForGuard } from "../runtime/remove_after_kill.ts";
 import { explainAtExit } from "./_refusal_log.ts";
 import { refuseRealServers } from "./_real_servers.ts";
 import { projectOf, publish, refuseOverlap } from "./projects.ts";
@@ -210,6 +211,8 @@ export function globalSetup(options: GlobalSetupOptions): () => Promise<() => Pr
       startShared(wanted, plan?.others);
     const { servers, restart, stop } = await started.catch(async (error) => {
       await releaseDocker?.();
+      kept.dispose();
+      await waitForGuard();
       throw error;
     });
     for (const line of plan?.missing ?? []) console.warn(line);
@@ -225,6 +228,7 @@ export function globalSetup(options: GlobalSetupOptions): () => Promise<() => Pr
       withdraw();
       keptFiles?.dispose();
       await Promise.all([stop(), releaseDocker?.()]).finally(() => held.dispose());
+      await waitForGuard();
     };
     tearDowns.set(project.id, tearDown);
     return tearDown;

@@ -85,6 +85,24 @@ test("after a fork has failed, no other cause is suggested", async () => {
   assertNotMatch(output, OTHER_CAUSES);
 });
 
+test("after a server has died, no other cause is suggested", async () => {
+  const files = nodeTests(`
+    const info = require("node:child_process").execSync('redis-cli -u "$REDIS_URL" INFO server');
+    const pid = Number(/process_id:(\\d+)/.exec(info)[1]);
+    process.kill(pid, "SIGKILL");
+    while (require("node:fs").existsSync("/proc/" + pid)) await new Promise((resolve) => setTimeout(resolve, 10));
+    await kit.redis("PING");`);
+  const script = "node --test test/*.js >/dev/null";
+  const { code, output } = await runProject({
+    options: "--parallel=2 --real=any redis",
+    script,
+    files,
+  });
+  assertEquals(code, 1, output);
+  assertMatch(output, /a fork of redis on port \d+ was killed by SIGKILL/);
+  assertNotMatch(output, OTHER_CAUSES);
+}, ["redis"]);
+
 test("a failed run offers --real in one line, if it has used our PostgreSQL or Redis", async () => {
   const outputOf = async (options, script) => (await runProject({ options, script })).output;
   assertEquals(
