@@ -24,7 +24,7 @@ export interface ForkMaker {
 export class SpareForks {
   readonly #maker: ForkMaker;
   readonly #spares = new Map<HostedContainer, Map<string, Spare>>();
-  #hasGivenUp = false;
+  #givenUp: Promise<boolean> | undefined;
 
   constructor(maker: ForkMaker) {
     this.#maker = maker;
@@ -33,7 +33,7 @@ export class SpareForks {
   /** Resolves when a worker has a spare, or cannot get one. */
   async prepare(worker: string, original: HostedContainer): Promise<void> {
     const version = this.#maker.versionOf(original);
-    if (version === undefined || this.#hasGivenUp) return;
+    if (version === undefined || this.#givenUp !== undefined) return;
 
     const spares = getOrInsert(this.#spares, original, () => new Map<string, Spare>());
     const spare = getOrInsert(spares, worker, () => ({
@@ -66,9 +66,12 @@ export class SpareForks {
   }
 
   /** Removes all spares, and makes no more. Tells whether there were any. */
-  async giveUp(): Promise<boolean> {
+  giveUp(): Promise<boolean> {
+    return this.#givenUp ??= this.#removeAll();
+  }
+
+  async #removeAll(): Promise<boolean> {
     const hadSpares = [...this.#spares.values()].some(({ size }) => size > 0);
-    this.#hasGivenUp = true;
     await Promise.all([...this.#spares.keys()].map((original) => this.removeAllOf(original)));
     return hadSpares;
   }

@@ -242,7 +242,8 @@ export class Switchboard implements Gatekeeper {
   }
 
   /** The client sees only a closed connection, so the user hears the reason at once, and at the end. */
-  #refuse(reason: string): void {
+  #refuse(message: string): void {
+    const reason = message.replace(/\.$/, "");
     if (this.#refusals.has(reason)) return;
     this.#refusals.add(reason);
     this.#folder.record({ type: "refusal", reason });
