@@ -23,15 +23,27 @@ function describeFailure({ file, outcome, detail = "" }: ReuseFailure): string {
   }
 }
 
+function formatFresh(patterns: readonly string[], isGlobalSetup: boolean): string {
+  return isGlobalSetup
+    ? `fresh: [${patterns.map((pattern) => JSON.stringify(pattern)).join(", ")}]`
+    : patterns.map((pattern) => `--fresh ${shellWord(pattern)}`).join(" ");
+}
+
+/** A pattern without a file may be misspelt. It is no error, since a filter or a shard can leave its files out. */
+function describeUnmatched(events: readonly RunEvent[], isGlobalSetup: boolean): string[] {
+  const patterns = new Set(eventsOf(events, "freshPattern").map(({ pattern }) => pattern));
+  for (const { pattern } of eventsOf(events, "freshMatch")) patterns.delete(pattern);
+  if (patterns.size === 0 || eventsOf(events, "file").length === 0) return [];
+  return [`No test file of this run matches ${formatFresh([...patterns], isGlobalSetup)}`];
+}
+
 /** Gives the option for the files whose failure was, or may have been, due to the reuse. */
 function adviseFresh(failures: readonly ReuseFailure[], isGlobalSetup: boolean): string[] {
   const suspects = failures.filter(({ outcome }) => outcome !== "failed").map(({ file }) => file);
   const files = [...new Set(suspects)];
   if (files.length === 0) return [];
 
-  const option = isGlobalSetup
-    ? `fresh: [${files.map((file) => JSON.stringify(file)).join(", ")}]`
-    : files.map((file) => `--fresh ${shellWord(file)}`).join(" ");
+  const option = formatFresh(files, isGlobalSetup);
   const subject = files.length === 1 ? "that file" : "those files";
   return [`To give ${subject} a new process from the start, add ${option}`];
 }
@@ -61,6 +73,7 @@ export function listReuseLines(events: readonly RunEvent[], isGlobalSetup = fals
     ...eventsOf(events, "notReused").map(({ reason }) => `${subject} were not reused: ${reason}.`),
     ...failures.map(describeFailure),
     ...adviseFresh(failures, isGlobalSetup),
+    ...describeUnmatched(events, isGlobalSetup),
     ...describeReuse(events),
   ];
 }

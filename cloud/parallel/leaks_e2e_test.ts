@@ -131,6 +131,7 @@ const PACKAGES = {
       process.on("exit", exports.onExit = () => exports.count--);
     };`,
   ),
+  ...packageOf("mock-adapter", "module.exports = (client) => { client.a = () => 200; };"),
   "test/state.mjs": "export const items = [];",
 };
 
@@ -166,6 +167,20 @@ const KINDS = [
       REQUIRE,
     ],
     ["own_module", 'require("./state.mjs").items.push(1);', REQUIRE],
+  ],
+  [["adapter", "adapt(counter);", `import adapt from "mock-adapter"; ${COUNTER}`]],
+  [
+    [
+      "hashes",
+      '(function hash() { node.crypto.pbkdf2("a", "b", 1e4, 8, "sha256", hash); })();',
+      REQUIRE,
+    ],
+    ["zips", '(function zip() { node.zlib.gzip("a", zip); })();', REQUIRE],
+    [
+      "digests",
+      '(function hash() { crypto.subtle.digest("SHA-256", new Uint8Array(1e6)).then(hash); })();',
+    ],
+    ["dozes", 'node["timers/promises"].setTimeout(100_000, 0, { ref: false });', REQUIRE],
   ],
   [
     ["guard", "", 'import "guard";'],
@@ -241,6 +256,56 @@ test("what a set-up file's packages do as they load stays", [], async (packages)
   await assertKept(packages, [["a", isSetUp], ["b", isSetUp]], { files, config });
 });
 
+const MOCKING = { sinon: "21.0.0", nock: "14.0.10", testdouble: "3.20.2" };
+const SINON = `import sinon from "sinon"; ${COUNTER}`;
+const NOCK = 'import nock from "nock";';
+const INTERCEPTS = 'nock("http://127.0.0.1:" + process.env.FIXED_PORT).get("/").reply(200);';
+
+test("a mock that another library has left ends the worker", [], async (packages) => {
+  await assertReplaced({ ...packages, ...MOCKING }, [
+    ["sinon", 'sinon.stub(counter.client, "send");', SINON],
+    ["sinon_inside", "counter.client = { send: sinon.stub() };", SINON],
+    ["testdouble", 'td.replace(counter, "name");', `import * as td from "testdouble"; ${COUNTER}`],
+    ["node_test", 'node.test.mock.method(counter, "name");', `${REQUIRE} ${COUNTER}`],
+    ["bound", "counter.name = Promise.resolve.bind(Promise);", COUNTER],
+    ["nock", INTERCEPTS, NOCK],
+  ]);
+});
+
+test("a restored mock and a package's plug-in keep the worker", [], async (packages) => {
+  const files = packageOf(
+    "plug_in",
+    `module.exports = (counter) => {
+      counter.name = () => "extended";
+      counter.client.send = counter.client.send.bind(counter.client);
+    };`,
+  );
+  await assertKept({ ...packages, ...MOCKING }, [
+    ["sinon", 'sinon.stub(counter.client, "send"); sinon.restore();', SINON],
+    ["nock", `${INTERCEPTS} nock.cleanAll();`, NOCK],
+    ["plug_in", "extend(counter);", `import extend from "plug_in"; ${COUNTER}`],
+    ["last", ""],
+  ], { files });
+});
+
+test("a timeout signal fires only in its own file", [4], async (packages) => {
+  const starts = `const signal = AbortSignal.timeout(1);
+    await new Promise((resolve) => signal.onabort = resolve);
+    expect(signal.reason.name).toBe("TimeoutError");
+    counter.signal = AbortSignal.timeout(500);`;
+  const waits = `const { aborted } = counter.signal;
+    await kit.sleep(501);
+    expect(counter.signal.aborted).toBe(aborted);`;
+  // Neither of these is still at work when the file ends.
+  const hashes = `await node.util.promisify(node.crypto.pbkdf2)("a", "b", 1, 8, "sha256");
+    expect(() => node.crypto.randomBytes(-1, () => {})).toThrow();`;
+  await assertKept(packages, [
+    ["hashes", hashes, REQUIRE],
+    ["starts", starts, COUNTER],
+    ["waits", waits, COUNTER],
+  ]);
+});
+
 test("timers take few stack traces, and promises have no hook", [3], async (packages) => {
   // With a hook, Node.js gives each promise an ID. Each stack trace of the preload sets the formatter twice.
   const body = `expect(Object.getOwnPropertySymbols(Promise.resolve())).toEqual([]);
@@ -251,4 +316,14 @@ test("timers take few stack traces, and promises have no hook", [3], async (pack
     Object.defineProperty(Error, "prepareStackTrace", before);
     expect(count).toBeLessThan(20_000);`;
   await assertKept(packages, [["a", ""], ["b", body]]);
+});
+
+test("a file that starts many timers keeps its worker", [4], async (packages) => {
+  const tests = Object.entries({ same: "1000", varied: "index % 7", last: "1" }).map((
+    [name, delay],
+  ) => [
+    name,
+    `for (let index = 0; index < 50_000; index++) clearTimeout(setTimeout(() => {}, ${delay}));`,
+  ]);
+  await assertKept(packages, tests);
 });

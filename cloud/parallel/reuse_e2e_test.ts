@@ -14,6 +14,7 @@ import { runProject } from "./_test_project.ts";
 import { COUNTER, expectThat, ignore, QUICK_MAJORS, REUSE, run, test } from "./_test_reuse.ts";
 
 const FIRST_WITH_WORKER_FIXTURES = 3;
+const FIRST_WITH_PROJECTS = 3;
 
 test(
   "a file sees nothing of the file before it, in either order",
@@ -178,6 +179,7 @@ for (const provider of ["v8", "istanbul"]) {
     };
     const head = `import * as parts from "../src/parts.mjs"; ${COUNTER}`;
     const tests = [
+      ["covers_nothing", ""],
       ["a", "parts.a(true); counter.count++;", head],
       ["b", "parts.b(true); parts.a(false);", head],
       // Only the attempt that counts may add to the coverage.
@@ -193,12 +195,19 @@ for (const provider of ["v8", "istanbul"]) {
         config: { coverage },
       });
       assertEquals(code, 0, output);
-      if (options !== "") assertStringIncludes(output, "2 of 3 files ran in a reused worker");
+      if (options !== "") assertStringIncludes(output, "3 of 4 files ran in a reused worker");
       totals.push(JSON.parse(texts["coverage/coverage-summary.json"]).total);
     }
     assertEquals([totals[0].functions.covered, totals[1]], [3, totals[0]]);
   });
 }
+
+test("another project gets a new worker, and the run says so", [], async (packages) => {
+  const projects = ["one", "other"].map((name) => ({ test: { name, globals: true } }));
+  const { output, runs } = await run(packages, REUSE, [["a", ""]], { config: { projects } });
+  assertEquals(runs, ["a 0", "a 1"], output);
+  assertStringIncludes(output, "because the next file had another project or other settings.");
+}, FIRST_WITH_PROJECTS);
 
 test("another pool gets new workers, and the run says so", [], async (packages) => {
   const reasons = {

@@ -16,6 +16,7 @@ import { GENERATIONS, Installations } from "./_test_runners.ts";
 
 const ignore = Deno.build.os !== "linux";
 const TIMEOUT_MS = 200_000;
+const FIRST_NODE_WITH_SQLITE = 22;
 const REUSE = "--parallel=1 --reuse-workers";
 const VITEST = "vitest run --reporter=verbose --reporter=json --outputFile=report.json";
 const VERSIONS = GENERATIONS.map(({ node, vitest }) => ({ node, vitest }))
@@ -236,6 +237,42 @@ test(
     ], output);
   },
 );
+
+test("a failure stands if its file has since made what it lacked", 3, async (packages) => {
+  const lacks = (use, make) => `test("uses", () => { ${use} }); test("makes", () => { ${make} });`;
+  const tests = {
+    b: lacks('fs.writeFileSync("out/report", "");', 'fs.mkdirSync("out", { recursive: true });'),
+    c: lacks('fs.copyFileSync("kit.cjs", "to/kit");', 'fs.mkdirSync("to", { recursive: true });'),
+    d: lacks('fs.chmodSync("tool", 0o755);', 'fs.writeFileSync("tool", "");'),
+    e: lacks('require("./built");', 'fs.writeFileSync("test/built.json", "1");'),
+  };
+  if (packages.node >= FIRST_NODE_WITH_SQLITE) {
+    tests.f = `const db = new (require("node:sqlite").DatabaseSync)("shop.db");
+      ${lacks('db.exec("SELECT * FROM t");', 'db.exec("CREATE TABLE IF NOT EXISTS t (a)");')}`;
+  }
+
+  // A file before each makes sure that its worker is a reused one.
+  const pairs = Object.entries(tests).flatMap((
+    [name, code],
+  ) => [[`${name}0`, testOf("")], [`${name}1`, code]]);
+  const { output, failed } = await run(packages, `${REUSE} redis`, Object.fromEntries(pairs));
+  assertEquals(failed, Object.keys(tests).map((name) => `${name}1`), output);
+});
+
+test("a pattern of --fresh that matches no file is named", 0, async (packages) => {
+  const tests = { a: testOf(""), b: testOf("") };
+  const { output, ran } = await run(
+    packages,
+    `${REUSE} --fresh b.test --fresh tset/a redis`,
+    tests,
+  );
+  assertEquals(
+    output.match(/No test file.*/g),
+    ["No test file of this run matches --fresh tset/a"],
+    output,
+  );
+  assertEquals(ran, ["a 0", "b 1"], output);
+});
 
 /** In these, the worker has no fork when `b` begins, `d` does not use it, and `f` does. */
 const WITHOUT_CHECKPOINTS = {

@@ -37,17 +37,21 @@ function withoutWarnings<T>(run: () => T): T {
 
 /** A module must be noted before a file can change it, so all are loaded at once. */
 function loadModules(): readonly Root[] {
-  const require = createRequire(process.execPath);
   const names = [...builtinModules, "node:sqlite"].filter((name) => !UNLOADED_MODULE.test(name));
 
   return loaded ??= names.flatMap((name): Root[] => {
-    try {
-      return [[name, withoutWarnings(() => require(name))]];
-    } catch {
-      // This build of Node.js lacks it.
-      return [];
-    }
+    const module = findBuiltIn(name);
+    return module === undefined ? [] : [[name, module]];
   });
+}
+
+/** Returns a module without its warning, if this version of Node.js has it. */
+export function findBuiltIn(name: string): object | undefined {
+  try {
+    return withoutWarnings(() => createRequire(process.execPath)(name));
+  } catch {
+    return undefined;
+  }
 }
 
 /** Returns objects that lead to the prototypes without a global name. */

@@ -50,6 +50,10 @@ export class IdleWorkers {
     this.#idle.delete(worker);
     const isReused = idle !== undefined && idle.key === key && idle.process.isFit;
     this.#files.record({ type: "file", isReused });
+    if (idle !== undefined && key !== undefined && idle.key !== key) {
+      const reason = "the next file had another project or other settings";
+      this.#files.record({ type: "doubt", reason });
+    }
 
     if (isReused) this.#reuseCount++;
     else idle?.process.retire();

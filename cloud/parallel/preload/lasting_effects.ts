@@ -3,13 +3,15 @@
  * counts, so it leaves its snapshots to the runner, and tells it of other changes that a second try would see.
  */
 import fs from "node:fs";
-import { syncBuiltinESMExports } from "node:module";
-import { dirname, join, relative, resolve, sep } from "node:path";
+import Module, { syncBuiltinESMExports } from "node:module";
+import { dirname, isAbsolute, join, relative, resolve, sep } from "node:path";
 import { fileURLToPath } from "node:url";
+import { findBuiltIn } from "./built_ins.ts";
 import type { Connections } from "./connections.ts";
 import { readdirSync, statSync } from "./real_files.ts";
 import { currentTask } from "./vitest_internals.ts";
 import { endsTask, type SnapshotChange } from "./vitest_messages.ts";
+import { wrapMethod } from "./wrappers.ts";
 
 const { process, URL } = globalThis;
 
@@ -20,21 +22,45 @@ type Access = "read" | "list" | "add" | "replace";
 const ACCESSES: Readonly<Record<string, Access>> = {
   access: "read",
   appendFile: "add",
+  chmod: "read",
+  chown: "read",
   copyFile: "read",
+  cp: "list",
   exists: "read",
+  link: "read",
   lstat: "read",
   mkdir: "read",
+  mkdtemp: "add",
   open: "read",
+  openAsBlob: "read",
   opendir: "list",
   readdir: "list",
   readFile: "read",
+  readlink: "read",
+  realpath: "read",
   rename: "read",
   rm: "read",
   rmdir: "read",
   stat: "read",
+  symlink: "read",
+  truncate: "read",
   unlink: "read",
+  utimes: "read",
   writeFile: "replace",
 };
+
+/** The functions that take a target second, with its access. */
+const TARGET_ACCESSES: Readonly<Record<string, Access>> = {
+  copyFile: "replace",
+  link: "read",
+  rename: "replace",
+  symlink: "read",
+};
+
+const REQUIRE_SUFFIXES = ["", ".js", ".json"];
+const SQLITE_SUFFIXES = ["", "-wal"];
+const FOLDER = "a folder";
+const NOTHING = "nothing";
 
 /** A path that a test file has used. */
 interface Use {
@@ -70,16 +96,16 @@ function accessOf(name: string, args: readonly unknown[]): Access {
 function describePath(path: string, isListed: boolean): string {
   try {
     const stats = statSync(path, { throwIfNoEntry: false });
-    if (stats === undefined) return "nothing";
+    if (stats === undefined) return NOTHING;
     if (!stats.isDirectory()) return `${stats.size} ${stats.mtimeMs}`;
-    return isListed ? readdirSync(path).join("/") : "a folder";
+    return isListed ? readdirSync(path).join("/") : FOLDER;
   } catch {
     // The test's own call gets that error.
     return "an error";
   }
 }
 
-/** The project's files that the running test file has used through `fs`. */
+/** The project's files that the running test file has used through Node.js. */
 class UsedFiles {
   readonly #root: string;
   readonly #uses = new Map<string, Use>();
@@ -93,7 +119,7 @@ class UsedFiles {
     const holders = [[fs, ""], [fs, "Sync"], [fs.promises, ""]] as const;
     for (const name of Object.keys(ACCESSES)) {
       const apply = (run: (...args: unknown[]) => unknown, self: unknown, args: unknown[]) => {
-        this.#note(name, args);
+        this.#noteCall(name, args);
         return Reflect.apply(run, self, args);
       };
       for (const [holder, suffix] of holders) {
@@ -101,6 +127,8 @@ class UsedFiles {
         if (run !== undefined) Reflect.set(holder, name + suffix, new Proxy(run, { apply }));
       }
     }
+    this.#followMissingModules();
+    this.#followSqlite();
     syncBuiltinESMExports();
   }
 
@@ -114,13 +142,58 @@ class UsedFiles {
     return path === undefined ? undefined : relative(this.#root, path) || "the project's folder";
   }
 
-  #note(name: string, args: readonly unknown[]): void {
-    const path = this.#pathOf(args[0]);
-    if (path === undefined) return;
+  /** `require()` reads a module through `fs`, but looks for it without. */
+  #followMissingModules(): void {
+    wrapMethod(Module, "_resolveFilename", (find) => (...args) => {
+      try {
+        return find.apply(Module, args);
+      } catch (error) {
+        const [specifier, parent] = [String(args[0]), args[1] as NodeJS.Module | undefined];
+        if (specifier.startsWith(".") || isAbsolute(specifier)) {
+          this.#noteReads(resolve(dirname(parent?.filename ?? ""), specifier), REQUIRE_SUFFIXES);
+        }
+        throw error;
+      }
+    });
+  }
 
-    const given = accessOf(name, args);
-    const isListed = given === "list";
-    const access = isListed ? "read" : given;
+  #followSqlite(): void {
+    const sqlite = findBuiltIn("node:sqlite");
+    if (sqlite === undefined) return;
+
+    const followed = new Proxy(Reflect.get(sqlite, "DatabaseSync"), {
+      construct: (original, args, newTarget) => {
+        this.#noteReads(args[0], SQLITE_SUFFIXES);
+        return Reflect.construct(original, args, newTarget);
+      },
+    });
+    Reflect.set(sqlite, "DatabaseSync", followed);
+  }
+
+  #noteReads(given: unknown, suffixes: readonly string[]): void {
+    const path = this.#pathOf(given);
+    if (path === undefined) return;
+    for (const suffix of suffixes) this.#note(path + suffix, "read");
+  }
+
+  #noteCall(name: string, args: readonly unknown[]): void {
+    for (const [index, access] of [accessOf(name, args), TARGET_ACCESSES[name]].entries()) {
+      const path = access && this.#pathOf(args[index]);
+      if (path === undefined) continue;
+      const isFirstUse = !this.#uses.has(path);
+      this.#note(path, access!);
+
+      // A write fails without its folder, which a second try may find.
+      const needsFolder = name !== "rm" && !(name === "mkdir" && access === "add");
+      if (isFirstUse && needsFolder && describePath(dirname(path), false) === NOTHING) {
+        this.#note(dirname(path), "read");
+      }
+    }
+  }
+
+  #note(path: string, given: Access): void {
+    const isListed = given === "list" && describePath(path, false) === FOLDER;
+    const access = given === "list" ? "read" : given;
     // The key of a listing ends with a separator, since a folder may also be asked for its existence.
     const key = isListed ? join(path, sep) : path;
 

@@ -1,18 +1,21 @@
 /** The timers and handles that a test file leaves behind. The end of its process would end them too. */
 import { ChildProcess } from "node:child_process";
+import crypto from "node:crypto";
 import { Socket as UdpSocket } from "node:dgram";
 import { subscribe } from "node:diagnostics_channel";
 import fs, { readdirSync, readlinkSync } from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
 import { Server, Socket } from "node:net";
+import timerPromises from "node:timers/promises";
 import type { Worker } from "node:worker_threads";
-import { callingFiles, isProjectFile } from "./calling_files.ts";
+import zlib from "node:zlib";
+import { callingFiles, findCallingFile, isProjectFile } from "./calling_files.ts";
 import type { ProjectCode } from "./project_code.ts";
 import { readFileSync } from "./real_files.ts";
 import type { Timers } from "./timers.ts";
 import { beforeCall, wrapMethod } from "./wrappers.ts";
 
-const { process, setTimeout } = globalThis;
+const { AbortController, process, setTimeout } = globalThis;
 const { getActiveResourcesInfo, nextTick, platform } = process;
 
 const LAST_STANDARD_STREAM = 2;
@@ -22,6 +25,11 @@ const MAX_PAUSES = 50;
 const PAUSE_MS = 1;
 /** The members of a socket that a client reads before it waits for a reply, or for the end. */
 const USES = ["writable", "write", "end", "destroy"];
+/** With a callback, these functions run in the thread pool. */
+const CRYPTO_JOBS = [
+  ...["argon2", "hkdf", "pbkdf2", "scrypt", "sign", "verify"],
+  ...["checkPrime", "generateKey", "generateKeyPair", "generatePrime", "randomBytes", "randomFill"],
+];
 
 interface Handle {
   readonly fd?: number;
@@ -113,8 +121,91 @@ function isAnyConnection(inodes: readonly string[]): boolean {
   });
 }
 
+/** The work that can call a file's code later, although Node.js does not list it among its active resources. */
+class UnlistedWork {
+  #pendingCount = 0;
+  /** For each timeout signal of the project that has yet to fire, the signal of Node.js behind it. */
+  readonly #timeouts = new Set<AbortSignal>();
+
+  /** Begins to follow the work. */
+  constructor() {
+    for (const name of CRYPTO_JOBS) this.#followCallbacks(crypto, name);
+    for (const name of Object.keys(zlib)) {
+      if (`${name}Sync` in zlib) this.#followCallbacks(zlib, name);
+    }
+
+    const subtle = Object.getPrototypeOf(crypto.subtle);
+    for (const name of Object.keys(subtle)) this.#followPromises(subtle, name, () => true);
+    this.#followPromises(
+      timerPromises,
+      "setTimeout",
+      ([, , options]) => Object(options).ref === false && isProjectFile(findCallingFile()),
+    );
+
+    wrapMethod(AbortSignal, "timeout", (start) => (delayMs) => {
+      const signal = start.call(AbortSignal, delayMs) as AbortSignal;
+      return isProjectFile(findCallingFile()) ? this.#relay(signal) : signal;
+    });
+  }
+
+  get isPending(): boolean {
+    return this.#pendingCount > 0;
+  }
+
+  /** Keeps the project's timeout signals from firing. */
+  stopTimeouts(): void {
+    for (const signal of this.#timeouts) signal.onabort = null;
+    this.#timeouts.clear();
+  }
+
+  /** A signal's timer is out of reach, so the project gets a second signal, which can be cut off. */
+  #relay(signal: AbortSignal): AbortSignal {
+    const controller = new AbortController();
+    this.#timeouts.add(signal);
+    signal.onabort = () => {
+      this.#timeouts.delete(signal);
+      signal.onabort = null;
+      controller.abort(signal.reason);
+    };
+    return controller.signal;
+  }
+
+  readonly #count = (change: number): void => {
+    this.#pendingCount += change;
+  };
+
+  #followCallbacks(holder: object, name: string): void {
+    const count = this.#count;
+    wrapMethod(holder, name, (start) => (...args) => {
+      const callback = args.at(-1);
+      if (typeof callback !== "function") return start(...args);
+
+      const result = start(...args.slice(0, -1), (...results: unknown[]) => {
+        count(-1);
+        callback(...results);
+      });
+      // A call that throws has started nothing.
+      count(1);
+      return result;
+    });
+  }
+
+  #followPromises(holder: object, name: string, isFollowed: (args: unknown[]) => boolean): void {
+    const count = this.#count;
+    wrapMethod(holder, name, (start) =>
+      function (...args) {
+        const promise = start.apply(this, args) as Promise<unknown>;
+        if (!isFollowed(args)) return promise;
+
+        count(1);
+        return promise.finally(() => count(-1));
+      });
+  }
+}
+
 export class Leftovers {
   readonly #timers: Timers;
+  readonly #unlisted = new UnlistedWork();
   /** What may be open without keeping the process alive. Node.js lists the rest. */
   readonly #unreferenced = new Set<object>();
   readonly #firstOwners = new WeakSet(listReferenced());
@@ -162,8 +253,10 @@ export class Leftovers {
       const reasons = [this.#findOthers(owners), this.#timers.sweep(code)];
       doubt ??= reasons.find(Boolean);
       const closedCount = owners.filter((owner) => this.#close(owner)).length;
+      this.#unlisted.stopTimeouts();
 
-      const isWorking = getActiveResourcesInfo().some((name) => PASSING_WORK.test(name));
+      const isWorking = this.#unlisted.isPending ||
+        getActiveResourcesInfo().some((name) => PASSING_WORK.test(name));
       if (pauses === 0 || isWorking || closedCount > 0) {
         await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
         continue;

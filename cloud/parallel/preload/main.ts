@@ -129,6 +129,7 @@ function joinRun(settings: RunSettings, preload: PreloadSettings, own: Package |
     reuseWorkers(fresh = []) {
       if (slots === undefined || settings.check === "plain") return;
       testFiles.addFresh(fresh);
+      for (const pattern of fresh) files.record({ type: "freshPattern", pattern });
       reuseWorkers(found!, slots, files, testFiles, pipes !== undefined);
     },
   };

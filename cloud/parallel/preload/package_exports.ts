@@ -1,8 +1,24 @@
 /** Finds the stubs that a file has left in the packages. Their other state is their own. */
+import { createRequire } from "node:module";
+import { types } from "node:util";
 import { isMock, type ProjectCode } from "./project_code.ts";
-import { type Change, isObject, Properties, type Rules } from "./properties.ts";
+import {
+  type Change,
+  isObject,
+  type Key,
+  Properties,
+  type Property,
+  type Rules,
+} from "./properties.ts";
+import { readFileSync } from "./real_files.ts";
 
 const { toString } = Function.prototype;
+const { cache } = createRequire(globalThis.process.execPath);
+
+const PACKAGE = /.*[\\/]node_modules[\\/](?<name>(?:@[^\\/]+[\\/])?[^\\/]+)/;
+/** A plug-in replaces a package's methods too. Only the name of its package tells it from a mock. */
+const LIBRARY_NAME = /mock|sinon|stub|spy|spies|double|fake(?!r)/;
+const NOCK = /[\\/]node_modules[\\/]nock[\\/]index\.js$/;
 
 /** Enough for `exports.default.clients.mail.constructor.prototype`. */
 const MAX_DEPTH = 6;
@@ -15,6 +31,47 @@ const PLAIN_FUNCTION_KEYS = 2;
 /** Most objects are such functions, and nobody puts a stub on one. */
 function isPlainFunction(value: object): boolean {
   return typeof value === "function" && Reflect.ownKeys(value).length <= PLAIN_FUNCTION_KEYS;
+}
+
+function isSinonMock(value: unknown): boolean {
+  return typeof value === "function" && Object.hasOwn(value, "isSinonProxy");
+}
+
+/** Recognizes the mocks of other libraries than Vitest, which nothing restores after a file. */
+export class MockLibraries {
+  /** The text of their modules, by path. */
+  readonly #texts = new Map<string, string>();
+  readonly #nockPaths = new Set<string>();
+
+  /** Is told of each module of a package that has loaded. */
+  note(path: string): void {
+    if (NOCK.test(path)) this.#nockPaths.add(path);
+    const name = PACKAGE.exec(path)?.groups!["name"] ?? "";
+    if (LIBRARY_NAME.test(name) && /\.[cm]?js$/.test(path) && !this.#texts.has(path)) {
+      this.#texts.set(path, readFileSync(path, "utf8"));
+    }
+  }
+
+  /** Tells whether a value that has taken the place of another may be a mock. */
+  mayHaveMade(value: unknown, former: unknown): boolean {
+    if (typeof value !== "function" || value === former) return false;
+    // The mocks of `node:test` are proxies.
+    if (types.isProxy(value)) return typeof former === "function";
+
+    const text = toString.call(value);
+    if (!text.endsWith("{ [native code] }")) {
+      return [...this.#texts.values()].some((code) => code.includes(text));
+    }
+
+    // A bound function hides its origin. Packages bind their own methods, and fill empty members.
+    if (former === undefined || former === null) return false;
+    return typeof former !== "function" || value.name !== `bound ${former.name}`;
+  }
+
+  /** nock patches HTTP as it loads, so its interceptors would even answer a file that never imports it. */
+  hasInterceptor(): boolean {
+    return [...this.#nockPaths].some((path) => cache[path]?.exports.activeMocks?.().length > 0);
+  }
 }
 
 export class PackageExports {
@@ -37,9 +94,9 @@ export class PackageExports {
   }
 
   /** Tells whether a mock is in a package, or a function of the project in place of one of a package. */
-  hasStub(code: ProjectCode): boolean {
+  hasStub(code: ProjectCode, libraries: MockLibraries): boolean {
     const changes = this.#properties.changes();
-    if (changes.some((change) => isStub(change, code))) return true;
+    if (changes.some((change) => isStub(change, code, libraries))) return true;
 
     // A new member may hold one, as in `client.mail = { send: vi.fn() }`.
     const added = new Properties({
@@ -50,14 +107,22 @@ export class PackageExports {
     added.watch(
       values.filter((value) => !this.#rules.stopsAt(value, "")).map((value) => ["", value]),
     );
-    return added.objects().some(isMock);
+    return added.objects().some((object) => isMock(object) || isSinonMock(object));
   }
 }
 
-function isStub({ object, key, before, after }: Change, code: ProjectCode): boolean {
+function findInherited(object: object, key: Key): Property | undefined {
+  let holder = Reflect.getPrototypeOf(object);
+  while (holder !== null && !Object.hasOwn(holder, key)) holder = Reflect.getPrototypeOf(holder);
+  return holder === null ? undefined : Reflect.getOwnPropertyDescriptor(holder, key);
+}
+
+function isStub(change: Change, code: ProjectCode, libraries: MockLibraries): boolean {
+  const { object, key, before, after } = change;
   const replacement = after?.value ?? after?.get;
   if (isMock(replacement)) return true;
 
-  const isReplaced = before !== undefined || key in Object(Object.getPrototypeOf(object));
-  return isReplaced && code.defines(replacement);
+  const former = before ?? findInherited(object, key);
+  if (former === undefined) return false;
+  return code.defines(replacement) || libraries.mayHaveMade(replacement, former.value);
 }

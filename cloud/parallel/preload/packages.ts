@@ -3,7 +3,7 @@ import Module, { isBuiltin } from "node:module";
 import { types } from "node:util";
 import { isProjectFile } from "./calling_files.ts";
 import { isCommonJs, ModuleCache, runsAgain } from "./module_cache.ts";
-import { PackageExports } from "./package_exports.ts";
+import { MockLibraries, PackageExports } from "./package_exports.ts";
 import { PackageVariables } from "./package_variables.ts";
 import type { Load } from "./process_state.ts";
 import type { ProjectCode } from "./project_code.ts";
@@ -47,6 +47,7 @@ export class Packages {
   readonly #watcher: LoadWatcher;
   readonly #exports: PackageExports;
   readonly #cache = new ModuleCache();
+  readonly #mockLibraries = new MockLibraries();
   readonly #variables = new PackageVariables();
   readonly #imported = new Set<string>();
   #requiredCode: string[] = [];
@@ -98,6 +99,7 @@ export class Packages {
     try {
       const exports = await load();
       this.#exports.watch(exports);
+      this.#mockLibraries.note(path);
       return exports;
     } catch (error) {
       // Node.js would repeat the error, whatever its cause.
@@ -114,7 +116,10 @@ export class Packages {
   end(code: ProjectCode): void {
     if (this.isLoading) this.#watcher.doubt("a file's work went on after its end");
     if (this.#cache.hasChanged()) this.#watcher.doubt(CHANGED_CACHE);
-    if (this.#exports.hasStub(code)) this.#watcher.doubt("a file left a mock in a package");
+    if (this.#exports.hasStub(code, this.#mockLibraries)) {
+      this.#watcher.doubt("a file left a mock in a package");
+    }
+    if (this.#mockLibraries.hasInterceptor()) this.#watcher.doubt("a file left a mock in nock");
     this.#cache.forgetOwnModules();
   }
 
@@ -142,6 +147,7 @@ export class Packages {
     } finally {
       const hasSetVariables = afterModule();
       loading.paths.push(path);
+      this.#mockLibraries.note(path);
       if (types.isModuleNamespaceObject(module.exports)) {
         this.#noteEsModule(loading, hasSetVariables);
       }

@@ -172,6 +172,8 @@ export class ProcessState {
     if (isTraceOfSpy(change)) return true;
     // Vitest 4 puts the real function back after a file, and its own only before the first.
     if (object === process && key === "exit") return true;
+    // In Vitest 2, Istanbul's provider sets this even after a file that covers nothing.
+    if (object === globalThis && key === "__VITEST_COVERAGE__") return true;
     if (object !== globalThis && !this.#outputs.includes(object)) return isPlainSetting(change);
 
     if (isFunction(after) && code.defines(after!.value)) return true;

@@ -159,6 +159,9 @@ export type RunEvent =
   | { readonly type: "startUp"; readonly durationMs: number }
   /** Under `reuseWorkers`, a file has begun. */
   | { readonly type: "file"; readonly isReused: boolean }
+  /** A runner has been given a pattern of `fresh`. */
+  | { readonly type: "freshPattern"; readonly pattern: string }
+  | { readonly type: "freshMatch"; readonly pattern: string }
   | { readonly type: "notReused"; readonly reason: string }
   | { readonly type: "doubt"; readonly reason: string }
   | { readonly type: "reuseFailure" } & ReuseFailure

@@ -145,8 +145,11 @@ export class StandIn extends EventEmitter {
     if (reason !== undefined) files.record({ type: "notReused", reason });
     const key = reason === undefined ? idle.keyOf(work, { poolId, env, execArgv }) : undefined;
 
+    const patterns = testFiles.matchFresh(work);
+    for (const pattern of patterns) files.record({ type: "freshMatch", pattern });
+
     // A file that is to have a new process leaves the idle one to the next file.
-    const isFresh = key !== undefined && testFiles.isFresh(work);
+    const isFresh = key !== undefined && patterns.length > 0;
     if (isFresh) files.record({ type: "file", isReused: false });
     const reused = isFresh ? undefined : idle.take(slot.worker, key);
 

@@ -12,7 +12,7 @@ function withSlashes(path: string): string {
 /** The names of a run's test files, and which of them always get a new process. */
 export class TestFiles {
   readonly #root: string;
-  readonly #fresh: RegExp[] = [];
+  readonly #fresh = new Map<string, RegExp>();
 
   /** @param root The folder to which names and patterns are relative. */
   constructor(root: string) {
@@ -25,13 +25,14 @@ export class TestFiles {
       const name = isAbsolute(pattern) ? this.nameOfPath(pattern) : withSlashes(pattern);
       const source = name.replace(/^\.\//, "")
         .replace(SPECIAL, (special) => WILDCARDS[special] ?? `\\${special}`);
-      this.#fresh.push(new RegExp(source));
+      this.#fresh.set(pattern, new RegExp(source));
     }
   }
 
-  isFresh(work: Work): boolean {
+  /** Returns the patterns that ask for a new process for a task. */
+  matchFresh(work: Work): string[] {
     const name = this.nameOf(work);
-    return this.#fresh.some((pattern) => pattern.test(name));
+    return [...this.#fresh].filter(([, matcher]) => matcher.test(name)).map(([pattern]) => pattern);
   }
 
   /** Returns the name of a task's file. Without isolation, a task may have several. */

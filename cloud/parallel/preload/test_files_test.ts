@@ -5,11 +5,11 @@ import { TestFiles } from "./test_files.ts";
 const ROOT = resolve("/home/shop");
 const FILE = resolve(ROOT, "test/api/[id].test.ts");
 
-Deno.test("`TestFiles.isFresh()` matches any part of the path below the root", () => {
+Deno.test("`TestFiles.matchFresh()` matches any part of the path below the root", () => {
   const isFresh = (pattern: string): boolean => {
     const files = new TestFiles(ROOT);
     files.addFresh([pattern]);
-    return files.isFresh({ files: [{ filepath: FILE }] });
+    return files.matchFresh({ files: [{ filepath: FILE }] }).includes(pattern);
   };
   const matching = [
     "api",

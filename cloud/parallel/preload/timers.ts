@@ -13,6 +13,8 @@ const TRACE_BURST = 200;
 const TRACES_PER_SECOND = 500;
 /** Beyond its traces, a file reads the clock only for one of this many timers. */
 const TIMERS_PER_REFILL = 64;
+/** This many timers in a row with one delay, faster than their traces are earned, come from a busy loop. */
+const LOOP_TIMERS = 32;
 const MIN_PRUNED_COUNT = 256;
 /** A package's interval that is this slow, and lets the process exit, is how it tidies its own state. */
 const MIN_TIDYING_MS = 1_000;
@@ -45,9 +47,17 @@ export class Timers {
   readonly #origins = new WeakMap<Timer, Origin>();
   /** The code of the pools' callbacks. A busy pool starts more timers than get a trace. */
   readonly #poolCallbacks = new Set<string>();
+  /** The code of the callbacks of Vitest, whose timers may come after a file has used up its traces. */
+  readonly #runtimeCallbacks = new Set<string>();
   /** Those that stay from one file to the next. */
   #kept: Timer[] = [];
   #started: Timer[] = [];
+  /** Most timers are cleared before the next one starts, and so never get into the list. */
+  #latest: Timer | undefined;
+  #delay: unknown;
+  #delaySinceSeconds = 0;
+  #repeatCount = 0;
+  #isInLoop = false;
   #startCount = 0;
   #pruneAtCount = MIN_PRUNED_COUNT;
   #traceCount = TRACE_BURST;
@@ -57,13 +67,18 @@ export class Timers {
   /** Call this before Vitest loads. It keeps copies of the functions, and puts them back after fake timers. */
   constructor() {
     for (const name of ["setTimeout", "setInterval"] as const) {
-      wrapMethod(timers, name, (start) => (...args) => this.#note(start(...args) as Timer));
+      wrapMethod(
+        timers,
+        name,
+        (start) => (...args) => this.#note(start(...args) as Timer, args[1]),
+      );
       Reflect.set(globalThis, name, timers[name]);
     }
     syncBuiltinESMExports();
   }
 
   begin(): void {
+    this.#isInLoop = false;
     this.#traceCount = TRACE_BURST;
     this.#unseenCount = this.#countUnseen();
   }
@@ -71,6 +86,7 @@ export class Timers {
   /** Stops the project's timers. Returns a reason if a package needs one that cannot stay. */
   sweep(code: ProjectCode): string | undefined {
     let doubt: string | undefined;
+    this.#listLatest();
     for (const timer of this.#started.splice(0)) {
       if (timer._destroyed) continue;
       const fate = this.#chooseFate(timer, code);
@@ -88,6 +104,7 @@ export class Timers {
   }
 
   #countUnseen(): number {
+    this.#listLatest();
     this.#kept = this.#kept.filter((timer) => !timer._destroyed);
     const seen = [...this.#kept, ...this.#started];
     return countActive() - seen.filter((timer) => !timer._destroyed && timer.hasRef()).length;
@@ -98,6 +115,7 @@ export class Timers {
     if (origin === undefined) {
       const callback = timer._onTimeout;
       if (code.defines(callback) || this.#poolCallbacks.has(String(callback))) return "stop";
+      if (timer._repeat === null && this.#runtimeCallbacks.has(String(callback))) return "keep";
       return isTidying(timer) ? "keep" : "doubt";
     }
 
@@ -109,19 +127,39 @@ export class Timers {
     return isTidying(timer) && !code.defines(timer._onTimeout) ? "keep" : "doubt";
   }
 
-  #note(timer: Timer): Timer {
-    // Most timers are cleared before the next one starts.
-    if (this.#started[this.#started.length - 1]?._destroyed) this.#started.pop();
-    const count = this.#started.push(timer);
+  #note(timer: Timer, delay: unknown): Timer {
+    if (this.#latest?._destroyed === false) this.#listLatest();
+    this.#latest = timer;
+    if (this.#isInLoop && delay === this.#delay) return timer;
 
+    this.#detectLoop(delay);
     if (++this.#startCount % TIMERS_PER_REFILL === 0) this.#refill();
     if (this.#traceCount >= 1) this.#trace(timer);
+    return timer;
+  }
+
+  #listLatest(): void {
+    if (this.#latest === undefined) return;
+    const count = this.#started.push(this.#latest);
+    this.#latest = undefined;
 
     if (count >= this.#pruneAtCount) {
       this.#started = this.#started.filter((started) => !started._destroyed);
       this.#pruneAtCount = Math.max(MIN_PRUNED_COUNT, 2 * this.#started.length);
     }
-    return timer;
+  }
+
+  /** A busy loop gets no further traces, which leaves them to the timers after it. */
+  #detectLoop(delay: unknown): void {
+    this.#repeatCount = delay === this.#delay ? this.#repeatCount + 1 : 0;
+    this.#delay = delay;
+    this.#isInLoop = false;
+
+    if (this.#repeatCount === 1) this.#delaySinceSeconds = uptime();
+    if (this.#repeatCount === LOOP_TIMERS) {
+      this.#isInLoop = (uptime() - this.#delaySinceSeconds) * TRACES_PER_SECOND < LOOP_TIMERS;
+      this.#repeatCount = 0;
+    }
   }
 
   #trace(timer: Timer): void {
@@ -129,8 +167,11 @@ export class Timers {
     const file = findCallingFile();
     this.#origins.set(timer, { file, isLoading: this.isLoading() });
 
-    const text = CONNECTION_POOL.test(file) ? String(timer._onTimeout) : undefined;
-    if (text?.includes("[native code]") === false) this.#poolCallbacks.add(text);
+    const isOfPool = CONNECTION_POOL.test(file);
+    if (!isOfPool && !isOfRuntime(file)) return;
+    const callbacks = isOfPool ? this.#poolCallbacks : this.#runtimeCallbacks;
+    const text = String(timer._onTimeout);
+    if (!text.includes("[native code]")) callbacks.add(text);
   }
 
   #refill(): void {
