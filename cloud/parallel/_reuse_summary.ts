@@ -29,7 +29,7 @@ function formatFresh(patterns: readonly string[], isGlobalSetup: boolean): strin
     : patterns.map((pattern) => `--fresh ${shellWord(pattern)}`).join(" ");
 }
 
-/** A pattern without a file may be misspelt. It is no error, since a filter or a shard can leave its files out. */
+/** A pattern without a file may be misspelt. The run still passes, since a shard can leave its files out. */
 function describeUnmatched(events: readonly RunEvent[], isGlobalSetup: boolean): string[] {
   const patterns = new Set(eventsOf(events, "freshPattern").map(({ pattern }) => pattern));
   for (const { pattern } of eventsOf(events, "freshMatch")) patterns.delete(pattern);

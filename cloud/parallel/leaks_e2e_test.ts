@@ -272,6 +272,10 @@ test("a mock that another library has left ends the worker", [], async (packages
   ]);
 });
 
+test("an interceptor of nock's ES module ends the worker", [], async (packages) => {
+  await assertReplaced({ ...packages, nock: "15.0.2" }, [["nock", INTERCEPTS, NOCK]]);
+});
+
 test("a restored mock and a package's plug-in keep the worker", [], async (packages) => {
   const files = packageOf(
     "plug_in",

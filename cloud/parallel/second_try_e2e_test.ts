@@ -239,8 +239,13 @@ test(
 );
 
 test("a failure stands if its file has since made what it lacked", 3, async (packages) => {
-  const lacks = (use, make) => `test("uses", () => { ${use} }); test("makes", () => { ${make} });`;
+  const lacks = (use, make) =>
+    `test("uses", async () => { ${use} }); test("makes", () => { ${make} });`;
   const tests = {
+    a: lacks(
+      'const path = "./client"; await import(path);',
+      'fs.writeFileSync("test/client.mjs", "");',
+    ),
     b: lacks('fs.writeFileSync("out/report", "");', 'fs.mkdirSync("out", { recursive: true });'),
     c: lacks('fs.copyFileSync("kit.cjs", "to/kit");', 'fs.mkdirSync("to", { recursive: true });'),
     d: lacks('fs.chmodSync("tool", 0o755);', 'fs.writeFileSync("tool", "");'),

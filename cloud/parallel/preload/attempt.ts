@@ -1,3 +1,4 @@
+import { basename, parse } from "node:path";
 import type { Progress } from "./progress.ts";
 import { type Call, type Message, readCall, resultOf } from "./vitest_messages.ts";
 import { messageOf, Results } from "./vitest_results.ts";
@@ -7,6 +8,8 @@ import type { WorkerProcess } from "./worker_process.ts";
 const REPORTING = /^(?:on[A-Z]|snapshotSaved$|writeBenchmarkResult$)/;
 /** These return their second argument, with the paths of attachments changed. */
 const ANNOTATING = /^onTask(?:Annotate|ArtifactRecord)$/;
+/** Not every version gives these errors a code. */
+const MISSING_IMPORT = /Cannot find (?:module|package)|Failed to (?:load url|resolve import)/;
 
 /** A message with a report, as the worker has sent it. */
 export interface Report {
@@ -68,7 +71,21 @@ export class Attempt {
   }
 
   get firstError(): string | undefined {
-    return this.reply?.error ? messageOf(this.reply.error) : this.#results.firstError;
+    return this.reply?.error ? messageOf(this.reply.error) : this.#results.errorMessages[0];
+  }
+
+  /** Why a second try would not find what this one found. */
+  get lastingEffect(): string | undefined {
+    const { lastingEffect, newModules = [] } = this.reply ?? {};
+    if (lastingEffect !== undefined) return lastingEffect;
+
+    // Vite looks for an import in the runner's process, so only the error shows that one was missing.
+    const errors = this.#results.errorMessages.filter((message) => MISSING_IMPORT.test(message));
+    const missed = newModules.find((path) => {
+      const { dir, name } = parse(path);
+      return errors.some((message) => message.includes(name === "index" ? basename(dir) : name));
+    });
+    return missed && `${missed} was written after the file failed to import it`;
   }
 
   /** @param passOn Gets the messages that are not held. */

@@ -8,7 +8,7 @@ import { dirname, isAbsolute, join, relative, resolve, sep } from "node:path";
 import { fileURLToPath } from "node:url";
 import { findBuiltIn } from "./built_ins.ts";
 import type { Connections } from "./connections.ts";
-import { readdirSync, statSync } from "./real_files.ts";
+import { existsSync, readdirSync, statSync } from "./real_files.ts";
 import { currentTask } from "./vitest_internals.ts";
 import { endsTask, type SnapshotChange } from "./vitest_messages.ts";
 import { wrapMethod } from "./wrappers.ts";
@@ -57,6 +57,7 @@ const TARGET_ACCESSES: Readonly<Record<string, Access>> = {
   symlink: "read",
 };
 
+const MODULE = /\.(?:[cm]?[jt]sx?|json)$/;
 const REQUIRE_SUFFIXES = ["", ".js", ".json"];
 const SQLITE_SUFFIXES = ["", "-wal"];
 const FOLDER = "a folder";
@@ -130,6 +131,13 @@ class UsedFiles {
     this.#followMissingModules();
     this.#followSqlite();
     syncBuiltinESMExports();
+  }
+
+  /** Returns the names of the modules that the test file has created and left. */
+  listNewModules(): string[] {
+    return [...this.#uses]
+      .filter(([path, { before }]) => before === NOTHING && MODULE.test(path) && existsSync(path))
+      .map(([path]) => relative(this.#root, path));
   }
 
   /** Ends a test file. Returns the name of a path that it has read, and that is no longer as it was. */
@@ -250,7 +258,8 @@ export function reportLastingEffects(root: string, connections: Connections): vo
     if (environment && environment !== latest) latest = Object.assign(environment, holding);
     if (!endsTask(message)) return send(message, ...others);
 
-    const effects = { snapshots: snapshots.splice(0), lastingEffect: takeEffect() };
+    const newModules = usedFiles.listNewModules();
+    const effects = { snapshots: snapshots.splice(0), newModules, lastingEffect: takeEffect() };
     return send({ ...message, ...effects }, ...others);
   };
 }

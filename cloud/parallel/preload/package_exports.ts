@@ -1,5 +1,4 @@
 /** Finds the stubs that a file has left in the packages. Their other state is their own. */
-import { createRequire } from "node:module";
 import { types } from "node:util";
 import { isMock, type ProjectCode } from "./project_code.ts";
 import {
@@ -13,12 +12,10 @@ import {
 import { readFileSync } from "./real_files.ts";
 
 const { toString } = Function.prototype;
-const { cache } = createRequire(globalThis.process.execPath);
 
 const PACKAGE = /.*[\\/]node_modules[\\/](?<name>(?:@[^\\/]+[\\/])?[^\\/]+)/;
 /** A plug-in replaces a package's methods too. Only the name of its package tells it from a mock. */
 const LIBRARY_NAME = /mock|sinon|stub|spy|spies|double|fake(?!r)/;
-const NOCK = /[\\/]node_modules[\\/]nock[\\/]index\.js$/;
 
 /** Enough for `exports.default.clients.mail.constructor.prototype`. */
 const MAX_DEPTH = 6;
@@ -41,12 +38,16 @@ function isSinonMock(value: unknown): boolean {
 export class MockLibraries {
   /** The text of their modules, by path. */
   readonly #texts = new Map<string, string>();
-  readonly #nockPaths = new Set<string>();
+  readonly #nocks = new Set<{ activeMocks(): string[] }>();
 
   /** Is told of each module of a package that has loaded. */
-  note(path: string): void {
-    if (NOCK.test(path)) this.#nockPaths.add(path);
-    const name = PACKAGE.exec(path)?.groups!["name"] ?? "";
+  note(path: string, exports: unknown): void {
+    const name = PACKAGE.exec(path)?.groups?.["name"] ?? "";
+    if (name === "nock") {
+      const { default: api = exports } = Object(exports);
+      if (typeof api?.activeMocks === "function") this.#nocks.add(api);
+    }
+
     if (LIBRARY_NAME.test(name) && /\.[cm]?js$/.test(path) && !this.#texts.has(path)) {
       this.#texts.set(path, readFileSync(path, "utf8"));
     }
@@ -70,7 +71,7 @@ export class MockLibraries {
 
   /** nock patches HTTP as it loads, so its interceptors would even answer a file that never imports it. */
   hasInterceptor(): boolean {
-    return [...this.#nockPaths].some((path) => cache[path]?.exports.activeMocks?.().length > 0);
+    return [...this.#nocks].some((nock) => nock.activeMocks().length > 0);
   }
 }
 

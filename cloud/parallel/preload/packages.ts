@@ -99,7 +99,7 @@ export class Packages {
     try {
       const exports = await load();
       this.#exports.watch(exports);
-      this.#mockLibraries.note(path);
+      this.#mockLibraries.note(path, exports);
       return exports;
     } catch (error) {
       // Node.js would repeat the error, whatever its cause.
@@ -143,11 +143,12 @@ export class Packages {
     const loading = this.#enter(path);
     const afterModule = this.#variables.beforeModule(path);
     try {
-      return load();
+      const result = load();
+      this.#mockLibraries.note(path, module.exports);
+      return result;
     } finally {
       const hasSetVariables = afterModule();
       loading.paths.push(path);
-      this.#mockLibraries.note(path);
       if (types.isModuleNamespaceObject(module.exports)) {
         this.#noteEsModule(loading, hasSetVariables);
       }

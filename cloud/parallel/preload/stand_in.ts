@@ -195,7 +195,7 @@ export class StandIn extends EventEmitter {
     await first.run(greeting, withOwnConfig(greeting, task), this.#passToVitest);
 
     // Each step towards the data may show that it cannot be had.
-    dataObstacle ??= first.reply?.lastingEffect;
+    dataObstacle ??= first.lastingEffect;
     const decideNow = () =>
       decide({ ending: first.ending, isCancelled: this.#isCancelled, hasData: !dataObstacle });
     if (decideNow() === "tryAgain") dataObstacle = await this.#askHosts("checkRollBack");

@@ -54,6 +54,8 @@ export interface Message {
   readonly snapshots?: readonly SnapshotChange[];
   /** Our addition to the reply to a task: why a second try would not find what this one found. */
   readonly lastingEffect?: string | undefined;
+  /** Our addition to the reply to a task: the modules that its file has added to the project. */
+  readonly newModules?: readonly string[];
   readonly __tinypool_worker_message__?: true;
   readonly __vitest_worker_request__?: true;
   readonly __vitest_worker_response__?: true;

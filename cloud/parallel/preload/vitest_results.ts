@@ -41,9 +41,9 @@ export class Results {
     return this.#unhandled.length > 0 || this.#failed().length > 0;
   }
 
-  get firstError(): string | undefined {
+  get errorMessages(): string[] {
     const errors = [...this.#failed().flatMap(({ errors }) => errors ?? []), ...this.#unhandled];
-    return errors.length === 0 ? undefined : messageOf(errors[0]);
+    return errors.map(messageOf);
   }
 
   /** Takes a worker's call, and returns a line for each failure that is new in it. */
