@@ -2,7 +2,7 @@
  * Lines for standard output that never hold up the program: they go out in batches, one write at a
  * time. A pipe that nobody reads fills up, and `console.log` would wait for it with all requests.
  */
-import { writeToProcess } from "./process_output.ts";
+import { writeToProcess } from "./cli/process_output.ts";
 import { isDeno } from "./runtime.ts";
 import { deadline } from "./time.ts";
 

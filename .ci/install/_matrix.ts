@@ -1,11 +1,11 @@
 /** Installs the tarball with each package manager, and uses it on each runtime. */
 import { assertRejects } from "@std/assert";
 import { dirname, join } from "@std/path";
-import { existsSync } from "node:fs";
 import { delimiter } from "node:path";
-import { CACHE, writeFile } from "../build/compile.ts";
+import { writeFile } from "../build/compile.ts";
 import { findNode, NPM, run } from "../_programs.ts";
 import { ROOT } from "../_project.ts";
+import { findTool } from "../_tools.ts";
 
 const RUNTIMES = ["Node.js 20", "Node.js 22", "Node.js 24", "Bun", "Deno"] as const;
 const MANAGERS = ["npm", "pnpm", "Yarn 4, Plug'n'Play", "Yarn 4, node_modules", "Bun"] as const;
@@ -20,25 +20,9 @@ const ALL_CELLS = MANAGERS.flatMap((manager) =>
   RUNTIMES.map((runtime): Cell => [manager, runtime])
 );
 
-const TOOLS = {
-  bun: "bun@1.5.0",
-  esbuild: "esbuild@0.28.2",
-  pnpm: "pnpm@12.31.0",
-  yarn: "@yarnpkg/cli-dist@4.19.0",
-};
 /** The README's first example uses it. */
 const DRIVER = { pg: "8.16.3" };
 const EXAMPLE = /^```js\b.*\n(?<code>[^]*?)^```/gm;
-
-/** Returns the path of a tool, which npm installs into the build's cache. */
-async function findTool(name: keyof typeof TOOLS): Promise<string> {
-  const folder = join(CACHE, "tools", TOOLS[name].replace("/", "_"));
-  const path = join(folder, "node_modules", ".bin", name);
-  if (existsSync(path)) return path;
-  writeFile(join(folder, "package.json"), "{}");
-  await run(folder, [NPM, "install", "--prefer-offline", "--no-audit", TOOLS[name]]);
-  return path;
-}
 
 /** Writes the programs that each cell runs, and returns their names. */
 function writePrograms(folder: string): string[] {

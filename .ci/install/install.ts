@@ -2,15 +2,18 @@
  * Installs the package as others do, in empty folders: from the tarball of `deno task pack`, from a
  * git URL, as a clone that Deno imports, and from a stand-in for JSR. Runs an example a module on Deno and
  * on Node.js, and the stack with all its pages. With `--jsr` it installs only from that stand-in.
+ * With `--cores` it only weighs small programs, and runs the cores' cases on each runtime.
  * With `--all` it only tries the tarball with every package manager on every runtime, and prints a table.
  * With `--first-use` it only takes a new user's first steps, which work on every system.
  * With `--brief` it leaves out the git URL, which builds the package again, the other package managers,
- * half of the settings of `tsc`, and all of JSR but the libraries and the test helpers.
+ * half of the settings of `tsc`, the cores on Node.js 22 and Bun, and all of JSR but the libraries and the test helpers.
  * `--tarball=FILE` names a tarball that has been packed already.
  */
 import { assertRejects, assertStringIncludes } from "@std/assert";
 import { join, resolve, toFileUrl } from "@std/path";
 import { CACHE } from "../build/compile.ts";
+import { checkCores } from "../cores/runtimes.ts";
+import { checkImportWork, checkWeights } from "../cores/weights.ts";
 import { checkPages, checkWorkers, EXAMPLES, withStack } from "./_installed.ts";
 import { findNode, NODE_VERSIONS, NPM, NPX, run } from "../_programs.ts";
 import { checkWithoutDocker } from "./_without_docker.ts";
@@ -72,6 +75,13 @@ async function byOtherManagers(folder: string): Promise<void> {
   await checkMatrix(folder, await findTarball(), Deno.args.includes("--all"));
 }
 
+async function forOtherHosts(folder: string): Promise<void> {
+  await run(folder, [NPM, "install", await findTarball()]);
+  await checkCores(folder, Deno.args.includes("--brief"));
+  await checkWeights(folder);
+  await checkImportWork(folder);
+}
+
 function fromGit(folder: string): Promise<void> {
   return installAndUse(folder, GIT_URL);
 }
@@ -105,11 +115,13 @@ const FIRST_USE: Step = [
   async (folder) => await checkWithoutDocker(folder, await findTarball()),
 ];
 const FROM_JSR: Step = ["from JSR's stand-in", fromJsr];
+const CORES: Step = ["for bundlers and other hosts", forOtherHosts];
 const BY_OTHERS: Step = ["by other package managers", byOtherManagers];
 
 function chooseSteps(): Step[] {
   if (Deno.args.includes("--jsr")) return [FROM_JSR];
   if (Deno.args.includes("--first-use")) return [FIRST_USE];
+  if (Deno.args.includes("--cores")) return [CORES];
   if (Deno.args.includes("--all")) return [BY_OTHERS];
 
   const longSteps: Step[] = [BY_OTHERS, ["from a git URL", fromGit], [
@@ -121,6 +133,7 @@ function chooseSteps(): Step[] {
   return [
     ["from the tarball", fromTarball],
     FIRST_USE,
+    CORES,
     ...isBrief ? [] : longSteps,
     ["as a clone", fromClone],
     FROM_JSR,

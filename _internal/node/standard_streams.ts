@@ -3,7 +3,7 @@ import * as fs from "node:fs";
 import process from "node:process";
 import { Writable } from "node:stream";
 import { isatty } from "node:tty";
-import { hasPendingWrites, writeToProcess } from "../process_output.ts";
+import { hasPendingWrites, writeToProcess } from "../cli/process_output.ts";
 import { toWebStream } from "../web_stream.ts";
 import { translate } from "./errors.ts";
 

@@ -1,0 +1,124 @@
+/** Runs the table of `cases/` on each runtime, from the installed package. */
+import { assertEquals } from "@std/assert";
+import { deadline } from "@std/async";
+import { join } from "@std/path";
+import { cpSync } from "node:fs";
+import { Chromium, findChromium } from "../../_internal/testing/browser.ts";
+import { until } from "../../_internal/testing/until.ts";
+import { HttpRpcClient, RpcServer } from "../../rpc/mod.ts";
+import { App, serve } from "../../web/mod.ts";
+import { findNode, run } from "../_programs.ts";
+import { ROOT } from "../_project.ts";
+import { findTool } from "../_tools.ts";
+import { withWorkerd } from "./_workerd.ts";
+
+/** What `runCases()` of `cases/table.mjs` returns. */
+interface Report {
+  passed: number;
+  skipped: string[];
+  failures: string[];
+}
+
+/** `peer` is a server for the clients' cases. */
+type Runtime = (folder: string, peer: URL) => Promise<Report>;
+
+const TIMEOUT_MS = 240_000;
+const NOT_IN_BRIEF = ["Node.js 22", "Bun"];
+
+function asProgram(findCommand: () => Promise<string[]>): Runtime {
+  return async (folder, peer) =>
+    JSON.parse(await run(folder, [...await findCommand(), "cases/main.mjs", peer.href]));
+}
+
+/** The neutral platform has no `node:` modules, and ignores the package's stand-ins for browsers. */
+async function bundle(folder: string, name: string): Promise<string> {
+  const flags = ["--bundle", "--minify", "--platform=neutral", `--outfile=${name}`];
+  await run(folder, [await findTool("esbuild"), `cases/${name}`, ...flags]);
+  return name;
+}
+
+/** Uses what only a real host has: bindings, work after the response, and timers that end with a request. */
+async function checkWorker(url: string): Promise<void> {
+  const read = async (path: string): Promise<string> => await (await fetch(url + path)).text();
+  assertEquals(await read("/host"), "hello, without process, Buffer, Deno");
+  assertEquals(await read("/later"), "accepted");
+  await until(async () => await read("/done") === "1");
+
+  const client = new HttpRpcClient(`${url}/rpc`);
+  assertEquals(await client.call("Text.hello"), "Hello");
+  assertEquals(await client.call("Text.hang").catch(({ code }) => code), "timeout");
+}
+
+async function onWorkerd(folder: string, peer: URL): Promise<Report> {
+  return await withWorkerd(folder, await bundle(folder, "worker.mjs"), peer, async (url) => {
+    await checkWorker(url);
+    return await (await fetch(`${url}/cases?peer=${peer}`)).json();
+  });
+}
+
+async function inChromium(folder: string, peer: URL): Promise<Report> {
+  await bundle(folder, "table.mjs");
+  await using browser = await Chromium.launch(findChromium()!);
+  const page = await browser.open(peer.href, 800, 600);
+  return await page.evaluate(`import("/table.mjs").then(({ runCases }) => runCases("${peer}"))`);
+}
+
+const RUNTIMES: Readonly<Record<string, Runtime>> = {
+  "Deno": asProgram(() => Promise.resolve([Deno.execPath(), "run", "--allow-net"])),
+  "Node.js 20": asProgram(async () => [await findNode("20")]),
+  "Node.js 22": asProgram(async () => [await findNode("22")]),
+  "Node.js 24": asProgram(async () => [await findNode("24")]),
+  "Bun": asProgram(async () => [await findTool("bun")]),
+  "workerd": onWorkerd,
+  "Chromium": inChromium,
+};
+
+function whySkipped(name: string, isBrief: boolean): string | undefined {
+  if (isBrief && NOT_IN_BRIEF.includes(name)) return "--brief";
+  return name === "Chromium" && findChromium() === undefined ? "it is not installed" : undefined;
+}
+
+const PEER_SERVICE = {
+  echo: (value: unknown): unknown => value,
+  *count(): Iterable<number> {
+    yield* [1, 2, 3];
+  },
+};
+
+function peerApp(folder: string, rpc: RpcServer): App {
+  const headers = { "content-type": "text/javascript" };
+  const app = new App();
+  app.get("/", (c) => c.html("<!doctype html><title>Cores</title>"));
+  app.get(
+    "/table.mjs",
+    () => new Response(Deno.readFileSync(join(folder, "table.mjs")), { headers }),
+  );
+  app.post("/echo/:id", async (c) => c.json([c.param("id"), await c.req.text()]));
+  app.get("/rpc", (c) => rpc.fetch(c.req, c.info));
+  app.post("/rpc", (c) => rpc.post(c.req, c.info));
+  return app;
+}
+
+/** Fails if a case has another result than the table's on any runtime. `folder` has the package. */
+export async function checkCores(folder: string, isBrief: boolean): Promise<void> {
+  cpSync(join(ROOT, ".ci", "cores", "cases"), join(folder, "cases"), { recursive: true });
+  await using rpc = new RpcServer({ services: { Peer: PEER_SERVICE } });
+  await using peer = serve({ port: 0 }, peerApp(folder, rpc));
+
+  const failures: string[] = [];
+  for (const [name, runtime] of Object.entries(RUNTIMES)) {
+    const reason = whySkipped(name, isBrief);
+    if (reason !== undefined) {
+      console.log(`skipped the cores on ${name}: ${reason}`);
+      continue;
+    }
+
+    const report = await deadline(runtime(folder, new URL(peer.url)), TIMEOUT_MS);
+    for (const line of report.skipped) console.log(`skipped on ${name}: ${line}`);
+    for (const line of report.failures) failures.push(`${name}: ${line}`);
+    if (report.failures.length === 0) {
+      console.log(`ok     ${report.passed} cases of the cores on ${name}`);
+    }
+  }
+  if (failures.length > 0) throw new Error(`Cases of the cores fail:\n${failures.join("\n")}`);
+}
