@@ -7,6 +7,7 @@
  * Its body can be read again, in another form too: a webhook's signature covers the text, and its
  * content is JSON. The platform's own requests throw at the second reading.
  */
+import { GIVEN } from "../_request_origin.ts";
 import { readForm } from "../multipart.ts";
 import { BodyReaders, CONTENT } from "../request/body_readers.ts";
 import { copyRequest } from "../request/copy_request.ts";
@@ -65,9 +66,8 @@ export class LazyRequest {
   }
 
   /** The request that this one was made from, if it stands for another server's. */
-  static given(request: Request): Request | undefined {
-    request = lazyBehind(request);
-    const source = #source in request ? request.#source : undefined;
+  get [GIVEN](): Request | undefined {
+    const source = this.#source;
     return source instanceof GivenRequest ? source.request : undefined;
   }
 
@@ -268,20 +268,4 @@ export function asLazyRequest(request: Request): Request {
 /** The same request under another URL: its body is read from the first one. */
 export function withUrl(request: Request, url: string): Request {
   return new LazyRequest(new GivenRequest(request, url)) as unknown as Request;
-}
-
-/** For each request that middleware put in another's place, the one that the server made. */
-const origins = new WeakMap<Request, Request>();
-
-/** Records that a request takes the place of another. */
-export function markReplacement(request: Request, replaced: Request): void {
-  const origin = originOf(replaced);
-  if (lazyBehind(origin) !== lazyBehind(request)) origins.set(request, origin);
-}
-
-/** The request as its server made it, before a path was changed or middleware replaced it. */
-export function originOf(request: Request): Request {
-  const given = LazyRequest.given(request);
-  return origins.get(request) ?? origins.get(lazyBehind(request)) ??
-    (given === undefined ? request : originOf(given));
 }

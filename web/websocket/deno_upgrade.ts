@@ -6,7 +6,7 @@
  */
 import { isLinked } from "../_request_link.ts";
 import type { ConnectionInfo } from "../handler.ts";
-import { originOf } from "../server/http1_request.ts";
+import { originOf } from "../_request_origin.ts";
 import { DenoSocket } from "./_deno_socket.ts";
 import type { Terms } from "./_endpoint.ts";
 import type { WebSocketConnection } from "./websocket_connection.ts";
