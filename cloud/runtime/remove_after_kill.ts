@@ -45,9 +45,9 @@ export function removeAfterKill(path: string): Disposable {
   if (isWindows() || line.includes("\n")) return guarded;
 
   if (pathCount++ === 0) guard = startGuard();
-  guard?.stdin!.write(`${line}\n`);
+  guard?.stdin?.write(`${line}\n`);
   guarded.defer(() => {
-    if (--pathCount === 0) guard?.stdin!.end();
+    if (--pathCount === 0) guard?.stdin?.end();
   });
   return guarded;
 }
