@@ -6,6 +6,7 @@ import { cached, writeFile } from "./compile.ts";
 import { run } from "../_programs.ts";
 import { listPublished, readConfig, ROOT } from "../_project.ts";
 import { bypassBarrels } from "./_bypass_barrels.ts";
+import { joinDeclarations } from "./_join_declarations.ts";
 import { pruneDeclarations } from "./_prune_declarations.ts";
 import { freeNames, NODE_FOLDER, relativeSpecifier } from "./rewrite.ts";
 
@@ -56,7 +57,7 @@ function declare(globals: string): [path: string, text: string][] {
     }
     return text;
   });
-  return [...bypassBarrels(new Map(pruned), entries)];
+  return [...joinDeclarations(bypassBarrels(new Map(pruned), entries), entries)];
 }
 
 /** Writes the declarations. An installation from a git URL builds the same source twice. */
@@ -66,6 +67,7 @@ export async function writeDeclarations(out: string): Promise<void> {
     ...listPublished(),
     ".ci/build/_bypass_barrels.ts",
     ".ci/build/_declarations.ts",
+    ".ci/build/_join_declarations.ts",
     ".ci/build/_prune_declarations.ts",
   ]
     .flatMap((path) => [path, Deno.readTextFileSync(join(ROOT, path))]);
