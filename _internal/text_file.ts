@@ -1,5 +1,3 @@
-import { wideEncoding } from "./bytes/byte_order_mark.ts";
-
 /** How the characters of a text file are stored. */
 export interface TextForm {
   /** The encoding. */
@@ -169,6 +167,15 @@ function damaged(encoding: string, name: string, offset: number): TextEncodingEr
     label,
     offset,
   );
+}
+
+/** The UTF-16 that a byte order mark names; the mark of UTF-32 begins like one of them. */
+function wideEncoding(bytes: Uint8Array): "utf-16le" | "utf-16be" | undefined {
+  const [a, b, c, d] = bytes;
+  if (a === 0xff && b === 0xfe) {
+    return c === 0 && d === 0 && bytes.length >= 4 ? undefined : "utf-16le";
+  }
+  return a === 0xfe && b === 0xff ? "utf-16be" : undefined;
 }
 
 /** Whether much of the beginning is zeros, as in wide encodings. */

@@ -1,4 +1,4 @@
-import { Deque } from "@std/data-structures";
+import { Deque } from "@std/data-structures/deque";
 import { pickOptions } from "../_internal/options.ts";
 import { systemClock } from "../_internal/time.ts";
 import type { Span } from "../_internal/trace/span.ts";

@@ -1,4 +1,4 @@
-import { Deque } from "@std/data-structures";
+import { Deque } from "@std/data-structures/deque";
 import type { ByteReader } from "./_byte_reader.ts";
 import { Frame, type FrameChannel } from "./_channel.ts";
 import { describeError, type ErrorData, restoreError } from "./_errors.ts";

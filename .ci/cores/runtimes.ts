@@ -3,6 +3,7 @@ import { assertEquals } from "@std/assert";
 import { deadline } from "@std/async";
 import { join } from "@std/path";
 import { cpSync } from "node:fs";
+import { transformSync } from "npm:rolldown@1.6.0/utils";
 import { Chromium, findChromium } from "../../_internal/testing/browser.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { HttpRpcClient, RpcServer } from "../../rpc/mod.ts";
@@ -22,17 +23,28 @@ interface Report {
 /** `peer` is a server for the clients' cases. */
 type Runtime = (folder: string, peer: URL) => Promise<Report>;
 
+const STAND_IN_CASES = "web/testdata/stand_in_cases.ts";
 const TIMEOUT_MS = 240_000;
 const NOT_IN_BRIEF = ["Node.js 22", "Bun"];
 
 function asProgram(findCommand: () => Promise<string[]>): Runtime {
   return async (folder, peer) =>
-    JSON.parse(await run(folder, [...await findCommand(), "cases/main.mjs", peer.href]));
+    JSON.parse(
+      await run(folder, [...await findCommand(), "cases/main.mjs", peer.href, "../stand_ins.mjs"]),
+    );
 }
 
-/** The neutral platform has no `node:` modules, and ignores the package's stand-ins for browsers. */
+/** Has the cases of `serve()`'s requests import the package, for the runtimes that can listen. */
+function writeStandInCases(folder: string): void {
+  const source = Deno.readTextFileSync(join(ROOT, STAND_IN_CASES))
+    .replaceAll(/from "\.\.\/[^"]+"/g, 'from "@groundwork/std/web"');
+  const { code } = transformSync(STAND_IN_CASES, source, { tsconfig: false });
+  Deno.writeTextFileSync(join(folder, "stand_ins.mjs"), code);
+}
+
+/** The bundler fails on any import of a `node:` module. */
 async function bundle(folder: string, name: string): Promise<string> {
-  const flags = ["--bundle", "--minify", "--platform=neutral", `--outfile=${name}`];
+  const flags = ["--bundle", "--minify", "--format=esm", "--platform=browser", `--outfile=${name}`];
   await run(folder, [await findTool("esbuild"), `cases/${name}`, ...flags]);
   return name;
 }
@@ -64,7 +76,7 @@ async function inChromium(folder: string, peer: URL): Promise<Report> {
 }
 
 const RUNTIMES: Readonly<Record<string, Runtime>> = {
-  "Deno": asProgram(() => Promise.resolve([Deno.execPath(), "run", "--allow-net"])),
+  "Deno": asProgram(() => Promise.resolve([Deno.execPath(), "run", "--allow-net", "--allow-read"])),
   "Node.js 20": asProgram(async () => [await findNode("20")]),
   "Node.js 22": asProgram(async () => [await findNode("22")]),
   "Node.js 24": asProgram(async () => [await findNode("24")]),
@@ -102,6 +114,7 @@ function peerApp(folder: string, rpc: RpcServer): App {
 /** Fails if a case has another result than the table's on any runtime. `folder` has the package. */
 export async function checkCores(folder: string, isBrief: boolean): Promise<void> {
   cpSync(join(ROOT, ".ci", "cores", "cases"), join(folder, "cases"), { recursive: true });
+  writeStandInCases(folder);
   await using rpc = new RpcServer({ services: { Peer: PEER_SERVICE } });
   await using peer = serve({ port: 0 }, peerApp(folder, rpc));
 

@@ -21,22 +21,9 @@ export interface RedBlackTree<T> extends Iterable<T> {
   clear(): void;
   isEmpty(): boolean;
 }
-export interface Deque<T> extends Iterable<T> {
-  readonly length: number;
-  pushBack(value: T, ...rest: T[]): number;
-  pushFront(value: T, ...rest: T[]): number;
-  popBack(): T | undefined;
-  popFront(): T | undefined;
-  peekBack(): T | undefined;
-  peekFront(): T | undefined;
-  at(index: number): T | undefined;
-  removeFirst(predicate: (value: T, index: number) => boolean): T | undefined;
-  isEmpty(): boolean;
-  clear(): void;
-}
 
 export const BinaryHeap: { new <T>(compare?: Compare<T>): BinaryHeap<T> } = npm.BinaryHeap;
 export const RedBlackTree: { new <T>(compare?: Compare<T>): RedBlackTree<T> } = npm.RedBlackTree;
-export const Deque: { new <T>(source?: Iterable<T>): Deque<T> } = npm.Deque;
+export { Deque } from "./deque.ts";
 export const ascend: <T>(a: T, b: T) => -1 | 0 | 1 = npm.ascend;
 export const descend: <T>(a: T, b: T) => -1 | 0 | 1 = npm.descend;

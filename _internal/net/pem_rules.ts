@@ -1,8 +1,8 @@
 /** Rules of options that hold PEM text. */
 import type { CustomRule } from "../options.ts";
-import { decodeUnicode } from "../bytes/byte_order_mark.ts";
+import { decodeText } from "../text_file.ts";
 
-const toText = (value: unknown) => value instanceof Uint8Array ? decodeUnicode(value) : value;
+const toText = (value: unknown) => value instanceof Uint8Array ? decodeText(value).text : value;
 
 /** The rule for PEM text. The bytes of a file are decoded, since `node:tls` takes those too. */
 export const PEM_TEXT: CustomRule = {

@@ -1,6 +1,8 @@
 /** Passwords and tokens: reading them from a request, and comparing them in constant time. */
 import { builtIn } from "../built_in.ts";
+import { decodeBase64Loosely } from "../bytes/base64.ts";
 import { sha256 } from "../bytes/sha256.ts";
+import { decodeUtf8Loosely } from "../bytes/utf8.ts";
 
 /** The value of `WWW-Authenticate` that makes a browser or git ask for the password. */
 export const BASIC_CHALLENGE = 'Basic realm="groundwork", charset="UTF-8"';
@@ -43,23 +45,14 @@ export interface Credentials {
   readonly secret: string;
 }
 
-/** Decodes Base64 of either alphabet up to its padding, and skips any other character. */
-function decodePair(value: string): string {
-  const digits = value.replace(/=.*|[^\w+/-]/g, "").replaceAll("-", "+").replaceAll("_", "/");
-  const binary = atob(digits.length % 4 === 1 ? digits.slice(0, -1) : digits);
-  if (!/[\x80-\xff]/.test(binary)) return binary;
-
-  const bytes = Uint8Array.from(binary, (char) => char.charCodeAt(0));
-  return new TextDecoder("utf-8", { ignoreBOM: true }).decode(bytes);
-}
-
 /** Reads an `Authorization` field (RFC 7617, RFC 6750). Returns nothing for one that is malformed. */
 export function readAuthorization(field: string | null | undefined): Credentials | undefined {
   const [, word, value] = /^(\w+) +(\S.*)$/.exec(field ?? "") ?? [];
   if (word === undefined || value === undefined) return undefined;
   const scheme = word.toLowerCase();
   if (scheme !== "basic") return { scheme, username: "", secret: value };
-  const pair = decodePair(value);
+  const bytes = decodeBase64Loosely(value);
+  const pair = decodeUtf8Loosely(bytes, 0, bytes.length);
   const colon = pair.indexOf(":");
   if (colon < 0) return undefined;
   return { scheme, username: pair.slice(0, colon), secret: pair.slice(colon + 1) };

@@ -1,6 +1,6 @@
 import { readFile, stat } from "node:fs/promises";
 import process from "node:process";
-import { decodeUnicode } from "../../_internal/bytes/byte_order_mark.ts";
+import { decodeText } from "../../_internal/text_file.ts";
 import { ConnectError } from "./errors.ts";
 import { endpointOf } from "./_transport.ts";
 import type { ConnectionOptions } from "./options.ts";
@@ -74,7 +74,7 @@ export async function readPassword(options: ConnectionOptions): Promise<string |
     if (process.platform !== "win32" && (mode & 0o077) !== 0) {
       throw new ConnectError(`Refused to use ${path}: others may read it; set its mode to 0600`);
     }
-    text = decodeUnicode(await readFile(path), path);
+    text = decodeText(await readFile(path), path).text;
   } catch (cause) {
     if (options.passwordFile === undefined && (cause as { code?: string }).code === "ENOENT") {
       return undefined;

@@ -1,3 +1,4 @@
+import { Deque } from "@std/data-structures/deque";
 import { messageOf } from "../../_internal/message_of.ts";
 import { checkOptions, integer, oneOf, truthy } from "../../_internal/options.ts";
 import { microtask, sleep, systemClock, type Timer } from "../../_internal/time.ts";
@@ -33,7 +34,6 @@ import { endpointOf, openTransport, type Transport } from "./_transport.ts";
 import { MessageWriter } from "./writer.ts";
 import { ConnectError, ConnectionLostError, PostgresError } from "./errors.ts";
 import { type ConnectionOptions, INTEGER_MODE, type IntegerMode } from "./options.ts";
-import { Queue } from "./_queue.ts";
 import type { Login } from "./_login.ts";
 import type { CatalogQuery, Types } from "./_plain_types.ts";
 import * as ANSWER from "./_answer_types.ts";
@@ -142,10 +142,10 @@ export class BasicConnection implements AsyncDisposable {
   readonly #options: ConnectionOptions;
   readonly #transport: Transport;
   readonly #session: Session;
-  readonly #queue = new Queue<Operation>();
+  readonly #queue = new Deque<Operation>();
   /** Lookups of types, which what waits needs: they are sent even where that is kept back. */
-  readonly #priority = new Queue<Operation>();
-  readonly #underWay = new Queue<Operation>();
+  readonly #priority = new Deque<Operation>();
+  readonly #underWay = new Deque<Operation>();
   readonly #statements = new Map<string, Statement>();
   readonly #channel: MutableChannel;
   readonly #settings: ReadSettings;
@@ -521,7 +521,7 @@ export class BasicConnection implements AsyncDisposable {
    */
   protected withdraw(operation: Operation): void {
     if (operation.sent) this.#cancelHead(operation);
-    else if (this.#queue.remove(operation)) this.#schedule();
+    else if (this.#queue.removeFirst((queued) => queued === operation)) this.#schedule();
   }
 
   /** Lets a signal end an operation; `false` if it has already. */
@@ -547,7 +547,7 @@ export class BasicConnection implements AsyncDisposable {
         this.#cancelHead(operation);
         // On a connection that the network has dropped, the cancellation gets no response either.
         timer = systemClock.after(this.#patienceMs, () => this.#lose(operation.aborted));
-      } else if (this.#queue.remove(operation)) {
+      } else if (this.#queue.removeFirst((queued) => queued === operation)) {
         reject(operation.aborted);
         this.#schedule();
       }

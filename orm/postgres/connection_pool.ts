@@ -1,3 +1,4 @@
+import { Deque } from "@std/data-structures/deque";
 import { integer, oneOf, type OptionRules, pickOptions } from "../../_internal/options.ts";
 import { deadline, systemClock, type Timer } from "../../_internal/time.ts";
 import { outsideTrace } from "../../_internal/trace/active_trace.ts";
@@ -14,7 +15,6 @@ import {
   mergeOptions,
   optionsOf,
 } from "./options.ts";
-import { Queue } from "./_queue.ts";
 import type { BasicConnection } from "./basic_connection.ts";
 
 /** Options of a pool, beyond those of its connections. */
@@ -142,7 +142,7 @@ export class ConnectionPool<Connection extends BasicConnection> {
   readonly #slots = new Set<Slot<Connection>>();
   /** Those that nobody uses; the one used last is used next. */
   readonly #idle: Slot<Connection>[] = [];
-  readonly #waiting = new Queue<Waiter<Connection>>();
+  readonly #waiting = new Deque<Waiter<Connection>>();
   #opening = 0;
   /** Ends the waiting of the first. */
   #timer: Timer | undefined;
@@ -253,7 +253,7 @@ export class ConnectionPool<Connection extends BasicConnection> {
         return reject(new DatabaseError("busy", `${maxWaiting} callers wait for a connection`));
       }
       const abort = () => {
-        if (this.#waiting.remove(waiter)) reject(aborted());
+        if (this.#waiting.removeFirst((queued) => queued === waiter)) reject(aborted());
       };
       const waiter: Waiter<Connection> = {
         shares,

@@ -11,7 +11,7 @@ import {
   type Rule,
   truthy,
 } from "../../_internal/options.ts";
-import { decodeUnicode } from "../../_internal/bytes/byte_order_mark.ts";
+import { decodeText } from "../../_internal/text_file.ts";
 import { AMOUNT, BAD_QUERY, guarding } from "../_options.ts";
 import type { TypeRegistry } from "./types.ts";
 import type { ServerFields } from "./errors.ts";
@@ -258,7 +258,7 @@ function truth(name: string, value: string): boolean {
 }
 
 function readText(path: string): string {
-  return decodeUnicode(globalThis.Deno?.readFileSync(path) ?? readFileSync(path), path);
+  return decodeText(globalThis.Deno?.readFileSync(path) ?? readFileSync(path), path).text;
 }
 
 /** How a parameter of a URL becomes an option. */

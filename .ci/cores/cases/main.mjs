@@ -2,4 +2,9 @@
 import process from "node:process";
 import { runCases } from "./table.mjs";
 
-console.log(JSON.stringify(await runCases(process.argv[2])));
+const [peer, standIns] = process.argv.slice(2);
+const { standInFailures } = await import(standIns);
+
+const report = await runCases(peer);
+report.failures.push(...await standInFailures());
+console.log(JSON.stringify(report));
