@@ -1,4 +1,6 @@
 import { checkOptions, integer, numeric, type OptionRules } from "../_internal/options.ts";
+import { isWorkerd } from "../_internal/runtime.ts";
+import { isWorkerdStarting } from "../_internal/sync/request_work.ts";
 import { callerClock, type Timer } from "../_internal/time.ts";
 import type {
   CacheOptions,
@@ -89,13 +91,13 @@ export class CacheEngine<K, V> {
     this.#policy = policy;
     if (policy instanceof LruPolicy) this.#recency = policy.list;
     if (options.renewOnUse === true) this.#lifetimes = [0];
-    if (options.sweepIntervalMs !== undefined) {
+    if (options.sweepIntervalMs !== undefined && !isWorkerdStarting()) {
       this.#timer = sweepEvery(new WeakRef(this), options.sweepIntervalMs);
     }
     this.#options = options;
     this.#maxEntries = maxEntries ?? MAX_ENTRIES;
     this.#maxBytes = maxBytes ?? Infinity;
-    this.#now = options.now ?? callerClock.monotonic;
+    this.#now = options.now ?? (isWorkerdStarting() ? sinceFirstUse() : callerClock.monotonic);
     this.#events = options.onEvict === undefined ? undefined : [];
     this.#staleMs = Math.max(options.staleWhileRevalidateMs ?? 0, options.staleIfErrorMs ?? 0);
     if (maxBytes !== undefined || options.sizeOf !== undefined) this.#sizes = new Float64Array(0);
@@ -175,14 +177,12 @@ export class CacheEngine<K, V> {
     const leftMs = this.#freshUntil(slot) - this.#clock();
     if (leftMs > 0) {
       const value = this.get(key) as V;
-      if (leftMs <= refreshAheadMs) this.#refresh(key, loader, options);
-      return value;
+      return leftMs <= refreshAheadMs ? this.#refresh(key, value, loader, options) : value;
     }
     const stale = this.#values[slot] as V;
     if (-leftMs < staleWhileRevalidateMs) {
       this.#misses++;
-      this.#refresh(key, loader, options);
-      return stale;
+      return this.#refresh(key, stale, loader, options);
     }
     try {
       return await this.#loadMissing(key, loader, options);
@@ -406,10 +406,16 @@ export class CacheEngine<K, V> {
     return this.#load(key, loader, options, options.signal);
   }
 
-  /** Loads in the background; a failure leaves the entry as it is and is counted. */
-  #refresh(key: K, loader: Loader<K, V>, options: LoadOptions): void {
-    if (this.#flights.has(key)) return;
-    this.#load(key, loader, options, undefined).catch(() => {});
+  /** Returns `current`, and loads in the background; a failure leaves the entry as it is and is counted. */
+  #refresh(key: K, current: V, loader: Loader<K, V>, options: LoadOptions): V | Promise<V> {
+    // On workerd, only joining a load reveals that it has ended with its request.
+    if (this.#flights.has(key) && !isWorkerd()) return current;
+
+    const mustWait = isWorkerd() && options.waitUntil === undefined;
+    const signal = mustWait ? options.signal : undefined;
+    const loading = this.#load(key, loader, options, signal).catch(() => {});
+    options.waitUntil?.(loading);
+    return mustWait ? loading.then(() => current) : current;
   }
 
   #load(
@@ -437,6 +443,16 @@ export class CacheEngine<K, V> {
       }
     }, signal);
   }
+}
+
+/** A clock that skips workerd's jump from 0 to the present, which would expire every entry. */
+function sinceFirstUse(): () => number {
+  let originMs = 0;
+  return () => {
+    const nowMs = callerClock.monotonic();
+    originMs ||= nowMs;
+    return nowMs - originMs;
+  };
 }
 
 function sweepEvery(

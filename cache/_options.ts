@@ -23,6 +23,7 @@ export const ENTRY_RULES: OptionRules<LoadOptions> = {
   ttlMs: "nonNegative",
   sizeBytes: "nonNegative",
   signal: "signal",
+  waitUntil: "function",
 };
 
 /** Checks the options of one entry. Valid numbers skip the general check, which would add a fifth to `set()`. */

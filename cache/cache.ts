@@ -88,6 +88,11 @@ export interface SetOptions {
 export interface LoadOptions extends SetOptions {
   /** Ends this caller's wait. The load goes on as long as another caller waits for it. */
   signal?: AbortSignal;
+  /**
+   * Receives a background reload, for a host that stops work after the response. Without it, a caller
+   * on Cloudflare Workers waits for the reload.
+   */
+  waitUntil?: (work: Promise<unknown>) => void;
 }
 
 /**

@@ -1,3 +1,5 @@
+import { type RequestWork, watchRequestWork } from "../_internal/sync/request_work.ts";
+
 /** The state of a load in progress. */
 export interface Flight {
   /** Aborts when every caller that waited has given up. */
@@ -11,6 +13,7 @@ class PendingFlight<V> implements Flight {
   forgotten = false;
   waiters = 0;
   result!: Promise<V>;
+  work: RequestWork | undefined;
 
   get signal(): AbortSignal {
     return this.#controller.signal;
@@ -63,7 +66,10 @@ export class Singleflight<K, V> {
    */
   run(key: K, load: (flight: Flight) => V | Promise<V>, signal?: AbortSignal): Promise<V> {
     if (signal?.aborted) return Promise.reject(signal.reason);
-    const flight = this.#flights.get(key) ?? this.#start(key, load);
+    const running = this.#flights.get(key);
+    if (running?.work !== undefined) return this.#joinRequest(key, running, load, signal);
+
+    const flight = running ?? this.#start(key, load);
     flight.waiters++;
     if (signal === undefined) return flight.result;
     return this.#wait(key, flight, signal);
@@ -99,7 +105,25 @@ export class Singleflight<K, V> {
     })();
     // Where all callers have aborted nobody is left to see a failure.
     flight.result.catch(() => {});
+    flight.work = watchRequestWork(flight.result);
     return flight;
+  }
+
+  /** Waits for a call that may end with another request of workerd, and repeats it if it does. */
+  async #joinRequest(
+    key: K,
+    flight: PendingFlight<V>,
+    load: (flight: Flight) => V | Promise<V>,
+    signal: AbortSignal | undefined,
+  ): Promise<V> {
+    flight.waiters++;
+    if (await flight.work!.settles(signal)) return flight.result;
+
+    // The call's signal stays as it is: it belongs to the other request.
+    flight.waiters--;
+    const isOver = flight.waiters === 0 || !signal?.aborted;
+    if (isOver && this.#flights.get(key) === flight) this.forget(key);
+    return this.run(key, load, signal);
   }
 
   #wait(key: K, flight: PendingFlight<V>, signal: AbortSignal): Promise<V> {
