@@ -18,6 +18,8 @@ import type { ConnectionOptions } from "./options.ts";
 import { ORM_SETTINGS, poolDriver, toPoolOptions } from "./pool_driver.ts";
 import { queryDialect } from "./query_dialect.ts";
 
+export type { Database };
+
 /** Options of {@linkcode postgres}. They mean the same as those of `open()`. */
 export interface PostgresOptions extends DatabaseOptions {
   /** The most connections to a server at a time; 10 by default. */

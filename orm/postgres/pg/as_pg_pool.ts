@@ -48,7 +48,7 @@ function clientOf(lease: PoolLease, pg: PgModule | undefined): PgClient {
   };
 }
 
-function adapterOf(pool: PostgresPool, pg: PgModule | undefined): PgPool {
+function adapterOf(pool: PostgresPool, pg: PgModule | undefined): Omit<PgPool, "options"> {
   return {
     get totalCount() {
       return pool.statistics.open + pool.statistics.opening;
@@ -117,10 +117,12 @@ export function asPgPool<Pool extends object>(pool: PostgresPool, pg: PgModule<P
 export function asPgPool(pool: PostgresPool, pg?: PgModule): object {
   if (!(pool instanceof PostgresPool)) refuse("Cannot use asPgPool(): it takes a PostgresPool");
   const adapter = adapterOf(pool, pg);
-  if (pg === undefined) return adapter;
+  if (pg === undefined) return Object.assign(adapter, { options: {} });
 
   if (typeof pg?.Pool !== "function") {
     refuse("Cannot use asPgPool(): its second argument is the default export of pg");
   }
-  return Object.defineProperties(new pg.Pool(), Object.getOwnPropertyDescriptors(adapter));
+  // Kysely would cancel a query through `Client`, which connects to pg's default server.
+  const instance = Object.assign(new pg.Pool(), { Client: undefined });
+  return Object.defineProperties(instance, Object.getOwnPropertyDescriptors(adapter));
 }

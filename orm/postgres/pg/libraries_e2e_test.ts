@@ -171,3 +171,8 @@ postgresTest("Better Auth migrates, signs up and keeps sessions as on `pg`", asy
     null,
   ]);
 });
+
+Deno.test("`asPgPool()` offers Kysely no `Client`, which would cancel queries on another server", async () => {
+  await using pool = new PostgresPool("postgres://ada@127.0.0.1:1/unused");
+  assertEquals(asPgPool(pool, pg).Client, undefined);
+});

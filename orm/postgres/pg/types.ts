@@ -71,6 +71,8 @@ export interface PgClient {
 
 /** A `PostgresPool` with the promise API of `pg.Pool`. */
 export interface PgPool {
+  /** Empty, since the settings belong to the `PostgresPool`. Kysely's types require it. */
+  readonly options: object;
   /** The number of connections. */
   readonly totalCount: number;
   /** The number of unused connections. */

@@ -3,7 +3,7 @@
 import pg from "npm:pg@8.16.3";
 import type { BetterAuthOptions } from "npm:better-auth@1.3.34";
 import { drizzle } from "npm:drizzle-orm@0.44.5/node-postgres";
-import { PostgresDialect } from "npm:kysely@0.28.7";
+import { PostgresDialect } from "npm:kysely@0.29.10";
 import { asPgPool, PgCursor, type PostgresPool } from "../mod.ts";
 import { assertEquals } from "@std/assert";
 import { denoRun } from "../../testdata/deno_run.ts";
