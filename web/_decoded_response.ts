@@ -3,6 +3,7 @@
  * `Content-Length` still describe what came over the wire: whoever sends the response on, or copies
  * it, would state a length and a coding that its body does not have.
  */
+import { isWorkerd } from "../_internal/runtime.ts";
 
 /** Deno's internal state of a response. No public member exposes `bodyDecoded`. */
 interface Inner {
@@ -33,6 +34,20 @@ export function isDecoded(response: Response): boolean {
 export function isOfCodedBody(name: string): boolean {
   const lower = name.toLowerCase();
   return lower === "content-encoding" || lower === "content-length";
+}
+
+/** Whether a response has headers that cannot be changed, or came from `fetch()`. */
+export function isForeign(response: Response): boolean {
+  if (response.type !== "default") return true;
+  // The type reveals neither `Response.redirect()` nor workerd's `fetch()`.
+  const { status } = response;
+  if ((status < 300 || status > 308) && !isWorkerd()) return false;
+  try {
+    response.headers.delete("x-absent-field");
+    return false;
+  } catch {
+    return true;
+  }
 }
 
 /** A response of `fetch()` as one of our own: its headers can be changed, and fit its body. */

@@ -102,6 +102,7 @@ export function inflated(request: Request, maxBytes: number): Request {
         {
           method: request.method,
           signal: request.signal,
+          cf: Reflect.get(request, "cf"),
           headers,
           body: body(),
           duplex: "half",

@@ -158,6 +158,13 @@ export class App<Variables extends object = Record<string, unknown>, Base extend
   override use(...middleware: Middleware<Variables>[]): this;
   /** Adds middleware around the routes whose path matches a pattern. */
   override use(pattern: string, ...middleware: Middleware<Variables>[]): this;
+  /** Adds Hono's middleware beside ours. The result's handlers know the variables that ours provides. */
+  override use<
+    List extends [string | EitherMiddleware<Variables>, ...EitherMiddleware<Variables>[]],
+  >(
+    this: UnlessGeneric<Variables>,
+    ...middleware: List
+  ): unknown extends ProvidedBy<List> ? this : App<VariablesBehind<Variables, List>, Base> & this;
   /** Adds middleware that was written for Hono, after a pattern if there is one. */
   override use(
     first: string | EitherMiddleware<Variables>,

@@ -1,4 +1,4 @@
-import { ownResponse } from "./_decoded_response.ts";
+import { isForeign, ownResponse } from "./_decoded_response.ts";
 import type { DisconnectWatch } from "./_disconnect.ts";
 import { addValue, isSharedField } from "./_headers.ts";
 import { jsonText } from "./_json_text.ts";
@@ -144,6 +144,13 @@ const TEXT = contentType("text/plain;charset=UTF-8");
 const HTML = contentType("text/html; charset=utf-8");
 const JSON_TYPE = contentType("application/json");
 
+/** Throws only when a binding is read, since Hono's middleware tests for names with `in`. */
+const NO_BINDINGS: Bindings = new Proxy(Object.freeze({}), {
+  get() {
+    throw new TypeError("Cannot use c.env: this host has none; use Deno.env.get() or process.env");
+  },
+});
+
 /**
  * One request on its way through an {@linkcode App}: what was asked, what the route captured, the
  * variables that middleware left, and helpers that make answers.
@@ -285,13 +292,10 @@ export class Context<
   /**
    * The host's second argument to `fetch()`, such as the bindings of a Cloudflare Worker.
    *
-   * @throws {TypeError} If there is none, as under `serve()` and `Deno.serve()`.
+   * If there is none, as under `serve()` and `Deno.serve()`, reading a binding throws a `TypeError`.
    */
   get env(): Bindings {
-    if (this.info.env !== undefined) return this.info.env;
-    throw new TypeError(
-      "Cannot use c.env: this host has none; use Deno.env.get() or process.env",
-    );
+    return this.info.env ?? NO_BINDINGS;
   }
 
   set env(value: Bindings) {
@@ -303,8 +307,9 @@ export class Context<
    *
    * @throws {TypeError} If there is none.
    */
-  get executionCtx(): ExecutionContext {
-    if (this.info.executionCtx !== undefined) return this.info.executionCtx;
+  get executionCtx(): Required<ExecutionContext> {
+    const { executionCtx } = this.info;
+    if (executionCtx !== undefined) return executionCtx as Required<ExecutionContext>;
     throw new TypeError("Cannot use c.executionCtx: this host has none; write c.waitUntil()");
   }
 
@@ -683,7 +688,7 @@ export class Context<
     if (response === before) return response;
     // A layer that kept what next() gave it: the copy has all that was set since.
     if (before !== undefined && response === this.#copied) return before;
-    const own = response.type === "default" ? response : ownResponse(response);
+    const own = isForeign(response) ? ownResponse(response) : response;
     if (this.#staged === undefined) return this.#response = own;
     // One that takes another's place describes its own body.
     const staged = before === undefined

@@ -172,6 +172,12 @@ export class RouteGroup<
   use(...middleware: Middleware<Variables>[]): this;
   /** Adds middleware around the routes whose path matches a pattern. */
   use(pattern: string, ...middleware: Middleware<Variables>[]): this;
+  /** Adds Hono's middleware beside ours. The result's handlers know the variables that ours provides. */
+  use<List extends [string | EitherMiddleware<Variables>, ...EitherMiddleware<Variables>[]]>(
+    this: UnlessGeneric<Variables>,
+    ...middleware: List
+  ): unknown extends ProvidedBy<List> ? this
+    : RouteGroup<Prefix, VariablesBehind<Variables, List>> & this;
   /** Adds middleware that was written for Hono, after a pattern if there is one. */
   use(first: string | EitherMiddleware<Variables>, ...rest: EitherMiddleware<Variables>[]): this;
   /** Adds typed middleware. The result's handlers know its variables. */

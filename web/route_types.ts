@@ -195,6 +195,24 @@ export interface RouteMethod<
       Result
     >,
   ): WithRoute<Self, Method, Prefix, Pattern, Input, Result>;
+  /** Adds a route behind two middlewares, of which either may be Hono's. */
+  <
+    Pattern extends string,
+    Result extends Response | Promise<Response>,
+    First extends EitherMiddleware<Variables>,
+    Second extends EitherMiddleware<Variables>,
+    Input = unknown,
+  >(
+    pattern: Pattern,
+    middleware1: First,
+    middleware2: Second,
+    handler: TypedHandler<
+      JoinedPathParams<Prefix, Pattern>,
+      VariablesBehind<Variables, [First, Second]>,
+      Input,
+      Result
+    >,
+  ): WithRoute<Self, Method, Prefix, Pattern, Input, Result>;
   /** Adds a route behind middleware that was written for Hono. */
   <Pattern extends string, Result extends Response | Promise<Response>, Input = unknown>(
     pattern: Pattern,

@@ -1,23 +1,13 @@
 // @ts-nocheck: tests need no type annotations
-import { assert, assertEquals } from "@std/assert";
+import { assertEquals } from "@std/assert";
 import { gzipSync } from "node:zlib";
 import workerd from "npm:workerd@1.20261217.1";
-import { STD_FLAGS } from "../_internal/testing/deno.ts";
-import { freePort } from "../_internal/testing/free_port.ts";
 import { until } from "../_internal/testing/until.ts";
+import { startWorkerd } from "../_internal/testing/workerd.ts";
 import { serve } from "./server/mod.ts";
 import app from "./testdata/edge_app.ts";
 
-const configFor = (port) =>
-  `using Workerd = import "/workerd/workerd.capnp";
-const config :Workerd.Config = (
-  services = [(name = "main", worker = (
-    modules = [(name = "app.js", esModule = embed "app.js")],
-    compatibilityDate = "2026-01-01",
-    bindings = [(name = "NAME", text = "shop")]
-  ))],
-  sockets = [(name = "http", address = "127.0.0.1:${port}", http = (), service = "main")]
-);`;
+const start = (name) => startWorkerd(workerd.default, `${import.meta.dirname}/testdata/${name}`);
 
 /** Visits every route, and returns what a client sees. */
 async function visit(url) {
@@ -53,31 +43,48 @@ async function visit(url) {
 }
 
 Deno.test("`App` and `CoreApp` respond on workerd without `nodejs_compat` as on Deno", async () => {
-  await using cleanUp = new AsyncDisposableStack();
-  const cwd = cleanUp.adopt(
-    Deno.makeTempDirSync(),
-    (path) => Deno.remove(path, { recursive: true }),
-  );
-  const entry = `${import.meta.dirname}/testdata/edge_app.ts`;
-  const args = ["bundle", "--platform=browser", ...STD_FLAGS, "-o", `${cwd}/app.js`, entry];
-  const { success, stderr } = await new Deno.Command(Deno.execPath(), { args }).output();
-  assert(success, new TextDecoder().decode(stderr));
-
-  const port = await freePort();
-  const url = `http://127.0.0.1:${port}`;
-  Deno.writeTextFileSync(`${cwd}/config.capnp`, configFor(port));
-  const child = cleanUp.use(
-    new Deno.Command(workerd.default, { args: ["serve", "config.capnp"], cwd }).spawn(),
-  );
-  // After SIGTERM it would wait for idle connections.
-  cleanUp.defer(() => child.kill("SIGKILL"));
-  await until(() => fetch(url).then((response) => response.text(), () => false));
-
+  await using worker = await start("edge_app.ts");
   await using here = serve(
     { port: 0 },
     (request) => app.fetch(request, { NAME: "shop" }, { waitUntil() {} }),
   );
   for (const prefix of ["", "/core"]) {
-    assertEquals(await visit(url + prefix), await visit(here.url + prefix));
+    assertEquals(await visit(worker.url + prefix), await visit(here.url + prefix));
   }
+});
+
+Deno.test("shared objects outlive the requests of workerd", async (t) => {
+  await using worker = await start("edge_shared_app.ts");
+  const get = async (path, headers) =>
+    await (await fetch(`${worker.url}/${path}`, { headers })).text();
+
+  for (const path of ["key", "wait", "spans"]) {
+    await t.step(`work that a request left blocks no other: ${path}`, async () => {
+      await get(`${path}/leave`);
+      assertEquals(await Promise.all([get(path), get(path), get(path)]), ["ok", "ok", "ok"]);
+    });
+  }
+  await t.step("an exporter closes", async () => assertEquals(await get("spans/close"), "ok"));
+  await t.step("a handler that is left behind returns its place", async () => {
+    for (const path of ["bulkhead", "shedder", "timeout"]) {
+      await get(`${path}/leave`);
+      await until(async () => await get("running") === "0");
+    }
+  });
+  await t.step("the time between requests is not lag", async () => {
+    for (let count = 0; count < 20; count++) assertEquals(await get("lag"), "ok");
+  });
+  await t.step("concurrent requests save one session", async () => {
+    const first = await fetch(`${worker.url}/session/first`);
+    await first.text();
+    const cookie = first.headers.get("set-cookie").split(";")[0];
+    await Promise.all(["a", "b", "c"].map((name) => get(`session/${name}`, { cookie })));
+    assertEquals(await get("session/last", { cookie }), "[1,1,1]");
+  });
+  await t.step("middleware sets a header on a fetched response", async () => {
+    assertEquals(await get("fetched"), "ok");
+  });
+  await t.step("a replaced request keeps `cf`", async () => {
+    assertEquals(await get("cf"), '{"country":"FR"}');
+  });
 });

@@ -138,3 +138,11 @@ Deno.test("`HttpError` has the phrases of `statusText()`", () => {
     assertEquals(new HttpError(status).message, statusText(status));
   }
 });
+
+Deno.test("middleware sets a header on `Response.redirect()`", async () => {
+  const app = new CoreApp().use(async (_, next) => {
+    (await next()).headers.set("x-seen", "yes");
+  }).get("/", () => Response.redirect("http://localhost/new"));
+  const { status, headers } = await app.request("/");
+  assertEquals([status, headers.get("x-seen")], [302, "yes"]);
+});

@@ -4,6 +4,8 @@
  * A visitor's requests overlap. So a request saves only what it has changed, on top of what the session
  * holds by then, and saves nothing if another request has destroyed or rotated the session meanwhile.
  */
+import { isWorkerd } from "../../_internal/runtime.ts";
+import { type RequestWork, watchRequestWork } from "../../_internal/sync/request_work.ts";
 import { decodeBase64Loosely, toBase64Url } from "../../_internal/bytes/base64.ts";
 import { decodeUtf8Loosely } from "../../_internal/bytes/utf8.ts";
 import { digestOf } from "../../_internal/net/secret.ts";
@@ -81,7 +83,27 @@ function merge(before: Content, after: Content, current: Content): Content {
 /** The sessions that this process is writing, in any store. */
 const writing = new Map<string, Mutex>();
 
+/** The same on workerd, where a lock would stay with a request that has ended. */
+const requestWrites = new Map<string, RequestWork | undefined>();
+
+async function afterOtherRequests<T>(id: string, run: () => Promise<T>): Promise<T> {
+  const release = (work: RequestWork | undefined) => {
+    if (requestWrites.get(id) === work) requestWrites.delete(id);
+  };
+  for (let other = requestWrites.get(id); other; other = requestWrites.get(id)) {
+    await other.settles();
+    release(other);
+  }
+
+  const result = run();
+  const work = watchRequestWork(result);
+  requestWrites.set(id, work);
+  return result.finally(() => release(work));
+}
+
 async function exclusively<T>(id: string, run: () => Promise<T>): Promise<T> {
+  if (isWorkerd()) return afterOtherRequests(id, run);
+
   const mutex = getOrInsert(writing, id, () => new Mutex());
   const guard = await mutex.lock();
   try {

@@ -48,6 +48,7 @@ export function bodyLimit(options: BodyLimitOptions): Middleware {
       headers: req.headers,
       body: req.body.pipeThrough(limitStream(maxBytes)),
       signal: req.signal,
+      cf: Reflect.get(req, "cf"),
       // Node.js takes a stream only with this.
       duplex: "half",
     } as RequestInit);

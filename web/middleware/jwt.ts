@@ -1,3 +1,4 @@
+import { type RequestWork, watchRequestWork } from "../../_internal/sync/request_work.ts";
 import { decodeBase64Loosely, toBase64Url } from "../../_internal/bytes/base64.ts";
 import { decodeUtf8Loosely } from "../../_internal/bytes/utf8.ts";
 import { stringifyWhole } from "../../_internal/json_loss.ts";
@@ -319,6 +320,7 @@ export function remoteKeySet(url: string | URL, options: RemoteKeySetOptions = {
   let keys: (JsonWebKey & { kid?: string })[] = [];
   let loadedAtMs = -Infinity;
   let loading: Promise<void> | undefined;
+  let work: RequestWork | undefined;
   const load = async (): Promise<void> => {
     loadedAtMs = callerClock.now();
     using timeout = timeoutSignal(10_000);
@@ -329,9 +331,18 @@ export function remoteKeySet(url: string | URL, options: RemoteKeySetOptions = {
     keys = document.keys.filter((key: JsonWebKey | null) => key && isSignatureKey(key));
   };
   const refresh = async (): Promise<void> => {
-    loading ??= load().finally(() => loading = undefined);
+    if (loading === undefined) {
+      loading = load().finally(() => loading = undefined);
+      work = watchRequestWork(loading);
+    }
+    const joined = loading;
+    if (work !== undefined && !await work.settles()) {
+      if (loading === joined) loading = undefined;
+      return refresh();
+    }
+
     try {
-      await loading;
+      await joined;
     } catch (error) {
       if (keys.length === 0) {
         loadedAtMs = -Infinity;

@@ -87,11 +87,11 @@ export function methodOverride(handler: Handler, options: MethodOverrideOptions 
 }
 
 function withMethod(
-  { url, headers, signal }: Request,
+  { url, headers, signal, cf }: Request & { cf?: unknown },
   method: string,
   body: BodyInit | null,
 ): Request {
-  return new Request(url, { method, headers, signal, body, duplex: "half" } as RequestInit);
+  return new Request(url, { method, headers, signal, cf, body, duplex: "half" } as RequestInit);
 }
 
 /** Finds a field in the start of a multipart body. A file cannot imitate it, as no file holds the boundary. */

@@ -72,7 +72,7 @@ export function timeout(options: TimeoutOptions | number): Middleware {
       return await Promise.race([answer, expired]);
     } catch (error) {
       // A late result is dropped, and must not become an unhandled rejection.
-      answer.then((response) => response.body?.cancel(), () => {}).catch(() => {});
+      c.waitUntil(answer.then((response) => response.body?.cancel()).catch(() => {}));
       // The handler passed the signal's reason on, and won the race.
       throw isTimeout(error) && error === signal.reason ? new HttpError(status) : error;
     } finally {

@@ -1,4 +1,5 @@
 import { abortable } from "@std/async";
+import { isWorkerd } from "../../_internal/runtime.ts";
 import { callerClock, sleep } from "../../_internal/time.ts";
 import { whole } from "../_options.ts";
 import { checkOptions, checkValue, type OptionRules } from "../../_internal/options.ts";
@@ -31,7 +32,8 @@ export class RateWaiters {
     this.#queues.set(key, queue.add(wake));
     this.#room--;
     try {
-      if (queue.size > 1) await (signal ? abortable(turn, signal) : turn);
+      // On workerd the first waiter may vanish with its request, so each asks for itself.
+      if (queue.size > 1 && !isWorkerd()) await (signal ? abortable(turn, signal) : turn);
       while (true) {
         const { allowed, retryAfterMs } = await this.#limiter.take(key, cost);
         if (allowed) return;
@@ -46,7 +48,7 @@ export class RateWaiters {
       queue.delete(wake);
       const [wakeFirst] = queue;
       if (wakeFirst === undefined) this.#queues.delete(key);
-      else wakeFirst();
+      else if (!isWorkerd()) wakeFirst();
     }
   }
 }

@@ -2,7 +2,7 @@ import { callerClock } from "../../_internal/time.ts";
 import { whole } from "../_options.ts";
 import { checkOptions, checkValue, type OptionRules } from "../../_internal/options.ts";
 import type { Middleware } from "../context.ts";
-import { overloaded } from "./load_shed.ts";
+import { keepRunning, overloaded } from "./load_shed.ts";
 import { OverloadError } from "./overload_error.ts";
 
 const RUN_RULES = { signal: "signal" } as const;
@@ -84,7 +84,7 @@ export class Bulkhead {
   /** Middleware that holds a place until the response begins, and responds 503 if there is none. */
   middleware(): Middleware {
     return (c, next): Promise<Response> =>
-      this.run(next, { signal: c.signal })
+      keepRunning(c, this.run(next, { signal: c.signal }))
         .catch((error) => error instanceof OverloadError ? overloaded(c) : Promise.reject(error));
   }
 

@@ -1,8 +1,9 @@
+import { isWorkerd } from "../../_internal/runtime.ts";
 import { callerClock } from "../../_internal/time.ts";
 import { whole } from "../_options.ts";
 import { checkOptions, checkValue, type OptionRules } from "../../_internal/options.ts";
 import { AdaptiveLimit } from "./_adaptive_limit.ts";
-import type { Context, Middleware } from "../context.ts";
+import type { Context, Middleware, Next } from "../context.ts";
 
 const RULES: OptionRules<LoadShedderOptions> = {
   initialLimit: whole(1),
@@ -88,7 +89,8 @@ export class LoadShedder {
     this.#limit = new AdaptiveLimit(Math.min(max, Math.max(min, initial)), min, max);
     this.#maxLimit = max;
     this.#burst = this.#maxBurst = options.initialLimit === undefined ? BURST : 0;
-    this.#maxLagMs = options.maxEventLoopLagMs;
+    // On workerd, the timer that ends a turn would be dropped with its request.
+    this.#maxLagMs = isWorkerd() ? undefined : options.maxEventLoopLagMs;
     this.#now = options.now ?? (() => callerClock.monotonic());
   }
 
@@ -123,10 +125,11 @@ export class LoadShedder {
 
   /** Middleware that holds a permit until the response begins, and responds 503 without one. */
   middleware(priority?: (context: Context) => Priority): Middleware {
-    return async (c, next) => {
+    const admit = async (c: Context, next: Next) => {
       using permit = this.tryAcquire(priority?.(c));
       return permit === undefined ? overloaded(c) : await next();
     };
+    return (c, next) => keepRunning(c, admit(c, next));
   }
 
   /** Returns the current limit, the tasks that run, and those refused so far. */
@@ -150,4 +153,10 @@ export class LoadShedder {
     }
     return nowMs - this.#turnStartMs > this.#maxLagMs * share;
   }
+}
+
+/** Asks the host to finish a handler even if its request ends first, so that it returns its place. */
+export function keepRunning(c: Context, response: Promise<Response>): Promise<Response> {
+  c.info.executionCtx?.waitUntil(response.catch(() => {}));
+  return response;
 }

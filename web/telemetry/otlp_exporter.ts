@@ -1,3 +1,4 @@
+import { isWorkerd } from "../../_internal/runtime.ts";
 import { outsideTrace } from "../../_internal/trace/tracer.ts";
 import { type Clock, sleep, systemClock, timeoutSignal } from "../../_internal/time.ts";
 import { HEADERS, whole } from "../_options.ts";
@@ -90,7 +91,7 @@ export class OtlpExporter implements SpanExporter, AsyncDisposable {
   readonly #log: Log;
   readonly #queue: FinishedSpan[] = [];
   readonly #closed = new AbortController();
-  readonly #finished: Promise<void>;
+  #finished: Promise<void> | undefined;
   #sending: Promise<void> = Promise.resolve();
   #exportedSpans = 0;
   #droppedSpans = 0;
@@ -113,7 +114,8 @@ export class OtlpExporter implements SpanExporter, AsyncDisposable {
     this.#timeoutMs = timeoutMs;
     this.#maxQueuedSpans = maxQueuedSpans;
     this.#log = options.log ?? consoleLog();
-    this.#finished = outsideTrace(() => this.#flushEvery(intervalMs));
+    // On workerd, no timer outlives a request.
+    if (!isWorkerd()) this.#finished = outsideTrace(() => this.#flushEvery(intervalMs));
   }
 
   /** Queues a span. */
@@ -140,7 +142,7 @@ export class OtlpExporter implements SpanExporter, AsyncDisposable {
   /** Sends what is left, and stops. */
   close(): Promise<void> {
     this.#closed.abort();
-    return this.#finished;
+    return this.#finished ??= this.flush();
   }
 
   /** Closes the exporter. */
@@ -158,7 +160,9 @@ export class OtlpExporter implements SpanExporter, AsyncDisposable {
   }
 
   #flushSpans(): Promise<void> {
-    return this.#sending = this.#sending.then(async () => {
+    // On workerd, the previous flush may have ended with its request.
+    const previous = isWorkerd() ? Promise.resolve() : this.#sending;
+    return this.#sending = previous.then(async () => {
       // Only the spans that wait now, so that a flush ends under any load.
       const batches = Math.ceil(this.#queue.length / BATCH_SPANS);
       await Promise.all(Array.from({ length: batches }, () => this.#sendBatch()));
