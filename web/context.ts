@@ -522,7 +522,7 @@ export class Context<
   ): PlainResponse {
     // This much needs no context, so it also works for `({ text }) => text("…")`.
     status ??= this === undefined ? 200 : this.#status;
-    if (status === 200 && headers === undefined) return new Response(text);
+    if (status === 200 && headers === undefined && HAS_IMPLICIT_TYPE) return new Response(text);
     return bound(this).#answer(text, status, TEXT, headers);
   }
 
@@ -778,6 +778,8 @@ function bound<Self>(context: Self): Self {
 
 /** The type that the platform gives a response of text by itself: nobody chose it. */
 const IMPLICIT_TYPE = TEXT.type;
+/** Bun adds it only when it sends the response, too late for middleware such as `compress()`. */
+const HAS_IMPLICIT_TYPE = !("Bun" in globalThis);
 
 /** Puts a header on a response that was made after it was set: what the response has wins. */
 function setEarly(headers: Headers, { name, value, mode }: StagedHeader): void {
