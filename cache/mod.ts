@@ -38,3 +38,8 @@ export * from "./singleflight.ts";
 export * from "./tiered_cache.ts";
 export * from "./tiny_lfu.ts";
 export { redisStore, type RedisStoreClient, type RedisStoreOptions } from "./redis_store.ts";
+
+// Types that the signatures above name.
+export type { Attributes, Span, SpanKind } from "../_internal/trace/span.ts";
+export type { SpanIds, TraceContext } from "../_internal/trace/trace_context.ts";
+export type { SpanOptions, Tracer } from "../_internal/trace/tracer.ts";

@@ -263,3 +263,6 @@ export {
   fetchRemote,
   pushBranches,
 } from "./exchange.ts";
+
+// Types that the signatures above name.
+export { CodedError, type ErrorKind } from "../_internal/coded_error.ts";

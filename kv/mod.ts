@@ -78,3 +78,8 @@ export {
 export * from "./operation.ts";
 export * from "./snapshot.ts";
 export { Transaction, type TransactionIsolation, type TransactionOptions } from "./transaction.ts";
+
+// Types that the signatures above name.
+export { CodedError, type ErrorKind } from "../_internal/coded_error.ts";
+export type { Log, LogEntry } from "../_internal/log.ts";
+export type { Clock, Timer } from "../_internal/time.ts";

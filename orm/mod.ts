@@ -127,7 +127,7 @@ export * from "./validators.ts";
 export * from "./view.ts";
 
 // The types that the signatures above refer to.
-export type { CodedError, ErrorKind } from "../_internal/coded_error.ts";
+export { CodedError, type ErrorKind } from "../_internal/coded_error.ts";
 export type { Log, LogEntry as BaseLogEntry } from "../_internal/log.ts";
 export type {
   AuthenticationMethod,

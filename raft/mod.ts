@@ -44,3 +44,9 @@ export * from "./storage.ts";
 export * from "./rpc_transport.ts";
 export * from "./transport.ts";
 export * from "./types.ts";
+
+// Types that the signatures above name.
+export { CodedError, type ErrorKind } from "../_internal/coded_error.ts";
+export type { LogEntry } from "../_internal/log.ts";
+export type { Clock, Timer } from "../_internal/time.ts";
+export type { RpcStream } from "../rpc/core/internal.ts";

@@ -20,3 +20,5 @@ export { RpcError } from "./rpc_error.ts";
 export type { RpcServerStats } from "./server.ts";
 export { checkCodecOptions, copyResult, type EncodeOptions } from "./shared_buffer.ts";
 export type { Received, Sent } from "./_copied_types.ts";
+export type { MethodStats } from "./_latencies.ts";
+export type { PickContext } from "./balance.ts";

@@ -57,3 +57,84 @@ export { dnsResolver, type DnsResolverOptions, fileResolver, staticResolver } fr
 export * from "./retry.ts";
 export * from "./protobuf_codec.ts";
 export type { EncodeOptions, PreserveOptions } from "./shared_buffer.ts";
+
+// Types that the signatures above name.
+export { CodedError, type ErrorKind } from "../_internal/coded_error.ts";
+export type { Log, LogEntry } from "../_internal/log.ts";
+export type { ByteStream } from "../_internal/net/byte_stream.ts";
+export type {
+  ServerTls,
+  TlsCertificate,
+  TlsClientChecks,
+  TlsFiles,
+} from "../_internal/net/server_tls.ts";
+export type { SchemaIssue, SchemaResult, StandardSchema } from "../_internal/standard_schema.ts";
+export type { Clock, Timer } from "../_internal/time.ts";
+export type { Attributes, Span, SpanKind } from "../_internal/trace/span.ts";
+export type { SpanIds, TraceContext } from "../_internal/trace/trace_context.ts";
+export type { SpanOptions, Tracer } from "../_internal/trace/tracer.ts";
+export type { App, Context, ErrorHandler } from "../web/app.ts";
+export type {
+  AppRequest,
+  BodyWriter,
+  CacheRule,
+  CacheRuleFile,
+  ContextHost,
+  CookieOptions,
+  CoreApp,
+  EitherMiddleware,
+  Flat,
+  HeaderMode,
+  HeaderRecord,
+  Joinable,
+  JoinedPathParams,
+  JoinedPattern,
+  JoinedRoutes,
+  JsonResponse,
+  Middleware,
+  MiddlewareResult,
+  NamedParam,
+  Next,
+  ParseBodyOptions,
+  ParsedBody,
+  PathParams,
+  PlainResponse,
+  ResponseHeaders,
+  RouteGroup,
+  RouteHandler,
+  RouteMethod,
+  RouteRecord,
+  SegmentParams,
+  SegmentsParams,
+  ServeFileOptions,
+  SseEvent,
+  SseOptions,
+  SseStream,
+  StatusOrInit,
+  StatusResponse,
+  StreamSource,
+  TypedHandler,
+  WebSocketClosed,
+  WebSocketCompression,
+  WebSocketLimits,
+  WebSocketMessage,
+  WebSocketServerOptions,
+  WithoutConstraints,
+  WithRoute,
+} from "../web/core/mod.ts";
+export type {
+  Bindings,
+  ExecutionContext,
+  Handler,
+  Http1Limits,
+  ProtocolHandler,
+  ProtocolHost,
+  QuicHost,
+  QuicListener,
+  QuicProtocol,
+  ServeOptions,
+  TlsOptions,
+  UpgradedConnection,
+  UpgradedRequest,
+} from "../web/server/mod.ts";
+export type { ConnectionInfo, WebSocketConnection } from "../web/websocket/internal.ts";

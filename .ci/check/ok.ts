@@ -35,13 +35,25 @@ async function checkTypes(): Promise<boolean> {
   return success;
 }
 
+/** Together, an entry point may name a type that only another one exports. A `mod.ts` may not. */
+async function checkDocs(): Promise<boolean> {
+  const alone = entries.filter((path) => path.endsWith("/mod.ts")).map((path) => [path]);
+  let success = true;
+  for (const paths of [entries, ...alone]) {
+    if (await deno(["doc", "--lint", "--quiet", ...std, ...paths], { stdout: "null" })) continue;
+    if (paths !== entries) console.error(`${paths[0]} does not pass by itself`);
+    success = false;
+  }
+  return success;
+}
+
 const steps: [name: string, run: () => Promise<boolean>][] = [
   ["fmt", () => deno(["fmt", "--check"])],
   ["lint", () => deno(["lint"], NO_REGISTRY)],
   ["check", checkTypes],
   ["default options", () => deno(["check", "--quiet", "--no-config", ...AS_A_USER])],
   ["browser", () => deno(["check", "--quiet", "."], { cwd: `${ROOT}/${BROWSER_FOLDER}` })],
-  ["doc", () => deno(["doc", "--lint", "--quiet", ...std, ...entries], { stdout: "null" })],
+  ["doc", checkDocs],
   ["examples", () => deno(["run", "-A", ...std, ".ci/check/examples.ts", ...std])],
   ["exports", () => deno(["run", "-A", ...std, ".ci/build/pack.ts", "--check"])],
   ["shape", () => deno(["run", "-A", ...std, ".ci/check/shape.ts"])],

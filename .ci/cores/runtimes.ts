@@ -3,7 +3,6 @@ import { assertEquals } from "@std/assert";
 import { deadline } from "@std/async";
 import { join } from "@std/path";
 import { cpSync } from "node:fs";
-import { transformSync } from "npm:rolldown@1.6.0/utils";
 import { Chromium, findChromium } from "../../_internal/testing/browser.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { HttpRpcClient, RpcServer } from "../../rpc/mod.ts";
@@ -35,11 +34,12 @@ function asProgram(findCommand: () => Promise<string[]>): Runtime {
 }
 
 /** Has the cases of `serve()`'s requests import the package, for the runtimes that can listen. */
-function writeStandInCases(folder: string): void {
+async function writeStandInCases(folder: string): Promise<void> {
   const source = Deno.readTextFileSync(join(ROOT, STAND_IN_CASES))
     .replaceAll(/from "\.\.\/[^"]+"/g, 'from "@groundwork/std/web"');
-  const { code } = transformSync(STAND_IN_CASES, source, { tsconfig: false });
-  Deno.writeTextFileSync(join(folder, "stand_ins.mjs"), code);
+  Deno.writeTextFileSync(join(folder, "stand_ins.ts"), source);
+  const flags = ["--target=node20", "--outfile=stand_ins.mjs"];
+  await run(folder, [await findTool("esbuild"), "stand_ins.ts", ...flags]);
 }
 
 /** The bundler fails on any import of a `node:` module. */
@@ -114,7 +114,7 @@ function peerApp(folder: string, rpc: RpcServer): App {
 /** Fails if a case has another result than the table's on any runtime. `folder` has the package. */
 export async function checkCores(folder: string, isBrief: boolean): Promise<void> {
   cpSync(join(ROOT, ".ci", "cores", "cases"), join(folder, "cases"), { recursive: true });
-  writeStandInCases(folder);
+  await writeStandInCases(folder);
   await using rpc = new RpcServer({ services: { Peer: PEER_SERVICE } });
   await using peer = serve({ port: 0 }, peerApp(folder, rpc));
 

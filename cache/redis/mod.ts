@@ -25,3 +25,13 @@ export { DEFAULT_REDIS_LIMITS, type RedisLimits, type RedisServerOptions } from 
 export type { RedisReplicaSet, RedisReplicaSetOptions } from "./replication/replica_set.ts";
 export * from "./resp.ts";
 export * from "./server.ts";
+
+// Types that the signatures above name.
+export { CodedError, type ErrorKind } from "../../_internal/coded_error.ts";
+export type {
+  ServerTls,
+  TlsCertificate,
+  TlsClientChecks,
+  TlsFiles,
+} from "../../_internal/net/server_tls.ts";
+export type { Clock, Timer } from "../../_internal/time.ts";

@@ -14,3 +14,6 @@ export {
   type Readiness,
 } from "./container.ts";
 export { ContainerError, type ContainerErrorCode } from "./container_error.ts";
+
+// Types that the signatures above name.
+export { CodedError, type ErrorKind } from "../../_internal/coded_error.ts";

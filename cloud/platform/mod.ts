@@ -37,3 +37,7 @@ export type {
   SourcedDeployment,
   VolumeMount,
 } from "./spec.ts";
+
+// Types that the signatures above name.
+export { CodedError, type ErrorKind } from "../../_internal/coded_error.ts";
+export type { Log, LogEntry } from "../../_internal/log.ts";

@@ -41,3 +41,6 @@ export { readProfile, type ReadProfileOptions } from "./read_profile.ts";
 export { record, type Recording, type RecordOptions } from "./record.ts";
 export { type Timeline, type TimelineEvent, timelinePage } from "./timeline.ts";
 export { writeProfile, type WriteProfileOptions } from "./write_profile.ts";
+
+// Types that the signatures above name.
+export { CodedError, type ErrorKind } from "../../_internal/coded_error.ts";

@@ -57,3 +57,12 @@ export {
 } from "./start.ts";
 export type { RestartOptions, ServiceAlias, ServiceName, TestService } from "./test_service.ts";
 export { TestServiceError, type TestServiceErrorCode } from "../runtime/test_service_error.ts";
+
+// Types that the signatures above name.
+export { CodedError, type ErrorKind } from "../../_internal/coded_error.ts";
+export type {
+  ServerTls,
+  TlsCertificate,
+  TlsClientChecks,
+  TlsFiles,
+} from "../../_internal/net/server_tls.ts";

@@ -59,3 +59,25 @@ export type {
   TailOptions,
   TimeInput,
 } from "./protocol.ts";
+
+// Types that the signatures above name.
+export { CodedError, type ErrorKind } from "../../_internal/coded_error.ts";
+export type { FileSystem, StorageFile } from "../../_internal/disk/file_system.ts";
+export type { StorageLock } from "../../_internal/disk/lock_file.ts";
+export type { Log, LogEntry } from "../../_internal/log.ts";
+export type { ByteStream } from "../../_internal/net/byte_stream.ts";
+export type { TlsFiles } from "../../_internal/net/server_tls.ts";
+export type { Clock, Timer } from "../../_internal/time.ts";
+export type { ClientTlsOptions } from "../../web/http_client/mod.ts";
+export type { TlsOptions } from "../../web/server/mod.ts";
+export type {
+  Bindings,
+  ConnectionInfo,
+  ExecutionContext,
+  UpgradedConnection,
+} from "../../web/telemetry/mod.ts";
+export type {
+  WebSocketClosed,
+  WebSocketConnection,
+  WebSocketMessage,
+} from "../../web/websocket/mod.ts";

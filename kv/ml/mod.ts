@@ -104,3 +104,52 @@ export {
   type TrainingReport,
 } from "./table_model.ts";
 export { type NestedNumbers, noGrad, type ReduceOptions, scope, Tensor } from "./tensor.ts";
+
+// Types that the signatures above name.
+export { CodedError, type ErrorKind } from "../../_internal/coded_error.ts";
+export type { Hit, SearchRequest } from "../search/internal.ts";
+export type {
+  AllOrNoneQuery,
+  BestQuery,
+  BoolQuery,
+  BoostedQuery,
+  BucketFacet,
+  CardinalityFacet,
+  CompositeFacet,
+  CompositeSource,
+  ConstantQuery,
+  ExistsQuery,
+  Explanation,
+  Facet,
+  Facets,
+  FieldFacet,
+  FieldValue,
+  FilterFacet,
+  FunctionQuery,
+  FuzzyOptions,
+  FuzzyQuery,
+  HighlightOptions,
+  HighlightStyle,
+  HistogramFacet,
+  HitsFacet,
+  MatchQuery,
+  NearQuery,
+  NestedQuery,
+  PatternQuery,
+  PercentilesFacet,
+  Query,
+  QueryValue,
+  RangeFacet,
+  RangeQuery,
+  ScopeFacet,
+  ScoreFunction,
+  ScoringStatistics,
+  SearchDocument,
+  Sort,
+  StatsFacet,
+  StoredDocument,
+  TermQuery,
+  TermsFacet,
+  TermsQuery,
+} from "../search/internal.ts";
+export type { JsonNumber } from "../../parser/json/mod.ts";

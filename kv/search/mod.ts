@@ -109,3 +109,16 @@ export type {
   TermSuggestOptions,
 } from "./text/suggest.ts";
 export type { WriteConditions, WriteOperation, WriteResult } from "./write.ts";
+
+// Types that the signatures above name.
+export { CodedError, type ErrorKind } from "../../_internal/coded_error.ts";
+export type { FileSystem, StorageFile } from "../../_internal/disk/file_system.ts";
+export type { StorageLock } from "../../_internal/disk/lock_file.ts";
+export type { Log, LogEntry } from "../../_internal/log.ts";
+export type { ByteStream } from "../../_internal/net/byte_stream.ts";
+export type { TlsFiles } from "../../_internal/net/server_tls.ts";
+export type { Clock, Timer } from "../../_internal/time.ts";
+export type { JsonNumber } from "../../parser/json/mod.ts";
+export type { ClientTlsOptions } from "../../web/http_client/internal.ts";
+export type { ConnectionInfo, UpgradedConnection } from "../../web/internal.ts";
+export type { Bindings, ExecutionContext, TlsOptions } from "../../web/server/mod.ts";

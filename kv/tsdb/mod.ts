@@ -82,3 +82,36 @@ export {
   type TimeRange,
   TimeSeries,
 } from "./time_series.ts";
+
+// Types that the signatures above name.
+export { CodedError, type ErrorKind } from "../../_internal/coded_error.ts";
+export type { Log, LogEntry } from "../../_internal/log.ts";
+export type { ByteStream } from "../../_internal/net/byte_stream.ts";
+export type { TlsFiles } from "../../_internal/net/server_tls.ts";
+export type { Clock, Timer } from "../../_internal/time.ts";
+export type { SpanIds } from "../../_internal/trace/trace_context.ts";
+export type { ClientTlsOptions } from "../../web/http_client/mod.ts";
+export type { TlsOptions } from "../../web/server/mod.ts";
+export type {
+  Bindings,
+  BucketRange,
+  Collector,
+  ConnectionInfo,
+  Counter,
+  ExecutionContext,
+  Exemplar,
+  ExponentialHistogram,
+  ExponentialPoint,
+  Gauge,
+  Histogram,
+  HistogramPoint,
+  Labels,
+  Metric,
+  MetricFamily,
+  MetricOf,
+  MetricOptions,
+  Metrics,
+  MetricSnapshot,
+  NumberPoint,
+  UpgradedConnection,
+} from "../../web/telemetry/mod.ts";

@@ -35,7 +35,7 @@ export { SqlError, type SqlErrorFields } from "./sql_error.ts";
 export * from "./table_source.ts";
 
 // The types that the signatures above refer to.
-export type { CodedError, ErrorKind } from "../../_internal/coded_error.ts";
+export { CodedError, type ErrorKind } from "../../_internal/coded_error.ts";
 export type { LogEntry } from "../../_internal/log.ts";
 export type { Clock, Timer } from "../../_internal/time.ts";
 export type { Attributes, Span, SpanKind } from "../../_internal/trace/span.ts";

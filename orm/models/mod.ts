@@ -194,7 +194,7 @@ export {
 export { view, type ViewBuilder } from "../view.ts";
 
 // The types that the signatures above refer to.
-export type { CodedError, ErrorKind } from "../../_internal/coded_error.ts";
+export { CodedError, type ErrorKind } from "../../_internal/coded_error.ts";
 export type { LogEntry as BaseLogEntry } from "../../_internal/log.ts";
 export type { Executor, Hook, HookEvent, HookMoment } from "../_executor.ts";
 export type { SelectionFields } from "../_mapper.ts";

@@ -61,6 +61,6 @@ export * from "./types.ts";
 export * from "./values.ts";
 
 // The types that the signatures above refer to.
-export type { CodedError, ErrorKind } from "../../_internal/coded_error.ts";
+export { CodedError, type ErrorKind } from "../../_internal/coded_error.ts";
 export type { BasicConnection } from "./basic_connection.ts";
 export type { BasicPoolOptions } from "./connection_pool.ts";

@@ -32,3 +32,10 @@ export * from "./patch.ts";
 export * from "./schema.ts";
 export * from "./path.ts";
 export * from "./i_regexp.ts";
+
+// Types that the signatures above name.
+export type {
+  SchemaIssue as StandardSchemaIssue,
+  SchemaResult,
+  StandardSchema,
+} from "../../_internal/standard_schema.ts";

@@ -30,3 +30,61 @@ export {
 export * from "./repair.ts";
 export * from "./restore.ts";
 export * from "./server.ts";
+
+// Types that the signatures above name.
+export type { LogEntry } from "../../_internal/log.ts";
+export type { ByteStream } from "../../_internal/net/byte_stream.ts";
+export type { TlsFiles } from "../../_internal/net/server_tls.ts";
+export type { Clock, Timer } from "../../_internal/time.ts";
+export type { Attributes, Span, SpanKind } from "../../_internal/trace/span.ts";
+export type { SpanIds, TraceContext } from "../../_internal/trace/trace_context.ts";
+export type { SpanOptions, Tracer } from "../../_internal/trace/tracer.ts";
+export type { EtcdMessage, KeyValue, WatchEvent } from "./client.ts";
+export type {
+  ConfChangeSingle,
+  ConfChangeType,
+  ConfState,
+  Disk,
+  DiskFile,
+  DiskLock,
+  MemberChange,
+  MemberId,
+  NodeLogEntry,
+  NodeStatus,
+  OperationOptions,
+  Outcome,
+  Position,
+  ProposeOptions,
+  RaftNode,
+  RaftRepairReport,
+  ReadOptions,
+  Synced,
+  Transport,
+  TransportHandler,
+} from "../mod.ts";
+export type {
+  AuthContext,
+  CallEvents,
+  Metadata,
+  MetadataValue,
+  PipeDestination,
+  ServerCall,
+  ServerInterceptor,
+} from "../../rpc/grpc/mod.ts";
+export type {
+  ClientCertificate,
+  ERROR_CODES,
+  HeaderField,
+  Http2ErrorCode,
+  Http2Request,
+  Http2ServerStream,
+  Http2Stream,
+} from "../../web/http2/mod.ts";
+export type {
+  Bindings,
+  ConnectionInfo,
+  ExecutionContext,
+  JwtAlgorithm,
+  JwtKey,
+  UpgradedConnection,
+} from "../../web/middleware/mod.ts";

@@ -25,3 +25,29 @@ export type {
 export { repairStore } from "./store/repair.ts";
 export type { StoreSettings } from "./store/settings.ts";
 export { ShardedError, type ShardedErrorCode } from "./store/sharded_error.ts";
+
+// Types that the signatures above name.
+export { CodedError, type ErrorKind } from "../../_internal/coded_error.ts";
+export type { Log, LogEntry } from "../../_internal/log.ts";
+export type { TlsFiles } from "../../_internal/net/server_tls.ts";
+export type { Clock, Timer } from "../../_internal/time.ts";
+export type { KvConnectLimits, KvConnectStats } from "../../kv/connect/mod.ts";
+export type {
+  Codec,
+  CodecTypes,
+  DeleteOperation,
+  DeleteRangeOperation,
+  Encoded,
+  Encoding,
+  KeyRange,
+  NamespaceOptions,
+  NamespaceRange,
+  Operation,
+  PutOperation,
+  PutOptions,
+  TransactionIsolation,
+  TransactionOptions,
+  Tuple,
+  TupleElement,
+  WriteOptions,
+} from "../../kv/mod.ts";

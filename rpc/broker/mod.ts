@@ -24,3 +24,46 @@ export { BrokerLogError, type BrokerLogErrorCode, type SyncMode } from "./log/mo
 export { type BrokerLimits, type BrokerOptions, DEFAULT_BROKER_LIMITS } from "./options.ts";
 export type { ConsumeOptions, QueueConsumer, ReceivedMessage } from "./queue_consumer.ts";
 export type { Death, QueuedMessage } from "./queued_message.ts";
+
+// Types that the signatures above name.
+export { CodedError, type ErrorKind } from "../../_internal/coded_error.ts";
+export type { Log, LogEntry } from "../../_internal/log.ts";
+export type { ByteStream } from "../../_internal/net/byte_stream.ts";
+export type {
+  ServerTls,
+  TlsCertificate,
+  TlsClientChecks,
+  TlsFiles,
+} from "../../_internal/net/server_tls.ts";
+export type { Clock, Timer } from "../../_internal/time.ts";
+export type { Codec } from "../../kv/mod.ts";
+export type {
+  GroupInfo,
+  KafkaClient,
+  KafkaReadOptions,
+  TopicInfo,
+  TopicOptions,
+} from "./client/kafka_client.ts";
+export type {
+  KafkaConsumer,
+  KafkaConsumerOptions,
+  KafkaPollOptions,
+} from "./client/kafka_consumer.ts";
+export type {
+  KafkaProducer,
+  KafkaProducerOptions,
+  KafkaTransactionOptions,
+} from "./client/kafka_producer.ts";
+export type {
+  KafkaCodecs,
+  KafkaMessage,
+  KafkaRecord,
+  TopicOffset,
+  TopicPartition,
+} from "./client/records.ts";
+export type { Compression } from "./log/compression.ts";
+export type { LogReader, WritableLog } from "./log/log.ts";
+export type { LogStore } from "./log/log_store.ts";
+export type { LogRecord, NewRecord, RecordHeader } from "./log/record_batch.ts";
+export type { CallHandler, Replication } from "./log/replication.ts";
+export type { SegmentLog } from "./log/segment_log.ts";

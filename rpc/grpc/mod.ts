@@ -41,3 +41,106 @@ export type {
   StatusName,
 } from "./service_config.ts";
 export { GrpcError, status, type StatusCode, statusName, type StatusObject } from "./status.ts";
+
+// Types that the signatures above name.
+export type { Log, LogEntry } from "../../_internal/log.ts";
+export type { ByteStream } from "../../_internal/net/byte_stream.ts";
+export type { TlsFiles } from "../../_internal/net/server_tls.ts";
+export type { Clock, Timer } from "../../_internal/time.ts";
+export type { Attributes, Span, SpanKind } from "../../_internal/trace/span.ts";
+export type { SpanIds, TraceContext } from "../../_internal/trace/trace_context.ts";
+export type { SpanOptions, Tracer } from "../../_internal/trace/tracer.ts";
+export type {
+  BalancePolicy,
+  Candidate,
+  CircuitBreakerOptions,
+  EncodeOptions,
+  Endpoint,
+  OutlierEjectionOptions,
+  RpcServerStats,
+} from "../internal.ts";
+export type { MethodStats, PickContext } from "../internal.ts";
+export type {
+  DecodeOptions,
+  DescriptorProto,
+  EnumDescriptorProto,
+  EnumType,
+  EnumValueDescriptorProto,
+  Features,
+  FIELD_TYPES,
+  FieldDescriptorProto,
+  FieldKind,
+  FieldType,
+  FileDescriptorProto,
+  JsonReadOptions,
+  JsonValue,
+  JsonWriteOptions,
+  MessageInit,
+  MessageType,
+  MethodDescriptorProto,
+  MethodShape,
+  MethodType,
+  NumberRange,
+  OneofDescriptorProto,
+  OneofType,
+  Options,
+  ProtoFile,
+  ProtoMessage,
+  ProtoRegistry,
+  ProtoSymbol,
+  ServiceDescriptorProto,
+  ServiceType,
+  TextReadOptions,
+  TextWriteOptions,
+} from "../protobuf/mod.ts";
+export type {
+  ClientCertificate,
+  ClientCertificateOptions,
+  ERROR_CODES,
+  Handler,
+  HeaderField,
+  Http1Limits,
+  Http2Client,
+  Http2ClientStream,
+  Http2ClientTls,
+  Http2ErrorCode,
+  Http2Limits,
+  Http2RequestInit,
+  Http2Response,
+  Http2Stream,
+  ProtocolHandler,
+  ProtocolHost,
+  QuicHost,
+  QuicListener,
+  QuicProtocol,
+  ServeOptions,
+  TlsOptions,
+  UpgradedRequest,
+} from "../../web/http2/mod.ts";
+export type {
+  AppRequest,
+  Bindings,
+  BodyWriter,
+  CacheRule,
+  CacheRuleFile,
+  ConnectionInfo,
+  Context,
+  CookieOptions,
+  CorsOptions,
+  ExecutionContext,
+  HeaderMode,
+  HeaderRecord,
+  JsonResponse,
+  ParseBodyOptions,
+  ParsedBody,
+  PlainResponse,
+  ResponseHeaders,
+  ServeFileOptions,
+  SseEvent,
+  SseOptions,
+  SseStream,
+  StatusOrInit,
+  StatusResponse,
+  StreamSource,
+  UpgradedConnection,
+} from "../../web/middleware/mod.ts";

@@ -22,3 +22,22 @@ export type { Remote } from "../remote.ts";
 export { RemoteError, RpcError, type RpcErrorCode } from "../rpc_error.ts";
 export { HttpRpcClient, type HttpRpcClientOptions } from "./client.ts";
 export { RpcHandler } from "./handler.ts";
+
+// Types that the signatures above name.
+export { CodedError, type ErrorKind } from "../../_internal/coded_error.ts";
+export type { LogEntry } from "../../_internal/log.ts";
+export type { SchemaIssue, SchemaResult, StandardSchema } from "../../_internal/standard_schema.ts";
+export type { Clock, Timer } from "../../_internal/time.ts";
+export type { Attributes, Span, SpanKind } from "../../_internal/trace/span.ts";
+export type { SpanIds, TraceContext } from "../../_internal/trace/trace_context.ts";
+export type { SpanOptions, Tracer } from "../../_internal/trace/tracer.ts";
+export type { CallOptions } from "../_caller.ts";
+export type { MethodStats } from "../_latencies.ts";
+export type { ArgumentsSchema, RegisterOptions } from "../_methods.ts";
+export type { CodecMessage, RpcCodec, StandaloneCodec } from "../codec.ts";
+export type { RpcLogEntry, RpcServerStats } from "../core/server_options.ts";
+export type { RpcClientRequest } from "../interceptors.ts";
+export type { RpcServerLimits } from "../limits.ts";
+export type { RemoteArgument, RemoteObject, RemoteResult } from "../remote.ts";
+export type { RpcCall } from "../rpc_call.ts";
+export type { RpcTarget } from "../rpc_target.ts";

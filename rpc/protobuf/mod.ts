@@ -24,3 +24,7 @@ export * from "./print.ts";
 export * from "./registry.ts";
 export * from "./types.ts";
 export * from "./unknown_fields.ts";
+
+// Types that the signatures above name.
+export type { Diagnostic, DiagnosticLabel, Severity, Span } from "../../parser/mod.ts";
+export type { EncodeOptions } from "../internal.ts";

@@ -23,7 +23,7 @@ export { DEFAULT_HTTP1_LIMITS, type Http1Limits } from "./http1_limits.ts";
 export { CertificateError, type TlsFiles } from "../../_internal/net/server_tls.ts";
 
 // Types that the signatures above name.
-export type { CodedError, ErrorKind } from "../../_internal/coded_error.ts";
+export { CodedError, type ErrorKind } from "../../_internal/coded_error.ts";
 export type { Log, LogEntry } from "../../_internal/log.ts";
 export type { ByteStream } from "../../_internal/net/byte_stream.ts";
 export type { Clock, Timer } from "../../_internal/time.ts";

@@ -21,7 +21,7 @@ const login = (authorization) => ({ headers: { authorization } });
 
 /** Sends the host's own `Request` to an app whose one route has these handlers. */
 function send(handlers, init) {
-  const app = new Application({ log() {} }).all("/items/:id", ...handlers);
+  const app = new Application({ logError() {} }).all("/items/:id", ...handlers);
   return Promise.resolve(app.fetch(new Request("http://localhost/items/caf%C3%A9?q=a+b", init)));
 }
 
@@ -38,9 +38,14 @@ const APP_CASES = [
     is: '["café","a b"]',
   },
   {
+    name: "the type of a text",
+    run: async () => (await send([hello])).headers.get("content-type").split(";")[0],
+    is: "text/plain",
+  },
+  {
     name: "404, 405 and 500",
     run() {
-      const app = new Application({ log() {} }).get("/", () => Promise.reject({ reason: 1 }));
+      const app = new Application({ logError() {} }).get("/", () => Promise.reject({ reason: 1 }));
       const requests = [app.request("/none"), app.request("/", post("")), app.request("/")];
       return Promise.all(requests.map(async (response) => (await response).status));
     },

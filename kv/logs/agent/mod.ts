@@ -12,3 +12,8 @@ export {
   type LogAgentStats,
   type LogSourceStatus,
 } from "./log_agent.ts";
+
+// Types that the signatures above name.
+export { CodedError, type ErrorKind } from "../../../_internal/coded_error.ts";
+export type { Log, LogEntry } from "../../../_internal/log.ts";
+export type { Clock, Timer } from "../../../_internal/time.ts";

@@ -28,3 +28,6 @@ export type {
   TopicOffset,
   TopicPartition,
 } from "./records.ts";
+
+// Types that the signatures above name.
+export type { Codec } from "../../../kv/mod.ts";
