@@ -14,7 +14,10 @@ const EOS = 256;
 const MAX_PADDING_BITS = 7;
 
 const bitLengths = Uint8Array.from(LENGTHS, (digit) => parseInt(digit, 36));
-const codes = assignCodes();
+
+// Both are built on first use: most programs that import this never speak HTTP/2.
+let assignedCodes: Uint32Array | undefined;
+let decodingTables: DecodingTables | undefined;
 
 function assignCodes(): Uint32Array {
   const symbols = [...bitLengths.keys()]
@@ -43,6 +46,8 @@ export function huffmanLength(text: string): number {
 
 /** Writes a text's code, padded with ones; returns the offset behind it. */
 export function encodeHuffman(text: string, target: Uint8Array, offset: number): number {
+  const codes = assignedCodes ??= assignCodes();
+
   // Up to seven bits wait while a code of up to thirty comes: more than a bit operation holds.
   let waiting = 0;
   let waitingBits = 0;
@@ -74,9 +79,17 @@ export function encodeHuffman(text: string, target: Uint8Array, offset: number):
 // ends one symbol at most. An entry: the next node, the symbol << 8, and these flags.
 const EMITS = 1 << 16;
 const FAILS = 1 << 17;
-const { steps, endings } = buildSteps();
 
-function buildSteps(): { steps: Int32Array; endings: Uint8Array } {
+interface DecodingTables {
+  /** The entry for each node and nibble. */
+  readonly steps: Int32Array;
+  /** 1 for each node at which a string may end. */
+  readonly endings: Uint8Array;
+}
+
+function buildDecodingTables(): DecodingTables {
+  const codes = assignedCodes ??= assignCodes();
+
   // children[node * 2 + bit]: an inner node, or ~symbol.
   const children: number[] = [0, 0];
   for (let symbol = 0; symbol <= EOS; symbol++) {
@@ -119,6 +132,7 @@ let decoded = new Uint8Array(4_096);
  * @returns Its characters, one a byte; `undefined` if it has the EOS symbol or wrong padding.
  */
 export function decodeHuffman(bytes: Uint8Array, start: number, end: number): string | undefined {
+  const { steps, endings } = decodingTables ??= buildDecodingTables();
   const mostBytes = Math.ceil((end - start) * 8 / 5);
   if (decoded.length < mostBytes) decoded = new Uint8Array(mostBytes);
   const target = decoded;
