@@ -38,7 +38,11 @@ export async function startGroup(
     Promise.resolve(new Response(null, { status: 503 }));
   const server = await startOnFreePort(
     options.port ?? DEFAULT_PORT,
-    (port) => serve({ port, hostname, log, ...tls && { tls } }, (request) => handler(request)),
+    (port) =>
+      serve(
+        { port, hostname, log, lazyRequests: true, ...tls && { tls } },
+        (request) => handler(request),
+      ),
     { tries: options.port === undefined ? undefined : 1 },
   );
   const self = urlOf(tls ? "https" : "http", { hostname, port: server.addr.port });

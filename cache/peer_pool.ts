@@ -22,6 +22,7 @@ import {
   inServerSpan,
   type Tracer,
 } from "../_internal/trace/tracer.ts";
+import { ownHandler } from "../web/request/internal.ts";
 import type { Group, Peer, PeerDirectory, PeerValue } from "./group.ts";
 import { HashRing, type HashRingOptions } from "./hash_ring.ts";
 import { PeerError } from "./peer_error.ts";
@@ -265,6 +266,7 @@ export class PeerPool implements PeerDirectory {
     this.#secret = options.secret;
     this.#ring = new HashRing([], this.#ringOptions);
     this.setPeers(options.peers ?? []);
+    ownHandler(this.fetch);
   }
 
   /**

@@ -4,6 +4,7 @@ import { isInternalFailure } from "../_internal/is_internal_failure.ts";
 import type { Clock } from "../_internal/time.ts";
 import { readTraceContext } from "../_internal/trace/trace_context.ts";
 import { inServerSpan, type Tracer } from "../_internal/trace/tracer.ts";
+import { forOthers } from "../web/request/internal.ts";
 import type { Deadline, DeadlineKeeper } from "./_deadlines.ts";
 import { describeError, type ErrorData, fieldsOf } from "./_errors.ts";
 import type { Latencies } from "./_latencies.ts";
@@ -75,6 +76,7 @@ export class ServerCall implements RpcContext, Deadline {
   methodError: unknown;
   /** The failure of a schema or an interceptor that is not for the client. */
   hiddenError: unknown;
+  readonly #request: Request | undefined;
   #controller: AbortController | undefined;
   #endings: StreamEnd[] | undefined;
 
@@ -82,8 +84,14 @@ export class ServerCall implements RpcContext, Deadline {
     readonly runner: CallRunner,
     readonly id: number,
     readonly known: KnownMethod,
-    readonly request: Request | undefined,
-  ) {}
+    request: Request | undefined,
+  ) {
+    this.#request = request;
+  }
+
+  get request(): Request | undefined {
+    return this.#request && forOthers(this.#request);
+  }
 
   get service(): string {
     return this.className ?? this.known.service;

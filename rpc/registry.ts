@@ -173,13 +173,13 @@ export class RpcRegistry implements AsyncDisposable {
     const app = new App(log === undefined ? {} : { log });
     app.use((c, next) => {
       // A server that the registry is mounted in may have started a span already.
-      const caller = activeSpan() ?? readTraceContext(c.req.headers);
+      const caller = activeSpan() ?? readTraceContext(c.lazyReq.headers);
       if (tracer === undefined && caller === activeSpan()) return next();
-      const { method } = c.req;
+      const { method } = c.lazyReq;
       return inServerSpan(tracer, caller, method, { "http.request.method": method }, () => next());
     });
     const guard = new SiteGuard({ browsers: "refused" });
-    app.use((c, next) => guard.refuse(c.req, c.info) ?? next());
+    app.use((c, next) => guard.refuse(c.lazyReq, c.info) ?? next());
     if (token !== undefined) app.use(bearerAuth({ token }));
     app.use(bodyLimit({ maxBytes: this.#limits.endpointBytes }));
     app.get("/services", (c) => c.json(this.services()));
@@ -317,7 +317,7 @@ export class RpcRegistry implements AsyncDisposable {
 
   #get(c: Context, name: string): Response | Promise<Response> {
     if (!SERVICE_NAME.test(name)) return c.text("This is not the name of a service\n", 400);
-    if (c.req.headers.get("accept")?.includes("text/event-stream")) {
+    if (c.lazyReq.headers.get("accept")?.includes("text/event-stream")) {
       return c.sse(async (stream) => {
         const signal = AbortSignal.any([stream.signal, this.#closing.signal]);
         for (let revision = -1; !signal.aborted;) {
@@ -346,7 +346,7 @@ export class RpcRegistry implements AsyncDisposable {
 
   async #put(c: Context, name: string): Promise<Response> {
     try {
-      const { ttlMs, ...endpoint } = await c.req.json();
+      const { ttlMs, ...endpoint } = await c.lazyReq.json();
       const lastsMs = this.register(name, endpoint, ttlMs);
       return c.json({ ttlMs: lastsMs, revision: this.endpoints(name).revision });
     } catch (error) {

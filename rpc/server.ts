@@ -7,6 +7,7 @@ import { checkOptions, numeric, pickOptions } from "../_internal/options.ts";
 import { deadline } from "../_internal/time.ts";
 import { outsideTrace } from "../_internal/trace/active_trace.ts";
 import { type ConnectionInfo, upgradeWebSocket } from "../web/websocket/internal.ts";
+import { ownHandler } from "../web/request/internal.ts";
 import { debugPage } from "./_debug_page.ts";
 import { Deadlines } from "./_deadlines.ts";
 import { FetchStreams } from "./_fetch_stream.ts";
@@ -116,6 +117,8 @@ export class RpcServer implements AsyncDisposable {
     for (const [name, service] of Object.entries(options.services ?? {})) {
       this.register(name, service);
     }
+    ownHandler(this.fetch);
+    ownHandler(this.post);
   }
 
   /**

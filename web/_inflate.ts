@@ -81,6 +81,7 @@ export function inflated(request: Request, maxBytes: number): Request {
   if (codings.length === 0) return request;
   const body = (): ReadableStream<Uint8Array> => inflate(request.body!, codings, maxBytes);
   const source: RequestSource = {
+    request,
     method: request.method,
     hasBody: true,
     get bodyTaken() {

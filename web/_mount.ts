@@ -1,5 +1,6 @@
 /** The link between a mounted handler and the route that it is mounted on. */
 import type { Context } from "./context.ts";
+import { lazyBehind } from "./request/hand_over.ts";
 
 /** Where a handler is mounted. */
 interface Mount {
@@ -17,12 +18,12 @@ let isInUse = false;
 /** Records that a request is the outer context's without a prefix. */
 export function markMounted(request: Request, outer: Context, prefix: string): void {
   isInUse = true;
-  mounts.set(request, { prefix: (mounts.get(outer)?.prefix ?? "") + prefix, outer });
+  mounts.set(lazyBehind(request), { prefix: (mounts.get(outer)?.prefix ?? "") + prefix, outer });
 }
 
 /** Links the context that an `App` has made for a request to the route that mounts the `App`, if any. */
 export function linkToMount(request: Request, inner: Context): void {
-  const mount = isInUse ? mounts.get(request) : undefined;
+  const mount = isInUse ? mounts.get(lazyBehind(request)) : undefined;
   if (mount === undefined) return;
   mounts.set(inner, mount);
   innerContexts.set(mount.outer, inner);
@@ -35,7 +36,7 @@ export function isMounted(context: Context): boolean {
 
 /** The path that mounting has removed from a request; empty if there is none. */
 export function mountPrefixOf(request: Request): string {
-  return mounts.get(request)?.prefix ?? "";
+  return mounts.get(lazyBehind(request))?.prefix ?? "";
 }
 
 /** The pattern of the route that handled a request, through any mounted applications. */

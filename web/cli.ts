@@ -145,7 +145,14 @@ async function serveFolder(
       options,
       "0.0.0.0",
       (address) =>
-        serve({ ...address, ...quic, ...logging, signals: true, http2: http2() }, handler),
+        serve({
+          ...address,
+          ...quic,
+          ...logging,
+          signals: true,
+          http2: http2(),
+          lazyRequests: true,
+        }, handler),
     );
     console.log(greeting(server));
     if (options.host === undefined) {

@@ -241,6 +241,16 @@ export class Context<
     this.#cookies = undefined;
   }
 
+  /**
+   * The request for this package's own reading. Unlike `req`, it never builds the platform's request,
+   * so it must not reach `fetch()` or other people's code.
+   *
+   * @internal
+   */
+  get lazyReq(): AppRequest<PathParameters> {
+    return linkRequest(this.#request, this);
+  }
+
   /** The method of the request. */
   get method(): string {
     return this.#request.method;

@@ -1,6 +1,6 @@
 import { getOrInsert } from "../_internal/get_or_insert.ts";
 import { type Features, lacks } from "./features/features.ts";
-import { callHandler, forOthers } from "./request/hand_over.ts";
+import { callHandler } from "./request/hand_over.ts";
 import { compose } from "./_compose.ts";
 import { markMounted } from "./_mount.ts";
 import {
@@ -335,9 +335,9 @@ export class RouteGroup<
       );
     }
     const handler = markReadsRest((context: Context): Response | Promise<Response> => {
-      const { req, path, info } = context;
+      const { lazyReq, path, info } = context;
       const rest = restOf(context) ?? "";
-      const request = forOthers(withPath(req, path, rest || "/", this.#table.features));
+      const request = withPath(lazyReq, path, rest || "/", this.#table.features);
       markMounted(request, context, path.slice(0, path.length - rest.length));
       return callHandler(mounted, request, info);
     });

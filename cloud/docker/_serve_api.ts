@@ -19,7 +19,7 @@ import { ServerEngine } from "./_server_engine.ts";
 /** The path of a Unix socket has room for about 100 bytes. */
 const MAX_TEMPORARY_PATH_BYTES = 64;
 /** Its clients may follow logs and events for ever. */
-const OPTIONS = { limits: API_LIMITS, shutdownTimeoutMs: 0 };
+const OPTIONS = { limits: API_LIMITS, shutdownTimeoutMs: 0, lazyRequests: true };
 
 /** Makes a private folder among the temporary files, with a path that is short enough for a socket. */
 export function makeSocketFolder(): string {

@@ -50,7 +50,8 @@ export class ControlServer implements AsyncDisposable {
 
     const access = new Access({ password: this.token });
     // Without an `App`, whose code a stack without a console has no other use for.
-    this.#server = serve({ port: 0, shutdownTimeoutMs: CONTROL_STOP_MS }, async (request) => {
+    const serveOptions = { port: 0, shutdownTimeoutMs: CONTROL_STOP_MS, lazyRequests: true };
+    this.#server = serve(serveOptions, async (request) => {
       if (access.authenticate(request.headers.get("authorization")) === undefined) {
         return new Response("Unauthorized", { status: 401 });
       }

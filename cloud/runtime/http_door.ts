@@ -2,7 +2,7 @@
 import { checkServerTls, type ServerTls } from "../../_internal/net/server_tls.ts";
 import { authorityOf } from "../../_internal/net/address.ts";
 import type { App } from "../../web/mod.ts";
-import { HttpHost, ownHandler, type ServeConnectionOptions } from "../../web/server/internal.ts";
+import { HttpHost, type ServeConnectionOptions } from "../../web/server/internal.ts";
 import type { Handler } from "../../web/server/mod.ts";
 import type { Access } from "../stack/access.ts";
 import { httpStats, shutdownTimeoutOf } from "../stack/listen.ts";
@@ -47,8 +47,8 @@ export async function openHttpDoor(
   if (requiresTls && given === undefined) throw new TypeError('"requiresTls" needs "tls"');
   const tls = given && checkServerTls("the setting tls", given);
   const host = new HttpHost(
-    { ...options, shutdownTimeoutMs: shutdownTimeoutOf(stack) },
-    ownHandler(handler),
+    { ...options, shutdownTimeoutMs: shutdownTimeoutOf(stack), lazyRequests: true },
+    handler,
     tls,
   );
 

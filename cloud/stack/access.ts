@@ -111,7 +111,7 @@ export class Access {
     const checks: Middleware[] = [(c, next) => this.#refusal(c) ?? next()];
     if (this.password !== undefined) {
       checks.push((c, next) => {
-        const username = this.authenticate(c.req.headers.get("authorization"));
+        const username = this.authenticate(c.lazyReq.headers.get("authorization"));
         if (username === undefined) {
           return c.text("Unauthorized", 401, { "www-authenticate": BASIC_CHALLENGE });
         }
@@ -133,7 +133,7 @@ export class Access {
   }
 
   #refusal(c: Context): Response | undefined {
-    const { status } = this.#guard.check(c.req, c.info) ?? {};
+    const { status } = this.#guard.check(c.lazyReq, c.info) ?? {};
     return status && c.text(REFUSALS[status], status);
   }
 }

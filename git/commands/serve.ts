@@ -99,7 +99,14 @@ async function host({ text, flags }: Given<typeof OPTIONS>, cli: Cli): Promise<v
   const { serve } = await import("../../web/server/mod.ts");
   const server = await startOnFreePort(
     port ?? DEFAULT_PORT,
-    (port) => serve({ ...common, port, hostname, limits: { bodyBytes: MAX_BODY_BYTES } }, guarded),
+    (port) =>
+      serve({
+        ...common,
+        port,
+        hostname,
+        limits: { bodyBytes: MAX_BODY_BYTES },
+        lazyRequests: true,
+      }, guarded),
     {
       tries: port === undefined ? undefined : 1,
       onTaken: (taken) => console.error(`Port ${taken} is taken, trying ${taken + 1}`),

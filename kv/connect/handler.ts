@@ -5,6 +5,7 @@ import { SiteGuard } from "../../_internal/net/site_guard.ts";
 import { checkLimits, checkOptions, type OptionRules } from "../../_internal/options.ts";
 import { type Clock, deadline, systemClock } from "../../_internal/time.ts";
 import { compareBytes, concatBytes, KvError } from "../internal.ts";
+import { ownHandler } from "../../web/request/internal.ts";
 import { clientKey, storedKey } from "./_keys.ts";
 import {
   decodeRead,
@@ -129,6 +130,7 @@ export class KvConnectHandler {
     this.#log = options.log;
     this.#clock = options.clock ?? systemClock;
     this.#budget = new ResponseBudget(this.#limits.responseBytes, this.#clock);
+    ownHandler(this.fetch);
   }
 
   /** Tells whether the value of an `Authorization` header holds the token. */

@@ -5,7 +5,7 @@ import { type Log, logEntry } from "../../_internal/log.ts";
 import { SiteGuard } from "../../_internal/net/site_guard.ts";
 import { checkLimits } from "../../_internal/options.ts";
 import { type ConnectionInfo, HttpError } from "../../web/internal.ts";
-import { lendingStreamOf, withCheckedFields } from "../../web/server/internal.ts";
+import { lendingStreamOf, ownHandler, withCheckedFields } from "../../web/server/internal.ts";
 import { authenticate } from "./_authenticate.ts";
 import { DEFAULT_REGION } from "./_bucket_operations.ts";
 import { Call, type Fields, type Reply, type Settings, xmlReply } from "./_call.ts";
@@ -121,6 +121,7 @@ export class S3Handler {
     const { password } = options;
     const isGuessable = password === undefined || WELL_KNOWN_SECRETS.includes(password);
     this.#guard = isGuessable ? new SiteGuard() : undefined;
+    ownHandler(this.fetch);
   }
 
   /** Answers a client's request. */

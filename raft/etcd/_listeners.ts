@@ -44,6 +44,7 @@ export async function listen(
 ): Promise<Listener> {
   const { isSecure, ...place } = parseUrl(url);
   const shared = {
+    lazyRequests: true,
     shutdownTimeoutMs: SHUTDOWN_TIMEOUT_MS,
     ...(clock && { clock }),
     ...(http2Options && { http2: http2(http2Options) }),

@@ -44,6 +44,7 @@ export class Entrance {
   open(services: Services): void {
     const limits = { streams: 10_000, idleTimeoutMs: Infinity };
     const http = {
+      lazyRequests: true,
       http2: http2({ onStream: services.grpc.onStream, limits }),
       signal: this.#closing.signal,
       shutdownTimeoutMs: SHUTDOWN_MS,

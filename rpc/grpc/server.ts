@@ -31,6 +31,7 @@ import {
   type RpcServerStats,
   TRACER,
 } from "../internal.ts";
+import { callHandler, ownHandler } from "../../web/request/internal.ts";
 import type { Compression } from "./_compression.ts";
 import { styleOf, withoutThrownCodes } from "./_handler_style.ts";
 import { COMPRESSION } from "./_options.ts";
@@ -190,6 +191,7 @@ export class GrpcServer implements AsyncDisposable {
       tracer: options.tracer,
       log: undefined,
     };
+    ownHandler(this.fetch);
   }
 
   /**
@@ -341,7 +343,7 @@ export class GrpcServer implements AsyncDisposable {
       calls.use(cors(corsOptions));
     }
     calls.all("/*", async (c) => {
-      const { req, info } = c;
+      const { lazyReq: req, info } = c;
       if (req.method === "POST" && mayBeRebound(req, info) && !await allowsOrigin(calls, req)) {
         return new Response("This name is not served here: allow its origin with cors\n", {
           status: 421,
@@ -358,11 +360,11 @@ export class GrpcServer implements AsyncDisposable {
       }
       return response;
     });
-    const other = typeof handler === "function" ? handler : handler.fetch.bind(handler);
-    const respond: FetchHandler = (request, info) =>
+    const respond = ownHandler<FetchHandler>((request, info) =>
       this.#isWebCall(request, handler !== notFound)
         ? calls.fetch(request, info)
-        : passwordRefusal(secrets, request) ?? other(request, info);
+        : passwordRefusal(secrets, request) ?? callHandler(handler, request, info)
+    );
     this.#listening = await listen({ port: 50_051, ...others, http2: protocol }, path, respond);
     if (others.tls !== undefined) this.#scheme = "https";
     void this.#listening.finished.then(this.#finished.resolve, this.#finished.reject);

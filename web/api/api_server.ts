@@ -1,7 +1,6 @@
 import { setMaxListeners } from "node:events";
 import type { Log } from "../../_internal/log.ts";
 import type { Clock } from "../../_internal/time.ts";
-import { ownHandler } from "../request/internal.ts";
 import type { Handler, HttpServer, ServeOptions } from "../server/mod.ts";
 
 /** The rules of the options that say where and for how long a server listens. */
@@ -115,7 +114,8 @@ export class ApiServer {
       ...limits && { limits },
       ...http2 && { http2 },
       ...!isPatient && { shutdownTimeoutMs: SHUTDOWN_TIMEOUT_MS },
-    }, ownHandler(handler));
+      lazyRequests: true,
+    }, handler);
     this.#http = http;
     this.#stops.push(() => isPatient ? http.close() : http[Symbol.asyncDispose]());
   }

@@ -116,9 +116,9 @@ export class CoreApp<Variables extends object = Record<string, unknown>, Base ex
     this.#router = router;
     this.#table = table;
     this.#options = options;
-    this.fetch = (request, info, executionCtx) =>
-      this.#handle(request, connectionOf(request, info, executionCtx));
-    ownHandler(this.fetch);
+    this.fetch = ownHandler<CoreApp["fetch"]>((request, info, executionCtx) =>
+      this.#handle(request, connectionOf(request, info, executionCtx))
+    );
   }
 
   /** The routes in the order of registration. */
@@ -280,7 +280,8 @@ export class CoreApp<Variables extends object = Record<string, unknown>, Base ex
     const params: Params = {};
     const context = new Context(this, request, info, params, undefined, path, this.#table.features);
     if (redirect !== undefined) {
-      const handler: RouteHandler = (c) => c.redirect(toggleSlash(c.req.url, path, redirect), 308);
+      const handler: RouteHandler = (c) =>
+        c.redirect(toggleSlash(request.url, path, redirect), 308);
       return this.#run(compose(this.chainOfMiddleware(), handler), context);
     }
     const isOptions = request.method === "OPTIONS";

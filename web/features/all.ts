@@ -25,7 +25,7 @@ export const ALL_FEATURES: Features = {
   keepBody: asLazyRequest,
   withUrl,
   markReplacement,
-  finishUpgrade: (c, response) => isMounted(c) ? response : finishUpgrade(c.req, response),
+  finishUpgrade: (c, response) => isMounted(c) ? response : finishUpgrade(c.lazyReq, response),
 
   async file(path, options, { request, chosen }) {
     const response = await serveFile(request, path, options);
@@ -48,7 +48,7 @@ export const ALL_FEATURES: Features = {
         entered.set(c, around);
         void c.errorResponse(error);
       };
-      return acceptor.accept(c.req, c.info, (socket) => handler(socket, c), report);
+      return acceptor.accept(c.lazyReq, c.info, (socket) => handler(socket, c), report);
     };
   },
 

@@ -35,6 +35,12 @@ export class FetchRequest implements RequestSource {
     return this.#stream.signal;
   }
 
+  onAbort(listener: (reason: unknown) => void): void {
+    const { signal } = this;
+    if (signal.aborted) listener(signal.reason);
+    else signal.addEventListener("abort", () => listener(signal.reason));
+  }
+
   get trailers(): Promise<Headers> {
     if (this.#trailers === undefined) {
       this.#trailers = Promise.withResolvers();

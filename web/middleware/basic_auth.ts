@@ -71,7 +71,7 @@ export function basicAuth(options: BasicAuthOptions): MiddlewareWith<{ username:
   const verify = options.verify ?? verifierOf(options.users);
   const challenge = `Basic realm=${quote(options.realm ?? "Restricted")}, charset="UTF-8"`;
   const guard: Middleware = async (c, next) => {
-    const credentials = parseBasic(c.req.headers.get("authorization"));
+    const credentials = parseBasic(c.lazyReq.headers.get("authorization"));
     if (credentials === undefined || await verify(...credentials, c) !== true) {
       throw new HttpError(401, "Unauthorized", { headers: { "www-authenticate": challenge } });
     }

@@ -82,7 +82,7 @@ export function bearerAuth(options: BearerAuthOptions): MiddlewareWith<{ token: 
     });
   };
   const guard: Middleware = async (c, next) => {
-    const header = c.req.headers.get("authorization");
+    const header = c.lazyReq.headers.get("authorization");
     if (header === null) throw refuse(401);
     if (!/^Bearer(?: |$)/i.test(header)) throw refuse(401);
     const token = header.length > MAX_CREDENTIALS_LENGTH

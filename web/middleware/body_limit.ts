@@ -39,7 +39,7 @@ export function bodyLimit(options: BodyLimitOptions): Middleware {
   options = checkOptions("bodyLimit()", options, RULES, POLICY);
   const maxBytes = checkValue("bodyLimit()", "maxBytes", options.maxBytes, RULES.maxBytes);
   return (c, next) => {
-    const { req } = c;
+    const req = c.lazyReq;
     const length = req.headers.get("content-length");
     if (length !== null && Number(length) > maxBytes) throw new HttpError(413);
     if (req.body === null) return next();

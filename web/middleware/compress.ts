@@ -89,7 +89,7 @@ export function compress(options: CompressOptions = {}): Middleware {
   const thresholdBytes = options.thresholdBytes ?? 1024;
   return async (c, next) => {
     const response = await next();
-    const encoding = chooseEncoding(c.req, encodings);
+    const encoding = chooseEncoding(c.lazyReq, encodings);
     if (response.status === 304) {
       // The 200 that the client has was sent by these rules.
       const unchanged = withBody(response, null);

@@ -91,7 +91,7 @@ export function cors(options: CorsOptions = {}): Middleware {
   const isAllowed = originTest(origin);
   const methods = (options.methods ?? DEFAULT_METHODS).join(", ");
   return async (c, next) => {
-    const asked = c.req.headers.get("origin");
+    const asked = c.lazyReq.headers.get("origin");
     if (origin !== "*") c.header("vary", "Origin", "append");
     const verdict = asked === null ? false : await isAllowed(asked, c);
     // Without `Vary`, a cache may give a page the response to a request that had no origin.
@@ -105,7 +105,7 @@ export function cors(options: CorsOptions = {}): Middleware {
       }
     }
     const isPreflight = c.method === "OPTIONS" && asked !== null &&
-      c.req.headers.has("access-control-request-method");
+      c.lazyReq.headers.has("access-control-request-method");
     return isPreflight ? preflight(c, options, methods, mayRead) : next();
   };
 }
@@ -119,7 +119,7 @@ function preflight(c: Context, options: CorsOptions, methods: string, mayRead: b
   if (!mayRead) return response;
   headers.set("access-control-allow-methods", methods);
   const allowHeaders = options.allowHeaders?.join(", ") ??
-    c.req.headers.get("access-control-request-headers");
+    c.lazyReq.headers.get("access-control-request-headers");
   if (allowHeaders) headers.set("access-control-allow-headers", allowHeaders);
   if (options.maxAgeSeconds !== undefined) {
     headers.set("access-control-max-age", String(options.maxAgeSeconds));

@@ -55,7 +55,7 @@ export function csrf(options: CsrfOptions = {}): Middleware {
   }
   return (c, next) => {
     if (SAFE_METHODS.has(c.method)) return next();
-    const { headers } = c.req;
+    const { headers } = c.lazyReq;
     const origin = headers.get("origin");
     // floor-ignore: an application's own policy, with its own options
     const site = headers.get("sec-fetch-site");

@@ -70,7 +70,7 @@ export function etag(options: EtagOptions = {}): Middleware {
       tag = `${options.weak ? "W/" : ""}"${hash}"`;
       response.headers.set("etag", tag);
     }
-    const candidates = c.req.headers.get("if-none-match");
+    const candidates = c.lazyReq.headers.get("if-none-match");
     if (candidates === null || !matchesWeakly(candidates, tag)) return response;
     dropBody(response.body);
     const notModified = new Response(null, { status: 304, headers: response.headers });

@@ -417,7 +417,7 @@ export function jwtAuth<Claims extends object = object>(
   const { token: customToken, ...verifyOptions } = options;
   const takeToken = customToken ??
     ((c: Context): string | undefined =>
-      /^Bearer +([\w.-]+)$/i.exec(c.req.headers.get("authorization") ?? "")?.[1]);
+      /^Bearer +([\w.-]+)$/i.exec(c.lazyReq.headers.get("authorization") ?? "")?.[1]);
   const guard: Middleware = async (c, next) => {
     const token = await takeToken(c);
     if (token === undefined) throw refuse();

@@ -65,7 +65,7 @@ export function language(options: LanguageOptions): MiddlewareWith<{ language: s
     const asked = [
       query === undefined ? undefined : c.query(query),
       cookie === undefined ? undefined : withCookies(c).cookie(cookie),
-      ...preferences(c.req.headers.get("accept-language") ?? ""),
+      ...preferences(c.lazyReq.headers.get("accept-language") ?? ""),
     ];
     const chosen = asked.map((tag) => tag === undefined ? undefined : find(tag))
       .find((tag) => tag !== undefined) ?? supported[0]!;

@@ -1,5 +1,6 @@
 import { checkOptions, numeric, type OptionRules } from "../../_internal/options.ts";
 import type { Handler } from "../handler.ts";
+import { ownHandler } from "../request/hand_over.ts";
 
 const RULES: OptionRules<RedirectToHttpsOptions> = { port: numeric("port") };
 
@@ -40,10 +41,10 @@ export interface RedirectToHttpsOptions {
 export function redirectToHttps(options: RedirectToHttpsOptions = {}): Handler {
   options = checkOptions("redirectToHttps()", options, RULES);
   const { port = 443 } = options;
-  return (request) => {
+  return ownHandler((request) => {
     const url = new URL(request.url);
     url.protocol = "https:";
     url.port = String(port);
     return new Response(null, { status: 308, headers: { location: url.href } });
-  };
+  });
 }

@@ -61,7 +61,7 @@ export function requestId(options: RequestIdOptions = {}): MiddlewareWith<{ requ
   return (c, next) => {
     const incoming = options.acceptIncoming === false || header === ""
       ? null
-      : c.req.headers.get(header);
+      : c.lazyReq.headers.get(header);
     const id = incoming !== null && ID.test(incoming) ? incoming : unawaited(generate(c));
     c.set("requestId", id);
     if (header !== "") c.header(header, id);

@@ -218,11 +218,11 @@ function toObject(pairs: Iterable<readonly [string, unknown]>): Parts {
 }
 
 const READERS: Readonly<Record<keyof RequestValidators, (c: Context) => unknown>> = {
-  json: (c) => c.req.json(),
-  form: async (c) => toObject(await c.req.formData()),
-  query: (c) => toObject(new URL(c.req.url).searchParams),
+  json: (c) => c.lazyReq.json(),
+  form: async (c) => toObject(await c.lazyReq.formData()),
+  query: (c) => toObject(new URL(c.lazyReq.url).searchParams),
   params: (c) => toObject(Object.entries(c.params)),
-  headers: (c) => toObject(c.req.headers),
+  headers: (c) => toObject(c.lazyReq.headers),
 };
 
 /** A function that takes apart what is not there fails in the engine's words, which help no client. */

@@ -12,14 +12,14 @@ export function adminGuard({ token }: AdminConfig): Middleware {
   if (token !== undefined) return bearerAuth({ token });
   const guard = new SiteGuard({ browsers: "refused", hostname: "127.0.0.1" });
   return (c, next) => {
-    if (guard.check(c.req) === undefined) return next();
+    if (guard.check(c.lazyReq) === undefined) return next();
     throw new HttpError(403, "The admin port takes no requests from web pages");
   };
 }
 
 export function adminHandler(config: AdminConfig, metrics: Metrics, proxy: ReverseProxy): Handler {
   const app = new App().use(adminGuard(config));
-  app.get("/metrics", (c) => metrics.fetch(c.req));
+  app.get("/metrics", (c) => metrics.fetch(c.lazyReq));
   app.get("/stats", (c) => c.json(proxy.stats()));
   app.post("/purge", (c) => {
     const [[name, value] = ["", ""], ...others] = c.url.searchParams;

@@ -144,8 +144,8 @@ export class ProxyServer implements AsyncDisposable {
   async #listen(): Promise<void> {
     const { hostname, port, isSecure, httpPort, admin } = portsOf(this.#config);
     const { log, wrap = (handler) => handler } = this.#options;
-    const options = { ...this.#options.serveOptions, log };
-    const handler = ownHandler(wrap(this.#forward));
+    const options = { ...this.#options.serveOptions, log, lazyRequests: true };
+    const handler = wrap(this.#forward);
     const keep = (server: HttpServer | TlsServer): string => {
       this.#servers.push(server);
       return server.url;
@@ -170,7 +170,9 @@ export class ProxyServer implements AsyncDisposable {
       this.urls.http = keep(serve({ ...options, hostname, port: httpPort }, plain));
     }
     if (admin !== undefined) {
-      this.urls.admin = keep(serve({ ...admin, log }, (...args) => this.#admin!(...args)));
+      this.urls.admin = keep(
+        serve({ ...admin, log, lazyRequests: true }, (...args) => this.#admin!(...args)),
+      );
     }
   }
 

@@ -76,7 +76,7 @@ export async function proxy(
   options: ProxyOptions = {},
 ): Promise<Response> {
   options = checkOptions("proxy()", options, RULES);
-  const request = from instanceof Context ? from.req : from;
+  const request = from instanceof Context ? from.lazyReq : from;
   const info = options.info ?? (from instanceof Context ? from.info : undefined);
   const { method, signal } = request;
   const asked = new URL(request.url);

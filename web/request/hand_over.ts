@@ -9,6 +9,14 @@ export function forOthers(request: Request): Request {
   return (request as { [FOR_OTHERS]?(): Request })[FOR_OTHERS]?.() ?? request;
 }
 
+/** The lazy request behind the platform's. */
+export const BEHIND = Symbol("behind");
+
+/** The reverse of {@linkcode forOthers}. */
+export function lazyBehind(request: Request): Request {
+  return (request as { [BEHIND]?: Request })[BEHIND] ?? request;
+}
+
 const ownHandlers = new WeakSet<object>();
 
 /** Marks a handler of this package, which takes a stand-in and saves making the platform's request. */

@@ -53,6 +53,7 @@ export class Exchange implements RequestSource {
   #received = 0;
   #continued: boolean;
   #controller: AbortController | undefined;
+  #abortListener: ((reason: unknown) => void) | undefined;
   #disconnected: unknown;
   #completed: PromiseWithResolvers<void> | undefined;
   #trailers: PromiseWithResolvers<Headers> | undefined;
@@ -102,6 +103,11 @@ export class Exchange implements RequestSource {
     return this.#controller.signal;
   }
 
+  onAbort(listener: (reason: unknown) => void): void {
+    if (this.#disconnected === undefined) this.#abortListener = listener;
+    else listener(this.#disconnected);
+  }
+
   get completed(): Promise<void> {
     return (this.#completed ??= Promise.withResolvers()).promise;
   }
@@ -119,6 +125,7 @@ export class Exchange implements RequestSource {
   /** The client is gone: tells the handler. */
   disconnect(reason: unknown): void {
     this.#disconnected ??= reason;
+    this.#abortListener?.(reason);
     this.#controller?.abort(reason);
   }
 
@@ -146,7 +153,10 @@ export class Exchange implements RequestSource {
   }
 
   makeHeaders(): Headers {
-    return new Headers(this.fields());
+    // On Node.js, the constructor takes twice as long for a list.
+    const headers = new Headers();
+    for (const field of this.fields()) headers.append(field[0], field[1]);
+    return headers;
   }
 
   fields(): [string, string][] {

@@ -1,75 +1,113 @@
 /**
  * The platform's own request in front of a lazy one, for runtimes that refuse a stand-in: Node.js 24,
- * Bun, workerd and browsers. A program reads the body from the lazy request, and only the platform
- * reads the stream.
+ * Bun, workerd and browsers. A program reads the body and the signal from the lazy request, and only
+ * the platform reads the stream.
  */
 import { BodyReaders, CONTENT } from "../request/body_readers.ts";
-import { mixerOf } from "../request/mix_in.ts";
-
-/** The lazy request behind the platform's. */
-export const BEHIND = Symbol("behind");
+import { BEHIND, FOR_OTHERS } from "../request/hand_over.ts";
+import { copyMembers } from "../request/mix_in.ts";
+import { abortLater, canAbortLater } from "./_native_abort.ts";
+import type { RequestSource } from "./http1_request.ts";
 
 type Lazy = Request & BodyReaders;
+type Init = RequestInit & { duplex?: "half" };
+type FrontClass = new (lazy: Lazy, init: Init | undefined) => Request;
 
-class Front {
-  declare [BEHIND]: Lazy;
+/** Defined on first use, since Node.js loads its whole `fetch()` when `Request` is first named. */
+let Front: FrontClass | undefined;
 
-  /** The URL as it was sent. The platform would resolve its dot segments. */
-  get url(): string {
-    return this[BEHIND].url;
+function defineFront(): FrontClass {
+  class NativeRequest extends Request {
+    declare [BEHIND]: Lazy;
+
+    constructor(lazy: Lazy, init: Init | undefined) {
+      super(lazy.url, init);
+      this[BEHIND] = lazy;
+    }
+
+    /** The URL as it was sent. The platform would resolve its dot segments. */
+    override get url(): string {
+      return this[BEHIND].url;
+    }
+
+    override get signal(): AbortSignal {
+      return this[BEHIND].signal;
+    }
+
+    override get bodyUsed(): boolean {
+      return this[BEHIND].bodyUsed;
+    }
+
+    override formData(): Promise<FormData> {
+      return this[BEHIND].formData();
+    }
+
+    override clone(): Request {
+      return this[BEHIND].clone();
+    }
+
+    [CONTENT](): Promise<Uint8Array<ArrayBuffer>> {
+      return this[BEHIND][CONTENT]();
+    }
+
+    [FOR_OTHERS](): Request {
+      return this;
+    }
   }
 
-  get bodyUsed(): boolean {
-    return this[BEHIND].bodyUsed;
+  copyMembers(NativeRequest.prototype, BodyReaders);
+  NativeRequest.prototype.constructor = Request;
+  return NativeRequest;
+}
+
+const NO_READ_AHEAD = { highWaterMark: 0 };
+
+/** The source of a stream that takes the body of a request only when it is first read. */
+class DeferredBody {
+  readonly #request: Request;
+  #reader: ReadableStreamDefaultReader<Uint8Array> | undefined;
+
+  constructor(request: Request) {
+    this.#request = request;
   }
 
-  [CONTENT](): Promise<Uint8Array<ArrayBuffer>> {
-    return this[BEHIND][CONTENT]();
+  async pull(controller: ReadableStreamDefaultController<Uint8Array>): Promise<void> {
+    this.#reader ??= this.#request.body?.getReader();
+    const chunk = (await this.#reader?.read())?.value;
+    if (chunk === undefined) controller.close();
+    else controller.enqueue(chunk);
   }
 
-  formData(): Promise<FormData> {
-    return this[BEHIND].formData();
-  }
-
-  clone(): Request {
-    return this[BEHIND].clone();
+  async cancel(reason: unknown): Promise<void> {
+    await (this.#reader ?? this.#request.body)?.cancel(reason);
   }
 }
 
-const mixIn = mixerOf(BodyReaders, Front);
-
-/** A stream that takes the body of a request only when it is first read. */
-function deferredBody(request: Request): ReadableStream<Uint8Array> {
-  let reader: ReadableStreamDefaultReader<Uint8Array> | undefined;
-  return new ReadableStream({
-    async pull(controller) {
-      reader ??= request.body?.getReader();
-      const chunk = (await reader?.read())?.value;
-      if (chunk === undefined) controller.close();
-      else controller.enqueue(chunk);
-    },
-    cancel: (reason) => (reader ?? request.body)?.cancel(reason),
-  }, { highWaterMark: 0 });
+/** A GET has no options, which spares the platform checking them. */
+function initOf(lazy: Request, { method, hasBody }: RequestSource): Init | undefined {
+  if (method === "GET") return undefined;
+  if (method === "HEAD") return { method };
+  const body = hasBody
+    ? new ReadableStream(new DeferredBody(lazy), NO_READ_AHEAD)
+    : new Uint8Array(0);
+  return { method, body, duplex: "half" };
 }
 
 /** @throws {TypeError} If the platform has no such request, as for `CONNECT`. */
 export function nativeRequest(
   lazy: Request,
+  source: RequestSource,
   fields: Iterable<[string, string]>,
-  hasBody: boolean,
 ): Request {
-  const { url, method, signal } = lazy;
-  const init: RequestInit & { duplex?: "half" } = { method, signal };
-  if (method !== "GET" && method !== "HEAD") {
-    init.body = hasBody ? deferredBody(lazy) : new Uint8Array(0);
-    init.duplex = "half";
-  }
+  const abortsLater = source.onAbort !== undefined && canAbortLater();
+  let init = initOf(lazy, source);
+  if (!abortsLater) (init ??= {}).signal = source.signal;
 
-  const request = new Request(url, init);
+  Front ??= defineFront();
+  const request = new Front(lazy as Lazy, init);
+  if (abortsLater) source.onAbort!((reason) => abortLater(request, reason));
+
   const { headers } = request;
   for (const field of fields) headers.append(field[0], field[1]);
-
-  mixIn(request);
-  (request as unknown as Front)[BEHIND] = lazy as Lazy;
   return request;
 }

@@ -60,6 +60,14 @@ export interface ServeOptions {
    */
   trustedProxies?: readonly string[];
   /**
+   * Saves building the platform's `Request` for a handler on Node.js 24 and Bun. There, `fetch()` and
+   * `new Request()` then refuse the request: pass them `request.clone()`. On Deno and on Node.js 20
+   * and 22, requests are always lazy, and are accepted.
+   *
+   * @default {false}
+   */
+  lazyRequests?: boolean;
+  /**
    * Serves HTTP/2: connections whose TLS handshake chose `h2`, and those that begin with its preface.
    * See `@groundwork/std/web/http2`.
    */
@@ -115,6 +123,7 @@ export type ServeConnectionOptions = Pick<
   | "clock"
   | "tracer"
   | "trustedProxies"
+  | "lazyRequests"
   | "http2"
   | "connect"
 >;

@@ -11,11 +11,11 @@ import { GIVEN } from "../_request_origin.ts";
 import { readForm } from "../multipart.ts";
 import { BodyReaders, CONTENT } from "../request/body_readers.ts";
 import { copyRequest } from "../request/copy_request.ts";
-import { FOR_OTHERS } from "../request/hand_over.ts";
+import { FOR_OTHERS, lazyBehind } from "../request/hand_over.ts";
 import { keepBody } from "../request/kept_body.ts";
 import { copyMembers } from "../request/mix_in.ts";
 import { mirrorHeaders } from "./_mirror_headers.ts";
-import { BEHIND, nativeRequest } from "./_native_request.ts";
+import { nativeRequest } from "./_native_request.ts";
 
 /** Where a lazy request comes from: an exchange of HTTP/1, a stream of HTTP/2. */
 export interface RequestSource {
@@ -24,6 +24,10 @@ export interface RequestSource {
   /** The body has been, or is being, read. */
   readonly bodyTaken: boolean;
   readonly signal: AbortSignal;
+  /** The request that this one is a view of, such as with another URL. */
+  readonly request?: Request;
+  /** Calls a listener when `signal` aborts, or now if it has. It is set at most once. */
+  onAbort?(listener: (reason: unknown) => void): void;
   url(): string;
   makeHeaders(): Headers;
   /** The same fields as a new list, with their names as they came. */
@@ -39,7 +43,8 @@ export class LazyRequest {
   #url: string | undefined;
   #headers: Headers | undefined;
   #real: Request | undefined;
-  #native: Request | undefined;
+  /** The request that other people's code gets. */
+  #forOthers: Request | undefined;
   /** The body, once it was read as a whole. */
   #content: Promise<Uint8Array<ArrayBuffer>> | undefined;
   #bytes: Uint8Array<ArrayBuffer> | undefined;
@@ -76,14 +81,27 @@ export class LazyRequest {
   }
 
   [FOR_OTHERS](): Request {
-    return acceptsStandIns() ? this as unknown as Request : this.#native ??= this.#makeNative();
+    if (acceptsStandIns()) return this as unknown as Request;
+    return this.#forOthers ??= this.#staysLazy() ? this as unknown as Request : this.#makeNative();
+  }
+
+  /** Lets other people's code have the stand-in itself, and views of it, on every runtime. */
+  static keepLazy(request: Request): Request {
+    if (#source in request) request.#forOthers = request;
+    return request;
+  }
+
+  #staysLazy(): boolean {
+    if (this.#forOthers === this as unknown) return true;
+    const { request } = this.#source;
+    return request !== undefined && #source in request && request.#staysLazy();
   }
 
   #makeNative(): Request {
     const standIn = this as unknown as Request;
     const fields = this.#headers ?? this.#source.fields?.() ?? this.headers;
     try {
-      const request = nativeRequest(standIn, fields, this.#source.hasBody);
+      const request = nativeRequest(standIn, this.#source, fields);
       this.#headers = request.headers;
       if (this.#real !== undefined) mirrorHeaders(request.headers, this.#real.headers);
       return request;
@@ -163,10 +181,6 @@ export class LazyRequest {
     }
     return await readForm({ headers, body: new Blob([await this.#content]).stream() });
   }
-}
-
-function lazyBehind(request: Request): Request {
-  return (request as { [BEHIND]?: Request })[BEHIND] ?? request;
 }
 
 let isAccepted: boolean | undefined;

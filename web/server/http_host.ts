@@ -18,6 +18,7 @@ import { toBodyError } from "../_body_error.ts";
 import { forwarded } from "../_forwarded.ts";
 import { type ConnectionHost, Http1Connection } from "./_http1_connection.ts";
 import type { ByteBuffer } from "./http1_parser.ts";
+import { LazyRequest } from "./http1_request.ts";
 import { describeError, escapeControls, formatTime } from "../../_internal/log_text.ts";
 import { pathOf } from "../_path.ts";
 import { isReported } from "../_logged_errors.ts";
@@ -35,6 +36,7 @@ export const CONNECTION_RULES: OptionRules<ServeConnectionOptions> = {
   clock: "clock",
   tracer: "object",
   trustedProxies: LIST,
+  lazyRequests: "boolean",
   http2: "function",
   connect: "function",
 };
@@ -71,8 +73,9 @@ export function completeLimits(given: Partial<Http1Limits> | undefined): Http1Li
 }
 
 /** JavaScript callers pass what they like; name the mistake at once. */
-function toHandler(handler: Handler | { fetch: Handler }): Handler {
+function toHandler(handler: Handler | { fetch: Handler }, isLazy: boolean): Handler {
   if (typeof handler === "function" || typeof handler?.fetch === "function") {
+    if (isLazy) return (request, info) => callHandler(handler, LazyRequest.keepLazy(request), info);
     return (request, info) => callHandler(handler, request, info);
   }
   throw new TypeError("Cannot serve without a handler: it must be a function, or have a fetch()");
@@ -117,7 +120,7 @@ export class HttpHost implements ConnectionHost {
     tls?: ServerTls,
   ) {
     const { http3, tracer, clock = systemClock, shutdownTimeoutMs = 10_000 } = options;
-    const plain = toHandler(handler);
+    const plain = toHandler(handler, options.lazyRequests ?? false);
     this.#application = tracer === undefined && !isDenoTracing() ? plain : traced(tracer, plain);
     this.#tls = tls;
     this.#quic = http3 && new QuicSide(http3, tls, (message, more) => this.warn(message, more));

@@ -33,6 +33,7 @@ import { isInside, isSpelledAsAsked, splitPath } from "./_lookup.ts";
 import { methodNotAllowed, plain } from "./_plain_response.ts";
 import { sendFile, statusOfError } from "./_send.ts";
 import { Context, type Next } from "../context.ts";
+import { forOthers, ownHandler } from "../request/hand_over.ts";
 import type { ServeFileOptions } from "./serve_file.ts";
 
 const RULES: OptionRules<StaticFilesOptions> = {
@@ -151,17 +152,17 @@ export function staticFiles(options: StaticFilesOptions): StaticHandler {
   const handler = async (input: Request | Context, next?: Next): Promise<Response> => {
     if (!(input instanceof Context)) return await answer(input, pathOf(input.url));
     const path = prefix === undefined ? restOf(input) ?? input.path : input.path;
-    const response = await answer(input.req, path);
+    const response = await answer(input.lazyReq, path);
     if (response.status !== 404 && (response.status !== 405 || next === undefined)) return response;
     const below = next === undefined ? undefined : await next();
     const isUnknown = below === undefined || (below.status === 404 && input.pattern === undefined);
-    if (options.fallback !== undefined && isUnknown && isNavigation(input.req, input.path)) {
+    if (options.fallback !== undefined && isUnknown && isNavigation(input.lazyReq, input.path)) {
       dropBody(below?.body);
-      return await folder.answer(input.req, `/${encodeURI(options.fallback)}`);
+      return await folder.answer(input.lazyReq, `/${encodeURI(options.fallback)}`);
     }
     return below ?? await input.notFound();
   };
-  return markReadsRest(handler as StaticHandler);
+  return markReadsRest(ownHandler(handler as StaticHandler));
 }
 
 /** Whether a browser asks for a page, rather than a page for a part of it. */
@@ -265,7 +266,7 @@ function listDirectory(
     isAllowed,
   });
   if (typeof options.listing === "function") {
-    return options.listing({ segments, entries, truncated }, request);
+    return options.listing({ segments, entries, truncated }, forOthers(request));
   }
   const title = segments.length === 0 ? "/" : "/" + segments.join("/") + "/";
   const body = new TextEncoder().encode(

@@ -5,6 +5,7 @@ import { formatMetrics } from "./_metrics_text.ts";
 import { ExponentialHistogram } from "./exponential_histogram.ts";
 import { Counter, Gauge, Histogram } from "./instruments.ts";
 import { consoleLog, type Log, logEntry } from "../../_internal/log.ts";
+import { ownHandler } from "../request/hand_over.ts";
 import { MetricFamily } from "./metric_family.ts";
 import type { Collector, MetricSnapshot } from "./metric_types.ts";
 
@@ -69,6 +70,7 @@ export class Metrics {
   constructor(options: { log?: Log } = {}) {
     options = checkOptions("Metrics", options, { log: "log" });
     this.#log = options.log ?? consoleLog();
+    ownHandler(this.fetch);
   }
 
   /** Registers a counter. Its name must end in `_total`, so that it is the same in both text formats. */

@@ -22,7 +22,7 @@ export function trace(
   options = checkOptions("trace()", options, RULES);
   return (c, next) => {
     const method = methodLabel(c.method);
-    const caller = readTraceContext(c.req.headers);
+    const caller = readTraceContext(c.lazyReq.headers);
     const parent = caller && options.acceptIncoming === false ? null : serverParent(caller);
     return tracer.run(c.pattern === undefined ? method : `${method} ${c.pattern}`, async (span) => {
       c.set("span", span);
@@ -34,7 +34,7 @@ export function trace(
         "http.route": fullPatternOf(c),
         "http.response.status_code": response.status,
         "url.path": c.path,
-        "url.scheme": c.req.url.startsWith("https:") ? "https" : "http",
+        "url.scheme": c.lazyReq.url.startsWith("https:") ? "https" : "http",
       });
       return response;
     }, { kind: "server", parent });

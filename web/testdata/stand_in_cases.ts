@@ -1,9 +1,13 @@
 /** Uses of the platform's API that must accept what we hand to a program, on every runtime. */
+import { streamPair } from "../../_internal/net/byte_stream.ts";
+import { deadline } from "../../_internal/time.ts";
+import { mountPrefixOf } from "../_mount.ts";
 import { App } from "../app.ts";
+import type { Middleware } from "../context.ts";
 import { CoreApp } from "../core/mod.ts";
 import type { Handler } from "../handler.ts";
-import { bodyLimit, methodOverride } from "../middleware/mod.ts";
-import { serve } from "../server/mod.ts";
+import { bodyLimit, cors, methodOverride, validate } from "../middleware/mod.ts";
+import { serve, serveConnection } from "../server/mod.ts";
 
 const BODY = "name=Ada";
 const WHOLE = `POST kept ${BODY}`;
@@ -70,6 +74,8 @@ const WAYS: Record<string, (respond: Respond) => Handler> = {
     return appOf(respond).request(url, { method, headers, body: await request.text() });
   },
   "mount()": (respond) => new App().mount("/a", respond).mount("/", respond).fetch,
+  "a mounted App": (respond) => new App().mount("/a", appOf(respond)).mount("/", respond).fetch,
+  "cors()": (respond) => appOf(respond, new App().use(cors({ origin: "*" }))).fetch,
   "trustedProxies": (respond) => appOf(respond, new App({ trustedProxies: ["loopback"] })).fetch,
   "bodyLimit()": (respond) => appOf(respond, new App().use(bodyLimit({ maxBytes: 99 }))).fetch,
   "methodOverride()": (respond) => methodOverride(respond),
@@ -84,6 +90,75 @@ async function respond(request: Request): Promise<Response> {
   } catch (error) {
     return new Response(String(error));
   }
+}
+
+const ABORT_TIMEOUT_MS = 30_000;
+
+/** A client that leaves aborts the request, its copies, and a `fetch()` of it. */
+async function abortFailures(): Promise<string[]> {
+  const sentOn = Promise.withResolvers<void>();
+  const ended = Promise.withResolvers<Response>();
+  await using upstream = serve({ port: 0 }, () => {
+    sentOn.resolve();
+    return ended.promise;
+  });
+
+  const received = Promise.withResolvers<Request>();
+  const [client, server] = streamPair();
+  const served = serveConnection(server, {}, (request) => {
+    received.resolve(request);
+    return ended.promise;
+  });
+  const head = `GET / HTTP/1.1\r\nHost: 127.0.0.1:${upstream.port}\r\n\r\n`;
+  await client.write(new TextEncoder().encode(head));
+
+  const request = await received.promise;
+  const earlyCopy = new Request(request);
+  const fetching = fetch(request).then(() => false, () => true);
+  await sentOn.promise;
+  client.close();
+
+  const aborted = {
+    "fetch(request)": await deadline(fetching, ABORT_TIMEOUT_MS, () => false),
+    "the request": AbortSignal.any([request.signal]).aborted,
+    "an earlier copy": earlyCopy.signal.aborted,
+    "a later copy": new Request(request).signal.aborted,
+  };
+  ended.resolve(new Response());
+  await served;
+  return Object.entries(aborted).flatMap(([name, is]) => is ? [] : `${name} is not aborted`);
+}
+
+/** Our own code, and a handler under `lazyRequests`, do without the platform's request. */
+async function lazinessFailures(): Promise<string[]> {
+  let isBuilt = false;
+  // Building the platform's request replaces the headers of the lazy one.
+  const watch: Middleware = async (c, next) => {
+    const { headers } = c.lazyReq;
+    await next();
+    isBuilt ||= headers !== c.lazyReq.headers;
+  };
+  const inner = new App().use(watch)
+    .post("/own", validate({ json: (value) => value }, (c, { json }) => c.json(json)))
+    .post("/prefix", (c) => c.text(mountPrefixOf(c.req)))
+    .post("/clone", async (c) => c.text(await new Request(c.req.clone()).text()));
+  const app = new App().use(watch, cors({ origin: "*" })).mount("/a", inner);
+
+  const cases = [
+    { path: "/a/own", lazyRequests: false, expected: "[1]", mayBuild: false },
+    { path: "/a/prefix", lazyRequests: false, expected: "/a", mayBuild: true },
+    { path: "/a/clone", lazyRequests: true, expected: "[1]", mayBuild: false },
+  ];
+  const init = { method: "POST", headers: { "content-type": "application/json" }, body: "[1]" };
+  const failures: string[] = [];
+  for (const { path, lazyRequests, expected, mayBuild } of cases) {
+    isBuilt = false;
+    await using server = serve({ port: 0, lazyRequests }, app);
+    const result = await (await fetch(server.url + path, init)).text();
+    if (result !== expected) failures.push(`${path}: ${result}`);
+    if (isBuilt && !mayBuild) failures.push(`${path} has built the platform's request`);
+  }
+  return failures;
 }
 
 /** Runs every use in every way, and returns a line for each wrong result. */
@@ -110,5 +185,5 @@ export async function standInFailures(): Promise<string[]> {
       if (result !== expected) failures.push(`${way}, ${name}: ${result}`);
     }
   }
-  return failures;
+  return [...failures, ...await abortFailures(), ...await lazinessFailures()];
 }

@@ -124,6 +124,7 @@ export class ApiPort {
     const served = serveConnection(stream, {
       signal: this.#closing.signal,
       shutdownTimeoutMs: SHUTDOWN_TIMEOUT_MS,
+      lazyRequests: true,
       limits: BODY_LIMITS,
       log: this.#log,
       http2: http2({

@@ -151,6 +151,7 @@ export class Ingress {
       return serve(request, info, isGrpc ? "h2c" : "http");
     };
     const options: ServeConnectionOptions = {
+      lazyRequests: true,
       log: this.#options.log,
       shutdownTimeoutMs: SHUTDOWN_TIMEOUT_MS,
       limits: { bodyTimeoutMs: 60_000 },

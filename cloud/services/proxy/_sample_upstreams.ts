@@ -41,7 +41,7 @@ export class SampleUpstreams {
     const behaviour = () => this.behaviours.get(`unix:${basename(address)}`);
     if (behaviour() === "stopped") throw new Error("connection refused");
     const [near, far] = streamPair();
-    serveConnection(far, {}, async ({ url }) => {
+    serveConnection(far, { lazyRequests: true }, async ({ url }) => {
       if (behaviour() === "stopped") far.close();
       if (url.endsWith("/health")) return new Response("ok");
       if (behaviour() === "slow") await sleep(SLOW_MS);

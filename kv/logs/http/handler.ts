@@ -9,6 +9,7 @@ import { storeOf } from "../_internals.ts";
 import { LogsError } from "../errors.ts";
 import type { LogStore } from "../log_store.ts";
 import type { AgentStatus } from "../protocol.ts";
+import { ownHandler } from "../../../web/request/internal.ts";
 import { Agents, AgentTokens } from "./_agents.ts";
 import type { Context } from "./_context.ts";
 import { failureResponse, INTERNAL_FAILURE, toFailure } from "./_failures.ts";
@@ -124,7 +125,7 @@ export function createHandler(logs: LogStore, options: LogHandlerOptions = {}): 
     closing.abort();
     return alerts.close();
   };
-  return Object.assign(handle, {
+  return Object.assign(ownHandler(handle), {
     agents: () => agents.list(),
     close,
     [Symbol.asyncDispose]: close,

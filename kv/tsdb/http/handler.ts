@@ -6,6 +6,7 @@ import type { ConnectionInfo } from "../../../web/server/mod.ts";
 import { Call, JSON_TYPE } from "../../series/http/internal.ts";
 import { internalsOf, MONITORS } from "../_internals.ts";
 import type { TimeSeries } from "../time_series.ts";
+import { ownHandler } from "../../../web/request/internal.ts";
 import type { Context } from "./_context.ts";
 import { failureJson, failureOf, toFailure } from "./_failure.ts";
 import { Peers } from "./_peers.ts";
@@ -138,7 +139,7 @@ export function createHandler(
     closing.abort();
     return peers.close();
   };
-  return Object.assign(handle, {
+  return Object.assign(ownHandler(handle), {
     stats: () => ({ ...counts, liveQueries: liveQueries.used, peerFailures: peers.failures }),
     close,
     [Symbol.asyncDispose]: close,

@@ -111,7 +111,11 @@ export class ManagementApi {
   serve(stream: ByteStream, secure: boolean, signal: AbortSignal): Promise<void> {
     const { localAddr, remoteAddr } = stream;
     const handler = (request: Request) => this.respond(request, { localAddr, remoteAddr, secure });
-    return serveConnection(stream, { signal, shutdownTimeoutMs: 1_000 }, handler);
+    return serveConnection(
+      stream,
+      { signal, shutdownTimeoutMs: 1_000, lazyRequests: true },
+      handler,
+    );
   }
 
   /** Without a peer, the request is the program's own, and needs no login. */
