@@ -23,10 +23,9 @@ export const LIST: CustomRule = {
   test: (value) => Array.isArray(value) || value instanceof Set,
 };
 
-/** The options of a `Router`, which an `App` takes too. */
-export const ROUTER_RULES = {
+/** The options for paths, which a `Router`, an `App` and a `CoreApp` all take. */
+export const PATH_RULES = {
   trailingSlash: oneOf("strict", "redirect", "ignore"),
-  matcher: oneOf("auto", "compiled", "tree"),
   literalColons: "boolean" as const,
 };
 

@@ -1,6 +1,6 @@
 import { checkOptions } from "../_internal/options.ts";
 import { compilerFor } from "./_compiled_matcher.ts";
-import { ROUTER_RULES } from "./_options.ts";
+import { ROUTER_RULES } from "./features/router_rules.ts";
 import { RouteSet } from "./_route_set.ts";
 import type { Route, RouteMatch } from "./_route_tree.ts";
 

@@ -1,6 +1,6 @@
 import { reportCallback } from "../_callbacks.ts";
 import { callSafely } from "../../_internal/call_safely.ts";
-import { ROUTER_RULES } from "../_options.ts";
+import { PATH_RULES } from "../_options.ts";
 import { checkOptions, type OptionRules } from "../../_internal/options.ts";
 import { type Chain, checkResponse, compose, responseOf } from "../_compose.ts";
 import { linkToMount } from "../_mount.ts";
@@ -36,8 +36,7 @@ import { keepBody } from "../request/kept_body.ts";
 import type { Params, RouteMatch, RouterOptions } from "../router.ts";
 
 const RULES: OptionRules<CoreAppOptions> = {
-  trailingSlash: ROUTER_RULES.trailingSlash,
-  literalColons: ROUTER_RULES.literalColons,
+  ...PATH_RULES,
   logError: "function",
 };
 

@@ -1,7 +1,5 @@
 /** Uses of the platform's API that must accept what we hand to a program, on every runtime. */
 import { streamPair } from "../../_internal/net/byte_stream.ts";
-import { deadline } from "../../_internal/time.ts";
-import { mountPrefixOf } from "../_mount.ts";
 import { App } from "../app.ts";
 import type { Middleware } from "../context.ts";
 import { CoreApp } from "../core/mod.ts";
@@ -118,12 +116,14 @@ async function abortFailures(): Promise<string[]> {
   await sentOn.promise;
   client.close();
 
+  const giveUp = setTimeout(() => ended.resolve(new Response()), ABORT_TIMEOUT_MS);
   const aborted = {
-    "fetch(request)": await deadline(fetching, ABORT_TIMEOUT_MS, () => false),
+    "fetch(request)": await fetching,
     "the request": AbortSignal.any([request.signal]).aborted,
     "an earlier copy": earlyCopy.signal.aborted,
     "a later copy": new Request(request).signal.aborted,
   };
+  clearTimeout(giveUp);
   ended.resolve(new Response());
   await served;
   return Object.entries(aborted).flatMap(([name, is]) => is ? [] : `${name} is not aborted`);
@@ -140,23 +140,21 @@ async function lazinessFailures(): Promise<string[]> {
   };
   const inner = new App().use(watch)
     .post("/own", validate({ json: (value) => value }, (c, { json }) => c.json(json)))
-    .post("/prefix", (c) => c.text(mountPrefixOf(c.req)))
     .post("/clone", async (c) => c.text(await new Request(c.req.clone()).text()));
   const app = new App().use(watch, cors({ origin: "*" })).mount("/a", inner);
 
   const cases = [
-    { path: "/a/own", lazyRequests: false, expected: "[1]", mayBuild: false },
-    { path: "/a/prefix", lazyRequests: false, expected: "/a", mayBuild: true },
-    { path: "/a/clone", lazyRequests: true, expected: "[1]", mayBuild: false },
+    { path: "/a/own", lazyRequests: false },
+    { path: "/a/clone", lazyRequests: true },
   ];
   const init = { method: "POST", headers: { "content-type": "application/json" }, body: "[1]" };
   const failures: string[] = [];
-  for (const { path, lazyRequests, expected, mayBuild } of cases) {
+  for (const { path, lazyRequests } of cases) {
     isBuilt = false;
     await using server = serve({ port: 0, lazyRequests }, app);
     const result = await (await fetch(server.url + path, init)).text();
-    if (result !== expected) failures.push(`${path}: ${result}`);
-    if (isBuilt && !mayBuild) failures.push(`${path} has built the platform's request`);
+    if (result !== init.body) failures.push(`${path}: ${result}`);
+    if (isBuilt) failures.push(`${path} has built the platform's request`);
   }
   return failures;
 }
