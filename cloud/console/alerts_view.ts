@@ -81,8 +81,8 @@ async function change(api: AlertApi, form: FormData): Promise<void> {
 /** Returns the data of the view. A form's request makes its change first, and is sent on to `back` if that works. */
 export async function describeAlerts(api: AlertApi, c: Context, back: string): Promise<object> {
   try {
-    if (c.req.method === "POST") {
-      await change(api, await c.req.formData());
+    if (c.lazyReq.method === "POST") {
+      await change(api, await c.lazyReq.formData());
       return c.redirect(back, 303);
     }
     const alerts = await ask<Alert[]>(api, "alerts");

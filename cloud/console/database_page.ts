@@ -273,7 +273,7 @@ async function takeDraft(
   show: (c: Context, more: object) => Promise<Response>,
 ): Promise<Response> {
   const { view, c } = visit;
-  const form = await c.req.formData();
+  const form = await c.lazyReq.formData();
   const draft = readDraft(form);
   const all = await view.objects();
   if (form.get("do") === "more") {
@@ -294,7 +294,7 @@ async function takeColumn(
   show: (c: Context, more: object, refusal: Refusal) => Promise<Response>,
 ): Promise<Response> {
   const { view, c } = visit;
-  const sent = await c.req.formData();
+  const sent = await c.lazyReq.formData();
   try {
     const table = c.query("table") ? await visit.chosen() : undefined;
     if (table?.kind !== "table") throw new Error("There is no such table.");
@@ -376,18 +376,20 @@ export function databasePage(
     console.post(
       "/",
       whileOpen(async ({ view, c }) => {
-        const form = await c.req.formData();
+        const form = await c.lazyReq.formData();
         const statement = String(form.get("statement") ?? "").replaceAll("\r\n", "\n");
         if (statement.trim() === "") return await show(c, { statement });
         const start = systemClock.monotonic();
         const request = {
           text: statement,
           action: String(form.get("do") ?? "run"),
-          signal: c.req.signal,
+          signal: c.lazyReq.signal,
         };
         const run = (session: SqlSession) => runInSession(session, view.dialect, request);
         const outcome = form.has("session")
-          ? await sessions.use(String(form.get("session")), c.req.signal, run).catch((error) => (
+          ? await sessions.use(String(form.get("session")), c.lazyReq.signal, run).catch((
+            error,
+          ) => (
             { error: error instanceof SessionError ? error.message : describeError(error) }
           ))
           : await runAlone(view, request);
@@ -400,13 +402,13 @@ export function databasePage(
     console.post(
       "/complete",
       whileOpen(async ({ view, c }) =>
-        c.json(await complete(view, await c.req.text(), c.query("rest", "")))
+        c.json(await complete(view, await c.lazyReq.text(), c.query("rest", "")))
       ),
     );
     console.post(
       "/interrupt",
       whileOpen(async (visit) => {
-        const form = await visit.c.req.formData();
+        const form = await visit.c.lazyReq.formData();
         await visit.view.interrupt?.(
           Number(form.get("end") ?? form.get("cancel")) | 0,
           form.has("end"),
@@ -418,7 +420,7 @@ export function databasePage(
     let upload: Upload | undefined;
     const importFile = whileOpen(async (visit) => {
       const { view, c } = visit;
-      const form = await c.req.formData();
+      const form = await c.lazyReq.formData();
       const file = form.get("file");
       if (file instanceof File) {
         upload = { token: crypto.randomUUID(), name: file.name, bytes: await file.bytes() };

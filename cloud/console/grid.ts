@@ -387,7 +387,7 @@ async function readCell(source: GridSource, c: Context): Promise<object> {
 /** Sets the cells that a JSON object names, and describes the row as it then is. */
 async function writeCells(source: GridSource, c: Context): Promise<object> {
   const id = idOf(c.query("row"));
-  const values = new Map<string, string | null>(Object.entries(await c.req.json()));
+  const values = new Map<string, string | null>(Object.entries(await c.lazyReq.json()));
   const isAllowed = ([name, value]: [string, unknown]): boolean =>
     (typeof value === "string" || value === null) &&
     source.columns.some((column) => column.name === name && column.editable === undefined);
@@ -434,7 +434,7 @@ export function mountGrid(
   console.get("/cell", asJson(readCell));
   console.post("/cell", asJson(writeCells), { maxBodyBytes: MAX_EDIT_BYTES });
   const consequences = asJson(async (source, c) => {
-    const ids = (await c.req.json() as unknown[]).map(idOf);
+    const ids = (await c.lazyReq.json() as unknown[]).map(idOf);
     return { sentences: ids.length > 0 && await source.consequences?.(ids) || [] };
   });
   console.post("/consequences", consequences, { maxBodyBytes: MAX_FORM_BYTES });
@@ -449,7 +449,7 @@ export function mountGrid(
   const asForm =
     (work: (source: GridSource, sent: FormData, c: Context) => Promise<void>) =>
     async (c: Context) => {
-      const sent = await c.req.formData();
+      const sent = await c.lazyReq.formData();
       try {
         await work(await sourceOf(c), sent, c);
       } catch (error) {

@@ -403,7 +403,7 @@ export function brokerPage(
       console.get("/", (c) => show(c));
       mountLive(console, () => running() && activityOf(running()!));
       console.post("/change", async (c) => {
-        const sent = { to: "", ...Object.fromEntries(new URLSearchParams(await c.req.text())) };
+        const sent = { to: "", ...Object.fromEntries(new URLSearchParams(await c.lazyReq.text())) };
         const outcome = await change(running()!, sent)
           .then((notice) => ({ notice }), ({ message }) => ({ problem: message }));
         return await show(c, { sent, ...outcome });
@@ -411,7 +411,7 @@ export function brokerPage(
       console.post("/", async (c) => {
         const broker = running();
         if (!broker) return c.text("The broker does not run.\n", 503);
-        const queue = String((await c.req.formData()).get("queue"));
+        const queue = String((await c.lazyReq.formData()).get("queue"));
         const sent = await broker.amqp.redrive(queue).catch((error) => {
           if (!isRefusal(error)) throw error;
           return "failed";

@@ -118,7 +118,7 @@ export const overviewPage: ConsolePage = {
     };
     console.get("/", (c) => show(c));
     console.post("/services", async (c) => {
-      const form = await c.req.formData();
+      const form = await c.lazyReq.formData();
       const name = String(form.get("name"));
       const action = form.get("do");
       if (

@@ -94,11 +94,14 @@ export const profilerPage: ConsolePage = {
     console.template(TEMPLATE);
     console.get("/", (c) => render(c));
     console.post("/", async (c) => {
-      const fields = new URLSearchParams(await c.req.text());
+      const fields = new URLSearchParams(await c.lazyReq.text());
       const [kind, seconds] = [fields.get("kind") ?? "", fields.get("seconds") ?? ""];
       if (!Object.hasOwn(KINDS, kind)) return render(c, "Choose what to record.", 400);
-      const url = new URL(`/debug/pprof/${kind}?${new URLSearchParams({ seconds })}`, c.req.url);
-      const signal = AbortSignal.any([c.req.signal, console.context.signal]);
+      const url = new URL(
+        `/debug/pprof/${kind}?${new URLSearchParams({ seconds })}`,
+        c.lazyReq.url,
+      );
+      const signal = AbortSignal.any([c.lazyReq.signal, console.context.signal]);
       const response = await servePprof(new Request(url, { signal }));
       if (!response.ok) return render(c, await response.text(), response.status);
       form = { kind, seconds };

@@ -100,7 +100,7 @@ export function createConsoleApp(context: ServiceContext): App {
     beforePassword: (open) => open.get("/healthz", (c) => answerHealth(c, context)),
   });
   const metrics = stackMetrics(context);
-  app.get("/metrics", (c) => metrics.fetch(c.req));
+  app.get("/metrics", (c) => metrics.fetch(c.lazyReq));
   const console = new ConsoleFrame(app, context);
   const pages: ConsolePage[] = [];
   for (const { page } of context.services) {
@@ -109,7 +109,7 @@ export function createConsoleApp(context: ServiceContext): App {
   // The overview leads whatever the order of services is.
   pages.sort((a, b) => Number(b.path === "/") - Number(a.path === "/"));
   for (const page of [...pages, profilerPage]) console.mount(page);
-  app.get("/debug/pprof/*", (c) => servePprof(c.req));
+  app.get("/debug/pprof/*", (c) => servePprof(c.lazyReq));
   let connections = 0;
   app.get("/events", (c) => {
     if (connections >= MAX_LIVE_CONNECTIONS) {

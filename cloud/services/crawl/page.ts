@@ -119,7 +119,7 @@ function mount(console: ConsoleMount, control: CrawlControl): void {
   // The script polls the second path, which the console neither counts nor logs.
   for (const path of ["/", "/stats"]) console.get(path, (c) => render(c, lastForm));
   console.post("/", async (c) => {
-    const form = new URLSearchParams(await c.req.text());
+    const form = new URLSearchParams(await c.lazyReq.text());
     const selected = form.get("selector")?.trim();
     try {
       control.crawl(form.get("url") ?? "", {

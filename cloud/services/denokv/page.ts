@@ -102,7 +102,7 @@ export function shardedPage(open: () => OpenDenoKv | undefined): ConsolePage {
       console.post("/", async (c) => {
         const running = await chosen(c);
         if (running === undefined) return c.text(NOT_RUNNING, 503);
-        const form = new URLSearchParams(await c.req.text());
+        const form = new URLSearchParams(await c.lazyReq.text());
         try {
           await act(running, form.get("action"), Number(form.get("store")));
           return new Response(null, { status: 204 });

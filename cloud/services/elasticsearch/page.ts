@@ -180,7 +180,7 @@ function mount(console: ConsoleMount, opened: () => OpenSearch | undefined): voi
       isCurrent: title.toLowerCase() === view,
     }));
 
-    const { signal } = c.req;
+    const { signal } = c.lazyReq;
     let content: object;
     if (open === undefined) content = { problem: "Search is not running." };
     else if (view === "search") content = await contentOf(open, console.path, name, search, signal);
@@ -188,7 +188,7 @@ function mount(console: ConsoleMount, opened: () => OpenSearch | undefined): voi
     else if (!isRun) content = { example: exampleFor(name) };
     else {content = await runRequests(
         open.handle,
-        String((await c.req.formData()).get("requests") ?? ""),
+        String((await c.lazyReq.formData()).get("requests") ?? ""),
         signal,
       );}
     return console.render(c, { ...search, indexes, tabs, is: { [view]: true }, ...content }, {

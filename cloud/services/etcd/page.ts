@@ -123,7 +123,7 @@ export function raftPage(
       console.post("/", async (c) => {
         const cluster = (await chosen(c))?.cluster;
         if (cluster === undefined) return c.text(NOT_RUNNING, 503);
-        const form = new URLSearchParams(await c.req.text());
+        const form = new URLSearchParams(await c.lazyReq.text());
         try {
           await act(cluster, (name) => form.get(name) ?? "");
           return new Response(null, { status: 204 });

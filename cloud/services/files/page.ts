@@ -67,7 +67,7 @@ export function filesPage(
             const title = listing.segments.at(-1) ?? "Files";
             return console.render(c, { ...data, endpoint: endpoint() }, { title });
           },
-        })(c.req);
+        })(c.lazyReq);
       // Through `handle`, since an upload is larger than a form may be.
       const respond = async (request: Request, c: Context): Promise<Response> => {
         if (request.method !== "POST") return await answer(c);

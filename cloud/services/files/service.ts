@@ -36,7 +36,7 @@ class FileHost extends DefinedService<FileHostOptions> {
     makePrivateFolder(this.#folder);
     const app = serviceApp(context, this.name);
     const files = staticFiles({ root: this.#folder, listing: true, headers: HEADERS });
-    app.get("/*", (c) => files(c.req));
+    app.get("/*", (c) => files(c.lazyReq));
     this.#server = await listenHttp(context, this.portChoice(), app.fetch);
     return this.endpointsAt(context, this.#server.addr.port);
   }

@@ -224,7 +224,7 @@ export function gitPage(
         if (current === undefined) {
           return console.render(c, { problem: "The service does not run." }, options);
         }
-        const query = new URL(c.req.url).searchParams;
+        const query = new URL(c.lazyReq.url).searchParams;
         const parameter = (name: string) => (query.get(name) ?? "").slice(0, MAX_INPUT);
         const name = parameter("repo");
         const list = async () =>

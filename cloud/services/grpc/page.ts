@@ -295,7 +295,7 @@ export function rpcPage(open: () => OpenRpc | undefined): ConsolePage {
         (c) => show(c, { server: c.query("server", ""), path: c.query("method", "") }),
       );
       console.post("/", async (c) => {
-        const form = await c.req.formData();
+        const form = await c.lazyReq.formData();
         const field = (name: string): string => String(form.get(name) ?? "");
         const request = field("request").replaceAll("\r\n", "\n");
         return await show(c, { server: field("server"), path: field("method"), request });

@@ -60,10 +60,10 @@ class RpcService extends DefinedService<RpcServiceOptions> {
     const registry = new RpcRegistry();
 
     const app = serviceApp(context, this.name);
-    app.all("/services", (c) => registry.fetch(c.req, c.info));
-    app.all("/services/*", (c) => registry.fetch(c.req, c.info));
+    app.all("/services", (c) => registry.fetch(c.lazyReq, c.info));
+    app.all("/services/*", (c) => registry.fetch(c.lazyReq, c.info));
     // What is left are calls by gRPC-Web and Connect.
-    app.post("/*", (c) => server.fetch(c.req, c.info));
+    app.post("/*", (c) => server.fetch(c.lazyReq, c.info));
     const choice = {
       ...this.portChoice(),
       http2: http2({

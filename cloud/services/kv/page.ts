@@ -372,7 +372,7 @@ export function kvPage(open: () => OpenStore | undefined): ConsolePage {
         const options = { scripts: [script], styles: [style] };
         if (!store) return console.render(c, { problem: "The store does not run." }, options);
         const { db, path } = store;
-        const query = new URL(c.req.url).searchParams;
+        const query = new URL(c.lazyReq.url).searchParams;
         const parameter = (name: string) => (query.get(name) ?? "").slice(0, MAX_INPUT);
         const place = {
           prefix: parameter("prefix"),
@@ -414,7 +414,7 @@ export function kvPage(open: () => OpenStore | undefined): ConsolePage {
       console.post("/", async (c) => {
         const store = open();
         if (!store) return show(c);
-        const form = await c.req.formData();
+        const form = await c.lazyReq.formData();
         try {
           const done = await change(store.db, form);
           // A page of its own, so that loading it again changes nothing.

@@ -64,7 +64,7 @@ export function logsPage(opened: () => OpenLogs | undefined): ConsolePage {
         const open = opened();
         if (open === undefined) return c.json({ message: "The log store is not running." }, 503);
         // The console stops before the service, and would wait for a tail.
-        const signal = AbortSignal.any([c.req.signal, console.context.signal]);
+        const signal = AbortSignal.any([c.lazyReq.signal, console.context.signal]);
         return open.handler(new Request(`http://localhost${target}`, { ...init, signal }));
       };
       for (const name of READS) {
@@ -89,7 +89,7 @@ export function logsPage(opened: () => OpenLogs | undefined): ConsolePage {
       console.post("/complete", async (c) => {
         const list = async (path: string): Promise<string[]> =>
           (await (await forward(c, `/loki/api/v1/${path}`)).json()).data ?? [];
-        return c.json(await complete((await c.req.text()).slice(0, MAX_QUERY_LENGTH), list));
+        return c.json(await complete((await c.lazyReq.text()).slice(0, MAX_QUERY_LENGTH), list));
       });
     },
   };

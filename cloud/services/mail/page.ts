@@ -41,7 +41,7 @@ function subjectOf(mail: MailHeader): string {
 
 /** Returns the page's URL with other parameters. An empty one is left out. */
 function urlWith(c: Context, changes: Record<string, string>): string {
-  const all = Object.entries({ ...c.req.query(), ...changes });
+  const all = Object.entries({ ...c.lazyReq.query(), ...changes });
   return `?${new URLSearchParams(all.filter(([, value]) => value !== ""))}`;
 }
 
@@ -163,7 +163,7 @@ export function mountInbox(console: InboxMount, opened: () => MailStore | undefi
   });
 
   console.post("/delete", async (c) => {
-    const id = new URLSearchParams(await c.req.text()).get("id") ?? "";
+    const id = new URLSearchParams(await c.lazyReq.text()).get("id") ?? "";
     await opened()?.delete(id === "all" ? id : [id]);
     return c.redirect(console.path, 303);
   });

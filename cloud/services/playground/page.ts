@@ -112,7 +112,7 @@ export function playgroundPage(
       );
       const answer = async (c: Context, kind: "json" | "monkey"): Promise<Response> => {
         try {
-          return c.json(await ask(kind, await c.req.text()));
+          return c.json(await ask(kind, await c.lazyReq.text()));
         } catch (error) {
           if (!(error instanceof Error) || error.name !== "PlaygroundError") throw error;
           return c.text(`${error.message}\n`, 503);

@@ -89,7 +89,7 @@ export function snapshotsView(service: WithSnapshots): ExtraView {
     mount(console, show) {
       console.post("/snapshots", async (c) => {
         try {
-          const { done, note = [] } = await service.snapshot(requestOf(await c.req.formData()));
+          const { done, note = [] } = await service.snapshot(requestOf(await c.lazyReq.formData()));
           return await show(c, { done: [done!, note].flat().join(" ") });
         } catch (error) {
           return await show(c, { problem: messageOf(error) });

@@ -285,9 +285,9 @@ async function contentOf(
     };
   }
   const period = periodOf(search);
-  if (view === "table") return await tableOf(open.db, query, period.endMs, c.req.signal);
+  if (view === "table") return await tableOf(open.db, query, period.endMs, c.lazyReq.signal);
   const dashboards = open.dashboards.list();
-  return { dashboards, ...await graphOf(open.db, query, period, c.req.signal) };
+  return { dashboards, ...await graphOf(open.db, query, period, c.lazyReq.signal) };
 }
 
 /** The forms that change dashboards. Each returns the ID of the dashboard to show next. */
@@ -361,7 +361,7 @@ export function prometheusPage(opened: () => OpenPrometheus | undefined): Consol
       for (const [name, change] of Object.entries(CHANGES)) {
         const respond = (c: Context): Promise<Response> =>
           show(c, "dashboards", async ({ dashboards }) => {
-            const id = await change(dashboards, await c.req.formData(), c.query("id", ""));
+            const id = await change(dashboards, await c.lazyReq.formData(), c.query("id", ""));
             const search = new URLSearchParams({
               view: "dashboards",
               ...id ? { id: `${id}` } : {},
@@ -377,7 +377,7 @@ export function prometheusPage(opened: () => OpenPrometheus | undefined): Consol
         }));
       for (const path of ["/api/v1/query", "/api/v1/query_range"]) {
         console.get(path, (c) => {
-          return opened()?.api(path + c.url.search, { signal: c.req.signal }) ??
+          return opened()?.api(path + c.url.search, { signal: c.lazyReq.signal }) ??
             c.text(NOT_RUNNING, 503);
         });
       }
@@ -386,7 +386,7 @@ export function prometheusPage(opened: () => OpenPrometheus | undefined): Consol
         (c) => show(c, "alerts", (open) => contentOf(open, "alerts", "", c)),
       );
       console.post("/complete", async (c) => {
-        const text = await c.req.text(), open = opened();
+        const text = await c.lazyReq.text(), open = opened();
         if (open === undefined) return c.text(NOT_RUNNING, 503);
         return c.json(await complete(open.db, text, systemClock.now()));
       });

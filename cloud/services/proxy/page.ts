@@ -146,7 +146,7 @@ export function proxyPage(
       console.get("/stats", async (c) => console.render(c, viewOf((await open()).stats())));
       if (samples === undefined) return;
       console.post("/", async (c) => {
-        const [form, proxy] = [await c.req.formData(), await open()];
+        const [form, proxy] = [await c.lazyReq.formData(), await open()];
         await proxy.reload(samples.options(chosenOf(form, "balance", STRATEGIES)));
         for (const name of samples.behaviours.keys()) {
           samples.behaviours.set(name, chosenOf(form, name, BEHAVIOURS));

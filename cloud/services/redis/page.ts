@@ -149,10 +149,10 @@ function mountCommands(console: ConsoleMount, address: () => OpenRedis | undefin
   const sessions = new TabSessions<CommandSession>();
   sessions.mount(console, (c) => CommandSession.open(running(address), databaseOf(c)));
   console.post("/command", async (c) => {
-    const line = await c.req.text();
+    const line = await c.lazyReq.text();
     const outcome = await sessions.use(
       c.query("session", ""),
-      c.req.signal,
+      c.lazyReq.signal,
       (session) => session.run(line),
     )
       .catch(({ message }) => ({ reply: `(error) ${message}` }));
@@ -169,7 +169,7 @@ function mountStreams(console: ConsoleMount, address: () => OpenRedis | undefine
 
   async function* linesOf(c: Context, pass: Pass): AsyncGenerator<string> {
     // A subscription has no end of its own, and would hold up that of the stack.
-    const signal = AbortSignal.any([c.req.signal, console.context.signal]);
+    const signal = AbortSignal.any([c.lazyReq.signal, console.context.signal]);
     try {
       using cleanup = new DisposableStack();
       const session = cleanup.use(await RedisSession.to(running(address), Infinity));
@@ -209,7 +209,7 @@ function mountChanges(
 
   const route = (pattern: string, change: Change) =>
     console.post(pattern, async (c) => {
-      const sent = await c.req.formData();
+      const sent = await c.lazyReq.formData();
       try {
         using session = await RedisSession.to(running(address));
         await select(session, databaseOf(c));
@@ -254,7 +254,7 @@ export function redisPage(address: () => OpenRedis | undefined): ConsolePage {
         if (current === undefined) {
           return console.render(c, { ...empty, problem: NOT_RUNNING }, options);
         }
-        const query = new URL(c.req.url).searchParams;
+        const query = new URL(c.lazyReq.url).searchParams;
         const parameter = (name: string) => (query.get(name) ?? "").slice(0, MAX_INPUT);
         const match = parameter("match");
         const cursor = /^[0-9]{1,20}$/.test(parameter("cursor")) ? parameter("cursor") : "0";
@@ -318,7 +318,7 @@ export function redisPage(address: () => OpenRedis | undefined): ConsolePage {
         return c.json(tilesOf(current));
       });
       console.post("/", async (c) => {
-        const command = String((await c.req.formData()).get("command") ?? "");
+        const command = String((await c.lazyReq.formData()).get("command") ?? "");
         const current = address();
         if (current === undefined || command.trim() === "") return await show(c, { command });
         try {
@@ -334,7 +334,7 @@ export function redisPage(address: () => OpenRedis | undefined): ConsolePage {
         }
       });
       console.post("/publish", async (c) => {
-        const form = await c.req.formData();
+        const form = await c.lazyReq.formData();
         try {
           using session = await RedisSession.to(running(address));
           return c.json(await publish(session, form));
@@ -357,7 +357,7 @@ export function redisPage(address: () => OpenRedis | undefined): ConsolePage {
         if (current === undefined) return c.text(`${NOT_RUNNING}\n`, 503);
         using session = await RedisSession.to(current);
         await select(session, databaseOf(c));
-        return c.json(await complete(session, await c.req.text()));
+        return c.json(await complete(session, await c.lazyReq.text()));
       });
       mountChanges(console, address, show);
     },

@@ -183,16 +183,16 @@ export function s3Page(running: () => RunningS3 | undefined): ConsolePage {
 
       route("/", async (s3, c, query) => {
         if (c.method !== "POST") return show(c, await describeList(s3, query, linkTo));
-        await change(s3, c.req, query);
+        await change(s3, c.lazyReq, query);
         return c.redirect(linkTo(query), 303);
       });
       route("/details", async (s3, c, query) => {
-        const form = c.method === "POST" ? new URLSearchParams(await c.req.text()) : undefined;
+        const form = c.method === "POST" ? new URLSearchParams(await c.lazyReq.text()) : undefined;
         const linkSeconds = form && Number(form.get("seconds"));
         return show(c, await describeDetails(s3, query, linkTo, linkSeconds));
       });
-      route("/object", (s3, c, query) => serveObject(s3, query, c.req, "inline"));
-      route("/download", (s3, c, query) => serveObject(s3, query, c.req, "attachment"));
+      route("/object", (s3, c, query) => serveObject(s3, query, c.lazyReq, "inline"));
+      route("/download", (s3, c, query) => serveObject(s3, query, c.lazyReq, "attachment"));
     },
   };
 }
