@@ -76,7 +76,7 @@ function startDecoding(source: ReadableStream<Uint8Array>, codings: readonly str
 
 /** The same request with its body unpacked, if it came compressed. */
 export function inflated(request: Request, maxBytes: number): Request {
-  if (!request.headers.has("content-encoding")) return request;
+  if (!LazyRequest.hasField(request, "content-encoding")) return request;
   const codings = codingsOf(request.headers);
   if (codings.length === 0) return request;
   const body = (): ReadableStream<Uint8Array> => inflate(request.body!, codings, maxBytes);

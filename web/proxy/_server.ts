@@ -5,7 +5,6 @@ import {
   DEFAULT_PORT,
   type Handler,
   listen,
-  ownHandler,
   passwordGuard,
   type QuicProtocol,
 } from "../internal.ts";

@@ -638,8 +638,8 @@ export class Http1Connection implements Wire {
         output.unmark();
         const turn = this.#turns.take();
         if (turn !== undefined) await turn;
-        if (framing === Framing.Chunked) await this.#writeChunk(value);
-        else await output.writeBytes(value);
+        if (framing !== Framing.Chunked) await output.writeBytes(value);
+        else if (!this.#putChunk(value)) await this.#writeChunk(value);
       }
       if (framing === Framing.Length && sent < length) {
         throw new TypeError(`A response's body is shorter than its Content-Length of ${length}`);
@@ -652,6 +652,17 @@ export class Http1Connection implements Wire {
       this.#isBetweenChunks = false;
       this.#streaming = undefined;
     }
+  }
+
+  /** Puts a chunk without waiting, if it fits. On Node.js 24 and Bun, every body comes as a stream. */
+  #putChunk(bytes: Uint8Array): boolean {
+    const output = this.#output;
+    const sizeLine = `${bytes.length.toString(16)}\r\n`;
+    if (sizeLine.length + bytes.length + "\r\n".length > output.room) return false;
+    output.putText(sizeLine);
+    output.putBytes(bytes);
+    output.putText("\r\n");
+    return true;
   }
 
   async #writeChunk(bytes: Uint8Array): Promise<void> {

@@ -172,6 +172,15 @@ export class Exchange implements RequestSource {
     return list;
   }
 
+  hasField(name: string): boolean {
+    const { head } = this;
+    for (let field = 0; field < head.fieldCount; field++) {
+      const given = head.name(field);
+      if (given.length === name.length && given.toLowerCase() === name) return true;
+    }
+    return false;
+  }
+
   makeRequest(headers: Headers): Request {
     return realRequest(this, headers);
   }

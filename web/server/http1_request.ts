@@ -32,6 +32,8 @@ export interface RequestSource {
   makeHeaders(): Headers;
   /** The same fields as a new list, with their names as they came. */
   fields?(): [string, string][];
+  /** Whether a field is there, by its name in lower case. */
+  hasField?(name: string): boolean;
   /** Makes a real request, with the body that was not read yet. */
   makeRequest(headers: Headers): Request;
   /** Reads the whole body; called once. */
@@ -68,6 +70,12 @@ export class LazyRequest {
     if (fields === undefined) return [...request.headers];
     for (const field of fields) field[0] = field[0].toLowerCase();
     return fields;
+  }
+
+  /** Whether a request has a field, named in lower case. It also makes no `Headers` where it can. */
+  static hasField(request: Request, name: string): boolean {
+    const source = #source in request && !request.#headers ? request.#source : undefined;
+    return source?.hasField?.(name) ?? request.headers.has(name);
   }
 
   /** The request that this one was made from, if it stands for another server's. */
