@@ -1,6 +1,6 @@
 import { reportCallback } from "../_callbacks.ts";
 import { callSafely } from "../../_internal/call_safely.ts";
-import { ROUTER_RULES } from "../_options.ts";
+import { PATH_RULES } from "../_options.ts";
 import { checkOptions, type OptionRules } from "../../_internal/options.ts";
 import { type Chain, checkResponse, compose, responseOf } from "../_compose.ts";
 import { linkToMount } from "../_mount.ts";
@@ -36,8 +36,7 @@ import { keepBody } from "../request/kept_body.ts";
 import type { Params, RouteMatch, RouterOptions } from "../router.ts";
 
 const RULES: OptionRules<CoreAppOptions> = {
-  trailingSlash: ROUTER_RULES.trailingSlash,
-  literalColons: ROUTER_RULES.literalColons,
+  ...PATH_RULES,
   logError: "function",
 };
 
@@ -116,9 +115,9 @@ export class CoreApp<Variables extends object = Record<string, unknown>, Base ex
     this.#router = router;
     this.#table = table;
     this.#options = options;
-    this.fetch = (request, info, executionCtx) =>
-      this.#handle(request, connectionOf(request, info, executionCtx));
-    ownHandler(this.fetch);
+    this.fetch = ownHandler<CoreApp["fetch"]>((request, info, executionCtx) =>
+      this.#handle(request, connectionOf(request, info, executionCtx))
+    );
   }
 
   /** The routes in the order of registration. */
@@ -288,7 +287,8 @@ export class CoreApp<Variables extends object = Record<string, unknown>, Base ex
     const params: Params = {};
     const context = new Context(this, request, info, params, undefined, path, this.#table.features);
     if (redirect !== undefined) {
-      const handler: RouteHandler = (c) => c.redirect(toggleSlash(c.req.url, path, redirect), 308);
+      const handler: RouteHandler = (c) =>
+        c.redirect(toggleSlash(request.url, path, redirect), 308);
       return this.#run(compose(this.chainOfMiddleware(), handler), context);
     }
     const isOptions = request.method === "OPTIONS";
