@@ -53,6 +53,7 @@ async function bundle(folder: string, name: string): Promise<string> {
 async function checkWorker(url: string): Promise<void> {
   const read = async (path: string): Promise<string> => await (await fetch(url + path)).text();
   assertEquals(await read("/host"), "hello, without process, Buffer, Deno");
+  assertEquals(await read("/country"), "NZ");
   assertEquals(await read("/later"), "accepted");
   await until(async () => await read("/done") === "1");
 

@@ -115,6 +115,8 @@ export {
   type WindowFrame,
   type WindowOptions,
 } from "../expressions.ts";
+export { excluded } from "../insert.ts";
+export { recursive } from "../query.ts";
 export { model, type ModelClass } from "../model.ts";
 export {
   type ChosenRow,

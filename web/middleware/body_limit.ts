@@ -2,6 +2,7 @@ import { whole } from "../_options.ts";
 import { checkOptions, checkValue, type OptionRules } from "../../_internal/options.ts";
 import type { Middleware } from "../context.ts";
 import { HttpError } from "../http_error.ts";
+import { bodyFailures } from "../request/kept_body.ts";
 
 const RULES: OptionRules<BodyLimitOptions> = { maxBytes: whole(0) };
 const POLICY = {
@@ -43,25 +44,35 @@ export function bodyLimit(options: BodyLimitOptions): Middleware {
     const length = req.headers.get("content-length");
     if (length !== null && Number(length) > maxBytes) throw new HttpError(413);
     if (req.body === null) return next();
-    c.req = new Request(req.url, {
+
+    const refuse = (): Error => {
+      const error = new HttpError(413);
+      bodyFailures.set(limited, error);
+      return error;
+    };
+    const limited = new Request(req.url, {
       method: req.method,
       headers: req.headers,
-      body: req.body.pipeThrough(limitStream(maxBytes)),
+      body: req.body.pipeThrough(limitStream(maxBytes, refuse)),
       signal: req.signal,
       cf: Reflect.get(req, "cf"),
       // Node.js takes a stream only with this.
       duplex: "half",
     } as RequestInit);
+    c.req = limited;
     return next();
   };
 }
 
-function limitStream(maxBytes: number): TransformStream<Uint8Array, Uint8Array> {
+function limitStream(
+  maxBytes: number,
+  refuse: () => Error,
+): TransformStream<Uint8Array, Uint8Array> {
   let bytes = 0;
   return new TransformStream({
     transform(chunk, controller) {
       bytes += chunk.byteLength;
-      if (bytes > maxBytes) controller.error(new HttpError(413));
+      if (bytes > maxBytes) controller.error(refuse());
       else controller.enqueue(chunk);
     },
   });

@@ -8,8 +8,10 @@ export function copyRequest(
   // A request that keeps its body can be cloned after reading.
   const { body } = request.bodyUsed ? request.clone() : request;
   const hasBody = method !== "GET" && method !== "HEAD";
+  // What Cloudflare knows of the client.
+  const cf = Reflect.get(request, "cf");
   return new Request(
     url,
-    { method, headers, signal, body: hasBody ? body : null, duplex: "half" } as RequestInit,
+    { method, headers, signal, cf, body: hasBody ? body : null, duplex: "half" } as RequestInit,
   );
 }

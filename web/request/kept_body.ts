@@ -17,6 +17,9 @@ interface Kept extends Reading {
   bytes?: Uint8Array<ArrayBuffer>;
 }
 
+/** The errors with which our own streams have ended bodies. A browser reports each as "Failed to fetch". */
+export const bodyFailures: WeakMap<Request, Error> = new WeakMap();
+
 const KEPT = Symbol("kept");
 
 type Keeping = Request & { [KEPT]: Kept };
@@ -26,7 +29,10 @@ class KeptBody {
     const kept = this[KEPT];
     return kept.content ??=
       (kept.readsClone ? this.clone().arrayBuffer() : kept.base.arrayBuffer.call(this))
-        .then((buffer) => kept.bytes = new Uint8Array(buffer));
+        .then(
+          (buffer) => kept.bytes = new Uint8Array(buffer),
+          (error) => Promise.reject(bodyFailures.get(this) ?? error),
+        );
   }
 
   get bodyUsed(): boolean {
@@ -38,7 +44,8 @@ class KeptBody {
     const { base, bytes } = this[KEPT];
     if (bytes === undefined) return base.clone.call(this);
     const { url, method, headers, signal } = this;
-    return new Request(url, { method, headers, signal, body: bytes });
+    const cf = Reflect.get(this, "cf");
+    return new Request(url, { method, headers, signal, cf, body: bytes } as RequestInit);
   }
 
   async formData(this: Keeping): Promise<FormData> {

@@ -28,6 +28,11 @@ app.get("/later", (c) => {
   return c.text("accepted");
 });
 app.get("/done", (c) => c.text(String(counts.get("done"))));
+app.mount("/mounted", (request) => new Response(request.cf?.country));
+app.get(
+  "/country",
+  () => app.fetch(new Request("http://localhost/mounted/a", { cf: { country: "NZ" } })),
+);
 app.post("/rpc", (c) => rpc.fetch(c.req));
 
 export default app;
