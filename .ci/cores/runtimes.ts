@@ -23,6 +23,12 @@ interface Report {
 type Runtime = (folder: string, peer: URL) => Promise<Report>;
 
 const STAND_IN_CASES = "web/testdata/stand_in_cases.ts";
+/** Node.js 20 lacks it. A polyfill would hide a use of it in the package. */
+const WITH_RESOLVERS = `function withResolvers() {
+  const parts = {};
+  parts.promise = new Promise((resolve, reject) => Object.assign(parts, { resolve, reject }));
+  return parts;
+}`;
 const TIMEOUT_MS = 240_000;
 const NOT_IN_BRIEF = ["Node.js 22", "Bun"];
 
@@ -36,8 +42,9 @@ function asProgram(findCommand: () => Promise<string[]>): Runtime {
 /** Has the cases of `serve()`'s requests import the package, for the runtimes that can listen. */
 async function writeStandInCases(folder: string): Promise<void> {
   const source = Deno.readTextFileSync(join(ROOT, STAND_IN_CASES))
-    .replaceAll(/from "\.\.\/[^"]+"/g, 'from "@groundwork/std/web"');
-  Deno.writeTextFileSync(join(folder, "stand_ins.ts"), source);
+    .replaceAll(/from "\.\.\/[^"]+"/g, 'from "@groundwork/std/web"')
+    .replaceAll("Promise.withResolvers", "withResolvers");
+  Deno.writeTextFileSync(join(folder, "stand_ins.ts"), WITH_RESOLVERS + source);
   const flags = ["--target=node20", "--outfile=stand_ins.mjs"];
   await run(folder, [await findTool("esbuild"), "stand_ins.ts", ...flags]);
 }
