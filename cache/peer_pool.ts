@@ -22,7 +22,7 @@ import {
   inServerSpan,
   type Tracer,
 } from "../_internal/trace/tracer.ts";
-import { ownHandler } from "../web/request/internal.ts";
+import { ownHandler } from "../_internal/net/request_stand_in.ts";
 import type { Group, Peer, PeerDirectory, PeerValue } from "./group.ts";
 import { HashRing, type HashRingOptions } from "./hash_ring.ts";
 import { PeerError } from "./peer_error.ts";

@@ -4,7 +4,7 @@ import { isInternalFailure } from "../_internal/is_internal_failure.ts";
 import type { Clock } from "../_internal/time.ts";
 import { readTraceContext } from "../_internal/trace/trace_context.ts";
 import { inServerSpan, type Tracer } from "../_internal/trace/tracer.ts";
-import { forOthers } from "../web/request/internal.ts";
+import { forOthers } from "../_internal/net/request_stand_in.ts";
 import type { Deadline, DeadlineKeeper } from "./_deadlines.ts";
 import { describeError, type ErrorData, fieldsOf } from "./_errors.ts";
 import type { Latencies } from "./_latencies.ts";

@@ -7,7 +7,7 @@ import { checkOptions, numeric, pickOptions } from "../_internal/options.ts";
 import { deadline } from "../_internal/time.ts";
 import { outsideTrace } from "../_internal/trace/active_trace.ts";
 import { type ConnectionInfo, upgradeWebSocket } from "../web/websocket/internal.ts";
-import { ownHandler } from "../web/request/internal.ts";
+import { ownHandler } from "../_internal/net/request_stand_in.ts";
 import { debugPage } from "./_debug_page.ts";
 import { Deadlines } from "./_deadlines.ts";
 import { FetchStreams } from "./_fetch_stream.ts";

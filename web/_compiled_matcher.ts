@@ -13,6 +13,7 @@
  */
 import { compileFunction } from "../_internal/generated_code.ts";
 import { getOrInsert } from "../_internal/get_or_insert.ts";
+import { oneOf } from "../_internal/options.ts";
 import {
   type Leaf,
   type Matcher,
@@ -22,6 +23,9 @@ import {
   type TreeNode,
 } from "./_route_tree.ts";
 import type { Compile } from "./_route_set.ts";
+
+/** The rule of the option `matcher`, which a `CoreApp` lacks. */
+export const MATCHER = oneOf("auto", "compiled", "tree");
 
 type Find<T> = (method: string, path: string) => RouteMatch<T> | undefined;
 

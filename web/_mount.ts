@@ -1,6 +1,6 @@
 /** The link between a mounted handler and the route that it is mounted on. */
 import type { Context } from "./context.ts";
-import { lazyBehind } from "./request/hand_over.ts";
+import { lazyBehind } from "../_internal/net/request_stand_in.ts";
 
 /** Where a handler is mounted. */
 interface Mount {

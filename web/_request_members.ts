@@ -7,7 +7,7 @@ import type { AppRequest, ParseBodyOptions, ParsedBody } from "./app_request.ts"
 import type { Context } from "./context.ts";
 import type { Params } from "./router.ts";
 import { lacks } from "./features/features.ts";
-import { FOR_OTHERS } from "./request/hand_over.ts";
+import { FOR_OTHERS } from "../_internal/net/request_stand_in.ts";
 import { copyMembers, mixerOf } from "./request/mix_in.ts";
 
 type Linked = AppRequest & { [CONTEXT]: Context | undefined };

@@ -12,8 +12,8 @@ import { isDenoTracing } from "../_internal/trace/open_telemetry.ts";
 import { forwarded } from "./_forwarded.ts";
 import { inflated } from "./_inflate.ts";
 import { isMounted } from "./_mount.ts";
-import { LIST } from "./_options.ts";
-import { ROUTER_RULES } from "./features/router_rules.ts";
+import { LIST, PATH_RULES } from "./_options.ts";
+import { MATCHER } from "./_compiled_matcher.ts";
 import { methodLabel, requestIds } from "./_request_labels.ts";
 import { Signer } from "./_signer.ts";
 import { TrustedProxies } from "./_trusted_proxies.ts";
@@ -35,7 +35,8 @@ import type { RouterOptions } from "./router.ts";
 export type { Context, ErrorHandler };
 
 const RULES: OptionRules<AppOptions> = {
-  ...ROUTER_RULES,
+  ...PATH_RULES,
+  matcher: MATCHER,
   logError: "function",
   log: "log",
   maxInflatedBytes: numeric("nonNegative"),

@@ -10,7 +10,7 @@ import type { CookieOptions } from "./cookies.ts";
 import type { Deadline } from "./features/deadline.ts";
 import { type Exchange, type Features, handMadeFeatures, lacks } from "./features/features.ts";
 import type { Bindings, ConnectionInfo, ExecutionContext } from "./handler.ts";
-import { forOthers } from "./request/hand_over.ts";
+import { forOthers } from "../_internal/net/request_stand_in.ts";
 import { keepBody } from "./request/kept_body.ts";
 import type { SseEvent, SseOptions, SseStream } from "./sse.ts";
 import type { ServeFileOptions } from "./static/serve_file.ts";

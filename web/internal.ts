@@ -19,4 +19,3 @@ export type { ConnectionInfo, Handler, QuicProtocol, UpgradedConnection } from "
 export { HttpError } from "./http_error.ts";
 export { statusText } from "./status_text.ts";
 export { type MultipartPart, readMultipart } from "./multipart.ts";
-export { ownHandler } from "./request/hand_over.ts";

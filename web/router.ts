@@ -1,6 +1,6 @@
 import { checkOptions } from "../_internal/options.ts";
-import { compilerFor } from "./_compiled_matcher.ts";
-import { ROUTER_RULES } from "./features/router_rules.ts";
+import { compilerFor, MATCHER } from "./_compiled_matcher.ts";
+import { PATH_RULES } from "./_options.ts";
 import { RouteSet } from "./_route_set.ts";
 import type { Route, RouteMatch } from "./_route_tree.ts";
 
@@ -81,7 +81,7 @@ export class Router<T> {
 
   /** Makes an empty router. */
   constructor(options: RouterOptions = {}) {
-    options = checkOptions("Router", options, ROUTER_RULES);
+    options = checkOptions("Router", options, { ...PATH_RULES, matcher: MATCHER });
     this.#routes = new RouteSet(options, compilerFor(options.matcher));
   }
 

@@ -5,7 +5,7 @@ import { SiteGuard } from "../../_internal/net/site_guard.ts";
 import { checkLimits, checkOptions, type OptionRules } from "../../_internal/options.ts";
 import { type Clock, deadline, systemClock } from "../../_internal/time.ts";
 import { compareBytes, concatBytes, KvError } from "../internal.ts";
-import { ownHandler } from "../../web/request/internal.ts";
+import { ownHandler } from "../../_internal/net/request_stand_in.ts";
 import { clientKey, storedKey } from "./_keys.ts";
 import {
   decodeRead,

@@ -31,7 +31,8 @@ import {
   type RpcServerStats,
   TRACER,
 } from "../internal.ts";
-import { callHandler, ownHandler } from "../../web/request/internal.ts";
+import { ownHandler } from "../../_internal/net/request_stand_in.ts";
+import { callHandler } from "../../web/request/internal.ts";
 import type { Compression } from "./_compression.ts";
 import { styleOf, withoutThrownCodes } from "./_handler_style.ts";
 import { COMPRESSION } from "./_options.ts";

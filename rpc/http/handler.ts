@@ -3,7 +3,7 @@ import { deadline } from "../../_internal/time.ts";
 import type { RegisterOptions } from "../_methods.ts";
 import { CLOSE_RULES, type RpcServerOptions, type RpcServerStats } from "../core/server_options.ts";
 import { ServiceHost } from "../core/service_host.ts";
-import { ownHandler } from "../../web/request/internal.ts";
+import { ownHandler } from "../../_internal/net/request_stand_in.ts";
 import { RequestDeadlines } from "./_request_deadlines.ts";
 import { isCallRequest } from "./message.ts";
 import { ServedRequests } from "./served_requests.ts";

@@ -31,7 +31,7 @@ import { toBodyError } from "../_body_error.ts";
 import { RouteSet } from "../_route_set.ts";
 import type { Features } from "../features/features.ts";
 import { connectionOf } from "../request/connection_of.ts";
-import { ownHandler } from "../request/hand_over.ts";
+import { ownHandler } from "../../_internal/net/request_stand_in.ts";
 import { keepBody } from "../request/kept_body.ts";
 import type { Params, RouteMatch, RouterOptions } from "../router.ts";
 

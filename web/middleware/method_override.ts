@@ -1,7 +1,8 @@
 import { checkOptions, either, oneOf, type OptionRules } from "../../_internal/options.ts";
 import { peekBody } from "../_peek_body.ts";
 import { connectionOf } from "../request/connection_of.ts";
-import { callHandler, ownHandler } from "../request/hand_over.ts";
+import { ownHandler } from "../../_internal/net/request_stand_in.ts";
+import { callHandler } from "../request/hand_over.ts";
 import { asLazyRequest } from "../server/http1_request.ts";
 import type { ConnectionInfo, ExecutionContext, Handler } from "../handler.ts";
 

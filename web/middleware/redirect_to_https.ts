@@ -1,6 +1,6 @@
 import { checkOptions, numeric, type OptionRules } from "../../_internal/options.ts";
 import type { Handler } from "../handler.ts";
-import { ownHandler } from "../request/hand_over.ts";
+import { ownHandler } from "../../_internal/net/request_stand_in.ts";
 
 const RULES: OptionRules<RedirectToHttpsOptions> = { port: numeric("port") };
 

@@ -1,6 +1,6 @@
 import { Mutex } from "../../_internal/sync/mutex.ts";
 import { systemClock } from "../../_internal/time.ts";
-import { type ConnectionInfo, HttpError, ownHandler, pathOf, TrustedProxies } from "../internal.ts";
+import { type ConnectionInfo, HttpError, pathOf, TrustedProxies } from "../internal.ts";
 import { HttpCache } from "./_cache.ts";
 import { Call, placeOf } from "./_call.ts";
 import { Environment } from "./_environment.ts";
@@ -17,6 +17,7 @@ import {
   type IncomingResponse,
   type OutgoingRequest,
 } from "../http_client/internal.ts";
+import { ownHandler } from "../../_internal/net/request_stand_in.ts";
 
 export * from "./options.ts";
 export * from "./stats.ts";

@@ -1,2 +1,2 @@
 /** The parts of `web/request` that other units of the package use. Users cannot import this file. */
-export { callHandler, forOthers, ownHandler } from "./hand_over.ts";
+export { callHandler } from "./hand_over.ts";

@@ -4,7 +4,7 @@
  * the platform reads the stream.
  */
 import { BodyReaders, CONTENT } from "../request/body_readers.ts";
-import { BEHIND, FOR_OTHERS } from "../request/hand_over.ts";
+import { BEHIND, FOR_OTHERS } from "../../_internal/net/request_stand_in.ts";
 import { copyMembers } from "../request/mix_in.ts";
 import { abortLater, canAbortLater } from "./_native_abort.ts";
 import type { RequestSource } from "./http1_request.ts";

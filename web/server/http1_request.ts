@@ -11,7 +11,7 @@ import { GIVEN } from "../_request_origin.ts";
 import { readForm } from "../multipart.ts";
 import { BodyReaders, CONTENT } from "../request/body_readers.ts";
 import { copyRequest } from "../request/copy_request.ts";
-import { FOR_OTHERS, lazyBehind } from "../request/hand_over.ts";
+import { FOR_OTHERS, lazyBehind } from "../../_internal/net/request_stand_in.ts";
 import { keepBody } from "../request/kept_body.ts";
 import { copyMembers } from "../request/mix_in.ts";
 import { mirrorHeaders } from "./_mirror_headers.ts";

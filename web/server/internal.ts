@@ -6,4 +6,3 @@ export { HttpHost } from "./http_host.ts";
 export { TakenStream } from "./taken_stream.ts";
 export type { HttpServer, ServeConnectionOptions } from "./http1.ts";
 export { DEFAULT_HTTP1_LIMITS } from "./http1_limits.ts";
-export { ownHandler } from "../request/hand_over.ts";

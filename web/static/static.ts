@@ -33,7 +33,7 @@ import { isInside, isSpelledAsAsked, splitPath } from "./_lookup.ts";
 import { methodNotAllowed, plain } from "./_plain_response.ts";
 import { sendFile, statusOfError } from "./_send.ts";
 import { Context, type Next } from "../context.ts";
-import { forOthers, ownHandler } from "../request/hand_over.ts";
+import { forOthers, ownHandler } from "../../_internal/net/request_stand_in.ts";
 import type { ServeFileOptions } from "./serve_file.ts";
 
 const RULES: OptionRules<StaticFilesOptions> = {

@@ -5,7 +5,7 @@ import { formatMetrics } from "./_metrics_text.ts";
 import { ExponentialHistogram } from "./exponential_histogram.ts";
 import { Counter, Gauge, Histogram } from "./instruments.ts";
 import { consoleLog, type Log, logEntry } from "../../_internal/log.ts";
-import { ownHandler } from "../request/hand_over.ts";
+import { ownHandler } from "../../_internal/net/request_stand_in.ts";
 import { MetricFamily } from "./metric_family.ts";
 import type { Collector, MetricSnapshot } from "./metric_types.ts";
 

@@ -9,7 +9,7 @@ import { storeOf } from "../_internals.ts";
 import { LogsError } from "../errors.ts";
 import type { LogStore } from "../log_store.ts";
 import type { AgentStatus } from "../protocol.ts";
-import { ownHandler } from "../../../web/request/internal.ts";
+import { ownHandler } from "../../../_internal/net/request_stand_in.ts";
 import { Agents, AgentTokens } from "./_agents.ts";
 import type { Context } from "./_context.ts";
 import { failureResponse, INTERNAL_FAILURE, toFailure } from "./_failures.ts";

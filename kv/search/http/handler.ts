@@ -13,7 +13,7 @@ import { parseExact, requireRoomForJson, stringifyExact } from "../_exact_json.t
 import { CHARACTER_BYTES, requireRoom } from "../_room.ts";
 import { SearchError } from "../errors.ts";
 import type { SearchIndex } from "../search_index.ts";
-import { ownHandler } from "../../../web/request/internal.ts";
+import { ownHandler } from "../../../_internal/net/request_stand_in.ts";
 import { Call, type Context, decodeText, Reply, SMALL_JSON_BYTES } from "./_call.ts";
 import { Catalog } from "./_catalog.ts";
 import { Cluster, placeOf } from "./_cluster.ts";

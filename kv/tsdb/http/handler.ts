@@ -6,7 +6,7 @@ import type { ConnectionInfo } from "../../../web/server/mod.ts";
 import { Call, JSON_TYPE } from "../../series/http/internal.ts";
 import { internalsOf, MONITORS } from "../_internals.ts";
 import type { TimeSeries } from "../time_series.ts";
-import { ownHandler } from "../../../web/request/internal.ts";
+import { ownHandler } from "../../../_internal/net/request_stand_in.ts";
 import type { Context } from "./_context.ts";
 import { failureJson, failureOf, toFailure } from "./_failure.ts";
 import { Peers } from "./_peers.ts";
