@@ -18,11 +18,14 @@ import {
   type Leaf,
   type Matcher,
   MAX_CONSTRAINED_LENGTH,
-  NO_PARAMS,
+  type Params,
   type RouteMatch,
   type TreeNode,
 } from "./_route_tree.ts";
 import type { Compile } from "./_route_set.ts";
+
+/** A match without parameters allocates nothing. */
+const NO_PARAMS: Params = Object.freeze(Object.create(null));
 
 /** The rule of the option `matcher`, which a `CoreApp` lacks. */
 export const MATCHER = oneOf("auto", "compiled", "tree");

@@ -150,8 +150,5 @@ export function plainQueryValue(url: string, name: string): string | undefined |
 
 /** A header holds ASCII: the rest is encoded as a browser would, and so is the backslash. */
 export function encodeLocation(location: string): string {
-  return location.replace(/[^\x21-\x7e]|\\/gu, (char) => {
-    const code = char.codePointAt(0)!;
-    return code >= 0xd800 && code <= 0xdfff ? "%EF%BF%BD" : encodeURIComponent(char);
-  });
+  return location.toWellFormed().replace(/[^\x21-\x7e]|\\/gu, encodeURIComponent);
 }

@@ -7,6 +7,7 @@ import {
   withLiteralColons,
 } from "./_pattern.ts";
 import {
+  addByPrefix,
   createNode,
   insertForm,
   type Leaf,
@@ -208,8 +209,7 @@ function insertLeaf<T>(
   } else if (last.prefix === "") {
     node.wildcard ??= leaf;
   } else {
-    node.prefixedWildcards.push({ prefix: last.prefix, leaf });
-    node.prefixedWildcards.sort((a, b) => b.prefix.length - a.prefix.length);
+    addByPrefix(node.prefixedWildcards, { prefix: last.prefix, leaf });
   }
 }
 

@@ -123,11 +123,9 @@ function childOf<T>(
   if (!child) {
     const expression = source === undefined ? undefined : compileConstraint(source);
     child = { prefix, source, expression, node: createNode() };
-    node.constrained.push(child);
-    node.constrained.sort((a, b) => b.prefix.length - a.prefix.length);
+    addByPrefix(node.constrained, child);
     if (expression !== undefined && canSpan(source!, expression)) {
-      node.spanning.push(child);
-      node.spanning.sort((a, b) => b.prefix.length - a.prefix.length);
+      addByPrefix(node.spanning, child);
     }
   }
   return child.node;
@@ -142,8 +140,11 @@ export function fitsChild<T>(child: ConstrainedChild<T>, segment: string): boole
     expression.test(segment.slice(prefix.length));
 }
 
-/** A match without parameters allocates nothing. */
-export const NO_PARAMS: Params = Object.freeze(Object.create(null));
+/** Adds to a list that is tried in order, the longest prefix first. */
+export function addByPrefix<Entry extends { prefix: string }>(list: Entry[], entry: Entry): void {
+  list.push(entry);
+  list.sort((a, b) => b.prefix.length - a.prefix.length);
+}
 
 /** Makes the match of a leaf from the captured values. */
 export function matchOf<T>(leaf: Leaf<T>, values: readonly string[]): RouteMatch<T> {

@@ -433,8 +433,7 @@ export class Context<
   }
 
   #searchParams(): URLSearchParams {
-    if (this.#search !== undefined) return this.#search;
-    return this.#search = new URLSearchParams(queryOf(this.#request.url));
+    return this.#search ??= new URLSearchParams(queryOf(this.#request.url));
   }
 
   /** A variable that earlier middleware set. */
@@ -824,17 +823,18 @@ function withHeaders(
   put: (headers: Headers, header: StagedHeader) => void,
   removed?: string,
 ): Response {
+  const change = (target: Response): Response => {
+    if (removed !== undefined) target.headers.delete(removed);
+    for (const header of staged) put(target.headers, header);
+    return target;
+  };
+
   try {
-    if (removed !== undefined) response.headers.delete(removed);
-    for (const header of staged) put(response.headers, header);
-    return response;
+    return change(response);
   } catch (error) {
     if (!(error instanceof TypeError)) throw error;
     // Not possible for a network error, whose status is 0: the copy throws.
-    const copy = new Response(response.body, response);
-    if (removed !== undefined) copy.headers.delete(removed);
-    for (const header of staged) put(copy.headers, header);
-    return copy;
+    return change(new Response(response.body, response));
   }
 }
 

@@ -353,7 +353,7 @@ export class RouteGroup<
 
   /** The middleware in force now, outermost first. */
   protected chainOfMiddleware(): Middleware[] {
-    const outer = this.#parent === undefined ? [] : this.#parent.chainOfMiddleware();
+    const outer = this.#parent?.chainOfMiddleware() ?? [];
     return [...outer, ...this.#middleware];
   }
 

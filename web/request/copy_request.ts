@@ -3,10 +3,10 @@ export function copyRequest(
   request: Request,
   url: string,
   headers: Headers = request.headers,
+  // A request that keeps its body can be cloned after reading.
+  body: BodyInit | null = (request.bodyUsed ? request.clone() : request).body,
 ): Request {
   const { method, signal } = request;
-  // A request that keeps its body can be cloned after reading.
-  const { body } = request.bodyUsed ? request.clone() : request;
   const hasBody = method !== "GET" && method !== "HEAD";
   // What Cloudflare knows of the client.
   const cf = Reflect.get(request, "cf");

@@ -1,6 +1,7 @@
 /** Lets the body of the platform's own request be read again. */
 import { invalidBody } from "../_body_error.ts";
 import { BodyReaders, CONTENT } from "./body_readers.ts";
+import { copyRequest } from "./copy_request.ts";
 import { mixerOf } from "./mix_in.ts";
 
 /** How the body is read, if not by the platform's own methods. */
@@ -43,9 +44,7 @@ class KeptBody {
   clone(this: Keeping): Request {
     const { base, bytes } = this[KEPT];
     if (bytes === undefined) return base.clone.call(this);
-    const { url, method, headers, signal } = this;
-    const cf = Reflect.get(this, "cf");
-    return new Request(url, { method, headers, signal, cf, body: bytes } as RequestInit);
+    return copyRequest(this, this.url, this.headers, bytes);
   }
 
   async formData(this: Keeping): Promise<FormData> {
