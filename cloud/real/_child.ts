@@ -30,6 +30,8 @@ export interface ChildOptions {
 export class Child {
   /** Resolves to its exit code once it and its children have ended. */
   readonly ended: Promise<number | null>;
+  /** The root of its workspace. */
+  readonly cwd: string;
   /** Hears its further output, in whole lines. */
   onOutput: ((text: string) => void) | undefined;
   /** If it has ended without being told to: words such as `was killed by SIGKILL`. */
@@ -53,6 +55,7 @@ export class Child {
       detached: !isWindows(),
       windowsHide: true,
     });
+    this.cwd = workspace.root;
     this.#name = basename(argv[0]!);
     this.#pid = child.pid;
     const guard = child.pid === undefined ? undefined : workspace.guard(child.pid, abortSignal);
@@ -90,8 +93,11 @@ export class Child {
     if (end > 0) this.onOutput?.(pending.slice(0, end));
   }
 
-  lastLines(): string[] {
-    return this.#output.split(/\r?\n/).filter((line) => line.trim() !== "").slice(-REPORTED_LINES);
+  /** Returns the end of its output, or the lines up to a recent one. */
+  lastLines(upTo?: string): string[] {
+    const lines = this.#output.split(/\r?\n/).filter((line) => line.trim() !== "");
+    const last = lines.lastIndexOf(upTo?.trimEnd() ?? "");
+    return (last < 0 ? lines : lines.slice(0, last + 1)).slice(-REPORTED_LINES);
   }
 
   /** Returns an error with the last lines of its output. */
@@ -122,7 +128,11 @@ export class Child {
     try {
       // The ID of a process that has exited may be another's by now.
       const isAlive = this.#isRunning && this.unexpectedExit === undefined;
-      if (isAlive && this.#pid !== undefined) process.kill(this.#pid, signal);
+      // A killed program cannot end its children, such as the one that saves Redis' snapshot.
+      const isForGroup = signal === "SIGKILL" && !isWindows();
+      if (isAlive && this.#pid !== undefined) {
+        process.kill(isForGroup ? -this.#pid : this.#pid, signal);
+      }
     } catch {
       // It has ended, and its children are about to.
     }

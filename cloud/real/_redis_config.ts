@@ -1,7 +1,7 @@
 /** The `redis.conf` of an installed Redis or Valkey. */
 import { basename } from "node:path";
 import { quote } from "../../cache/redis/internal.ts";
-import { utf8ByteString } from "../../cache/redis/mod.ts";
+import { splitArguments, utf8ByteString } from "../../cache/redis/mod.ts";
 import { type DriverContext, settingsReader } from "../runtime/driver.ts";
 import { TestServiceError } from "../runtime/test_service_error.ts";
 import type { RedisSettings, RedisTopologySettings } from "../services/redis/definition.ts";
@@ -17,13 +17,15 @@ export type RedisContext = DriverContext<InstalledRedisSettings, Copy>;
 export interface Access {
   /** The password of {@linkcode ADMIN_USER}. */
   readonly secret: string;
-  /** The name of DEBUG, which a reset needs. It is a secret too, unless the project has enabled the command. */
-  readonly debugCommand: string;
+  /** The names of the commands that it needs. Those that clients must not have are secrets too. */
+  readonly commands: Readonly<Record<Command, string>>;
 }
+
+type Command = "config" | "debug" | "save" | "script";
 
 export const ADMIN_USER = "groundwork";
 
-const NEEDED_COMMAND = /^(?:auth|client|config|debug|info|save|script|shutdown)$/i;
+const NEEDED_COMMAND = /^(?:auth|client|info)$/i;
 const LOGIN_LINE = /^(?:requirepass|user .*)$/;
 /** The lines of a rewritten file that belong to one process. */
 const OF_PROCESS = /^(?:dir|port|pidfile|logfile)$/;
@@ -36,7 +38,7 @@ const MODULE = /^(?:rejson|redisearch|redistimeseries|redisbloom)\.so$/;
 
 /** Reads the project's lines. The program checks them itself, so only those of logins are read here. */
 export const readProjectSetup: (context: RedisContext) => RedisSetup = settingsReader(
-  ({ settings, warn }) => {
+  ({ settings, folder, warn }) => {
     if (settings.sentinel !== undefined) {
       throw new TestServiceError("unsupported", "A Sentinel cannot run on an installed Redis");
     }
@@ -46,6 +48,7 @@ export const readProjectSetup: (context: RedisContext) => RedisSetup = settingsR
     const setup = readSetup(others, warn, NEEDED_COMMAND, isLogin, (line) => {
       if (DROPPED_LINE.test(line)) dropped.add(keyOf(line));
     });
+    if (folder !== undefined) dropped.delete("save");
     if (dropped.size > 0) {
       warn(`these settings have no effect with --real: ${[...dropped].join(", ")}`);
     }
@@ -81,27 +84,48 @@ export function adminRulesOf({ secret }: Access): string[] {
   return ["on", `>${secret}`, "~*", "+@all"];
 }
 
+function wordsOf(line: string): string[] {
+  return splitArguments(utf8ByteString(line.trim())) ?? [];
+}
+
+/** Returns the lines with a secret name for each needed command that they remove, and the commands' names. */
+function keepCommands(
+  given: readonly string[],
+): { lines: string[]; commands: Record<Command, string> } {
+  const commands = { config: "config", debug: "debug", save: "save", script: "script" };
+  const lines = given.map((line) => {
+    const [, written = "", name] = keyOf(line) === "rename-command" ? wordsOf(line) : [];
+    const command = written.toLowerCase() as Command;
+    if (name === undefined || !Object.hasOwn(commands, command)) return line;
+
+    commands[command] = name || crypto.randomUUID();
+    return `rename-command ${command} ${quote(commands[command])}`;
+  });
+  return { lines, commands };
+}
+
 /** Returns the file of a server that is not a fork. */
 export function newConfig(
   context: RedisContext,
-  { lines }: RedisSetup,
+  setup: RedisSetup,
   program: Program,
 ): { text: string; access: Access } {
-  const isProtected = majorOf(program) >= FIRST_TO_PROTECT_DEBUG &&
-    !lines.some((line) => /^\s*enable-debug-command\s+"?(?:yes|local)/i.test(line));
-  const access = {
-    secret: crypto.randomUUID(),
-    debugCommand: isProtected ? crypto.randomUUID() : "debug",
-  };
+  const { lines, commands } = keepCommands(setup.lines);
+  const [, debugMode = "no"] = wordsOf(
+    lines.findLast((line) => keyOf(line) === "enable-debug-command") ?? "",
+  );
+  if (majorOf(program) >= FIRST_TO_PROTECT_DEBUG && debugMode.toLowerCase() === "no") {
+    const name = crypto.randomUUID();
+    lines.push("enable-debug-command yes", `rename-command ${quote(commands.debug)} ${name}`);
+    commands.debug = name;
+  }
 
+  const access = { secret: crypto.randomUUID(), commands };
   const text = [
     ...lines,
     ...moduleLines(context, program),
     ...replicaLines(context),
     `user ${ADMIN_USER} ${adminRulesOf(access).join(" ")}`,
-    ...isProtected
-      ? ["enable-debug-command yes", `rename-command debug ${access.debugCommand}`]
-      : [],
   ].join("\n");
   return { text: `${text}\n`, access };
 }

@@ -36,13 +36,13 @@ export class ScriptWatch {
     };
   }
 
-  /** Returns those that the server still has. */
-  async listCached(admin: RedisSession): Promise<string[]> {
+  /** Returns those that the server still has. `command` is its name for SCRIPT. */
+  async listCached(admin: RedisSession, command: string): Promise<string[]> {
     const scripts = [...this.#scripts];
     if (scripts.length === 0) return [];
 
     const digests = scripts.map((text) => createHash("sha1").update(text, "latin1").digest("hex"));
-    const [exists] = await admin.ask([["SCRIPT", "EXISTS", ...digests]]);
+    const [exists] = await admin.ask([[command, "EXISTS", ...digests]]);
     return scripts.filter((_, index) => Number((exists as RespValue[])[index]) === 1);
   }
 }

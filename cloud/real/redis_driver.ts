@@ -1,6 +1,6 @@
 /**
  * The driver of an installed Redis or Valkey. A copy has the snapshot, the rewritten `redis.conf` with the settings
- * and the users, and `fork.json` with what neither holds: `{ "access": Access, "scripts": [TEXT, …] }`.
+ * and the users, and `fork.json` with the rest, a {@linkcode ForkState}.
  */
 import { constants, copyFileSync, existsSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
@@ -36,6 +36,8 @@ import { watch } from "./_watch.ts";
 interface ForkState {
   readonly access: Access;
   readonly scripts: readonly string[];
+  /** Names and values that are set after the start, since with `appendonly` Redis would not load the snapshot. */
+  readonly persistence: readonly (readonly string[])[];
 }
 
 interface Login {
@@ -61,11 +63,11 @@ async function ask(admin: RedisSession, ...commands: string[][]): Promise<RespVa
 }
 
 /** A snapshot that a client has asked for may be older than the last write, and blocks another. */
-async function save(admin: RedisSession): Promise<void> {
+async function save(admin: RedisSession, { commands }: Access): Promise<void> {
   while ((await admin.info("persistence")).get("rdb_bgsave_in_progress") === "1") {
     await sleep(SAVE_POLL_MS);
   }
-  await ask(admin, ["SAVE"]);
+  await ask(admin, [commands.save]);
 }
 
 /** An installed server with its clients. */
@@ -103,14 +105,17 @@ class InstalledRedis implements Server<Copy> {
       this.#copySnapshot(snapshot, this.#folder);
     }
 
-    const { access, scripts } = this.#takeState();
+    const { access, scripts, persistence } = this.#takeState();
     this.#access = access;
     await onFreePort((port) => this.#run(port));
 
     using admin = await this.#logIn();
-    const loads = scripts.map((script) => ["SCRIPT", "LOAD", script]);
-    for (const command of loads) this.#scripts.note(command);
-    await ask(admin, ...loads);
+    for (const script of scripts) this.#scripts.note(["SCRIPT", "LOAD", script]);
+    await ask(
+      admin,
+      ...scripts.map((script) => [access.commands.script, "LOAD", script]),
+      ...persistence.map((setting) => [access.commands.config, "SET", ...setting]),
+    );
     if (existing === undefined) await this.#runInitScripts();
     if (data !== undefined) this.#folders.noteEqualTo(data.folder);
 
@@ -130,7 +135,7 @@ class InstalledRedis implements Server<Copy> {
 
     const { text, access } = newConfig(this.#context, this.#setup, program);
     workspace.writeFile(join(this.#folder, CONFIG_FILE), text);
-    return { access, scripts: [] };
+    return { access, scripts: [], persistence: [] };
   }
 
   async #run(port: number): Promise<void> {
@@ -141,7 +146,8 @@ class InstalledRedis implements Server<Copy> {
       dir: this.#folder,
       dbfilename: SNAPSHOT_FILE,
       appendonly: "no",
-      save: "",
+      // A container can start again, and SHUTDOWN saves only if there are save points.
+      ...this.#context.folder === undefined && { save: "" },
     };
     const flags = Object.entries(own).flatMap(([name, value]) => [`--${name}`, String(value)]);
     const argv = [program.path, join(this.#folder, CONFIG_FILE), ...flags];
@@ -234,19 +240,25 @@ class InstalledRedis implements Server<Copy> {
   capture(): Promise<Copy> {
     return this.#folders.capture(() => this.#usedBytes(), async (target) => {
       const { workspace } = this.#folders;
+      const { config, script } = this.#access.commands;
       using admin = await this.#logIn();
-      await save(admin);
+      await save(admin, this.#access);
       this.#copySnapshot(join(this.#folder, SNAPSHOT_FILE), target);
 
       // A fork has none of its original's faults.
-      await ask(admin, ["CONFIG", "REWRITE"]);
+      await ask(admin, [config, "REWRITE"]);
       const usual = this.#usualMinReplicas ? [`${MIN_REPLICAS} ${this.#usualMinReplicas}`] : [];
       const rewritten = readFileSync(join(this.#folder, CONFIG_FILE), "utf8");
       workspace.writeFile(join(target, CONFIG_FILE), forkConfig(rewritten, usual));
 
       const state: ForkState = {
         access: this.#access,
-        scripts: await this.#scripts.listCached(admin),
+        scripts: await this.#scripts.listCached(admin, script),
+        persistence: await ask(admin, [config, "GET", "save"], [
+          config,
+          "GET",
+          "appendonly",
+        ]) as string[][],
       };
       workspace.writeFile(join(target, FORK_FILE), JSON.stringify(state));
     });
@@ -256,14 +268,15 @@ class InstalledRedis implements Server<Copy> {
     using admin = await this.#logIn();
     this.#folders.noteUse();
     this.#copySnapshot(join(copy.folder, SNAPSHOT_FILE), this.#folder);
-    await ask(admin, [this.#access.debugCommand, "RELOAD", "NOSAVE"]);
+    await ask(admin, [this.#access.commands.debug, "RELOAD", "NOSAVE"]);
   }
 
   async setReadOnly(isReadOnly: boolean): Promise<void> {
     using admin = await this.#logIn();
+    const { config } = this.#access.commands;
     const value = isReadOnly ? "1" : this.#usualMinReplicas!;
-    const [before] = await ask(admin, ["CONFIG", "GET", MIN_REPLICAS], [
-      "CONFIG",
+    const [before] = await ask(admin, [config, "GET", MIN_REPLICAS], [
+      config,
       "SET",
       MIN_REPLICAS,
       value,
@@ -274,7 +287,7 @@ class InstalledRedis implements Server<Copy> {
   async afterRestart(): Promise<void> {
     using admin = await this.#logIn();
     this.#folders.noteUse();
-    await ask(admin, ["SCRIPT", "FLUSH"]);
+    await ask(admin, [this.#access.commands.script, "FLUSH"]);
   }
 
   async backup(folder: string): Promise<void> {
@@ -287,7 +300,7 @@ class InstalledRedis implements Server<Copy> {
     try {
       if (this.#context.folder !== undefined && this.#child?.isRunning) {
         using admin = await this.#logIn();
-        await save(admin);
+        await save(admin, this.#access);
       }
     } finally {
       await this.#child?.end("SIGKILL");

@@ -161,3 +161,57 @@ test("An installed Redis says itself why it does not start", async () => {
     ">>> 'no-such",
   );
 });
+
+test("A fork of an installed Redis persists as CONFIG SET has told its original", async () => {
+  await using server = await startInstalled("redis");
+  await using client = await RedisClient.connect(server.url);
+  await client.incr("n");
+  await client.command("CONFIG", "SET", "appendonly", "yes");
+  await client.command("CONFIG", "SET", "save", "60 5");
+
+  await using forked = await RedisClient.connect((await server.fork()).url);
+  assertEquals(await forked.incr("n"), 2);
+  assertEquals((await forked.command("CONFIG", "GET", "appendonly")).get("appendonly"), "yes");
+  assertEquals((await forked.command("CONFIG", "GET", "save")).get("save"), "60 5");
+});
+
+test("An installed Redis forks and resets with renamed commands", async () => {
+  const names = { CONFIG: "", DEBUG: "", SHUTDOWN: "", SCRIPT: "", SAVE: "keep" };
+  const args = Object.entries(names).flatMap((pair) => ["--rename-command", ...pair]);
+  await using server = await startInstalled("redis", {
+    args: [...args, "--user", "app", "on", "nopass", "+@all", "-debug", "-config"],
+  });
+  await using client = await RedisClient.connect(server.url);
+  await client.command("EVAL", "return redis.call('INCR', 'n')", "0");
+
+  await using forked = await RedisClient.connect((await server.fork()).url);
+  assertEquals(await forked.incr("n"), 2);
+  assertEquals(await forked.command("keep"), "OK");
+  for (const name of Object.keys(names)) {
+    await assertRejects(() => forked.command(name), Error, "unknown command");
+  }
+  await server.reset();
+  assertEquals(await client.incr("n"), 1);
+});
+
+test("An installed Redis resets if a later line turns DEBUG off again", async () => {
+  const args = ["--enable-debug-command", "yes", "--enable-debug-command", "no"];
+  await using server = await startInstalled("redis", { args });
+  await using client = await RedisClient.connect(server.url);
+  await client.incr("n");
+  await server.reset();
+  assertEquals(await client.incr("n"), 1);
+});
+
+test("An installed Redis stops without waiting for a snapshot", async () => {
+  await using server = await startInstalled("redis");
+  await using client = await RedisClient.connect(server.url);
+  const folder = (await client.command("CONFIG", "GET", "dir")).get("dir");
+  await client.incr("n");
+  // In microseconds, and beyond the deadline of a test.
+  await client.command("CONFIG", "SET", "rdb-key-save-delay", "2000000000");
+  await client.command("BGSAVE");
+
+  await server.stop();
+  assertEquals(existsSync(folder), false);
+});
