@@ -9,6 +9,7 @@ import { sleep, systemClock } from "../../_internal/time.ts";
 import type { PostgresConnection } from "../../orm/postgres/mod.ts";
 import { copyTree } from "./_copy_tree.ts";
 import { expand } from "./_expand.ts";
+import { pinSettings, unpinSettings } from "./_pending_settings.ts";
 import type { Postmaster } from "./_postmaster.ts";
 import type { Workspace } from "./_workspace.ts";
 
@@ -110,10 +111,13 @@ export async function writeBaseBackup(
     for (const path of expand(target, "*")) rmSync(path, { recursive: true });
   }
   for (const path of findInitFiles(target)) renameSync(path, path + HIDDEN);
+  await pinSettings(admin, target);
 }
 
-/** Gives a server that has just started on a backup its unlogged tables back. */
+/** Gives a server that has just started on a backup its pending settings and its unlogged tables back. */
 export async function finishRecovery(postmaster: Postmaster): Promise<void> {
+  unpinSettings(postmaster.folder);
+
   const hidden = findInitFiles(postmaster.folder, HIDDEN);
   if (hidden.length === 0) return;
   for (const path of hidden) renameSync(path, path.slice(0, -HIDDEN.length));

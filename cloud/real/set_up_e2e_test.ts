@@ -1,5 +1,6 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals, assertMatch, assertRejects, assertStringIncludes } from "@std/assert";
+import { until } from "../../_internal/testing/until.ts";
 import { RedisClient } from "../../cache/redis_client/mod.ts";
 import { projectWith } from "../compose/_test_project.ts";
 import { needing, PROGRAMS, rowsOf, startInstalled, valueOf } from "./_test_programs.ts";
@@ -25,6 +26,21 @@ test(["postgres"], "A fork of PostgreSQL depends on no login of the project", as
   );
 
   assertEquals(await valueOf(urlOf(await server.fork(), "tenant"), "TABLE kept"), 1);
+});
+
+test(["postgres"], "A fork of PostgreSQL applies no setting before its original does", async () => {
+  await using server = await startInstalled("postgres");
+  for (const setting of ["work_mem = '9MB'", "max_connections = 50", "wal_level = minimal"]) {
+    await rowsOf(server.url, `ALTER SYSTEM SET ${setting}`);
+  }
+  const sql = `SELECT current_setting('work_mem') AS memory,
+    current_setting('max_connections') AS connections, pg_read_file('postgresql.auto.conf')`;
+
+  const fork = await server.fork();
+  assertEquals(await rowsOf(fork.url, sql), await rowsOf(server.url, sql));
+  await rowsOf(fork.url, "SELECT pg_reload_conf()");
+  await until(async () => await valueOf(fork.url, "SHOW work_mem") === "9MB");
+  assertEquals(await rowsOf((await fork.fork()).url, sql), await rowsOf(fork.url, sql));
 });
 
 test(["redis"], "A fork of Redis works after a suite has deleted the users", async () => {
@@ -108,3 +124,17 @@ for (const [kinds, run] of [[[], "run"], [["postgres", "redis"], "run --real"]])
     assertEquals(stderr.includes("during the run"), false, "a server that we stop has not died");
   });
 }
+
+test(["redis"], "A container of an installed Redis keeps its data after SHUTDOWN", async () => {
+  await using project = projectWith({});
+  const script = `docker run -d --name cache redis
+    docker exec cache redis-cli SET name Ada
+    docker exec cache redis-cli SHUTDOWN
+    docker wait cache
+    docker start cache
+    docker exec cache redis-cli GET name`;
+  assertMatch(
+    await project.ok([..."run --real=any --docker -- sh -c".split(" "), script]),
+    /Ada\n$/,
+  );
+});
