@@ -2,7 +2,7 @@
 import type { ContainerSpec, ServerData } from "../host/container_spec.ts";
 import { isUnfinished, tryReadRecords } from "../host/records.ts";
 import { findRunning } from "../stack/running.ts";
-import { probePort } from "./declared_ports.ts";
+import { probePort } from "../host/probe_port.ts";
 import type { Server } from "./planned.ts";
 import { listTemporary, type Target } from "./session.ts";
 

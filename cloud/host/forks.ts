@@ -8,6 +8,7 @@ import { join } from "node:path";
 import { replaceContents } from "../../_internal/disk/replace_contents.ts";
 import { readSaved } from "../stack/read_saved.ts";
 import type { ContainerSpec } from "./container_spec.ts";
+import { withPublishedPorts } from "./published_ports.ts";
 
 const FORK_FILE = ".fork.json";
 const VERSION = 1;
@@ -44,7 +45,10 @@ export function forkSpecOf(
     server,
     ...spec
   } = original.spec;
-  const { node: _node, releasedStorage: _released, scripts: _scripts, ...own } = server!;
+  const { node: _node, releasedStorage: _released, scripts: _scripts, ...own } = withPublishedPorts(
+    server!,
+    spec.published,
+  );
   return {
     ...spec,
     name,

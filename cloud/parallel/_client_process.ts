@@ -1,6 +1,7 @@
 /** Finds the worker behind a connection that has no preload, through Linux's `/proc`. */
 import { readdirSync, readFileSync, readlinkSync } from "node:fs";
 import { basename } from "node:path";
+import { SERVER_PORT_VARIABLE } from "../runtime/installed.ts";
 import { WORKER_VARIABLE } from "./preload/variables.ts";
 
 /** The columns of `/proc/net/tcp`. */
@@ -13,6 +14,8 @@ export interface ClientProcess {
   readonly name: string;
   /** The worker that it or one of its ancestors belongs to. */
   readonly worker: string | undefined;
+  /** If it belongs to an installed server: the port of that server. */
+  readonly ownPort: number | undefined;
 }
 
 /** A process may end, or belong to another user. */
@@ -53,10 +56,15 @@ function parentOf(pid: number): number {
   );
 }
 
-function workerOf(pid: number): string | undefined {
-  const prefix = `${WORKER_VARIABLE}=`;
-  const variables = readText(`/proc/${pid}/environ`).split("\0");
-  return variables.find((variable) => variable.startsWith(prefix))?.slice(prefix.length);
+/** Returns a variable of a process, or of the nearest ancestor that has it. */
+function findVariable(start: number, name: string): string | undefined {
+  const prefix = `${name}=`;
+  for (let pid = start; pid > 1; pid = parentOf(pid)) {
+    const variables = readText(`/proc/${pid}/environ`).split("\0");
+    const found = variables.find((variable) => variable.startsWith(prefix));
+    if (found !== undefined) return found.slice(prefix.length);
+  }
+  return undefined;
 }
 
 /** Returns `undefined` on other systems, and for a client that has gone or is another user's. */
@@ -68,10 +76,8 @@ export function findClientProcess(
   const holder = socket === undefined ? undefined : findHolder(socket);
   if (holder === undefined) return undefined;
 
-  let worker: string | undefined;
-  for (let pid = holder; pid > 1 && worker === undefined; pid = parentOf(pid)) {
-    worker = workerOf(pid);
-  }
+  const worker = findVariable(holder, WORKER_VARIABLE);
+  const ownPort = Number(findVariable(holder, SERVER_PORT_VARIABLE)) || undefined;
   const [program = ""] = readText(`/proc/${holder}/cmdline`).split("\0");
-  return { pid: holder, name: basename(program), worker };
+  return { pid: holder, name: basename(program), worker, ownPort };
 }

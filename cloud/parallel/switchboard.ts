@@ -192,6 +192,12 @@ export class Switchboard implements Gatekeeper {
 
     const found = processOf(client);
     if (found?.worker !== undefined) return found.worker;
+
+    // A link that a fork opens, as with dblink, is its worker's.
+    const owner = found?.ownPort === undefined
+      ? undefined
+      : this.#forks.findWorkerAt(found.ownPort);
+    if (owner !== undefined) return owner;
     if (!this.#forks.isForkedNow(container)) return undefined;
 
     const refused = `Refused a client of ${nameOf(container)} that does not use Node.js' sockets`;

@@ -37,6 +37,8 @@ export class WorkerForks {
   readonly #forks = new Map<HostedContainer, Map<string, Fork>>();
   /** The first worker that has used a container which a test has started. */
   readonly #owners = new WeakMap<HostedContainer, string>();
+  /** The worker that has taken each fork. */
+  readonly #takers = new Map<HostedContainer, string>();
   #count = 0;
 
   constructor(
@@ -123,6 +125,15 @@ export class WorkerForks {
     }
   }
 
+  /** Returns the worker whose fork listens on a port. */
+  findWorkerAt(port: number): string | undefined {
+    for (const [fork, worker] of this.#takers) {
+      const targets = Object.values(fork.spec.server!.targets);
+      if (targets.some((target) => fork.findPort(target) === port)) return worker;
+    }
+    return undefined;
+  }
+
   /** Tells whether workers that run now have, or would get, forks of a container. */
   isForkedNow({ record }: HostedContainer): boolean {
     return this.#workers.running().some((worker) =>
@@ -185,6 +196,7 @@ export class WorkerForks {
         if (await this.#spares.giveUp()) return await this.#fork(worker, original);
         throw error;
       });
+    this.#takers.set(fork, worker);
 
     const durationMs = systemClock.monotonic() - startMs;
     this.#folder.record({ type: "fork" });
@@ -208,6 +220,7 @@ export class WorkerForks {
   }
 
   async #removeContainer(fork: HostedContainer): Promise<void> {
+    this.#takers.delete(fork);
     for (const { port } of fork.ports) this.#folder.remove("listeners", `fork.${port}`);
     await fork.remove({ isForced: true });
   }

@@ -8,6 +8,7 @@ import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync }
 import { basename, join } from "node:path";
 import { Mutex } from "../../_internal/sync/mutex.ts";
 import type { DriverContext } from "../runtime/driver.ts";
+import { reserveReports } from "../runtime/server_exits.ts";
 import { copyTree } from "./_copy_tree.ts";
 import { readDeclared } from "./_declared.ts";
 import { describeChoice, findProgram, isDeclared, type Program } from "./_find_program.ts";
@@ -72,6 +73,7 @@ export class DataFolders implements AsyncDisposable {
       context.warn(`it is ${describeChoice(program, declared)}`);
     }
 
+    reserveReports();
     await using resources = new AsyncDisposableStack();
     const workspace = resources.use(await Workspace.create());
     const folders = new DataFolders(workspace, workspace.bringWithinReach(program), context);

@@ -1,4 +1,4 @@
-/** The error of a fork for which the temporary folder has no room. */
+/** The errors of servers and forks for which the temporary folder has no room. */
 import { readdirSync, statfsSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { isDiskFull } from "../../_internal/disk/disk_full.ts";
@@ -8,11 +8,29 @@ import type { Workspace } from "./_workspace.ts";
 export type Measure = () => number | Promise<number>;
 
 const MEGABYTE = 1_000_000;
+/** How PostgreSQL's errors and Redis' warnings begin, unlike a statement in the log. */
+const FAILURE = /(?:ERROR|FATAL|PANIC): +(?:\w+: )?could not (?:write|extend|create)|\.\d{3} # /;
+const NO_SPACE = /No space left on device|wrote only \d+ of/;
 
 /** A program may give no reason for a failed write, and has deleted the unfinished file by now. */
 function lacksRoom(folder: string, sizeBytes: number): boolean {
   const { bavail, bsize } = statfsSync(folder);
   return bavail * bsize < sizeBytes;
+}
+
+/** Tells whether a line of a server's log is about a write for which its folder had no room. */
+export function showsFullDisk(line: string, folder: string): boolean {
+  try {
+    return FAILURE.test(line) && (NO_SPACE.test(line) || lacksRoom(folder, 1));
+  } catch {
+    // The folder is gone.
+    return false;
+  }
+}
+
+export function adviseSpace(): string {
+  const variable = isWindows() ? "TEMP" : "TMPDIR";
+  return `Free some space, use fewer workers, or set ${variable} to a folder on a larger disk.`;
 }
 
 export function sizeBytesOf(folder: string): number {
@@ -42,8 +60,6 @@ export async function explainFullDisk(
 
   const size = `${Math.ceil(sizeBytes / MEGABYTE)} MB`;
   const message = `No space left on device in ${dirname(root)}: each fork takes about ${size}. ` +
-    `Free some space, use fewer workers, or set ${
-      isWindows() ? "TEMP" : "TMPDIR"
-    } to a folder on a larger disk.`;
+    adviseSpace();
   return Object.assign(new Error(message, { cause }), { code: "ENOSPC" });
 }

@@ -28,6 +28,8 @@ export interface RelayOptions {
   readonly unknownNames: UnknownNames | undefined;
   /** Hears that bytes have passed. */
   readonly onUse: () => void;
+  /** Hears the bytes of clients. */
+  readonly onRequest: (chunk: Buffer) => void;
 }
 
 /** Returns nothing for a request to cancel. */
@@ -142,10 +144,11 @@ export class PostgresRelay {
   }
 
   #join(client: Duplex, server: Socket, cut: (chunk: Buffer) => Buffer | undefined): void {
-    const { onUse } = this.#options;
+    const { onUse, onRequest } = this.#options;
     client.on("data", (chunk: Buffer) => {
       onUse();
       if (!server.write(chunk)) client.pause();
+      onRequest(chunk);
     });
     server.on("data", (chunk: Buffer) => {
       onUse();

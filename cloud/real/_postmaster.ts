@@ -16,7 +16,7 @@ import {
 import { Child, onFreePort } from "./_child.ts";
 import { LOCALES_FOLDER, localeVariables } from "./_compiled_locales.ts";
 import type { DataFolders, InstalledSettings } from "./_data_folders.ts";
-import { linkVariables } from "./_environment.ts";
+import { linkVariables, type Variables } from "./_environment.ts";
 import { executableIn, majorOf } from "./_find_program.ts";
 import { ADMIN_ROLE, serverArgumentsOf, TRUSTED_ADDRESS } from "./_postgres_files.ts";
 
@@ -78,6 +78,7 @@ export class Postmaster {
     settings: Settings,
     folder: string,
     port: number,
+    variables: Variables,
   ) {
     this.folder = folder;
     this.port = port;
@@ -91,6 +92,7 @@ export class Postmaster {
       ? [this.#control, "start", "-W", "-D", folder, "-o", quoted]
       : [folders.program.path, "-D", folder, ...args];
     const env = {
+      ...variables,
       TZ: settings.timeZone ?? "UTC",
       ...linkVariables(folder, port),
       ...localeVariables(join(folder, LOCALES_FOLDER)),
@@ -116,9 +118,10 @@ export class Postmaster {
     folders: DataFolders,
     settings: Settings,
     folder: string,
+    variables: Variables = {},
   ): Promise<Postmaster> {
     return onFreePort(async (port) => {
-      const server = new Postmaster(folders, settings, folder, port);
+      const server = new Postmaster(folders, settings, folder, port, variables);
       await server.child.until(() => (server.#pid = readReadyPid(folder)) !== undefined);
       if (isWindows()) {
         const guard = folders.workspace.guard(server.#pid!, "QUIT");

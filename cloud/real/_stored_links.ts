@@ -6,10 +6,12 @@
 import { POSTGRES } from "../services/postgres/definition.ts";
 import type { DriverContext } from "../runtime/driver.ts";
 import type { Copy, InstalledSettings } from "./_data_folders.ts";
+import { warnOfTakenPort } from "./_link_warnings.ts";
 import { isClosedDatabase, type Postmaster } from "./_postmaster.ts";
 
 const LOOPBACK = ["localhost", "127.0.0.1", "::1", "0.0.0.0"];
 const DATABASES = "SELECT datname AS name FROM pg_database WHERE datallowconn";
+const EXTENSIONS = "SELECT FROM pg_extension WHERE extname IN ('dblink', 'postgres_fdw')";
 /** A row that an open transaction has changed would make the copy wait for ever. */
 const SERVERS = `SELECT s.oid::text, srvoptions AS options FROM pg_foreign_server s
   JOIN pg_foreign_data_wrapper w ON w.oid = srvfdw JOIN pg_proc p ON p.oid = fdwvalidator
@@ -47,11 +49,12 @@ function redirect(options: readonly string[], { hosts, ports }: Self): string[] 
   ];
 }
 
+/** Returns whether the database has an extension for links. */
 async function redirectServers(
   postmaster: Postmaster,
   database: string,
   self: Self,
-): Promise<void> {
+): Promise<boolean> {
   await using session = await postmaster.administer(database);
   for (
     const { oid, options } of (await session.query<{ oid: string; options: string[] }>(SERVERS))
@@ -64,21 +67,24 @@ async function redirectServers(
       [oid, changed],
     );
   }
+  return (await session.query(EXTENSIONS)).rows.length > 0;
 }
 
-/** Makes those links hold for each server that starts on this one's data. */
+/** Makes those links hold for each server that starts on this one's data, and warns of further links. */
 export async function redirectStoredLinks(
   postmaster: Postmaster,
-  { settings, doors }: DriverContext<InstalledSettings, Copy>,
+  context: DriverContext<InstalledSettings, Copy>,
 ): Promise<void> {
+  const { settings, doors } = context;
   const self = {
     hosts: [...LOOPBACK, settings.installed?.name],
     ports: [postmaster.port, postmaster.usualPort, doors.portOf(POSTGRES.name)],
   };
   for (const database of await redirectSubscriptions(postmaster, self)) {
-    await redirectServers(postmaster, database, self).catch((error) => {
+    const hasLinks = await redirectServers(postmaster, database, self).catch((error) => {
       if (!isClosedDatabase(error)) throw error;
     });
+    if (hasLinks) await warnOfTakenPort(postmaster, context);
   }
 }
 

@@ -97,7 +97,9 @@ function chooseParent(account: Account | undefined): string {
   if (isWindows()) return usual;
 
   const isShort = new TextEncoder().encode(usual).length <= MAX_PARENT_BYTES;
-  return isShort && (account === undefined || isOpenToOthers(usual)) ? usual : "/tmp";
+  // libpq would take a folder with a comma for a list of hosts.
+  const suitsSockets = isShort && !usual.includes(",");
+  return suitsSockets && (account === undefined || isOpenToOthers(usual)) ? usual : "/tmp";
 }
 
 function startGuard(root: string): ChildProcess {

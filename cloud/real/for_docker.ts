@@ -49,7 +49,8 @@ export function findInstalledService(
     const { installation, description } = chooseProgram({ ...spec, service: image });
     if (!announced.has(image)) tell(description);
     announced.add(image);
-    const named = { ...installation, name: spec.service ?? spec.name };
+    const publishedPorts = spec.published.map(({ port }) => port);
+    const named = { publishedPorts, ...installation, name: spec.service ?? spec.name };
     return { definition: definitionOf(kind), settings: { kind, installed: named } };
   } catch (error) {
     // Clients of Docker show little of an error.

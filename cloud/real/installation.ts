@@ -10,6 +10,8 @@ export interface Installation {
   readonly name?: string;
   /** For PostgreSQL: its port in the container. */
   readonly port?: number;
+  /** The ports of this machine that a host leads to it. */
+  readonly publishedPorts?: readonly number[];
   /** The image that it stands in for. */
   readonly image?: string;
   /** Whether a mount hides the scripts that the image has for its first start. */

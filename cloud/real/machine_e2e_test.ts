@@ -210,6 +210,35 @@ testInNamespaces("An installed server is independent of its machine", async (t) 
     assertEquals(await valueOf((await postgres.fork()).url, "SELECT 1"), 1);
   });
 
+  await t.step("a disk that fills during the tests is named", async () => {
+    using _disk = mountEmpty("/run/small");
+    await using project = projectWith({});
+    using _variables = withVariables({ TMPDIR: "/run/small" });
+    const { stderr } = await project.gw([
+      ..."run --real postgres -- sh -c".split(" "),
+      `cat /dev/zero > /run/small/ballast; psql -c "CREATE TABLE t AS SELECT 1"; echo end >&2`,
+    ]);
+    assertMatch(
+      stderr,
+      /end\ngroundwork: postgres has run out of space in \/run\/small\. .*TMPDIR/,
+    );
+  });
+
+  await t.step("a crash is named with the lines that tell its cause", async () => {
+    await using project = projectWith({});
+    const { stderr } = await project.gw([
+      ..."run --real postgres redis".split(" "),
+      "--arg=--enable-debug-command yes --crash-memcheck-enabled no",
+      ..."-- sh -c".split(" "),
+      `redis-cli -u "$REDIS_URL" DEBUG SEGFAULT
+      psql -c "COPY (SELECT) TO PROGRAM 'kill -9 \\$PPID'"
+      until psql -c SELECT; do sleep 0.1; done`,
+    ]);
+    assertMatch(stderr, /postgres on port \d+ crashed during the run\. Its last lines:/);
+    assertMatch(stderr, /^ {2}.*was terminated by signal 9/m);
+    assertMatch(stderr, /^ {2}.*crashed by signal: 11/m);
+  });
+
   await t.step("a server that is killed is named in the last lines", async () => {
     await using project = projectWith({});
     const script = `kill -9 $(psql -Atc "SELECT pg_read_file('postmaster.pid')" | head -1); exit 3`;

@@ -3,6 +3,7 @@ import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { messageOf } from "../../_internal/message_of.ts";
 import type { Driver, Server } from "../runtime/driver.ts";
+import { SERVER_PORT_VARIABLE } from "../runtime/installed.ts";
 import { TestServiceError } from "../runtime/test_service_error.ts";
 import { POSTGRES } from "../services/postgres/definition.ts";
 import { agreeOnTls, PostgresSession, type SessionHost } from "../services/postgres/internal.ts";
@@ -16,6 +17,7 @@ import {
 } from "./_first_start.ts";
 import { explainFullDisk, sizeBytesOf } from "./_full_disk.ts";
 import { withImageLibrary } from "./_image_extensions.ts";
+import { explainFailedLink, usesLinks, warnOfTakenPort } from "./_link_warnings.ts";
 import { writeCertificate } from "./_postgres_files.ts";
 import { PostgresRelay } from "./_postgres_relay.ts";
 import { Postmaster } from "./_postmaster.ts";
@@ -38,6 +40,8 @@ class InstalledPostgres implements Server<Copy>, SessionHost {
   readonly #folders: DataFolders;
   #relay!: PostgresRelay;
   #needsTemplate = false;
+  /** Present once a client has used a link. */
+  #portCheck: Promise<void> | undefined;
 
   constructor(context: PostgresContext, folders: DataFolders) {
     this.#context = context;
@@ -65,8 +69,9 @@ class InstalledPostgres implements Server<Copy>, SessionHost {
   }
 
   async #run(folder: string): Promise<PostgresRelay> {
-    const { settings } = this.#context;
-    const postmaster = await Postmaster.start(this.#folders, settings, folder).catch(
+    const { settings, doors } = this.#context;
+    const mark = { [SERVER_PORT_VARIABLE]: String(doors.portOf(POSTGRES.name)) };
+    const postmaster = await Postmaster.start(this.#folders, settings, folder, mark).catch(
       async (error) => {
         throw await explainFullDisk(error, this.#folders.workspace, () => sizeBytesOf(folder));
       },
@@ -76,7 +81,8 @@ class InstalledPostgres implements Server<Copy>, SessionHost {
       throw error;
     });
 
-    watch(POSTGRES.name, postmaster.child, this.#context);
+    const explain = (line: string) => explainFailedLink(line, postmaster, this.#context);
+    watch(POSTGRES.name, postmaster.child, this.#context, explain);
 
     const { migrations, prepare, init = [], initScripts = [] } = settings;
     const isMigrated = Boolean(migrations ?? prepare) || [init, initScripts].flat().length > 0;
@@ -86,6 +92,10 @@ class InstalledPostgres implements Server<Copy>, SessionHost {
         ? new UnknownNames(postmaster, isMigrated)
         : undefined,
       onUse: () => this.#folders.noteUse(),
+      onRequest: (chunk) => {
+        if (this.#portCheck !== undefined || !usesLinks(chunk)) return;
+        this.#portCheck = warnOfTakenPort(postmaster, this.#context);
+      },
     });
   }
 
@@ -159,8 +169,12 @@ class InstalledPostgres implements Server<Copy>, SessionHost {
     await using folders = this.#folders;
     const { postmaster } = this.#relay;
     const isKept = this.#context.folder !== undefined;
+    const hidesRequests = this.#context.settings.tls !== undefined;
+    await this.#portCheck;
     // A server that has died or has no connection left must still be stopped.
-    if (isKept) await redirectStoredLinks(postmaster, this.#context).catch(() => {});
+    if (isKept || hidesRequests) {
+      await redirectStoredLinks(postmaster, this.#context).catch(() => {});
+    }
     await postmaster.stop(isKept ? "fast" : "immediate");
     for (const session of this.sessions) session.destroy();
     await folders.putAway(postmaster.folder);

@@ -26,3 +26,6 @@ export function wantsInstalled(): boolean {
   if (/^(?:0|false|)$/.test(value)) return false;
   throw new Error(`${REAL_VARIABLE} needs 1, any or 0, not "${value}"`);
 }
+
+/** An installed server has the port of its door in this variable, which tells whose fork has opened a link. */
+export const SERVER_PORT_VARIABLE = "GROUNDWORK_SERVER_PORT";

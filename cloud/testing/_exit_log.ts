@@ -8,7 +8,7 @@ import { override } from "./projects.ts";
 
 /** Collects the reports of servers that end by themselves, and prints them when it is disposed of. */
 export class ExitLog implements Disposable {
-  /** The first report makes the file. */
+  /** A server makes the file. */
   readonly #path = join(tmpdir(), `groundwork-exits-${crypto.randomUUID()}`);
   readonly #guard = removeAfterKill(this.#path);
   readonly #restore = override(globalThis.process.env, { [EXITS_VARIABLE]: this.#path });
@@ -18,7 +18,8 @@ export class ExitLog implements Disposable {
     this.#restore();
     if (!existsSync(this.#path)) return;
 
-    console.error(readFileSync(this.#path, "utf8").trimEnd());
+    const reports = readFileSync(this.#path, "utf8").trim();
+    if (reports !== "") console.error(reports);
     rmSync(this.#path);
   }
 }

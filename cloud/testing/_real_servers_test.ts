@@ -1,7 +1,7 @@
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import process from "node:process";
 import { listenSockets } from "../../_internal/net/listen.ts";
-import { probePort } from "../compose/declared_ports.ts";
+import { probePort } from "../host/probe_port.ts";
 import { enterFolder } from "../compose/_test_commands.ts";
 import { findTestPlan } from "../compose/workflows/find_test_plan.ts";
 import { globalSetup } from "./global_setup.ts";

@@ -14,7 +14,7 @@ const MAX_QUOTED = 3;
 
 /** Collects the refusals of the servers that start from now on, until it is disposed of. */
 export class RefusalLog implements Disposable {
-  /** The first note makes the file. */
+  /** A server makes the file. */
   readonly #path = join(tmpdir(), `groundwork-refusals-${crypto.randomUUID()}`);
   readonly #guard = removeAfterKill(this.#path);
   readonly #restore = override(process.env, { [REFUSALS_VARIABLE]: this.#path });

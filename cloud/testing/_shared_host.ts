@@ -6,6 +6,7 @@ import { type ContainerSpec, describeAddress } from "../host/container_spec.ts";
 import { Host } from "../host/host.ts";
 import type { HostedContainer } from "../host/hosted_container.ts";
 import type { ServiceFailure } from "../host/project_operations.ts";
+import { withPublishedPorts } from "../host/published_ports.ts";
 import { secondPortOf, withoutSecondPort } from "../host/second_port.ts";
 import { startInOrder } from "../host/start_in_order.ts";
 import type { RunSettings } from "../parallel/preload/run_folder.ts";
@@ -51,7 +52,8 @@ function behindHost(spec: ContainerSpec): ContainerSpec {
   const { port = 0, ...settings } = server.settings;
   const main = { target: server.targets[server.mainPort]!, port: port as number };
   const published = [main, secondPortOf(server) ?? []].flat();
-  return { ...spec, published, server: withoutSecondPort({ ...server, settings }) };
+  const hidden = withoutSecondPort({ ...server, settings });
+  return { ...spec, published, server: withPublishedPorts(hidden, published) };
 }
 
 function addressOf(container: HostedContainer, { definition }: Wanted): Partial<Descriptor> {

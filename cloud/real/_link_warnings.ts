@@ -1,0 +1,65 @@
+/**
+ * In a container, `localhost:5432` is the server itself. Here it is a port of the machine, and nothing short of a
+ * network namespace would change where libpq dials. So the run says when a link may go astray, or has failed.
+ */
+import type { Buffer } from "node:buffer";
+import { probePort } from "../host/probe_port.ts";
+import type { DriverContext } from "../runtime/driver.ts";
+import { reportOnce } from "../runtime/server_exits.ts";
+import { POSTGRES } from "../services/postgres/definition.ts";
+import type { Copy, InstalledSettings } from "./_data_folders.ts";
+import type { Postmaster } from "./_postmaster.ts";
+
+type Context = DriverContext<InstalledSettings, Copy>;
+
+const ADVICE = "A link without a host and a port reaches the server that opens it.";
+const USES_LINKS =
+  /dblink(?:_exec|_connect|_connect_u)?"?\s*\(|(?:extension|not exists|wrapper)\s+"?(?:dblink|postgres_fdw)/i;
+/** libpq's messages, as they are from version 14 on. */
+const REFUSED =
+  /server at "(?<host>localhost|127\.0\.0\.1|::1)".*, port (?<port>\d+) failed: Connection refused/;
+const NO_SOCKET = /on socket "(?<folder>(?:\/var)?\/run\/postgresql)\/[^"]*" failed: No such file/;
+const NO_HOST = /could not translate host name "(?<host>[^"]+)"/;
+
+function nameOf({ settings }: Context): string {
+  return settings.installed?.name ?? POSTGRES.name;
+}
+
+/** Tells whether a client's bytes have a statement that sets up or opens a link. */
+export function usesLinks(request: Buffer): boolean {
+  return USES_LINKS.test(request.toString("latin1"));
+}
+
+/** Warns if a server that uses links would find another server at its container's port. */
+export async function warnOfTakenPort({ usualPort }: Postmaster, context: Context): Promise<void> {
+  const { doors, settings: { installed } } = context;
+  const ownPorts = [doors.portOf(POSTGRES.name), ...installed?.publishedPorts ?? []];
+  if (ownPorts.includes(usualPort)) return;
+
+  // The first try may meet that of another fork.
+  if (await probePort(usualPort) !== "in_use" || await probePort(usualPort) !== "in_use") return;
+  reportOnce(
+    `${
+      nameOf(context)
+    } uses dblink or postgres_fdw, and port ${usualPort} belongs to another server. ` +
+      `A link to localhost:${usualPort} can read and change that server's data. ${ADVICE}`,
+  );
+}
+
+function findOwnAddress(line: string, postmaster: Postmaster, name: string): string | undefined {
+  const { host, port } = REFUSED.exec(line)?.groups ?? {};
+  if (Number(port) === postmaster.usualPort) return `${host}:${port}`;
+  if (Number(port) === postmaster.port && host === "::1") return host;
+  if (NO_HOST.exec(line)?.groups?.["host"] === name) return name;
+  return NO_SOCKET.exec(line)?.groups?.["folder"];
+}
+
+/** Takes a line of the server's log, and explains a failure that its container would not have. */
+export function explainFailedLink(line: string, postmaster: Postmaster, context: Context): void {
+  const name = nameOf(context);
+  const address = findOwnAddress(line, postmaster, name);
+  if (address === undefined) return;
+  reportOnce(
+    `${name} could not link to ${address}, which is its own address only in a container. ${ADVICE}`,
+  );
+}
