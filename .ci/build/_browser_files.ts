@@ -4,6 +4,7 @@
  * so the packages hold that code as data.
  */
 import { join } from "@std/path";
+import { readdirSync } from "node:fs";
 import ts from "npm:typescript@5.9.3";
 import { BROWSER_FOLDER, ROOT } from "../_project.ts";
 
@@ -23,13 +24,15 @@ const OPTIONS: ts.CompilerOptions = {
 
 /** Returns the TypeScript that a package has in place of such a module. It imports nothing. */
 function generateReader(reader: string, folder: string): string {
-  const files = [...Deno.readDirSync(folder)].map(({ name }) => name).sort();
+  const files = readdirSync(folder, { recursive: true, encoding: "utf8" }).map((path) =>
+    path.replaceAll("\\", "/")
+  ).sort();
   const entries = files.filter((file) => /(?<!_test)\.ts$/.test(file)).map((file) => {
     const source = Deno.readTextFileSync(join(folder, file));
     const { outputText } = ts.transpileModule(source, { compilerOptions: OPTIONS });
     // No string of these files has several lines, so indentation is only weight.
     const code = outputText.replaceAll(/^ +/gm, "");
-    return `  ${file.replace(/\.ts$/, "")}: ${JSON.stringify(code)},\n`;
+    return `  "${file.replace(/\.ts$/, "")}": ${JSON.stringify(code)},\n`;
   });
   return `const CODE: Record<string, string> = {\n${entries.join("")}};\n\n` +
     `export function ${reader}(name: string): string {\n  return CODE[name]!;\n}\n`;

@@ -3,7 +3,7 @@ import { isMainThread, parentPort } from "node:worker_threads";
 import { waitForHosts } from "./ask.ts";
 import { JEST } from "./jest.ts";
 import { beforeMessage } from "./jest_worker.ts";
-import { COPY_VARIABLE } from "./mocha_types.ts";
+import { COPY_VARIABLE } from "./mocha/types.ts";
 import type { RunFolder } from "./run_folder.ts";
 import { VITEST } from "./vitest.ts";
 import { kindOf } from "./vitest_messages.ts";

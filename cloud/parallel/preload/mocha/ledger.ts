@@ -1,5 +1,5 @@
 import { relative } from "node:path";
-import type { Listing, Outcome } from "./mocha_types.ts";
+import type { Listing, Outcome } from "./types.ts";
 
 /** The tests that Mocha's copies have listed, and the results that those have got. */
 export class Ledger {

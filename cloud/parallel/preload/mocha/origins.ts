@@ -1,6 +1,6 @@
 /** Finds the file that has defined a suite. Mocha knows only the one that it was told to load, which may require all others. */
-import { callingFiles } from "./calling_files.ts";
-import type { Item } from "./mocha_types.ts";
+import { callingFiles } from "../calling_files.ts";
+import type { Item } from "./types.ts";
 
 const MODULE_LOADER = "node:internal/modules/";
 

@@ -5,9 +5,9 @@
  */
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
-import { Copies, type Progress } from "./mocha_copies.ts";
-import { Ledger } from "./mocha_ledger.ts";
-import { Counterparts, reviveError } from "./mocha_states.ts";
+import { Copies, type Progress } from "./copies.ts";
+import { Ledger } from "./ledger.ts";
+import { Counterparts, reviveError } from "./states.ts";
 import {
   type CopyEvent,
   type Loaded,
@@ -18,8 +18,8 @@ import {
   type Report,
   stopMarkOf,
   type Suite,
-} from "./mocha_types.ts";
-import { type Lifting, recordTestsEnd, type Runner, staySerial } from "./runner.ts";
+} from "./types.ts";
+import { type Lifting, recordTestsEnd, type Runner, staySerial } from "../runner.ts";
 
 const { process } = globalThis;
 

@@ -3,9 +3,9 @@
  * the suites and tests of the files that it claims before another copy. It reports to `mocha.ts`.
  */
 import { createRequire } from "node:module";
-import { waitForHosts } from "./ask.ts";
-import { Origins } from "./mocha_origins.ts";
-import { describeError, States, withContents } from "./mocha_states.ts";
+import { waitForHosts } from "../ask.ts";
+import { Origins } from "./origins.ts";
+import { describeError, States, withContents } from "./states.ts";
 import {
   COPY_VARIABLE,
   type CopyEvent,
@@ -17,10 +17,10 @@ import {
   type Report,
   stopMarkOf,
   type Suite,
-} from "./mocha_types.ts";
-import { appendFileSync, existsSync } from "./real_files.ts";
-import type { RunFolder, RunSettings } from "./run_folder.ts";
-import { recordStartUp } from "./runner.ts";
+} from "./types.ts";
+import { appendFileSync, existsSync } from "../real_files.ts";
+import type { RunFolder, RunSettings } from "../run_folder.ts";
+import { recordStartUp } from "../runner.ts";
 
 const { process } = globalThis;
 

@@ -1,6 +1,6 @@
 /** Mocha's suites, tests, hooks and errors as JSON, in a copy, and their counterparts in the leader. */
-import { type Item, type ItemState, LISTS, type MochaClass, type Suite } from "./mocha_types.ts";
-import { toPlainData } from "./plain_data.ts";
+import { type Item, type ItemState, LISTS, type MochaClass, type Suite } from "./types.ts";
+import { toPlainData } from "../plain_data.ts";
 
 const ROOT_ID = "root";
 const MAX_CAUSES = 10;

@@ -1,8 +1,8 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { closeSync, openSync, readFileSync } from "node:fs";
 import { StringDecoder } from "node:string_decoder";
-import { exitCodeOf } from "./children.ts";
-import { COPY_VARIABLE, type Report } from "./mocha_types.ts";
+import { exitCodeOf } from "../children.ts";
+import { COPY_VARIABLE, type Report } from "./types.ts";
 
 const { process } = globalThis;
 
