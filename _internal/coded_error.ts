@@ -72,7 +72,18 @@ const CODES: Readonly<Record<Exclude<ErrorKind, "other">, readonly string[]>> = 
   closed: ["disposed", "stopped", "KV_CLOSED"],
 };
 
-/** The base of the errors of the stores and servers. */
+/**
+ * The base of the errors of the stores and servers.
+ *
+ * @example
+ * ```ts
+ * import { CodedError, RpcError } from "@groundwork/std/rpc";
+ * import { assert } from "@std/assert";
+ *
+ * const error: unknown = new RpcError("timeout", "The call took too long");
+ * assert(error instanceof CodedError && error.kind === "timeout");
+ * ```
+ */
 export abstract class CodedError extends Error {
   /** The system's own, more exact name for the failure. */
   abstract readonly code: string;

@@ -132,7 +132,6 @@ export type { Log, LogEntry as BaseLogEntry } from "../_internal/log.ts";
 export type {
   AuthenticationMethod,
   BasicConnection,
-  BasicPoolOptions,
   BatchQuery,
   ChangeStream,
   ConnectionOptions,

@@ -17,7 +17,7 @@ import { MATCHER } from "./_compiled_matcher.ts";
 import { methodLabel, requestIds } from "./_request_labels.ts";
 import { Signer } from "./_signer.ts";
 import { TrustedProxies } from "./_trusted_proxies.ts";
-import type { Context, Middleware } from "./context.ts";
+import type { Context, Middleware, RouteHandler } from "./context.ts";
 import { CoreApp, type CoreAppOptions, type ErrorHandler } from "./core/core_app.ts";
 import { adviseOnHonoMembers } from "./features/advice.ts";
 import { ALL_FEATURES } from "./features/all.ts";
@@ -54,6 +54,8 @@ const POLICY = {
 
 /** Options of an {@linkcode App}. */
 export interface AppOptions extends CoreAppOptions, RouterOptions {
+  /** Takes each error that became a 500 or broke a stream, in place of `log`. */
+  logError?: (error: unknown, context: Context) => void;
   /** Takes the same errors as entries with fields; see {@linkcode consoleLog}. */
   log?: Log;
   /**
@@ -218,6 +220,44 @@ export class App<Variables extends object = Record<string, unknown>, Base extend
   #cookieSigner(): Signer {
     if (this.#signer !== undefined) return this.#signer;
     throw new TypeError("Cannot sign cookies: the App has no cookieKeys");
+  }
+
+  // The released members of the base class follow, since `deno doc` lists no inherited ones.
+
+  /** Exists for the type checker only. */
+  declare readonly "~base"?: Base;
+
+  /** Answers a request; see {@linkcode CoreApp.fetch}. */
+  declare readonly fetch: CoreApp["fetch"];
+
+  /** The routes in the order of registration. */
+  override get routes(): CoreApp["routes"] {
+    return super.routes;
+  }
+
+  /** Sets the handler for requests that match no route. */
+  override notFound(handler: RouteHandler<Record<string, string | undefined>, Variables>): this {
+    return super.notFound(handler);
+  }
+
+  /** Sets the handler for errors that nothing below handled. */
+  override onError(handler: ErrorHandler<Variables>): this {
+    return super.onError(handler);
+  }
+
+  /** Makes a request without a server; see {@linkcode CoreApp.request}. */
+  override request(...args: Parameters<CoreApp["request"]>): Promise<Response> {
+    return super.request(...args);
+  }
+
+  /** Makes the response for a request that matches no route. */
+  override notFoundResponse(context: Context): Response | Promise<Response> {
+    return super.notFoundResponse(context);
+  }
+
+  /** Turns an error into a response. */
+  override errorResponse(thrown: unknown, context: Context): Promise<Response> {
+    return super.errorResponse(thrown, context);
   }
 }
 

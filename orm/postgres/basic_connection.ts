@@ -137,6 +137,8 @@ type MutableChannel = { -readonly [K in keyof Channel]: Channel[K] };
 /**
  * The part of a connection that the ORM needs: queries, scripts and cursors. It is the
  * base class of `PostgresConnection`.
+ *
+ * @see {@linkcode PostgresPool} for an example.
  */
 export class BasicConnection implements AsyncDisposable {
   readonly #options: ConnectionOptions;

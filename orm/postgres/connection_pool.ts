@@ -7,7 +7,7 @@ import { DatabaseError } from "../errors.ts";
 import { callListener } from "./_call_listener.ts";
 import { hasChangedRole } from "./_hosts.ts";
 import { LEAVES } from "./_operations.ts";
-import type { BatchQuery } from "./connection.ts";
+import type { BatchQuery, PostgresConnection } from "./connection.ts";
 import {
   checkConnectionOptions,
   CONNECTION_RULES,
@@ -18,7 +18,7 @@ import {
 import type { BasicConnection } from "./basic_connection.ts";
 
 /** Options of a pool, beyond those of its connections. */
-export interface BasicPoolOptions<Connection> extends ConnectionOptions {
+export interface PoolOptions<Connection = PostgresConnection> extends ConnectionOptions {
   /** The most connections; 10 by default. */
   max?: number;
   /** How long to wait for a connection, in milliseconds; 30,000 by default, 0 for no limit. */
@@ -54,7 +54,7 @@ export interface BasicPoolOptions<Connection> extends ConnectionOptions {
   onClose?: (connection: Connection) => void;
 }
 
-const RULES: OptionRules<BasicPoolOptions<never>> = {
+const RULES: OptionRules<PoolOptions<never>> = {
   ...CONNECTION_RULES,
   max: integer(1),
   acquireTimeoutMs: "nonNegative",
@@ -70,9 +70,9 @@ const RULES: OptionRules<BasicPoolOptions<never>> = {
 
 /** Checks the two arguments of a pool, and merges them. */
 export function poolOptionsOf<Connection>(
-  target: string | URL | BasicPoolOptions<Connection>,
-  options: BasicPoolOptions<Connection>,
-): BasicPoolOptions<Connection> {
+  target: string | URL | PoolOptions<Connection>,
+  options: PoolOptions<Connection>,
+): PoolOptions<Connection> {
   const check = (given: typeof options) => checkConnectionOptions("PostgresPool", given, RULES);
   const base = typeof target === "string" || target instanceof URL
     ? optionsOf(target)
@@ -134,7 +134,7 @@ interface Waiter<Connection> {
 
 /** Opens, shares, cleans and closes connections. Callers are served first come, first served. */
 export class ConnectionPool<Connection extends BasicConnection> {
-  readonly #options: BasicPoolOptions<Connection>;
+  readonly #options: PoolOptions<Connection>;
   /** Those of a connection among them. */
   readonly connectionOptions: ConnectionOptions;
   readonly #connect: (options: ConnectionOptions) => Promise<Connection>;
@@ -153,7 +153,7 @@ export class ConnectionPool<Connection extends BasicConnection> {
   #onChange: () => void = noop;
 
   constructor(
-    options: BasicPoolOptions<Connection>,
+    options: PoolOptions<Connection>,
     connect: (options: ConnectionOptions) => Promise<Connection>,
   ) {
     this.#options = options;

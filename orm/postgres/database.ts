@@ -13,7 +13,7 @@ import { connectToFirst } from "./_hosts.ts";
 import { logIn } from "./_login.ts";
 import { PLAIN_TYPES } from "./_plain_types.ts";
 import { BasicConnection } from "./basic_connection.ts";
-import { type BasicPoolOptions, ConnectionPool, poolOptionsOf } from "./connection_pool.ts";
+import { ConnectionPool, type PoolOptions, poolOptionsOf } from "./connection_pool.ts";
 import type { ConnectionOptions } from "./options.ts";
 import { ORM_SETTINGS, poolDriver, toPoolOptions } from "./pool_driver.ts";
 import { queryDialect } from "./query_dialect.ts";
@@ -29,7 +29,7 @@ export interface PostgresOptions extends DatabaseOptions {
   /** Whether transactions are read-only by default. */
   readOnly?: boolean;
   /** Further options of the pool: TLS, timeouts, settings, `onConnect`. */
-  postgres?: BasicPoolOptions<BasicConnection>;
+  postgres?: PoolOptions<BasicConnection>;
 }
 
 function connect(options: ConnectionOptions): Promise<BasicConnection> {
@@ -39,7 +39,7 @@ function connect(options: ConnectionOptions): Promise<BasicConnection> {
   );
 }
 
-function driverOf(url: string, options: BasicPoolOptions<BasicConnection>): Driver {
+function driverOf(url: string, options: PoolOptions<BasicConnection>): Driver {
   const merged = poolOptionsOf(url, {
     ...options,
     settings: { ...ORM_SETTINGS, ...options.settings },

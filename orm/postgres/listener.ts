@@ -86,6 +86,8 @@ export interface Subscription extends AsyncIterableIterator<Notification>, Async
  * await using listener = new PostgresListener("postgres://ada@127.0.0.1/app");
  * for await (const { payload } of listener.listen("jobs")) console.log(payload);
  * ```
+ *
+ * @see {@linkcode PostgresPool} for an example.
  */
 export class PostgresListener implements AsyncDisposable {
   readonly #options: ConnectionOptions;

@@ -19,26 +19,26 @@ import {
 } from "./transaction.ts";
 import { TypeRegistry } from "./types.ts";
 import {
-  type BasicPoolOptions,
   closedError,
   ConnectionPool,
+  type PoolOptions,
   poolOptionsOf,
   type PoolStatistics,
 } from "./connection_pool.ts";
 
-export type { PoolStatistics };
-
-/** Options of a pool, beyond those of its connections. */
-export interface PoolOptions extends BasicPoolOptions<PostgresConnection> {}
+export type { PoolOptions, PoolStatistics };
 
 /**
  * Connections to one database, shared. Callers are served first come, first served.
  *
- * @example Needs a server
- * ```ts ignore
+ * @example
+ * ```ts
  * import { PostgresPool } from "@groundwork/std/orm/postgres";
+ * import { startPostgres } from "@groundwork/std/testing";
  *
- * await using pool = new PostgresPool("postgres://ada:secret@127.0.0.1/bank");
+ * await using server = await startPostgres();
+ * await using pool = new PostgresPool(server.url);
+ * await pool.query("CREATE TABLE accounts (id int, cents int)");
  * await pool.begin(async (transaction) => {
  *   await transaction.query("UPDATE accounts SET cents = cents - $1 WHERE id = $2", [500, 1]);
  *   await transaction.query("UPDATE accounts SET cents = cents + $1 WHERE id = $2", [500, 2]);

@@ -10,7 +10,7 @@ import { DatabaseError } from "../errors.ts";
 import type { CompiledQuery } from "../sql.ts";
 import type { QueryResult } from "./_operations.ts";
 import type { BasicConnection, CursorOptions, QueryOptions } from "./basic_connection.ts";
-import type { BasicPoolOptions, Lease } from "./connection_pool.ts";
+import type { Lease, PoolOptions } from "./connection_pool.ts";
 
 /** The session settings in which the dialect reads times. */
 export const ORM_SETTINGS = { TimeZone: "UTC", IntervalStyle: "iso_8601" } as const;
@@ -20,13 +20,13 @@ interface PoolChoices<Connection> {
   maxConnections?: number | undefined;
   prepare?: boolean | undefined;
   readOnly?: boolean | undefined;
-  postgres?: BasicPoolOptions<Connection> | undefined;
+  postgres?: PoolOptions<Connection> | undefined;
 }
 
 /** Translates the options of a database into those of its pools. */
 export function toPoolOptions<Connection>(
   { maxConnections, prepare, readOnly, postgres }: PoolChoices<Connection>,
-): BasicPoolOptions<Connection> {
+): PoolOptions<Connection> {
   return {
     ...postgres,
     ...(prepare !== undefined && { prepare }),

@@ -9,7 +9,11 @@ import type {
 } from "./connection.ts";
 import type { Queryable } from "./queryable.ts";
 
-/** A connection of a pool that one caller has to itself until it is released. */
+/**
+ * A connection of a pool that one caller has to itself until it is released.
+ *
+ * @see {@linkcode PostgresPool} for an example.
+ */
 export class PoolLease implements Queryable, AsyncDisposable {
   readonly #connection: PostgresConnection;
   #release: (() => Promise<void>) | undefined;

@@ -86,7 +86,11 @@ async function runWithin<T>(
   return value;
 }
 
-/** A transaction, or a savepoint within one. It ends with the function that it was made for. */
+/**
+ * A transaction, or a savepoint within one. It ends with the function that it was made for.
+ *
+ * @see {@linkcode PostgresPool} for an example.
+ */
 export class PostgresTransaction implements Queryable {
   readonly #connection: PostgresConnection;
   readonly #depth: number;

@@ -6,8 +6,7 @@
  * ```ts
  * import { RpcHandler } from "@groundwork/std/rpc/http";
  *
- * const Text = { upper: (text: string) => text.toUpperCase() };
- * export default new RpcHandler({ services: { Text } });
+ * export default new RpcHandler({ services: { Text: { hello: () => "Hello" } } });
  * ```
  *
  * @module

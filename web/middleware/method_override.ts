@@ -49,7 +49,7 @@ const SHORT_FIELD =
  * const body = new URLSearchParams({ _method: "DELETE" });
  * const request = new Request("http://localhost/posts/7", { method: "POST", body });
  * const info = { remoteAddr: { transport: "tcp", hostname: "127.0.0.1", port: 0 } } as const;
- * assertEquals(await (await callHandler(handler, request, info)).text(), "Deleted 7");
+ * assertEquals(await (await handler(request, info)).text(), "Deleted 7");
  * ```
  */
 export function methodOverride(handler: Handler, options: MethodOverrideOptions = {}): Handler {

@@ -10,7 +10,7 @@ import { abortLater, canAbortLater } from "./_native_abort.ts";
 import type { RequestSource } from "./http1_request.ts";
 
 type Lazy = Request & BodyReaders;
-type Init = RequestInit & { duplex?: "half" };
+type Init = RequestInit & { duplex?: "half"; cf?: unknown };
 type FrontClass = new (lazy: Lazy, init: Init | undefined) => Request;
 
 /** Defined on first use, since Node.js loads its whole `fetch()` when `Request` is first named. */
@@ -102,6 +102,10 @@ export function nativeRequest(
   const abortsLater = source.onAbort !== undefined && canAbortLater();
   let init = initOf(lazy, source);
   if (!abortsLater) (init ??= {}).signal = source.signal;
+
+  // What Cloudflare knows of the client.
+  const cf = source.request && Reflect.get(source.request, "cf");
+  if (cf !== undefined) (init ??= {}).cf = cf;
 
   Front ??= defineFront();
   const request = new Front(lazy as Lazy, init);
