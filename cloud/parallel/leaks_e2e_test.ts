@@ -144,6 +144,7 @@ const KINDS = [
     ["readline", "node.readline.createInterface = vi.fn();", REQUIRE],
     ["intl", "Intl.DateTimeFormat.prototype.resolvedOptions = () => ({});"],
     ["agent", "node.http.globalAgent = new node.http.Agent();", REQUIRE],
+    ["agent_table", "node.https.globalAgent.freeSockets.fake = [];", REQUIRE],
     ["freezes", "Object.freeze(Math);"],
     ["iterator", "Object.getPrototypeOf([].values()).first = () => {};"],
   ],

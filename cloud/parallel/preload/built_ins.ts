@@ -12,8 +12,8 @@ const UNLOADED_MODULE = /^(?:_|(?:node:)?(?:domain|repl|sys|test)\b)/;
 /** The functions that change a setting inside Node.js, where no walk can see it. */
 const SETTER = /^(?:set(?!Timeout|Interval|Immediate|MaxListeners)[A-Za-z]|register|addBuiltin)/;
 const WELL_KNOWN_SYMBOL = /^Symbol\./;
-/** The members of an HTTP agent that change with each request. */
-const AGENT_KEYS: readonly Key[] = ["sockets", "freeSockets", "requests", "totalSocketCount"];
+/** The tables of an HTTP agent, whose entries come and go with each request. */
+const AGENT_TABLES = ["sockets", "freeSockets", "requests"];
 /** The members that are compared in another way, or that change by themselves. */
 const UNENTERED_KEYS: readonly Key[] = [
   ...["_cache", "_pathCache", "env"],
@@ -23,6 +23,7 @@ const UNENTERED_KEYS: readonly Key[] = [
 type Root = readonly [name: string, root: object];
 
 let loaded: readonly Root[] | undefined;
+let agentTables: readonly object[] | undefined;
 
 /** Deprecated and experimental members warn when they are read. */
 function withoutWarnings<T>(run: () => T): T {
@@ -64,6 +65,15 @@ function listSamples(): Root[] {
   return samples.map((sample) => [String(Reflect.get(sample, Symbol.toStringTag)), sample]);
 }
 
+/** An agent names each entry `host:port:…`. */
+function isAgentEntry(object: object, key: string): boolean {
+  agentTables ??= ["http", "https"].flatMap((name) => {
+    const { globalAgent } = Object(findBuiltIn(name));
+    return AGENT_TABLES.map((table) => globalAgent?.[table]);
+  });
+  return key.includes(":") && agentTables.includes(object);
+}
+
 /** Tells whether Node.js or Vitest keeps its own state in a property. */
 function isPrivate(object: object, key: Key): boolean {
   if (typeof key === "symbol") {
@@ -72,9 +82,11 @@ function isPrivate(object: object, key: Key): boolean {
   if (object === globalThis) return key.startsWith("__vitest_");
   // Each match changes `RegExp.$1` and its like.
   if (object === RegExp) return Reflect.getOwnPropertyDescriptor(RegExp, key)?.get !== undefined;
+  if (isAgentEntry(object, key)) return true;
 
   const isInstance = object === console || isEmitter(object);
-  return isInstance && key !== "_maxListeners" && (key.startsWith("_") || AGENT_KEYS.includes(key));
+  return isInstance && key !== "_maxListeners" &&
+    (key.startsWith("_") || key === "totalSocketCount");
 }
 
 /** Tells whether an object is an emitter of events, and not the prototype of some. */
