@@ -1,8 +1,9 @@
 // @ts-nocheck: tests need no type annotations
 /** Uses of Vitest's API that leave as much behind as they can, and what a file can observe of them. */
 
+/** Vitest 2 ignores `useFakeTimers()` while any timer is faked, and real timers would then race. */
 const FAKE =
-  "vi.useFakeTimers({ now: 0 }); const tick = vi.fn(); setTimeout(tick, 10); setTimeout(tick, 20);";
+  "vi.useRealTimers(); vi.useFakeTimers({ now: 0 }); const tick = vi.fn(); setTimeout(tick, 10); setTimeout(tick, 20);";
 const SPY = 'vi.spyOn(globalThis, "fetch");';
 const STUB = 'vi.stubGlobal("fetch", function fake() {});';
 const RATE = '(await import("./late.mjs")).rate()';
