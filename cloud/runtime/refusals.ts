@@ -33,6 +33,11 @@ export type ServerNote =
 
 const noted = new Map<ServerNote["type"], Set<string>>();
 
+/** Tells whether this process belongs to a test run. */
+export function isInTestRun(): boolean {
+  return Boolean(optionalVariable(REFUSALS_VARIABLE));
+}
+
 /** Tells the test run, if there is one. */
 export function tellRun(note: ServerNote): void {
   const known = getOrInsert(noted, note.type, () => new Set<string>());

@@ -165,6 +165,11 @@ export function storedSettingsOf(engine: Engine): ReadonlyMap<string, string> {
   return clusters.get(engine)!.storedSettings;
 }
 
+/** Has `dblink` connect as it would in a container. Forks do not inherit this. */
+export function confineLinks(engine: Engine, container: Cluster["linkContainer"]): void {
+  clusters.get(engine)!.linkContainer = container;
+}
+
 /** Does what {@linkcode Engine.backup} does, and with `hasSlots` also copies the replication slots. */
 export async function copyToFolder(
   engine: Engine,

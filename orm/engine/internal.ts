@@ -1,6 +1,6 @@
 /** The parts of `orm/engine` that other units of the package use. Users cannot import this file. */
 export { changesSince, type TableChange } from "./changes_since.ts";
-export { copyToFolder, storedSettingsOf } from "./engine.ts";
+export { confineLinks, copyToFolder, storedSettingsOf } from "./engine.ts";
 export {
   type ClusterImage,
   engineFrom,

@@ -21,6 +21,7 @@ import type { SnapshotReply, SnapshotRequest } from "../../stack/snapshots.ts";
 import { isNamed, loginOf, POSTGRES, type PostgresSettings } from "./definition.ts";
 import { IdleWork } from "./_idle_work.ts";
 import { PostgresSession, type SessionHost } from "./_lasting_session.ts";
+import { confineTestLinks } from "./_links.ts";
 import { engineOptionsOf } from "./_setup.ts";
 import type { Snapshots } from "./_snapshots.ts";
 import { agreeOnTls } from "./_ssl_request.ts";
@@ -152,6 +153,7 @@ export class PostgresServer implements Server<ClusterImage>, SessionHost {
   async attach(engine: Engine): Promise<void> {
     assert(this.open === undefined, "a server has one engine");
     const { settings, folder, print } = this.#context;
+    confineTestLinks(engine, this.#context);
     this.#admission = ADMISSIONS.get(settings) ?? await admissionOf(engine, this.#context);
     // Each fork prints under its own name.
     if (folder === undefined && print === undefined) ADMISSIONS.set(settings, this.#admission);
@@ -216,6 +218,7 @@ export class PostgresServer implements Server<ClusterImage>, SessionHost {
   async restore(image: ClusterImage): Promise<void> {
     const old = this.engine;
     const engine = engineFrom(image, this.#context.clock);
+    confineTestLinks(engine, this.#context);
     this.open = { engine, door: this.#admission.doorOf(engine) };
     for (const session of this.sessions) session.reattach();
     await Promise.all([...this.sessions].map((session) => session.ready));

@@ -15,6 +15,7 @@ import { fillOnce, scriptError } from "../../stack/first_start.ts";
 import type { ServiceContext } from "../../stack/service.ts";
 import { isNamed, loginOf, POSTGRES, type PostgresSettings } from "./definition.ts";
 import { finish } from "./_idle_work.ts";
+import { confineTestLinks } from "./_links.ts";
 import { migrate } from "./_migrations.ts";
 import { ScriptError } from "./_script.ts";
 import { type PostgresContext, PostgresServer } from "./_server.ts";
@@ -51,7 +52,8 @@ function noteRefusedScript(error: unknown): never {
   throw error;
 }
 
-async function openInMemory({ settings, data, clock }: PostgresContext): Promise<Engine> {
+async function openInMemory(context: PostgresContext): Promise<Engine> {
+  const { settings, data, clock } = context;
   if (data !== undefined) return engineFrom(data, clock);
 
   // An engine that is given a name refuses unknown ones.
@@ -64,6 +66,7 @@ async function openInMemory({ settings, data, clock }: PostgresContext): Promise
   }).catch(({ message }) => {
     throw new Error(`Cannot start postgres: ${message}`);
   });
+  confineTestLinks(engine, context);
   await createDatabases(engine, settings);
 
   if (hasScripts(settings)) {
@@ -81,17 +84,15 @@ async function openInMemory({ settings, data, clock }: PostgresContext): Promise
 }
 
 /** Runs the first-start scripts on a folder. No commit waits for the disk, since one that is not finished is discarded. */
-async function fill(
-  folder: string,
-  settings: PostgresSettings,
-  log: (line: string) => void,
-): Promise<void> {
-  const print = (line: string) => log(`${POSTGRES.name}: ${line}`);
+async function fill(folder: string, context: PostgresContext): Promise<void> {
+  const { settings, stack } = context;
+  const print = (line: string) => stack!.log(`${POSTGRES.name}: ${line}`);
   const options = engineOptionsOf(settings);
   await using engine = await Engine.open(folder, {
     ...options,
     settings: { ...options.settings, synchronous_commit: "off" },
   });
+  confineTestLinks(engine, context);
   await createDatabases(engine, settings);
   await runScripts(engine, settings, { print, warn: print }).catch((error) => {
     throw error instanceof ScriptError ? scriptError(error.place, error.cause) : error;
@@ -106,7 +107,7 @@ async function openOnFolder(context: PostgresContext, folder: string): Promise<P
   );
   recoverRestore(folder);
   if (hasScripts(settings)) {
-    await fillOnce(folder, stack.log, (staging) => fill(staging, settings, stack.log));
+    await fillOnce(folder, stack.log, (staging) => fill(staging, context));
   }
 
   const options: EngineOptions = {

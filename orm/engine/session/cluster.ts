@@ -6,6 +6,7 @@ import { SqlError } from "../sql_error.ts";
 import { currentLsn, withoutFeed } from "../state/change_log.ts";
 import { AbortedTransactions, type DatabaseConfig } from "../state/database_state.ts";
 import type { Pager } from "../storage/pager.ts";
+import type { LinkContainer } from "../system/context.ts";
 import type { HostFunction } from "../table_source.ts";
 import { type Backend, dropTemporary } from "./backend.ts";
 import { Database, type DatabaseImage, type ForkImage } from "./database.ts";
@@ -59,6 +60,7 @@ export class Cluster {
   log: Log | undefined;
   /** Connects to this cluster by the wire protocol. The engine sets it. */
   openLink: ((needsPassword: boolean) => Duplex) | undefined;
+  linkContainer: LinkContainer | undefined;
 
   constructor(readonly config: DatabaseConfig) {
     this.startMicros = nowMicros(config.clock);

@@ -20,6 +20,14 @@ export interface SystemContext extends ReplicationContext {
   close(): void;
 }
 
+/** The facts that `dblink` needs about a container that the engine stands in for. */
+export interface LinkContainer {
+  /** The default port, at which a loopback address means the engine itself. */
+  readonly port: number;
+  /** The default user, which libpq takes from the operating system. */
+  readonly user: string;
+}
+
 interface SystemCluster {
   /** When the engine was opened. */
   readonly startMicros: number;
@@ -34,5 +42,6 @@ interface SystemCluster {
   /** The stored settings as of the last reload. */
   settings: ReadonlyMap<string, string>;
   readonly openLink: ((needsPassword: boolean) => Duplex) | undefined;
+  readonly linkContainer: LinkContainer | undefined;
   backends(): SystemContext[];
 }

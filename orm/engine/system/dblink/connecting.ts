@@ -1,5 +1,6 @@
 // Opens the connection that a string of libpq names. Nothing else decides where it goes: no environment, no file.
 import type { Duplex } from "node:stream";
+import { isAnyAddress, isLoopback } from "../../../../_internal/net/address.ts";
 import {
   type ConnectionOptions,
   parseConnectionUrl,
@@ -8,7 +9,7 @@ import {
 } from "../../../postgres/mod.ts";
 import { SqlError, unsupported } from "../../sql_error.ts";
 import { Scanner } from "../../types/scanner.ts";
-import type { SystemContext } from "../context.ts";
+import type { LinkContainer, SystemContext } from "../context.ts";
 
 /** Parameters that name files of the server. */
 const FILE_PARAMETER = /[?&](?<name>passfile|sslcert|sslkey|sslrootcert(?!=system))=/;
@@ -95,6 +96,22 @@ function socketOf(stream: Duplex): ServerSocket {
   };
 }
 
+interface Place {
+  readonly host?: string | undefined;
+  readonly port?: number | undefined;
+}
+
+/** Returns the index of the first place that means the engine itself, or -1. */
+function indexOfSelf(places: readonly Place[], container: LinkContainer | undefined): number {
+  // Where PostgreSQL would use its own Unix socket, the engine tries no other host.
+  if (places.some(({ host }) => !host || /^[/@]/.test(host))) return 0;
+  if (container === undefined) return -1;
+
+  return places.findIndex(({ host = "", port = container.port }) =>
+    port === container.port && (isLoopback(host) || isAnyAddress(host))
+  );
+}
+
 /** Only a trusted caller may be let in without a password, as it would be in the name of the server. */
 export function connect(
   backend: SystemContext,
@@ -113,15 +130,9 @@ export function connect(
     });
   }
 
-  // Where PostgreSQL would use its own Unix socket, the engine connects to itself.
-  const places = hosts ?? [{ host: hostAddress ?? host }];
-  const isLocal = places.some((place) => !place.host || /^[/@]/.test(place.host));
-  const user = given.user ?? config.user;
+  const user = given.user ?? cluster.linkContainer?.user ?? config.user;
   const options: ConnectionOptions = {
     ...given,
-    ...isLocal
-      ? { sslMode: "disable", socket: () => socketOf(cluster.openLink!(!isTrusted)) }
-      : { ...hosts ? { hosts } : { host, port }, hostAddress } as ConnectionOptions,
     ...!isTrusted && { requireAuthentication: ["scram-sha-256", "md5", "password"] },
     user,
     database: given.database ?? user,
@@ -129,5 +140,13 @@ export function connect(
       throw new Error("no password supplied");
     }),
   };
-  return PostgresConnection.connect(options, { signal });
+  const open = (way: ConnectionOptions) =>
+    PostgresConnection.connect({ ...options, ...way }, { signal });
+  const openSelf = () =>
+    open({ sslMode: "disable", socket: () => socketOf(cluster.openLink!(!isTrusted)) });
+
+  const self = indexOfSelf(hosts ?? [{ host: hostAddress ?? host, port }], cluster.linkContainer);
+  if (self === 0) return openSelf();
+  if (self > 0) return open({ hosts: hosts!.slice(0, self) }).catch(openSelf);
+  return open({ ...hosts ? { hosts } : { host, port }, hostAddress } as ConnectionOptions);
 }
