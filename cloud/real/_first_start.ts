@@ -28,6 +28,8 @@ import { majorOf } from "./_find_program.ts";
 import { confineStandIn } from "./_icu_stand_in.ts";
 import { listInitScripts } from "./_image_extensions.ts";
 import { initdb } from "./_initdb.ts";
+import { admitGuardedLinks, guardVariables } from "./_link_guard.ts";
+import { explainFailedLink } from "./_link_warnings.ts";
 import {
   FIRST_RULES,
   fixedSettingsOf,
@@ -69,6 +71,19 @@ async function runQuery(connection: PostgresConnection, sql: string, data?: stri
   const { writable, rowCount } = connection.copyIn(sql);
   await new Blob([data]).stream().pipeTo(writable);
   await rowCount;
+}
+
+async function startForScripts(
+  folders: DataFolders,
+  context: PostgresContext,
+  folder: string,
+): Promise<Postmaster> {
+  const variables = await guardVariables(folders.program, context);
+  const postmaster = await Postmaster.start(folders, context.settings, folder, variables);
+  postmaster.child.onOutput = (text) => {
+    for (const line of text.split("\n")) explainFailedLink(line, postmaster, context);
+  };
+  return postmaster;
 }
 
 /** The server that runs only for the scripts, as in the image. */
@@ -120,11 +135,7 @@ class SetUpServer implements InitTarget, AsyncDisposable {
   async reload(): Promise<void> {
     await redirectStoredLinks(this.postmaster, this.#context);
     await this.postmaster.stop("fast");
-    this.postmaster = await Postmaster.start(
-      this.#folders,
-      this.#context.settings,
-      this.postmaster.folder,
-    );
+    this.postmaster = await startForScripts(this.#folders, this.#context, this.postmaster.folder);
 
     // A fork begins with a backup, which needs more than the minimal log.
     await using admin = await this.postmaster.administer();
@@ -209,9 +220,10 @@ export async function runFirstStart(
   await using server = new SetUpServer(
     folders,
     context,
-    await Postmaster.start(folders, settings, folder),
+    await startForScripts(folders, context, folder),
   );
   await server.postmaster.createAdmin();
+  await admitGuardedLinks(server.postmaster);
   if (replacedLocale !== undefined) await confineStandIn(server.postmaster, replacedLocale);
   const extensionLine = await offerFolders(workspace, server.postmaster, readableFolders, warn);
   if (extensionLine !== undefined) {

@@ -3,11 +3,11 @@
  * network namespace would change where libpq dials. So the run says when a link may go astray, or has failed.
  */
 import type { Buffer } from "node:buffer";
-import { probePort } from "../host/probe_port.ts";
 import type { DriverContext } from "../runtime/driver.ts";
 import { reportOnce } from "../runtime/server_exits.ts";
 import { POSTGRES } from "../services/postgres/definition.ts";
 import type { Copy, InstalledSettings } from "./_data_folders.ts";
+import { isUsualPortTaken, showsRefusedLink } from "./_link_guard.ts";
 import type { Postmaster } from "./_postmaster.ts";
 
 type Context = DriverContext<InstalledSettings, Copy>;
@@ -31,18 +31,16 @@ export function usesLinks(request: Buffer): boolean {
 }
 
 /** Warns if a server that uses links would find another server at its container's port. */
-export async function warnOfTakenPort({ usualPort }: Postmaster, context: Context): Promise<void> {
-  const { doors, settings: { installed } } = context;
-  const ownPorts = [doors.portOf(POSTGRES.name), ...installed?.publishedPorts ?? []];
-  if (ownPorts.includes(usualPort)) return;
+export async function warnOfTakenPort(postmaster: Postmaster, context: Context): Promise<void> {
+  const { usualPort, guardsLinks } = postmaster;
+  if (!guardsLinks && !await isUsualPortTaken(context)) return;
 
-  // The first try may meet that of another fork.
-  if (await probePort(usualPort) !== "in_use" || await probePort(usualPort) !== "in_use") return;
+  const effect = guardsLinks
+    ? "Servers outside this run will refuse its links, except subscriptions and links that set `options`."
+    : `A link to localhost:${usualPort} can read and change that server's data.`;
+  const name = nameOf(context);
   reportOnce(
-    `${
-      nameOf(context)
-    } uses dblink or postgres_fdw, and port ${usualPort} belongs to another server. ` +
-      `A link to localhost:${usualPort} can read and change that server's data. ${ADVICE}`,
+    `${name} uses dblink or postgres_fdw, and port ${usualPort} belongs to another server. ${effect} ${ADVICE}`,
   );
 }
 
@@ -57,6 +55,13 @@ function findOwnAddress(line: string, postmaster: Postmaster, name: string): str
 /** Takes a line of the server's log, and explains a failure that its container would not have. */
 export function explainFailedLink(line: string, postmaster: Postmaster, context: Context): void {
   const name = nameOf(context);
+  if (showsRefusedLink(line)) {
+    return reportOnce(
+      `A link of ${name} was refused: while another program has port ${postmaster.usualPort}, ` +
+        `links reach only servers of the test run. ${ADVICE}`,
+    );
+  }
+
   const address = findOwnAddress(line, postmaster, name);
   if (address === undefined) return;
   reportOnce(

@@ -69,6 +69,8 @@ export class Postmaster {
   readonly folder: string;
   readonly port: number;
   readonly child: Child;
+  /** Whether servers outside the run refuse its links. */
+  readonly guardsLinks: boolean;
   readonly #folders: DataFolders;
   readonly #settings: Settings;
   #pid: number | undefined;
@@ -82,6 +84,7 @@ export class Postmaster {
   ) {
     this.folder = folder;
     this.port = port;
+    this.guardsLinks = "PGOPTIONS" in variables;
     this.#folders = folders;
     this.#settings = settings;
 
@@ -118,7 +121,7 @@ export class Postmaster {
     folders: DataFolders,
     settings: Settings,
     folder: string,
-    variables: Variables = {},
+    variables: Variables,
   ): Promise<Postmaster> {
     return onFreePort(async (port) => {
       const server = new Postmaster(folders, settings, folder, port, variables);

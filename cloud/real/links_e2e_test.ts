@@ -1,12 +1,16 @@
 // @ts-nocheck: tests need no type annotations
-import { assertEquals, assertMatch, assertNotMatch } from "@std/assert";
+import { assertEquals, assertMatch, assertNotMatch, assertRejects } from "@std/assert";
 import { mkdirSync } from "node:fs";
+import { join } from "node:path";
 import process from "node:process";
 import { listenSockets } from "../../_internal/net/listen.ts";
+import { Engine } from "../../orm/engine/mod.ts";
 import { projectWith } from "../compose/_test_project.ts";
 import { override } from "../testing/projects.ts";
+import { startPostgres } from "../testing/start.ts";
+import { startDecoys } from "./_test_decoys.ts";
 import { testInNamespaces } from "./_test_namespaces.ts";
-import { startInstalled, valueOf } from "./_test_programs.ts";
+import { rowsOf, startInstalled, valueOf } from "./_test_programs.ts";
 
 const WARNING = /port 5432 belongs to another server/;
 const isSelf = (link) =>
@@ -81,5 +85,108 @@ testInNamespaces("An installed PostgreSQL links to its container's address", asy
     await using server = await startInstalled("postgres");
     const sql = `CREATE EXTENSION dblink; ${isSelf("user=postgres")}`;
     assertEquals(await valueOf(server.url, sql), true);
+  });
+});
+
+testInNamespaces("Our PostgreSQL links as its container would", async (t) => {
+  await using decoys = await startDecoys();
+  const mark = (link) => `SELECT dblink_exec('${link}', 'INSERT INTO marks DEFAULT VALUES')`;
+  const setUp = `CREATE EXTENSION dblink;
+    SELECT dblink_exec('host=localhost', 'CREATE TABLE IF NOT EXISTS marks ()')`;
+  const count = "SELECT count(*)::int FROM marks";
+  await using project = projectWith({ "sql/1.sql": setUp });
+
+  await t.step("in migrations, in a fork and after a reset", async () => {
+    await using original = await startPostgres({ migrations: join(project.path, "sql") });
+    const fork = await original.fork();
+    await original.reset();
+    const links = [
+      "host=localhost",
+      "host=127.0.0.1 port=5432",
+      "hostaddr=0.0.0.0",
+      "postgres://[::1]:5432",
+      "host=127.0.0.1,localhost port=1,5432",
+    ];
+    for (const { url } of [fork, original]) {
+      assertEquals(await valueOf(url, [...links.map(mark), count].join(";")), links.length);
+    }
+
+    await valueOf(fork.url, mark(`host=127.0.0.1 port=${original.port}`));
+    await valueOf(fork.url, mark(`host=127.0.0.1,localhost port=${original.port},5432`));
+    assertEquals(await valueOf(original.url, count), links.length + 2);
+  });
+
+  await t.step("under --docker", async () => {
+    const script = `docker run -d --name db -e POSTGRES_PASSWORD=x \
+        -v "$PWD/sql:/docker-entrypoint-initdb.d" postgres
+      docker exec db psql -U postgres -Atc "${mark("host=localhost")}; ${count}"`;
+    const { stdout, stderr } = await project.gw([..."run --docker -- sh -ec".split(" "), script]);
+    assertMatch(stdout, /^1$/m, stderr);
+  });
+
+  await t.step("the default user is postgres, whatever the superuser is called", async () => {
+    await using server = await startPostgres({ user: "app" });
+    await rowsOf(server.url, "CREATE EXTENSION dblink; CREATE ROLE postgres LOGIN");
+    const sql = "SELECT * FROM dblink('dbname=app', 'SELECT current_user') t (name text)";
+    assertEquals(await valueOf(server.url, sql), "postgres");
+  });
+  assertEquals(decoys.visits, []);
+
+  await using alone = await Engine.open();
+  await alone.query("CREATE EXTENSION dblink; SELECT dblink_connect('host=127.0.0.1')");
+  assertEquals(new Set(decoys.visits), new Set([5_432]), "an engine by itself dials the port");
+});
+
+testInNamespaces("A server outside the run refuses an installed PostgreSQL's links", async (t) => {
+  const write = (link) => `SELECT dblink_exec('${link}', 'CREATE TABLE astray ()')`;
+  const usual = "host=localhost port=5432";
+  const isClean = "SELECT to_regclass('astray') IS NULL";
+  await using project = projectWith({
+    ...FILES,
+    "bad/1.sql": `${FILES["sql/1.sql"]}; ${write(usual)}`,
+  });
+  await using neighbor = await startInstalled("postgres");
+  await using outsider = await startInstalled("postgres", { port: 5_432 });
+  await rowsOf(outsider.url, "DELETE FROM pg_am WHERE amtype = 't' AND amname <> 'heap'");
+  await using server = await startInstalled("postgres", { migrations: join(project.path, "sql") });
+
+  async function assertRefused({ url }, sql) {
+    assertMatch(
+      (await assertRejects(() => rowsOf(url, sql))).detail,
+      /only servers of the test run/,
+    );
+  }
+
+  await t.step("those of dblink and postgres_fdw, in a fork too", async () => {
+    await assertRefused(server, write(usual));
+    await assertRefused(await server.fork(), write("postgres://127.0.0.1:5432?sslmode=disable"));
+    await assertRefused(server, FILES["links.sql"].split("BEGIN;")[1]);
+  });
+
+  await t.step("those of migrations", async () => {
+    const { code, stderr } = await project.gw("run --real postgres --migrations bad -- true");
+    assertEquals(code, 1);
+    assertMatch(stderr, /only servers of the test run/);
+    assertEquals(await valueOf(outsider.url, isClean), true);
+  });
+
+  await t.step("the run's servers take them, for any role and database", async () => {
+    assertEquals(await valueOf(server.url, isSelf("host=localhost")), true);
+    await rowsOf(neighbor.url, "CREATE ROLE ann LOGIN");
+    await rowsOf(neighbor.url, "CREATE DATABASE ann TEMPLATE template0");
+    const sql = `SELECT * FROM dblink('host=localhost port=${neighbor.port} user=ann',
+      'SHOW default_table_access_method') t (method text)`;
+    assertEquals(await valueOf(server.url, sql), "heap");
+  });
+
+  await t.step("empty options reach it on purpose", async () => {
+    assertEquals(await valueOf(server.url, isSelf(`${usual} options=''''`)), false);
+  });
+
+  await t.step("our own engine on that port refuses them too", async () => {
+    await outsider.stop();
+    await using ours = await startPostgres({ port: 5_432 });
+    await assertRejects(() => rowsOf(server.url, write(usual)));
+    assertEquals(await valueOf(ours.url, isClean), true);
   });
 });

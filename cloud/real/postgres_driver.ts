@@ -17,6 +17,7 @@ import {
 } from "./_first_start.ts";
 import { explainFullDisk, sizeBytesOf } from "./_full_disk.ts";
 import { withImageLibrary } from "./_image_extensions.ts";
+import { guardVariables } from "./_link_guard.ts";
 import { explainFailedLink, usesLinks, warnOfTakenPort } from "./_link_warnings.ts";
 import { writeCertificate } from "./_postgres_files.ts";
 import { PostgresRelay } from "./_postgres_relay.ts";
@@ -70,8 +71,11 @@ class InstalledPostgres implements Server<Copy>, SessionHost {
 
   async #run(folder: string): Promise<PostgresRelay> {
     const { settings, doors } = this.#context;
-    const mark = { [SERVER_PORT_VARIABLE]: String(doors.portOf(POSTGRES.name)) };
-    const postmaster = await Postmaster.start(this.#folders, settings, folder, mark).catch(
+    const variables = {
+      ...await guardVariables(this.#folders.program, this.#context),
+      [SERVER_PORT_VARIABLE]: String(doors.portOf(POSTGRES.name)),
+    };
+    const postmaster = await Postmaster.start(this.#folders, settings, folder, variables).catch(
       async (error) => {
         throw await explainFullDisk(error, this.#folders.workspace, () => sizeBytesOf(folder));
       },
