@@ -15,10 +15,18 @@ export type RedisContext = DriverContext<InstalledRedisSettings, Copy>;
 
 /** How the driver commands its server, whatever clients do to the default user. */
 export interface Access {
-  /** The password of {@linkcode ADMIN_USER}. */
+  /** {@linkcode ADMIN_USER}, until clients take that away. */
+  readonly user: string;
   readonly secret: string;
+  /** Whether the project has given the default user rules, or another password than at the start. */
+  readonly hasDefaultRules: boolean;
+  readonly hasNewPassword: boolean;
   /** The names of the commands that it needs. Those that clients must not have are secrets too. */
   readonly commands: Readonly<Record<Command, string>>;
+}
+
+export interface ProjectSetup extends RedisSetup {
+  readonly isAppendOnly: boolean;
 }
 
 type Command = "config" | "debug" | "save" | "script";
@@ -30,29 +38,32 @@ const LOGIN_LINE = /^(?:requirepass|user .*)$/;
 /** The lines of a rewritten file that belong to one process. */
 const OF_PROCESS = /^(?:dir|port|pidfile|logfile)$/;
 /** The lines that ask for files or sockets which the server does not get. */
-const DROPPED_LINE =
-  /^\s*(?:appendonly\s+["']?yes|save\s+["']?\d|(?:unixsocket|logfile)\s+["']?[^"'\s])/i;
+const DROPPED_LINE = /^\s*(?:save\s+["']?\d|(?:unixsocket|logfile)\s+["']?[^"'\s])/i;
+/** Before version 6.2, Redis has these only if it is given no file. */
+const DEFAULT_SAVE_POINTS = ["save 3600 1", "save 300 100", "save 60 10000"];
 const FIRST_WITH_MODULES = 8;
 const FIRST_TO_PROTECT_DEBUG = 7;
 const MODULE = /^(?:rejson|redisearch|redistimeseries|redisbloom)\.so$/;
 
 /** Reads the project's lines. The program checks them itself, so only those of logins are read here. */
-export const readProjectSetup: (context: RedisContext) => RedisSetup = settingsReader(
+export const readProjectSetup: (context: RedisContext) => ProjectSetup = settingsReader(
   ({ settings, folder, warn }) => {
     if (settings.sentinel !== undefined) {
       throw new TestServiceError("unsupported", "A Sentinel cannot run on an installed Redis");
     }
     const { version: _, ...others } = settings;
     const dropped = new Set<string>();
+    let isAppendOnly = settings.installed?.isAppendOnly ?? false;
     const isLogin = (line: string) => LOGIN_LINE.test(keyOf(line));
     const setup = readSetup(others, warn, NEEDED_COMMAND, isLogin, (line) => {
+      if (keyOf(line) === "appendonly") isAppendOnly = /^yes$/i.test(wordsOf(line)[1] ?? "");
       if (DROPPED_LINE.test(line)) dropped.add(keyOf(line));
     });
     if (folder !== undefined) dropped.delete("save");
     if (dropped.size > 0) {
       warn(`these settings have no effect with --real: ${[...dropped].join(", ")}`);
     }
-    return setup;
+    return { ...setup, isAppendOnly };
   },
 );
 
@@ -120,7 +131,16 @@ export function newConfig(
     commands.debug = name;
   }
 
-  const access = { secret: crypto.randomUUID(), commands };
+  const keys = lines.map(keyOf);
+  if (context.folder !== undefined && !keys.includes("save")) lines.push(...DEFAULT_SAVE_POINTS);
+
+  const access = {
+    user: ADMIN_USER,
+    secret: crypto.randomUUID(),
+    hasDefaultRules: keys.includes("user default"),
+    hasNewPassword: false,
+    commands,
+  };
   const text = [
     ...lines,
     ...moduleLines(context, program),

@@ -1,6 +1,6 @@
 /** Redis cannot list its cached scripts, and no snapshot has them. So they are noted as clients send them. */
 import { createHash } from "node:crypto";
-import { RequestParser, type RespValue } from "../../cache/redis/mod.ts";
+import type { RespValue } from "../../cache/redis/mod.ts";
 import type { RedisSession } from "../services/redis/internal.ts";
 
 /** Beyond so many, the oldest is forgotten. A client that is told NOSCRIPT sends its script again. */
@@ -20,20 +20,6 @@ export class ScriptWatch {
     if (script === undefined) return;
     this.#scripts.add(script);
     if (this.#scripts.size > MAX_SCRIPTS) this.#scripts.delete(this.#scripts.keys().next().value!);
-  }
-
-  /** Returns a function that takes the bytes of one client. */
-  follow(): (bytes: Uint8Array) => void {
-    let parser: RequestParser | undefined = new RequestParser();
-    return (bytes) => {
-      try {
-        parser?.feed(bytes);
-        for (let command; (command = parser?.next());) this.note(command);
-      } catch {
-        // The server tells the client what is wrong, and closes the connection.
-        parser = undefined;
-      }
-    };
   }
 
   /** Returns those that the server still has. `command` is its name for SCRIPT. */

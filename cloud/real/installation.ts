@@ -20,6 +20,8 @@ export interface Installation {
   readonly initdbArgs?: readonly string[];
   /** For Redis: a mounted `dump.rdb`, which its first start loads. */
   readonly snapshot?: string;
+  /** For Redis: whether its image turns `appendonly` on. */
+  readonly isAppendOnly?: boolean;
 }
 
 /** A program that was found for a service. */

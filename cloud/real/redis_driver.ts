@@ -2,31 +2,29 @@
  * The driver of an installed Redis or Valkey. A copy has the snapshot, the rewritten `redis.conf` with the settings
  * and the users, and `fork.json` with the rest, a {@linkcode ForkState}.
  */
-import { constants, copyFileSync, existsSync, readFileSync, rmSync } from "node:fs";
+import { constants, copyFileSync, existsSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { messageOf } from "../../_internal/message_of.ts";
 import { type ByteStream, closeStream } from "../../_internal/net/byte_stream.ts";
-import { dial } from "../../_internal/net/dial.ts";
 import { splice } from "../../_internal/net/splice.ts";
 import { sleep } from "../../_internal/time.ts";
-import { RespErrorReply, type RespValue } from "../../cache/redis/mod.ts";
+import { RequestParser } from "../../cache/redis/mod.ts";
 import { HOSTNAME } from "../runtime/control.ts";
 import type { Driver, Server } from "../runtime/driver.ts";
 import { TestServiceError } from "../runtime/test_service_error.ts";
 import { REDIS } from "../services/redis/definition.ts";
-import { openDoors, OwnUse, RedisSession, runScriptsAt } from "../services/redis/internal.ts";
-import type { RedisSetup } from "../services/redis/settings.ts";
+import { openDoors, OwnUse, type RedisSession, runScriptsAt } from "../services/redis/internal.ts";
 import type { Settings } from "../stack/definition.ts";
 import { readScripts } from "../stack/first_start.ts";
 import { Child, onFreePort } from "./_child.ts";
 import { type Copy, DataFolders } from "./_data_folders.ts";
+import { ask, RedisAdmin } from "./_redis_admin.ts";
 import {
   type Access,
-  ADMIN_USER,
-  adminRulesOf,
   forkConfig,
   type InstalledRedisSettings,
   newConfig,
+  type ProjectSetup,
   readProjectSetup,
   type RedisContext,
 } from "./_redis_config.ts";
@@ -36,13 +34,8 @@ import { watch } from "./_watch.ts";
 interface ForkState {
   readonly access: Access;
   readonly scripts: readonly string[];
-  /** Names and values that are set after the start, since with `appendonly` Redis would not load the snapshot. */
-  readonly persistence: readonly (readonly string[])[];
-}
-
-interface Login {
-  readonly username?: string;
-  readonly password?: string;
+  /** The original's parameters of these names. */
+  readonly persistence?: { readonly save: string; readonly appendonly: string };
 }
 
 const CONFIG_FILE = "redis.conf";
@@ -50,24 +43,39 @@ const SNAPSHOT_FILE = "dump.rdb";
 const FORK_FILE = "fork.json";
 /** The parameter by which writes are refused. */
 const MIN_REPLICAS = "min-replicas-to-write";
-/** Saving or loading all data may take long. */
-const COMMAND_TIMEOUT_MS = 600_000;
+/** From version 7 on, and before it. */
+const APPEND_FILES = ["appendonlydir/appendonly.aof.manifest", "appendonly.aof"];
 const SAVE_POLL_MS = 20;
 
-/** @throws {Error} If the server refuses one of the commands. */
-async function ask(admin: RedisSession, ...commands: string[][]): Promise<RespValue[]> {
-  const replies = await admin.ask(commands);
-  const refusal = replies.find((reply) => reply instanceof RespErrorReply);
-  if (refusal !== undefined) throw new Error(`The installed Redis has replied ${refusal.message}`);
-  return replies;
+/** Waits until these fields of INFO are all 0. */
+async function waitForJobs(admin: RedisSession, ...fields: string[]): Promise<void> {
+  for (;;) {
+    const info = await admin.info("persistence");
+    if (fields.every((field) => info.get(field) !== "1")) return;
+    await sleep(SAVE_POLL_MS);
+  }
 }
 
 /** A snapshot that a client has asked for may be older than the last write, and blocks another. */
 async function save(admin: RedisSession, { commands }: Access): Promise<void> {
-  while ((await admin.info("persistence")).get("rdb_bgsave_in_progress") === "1") {
-    await sleep(SAVE_POLL_MS);
-  }
+  await waitForJobs(admin, "rdb_bgsave_in_progress");
   await ask(admin, [commands.save]);
+}
+
+/** Returns a function that takes the bytes of one client, and returns the commands that they complete. */
+function commandReader(): (bytes: Uint8Array) => string[][] {
+  let parser: RequestParser | undefined = new RequestParser();
+  return (bytes) => {
+    const commands: string[][] = [];
+    try {
+      parser?.feed(bytes);
+      for (let command; (command = parser?.next());) commands.push(command);
+    } catch {
+      // The server tells the client what is wrong, and closes the connection.
+      parser = undefined;
+    }
+    return commands;
+  };
 }
 
 /** An installed server with its clients. */
@@ -76,18 +84,18 @@ class InstalledRedis implements Server<Copy> {
   readonly whyNoCheckpoint = "an installed server is too slow to copy before each file";
   readonly foundSettings: Settings;
   readonly #context: RedisContext;
-  readonly #setup: RedisSetup;
+  readonly #setup: ProjectSetup;
   readonly #folders: DataFolders;
   readonly #scripts = new ScriptWatch();
   readonly #clients = new Map<ByteStream, Promise<void>>();
   #folder!: string;
-  #access!: Access;
+  #admin!: RedisAdmin;
   #child: Child | undefined;
   #port = 0;
   /** While writes are refused, the value of `MIN_REPLICAS` before that. */
   #usualMinReplicas: string | undefined;
 
-  constructor(context: RedisContext, setup: RedisSetup, folders: DataFolders) {
+  constructor(context: RedisContext, setup: ProjectSetup, folders: DataFolders) {
     this.foundSettings = setup.password === undefined ? {} : { password: setup.password };
     this.#context = context;
     this.#setup = setup;
@@ -105,17 +113,13 @@ class InstalledRedis implements Server<Copy> {
       this.#copySnapshot(snapshot, this.#folder);
     }
 
-    const { access, scripts, persistence } = this.#takeState();
-    this.#access = access;
-    await onFreePort((port) => this.#run(port));
+    // With `appendonly`, Redis would not load a snapshot, so it is then turned on after the start.
+    const state = this.#takeState();
+    const has = (name: string) => existsSync(join(this.#folder, name));
+    const isAppending = this.#setup.isAppendOnly && (APPEND_FILES.some(has) || !has(SNAPSHOT_FILE));
+    await onFreePort((port) => this.#run(port, state.access, isAppending));
 
-    using admin = await this.#logIn();
-    for (const script of scripts) this.#scripts.note(["SCRIPT", "LOAD", script]);
-    await ask(
-      admin,
-      ...scripts.map((script) => [access.commands.script, "LOAD", script]),
-      ...persistence.map((setting) => [access.commands.config, "SET", ...setting]),
-    );
+    await this.#applyState(state);
     if (existing === undefined) await this.#runInitScripts();
     if (data !== undefined) this.#folders.noteEqualTo(data.folder);
 
@@ -135,17 +139,32 @@ class InstalledRedis implements Server<Copy> {
 
     const { text, access } = newConfig(this.#context, this.#setup, program);
     workspace.writeFile(join(this.#folder, CONFIG_FILE), text);
-    return { access, scripts: [], persistence: [] };
+    return { access, scripts: [] };
   }
 
-  async #run(port: number): Promise<void> {
+  async #applyState({ access, scripts, persistence }: ForkState): Promise<void> {
+    using admin = await this.#admin.logIn();
+    for (const script of scripts) this.#scripts.note(["SCRIPT", "LOAD", script]);
+    await ask(admin, ...scripts.map((script) => [access.commands.script, "LOAD", script]));
+
+    const parameters = persistence ?? { appendonly: this.#setup.isAppendOnly ? "yes" : "no" };
+    for (const [name, value] of Object.entries(parameters)) {
+      await this.#admin.write(admin, name, value);
+    }
+    await waitForJobs(admin, "aof_rewrite_in_progress");
+
+    // Like its original, such a fork has nothing to load after a restart.
+    if (persistence?.save === "") rmSync(join(this.#folder, SNAPSHOT_FILE));
+  }
+
+  async #run(port: number, access: Access, isAppending: boolean): Promise<void> {
     const { workspace, program } = this.#folders;
     const own = {
       port,
       bind: HOSTNAME,
       dir: this.#folder,
       dbfilename: SNAPSHOT_FILE,
-      appendonly: "no",
+      appendonly: isAppending ? "yes" : "no",
       // A container can start again, and SHUTDOWN saves only if there are save points.
       ...this.#context.folder === undefined && { save: "" },
     };
@@ -153,11 +172,8 @@ class InstalledRedis implements Server<Copy> {
     const argv = [program.path, join(this.#folder, CONFIG_FILE), ...flags];
     this.#port = port;
     this.#child = new Child(workspace, argv, { abortSignal: "KILL" });
-
-    await this.#child.until(async () => {
-      using admin = await this.#connect(this.#adminLogin).catch(() => undefined);
-      return (await admin?.info("persistence"))?.get("loading") === "0";
-    });
+    this.#admin = new RedisAdmin(this.#child, port, access, this.#setup.password);
+    await this.#child.until(() => this.#admin.isReady());
   }
 
   async #runInitScripts(): Promise<void> {
@@ -171,32 +187,17 @@ class InstalledRedis implements Server<Copy> {
           "migration_failed",
           `Cannot run the init script ${place}: ${messageOf(cause)}`,
         ),
-      (command) => this.#scripts.note(command),
+      (command) => this.#beforeCommands([command]),
     );
   }
 
-  get #adminLogin(): Login {
-    return { username: ADMIN_USER, password: this.#access.secret };
-  }
-
-  /** A suite may delete all users but the default one, which then brings ours back. */
-  async #logIn(): Promise<RedisSession> {
-    try {
-      return await this.#connect(this.#adminLogin);
-    } catch {
-      const { password } = this.#setup;
-      using session = await this.#connect(password === undefined ? {} : { password });
-      await ask(session, ["ACL", "SETUSER", ADMIN_USER, ...adminRulesOf(this.#access)]);
-      return await this.#connect(this.#adminLogin);
+  async #beforeCommands(commands: readonly (readonly string[])[]): Promise<void> {
+    for (const command of commands) {
+      this.#scripts.note(command);
+      if (this.#admin.isConcerned(command)) {
+        await this.#admin.prepareFor(command, this.#clients.size);
+      }
     }
-  }
-
-  #connect(login: Login): Promise<RedisSession> {
-    // Its port may be somebody else's by now.
-    if (!this.#child!.isRunning) return Promise.reject(this.#child!.failure());
-
-    const address = { hostname: HOSTNAME, port: this.#port, ownUse: new OwnUse(), ...login };
-    return RedisSession.forUser(address, COMMAND_TIMEOUT_MS);
   }
 
   #copySnapshot(source: string, folder: string): void {
@@ -210,17 +211,17 @@ class InstalledRedis implements Server<Copy> {
   }
 
   async #relay(client: ByteStream): Promise<void> {
-    const address = { hostname: HOSTNAME, port: this.#port };
-    const server = this.#child!.isRunning && await dial(address).catch(() => undefined);
+    const server = this.#child!.isRunning &&
+      await this.#admin.dialClient(this.#clients.size + 1).catch(() => undefined);
     if (!server) return closeStream(client);
 
-    const follow = this.#scripts.follow();
+    const readCommands = commandReader();
     await splice({
       remoteAddr: client.remoteAddr,
       read: async (buffer) => {
         const count = await client.read(buffer);
+        if (count !== null) await this.#beforeCommands(readCommands(buffer.subarray(0, count)));
         this.#folders.noteUse();
-        if (count !== null) follow(buffer.subarray(0, count));
         return count;
       },
       write: (bytes) => {
@@ -233,61 +234,67 @@ class InstalledRedis implements Server<Copy> {
   }
 
   async #usedBytes(): Promise<number> {
-    using admin = await this.#logIn();
+    using admin = await this.#admin.logIn();
     return Number((await admin.info("memory")).get("used_memory"));
+  }
+
+  /** Writes a snapshot to another folder. The server's own stays as it was, since a restart would load it. */
+  async #saveTo(admin: RedisSession, target: string): Promise<void> {
+    const path = join(this.#folder, SNAPSHOT_FILE);
+    const aside = `${path}.kept`;
+    await waitForJobs(admin, "rdb_bgsave_in_progress");
+    if (existsSync(path)) renameSync(path, aside);
+    try {
+      await save(admin, this.#admin.access);
+      renameSync(path, join(target, SNAPSHOT_FILE));
+    } finally {
+      if (existsSync(aside)) renameSync(aside, path);
+    }
   }
 
   capture(): Promise<Copy> {
     return this.#folders.capture(() => this.#usedBytes(), async (target) => {
       const { workspace } = this.#folders;
-      const { config, script } = this.#access.commands;
-      using admin = await this.#logIn();
-      await save(admin, this.#access);
-      this.#copySnapshot(join(this.#folder, SNAPSHOT_FILE), target);
+      const { script } = this.#admin.access.commands;
+      using admin = await this.#admin.logIn();
+      await this.#saveTo(admin, target);
 
       // A fork has none of its original's faults.
-      await ask(admin, [config, "REWRITE"]);
+      await this.#admin.rewriteConfig(admin);
       const usual = this.#usualMinReplicas ? [`${MIN_REPLICAS} ${this.#usualMinReplicas}`] : [];
       const rewritten = readFileSync(join(this.#folder, CONFIG_FILE), "utf8");
       workspace.writeFile(join(target, CONFIG_FILE), forkConfig(rewritten, usual));
 
       const state: ForkState = {
-        access: this.#access,
+        access: this.#admin.access,
         scripts: await this.#scripts.listCached(admin, script),
-        persistence: await ask(admin, [config, "GET", "save"], [
-          config,
-          "GET",
-          "appendonly",
-        ]) as string[][],
+        persistence: {
+          save: await this.#admin.read(admin, "save"),
+          appendonly: await this.#admin.read(admin, "appendonly"),
+        },
       };
       workspace.writeFile(join(target, FORK_FILE), JSON.stringify(state));
     });
   }
 
   async restore(copy: Copy): Promise<void> {
-    using admin = await this.#logIn();
+    using admin = await this.#admin.logIn();
     this.#folders.noteUse();
     this.#copySnapshot(join(copy.folder, SNAPSHOT_FILE), this.#folder);
-    await ask(admin, [this.#access.commands.debug, "RELOAD", "NOSAVE"]);
+    await ask(admin, [this.#admin.access.commands.debug, "RELOAD", "NOSAVE"]);
   }
 
   async setReadOnly(isReadOnly: boolean): Promise<void> {
-    using admin = await this.#logIn();
-    const { config } = this.#access.commands;
-    const value = isReadOnly ? "1" : this.#usualMinReplicas!;
-    const [before] = await ask(admin, [config, "GET", MIN_REPLICAS], [
-      config,
-      "SET",
-      MIN_REPLICAS,
-      value,
-    ]);
-    this.#usualMinReplicas = isReadOnly ? String((before as RespValue[])[1]) : undefined;
+    using admin = await this.#admin.logIn();
+    const before = await this.#admin.read(admin, MIN_REPLICAS);
+    await this.#admin.write(admin, MIN_REPLICAS, isReadOnly ? "1" : this.#usualMinReplicas!);
+    this.#usualMinReplicas = isReadOnly ? before : undefined;
   }
 
   async afterRestart(): Promise<void> {
-    using admin = await this.#logIn();
+    using admin = await this.#admin.logIn();
     this.#folders.noteUse();
-    await ask(admin, [this.#access.commands.script, "FLUSH"]);
+    await ask(admin, [this.#admin.access.commands.script, "FLUSH"]);
   }
 
   async backup(folder: string): Promise<void> {
@@ -299,12 +306,15 @@ class InstalledRedis implements Server<Copy> {
     for (const client of this.#clients.keys()) closeStream(client);
     try {
       if (this.#context.folder !== undefined && this.#child?.isRunning) {
-        using admin = await this.#logIn();
-        await save(admin, this.#access);
+        using admin = await this.#admin.logIn();
+        // As at a shutdown, this flushes the append-only file, and only save points lead to a snapshot.
+        await this.#admin.write(admin, "appendonly", "no");
+        if (await this.#admin.read(admin, "save") !== "") await save(admin, this.#admin.access);
       }
     } finally {
       await this.#child?.end("SIGKILL");
       await Promise.all(this.#clients.values());
+      this.#admin?.[Symbol.dispose]();
       if (this.#folder !== undefined) await folders.putAway(this.#folder);
     }
   }

@@ -1,12 +1,15 @@
 // @ts-nocheck: tests need no type annotations
-import { assert, assertEquals, assertRejects } from "@std/assert";
+import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
+import { once } from "node:events";
 import { existsSync } from "node:fs";
+import { connect } from "node:net";
 import { join } from "node:path";
 import { Random } from "../../_internal/random.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { RedisClient } from "../../cache/redis_client/mod.ts";
+import { projectWith } from "../compose/_test_project.ts";
 import { folderWith } from "../testing/_test_folder.ts";
-import { needing, startInstalled } from "./_test_programs.ts";
+import { needing, PROGRAMS, startInstalled } from "./_test_programs.ts";
 
 const SEEDS = IS_SOAK ? 100 : 3;
 const FAR_FUTURE_MS = 4_000_000_000_000;
@@ -214,4 +217,92 @@ test("An installed Redis stops without waiting for a snapshot", async () => {
 
   await server.stop();
   assertEquals(existsSync(folder), false);
+});
+
+test("An installed Redis forks whatever becomes of its logins", async (t) => {
+  const remove = ["ACL", "DELUSER", "groundwork"];
+  const protect = ["CONFIG", "SET", "requirepass", "x"];
+  const cases = [
+    [remove, protect],
+    [protect, remove],
+    [remove, ["ACL", "SETUSER", "default", "-@admin"]],
+    [["ACL", "SETUSER", "groundwork", "-@all"]],
+  ];
+  for (const commands of cases) {
+    await t.step(commands.flat().join(" "), async () => {
+      await using server = await startInstalled("redis");
+      await using client = await RedisClient.connect(server.url);
+      await client.incr("n");
+      for (const command of commands) await client.command(...command);
+
+      const { port } = await (await server.fork()).fork();
+      await using forked = await RedisClient.connect(`redis://default:x@127.0.0.1:${port}`);
+      assertEquals(await forked.incr("n"), 2);
+    });
+  }
+
+  await t.step("in an init script", async () => {
+    using folder = folderWith({ "a.redis": `INCR n\n${protect.join(" ")}\n${remove.join(" ")}` });
+    await using server = await startInstalled("redis", { init: join(folder.path, "a.redis") });
+    await using forked = await RedisClient.connect(
+      `redis://:x@127.0.0.1:${(await server.fork()).port}`,
+    );
+    assertEquals(await forked.incr("n"), 2);
+  });
+});
+
+test("An installed Redis forks and resets when maxclients is used up", async () => {
+  for (const args of [["--maxclients", "1"], []]) {
+    await using server = await startInstalled("redis", { args });
+    await using client = await RedisClient.connect(server.url);
+    if (args.length === 0) await client.command("CONFIG", "SET", "maxclients", "1");
+    await client.incr("n");
+
+    await using forked = await RedisClient.connect((await server.fork()).url);
+    assertEquals(await forked.incr("n"), 2);
+    await server.reset();
+    assertEquals(await client.incr("n"), 1);
+
+    const [refusal] = await once(connect(server.port, "127.0.0.1"), "data");
+    assertEquals(String(refusal), "-ERR max number of clients reached\r\n");
+    for (const each of [client, forked]) {
+      assertEquals((await each.command("CONFIG", "GET", "maxclients")).get("maxclients"), "1");
+    }
+  }
+});
+
+test("An installed Redis has an append-only file if it is told to", async () => {
+  await using server = await startInstalled("redis", { args: ["--appendonly", "yes"] });
+  await server.reset();
+  for (const count of [1, 2]) {
+    await using client = await RedisClient.connect(
+      (count === 1 ? server : await server.fork()).url,
+    );
+    assertEquals(await client.incr("n"), count);
+    assertMatch(String(await client.command("INFO")), /aof_enabled:1\s+aof_rewrite_in_progress:0/);
+    if (parseFloat(PROGRAMS.redis.version) >= 7.2) {
+      assertEquals(await client.command("WAITAOF", "1", "0", "0"), [1, 0]);
+    }
+  }
+});
+
+test("An installed Redis keeps over a restart only what its container would", async () => {
+  const script = `id=0
+    check() {
+      id=$((id + 1)); command=$1; shift
+      docker run -d --name r$id redis "$@" >&2
+      printf 'INCR n\\n%s\\nINCR n\\n' $command | docker exec -i r$id redis-cli >&2
+      docker restart r$id >&2
+      docker exec r$id redis-cli INCRBY n 0
+    }
+    check PING
+    check PING --save ""
+    check SAVE --save ""
+    check SAVE --save "" --appendonly yes`;
+  await using project = projectWith({});
+  const { stdout, stderr } = await project.gw([
+    ..."run --real --docker -- sh -ec".split(" "),
+    script,
+  ]);
+  assertEquals(stdout, "2\n0\n1\n2\n", stderr);
 });

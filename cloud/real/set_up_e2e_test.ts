@@ -103,7 +103,7 @@ test(["postgres", "redis"], "run --real names the settings that cannot apply", a
       "archive_mode=on, archive_command=true",
       "logging_collector=on",
       "--wal-segsize",
-      "appendonly, save",
+      "save",
     ]
   ) {
     assertStringIncludes(stderr, `no effect with --real: ${names}\n`);

@@ -14,7 +14,7 @@ interface KnownDifference {
   readonly rows: Readonly<Record<string, Values>>;
   /** Whether a service that is started by its name does not have it. */
   readonly needsImage?: true;
-  /** Whether it depends on the build or the machine. Any other fails the test once it is gone. */
+  /** Whether it depends on the project, the build or the machine. Any other fails the test once it is gone. */
   readonly varies?: true;
 }
 
@@ -129,6 +129,10 @@ const POSTGRES: readonly KnownDifference[] = [OWN_PORT, {
 const REDIS: readonly KnownDifference[] = [OWN_PORT, {
   because: "Only an installed server has a folder.",
   rows: { dir: [".", /groundwork-real-/] },
+}, {
+  because: "Ours has no files in memory, whatever the project asks for.",
+  rows: { appendonly: ["no", "yes"] },
+  varies: true,
 }, {
   because: "A reset needs DEBUG, which has a secret name.",
   rows: { "enable-debug-command": ["no", "yes"] },

@@ -25,12 +25,12 @@ export function runScripts(
   return runScriptsAt(addressOf(server, password), scripts, scriptError);
 }
 
-/** Runs each script in a session of its own. `onCommand` hears what is sent. */
+/** Runs each script in a session of its own. `onCommand` runs before each command is sent. */
 export async function runScriptsAt(
   address: RedisAddress,
   scripts: readonly Script[],
   scriptError: ErrorAt,
-  onCommand?: (command: readonly string[]) => void,
+  onCommand?: (command: readonly string[]) => Promise<void> | void,
 ): Promise<void> {
   for (const { path, text } of scripts) {
     using session = await RedisSession.forUser(address, SCRIPT_MS);
@@ -39,7 +39,7 @@ export async function runScriptsAt(
       try {
         const command = splitArguments(utf8ByteString(line));
         if (command === null) throw new Error("the quotes do not balance");
-        onCommand?.(command);
+        await onCommand?.(command);
         throwErrors(await session.run(command));
       } catch (error) {
         throw scriptError(`${path}:${index + 1}`, error);

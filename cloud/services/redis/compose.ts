@@ -332,7 +332,10 @@ function read(container: Container): Reading {
     ? undefined
     : container.resolve(`${dataPaths(container)[0]}/${valueOf("dbfilename") ?? "dump.rdb"}`);
   const installed = wantsInstalled()
-    ? { snapshot: snapshotFile && container.mounted(snapshotFile) }
+    ? {
+      snapshot: snapshotFile && container.mounted(snapshotFile),
+      isAppendOnly: isAppendOnly(container, directives),
+    }
     : undefined;
   return {
     port: requiresTls ? tlsPort : port,
