@@ -86,6 +86,11 @@ export class RedisAdmin implements Disposable {
     return await this.#mutex.run(() => this.#withRoom("client", open));
   }
 
+  /** Hears that a client has left, and how many remain. */
+  async afterClient(clientCount: number): Promise<void> {
+    if (clientCount < this.#maxClients) await this.#adjustSpare(clientCount);
+  }
+
   /** Tells whether a client's command must wait for {@linkcode prepareFor}. */
   isConcerned([name = "", action = ""]: readonly string[]): boolean {
     return /^(?:set|setuser|deluser)$/i.test(action) &&
@@ -115,7 +120,7 @@ export class RedisAdmin implements Disposable {
       this.access = { ...this.access, hasNewPassword };
     } else if (name === MAX_CLIENTS && Number(value) > 0) {
       this.#maxClients = Number(value);
-      if (clientCount >= this.#maxClients) await this.#adjustSpare(clientCount);
+      await this.#adjustSpare(clientCount);
     }
   }
 

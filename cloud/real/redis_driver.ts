@@ -207,7 +207,11 @@ class InstalledRedis implements Server<Copy> {
   }
 
   accept(client: ByteStream): void {
-    this.#clients.set(client, this.#relay(client).finally(() => this.#clients.delete(client)));
+    const served = this.#relay(client).finally(() => {
+      this.#clients.delete(client);
+      return this.#admin.afterClient(this.#clients.size);
+    });
+    this.#clients.set(client, served);
   }
 
   async #relay(client: ByteStream): Promise<void> {
