@@ -12,7 +12,7 @@ test /var/run -ef /run
 mkdir /run/postgresql /run/redis /run/outer
 mount --rbind /tmp /run/outer
 mount -t tmpfs tmp /tmp
-find /run/outer -mindepth 1 -maxdepth 1 -type d -exec ln -s -t /tmp {} +
+ln -s -t /tmp /run/outer/*/
 "$@" || exit`;
 /** A user namespace has only one user, and PostgreSQL does not run as root. */
 const UNSHARE = [
