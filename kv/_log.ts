@@ -33,9 +33,10 @@ export const BATCH_HEADER = 12;
 /** The chunk is handed to the file when it has grown to this. */
 export const CHUNK_BYTES = 2 ** 20;
 
-const TYPE_CRC: readonly number[] = [0, 1, 2, 3, 4].map((type) =>
-  crc32c(Uint8Array.of(type), 0, 1)
-);
+/** The checksum of the record at `at`. It covers the header's last byte, the type, and the payload. */
+function recordCrc(bytes: Uint8Array, at: number, length: number): number {
+  return maskCrc(crc32c(bytes, at + HEADER - 1, length + 1));
+}
 
 /** Appends records to a file, many in one call to it. */
 export class LogWriter {
@@ -94,10 +95,10 @@ export class LogWriter {
 
   seal(at: number, length: number, type: number): void {
     const chunk = this.chunk;
-    writeFixed32(chunk, at, maskCrc(crc32c(chunk, at + HEADER, length, TYPE_CRC[type]!)));
     chunk[at + 4] = length;
     chunk[at + 5] = length >>> 8;
     chunk[at + 6] = type;
+    writeFixed32(chunk, at, recordCrc(chunk, at, length));
   }
 
   /** Adds one record of any length. */
@@ -201,9 +202,7 @@ class Window {
     const type = bytes[p + 6]!;
     if (type < 1 || type > 4 || HEADER + size > left || p + HEADER + size > length) return 0;
     recordLength = size;
-    return maskCrc(crc32c(bytes, p + HEADER, size, TYPE_CRC[type]!)) === readFixed32(bytes, p)
-      ? type
-      : 0;
+    return recordCrc(bytes, p, size) === readFixed32(bytes, p) ? type : 0;
   }
 }
 

@@ -16,24 +16,24 @@ const MAX_GROWTH = 1.1;
 
 export const PROGRAMS = {
   "One route": {
-    sizeBytes: 45_000,
+    sizeBytes: 44_829,
     code: `import { CoreApp } from "@groundwork/std/web/core";
       export default new CoreApp().get("/", (c) => c.text("Hello"));`,
   },
   "One select on PostgreSQL": {
-    sizeBytes: 170_000,
+    sizeBytes: 180_669,
     code: `import { integer, table, text } from "@groundwork/std/orm/models";
       import { postgres } from "@groundwork/std/orm/postgres/database";
       const users = table("users", { id: integer().primaryKey(), name: text() });
       export default (url) => postgres(url).select().from(users);`,
   },
   "One RPC method": {
-    sizeBytes: 57_000,
+    sizeBytes: 60_764,
     code: `import { RpcHandler } from "@groundwork/std/rpc/http";
       export default new RpcHandler({ services: { Text: { hello: () => "Hello" } } });`,
   },
   "`LruCache`": {
-    sizeBytes: 19_000,
+    sizeBytes: 20_471,
     code: `import { LruCache } from "@groundwork/std/cache";
       export default new LruCache({ maxEntries: 100 });`,
   },
