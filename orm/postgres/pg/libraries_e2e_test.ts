@@ -122,19 +122,40 @@ postgresTest("Kysely migrates, streams and runs transactions as on `pg`", async 
       await insert(tx, [5]);
       return await Array.fromAsync(stream(tx));
     });
-    const failing = db.selectFrom("items").select(sql`1 / (3 - id)`.as("n"));
-    const division = await assertRejects(() => Array.fromAsync(failing.stream(1)));
 
     const tables = await db.introspection.getTables();
-    const codes = [duplicate.code, division.code];
-    return { up, inserted, streamed, codes, tables, down: await migrator.migrateDown() };
+    return {
+      up,
+      inserted,
+      streamed,
+      code: duplicate.code,
+      tables,
+      down: await migrator.migrateDown(),
+    };
   }
   const onPg = (pool) => new PostgresDialect({ pool, cursor: Cursor });
   const onOurs = (pool) => new PostgresDialect({ pool: asPgPool(pool), cursor: PgCursor });
-  const { streamed, codes } = await besidePg(program, onPg, onOurs);
+  const { streamed, code } = await besidePg(program, onPg, onOurs);
   assertEquals(streamed, [1, 2, 3, 5].map((id) => ({ id, at: MOMENT })));
-  assertEquals(codes, ["23505", "22012"]);
+  assertEquals(code, "23505");
 });
+
+// Not beside `pg`: after an error, the `close()` of pg-cursor can wait for ever.
+postgresTest(
+  "A stream of Kysely that fails half-way throws, and frees its connection",
+  async () => {
+    await using pool = new PostgresPool(await cluster.createDatabase(), { max: 1 });
+    const db = new Kysely({
+      dialect: new PostgresDialect({ pool: asPgPool(pool), cursor: PgCursor }),
+    });
+    const failing = db.selectFrom(sql`generate_series(1, 5)`.as("id")).select(
+      sql`1 / (3 - id)`.as("n"),
+    );
+
+    assertEquals((await assertRejects(() => Array.fromAsync(failing.stream(1)))).code, "22012");
+    assertEquals((await sql`SELECT 1 AS n`.execute(db)).rows, [{ n: 1 }]);
+  },
+);
 
 postgresTest("Better Auth migrates, signs up and keeps sessions as on `pg`", async () => {
   // The default hash costs more than all the rest.
