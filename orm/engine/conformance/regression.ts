@@ -6,6 +6,7 @@ import {
   isSelected,
   listFiles,
   readApplicable,
+  type Refusals,
   runOnFile,
   type RunOptions,
 } from "./suite.ts";
@@ -47,6 +48,27 @@ function statementEndingAt(script: readonly string[], line: number): string {
   return script.slice(start + 1, line).join(" ").replace(/\s+/g, " ").slice(0, 300);
 }
 
+function errorsOf(output: readonly string[] = []): string[] {
+  return output.filter((line) => line.startsWith("ERROR:  "));
+}
+
+/** A statement that was not reached counts as accepted, so that a crash cannot lower the count. */
+function findRefusals(
+  expected: Map<number, string[]>,
+  actual: Map<number, string[]>,
+  describe: (line: number) => string,
+): Refusals {
+  let total = 0;
+  const accepted = [];
+  for (const [line, output] of expected) {
+    const errors = errorsOf(output);
+    const missed = errors.slice(errorsOf(actual.get(line)).length);
+    total += errors.length;
+    accepted.push(...missed.map((error) => `${describe(line)}\n  - ${error}`));
+  }
+  return { total, accepted };
+}
+
 /**
  * The scripts share one database, so one that is run alone may miss the tables of another. The `psql` in
  * `PATH` must be of the suite's version.
@@ -79,15 +101,16 @@ export async function* runRegression(
     const script = echoedLines(Deno.readTextFileSync(`${root}/sql/${name}.sql`));
     const expected = splitOutput(script, Deno.readTextFileSync(`${root}/expected/${name}.out`));
     const actual = splitOutput(script, await run(name));
+    const describe = (line: number) => `${name}:${line} ${statementEndingAt(script, line)}`;
     const failures = lines.flatMap((line) => {
       const wanted = expected.get(line) ?? ["(not in the expected output)"];
       const got = actual.get(line) ?? ["(not reached)"];
       if (JSON.stringify(wanted) === JSON.stringify(got)) return [];
-      return `${name}:${line} ${statementEndingAt(script, line)}\n${
+      return `${describe(line)}\n${
         describeDifference(wanted, got)
       }`;
     });
-    yield { name, total: lines.length, failures };
+    yield { name, total: lines.length, failures, refusals: findRefusals(expected, actual, describe) };
   }
 }
 

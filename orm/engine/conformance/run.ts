@@ -17,12 +17,13 @@ const RUNNERS = new Map<string, Runner>(
   }),
 );
 
-const USAGE = `Usage: run.ts ${[...RUNNERS.keys()].join("|")} [NAME…] [--diff] [--url=URL]
+const USAGE = `Usage: run.ts ${[...RUNNERS.keys()].join("|")} [NAME…] [--diff] [--accepted] [--url=URL]
   NAME       a file without its extension, or a folder; all by default
   --diff     show each difference: - is expected, + is actual
+  --accepted show each statement of a regression script that should fail and does not
   --url=URL  run on temporary databases of this server instead of the engine`;
 
-const [suite = "", ...names] = Deno.args.filter((argument) => !/^--(diff$|url=)/.test(argument));
+const [suite = "", ...names] = Deno.args.filter((argument) => !/^--(diff$|accepted$|url=)/.test(argument));
 const runner = RUNNERS.get(suite);
 if (runner === undefined || names.some((name) => name.startsWith("-"))) {
   console.error(USAGE);
@@ -35,14 +36,21 @@ const open = () => url === undefined ? openEngine(folder, version) : openDatabas
 const start = systemClock.monotonic();
 let passed = 0;
 let all = 0;
-for await (const { name, total, failures } of runner({ folder, names, open })) {
+let refused = 0;
+const accepted = [];
+for await (const { name, total, failures, refusals } of runner({ folder, names, open })) {
   if (Deno.args.includes("--diff")) { for (const failure of failures) console.log(failure); }
   if (suite !== "duckdb" || failures.length > 0) {
     console.log(`${name}: ${total - failures.length} of ${total}`);
   }
   passed += total - failures.length;
   all += total;
+  refused += refusals?.total ?? 0;
+  accepted.push(...refusals?.accepted ?? []);
 }
+
+if (Deno.args.includes("--accepted")) console.log(accepted.join("\n"));
+if (refused > 0) console.log(`accepted: ${accepted.length} of ${refused} that fail in PostgreSQL`);
 console.log(
   `${suite}: ${passed} of ${all} in ${((systemClock.monotonic() - start) / 1000).toFixed(1)} s`,
 );

@@ -5,6 +5,12 @@ export interface Target extends AsyncDisposable {
   readonly url: string;
 }
 
+export interface Refusals {
+  readonly total: number;
+  /** A description of each of them that does not fail on the target. */
+  readonly accepted: string[];
+}
+
 /** The outcome of one file of a suite. */
 export interface FileResult {
   readonly name: string;
@@ -12,6 +18,8 @@ export interface FileResult {
   readonly total: number;
   /** A description of each of them that differs. */
   readonly failures: string[];
+  /** For a regression script, its statements that fail in PostgreSQL, whether judged or not. */
+  readonly refusals?: Refusals;
 }
 
 export interface RunOptions {
