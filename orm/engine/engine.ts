@@ -20,6 +20,7 @@ import { dropTemporary } from "./session/backend.ts";
 import { Cluster, type ClusterImage } from "./session/cluster.ts";
 import { logIn, refuseDoubledRole } from "./session/login.ts";
 import { SqlError } from "./sql_error.ts";
+import type { LinkContainer } from "./system/context.ts";
 import type { AttachOptions, HostFunction, TableSource } from "./table_source.ts";
 import { LocalSocket } from "./wire/local_socket.ts";
 import { openLocalLink, serveClient } from "./wire/startup.ts";
@@ -166,7 +167,7 @@ export function storedSettingsOf(engine: Engine): ReadonlyMap<string, string> {
 }
 
 /** Has `dblink` connect as it would in a container. Forks do not inherit this. */
-export function confineLinks(engine: Engine, container: Cluster["linkContainer"]): void {
+export function confineLinks(engine: Engine, container: LinkContainer | undefined): void {
   clusters.get(engine)!.linkContainer = container;
 }
 
