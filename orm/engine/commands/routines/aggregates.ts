@@ -27,11 +27,83 @@ import * as t from "../../types/mod.ts";
 import { extensionOf, isPlainFunction, requireExecutable } from "../builtins/functions.ts";
 import type { CommandContext } from "../context.ts";
 
-/** A function of an aggregate, and the type that it returns there. */
+/** A function of an aggregate. */
 interface Part {
   routine: Routine;
+  /** The types of the values that the aggregate passes to it. */
+  passed: t.Type[];
+  /** Its own types, with the polymorphic ones resolved. */
+  accepted: t.Type[];
   result: t.Type;
 }
+
+/** The plain or the moving implementation of an aggregate. */
+interface Mode {
+  state: t.Type;
+  args: t.Type[];
+  /** The number of direct arguments, which come first. */
+  direct: number;
+  initial: string | undefined;
+  /** Whether the final function gets a NULL for each aggregated argument. */
+  hasExtra: boolean;
+}
+
+type Step = "sfunc" | "invfunc" | "finalfunc";
+type BoundMode = Mode & Partial<Record<Step, Part>>;
+
+function stateAndRow({ state, args, direct }: Mode): t.Type[] {
+  return [state, ...args.slice(direct)];
+}
+
+/** The signatures in the manual's CREATE AGGREGATE. A step with a `role` returns the next state. */
+const STEPS: { step: Step; role?: string; takes(mode: Mode): t.Type[] }[] = [
+  { step: "sfunc", role: "transition", takes: stateAndRow },
+  { step: "invfunc", role: "inverse transition", takes: stateAndRow },
+  {
+    step: "finalfunc",
+    takes: (
+      { state, args, direct, hasExtra },
+    ) => [state, ...hasExtra ? args : args.slice(0, direct)],
+  },
+];
+
+/** The strictness that a step must have, or `undefined` where it may have either. */
+const STRICTNESS: {
+  step: Step;
+  required(mode: BoundMode): boolean | undefined;
+  message: string;
+}[] = [
+  {
+    step: "finalfunc",
+    // The extra arguments are always NULL, so a strict function would never run.
+    required: ({ hasExtra }) => hasExtra ? false : undefined,
+    message: "final function with extra arguments must not be declared STRICT",
+  },
+  {
+    step: "sfunc",
+    // A strict function starts from the initial value, or else from the first input.
+    required: ({ initial, args: [first], state }) =>
+      initial !== undefined || (first && isBinaryCoercible(first, state)) ? undefined : false,
+    message:
+      "must not omit initial value when transition function is strict and transition type is not compatible with input type",
+  },
+  {
+    step: "invfunc",
+    required: ({ sfunc }) => sfunc!.routine.strict,
+    message: "strictness of aggregate's forward and inverse transition functions must match",
+  },
+];
+
+/** The flaws of a function that a query could call but an aggregate cannot, and the types that each message shows. */
+const FLAWS: { flaw: string; shows: "passed" | "accepted"; isIn(part: Part): boolean }[] = [
+  {
+    flaw: "requires run-time type coercion",
+    shows: "accepted",
+    isIn: ({ passed, accepted }) =>
+      passed.some((type, at) => !isBinaryCoercible(type, accepted[at]!)),
+  },
+  { flaw: "returns a set", shows: "passed", isIn: ({ routine }) => routine.returnsSet },
+];
 
 function invalid(message: string): SqlError {
   return new SqlError("42P13", message);
@@ -62,37 +134,32 @@ function resultOf(
   return instantiate(rootScope(backend), declared, args).resolve(result);
 }
 
-/** Unlike a call, this uses no defaults, and a variadic parameter takes an array. */
-function findPart(backend: CommandContext, name: Name, types: t.Type[]): Part {
-  const { catalog } = backend;
-  const candidates = backend.overloadsOnPath(name, isRoutine)
-    .map((routine) => ({ routine, args: inputsOf(routine).map(({ type }) => catalog.type(type)) }))
-    .filter(({ args }) => args.length === types.length);
-  const exact = exactMatch(candidates, types) ??
-    candidates.find(({ args }) =>
-      types.some(isPolymorphic) &&
-      args.every((type, at) =>
-        isPolymorphic(type) ? type === types[at] : isBinaryCoercible(types[at]!, type)
-      )
+/** Whether a polymorphic aggregate can hand its values on, whatever their types turn out to be. */
+function fitsPlaceholders(declared: t.Type[], passed: t.Type[]): boolean {
+  return passed.some(isPolymorphic) &&
+    declared.every((type, at) =>
+      isPolymorphic(type) ? type === passed[at] : isBinaryCoercible(passed[at]!, type)
     );
-  const [found, rival] = exact ? [exact] : bestMatches(backend, candidates, types);
-  if (!found || rival || !isPlainFunction(found.routine)) {
-    throw new SqlError("42883", `function ${signatureText(name, types)} does not exist`);
-  }
+}
 
-  const { routine, args } = found;
-  if (routine.returnsSet) {
-    throw new SqlError("42804", `function ${signatureText(name, types)} returns a set`);
-  }
-  const needed = args.map((type) => resultOf(backend, type, args, types));
-  if (!types.every((type, at) => isBinaryCoercible(type, needed[at]!))) {
-    throw new SqlError(
-      "42804",
-      `function ${signatureText(name, needed)} requires run-time type coercion`,
-    );
-  }
-  requireExecutable(backend, routine);
-  return { routine, result: resultOf(backend, catalog.type(routine.returns), args, types) };
+/** The overloads that fit best. Unlike a call, this uses no defaults, and a variadic parameter takes an array. */
+function bestParts(backend: CommandContext, name: Name, passed: t.Type[]): Part[] {
+  const { catalog } = backend;
+  const overloads = backend.overloadsOnPath(name, isRoutine)
+    .map((routine) => ({ routine, args: inputsOf(routine).map(({ type }) => catalog.type(type)) }))
+    .filter(({ args }) => args.length === passed.length);
+  const exact = exactMatch(overloads, passed) ??
+    overloads.find(({ args }) => fitsPlaceholders(args, passed));
+
+  return (exact ? [exact] : bestMatches(backend, overloads, passed)).map(({ routine, args }) => {
+    const resolve = (type: t.Type) => resultOf(backend, type, args, passed);
+    return {
+      routine,
+      passed,
+      accepted: args.map(resolve),
+      result: resolve(catalog.type(routine.returns)),
+    };
+  });
 }
 
 /** The functions of one aggregate, as they are found. */
@@ -110,52 +177,62 @@ class PartFinder {
   }
 
   /** Finds the function of an option, if that is given, and checks its result. */
-  returning(option: string, role: string, types: t.Type[], result: t.Type): Routine | undefined {
+  returning(option: string, role: string, types: t.Type[], result: t.Type): Part | undefined {
     const part = this.#find(option, types);
-    if (!part || part.result.oid === result.oid) return part?.routine;
+    if (!part || part.result.oid === result.oid) return part;
     throw new SqlError(
       "42804",
       `return type of ${role} function ${nameText(this.#names[option]!)} is not ${result.sqlName}`,
     );
   }
 
-  /**
-   * Finds the transition and the final function, and returns the aggregate's result type. The
-   * options of the moving-aggregate mode have the prefix `m`.
-   */
-  mode(prefix: "" | "m", state: t.Type, initial: string | undefined): t.Type {
-    const { backend, args, parts: { directArgs = 0, hints } } = this;
-    if (initial !== undefined && !isPseudoType(state)) parseValue(backend, state, initial);
-
-    const types = [state, ...args.slice(directArgs)];
-    const { strict } = this.returning(`${prefix}sfunc`, "transition", types, state)!;
-    if (strict && initial === undefined && !(args[0] && isBinaryCoercible(args[0], state))) {
-      throw invalid(
-        "must not omit initial value when transition function is strict and transition type is not compatible with input type",
-      );
+  /** Finds the steps of a mode. The options of the moving mode have the prefix `m`. */
+  bind(prefix: "" | "m", state: t.Type, initial: string | undefined): BoundMode {
+    const { args, parts: { directArgs: direct = 0, hints = {} } } = this;
+    const mode: BoundMode = {
+      state,
+      args,
+      direct,
+      initial,
+      hasExtra: `${prefix}finalfunc_extra` in hints,
+    };
+    for (const { step, role, takes } of STEPS) {
+      const part = role
+        ? this.returning(prefix + step, role, takes(mode), state)
+        : this.#find(prefix + step, takes(mode));
+      if (part) mode[step] = part;
     }
-    const inverse = prefix && this.returning("minvfunc", "inverse transition", types, state);
-    if (inverse && inverse.strict !== strict) {
-      throw invalid(
-        "strictness of aggregate's forward and inverse transition functions must match",
-      );
-    }
-
-    const hasExtra = hints?.[`${prefix}finalfunc_extra`] !== undefined;
-    const passed = hasExtra ? args : args.slice(0, directArgs);
-    const final = this.#find(`${prefix}finalfunc`, [state, ...passed]);
-    if (hasExtra && final?.routine.strict) {
-      throw invalid("final function with extra arguments must not be declared STRICT");
-    }
-    return final?.result ?? state;
+    return mode;
   }
 
-  #find(option: string, types: t.Type[]): Part | undefined {
+  #find(option: string, passed: t.Type[]): Part | undefined {
     const name = this.#names[option];
-    const part = name && findPart(this.backend, name, types);
-    if (part) this.routines[option] = part.routine;
+    if (!name) return undefined;
+    const [part, rival] = bestParts(this.backend, name, passed);
+    if (!part || rival || !isPlainFunction(part.routine)) {
+      throw new SqlError("42883", `function ${signatureText(name, passed)} does not exist`);
+    }
+
+    for (const { flaw, shows, isIn } of FLAWS) {
+      if (isIn(part)) {
+        throw new SqlError("42804", `function ${signatureText(name, part[shows])} ${flaw}`);
+      }
+    }
+    this.routines[option] = part.routine;
     return part;
   }
+}
+
+/** Returns the result type of a mode whose parts fit together. */
+function checkMode(backend: CommandContext, mode: BoundMode): t.Type {
+  for (const { step, required, message } of STRICTNESS) {
+    const strict = required(mode);
+    if (strict !== undefined && mode[step]?.routine.strict === !strict) throw invalid(message);
+  }
+
+  const { state, initial, finalfunc } = mode;
+  if (initial !== undefined && !isPseudoType(state)) parseValue(backend, state, initial);
+  return finalfunc?.result ?? state;
 }
 
 function stateType({ names }: CommandContext, name: TypeName, args: t.Type[]): t.Type {
@@ -174,7 +251,7 @@ function stateType({ names }: CommandContext, name: TypeName, args: t.Type[]): t
 /** The engine never aggregates in parallel, but a dump has to load where it does. */
 function checkParallelParts(finder: PartFinder, state: t.Type): void {
   const combiner = finder.returning("combinefunc", "combine", [state, state], state);
-  if (combiner?.strict && isInternal(state)) {
+  if (combiner?.routine.strict && isInternal(state)) {
     throw invalid("combine function with transition type internal must not be declared STRICT");
   }
 
@@ -224,11 +301,12 @@ export function defineAggregate(
   const { catalog } = backend;
   const finder = new PartFinder(backend, parts, args);
   const state = stateType(backend, parts.state, args);
-  const result = finder.mode("", state, parts.initial);
+  const result = checkMode(backend, finder.bind("", state, parts.initial));
   checkParallelParts(finder, state);
 
   const movingState = parts.movingState && stateType(backend, parts.movingState, args);
-  const movingResult = movingState && finder.mode("m", movingState, parts.hints?.minitcond);
+  const movingResult = movingState &&
+    checkMode(backend, finder.bind("m", movingState, parts.hints?.minitcond));
   if (movingResult && movingResult.oid !== result.oid) {
     throw invalid(
       `moving-aggregate implementation returns type ${movingResult.sqlName}, but plain implementation returns type ${result.sqlName}`,
@@ -236,6 +314,7 @@ export function defineAggregate(
   }
 
   const routines = Object.entries(finder.routines);
+  for (const [, routine] of routines) requireExecutable(backend, routine);
   const oids = Object.fromEntries(routines.map(([option, { oid }]) => [option, oid]));
   oids.stype = state.oid;
   if (movingState) oids.mstype = movingState.oid;
