@@ -12,6 +12,7 @@ import type { Scope } from "./scope.ts";
 import type { TargetView } from "./view_targets.ts";
 import { identitySource } from "../catalog/inheritance.ts";
 import { SYSTEM_COLUMNS, systemColumnAssigned } from "./system_columns.ts";
+import { generatedError } from "./generated_error.ts";
 
 type Destination = Pick<TargetView, "table" | "authorize" | "defaultOf">;
 
@@ -44,21 +45,6 @@ function refusePartialDefault({ path, pos }: ColumnTarget): void {
       { position: pos },
     );
   }
-}
-
-function generatedError(
-  message: string,
-  name: string,
-  generated: boolean | undefined,
-  hint?: string,
-): SqlError {
-  return new SqlError(
-    "428C9",
-    message,
-    generated
-      ? { detail: `The value of "${name}" is computed from other columns.` }
-      : { detail: `"${name}" was declared GENERATED ALWAYS AS IDENTITY.`, hint },
-  );
 }
 
 /** Returns a function from the values of one inserted row to those of all live columns. */
@@ -103,12 +89,7 @@ export function rowBuilder(
       scope.recording?.uses.push([table.oid, index]);
       if (!value) return refusePartialDefault(targets[i]!);
       if (column.generated || (column.identity === "always" && !overriding)) {
-        throw generatedError(
-          `cannot insert a non-DEFAULT value into column "${column.name}"`,
-          column.name,
-          column.generated,
-          "To set it yourself, add OVERRIDING SYSTEM VALUE.",
-        );
+        throw generatedError("insert", column);
       }
       const assigned = assignPart(
         scope,
@@ -165,11 +146,7 @@ export function analyzeSet(
       }
       if (!value) refusePartialDefault(target);
       else if (column.generated || column.identity === "always") {
-        throw generatedError(
-          `column "${name}" can only be updated to DEFAULT`,
-          name,
-          column.generated,
-        );
+        throw generatedError("update", column);
       }
       values.set(
         index,

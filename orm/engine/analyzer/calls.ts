@@ -136,8 +136,11 @@ function owningScope(scope: Scope, inputs: Expr[], position: number, direct: Exp
       });
     }
   };
+  // Without any column, an aggregate belongs to the same query as an aggregate within it.
+  const hasColumn = references.some(({ level }) => level === owner.level);
+  const candidates = hasColumn || scope.stored ? [owner, scope] : scope.chain();
   refuse(
-    [...owner.level.aggregates, ...scope.level.aggregates].map(({ slot }) => slot.slot),
+    candidates.flatMap(({ level }) => level.aggregates).map(({ slot }) => slot.slot),
     "42803",
     "be nested",
   );
@@ -172,6 +175,13 @@ function sameAggregate(a: AggregateCall, b: AggregateCall): boolean {
     sameExpr(a.filter, b.filter) && sameKeys(a.order, b.order);
 }
 
+/** Whether a sort key repeats an argument, apart from the cast that the call has added to that. */
+function isWrittenAs({ stored }: Scope, arg: Expr, key: Expr): boolean {
+  if (arg.kind !== "call" || arg.cast !== "implicit") return sameExpr(arg, key);
+  const spellsCast = !stored && key.kind === "call" && key.cast === "explicit";
+  return sameExpr(arg.args[0], key) || (!spellsCast && sameExpr(arg, key));
+}
+
 function aggregateCall(
   scope: Scope,
   node: Call,
@@ -185,10 +195,7 @@ function aggregateCall(
   const order = sortKeys(scope, node.order);
   const stray = node.distinct &&
     keyExprs(order).map(withoutDefaultOrder).find((expr) =>
-      !args.some((arg) =>
-        sameExpr(arg, expr) ||
-        (arg.kind === "call" && arg.cast === "implicit" && sameExpr(arg.args[0], expr))
-      )
+      !args.some((arg) => isWrittenAs(scope, arg, expr))
     );
   if (stray) {
     throw new SqlError(

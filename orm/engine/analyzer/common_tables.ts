@@ -8,8 +8,33 @@ import { HIDDEN } from "./columns.ts";
 import { combine, type Relation } from "./relations.ts";
 import type { CommonTableSource, NamedExpr, QueryLevel, Scope } from "./scope.ts";
 import { expandSearchAndCycle } from "./search_cycle.ts";
+import { FIRST_USER_OID } from "../catalog/objects.ts";
+import { comparable } from "./coercion.ts";
 
 type Defined = Relation & { source: Slot; writes: boolean };
+
+/** The types that PostgreSQL can sort, but not hash. */
+const UNHASHABLE = new Set(["bit", "varbit", "money", "tsquery", "tsvector"]);
+
+function isHashable(type: t.Type): boolean {
+  const inner = type.base ?? type.element;
+  if (inner) return isHashable(inner);
+  if (type.fields) return type.fields.every((field) => isHashable(field.type));
+  return type.oid >= FIRST_USER_OID || !UNHASHABLE.has(type.name);
+}
+
+/** A recursive UNION finds duplicates by hashing. That matters only once its rows are read. */
+function checkHashable(
+  { analysis }: Scope,
+  { query }: CommonTable,
+  { plan, columns }: Relation,
+): void {
+  if (plan.kind !== "recursive" || query.kind !== "setOperation" || query.all) return;
+  if (columns.every(({ expr }) => isHashable(expr.type))) return;
+  analysis.denial ??= new SqlError("0A000", "could not implement recursive UNION", {
+    detail: "A column has a type without a hash function. Cast it, or use UNION ALL.",
+  });
+}
 
 function recursionError(message: string, position: number | undefined): SqlError {
   return new SqlError("42P19", message, { position });
@@ -130,6 +155,8 @@ function trackedUnion(
     ...table,
     columns: [...names, ...added.map((name) => HIDDEN + name)],
   }, node);
+  const mark = table.cycle && columns.at(-2);
+  if (mark && !scope.stored) comparable(scope, { ...mark.expr, pos: undefined }, "equality");
   return { plan, columns: renamed({ ...table, columns: [...names, ...added] }, columns) };
 }
 
@@ -204,6 +231,7 @@ export function withCommonTables(
           position,
         });
       }
+      checkHashable(scope, table, define(table));
       return define(table);
     });
   }

@@ -18,6 +18,7 @@ import { quoteIdentifier } from "../syntax/quote.ts";
 import * as t from "../types/mod.ts";
 import { coerce, coerceToColumn, isRow, resolveUnknown, tryCoerce, unify } from "./coercion.ts";
 import { type NamedExpr, type Scope, visibleNames } from "./scope.ts";
+import { checkDimensions } from "../types/array_literal.ts";
 
 /** Values are passed as arguments of a JavaScript call, so long lists are built in chunks. */
 const CHUNK_LENGTH = 4096;
@@ -201,6 +202,7 @@ function access(scope: Scope, container: Expr, subscripts: Subscript[]): Access 
       { position: container.pos },
     );
   }
+  if (!scope.stored) checkDimensions(subscripts.length);
   const nodes = subscripts.flatMap(({ lower, upper }) => [lower, upper]).filter((node) =>
     node !== undefined
   );

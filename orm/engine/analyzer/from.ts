@@ -250,7 +250,11 @@ function tableItem(scope: Scope, { name, alias }: Of<FromItem, "table">): Source
     const { plan: { slots }, columns } = project(scope, SINGLE_ROW, defined);
     const names = { name: name.name, alias: alias?.name ?? name.name };
     const plan: Plan = { kind: "cteScan", ...names, inputs: [], slots, source };
-    return derivedTable(scope, { plan, columns }, { name: name.name, computed: true }, alias);
+    return derivedTable(scope, { plan, columns }, {
+      name: name.name,
+      computed: true,
+      unlockable: "WITH query",
+    }, alias);
   }
   const found = scope.relation(name);
   const table = found.kind === "sequence" ? scope.backend.sequences.asTable(found) : found;
@@ -429,6 +433,7 @@ function functionsItem(scope: Scope, item: Of<FromItem, "functions">): Source {
     columns: outputs.map((expr) => ({ name: expr.name, expr })),
     presence,
     computed: true,
+    unlockable: "function" as const,
     rowType,
     scalar: outputs.length === 1 && !calls[0]!.expand,
   };
@@ -546,7 +551,7 @@ function joinItem(scope: Scope, item: Of<FromItem, "join">): Source {
   if (item.alias) return named(scope, plan, { name: undefined, columns }, item.alias);
   const qualified = combineEntries(
     both,
-    item.usingAlias ? [{ name: item.usingAlias, columns: merged }] : [],
+    item.usingAlias ? [{ name: item.usingAlias, columns: merged, unlockable: "join" }] : [],
   );
   return {
     plan,

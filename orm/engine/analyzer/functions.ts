@@ -35,6 +35,8 @@ export const ORDERING_FUNCTIONS =
 
 export type Callable = (SqlFunction | WindowSignature) & {
   routine?: Routine;
+  /** Whether `args` includes the OUT parameters, as it does for CALL. */
+  takesOutputs?: boolean;
   /** For a form with clauses of its own, writes it as SQL, given its arguments as SQL. */
   print?(args: string[], order?: string): string;
   /** The type modifier of its result. */
@@ -75,6 +77,19 @@ function overloadsNamed(scope: Scope, { name, pos }: Call, version = scope.versi
   return isMixed ? inSearchOrder(scope, schema, all, ({ routine }) => routine) : all;
 }
 
+/** A procedure as CALL sees it: with an argument for each OUT parameter too. */
+function withOutputs({ backend: { catalog } }: Scope, fn: Callable): Callable {
+  if (fn.routine?.kind !== "procedure") return fn;
+  const { parameters } = fn.routine;
+  const inputs = inputsOf(fn.routine);
+  return {
+    ...fn,
+    takesOutputs: true,
+    args: parameters.map((each) => fn.args[inputs.indexOf(each)] ?? catalog.type(each.type)),
+    argNames: parameters.map(({ name }) => name),
+  };
+}
+
 function declaredType(fn: Callable, place: number, spread = false): t.Type {
   const type = fn.args[place] ?? fn.args.at(-1)!;
   if (!spread || !fn.variadic || place < fn.args.length - 1 || type === t.any) return type;
@@ -101,7 +116,8 @@ function arrange(fn: Callable, node: Call, count: number): Overload | undefined 
 }
 
 function defaultArgument(scope: Scope, fn: Callable, place: number): Expr {
-  const stored = fn.routine && inputsOf(fn.routine)[place]!.default;
+  const parameters = fn.routine && (fn.takesOutputs ? fn.routine.parameters : inputsOf(fn.routine));
+  const stored = parameters?.[place]?.default;
   if (stored) {
     if (isPolymorphic(fn.args[place]!)) return storedExpr(scope, stored);
     return coerce(
@@ -127,7 +143,7 @@ function areIndistinct(a: Overload, b: Overload): boolean {
     a.fn.variadic === b.fn.variadic && a.args.every(({ oid }, i) => oid === b.args[i]!.oid);
 }
 
-function choose(scope: Scope, node: Call, given: Expr[]): Overload {
+function choose(scope: Scope, node: Call, given: Expr[], noun: Routine["kind"]): Overload {
   const position = node.pos;
   if (given.length > MAX_ARGUMENTS) {
     throw new SqlError("54023", `cannot pass more than ${MAX_ARGUMENTS} arguments to a function`, {
@@ -135,7 +151,9 @@ function choose(scope: Scope, node: Call, given: Expr[]): Overload {
     });
   }
   const types = given.map(({ type }) => type);
-  const all = overloadsNamed(scope, node).flatMap((fn) => arrange(fn, node, given.length) ?? []);
+  const all = overloadsNamed(scope, node).flatMap((fn) =>
+    arrange(noun === "procedure" ? withOutputs(scope, fn) : fn, node, given.length) ?? []
+  );
   const exact = exactMatch(all, types);
   const matches = exact
     ? [exact]
@@ -144,9 +162,9 @@ function choose(scope: Scope, node: Call, given: Expr[]): Overload {
   if (matches.length === 1 && rivals.length <= 1) return matches[0]!;
   const advice = "Check the name and the arguments' types; a cast may be missing.";
   if (matches.length > 0) {
-    throw new SqlError("42725", `function ${describeCall(scope, node, given)} is not unique`, {
+    throw new SqlError("42725", `${noun} ${describeCall(scope, node, given)} is not unique`, {
       position,
-      hint: `Several functions fit equally well. ${advice}`,
+      hint: `Several ${noun}s fit equally well. ${advice}`,
     });
   }
   if (overloadsNamed(scope, node).length === 0) {
@@ -161,10 +179,10 @@ function choose(scope: Scope, node: Call, given: Expr[]): Overload {
   }
   const error = new SqlError(
     "42883",
-    `function ${describeCall(scope, node, given)} does not exist`,
+    `${noun} ${describeCall(scope, node, given)} does not exist`,
     {
       position,
-      hint: `No function fits this call. ${advice}`,
+      hint: `No ${noun} fits this call. ${advice}`,
     },
   );
   const later = overloadsNamed(scope, node, LATEST_VERSION)
@@ -184,7 +202,28 @@ function asAltered({ backend }: Scope, fn: Callable): Callable {
 }
 
 export function resolveFunction(scope: Scope, node: Call, given: Expr[]): ResolvedCall {
-  const { fn: chosen, places } = choose(scope, node, given);
+  return applyOverload(scope, node, given, choose(scope, node, given, "function"));
+}
+
+/** The arguments for OUT parameters take part in the choice, but are never evaluated. */
+export function resolveProcedure(scope: Scope, node: Call, given: Expr[]): ResolvedCall {
+  const { fn, args, site } = applyOverload(
+    scope,
+    node,
+    given,
+    choose(scope, node, given, "procedure"),
+  );
+  const isInput = (_: unknown, place: number) =>
+    !fn.takesOutputs || fn.routine!.parameters[place]?.mode !== "out";
+  return { fn, args: args.filter(isInput), site: { ...site, args: site.args.filter(isInput) } };
+}
+
+function applyOverload(
+  scope: Scope,
+  node: Call,
+  given: Expr[],
+  { fn: chosen, places }: Overload,
+): ResolvedCall {
   const fn = chosen.extension ? asAltered(scope, chosen) : chosen;
   if (fn.routine) {
     scope.bindOverload(`function ${nameText(node.name)}`, fn.routine);

@@ -3,7 +3,7 @@ import type { CatalogContext } from "../catalog/context.ts";
 import { inputsOf, type Routine, versionOf } from "../catalog/objects.ts";
 import type { Of, Plannable } from "../syntax/ast.ts";
 import type { Statement } from "../syntax/statement_ast.ts";
-import { parseStatements } from "../syntax/statements.ts";
+import { parseStatements, parseStoredBody } from "../syntax/statements.ts";
 import type * as t from "../types/mod.ts";
 import type { Parameters, Scope } from "./scope.ts";
 
@@ -28,12 +28,14 @@ export function routineParameters(
 }
 
 export function bodyStatements(backend: CatalogContext, { body, boundBody }: Routine): Statement[] {
-  return parseStatements(body, boundBody ? versionOf(boundBody) : backend.version);
+  return boundBody
+    ? parseStoredBody(body, versionOf(boundBody))
+    : parseStatements(body, backend.version);
 }
 
 /** Analyzes the statements of BEGIN ATOMIC or RETURN. */
 export function analyzeBoundBody(scope: Scope, routine: Routine): Plannable[] {
-  return parseStatements(routine.body, scope.version).map((statement) => {
+  return parseStoredBody(routine.body, scope.version).map((statement) => {
     const { query } = statement as Of<Statement, "plannable">;
     scope.backend.analyzer.analyzePlannable(scope, query);
     return query;

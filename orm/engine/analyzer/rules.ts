@@ -138,6 +138,13 @@ function actionStep(outer: Scope, change: Change, rule: Rule, stored: StoredSql)
   const driven = action.kind === "insert" && action.source?.kind === "select"
     ? action.source
     : statement;
+  if (driven !== statement && node.with?.tables.some(({ query }) => "table" in query)) {
+    const form = scope.backend.version < 16 ? "INSERT...SELECT" : "INSERT ... SELECT";
+    throw new SqlError(
+      "0A000",
+      `${form} rule actions are not supported for queries having data-modifying statements in WITH`,
+    );
+  }
   const analyze = (plan: Plan) =>
     scope.backend.analyzer.analyzePlannable(
       scope.with({ driver: { node: driven, plan, hasWith: hasWith(outer) } }),

@@ -61,7 +61,7 @@ export class Analysis<Host extends AnalyzerContext = AnalyzerContext> {
   readonly partitionLocks: ((params: readonly t.Value[]) => Table[])[] = [];
   /** The command that a read-only transaction refuses, if any. */
   writes: string | undefined;
-  /** The first privilege that the statement lacks. */
+  /** The first error that only a run reports, such as a privilege that the statement lacks. */
   denial: SqlError | undefined;
   /** An error that PostgreSQL finds when it applies policies, which is after all of the analysis. */
   refusal: SqlError | undefined;
@@ -108,6 +108,8 @@ export type RangeEntry =
     rowType: t.Type;
     /** It is a function or a common table, which a locking clause does not apply to. */
     computed: boolean;
+    /** Its kind, if a locking clause must not name it. */
+    unlockable: "join" | "function" | "WITH query";
     /** It is on the nullable side of an outer join. */
     nullable: boolean;
     /** It is the row that an INSERT returns. */

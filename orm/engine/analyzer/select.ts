@@ -244,13 +244,16 @@ function lockedTuples(
   const clause = `FOR ${mode.toUpperCase()}`;
   const obstacle = mergingClause(scope, node);
   if (obstacle) throw new SqlError("0A000", `${clause} is not allowed with ${obstacle}`);
-  const missing = tables?.find(({ name }) => !entries.some((entry) => entry.name === name));
-  if (missing) {
-    throw new SqlError(
-      "42P01",
-      `relation "${missing.name}" in ${clause} clause not found in FROM clause`,
-      { position: missing.pos },
-    );
+  for (const { name, pos: position } of tables ?? []) {
+    const entry = entries.find((entry) => entry.name === name);
+    if (!entry) {
+      const message = `relation "${name}" in ${clause} clause not found in FROM clause`;
+      throw new SqlError("42P01", message, { position });
+    }
+    if (entry.unlockable && !scope.stored) {
+      const message = `${clause} cannot be applied to a ${entry.unlockable}`;
+      throw new SqlError("0A000", message, { position });
+    }
   }
   if (
     entries.some(({ name, table, tuples, presence, qualifiedOnly }) =>

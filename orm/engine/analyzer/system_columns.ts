@@ -118,6 +118,22 @@ function catalogXmin({ catalog, transaction }: AnalyzerContext): number {
   return firstReaders.get(catalog)!;
 }
 
+function hasSameLayout(a: Table, b: Table): boolean {
+  return a.columns.length === b.columns.length &&
+    a.columns.every(({ name, dropped }, i) =>
+      dropped ? b.columns[i]!.dropped : name === b.columns[i]!.name
+    );
+}
+
+/**
+ * An INSERT into a partitioned table cannot return a row's transactions and commands in PostgreSQL, unless
+ * the partition has its columns in other places.
+ */
+function checkRouted(parent: Table, partition: Table): void {
+  if (!hasSameLayout(parent, partition)) return;
+  throw new SqlError("0A000", "cannot retrieve a system column in this context");
+}
+
 function readerOf(
   { backend }: Scope,
   { table, inserted }: RangeEntry & { table: Table },
@@ -152,7 +168,12 @@ export function systemColumn(
   const { type } = SYSTEM_COLUMNS.get(name)!;
   const written = { id: name, print: () => name };
   if (presence) {
-    const run = (tuple: Tuple) => read(rowVersion(homeOf(table, tuple)), backend);
+    const needsCheck = entry.inserted && table.partitionKey && (type === t.xid || type === t.cid);
+    const run = (tuple: Tuple) => {
+      const home = homeOf(table, tuple);
+      if (needsCheck) checkRouted(table, home.table);
+      return read(rowVersion(home), backend);
+    };
     return call(type, [presence], { ...written, strict: true, run });
   }
 

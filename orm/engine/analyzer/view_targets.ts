@@ -19,6 +19,7 @@ import { analyzeTarget } from "./expressions.ts";
 import { guardColumn, requirePrivilege, viewScope, watch, type Watched } from "./privileges.ts";
 import { type Scope, visibleNames } from "./scope.ts";
 import { columnDefault, rowEntry, storedTree } from "./stored.ts";
+import { generatedError } from "./generated_error.ts";
 
 /** The table behind the target of a statement. */
 export interface TargetView {
@@ -133,7 +134,11 @@ export function viewTarget(
     over,
     defaultOf(column) {
       const own = sources().indexOf(column);
-      return view.columns[own]?.default ? columnDefault(outer, view, own) : base.defaultOf(column);
+      if (!view.columns[own]?.default) return base.defaultOf(column);
+
+      const target = base.table.columns[column]!;
+      if (target.generated) throw generatedError(kind, target);
+      return columnDefault(outer, view, own);
     },
     authorize(privilege, columns) {
       const own = sources().flatMap((source, i) => columns.includes(source) ? i : []);

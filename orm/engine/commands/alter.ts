@@ -180,12 +180,13 @@ function setFiring(
 /** Whether a change of tables also applies to a relation of another kind. */
 function appliesTo({ kind }: Table, change: Alteration): boolean {
   const inner = change.kind === "alterColumn" ? change.change.kind : change.kind;
+  const endsClustering = change.kind === "tableTraits" && "clusteredOn" in change.traits;
   return kind === "table" ||
     {
       composite: ["addColumn", "dropColumn", "type"],
       view: ["default"],
       "materialized view": ["hints", "options", "clusterOn"],
-    }[kind].includes(inner);
+    }[kind].includes(endsClustering ? "clusterOn" : inner);
 }
 
 function alterStorage(
@@ -204,7 +205,12 @@ function alterStorage(
   }
   const saved = saveObject(backend, {
     ...object,
-    options: changedOptions(object.kind, change.options, object.options),
+    options: changedOptions(
+      backend.version,
+      object.kind === "table" && object.partitionKey ? "partitioned table" : object.kind,
+      change.options,
+      object.options,
+    ),
   });
   if (saved.kind === "view") checkViewOptions(backend, saved);
 }
@@ -541,6 +547,10 @@ export function* alter(
       ? object.kind === "composite"
       : !isOfKind(object, reference.kind)
   ) throw wrongKind(object, reference.kind);
+  // A database that the server starts with is not in the catalog until it is changed.
+  if (object.kind === "database" && first?.kind === "owner") {
+    return changeOwner(backend, object, roleOf(backend, first.role));
+  }
   if (first?.kind === "extensionMember") return changeMembership(backend, object, first);
   if (first?.kind === "updateExtension") {
     return updateExtension(backend, object as InstalledExtension, first.version);

@@ -314,7 +314,7 @@ function changedAttributes(
       }
       return { default: change.expr && storeColumnDefault(backend, column, change.expr) };
     case "options":
-      return { options: changedOptions("column", change.options, column.options) };
+      return { options: changedOptions(backend.version, "column", change.options, column.options) };
     case "foreignOptions":
       return { foreignOptions: changedColumnOptions(backend, table, column, change.changes) };
     case "hints":

@@ -23,9 +23,13 @@ const ESCAPE_WARNINGS: Record<string, [subject: string, hint: string]> = {
   other: ["escape", "Put E before a string with escapes, as in E'a\\tb'."],
 };
 
+const MAY_HAVE_ESCAPES = /\\|&'/;
+
 /** A client's SQL in a form that means the same under any setting, as stored definitions need. */
 export function standardized(backend: StateContext, sql: string): string {
-  if (!sql.includes("\\") || backend.setting("standard_conforming_strings") === "on") return sql;
+  if (!MAY_HAVE_ESCAPES.test(sql) || backend.setting("standard_conforming_strings") === "on") {
+    return sql;
+  }
   return markEscapeStrings(sql, (position, escaped) => {
     if (backend.setting("escape_string_warning") === "off") return;
     const [subject, hint] = ESCAPE_WARNINGS[escaped] ?? ESCAPE_WARNINGS.other!;

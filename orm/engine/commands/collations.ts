@@ -6,7 +6,7 @@ import {
   newCollationKey,
   userCollation,
 } from "../catalog/collations.ts";
-import { SqlError } from "../sql_error.ts";
+import { SqlError, unsupported } from "../sql_error.ts";
 import { isOn } from "../state/settings.ts";
 import type { Name, Of } from "../syntax/ast.ts";
 import { syntaxError } from "../syntax/parser.ts";
@@ -29,6 +29,7 @@ function localeFrom(options: Options, version: number): Locale {
     ...others
   } = options;
   const [stray] = Object.keys(others);
+  if (stray === "rules" && version >= 16) throw unsupported("a collation with RULES");
   if (stray) throw syntaxError(`collation attribute "${stray}" not recognized`);
   const kind = provider.toLowerCase();
   if (kind === "builtin" && version >= 17) return builtinProviderLocale(locale);

@@ -136,5 +136,7 @@ export function createDomain(
   }
   value.default = definition.default && storeColumnDefault(backend, value, definition.default);
   const domain = saveObject<Domain>(backend, { kind: "domain", ...placeFor(backend, name), value });
-  for (const node of definition.constraints) addCheck(backend, domain, node);
+  for (const node of definition.constraints) {
+    if (node.kind !== "notNull" || node.noInherit) addCheck(backend, domain, node);
+  }
 }

@@ -5,7 +5,7 @@ import { insufficientPrivilege } from "../catalog/rights.ts";
 import { idOf } from "../executor/basis.ts";
 import { compileRoutine } from "../executor/routines.ts";
 import { EVENT_TRIGGER_VARIABLES } from "../executor/triggers.ts";
-import { SqlError } from "../sql_error.ts";
+import { SqlError, unsupported } from "../sql_error.ts";
 import type { Task } from "../state/wait.ts";
 import type { Of } from "../syntax/ast.ts";
 import { syntaxError } from "../syntax/parser.ts";
@@ -31,9 +31,13 @@ export function createEventTrigger(
       hint: "Event triggers are for superusers only.",
     });
   }
+  if (event === "login" && backend.version >= 17) throw unsupported("an event trigger ON login");
   if (!EVENTS.includes(event)) throw syntaxError(`unrecognized event name "${event}"`);
   const tags = node.tags?.map((given) => {
     const tag = given.toUpperCase();
+    if (tag === "REINDEX" && backend.version >= 17) {
+      throw unsupported("an event trigger for REINDEX");
+    }
     if (!TAG.test(tag)) {
       throw syntaxError(`filter value "${given}" not recognized for filter variable "tag"`);
     }

@@ -178,7 +178,7 @@ export function mergeColumns(
 }
 
 function checkColumnsMatch(
-  { version }: CommandContext,
+  backend: CommandContext,
   parent: Table,
   child: Table,
   isPartition: boolean,
@@ -199,8 +199,16 @@ function checkColumnsMatch(
       ? `column "${name}" in child table must be marked NOT NULL`
       : generated && !own.generated && `column "${name}" in child table must be a generated column`;
     if (problem) throw new SqlError("42804", problem);
-    if (version >= 16 && own!.generated && !generated) {
+    if (backend.version >= 16 && own!.generated && !generated) {
       throw new SqlError("42804", `column "${name}" in child table must not be a generated column`);
+    }
+    if (
+      backend.version < 16 && generated &&
+      rowDefinition(backend, parent.columns[i]!.default!, parent, false) !==
+        rowDefinition(backend, own!.default!, child, false)
+    ) {
+      const message = `column "${name}" in child table has a conflicting generation expression`;
+      throw new SqlError("42804", message);
     }
     const { virtual } = parent.columns[i]!;
     if (generated && !virtual !== !own!.virtual) throw differentKind(name, virtual, "42804");

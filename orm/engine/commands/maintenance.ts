@@ -13,6 +13,7 @@ import { saveObject } from "./catalog_changes.ts";
 import type { CommandContext } from "./context.ts";
 import { rewriteRows } from "./tables.ts";
 import { refuseInBlock } from "./transactions.ts";
+import { SqlError } from "../sql_error.ts";
 
 /** Lets the flags of `pg_class` tell what the table has now. Only ANALYZE looks for children. */
 function clearFlags(backend: CommandContext, { oid }: Table, analyzes: boolean): void {
@@ -82,6 +83,12 @@ export function maintain(
     return;
   }
   for (const name of tables) {
+    if (name.columns && tag === "VACUUM" && !analyzes) {
+      throw new SqlError(
+        "0A000",
+        "ANALYZE option must be specified when a column list is provided",
+      );
+    }
     name.columns?.forEach((column) =>
       columnIndex(findTable(backend, name, "table", "materialized view"), column)
     );

@@ -11,7 +11,9 @@ const FLAG = /^(?:on|off|t|f|true|false|yes|no|[01])$/i;
 const NUMBER = [-1, 2 ** 31 - 1] as const;
 const FILL = [10, 100] as const;
 
-const TABLE_OPTIONS: [RegExp, Values][] = [
+type Rule = [names: RegExp, values: Values, since?: number];
+
+const TABLE_OPTIONS: Rule[] = [
   [/^fillfactor$/, FILL],
   [/^parallel_workers$/, [0, 1024]],
   [/^toast_tuple_target$/, [128, 8160]],
@@ -20,9 +22,11 @@ const TABLE_OPTIONS: [RegExp, Values][] = [
   [/^autovacuum_(?:vacuum|vacuum_insert|analyze)_(?:threshold|scale_factor)$/, NUMBER],
   [/^autovacuum_(?:multixact_)?freeze_(?:min|max|table)_age$/, NUMBER],
   [/^(?:autovacuum_vacuum_cost_(?:delay|limit)|log_autovacuum_min_duration)$/, NUMBER],
+  [/^autovacuum_vacuum_max_threshold$/, NUMBER, 18],
+  [/^vacuum_max_eager_freeze_failure_rate$/, [0, 1], 18],
 ];
 
-const OPTIONS: Record<string, [RegExp, Values][]> = {
+const OPTIONS: Record<string, Rule[]> = {
   table: TABLE_OPTIONS,
   "materialized view": TABLE_OPTIONS,
   view: [[/^security_(?:barrier|invoker)$/, FLAG], [/^check_option$/, /^(?:local|cascaded)$/]],
@@ -36,10 +40,16 @@ const OPTIONS: Record<string, [RegExp, Values][]> = {
   column: [[/^n_distinct(?:_inherited)?$/, NUMBER]],
 };
 
-function checkOption(kind: string, name: string, value: string): void {
+function checkOption(version: number, kind: string, name: string, value: string): void {
   if (name === "oids") throw unsupported(`parameter "${name}"`);
-  const values = OPTIONS[kind]?.find(([names]) =>
-    names.test(name.replace(/^toast\.(?=\w*vacuum)/, ""))
+  if (kind === "partitioned table" && name.startsWith("toast.")) return;
+  if (kind === "partitioned table" && version >= 16) {
+    throw new SqlError("42809", "cannot specify storage parameters for a partitioned table", {
+      hint: "Set them on the partitions that hold the rows.",
+    });
+  }
+  const values = OPTIONS[kind]?.find(([names, , since = 0]) =>
+    since <= version && names.test(name.replace(/^toast\.(?=\w*vacuum)/, ""))
   )?.[1];
   if (!values) throw new SqlError("22023", `unrecognized parameter "${name}"`);
   if (values instanceof RegExp) {
@@ -57,6 +67,7 @@ function checkOption(kind: string, name: string, value: string): void {
 }
 
 export function changedOptions(
+  version: number,
   kind: string,
   changes: Options | undefined,
   old?: Record<string, string>,
@@ -66,7 +77,7 @@ export function changedOptions(
   for (const [name, value] of Object.entries(changes)) {
     delete options[name];
     if (value === undefined || (name === "oids" && !isOn(value, name))) continue;
-    checkOption(kind, name, value);
+    checkOption(version, kind, name, value);
     options[name] = value;
   }
   return options;

@@ -16,11 +16,21 @@ import { dropObjects } from "./drop.ts";
 import { saveDefaults, withoutOrphans } from "./grants.ts";
 import { roleOf } from "./roles.ts";
 
+const SUPERUSER_KINDS = ["event trigger", "foreign-data wrapper"];
+
 function checkTransfer(
   { names: { rights, shared }, catalog }: CatalogContext,
   object: CatalogObject,
   role: Role,
 ): void {
+  if (SUPERUSER_KINDS.includes(object.kind) && !role.superuser) {
+    throw insufficientPrivilege(
+      `permission denied to change owner of ${object.kind} "${object.name}"`,
+      {
+        hint: "Only a superuser can own it.",
+      },
+    );
+  }
   if (rights.role.superuser) return;
   rights.requireMember(role);
   if (object.kind === "schema") rights.require(shared.currentDatabase, "create");

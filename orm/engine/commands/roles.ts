@@ -330,7 +330,7 @@ export function dropRoles(
     const detail = "This takes CREATEROLE, and the ADMIN option on each role to be dropped.";
     throw refusal(backend, "permission denied to drop role", "drop role", detail);
   }
-  for (const name of names) {
+  for (const name of backend.version >= 16 ? new Set(names) : names) {
     const role = unlessMissing(backend, ifExists, () => roleOf(backend, name));
     if (role) dropRole(backend, role);
   }

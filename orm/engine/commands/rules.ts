@@ -6,12 +6,28 @@ import { actionScope, RULE_ROWS } from "../analyzer/rules.ts";
 import type { NamedExpr } from "../analyzer/scope.ts";
 import { recordingScope } from "../analyzer/stored.ts";
 import type { StoredSql, Table } from "../catalog/objects.ts";
+import type { Expr } from "../plan/expr.ts";
 import { freeReferences, type Plan } from "../plan/plan.ts";
 import { SqlError } from "../sql_error.ts";
 import type { Expression, Of, Sourced } from "../syntax/ast.ts";
 import type { Definition } from "../syntax/statement_ast.ts";
 import { claimTable, findOwnTable, newPlace, saveObject } from "./catalog_changes.ts";
 import type { CommandContext } from "./context.ts";
+
+function refuseNewGenerated({ columns }: Table, test: Expr): void {
+  const found = freeReferences(test).find(({ relation, origin }) =>
+    relation === "new" && origin && columns[origin[1]]!.generated
+  );
+  if (!found) return;
+  throw new SqlError(
+    "42P17",
+    "BEFORE trigger's WHEN condition cannot reference NEW generated columns",
+    {
+      detail: `"${found.name}" is computed only after the BEFORE triggers have run.`,
+      position: found.pos ?? test.args[0]?.pos,
+    },
+  );
+}
 
 function checkCommonTables(plan: Plan): void {
   const row = plan.kind === "with" &&
@@ -67,7 +83,8 @@ export function storeRowCondition(
     })),
     standalone: timing && "trigger WHEN condition",
   });
-  condition(scope, node, timing ? "WHEN" : "WHERE");
+  const test = condition(scope, node, timing ? "WHEN" : "WHERE");
+  if (timing === "before") refuseNewGenerated(table, test);
   return root.recording;
 }
 

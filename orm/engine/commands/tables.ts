@@ -403,7 +403,11 @@ export function createTable(backend: CommandContext, node: Of<Definition, "creat
       ...place,
       columns: [],
       onCommit: node.onCommit,
-      options: changedOptions("table", node.options),
+      options: changedOptions(
+        backend.version,
+        node.lineage?.partitionKey ? "partitioned table" : "table",
+        node.options,
+      ),
       foreign: node.foreign,
       ofType: node.lineage?.type && findComposite(backend, node.lineage.type).oid,
     },

@@ -4,10 +4,10 @@ import { namedPrivileges } from "../catalog/acl.ts";
 import { buildCall } from "../analyzer/calls.ts";
 import { tryCoerce } from "../analyzer/coercion.ts";
 import { analyzeExpr } from "../analyzer/expressions.ts";
-import { describeCall, resolveFunction } from "../analyzer/functions.ts";
+import { describeCall, resolveProcedure } from "../analyzer/functions.ts";
 import { analyzePlannable } from "../analyzer/modifications.ts";
 import { Analysis, Scope } from "../analyzer/scope.ts";
-import { isRoutine, outputsOf, type Routine } from "../catalog/objects.ts";
+import { outputsOf, type Routine } from "../catalog/objects.ts";
 import { prepare } from "../executor/prepared.ts";
 import { CompiledQuery } from "../executor/query.ts";
 import type { Result, ResultField } from "../executor/result.ts";
@@ -66,6 +66,8 @@ function* bindArguments(
 ): Task<Row> {
   const prepared = findPrepared(scope.backend, name);
   const types = prepared.parameterTypes;
+  // A statement without parameters ignores any arguments.
+  if (types.length === 0) return [];
   if (args.length !== types.length) {
     throw new SqlError("42601", `wrong number of parameters for prepared statement "${name}"`, {
       detail: `It takes ${types.length} parameters, and was given ${args.length}.`,
@@ -126,40 +128,16 @@ function* define(
   }, yield* bindArguments(scope, definition.execution, params));
 }
 
-/** The arguments for OUT parameters only hold their places. */
-function withoutOutputs(scope: Scope<CommandContext>, node: Call): Call {
-  const { parameters = [] } =
-    scope.backend.names.lookUp(node.name, isRoutine).find((one) =>
-      one.kind === "procedure" &&
-      (one.parameters.length === node.args.length ||
-        one.parameters.some((last) => last.default || last.mode === "variadic"))
-    ) ?? {};
-  const isInput = (_: unknown, i: number) =>
-    (parameters.find(({ name }) => name === node.argNames?.[i]) ?? parameters[i])?.mode !== "out";
-  const outputs = parameters.filter(({ mode }) => mode === "out");
-  if (node.args.length - node.args.filter(isInput).length < outputs.length) {
-    const call = describeCall(scope, node, node.args.map((arg) => analyzeExpr(scope, arg)));
-    throw new SqlError("42883", `procedure ${call} does not exist`, {
-      position: node.pos,
-      hint: "No procedure fits this call. Check the name and the arguments' types; a cast may be " +
-        "missing.",
-    });
-  }
-  return {
-    ...node,
-    args: node.args.filter(isInput),
-    argNames: node.argNames && [...node.argNames].filter(isInput),
-  };
-}
-
 function procedureCall(
   scope: Scope<CommandContext>,
-  written: Call,
-): { expr: Expr; routine: Routine } {
-  const node = withoutOutputs(scope, written);
-  const resolved = resolveFunction(scope, node, node.args.map((arg) => analyzeExpr(scope, arg)));
+  node: Call,
+): { expr: Expr; routine: Routine; given: Expr[] } {
+  const given = node.args.map((arg) => analyzeExpr(scope, arg));
+  const resolved = resolveProcedure(scope, node, given);
   const { routine } = resolved.fn;
-  if (routine?.kind === "procedure") return { expr: buildCall(scope, node, resolved), routine };
+  if (routine?.kind === "procedure") {
+    return { expr: buildCall(scope, node, resolved), routine, given };
+  }
   throw new SqlError("42809", `${describeCall(scope, node, resolved.args)} is not a procedure`, {
     position: node.pos,
     hint: "Run it with SELECT.",
@@ -167,14 +145,20 @@ function procedureCall(
 }
 
 function* callProcedure(scope: Scope<CommandContext>, node: Call, params: Row): Task<Result> {
-  const { expr, routine } = procedureCall(scope, node);
+  const { expr, routine, given } = procedureCall(scope, node);
   const outputs = outputsOf(routine).map((output) =>
     node.args.find((_, i) =>
       node.argNames?.[i] ? node.argNames[i] === output.name : routine.parameters[i] === output
     )
   );
   // Only PL/pgSQL has a rule for conflicts of names. It assigns the outputs to the arguments.
-  const unwritable = outputs.findIndex((arg) => arg?.kind !== "column");
+  const unwritable = outputs.findIndex((arg, at) => {
+    if (arg?.kind !== "column") return true;
+    // A variable under a cast is no longer a variable.
+    const declared = scope.backend.catalog.type(outputsOf(routine)[at]!.type);
+    return !t.inCategory(declared, "pseudo") &&
+      declared.oid !== given[node.args.indexOf(arg)]!.type.oid;
+  });
   if (scope.analysis.parameters.conflict && unwritable >= 0) {
     const { name } = outputsOf(routine)[unwritable]!;
     throw new SqlError(

@@ -194,7 +194,7 @@ export function createView(backend: CommandContext, node: Of<Definition, "create
         kind: "view",
         columns: kept,
         query: scope.recording,
-        options: changedOptions("view", node.options),
+        options: changedOptions(backend.version, "view", node.options),
       }),
     ),
   );
@@ -233,7 +233,7 @@ export function* createTableAs(
     checkColumns(backend, {
       ...place,
       ...traits,
-      options: changedOptions("table", node.options),
+      options: changedOptions(backend.version, "table", node.options),
       columns: columnsOf(relation, node.columns),
     }),
   );

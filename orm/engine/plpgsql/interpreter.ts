@@ -116,7 +116,12 @@ export class Interpreter {
   /** Returns the current values of the OUT parameters. */
   #emitOutputs(): void {
     const { variables, values } = this.env;
-    this.#emit(this.outputs.map((i) => variables[i]!), this.outputs.map((i) => values[i]!));
+    const fields = this.outputs.map((i) => variables[i]!);
+    const row = this.outputs.map((i) => values[i]!);
+    if (this.routine.kind !== "procedure") return this.#emit(fields, row);
+
+    // A procedure returns a row of its outputs, even if the only one is itself a row.
+    this.#emit([{ name: "", type: t.record, typmod: -1 }], [new t.SqlRow(fields, row)]);
   }
 
   /** `mismatch` is the message for a row of other types. */

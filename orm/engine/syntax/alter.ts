@@ -69,9 +69,34 @@ const TABLE_TRAITS: Record<string, TableTraits> = {
 /** The first words of the forms of ALTER that only PostgreSQL has. */
 const UNSUPPORTED_FORMS: Partial<Record<ObjectKind, string[]>> = {
   "operator family": ["add", "drop"],
-  "text search dictionary": ["("],
   "foreign-data wrapper": ["handler", "no handler", "validator", "no validator"],
 };
+/** The lists of options that only PostgreSQL can change, by the tokens that open them. */
+const UNSUPPORTED_OPTIONS: Partial<Record<ObjectKind, string>> = {
+  operator: "set (",
+  type: "set (",
+  "text search dictionary": "(",
+};
+/** The kinds whose ALTER takes IF EXISTS and several changes. */
+const RELATIONS: ObjectKind[] = [
+  "table",
+  "foreign table",
+  "view",
+  "materialized view",
+  "index",
+  "sequence",
+];
+/** The changes that need a statement of their own. */
+const SOLE_CHANGES = ["rename", "set schema", "attach", "detach"];
+/** The kinds of which DROP takes only one object. */
+const DROPPED_SINGLY: ObjectKind[] = [
+  "trigger",
+  "rule",
+  "policy",
+  "cast",
+  "operator class",
+  "operator family",
+];
 /** The kinds of object that no statement here creates, alters or drops. */
 const ONLY_COMMENTED = [
   "access method",
@@ -104,6 +129,7 @@ function dropping(p: Parser) {
 function storageAlteration(p: Parser): Alteration | undefined {
   const logging = p.choose("set logged", "set unlogged");
   if (logging) return { kind: "logging", unlogged: logging === "set unlogged" };
+  if (p.acceptSince(17, "set access method default")) return { kind: "options", options: {} };
   const options =
     p.optional("set tablespace", tablespace) ?? p.optional("set access method", tableMethod)
       ? {}
@@ -203,6 +229,7 @@ function tableAlteration(p: Parser): Alteration {
   if (p.accept("validate constraint")) return { kind: "validate", name: identifier(p) };
   if (p.accept("alter constraint")) {
     const name = identifier(p);
+    if (p.version >= 18) p.refuseAfter("ALTER CONSTRAINT ...", "inherit", "no inherit");
     const first = enforcement(p);
     const { index } = p;
     const timing = deferral(p);
@@ -219,8 +246,8 @@ function tableAlteration(p: Parser): Alteration {
     if (p.peek().kind === "number") return keyStatistics(p);
     return { kind: "alterColumn", name: identifier(p), change: columnChange(p) };
   }
-  if (p.choose("add column", "add")) {
-    const constraint = tableConstraint(p);
+  if (p.accept("add")) {
+    const constraint = !p.accept("column") && tableConstraint(p);
     return constraint
       ? { kind: "addConstraint", constraint }
       : { kind: "addColumn", ifNotExists: p.accept("if not exists"), column: columnDefinition(p) };
@@ -252,14 +279,7 @@ function keyStatistics(p: Parser): Alteration {
 
 /** Fails with 0A000 for a form that PostgreSQL has, and otherwise at the first word that no form has. */
 function refuseAlteration(p: Parser, kind: ObjectKind): never {
-  const forms = [
-    "depends on extension",
-    "no depends on extension",
-    ...UNSUPPORTED_FORMS[kind] ?? [],
-  ];
-  if (forms.some((form) => p.at(form))) {
-    throw unsupported(`this form of ALTER ${kind.toUpperCase()}`, p.pos);
-  }
+  p.refuseAfter(`ALTER ${tagNoun(kind)} ...`, ...UNSUPPORTED_FORMS[kind] ?? []);
 
   if (kind === "table") {
     p.choose(
@@ -279,9 +299,22 @@ function refuseAlteration(p: Parser, kind: ObjectKind): never {
   return p.fail();
 }
 
+function domainAlteration(p: Parser): Alteration {
+  if (p.acceptSince(17, "add not null")) {
+    p.refuseAfter("a domain's NOT NULL with", "not valid");
+    return { kind: "alterColumn", name: "value", change: { kind: "notNull", notNull: true } };
+  }
+  if (p.version >= 17 && p.at("add constraint") && p.at("not null", 3)) {
+    throw unsupported("ALTER DOMAIN ... ADD CONSTRAINT ... NOT NULL", p.pos);
+  }
+  return p.at("add") || p.at("constraint", 1)
+    ? tableAlteration(p)
+    : { kind: "alterColumn", name: "value", change: columnChange(p) };
+}
+
 function alteration(p: Parser, kind: ObjectKind): Alteration {
   if (
-    p.atStatementEnd() || kind === "cast" || kind === "constraint" ||
+    (p.atStatementEnd() && kind !== "policy") || kind === "cast" || kind === "constraint" ||
     (p.at("rename") && (kind === "operator" || kind === "extension"))
   ) p.fail();
   if (kind === "large object" && !p.at("owner to")) p.fail();
@@ -324,13 +357,11 @@ function alteration(p: Parser, kind: ObjectKind): Alteration {
   }
   if (kind === "policy") return { kind, ...policyClauses(p) };
   if (["function", "procedure", "routine"].includes(kind)) {
-    return { kind: "routine", ...routineClauses(p) };
+    const clauses = routineClauses(p);
+    p.accept("restrict");
+    return { kind: "routine", ...clauses };
   }
-  if (kind === "domain") {
-    return p.at("add") || p.at("constraint", 1)
-      ? tableAlteration(p)
-      : { kind: "alterColumn", name: "value", change: columnChange(p) };
-  }
+  if (kind === "domain") return domainAlteration(p);
   if (kind === "index" && p.accept("attach partition")) {
     return { kind: "attachIndex", other: qualifiedName(p) };
   }
@@ -344,6 +375,24 @@ function alteration(p: Parser, kind: ObjectKind): Alteration {
   if (kind === "table" || kind.endsWith("view")) return switchAlteration(p) ?? tableAlteration(p);
   if (kind === "index" && p.at("alter")) return tableAlteration(p);
   return refuseAlteration(p, kind);
+}
+
+function alterations(p: Parser, kind: ObjectKind): Alteration[] {
+  const context = `ALTER ${tagNoun(kind)} ...`;
+  p.refuseAfter(context, "depends on extension", "no depends on extension");
+  const opening = UNSUPPORTED_OPTIONS[kind];
+  if (opening && p.at(opening)) throw unsupported(`${context} ${opening.toUpperCase()}...)`, p.pos);
+
+  const atListable = () =>
+    (kind === "type" ? p.at("attribute", 1) : RELATIONS.includes(kind)) &&
+    !SOLE_CHANGES.some((phrase) => p.at(phrase));
+  const next = () => alteration(p, kind === "foreign table" ? "table" : kind);
+  if (!atListable()) return [next()];
+  return p.list(() => {
+    if (atListable()) return next();
+    p.accept("set");
+    return p.fail();
+  });
 }
 
 export function alter(p: Parser): Tagged {
@@ -361,9 +410,10 @@ export function alter(p: Parser): Tagged {
     tag: `ALTER ${isAggregate ? "AGGREGATE" : tagNoun(kind)}`,
     definition: {
       kind: "alter",
-      ifExists: p.accept("if exists"),
+      ifExists: (RELATIONS.includes(kind) || ["policy", "statistics object"].includes(kind)) &&
+        p.accept("if exists"),
       object: objectReference(p, kind),
-      alterations: p.list(() => alteration(p, kind === "foreign table" ? "table" : kind)),
+      alterations: alterations(p, kind),
     },
   };
 }
@@ -373,6 +423,7 @@ export function drop(p: Parser): Tagged {
   const isAggregate = p.at("aggregate");
   const expected = (isAggregate || p.at("function")) && { isAggregate };
   const kind = objectKind(p, "DROP");
+  const object = () => ({ ...objectReference(p, kind, true), ...expected });
 
   return {
     tag: `DROP ${isAggregate ? "AGGREGATE" : tagNoun(kind)}`,
@@ -380,7 +431,7 @@ export function drop(p: Parser): Tagged {
       kind: "drop",
       concurrently: kind === "index" && p.accept("concurrently"),
       ifExists: p.accept("if exists"),
-      objects: p.list(() => ({ ...objectReference(p, kind), ...expected })),
+      objects: DROPPED_SINGLY.includes(kind) ? [object()] : p.list(object),
       cascade: cascade(p),
     },
   };
@@ -393,7 +444,7 @@ export function comment(p: Parser): Definition {
   const column = names?.pop();
   const object: ObjectReference = names
     ? { kind: "table", name: toName(names) }
-    : objectReference(p, p.choose(...ONLY_COMMENTED) ?? objectKind(p, "COMMENT ON"));
+    : objectReference(p, p.choose(...ONLY_COMMENTED) ?? objectKind(p, "COMMENT ON"), true);
   p.expect("is");
   return {
     kind: "comment",

@@ -1,4 +1,4 @@
-import { unsupported } from "../sql_error.ts";
+import { SqlError, unsupported } from "../sql_error.ts";
 import { createAggregate } from "./aggregates.ts";
 import type { Of } from "./ast.ts";
 import {
@@ -202,10 +202,12 @@ function view(p: Parser, head: NewRelation, replace: boolean, recursive: boolean
 }
 
 function index(p: Parser, unique: boolean): Definition {
+  const concurrently = p.accept("concurrently");
+  const ifNotExists = p.accept("if not exists");
   const head = {
-    concurrently: p.accept("concurrently"),
-    ifNotExists: p.accept("if not exists"),
-    name: p.at("on") ? undefined : identifier(p),
+    concurrently,
+    ifNotExists,
+    name: p.at("on") && !ifNotExists ? undefined : identifier(p),
     table: p.required("on", tableName),
     method: p.optional("using", identifier) ?? "btree",
     keys: p.tuple(indexElement),
@@ -232,23 +234,36 @@ function type(p: Parser): Definition {
   };
 }
 
+function transitionTables(p: Parser): { old?: string; new?: string } {
+  const names: { old?: string; new?: string } = {};
+  do {
+    const side = p.choose("old", "new") ?? p.fail();
+    if (side in names) {
+      throw new SqlError("42P17", `${side.toUpperCase()} TABLE cannot be specified multiple times`);
+    }
+    names[side] = p.choose("table as", "table") ? identifier(p) : p.fail();
+  } while (p.at("old") || p.at("new"));
+  return names;
+}
+
 function trigger(p: Parser, replace: boolean, isConstraint: boolean): Definition {
+  if (replace && isConstraint) throw unsupported("CREATE OR REPLACE CONSTRAINT TRIGGER");
   const name = identifier(p);
   const timing = p.choose("before", "after", "instead of") ?? p.fail();
   const events: ("insert" | "update" | "delete" | "truncate")[] = [];
   const columns = [];
   do {
+    if (events.some((event) => p.at(event))) {
+      throw syntaxError(`duplicate trigger events specified at or near "${p.keyword()}"`, p.pos);
+    }
     events.push(p.choose("insert", "update", "delete", "truncate") ?? p.fail());
     if (events.at(-1) === "update" && p.accept("of")) columns.push(...p.list(identifier));
   } while (p.accept("or"));
   const table = p.required("on", qualifiedName);
   const timingOfCheck = isConstraint ? deferral(p) : { deferrable: false, deferred: false };
   p.refuseAfter("CREATE CONSTRAINT TRIGGER ...", "from");
-  const transitions = p.optional("referencing", () =>
-    distinctOptions(p, () => {
-      const side = p.choose("old", "new");
-      return side && { [side]: p.choose("table as", "table") ? identifier(p) : p.fail() };
-    }));
+  const transitions = isConstraint ? undefined : p.optional("referencing", transitionTables);
+  if (isConstraint && !p.at("for each") && p.accept("for")) p.fail();
   const forEachRow = p.choose("for each", "for") !== undefined &&
     (p.choose("row", "statement") ?? p.fail()) === "row";
   if (isConstraint && (timing !== "after" || !forEachRow)) {
@@ -280,9 +295,11 @@ function extension(p: Parser): Definition {
 
 /** Without a handler, CREATE LANGUAGE is an old way to install the language's extension. */
 function language(p: Parser, replace: boolean): Definition {
+  const name = identifier(p);
+  p.refuseAfter("CREATE LANGUAGE ...", "handler");
   return {
     kind: "createExtension",
-    name: identifier(p),
+    name,
     ifNotExists: replace,
     schema: undefined,
     version: undefined,
@@ -302,20 +319,32 @@ const ELEMENT_ORDER = [
   "grant",
 ];
 
+const ELEMENT_STARTS = words(
+  "table view index unique sequence trigger or recursive constraint unlogged",
+);
+
 function schemaElements(p: Parser): Tagged[] {
   const elements = [];
   for (let verb; (verb = p.choose("create", "grant"));) {
-    elements.push(
-      verb === "grant"
-        ? grant(p, false)
-        : ["table", "view", "index", "unique", "sequence", "trigger"].includes(p.keyword())
-        ? create(p)
-        : p.fail(),
-    );
+    if (verb === "create" && !ELEMENT_STARTS.has(p.keyword())) p.fail();
+    const element = verb === "grant" ? grant(p, false) : create(p);
+    if (!ELEMENT_ORDER.includes(element.definition.kind)) p.fail();
+    elements.push(element);
   }
 
   const rank = ({ definition }: Tagged) => ELEMENT_ORDER.indexOf(definition.kind);
   return elements.sort((a, b) => rank(a) - rank(b));
+}
+
+function schema(p: Parser): Definition {
+  const ifNotExists = p.accept("if not exists");
+  const name = p.at("authorization") ? undefined : identifier(p);
+  const owner = p.optional("authorization", roleSpec);
+  const elements = schemaElements(p);
+  if (ifNotExists && elements.length > 0) {
+    throw new SqlError("0A000", "CREATE SCHEMA IF NOT EXISTS cannot include schema elements");
+  }
+  return { kind: "createSchema", ifNotExists, name, owner, elements };
 }
 
 function domain(p: Parser): Definition {
@@ -346,7 +375,7 @@ export function create(p: Parser): Tagged {
     unlogged,
     temporary,
     ifNotExists: p.accept("if not exists"),
-    name: qualifiedName(p),
+    name: p.atIdentifier() ? qualifiedName(p) : p.fail(),
   });
   const rules: Partial<Record<ObjectKind, (p: Parser) => Definition>> = {
     table: () => table(p, head(), false),
@@ -354,13 +383,7 @@ export function create(p: Parser): Tagged {
     "materialized view": () => table(p, head(), true),
     view: () => view(p, head(), replace, recursive),
     sequence: () => ({ kind: "createSequence", ...head(), options: sequenceOptions(p) }),
-    schema: () => ({
-      kind: "createSchema",
-      ifNotExists: p.accept("if not exists"),
-      name: p.at("authorization") ? undefined : identifier(p),
-      owner: p.optional("authorization", roleSpec),
-      elements: schemaElements(p),
-    }),
+    schema,
     index: () => index(p, unique),
     function: () => routine(p, replace, false),
     procedure: () => routine(p, replace, true),

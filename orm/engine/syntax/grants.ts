@@ -25,8 +25,8 @@ function grantee(p: Parser): RoleSpec {
 }
 
 /** The options of GRANT ROLE since version 16. */
-function membershipOptions(p: Parser): MembershipOptions | undefined {
-  if (p.at("with grant") || !p.acceptSince(16, "with")) return undefined;
+function membershipOptions(p: Parser, isOfRoles: boolean): MembershipOptions | undefined {
+  if (!isOfRoles || !p.acceptSince(16, "with")) return undefined;
   return Object.fromEntries(p.list(() => [
     p.choose("admin", "inherit", "set") ?? p.fail(),
     (p.choose("option", "true", "false") ?? p.fail()) !== "false",
@@ -38,13 +38,22 @@ function grantClauses<T>(p: Parser, revoke: boolean, target: (p: Parser) => T): 
   const onlyOption = revoke && p.choose("grant option for", "admin option for") !== undefined;
   const revoked = revoke &&
     ["inherit", "set"].find((name) => p.acceptSince(16, `${name} option for`));
+  const items = p.list(grantItem);
+  const isOfRoles = !p.at("on");
+  const withOption = () => {
+    if (!p.accept("with")) return false;
+    p.expect(isOfRoles ? "admin option" : "grant option");
+    return true;
+  };
   return {
     revoke,
-    items: p.list(grantItem),
+    items,
     ...target(p),
-    grantees: p.required(revoke ? "from" : "to", () => p.list(grantee)),
-    membership: revoke ? revoked ? { [revoked]: false } : undefined : membershipOptions(p),
-    option: revoke ? onlyOption : p.choose("with grant option", "with admin option") !== undefined,
+    grantees: p.required(revoke ? "from" : "to", () => p.list(isOfRoles ? roleSpec : grantee)),
+    membership: revoke
+      ? revoked ? { [revoked]: false } : undefined
+      : membershipOptions(p, isOfRoles),
+    option: revoke ? onlyOption : withOption(),
     grantor: p.optional("granted by", roleSpec),
     cascade: revoke && cascade(p),
   };
@@ -104,6 +113,7 @@ export function defaultPrivileges(p: Parser): Tagged {
   );
   const clauses = grantClauses(p, (p.choose("grant", "revoke") ?? p.fail()) === "revoke", () => {
     p.expect("on");
+    if (p.version >= 18) p.refuseAfter("ALTER DEFAULT PRIVILEGES ... ON", "large objects");
     return {
       on: p.accept("routines")
         ? "function" as const

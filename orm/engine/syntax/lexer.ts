@@ -279,7 +279,12 @@ export function markEscapeStrings(
     const blank = match(BLANK, source, at);
     if (blank) end = at + blank.length;
     else if (source.startsWith("/*", at)) end = skipComment(source, at);
-    else if (source[at] !== "'") end = readToken(source, at, LATEST_VERSION).end;
+    else if (source.slice(at, at + 3).toLowerCase() === "u&'") {
+      throw new SqlError("0A000", "unsafe use of string constant with Unicode escapes", {
+        detail: "A U&'…' string needs standard_conforming_strings = on.",
+        position: at + 1,
+      });
+    } else if (source[at] !== "'") end = readToken(source, at, LATEST_VERSION).end;
     else {
       const [text, close] = scanQuoted(source, at, "e'");
       end = close;

@@ -14,6 +14,7 @@ import type {
 import { expression, indirections } from "./expressions.ts";
 import { identifier, type Parser, qualifiedName } from "./parser.ts";
 import { fromItem, query, tableName, target, withClause } from "./queries.ts";
+import { keyExpression } from "./bare_expressions.ts";
 
 export function columnTarget(p: Parser): ColumnTarget {
   return { pos: p.pos, name: identifier(p), path: indirections(p) };
@@ -50,7 +51,7 @@ function insertion(p: Parser, source: (p: Parser) => Query = query): Insertion {
 }
 
 function conflictKey(p: Parser): Expression {
-  const key = expression(p);
+  const key = keyExpression(p);
   // Operator classes are hints, and so do not tell indexes apart.
   if (p.atIdentifier()) qualifiedName(p);
   return key;

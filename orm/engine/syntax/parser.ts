@@ -35,6 +35,8 @@ export class Parser {
   readonly #keywords: string[] = [];
   /** The names that were too long, and that no statement has taken yet. */
   readonly cutNames: Token[] = [];
+  /** The first error of `failUnlessStored()`, which the end of a statement throws. */
+  deferredError: SqlError | undefined;
   /** The index of the next token. */
   index = 0;
   /** Expressions with their ends, by their starts. An operand in parentheses counts as two levels. */
@@ -135,9 +137,18 @@ export class Parser {
   }
 
   fail(): never {
+    throw this.#unexpected();
+  }
+
+  /** For a mistake in a query that earlier releases accepted, so that a view in a data folder may have it. */
+  failUnlessStored(): void {
+    this.deferredError ??= this.#unexpected();
+  }
+
+  #unexpected(): SqlError {
     const { kind, start, end } = this.peek();
     const place = kind === "end" ? "end of input" : `or near "${this.source.slice(start, end)}"`;
-    throw syntaxError(`syntax error at ${place}`, start + 1);
+    return syntaxError(`syntax error at ${place}`, start + 1);
   }
 
   atFunctionName(): boolean {

@@ -2,7 +2,8 @@ import { unsupported } from "../sql_error.ts";
 import type { Expression, Name, Optional, Sourced } from "./ast.ts";
 import { expression } from "./expressions.ts";
 import { type Parser, qualifiedName, syntaxError } from "./parser.ts";
-import { sourcedExpression } from "./table_elements.ts";
+import { sourced } from "./table_elements.ts";
+import { keyExpression } from "./bare_expressions.ts";
 
 /** The values that belong to a partition. */
 export type Bound<Value> =
@@ -53,7 +54,7 @@ function boundValues(p: Parser): Bound<Expression> {
 }
 
 function partitionKey(p: Parser): Sourced<Expression> {
-  const key = sourcedExpression(p);
+  const key = sourced(p, keyExpression);
   if (p.atIdentifier()) throw unsupported("an operator class in a partition key", p.pos);
   return key;
 }

@@ -138,8 +138,8 @@ export function queryTail(p: Parser, first: Query): Query {
     else if (!result.offset && p.accept("offset")) {
       result.offset = expression(p);
       p.choose("row", "rows");
-    } else if (!p.accept("for read only") && p.accept("for")) {
-      (result.locking ??= []).push(locking(p));
+    } else if (p.accept("for")) {
+      if (!p.accept("read only")) (result.locking ??= []).push(locking(p));
     } else if (result.withTies && result.locking?.some(({ wait }) => wait === "skip locked")) {
       throw syntaxError("SKIP LOCKED and WITH TIES options cannot be used together");
     } else return result;
@@ -252,23 +252,30 @@ function groupingElement(p: Parser): GroupingElement {
 export function tableName(p: Parser): Name {
   const only = p.accept("only");
   const name = only && p.at("(") ? p.parenthesized(qualifiedName) : qualifiedName(p);
+  if (only && p.at("*")) p.failUnlessStored();
   p.accept("*");
   return { ...name, only };
 }
 
-function definedColumn(p: Parser): AliasColumn {
+function definedColumn(p: Parser, name = identifier(p)): AliasColumn {
   return {
-    name: identifier(p),
+    name,
     type: typeName(p),
     collation: p.optional("collate", qualifiedName),
   };
 }
 
-function alias(p: Parser): Alias | undefined {
+/** Only a function's alias can have types, and can then do without a name. */
+function alias(p: Parser, isOfFunction = false): Alias | undefined {
   if (!p.accept("as") && !p.atIdentifier()) return undefined;
+  if (!isOfFunction && p.at("(")) p.failUnlessStored();
   const name = p.at("(") ? undefined : identifier(p);
-  const column = () =>
-    p.at(",", 1) || p.at(")", 1) ? { name: identifier(p), type: undefined } : definedColumn(p);
+  const column = () => {
+    const name = identifier(p);
+    if (p.at(",") || p.at(")")) return { name, type: undefined };
+    if (!isOfFunction) p.failUnlessStored();
+    return definedColumn(p, name);
+  };
   return { name, columns: p.at("(") ? p.tuple(column) : [] };
 }
 
@@ -291,10 +298,17 @@ function rowsFrom(p: Parser): { calls: Expression[]; definitions: AliasColumn[][
 
 function sample(p: Parser): TableSample {
   const { schema, name: method } = qualifiedName(p);
+  const args = p.tuple(expression);
+  if (args.length > 1) {
+    throw new SqlError(
+      "2202H",
+      `tablesample method ${method} requires 1 argument, not ${args.length}`,
+    );
+  }
   return {
     schema,
     method,
-    percent: p.parenthesized(expression),
+    percent: args[0]!,
     seed: p.optional("repeatable", () => p.parenthesized(expression)),
   };
 }
@@ -312,7 +326,9 @@ function tablePrimary(p: Parser, nested = false): FromItem {
     });
   }
   if (p.at("xmltable (")) return xmlTable(p, alias);
-  const isCall = !p.at("only") && p.at("(", p.at(".", 1) ? 3 : 1);
+  let nameLength = 1;
+  while (p.at(".", nameLength)) nameLength += 2;
+  const isCall = !p.at("only") && p.at("(", nameLength);
   const call = isCall ? jsonTable(p) ?? primary(p) : specialFunction(p);
   const functions = call ? { calls: [call] } : p.optional("rows from", rowsFrom);
   if (functions) {
@@ -320,12 +336,14 @@ function tablePrimary(p: Parser, nested = false): FromItem {
       kind: "functions",
       ...functions,
       ordinality: p.accept("with ordinality"),
-      alias: alias(p),
+      alias: alias(p, true),
     };
   }
+  const name = tableName(p);
+  if (lateral) p.failUnlessStored();
   return {
     kind: "table",
-    name: tableName(p),
+    name,
     alias: alias(p),
     sample: p.optional("tablesample", sample),
   };
@@ -333,6 +351,7 @@ function tablePrimary(p: Parser, nested = false): FromItem {
 
 function join(p: Parser, left: FromItem): Of<FromItem, "join"> | undefined {
   const natural = p.accept("natural");
+  if (natural && p.at("cross")) p.failUnlessStored();
   const word = p.choose("cross", "inner", "left", "right", "full");
   if (!natural && !word && !p.at("join")) return undefined;
   const type = word === "cross" ? "inner" : word ?? "inner";

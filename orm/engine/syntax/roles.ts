@@ -47,7 +47,7 @@ function roleOption(p: Parser, isNew: boolean): RoleOptions | undefined {
   }
   if (p.accept("valid until")) return { validUntil: stringLiteral(p) };
   p.refuseAfter("a role with", "unencrypted password", "sysid");
-  if (!isNew) return undefined;
+  if (!isNew) return void p.refuseAfter("ALTER ROLE ...", "user");
   if (p.choose("in role", "in group")) return { inRoles: roleSpecs(p) };
   if (p.choose("role", "user")) return { members: roleSpecs(p) };
   return p.optional("admin", () => ({ admins: roleSpecs(p) }));
@@ -67,6 +67,9 @@ function alterRole(p: Parser): AccessDefinition {
   const setting = settingClause(p);
   if (setting) return { kind: "sessionDefault", role, database, setting };
   if (!role || database) p.fail();
+  if (typeof role !== "string") {
+    p.refuseAfter("ALTER GROUP of the session's role with", "add user", "drop user");
+  }
   const verb = typeof role === "string" && p.choose("add user", "drop user");
   if (!verb) return { kind: "alterRole", role, options: roleOptions(p, false) };
   return {
@@ -136,7 +139,7 @@ const DATABASE_RULES = {
     kind: "dropDatabase",
     ifExists: p.accept("if exists"),
     name: identifier(p),
-    force: p.choose("with ( force )", "( force )") !== undefined,
+    force: (p.accept("with") || p.at("(")) && p.tuple(() => p.expect("force")).length > 0,
   }),
 };
 

@@ -38,14 +38,7 @@ const TRAIT_PHRASES: Record<string, Partial<RoutineTraits>> = {
 const FUNCTION_TRAITS = ["strict", "leakproof", "volatility", "parallel", "cost", "rows"];
 
 function alterableTrait(p: Parser): Partial<RoutineTraits> | undefined {
-  p.refuseAfter(
-    "a function or procedure with",
-    "window",
-    "support",
-    "transform",
-    "depends on",
-    "no depends on",
-  );
+  p.refuseAfter("a function or procedure with", "window", "support", "transform");
   if (p.at("external security")) p.next();
   if (p.at("parallel") && !["safe", "restricted", "unsafe"].includes(p.keyword(1))) {
     throw syntaxError('parameter "parallel" must be SAFE, RESTRICTED, or UNSAFE');

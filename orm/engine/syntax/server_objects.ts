@@ -130,7 +130,7 @@ export function createForeignServer(p: Parser): ServerDefinition {
     ifNotExists: p.accept("if not exists"),
     name: identifier(p),
     type: p.optional("type", stringLiteral),
-    version: p.optional("version", stringLiteral),
+    version: p.accept("version null") ? undefined : p.optional("version", stringLiteral),
     wrapper: p.required("foreign data wrapper", identifier),
     options: genericOptions(p),
   };

@@ -12,6 +12,7 @@ export function settingClause(p: Parser): SettingClause | undefined {
 /** All that follows SET. */
 export function settingAssignment(p: Parser): SettingClause & { name: string } {
   if (p.accept("time zone")) return { name: "timezone", value: timeZone(p) };
+  if (p.peek(1).kind === "string") p.refuseAfter("SET", "catalog");
   if (p.accept("xml option")) return { name: "xmloption", value: label(p) };
   if (p.accept("names")) {
     return {
@@ -39,6 +40,7 @@ export function settingName(p: Parser): string {
 function timeZone(p: Parser): string | undefined {
   if (p.choose("local", "default")) return undefined;
   if (!p.accept("interval")) return optionValue(p);
+  if (p.at("(")) throw unsupported("an interval with a precision as a time zone");
   const [, sign, hours, minutes = 0] = /^([+-]?)(\d+)(?::(\d+))?$/.exec(stringLiteral(p)) ?? [];
   if (!(p.choose("hour to minute", "hour") ?? minutes) || !hours) {
     throw unsupported("this interval as a time zone");

@@ -4,11 +4,12 @@ import { tableName } from "./queries.ts";
 import type { ObjectKind, ObjectReference, ParameterDefinition } from "./statement_ast.ts";
 import { sourcedExpression } from "./table_elements.ts";
 import { routineType, typeName } from "./type_names.ts";
-import { SqlError } from "../sql_error.ts";
+import { SqlError, unsupported } from "../sql_error.ts";
 import type { Name } from "./ast.ts";
 
 export function parameter(p: Parser): ParameterDefinition {
-  const chooseMode = () => p.choose("inout", "in", "out", "variadic");
+  const chooseMode = () =>
+    p.accept("in out") ? "inout" : p.choose("inout", "in", "out", "variadic");
   const leadingMode = chooseMode();
   if (p.at("setof", 1) || (p.at("setof") && p.peek(2).kind === "punctuation")) {
     throw new SqlError("42P13", "functions cannot accept set arguments");
@@ -50,7 +51,12 @@ export function parameterList(
   });
 }
 
-export function objectReference(p: Parser, kind: ObjectKind): ObjectReference {
+/** DROP and COMMENT take a type as a column declares it, such as `double precision`. */
+export function objectReference(
+  p: Parser,
+  kind: ObjectKind,
+  takesTypeName = false,
+): ObjectReference {
   if (kind === "cast") {
     return {
       kind,
@@ -66,6 +72,11 @@ export function objectReference(p: Parser, kind: ObjectKind): ObjectReference {
     };
   }
   if (kind === "large object") return { kind, name: { name: signedNumber(p) } };
+  if (takesTypeName && kind === "type") {
+    const { database, schema, name, array, pos } = typeName(p);
+    if (array) throw unsupported("an array type as the object of a statement", pos);
+    return { kind, name: { database, schema, name } };
+  }
   const name = { ...tableName(p), pos: undefined };
   if (kind === "operator class" || kind === "operator family") {
     return { kind, name, method: p.required("using", label) };

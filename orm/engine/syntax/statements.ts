@@ -33,6 +33,11 @@ import type { Token } from "./lexer.ts";
 /** The most characters in the text of a query. */
 export const MAX_QUERY_LENGTH = 16 * 1024 * 1024;
 
+const QUERY_STARTS = words("select values table with (");
+const REINDEX_OPTIONS = words("concurrently tablespace verbose");
+/** The directions of FETCH that take no count. */
+const SINGLE_STEPS = words("next prior first last");
+
 function transactionModes(p: Parser, prefix = ""): SettingChanges {
   const modes: SettingChanges = [];
   const add = (name: string, value: string) => modes.push([`${prefix}transaction_${name}`, value]);
@@ -49,7 +54,7 @@ function transactionModes(p: Parser, prefix = ""): SettingChanges {
         "deferrable",
         String((p.choose("deferrable", "not deferrable") ?? p.fail()) === "deferrable"),
       );}
-    p.accept(",");
+    if (p.accept(",") && p.atStatementEnd()) p.fail();
   }
   return modes;
 }
@@ -89,7 +94,7 @@ function set(p: Parser): Statement {
   if (p.accept("transaction")) {
     return { ...head, tag: "SET TRANSACTION", local: true, changes: transactionModes(p) };
   }
-  if (p.accept("characteristics as transaction")) {
+  if (p.choose("characteristics as transaction", "session characteristics as transaction")) {
     return { ...head, changes: transactionModes(p, "default_") };
   }
   const { name, value, fromCurrent } = settingAssignment(p);
@@ -100,7 +105,7 @@ function set(p: Parser): Statement {
 /** A list of columns is given as JSON, with `true` for `*`. */
 /** With `isStrict`, no option may be given twice. */
 function optionList(p: Parser, isStrict = false): Map<string, string> {
-  if (!p.at("(") || p.at("( select")) return new Map();
+  if (!p.at("(") || QUERY_STARTS.has(p.keyword(1))) return new Map();
   const options = new Map<string, string>();
   p.tuple(() => {
     const { pos } = p;
@@ -118,8 +123,10 @@ function optionList(p: Parser, isStrict = false): Map<string, string> {
 }
 
 function copyOptions(p: Parser): Map<string, string> {
+  const delimiter = p.choose("using delimiters", "delimiters") && stringLiteral(p);
   p.accept("with");
   const options = optionList(p, true);
+  if (delimiter !== undefined) options.set("delimiter", delimiter);
   while (!p.atStatementEnd() && !p.at("where")) {
     const forced = p.choose("force quote", "force null", "force not null");
     if (forced) {
@@ -135,6 +142,7 @@ function copyOptions(p: Parser): Map<string, string> {
 }
 
 function copy(p: Parser): Statement {
+  p.refuseAfter("the old form COPY", "binary");
   const table = p.at("(") ? undefined : { ...qualifiedName(p), pos: undefined };
   const columns = table && optionalColumns(p);
   if (table && p.accept("from")) {
@@ -171,11 +179,9 @@ function fetch(p: Parser, move: boolean): Statement {
     "forward",
     "backward",
   );
-  const amount = p.accept("all")
-    ? Infinity
-    : p.at("-") || p.peek().kind === "number"
-    ? Math.trunc(Number(signedNumber(p)))
-    : 1;
+  const hasCount = p.at("-") || p.at("+") || p.peek().kind === "number";
+  if (word && SINGLE_STEPS.has(word) && (hasCount || p.at("all"))) p.fail();
+  const amount = p.accept("all") ? Infinity : hasCount ? Math.trunc(Number(signedNumber(p))) : 1;
   const isAbsolute = word === "first" || word === "last" || word === "absolute";
   const mode = isAbsolute ? "absolute" : word === "relative" || amount === 0 ? "relative" : "scan";
   p.choose("from", "in");
@@ -212,17 +218,20 @@ function explain(p: Parser): Statement {
   const options = optionList(p);
   if (p.choose("analyze", "analyse")) options.set("analyze", "true");
   if (p.accept("verbose")) options.set("verbose", "true");
+  p.refuseAfter("EXPLAIN", "refresh materialized view");
   if (p.accept("create")) {
     const { definition } = create(p);
-    return definition.kind === "createTableAs" && !definition.execution
-      ? { kind: "explain", options, query: definition.query.node, creates: definition }
-      : p.fail();
+    if (definition.kind !== "createTableAs") p.fail();
+    if (definition.execution) throw unsupported("EXPLAIN CREATE TABLE ... AS EXECUTE");
+    return { kind: "explain", options, query: definition.query.node, creates: definition };
   }
   if (p.accept("execute")) return { ...execute(p), explain: options };
   if (p.at("declare")) {
     return { kind: "explain", options, query: (statement(p) as Of<Statement, "declare">).query };
   }
-  return { kind: "explain", options, query: plannable(p) };
+  const query = plannable(p);
+  if (query.kind === "select" && query.into) throw unsupported("EXPLAIN SELECT ... INTO");
+  return { kind: "explain", options, query };
 }
 
 function lock(p: Parser): Statement {
@@ -271,7 +280,12 @@ function maintain(p: Parser, tag: "ANALYZE" | "VACUUM"): Statement {
       throw syntaxError(`unrecognized ${tag} option "${name}"`, pos + 1);
     }
   }
-  const table = () => ({ ...qualifiedName(p), pos: undefined, columns: optionalColumns(p) });
+  const table = () => {
+    if (p.version >= 18) p.refuseAfter(tag, "only");
+    const name = qualifiedName(p);
+    p.acceptSince(18, "*");
+    return { ...name, pos: undefined, columns: optionalColumns(p) };
+  };
   const isSet = (name: string) => !/^(?:false|off|0)$/i.test(options.get(name) ?? "off");
   return {
     kind: "maintain",
@@ -320,8 +334,16 @@ function refresh(p: Parser): Statement {
   };
 }
 
+function knownOptions(p: Parser, tag: string, known: ReadonlySet<string>): Map<string, string> {
+  const { pos } = p;
+  const options = optionList(p);
+  const stray = [...options.keys()].find((name) => !known.has(name));
+  if (stray) throw syntaxError(`unrecognized ${tag} option "${stray}"`, pos + 1);
+  return options;
+}
+
 function cluster(p: Parser): Statement {
-  p.accept("verbose");
+  if (!p.accept("verbose")) knownOptions(p, "CLUSTER", words("verbose"));
   // The form from before PostgreSQL 8.3 names the index first.
   const index = p.at("on", 1) ? identifier(p) : undefined;
   if (index) p.expect("on");
@@ -337,10 +359,11 @@ function cluster(p: Parser): Statement {
 }
 
 function reindex(p: Parser): Statement {
-  const options = optionList(p);
-  if ((options.get("tablespace") ?? "pg_default") !== "pg_default" || p.at("system")) {
-    throw unsupported("this form of REINDEX", p.pos);
+  const options = knownOptions(p, "REINDEX", REINDEX_OPTIONS);
+  if ((options.get("tablespace") ?? "pg_default") !== "pg_default") {
+    throw unsupported("REINDEX to another tablespace", p.pos);
   }
+  p.refuseAfter("REINDEX", "system");
   const kind = p.choose("index", "table", "schema", "database") ?? p.fail();
   return {
     kind: "definition",
@@ -513,6 +536,12 @@ function queryStatement(p: Parser): Statement {
 export type Written = Statement & { source?: string; cutNames?: Token[] };
 
 export function statement(p: Parser): Statement {
+  const node = storedStatement(p);
+  if (p.deferredError) throw p.deferredError;
+  return node;
+}
+
+function storedStatement(p: Parser): Statement {
   p.refuse("import foreign schema", "security label");
   for (const kind of ["prepare transaction", "commit prepared", "rollback prepared"] as const) {
     if (p.accept(kind)) {
@@ -537,12 +566,17 @@ export function parseStatements(
   return parseWhole(sql, statementList, version);
 }
 
-function statementList(p: Parser): Written[] {
+/** Parses the body of BEGIN ATOMIC or RETURN, which was checked when its routine was created. */
+export function parseStoredBody(sql: string, version: number): Written[] {
+  return parseWhole(sql, (p) => statementList(p, storedStatement), version);
+}
+
+function statementList(p: Parser, rule = statement): Written[] {
   const statements = [];
   while (p.peek().kind !== "end") {
     if (p.accept(";")) continue;
     const { pos } = p;
-    const parsed: Written = Object.assign(statement(p), { source: p.textFrom(pos) });
+    const parsed: Written = Object.assign(rule(p), { source: p.textFrom(pos) });
     while (p.cutNames[0] && p.cutNames[0].start + 1 < p.pos) {
       (parsed.cutNames ??= []).push(p.cutNames.shift()!);
     }

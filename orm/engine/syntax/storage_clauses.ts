@@ -13,7 +13,7 @@ export function optionTuple(p: Parser, reset = false): Options {
     ] as const
   );
   const seen = new Set<string>();
-  const repeated = pairs.find(([name]) => seen.size === seen.add(name).size);
+  const repeated = !reset && pairs.find(([name]) => seen.size === seen.add(name).size);
   if (repeated) throw new SqlError("22023", `parameter "${repeated[0]}" specified more than once`);
   return Object.fromEntries(pairs);
 }

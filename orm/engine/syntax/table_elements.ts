@@ -30,6 +30,7 @@ import type {
 import { genericOptions } from "./server_objects.ts";
 import { compression, type Options, tablespace, withOptions } from "./storage_clauses.ts";
 import { builtinType, typeName } from "./type_names.ts";
+import { defaultExpression, keyExpression } from "./bare_expressions.ts";
 
 const LIKE_OPTIONS = [
   "comments",
@@ -41,6 +42,19 @@ const LIKE_OPTIONS = [
   "indexes",
   "statistics",
   "storage",
+];
+
+const CONSTRAINT_NOUNS = {
+  check: "CHECK",
+  exclusion: "EXCLUDE",
+  foreign: "FOREIGN KEY",
+  key: "UNIQUE",
+  notNull: "NOT NULL",
+};
+
+const OPPOSITE_TIMINGS = [
+  ["deferrable", "not deferrable"],
+  ["initially deferred", "initially immediate"],
 ];
 
 export function sourced<T>(p: Parser, parse: (p: Parser) => T): Sourced<T> {
@@ -69,7 +83,12 @@ export function sequenceOption(p: Parser): SequenceOptions | undefined {
   if (p.accept("cycle")) return { cycle: true };
   if (p.accept("no cycle")) return { cycle: false };
   if (p.accept("owned by")) return { ownedBy: p.accept("none") ? [] : dottedNames(p) };
-  return p.optional("sequence name", () => ({ name: qualifiedName(p) }));
+  if (p.at("sequence name")) throw syntaxError("invalid sequence option SEQUENCE NAME", p.pos);
+}
+
+function identityOption(p: Parser): SequenceOptions | undefined {
+  p.refuseAfter("an identity column's sequence with", "logged", "unlogged");
+  return p.accept("sequence name") ? { name: qualifiedName(p) } : sequenceOption(p);
 }
 
 export function sequenceOptions(p: Parser): SequenceOptions {
@@ -90,6 +109,9 @@ export function deferral(p: Parser): Deferral {
   const deferred = clauses.has("initially deferred");
   if (deferred && clauses.has("not deferrable")) {
     throw syntaxError("constraint declared INITIALLY DEFERRED must be DEFERRABLE");
+  }
+  if (OPPOSITE_TIMINGS.some((pair) => pair.every((clause) => clauses.has(clause)))) {
+    throw syntaxError("conflicting constraint properties");
   }
   return { deferred, deferrable: deferred || clauses.has("deferrable") };
 }
@@ -129,12 +151,21 @@ function references(p: Parser, columns: string[], period = false): ConstraintBod
     onUpdate: "no action",
   };
   let resetColumns;
-  for (let event; (event = p.choose("on delete", "on update"));) {
-    rules[event === "on delete" ? "onDelete" : "onUpdate"] =
-      p.choose("no action", "restrict", "cascade", "set null", "set default") ?? p.fail();
-    if (event === "on delete" && rules.onDelete.startsWith("set")) {
-      resetColumns = optionalColumns(p);
+  const events = new Set(["delete", "update"]);
+  while (p.accept("on")) {
+    const event = p.choose(...events) ?? p.fail();
+    events.delete(event);
+    const action = p.choose("no action", "restrict", "cascade", "set null", "set default") ??
+      p.fail();
+    rules[event === "delete" ? "onDelete" : "onUpdate"] = action;
+
+    if (!action.startsWith("set") || !p.at("(")) continue;
+    if (event === "update") {
+      const message =
+        `a column list with ${action.toUpperCase()} is only supported for ON DELETE actions`;
+      throw new SqlError("0A000", message);
     }
+    resetColumns = optionalColumns(p);
   }
   return {
     kind: "foreign",
@@ -153,7 +184,7 @@ export function nullsNotDistinct(p: Parser): boolean {
 }
 
 export function indexElement(p: Parser): IndexKeyDefinition {
-  const expr = sourcedExpression(p);
+  const expr = sourced(p, keyExpression);
   const operatorClass = p.atIdentifier() && !p.at("nulls") ? qualifiedName(p) : undefined;
   const classOptions = operatorClass && p.at("(") &&
     p.tuple(() => `${label(p)}='${p.required("=", optionValue)}'`);
@@ -211,8 +242,9 @@ function constraintBody(p: Parser, column?: string): ConstraintBody | undefined 
   const key = {
     kind: "key",
     primary: word !== "unique",
-    nullsNotDistinct: nullsNotDistinct(p),
+    nullsNotDistinct: word === "unique" && nullsNotDistinct(p),
   } as const;
+  if (column !== undefined && p.at("include")) p.fail();
   if (column === undefined && p.accept("using index")) {
     return { ...key, columns: [], include: [], index: identifier(p) };
   }
@@ -221,6 +253,11 @@ function constraintBody(p: Parser, column?: string): ConstraintBody | undefined 
     ...column === undefined ? keyColumns(p) : { columns: [column] },
     ...indexParameters(p),
   };
+}
+
+function cannotBeMarked(body: ConstraintBody, clause: string): SqlError {
+  const noun = body.kind === "key" && body.primary ? "PRIMARY KEY" : CONSTRAINT_NOUNS[body.kind];
+  return new SqlError("0A000", `${noun} constraints cannot be marked ${clause}`);
 }
 
 function constraint(
@@ -233,25 +270,21 @@ function constraint(
   const node: ConstraintDefinition = { ...body, name, ...deferral(p), notValid: false };
   for (let before = -1; before < p.index;) {
     before = p.index;
+    if (!node.deferrable) Object.assign(node, deferral(p));
     node.notValid ||= column === undefined && p.accept("not valid");
     if ("noInherit" in node) node.noInherit ||= p.accept("no inherit");
     const { pos } = p;
     const enforced = enforcement(p);
     if (enforced === undefined) continue;
     if (node.kind !== "check" && node.kind !== "foreign") {
-      throw syntaxError(`misplaced ${enforced ? "" : "NOT "}ENFORCED clause`, pos);
+      const clause = enforced ? "ENFORCED" : "NOT ENFORCED";
+      throw column === undefined
+        ? cannotBeMarked(node, clause)
+        : syntaxError(`misplaced ${clause} clause`, pos);
     }
     node.notEnforced = !enforced;
-    if (!node.deferrable) Object.assign(node, deferral(p));
   }
-  if ("include" in node && node.notValid) {
-    throw new SqlError(
-      "0A000",
-      `${
-        node.kind === "exclusion" ? "EXCLUDE" : node.primary ? "PRIMARY KEY" : "UNIQUE"
-      } constraints cannot be marked NOT VALID`,
-    );
-  }
+  if ("include" in node && node.notValid) throw cannotBeMarked(node, "NOT VALID");
   return node;
 }
 
@@ -267,12 +300,12 @@ export function identityKind(p: Parser): Identity {
 
 export function identityOptions(p: Parser): SequenceOptions {
   p.expect("as identity");
-  return p.at("(") ? p.parenthesized(sequenceOptions) : {};
+  return p.at("(") ? p.parenthesized(() => distinctOptions(p, identityOption)) : {};
 }
 
 /** A COLLATE after the expression is that of the column. */
 function defaultClause(p: Parser): Partial<ColumnDefinition> {
-  const given = sourcedExpression(p);
+  const given = sourced(p, defaultExpression);
   const { node, pos } = given;
   if (node.kind !== "collate" || p.at(")", -1)) return { default: given };
   return {
@@ -324,7 +357,11 @@ export function columnDefinition(
       continue;
     }
     const attribute = columnAttribute(p);
-    if (!attribute) return column;
+    if (!attribute) {
+      const timing = OPPOSITE_TIMINGS.flat().find((clause) => p.at(clause));
+      if (timing) throw syntaxError(`misplaced ${timing.toUpperCase()} clause`, p.pos);
+      return label === undefined ? column : p.fail();
+    }
     const noInherit = attribute.notNull === true && p.acceptSince(18, "no inherit");
     if (attribute.notNull && p.version >= 18 && (label !== undefined || noInherit)) {
       column.constraints.push({
@@ -332,7 +369,8 @@ export function columnDefinition(
         name: label,
         column: name,
         noInherit,
-        ...deferral(p),
+        deferrable: false,
+        deferred: false,
         notValid: false,
       });
     }

@@ -41,7 +41,7 @@ export function createSearchDictionary(p: Parser): SearchCreation {
   const name = qualifiedName(p);
   let template: Name | undefined;
   const parameters = p.tuple(() => {
-    if (!p.accept("template =")) return [[label(p), p.required("=", optionValue)]];
+    if (!p.accept("template =")) return [[label(p), p.optional("=", optionValue) ?? "true"]];
     template = optionName(p);
     return [];
   });
