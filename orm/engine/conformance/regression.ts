@@ -14,6 +14,25 @@ import {
 export const ISOLATION_TESTER =
   "/usr/lib/postgresql/15/lib/pgxs/src/test/isolation/isolationtester";
 
+/**
+ * The ceiling on the statements that fail in PostgreSQL and not in the engine, by script of the suite
+ * `postgres`. The other scripts may have none.
+ */
+const MAX_ACCEPTED: Record<string, number> = {
+  // A constant that fails in a branch of CASE that no row takes.
+  case: 1,
+  // Both follow the setting `restrict_nonsystem_relation_kind`, which fails with 0A000.
+  create_view: 2,
+  // RETURNING xmin of a row that moves between partitions with different layouts.
+  update: 1,
+};
+
+/** The wrongly accepted statements of a script, if they are more than its ceiling allows. */
+export function acceptedOverCeiling({ name, refusals }: FileResult): string[] {
+  const accepted = refusals?.accepted ?? [];
+  return accepted.length > (MAX_ACCEPTED[name] ?? 0) ? accepted : [];
+}
+
 const SETTINGS = {
   PGTZ: "PST8PDT",
   PGDATESTYLE: "Postgres, MDY",
@@ -106,11 +125,14 @@ export async function* runRegression(
       const wanted = expected.get(line) ?? ["(not in the expected output)"];
       const got = actual.get(line) ?? ["(not reached)"];
       if (JSON.stringify(wanted) === JSON.stringify(got)) return [];
-      return `${describe(line)}\n${
-        describeDifference(wanted, got)
-      }`;
+      return `${describe(line)}\n${describeDifference(wanted, got)}`;
     });
-    yield { name, total: lines.length, failures, refusals: findRefusals(expected, actual, describe) };
+    yield {
+      name,
+      total: lines.length,
+      failures,
+      refusals: findRefusals(expected, actual, describe),
+    };
   }
 }
 

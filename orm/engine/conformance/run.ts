@@ -2,7 +2,7 @@
 import { SUITES } from "../../../_internal/testing/suites.ts";
 import { systemClock } from "../../../_internal/time.ts";
 import { runDuckdb, runSqlite, runTpch } from "./logic.ts";
-import { runIsolation, runRegression } from "./regression.ts";
+import { acceptedOverCeiling, runIsolation, runRegression } from "./regression.ts";
 import type { Runner } from "./suite.ts";
 import { openDatabase, openEngine } from "./targets.ts";
 
@@ -17,13 +17,18 @@ const RUNNERS = new Map<string, Runner>(
   }),
 );
 
-const USAGE = `Usage: run.ts ${[...RUNNERS.keys()].join("|")} [NAME…] [--diff] [--accepted] [--url=URL]
+const USAGE = `Usage: run.ts ${
+  [...RUNNERS.keys()].join("|")
+} [NAME…] [--diff] [--accepted] [--url=URL]
   NAME       a file without its extension, or a folder; all by default
   --diff     show each difference: - is expected, + is actual
-  --accepted show each statement of a regression script that should fail and does not
+  --accepted show each statement of a regression script that should fail and does not,
+             and fail only if they exceed the ceiling
   --url=URL  run on temporary databases of this server instead of the engine`;
 
-const [suite = "", ...names] = Deno.args.filter((argument) => !/^--(diff$|accepted$|url=)/.test(argument));
+const [suite = "", ...names] = Deno.args.filter((argument) =>
+  !/^--(diff$|accepted$|url=)/.test(argument)
+);
 const runner = RUNNERS.get(suite);
 if (runner === undefined || names.some((name) => name.startsWith("-"))) {
   console.error(USAGE);
@@ -38,7 +43,10 @@ let passed = 0;
 let all = 0;
 let refused = 0;
 const accepted = [];
-for await (const { name, total, failures, refusals } of runner({ folder, names, open })) {
+let isOverCeiling = false;
+for await (const result of runner({ folder, names, open })) {
+  const { name, total, failures, refusals } = result;
+  isOverCeiling ||= acceptedOverCeiling(result).length > 0;
   if (Deno.args.includes("--diff")) { for (const failure of failures) console.log(failure); }
   if (suite !== "duckdb" || failures.length > 0) {
     console.log(`${name}: ${total - failures.length} of ${total}`);
@@ -54,4 +62,5 @@ if (refused > 0) console.log(`accepted: ${accepted.length} of ${refused} that fa
 console.log(
   `${suite}: ${passed} of ${all} in ${((systemClock.monotonic() - start) / 1000).toFixed(1)} s`,
 );
-Deno.exitCode = all > 0 && passed === all ? 0 : 1;
+const isGood = Deno.args.includes("--accepted") ? !isOverCeiling : passed === all;
+Deno.exitCode = all > 0 && isGood ? 0 : 1;

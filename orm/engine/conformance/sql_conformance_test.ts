@@ -3,9 +3,9 @@ import { assert, assertEquals } from "@std/assert";
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { isInstalled } from "../../../_internal/testing/programs.ts";
-import { SUITES } from "../../../_internal/testing/suites.ts";
+import { conformanceTest, SUITES } from "../../../_internal/testing/suites.ts";
 import { runDuckdb, runSqlite, runTpch } from "./logic.ts";
-import { runRegression } from "./regression.ts";
+import { acceptedOverCeiling, runRegression } from "./regression.ts";
 import type { Runner } from "./suite.ts";
 import { openEngine } from "./targets.ts";
 
@@ -33,6 +33,19 @@ for (const [suite, runner, names] of PARTS) {
       );
       assert(results.length > 0);
       assertEquals(results.flatMap(({ failures }) => failures), []);
+      assertEquals(results.flatMap(acceptedOverCeiling), []);
     },
   );
 }
+
+conformanceTest(
+  "the engine refuses the statements that fail in PostgreSQL's regression scripts (soak)",
+  { suite: "sql", program: "psql" },
+  async () => {
+    const results = await Array.fromAsync(
+      runRegression({ folder, names: [], open: () => openEngine(folder) }),
+    );
+    assert(results.some(({ refusals }) => refusals!.total > 0));
+    assertEquals(results.flatMap(acceptedOverCeiling), []);
+  },
+);
