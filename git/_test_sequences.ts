@@ -23,7 +23,7 @@ const NEW_BRANCHES = ["x", "y", "feature", "fix/z", "topic"];
  * Commands by weight. `[a|b]` is one of its alternatives, which may be empty, and a word in capitals
  * after `$` is chosen from the state of the repository.
  */
-type Table = readonly (readonly [weight: number, pattern: string])[];
+export type Table = readonly (readonly [weight: number, pattern: string])[];
 
 const EDITS: Table = [
   [20, "!line $FILE [2|6|10] $WORD"],
@@ -119,11 +119,18 @@ s/pick \w[^\n]*/&\nbreak/
 s/(pick \w[^\n]*\n)(pick \w[^\n]*\n)/\2\1/
 s/^//`.split("\n");
 
-/** Generates `length` commands, with edits between them, each chosen from the state that it meets. */
+/** The share of the commands that come from a theme. The others vary the state that those meet. */
+const THEME_SHARE = 0.7;
+
+/**
+ * Generates `length` commands, with edits between them, each chosen from the state that it meets. A
+ * pattern of `theme` may have several steps, separated by `; `.
+ */
 export function* randomSteps(
   seed: number,
   length: number,
   currentState: () => DiskState,
+  theme?: Table,
 ): Generator<string> {
   let words = 0;
   const random = randomFractions(seed);
@@ -149,8 +156,9 @@ export function* randomSteps(
     EDITOR: () => `-c 'sequence.editor=sed -Ezi "${pick(TODO_EDITS)}"'`,
   };
   const expand = (pattern: string): string =>
-    pattern.replace(/\[(.*?)\]/g, (_, options: string) => pick(options.split("|")))
-      .replace(/\$([A-Z]+)/g, (_, name: string) => choices[name]!()).replace(/ +/g, " ").trim();
+    pattern.replace(/\[(.*?)\]/gs, (_, options: string) => pick(options.split("|")))
+      .replace(/\$([A-Z]+)/g, (_, name: string) => choices[name]!()).replace(/ +/g, " ")
+      .replace(/^ | $/g, "");
   const draw = (table: Table) => {
     let left = random() * table.reduce((sum, [weight]) => sum + weight, 0);
     return expand(table.find(([weight]) => (left -= weight) < 0)![1]);
@@ -170,6 +178,11 @@ export function* randomSteps(
     if (state.has(`${folder}/lib/.git`) && random() < 0.12) {
       if (random() < 0.6) yield `${folder}/lib: ${expand("!line [a|b|n] [2|6] $WORD")}`;
       yield `${folder}/lib: ${draw(IN_SUBMODULE)}`;
+      continue;
+    }
+    if (theme !== undefined && random() < THEME_SHARE) {
+      if (random() < 0.3) yield at + draw(EDITS);
+      for (const step of draw(theme).split("; ")) yield at + step;
       continue;
     }
     const inConflict = conflicts().length > 0;

@@ -3,6 +3,8 @@
  *
  * A step is a line of text: a command line without `git`, or an edit that starts with `!` (see
  * `edit()`). It runs in the clone `r`, unless it starts with another folder, as in `w: status`.
+ * After a leading `? `, the output of any command is compared. The text after ` <<< ` is the standard
+ * input.
  *
  * @module
  */
@@ -61,10 +63,21 @@ const REFRESH = ["update-index", "-q", "--refresh", "--force-write-index"];
 /** The commands in which Git ignores `merge.renames`. We obey it, so it is overridden for ours. */
 const IGNORES_RENAMES = /^(-c '.*' )?(merge|pull|rebase|cherry-pick|revert|stash|commit)\b/;
 
-function parseStep(step: string): { folder: string; line: string; words: string[] } {
-  const [, folder = "r", line = ""] = /^(?:([\w/]+): )?(.*)$/.exec(step)!;
+interface Step {
+  folder: string;
+  line: string;
+  words: string[];
+  input: string;
+  comparesOutput: boolean;
+}
+
+const STEP = /^(?:(?<folder>[\w/]+): )?(?<question>\? )?(?<line>.*?)(?: <<< (?<input>.*))?$/s;
+
+function parseStep(step: string): Step {
+  const { folder = "r", question, line = "", input = "" } = STEP.exec(step)!.groups!;
   const words = [...line.matchAll(/'([^']*)'|(\S+)/g)].map((match) => match[1] ?? match[2]!);
-  return { folder, line, words };
+  const comparesOutput = question !== undefined || REPORTS.test(line);
+  return { folder, line, words, input, comparesOutput };
 }
 
 function info(path: string): Deno.FileInfo | undefined {
@@ -176,7 +189,7 @@ export class Twins implements AsyncDisposable {
 
   /** Takes a step on both sides, and describes how they differ afterwards, if they do. */
   async step(step: string): Promise<string | undefined> {
-    const { folder, line, words } = parseStep(step);
+    const { folder, line, words, input, comparesOutput } = parseStep(step);
     const real = `${this.#root}/real`, ours = `${this.#root}/ours`;
     this.#converts ||= /autocrlf|gitattributes/.test(line);
     if (line.startsWith("!")) {
@@ -204,18 +217,20 @@ export class Twins implements AsyncDisposable {
         (info(file)?.isDirectory || info(dirname(file))?.isDirectory === false);
     });
     const refresh = TRUSTS_STAT.test(line) ? `git ${REFRESH.join(" ")} >/dev/null;` : "";
+    const inputFile = `${this.#root}/in`;
+    Deno.writeTextFileSync(inputFile, input);
     const expected = await this.#run(
       `${real}/${folder}`,
       `${refresh} GIT_AUTHOR_DATE='${date}' GIT_COMMITTER_DATE='${date}' git ${
         words.map(shellQuote).join(" ")
-      }`,
+      } <'${inputFile}'`,
     );
     const settings = IGNORES_RENAMES.test(line) ? ["-c", "merge.renames=true"] : [];
     const runOurs = (words: string[]) =>
       runCommand(words.map(encodeText), {
         cwd: `${ours}/${folder}`,
         env: { ...this.#env, GIT_AUTHOR_DATE: date, GIT_COMMITTER_DATE: date },
-        input: new Uint8Array(),
+        input: new TextEncoder().encode(input),
       });
     // In a sparse checkout, the refresh also records which files have come back.
     if (refresh !== "" && [...before.keys()].some((key) => key.endsWith("/sparse-checkout"))) {
@@ -227,7 +242,7 @@ export class Twins implements AsyncDisposable {
 
     state.set("exit code", `${expected.code}`);
     ourState.set("exit code", `${actual.code}`);
-    if (REPORTS.test(line)) {
+    if (comparesOutput) {
       const comparable = (out: string, root: string) =>
         maskOutput(words, out).replaceAll(root, "ROOT").replace(COMBINED_HEADING, "");
       state.set("output", comparable(expected.out, real));
