@@ -65,40 +65,66 @@ function bind<R>(
   };
 }
 
-function checkDecorations(scope: Scope, node: Call, { fn, args }: ResolvedCall): void {
-  const name = nameText(node.name);
-  const wrong = (message: string, hint?: string) =>
-    new SqlError("42809", message, { position: node.pos, hint });
-  if (fn.routine?.kind === "procedure") {
-    throw wrong(`${describeCall(scope, node, args)} is a procedure`, "Run it with CALL.");
+/** Whether a function needs a clause, may have it, or takes none. */
+type Demand = "required" | "optional" | "forbidden";
+
+function forAggregates({ fn }: ResolvedCall): Demand {
+  return fn.kind === "aggregate" ? "optional" : "forbidden";
+}
+
+function notAggregate(clause: string, name: string): string {
+  return `${clause} specified, but ${name} is not an aggregate function`;
+}
+
+/** The clauses of a call, from the outermost inwards. */
+const CLAUSES: {
+  clause: keyof Call;
+  demand(call: ResolvedCall): Demand;
+  unwanted(name: string, call: ResolvedCall): string;
+  missing?(name: string): string;
+}[] = [
+  {
+    clause: "over",
+    demand: (call) => call.fn.kind === "window" ? "required" : forAggregates(call),
+    unwanted: (name) =>
+      `OVER specified, but ${name} is not a window function nor an aggregate function`,
+    missing: (name) => `window function ${name} requires an OVER clause`,
+  },
+  { clause: "filter", demand: forAggregates, unwanted: (name) => notAggregate("FILTER", name) },
+  {
+    clause: "withinGroup",
+    demand: ({ fn }) =>
+      fn.kind === "aggregate" && fn.directArgs !== undefined ? "required" : "forbidden",
+    unwanted: (name, { fn }) =>
+      fn.kind === "aggregate"
+        ? `${name} is not an ordered-set aggregate, so it cannot have WITHIN GROUP`
+        : notAggregate("WITHIN GROUP", name),
+    missing: (name) => `WITHIN GROUP is required for ordered-set aggregate ${name}`,
+  },
+  { clause: "order", demand: forAggregates, unwanted: (name) => notAggregate("ORDER BY", name) },
+  { clause: "distinct", demand: forAggregates, unwanted: (name) => notAggregate("DISTINCT", name) },
+  {
+    clause: "star",
+    demand: (call) =>
+      call.fn.kind === "aggregate" && call.args.length === 0 ? "required" : forAggregates(call),
+    unwanted: (name) => notAggregate(`${name}(*)`, name),
+    missing: (name) => `${name}(*) must be used to call a parameterless aggregate function`,
+  },
+];
+
+function checkDecorations(scope: Scope, node: Call, call: ResolvedCall): void {
+  const position = node.pos;
+  for (const { clause, demand, unwanted, missing } of CLAUSES) {
+    if (demand(call) !== (node[clause] ? "forbidden" : "required")) continue;
+    throw new SqlError("42809", (node[clause] ? unwanted : missing!)(nameText(node.name), call), {
+      position,
+    });
   }
-  if (fn.kind === "window" && !node.over) {
-    throw wrong(`window function ${name} requires an OVER clause`);
-  }
-  if (fn.kind === "aggregate") {
-    if (args.length === 0 && !node.star) {
-      throw wrong(`${name}(*) must be used to call a parameterless aggregate function`);
-    }
-    if (fn.directArgs !== undefined && !node.withinGroup) {
-      throw wrong(`WITHIN GROUP is required for ordered-set aggregate ${name}`);
-    }
-    if (fn.directArgs === undefined && node.withinGroup) {
-      throw wrong(`${name} is not an ordered-set aggregate, so it cannot have WITHIN GROUP`);
-    }
-    return;
-  }
-  const clause = node.star
-    ? `${name}(*)`
-    : node.distinct
-    ? "DISTINCT"
-    : node.withinGroup
-    ? "WITHIN GROUP"
-    : node.order
-    ? "ORDER BY"
-    : node.filter && "FILTER";
-  if (clause) throw wrong(`${clause} specified, but ${name} is not an aggregate function`);
-  if (node.over && fn.kind !== "window") {
-    throw wrong(`OVER specified, but ${name} is not a window function nor an aggregate function`);
+  if (call.fn.routine?.kind === "procedure") {
+    throw new SqlError("42809", `${describeCall(scope, node, call.args)} is a procedure`, {
+      position,
+      hint: "Run it with CALL.",
+    });
   }
 }
 

@@ -301,7 +301,7 @@ function typeParameter(scope: Scope, expr: Expr & { index: number }, type: t.Typ
   if (known.oid === type.oid) return { ...expr, type };
 
   throw new SqlError("42P08", `inconsistent types deduced for parameter $${expr.index + 1}`, {
-    detail: `${known.sqlName} versus ${type.sqlName}`,
+    detail: `It is used as ${known.sqlName} and as ${type.sqlName}.`,
     position: expr.pos,
   });
 }

@@ -152,26 +152,30 @@ function missingEntry(scope: Scope, name: string, position: number): SqlError {
   });
 }
 
-/** Names the one or two columns that are spelled most like a missing one. */
+const MAX_TYPOS = 3;
+
+/** Allows more and more typos, until a missing column could be some other column. */
 function columnHint(
   entries: RangeEntry[],
   name: string,
   qualifier: string | undefined,
 ): string | undefined {
-  const near = entries.flatMap(({ name: table, columns }) =>
-    table === undefined ? [] : columns.flatMap((column) => {
-      const own = editDistance(column.name, name, 2);
-      const distance = own + editDistance(table, qualifier ?? table, 2);
-      return own > name.length / 2 || distance > 3 ? [] : { table, column: column.name, distance };
-    })
-  ).sort((a, b) => a.distance - b.distance);
-  if (near[0]?.distance === 0) {
-    return `"${name}" is a column of "${near[0].table}", ${OUT_OF_REACH}`;
+  const within = (typos: number) =>
+    entries.flatMap(({ name: table, columns }) => {
+      if (table === undefined) return [];
+      const budget = Math.min(typos - editDistance(table, qualifier ?? table, 2), name.length / 2);
+      return columns.filter((column) => editDistance(column.name, name, 2) <= budget).map((
+        column,
+      ) => `"${table}.${column.name}"`);
+    });
+
+  const [hidden] = within(0);
+  if (hidden) return `The query has a column ${hidden}, ${OUT_OF_REACH}`;
+  for (let typos = 1; typos <= MAX_TYPOS; typos++) {
+    const guesses = within(typos);
+    if (guesses.length > 2) break;
+    if (guesses.length > 0) return `Did you mean the column ${guesses.join(" or the column ")}?`;
   }
-  const best = near.filter(({ distance }) => distance === near[0]!.distance);
-  if (best.length === 0 || best.length > 2) return undefined;
-  return "Did you mean " +
-    `${best.map(({ table, column }) => `the column "${table}.${column}"`).join(" or ")}?`;
 }
 
 function missingColumn(scope: Scope, names: string[], position: number): SqlError {

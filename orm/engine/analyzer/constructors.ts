@@ -57,37 +57,48 @@ export function arrayFrom(items: readonly Expr[], itemType: t.Type, scope?: Scop
   });
 }
 
-/** `ARRAY[…]`, with the type that it is cast to, if any. */
+/** Makes an array of the items within one pair of brackets. */
+type ArrayBuilder = (items: Expr[], position: number) => Expr;
+
+function castingBuilder(scope: Scope, target: t.Type): ArrayBuilder {
+  return (items) => {
+    const isInnermost = items.every(({ type }) => type.base || !type.element);
+    const type = isInnermost ? target.element! : target;
+    return arrayFrom(items.map((item) => coerce(scope, item, type, "explicit")), type, scope);
+  };
+}
+
+function inferringBuilder(scope: Scope): ArrayBuilder {
+  return (items, position) => {
+    const common = items.length > 0 && unify(scope, items, "ARRAY");
+    // Domains over arrays may have an array type in common, but add no dimension.
+    if (common && (!isArrayType(common.type) || items.some(({ type }) => isArrayType(type)))) {
+      return arrayFrom(common.args, common.type);
+    }
+    throw common
+      ? new SqlError("42704", `could not find array type for data type ${common.type.sqlName}`, {
+        position,
+      })
+      : new SqlError("42P18", "cannot determine type of empty array", {
+        position,
+        hint: "Give the array a type, as in ARRAY[]::text[].",
+      });
+  };
+}
+
+/** `ARRAY[…]`, with the type that it is cast to, if any. One builder is folded over all its brackets. */
 export function analyzeArray(
   scope: Scope,
   nodes: Expression[],
   position: number,
   target?: t.Type,
 ): Expr {
-  const items = nodes.map((node) =>
-    node.kind === "array"
-      ? analyzeArray(scope, node.args, node.pos, target)
-      : scope.analyzeExpr(node)
-  );
-  if (target && isArrayType(target)) {
-    const type = items.some((item) => item.type.element && !item.type.base)
-      ? target
-      : target.element!;
-    return arrayFrom(items.map((item) => coerce(scope, item, type, "explicit")), type, scope);
-  }
-  if (items.length === 0) {
-    throw new SqlError("42P18", "cannot determine type of empty array", {
-      position,
-      hint: "Give the array a type, as in ARRAY[]::text[].",
-    });
-  }
-  const { args, type } = unify(scope, items, "ARRAY");
-  if (isArrayType(type) && !items.some((item) => isArrayType(item.type))) {
-    throw new SqlError("42704", `could not find array type for data type ${type.sqlName}`, {
-      position,
-    });
-  }
-  return arrayFrom(args, type);
+  const build = target && isArrayType(target)
+    ? castingBuilder(scope, target)
+    : inferringBuilder(scope);
+  const fold = (node: Expression): Expr =>
+    node.kind === "array" ? build(node.args.map(fold), node.pos) : scope.analyzeExpr(node);
+  return build(nodes.map(fold), position);
 }
 
 function fieldIndex({ type, pos: position }: Expr, name: string): number {
@@ -332,7 +343,11 @@ export function assignPart(
     if (values.includes(null)) {
       throw new SqlError(
         "22004",
-        `${old.type.element ? "array" : "jsonb"} subscript in assignment must not be null`,
+        `${
+          old.type.element || baseType(old.type).category === "G"
+            ? "array"
+            : baseType(old.type).name
+        } subscript in assignment must not be null`,
       );
     }
     return write(container, values, element);

@@ -201,26 +201,18 @@ function compareWithQuery(
           node.pos,
         ),
         t.bool,
-        "ANY",
+        mode === "scalar" ? "row comparison" : mode.toUpperCase(),
       );
     }));
 }
 
-/**
- * The other side of `= NULL`, if `transform_null_equals` makes that IS NULL. Stored SQL keeps its
- * first meaning.
- */
-function comparedWithNull(
-  { backend, stored, recording }: Scope,
-  left: Expression,
-  right: Expression,
-): Expression | undefined {
-  const isNull = (side: Expression) => side.kind === "literal" && side.type === "null";
-  if (!isNull(left) && !isNull(right)) return undefined;
-  const isOn = stored ? stored.nullEquals : backend.setting("transform_null_equals") === "on";
-  if (!isOn) return undefined;
-  if (recording) recording.nullEquals = true;
-  return isNull(left) ? right : left;
+/** Whether `transform_null_equals` makes `= NULL` mean IS NULL. Stored SQL keeps its first meaning. */
+function equalsTestsNull({ backend, stored, recording }: Scope): boolean {
+  const isOn = stored
+    ? Boolean(stored.nullEquals)
+    : backend.setting("transform_null_equals") === "on";
+  if (isOn && recording) recording.nullEquals = true;
+  return isOn;
 }
 
 /**
@@ -240,19 +232,28 @@ function hasOwnOperators({ stored }: Scope): boolean {
   return Object.keys(stored?.names ?? {}).some((key) => key.startsWith("operator "));
 }
 
+/** The kind of an operand, as far as it can change the meaning of an operator. */
+function operandForm(node: Expression): string {
+  if (node.kind === "literal") return node.type;
+  return node.kind === "subquery" ? node.mode : node.kind;
+}
+
 function operatorExpression(
   scope: Scope,
-  { operator, args: [first, second], pos }: Of<Expression, "operator">,
+  { operator, args, pos }: Of<Expression, "operator">,
 ): Expr {
-  const tested = operator === "=" && second && comparedWithNull(scope, first!, second);
-  if (tested) return isTest(scope, analyzeExpr(scope, tested), "null", false);
+  const forms = args.map(operandForm);
+  // A query opposite a row yields a row, and so is not an expression by itself.
+  const query = forms[0] === "row" && forms[1] === "scalar" &&
+    args[1] as Of<Expression, "subquery">;
+  const left = analyzeExpr(scope, args[0]!);
+  if (query) return compareWithQuery(scope, left, operator, { ...query, pos }, "scalar");
+  if (!args[1]) return applyOperator(scope, operator, [left], pos);
 
-  const left = analyzeExpr(scope, first!);
-  if (!second) return applyOperator(scope, operator, [left], pos);
-  if (first!.kind === "row" && second.kind === "subquery" && second.mode === "scalar") {
-    return compareWithQuery(scope, left, operator, { ...second, pos }, "scalar");
-  }
-  return binary(scope, operator, left, analyzeExpr(scope, second), pos);
+  const right = analyzeExpr(scope, args[1]);
+  return forms.includes("null") && operator === "=" && equalsTestsNull(scope)
+    ? isTest(scope, forms[0] === "null" ? right : left, "null", false)
+    : binary(scope, operator, left, right, pos);
 }
 
 function cast(scope: Scope, { arg, type: name, pos }: Of<Expression, "cast">): Expr {

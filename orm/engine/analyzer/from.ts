@@ -11,6 +11,7 @@ import {
   type SetCall,
   SINGLE_ROW,
 } from "../plan/plan.ts";
+import { firstRepeat } from "../refusals.ts";
 import { SqlError } from "../sql_error.ts";
 import type { PolicyCommand } from "../syntax/access_ast.ts";
 import type { Alias, AliasColumn, Expression, FromItem, Name, Of, Query } from "../syntax/ast.ts";
@@ -473,36 +474,48 @@ function usingColumn(scope: Scope, columns: NamedExpr[], name: string, side: str
   return reference(scope, found.expr);
 }
 
+/** The value of a shared column. It comes from a side that every row has, without a cast if possible. */
+function sharedValue(scope: Scope, { type }: Of<FromItem, "join">, pair: Expr[]): Expr {
+  const unified = unify(scope, pair, "JOIN/USING");
+  const present = unified.args.filter((_, side) =>
+    type === "inner" || type === (side === 0 ? "left" : "right")
+  );
+  return present.find((expr) => pair.includes(expr)) ?? present[0] ??
+    { kind: "coalesce", ...unified };
+}
+
 function joinColumns(scope: Scope, item: Of<FromItem, "join">, sides: Source[]) {
-  const [left, right] = sides.map(({ entries }) =>
+  const repeated = firstRepeat(item.using ?? []);
+  if (repeated) {
+    throw new SqlError("42701", `column name "${repeated}" appears more than once in USING clause`);
+  }
+
+  const visible = sides.map(({ entries }) =>
     entries.flatMap((entry) => entry.qualifiedOnly ? [] : entry.columns)
-  ) as [NamedExpr[], NamedExpr[]];
-  const names = item.natural
-    ? left.map(({ name }) => name).filter((name) => right.some((column) => column.name === name))
+  );
+  const shared = item.natural
+    ? visible.map((columns) => columns.map(({ name }) => name)).reduce((a, b) =>
+      a.filter((name) => b.includes(name))
+    )
     : item.using ?? [];
-  const conditions: Expr[] = [];
-  const merged = names.map((name, i): NamedExpr => {
-    const pair = [usingColumn(scope, left, name, "left"), usingColumn(scope, right, name, "right")];
-    if (names.indexOf(name) < i) {
-      throw new SqlError("42701", `column name "${name}" appears more than once in USING clause`);
-    }
-    const unified = unify(scope, pair, "JOIN/USING");
-    conditions.push(applyOperator(unqualifiedScope(scope, item), "=", pair));
-    return {
+  const pairs = new Map(
+    shared.map((name) => [
       name,
-      expr: item.type === "full" ? { kind: "coalesce", ...unified } : unified
-        .args[
-          item.type === "right" ||
-            (item.type === "inner" && unified.args[0] !== pair[0] && unified.args[1] === pair[1])
-            ? 1
-            : 0
-        ]!,
-    };
-  });
+      ["left", "right"].map((side, at) => usingColumn(scope, visible[at]!, name, side)),
+    ]),
+  );
+
+  const merged = Array.from(
+    pairs,
+    ([name, pair]): NamedExpr => ({ name, expr: sharedValue(scope, item, pair) }),
+  );
   return {
-    conditions,
     merged,
-    columns: [...merged, ...[...left, ...right].filter(({ name }) => !names.includes(name))],
+    conditions: Array.from(
+      pairs.values(),
+      (pair): Expr => applyOperator(unqualifiedScope(scope, item), "=", pair),
+    ),
+    columns: merged.concat(visible.flat().filter(({ name }) => !pairs.has(name))),
   };
 }
 

@@ -66,6 +66,31 @@ export function jsonOperand(scope: Scope, node: Call, index: number, isDocument 
   return { expr, type: t.json, read, suffix: formatText(format) };
 }
 
+/** How much of `RETURNING type FORMAT JSON ENCODING name` a type allows, and the error for more. */
+function outputLimit(
+  type: t.Type,
+): { exceeds(format: JsonFormat | undefined): unknown; message: string; hint?: string } {
+  if (type.oid === t.bytea.oid) {
+    return {
+      exceeds: (format) => (format?.encoding ?? "utf8") !== "utf8",
+      message: "unsupported JSON encoding",
+      hint: "Encode JSON as UTF8.",
+    };
+  }
+  if (holdsText(type) || isJsonType(type)) {
+    return {
+      exceeds: (format) => format?.encoding,
+      message: "cannot set JSON encoding for non-bytea output types",
+    };
+  }
+  return type.category === "P"
+    ? {
+      exceeds: () => true,
+      message: "returning pseudo-types is not supported in SQL/JSON functions",
+    }
+    : { exceeds: Boolean, message: "cannot use JSON format with non-string output types" };
+}
+
 /** The type of RETURNING, or of a column of JSON_TABLE. */
 export function outputField(
   scope: Scope,
@@ -74,21 +99,8 @@ export function outputField(
 ): t.Field {
   if (!name) return { name: "", type: otherwise, typmod: -1 };
   const field = { name: "", ...scope.type(name) };
-  const type = baseType(field.type);
-  const refuse = (message: string, hint?: string) =>
-    new SqlError("0A000", message, { position: format?.pos, hint });
-  if (type.category === "P") {
-    throw refuse("returning pseudo-types is not supported in SQL/JSON functions");
-  }
-  if (format && !holdsText(type) && !isJsonType(type)) {
-    throw refuse("cannot use JSON format with non-string output types");
-  }
-  if (format?.encoding && type.oid !== t.bytea.oid) {
-    throw refuse("cannot set JSON encoding for non-bytea output types");
-  }
-  if (format?.encoding && format.encoding !== "utf8") {
-    throw refuse("unsupported JSON encoding", "Encode JSON as UTF8.");
-  }
+  const { exceeds, message, hint } = outputLimit(baseType(field.type));
+  if (exceeds(format)) throw new SqlError("0A000", message, { position: format?.pos, hint });
   return field;
 }
 

@@ -80,39 +80,50 @@ function pathExpr(scope: Scope, node: Expression): Expr {
   );
 }
 
-function defaultExpr(scope: Scope, node: Expression, { type, typmod }: t.Field): Expr {
-  const given = scope.analyzeExpr(node);
-  const position = given.pos;
-  if (
-    hasSubquery(given) || (given.kind === "slot" && node.kind === "call" && node.over) ||
-    node.kind === "column" || given.kind === "param"
-  ) {
-    const message =
-      "can only specify a constant, non-aggregate function, or operator expression for DEFAULT";
-    throw new SqlError("42804", message, { position });
+/** Why the value of a DEFAULT clause is not self-contained, if it is not. */
+function dependenceOf(node: Expression, expr: Expr): string | undefined {
+  const wrongForm =
+    "can only specify a constant, non-aggregate function, or operator expression for DEFAULT";
+  switch (node.kind === "column" || hasSubquery(expr) ? "outside" : expr.kind) {
+    case "slot":
+      return node.kind === "call" && node.over
+        ? wrongForm
+        : "DEFAULT expression must not return a set";
+    case "outside":
+    case "param":
+      return wrongForm;
+    default:
+      return freeReferences(expr)[0] && "DEFAULT expression must not contain column references";
   }
-  if (freeReferences(given).length > 0) {
-    const problem = given.kind === "slot" ? "return a set" : "contain column references";
-    throw new SqlError("42804", `DEFAULT expression must not ${problem}`, { position });
-  }
-  if (given.type.oid === t.jsonb.oid) return given;
+}
+
+/** A `jsonb` value is converted when it is used, like the items of the document. */
+function asResult(scope: Scope, expr: Expr, { type, typmod }: t.Field): Expr | undefined {
+  if (expr.type.oid === t.jsonb.oid) return expr;
   const base = baseType(type);
-  const modifier = type.base ? scope.backend.catalog.get<Domain>(type.oid).value.typmod : typmod;
-  const expr = tryCoerce(
+  // An explicit cast would cut a string that is too long.
+  const context = t.inCategory(base, "string", "bit string") ? "assignment" : "explicit";
+  return tryCoerce(
     scope,
-    given,
+    expr,
     base,
-    t.inCategory(base, "string", "bit string") ? "assignment" : "explicit",
-    modifier,
+    context,
+    type.base ? scope.backend.catalog.get<Domain>(type.oid).value.typmod : typmod,
   );
-  if (expr) return expr;
-  throw new SqlError(
+}
+
+function defaultExpr(scope: Scope, node: Expression, field: t.Field): Expr {
+  const given = scope.analyzeExpr(node);
+  const result = asResult(scope, given, field);
+  const dependence = dependenceOf(node, given);
+  if (result && !dependence) return result;
+
+  const position = given.pos;
+  const { sqlName } = field.type;
+  throw dependence ? new SqlError("42804", dependence, { position }) : new SqlError(
     "42846",
-    `cannot cast behavior expression of type ${given.type.sqlName} to ${type.sqlName}`,
-    {
-      position,
-      hint: `Cast it to ${type.sqlName}.`,
-    },
+    `cannot cast behavior expression of type ${given.type.sqlName} to ${sqlName}`,
+    { position, hint: `Cast it to ${sqlName}.` },
   );
 }
 
@@ -322,20 +333,34 @@ function resolveTable(
   });
 }
 
+/** The three functions, with the type that each returns by default and the clauses that can change it. */
+const QUERY_FUNCTIONS: Record<
+  string,
+  { kind: Kind; result: t.Type; clauses: ("returning" | "format")[] }
+> = {
+  json_exists: { kind: "exists", result: t.bool, clauses: [] },
+  json_query: { kind: "query", result: t.jsonb, clauses: ["returning", "format"] },
+  json_value: { kind: "value", result: t.text, clauses: ["returning"] },
+};
+
 export function resolveJsonQuery(scope: Scope, node: Call, json: JsonClauses): ResolvedCall {
   const form = new QueryForm(scope, node, json.passing!);
   if (json.rows) return resolveTable(form, node, json.rows, json.onError);
-  const kind = node.name.name.slice("json_".length) as Kind;
-  if (kind === "value" && json.format) {
+
+  // The clauses are analyzed as they are written: path, RETURNING, FORMAT, QUOTES and the behaviors.
+  const { kind, result, clauses } = QUERY_FUNCTIONS[node.name.name]!;
+  const name = node.name.name.toUpperCase();
+  const path = pathExpr(scope, node.args[1]!);
+  const at = form.exprs.push(path) - 1;
+  if (json.format && !clauses.includes("format")) {
     throw syntaxError(
-      "cannot specify FORMAT JSON in RETURNING clause of JSON_VALUE()",
+      `cannot specify FORMAT JSON in RETURNING clause of ${name}()`,
       json.format.pos,
     );
   }
+  const field = outputField(scope, json, result);
   checkQuotes(json, node.pos);
-  const path = pathExpr(scope, node.args[1]!);
-  const at = form.exprs.push(path) - 1;
-  const field = outputField(scope, json, { exists: t.bool, value: t.text, query: t.jsonb }[kind]);
+
   const { query, print } = form.query(kind, json, field);
   const types = new Map(form.variables.map(({ name, type }) => [name, type]));
   return resolvedForm(scope, node, form.exprs, field, {
@@ -351,10 +376,10 @@ export function resolveJsonQuery(scope: Scope, node: Call, json: JsonClauses): R
       const parts = [
         `${texts[0]}${form.document.suffix}, ${texts[at]!.replace(/(?<=')::jsonpath$/, "")}`,
         variables && ` PASSING ${variables}`,
-        kind === "exists" ? "" : ` ${returningText(scope, field, json.format)}`,
+        clauses.includes("returning") ? ` ${returningText(scope, field, json.format)}` : "",
         print(texts),
       ];
-      return `JSON_${kind.toUpperCase()}(${parts.join("")})`;
+      return `${name}(${parts.join("")})`;
     },
   });
 }

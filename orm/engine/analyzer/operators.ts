@@ -317,6 +317,25 @@ export function isWholeNull(scope: Scope, arg: Expr, negated: boolean): Expr {
   });
 }
 
+/** Lifts a comparison to an array: it looks for an element with the `decisive` outcome. */
+function searchFor(
+  decisive: boolean,
+  test: (a: t.Value, b: t.Value) => t.Value,
+): (value: t.Value, array: t.SqlArray | null) => boolean | null {
+  return (value, array) => {
+    if (array?.values.length === 0) return !decisive;
+    if (array === null || value === null) return null;
+
+    let settled = 0;
+    for (const element of array.values) {
+      const outcome = element === null ? null : test(value, element);
+      if (outcome === decisive) return decisive;
+      if (outcome !== null) settled++;
+    }
+    return settled === array.values.length ? !decisive : null;
+  };
+}
+
 /** `left operator ANY (array)`, or ALL. */
 export function quantify(
   scope: Scope,
@@ -327,41 +346,27 @@ export function quantify(
   position: number,
 ): Expr {
   const element = array.type === t.unknown ? t.unknown : array.type.element;
-  if (!element) {
-    throw new SqlError("42809", "op ANY/ALL (array) requires array on right side", { position });
+  // The comparison with a single element is the model of the whole.
+  const model = element &&
+    applyOperator(scope, operator, [left, constant(element, null)], position);
+  if (model?.type !== t.bool) {
+    throw new SqlError(
+      "42809",
+      `op ANY/ALL (array) requires ${model ? "operator to yield boolean" : "array on right side"}`,
+      { position },
+    );
   }
-  const { run: test, args, type, volatility, print, id: each, operator: builtin } = applyOperator(
-    scope,
-    operator,
-    [
-      left,
-      constant(element, null),
-    ],
-    position,
-  );
-  if (type !== t.bool) {
-    throw new SqlError("42809", "op ANY/ALL (array) requires operator to yield boolean", {
-      position,
-    });
-  }
-  const run = (value: t.Value, list: t.SqlArray | null) => {
-    if (list === null) return null;
-    let result: boolean | null = all;
-    for (const other of list.values) {
-      const outcome = value === null || other === null ? null : test(value, other);
-      if (outcome === null) result = null;
-      else if (outcome !== all) return outcome;
-    }
-    return result;
-  };
-  const id = `${each} ${all ? "ALL" : "ANY"}`;
-  return call(t.bool, [args[0]!, coerce(scope, array, arrayTypeOf(args[1]!.type))], {
+
+  const [value, sample] = model.args as [Expr, Expr];
+  const quantifier = all ? "ALL" : "ANY";
+  const id = `${model.id} ${quantifier}`;
+  return call(t.bool, [value, coerce(scope, array, arrayTypeOf(sample.type))], {
     id,
-    operator: t.isLenient(args[0]!) ? undefined : builtin && id,
-    run,
-    volatility,
+    operator: t.isLenient(value) ? undefined : model.operator && id,
+    run: searchFor(!all, model.run),
+    volatility: model.volatility,
     strict: false,
-    print: ([a, b]) => print([a!, `${all ? "ALL" : "ANY"} (${b})`]),
+    print: ([a, b]) => model.print([a!, `${quantifier} (${b})`]),
   });
 }
 

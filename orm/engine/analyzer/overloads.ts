@@ -33,21 +33,31 @@ export function isCompatiblePlaceholder(type: t.Type): boolean {
   return type.name.startsWith("anycompatible");
 }
 
-/** Whether a value of one type serves as a value of another without a conversion. */
-export function isBinaryCoercible(from: t.Type, to: t.Type): boolean {
-  const base = baseType(from);
-  if (from.oid === to.oid || base.oid === to.oid || to === t.any) return true;
-  if (to === t.record) return base.fields !== undefined;
-  if (isPolymorphic(to)) {
-    const kind = rangePlaceholder(to);
-    if (kind) return base.rangeTypes?.()[kind].oid === base.oid;
-    if (to === t.anyenum) return base.labels !== undefined;
-    return !to.name.endsWith("array") || isArrayPlaceholder(to) === (base.element !== undefined);
-  }
+/** The names of the pseudo-types that stand for a type which is not a domain. */
+function placeholdersOf(type: t.Type): string[] {
+  const family = type.rangeTypes?.();
+  const shapes = [
+    type.element ? "array" : "nonarray",
+    ...(["range", "multirange"] as const).filter((kind) => family?.[kind].oid === type.oid),
+  ];
+  return [
+    "any",
+    "anyelement",
+    "anycompatible",
+    ...shapes.flatMap((shape) => [`any${shape}`, `anycompatible${shape}`]),
+    ...type.labels ? ["anyenum"] : [],
+    ...type.fields ? ["record"] : [],
+  ];
+}
 
-  // Numbers of several types are the same value here, but not in PostgreSQL.
+/** Whether a value of one type serves as a value of another without a conversion. */
+export function servesAs(from: t.Type, to: t.Type): boolean {
+  const base = baseType(from);
   const cast = builtins().findCast(base, to);
-  return cast?.context === "implicit" && !cast.convert && base.length === to.length;
+  // Numbers of several types are the same value here, but not in PostgreSQL.
+  const isRelabeled = cast?.context === "implicit" && !cast.convert && base.length === to.length;
+  return (to.category === "P" ? placeholdersOf(base).includes(to.name) : isRelabeled) ||
+    [from.oid, base.oid].includes(to.oid);
 }
 
 /** Returns a function from declared to actual types, unless the arguments contradict each other. */

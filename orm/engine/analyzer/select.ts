@@ -222,17 +222,16 @@ function distinctKeys(
   return keys;
 }
 
-/** The part of a query that keeps its rows from being those of its tables. */
-function mergingClause({ level }: Scope, node: Select): string | false {
-  return node.distinct
-    ? "DISTINCT clause"
-    : node.groupingSets
-    ? "GROUP BY clause"
-    : node.having
-    ? "HAVING clause"
-    : level.aggregates.length > 0
-    ? "aggregate functions"
-    : level.windows.length > 0 && "window functions";
+/** The earliest stage of a query's evaluation after which its rows are not those of its tables. */
+function mergingClause({ level }: Scope, node: Select): string | undefined {
+  const stages = {
+    "GROUP BY clause": node.groupingSets,
+    "aggregate functions": level.aggregates[0],
+    "HAVING clause": node.having,
+    "window functions": level.windows[0],
+    "DISTINCT clause": node.distinct,
+  };
+  return Object.entries(stages).find(([, isPresent]) => isPresent)?.[0];
 }
 
 function lockedTuples(

@@ -31,30 +31,34 @@ function windowError(message: string, position: number | undefined): SqlError {
   return new SqlError("42P20", message, { position });
 }
 
+function namedWindow({ level }: Scope, name: string, position: number): Window {
+  const named = level.namedWindows.get(name);
+  if (named) return named;
+  throw new SqlError("42704", `window "${name}" does not exist`, { position });
+}
+
+/** A window that builds on another takes each clause from one of the two, and may lose none by that. */
 function resolveWindow(scope: Scope, window: Window | string, position: number): Window {
-  if (typeof window === "string") {
-    const named = scope.level.namedWindows.get(window);
-    if (!named) throw new SqlError("42704", `window "${window}" does not exist`, { position });
-    return named;
-  }
+  if (typeof window === "string") return namedWindow(scope, window, position);
   if (window.base === undefined) return window;
-  const base = resolveWindow(scope, window.base, window.pos);
-  const overridden = window.partition.length > 0
-    ? "PARTITION BY"
-    : window.order.length > 0 && base.order.length > 0 && "ORDER BY";
-  if (overridden) {
-    throw windowError(
-      `cannot override ${overridden} clause of window "${window.base}"`,
-      window.pos,
-    );
-  }
-  if (base.frame) {
-    throw windowError(
-      `cannot copy window "${window.base}" because it has a frame clause`,
-      window.pos,
-    );
-  }
-  return { ...window, partition: base.partition, order: [...base.order, ...window.order] };
+
+  const base = namedWindow(scope, window.base, window.pos);
+  const merged = {
+    ...window,
+    partition: base.partition,
+    order: base.order.length > 0 ? base.order : window.order,
+  };
+  const lost = (["order", "partition"] as const).find((clause) =>
+    window[clause].length > 0 && merged[clause] !== window[clause]
+  );
+  if (!lost && !base.frame) return merged;
+
+  throw windowError(
+    lost
+      ? `cannot override ${lost.toUpperCase()} BY clause of window "${window.base}"`
+      : `cannot copy window "${window.base}" because it has a frame clause`,
+    window.pos,
+  );
 }
 
 export function defineWindow(scope: Scope, name: string, window: Window): void {

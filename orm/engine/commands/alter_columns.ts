@@ -103,24 +103,29 @@ export function setKeyStatistics(
   column: string | number,
   target: number,
 ): void {
-  const names = indexColumnNames(backend, index);
-  const at = typeof column === "number" ? column - 1 : names.indexOf(column);
-  if (names[at] === undefined) {
+  const statistics = statisticsTarget(backend, target);
+  const found = indexColumnNames(backend, index).map((name, at) => ({
+    name,
+    number: at + 1,
+    key: index.keys[at],
+  }))
+    .find(({ name, number }) => column === name || column === number);
+
+  if (typeof found?.key?.source === "object") {
+    const keys = index.keys.map((key) => key === found.key ? { ...key, statistics } : key);
+    saveObject(backend, { ...index, keys });
+  } else if (found) {
+    throw new SqlError(
+      "0A000",
+      `cannot alter statistics on ${
+        found.key ? "non-expression" : "included"
+      } column "${found.name}" of index "${index.name}"`,
+      { hint: found.key && "Set the target on the table's column." },
+    );
+  } else {
     const written = typeof column === "number" ? `number ${column}` : `"${column}"`;
     throw new SqlError("42703", `column ${written} of relation "${index.name}" does not exist`);
   }
-
-  const key = index.keys[at];
-  const subject = `column "${names[at]}" of index "${index.name}"`;
-  if (!key) throw new SqlError("0A000", `cannot alter statistics on included ${subject}`);
-  if (typeof key.source === "number") {
-    throw new SqlError("0A000", `cannot alter statistics on non-expression ${subject}`, {
-      hint: "Set the target on the table's column.",
-    });
-  }
-
-  const statistics = statisticsTarget(backend, target);
-  saveObject(backend, { ...index, keys: index.keys.with(at, { ...key, statistics }) });
 }
 
 function isNullConstant(node: Expression): boolean {

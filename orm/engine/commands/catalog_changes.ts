@@ -287,6 +287,15 @@ export function skipping(backend: CommandContext, code: string, reason: string):
   backend.notice("NOTICE", code, `${reason}, skipping`);
 }
 
+/** For IF NOT EXISTS: gives the error that saving an object would meet for its name as a notice, if there is any. */
+export function skipsExisting(backend: CommandContext, object: CatalogObject): boolean {
+  const [error] = backend.catalog.named(object.name).flatMap((other) =>
+    clash(backend, object, other) ?? []
+  );
+  if (error) skipping(backend, error.code, error.message);
+  return error !== undefined;
+}
+
 /** The identity of a new relation, unless IF NOT EXISTS finds one. */
 export function placeRelation(
   backend: CommandContext,

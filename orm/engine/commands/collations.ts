@@ -18,37 +18,57 @@ import type { CommandContext } from "./context.ts";
 import { BOOTSTRAP_ROLE } from "../catalog/acl.ts";
 import { insufficientPrivilege } from "../catalog/rights.ts";
 
+const ATTRIBUTES = ["deterministic", "lc_collate", "lc_ctype", "locale", "provider", "version"];
+
+/** LOCALE is short for the other attributes that name a locale. */
+function localeAttribute(options: Options, name: string): string {
+  const value = options[name] ?? options.locale;
+  if (value === undefined) throw new SqlError("42P17", `parameter "${name}" must be specified`);
+  return value;
+}
+
+/** Each provider reads the attributes that it needs. */
+const PROVIDERS: { name: string; since: number; read(options: Options): Locale }[] = [
+  { name: "builtin", since: 17, read: ({ locale }) => builtinProviderLocale(locale) },
+  {
+    name: "icu",
+    since: 15,
+    read: (options) => ({ provider: "icu", locale: localeAttribute(options, "locale") }),
+  },
+  {
+    name: "libc",
+    since: 15,
+    read(options) {
+      const locale = localeAttribute(options, "lc_collate");
+      const ctype = localeAttribute(options, "lc_ctype");
+      if (ctype === locale) return { provider: "libc", locale };
+      orderOfLocale({ provider: "libc", locale: ctype });
+      return { provider: "libc", locale, ctype };
+    },
+  },
+];
+
 function localeFrom(options: Options, version: number): Locale {
-  const {
-    provider = "libc",
-    lc_collate,
-    lc_ctype,
-    locale = lc_collate,
-    deterministic,
-    version: _,
-    ...others
-  } = options;
-  const [stray] = Object.keys(others);
-  if (stray === "rules" && version >= 16) throw unsupported("a collation with RULES");
-  if (stray) throw syntaxError(`collation attribute "${stray}" not recognized`);
-  const kind = provider.toLowerCase();
-  if (kind === "builtin" && version >= 17) return builtinProviderLocale(locale);
-  if (kind !== "libc" && kind !== "icu") {
-    throw new SqlError("42P17", `unrecognized collation provider: ${provider}`);
+  for (const name of Object.keys(options)) {
+    if (name === "rules" && version >= 16) throw unsupported("a collation with RULES");
+    if (!ATTRIBUTES.includes(name)) {
+      throw syntaxError(`collation attribute "${name}" not recognized`);
+    }
+    if (name.startsWith("lc_") && "locale" in options) {
+      throw new SqlError("42601", "conflicting or redundant options", {
+        detail: "LOCALE already sets LC_COLLATE and LC_CTYPE.",
+      });
+    }
   }
-  if (locale === undefined) {
-    const missing = kind === "icu" ? "locale" : "lc_collate";
-    throw new SqlError("42P17", `parameter "${missing}" must be specified`);
-  }
-  if (kind === "libc" && !options.locale && lc_ctype === undefined) {
-    throw new SqlError("42P17", 'parameter "lc_ctype" must be specified');
-  }
-  if (lc_ctype !== undefined) orderOfLocale({ provider: "libc", locale: lc_ctype });
-  const isLenient = deterministic !== undefined && !isOn(deterministic, "deterministic");
-  if (isLenient && kind === "libc") {
-    throw new SqlError("0A000", "nondeterministic collations not supported with this provider");
-  }
-  return { provider: kind, locale, isLenient, ctype: lc_ctype === locale ? undefined : lc_ctype };
+
+  const { provider = "libc", deterministic = "true" } = options;
+  const locale = PROVIDERS.find(({ name, since }) =>
+    name === provider.toLowerCase() && since <= version
+  )?.read(options);
+  if (!locale) throw new SqlError("42P17", `unrecognized collation provider: ${provider}`);
+  if (isOn(deterministic, "deterministic")) return locale;
+  if (locale.provider === "icu") return { ...locale, isLenient: true };
+  throw new SqlError("0A000", "nondeterministic collations not supported with this provider");
 }
 
 export function createCollation(

@@ -28,6 +28,7 @@ import { indexAccess } from "../executor/indexes.ts";
 import { leavesOf } from "../executor/partitions.ts";
 import { tableWriter } from "../executor/table_writer.ts";
 import { contains } from "../plan/expr.ts";
+import { enforce, type Refusal } from "../refusals.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
 import { completeTuple } from "../state/missing_values.ts";
 import type { Task } from "../state/wait.ts";
@@ -342,7 +343,12 @@ function* keyIndex(
     );
     if (!index) throw new SqlError("42704", `index "${node.index}" does not exist`);
     if (uniqueColumns(index).length === 0) {
-      throw new SqlError("42809", `"${index.name}" is not a unique index`);
+      const problem = !index.unique
+        ? `"${index.name}" is not a unique index`
+        : index.where
+        ? `"${index.name}" is a partial index`
+        : `index "${index.name}" contains expressions`;
+      throw new SqlError("42809", problem);
     }
     if (name !== index.name) {
       const message =
@@ -442,6 +448,9 @@ function* key(
   };
 }
 
+/** The operators of order, position and containment. */
+const ONE_WAY_OPERATOR = /^(?:[<>]{1,2}=?|@>|<@|&[<>])$/;
+
 function* exclusion(
   backend: CommandContext,
   table: Table,
@@ -455,7 +464,10 @@ function* exclusion(
   }
   const symbols = node.operators.map(({ name }) => name);
   const odd = symbols.find((one) => !["=", "<>", "&&", "-|-", "~="].includes(one));
-  if (odd) throw new SqlError("42809", `operator ${odd} is not commutative`);
+  if (odd && ONE_WAY_OPERATOR.test(odd)) {
+    throw new SqlError("42809", `operator ${odd} is not commutative`);
+  }
+  if (odd) throw unsupported(`operator ${odd} in an exclusion constraint`);
   const head = common(
     backend,
     table,
@@ -538,104 +550,148 @@ export function checkPersistence({ catalog }: CatalogContext, table: Table, targ
   );
 }
 
+/** The referencing or the referenced end of a foreign key. */
+interface KeyEnd {
+  table: Table;
+  columns: number[];
+  hasPeriod: boolean;
+}
+
+interface KeyEnds {
+  from: KeyEnd;
+  to: KeyEnd;
+  index: Index | undefined;
+}
+
+/** The ends must have the same shape, and an index must make the referenced end unique. */
+const MISMATCHED_ENDS: Refusal<KeyEnds>[] = [
+  {
+    code: "42830",
+    when: ({ from, to }) => from.hasPeriod && !to.hasPeriod,
+    message: "foreign key uses PERIOD on the referencing table but not the referenced table",
+  },
+  {
+    code: "42830",
+    when: ({ from, to }) => to.hasPeriod && !from.hasPeriod,
+    message: "foreign key uses PERIOD on the referenced table but not the referencing table",
+  },
+  {
+    code: "42830",
+    when: ({ from, index }) => index?.exclusion && !from.hasPeriod,
+    message: "foreign key must use PERIOD when referencing a primary key using WITHOUT OVERLAPS",
+  },
+  {
+    code: "42830",
+    when: ({ from, to }) => from.columns.length !== to.columns.length,
+    message: "number of referencing and referenced columns for foreign key disagree",
+  },
+  {
+    code: "42830",
+    when: ({ index }) => !index,
+    message: ({ to }) =>
+      `there is no unique constraint matching given keys for referenced table "${to.table.name}"`,
+  },
+];
+
+/** An end without a list of columns is the table's primary key. */
+function keyEnd(
+  backend: CommandContext,
+  table: Table,
+  names: string[] | undefined,
+  hasPeriod = false,
+): KeyEnd {
+  if (names) {
+    return {
+      table,
+      columns: keyColumns(table, names, "referenced in foreign key constraint"),
+      hasPeriod,
+    };
+  }
+
+  const primary = primaryKeyOf(backend, table);
+  if (primary) return { table, columns: primary.columns, hasPeriod: Boolean(primary.period) };
+  throw new SqlError("42704", `there is no primary key for referenced table "${table.name}"`);
+}
+
+/** The index that keeps an end unique at all times. Only a period has a fixed place among the columns. */
+function indexBehind(backend: CommandContext, end: KeyEnd): Index | undefined {
+  const shape = (columns: number[], hasPeriod: unknown) =>
+    `${columns.toSorted()} ${end.hasPeriod && hasPeriod && columns.at(-1)}`;
+  return backend.catalog.children(end.table.oid, "index").find((index) => {
+    const { constraint } = indexAccess(backend, index);
+    if (index.incomplete || constraint?.deferrable) return false;
+    const columns = constraint?.period ? constraint.columns : uniqueColumns(index);
+    return shape(columns, constraint?.period) === shape(end.columns, true);
+  });
+}
+
+/** Checks that the referencing columns can undergo the key's actions. */
+function checkActions(
+  { table, columns, hasPeriod }: KeyEnd,
+  node: Of<ConstraintDefinition, "foreign">,
+): void {
+  const isGenerated = columns.some((column) => table.columns[column]!.generated);
+  const clauses = [
+    { clause: "ON UPDATE", action: node.rules.onUpdate, writing: /^set|^cascade/ },
+    { clause: "ON DELETE", action: node.rules.onDelete, writing: /^set/ },
+  ].filter(({ action }) => action !== "no action");
+
+  for (const { clause, action, writing } of clauses) {
+    const subject = `${clause} action for foreign key constraint`;
+    if (isGenerated && writing.test(action)) {
+      throw new SqlError("42601", `invalid ${subject} containing generated column`);
+    }
+    if (hasPeriod) throw new SqlError("0A000", `unsupported ${subject} using PERIOD`);
+  }
+
+  const outsider = node.resetColumns?.find((name) => !node.columns.includes(name));
+  if (outsider === undefined) return;
+  throw new SqlError(
+    "42P10",
+    `column "${outsider}" referenced in ON DELETE SET action must be part of foreign key`,
+  );
+}
+
+/** Settles each end by itself, and then their fit. */
 function* foreignKey(
   backend: CommandContext,
   table: Table,
   node: Of<ConstraintDefinition, "foreign">,
 ): Task<Constraint> {
-  const { catalog } = backend;
+  const from = keyEnd(backend, table, node.columns, node.period);
+  checkActions(from, node);
+  refuseVirtual(table, from.columns, "foreign key constraints");
+
   const target = findTable(backend, node.target, "table");
+  for (const each of [target, ...leavesOf(backend, target)]) {
+    backend.transaction.lockTable(each, "share row exclusive");
+  }
+  checkPersistence(backend, table, target);
+  const to = keyEnd(backend, target, node.targetColumns, node.targetPeriod);
+  if (!backend.names.rights.hasOnColumns(target, "references", to.columns)) {
+    throw permissionDenied(target);
+  }
+
+  const index = indexBehind(backend, to);
+  enforce(MISMATCHED_ENDS, { from, to, index });
+
+  const key: ForeignKey = {
+    ...common(backend, table, node, node.columns, "fkey"),
+    ...node.rules,
+    type: "foreign",
+    columns: from.columns,
+    target: target.oid,
+    targetColumns: to.columns,
+    index: index!.oid,
+    period: node.period || undefined,
+    resetColumns: node.resetColumns?.map((name) => columnIndex(table, name)),
+  };
   if (table.partitionKey && node.notValid && backend.version < 18) {
     throw new SqlError(
       "42809",
       `cannot add NOT VALID foreign key on partitioned table "${table.name}" referencing relation "${target.name}"`,
     );
   }
-  for (const each of [target, ...leavesOf(backend, target)]) {
-    backend.transaction.lockTable(each, "share row exclusive");
-  }
-  checkPersistence(backend, table, target);
-  const role = "referenced in foreign key constraint";
-  const columns = keyColumns(table, node.columns, role);
-  const targetColumns = node.targetColumns
-    ? keyColumns(target, node.targetColumns, role)
-    : primaryKeyOf(backend, target)?.columns;
-  if (!targetColumns) {
-    throw new SqlError("42704", `there is no primary key for referenced table "${target.name}"`);
-  }
-  const isTemporal = node.targetColumns ? node.targetPeriod : primaryKeyOf(backend, target)!.period;
-  if (Boolean(node.period) !== Boolean(isTemporal)) {
-    const [marked, plain] = node.period
-      ? ["referencing", "referenced"]
-      : ["referenced", "referencing"];
-    throw new SqlError(
-      "42830",
-      `foreign key uses PERIOD on the ${marked} table but not the ${plain} table`,
-    );
-  }
-  if (!backend.names.rights.hasOnColumns(target, "references", targetColumns)) {
-    throw permissionDenied(target);
-  }
-  if (columns.length !== targetColumns.length) {
-    throw new SqlError(
-      "42830",
-      "number of referencing and referenced columns for foreign key disagree",
-    );
-  }
-  const index = catalog.children(target.oid, "index").find((one) => {
-    const { constraint } = indexAccess(backend, one);
-    const own = constraint?.period ? constraint.columns : uniqueColumns(one);
-    if (node.period && !(constraint?.period && own.at(-1) === targetColumns.at(-1))) return false;
-    return own.toSorted().join() === targetColumns.toSorted().join() && !constraint?.deferrable &&
-      !one.incomplete;
-  });
-  if (!index) {
-    throw new SqlError(
-      "42830",
-      `there is no unique constraint matching given keys for referenced table "${target.name}"`,
-    );
-  }
-  const { onUpdate, onDelete } = node.rules;
-  if (index.exclusion && !node.period) {
-    throw new SqlError(
-      "42830",
-      "foreign key must use PERIOD when referencing a primary key using WITHOUT OVERLAPS",
-    );
-  }
-  if (node.period && (onUpdate !== "no action" || onDelete !== "no action")) {
-    const event = onUpdate === "no action" ? "DELETE" : "UPDATE";
-    throw new SqlError(
-      "0A000",
-      `unsupported ON ${event} action for foreign key constraint using PERIOD`,
-    );
-  }
-  const writer = onUpdate.startsWith("set") || onUpdate === "cascade"
-    ? "UPDATE"
-    : onDelete.startsWith("set") && "DELETE";
-  if (writer && columns.some((i) => table.columns[i]!.generated)) {
-    throw new SqlError(
-      "42601",
-      `invalid ON ${writer} action for foreign key constraint containing generated column`,
-    );
-  }
-  refuseVirtual(table, columns, "foreign key constraints");
-  const key: ForeignKey = {
-    ...common(backend, table, node, node.columns, "fkey"),
-    type: "foreign",
-    columns,
-    target: target.oid,
-    targetColumns,
-    index: index.oid,
-    period: node.period || undefined,
-    ...node.rules,
-    resetColumns: node.resetColumns?.map((name) => {
-      if (node.columns.includes(name)) return columnIndex(table, name);
-      throw new SqlError(
-        "42P10",
-        `column "${name}" referenced in ON DELETE SET action must be part of foreign key`,
-      );
-    }),
-  };
   yield* validateForeignKey(backend, key);
   return key;
 }

@@ -1,4 +1,5 @@
 // CREATE, ALTER and DROP DATABASE. Those that change the set of databases commit at once.
+import { enforce, type Refusal } from "../refusals.ts";
 import { type Locale, orderOfLocale } from "../types/locale.ts";
 import type { CatalogContext } from "../catalog/context.ts";
 import { type DatabaseEntry, FIRST_USER_OID } from "../catalog/objects.ts";
@@ -85,15 +86,82 @@ function requireUnused(backend: CommandContext, name: string, noun = "database")
   });
 }
 
-function checkNewName(
-  { names: { rights, shared } }: CatalogContext,
-  name: string,
-  verb: string,
+/** A change to the set of databases: a creation has no `old` entry, and a drop no `newName`. */
+interface Change {
+  backend: CommandContext;
+  verb: "create" | "rename" | "drop";
+  old?: DatabaseEntry;
+  newName?: string;
+}
+
+function isOpen({ backend, old }: Change): boolean {
+  return old?.name === backend.database.config.database;
+}
+
+/** The name that comes, the name that goes, and last the engine's own limits. */
+const REFUSALS: Refusal<Change>[] = [
+  {
+    code: "42501",
+    when: ({ backend, newName }) => newName && !backend.names.rights.hasAttribute("createdb"),
+    message: ({ verb }) => `permission denied to ${verb} database`,
+  },
+  {
+    code: "42P04",
+    when: ({ backend, newName }) => newName && backend.names.shared.findDatabase(newName),
+    message: ({ newName }) => `database "${newName}" already exists`,
+  },
+  {
+    code: "55006",
+    when: (change) => change.verb === "drop" && isOpen(change),
+    message: "cannot drop the currently open database",
+  },
+  { code: "0A000", when: isOpen, message: "current database cannot be renamed" },
+  {
+    code: "42809",
+    when: ({ verb, old }) => verb === "drop" && old!.isTemplate,
+    message: "cannot drop a template database",
+  },
+  {
+    code: "55006",
+    when: ({ backend, verb, old }) =>
+      verb === "drop" &&
+      backend.database.cluster.databases.get(old!.name)?.feed.slots.values().some(({ pid }) =>
+        pid !== undefined
+      ),
+    message: ({ old }) => `database "${old!.name}" is used by an active logical replication slot`,
+    detail: "Stop the readers of its slots first.",
+  },
+  {
+    code: "0A000",
+    when: ({ old }) => old && old.oid < FIRST_USER_OID,
+    message: ({ verb, old }) =>
+      `${verb === "drop" ? "dropping" : "renaming"} database "${old!.name}" is not supported`,
+  },
+  {
+    code: "0A000",
+    when: ({ backend, verb }) => verb === "rename" && backend.inBlock,
+    message: "renaming a database in a transaction block is not supported",
+  },
+];
+
+/** Frees the name of a database, which gets another name or goes. */
+function release(
+  backend: CommandContext,
+  old: DatabaseEntry,
+  { newName, force }: { newName?: string; force?: boolean },
 ): void {
-  if (!rights.hasAttribute("createdb")) {
-    throw insufficientPrivilege(`permission denied to ${verb} database`);
+  const { cluster } = backend.database;
+  enforce(REFUSALS, { backend, old, ...newName ? { verb: "rename", newName } : { verb: "drop" } });
+  for (const other of otherSessions(backend, old.name)) {
+    if (force) checkSignal(backend, other, "close");
+    else requireUnused(backend, old.name);
   }
-  if (shared.findDatabase(name)) throw new SqlError("42P04", `database "${name}" already exists`);
+
+  if (newName) saveObject(backend, { ...old, name: newName });
+  else removeObject(backend, old);
+  backend.commit();
+  if (newName) cluster.rename(old.name, newName);
+  else cluster.drop(old.name);
 }
 
 function ownDatabase({ names: { rights, shared } }: CatalogContext, name: string): DatabaseEntry {
@@ -102,56 +170,72 @@ function ownDatabase({ names: { rights, shared } }: CatalogContext, name: string
   return entry;
 }
 
+const LOCALE_OPTION = /^(?:lc_collate|lc_ctype|locale_provider|(?:icu_|builtin_)?locale)$/;
+
+/** The template's locale, overlaid with the options of CREATE DATABASE. */
+function overlaidLocale(
+  { version, names }: CommandContext,
+  template: DatabaseEntry,
+  options: Map<string, string>,
+): Locale | undefined {
+  const given = new Map(Array.from(options, withUsualLocale));
+  const part = (name: string) => given.get(name) ?? given.get("locale");
+  const provider = given.get("locale_provider");
+  const ctype = part("lc_ctype");
+  if (ctype !== undefined) orderOfLocale({ provider: "libc", locale: ctype });
+
+  if (version >= 17 && provider?.toLowerCase() === "builtin") {
+    const builtin = builtinProviderLocale(part("builtin_locale"));
+    return { ...builtin, ctype: builtin.locale };
+  }
+
+  const icu = version >= 16 && provider?.toLowerCase() === "icu"
+    ? part("icu_locale")
+    : given.get("icu_locale");
+  const order = chosenLocale(provider, part("lc_collate"), icu);
+  if (!order && !ctype) return template.locale;
+  const base = names.shared.localeOf(template);
+  return {
+    ...order ?? base,
+    ctype: ctype ?? base.ctype ?? (base.provider === "libc" ? base.locale : undefined),
+  };
+}
+
+function findTemplate(
+  { names: { rights, shared } }: CatalogContext,
+  name = "template1",
+): DatabaseEntry {
+  const entry = shared.findDatabase(name);
+  if (entry && (entry.isTemplate || rights.owns(entry))) return entry;
+  throw entry
+    ? insufficientPrivilege(`permission denied to copy database "${name}"`)
+    : new SqlError("3D000", `template database "${name}" does not exist`);
+}
+
+/** Describes the whole database first, and only then asks whether it may be added. */
 export function createDatabase(
   backend: CommandContext,
   name: string,
   options: Map<string, string>,
 ): void {
-  const { names: { rights, shared }, database, database: { cluster } } = backend;
-  const {
-    owner: ownerName = rights.role.name,
-    template = "template1",
-    locale,
-    lc_collate = locale,
-    lc_ctype = locale,
-    locale_provider,
-    icu_locale = backend.version >= 16 && locale_provider?.toLowerCase() === "icu"
-      ? locale
-      : undefined,
-    builtin_locale = locale,
-    ...others
-  } = Object
-    .fromEntries(Array.from(options, withUsualLocale));
+  const { names: { rights, shared }, database } = backend;
   refuseInBlock(backend, "CREATE DATABASE");
-  checkNewName(backend, name, "create");
-  const [owner, source] = [shared.role(ownerName), shared.findDatabase(template)];
-  rights.requireMember(owner);
-  if (!source) throw new SqlError("3D000", `template database "${template}" does not exist`);
-  if (!source.isTemplate && !rights.owns(source)) {
-    throw insufficientPrivilege(`permission denied to copy database "${template}"`);
-  }
-  const isBuiltin = backend.version >= 17 && locale_provider?.toLowerCase() === "builtin";
-  const named = isBuiltin
-    ? builtinProviderLocale(builtin_locale)
-    : chosenLocale(locale_provider, lc_collate, icu_locale);
-  if (lc_ctype !== undefined) orderOfLocale({ provider: "libc", locale: lc_ctype });
-  const inherited = shared.localeOf(source);
-  const ctype = isBuiltin ? named!.locale : lc_ctype ?? inherited.ctype ??
-    (inherited.provider === "libc" ? inherited.locale : undefined);
-  const chosen = named || lc_ctype ? { ...named ?? inherited, ctype } : source.locale;
-  saveObject(
-    backend,
-    withOptions(
-      {
-        ...plainDatabase(database.newOid(), name),
-        owner: owner.oid,
-        ...chosen && { locale: chosen },
-      },
-      Object.entries(others),
+
+  const template = findTemplate(backend, options.get("template"));
+  const locale = overlaidLocale(backend, template, options);
+  const owner = shared.role(options.get("owner") ?? rights.role.name);
+  const entry = withOptions(
+    { ...plainDatabase(database.newOid(), name), owner: owner.oid, ...locale && { locale } },
+    [...options].filter(([option]) =>
+      option !== "owner" && option !== "template" && !LOCALE_OPTION.test(option)
     ),
   );
+
+  enforce(REFUSALS, { backend, verb: "create", newName: name });
+  rights.requireMember(owner);
+  saveObject(backend, entry);
   // The copy comes first, since it may be refused. The commit gives it the roles and the databases.
-  cluster.create(name, cluster.databases.get(template));
+  database.cluster.create(name, database.cluster.databases.get(template.name));
   backend.commit();
 }
 
@@ -170,18 +254,8 @@ export function alterDatabase(
   saveObject(backend, entry);
 }
 
-export function renameDatabase(backend: CommandContext, name: string, to: string): void {
-  const entry = ownDatabase(backend, name);
-  checkNewName(backend, to, "rename");
-  if (name === backend.database.config.database) {
-    throw new SqlError("0A000", "current database cannot be renamed");
-  }
-  if (entry.oid < FIRST_USER_OID) throw unsupported(`renaming database "${name}"`);
-  if (backend.inBlock) throw unsupported("renaming a database in a transaction block");
-  requireUnused(backend, name);
-  saveObject(backend, { ...entry, name: to });
-  backend.commit();
-  backend.database.cluster.rename(name, to);
+export function renameDatabase(backend: CommandContext, name: string, newName: string): void {
+  release(backend, ownDatabase(backend, name), { newName });
 }
 
 /** Fails unless a session may cancel the query of another, or end it. */
@@ -210,28 +284,5 @@ export function dropDatabase(
 ): void {
   refuseInBlock(backend, "DROP DATABASE");
   const entry = unlessMissing(backend, ifExists, () => ownDatabase(backend, name));
-  if (!entry) return;
-  if (entry.isTemplate) throw new SqlError("42809", "cannot drop a template database");
-  if (name === backend.database.config.database) {
-    throw new SqlError("55006", "cannot drop the currently open database");
-  }
-  if (entry.oid < FIRST_USER_OID) throw unsupported(`dropping database "${name}"`);
-  const slots = backend.database.cluster.databases.get(name)?.feed.slots.values() ?? [];
-  const activeCount = [...slots].filter(({ pid }) => pid !== undefined).length;
-  if (activeCount > 0) {
-    throw new SqlError(
-      "55006",
-      `database "${name}" is used by an active logical replication slot`,
-      {
-        detail: activeCount === 1
-          ? "One of its slots is in use."
-          : `${activeCount} of its slots are in use.`,
-      },
-    );
-  }
-  if (!force) requireUnused(backend, name);
-  for (const other of otherSessions(backend, name)) checkSignal(backend, other, "close");
-  removeObject(backend, entry);
-  backend.commit();
-  backend.database.cluster.drop(name);
+  if (entry) release(backend, entry, { force });
 }

@@ -4,14 +4,14 @@ import type { Scope } from "../analyzer/scope.ts";
 import { rootScope } from "../analyzer/stored.ts";
 import { wrongKind } from "../catalog/find_table.ts";
 import { columnIndex } from "../catalog/names.ts";
-import { isOfKind, isTable } from "../catalog/objects.ts";
+import { type CatalogObject, isOfKind, isTable } from "../catalog/objects.ts";
 import type { Result } from "../executor/result.ts";
 import type { Row } from "../plan/rows.ts";
 import type { Task } from "../state/wait.ts";
 import type { AccessDefinition } from "../syntax/access_ast.ts";
 import type { Of } from "../syntax/ast.ts";
 import { quoteIdentifier } from "../syntax/quote.ts";
-import type { Definition, Statement } from "../syntax/statement_ast.ts";
+import type { Definition, Statement, Tagged } from "../syntax/statement_ast.ts";
 import { alter, checkSchemaName } from "./alter.ts";
 import { alterSystem } from "./alter_system.ts";
 import {
@@ -21,7 +21,7 @@ import {
   placeFor,
   placeRelation,
   saveObject,
-  skipping,
+  skipsExisting,
   unlessMissing,
 } from "./catalog_changes.ts";
 import { changeCatalog, insertComments } from "./catalog_writes.ts";
@@ -70,36 +70,40 @@ import { commentOnBuiltin } from "./builtins/changes.ts";
 import { createConversion } from "./builtins/conversions.ts";
 import { changeDerivedKey, findDerivedKey } from "./derived_keys.ts";
 
-function createSchema(
+/** Runs a statement within CREATE SCHEMA like a routine of the schema's owner that has the schema first in its path. */
+function performInside(
   backend: CommandContext,
-  { name: given, ifNotExists, owner: spec, elements }: Of<Definition, "createSchema">,
+  schema: Of<CatalogObject, "schema">,
+  element: Tagged,
 ): void {
+  const { catalog, settings } = backend;
+  const path = [quoteIdentifier(schema.name), backend.setting("search_path")].join(", ");
+  using stack = new DisposableStack();
+  stack.defer(
+    settings.enter({ ...schema, securityDefiner: true, settings: [["search_path", path]] }),
+  );
+
+  backend.complete(perform(rootScope(backend), element.definition, []));
+  backend.definitionLog?.nested.push(...commandsOf(backend, element, catalog));
+}
+
+function createSchema(backend: CommandContext, node: Of<Definition, "createSchema">): void {
   const { rights, shared } = backend.names;
-  const owner = spec ? roleOf(backend, spec) : rights.role;
-  const name = given ?? owner.name;
-  rights.require(shared.currentDatabase, "create");
-  rights.requireMember(owner);
-  checkSchemaName(name);
-  if (ifNotExists && backend.catalog.schema(name)) {
-    return skipping(backend, "42P06", `schema "${name}" already exists`);
-  }
-  const schema = saveObject(backend, {
+  const owner = node.owner ? roleOf(backend, node.owner) : rights.role;
+  const draft = {
     kind: "schema",
+    ...newPlace(backend, node.name ?? owner.name),
     owner: owner.oid,
-    ...newPlace(backend, name),
-  });
-  const path = `${quoteIdentifier(name)}, ${backend.setting("search_path")}`;
-  const leave = backend.settings.enter({
-    ...schema,
-    securityDefiner: true,
-    settings: [["search_path", path]],
-  });
-  for (const element of elements) {
-    const before = backend.catalog;
-    backend.complete(perform(rootScope(backend), element.definition, []));
-    backend.definitionLog?.nested.push(...commandsOf(backend, element, before));
-  }
-  leave();
+  } as const;
+  checkSchemaName(draft.name);
+
+  // A statement that is skipped needs these rights too.
+  rights.requireMember(owner);
+  rights.require(shared.currentDatabase, "create");
+  if (node.ifNotExists && skipsExisting(backend, draft)) return;
+
+  const schema = saveObject(backend, draft);
+  for (const element of node.elements) performInside(backend, schema, element);
 }
 
 function comment(

@@ -16,6 +16,7 @@ import {
   isOfKind,
   isTable,
   type LingeringFlag,
+  type Sequence,
   type Table,
 } from "../catalog/objects.ts";
 import { Effects } from "../executor/effects.ts";
@@ -23,6 +24,7 @@ import { TableTriggers } from "../executor/triggers.ts";
 import { SqlError } from "../sql_error.ts";
 import { noteSize } from "../state/relation_activity.ts";
 import type { Transaction } from "../state/transaction.ts";
+import type { Task } from "../state/wait.ts";
 import { heapOf } from "../storage/versions.ts";
 import { nameText, type Of } from "../syntax/ast.ts";
 import type { Definition, ObjectKind, ObjectReference } from "../syntax/statement_ast.ts";
@@ -242,7 +244,13 @@ export function dropObjects(
     // The pending events of a table are never those of a trigger that cannot be deferred.
     if (object.kind === "trigger" && !object.deferrable) {
       transaction.lockTable(table, "access exclusive");
-    } else claimTable(backend, table, "DROP TABLE");
+    } else {claimTable(
+        backend,
+        table,
+        catalog.find(roots[0]![0])?.kind === "index"
+          ? "DROP INDEX"
+          : `DROP ${table.kind.toUpperCase()}`,
+      );}
 
     if (isDefault) {
       changeColumn(backend, oid, column!, { default: undefined });
@@ -420,25 +428,34 @@ function claimTruncated(backend: CommandContext, statement: Of<Definition, "trun
   return [...tables];
 }
 
+/** Runs a change between the statement triggers of all its tables, as the manual's TRUNCATE orders them. */
+function* betweenTriggers(backend: CommandContext, tables: Table[], change: () => void): Task {
+  const effects = new Effects(backend);
+  for (const table of tables) {
+    const triggers = new TableTriggers(backend, table);
+    yield* triggers.beforeStatement("truncate");
+    // This only queues them.
+    triggers.afterStatement(effects, "truncate");
+  }
+  change();
+  yield* effects.finish();
+}
+
 export function truncate(backend: CommandContext, statement: Of<Definition, "truncate">): void {
-  const { catalog } = backend;
   const { cascade, restart } = statement;
   const tables = claimTruncated(backend, statement);
+  const relations = tables.flatMap((
+    table,
+  ) => [table, ...restart ? backend.catalog.children(table.oid, "sequence") : []]);
 
-  const effects = new Effects(backend);
-  const triggersByTable = tables.map((table) => new TableTriggers(backend, table));
-  for (const triggers of triggersByTable) backend.complete(triggers.beforeStatement("truncate"));
+  backend.complete(betweenTriggers(backend, tables, () => {
+    for (const relation of relations) reset(backend, relation);
+    if (backend.database.feed.isRecording) backend.recordTruncation(tables, cascade, restart);
+  }));
+}
 
-  for (const table of tables) {
-    emptyTable(backend, table);
-    if (!restart) continue;
-    for (const sequence of catalog.children(table.oid, "sequence")) {
-      backend.names.rights.requireOwner(sequence);
-      alterSequence(backend, sequence, { restart: null });
-    }
-  }
-  if (backend.database.feed.isRecording) backend.recordTruncation(tables, cascade, restart);
-
-  for (const triggers of triggersByTable) triggers.afterStatement(effects, "truncate");
-  backend.complete(effects.finish());
+function reset(backend: CommandContext, relation: Table | Sequence): void {
+  if (relation.kind !== "sequence") return emptyTable(backend, relation);
+  backend.names.rights.requireOwner(relation);
+  alterSequence(backend, relation, { restart: null });
 }

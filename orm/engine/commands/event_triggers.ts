@@ -5,15 +5,15 @@ import { insufficientPrivilege } from "../catalog/rights.ts";
 import { idOf } from "../executor/basis.ts";
 import { compileRoutine } from "../executor/routines.ts";
 import { EVENT_TRIGGER_VARIABLES } from "../executor/triggers.ts";
-import { SqlError, unsupported } from "../sql_error.ts";
+import { enforce, type Refusal } from "../refusals.ts";
 import type { Task } from "../state/wait.ts";
 import type { Of } from "../syntax/ast.ts";
-import { syntaxError } from "../syntax/parser.ts";
 import type { Definition, Tagged } from "../syntax/statement_ast.ts";
 import * as t from "../types/mod.ts";
-import { findObject, newPlace, saveObject } from "./catalog_changes.ts";
+import { newPlace, saveObject } from "./catalog_changes.ts";
 import type { CommandContext, DefinitionEvent } from "./context.ts";
 import { commandsOf, correctDrops, rewrittenTables, subjectOf } from "./event_reports.ts";
+import { triggerFunction } from "./triggers.ts";
 
 const EVENTS = ["ddl_command_start", "ddl_command_end", "sql_drop", "table_rewrite"];
 const TAG =
@@ -21,45 +21,70 @@ const TAG =
 /** Shared objects and the triggers themselves have no events. */
 const EXEMPT_TAG = / (?:ROLE|DATABASE|TABLESPACE|SYSTEM|EVENT TRIGGER)$/;
 
+/** An event with one of the tags that a trigger asks for, if it asks for any. */
+interface Subscription {
+  event: string;
+  tag: string | undefined;
+  written: string | undefined;
+  version: number;
+}
+
+/** The subscriptions that never fire: those that are understood, and then those that are not. */
+const NEVER_FIRING: Refusal<Subscription>[] = [
+  {
+    code: "0A000",
+    when: ({ tag, version }) => tag === "REINDEX" && version >= 17,
+    message: "an event trigger for REINDEX is not supported",
+  },
+  {
+    code: "0A000",
+    when: ({ event, version }) => event === "login" && version >= 17,
+    message: "an event trigger ON login is not supported",
+  },
+  {
+    code: "0A000",
+    when: ({ tag = "" }) => TAG.test(tag) && EXEMPT_TAG.test(tag),
+    message: ({ written }) => `event triggers are not supported for ${written}`,
+  },
+  {
+    code: "42601",
+    when: ({ tag }) => tag !== undefined && !TAG.test(tag),
+    message: ({ written }) => `filter value "${written}" not recognized for filter variable "tag"`,
+  },
+  {
+    code: "42601",
+    when: ({ event }) => !EVENTS.includes(event),
+    message: ({ event }) => `unrecognized event name "${event}"`,
+  },
+];
+
 export function createEventTrigger(
   backend: CommandContext,
   node: Of<Definition, "createEventTrigger">,
 ): void {
   const { name, event } = node;
+  const tags = node.tags?.map((tag) => tag.toUpperCase());
+  for (const written of node.tags ?? [undefined]) {
+    enforce(NEVER_FIRING, {
+      event,
+      written,
+      tag: written?.toUpperCase(),
+      version: backend.version,
+    });
+  }
+
+  const routine = triggerFunction(backend, node.routine, t.eventTrigger).oid;
   if (!backend.names.rights.role.superuser) {
     throw insufficientPrivilege(`permission denied to create event trigger "${name}"`, {
       hint: "Event triggers are for superusers only.",
     });
-  }
-  if (event === "login" && backend.version >= 17) throw unsupported("an event trigger ON login");
-  if (!EVENTS.includes(event)) throw syntaxError(`unrecognized event name "${event}"`);
-  const tags = node.tags?.map((given) => {
-    const tag = given.toUpperCase();
-    if (tag === "REINDEX" && backend.version >= 17) {
-      throw unsupported("an event trigger for REINDEX");
-    }
-    if (!TAG.test(tag)) {
-      throw syntaxError(`filter value "${given}" not recognized for filter variable "tag"`);
-    }
-    if (EXEMPT_TAG.test(tag)) {
-      throw new SqlError("0A000", `event triggers are not supported for ${given}`);
-    }
-    return tag;
-  });
-  const routine = findObject(backend, {
-    kind: "function",
-    name: node.routine,
-    args: [],
-  }) as Routine;
-  if (routine.returns !== t.eventTrigger.oid) {
-    throw new SqlError("42P17", `function ${routine.name} must return type event_trigger`);
   }
   saveObject(backend, {
     kind: "event trigger",
     ...newPlace(backend, name),
     event,
     tags,
-    routine: routine.oid,
+    routine,
     enabled: true,
   });
 }

@@ -1,6 +1,7 @@
 // CREATE and ALTER EXTENSION.
 import { describePart } from "../catalog/dependencies.ts";
 import { type CatalogObject, type InstalledExtension, PG_CATALOG } from "../catalog/objects.ts";
+import { enforce, type Refusal } from "../refusals.ts";
 import { quoteIdentifier } from "../syntax/quote.ts";
 import { parseStatements } from "../syntax/statements.ts";
 import { trigger } from "../types/mod.ts";
@@ -77,39 +78,50 @@ export function installedVersion(
   return version ?? chosenVersion ?? EXTENSIONS.get(name)?.version;
 }
 
-/** Runs an extension's script in its schema. The objects that it creates become members. */
+/** The settings under which the manual has an extension's scripts run. */
+function scriptSettings(
+  { catalog }: CommandContext,
+  { schema, requires = [] }: InstalledExtension,
+): [string, string][] {
+  const others = requires.map((name) => catalog.extension(name)!.schema).filter((oid) =>
+    oid !== PG_CATALOG
+  );
+  return Object.entries({
+    check_function_bodies: "off",
+    client_min_messages: "warning",
+    search_path: [schema, ...others].map((oid) => quoteIdentifier(catalog.get(oid).name)).join(
+      ", ",
+    ),
+  });
+}
+
+function runScript(backend: CommandContext, script: string): void {
+  for (const statement of parseStatements(script, backend.version)) {
+    backend.complete(new Prepared(backend, statement).runNested([]));
+  }
+}
+
+/** Runs a script like the body of a routine with SET clauses. The objects that it creates become members. */
 function createMembers(
   backend: CommandContext,
   extension: InstalledExtension,
   script: string,
 ): void {
-  const { catalog } = backend;
-  const path = [extension, ...extension.requires?.map((name) => catalog.extension(name)!) ?? []]
-    .filter((one) => one === extension || one.schema !== PG_CATALOG)
-    .map(({ schema }) => quoteIdentifier(catalog.get(schema).name));
-  const leave = backend.settings.enter({
-    ...extension,
-    securityDefiner: false,
-    settings: [["search_path", path.join(", ")], ["check_function_bodies", "off"], [
-      "client_min_messages",
-      "warning",
-    ]],
-  });
-  const outer = backend.creatingExtension;
-  try {
-    backend.creatingExtension = extension.oid;
-    for (
-      const statement of parseStatements(
-        script.replaceAll("@extschema@", () => path[0]!),
-        backend.version,
-      )
-    ) {
-      backend.complete(new Prepared(backend, statement).runNested([]));
-    }
-  } finally {
-    backend.creatingExtension = outer;
-    leave();
-  }
+  const sql = script.split("@extschema@").join(
+    quoteIdentifier(backend.catalog.get(extension.schema).name),
+  );
+
+  using stack = new DisposableStack();
+  stack.adopt(backend.creatingExtension, (outer) => backend.creatingExtension = outer);
+  backend.creatingExtension = extension.oid;
+  stack.defer(
+    backend.settings.enter({
+      ...extension,
+      securityDefiner: false,
+      settings: scriptSettings(backend, extension),
+    }),
+  );
+  runScript(backend, sql);
 }
 
 const VOLATILITIES: Record<string, string> = { i: "IMMUTABLE", s: "STABLE", v: "VOLATILE" };
@@ -164,53 +176,106 @@ function checkCreatable(
   });
 }
 
-export function createExtension(
-  backend: CommandContext,
-  node: Of<Definition, "createExtension">,
-): void {
-  const { name, ifNotExists, cascade } = node;
-  if (ifNotExists && backend.catalog.extension(name)) {
-    return skipping(backend, "42710", `extension "${name}" already exists`);
-  }
+type Creation = Of<Definition, "createExtension">;
+
+/** An extension that a statement is going to install. */
+interface Installation {
+  name: string;
+  version: string;
+  extension: Extension;
+  files: ExtensionFiles | undefined;
+  /** The required extensions that the database lacks. */
+  missing: string[];
+}
+
+/** The obstacles that CASCADE overcomes. */
+const WITHOUT_CASCADE: Refusal<Installation & { schema: string | undefined }>[] = [
+  {
+    code: "42704",
+    when: ({ missing }) => missing.length > 0,
+    message: ({ missing }) => `required extension "${missing[0]}" is not installed`,
+    hint: "Add CASCADE to create what it needs as well.",
+  },
+  {
+    code: "0A000",
+    when: ({ schema, extension }) => schema && extension.schema && schema !== extension.schema,
+    message: ({ name, extension }) =>
+      `extension "${name}" must be installed in schema "${extension.schema}"`,
+  },
+];
+
+function installationOf(backend: CommandContext, name: string, wanted?: string): Installation {
   const bundled = bundledExtension(name, backend.version);
   const files = bundled ? undefined : findFiles(backend, name);
   const extension = bundled ?? files!.describe();
-  const version = node.version ?? extension.version;
-  if (!files && !versionsOf(name, backend.version).includes(version)) {
+  const version = wanted ?? extension.version;
+  if (bundled && !versionsOf(name, backend.version).includes(version)) {
     throw unsupported(`version ${version} of extension "${name}"`);
   }
-  checkCreatable(backend, name, extension);
-  const { requires = [], comment, schema = node.schema, isRelocatable } = extension;
-  if (node.schema !== undefined && node.schema !== schema && !cascade) {
-    throw new SqlError("0A000", `extension "${name}" must be installed in schema "${schema}"`);
+  const missing = extension.requires?.filter((other) => !backend.catalog.extension(other)) ?? [];
+  return { name, version, extension, files, missing };
+}
+
+/** Gathers all that must be installed, and then installs whichever has its requirements, until none is left. */
+export function createExtension(backend: CommandContext, node: Creation): void {
+  if (node.ifNotExists && backend.catalog.extension(node.name)) {
+    return skipping(backend, "42710", `extension "${node.name}" already exists`);
   }
-  for (const required of requires) {
-    if (backend.catalog.extension(required)) continue;
-    if (!cascade) {
-      throw new SqlError("42704", `required extension "${required}" is not installed`, {
-        hint: "Add CASCADE to create what it needs as well.",
-      });
+
+  const pending = new Map([[node.name, installationOf(backend, node.name, node.version)]]);
+  for (const installation of pending.values()) {
+    checkCreatable(backend, installation.name, installation.extension);
+    if (!node.cascade) enforce(WITHOUT_CASCADE, { ...installation, schema: node.schema });
+    for (const name of installation.missing.filter((name) => !pending.has(name))) {
+      backend.notice("NOTICE", "00000", `installing required extension "${name}"`);
+      pending.set(name, installationOf(backend, name));
     }
-    backend.notice("NOTICE", "00000", `installing required extension "${required}"`);
-    createExtension(backend, { ...node, name: required, version: undefined });
   }
+
+  while (pending.size > 0) {
+    const waiting = [...pending.values()];
+    const ready = waiting.find(({ missing }) => !missing.some((name) => pending.has(name)));
+    if (!ready) {
+      const { name, missing } = waiting.at(-1)!;
+      throw new SqlError(
+        "42P19",
+        `cyclic dependency detected between extensions "${
+          missing.find((other) => pending.has(other))
+        }" and "${name}"`,
+      );
+    }
+    install(backend, ready, ready.extension.schema ?? node.schema);
+    pending.delete(ready.name);
+  }
+}
+
+function install(
+  backend: CommandContext,
+  { name, version, extension, files }: Installation,
+  schema: string | undefined,
+): void {
+  const { comment, requires = [], isRelocatable } = extension;
   if (extension.schema && !backend.names.findSchema(extension.schema)) {
-    const [statement] = parseStatements(`CREATE SCHEMA ${quoteIdentifier(extension.schema)}`);
-    backend.complete(new Prepared(backend, statement).runNested([]));
+    runScript(backend, `CREATE SCHEMA ${quoteIdentifier(extension.schema)}`);
   }
-  const place = bundled && schema !== "pg_temp"
-    ? newPlace(backend, name, creationSchema(backend, { schema, name }))
-    : placeFor(backend, { schema, name });
-  const saved = saveObject(backend, {
-    kind: "extension",
-    ...place,
-    comment,
-    ...files ? { version, requires, isRelocatable } : { chosenVersion: version },
-  });
-  if (!files) applyDefaultPrivileges(backend, saved);
-  const script = files?.script(undefined, version) ??
-    [...declarations(backend, name), ...extension.script ? [extension.script] : []].join(";");
+
+  const place = files || schema === "pg_temp"
+    ? placeFor(backend, { schema, name })
+    : newPlace(backend, name, creationSchema(backend, { schema, name }));
+  const head = { kind: "extension", ...place, comment } as const;
+  if (files) {
+    return createMembers(
+      backend,
+      saveObject(backend, { ...head, version, requires, isRelocatable }),
+      files.script(undefined, version),
+    );
+  }
+
+  const saved = saveObject(backend, { ...head, chosenVersion: version });
+  applyDefaultPrivileges(backend, saved);
+  const script = declarations(backend, name).concat(extension.script ?? []).join(";");
   if (script) createMembers(backend, saved, script);
+
   if (name !== "moddatetime") return;
   saveObject(backend, {
     kind: "function",
@@ -273,7 +338,24 @@ export function updateExtension(
   );
 }
 
-/** ALTER EXTENSION … ADD and DROP. */
+/** The objects that record a membership, as they are without it. */
+function withoutMember(
+  { catalog }: CommandContext,
+  extension: InstalledExtension,
+  member: CatalogObject,
+): CatalogObject[] {
+  // Earlier releases also marked the indexes, constraints and triggers of a member.
+  const parts = [...catalog.allChildren(member.oid)].filter(({ installed, kind }) =>
+    installed && kind !== "sequence"
+  );
+  const freed = [member, ...parts].map((object) => ({ ...object, installed: undefined }));
+
+  const { [member.oid]: condition, ...dumped } = extension.dumped ?? {};
+  if (condition === undefined) return freed;
+  return [...freed, { ...extension, dumped: Object.keys(dumped).length > 0 ? dumped : undefined }];
+}
+
+/** ALTER EXTENSION … ADD and DROP, as a compare-and-swap of the object's extension. */
 export function changeMembership(
   backend: CommandContext,
   extension: CatalogObject,
@@ -281,32 +363,24 @@ export function changeMembership(
 ): void {
   const { names, catalog } = backend;
   const object = findObject(backend, member);
+  const actual = catalog.find(object.installed?.by ?? 0);
+  const { expected, changed, complaint } = isAdded
+    ? {
+      expected: undefined,
+      changed: [{ ...object, installed: { by: extension.oid, acl: object.acl } }],
+      complaint: `is already a member of extension "${actual?.name}"`,
+    }
+    : {
+      expected: extension,
+      changed: withoutMember(backend, extension as InstalledExtension, object),
+      complaint: `is not a member of extension "${extension.name}"`,
+    };
+
+  if (actual !== expected) {
+    throw new SqlError("55000", `${describePart(names, [object.oid])} ${complaint}`);
+  }
   names.rights.requireOwner(object);
-  const current = catalog.find(object.installed?.by ?? 0);
-  if (isAdded ? current : current !== extension) {
-    const state = isAdded ? "is already" : "is not";
-    const { name } = isAdded ? current! : extension;
-    throw new SqlError(
-      "55000",
-      `${describePart(names, [object.oid])} ${state} a member of extension "${name}"`,
-    );
-  }
-
-  const installed = isAdded ? { by: extension.oid, acl: object.acl } : undefined;
-  saveObject(backend, { ...object, installed });
-  if (isAdded) return;
-
-  // Earlier releases also marked the indexes, constraints and triggers of a member.
-  for (const part of catalog.allChildren(object.oid)) {
-    if (part.installed && part.kind !== "sequence") saveObject(backend, { ...part, installed });
-  }
-  if (extension.kind === "extension" && extension.dumped?.[object.oid] !== undefined) {
-    const { [object.oid]: _, ...others } = extension.dumped;
-    saveObject(backend, {
-      ...extension,
-      dumped: Object.keys(others).length > 0 ? others : undefined,
-    });
-  }
+  for (const each of changed) saveObject(backend, each);
 }
 
 /** `pg_extension_config_dump()`. */

@@ -139,7 +139,7 @@ export function alterForeign(
     throw new SqlError(
       "42809",
       `ALTER action OPTIONS cannot be performed on relation "${object.name}"`,
-      { detail: `This is not possible with ${object.kind}s.` },
+      { detail: "Among relations, only a foreign table has such options." },
     );
   } else if (object.foreign.server === "none") {
     const { server, options } = object.foreign.declared!;

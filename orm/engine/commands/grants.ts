@@ -125,18 +125,29 @@ function applyTo(
   }, acl);
 }
 
-/** The role in whose name the current one can grant the most of some privileges, and those that it can. */
-function bestGrantor(rights: Rights, acl: Acl, owner: number, wanted: string): [number, string] {
-  if (rights.hasPrivilegesOf(owner)) return [owner, wanted];
-  return [...rights.inherited].map((
-    role,
-  ): [number, string] => [
-    role,
-    letters((one) =>
-      wanted.includes(one) &&
-      acl.some(({ grantee, grantable }) => grantee === role && grantable.includes(one))
-    ),
-  ]).sort((a, b) => b[1].length - a[1].length)[0]!;
+/** The privileges that the current role can pass on, and the role in whose name it does. */
+interface Authority {
+  grantor: number;
+  allowed: string;
+}
+
+/** Tallies the grant options in one pass over a list. An owner has them all without an entry. */
+function authorityIn(rights: Rights, acl: Acl, owner: number, wanted: string): Authority {
+  const tally = new Map(Array.from(rights.inherited, (role) => [role, ""]));
+  for (const { grantee, grantable } of acl) {
+    if (tally.has(grantee)) tally.set(grantee, tally.get(grantee) + grantable);
+  }
+
+  const offers = Array.from(
+    tally,
+    ([grantor, options]) => ({
+      grantor,
+      allowed: letters((letter) => wanted.includes(letter) && options.includes(letter)),
+    }),
+  );
+  if (rights.hasPrivilegesOf(owner)) offers.unshift({ grantor: owner, allowed: wanted });
+  const most = Math.max(...offers.map(({ allowed }) => allowed.length));
+  return offers.find(({ allowed }) => allowed.length === most)!;
 }
 
 function warnOfShortfall(
@@ -152,7 +163,19 @@ function warnOfShortfall(
   backend.notice("WARNING", revoke ? "01006" : "01007", message);
 }
 
-/** The new list of an object or of one of its columns. */
+/** The list of an object or a column, the list that also covers it, and its name in warnings. */
+function listsOf(
+  { catalog }: CommandContext,
+  object: CatalogObject,
+  index: number | undefined,
+): { acl: Acl; above: Acl; label: string } {
+  const whole = aclOf(catalog, object);
+  if (index === undefined) return { acl: whole, above: [], label: `"${object.name}"` };
+  const { acl = [], name } = (object as Table).columns[index]!;
+  return { acl, above: whole, label: `column "${name}" of relation "${object.name}"` };
+}
+
+/** The new list of an object or of one of its columns. What the role cannot do is left out, and reported last. */
 function changedAcl(
   backend: CommandContext,
   node: GrantClauses,
@@ -161,15 +184,15 @@ function changedAcl(
   index?: number,
 ): Acl {
   const { rights, catalog } = backend.names;
-  const column = index === undefined ? undefined : (object as Table).columns[index]!;
-  const [owner, whole] = [ownerOf(catalog, object), aclOf(catalog, object)];
-  const [acl, above] = column ? [column.acl ?? [], whole] : [whole, []];
-  const [grantor, allowed] = bestGrantor(rights, acl.concat(above), owner, wanted);
-  if (!allowed && !rights.held(object, index)) throw permissionDenied(object);
-  const place = `${column ? `column "${column.name}" of relation ` : ""}"${object.name}"`;
-  warnOfShortfall(backend, node, wanted, allowed, place);
-  const changed = applyTo(backend, acl, node, grantor, allowed);
-  return node.revoke ? withoutOrphans(changed, owner, node.cascade, above) : changed;
+  const owner = ownerOf(catalog, object);
+  const { acl, above, label } = listsOf(backend, object, index);
+  const { grantor, allowed } = authorityIn(rights, [...acl, ...above], owner, wanted);
+  const applied = applyTo(backend, acl, node, grantor, allowed);
+  const result = node.revoke ? withoutOrphans(applied, owner, node.cascade, above) : applied;
+
+  if (allowed || rights.held(object, index)) warnOfShortfall(backend, node, wanted, allowed, label);
+  else throw permissionDenied(object);
+  return result;
 }
 
 const SYSTEM_COLUMNS = ["tableoid", "cmax", "xmax", "cmin", "xmin", "ctid"];
@@ -188,7 +211,7 @@ function changedColumns(
     node.revoke && whole.includes(one) && ACL_CLASSES.column.all.includes(one)
   );
   const { rights, catalog } = backend.names;
-  const [, allowed] = bestGrantor(rights, aclOf(catalog, table), ownerOf(catalog, table), implied);
+  const { allowed } = authorityIn(rights, aclOf(catalog, table), ownerOf(catalog, table), implied);
   for (const name of implied && table.kind !== "view" ? SYSTEM_COLUMNS : []) {
     warnOfShortfall(
       backend,

@@ -12,6 +12,7 @@ import {
 } from "../catalog/inheritance.ts";
 import {
   type CatalogObject,
+  type Column,
   type Constraint,
   type Index,
   liveColumns,
@@ -60,41 +61,47 @@ export function inheritedColumn(
   };
 }
 
-/** Checks a column's own default or generation against what it inherits. Since version 16 it may have its own expression. */
+const VALUE_SOURCES = ["generated", "default", "identity"] as const;
+
+/** Checks two definitions of a column, by the pair of their sources of values. `old` is from a parent. */
 function checkGeneration(
   { version }: CommandContext,
   old: ColumnDefinition,
   column: ColumnDefinition,
   isOverridden: boolean,
 ): void {
-  const { name, generated } = column;
-  const conflict = (message: string, hint?: string) => new SqlError("42611", message, { hint });
-  if (column.inherited && old.generated?.sql !== generated?.sql) {
-    if (version < 16 || !old.generated || !generated) {
-      throw new SqlError("42804", `inherited column "${name}" has a generation conflict`);
-    }
-    if (!isOverridden) {
-      throw conflict(
-        `column "${name}" inherits conflicting generation expressions`,
-        "Write the column's GENERATED clause in this table to settle it.",
+  if (!old.generated && !column.generated) return;
+
+  const subject = `column "${column.name}"`;
+  const source = VALUE_SOURCES.find((clause) => column[clause]);
+  const areBothGenerated = Boolean(old.generated && column.generated);
+  if (areBothGenerated && !old.virtual !== !column.virtual) {
+    throw differentKind(column.name, old.virtual, "42611");
+  }
+
+  // Since version 16, being generated is inherited, but the expression may be replaced.
+  const isReplaceable = areBothGenerated && version >= 16;
+  switch (column.inherited ? "parent" : source) {
+    case "default":
+    case "identity":
+      throw new SqlError(
+        "42611",
+        `${subject} inherits from generated column but specifies ${source}`,
       );
-    }
-  }
-  if (!column.inherited && generated && (version < 16) === (old.generated !== undefined)) {
-    const hint = version < 16
-      ? undefined
-      : "Make the column generated in the parent too, or in neither.";
-    throw conflict(`child column "${name}" specifies generation expression`, hint);
-  }
-  if (old.generated && (column.default || column.identity)) {
-    throw conflict(
-      `column "${name}" inherits from generated column but specifies ${
-        column.default ? "default" : "identity"
-      }`,
-    );
-  }
-  if (old.generated && generated && !old.virtual !== !column.virtual) {
-    throw differentKind(name, old.virtual, "42611");
+    case "generated":
+      if (isReplaceable || (version < 16 && !old.generated)) return;
+      throw new SqlError("42611", `child ${subject} specifies generation expression`, {
+        hint: old.generated
+          ? undefined
+          : "Make the column generated in the parent too, or in neither.",
+      });
+    case "parent":
+      if (old.generated?.sql === column.generated?.sql || (isReplaceable && isOverridden)) return;
+      throw isReplaceable
+        ? new SqlError("42611", `${subject} inherits conflicting generation expressions`, {
+          hint: "Write the column's GENERATED clause in this table to settle it.",
+        })
+        : new SqlError("42804", `inherited ${subject} has a generation conflict`);
   }
 }
 
@@ -177,48 +184,68 @@ export function mergeColumns(
   return type ? merged.map((column) => ({ ...column, inherited: false })) : merged;
 }
 
+function columnsByName({ columns }: Table): Map<string, Column> {
+  return new Map(columns.filter(({ dropped }) => !dropped).map((column) => [column.name, column]));
+}
+
+/** The guarantees that a column gives, each with the complaint about a child that lacks it. */
+function guaranteesOf(
+  backend: CommandContext,
+  table: Table,
+  column: Column,
+  child: Table,
+): Map<string, string> {
+  const { name, generated } = column;
+  const subject = `column "${name}" in child table`;
+  const different = (trait: string) =>
+    `child table "${child.name}" has different ${trait} for column "${name}"`;
+  const guarantees = new Map<string, string>();
+
+  if (generated) guarantees.set("generated", `${subject} must be a generated column`);
+  else if (backend.version >= 16) {
+    guarantees.set("writable", `${subject} must not be a generated column`);
+  }
+  if (generated && backend.version < 16) {
+    guarantees.set(
+      `equals ${rowDefinition(backend, column.default!, table, false)}`,
+      `${subject} has a conflicting generation expression`,
+    );
+  }
+  guarantees.set(`type ${column.type} ${column.typmod}`, different("type"));
+  guarantees.set(`collation ${column.collation}`, different("collation"));
+  if (column.notNull && (table === child || !column.notNullTraits?.noInherit)) {
+    guarantees.set("not null", `${subject} must be marked NOT NULL`);
+  }
+  return guarantees;
+}
+
+/** A child has its parent's columns with all their guarantees, and a partition has no other columns. */
 function checkColumnsMatch(
   backend: CommandContext,
   parent: Table,
   child: Table,
   isPartition: boolean,
 ): void {
-  const map = columnMap(child, parent);
-  for (const i of liveColumns(parent)) {
-    const [{ name, type, typmod, notNull, generated, collation }, own] = [
-      parent.columns[i]!,
-      child.columns[map[i]!],
-    ];
-    const problem = !own
-      ? `child table is missing column "${name}"`
-      : own.type !== type || own.typmod !== typmod
-      ? `child table "${child.name}" has different type for column "${name}"`
-      : own.collation !== collation
-      ? `child table "${child.name}" has different collation for column "${name}"`
-      : notNull && !own.notNull && !parent.columns[i]!.notNullTraits?.noInherit
-      ? `column "${name}" in child table must be marked NOT NULL`
-      : generated && !own.generated && `column "${name}" in child table must be a generated column`;
-    if (problem) throw new SqlError("42804", problem);
-    if (backend.version >= 16 && own!.generated && !generated) {
-      throw new SqlError("42804", `column "${name}" in child table must not be a generated column`);
-    }
-    if (
-      backend.version < 16 && generated &&
-      rowDefinition(backend, parent.columns[i]!.default!, parent, false) !==
-        rowDefinition(backend, own!.default!, child, false)
-    ) {
-      const message = `column "${name}" in child table has a conflicting generation expression`;
-      throw new SqlError("42804", message);
-    }
-    const { virtual } = parent.columns[i]!;
-    if (generated && !virtual !== !own!.virtual) throw differentKind(name, virtual, "42804");
-  }
-  const extra = isPartition && child.columns.find(({ dropped }, i) => !dropped && !map.includes(i));
-  if (extra) {
+  const above = columnsByName(parent);
+  const below = columnsByName(child);
+  const names = [...isPartition ? below.keys() : [], ...above.keys()];
+  const unpaired = names.find((name) => above.has(name) !== below.has(name));
+  if (unpaired !== undefined) {
     throw new SqlError(
       "42804",
-      `table "${child.name}" contains column "${extra.name}" not found in parent "${parent.name}"`,
+      above.has(unpaired)
+        ? `child table is missing column "${unpaired}"`
+        : `table "${child.name}" contains column "${unpaired}" not found in parent "${parent.name}"`,
     );
+  }
+
+  for (const [name, column] of above) {
+    const heir = below.get(name)!;
+    const given = guaranteesOf(backend, child, heir, child);
+    for (const [guarantee, complaint] of guaranteesOf(backend, parent, column, child)) {
+      if (!given.has(guarantee)) throw new SqlError("42804", complaint);
+    }
+    if (!column.virtual !== !heir.virtual) throw differentKind(name, column.virtual, "42804");
   }
 }
 
@@ -476,29 +503,40 @@ export function keepNewIndexes(backend: CommandContext, oid: number, firstNewOid
   }
 }
 
+/** For each partition that lacks its part of an index, the indexes of this name that could become that part. */
+function vacanciesOf(backend: CommandContext, parent: Index, name: string): Index[][] {
+  const { catalog } = backend;
+  const isKey = (index: Index) => indexAccess(backend, index).constraint !== undefined;
+  const shape = shapeOf(backend, parent);
+  const fits = (index: Index) =>
+    index.name === name && !index.copyOf && (isKey(index) || !isKey(parent)) &&
+    shapeOf(backend, index) === shape;
+
+  return childrenOf(catalog, catalog.get(parent.parent)).filter(({ bound }) => bound)
+    .map(({ oid }) => catalog.children(oid, "index"))
+    .filter((indexes) => indexes.every(({ copyOf }) => copyOf !== parent.oid))
+    .map((indexes) => indexes.filter(fits));
+}
+
 export function attachIndex(backend: CommandContext, parent: Index, name: Name): void {
-  const { catalog, names } = backend;
-  const index = names.relation(name);
-  if (index.kind !== "index") throw wrongKind(index, "index");
-  names.rights.requireOwner(index);
-  if (index.copyOf === parent.oid) return;
-  const partitions = childrenOf(catalog, catalog.get(parent.parent)).filter(({ bound }) => bound);
-  const missing = partitions.filter(({ oid }) =>
-    !catalog.children(oid, "index").some(({ copyOf }) => copyOf === parent.oid)
-  );
-  const [key, own] = [parent, index].map((one) => indexAccess(backend, one).constraint);
-  if (
-    index.copyOf || !missing.some(({ oid }) => oid === index.parent) ||
-    shapeOf(backend, index) !== shapeOf(backend, parent) || (key && !own)
-  ) {
+  const named = backend.names.relation(name);
+  backend.names.rights.requireOwner(named);
+
+  const vacancies = vacanciesOf(backend, parent, named.name);
+  const index = vacancies.flat().find(({ oid }) => oid === named.oid);
+  if (index) {
+    const [parentKey, key] = [parent, index].map((each) => indexAccess(backend, each).constraint);
+    saveObject(backend, { ...parent, incomplete: vacancies.length > 1 });
+    saveObject(backend, { ...index, copyOf: parent.oid }, "access exclusive");
+    if (parentKey) saveObject(backend, { ...key!, copyOf: parentKey.oid });
+  } else if (named.kind !== "index") {
+    throw wrongKind(named, "index");
+  } else if (named.copyOf !== parent.oid) {
     throw new SqlError(
       "55000",
-      `cannot attach index "${index.name}" as a partition of index "${parent.name}"`,
+      `cannot attach index "${named.name}" as a partition of index "${parent.name}"`,
     );
   }
-  saveObject(backend, { ...index, copyOf: parent.oid }, "access exclusive");
-  if (key) saveObject(backend, { ...own!, copyOf: key.oid });
-  saveObject(backend, { ...parent, incomplete: missing.length > 1 });
 }
 
 function copyTrigger(

@@ -12,6 +12,7 @@ import {
 } from "../catalog/objects.ts";
 import { isPublishable } from "../catalog/publications.ts";
 import { contains, type Expr } from "../plan/expr.ts";
+import { firstRepeat } from "../refusals.ts";
 import { SqlError } from "../sql_error.ts";
 import { isOn } from "../state/settings.ts";
 import type { Of } from "../syntax/ast.ts";
@@ -65,20 +66,31 @@ export function withPublicationOptions(
   };
 }
 
+/** The columns that replication does not carry, each with its kind. */
+function unpublishableColumns({ columns }: Table, version: number): Map<string, string> {
+  const computed = columns.filter(({ dropped, generated, virtual }) =>
+    !dropped && (version < 18 ? generated : virtual)
+  );
+  return new Map([
+    ...computed.map(({ name, virtual }) =>
+      [name, virtual ? "virtual generated" : "generated"] as const
+    ),
+    ...Array.from(SYSTEM_COLUMNS.keys(), (name) => [name, "system"] as const),
+  ]);
+}
+
 function listedColumns({ version }: CommandContext, table: Table, names: string[]): number[] {
-  return names.map((name, i) => {
-    const refusal = (kind: string) =>
-      new SqlError("42P10", `cannot use ${kind} column "${name}" in publication column list`);
-    if (SYSTEM_COLUMNS.has(name)) throw refusal("system");
-    const index = columnIndex(table, name);
-    const { generated, virtual } = table.columns[index]!;
-    if (virtual) throw refusal("virtual generated");
-    if (generated && version < 18) throw refusal("generated");
-    if (names.indexOf(name) < i) {
-      throw new SqlError("42710", `duplicate column "${name}" in publication column list`);
+  const repeated = firstRepeat(names);
+  if (repeated) {
+    throw new SqlError("42710", `duplicate column "${repeated}" in publication column list`);
+  }
+
+  for (const [name, kind] of unpublishableColumns(table, version)) {
+    if (names.includes(name)) {
+      throw new SqlError("42P10", `cannot use ${kind} column "${name}" in publication column list`);
     }
-    return index;
-  }).sort((a, b) => a - b);
+  }
+  return names.map((name) => columnIndex(table, name)).sort((a, b) => a - b);
 }
 
 /** A filter must give the same answer for a row whoever asks, and whatever is defined later. */

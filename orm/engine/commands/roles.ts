@@ -1,13 +1,13 @@
 // Roles and their memberships.
 import { BOOTSTRAP_ROLE, DATABASE_OWNER, EVERYBODY } from "../catalog/acl.ts";
 import type { Catalog } from "../catalog/catalog.ts";
-import type { CatalogContext } from "../catalog/context.ts";
 import { describePart } from "../catalog/dependencies.ts";
 import { mentioning } from "../catalog/mentions.ts";
 import { FIRST_USER_OID, type Role } from "../catalog/objects.ts";
 import { insufficientPrivilege } from "../catalog/rights.ts";
 import { onlyAdmins, onlyWith, refusal } from "../catalog/role_refusals.ts";
 import { isShared, plainRole } from "../catalog/shared_objects.ts";
+import { enforce, type Refusal } from "../refusals.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
 import { largeObjectsOf } from "../state/large_object.ts";
 import { int8Value } from "../state/sequences.ts";
@@ -33,7 +33,8 @@ export function granteeOf(backend: CommandContext, spec: RoleSpec): number {
   return spec === "public" ? EVERYBODY : roleOf(backend, spec).oid;
 }
 
-function checkNewName({ names }: CatalogContext, name: string): void {
+function saveUnderNewName(backend: CommandContext, role: Role): void {
+  const { name } = role;
   if (/^(?:pg_|public$|none$)/.test(name)) {
     throw new SqlError(
       "42939",
@@ -43,7 +44,10 @@ function checkNewName({ names }: CatalogContext, name: string): void {
         : {},
     );
   }
-  if (names.shared.findRole(name)) throw new SqlError("42710", `role "${name}" already exists`);
+  if (backend.names.shared.findRole(name)) {
+    throw new SqlError("42710", `role "${name}" already exists`);
+  }
+  saveObject(backend, role);
 }
 
 export function checkConnectionLimit(limit: number): number {
@@ -83,67 +87,136 @@ export function expiryOf({ validUntil }: Role): t.Value | undefined {
   return Number.isFinite(micros) ? int8Value(BigInt(micros)) : micros;
 }
 
+type Membership = Role["memberOf"][number];
+
+/** An edge in the graph of roles. */
+interface Edge {
+  role: Role;
+  member: Role;
+  grantor: number;
+}
+
+const IMPOSSIBLE_EDGES: Refusal<Edge & { closesCycle: boolean }>[] = [
+  {
+    code: "0LP01",
+    when: ({ closesCycle }) => closesCycle,
+    message: ({ role, member }) => `role "${role.name}" is a member of role "${member.name}"`,
+  },
+  {
+    code: "0LP01",
+    when: ({ member }) => member.oid === DATABASE_OWNER,
+    message: 'role "pg_database_owner" cannot be a member of any role',
+  },
+  {
+    code: "0LP01",
+    when: ({ role }) => role.oid === DATABASE_OWNER,
+    message: 'role "pg_database_owner" cannot have explicit members',
+  },
+];
+
+/** Fails unless the current role may give, take or drop a role. */
+function requireControl(
+  backend: CommandContext,
+  role: Role,
+  verb: "grant" | "revoke" | "drop",
+): void {
+  const { rights } = backend.names;
+  const isDrop = verb === "drop";
+  const isDelegated = rights.manages(role.oid) || (!isDrop && rights.isAdminOf(role.oid));
+  if (role.superuser ? rights.role.superuser : isDelegated) return;
+
+  const words = isDrop
+    ? { action: "drop role", ofSuperuser: "drop", ofOthers: "permission denied to drop role" }
+    : {
+      action: `${verb} role "${role.name}"`,
+      ofSuperuser: "alter",
+      ofOthers: `must have admin option on role "${role.name}"`,
+    };
+  throw role.superuser
+    ? refusal(
+      backend,
+      `must be superuser to ${words.ofSuperuser} superusers`,
+      words.action,
+      onlyWith("superuser", verb),
+    )
+    : refusal(backend, words.ofOthers, words.action, onlyAdmins(role, verb, isDrop));
+}
+
+/** A membership after GRANT or REVOKE. It is `old` itself if the statement has no effect. */
+function nextMembership(
+  { version, names: { rights } }: CommandContext,
+  { role, member, grantor }: Edge,
+  old: Membership | undefined,
+  { revoke, option, membership }: Partial<GrantClauses>,
+): Membership | undefined {
+  const options = { ...option && { admin: !revoke }, ...membership };
+  if (!old) {
+    const inherit = version >= 16 ? member.inherit : undefined;
+    return revoke ? old : { role: role.oid, admin: false, inherit, grantor, ...options };
+  }
+
+  const amended = { ...old, ...options };
+  if (!revoke) return sameStructure(amended, old) ? old : { ...amended, grantor };
+  // Since version 16, a role takes back only what it has given.
+  if (version >= 16 && !rights.role.superuser && !rights.hasPrivilegesOf(old.grantor)) return old;
+  return option || membership ? { ...amended, grantor } : undefined;
+}
+
+function reportNoChange(
+  backend: CommandContext,
+  { role, member, grantor }: Edge,
+  revoke = false,
+): void {
+  const adverb = revoke ? "not" : "already";
+  const state = backend.version < 16
+    ? `is ${adverb} a member of role "${role.name}"`
+    : `has ${adverb} been granted membership in role "${role.name}" by role "${
+      backend.names.shared.roleName(grantor)
+    }"`;
+  backend.notice(
+    revoke ? "WARNING" : "NOTICE",
+    revoke ? "01000" : "00000",
+    `role "${member.name}" ${state}`,
+  );
+}
+
+function setMembership(
+  backend: CommandContext,
+  member: Role,
+  { oid }: Role,
+  next: Membership | undefined,
+): void {
+  saveObject(backend, {
+    ...member,
+    memberOf: member.memberOf.filter(({ role }) => role !== oid).concat(next ?? []),
+  });
+}
+
 function changeMembership(
   backend: CommandContext,
   role: Role,
   member: Role,
-  { revoke, option, membership, grantor: spec }: Partial<GrantClauses>,
+  clauses: Partial<GrantClauses>,
 ): void {
   const { rights, shared } = backend.names;
-  const grantor = (spec ? roleOf(backend, spec) : rights.role).oid;
-  const verb = revoke ? "revoke" : "grant";
-  const action = `${verb} role "${role.name}"`;
-  if (role.superuser && !rights.role.superuser) {
-    throw refusal(
-      backend,
-      "must be superuser to alter superusers",
-      action,
-      onlyWith("superuser", verb),
-    );
-  }
-  if (!rights.manages(role.oid) && !rights.isAdminOf(role.oid)) {
-    throw refusal(
-      backend,
-      `must have admin option on role "${role.name}"`,
-      action,
-      onlyAdmins(role, verb, false),
-    );
-  }
-  if (grantor !== rights.role.oid) rights.requireSuperuser("set grantor");
-  if (role.oid === DATABASE_OWNER || member.oid === DATABASE_OWNER) {
-    throw new SqlError(
-      "0LP01",
-      `role "pg_database_owner" cannot ${
-        role.oid === DATABASE_OWNER ? "have explicit members" : "be a member of any role"
-      }`,
-    );
-  }
-  const old = member.memberOf.find((one) => one.role === role.oid);
-  const relation = (adverb: "not" | "already") =>
-    backend.version < 16
-      ? `role "${member.name}" is ${adverb} a member of role "${role.name}"`
-      : `role "${member.name}" has ${adverb} been granted membership in role "${role.name}" by role "${
-        shared.roleName(grantor)
-      }"`;
-  // Since version 16, a role takes back only what it has given.
-  const isOthers = backend.version >= 16 && !rights.role.superuser && old &&
-    !rights.hasPrivilegesOf(old.grantor);
-  if (revoke && (!old || isOthers)) return backend.notice("WARNING", "01000", relation("not"));
-  const inherit = backend.version >= 16 ? member.inherit : undefined;
-  const base = old ?? { role: role.oid, admin: false, inherit };
-  const changed = { ...base, grantor, ...option && { admin: !revoke }, ...membership };
-  if (!revoke && old && sameStructure({ ...changed, grantor: old.grantor }, old)) {
-    return backend.notice("NOTICE", "00000", relation("already"));
-  }
-  if (!revoke && shared.memberships(role.oid, false).has(member.oid)) {
-    throw new SqlError("0LP01", `role "${role.name}" is a member of role "${member.name}"`);
-  }
-  const kept = revoke && !option && !membership ? [] : [changed];
-  backend.transaction.lockTable(role, "access share");
-  saveObject(backend, {
-    ...member,
-    memberOf: member.memberOf.filter((one) => one !== old).concat(kept),
+  const edge = {
+    role,
+    member,
+    grantor: (clauses.grantor ? roleOf(backend, clauses.grantor) : rights.role).oid,
+  };
+  const old = member.memberOf.find((membership) => membership.role === role.oid);
+  const next = nextMembership(backend, edge, old, clauses);
+
+  if (edge.grantor !== rights.role.oid) rights.requireSuperuser("set grantor");
+  requireControl(backend, role, clauses.revoke ? "revoke" : "grant");
+  if (next === old) return reportNoChange(backend, edge, clauses.revoke);
+
+  enforce(IMPOSSIBLE_EDGES, {
+    ...edge,
+    closesCycle: shared.memberships(role.oid, false).has(member.oid),
   });
+  backend.transaction.lockTable(role, "access share");
+  setMembership(backend, member, role, next);
 }
 
 export function grantRoles(backend: CommandContext, node: GrantClauses): void {
@@ -177,89 +250,142 @@ function checkCreation(backend: CommandContext, options: Partial<Record<RoleFlag
   throw refusal(backend, "permission denied to create role", "create role", detail);
 }
 
+/** The hold that a creator without SUPERUSER gets on a new role, since version 16. */
+const CREATOR_MEMBERSHIP = { grantor: BOOTSTRAP_ROLE, admin: true, inherit: false, set: false };
+
 export function createRole(
   backend: CommandContext,
   { name, options }: Of<Definition, "createRole">,
 ): void {
-  const { rights } = backend.names;
   const { inRoles = [], members = [], admins = [], ...attributes } = options;
-  checkCreation(backend, options);
-  checkNewName(backend, name);
-  const role = saveObject(
-    backend,
-    withOptions(backend, plainRole(backend.database.newOid(), name), attributes),
-  );
-  if (backend.version >= 16 && !rights.role.superuser) {
-    const membership = {
-      role: role.oid,
-      grantor: BOOTSTRAP_ROLE,
-      admin: true,
-      inherit: false,
-      set: false,
-    };
-    saveObject(backend, { ...rights.role, memberOf: [...rights.role.memberOf, membership] });
+  const creator = backend.names.rights.role;
+  const draft = withOptions(backend, plainRole(backend.database.newOid(), name), attributes);
+  // The three lists are short for statements of GRANT.
+  const grants = [
+    ...admins.map((to) => ({ of: name, to, option: true })),
+    ...members.map((to) => ({ of: name, to, option: false })),
+    ...inRoles.map((of) => ({ of, to: name, option: false })),
+  ];
+  checkCreation(backend, draft);
+
+  saveUnderNewName(backend, draft);
+  if (backend.version >= 16 && !creator.superuser) {
+    setMembership(backend, creator, draft, { role: draft.oid, ...CREATOR_MEMBERSHIP });
   }
-  for (const spec of inRoles) {
-    changeMembership(backend, roleOf(backend, spec), roleOf(backend, name), {});
-  }
-  for (const spec of [...admins, ...members]) {
-    changeMembership(backend, role, roleOf(backend, spec), { option: admins.includes(spec) });
+  for (const { of, to, option } of grants) {
+    changeMembership(backend, roleOf(backend, of), roleOf(backend, to), { option });
   }
 }
 
-/** With `bySelf`, the change is one that any role may make to itself. */
-export function checkRoleChange(
-  { names: { rights } }: CatalogContext,
-  role: Role,
-  bySelf: boolean,
-): void {
-  if (role.name.startsWith("pg_")) {
-    throw new SqlError("42939", `role name "${role.name}" is reserved`, {
-      detail: "The system's own roles stay as they are.",
-    });
-  }
-  if (role.superuser) rights.requireSuperuser("alter superusers");
-  if (!rights.manages(role.oid) && !(bySelf && role.oid === rights.role.oid)) {
-    throw insufficientPrivilege("permission denied");
-  }
+type RoleVerb = "alter" | "rename" | "drop";
+
+function reserved({ name }: Role): SqlError {
+  return new SqlError("42939", `role name "${name}" is reserved`, {
+    detail: "The system's own roles stay as they are.",
+  });
 }
+
+function required({ name }: Role): SqlError {
+  return new SqlError(
+    "2BP01",
+    `cannot drop role ${name} because it is required by the database system`,
+  );
+}
+
+/** The roles that even a superuser cannot treat freely, with the error for each forbidden verb. */
+const PROTECTED_ROLES: (
+  & { covers(role: Role, backend: CommandContext): boolean }
+  & Partial<Record<RoleVerb, (role: Role, backend: CommandContext) => SqlError>>
+)[] = [
+  {
+    covers: ({ name }) => name.startsWith("pg_"),
+    alter: reserved,
+    rename: reserved,
+    drop: required,
+  },
+  {
+    covers: ({ oid }, { settings }) => oid === settings.currentRole || oid === settings.sessionRole,
+    rename: ({ oid }, { settings }) =>
+      new SqlError(
+        "0A000",
+        `${oid === settings.sessionRole ? "session" : "current"} user cannot be renamed`,
+      ),
+    drop: ({ oid }, { settings }) =>
+      new SqlError(
+        "55006",
+        `${oid === settings.currentRole ? "current" : "session"} user cannot be dropped`,
+      ),
+  },
+  {
+    covers: ({ oid }) => oid < FIRST_USER_OID,
+    rename: () => unsupported("renaming the first role"),
+    drop: required,
+  },
+];
+
+function refuseProtected(backend: CommandContext, role: Role, verb: RoleVerb): void {
+  const error = PROTECTED_ROLES.find(({ covers }) => covers(role, backend))?.[verb];
+  if (error) throw error(role, backend);
+}
+
+/** With `bySelf`, the change is one that any role may make to itself. */
+export function checkRoleChange(backend: CommandContext, role: Role, bySelf: boolean): void {
+  const { rights } = backend.names;
+  const isDelegated = (bySelf && role.oid === rights.role.oid) || rights.manages(role.oid);
+  if (role.superuser ? rights.role.superuser : isDelegated) {
+    return refuseProtected(backend, role, "alter");
+  }
+  throw insufficientPrivilege(
+    role.superuser ? "must be superuser to alter superusers" : "permission denied",
+  );
+}
+
+/** The attributes that only a superuser changes. Some also shield their holders from all other changes. */
+const GUARDED_ATTRIBUTES = [
+  { flag: "bypassrls", shields: false },
+  { flag: "superuser", shields: true },
+  { flag: "replication", shields: true },
+] as const;
 
 export function alterRole(
   backend: CommandContext,
   { role: spec, options }: Of<Definition, "alterRole">,
 ): void {
-  const { rights } = backend.names;
-  const role = roleOf(backend, spec);
-  for (const flag of ["superuser", "replication"] as const) {
-    if (role[flag] || flag in options) {
-      rights.requireSuperuser(`alter ${flag} roles or change ${flag} attribute`);
-    }
+  const old = roleOf(backend, spec);
+  const next = withOptions(backend, old, options);
+  const named = Object.keys(options);
+  const guard = GUARDED_ATTRIBUTES.find(({ flag, shields }) =>
+    named.includes(flag) || (shields && old[flag])
+  );
+
+  if (guard) {
+    const { flag, shields } = guard;
+    backend.names.rights.requireSuperuser(
+      `${shields ? `alter ${flag} roles or ` : ""}change ${flag} attribute`,
+    );
   }
-  if ("bypassrls" in options) rights.requireSuperuser("change bypassrls attribute");
-  checkRoleChange(backend, role, Object.keys(options).join() === "password");
-  if (role.oid === BOOTSTRAP_ROLE && options.superuser === false) {
+  checkRoleChange(backend, old, named.join() === "password");
+  if (next.oid === BOOTSTRAP_ROLE && !next.superuser) {
     throw unsupported("taking SUPERUSER from the first role");
   }
-  saveObject(backend, withOptions(backend, role, options));
+  saveObject(backend, next);
 }
 
 export function renameRole(backend: CommandContext, name: string, to: string): void {
-  const role = roleOf(backend, name);
-  const { sessionRole, currentRole } = backend.settings;
-  if (role.oid === sessionRole || role.oid === currentRole) {
-    throw new SqlError(
-      "0A000",
-      `${role.oid === sessionRole ? "session" : "current"} user cannot be renamed`,
-    );
-  }
-  if (role.oid === BOOTSTRAP_ROLE) throw unsupported("renaming the first role");
-  checkNewName(backend, to);
-  checkRoleChange(backend, role, false);
-  const isSaltedByName = role.password?.startsWith("md5");
-  if (isSaltedByName) {
+  const old = roleOf(backend, name);
+  // An MD5 hash is salted with the name.
+  const next = {
+    ...old,
+    name: to,
+    password: old.password?.startsWith("md5") ? undefined : old.password,
+  };
+  refuseProtected(backend, old, "rename");
+  checkRoleChange(backend, old, false);
+
+  saveUnderNewName(backend, next);
+  if (next.password !== old.password) {
     backend.notice("NOTICE", "00000", "MD5 password cleared because of role rename");
   }
-  saveObject(backend, { ...role, name: to, password: isSaltedByName ? undefined : role.password });
 }
 
 /** A line for each object that keeps a role from being dropped, and one for each other database that has any. */
@@ -281,45 +407,24 @@ function usesOfRole(backend: CommandContext, oid: number): string[] {
   return [...new Set(lines)];
 }
 
+/** Takes a role out of the graph: its edges go with it, but any other mention keeps it. */
 function dropRole(backend: CommandContext, role: Role): void {
-  const { names: { rights, shared }, settings } = backend;
-  const { oid, name } = role;
-  if (oid === settings.currentRole || oid === settings.sessionRole) {
-    throw new SqlError(
-      "55006",
-      `${oid === settings.currentRole ? "current" : "session"} user cannot be dropped`,
-    );
-  }
-  if (role.superuser && !rights.role.superuser) {
-    throw refusal(
-      backend,
-      "must be superuser to drop superusers",
-      "drop role",
-      onlyWith("superuser", "drop"),
-    );
-  }
-  if (!rights.manages(oid)) {
-    throw refusal(backend, "permission denied to drop role", "drop role", onlyAdmins(role, "drop"));
-  }
-  if (oid < FIRST_USER_OID) {
+  refuseProtected(backend, role, "drop");
+  requireControl(backend, role, "drop");
+  const uses = usesOfRole(backend, role.oid);
+  const members = backend.names.shared.roles.filter(({ memberOf }) =>
+    memberOf.some((edge) => edge.role === role.oid)
+  );
+
+  if (uses.length > 0) {
     throw new SqlError(
       "2BP01",
-      `cannot drop role ${name} because it is required by the database system`,
+      `role "${role.name}" cannot be dropped because some objects depend on it`,
+      { detail: uses.join("\n") },
     );
   }
-  const detail = usesOfRole(backend, oid).join("\n");
-  if (detail) {
-    throw new SqlError(
-      "2BP01",
-      `role "${name}" cannot be dropped because some objects depend on it`,
-      { detail },
-    );
-  }
+  for (const member of members) setMembership(backend, member, role, undefined);
   removeObject(backend, role);
-  for (const member of shared.roles) {
-    const memberOf = member.memberOf.filter((one) => one.role !== oid);
-    if (memberOf.length < member.memberOf.length) saveObject(backend, { ...member, memberOf });
-  }
 }
 
 export function dropRoles(

@@ -10,34 +10,95 @@ import type { CommandContext } from "./context.ts";
 
 export const INTEGER_TYPES: readonly t.Type[] = [t.int2, t.int4, t.int8];
 
-function check(holds: boolean, message: string): void {
-  if (!holds) throw new SqlError("22023", message);
-}
-
 function limitsOf({ length }: t.Type): [bigint, bigint] {
   const size = 1n << BigInt(length * 8 - 1);
   return [-size, size - 1n];
 }
 
-function ownership(
+/** The column after OWNED BY. A sequence goes with its table, so they must agree in schema and owner. */
+function owningColumn(
   backend: CommandContext,
-  { schema, owner = backend.settings.currentRole }: Place & Partial<Sequence>,
-  names: string[],
+  sequence: Place & Partial<Sequence>,
+  path: string[],
 ): Pick<Sequence, "parent" | "column"> {
-  if (names.length === 0) return { parent: 0, column: undefined };
-  if (names.length === 1) {
+  const tablePath = path.slice(0, -1);
+  if (tablePath.length === 0) {
     throw new SqlError("42601", "invalid OWNED BY option", {
       hint: "OWNED BY takes a table and its column, or NONE.",
     });
   }
-  const table = findOwnTable(backend, toName(names.slice(0, -1)), "table");
-  if (ownerOf(backend.catalog, table) !== owner) {
-    throw new SqlError("55000", "sequence must have same owner as table it is linked to");
+  const table = findOwnTable(backend, toName(tablePath), "table");
+  const link = { parent: table.oid, column: columnIndex(table, path.at(-1)!) };
+
+  const unmet = [
+    { demand: "be in same schema", actual: sequence.schema, wanted: table.schema },
+    {
+      demand: "have same owner",
+      actual: sequence.owner ?? backend.settings.currentRole,
+      wanted: ownerOf(backend.catalog, table),
+    },
+  ].find(({ actual, wanted }) => actual !== wanted);
+  if (unmet) throw new SqlError("55000", `sequence must ${unmet.demand} as table it is linked to`);
+  return link;
+}
+
+type Numbers = Record<"cache" | "increment" | "min" | "max" | "start", bigint>;
+
+/** Lays the statement's numbers over the old ones, and fills the gaps. NO MINVALUE and NO MAXVALUE make a gap. */
+function numbersOf(
+  backend: CommandContext,
+  old: Partial<Sequence>,
+  options: SequenceOptions,
+  type: t.Type,
+): Numbers {
+  const [least, greatest] = limitsOf(type);
+  const [oldLeast, oldGreatest] = limitsOf(backend.catalog.type(old.type ?? type.oid)).map(String);
+  // A bound at the limit of the type moves with the type.
+  const layers = {
+    ...old,
+    ...old.min === oldLeast && { min: least },
+    ...old.max === oldGreatest && { max: greatest },
+    ...options,
+  };
+  const read = (key: keyof Numbers, gap: bigint) =>
+    BigInt(t.int8.parse(String(layers[key] ?? gap), backend));
+
+  const increment = read("increment", 1n);
+  const usual = increment < 0
+    ? { min: least, max: -1n, from: "max" } as const
+    : { min: 1n, max: greatest, from: "min" } as const;
+  const bounds = { min: read("min", usual.min), max: read("max", usual.max) };
+  return {
+    ...bounds,
+    increment,
+    cache: read("cache", 1n),
+    start: read("start", bounds[usual.from]),
+  };
+}
+
+/** The faults of single numbers, and then of the nested ranges: the type's holds the bounds, which hold the values. */
+function* faultsOf(
+  { cache, increment, min, max, start }: Numbers,
+  last: bigint,
+  type: t.Type,
+): Generator<string> {
+  if (cache < 1) yield `CACHE (${cache}) must be greater than zero`;
+  if (!increment) yield "INCREMENT must not be zero";
+
+  const lower = `MINVALUE (${min})`;
+  const upper = `MAXVALUE (${max})`;
+  for (const [label, value] of [[lower, min], [upper, max]] as const) {
+    if (BigInt.asIntN(type.length * 8, value) !== value) {
+      yield `${label} is out of range for sequence data type ${type.sqlName}`;
+    }
   }
-  if (table.schema !== schema) {
-    throw new SqlError("55000", "sequence must be in same schema as table it is linked to");
-  }
-  return { parent: table.oid, column: columnIndex(table, names.at(-1)!) };
+  if (min >= max) yield `${lower} must be less than ${upper}`;
+
+  const stray = [start, last].find((value) => value < min || value > max);
+  if (stray === undefined) return;
+  yield `${stray === start ? "START" : "RESTART"} value (${stray}) cannot be ${
+    stray < min ? `less than ${lower}` : `greater than ${upper}`
+  }`;
 }
 
 /** Creates a sequence, or changes an existing one. It gets a new counter, so a rollback restores the old. */
@@ -47,35 +108,21 @@ export function alterSequence(
   options: SequenceOptions,
 ): Sequence {
   const { database, catalog } = backend;
-  const number = (text: string | bigint) => BigInt(t.int8.parse(String(text), backend));
-  const oldType = catalog.type(old.type ?? t.int8.oid);
-  const type = options.type ? backend.names.type(options.type) : oldType;
-  check(INTEGER_TYPES.includes(type), "sequence type must be smallint, integer, or bigint");
-  const increment = number(options.increment ?? old.increment ?? 1n);
-  check(increment !== 0n, "INCREMENT must not be zero");
-  const limits = limitsOf(type);
-  const bound = (key: "min" | "max", side: 0 | 1, standard: bigint) => {
-    const kept = old[key] === String(limitsOf(oldType)[side]) ? limits[side] : old[key];
-    const value = number((key in options ? options[key] : kept) ?? standard);
-    check(
-      value >= limits[0] && value <= limits[1],
-      `${key.toUpperCase()}VALUE (${value}) is out of range for sequence data type ${type.sqlName}`,
-    );
-    return value;
-  };
-  const max = bound("max", 1, increment > 0 ? limits[1] : -1n);
-  const min = bound("min", 0, increment > 0 ? 1n : limits[0]);
-  check(min < max, `MINVALUE (${min}) must be less than MAXVALUE (${max})`);
-  const start = number(options.start ?? old.start ?? (increment > 0 ? min : max));
+  const type = options.type
+    ? backend.names.type(options.type)
+    : catalog.type(old.type ?? t.int8.oid);
+  if (!INTEGER_TYPES.includes(type)) {
+    throw new SqlError("22023", "sequence type must be smallint, integer, or bigint");
+  }
+
+  const numbers = numbersOf(backend, old, options, type);
+  const { start, increment, min, max, cache } = numbers;
   const state = old.counter && !("restart" in options)
     ? database.counters.get(old.counter)!
-    : { last: number(options.restart ?? start), called: false };
-  for (const [label, value] of Object.entries({ START: start, RESTART: state.last })) {
-    check(value >= min, `${label} value (${value}) cannot be less than MINVALUE (${min})`);
-    check(value <= max, `${label} value (${value}) cannot be greater than MAXVALUE (${max})`);
-  }
-  const cache = options.cache ?? old.cache ?? "1";
-  check(number(cache) > 0, `CACHE (${cache}) must be greater than zero`);
+    : { last: BigInt(t.int8.parse(String(options.restart ?? start), backend)), called: false };
+  const [fault] = faultsOf(numbers, state.last, type);
+  if (fault) throw new SqlError("22023", fault);
+
   // A change of the owner alone leaves the counter, whose advance no rollback undoes.
   const keepsCounter = old.counter && Object.keys(options).join() === "ownedBy";
   const counter = keepsCounter ? old.counter! : database.newOid();
@@ -88,9 +135,12 @@ export function alterSequence(
     increment: String(increment),
     min: String(min),
     max: String(max),
-    cache,
+    cache: String(cache),
     counter,
     cycle: options.cycle ?? old.cycle ?? false,
-    ...(options.ownedBy && ownership(backend, old, options.ownedBy)),
+    ...options.ownedBy &&
+      (options.ownedBy.length > 0
+        ? owningColumn(backend, old, options.ownedBy)
+        : { parent: 0, column: undefined }),
   });
 }

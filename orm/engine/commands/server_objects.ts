@@ -10,6 +10,7 @@ import {
   removeObject,
   saveObject,
   skipping,
+  skipsExisting,
   unlessMissing,
 } from "./catalog_changes.ts";
 import { hasIndexMethod } from "./constraints.ts";
@@ -22,72 +23,78 @@ export function findServer({ catalog }: CommandContext, name: string): ForeignSe
   return catalog.named(name).find((one) => one.kind === "server");
 }
 
+function saveWithOptions(
+  backend: CommandContext,
+  object: ForeignServer | UserMapping,
+  wrapper: number,
+): void {
+  checkOptionNames(backend, wrapper, object.kind, object.options);
+  saveObject(backend, object);
+}
+
 function createForeignServer(
   backend: CommandContext,
   node: Of<ServerDefinition, "createServer">,
 ): void {
   const { name, type, version, options } = node;
-  if (node.ifNotExists && findServer(backend, name)) {
-    return skipping(backend, "42710", `server "${name}" already exists`);
-  }
+  const unbound: ForeignServer = {
+    kind: "server",
+    ...newPlace(backend, name),
+    wrapper: 0,
+    type,
+    version,
+    options,
+  };
+  if (node.ifNotExists && skipsExisting(backend, unbound)) return;
+
   const wrapper = findObject(backend, {
     kind: "foreign-data wrapper",
     name: { name: node.wrapper },
   });
   backend.names.rights.require(wrapper, "usage");
-  checkOptionNames(backend, wrapper.oid, "server", options);
-  saveObject(backend, {
-    kind: "server",
-    ...newPlace(backend, name),
-    wrapper: wrapper.oid,
-    type,
-    version,
-    options,
-  });
+  saveWithOptions(backend, { ...unbound, wrapper: wrapper.oid }, wrapper.oid);
 }
+
+/** For each verb: whether the mapping exists before and after, and the codes for finding otherwise. */
+const MAPPING_VERBS = {
+  alter: { before: true, after: true, error: "42704", notice: "42704" },
+  create: { before: false, after: true, error: "42710", notice: "42710" },
+  drop: { before: true, after: false, error: "42704", notice: "00000" },
+};
 
 function defineUserMapping(
   backend: CommandContext,
-  { verb, isConditional, changes, ...target }: Of<ServerDefinition, "userMapping">,
+  node: Of<ServerDefinition, "userMapping">,
 ): void {
   const { rights, shared } = backend.names;
-  const refuse = (code: string, message: string) => {
-    if (!isConditional) throw new SqlError(code, message);
-    skipping(backend, verb === "drop" ? "00000" : code, message);
-  };
-  const mayBeMissing = isConditional && verb === "drop";
-  const owner = unlessMissing(backend, mayBeMissing, () => granteeOf(backend, target.role));
-  if (owner === undefined) return;
-  const server = unlessMissing(
-    backend,
-    mayBeMissing,
-    () => findObject(backend, { kind: "server", name: { name: target.server } }) as ForeignServer,
-  );
-  if (!server) return;
-  if (owner === rights.role.oid && !rights.owns(server)) rights.require(server, "usage");
-  else rights.requireOwner(server);
+  const { before, after, error, notice } = MAPPING_VERBS[node.verb];
+  const parties = unlessMissing(backend, node.isConditional && !after, () => ({
+    owner: granteeOf(backend, node.role),
+    server: findObject(backend, { kind: "server", name: { name: node.server } }) as ForeignServer,
+  }));
+  if (!parties) return;
+
+  const { owner, server } = parties;
+  if (owner !== rights.role.oid) rights.requireOwner(server);
+  else if (!rights.owns(server)) rights.require(server, "usage");
 
   const name = `${owner} ${server.oid}`;
-  const old = backend.catalog.named(name).find((one) => one.kind === "user mapping");
-  const subject = `user mapping for "${owner ? shared.roleName(owner) : "public"}"`;
-  if (verb === "create" && old) {
-    return refuse("42710", `${subject} already exists for server "${server.name}"`);
+  const old = backend.catalog.named(name).find((object) => object.kind === "user mapping");
+  if (Boolean(old) === before) {
+    const mapping: UserMapping = old ??
+      { kind: "user mapping", ...newPlace(backend, name), owner, server: server.oid, options: {} };
+    if (!after) return removeObject(backend, mapping);
+    return saveWithOptions(backend, {
+      ...mapping,
+      options: changedOptions(mapping.options, node.changes),
+    }, server.wrapper);
   }
-  if (verb !== "create" && !old) {
-    return refuse("42704", `${subject} does not exist for server "${server.name}"`);
-  }
-  if (verb === "drop") return removeObject(backend, old!);
 
-  const options = changedOptions(old?.options ?? {}, changes);
-  checkOptionNames(backend, server.wrapper, "user mapping", options);
-  const place = old ?? newPlace(backend, name);
-  saveObject<UserMapping>(backend, {
-    ...place,
-    kind: "user mapping",
-    owner,
-    server: server.oid,
-    options,
-  });
+  const message = `user mapping for "${owner ? shared.roleName(owner) : "public"}" ${
+    old ? "already exists" : "does not exist"
+  } for server "${server.name}"`;
+  if (!node.isConditional) throw new SqlError(error, message);
+  skipping(backend, notice, message);
 }
 
 function createFamily(

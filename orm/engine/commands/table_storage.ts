@@ -12,6 +12,7 @@ import {
 import { indexAccess } from "../executor/indexes.ts";
 import { sortWithPauses } from "../executor/paused_sort.ts";
 import { type Row, rowComparator } from "../plan/rows.ts";
+import { enforce, type Refusal } from "../refusals.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
 import type { Task } from "../state/wait.ts";
 import type { Of } from "../syntax/ast.ts";
@@ -31,15 +32,37 @@ function indexNamed({ catalog }: CatalogContext, table: Table, name: string): In
   return index;
 }
 
-function refusePublished({ catalog }: CatalogContext, { oid, name }: Table | Sequence): void {
-  const isPublished = catalog.ofKind("publication member").some(({ target }) => target === oid);
-  if (!isPublished) return;
-
-  const message = `cannot change table "${name}" to unlogged because it is part of a publication`;
-  throw new SqlError("55000", message, {
-    detail: "An unlogged table writes no changes that could be published.",
-  });
+interface LoggingChange {
+  name: string;
+  unlogged: boolean;
+  isPartitioned: boolean;
+  isPublished: boolean;
+  isTemporary: boolean;
 }
+
+const FIXED_LOGGING: Refusal<LoggingChange>[] = [
+  {
+    code: "55000",
+    when: ({ unlogged, isPublished }) => unlogged && isPublished,
+    message: ({ name }) =>
+      `cannot change table "${name}" to unlogged because it is part of a publication`,
+    detail: "An unlogged table writes no changes that could be published.",
+  },
+  {
+    code: "42809",
+    when: ({ isPartitioned }) => isPartitioned,
+    message: ({ name, unlogged }) =>
+      `ALTER action SET ${
+        unlogged ? "UNLOGGED" : "LOGGED"
+      } cannot be performed on relation "${name}"`,
+    detail: "A partitioned table does not allow this.",
+  },
+  {
+    code: "42P16",
+    when: ({ isTemporary }) => isTemporary,
+    message: ({ name }) => `cannot change logged status of table "${name}" because it is temporary`,
+  },
+];
 
 /** Carries out SET LOGGED and SET UNLOGGED. The sequences that a table owns follow it. */
 export function setLogging(
@@ -48,31 +71,33 @@ export function setLogging(
   unlogged: boolean,
 ): void {
   const { catalog } = backend;
-  if (catalog.isTemporary(object)) {
-    throw new SqlError(
-      "42P16",
-      `cannot change logged status of table "${object.name}" because it is temporary`,
-    );
+  const { oid, name } = object;
+  const change = {
+    name,
+    unlogged,
+    isPartitioned: object.kind === "table" && Boolean(object.partitionKey),
+    isPublished: catalog.ofKind("publication member").some(({ target }) => target === oid),
+    isTemporary: catalog.isTemporary(object),
+  };
+  // Before version 18, the statement passes over a table that stores no rows.
+  if (change.isPartitioned && backend.version < 18) {
+    return enforce(FIXED_LOGGING, { ...change, isPartitioned: false });
   }
 
-  if (object.kind === "table" && object.partitionKey) {
-    if (backend.version < 18) return;
-    const action = unlogged ? "SET UNLOGGED" : "SET LOGGED";
-    const message = `ALTER action ${action} cannot be performed on relation "${object.name}"`;
-    throw new SqlError("42809", message, { detail: "A partitioned table does not allow this." });
+  // Each foreign key must be one that could be created afterwards.
+  const afterwards = (table: number): Table => ({
+    ...catalog.get(table),
+    ...table === oid && { unlogged },
+  });
+  for (const key of [...catalog.referencesTo(oid), ...catalog.children(oid, "constraint")]) {
+    if (key.type === "foreign") {
+      checkPersistence(backend, afterwards(key.parent), afterwards(key.target));
+    }
   }
-  if (unlogged) refusePublished(backend, object);
+  enforce(FIXED_LOGGING, change);
 
-  for (const relation of [object, ...catalog.children(object.oid, "sequence")]) {
+  for (const relation of [object, ...catalog.children(oid, "sequence")]) {
     saveObject(backend, { ...relation, unlogged });
-  }
-
-  // Unlike `catalog`, `backend.catalog` has the relations as they were just saved.
-  const keys = [...catalog.children(object.oid, "constraint"), ...catalog.referencesTo(object.oid)];
-  keys.sort((a, b) => a.oid - b.oid);
-  for (const key of keys) {
-    if (key.type !== "foreign") continue;
-    checkPersistence(backend, backend.catalog.get(key.parent), backend.catalog.get(key.target));
   }
 }
 

@@ -264,23 +264,28 @@ export function storeGeneration(
 ): StoredSql {
   const [scope, stored] = rowScope(backend, table, sql, "column generation expression");
   const expr = analyzeExpr(scope, node);
-  const nested = freeReferences(expr).find(({ origin }) => table.columns[origin![1]]!.generated);
-  if (nested) {
+  const column = table.columns[index]!;
+
+  // The result must suit the column.
+  const field = backend.catalog.field(column);
+  checkVirtualType(column, backend.catalog.type(column.type));
+  coerceToColumn(scope, expr, field, "default expression");
+
+  // It must follow from the row's written values alone.
+  requireImmutable(backend, expr, "generation expression is not immutable");
+  if (column.virtual) checkVirtualExpression(expr);
+  for (const { origin, name, pos: position } of freeReferences(expr)) {
+    if (!table.columns[origin![1]]!.generated) continue;
     throw new SqlError(
       "42P17",
-      `cannot use generated column "${nested.name}" in column generation expression`,
+      `cannot use generated column "${name}" in column generation expression`,
       {
-        position: nested.pos,
+        position,
         detail:
           "Repeat the other column's expression here: one generated column cannot read another.",
       },
     );
   }
-  requireImmutable(backend, expr, "generation expression is not immutable");
-  const column = table.columns[index]!;
-  checkVirtualType(column, backend.catalog.type(column.type));
-  if (column.virtual) checkVirtualExpression(expr);
-  coerceToColumn(scope, expr, backend.catalog.field(column), "default expression");
   return stored;
 }
 

@@ -1,7 +1,7 @@
 // Typed tables, whose columns are those of a composite type (PostgreSQL 15, CREATE TABLE ... OF).
 import type { CatalogContext } from "../catalog/context.ts";
 import { mentioning } from "../catalog/mentions.ts";
-import { liveColumns, type Table } from "../catalog/objects.ts";
+import type { Column, Table } from "../catalog/objects.ts";
 import { SqlError } from "../sql_error.ts";
 import { type Name, nameText } from "../syntax/ast.ts";
 import type { Alteration } from "../syntax/statement_ast.ts";
@@ -30,19 +30,37 @@ export function setTableType(backend: CommandContext, table: Table, name: Name |
   saveObject(backend, { ...table, ofType: type?.oid });
 }
 
+/** Lays two lists of columns side by side, and returns the first pair that differs in one of the traits. */
+function firstDifference(
+  left: Column[],
+  right: Column[],
+  ...traits: (keyof Column)[]
+): [Column, Column] | undefined {
+  const at = left.slice(0, right.length).findIndex((column, i) =>
+    traits.some((trait) => column[trait] !== right[i]![trait])
+  );
+  return at < 0 ? undefined : [left[at]!, right[at]!];
+}
+
+/** Compares all the names, then the lengths, and then all the types. */
 function mismatch(table: Table, type: Table): string | undefined {
-  const [own, wanted] = [table, type].map((one) => liveColumns(one).map((i) => one.columns[i]!));
-  for (const { name, type, typmod, collation } of wanted!) {
-    const column = own!.shift();
-    if (!column) return `table is missing column "${name}"`;
-    if (column.name !== name) {
-      return `table has column "${column.name}" where type requires "${name}"`;
-    }
-    if (column.type !== type || column.typmod !== typmod || column.collation !== collation) {
-      return `table "${table.name}" has different type for column "${name}"`;
-    }
+  const actual = table.columns.filter(({ dropped }) => !dropped);
+  const wanted = type.columns.filter(({ dropped }) => !dropped);
+
+  const renamed = firstDifference(actual, wanted, "name");
+  if (renamed) {
+    return `table has column "${renamed[0].name}" where type requires "${renamed[1].name}"`;
   }
-  return own![0] && `table has extra column "${own![0].name}"`;
+
+  const unpaired = actual[wanted.length] ?? wanted[actual.length];
+  if (unpaired) {
+    return `table ${
+      actual.includes(unpaired) ? "has extra" : "is missing"
+    } column "${unpaired.name}"`;
+  }
+
+  const retyped = firstDifference(actual, wanted, "collation", "type", "typmod");
+  return retyped && `table "${table.name}" has different type for column "${retyped[0].name}"`;
 }
 
 /** The changes that a typed table can only get from its type, as its error words them. */

@@ -14,6 +14,7 @@ import { CompiledQuery } from "../executor/query.ts";
 import { BATCH_ROWS } from "../executor/query_run.ts";
 import type { Result } from "../executor/result.ts";
 import type { Row } from "../plan/rows.ts";
+import { enforce, type Refusal } from "../refusals.ts";
 import { SqlError } from "../sql_error.ts";
 import type { Task } from "../state/wait.ts";
 import type { Name, Of } from "../syntax/ast.ts";
@@ -38,41 +39,55 @@ function columnsOf({ columns }: Relation, names: string[] = []): Column[] {
   }));
 }
 
+/** A new query only appends columns: described in any one aspect, the old list is a prefix of the new. */
 function checkReplacement({ names, catalog }: CatalogContext, old: Table, columns: Column[]): void {
   names.rights.requireOwner(old);
-  if (columns.length < old.columns.length) {
-    throw new SqlError("42P16", "cannot drop columns from view");
-  }
-  old.columns.forEach((before, i) => {
-    const after = columns[i]!;
-    if (before.name !== after.name) {
-      throw new SqlError(
-        "42P16",
-        `cannot change name of view column "${before.name}" to "${after.name}"`,
-        { hint: "A column of a view is renamed with ALTER VIEW ... RENAME COLUMN." },
-      );
-    }
-    // In the views of earlier releases, the strings of the information schema have no collation.
-    const isCatchingUp = !before.collation && after.collation === "C" &&
-      old.query!.uses.some(([oid]) => names.catalog.find(oid)?.schema === INFORMATION_SCHEMA);
-    if (before.type === after.type && before.collation !== after.collation && !isCatchingUp) {
-      throw new SqlError(
-        "42P16",
-        `cannot change collation of view column "${before.name}" from "${
-          collationName(names.catalog, before.collation ?? "default").name
-        }" to "${collationName(names.catalog, after.collation ?? "default").name}"`,
-      );
-    }
-    const [from, to] = [before, after].map(({ type, typmod }) =>
-      names.printType(catalog.type(type), typmod)
-    );
-    if (from !== to) {
-      throw new SqlError(
-        "42P16",
-        `cannot change data type of view column "${before.name}" from ${from} to ${to}`,
-      );
-    }
+  // In the views of earlier releases, the strings of the information schema have no collation.
+  const mayCatchUp = old.query!.uses.some(([oid]) =>
+    catalog.find(oid)?.schema === INFORMATION_SCHEMA
+  );
+  const pairs = old.columns.map((before, at) => {
+    const after = columns[at];
+    if (!after) throw new SqlError("42P16", "cannot drop columns from view");
+    return {
+      before: mayCatchUp && !before.collation && after.collation === "C"
+        ? { ...before, collation: "C" }
+        : before,
+      after,
+    };
   });
+
+  const aspects: { aspect: string; key: keyof Column; show(column: Column): string }[] = [
+    { aspect: "name", key: "name", show: ({ name }) => `"${name}"` },
+    {
+      aspect: "data type",
+      key: "type",
+      show: ({ type, typmod }) => names.printType(catalog.type(type), typmod),
+    },
+    {
+      aspect: "collation",
+      key: "collation",
+      show: ({ collation = "default" }) => `"${collationName(catalog, collation).name}"`,
+    },
+  ];
+  for (const { aspect, key, show } of aspects) {
+    const changed = pairs.find(({ before, after }) =>
+      before[key] !== after[key] || show(before) !== show(after)
+    );
+    if (!changed) continue;
+    const { before, after } = changed;
+    throw new SqlError(
+      "42P16",
+      `cannot change ${aspect} of view column "${before.name}"${
+        key === "name" ? "" : ` from ${show(before)}`
+      } to ${show(after)}`,
+      {
+        hint: key === "name"
+          ? "A column of a view is renamed with ALTER VIEW ... RENAME COLUMN."
+          : undefined,
+      },
+    );
+  }
 }
 
 /**
@@ -124,27 +139,27 @@ export function checkViewOptions(backend: CommandContext, view: Table): void {
   }
 }
 
-function checkConcurrentRefresh(
-  { names, catalog }: CatalogContext,
-  view: Table,
-  withData: boolean,
-): void {
-  if (view.unpopulated) {
-    throw new SqlError(
-      "0A000",
-      "CONCURRENTLY cannot be used when the materialized view is not populated",
-    );
-  }
-  if (!withData) throw syntaxError("CONCURRENTLY and WITH NO DATA options cannot be used together");
-  if (catalog.children(view.oid, "index").some((index) => uniqueColumns(index).length > 0)) return;
-  throw new SqlError(
-    "55000",
-    `cannot refresh materialized view "${names.print(view, true)}" concurrently`,
-    {
-      hint: "The view needs a unique index on plain columns that covers all of its rows.",
-    },
-  );
-}
+/** A concurrent refresh compares new rows with old rows by a key, and needs all three. */
+const NOT_CONCURRENT: Refusal<{ backend: CatalogContext; view: Table; withData: boolean }>[] = [
+  {
+    code: "42601",
+    when: ({ withData }) => !withData,
+    message: "CONCURRENTLY and WITH NO DATA options cannot be used together",
+  },
+  {
+    code: "0A000",
+    when: ({ view }) => view.unpopulated,
+    message: "CONCURRENTLY cannot be used when the materialized view is not populated",
+  },
+  {
+    code: "55000",
+    when: ({ backend, view }) =>
+      backend.catalog.children(view.oid, "index").flatMap(uniqueColumns).length === 0,
+    message: ({ backend, view }) =>
+      `cannot refresh materialized view "${backend.names.print(view, true)}" concurrently`,
+    hint: "The view needs a unique index on plain columns that covers all of its rows.",
+  },
+];
 
 /** Makes room for the view that a rule ON SELECT defines, and returns its name. */
 function vacate(backend: CommandContext, name: Name): Name {
@@ -258,7 +273,7 @@ export function* refresh(
   const view = findTable(backend, name, "materialized view");
   backend.names.rights.requireMaintainer(view);
   backend.transaction.lockTable(view, concurrently ? "exclusive" : "access exclusive");
-  if (concurrently) checkConcurrentRefresh(backend, view, withData);
+  if (concurrently) enforce(NOT_CONCURRENT, { backend, view, withData });
   else saveObject(backend, { ...view, unpopulated: !withData });
   const leave = backend.settings.enter({ ...view, securityDefiner: true, settings: [] });
   try {

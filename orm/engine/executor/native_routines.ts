@@ -1,5 +1,5 @@
 // Functions in the languages C and `internal`, which give one of the engine's own functions another name.
-import { instantiate, isBinaryCoercible, isPolymorphic } from "../analyzer/overloads.ts";
+import { instantiate, isPolymorphic, servesAs } from "../analyzer/overloads.ts";
 import { rootScope } from "../analyzer/stored.ts";
 import { inputsOf, type Routine } from "../catalog/objects.ts";
 import { functionOid, recorded, type RecordedTables, recordedTypes } from "../catalog/recorded.ts";
@@ -107,12 +107,12 @@ function internalFunction(backend: ExecutorContext, routine: Routine): SqlFuncti
     .find(({ args, variadic, result }) => {
       if (variadic ? types.length < args.length : types.length !== args.length) return false;
       const declared = types.map((_, at) => args[at] ?? any);
-      if (!types.every((type, at) => isBinaryCoercible(type, declared[at]!))) return false;
+      if (!types.every((type, at) => servesAs(type, declared[at]!))) return false;
       if (types.some(isPolymorphic)) return routine.returns === result.oid;
 
       const given = types.map((type) => constant(type, null));
       const { resolve } = instantiate(rootScope(backend), declared, given);
-      return isBinaryCoercible(typeOf(routine.returns), resolve(result));
+      return servesAs(typeOf(routine.returns), resolve(result));
     });
 }
 

@@ -1,5 +1,6 @@
 /** Array functions and operators (PostgreSQL 15, section 9.19). */
 import { partitionPoint } from "../../../_internal/partition_point.ts";
+import { enforce, type Refusal } from "../refusals.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
 import { compareMembers } from "../types/array.ts";
 import { checkShape, EMPTY_ARRAY, formatBounds, shaped } from "../types/array_literal.ts";
@@ -72,19 +73,32 @@ function remove(type: Type, array: SqlArray, unwanted: Value): SqlArray {
   return shaped(kept, [kept.length], array.lowerBounds);
 }
 
-function fill(value: Value, ...shape: (SqlArray | null)[]): SqlArray {
-  if (shape.includes(null)) {
-    throw nullNotAllowed("dimension array or low bound array cannot be null");
-  }
-  const wrong = (detail: string) => subscriptError("wrong number of array subscripts", detail);
-  const [lengths = [], lowerBounds] = (shape as SqlArray[]).map((array) => {
-    if (array.lengths.length > 1) throw wrong("List the lengths in a flat array.");
-    if (array.values.includes(null)) throw nullNotAllowed("dimension values cannot be null");
-    return array.values as number[];
-  });
-  if (lowerBounds && lowerBounds.length !== lengths.length) {
-    throw wrong("Give one lower bound for each length.");
-  }
+/** The lists that give `array_fill()` its shape have no NULL anywhere, and are flat and equally long. */
+const BAD_SHAPES: Refusal<(SqlArray | null)[]>[] = [
+  {
+    code: "22004",
+    when: (lists) => lists.some((list) => list?.values.includes(null)),
+    message: "dimension values cannot be null",
+  },
+  {
+    code: "22004",
+    when: (lists) => lists.includes(null),
+    message: "dimension array or low bound array cannot be null",
+  },
+  {
+    code: "2202E",
+    when: (lists) =>
+      lists.some((list) =>
+        list!.lengths.length > 1 || list!.values.length !== lists[0]!.values.length
+      ),
+    message: "wrong number of array subscripts",
+    detail: "The lengths and the lower bounds are flat arrays with an item for each dimension.",
+  },
+];
+
+function fill(value: Value, ...lists: (SqlArray | null)[]): SqlArray {
+  enforce(BAD_SHAPES, lists);
+  const [lengths = [], lowerBounds] = lists.map((list) => list!.values as number[]);
   return shaped(new Array(checkShape(lengths)).fill(value), lengths, lowerBounds);
 }
 

@@ -1,4 +1,5 @@
 /** Reading and assigning elements and slices of arrays (PostgreSQL 15, sections 8.15.3 and 8.15.4). */
+import { enforce, type Refusal } from "../refusals.ts";
 import { SqlError } from "../sql_error.ts";
 import { checkShape, EMPTY_ARRAY, formatBounds, shaped } from "../types/array_literal.ts";
 import { SqlArray, type Value } from "../types/type.ts";
@@ -71,17 +72,38 @@ function leading(source: SqlArray, { lengths }: Shape): Value[] {
   return source.values.slice(0, count);
 }
 
-function arrayFromSlice(lowers: Bounds, uppers: Bounds, source: SqlArray): SqlArray {
-  if (lowers.includes(undefined) || uppers.includes(undefined)) {
-    throw subscriptError(
-      "array slice subscript must provide both boundaries",
-      "The array is empty, so the slice needs both of its bounds.",
-    );
-  }
-  const lowerBounds = lowers as number[];
-  const lengths = lowerBounds.map((lower, at) => uppers[at]! - lower + 1);
-  return shaped(leading(source, { lengths, lowerBounds }), lengths, lowerBounds);
+/** The box that subscripts mark out. An omitted bound is that of the array. */
+function boxOf(array: Shape, lowers: Bounds, uppers: Bounds): Shape {
+  const rank = Math.max(array.lengths.length, uppers.length);
+  const lowerBounds = Array.from(
+    { length: rank },
+    (_, at) => lowers[at] ?? array.lowerBounds[at] ?? NaN,
+  );
+  return {
+    lowerBounds,
+    lengths: lowerBounds.map((lower, at) => (uppers[at] ?? upperBound(array, at)) - lower + 1),
+  };
 }
+
+/** `rank` is the number of the array's dimensions: an empty array has none, and takes the shape of the box. */
+const BAD_BOXES: Refusal<{ box: Shape; rank: number }>[] = [
+  {
+    code: "2202E",
+    when: ({ box, rank }) => rank > 0 && Math.min(...box.lengths) < 1,
+    message: "upper bound cannot be less than lower bound",
+  },
+  {
+    code: "2202E",
+    when: ({ box, rank }) => rank > 0 && box.lengths.length > rank,
+    message: "wrong number of array subscripts",
+  },
+  {
+    code: "2202E",
+    when: ({ box }) => box.lengths.includes(NaN),
+    message: "array slice subscript must provide both boundaries",
+    detail: "The array is empty, so the slice needs both of its bounds.",
+  },
+];
 
 /** The array after `array[a:b] := source`. */
 export function arrayWithSlice(
@@ -90,21 +112,14 @@ export function arrayWithSlice(
   uppers: Bounds,
   source: SqlArray,
 ): SqlArray {
-  if (array === null || array.lengths.length === 0) return arrayFromSlice(lowers, uppers, source);
-  if (uppers.length > array.lengths.length) {
-    throw subscriptError("wrong number of array subscripts");
-  }
-  const lowerBounds = array.lowerBounds.map((lower, at) => lowers[at] ?? lower);
-  const part = {
-    lowerBounds,
-    lengths: lowerBounds.map((lower, at) => (uppers[at] ?? upperBound(array, at)) - lower + 1),
-  };
-  if (part.lengths.some((length) => length <= 0)) {
-    throw subscriptError("upper bound cannot be less than lower bound");
-  }
-  const result = enlarged(array, part);
-  const values = leading(source, part);
-  offsetsOf(result, part).forEach((offset, at) => result.values[offset] = values[at]!);
+  const old = array ?? EMPTY_ARRAY;
+  const box = boxOf(old, lowers, uppers);
+  enforce(BAD_BOXES, { box, rank: old.lengths.length });
+  const values = leading(source, box);
+  if (old.lengths.length === 0) return shaped(values, box.lengths, box.lowerBounds);
+
+  const result = enlarged(old, box);
+  offsetsOf(result, box).forEach((offset, at) => result.values[offset] = values[at]!);
   return new SqlArray(result.values, result.lengths, result.lowerBounds);
 }
 

@@ -1,4 +1,5 @@
 /** The arithmetic and the construction of dates and times (PostgreSQL 15, section 9.9). */
+import { enforce, type Refusal } from "../refusals.ts";
 import { SqlError } from "../sql_error.ts";
 import {
   checkTimestamp,
@@ -105,19 +106,29 @@ function age(later: Timestamp, earlier: Timestamp): Interval {
     : inDays(rest, months);
 }
 
+/** Bins need a point to start from, and a positive, fixed width. */
+const BAD_GRIDS: Refusal<{ stride: Interval; origin: Timestamp }>[] = [{
+  code: "22008",
+  when: ({ origin }) => isInfinite(origin),
+  message: "origin out of range",
+}, {
+  code: "22008",
+  when: ({ stride }) => stride.months === 0 && spanOf(stride) <= 0,
+  message: "stride must be greater than zero",
+}, {
+  code: "0A000",
+  when: ({ stride }) => stride.months !== 0,
+  message: "timestamps cannot be binned into intervals containing months or years",
+}];
+
+/** Takes from a value the time that it lies past the start of its bin. */
 function bin(stride: Interval, value: Timestamp, origin: Timestamp): Timestamp {
   if (isInfinite(value)) return value;
-  if (isInfinite(origin)) throw overflow("origin out of range");
-  if (stride.months !== 0) {
-    throw new SqlError(
-      "0A000",
-      "timestamps cannot be binned into intervals containing months or years",
-    );
-  }
-  const size = intervalOf(0, 0, spanOf(stride)).micros;
-  if (size <= 0) throw overflow("stride must be greater than zero");
-  const distance = intervalOf(0, 0, exact.subtract(value, origin)).micros;
-  return checkTimestamp(exact.add(origin, exact.multiply(exact.divideFloor(distance, size), size)));
+  enforce(BAD_GRIDS, { stride, origin });
+
+  const width = intervalOf(0, 0, spanOf(stride)).micros;
+  const phase = exact.remainder(intervalOf(0, 0, exact.subtract(value, origin)).micros, width);
+  return checkTimestamp(exact.subtract(value, exact.remainder(exact.add(phase, width), width)));
 }
 
 function* series(

@@ -1,4 +1,5 @@
 /** `to_timestamp` and `to_date`: reading by a template (PostgreSQL 15, section 9.8). */
+import { enforce, type Refusal } from "../refusals.ts";
 import { SqlError } from "../sql_error.ts";
 import {
   DAY_NAMES,
@@ -114,6 +115,44 @@ function stepsOf(items: readonly TemplateItem[]): Step[] {
 function hasOrdinalSuffix({ suffix }: TemplateItem): boolean {
   return suffix?.toUpperCase() === "TH";
 }
+
+/** The text of a numeric field, and the number that it starts with. */
+interface NumberField {
+  name: string;
+  width: number | undefined;
+  field: string;
+  digits: string;
+}
+
+function invalidNumber({ name, width, field }: NumberField): string {
+  return `invalid value "${field.slice(0, width ?? name.replace(/\d+/, "").length)}" for "${name}"`;
+}
+
+/** Too many digits, none, or too few. */
+const BAD_NUMBERS: Refusal<NumberField>[] = [
+  {
+    code: "22008",
+    when: ({ digits }) => (Number(digits) | 0) !== Number(digits),
+    message: ({ name }) => `value for "${name}" in source string is out of range`,
+    detail: "The number does not fit in 32 bits.",
+  },
+  {
+    code: "22007",
+    when: ({ digits, field, width = 0 }) => digits === "" && field.length >= width,
+    message: invalidNumber,
+    detail: "This field takes digits.",
+  },
+  {
+    code: "22007",
+    when: ({ digits, width = 0 }) => digits.length < width,
+    message: (number) =>
+      number.field.length === number.width
+        ? invalidNumber(number)
+        : `source string too short for "${number.name}" formatting field`,
+    detail: "The digits do not fill the field's width.",
+    hint: NOT_FIXED_WIDTH,
+  },
+];
 
 export class TemplateReader extends Scanner {
   readonly #fields: Record<string, number> = {};
@@ -315,29 +354,11 @@ export class TemplateReader extends Scanner {
   }
 
   #integer(name: string, width: number | undefined): number {
-    const rest = this.text.slice(this.skipSpace().at).slice(0, width);
-    const [digits = ""] = /^[+-]?\d+/.exec(rest) ?? [];
-    const lacks = (count: number, verb: string) =>
-      `The field is ${width} characters wide; ${count} ${verb}.`;
-    if (width && rest.length < width) {
-      fail(
-        `source string too short for "${name}" formatting field`,
-        lacks(rest.length, "are left"),
-        NOT_FIXED_WIDTH,
-      );
-    }
-    const invalid = `invalid value "${
-      rest.slice(0, width ?? name.replace(/\d+/, "").length)
-    }" for "${name}"`;
-    if (digits === "") fail(invalid, "This field takes digits.");
-    if (width && digits.length < width) {
-      fail(invalid, lacks(digits.length, "are digits"), NOT_FIXED_WIDTH);
-    }
+    const field = this.text.slice(this.skipSpace().at).slice(0, width);
+    const digits = /^[+-]?\d+/.exec(field)?.[0] ?? "";
+    enforce(BAD_NUMBERS, { name, width, field, digits });
     this.at += digits.length;
-    if ((Number(digits) | 0) === Number(digits)) return Number(digits) | 0;
-    throw new SqlError("22008", `value for "${name}" in source string is out of range`, {
-      detail: "The number does not fit in 32 bits.",
-    });
+    return Number(digits) | 0;
   }
 
   #word(name: string, words: readonly string[]): number {

@@ -144,7 +144,7 @@ function nullKey(flavor: JsonFlavor, at: number, version: number): SqlError {
   if (flavor === BINARY) return invalidParameter(`argument ${at + 1}: key must not be null`);
   if (version >= 16) return new SqlError("22004", "null value not allowed for object key");
   return invalidParameter(`argument ${at + 1} cannot be null`, {
-    hint: "Cast each key to text.",
+    hint: "Each key needs a value other than NULL.",
   });
 }
 

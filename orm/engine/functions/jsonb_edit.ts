@@ -16,68 +16,96 @@ interface Edit {
   readonly value: Jsonb;
 }
 
-function edited(target: Jsonb, edit: Edit, depth: number): Jsonb {
-  const step = edit.path[depth];
-  if (step === undefined) return edit.value;
-  if (depth > MAX_JSON_DEPTH) throw tooDeep();
-  if (step === null) throw new SqlError("22004", `path element at position ${depth + 1} is null`);
-  if (target instanceof Map) return editedObject(target, step, edit, depth);
-  if (Array.isArray(target)) return editedArray(target, step, edit, depth);
+/** A place in a container, which may be vacant. */
+interface Hole {
+  member: Jsonb | undefined;
+  /** Returns a copy of the container with these members in the place. */
+  fill(members: Jsonb[]): Jsonb;
+}
+
+/** The members that each action leaves at the end of the path, given the one or none that is there. */
+const OUTCOMES: Record<Edit["action"], (old: Jsonb[], value: Jsonb) => Jsonb[]> = {
+  after: (old, value) => [...old, value],
+  assign: (_, value) => [value],
+  before: (old, value) => [value, ...old],
+  delete: () => [],
+  replace: (old, value) => old.map(() => value),
+  set: (_, value) => [value],
+};
+
+function objectHole(object: Map<string, Jsonb>, key: string): Hole {
+  return {
+    member: object.get(key),
+    fill([member, rival]) {
+      if (rival !== undefined) {
+        throw invalidParameter("cannot replace existing key", {
+          hint: "jsonb_set() changes the value of a key that exists.",
+        });
+      }
+      if (member === undefined) return new Map([...object].filter(([other]) => other !== key));
+      return object.has(key)
+        ? new Map(object).set(key, member)
+        : jsonbObject([...object, [key, member]]);
+    },
+  };
+}
+
+/** A place outside the array is at its nearer end, unless `isPadded` lets nulls lead up to it. */
+function arrayHole(array: Jsonb[], index: number, isPadded: boolean): Hole {
+  const at = index < 0 ? array.length + index : index;
+  const gap = isPadded && at > array.length ? checkShape([at]) - array.length : 0;
+  return {
+    member: array[at],
+    fill: (members) =>
+      array.slice(0, Math.max(at, 0)).concat(
+        new Array<Jsonb>(gap).fill(JSON_NULL),
+        members,
+        array.slice(Math.max(at + 1, 0)),
+      ),
+  };
+}
+
+/** The holes along a path, as far as it leads. An assignment makes the containers that are missing. */
+function holesAlong(target: Jsonb, { path, action }: Edit): Hole[] {
+  const isAssignment = action === "assign";
+  const holes: Hole[] = [];
+  const fault = (code: string, problem: string) =>
+    new SqlError(code, `path element at position ${holes.length + 1} is ${problem}`);
+
+  for (const step of path) {
+    const found = holes.length === 0 ? target : holes.at(-1)!.member;
+    if (found === undefined && !isAssignment) break;
+    if (step === null) throw fault("22004", "null");
+
+    const index = indexOfStep(step);
+    const container = found ?? (index === undefined ? new Map<string, Jsonb>() : []);
+    if (container instanceof Map) holes.push(objectHole(container, step));
+    else if (!Array.isArray(container)) break;
+    else if (index === undefined) throw fault("22P02", `not an integer: "${step}"`);
+    else if (isAssignment && found && index < -container.length) {
+      throw fault("22023", `out of range: ${index}`);
+    } else holes.push(arrayHole(container, index, isAssignment));
+    if (holes.length > MAX_JSON_DEPTH + 1) throw tooDeep();
+  }
+  return holes;
+}
+
+/** Opens the value along the path like a zipper, and closes it around the outcome. */
+function edited(target: Jsonb, edit: Edit): Jsonb {
+  const holes = holesAlong(target, edit);
+  const last = holes[edit.path.length - 1];
+  if (last) {
+    const outcome = OUTCOMES[edit.action](
+      last.member === undefined ? [] : [last.member],
+      edit.value,
+    );
+    return holes.reduceRight((members, hole) => [hole.fill(members)], outcome)[0]!;
+  }
+
   if (edit.action !== "assign") return target;
   throw invalidParameter("cannot replace existing key", {
     detail: "The path leads through a scalar, which has no keys.",
   });
-}
-
-/** The member to add where the step at `depth` finds none, if any. */
-function created(edit: Edit, depth: number): Jsonb | undefined {
-  const next = edit.path[depth + 1];
-  if (next === undefined) {
-    return edit.action === "delete" || edit.action === "replace" ? undefined : edit.value;
-  }
-  if (edit.action !== "assign") return undefined;
-  const index = indexOfStep(next!);
-  if (index !== undefined && index < 0) return [created(edit, depth + 1)!];
-  return edited(index === undefined ? new Map() : [], edit, depth + 1);
-}
-
-function editedObject(target: Map<string, Jsonb>, key: string, edit: Edit, depth: number): Jsonb {
-  const old = target.get(key);
-  if (old === undefined) {
-    const added = created(edit, depth);
-    return added === undefined ? target : jsonbObject([...target, [key, added]]);
-  }
-  const action = depth === edit.path.length - 1 ? edit.action : undefined;
-  if (action === "delete") return new Map([...target].filter(([other]) => other !== key));
-  if (action !== "before" && action !== "after") {
-    return new Map(target).set(key, edited(old, edit, depth + 1));
-  }
-  throw invalidParameter("cannot replace existing key", {
-    hint: "Replace that scalar with jsonb_set() first.",
-  });
-}
-
-function editedArray(target: Jsonb[], step: string, edit: Edit, depth: number): Jsonb {
-  const index = indexOfStep(step);
-  const place = `path element at position ${depth + 1}`;
-  if (index === undefined) throw new SqlError("22P02", `${place} is not an integer: "${step}"`);
-  const at = index < 0 ? target.length + index : index;
-  if (at < 0 && edit.action === "assign") {
-    throw invalidParameter(`${place} is out of range: ${index}`);
-  }
-  if (at < 0 || at >= target.length) {
-    const added = created(edit, depth);
-    if (added === undefined) return target;
-    const gap = new Array<Jsonb>(edit.action === "assign" ? checkShape([at]) - target.length : 0)
-      .fill(JSON_NULL);
-    return at < 0 ? [added, ...target] : [...target, ...gap, added];
-  }
-  const action = depth === edit.path.length - 1 ? edit.action : undefined;
-  if (action === "delete") return target.toSpliced(at, 1);
-  if (action === "before" || action === "after") {
-    return target.toSpliced(action === "after" ? at + 1 : at, 0, edit.value);
-  }
-  return target.with(at, edited(target[at]!, edit, depth + 1));
 }
 
 /** The strings of an array that must not have several dimensions. */
@@ -92,12 +120,13 @@ function apply(
   action: Edit["action"],
   value: Jsonb = JSON_NULL,
 ): Jsonb {
-  const path = flatTexts(steps);
-  if (!isContainer(target)) {
-    throw invalidParameter(`cannot ${action === "delete" ? action : "set"} path in scalar`);
+  const edit = { path: flatTexts(steps), action, value };
+  if (isContainer(target)) {
+    // With nothing to find and nothing to add, any path will do.
+    const hasWork = !target.keys().next().done || OUTCOMES[action]([], value).length > 0;
+    return hasWork ? edited(target, edit) : target;
   }
-  const futile = (action === "delete" || action === "replace") && target.keys().next().done;
-  return path.length === 0 || futile ? target : edited(target, { path, action, value }, 0);
+  throw invalidParameter(`cannot ${action === "delete" ? action : "set"} path in scalar`);
 }
 
 function set(target: Jsonb, path: SqlArray, value: Jsonb, create: boolean): Jsonb {
@@ -144,7 +173,7 @@ export function jsonbAssign(
     path: keys.map(String),
     action: "assign",
     value: value as Jsonb | null ?? JSON_NULL,
-  }, 0);
+  });
 }
 
 export function defineJsonbEdits(library: Library): void {

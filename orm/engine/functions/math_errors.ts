@@ -27,11 +27,15 @@ export function checkPower(base: number, exponent: number, fractional: boolean):
 
 /** Checks the operand and the bounds of `width_bucket`, and the number of buckets. */
 export function checkBuckets(values: number[], count: number, boundsEqual: boolean): void {
-  const refuse = (message: string) => new SqlError("2201G", message);
-  if (count <= 0) throw refuse("count must be greater than zero");
-  if (values.includes(NaN)) throw refuse("operand, lower bound, and upper bound cannot be NaN");
-  if (!values.slice(1).every(Number.isFinite)) {
-    throw refuse("lower and upper bounds must be finite");
-  }
-  if (boundsEqual) throw refuse("lower bound cannot equal upper bound");
+  const [operand, low, high] = values;
+  const hasRange = Number.isFinite(low) && Number.isFinite(high);
+  if (hasRange && !boundsEqual && !Number.isNaN(operand) && count > 0) return;
+
+  const faults = {
+    "lower bound cannot equal upper bound": hasRange && boundsEqual,
+    "operand, lower bound, and upper bound cannot be NaN": values.includes(NaN),
+    "lower and upper bounds must be finite": !hasRange,
+    "count must be greater than zero": count < 1,
+  };
+  throw new SqlError("2201G", Object.entries(faults).find(([, isPresent]) => isPresent)![0]);
 }

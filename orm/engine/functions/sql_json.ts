@@ -44,69 +44,56 @@ export function variableItem(type: t.Type, value: t.Value, context: t.CallContex
   return isDateTime ? DateTimeItem.of(type, value) : parseJsonb(toJson(type, value, context));
 }
 
-/** Whether the times that a part of a path yields have a zone; `undefined` if it yields no time. */
-type Zoning = "zoned" | "local" | "unknown" | undefined;
+/** Lists all nodes of a path, each with the node whose items `@` stands for there. */
+function subjectsIn(root: PathNode): Map<PathNode, PathNode | undefined> {
+  const subjects = new Map<PathNode, PathNode | undefined>([[root, undefined]]);
+  for (const [node, subject] of subjects) {
+    if ("operand" in node) subjects.set(node.operand, subject);
+    if ("left" in node) subjects.set(node.left, subject).set(node.right, subject);
+    if (node.kind !== "access") continue;
 
-function zoningOfType(type: t.Type | undefined): Zoning {
-  if (!type || !t.inCategory(type, "datetime")) return undefined;
-  return type.name.endsWith("tz") ? "zoned" : "local";
-}
-
-function zoningOfTemplate(template: string | undefined): Zoning {
-  if (template === undefined) return "unknown";
-  return /TZ|OF/i.test(template) ? "zoned" : "local";
-}
-
-function mayMixZonings(left: Zoning, right: Zoning): boolean {
-  if (!left || !right) return false;
-  return left === "unknown" || left !== right;
-}
-
-/** Searches a path for what needs the session's time zone. `current` is the zoning of `@`. */
-class ZoneSearch {
-  isFound = false;
-
-  constructor(readonly variables: ReadonlyMap<string, t.Type>) {}
-
-  visit(node: PathNode, current: Zoning): Zoning {
-    if (node.kind === "@") return current;
-    if (node.kind === "variable") return zoningOfType(this.variables.get(node.name));
-    if (node.kind === "access") {
-      return this.#visitStep(node.step, this.visit(node.operand, current), current);
-    }
-
-    if ("left" in node) {
-      const left = this.visit(node.left, current);
-      const right = this.visit(node.right, current);
-      if (node.kind === "comparison" && mayMixZonings(left, right)) this.isFound = true;
-    } else if ("operand" in node) {
-      this.visit(node.operand, current);
-    }
-    return undefined;
-  }
-
-  #visitStep(step: PathStep, operand: Zoning, current: Zoning): Zoning {
-    switch (step.kind) {
-      case "filter":
-        this.visit(step.predicate, operand);
-        return operand;
-      case "subscripts":
-        for (const index of step.ranges.flat()) this.visit(index, current);
-        return undefined;
-      case "method":
-        if (step.name in DATE_TIME_METHODS) this.isFound = true;
-        return step.name === "datetime" ? zoningOfTemplate(step.template) : undefined;
-      default:
-        return undefined;
+    if (node.step.kind === "filter") subjects.set(node.step.predicate, node.operand);
+    for (const index of node.step.kind === "subscripts" ? node.step.ranges.flat() : []) {
+      subjects.set(index, subject);
     }
   }
+  return subjects;
+}
+
+/** Follows `@` and filters, which only pass items on, back to the node that makes them. */
+function producerOf(start: PathNode, subjects: Map<PathNode, PathNode | undefined>): PathNode {
+  for (let node = start;;) {
+    const source = node.kind === "@"
+      ? subjects.get(node)
+      : node.kind === "access" && node.step.kind === "filter" && node.operand;
+    if (!source) return node;
+    node = source;
+  }
+}
+
+function methodOf(node: PathNode): Extract<PathStep, { kind: "method" }> | undefined {
+  return node.kind === "access" && node.step.kind === "method" ? node.step : undefined;
+}
+
+/** The possible answers to whether a time that a node makes has a zone: none if it makes no times. */
+function mayHaveZone(node: PathNode, variables: ReadonlyMap<string, t.Type>): boolean[] {
+  const method = methodOf(node);
+  if (method?.name === "datetime") {
+    return method.template === undefined ? [false, true] : [/TZ|OF/i.test(method.template)];
+  }
+  const type = node.kind === "variable" && variables.get(node.name);
+  return type && t.inCategory(type, "datetime") ? [type.name.endsWith("tz")] : [];
 }
 
 /** Whether a path may compare times with and without a zone. `variables` has their types. */
 export function dependsOnZone({ root }: JsonPath, variables: ReadonlyMap<string, t.Type>): boolean {
-  const search = new ZoneSearch(variables);
-  search.visit(root, undefined);
-  return search.isFound;
+  const subjects = subjectsIn(root);
+  const answers = (node: PathNode) => mayHaveZone(producerOf(node, subjects), variables);
+  return [...subjects.keys()].some((node) =>
+    node.kind === "comparison"
+      ? answers(node.left).some((hasZone) => answers(node.right).includes(!hasZone))
+      : (methodOf(node)?.name ?? "") in DATE_TIME_METHODS
+  );
 }
 
 /** The document's variables, and the arguments of the call, among which are the values of DEFAULT clauses. */

@@ -1,4 +1,5 @@
 /** The functions and operators of text search (PostgreSQL 15, section 9.13). */
+import { enforce, type Refusal } from "../refusals.ts";
 import { debugRows, indexablePart } from "../text_search/debugging.ts";
 import { lexize, searchDefinition } from "../text_search/dictionaries.ts";
 import { DEFAULT_PARSER, TOKEN_IDS, TOKEN_TYPES } from "../text_search/token_types.ts";
@@ -306,13 +307,31 @@ function defineQueryOperators(library: Library): void {
   library.scalar("numnode(tsquery) -> int4", (query) => nodesOf(query).length);
 }
 
-function worthOf({ values, lengths }: t.SqlArray): number[] {
-  if (lengths.length !== 1) throw new SqlError("2202E", "array of weight must be one-dimensional");
-  if (values.length < 4) throw new SqlError("2202E", "array of weight is too short");
-  if (values.includes(null)) throw new SqlError("22004", "array of weight must not contain nulls");
-  const worth = DEFAULT_WORTH.map((usual, i) => Number(values[i]) >= 0 ? Number(values[i]) : usual);
-  if (Math.max(...worth) > 1) throw invalidParameter("weight out of range");
-  return worth;
+/** Faults in the values come before faults in the shape. */
+const BAD_WEIGHTS: Refusal<t.SqlArray>[] = [
+  {
+    code: "22023",
+    when: ({ values }) => DEFAULT_WORTH.some((_, at) => Number(values[at]) > 1),
+    message: "weight out of range",
+  },
+  {
+    code: "22004",
+    when: ({ values }) => values.includes(null),
+    message: "array of weight must not contain nulls",
+  },
+  {
+    code: "2202E",
+    when: ({ lengths }) => !(lengths.length === 1 && lengths[0]! >= DEFAULT_WORTH.length),
+    message: ({ lengths }) =>
+      `array of weight ${lengths.length === 1 ? "is too short" : "must be one-dimensional"}`,
+  },
+];
+
+/** A negative weight stands for the default. */
+function worthOf(weights: t.SqlArray): number[] {
+  enforce(BAD_WEIGHTS, weights);
+  const given = weights.values as number[];
+  return DEFAULT_WORTH.map((usual, at) => given[at]! >= 0 ? given[at]! : usual);
 }
 
 export function defineTextSearch(library: Library): void {

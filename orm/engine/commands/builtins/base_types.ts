@@ -1,5 +1,11 @@
 // CREATE TYPE for a base type whose functions are those of a built-in type under other names.
-import { inputsOf, isRoutine, isType, type Routine } from "../../catalog/objects.ts";
+import {
+  type CatalogObject,
+  inputsOf,
+  isRoutine,
+  isType,
+  type Routine,
+} from "../../catalog/objects.ts";
 import { type TypeFunction, typeFunction } from "../../executor/native_routines.ts";
 import { SqlError, unsupported } from "../../sql_error.ts";
 import { type Name, nameText, type Of } from "../../syntax/ast.ts";
@@ -13,7 +19,6 @@ import { isOn } from "../../state/settings.ts";
 const ROLES = ["input", "output", "receive", "send"] as const;
 /** These describe the stored form, which is that of the built-in type. */
 const LAYOUT = ["internallength", "passedbyvalue", "alignment", "storage", "like"];
-const KNOWN = [...ROLES, ...LAYOUT, "category", "preferred", "delimiter", "collatable"];
 
 function invalid(message: string): SqlError {
   return new SqlError("42P17", message);
@@ -45,58 +50,73 @@ function findFunction(
   return { routine, like: builtin.type };
 }
 
+/** A base type as far as its attributes have been read. */
+interface Draft {
+  category: string;
+  isPreferred: boolean;
+  functions: Partial<Record<TypeFunction["role"], number>>;
+  /** The built-in types that the functions belong to. */
+  models: Set<number>;
+}
+
+/** The effects of the attributes that name no function. */
+const ATTRIBUTES = new Map<string, (value: string, draft: Draft) => void>([
+  ["category", (value, draft) => {
+    if (!/^[ -~]/.test(value)) {
+      throw invalidParameter(`invalid type category "${value}": must be simple ASCII`);
+    }
+    draft.category = value[0]!;
+  }],
+  ["collatable", (value) => {
+    if (isOn(value, "collatable")) throw unsupported("a collatable base type");
+  }],
+  ["delimiter", (value) => {
+    if (value !== ",") throw unsupported("a delimiter other than a comma");
+  }],
+  ["preferred", (value, draft) => {
+    draft.isPreferred = isOn(value, "preferred");
+  }],
+]);
+
+function findShell({ names }: CommandContext, name: Name): Of<CatalogObject, "enum"> {
+  const schema = name.schema ?? names.catalog.find(names.explicitPath[0] ?? 0)?.name;
+  const [found] = names.lookUp({ ...name, schema }, isType);
+  if (found?.kind === "enum" && found.isShell) return found;
+  if (found) throw new SqlError("42710", `type "${name.name}" already exists`);
+  throw new SqlError("42710", `type "${name.name}" does not exist`, {
+    hint: "Create it first without attributes, then its functions.",
+  });
+}
+
+/** Applies the attributes as they are written, and then asks whether they make a whole type. */
 export function createBaseType(
   backend: CommandContext,
   { name, attributes }: Of<Definition, "createBaseType">,
 ): void {
-  const { names } = backend;
-  names.rights.requireSuperuser("create a base type");
-  const schema = name.schema ?? names.catalog.find(names.explicitPath[0] ?? 0)?.name;
-  const [shell] = names.lookUp({ ...name, schema }, isType);
-  if (shell?.kind !== "enum" || !shell.isShell) {
-    throw new SqlError(
-      "42710",
-      `type "${name.name}" ${shell ? "already exists" : "does not exist"}`,
-      {
-        hint: shell ? undefined : "Create it first without attributes, then its functions.",
-      },
-    );
+  backend.names.rights.requireSuperuser("create a base type");
+  const { labels: _, isShell: __, ...place } = findShell(backend, name);
+
+  const draft: Draft = { category: "U", isPreferred: false, functions: {}, models: new Set() };
+  for (const [attribute, value] of Object.entries(attributes)) {
+    const role = ROLES.find((role) => role === attribute);
+    if (role) {
+      const { routine, like } = findFunction(backend, role, value!, place);
+      draft.functions[role] = routine.oid;
+      draft.models.add(like.oid);
+    } else if (ATTRIBUTES.has(attribute)) ATTRIBUTES.get(attribute)!(value!.name, draft);
+    else if (!LAYOUT.includes(attribute)) throw unsupported(`type attribute "${attribute}"`);
   }
 
-  const { category, preferred, delimiter, collatable } = attributes;
-  const unknown = Object.keys(attributes).find((one) => !KNOWN.includes(one));
-  if (unknown) throw unsupported(`type attribute "${unknown}"`);
-  if (delimiter && delimiter.name !== ",") throw unsupported("a delimiter other than a comma");
-  if (collatable && isOn(collatable.name, "collatable")) {
-    throw unsupported("a collatable base type");
+  const { models: [like, rival], functions: { input, output, receive, send }, ...traits } = draft;
+  if (rival) throw unsupported("a base type with the functions of several types");
+  if (!input || !output) {
+    throw invalid(`type ${input ? "output" : "input"} function must be specified`);
   }
-  if (category && !/^[ -~]/.test(category.name)) {
-    throw invalidParameter(`invalid type category "${category.name}": must be simple ASCII`);
-  }
-
-  const [input, output, receive, send] = ROLES.map((role) => {
-    const given = attributes[role];
-    if (given) return findFunction(backend, role, given, shell);
-    if (role === "input" || role === "output") {
-      throw invalid(`type ${role} function must be specified`);
-    }
-  });
-  if ([output, receive, send].some((one) => one && one.like !== input!.like)) {
-    throw unsupported("a base type with the functions of several types");
-  }
-
-  const { labels: _, isShell: __, ...place } = shell;
   saveObject(backend, {
     ...place,
+    ...traits,
     kind: "base type",
-    like: input!.like.oid,
-    functions: {
-      input: input!.routine.oid,
-      output: output!.routine.oid,
-      receive: receive?.routine.oid,
-      send: send?.routine.oid,
-    },
-    category: category?.name[0] ?? "U",
-    isPreferred: preferred !== undefined && isOn(preferred.name, "preferred"),
+    like: like!,
+    functions: { input, output, receive, send },
   });
 }

@@ -68,6 +68,9 @@ function rejectLimitOf(options: ReadonlyMap<string, string>): number {
   throw new SqlError("22023", `REJECT_LIMIT (${limit}) must be greater than zero`);
 }
 
+const LINE_END = "newline or carriage return";
+const PART_OF_ESCAPE = /[\\.a-z\d]/;
+
 const ESCAPE_OR_RETURN = /[\\\r]/g;
 
 /** Where the next backslash or carriage return is, or else the end of the data. */
@@ -158,22 +161,36 @@ export class CopyFormat {
     this.#forceNotNull = forcedColumns(options, "force_not_null", columns, direction);
   }
 
-  /** Refuses options with which the rows could not be read back. */
+  /** Gives each special character a single meaning, without which the rows could not be read back. */
   #checkAmbiguity(version: number): void {
-    if (/[\r\n]/.test(this.#null)) {
-      throw new SqlError("22023", "COPY null representation cannot use newline or carriage return");
+    const meanings = new Map([["\r", LINE_END], ["\n", LINE_END]]);
+    if (this.#csv) meanings.set(this.#quote, "CSV quote character");
+
+    const isTaken = this.#csv
+      ? meanings.has(this.#delimiter)
+      : PART_OF_ESCAPE.test(this.#delimiter);
+    if (isTaken) {
+      throw new SqlError(
+        "22023",
+        `COPY delimiter ${
+          this.#csv ? "and quote must be different" : `cannot be "${this.#delimiter}"`
+        }`,
+      );
     }
-    if (!this.#csv && /[\\.a-z\d]/.test(this.#delimiter)) {
-      throw new SqlError("22023", `COPY delimiter cannot be "${this.#delimiter}"`);
+    meanings.set(this.#delimiter, "COPY delimiter");
+
+    for (const character of this.#null) {
+      const meaning = meanings.get(character);
+      if (meaning === LINE_END) {
+        throw new SqlError("22023", `COPY null representation cannot use ${meaning}`);
+      }
+      if (meaning) {
+        throw new SqlError(
+          version >= 17 ? "22023" : "0A000",
+          `${meaning} must not appear in the NULL specification`,
+        );
+      }
     }
-    if (this.#csv && this.#delimiter === this.#quote) {
-      throw new SqlError("22023", "COPY delimiter and quote must be different");
-    }
-    const part = this.#null.includes(this.#delimiter)
-      ? "COPY delimiter"
-      : this.#csv && this.#null.includes(this.#quote) && "CSV quote character";
-    const code = version >= 17 ? "22023" : "0A000";
-    if (part) throw new SqlError(code, `${part} must not appear in the NULL specification`);
   }
 
   checkHeader(names: readonly unknown[]): void {

@@ -2,11 +2,10 @@
 import { parseValue } from "../../analyzer/coercion.ts";
 import {
   bestMatches,
-  exactMatch,
   instantiate,
-  isBinaryCoercible,
   isCompatiblePlaceholder,
   isPolymorphic,
+  servesAs,
 } from "../../analyzer/overloads.ts";
 import { rootScope } from "../../analyzer/stored.ts";
 import {
@@ -83,7 +82,7 @@ const STRICTNESS: {
     step: "sfunc",
     // A strict function starts from the initial value, or else from the first input.
     required: ({ initial, args: [first], state }) =>
-      initial !== undefined || (first && isBinaryCoercible(first, state)) ? undefined : false,
+      initial !== undefined || (first && servesAs(first, state)) ? undefined : false,
     message:
       "must not omit initial value when transition function is strict and transition type is not compatible with input type",
   },
@@ -99,8 +98,7 @@ const FLAWS: { flaw: string; shows: "passed" | "accepted"; isIn(part: Part): boo
   {
     flaw: "requires run-time type coercion",
     shows: "accepted",
-    isIn: ({ passed, accepted }) =>
-      passed.some((type, at) => !isBinaryCoercible(type, accepted[at]!)),
+    isIn: ({ passed, accepted }) => passed.some((type, at) => !servesAs(type, accepted[at]!)),
   },
   { flaw: "returns a set", shows: "passed", isIn: ({ routine }) => routine.returnsSet },
 ];
@@ -134,32 +132,39 @@ function resultOf(
   return instantiate(rootScope(backend), declared, args).resolve(result);
 }
 
-/** Whether a polymorphic aggregate can hand its values on, whatever their types turn out to be. */
-function fitsPlaceholders(declared: t.Type[], passed: t.Type[]): boolean {
-  return passed.some(isPolymorphic) &&
-    declared.every((type, at) =>
-      isPolymorphic(type) ? type === passed[at] : isBinaryCoercible(passed[at]!, type)
-    );
-}
-
-/** The overloads that fit best. Unlike a call, this uses no defaults, and a variadic parameter takes an array. */
+/**
+ * The nearest overload wins. The rules for calls know only definite types, and decide among inexact
+ * overloads for those. Unlike a call, this uses no defaults, and a variadic parameter takes an array.
+ */
 function bestParts(backend: CommandContext, name: Name, passed: t.Type[]): Part[] {
   const { catalog } = backend;
-  const overloads = backend.overloadsOnPath(name, isRoutine)
-    .map((routine) => ({ routine, args: inputsOf(routine).map(({ type }) => catalog.type(type)) }))
-    .filter(({ args }) => args.length === passed.length);
-  const exact = exactMatch(overloads, passed) ??
-    overloads.find(({ args }) => fitsPlaceholders(args, passed));
-
-  return (exact ? [exact] : bestMatches(backend, overloads, passed)).map(({ routine, args }) => {
-    const resolve = (type: t.Type) => resultOf(backend, type, args, passed);
-    return {
-      routine,
-      passed,
-      accepted: args.map(resolve),
-      result: resolve(catalog.type(routine.returns)),
-    };
+  const overloads = backend.overloadsOnPath(name, isRoutine).flatMap((routine) => {
+    const args = inputsOf(routine).map(({ type }) => catalog.type(type));
+    return args.length === passed.length
+      ? { routine, args, distance: distanceTo(args, passed) }
+      : [];
   });
+  const limit = passed.some(isPolymorphic) ? passed.length : 0;
+  const nearest = overloads.filter(({ distance }) => distance <= limit).sort((a, b) =>
+    a.distance - b.distance
+  ).slice(0, 1);
+
+  return (nearest.length > 0 ? nearest : bestMatches(backend, overloads, passed)).map(
+    ({ routine, args }) => {
+      const [result, ...accepted] = [catalog.type(routine.returns), ...args].map((type) =>
+        resultOf(backend, type, args, passed)
+      );
+      return { routine, passed, accepted, result: result! };
+    },
+  );
+}
+
+/** The number of values that change their type's name on the way, or infinity if any needs more than that. */
+function distanceTo(declared: t.Type[], passed: t.Type[]): number {
+  return declared.reduce((sum, type, at) => {
+    if (type.oid === passed[at]!.oid) return sum;
+    return !isPolymorphic(type) && servesAs(passed[at]!, type) ? sum + 1 : Infinity;
+  }, 0);
 }
 
 /** The functions of one aggregate, as they are found. */

@@ -1,8 +1,7 @@
 // CREATE OPERATOR and CREATE CAST.
-import type { CatalogContext } from "../../catalog/context.ts";
 import { inputsOf, isRoutine, PG_CATALOG, type Routine } from "../../catalog/objects.ts";
-import { insufficientPrivilege } from "../../catalog/rights.ts";
 import { builtins } from "../../functions/mod.ts";
+import { enforce, type Refusal } from "../../refusals.ts";
 import { SqlError, unsupported } from "../../sql_error.ts";
 import type { Of } from "../../syntax/ast.ts";
 import type { Definition, ObjectReference } from "../../syntax/statement_ast.ts";
@@ -10,7 +9,7 @@ import { inCategory } from "../../types/categories.ts";
 import * as t from "../../types/mod.ts";
 import { findObject, newPlace, placeFor, saveObject } from "../catalog_changes.ts";
 import type { CommandContext } from "../context.ts";
-import { isBinaryCoercible } from "../../analyzer/overloads.ts";
+import { servesAs } from "../../analyzer/overloads.ts";
 import { recorded, recordedFunctions } from "../../catalog/recorded.ts";
 import { extensionOf, isPlainFunction, requireExecutable } from "../builtins/functions.ts";
 
@@ -100,63 +99,91 @@ export function defineOperator(
   });
 }
 
-function checkCastFunction(
-  { catalog }: CatalogContext,
-  routine: Routine,
-  source: t.Type,
-  target: t.Type,
-): void {
-  const [input, ...modifiers] = inputsOf(routine).map(({ type }) => catalog.type(type));
-  const invalid = (message: string) => new SqlError("42P17", message);
-  if (!input || modifiers.length > 2) {
-    throw invalid("cast function must take one to three arguments");
-  }
-  if (!isBinaryCoercible(source, input)) {
-    throw invalid(
-      "argument of cast function must match or be binary-coercible from source data type",
-    );
-  }
-  if (modifiers.length > 0) throw unsupported("a cast by a function of several arguments");
-  if (!isBinaryCoercible(catalog.type(routine.returns), target)) {
-    throw invalid(
-      "return data type of cast function must match or be binary-coercible to target data type",
-    );
-  }
+interface CastFacts {
+  source: t.Type;
+  target: t.Type;
+  exists: boolean;
+  ownsEither: boolean;
+  /** The types of the function, if the cast has a function. */
+  via: { inputs: t.Type[]; result: t.Type } | undefined;
 }
+
+const SIDES = ["source", "target"] as const;
+
+/** The pair of types, then each joint on a value's way through the function, then the function's other inputs. */
+const BAD_CASTS: Refusal<CastFacts>[] = [
+  {
+    code: "42501",
+    when: ({ ownsEither }) => !ownsEither,
+    message: ({ source, target }) =>
+      `must be owner of type ${source.sqlName} or type ${target.sqlName}`,
+  },
+  {
+    code: "42P17",
+    when: ({ source, target }) => source.oid === target.oid,
+    message: "source data type and target data type are the same",
+  },
+  {
+    code: "42710",
+    when: ({ exists }) => exists,
+    message: ({ source, target }) =>
+      `cast from type ${source.sqlName} to type ${target.sqlName} already exists`,
+  },
+  ...SIDES.map((side): Refusal<CastFacts> => ({
+    code: "42809",
+    when: (facts) => inCategory(facts[side], "pseudo", "unknown"),
+    message: (facts) => `${side} data type ${facts[side].sqlName} is a pseudo-type`,
+  })),
+  {
+    code: "42P17",
+    when: ({ source, via }) => via?.inputs[0] && !servesAs(source, via.inputs[0]),
+    message: "argument of cast function must match or be binary-coercible from source data type",
+  },
+  {
+    code: "42P17",
+    when: ({ target, via }) => via?.inputs[0] && !servesAs(via.result, target),
+    message:
+      "return data type of cast function must match or be binary-coercible to target data type",
+  },
+  {
+    code: "0A000",
+    when: ({ via }) => via && [2, 3].includes(via.inputs.length),
+    message: "a cast by a function of several arguments is not supported",
+  },
+  {
+    code: "42P17",
+    when: ({ via }) => via && via.inputs.length !== 1,
+    message: "cast function must take one to three arguments",
+  },
+];
 
 export function defineCast(backend: CommandContext, node: Of<Definition, "createCast">): void {
   const { names, catalog } = backend;
   const [source, target] = node.types.map((one) => names.type(one)) as [t.Type, t.Type];
-  const [types, routine] = [
-    [source.oid, target.oid],
-    node.routine && implementation(backend, node.routine),
-  ];
-  if (!types.some((oid) => names.rights.owns(catalog.typeOwner(oid) ?? catalog.get(PG_CATALOG)))) {
-    throw insufficientPrivilege(
-      `must be owner of type ${source.sqlName} or type ${target.sqlName}`,
-    );
-  }
-  for (const [side, type] of Object.entries({ source, target })) {
-    if (inCategory(type, "pseudo", "unknown")) {
-      throw new SqlError("42809", `${side} data type ${type.sqlName} is a pseudo-type`);
-    }
-  }
+  const types = [source.oid, target.oid];
+  const routine = node.routine && implementation(backend, node.routine);
+  const facts: CastFacts = {
+    source,
+    target,
+    exists: Boolean(builtins().findCast(source, target) ?? catalog.findCast(source, target)),
+    ownsEither: types.some((oid) =>
+      names.rights.owns(catalog.typeOwner(oid) ?? catalog.get(PG_CATALOG))
+    ),
+    via: routine &&
+      {
+        inputs: inputsOf(routine).map(({ type }) => catalog.type(type)),
+        result: catalog.type(routine.returns),
+      },
+  };
+  enforce(BAD_CASTS, facts);
+
   // PostgREST finds such casts in the catalog, and calls their functions itself.
-  if (source.base || target.base) {
+  const domain = SIDES.find((side) => facts[side].base);
+  if (domain) {
     backend.notice(
       "WARNING",
       "42809",
-      `cast will be ignored because the ${source.base ? "source" : "target"} data type is a domain`,
-    );
-  }
-  if (source.oid === target.oid) {
-    throw new SqlError("42P17", "source data type and target data type are the same");
-  }
-  if (routine) checkCastFunction(backend, routine, source, target);
-  if (builtins().findCast(source, target) ?? catalog.findCast(source, target)) {
-    throw new SqlError(
-      "42710",
-      `cast from type ${source.sqlName} to type ${target.sqlName} already exists`,
+      `cast will be ignored because the ${domain} data type is a domain`,
     );
   }
   saveObject(backend, {

@@ -138,43 +138,54 @@ function checkParameters(parameters: Parameter[], isProcedure: boolean): void {
   }
 }
 
+/** The facts that a routine's callers rely on, each with the words for breaking it. */
+function contractOf(routine: Routine): Map<string, string> {
+  const contract = new Map<string, string>();
+  inputsOf(routine).forEach((input, at) => {
+    if (input.default) {
+      contract.set(`optional ${at}`, "remove parameter defaults from existing function");
+    }
+    if (input.name) {
+      contract.set(`name ${at} ${input.name}`, `change name of input parameter "${input.name}"`);
+    }
+  });
+
+  const outputs = outputsOf(routine).map(({ name, type }) => [name, type]);
+  if (routine.kind === "procedure") {
+    contract.set(
+      `outputs ${outputs.length > 0}`,
+      "change whether a procedure has output parameters",
+    );
+  }
+  const result = [routine.returns, Boolean(routine.returnsSet), outputs.length > 1 && outputs];
+  return contract.set(JSON.stringify(result), "change return type of existing function");
+}
+
+function kindText({ kind, aggregate }: Routine): string {
+  if (!aggregate) return `a ${kind}`;
+  return aggregate.directArgs === undefined
+    ? "an aggregate function"
+    : `an aggregate with ${aggregate.directArgs} of its arguments before ORDER BY`;
+}
+
+/** A replacement may add to the contract, but takes nothing from it. */
 function checkReplacement({ names }: CatalogContext, old: Routine, routine: Routine): void {
-  names.rights.requireOwner(old);
-  if (old.kind !== routine.kind || !old.aggregate !== !routine.aggregate) {
-    const kind = old.aggregate ? "an aggregate function" : `a ${old.kind}`;
-    throw new SqlError("42809", "cannot change routine kind", {
-      detail: `"${old.name}" is ${kind}.`,
-    });
-  }
+  const kept = contractOf(routine);
+  const [breach] = [...contractOf(old)].flatMap(([fact, words]) => kept.has(fact) ? [] : words);
+  const isSameKind = kindText(old) === kindText(routine);
+  if (isSameKind && !breach) return names.rights.requireOwner(old);
 
-  if (old.aggregate?.directArgs !== routine.aggregate?.directArgs) {
-    throw new SqlError("42809", "cannot change routine kind", {
-      detail: `"${old.name}" has other arguments before and after ORDER BY.`,
+  const subject = describePart(names, [old.oid]).replace(
+    /\w+/,
+    old.aggregate ? "AGGREGATE" : old.kind.toUpperCase(),
+  );
+  throw isSameKind
+    ? new SqlError("42P13", `cannot ${breach}`, {
+      hint: `Run DROP ${subject}, and then create it anew.`,
+    })
+    : new SqlError("42809", "cannot change routine kind", {
+      detail: `"${old.name}" is ${kindText(old)}.`,
     });
-  }
-
-  const shape = (one: Routine) =>
-    [
-      one.returns,
-      one.returnsSet,
-      outputsOf(one).map(({ name, type }, _, all) => all.length > 1 ? name + type : "").join(""),
-    ].join();
-  const inputs = inputsOf(routine);
-  const renamed = inputsOf(old).find(({ name }, i) => name && name !== inputs[i]!.name);
-  const problem = old.kind === "procedure" && old.returns !== routine.returns
-    ? "change whether a procedure has output parameters"
-    : shape(old) !== shape(routine)
-    ? "change return type of existing function"
-    : renamed
-    ? `change name of input parameter "${renamed.name}"`
-    : inputsOf(old).some((one, i) => one.default && !inputs[i]!.default) &&
-      "remove parameter defaults from existing function";
-  if (problem) {
-    throw new SqlError("42P13", `cannot ${problem}`, {
-      hint: `Run DROP ${describePart(names, [old.oid]).replace(/\w+/, old.kind.toUpperCase())}, ` +
-        "and then create it anew.",
-    });
-  }
 }
 
 function resultType(

@@ -78,7 +78,7 @@ export function sealSession(keyBytes: Uint8Array, session: Uint8Array): Uint8Arr
   if (key.secret) throw pgpError("Refusing to encrypt with secret key");
   const [modulus, second, third] = key.integers as [bigint, bigint, bigint];
   const size = magnitudeOf(modulus).length;
-  if (size < session.length + 13) throw pgpError("Elgamal keys must be at least 1024 bits long");
+  if (size < session.length + 13) throw pgpError("Public key is too short to hold the session key");
   const padding = randomBytes(size - session.length - 5).map((byte) => byte || 1);
   const parts = [
     Uint8Array.of(2),

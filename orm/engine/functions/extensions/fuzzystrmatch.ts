@@ -1,5 +1,5 @@
 /** The extension `fuzzystrmatch` (PostgreSQL 15, appendix F.17). */
-import { SqlError } from "../../sql_error.ts";
+import { enforce, type Refusal } from "../../refusals.ts";
 import { invalidParameter } from "../../types/errors.ts";
 import { Library } from "../library.ts";
 import { doubleMetaphone, metaphone, upperBytes } from "./_metaphone.ts";
@@ -56,14 +56,21 @@ function soundex(text: string): string {
   return code && code.padEnd(SOUNDEX_LENGTH, "0");
 }
 
+const BAD_LENGTHS: Refusal<{ argument: number; output: number }>[] = [
+  { code: "2200F", when: ({ output }) => output < 1, message: "output cannot be empty string" },
+  {
+    code: "22023",
+    when: ({ argument, output }) => Math.max(argument, output) > MAX_LENGTH,
+    message: ({ argument, output }) =>
+      `${
+        argument > output ? "argument" : "output"
+      } exceeds the maximum length of ${MAX_LENGTH} bytes`,
+  },
+];
+
 function checkedMetaphone(text: string, maxLength: number): string {
-  if (text === "") return "";
-  const excess = upperBytes(text).length > MAX_LENGTH
-    ? "argument"
-    : maxLength > MAX_LENGTH && "output";
-  if (excess) throw invalidParameter(`${excess} exceeds the maximum length of ${MAX_LENGTH} bytes`);
-  if (maxLength <= 0) throw new SqlError("2200F", "output cannot be empty string");
-  return metaphone(text, maxLength);
+  if (text) enforce(BAD_LENGTHS, { argument: upperBytes(text).length, output: maxLength });
+  return text && metaphone(text, maxLength);
 }
 
 export function defineFuzzystrmatch({ registry }: Library): void {

@@ -230,26 +230,33 @@ function armorSum(bytes: Uint8Array): string {
   return btoa(String.fromCharCode(sum >> 16, sum >> 8 & 255, sum & 255));
 }
 
+/** A header is one line of ASCII, whose key ends at the first colon and space (section 6.2). */
+const NOT_IN_HEADER = { key: /\n|: |\P{ASCII}/u, value: /\n|\P{ASCII}/u };
+const BANNED_NAMES: Record<string, string> = { "\n": "newlines", ": ": '": "' };
+
+function checkHeaderTexts(role: "key" | "value", { values }: SqlArray): void {
+  const [banned] = NOT_IN_HEADER[role].exec(values.join()) ?? [];
+  if (banned) {
+    throw invalidParameter(
+      `header ${role} must not contain ${BANNED_NAMES[banned] ?? "non-ASCII characters"}`,
+    );
+  }
+  if (values.includes(null)) {
+    throw new SqlError("22004", `null value not allowed for header ${role}`);
+  }
+}
+
 function headerLines(keys: SqlArray, values: SqlArray): string[] {
-  if (keys.lengths.length > 1 || keys.lengths.length !== values.lengths.length) {
-    throw subscriptError("wrong number of array subscripts");
-  }
-  if (keys.values.length !== values.values.length) {
-    throw subscriptError("mismatched array dimensions");
-  }
-  return keys.values.map((key, at) =>
-    Object.entries({ key, value: values.values[at] }).map(([role, text]) => {
-      if (typeof text !== "string") {
-        throw new SqlError("22004", `null value not allowed for header ${role}`);
-      }
-      const banned = /\P{ASCII}/u.test(text)
-        ? "non-ASCII characters"
-        : role === "key" && text.includes(": ")
-        ? '": "'
-        : text.includes("\n") && "newlines";
-      if (banned) throw invalidParameter(`header ${role} must not contain ${banned}`);
-      return text;
-    }).join(": ")
+  checkHeaderTexts("key", keys);
+  checkHeaderTexts("value", values);
+
+  const lines = keys.values.map((key, at) => `${key}: ${values.values[at]}`);
+  const shapes = [keys.lengths, values.lengths];
+  if (shapes.every((shape) => shape.join() === String(lines.length || ""))) return lines;
+  throw subscriptError(
+    shapes.every(({ length }) => length === 1)
+      ? "mismatched array dimensions"
+      : "wrong number of array subscripts",
   );
 }
 

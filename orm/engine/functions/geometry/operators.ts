@@ -1,5 +1,5 @@
 /** The functions, operators and casts of geometric types (PostgreSQL 15, section 9.11). */
-import { SqlError } from "../../sql_error.ts";
+import { enforce, type Refusal } from "../../refusals.ts";
 import { divisionByZero, invalidParameter } from "../../types/errors.ts";
 import { corners, type Path, type Point, type Triple } from "../../types/geometry.ts";
 import { checkRoom, PART_BYTES } from "../../types/room.ts";
@@ -41,12 +41,18 @@ function circleAround(points: Point[]): Triple {
   return [x!, y!, sum(points.map((point) => g.distance(point, [x!, y!]))) / points.length];
 }
 
+const BAD_POLYGONS: Refusal<{ count: number; radius: number }>[] = [
+  { code: "54000", when: ({ count }) => count > MAX_CORNERS, message: "too many points requested" },
+  { code: "22023", when: ({ count }) => count < 2, message: "must request at least 2 points" },
+  {
+    code: "0A000",
+    when: ({ radius }) => g.isNear(radius, 0),
+    message: "cannot convert circle with radius zero to polygon",
+  },
+];
+
 function polygonIn(count: number, [x, y, radius]: Triple): Point[] {
-  if (g.isNear(radius, 0)) {
-    throw new SqlError("0A000", "cannot convert circle with radius zero to polygon");
-  }
-  if (count < 2) throw invalidParameter("must request at least 2 points");
-  if (count > MAX_CORNERS) throw new SqlError("54000", "too many points requested");
+  enforce(BAD_POLYGONS, { count, radius });
   checkRoom(count * PART_BYTES);
   const step = 2 * Math.PI / count;
   return Array.from(
