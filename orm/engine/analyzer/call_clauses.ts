@@ -14,7 +14,12 @@ export function checkAllowed(scope: Scope, construct: Construct, position: numbe
     throw new SqlError(
       MISPLACED[construct],
       `${construct} functions are not allowed in ${scope.clause}`,
-      { position },
+      {
+        position,
+        hint: ["CASE", "COALESCE"].includes(scope.clause) && construct === "set-returning"
+          ? "Call the function in FROM instead."
+          : undefined,
+      },
     );
   }
 }

@@ -92,10 +92,15 @@ function parameter(scope: Scope, number: number, position: number): Expr {
   return { kind: "param", index: number - 1, type: types[number - 1] ?? t.unknown, args: [] };
 }
 
-function caseExpression(scope: Scope, node: Of<Expression, "case">): Expr {
-  const inner = scope.allowed.includes("set-returning")
-    ? scope.in("CASE", ...scope.allowed.filter((one) => one !== "set-returning"))
+/** The scope within a construct that evaluates only some of its arguments. */
+function withoutSets(scope: Scope, construct: string): Scope {
+  return scope.allowed.includes("set-returning")
+    ? scope.in(construct, ...scope.allowed.filter((kind) => kind !== "set-returning"))
     : scope;
+}
+
+function caseExpression(scope: Scope, node: Of<Expression, "case">): Expr {
+  const inner = withoutSets(scope, "CASE");
   const build = (subject?: Expr): Expr => {
     const conditions = node.branches.map(([when]) =>
       subject
@@ -343,8 +348,14 @@ function analyzeNode(scope: Scope, node: Expression): Expr {
       return cast(scope, node);
     case "case":
       return caseExpression(scope, node);
-    case "coalesce":
-      return { kind: "coalesce", ...unify(scope, node.args.map(analyze), "COALESCE") };
+    case "coalesce": {
+      // Earlier releases have stored views with sets in it.
+      const inner = scope.stored ? scope : withoutSets(scope, "COALESCE");
+      return {
+        kind: "coalesce",
+        ...unify(scope, node.args.map((arg) => analyzeExpr(inner, arg)), "COALESCE"),
+      };
+    }
     case "nullif":
       return nullIf(unqualifiedScope(scope, node), node.args.map(analyze), pos);
     case "greatest":

@@ -363,7 +363,13 @@ function tableFunction(
   });
   const ofValue = (expr: Expr) => {
     if (defined.length > 0 && !scope.stored) checkDefinable(expr.type, false, node.pos);
-    return { call: single(expr), type: expr.type, output: undefined };
+    // The views of earlier releases keep the row's own fields.
+    const isDefined = defined.length > 0 && !(scope.stored && expr.type.fields);
+    return {
+      call: single(expr),
+      type: isDefined && expr.type.oid === t.record.oid ? recordOf(defined) : expr.type,
+      output: undefined,
+    };
   };
   if (node.kind !== "call") return ofValue(resolveUnknown(scope, scope.analyzeExpr(node)));
   const resolved = resolveCallOrCast(scope, node);

@@ -10,7 +10,7 @@ import { baseType, constant, type Expr } from "../plan/expr.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
 import { type Call, nameText } from "../syntax/ast.ts";
 import * as t from "../types/mod.ts";
-import { coerce, isCastWithoutFunction } from "./coercion.ts";
+import { coerce, isCastWithoutFunction, isRow } from "./coercion.ts";
 import {
   bestMatches,
   type Candidate,
@@ -294,5 +294,7 @@ export function castByName(scope: Scope, node: Call, arg: Expr): t.Type | undefi
     ? catalog.type(bound)
     : names.findType(scope.stored ? { ...node.name, schema: undefined } : node.name);
   if (!type || type.fields || !prefersCast(scope, node, arg, type)) return undefined;
+  // A row becomes a string only by the syntax of a cast.
+  if (type.category === "S" && isRow(arg.type) && !scope.stored) return undefined;
   return scope.type({ ...node.name, modifiers: [], array: false }).type;
 }

@@ -120,6 +120,11 @@ export function readLiteral(
   // Stored SQL keeps the meaning that `array_nulls` gave to the word NULL.
   const hasNullWord = (stored || recording) && type.category === "A" && /null/i.test(text);
   if (!isContextual(type) && !hasNullWord) {
+    // Earlier releases took a MAC address with any separators, and a JSON path with any pattern.
+    if (stored && /^(?:macaddr8?|jsonpath)$/.test((type.element ?? type).name)) {
+      return type.parse(text, Object.assign(neutralContext(backend), { version: scope.version }));
+    }
+
     const context = scope.version > backend.version ? inputContext(scope) : backend;
     return check(type.parse(text, context, typmod));
   }

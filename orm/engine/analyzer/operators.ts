@@ -43,7 +43,11 @@ function overloadsOf(scope: Scope, operator: string): Overload[] {
     (builtins().operators.get(name.name) ?? [])
       .concat(name.name === "@>" ? backend.systemFunctions().operators.get("@>")! : []),
   );
-  const reached = reachable(scope, name.schema, provided);
+  // Transaction IDs have no order, but earlier releases have stored SQL that compares them.
+  const needsOrder = !scope.stored && /^[<>]=?$/.test(name.name);
+  const reached = reachable(scope, name.schema, provided).filter(({ args }) =>
+    !needsOrder || args[0] !== t.xid
+  );
   if (defined.length === 0) return reached;
 
   const all: Overload[] = [

@@ -187,6 +187,10 @@ export function retarget(
   const renameAll = (set: Assignment[]) =>
     set.map((one) => ({ ...one, targets: one.targets.map(rename) }));
   const insertedColumns = ({ source, columns }: Insertion) => {
+    // A column with a default gets a value even if the statement leaves it out.
+    view.columns.forEach((column, i) => {
+      if (column.default) rename({ name: own[i]!, pos: 0, path: [] });
+    });
     const width = () =>
       !source
         ? 0

@@ -130,6 +130,8 @@ export class WriteTarget {
     this.table = this.#path.table;
     this.authorize = this.#path.authorize;
     this.defaultOf = this.#path.defaultOf;
+    // To find a conflict is to read the constraint's columns.
+    this.#isRead = node.kind === "insert" && Boolean(node.onConflict?.constraint);
     this.name = { name: node.alias ?? node.table.name, only: this.#path.only };
     this.statement = this.#named === this.table
       ? node

@@ -124,6 +124,12 @@ function rename(backend: CommandContext, object: CatalogObject, name: string): v
   const taken = name === object.name && object.kind !== "trigger" &&
     clash(backend, { ...object, oid: 0 }, object);
   if (taken) throw taken;
+  if (object.kind === "rule" && name === "_RETURN" && catalog.get(object.parent).query) {
+    throw new SqlError(
+      "42710",
+      `rule "${name}" for relation "${catalog.get(object.parent).name}" already exists`,
+    );
+  }
 
   if (object.kind === "collation") object = { ...object, key: collationKey(object) };
   const twin = object.kind === "index"
@@ -225,6 +231,9 @@ function* alterTable(backend: CommandContext, table: Table, change: Alteration):
     case "ofType":
       return setTableType(backend, table, change.type);
     case "tableTraits":
+      if (table.partitionKey && "clusteredOn" in change.traits) {
+        throw new SqlError("0A000", "cannot mark index clustered in partitioned table");
+      }
       return void saveObject(backend, { ...table, ...change.traits });
     case "addConstraint":
       return yield* addConstraints(backend, table.oid, [change.constraint]);
@@ -282,6 +291,18 @@ function* alterTable(backend: CommandContext, table: Table, change: Alteration):
   }
 }
 
+function dropConstraint(
+  backend: CommandContext,
+  object: CatalogObject,
+  { name, cascade }: { name: string; cascade: boolean },
+): void {
+  const constraint = findConstraint(backend, object, name);
+  if (constraint.type === "foreign") {
+    claimTable(backend, backend.catalog.get(constraint.target), "ALTER TABLE");
+  }
+  dropObjects(backend, [[constraint.oid]], cascade);
+}
+
 function* alterObject(backend: CommandContext, object: CatalogObject, change: Alteration): Task {
   switch (change.kind) {
     case "rename":
@@ -321,12 +342,7 @@ function* alterObject(backend: CommandContext, object: CatalogObject, change: Al
       return unlessMissing(
         backend,
         change.ifExists,
-        () =>
-          dropObjects(
-            backend,
-            [[findConstraint(backend, object, change.name).oid]],
-            change.cascade,
-          ),
+        () => dropConstraint(backend, object, change),
       );
     case "policy":
       return savePolicy(backend, object as Policy, change);
@@ -381,6 +397,42 @@ function* alterPart(backend: CommandContext, object: CatalogObject, change: Alte
   else yield* alterColumn(backend, object, columnIndex(object, change.name), change.change);
 }
 
+/** Under ONLY, a partitioned table can neither gain a NOT NULL that its partitions lack, nor leave a check to them. */
+function checkWithoutPartitions(
+  { catalog, version }: CommandContext,
+  table: Table,
+  change: Alteration,
+): void {
+  const hint = "Leave out ONLY.";
+  const dropsCheck = change.kind === "dropConstraint" &&
+    catalog.children(table.oid, "constraint").some(({ name, type }) =>
+      name === change.name && type === "check"
+    );
+  if (dropsCheck && version < 18) {
+    throw new SqlError(
+      "42P16",
+      "cannot remove constraint from only the partitioned table when partitions exist",
+      { hint },
+    );
+  }
+
+  const key = change.kind === "addConstraint" && change.constraint;
+  if (!key || key.kind !== "key" || !key.primary) return;
+  for (const child of childrenOf(catalog, table)) {
+    const nullable = child.columns.find(({ name, notNull }) =>
+      !notNull && key.columns.includes(name)
+    );
+    if (!nullable) continue;
+    const problem = `column "${nullable.name}" of table "${child.name}" is not marked NOT NULL`;
+    throw version >= 18
+      ? new SqlError("XX000", problem)
+      : new SqlError("42P16", "constraint must be added to child tables too", {
+        detail: `The ${problem}.`,
+        hint,
+      });
+  }
+}
+
 /** Refuses what would make a table differ from its parents, or with `skipsChildren` from its children. */
 function checkHierarchyChange(
   backend: CommandContext,
@@ -388,6 +440,7 @@ function checkHierarchyChange(
   change: Alteration,
   skipsChildren: boolean,
 ): void {
+  if (skipsChildren && table.partitionKey) checkWithoutPartitions(backend, table, change);
   if (change.kind === "addColumn" && skipsChildren) {
     throw new SqlError("42P16", "column must be added to child tables too");
   }

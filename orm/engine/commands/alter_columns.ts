@@ -13,6 +13,7 @@ import {
   type Sequence,
   type Table,
 } from "../catalog/objects.ts";
+import { identityColumns } from "../catalog/publications.ts";
 import { rowFunction } from "../executor/compiler.ts";
 import { tableWriter } from "../executor/table_writer.ts";
 import { constant, type Expr } from "../plan/expr.ts";
@@ -27,7 +28,7 @@ import type { Expression, Of } from "../syntax/ast.ts";
 import { quoteIdentifier } from "../syntax/quote.ts";
 import type { Alteration, ColumnChange } from "../syntax/statement_ast.ts";
 import type { Type } from "../types/mod.ts";
-import { changeColumn, rowsOf, saveObject, skipping } from "./catalog_changes.ts";
+import { changeColumn, requireTypeUsage, rowsOf, saveObject, skipping } from "./catalog_changes.ts";
 import { addConstraints, primaryKeyOf, validateForeignKey } from "./constraints.ts";
 import type { CommandContext } from "./context.ts";
 import { changedColumnOptions } from "./foreign_options.ts";
@@ -207,6 +208,7 @@ function* changeType(
     clause: "transform expressions",
   });
   const { type, typmod } = scope.type(change.type);
+  requireTypeUsage(backend, [type.oid]);
   const collation = change.collation && checkCollation(backend, change.collation, type);
   checkVirtualType(column, type);
   const problem = `column "${column.name}" cannot be cast automatically to type ${type.sqlName}`;
@@ -331,6 +333,10 @@ function changedAttributes(
       if (!change.notNull && primaryKeyOf(backend, table)?.columns.includes(index)) {
         throw new SqlError("42P16", `column "${column.name}" is in a primary key`);
       }
+      if (
+        !change.notNull && typeof table.replicaIdentity === "number" &&
+        identityColumns(backend.catalog, table)?.includes(index)
+      ) throw new SqlError("42P16", `column "${column.name}" is in index used as replica identity`);
       return {
         notNull: change.notNull,
         notNullTraits: change.notNull && column.notNullTraits

@@ -1,5 +1,5 @@
 // Adding, replacing and finding the objects that definitions are about.
-import { BOOTSTRAP_ROLE, granteesOf, initialAcl, ownerOf } from "../catalog/acl.ts";
+import { aclClassOf, BOOTSTRAP_ROLE, granteesOf, initialAcl, ownerOf } from "../catalog/acl.ts";
 import { CATALOG_TREES } from "../catalog/catalog.ts";
 import type { CatalogContext } from "../catalog/context.ts";
 import { dependenciesOf } from "../catalog/dependencies.ts";
@@ -304,6 +304,9 @@ export function placeRelation(
     & Pick<Table, "onCommit">,
 ): Place | undefined {
   const place = { ...placeFor(backend, name, temporary), ...unlogged && { unlogged } };
+  if (unlogged && isTemporarySchema(backend.catalog.find(place.schema))) {
+    throw new SqlError("42P16", "only temporary relations may be created in temporary schemas");
+  }
   if (onCommit && !isTemporarySchema(backend.catalog.find(place.schema))) {
     throw new SqlError("42P16", "ON COMMIT can only be used on temporary tables");
   }
@@ -337,6 +340,14 @@ export function claimTable(
     : transaction.deferred.some((one) => one.table === table.oid) && "has pending trigger events";
   if (obstacle) {
     throw new SqlError("55006", `cannot ${command} "${table.name}" because it ${obstacle}`);
+  }
+}
+
+/** A definition may depend only on types that the current role has USAGE on. */
+export function requireTypeUsage({ catalog, names }: CatalogContext, types: number[]): void {
+  for (const oid of types) {
+    const definition = catalog.typeOwner(oid);
+    if (definition && aclClassOf(definition) === "type") names.rights.require(definition, "usage");
   }
 }
 
@@ -455,7 +466,11 @@ function lookUpByName(
   }
 
   if (KINDS_WITH_OWN_NAMES.includes(kind)) {
-    return { found: names.lookUp(name, hasKind)[0], word: kind };
+    // The search path finds only the relations and types of the temporary schema.
+    const found = names.lookUp(name, hasKind).find((object) =>
+      name.schema || !catalog.isTemporary(object)
+    );
+    return { found, word: kind };
   }
   if (kind === "type" || kind === "domain") {
     return { found: names.lookUp(name, isType)[0], word: "type" };

@@ -88,6 +88,9 @@ export function createCollation(
   }
 
   const { source } = node;
+  if ("from" in source && findCollation(backend, source.from) === "default") {
+    throw new SqlError("42P17", 'collation "default" cannot be copied');
+  }
   const { provider, locale, ctype, isLenient = false } = "from" in source
     ? localeOf(backend, findCollation(backend, source.from))
     : localeFrom(source.options, backend.version);

@@ -40,6 +40,7 @@ import type {
   Definition,
   IndexKeyDefinition,
 } from "../syntax/statement_ast.ts";
+import { record } from "../types/mod.ts";
 import {
   changeColumn,
   claimTable,
@@ -53,7 +54,7 @@ import {
 import { inCategory } from "../types/categories.ts";
 import type { CommandContext } from "./context.ts";
 import { admitWriters, awaitUsers } from "./lock_levels.ts";
-import { changedOptions } from "./options.ts";
+import { changedOptions, checkClassOptions } from "./options.ts";
 import { refuseInBlock } from "./transactions.ts";
 import { refuseVirtual, refuseVirtualKeys } from "./generated_columns.ts";
 import { addNotNull, refuseInvalidNotNull } from "./not_null.ts";
@@ -187,10 +188,16 @@ function indexKey(
   const [scope, stored] = rowScope(backend, table, sql, "index expression");
   const expr = analyzeExpr(scope, node);
   requireImmutable(backend, expr, "functions in index expression must be marked IMMUTABLE");
+  if (expr.type.oid === record.oid) {
+    throw new SqlError("42P16", `column "${columnName(node) ?? "expr"}" has pseudo-type record`);
+  }
 
   const key = { ...rest, source: expr.kind === "slot" ? expr.origin![1] : stored };
   if (!operatorClass) return key;
   const owner = resolveClass(backend, method, operatorClass, expr.type);
+  if (owner === 0 && key.classOptions) {
+    checkClassOptions(backend.version, method, operatorClass.name, key.classOptions);
+  }
   const isImplied = owner === 0 && !key.classOptions &&
     isDefaultClass(backend, method, operatorClass.name, expr.type);
   if (isImplied) return key;
@@ -230,6 +237,12 @@ export function defineIndex(
     throw new SqlError("0A000", `access method "${method}" does not support unique indexes`);
   }
   const table = findOwnTable(backend, node.table, "table", "materialized view");
+  if (node.concurrently && table.partitionKey) {
+    throw new SqlError(
+      "0A000",
+      `cannot create index on partitioned table "${table.name}" concurrently`,
+    );
+  }
   if (node.concurrently) awaitUsers(backend, table, "writers");
   claimTable(backend, table, "CREATE INDEX", "share");
   const name = node.name ??
@@ -349,6 +362,20 @@ function* keyIndex(
         ? `"${index.name}" is a partial index`
         : `index "${index.name}" contains expressions`;
       throw new SqlError("42809", problem);
+    }
+    const unusual = index.keys.findIndex(({ descending, nullsFirst }) => descending || nullsFirst);
+    if (unusual >= 0) {
+      throw new SqlError(
+        "42809",
+        `index "${index.name}" column number ${unusual + 1} does not have default sorting behavior`,
+        { detail: "The index of a key ascends, with its nulls last." },
+      );
+    }
+    if (table.partitionKey) {
+      throw new SqlError(
+        "0A000",
+        "ALTER TABLE / ADD CONSTRAINT USING INDEX is not supported on partitioned tables",
+      );
     }
     if (name !== index.name) {
       const message =

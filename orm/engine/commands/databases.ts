@@ -189,6 +189,19 @@ function overlaidLocale(
     return { ...builtin, ctype: builtin.locale };
   }
 
+  if (given.has("builtin_locale") && version < 17) {
+    throw new SqlError("42601", 'option "builtin_locale" not recognized');
+  }
+  if (
+    given.has("builtin_locale") &&
+    (provider ?? names.shared.localeOf(template).provider) !== "builtin"
+  ) {
+    throw new SqlError(
+      "42P17",
+      "BUILTIN_LOCALE cannot be specified unless locale provider is builtin",
+    );
+  }
+
   const icu = version >= 16 && provider?.toLowerCase() === "icu"
     ? part("icu_locale")
     : given.get("icu_locale");
@@ -199,6 +212,33 @@ function overlaidLocale(
     ...order ?? base,
     ctype: ctype ?? base.ctype ?? (base.provider === "libc" ? base.locale : undefined),
   };
+}
+
+/**
+ * Only a copy of `template0` can have another locale. An engine that was given no locale stands in for
+ * a server with any locale, and so accepts all.
+ */
+function checkLocaleOfCopy(
+  { names, database }: CommandContext,
+  template: DatabaseEntry,
+  copy: Locale,
+): void {
+  const base = names.shared.localeOf(template);
+  const isFixed = template.name !== "template0" && (template.locale ?? database.config.locale);
+  if (!isFixed || base.provider !== "libc" || copy.provider !== "libc") return;
+
+  const plain = (locale: string) => locale.toLowerCase().replace("-", "");
+  const changed = [
+    { part: "collation", from: base.locale, to: copy.locale },
+    { part: "LC_CTYPE", from: base.ctype ?? base.locale, to: copy.ctype ?? copy.locale },
+  ].find(({ from, to }) => plain(from) !== plain(to));
+  if (!changed) return;
+  const { part, from, to } = changed;
+  throw new SqlError(
+    "22023",
+    `new ${part} (${to}) is incompatible with the ${part} of the template database (${from})`,
+    { hint: "Add TEMPLATE template0." },
+  );
 }
 
 function findTemplate(
@@ -233,6 +273,7 @@ export function createDatabase(
 
   enforce(REFUSALS, { backend, verb: "create", newName: name });
   rights.requireMember(owner);
+  if (locale) checkLocaleOfCopy(backend, template, locale);
   saveObject(backend, entry);
   // The copy comes first, since it may be refused. The commit gives it the roles and the databases.
   database.cluster.create(name, database.cluster.databases.get(template.name));

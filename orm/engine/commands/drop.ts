@@ -38,6 +38,7 @@ import {
   unlessMissing,
 } from "./catalog_changes.ts";
 import type { CommandContext } from "./context.ts";
+import { INDEX_METHODS } from "./key_classes.ts";
 import { awaitUsers } from "./lock_levels.ts";
 import { alterSequence } from "./sequences.ts";
 import { reshapeStored } from "./tables.ts";
@@ -332,6 +333,9 @@ export function drop(
 
   const roots: Part[] = [];
   for (const reference of objects) {
+    if (reference.method && !INDEX_METHODS.has(reference.method)) {
+      throw new SqlError("42704", `access method "${reference.method}" does not exist`);
+    }
     refuseDroppingBuiltin(backend, reference);
     const find = () =>
       ifExists ? findOptional(backend, reference) : findObject(backend, reference, reference.kind);
@@ -339,6 +343,10 @@ export function drop(
     if (!object) continue;
 
     checkDroppable(backend, object, reference.kind);
+    if (
+      concurrently && backend.catalog.get(object.parent).partitionKey &&
+      !backend.catalog.isTemporary(object)
+    ) throw new SqlError("0A000", `cannot drop partitioned index "${object.name}" concurrently`);
     if (concurrently) awaitUsers(backend, backend.catalog.get(object.parent), "all");
     roots.push([object.oid]);
   }
@@ -364,7 +372,16 @@ export function applyOnCommit(backend: CommandContext): void {
 
   const tables = objectsIn(backend.catalog, schema).filter(isTable);
   for (const table of tables) {
-    if (table.onCommit === "delete rows") emptyTable(backend, table);
+    if (table.onCommit !== "delete rows") continue;
+    const keeper = backend.catalog.referencesTo(table.oid).map(({ parent }) =>
+      backend.catalog.get(parent)
+    ).find(({ onCommit = "preserve rows" }) => onCommit === "preserve rows");
+    if (keeper) {
+      throw new SqlError("0A000", "unsupported ON COMMIT and foreign key combination", {
+        detail: `"${keeper.name}" keeps its rows, but refers to "${table.name}", which does not.`,
+      });
+    }
+    emptyTable(backend, table);
   }
 
   const dropped = tables.filter(({ onCommit }) => onCommit === "drop");

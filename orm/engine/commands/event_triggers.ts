@@ -16,8 +16,30 @@ import { commandsOf, correctDrops, rewrittenTables, subjectOf } from "./event_re
 import { triggerFunction } from "./triggers.ts";
 
 const EVENTS = ["ddl_command_start", "ddl_command_end", "sql_drop", "table_rewrite"];
-const TAG =
-  /^(?:(?:CREATE|ALTER|DROP) [A-Z ]+|COMMENT|GRANT|REVOKE|SELECT INTO|SECURITY LABEL|IMPORT FOREIGN SCHEMA|REFRESH MATERIALIZED VIEW)$/;
+// deno-fmt-ignore
+const NOUNS = [
+  "ACCESS METHOD", "AGGREGATE", "CAST", "COLLATION", "CONSTRAINT", "CONVERSION", "DATABASE", "DOMAIN",
+  "EVENT TRIGGER", "EXTENSION", "FOREIGN DATA WRAPPER", "FOREIGN TABLE", "FUNCTION", "INDEX", "LANGUAGE",
+  "MATERIALIZED VIEW", "OPERATOR", "OPERATOR CLASS", "OPERATOR FAMILY", "POLICY", "PROCEDURE",
+  "PUBLICATION", "ROLE", "ROUTINE", "RULE", "SCHEMA", "SEQUENCE", "SERVER", "STATISTICS", "SUBSCRIPTION",
+  "TABLE", "TABLESPACE", "TEXT SEARCH CONFIGURATION", "TEXT SEARCH DICTIONARY", "TEXT SEARCH PARSER",
+  "TEXT SEARCH TEMPLATE", "TRANSFORM", "TRIGGER", "TYPE", "USER MAPPING", "VIEW",
+];
+const TAGS = new Set([
+  ...NOUNS.flatMap((noun) => [`ALTER ${noun}`, `CREATE ${noun}`, `DROP ${noun}`]),
+  "ALTER DEFAULT PRIVILEGES",
+  "ALTER LARGE OBJECT",
+  "ALTER SYSTEM",
+  "COMMENT",
+  "CREATE TABLE AS",
+  "DROP OWNED",
+  "GRANT",
+  "IMPORT FOREIGN SCHEMA",
+  "REFRESH MATERIALIZED VIEW",
+  "REVOKE",
+  "SECURITY LABEL",
+  "SELECT INTO",
+]);
 /** Shared objects and the triggers themselves have no events. */
 const EXEMPT_TAG = / (?:ROLE|DATABASE|TABLESPACE|SYSTEM|EVENT TRIGGER)$/;
 
@@ -43,12 +65,12 @@ const NEVER_FIRING: Refusal<Subscription>[] = [
   },
   {
     code: "0A000",
-    when: ({ tag = "" }) => TAG.test(tag) && EXEMPT_TAG.test(tag),
+    when: ({ tag = "" }) => TAGS.has(tag) && EXEMPT_TAG.test(tag),
     message: ({ written }) => `event triggers are not supported for ${written}`,
   },
   {
     code: "42601",
-    when: ({ tag }) => tag !== undefined && !TAG.test(tag),
+    when: ({ tag }) => tag !== undefined && !TAGS.has(tag),
     message: ({ written }) => `filter value "${written}" not recognized for filter variable "tag"`,
   },
   {
@@ -96,7 +118,7 @@ export function hasEvents(backend: CommandContext, { tag, definition }: Tagged):
   const kind = "object" in definition
     ? definition.object.kind
     : "on" in definition && definition.on;
-  return TAG.test(tag) && !EXEMPT_TAG.test(tag) &&
+  return TAGS.has(tag) && !EXEMPT_TAG.test(tag) &&
     kind !== "role" && kind !== "database" && kind !== "event trigger";
 }
 

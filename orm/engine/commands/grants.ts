@@ -260,6 +260,11 @@ function grantOnBuiltin(
  */
 function builtinHolders(backend: CommandContext, reference: ObjectReference): SystemPrivileges[] {
   const { kind, name } = reference;
+  if (kind === "language" && ["c", "internal"].includes(name.name)) {
+    throw new SqlError("42809", `language "${name.name}" is not trusted`, {
+      detail: "It is for superusers only, so it has no privileges to give or take.",
+    });
+  }
   if (kind === "language" || kind === "tablespace") {
     return [namedPrivileges(backend.catalog, kind, name.name)];
   }

@@ -20,17 +20,20 @@ import {
   type Table,
   type Trigger,
 } from "../catalog/objects.ts";
+import { recorded } from "../catalog/recorded.ts";
 import { constraintDefinition, indexDefinition } from "../deparser/definitions.ts";
 import { partitionConstraint } from "../deparser/partition_bounds.ts";
 import { rowDefinition } from "../deparser/stored.ts";
 import { indexAccess } from "../executor/indexes.ts";
 import { sameStructure } from "../plan/expr.ts";
+import { firstRepeat } from "../refusals.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
 import type { Task } from "../state/wait.ts";
 import type { Name, Of } from "../syntax/ast.ts";
 import type { Lineage } from "../syntax/partitions.ts";
 import type { Alteration, ColumnDefinition } from "../syntax/statement_ast.ts";
 import { sourcedExpression, tableConstraint } from "../syntax/table_elements.ts";
+import { baseOf } from "../types/identity.ts";
 import { claimTable, findOwnTable, removeObject, saveObject } from "./catalog_changes.ts";
 import { addConstraints, validateForeignKey } from "./constraints.ts";
 import type { CommandContext } from "./context.ts";
@@ -105,6 +108,38 @@ function checkGeneration(
   }
 }
 
+/** Two definitions of a column must agree in as much as both say about its storage. */
+function checkSameStorage(
+  { names, version }: CommandContext,
+  old: ColumnDefinition,
+  column: ColumnDefinition,
+): void {
+  if (!(old.storage ?? column.storage ?? column.compression)) return;
+
+  const { oid, length } = baseOf(names.type(old.type));
+  const usual = recorded("types", version).find((row) => row.oid === oid)?.storage ??
+    (length < 0 ? "x" : "p");
+  const letter = ({ storage }: ColumnDefinition) => storage === "extended" ? "x" : storage?.[0];
+  const settings = [
+    {
+      subject: "column",
+      trait: "compression method",
+      values: [old.compression, column.compression],
+    },
+    {
+      subject: column.inherited ? "inherited column" : "column",
+      trait: "storage parameter",
+      values: [letter(old) ?? usual, letter(column) ?? (column.hasCopiedStorage && usual)],
+    },
+  ];
+  for (const { subject, trait, values: [first, second] } of settings) {
+    if (!first || !second || first === second) continue;
+    throw new SqlError("42804", `${subject} "${column.name}" has a ${trait} conflict`, {
+      detail: `Give it the same ${trait} in each definition.`,
+    });
+  }
+}
+
 /** The columns of a new table: those of its parents, merged with its own. */
 export function mergeColumns(
   backend: CommandContext,
@@ -117,6 +152,9 @@ export function mergeColumns(
   const inherited = sources.flatMap((parent) =>
     liveColumns(parent).map((i) => inheritedColumn(backend, parent, i))
   );
+  const repeated = firstRepeat(own.filter(({ isOption }) => isOption).map(({ name }) => name));
+  if (repeated) throw new SqlError("42701", `column "${repeated}" specified more than once`);
+
   const merged: ColumnDefinition[] = [];
   for (const column of [...inherited, ...own]) {
     const at = merged.findIndex((other) => other.inherited && other.name === column.name);
@@ -166,6 +204,7 @@ export function mergeColumns(
       column,
       own.some(({ name, generated }) => name === column.name && generated),
     );
+    checkSameStorage(backend, old, column);
     const conflicts = column.inherited && old.default && column.default &&
       old.default.sql !== column.default.sql;
     if (conflicts && !own.some((one) => one.name === column.name && one.default)) {
@@ -306,6 +345,17 @@ function* link(backend: CommandContext, parent: Table, child: Table, node: Linea
       {
         detail: "Drop the identity of this column before you attach the table.",
       },
+    );
+  }
+  const inward = node &&
+    catalog.children(parent.oid, "constraint").find((key) =>
+      key.type === "foreign" &&
+      withDescendants(catalog, child).some(({ oid }) => oid === key.target)
+    );
+  if (inward) {
+    throw new SqlError(
+      "0A000",
+      `cannot attach table "${child.name}" as a partition because it is referenced by foreign key "${inward.name}"`,
     );
   }
   checkColumnsMatch(backend, parent, child, node !== undefined);
@@ -476,6 +526,16 @@ function* counterpart(
   const known = candidates().find((one) =>
     (isCheck ? one.name === name : !one.copyOf) && define(one) === define(original)
   );
+  const unproven = isCheck && original.valid &&
+    backend.catalog.children(child.oid, "constraint").some((other) =>
+      other.name === name && !other.valid
+    );
+  if (known && unproven) {
+    throw new SqlError(
+      "42P17",
+      `constraint "${name}" conflicts with NOT VALID constraint on relation "${child.name}"`,
+    );
+  }
   if (known) return isCheck && !known.copyOf ? { ...known, local: true } : known;
   if (original.kind === "index") yield* copyIndex(backend, original, child.oid);
   else {

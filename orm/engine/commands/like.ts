@@ -62,7 +62,8 @@ export function copyColumn(
     );
   }
   if (sql) column.virtual = table.columns[index]!.virtual;
-  if (including.has("storage")) column.storage = table.columns[index]!.storage;
+  column.hasCopiedStorage = including.has("storage");
+  if (column.hasCopiedStorage) column.storage = table.columns[index]!.storage;
   if (including.has("compression")) column.compression = table.columns[index]!.compression;
   if (including.has("comments")) column.comment = comment;
   if (!identity || !including.has("identity")) return column;

@@ -3,6 +3,7 @@ import { attachedTree } from "../catalog/inheritance.ts";
 import { columnIndex } from "../catalog/names.ts";
 import { FIRST_USER_OID, type Index, isTable, type Table } from "../catalog/objects.ts";
 import { indexAccess } from "../executor/indexes.ts";
+import { firstRepeat } from "../refusals.ts";
 import { RelationActivity } from "../state/relation_activity.ts";
 import type { Item } from "../storage/items.ts";
 import { TABLE_LOCKS } from "../storage/locks.ts";
@@ -87,6 +88,13 @@ export function maintain(
       throw new SqlError(
         "0A000",
         "ANALYZE option must be specified when a column list is provided",
+      );
+    }
+    const repeated = firstRepeat(name.columns ?? []);
+    if (repeated) {
+      throw new SqlError(
+        "42701",
+        `column "${repeated}" of relation "${name.name}" appears more than once`,
       );
     }
     name.columns?.forEach((column) =>

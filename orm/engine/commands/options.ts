@@ -1,5 +1,6 @@
 // Options of relations and columns. Those of views take effect; the others tune pages, vacuuming and
 // parallel scans, and are checked, stored and shown.
+import { firstRepeat } from "../refusals.ts";
 import { isOn } from "../state/settings.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
 import type { Options } from "../syntax/storage_clauses.ts";
@@ -19,7 +20,8 @@ const TABLE_OPTIONS: Rule[] = [
   [/^toast_tuple_target$/, [128, 8160]],
   [/^(?:autovacuum_enabled|vacuum_truncate|user_catalog_table)$/, FLAG],
   [/^vacuum_index_cleanup$/, /^(?:auto|on|off|true|false)$/i],
-  [/^autovacuum_(?:vacuum|vacuum_insert|analyze)_(?:threshold|scale_factor)$/, NUMBER],
+  [/^autovacuum_(?:vacuum|vacuum_insert|analyze)_threshold$/, NUMBER],
+  [/^autovacuum_(?:vacuum|vacuum_insert|analyze)_scale_factor$/, [0, 100]],
   [/^autovacuum_(?:multixact_)?freeze_(?:min|max|table)_age$/, NUMBER],
   [/^(?:autovacuum_vacuum_cost_(?:delay|limit)|log_autovacuum_min_duration)$/, NUMBER],
   [/^autovacuum_vacuum_max_threshold$/, NUMBER, 18],
@@ -38,6 +40,9 @@ const OPTIONS: Record<string, Rule[]> = {
     NUMBER,
   ], [/^buffering$/, /^(?:on|off|auto)$/]],
   column: [[/^n_distinct(?:_inherited)?$/, NUMBER]],
+  "bloom class": [[/^n_distinct_per_range$/, NUMBER], [/^false_positive_rate$/, [0.0001, 0.25]]],
+  "minmax_multi class": [[/^values_per_range$/, [8, 256]]],
+  "tsvector class": [[/^siglen$/, [1, 2024]]],
 };
 
 function checkOption(version: number, kind: string, name: string, value: string): void {
@@ -64,6 +69,23 @@ function checkOption(version: number, kind: string, name: string, value: string)
       detail: `It ranges from ${values[0]} to ${values[1]}.`,
     });
   }
+}
+
+/** Checks the options of a built-in operator class, each written as `name='value'`. */
+export function checkClassOptions(
+  version: number,
+  method: string,
+  className: string,
+  options: string[],
+): void {
+  const pattern = { brin: /bloom|minmax_multi/, gist: /^tsvector/ }[method];
+  const [family] = pattern?.exec(className) ?? [];
+  if (!family) throw new SqlError("22023", `operator class ${className} has no options`);
+
+  const pairs = options.map((option) => option.slice(0, -1).split("='") as [string, string]);
+  for (const [name, value] of pairs) checkOption(version, `${family} class`, name, value);
+  const repeated = firstRepeat(pairs.map(([name]) => name));
+  if (repeated) throw new SqlError("22023", `parameter "${repeated}" specified more than once`);
 }
 
 export function changedOptions(

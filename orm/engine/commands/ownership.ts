@@ -33,6 +33,17 @@ function checkTransfer(
   }
   if (rights.role.superuser) return;
   rights.requireMember(role);
+  const coversFutureTables = object.kind === "publication" &&
+    (object.allTables ||
+      catalog.children(object.oid, "publication member").some(({ target }) =>
+        catalog.find(target)!.kind === "schema"
+      ));
+  if (coversFutureTables && !role.superuser) {
+    throw insufficientPrivilege(
+      `permission denied to change owner of publication "${object.name}"`,
+      { hint: "A publication of all tables, or of a schema, is for a superuser to own." },
+    );
+  }
   if (object.kind === "schema") rights.require(shared.currentDatabase, "create");
   else if (object.kind === "database" && !rights.role.createdb) {
     throw insufficientPrivilege("permission denied to change owner of database");

@@ -1,11 +1,13 @@
 // CREATE and ALTER PUBLICATION.
 import { condition } from "../analyzer/coercion.ts";
 import { SYSTEM_COLUMNS } from "../analyzer/system_columns.ts";
+import { userCollation } from "../catalog/collations.ts";
 import { withDescendants } from "../catalog/inheritance.ts";
 import { columnIndex } from "../catalog/names.ts";
 import {
   type CatalogObject,
   FIRST_USER_OID,
+  PG_CATALOG,
   type Publication,
   type PublicationMember,
   type Table,
@@ -94,14 +96,20 @@ function listedColumns({ version }: CommandContext, table: Table, names: string[
 }
 
 /** A filter must give the same answer for a row whoever asks, and whatever is defined later. */
-function checkFilter(filter: Expr): void {
+function checkFilter({ catalog }: CommandContext, filter: Expr): void {
   const isUnsafe = (one: Expr) =>
     one.kind === "call" && (one.volatility ?? one.routine) !== undefined;
-  const detail =
-    contains(filter, ({ type }) => type.oid >= FIRST_USER_OID || Boolean(type.extension))
-      ? "A row filter can use only built-in types."
-      : contains(filter, isUnsafe) &&
-        "A row filter can call only built-in functions that are immutable.";
+  const detail = contains(
+      filter,
+      ({ type }) =>
+        type.oid >= FIRST_USER_OID ||
+        Boolean(
+          type.extension ?? (type.collation && userCollation(catalog, type.collation.name)),
+        ),
+    )
+    ? "A row filter can use only built-in types and collations."
+    : contains(filter, isUnsafe) &&
+      "A row filter can call only built-in functions that are immutable.";
   if (detail) throw new SqlError("0A000", "invalid publication WHERE expression", { detail });
 }
 
@@ -115,7 +123,7 @@ function tableContent(
   const [scope, stored] = where
     ? rowScope(backend, table, where.sql, "publication WHERE expression")
     : [];
-  if (scope) checkFilter(condition(scope, where!.node, "PUBLICATION WHERE"));
+  if (scope) checkFilter(backend, condition(scope, where!.node, "PUBLICATION WHERE"));
   return {
     target: table.oid,
     targetColumns: columns && listedColumns(backend, table, columns),
@@ -223,6 +231,11 @@ function contentsOf(backend: CommandContext, node: Published): Content[] {
     const target = node.schema === undefined ? names.explicitPath[0] : names.schema(node.schema);
     if (target === undefined) {
       throw new SqlError("3F000", "no schema has been selected for CURRENT_SCHEMA");
+    }
+    if (target === PG_CATALOG) {
+      throw new SqlError("22023", 'cannot add schema "pg_catalog" to publication', {
+        detail: "The system's tables are not replicated.",
+      });
     }
     return [{ target }];
   }

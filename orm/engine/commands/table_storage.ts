@@ -6,6 +6,7 @@ import {
   type Index,
   isRelation,
   isTable,
+  PG_CATALOG,
   type Sequence,
   type Table,
 } from "../catalog/objects.ts";
@@ -113,6 +114,10 @@ export function setReplicaIndex(backend: CommandContext, table: Table, name: str
     throw new SqlError("42809", `index "${name}" cannot be used as replica identity`);
   }
 
+  if (indexAccess(backend, index).constraint?.deferrable) {
+    throw new SqlError("0A000", `cannot use non-immediate index "${name}" as replica identity`);
+  }
+
   saveObject(backend, { ...table, replicaIdentity: index.oid });
 }
 
@@ -184,11 +189,26 @@ function checkReindexable(
   object: CatalogObject,
   { object: reference, concurrently }: Of<Definition, "reindex">,
 ): void {
+  const hasSeveralTables = !isRelation(object) ||
+    backend.catalog.get(object.parent || object.oid).partitionKey;
   if (concurrently) refuseInBlock(backend, "REINDEX CONCURRENTLY");
-  else if (!isRelation(object)) refuseInBlock(backend, `REINDEX ${object.kind.toUpperCase()}`);
+  else if (hasSeveralTables) refuseInBlock(backend, `REINDEX ${object.kind.toUpperCase()}`);
 
   const kind = object.kind === "materialized view" ? "table" : object.kind;
   if (kind !== reference.kind) throw wrongKind(object, reference.kind);
+
+  if (
+    concurrently && object.kind === "index" && object.exclusion && !hasSeveralTables &&
+    !backend.catalog.isTemporary(object)
+  ) {
+    throw new SqlError(
+      "0A000",
+      "concurrent index creation for exclusion constraints is not supported",
+    );
+  }
+  if (concurrently && object.schema === PG_CATALOG) {
+    throw new SqlError("0A000", "cannot reindex system catalogs concurrently");
+  }
 
   if (object.kind === "database" && object.name !== backend.database.config.database) {
     throw new SqlError("0A000", "can only reindex the currently open database");

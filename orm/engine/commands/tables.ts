@@ -5,7 +5,6 @@ import { analyzeExpr } from "../analyzer/expressions.ts";
 import { requireImmutable } from "../analyzer/immutability.ts";
 import { isPolymorphic } from "../analyzer/overloads.ts";
 import { definitionScope, recordingScope, rootScope, storedExpr } from "../analyzer/stored.ts";
-import { aclClassOf } from "../catalog/acl.ts";
 import type { Catalog } from "../catalog/catalog.ts";
 import type { CatalogContext } from "../catalog/context.ts";
 import { mentioning } from "../catalog/mentions.ts";
@@ -40,7 +39,13 @@ import type {
 import { sourcedExpression } from "../syntax/table_elements.ts";
 import { builtinType } from "../syntax/type_names.ts";
 import * as t from "../types/mod.ts";
-import { generateName, placeRelation, rowsOf, saveObject } from "./catalog_changes.ts";
+import {
+  generateName,
+  placeRelation,
+  requireTypeUsage,
+  rowsOf,
+  saveObject,
+} from "./catalog_changes.ts";
 import { addConstraints, rowScope, saveIndex } from "./constraints.ts";
 import type { CommandContext } from "./context.ts";
 import { NewRows } from "./new_rows.ts";
@@ -211,10 +216,7 @@ export function bareColumn(
   const serial = written.array ? undefined : SERIALS.get(written.name);
   const { type, typmod } = rootScope(backend).type(serial ? builtinType(serial) : written);
   const collationKey = collation && checkCollation(backend, collation, type);
-  const definition = backend.catalog.typeOwner(type.oid);
-  if (definition && aclClassOf(definition) === "type") {
-    backend.names.rights.require(definition, "usage");
-  }
+  requireTypeUsage(backend, [type.oid]);
   checkToastable(type, { compression });
   return {
     name,

@@ -44,6 +44,7 @@ export function changeSettings(
 ): void {
   for (const [name, value] of changes) {
     checkSessionSetting(name);
+    settings.checkName(name);
     // A new default applies from the next transaction on.
     const inherited = /^default_(transaction_\w+)/.exec(name)?.[1];
     if (inherited) settings.set(inherited, settings.get(inherited), true);

@@ -10,7 +10,9 @@ function checkPreparable({ database, transaction, catalog, channels }: CommandCo
   if (transaction.footprint) throw unsupported("PREPARE TRANSACTION at level SERIALIZABLE");
   const obstacle = transaction.notifications.length > 0 || transaction.channels !== channels
     ? "executed LISTEN, UNLISTEN, or NOTIFY"
-    : transaction.touchedObjects().flatMap((oid) => catalog.find(oid) ?? [])
+    : transaction.touchedObjects().flatMap((oid) =>
+      catalog.find(oid) ?? database.committedCatalog().find(oid) ?? []
+    )
       .some((object) => catalog.isTemporary(object)) && "operated on temporary objects";
   if (obstacle) throw new SqlError("0A000", `cannot PREPARE a transaction that has ${obstacle}`);
   if (database.disk) throw unsupported("PREPARE TRANSACTION in a database on disk");

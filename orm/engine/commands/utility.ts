@@ -1,4 +1,5 @@
 // Statements that are not planned.
+import { truncateName } from "../types/text.ts";
 import { Buffer } from "node:buffer";
 import { namedPrivileges } from "../catalog/acl.ts";
 import { buildCall } from "../analyzer/calls.ts";
@@ -44,6 +45,7 @@ const MAX_PAYLOAD_BYTES = 7999;
 
 export function notify(backend: CommandContext, channel: string | null, payload: string): void {
   if (!channel) throw new SqlError("22023", "channel name cannot be empty");
+  if (truncateName(channel) !== channel) throw new SqlError("22023", "channel name too long");
   if (Buffer.byteLength(payload) > MAX_PAYLOAD_BYTES) {
     throw new SqlError("22023", "payload string too long");
   }

@@ -9,7 +9,9 @@ import { viewTarget } from "../analyzer/view_targets.ts";
 import { directTarget } from "../analyzer/write_target.ts";
 import type { CatalogContext } from "../catalog/context.ts";
 import { findTable, wrongKind } from "../catalog/find_table.ts";
+import { childrenOf } from "../catalog/inheritance.ts";
 import { type Column, INFORMATION_SCHEMA, type StoredSql, type Table } from "../catalog/objects.ts";
+import { insufficientPrivilege } from "../catalog/rights.ts";
 import { CompiledQuery } from "../executor/query.ts";
 import { BATCH_ROWS } from "../executor/query_run.ts";
 import type { Result } from "../executor/result.ts";
@@ -20,7 +22,14 @@ import type { Task } from "../state/wait.ts";
 import type { Name, Of } from "../syntax/ast.ts";
 import { syntaxError } from "../syntax/parser.ts";
 import type { Definition } from "../syntax/statement_ast.ts";
-import { findOwnTable, placeRelation, relationAt, rowsOf, saveObject } from "./catalog_changes.ts";
+import {
+  findOwnTable,
+  placeRelation,
+  relationAt,
+  requireTypeUsage,
+  rowsOf,
+  saveObject,
+} from "./catalog_changes.ts";
 import { uniqueColumns } from "./constraints.ts";
 import type { CommandContext } from "./context.ts";
 import { NewRows, recordNewRows } from "./new_rows.ts";
@@ -161,6 +170,36 @@ const NOT_CONCURRENT: Refusal<{ backend: CatalogContext; view: Table; withData: 
   },
 ];
 
+/** A table becomes a view only if it has nothing that a view cannot have. */
+function checkConvertible(backend: CommandContext, table: Table): void {
+  const { catalog } = backend;
+  const { oid, name } = table;
+  if (table.partitionKey || table.bound) {
+    throw new SqlError(
+      "42809",
+      `cannot convert ${
+        table.partitionKey ? "partitioned table" : "partition"
+      } "${name}" to a view`,
+    );
+  }
+
+  const obstacle = Object.entries({
+    "is not empty": !rowsOf(backend, oid).next().done,
+    "has child tables": childrenOf(catalog, table)[0],
+    "has indexes": catalog.children(oid, "index")[0],
+    "has parent tables": table.inherits?.[0],
+    "has row security enabled": table.rowSecurity,
+    "has row security policies": catalog.children(oid, "policy")[0],
+    "has triggers": catalog.children(oid, "trigger")[0],
+  }).find(([, isPresent]) => isPresent);
+  if (obstacle) {
+    throw new SqlError(
+      "55000",
+      `could not convert table "${name}" to a view because it ${obstacle[0]}`,
+    );
+  }
+}
+
 /** Makes room for the view that a rule ON SELECT defines, and returns its name. */
 function vacate(backend: CommandContext, name: Name): Name {
   const table = findOwnTable(backend, name, "table", "view");
@@ -171,12 +210,7 @@ function vacate(backend: CommandContext, name: Name): Name {
   }
   if (table.kind === "table") {
     backend.transaction.lockTable(table, "access exclusive");
-    if (!rowsOf(backend, table.oid).next().done) {
-      throw new SqlError(
-        "55000",
-        `could not convert table "${table.name}" to a view because it is not empty`,
-      );
-    }
+    checkConvertible(backend, table);
     dropObjects(backend, [[table.oid]], false);
   }
   return { name: table.name, schema: backend.catalog.get(table.schema).name };
@@ -199,6 +233,7 @@ export function createView(backend: CommandContext, node: Of<Definition, "create
   const old = node.replace ? relationAt(backend, place) : undefined;
   if (old && old.kind !== "view") throw wrongKind(old, "view");
   if (old) checkReplacement(backend, old, columns);
+  requireTypeUsage(backend, columns.slice(old?.columns.length).map(({ type }) => type));
   const kept = columns.map((column, i) => ({ ...old?.columns[i], ...column }));
   checkViewOptions(
     backend,
@@ -240,6 +275,7 @@ export function* createTableAs(
   const relation = analyzeQuery(scope, node.query.node);
   const place = placeRelation(backend, node);
   if (!place) return undefined;
+  requireTypeUsage(backend, relation.columns.map(({ expr }) => expr.type.oid));
   const traits = node.materialized
     ? { kind: "materialized view", query: scope.recording, unpopulated: !node.withData } as const
     : { kind: "table", onCommit: node.onCommit } as const;
@@ -277,7 +313,16 @@ export function* refresh(
   else saveObject(backend, { ...view, unpopulated: !withData });
   const leave = backend.settings.enter({ ...view, securityDefiner: true, settings: [] });
   try {
+    const deferredBefore = backend.transaction.deferred.length;
     const rows = withData ? yield* storedRows(backend, view.query!) : new NewRows(backend);
+    // A deferred trigger would run the owner's code with the rights of whoever commits.
+    if (backend.transaction.deferred.length > deferredBefore) {
+      throw insufficientPrivilege(
+        "cannot fire deferred trigger within security-restricted operation",
+      );
+    }
+    // The query's functions may have dropped the index.
+    if (concurrently) enforce(NOT_CONCURRENT, { backend, view, withData });
     yield* (concurrently ? storeRows : replaceRows)(backend, view.oid, rows);
     backend.transaction.countsOf(view.oid).inserted += rows.count;
   } finally {

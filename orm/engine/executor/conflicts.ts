@@ -1,5 +1,6 @@
 // ON CONFLICT.
 import { descendsFrom } from "../catalog/inheritance.ts";
+import { checkReplicaIdentity } from "../catalog/publications.ts";
 import type { Plan } from "../plan/plan.ts";
 import type { Task } from "../state/wait.ts";
 import { SqlError } from "../sql_error.ts";
@@ -48,6 +49,9 @@ export function* findConflict(
 ): Task<Tuple | undefined> {
   const [destination, stored] = writer.destination(row);
   const { table } = destination;
+  if (plan.table.partitionKey && plan.conflict!.update) {
+    checkReplicaIdentity(backend.catalog, table, "update");
+  }
   for (let tuple; (tuple = yield* findRival(destination, plan.conflict!.arbiters, stored));) {
     transaction.checkVisible(table, tuple);
     if (!plan.conflict!.update) return tuple;

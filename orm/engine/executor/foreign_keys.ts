@@ -3,7 +3,13 @@ import { assignValue, findConversion } from "../analyzer/coercion.ts";
 import { columnDefault, rootScope } from "../analyzer/stored.ts";
 import { describeAction } from "../catalog/key_actions.ts";
 import { ownerOf } from "../catalog/acl.ts";
-import { attachedTree, indexCopies, referencesInto, rootKey } from "../catalog/inheritance.ts";
+import {
+  attachedTree,
+  columnMap,
+  indexCopies,
+  referencesInto,
+  rootKey,
+} from "../catalog/inheritance.ts";
 import { type ForeignKey, type Index, isUsable, type Table } from "../catalog/objects.ts";
 import { permissionDenied } from "../catalog/rights.ts";
 import { baseType, familyOf, unchanged } from "../plan/expr.ts";
@@ -580,10 +586,17 @@ export class ForeignKeyGuard {
     if (action === "set null") return columns.map(() => null);
     const scope = rootScope(backend);
     if (action === "set default") {
+      // The defaults are those of the table that declares the key, and not of its partition.
+      const { catalog } = this.backend;
+      let key = this.key;
+      while (key.copyOf) key = catalog.get<ForeignKey>(key.copyOf);
+      const declarer = catalog.get(key.parent);
+      const map = columnMap(declarer, this.#child);
+
       return rowFunction(
         scope,
         [],
-        columns.map((column) => columnDefault(scope, this.#child, column)),
+        columns.map((column) => columnDefault(scope, declarer, map[column]!)),
       )([]);
     }
     const sources = this.#fields(this.#parent, targetColumns);

@@ -15,7 +15,9 @@ function outputRow({ expand }: SetCall, value: Value): Row {
     (fields.length === expand.length &&
       fields.every(({ type }, i) => type.oid === expand[i]!.type.oid))
   ) return values;
-  throw new SqlError("42804", "function return row and query-specified return row do not match");
+  throw new SqlError("42804", "function return row and query-specified return row do not match", {
+    detail: "The list of columns needs the number and the types of the row's fields.",
+  });
 }
 
 function compileCall(c: Compiler, call: SetCall) {

@@ -4,7 +4,14 @@ import { NULL } from "../analyzer/coercion.ts";
 import { checkReplicaIdentity } from "../catalog/publications.ts";
 import type { Expr } from "../plan/expr.ts";
 import { evaluate, isComputable, isConstant, unfoldedParts } from "../planner/folding.ts";
-import { type Action, isVolatile, outcomeSlots, type Plan } from "../plan/plan.ts";
+import {
+  type Action,
+  freeSlots,
+  isPartitionScan,
+  isVolatile,
+  outcomeSlots,
+  type Plan,
+} from "../plan/plan.ts";
 import { SqlError } from "../sql_error.ts";
 import type { Of } from "../syntax/ast.ts";
 import type { Code } from "./code_builder.ts";
@@ -28,6 +35,23 @@ function isComputedEarly(expr: Expr): boolean {
   return expr.kind === "call" && isComputable(expr, "param");
 }
 
+/** Whether a plan does more than scan and test columns, and so may dismiss all rows at once. */
+function mayBeRuledOut(plan: Plan): boolean {
+  const isPlain = plan.kind === "filter"
+    ? plan.conditions.every((test) => freeSlots(test).length > 0)
+    : ["project", "scan", "union"].includes(plan.kind);
+  return !isPlain || plan.inputs.some(mayBeRuledOut);
+}
+
+/** The table, or those of its partitions that a statement is known to scan before it runs. */
+function certainTargets({ table, inputs, conflict, merge }: Modify): readonly Modify["table"][] {
+  let source = inputs[0]!;
+  while (source.kind === "filter" || source.kind === "project") source = source.inputs[0]!;
+  if (conflict || merge || !isPartitionScan(source)) return [table];
+  const { selection, members } = source.partitions;
+  return selection || inputs.some(mayBeRuledOut) ? [table] : members;
+}
+
 class ModifyCompiler {
   readonly #writer: RowWriter;
 
@@ -35,7 +59,9 @@ class ModifyCompiler {
     this.#writer = rowWriter(c.backend, plan.table);
     for (const { kind } of plan.actions.concat(plan.conflict?.update ?? [])) {
       if (kind === "update" || kind === "delete") {
-        checkReplicaIdentity(c.backend.catalog, plan.table, kind);
+        for (const table of certainTargets(plan)) {
+          checkReplicaIdentity(c.backend.catalog, table, kind);
+        }
       }
     }
   }

@@ -255,6 +255,11 @@ function defineConstructors(library: Library): void {
     (context, ...args) => {
       const local = makeTimestamp(...args);
       const name: string | undefined = args[6];
+      if (name && /^\d/.test(name)) {
+        throw new SqlError("22023", `invalid input syntax for type numeric time zone: "${name}"`, {
+          hint: "Write the offset with its sign.",
+        });
+      }
       const zone = name === undefined
         ? sessionZone(context)
         : /^[+-]\d/.test(name)

@@ -25,11 +25,12 @@ function representable(result: number, a: number, b = 1): number {
 
 export const toFloat4 = (value: number): number => representable(Math.fround(value), value);
 export const addFloats = (a: number, b: number): number => bounded(a + b, a, b);
+export const multiplyFloats = (a: number, b: number): number => representable(a * b, a, b);
 
 const ARITHMETIC: [string, string, (a: number, b: number) => number][] = [
   ["+", "pl", addFloats],
   ["-", "mi", (a, b) => bounded(a - b, a, b)],
-  ["*", "mul", (a, b) => representable(a * b, a, b)],
+  ["*", "mul", multiplyFloats],
   ["/", "div", (a, b) => b === 0 && a === a ? raise(divisionByZero()) : representable(a / b, a, b)],
 ];
 

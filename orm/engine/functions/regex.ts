@@ -7,7 +7,7 @@ import { widthAt } from "../types/text.ts";
 import type { CallContext } from "../types/type.ts";
 import { GroupFinder, isGreedy, type Spans } from "./regex_groups.ts";
 import { automatonOf, Subject } from "./regex_subject.ts";
-import { OPTION_LETTERS, RegexSyntax, tooComplex } from "./regex_syntax.ts";
+import { OPTION_LETTERS, RegexSyntax, tooComplex } from "../types/regex_syntax.ts";
 
 const MAX_PATTERN_LENGTH = 100_000;
 /** The steps that an expression with back-references may take on one text. */

@@ -1,7 +1,7 @@
 /** Dividing a match among the groups of its expression (PostgreSQL 15, section 9.7.3.5). */
 import type { RegexpNode, RepeatNode } from "../../../parser/regexp/automaton.ts";
 import type { Subject } from "./regex_subject.ts";
-import { tooComplex } from "./regex_syntax.ts";
+import { tooComplex } from "../types/regex_syntax.ts";
 
 /** The offsets of a match, then those of each group that took part. */
 export type Spans = ([start: number, end: number] | undefined)[];

@@ -371,6 +371,9 @@ function isOfTransaction(name: string): boolean {
   return name.startsWith("transaction_") && name !== "transaction_timeout";
 }
 
+/** The name of a custom setting: identifiers with dots between them. */
+const CUSTOM_NAME = /^(?:[a-z_\x80-\uffff][\w$\x80-\uffff]*(?:\.(?!$)|$))+$/i;
+
 function unknownSetting(name: string, version: number): SqlError {
   const isListed = isMissing("setting", name) || listedDefault(name, version) !== undefined;
   if (isListed) return unsupported(`configuration parameter "${name}"`);
@@ -427,6 +430,8 @@ export class Settings {
   state: SettingsState = { session: NONE, current: NONE };
   /** The role that was authenticated. */
   loginRole = BOOTSTRAP_ROLE;
+  /** Whether LOAD has closed the prefix `plpgsql` to custom settings. */
+  isPlpgsqlLoaded = false;
   #initial = NONE;
   #isStarting = true;
   #isConstructed = false;
@@ -548,7 +553,21 @@ export class Settings {
     return locale?.startsWith("en_US") ? locale : undefined;
   }
 
+  #isReserved(name: string): boolean {
+    return this.isPlpgsqlLoaded && name.startsWith("plpgsql.") && !DEFINITIONS.has(name);
+  }
+
+  /** Checks a name that a statement sets. The roles and routines of earlier releases may hold any name. */
+  checkName(name: string): void {
+    if (!name.includes(".") || (CUSTOM_NAME.test(name) && !this.#isReserved(name))) return;
+    throw new SqlError("42602", `invalid configuration parameter name "${name}"`, {
+      detail:
+        "A custom name is made of plain identifiers and dots, and does not start with a loaded library.",
+    });
+  }
+
   #withoutDefinition(name: string): string | undefined {
+    if (this.#isReserved(name)) return undefined;
     const { current } = this.state;
     if (NOT_FOR_SERVERS.test(name)) return this.#roleSetting(name) ?? current.get(name);
     return current.get(name) ?? this.#roleSetting(name) ?? listedDefault(name, this.#version);
@@ -608,6 +627,7 @@ export class Settings {
     }
     if (fromCurrent) value = this.get(name);
     if (!isSystem) checkSessionSetting(name);
+    if (value !== undefined) this.checkName(name);
     this.#check(name, value);
     if (name === SEARCH_CONFIG && value !== undefined && !this.#searchConfigName(value)) {
       // Another database may have it.

@@ -2,7 +2,7 @@
 import { SqlError, unsupported } from "../sql_error.ts";
 import type { Name, TypeName } from "./ast.ts";
 import { label, operatorReference, optionValue, type Parser, qualifiedName } from "./parser.ts";
-import { functionOption, parameter, parameterList } from "./signatures.ts";
+import { functionOption, parameter, parameterList, refuseOutputs } from "./signatures.ts";
 import type { Definition, ParameterDefinition } from "./statement_ast.ts";
 import { typeName } from "./type_names.ts";
 
@@ -67,9 +67,7 @@ function hintValue(p: Parser, option: string): string {
 }
 
 function checkParameters(parameters: ParameterDefinition[], isOrderedSet: boolean): void {
-  if (parameters.some(({ mode }) => mode === "out" || mode === "inout")) {
-    throw new SqlError("0A000", "aggregates cannot have output arguments");
-  }
+  refuseOutputs(parameters);
   const rest = parameters.find(({ mode }) => mode === "variadic");
   if (rest?.type.name === "any") throw unsupported('an aggregate of VARIADIC "any"');
   if (rest && isOrderedSet) {
@@ -99,7 +97,7 @@ export function createAggregate(p: Parser, replace: boolean): Definition {
 
   p.tuple(() => {
     const option = label(p).replace(/^(sfunc|stype|initcond)1$/, "$1");
-    p.accept("=");
+    if (!p.accept("=") && isOldStyle) p.fail();
     if (option === "basetype") baseType = oldStyleParameters(p);
     else if (option === "stype") parts.state = typeName(p);
     else if (option === "sfunc") parts.transition = functionOption(p);

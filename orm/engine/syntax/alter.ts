@@ -312,6 +312,11 @@ function domainAlteration(p: Parser): Alteration {
     : { kind: "alterColumn", name: "value", change: columnChange(p) };
 }
 
+function extensionMember(p: Parser): ObjectReference {
+  const isAggregate = p.at("aggregate");
+  return objectReference(p, objectKind(p, "ALTER EXTENSION of"), { isAggregate });
+}
+
 function alteration(p: Parser, kind: ObjectKind): Alteration {
   if (
     (p.atStatementEnd() && kind !== "policy") || kind === "cast" || kind === "constraint" ||
@@ -352,7 +357,7 @@ function alteration(p: Parser, kind: ObjectKind): Alteration {
     return {
       kind: "extensionMember",
       isAdded: verb === "add",
-      member: objectReference(p, objectKind(p, "ALTER EXTENSION of")),
+      member: extensionMember(p),
     };
   }
   if (kind === "policy") return { kind, ...policyClauses(p) };
@@ -412,7 +417,7 @@ export function alter(p: Parser): Tagged {
       kind: "alter",
       ifExists: (RELATIONS.includes(kind) || ["policy", "statistics object"].includes(kind)) &&
         p.accept("if exists"),
-      object: objectReference(p, kind),
+      object: objectReference(p, kind, { isAggregate }),
       alterations: alterations(p, kind),
     },
   };
@@ -423,7 +428,10 @@ export function drop(p: Parser): Tagged {
   const isAggregate = p.at("aggregate");
   const expected = (isAggregate || p.at("function")) && { isAggregate };
   const kind = objectKind(p, "DROP");
-  const object = () => ({ ...objectReference(p, kind, true), ...expected });
+  const object = () => ({
+    ...objectReference(p, kind, { takesTypeName: true, isAggregate }),
+    ...expected,
+  });
 
   return {
     tag: `DROP ${isAggregate ? "AGGREGATE" : tagNoun(kind)}`,
@@ -442,9 +450,13 @@ export function comment(p: Parser): Definition {
   const names = p.optional("column", dottedNames);
   if (names?.length === 1) throw syntaxError("column name must be qualified");
   const column = names?.pop();
+  const isAggregate = p.at("aggregate");
   const object: ObjectReference = names
     ? { kind: "table", name: toName(names) }
-    : objectReference(p, p.choose(...ONLY_COMMENTED) ?? objectKind(p, "COMMENT ON"), true);
+    : objectReference(p, p.choose(...ONLY_COMMENTED) ?? objectKind(p, "COMMENT ON"), {
+      takesTypeName: true,
+      isAggregate,
+    });
   p.expect("is");
   return {
     kind: "comment",

@@ -1,5 +1,6 @@
 // Base types, collations, conversions, extended statistics, publications and event triggers.
 import type { Expression, Name, Optional, Sourced } from "./ast.ts";
+import { keyExpression } from "./bare_expressions.ts";
 import {
   identifier,
   label,
@@ -12,7 +13,7 @@ import {
 } from "./parser.ts";
 import { tableName } from "./queries.ts";
 import { type Options, optionTuple, withOptions } from "./storage_clauses.ts";
-import { sourcedExpression } from "./table_elements.ts";
+import { sourced, sourcedExpression } from "./table_elements.ts";
 import { atStandardType, typeName } from "./type_names.ts";
 
 /** A table of a publication, or a schema. A schema without a name is the current one. */
@@ -98,13 +99,21 @@ export function createConversion(p: Parser): AuxiliaryDefinition {
   };
 }
 
+/** The parentheses around a key belong to the statement, and so do not make a row. */
+function statisticsKey(p: Parser): Sourced<Expression> {
+  const start = p.index;
+  if (p.at("(")) p.parenthesized(sourcedExpression);
+  p.index = start;
+  return sourced(p, keyExpression);
+}
+
 export function createStatistics(p: Parser): AuxiliaryDefinition {
   return {
     kind: "createStatistics",
     ifNotExists: p.accept("if not exists"),
     name: p.version >= 16 && (p.at("on") || p.at("(")) ? undefined : qualifiedName(p),
     kinds: optionalColumns(p) ?? [],
-    keys: p.required("on", () => p.list(sourcedExpression)),
+    keys: p.required("on", () => p.list(statisticsKey)),
     table: { ...p.required("from", qualifiedName), pos: undefined },
   };
 }

@@ -25,7 +25,7 @@ import {
   syntaxError,
   words,
 } from "./parser.ts";
-import { lineage } from "./partitions.ts";
+import { type Lineage, lineage } from "./partitions.ts";
 import { persistence, query, tableName, tableQuery } from "./queries.ts";
 import { quoteIdentifier } from "./quote.ts";
 import { rangeType } from "./range_types.ts";
@@ -127,7 +127,10 @@ export function tagNoun(kind: ObjectKind): string {
   return kind === "statistics object" ? "STATISTICS" : kind.replace("-", " ").toUpperCase();
 }
 
-function tableOptions(p: Parser): { options: Options | undefined; onCommit: OnCommit | undefined } {
+function tableOptions(
+  p: Parser,
+  isPartitioned = false,
+): { options: Options | undefined; onCommit: OnCommit | undefined } {
   p.optional("using", tableMethod);
   p.accept("without oids");
   const options = withOptions(p);
@@ -135,7 +138,9 @@ function tableOptions(p: Parser): { options: Options | undefined; onCommit: OnCo
     "on commit",
     () => p.choose("drop", "delete rows", "preserve rows") ?? p.fail(),
   );
-  p.optional("tablespace", tablespace);
+  if (p.optional("tablespace", tablespace) && isPartitioned) {
+    throw new SqlError("0A000", "cannot specify default tablespace for partitioned relations");
+  }
   return { options, onCommit };
 }
 
@@ -146,24 +151,22 @@ export function withData(p: Parser): boolean {
 function table(p: Parser, head: NewRelation, materialized: boolean): Definition {
   const type = materialized ? undefined : p.optional("of", qualifiedName);
   const parent = type ? undefined : p.optional("partition of", qualifiedName);
+  const finish = (
+    elements: Of<Definition, "createTable">["elements"],
+    lineage: Lineage,
+  ): Definition => ({
+    kind: "createTable",
+    ...head,
+    elements,
+    lineage,
+    ...tableOptions(p, Boolean(lineage.partitionKey)),
+  });
   if (type || parent) {
     const elements = p.at("(") ? p.tuple(() => tableConstraint(p) ?? columnOptions(p)) : [];
-    return {
-      kind: "createTable",
-      ...head,
-      elements,
-      lineage: type && p.at("inherits") ? p.fail() : { ...lineage(p, parent), type },
-      ...tableOptions(p),
-    };
+    return finish(elements, type && p.at("inherits") ? p.fail() : { ...lineage(p, parent), type });
   }
   if (!materialized && p.at("(") && !p.at(",", 2) && !p.at(")", 2)) {
-    return {
-      kind: "createTable",
-      ...head,
-      elements: p.tupleOrEmpty(tableElement),
-      lineage: lineage(p),
-      ...tableOptions(p),
-    };
+    return finish(p.tupleOrEmpty(tableElement), lineage(p));
   }
   const columns = optionalColumns(p);
   const storage = tableOptions(p);

@@ -13,7 +13,7 @@ export function rangeType(p: Parser, name: Name): Definition {
     if (p.accept("subtype =")) subtype = typeName(p);
     else if (p.accept("collation =")) collation = qualifiedName(p);
     else if (p.accept("subtype_diff =")) difference = qualifiedName(p);
-    else multirange = p.required("multirange_type_name =", qualifiedName);
+    else multirange = p.required("multirange_type_name =", typeName);
   });
   if (!subtype) throw syntaxError('type attribute "subtype" is required');
   return { kind: "createRange", name, subtype, multirange, collation, difference };

@@ -45,17 +45,32 @@ export function parameterList(
     const direct = p.at(")") || p.at("order by") ? [] : p.list(parameter);
     if (!p.accept("order by")) return { parameters: direct };
     const ordered = p.list(parameter);
+    if (
+      direct.at(-1)?.mode === "variadic" && (ordered.length > 1 || ordered[0]!.mode !== "variadic")
+    ) {
+      throw new SqlError(
+        "0A000",
+        "an ordered-set aggregate with a VARIADIC direct argument must have one VARIADIC aggregated argument of the same data type",
+      );
+    }
     // One variadic parameter stands for both lists.
     const parameters = direct.at(-1)?.mode === "variadic" ? direct : [...direct, ...ordered];
     return { parameters, directArgs: direct.length };
   });
 }
 
+/** Checks the parameters of an aggregate. */
+export function refuseOutputs(parameters: ParameterDefinition[]): void {
+  if (parameters.some(({ mode }) => mode === "out" || mode === "inout")) {
+    throw new SqlError("0A000", "aggregates cannot have output arguments");
+  }
+}
+
 /** DROP and COMMENT take a type as a column declares it, such as `double precision`. */
 export function objectReference(
   p: Parser,
   kind: ObjectKind,
-  takesTypeName = false,
+  { takesTypeName = false, isAggregate = false } = {},
 ): ObjectReference {
   if (kind === "cast") {
     return {
@@ -90,6 +105,7 @@ export function objectReference(
   if (!p.at("(") || !["function", "procedure", "routine"].includes(kind)) return { kind, name };
 
   const { parameters } = parameterList(p);
+  if (isAggregate) refuseOutputs(parameters);
   return {
     kind,
     name,

@@ -98,6 +98,8 @@ export type ColumnDefinition =
     comment: string;
     compression: string;
     storage: ColumnStorage;
+    /** Whether `storage` comes from another table, where its absence means that of the type. */
+    hasCopiedStorage: boolean;
     foreignOptions: Record<string, string>;
     /** It only adds to a column of the partitioned table, and has no type. */
     isOption: boolean;

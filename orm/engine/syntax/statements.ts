@@ -1,3 +1,4 @@
+import { enforce, type Refusal } from "../refusals.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
 import { alter, comment, drop } from "./alter.ts";
 import type { Expression, Of, Plannable, Query } from "./ast.ts";
@@ -204,13 +205,25 @@ function declare(p: Parser): Statement {
     throw new SqlError("42P11", "cannot specify both SCROLL and NO SCROLL");
   }
   p.expect("cursor");
+  const hold = p.choose("with hold", "without hold") === "with hold";
+  const source = p.required("for", query);
+
+  const lock = source.locking?.[0];
+  const form = hold ? "CURSOR WITH HOLD" : options.has("scroll") && "SCROLL CURSOR";
+  if (lock && form) {
+    throw new SqlError(
+      "0A000",
+      `DECLARE ${form} ... FOR ${lock.mode.toUpperCase()} is not supported`,
+      { detail: "A cursor that locks rows reads them once, within its transaction." },
+    );
+  }
   return {
     kind: "declare",
     name,
     binary: options.has("binary"),
-    scroll: !options.has("no scroll"),
-    hold: p.choose("with hold", "without hold") === "with hold",
-    query: p.required("for", query),
+    scroll: !lock && !options.has("no scroll"),
+    hold,
+    query: source,
   };
 }
 
@@ -264,6 +277,36 @@ const VACUUM_OPTIONS_OF_16 = words(
   "buffer_usage_limit process_main skip_database_stats only_database_stats",
 );
 
+const MAX_VACUUM_WORKERS = 1024;
+
+const BAD_VACUUMS: Refusal<{ workers: string; isSet(name: string, usual?: string): boolean }>[] = [
+  {
+    code: "42601",
+    when: ({ workers }) => workers === "true",
+    message: `parallel option requires a value between 0 and ${MAX_VACUUM_WORKERS}`,
+  },
+  {
+    code: "42601",
+    when: ({ workers }) => !(Number(workers) >= 0 && Number(workers) <= MAX_VACUUM_WORKERS),
+    message: `parallel workers for vacuum must be between 0 and ${MAX_VACUUM_WORKERS}`,
+  },
+  {
+    code: "0A000",
+    when: ({ isSet }) => isSet("full") && isSet("disable_page_skipping"),
+    message: "VACUUM option DISABLE_PAGE_SKIPPING cannot be used with FULL",
+  },
+  {
+    code: "0A000",
+    when: ({ isSet }) => isSet("full") && isSet("parallel"),
+    message: "VACUUM FULL cannot be performed in parallel",
+  },
+  {
+    code: "0A000",
+    when: ({ isSet }) => isSet("full") && !isSet("process_toast", "on"),
+    message: "PROCESS_TOAST required with VACUUM FULL",
+  },
+];
+
 function maintain(p: Parser, tag: "ANALYZE" | "VACUUM"): Statement {
   const { pos } = p;
   const options = optionList(p);
@@ -286,7 +329,9 @@ function maintain(p: Parser, tag: "ANALYZE" | "VACUUM"): Statement {
     p.acceptSince(18, "*");
     return { ...name, pos: undefined, columns: optionalColumns(p) };
   };
-  const isSet = (name: string) => !/^(?:false|off|0)$/i.test(options.get(name) ?? "off");
+  const isSet = (name: string, usual = "off") =>
+    !/^(?:false|off|0)$/i.test(options.get(name) ?? usual);
+  enforce(BAD_VACUUMS, { workers: options.get("parallel") ?? "0", isSet });
   return {
     kind: "maintain",
     tag,

@@ -91,9 +91,13 @@ export function addIndexFunctions(library: Library): void {
 
   const maintainBrin = (backend: SystemContext, oid: number) => maintain(backend, oid, "brin");
   volatile("brin_summarize_new_values(regclass) -> int4", maintainBrin);
-  volatile("brin_summarize_range(regclass, int8) -> int4", maintainBrin);
-  volatile("brin_desummarize_range(regclass, int8) -> void", (backend, oid) => {
-    maintainBrin(backend, oid);
+  const maintainRange = (backend: SystemContext, oid: number, block: number | bigint) => {
+    if (block >= 0 && block < 2 ** 32) return maintainBrin(backend, oid);
+    throw new SqlError("22003", `block number out of range: ${block}`);
+  };
+  volatile("brin_summarize_range(regclass, int8) -> int4", maintainRange);
+  volatile("brin_desummarize_range(regclass, int8) -> void", (backend, oid, block) => {
+    maintainRange(backend, oid, block);
     return "";
   });
   volatile(

@@ -3,6 +3,7 @@
  * 12.3.4). The rules that choose and trim an excerpt are PostgreSQL's, since results depend on them.
  */
 import { SqlError } from "../sql_error.ts";
+import { encodeUtf8 } from "../types/binary.ts";
 import { checkLength, invalidParameter } from "../types/errors.ts";
 import { int4 } from "../types/integer.ts";
 import { Scanner } from "../types/scanner.ts";
@@ -36,6 +37,13 @@ export function* optionPairs(text: string): Generator<[name: string, value: stri
   }
 }
 
+const MAX_MARKER_BYTES = 32_767;
+const MARKER_NAMES = {
+  startsel: "StartSel",
+  stopsel: "StopSel",
+  fragmentdelimiter: "FragmentDelimiter",
+};
+
 function parseOptions(text: string, context: CallContext): Options {
   const options = { ...DEFAULTS };
   for (const [spelled, value] of optionPairs(text)) {
@@ -45,6 +53,9 @@ function parseOptions(text: string, context: CallContext): Options {
     }
     if (name === "highlightall") options[name] = /^(?:1|on|t|true|y|yes)$/i.test(value);
     else if (name === "startsel" || name === "stopsel" || name === "fragmentdelimiter") {
+      if (encodeUtf8(value).length > MAX_MARKER_BYTES) {
+        throw invalidParameter(`value for "${MARKER_NAMES[name]}" is too long`);
+      }
       options[name] = value;
     } else options[name] = int4.parse(value, context);
   }

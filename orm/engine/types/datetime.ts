@@ -93,12 +93,25 @@ function readTime(reader: Reader): number {
   return value >= 0 && value <= DAY ? Number(value) : raise(outOfRange("time", "22008"));
 }
 
+/** The offset of a place has changed over the years, so its name needs a date. */
+const PLACE_NAME = /\b(?!etc\/)[a-z]+\/[a-z]/i;
+
+function parseTimeOfDay(
+  input: string,
+  typeName: string,
+  context: CallContext,
+): ReturnType<DateTimeParser["parse"]> {
+  const parsed = new DateTimeParser(input, typeName, context).parse();
+  if (parsed.days !== undefined || !parsed.zone || !PLACE_NAME.test(input)) return parsed;
+  throw new SqlError("22007", `invalid input syntax for type ${typeName}: "${input}"`);
+}
+
 export const time: Type<number> = {
   ...withPrecision<number>(
     identity("time", [1083, 1183], "D", 8, "time without time zone"),
     (value, precision) => Number(roundMicros(value, precision)),
   ),
-  parse: (input, context) => new DateTimeParser(input, "time", context).parse().time!,
+  parse: (input, context) => parseTimeOfDay(input, "time", context).time!,
   format: (value) => formatTime(value),
   ...binaryForm(readTime, (writer, value) => writer.int64(value)),
   compare: (a, b) => a - b,
@@ -121,7 +134,7 @@ export const timetz: Type<ZonedTime> = {
     ({ time, offset }, precision) => ({ time: Number(roundMicros(time, precision)), offset }),
   ),
   parse(input, context) {
-    const { time, zone, days } = new DateTimeParser(input, timetz.sqlName, context).parse();
+    const { time, zone, days } = parseTimeOfDay(input, timetz.sqlName, context);
     return zonedTime(time!, context, zone, days);
   },
   format: ({ time, offset }) => formatTime(time) + formatOffset(offset),

@@ -85,14 +85,14 @@ function format({ strict, root }: JsonPath): string {
     ("operator" in root || root.kind === "regex" ? `(${print(root)})` : print(root));
 }
 
-function parse(input: string, version = LATEST_VERSION): JsonPath {
+function parse(input: string, version = LATEST_VERSION, checksPatterns = false): JsonPath {
   if (input.trim() === "") throw invalidSyntax("jsonpath", input);
-  return new JsonPathParser(input, version).parse();
+  return new JsonPathParser(input, version, checksPatterns).parse();
 }
 
 export const jsonpath: Type<JsonPath> = {
   ...identity("jsonpath", [4072, 4073], "U", -1),
-  parse: (input, context) => parse(input, context.version),
+  parse: (input, context) => parse(input, context.version, !context.readsStored),
   format,
   ...versionedText((text) => parse(text), format),
 };

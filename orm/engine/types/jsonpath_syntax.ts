@@ -3,6 +3,7 @@ import { SqlError } from "../sql_error.ts";
 import { Decimal } from "./decimal.ts";
 import { tooDeep } from "./errors.ts";
 import { JSON_NULL, type Jsonb } from "./json.ts";
+import { RegexSyntax } from "./regex_syntax.ts";
 import { Scanner } from "./scanner.ts";
 import { needsVersion } from "../versions.ts";
 
@@ -105,7 +106,7 @@ export class JsonPathParser extends Scanner {
   #filters = 0;
   #subscripts = 0;
 
-  constructor(text: string, readonly version: number) {
+  constructor(text: string, readonly version: number, readonly checksPatterns: boolean) {
     super(text);
   }
 
@@ -155,6 +156,7 @@ export class JsonPathParser extends Scanner {
         'XQuery "x" flag (expanded regular expressions) is not implemented',
       );
     }
+    if (this.checksPatterns && !flags.includes("q")) new RegexSyntax(pattern, "", false);
     return {
       kind: "regex",
       operand,

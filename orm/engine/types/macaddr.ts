@@ -6,6 +6,12 @@ import { identity } from "./identity.ts";
 import { compareText } from "./text.ts";
 import type { Type } from "./type.ts";
 
+/** An address has one kind of separator. That of six bytes also has groups of one size, which suits the separator. */
+const GROUPINGS: Record<number, RegExp> = {
+  6: /^(?:\w{12}|\w{6}[:-]\w{6}|\w{4}(?<wide>[.-])\w{4}\k<wide>\w{4}|\w\w(?<narrow>[:-])\w\w(?:\k<narrow>\w\w){4})$/,
+  8: /^(?:[\w:]+|[\w.]+|[\w-]+)$/,
+};
+
 function addressType(name: string, oids: [number, number], size: number): Type<string> {
   /** Six bytes become eight with FF FE in the middle. */
   const fit = (hex: string) =>
@@ -16,9 +22,10 @@ function addressType(name: string, oids: [number, number], size: number): Type<s
       : undefined;
   return {
     ...identity(name, oids, "U", size),
-    parse(input) {
+    parse(input, context) {
       const text = input.trim().toLowerCase().replace(/\b\w\b/g, "0$&");
-      const isValid = /^[\da-f]{2}(?:[:.-]?[\da-f]{2}){5,7}$/.test(text);
+      const isValid = /^[\da-f]{2}(?:[:.-]?[\da-f]{2}){5,7}$/.test(text) &&
+        (GROUPINGS[size]!.test(text) || context.readsStored);
       return isValid && fit(text.replace(/\W/g, "")) || raise(invalidSyntax(name, input));
     },
     format: (hex) => hex.match(/../g)!.join(":"),

@@ -18,11 +18,12 @@ const LACKING = [
   "pg_overexplain",
 ];
 
-export function loadLibrary({ names, version }: CommandContext, path: string): void {
+export function loadLibrary({ names, settings, version }: CommandContext, path: string): void {
   if (!names.rights.role.superuser) {
     throw insufficientPrivilege(`access to library "${path}" is not allowed`);
   }
   const name = path.replace(/^\$libdir\/|\.so$/g, "");
+  if (name === "plpgsql") settings.isPlpgsqlLoaded = true;
   if (HARMLESS.includes(name) || bundledExtension(name, version)) return;
   if (LACKING.includes(name)) throw unsupported(`library "${name}"`);
   throw new SqlError("58P01", `could not access file "${path}": No such file or directory`);

@@ -7,7 +7,13 @@ import type { Of } from "../../syntax/ast.ts";
 import type { Definition, ObjectReference } from "../../syntax/statement_ast.ts";
 import { inCategory } from "../../types/categories.ts";
 import * as t from "../../types/mod.ts";
-import { findObject, newPlace, placeFor, saveObject } from "../catalog_changes.ts";
+import {
+  findObject,
+  newPlace,
+  placeFor,
+  requireTypeUsage,
+  saveObject,
+} from "../catalog_changes.ts";
 import type { CommandContext } from "../context.ts";
 import { servesAs } from "../../analyzer/overloads.ts";
 import { recorded, recordedFunctions } from "../../catalog/recorded.ts";
@@ -89,6 +95,7 @@ export function defineOperator(
   const args = left ? [left, right] : [right];
   const routine = implementation(backend, { kind: "function", name: node.routine, args });
   checkHints(backend, node, routine);
+  requireTypeUsage(backend, [...inputsOf(routine).map(({ type }) => type), routine.returns]);
   saveObject(backend, {
     kind: "operator",
     ...place,
@@ -175,6 +182,7 @@ export function defineCast(backend: CommandContext, node: Of<Definition, "create
         result: catalog.type(routine.returns),
       },
   };
+  requireTypeUsage(backend, types);
   enforce(BAD_CASTS, facts);
 
   // PostgREST finds such casts in the catalog, and calls their functions itself.

@@ -32,7 +32,13 @@ import { nameText, type Of, type TypeName } from "../../syntax/ast.ts";
 import type { Alteration, Definition, ParameterDefinition } from "../../syntax/statement_ast.ts";
 import * as t from "../../types/mod.ts";
 import { defineAggregate } from "./aggregates.ts";
-import { isCreatingBundled, placeFor, sameInputs, saveObject } from "../catalog_changes.ts";
+import {
+  isCreatingBundled,
+  placeFor,
+  requireTypeUsage,
+  sameInputs,
+  saveObject,
+} from "../catalog_changes.ts";
 import type { CommandContext } from "../context.ts";
 import { storeDefault } from "../tables.ts";
 import { checkBuiltinSignature } from "../builtins/clashes.ts";
@@ -397,6 +403,7 @@ export function createRoutine(
     );
   if (old) checkReplacement(backend, old, routine);
   else checkBuiltinSignature(backend, routine, node.replace);
+  requireTypeUsage(backend, [...parameters.map(({ type }) => type), routine.returns]);
   checkRangeResults(backend, routine);
   checkResultTypes(backend, routine);
   routine.boundBody = traits.standardBody &&

@@ -3,6 +3,7 @@ import { enforce, type Refusal } from "../../refusals.ts";
 import { divisionByZero, invalidParameter } from "../../types/errors.ts";
 import { corners, type Path, type Point, type Triple } from "../../types/geometry.ts";
 import { checkRoom, PART_BYTES } from "../../types/room.ts";
+import { addFloats, multiplyFloats } from "../float.ts";
 import * as g from "./shapes.ts";
 import type { Library } from "../library.ts";
 import type { Implementation } from "../registry.ts";
@@ -24,15 +25,19 @@ const pathEdges = ({ points, closed }: Path) => g.edgesOf(points, closed);
 const sum = (numbers: number[]) => numbers.reduce((a, b) => a + b, 0);
 const least = (all: g.Closest[]) => all.length > 0 ? g.closestOf(all).distance : null;
 
+function dot(a: Point, x: number, y: number): number {
+  return addFloats(multiplyFloats(a[0], x), multiplyFloats(a[1], y));
+}
+
 /** Points are complex numbers. */
 const ARITHMETIC: Record<string, (a: Point, b: Point) => Point> = {
-  "+": (a, b) => [a[0] + b[0], a[1] + b[1]],
-  "-": (a, b) => [a[0] - b[0], a[1] - b[1]],
-  "*": (a, b) => [a[0] * b[0] - a[1] * b[1], a[0] * b[1] + a[1] * b[0]],
-  "/": (a, b) => {
-    const norm = b[0] * b[0] + b[1] * b[1];
+  "+": (a, b) => [addFloats(a[0], b[0]), addFloats(a[1], b[1])],
+  "-": (a, b) => [addFloats(a[0], -b[0]), addFloats(a[1], -b[1])],
+  "*": (a, [x, y]) => [dot(a, x, -y), dot(a, y, x)],
+  "/": (a, [x, y]) => {
+    const norm = dot([x, y], x, y);
     if (norm === 0) throw divisionByZero();
-    return [(a[0] * b[0] + a[1] * b[1]) / norm, (a[1] * b[0] - a[0] * b[1]) / norm];
+    return [dot(a, x, y) / norm, dot(a, -y, x) / norm];
   },
 };
 

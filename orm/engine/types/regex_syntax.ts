@@ -7,7 +7,7 @@ import {
   type RegexpNode,
 } from "../../../parser/regexp/automaton.ts";
 import { SqlError } from "../sql_error.ts";
-import { Scanner } from "../types/scanner.ts";
+import { Scanner } from "./scanner.ts";
 
 interface Options {
   flavor: "advanced" | "extended" | "basic" | "literal";
