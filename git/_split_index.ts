@@ -34,7 +34,7 @@ function readBitmap(
   start: number,
   limit: number,
 ): { bits: number[]; next: number } {
-  const bad = (): GitError => corrupt("corrupt link extension in the index");
+  const bad = (): GitError => corrupt("The split index has a malformed 'link' extension");
   if (start + 8 > data.length) throw bad();
   const size = readU32(data, start), words = readU32(data, start + 4);
   const end = start + 8 + words * 8;
@@ -95,14 +95,14 @@ export function mergeSplitEntries(
     const entry = own[next++];
     const known = merged[position];
     if (entry === undefined || entry.path !== "" || known === undefined) {
-      throw corrupt("corrupt link extension: an entry to replace is missing");
+      throw corrupt("The split index replaces an entry that is missing");
     }
     merged[position] = { ...entry, path: known.path };
   }
   const kept = merged.filter((_, position) => !link.deleted.has(position));
   const added = own.slice(next);
   if (added.some((entry) => entry.path === "")) {
-    throw corrupt("corrupt link extension: an entry has no name");
+    throw corrupt("The split index adds an entry without a name");
   }
   const paths = new Set(added.map((entry) => `${entry.path}\0${entry.stage}`));
   return [...kept.filter((entry) => !paths.has(`${entry.path}\0${entry.stage}`)), ...added];

@@ -11,7 +11,7 @@
  */
 import { concatBytes, fromByteString, toByteString } from "./_bytes.ts";
 import { writeFileAtomically } from "./_files.ts";
-import { Attributes, parseAttributes } from "./attributes.ts";
+import { Attributes } from "./attributes.ts";
 import { editConfig, readConfigText } from "./config.ts";
 import { approximateDate, parseDate, parseDateMode } from "./date.ts";
 import { applyHunks } from "./diff/apply_hunks.ts";
@@ -315,7 +315,6 @@ export const OTHER_PARSERS: readonly (readonly [name: string, parse: Parser])[] 
     "attributes",
     (data) => {
       const text = toByteString(data);
-      parseAttributes(text, "");
       new Attributes(() => text, [text]).get("a/b/c.txt");
     },
   ],

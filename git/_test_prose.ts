@@ -36,7 +36,7 @@ const DATA = [
 const PROSE = [
   /^ {0,2}([A-Z][a-z'-]*|HEAD),? +\S/,
   /^(\*{3} )?[A-Z][a-z]+(:| \*{3})$/, // A heading.
-  /^[A-Z][a-z]{4,}\.$/,
+  /^([A-Z][a-z]{4,}|Bye)\.$/,
   /^(and|bad|corrupt|dropping|unknown|-c| {1,3}(-|or|to)) /,
   /^\S+ (is|was) /,
   /^ *\([A-Za-z]+ /,

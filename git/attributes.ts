@@ -4,78 +4,69 @@
  * @module
  */
 import type { ByteString } from "./_bytes.ts";
-import { wildmatch } from "./wildmatch.ts";
+import { inherited, PatternIndex } from "./files/pattern_index.ts";
+import { unquotePath } from "./quote.ts";
 
 /** `true` set, `false` unset, text a value. */
 export type AttributeValue = boolean | ByteString;
 
-interface Rule {
-  pattern: ByteString;
-  anchored: boolean;
-  directory: boolean;
-  base: ByteString;
-  states: [ByteString, AttributeValue | undefined][];
+/** A word such as `-diff` or `eol=lf`. Without a value, it makes the attribute unspecified. */
+interface Assignment {
+  readonly name: ByteString;
+  readonly value: AttributeValue | undefined;
 }
 
-interface AttributeFile {
-  rules: Rule[];
-  macros: Map<ByteString, [ByteString, AttributeValue | undefined][]>;
+/** A line of an attributes file. Its subject is a pattern, or `[attr]` and the name of a macro. */
+interface Line {
+  readonly subject: ByteString;
+  readonly assignments: readonly Assignment[];
 }
 
+const FILE_NAME = ".gitattributes";
+const MACRO = "[attr]";
 const BUILTIN = "[attr]binary -diff -merge -text\n";
-const MAX_SIZE = 100 * 1024 * 1024;
+const MAX_FILE_BYTES = 100 * 1024 * 1024;
+const MAX_LINE_BYTES = 2048;
 
-/** Parses attribute text. */
-export function parseAttributes(text: ByteString, base: ByteString): AttributeFile {
-  const rules: Rule[] = [];
-  const macros: AttributeFile["macros"] = new Map();
-  if (text.length > MAX_SIZE) return { rules, macros };
-  for (const raw of text.split("\n")) {
-    const line = raw.replace(/^[ \t]+/, "").replace(/[ \t\r]+$/, "");
-    if (line === "" || line.startsWith("#") || line.length > 2048) continue;
-    let pattern: string;
-    let rest: string;
-    if (line.startsWith('"')) {
-      const end = /^"((?:[^"\\]|\\.)*)"/.exec(line);
-      if (end === null) continue;
-      pattern = end[1]!.replace(/\\(.)/g, "$1");
-      rest = line.slice(end[0].length);
-    } else {
-      // Only these are blank: other bytes may be parts of characters.
-      const blank = line.search(/[ \t\r]/);
-      pattern = blank < 0 ? line : line.slice(0, blank);
-      rest = blank < 0 ? "" : line.slice(blank);
-    }
-    const states: [ByteString, AttributeValue | undefined][] = [];
-    for (const word of rest.split(/[ \t\r]+/)) {
-      if (word === "") continue;
-      const equals = word.indexOf("=");
-      if (word.startsWith("-")) states.push([word.slice(1), false]);
-      else if (word.startsWith("!")) states.push([word.slice(1), undefined]);
-      else if (equals >= 0) states.push([word.slice(0, equals), word.slice(equals + 1)]);
-      else states.push([word, true]);
-    }
-    if (pattern.startsWith("[attr]")) {
-      // Only files at the top may define macros.
-      if (base === "") macros.set(pattern.slice(6), states);
-      continue;
-    }
-    if (pattern.startsWith("!")) continue;
-    const directory = pattern.endsWith("/");
-    if (directory) pattern = pattern.slice(0, -1);
-    const anchored = pattern.includes("/");
-    rules.push({ pattern: pattern.replace(/^\//, ""), anchored, directory, base, states });
+// Only space, tab and CR are blank: other bytes may be parts of characters.
+const LINE = /^[ \t\r]*(?:(?<quoted>"(?:[^"\\]|\\.)*")|(?<bare>[^ \t\r#"][^ \t\r]*))(?<words>.*)/s;
+const WORD = /(?<sign>[-!]?)(?<name>[^ \t\r=]+)(?:=(?<text>[^ \t\r]*))?/g;
+
+function assignmentOf({ groups }: RegExpMatchArray): Assignment {
+  const { sign = "", name = "", text = true } = groups!;
+  return { name, value: { "": text, "-": false, "!": undefined }[sign] };
+}
+
+function linesOf(content: ByteString = ""): Line[] {
+  return (content.length > MAX_FILE_BYTES ? [] : content.split("\n"))
+    .filter((line) => line.length <= MAX_LINE_BYTES)
+    .map((line) => LINE.exec(line)?.groups)
+    .filter((parts) => parts !== undefined)
+    .map(({ quoted, bare, words }) => ({
+      subject: bare ?? unquotePath(quoted!)?.path ?? quoted!,
+      assignments: Array.from(words!.matchAll(WORD), assignmentOf),
+    }));
+}
+
+function isMacro({ subject }: Line): boolean {
+  return subject.startsWith(MACRO);
+}
+
+/** Files the lines that have a pattern. Negative patterns mean nothing here. */
+function indexLines(lines: readonly Line[], folder: ByteString, fold: boolean): PatternIndex<Line> {
+  const index = new PatternIndex<Line>(folder, fold);
+  for (const line of lines) {
+    if (!isMacro(line) && !line.subject.startsWith("!")) index.add(line.subject, line);
   }
-  return { rules, macros };
+  return index;
 }
 
 /** Looks up attributes. */
 export class Attributes {
-  #files = new Map<ByteString, AttributeFile | undefined>();
-  readonly #read: (path: ByteString) => ByteString | undefined;
-  readonly #fold: boolean;
-  readonly #global: AttributeFile[];
-  readonly #info: AttributeFile | undefined;
+  readonly #above: (path: ByteString) => readonly PatternIndex<Line>[];
+  readonly #info: PatternIndex<Line>;
+  /** Filled when the top folder is loaded, since only files that count from there define macros. */
+  readonly #macros = new Map<ByteString, readonly Assignment[]>();
 
   /** `read` gives the text of a `.gitattributes` path; `globals` lower, `info` higher in precedence. */
   constructor(
@@ -84,77 +75,51 @@ export class Attributes {
     info?: ByteString,
     fold = false,
   ) {
-    this.#fold = fold;
-    this.#read = read;
-    this.#global = [BUILTIN, ...globals].map((text) => parseAttributes(text, ""));
-    this.#info = info === undefined ? undefined : parseAttributes(info, "");
+    const infoLines = linesOf(info);
+    this.#info = indexLines(infoLines, "", fold);
+
+    this.#above = inherited((folder) => {
+      const content = read(folder + FILE_NAME);
+      if (folder !== "") return content ? indexLines(linesOf(content), folder, fold) : undefined;
+
+      const lines = [BUILTIN, ...globals, content].flatMap(linesOf);
+      for (const { subject, assignments } of lines.concat(infoLines).filter(isMacro)) {
+        this.#macros.set(subject.slice(MACRO.length), assignments);
+      }
+      return indexLines(lines, folder, fold);
+    });
   }
 
-  #file(directory: ByteString): AttributeFile | undefined {
-    if (!this.#files.has(directory)) {
-      const text = this.#read(directory === "" ? ".gitattributes" : `${directory}/.gitattributes`);
-      this.#files.set(
-        directory,
-        text === undefined
-          ? undefined
-          : parseAttributes(text, directory === "" ? "" : `${directory}/`),
-      );
-    }
-    return this.#files.get(directory);
-  }
-
-  /** All attributes of a path. */
+  /** All attributes of a path, which ends in a slash if it is a folder. */
   get(path: ByteString): Map<ByteString, AttributeValue> {
-    const out = new Map<ByteString, AttributeValue | undefined>();
-    const levels: AttributeFile[] = [...this.#global];
-    const root = this.#file("");
-    if (root !== undefined) levels.push(root);
-    for (let slash = path.indexOf("/"); slash >= 0; slash = path.indexOf("/", slash + 1)) {
-      const file = this.#file(path.slice(0, slash));
-      if (file !== undefined) levels.push(file);
+    const isFolder = path.endsWith("/");
+    const name = isFolder ? path.slice(0, -1) : path;
+
+    const words: Assignment[] = [];
+    for (const index of [...this.#above(name), this.#info]) {
+      for (const line of index.find(name, isFolder)) words.push(...line.assignments);
     }
-    if (this.#info !== undefined) levels.push(this.#info);
-    const macros = new Map<ByteString, [ByteString, AttributeValue | undefined][]>();
-    for (const level of levels) for (const [name, states] of level.macros) macros.set(name, states);
-    for (let i = levels.length - 1; i >= 0; i--) {
-      const { rules } = levels[i]!;
-      for (let k = rules.length - 1; k >= 0; k--) {
-        const rule = rules[k]!;
-        if (!matchesRule(rule, path, this.#fold)) continue;
-        this.#apply(rule.states, out, macros, 0);
-      }
+
+    const hasMacro = words.some((word) => this.#macros.has(word.name));
+    const values = new Map<ByteString, AttributeValue>();
+    for (const { name, value } of hasMacro ? this.#spellOut(words) : words) {
+      if (value === undefined) values.delete(name);
+      else values.set(name, value);
     }
-    const result = new Map<ByteString, AttributeValue>();
-    for (const [name, value] of out) if (value !== undefined) result.set(name, value);
-    return result;
+    return values;
   }
 
-  #apply(
-    states: [ByteString, AttributeValue | undefined][],
-    out: Map<ByteString, AttributeValue | undefined>,
-    macros: Map<ByteString, [ByteString, AttributeValue | undefined][]>,
-    depth: number,
-  ): void {
-    for (let k = states.length - 1; k >= 0; k--) {
-      const [name, value] = states[k]!;
-      if (out.has(name)) continue;
-      out.set(name, value);
-      const macro = macros.get(name);
-      if (macro !== undefined && value === true && depth < 16) {
-        this.#apply(macro, out, macros, depth + 1);
-      }
-    }
-  }
-}
+  /** Empties `words` into a list that has each macro's words before its last mention, if that sets it. */
+  #spellOut(words: Assignment[]): Assignment[] {
+    const mentioned = new Set<ByteString>();
+    const spelled: Assignment[] = [];
 
-function matchesRule(rule: Rule, path: ByteString, fold: boolean): boolean {
-  if (!path.startsWith(rule.base)) return false;
-  const directory = path.endsWith("/");
-  if (rule.directory && !directory) return false;
-  const inner = (directory ? path.slice(0, -1) : path).slice(rule.base.length);
-  if (!rule.anchored) {
-    const name = inner.slice(inner.lastIndexOf("/") + 1);
-    return wildmatch(rule.pattern, name, { fold });
+    for (let word = words.pop(); word !== undefined; word = words.pop()) {
+      const expands = word.value === true && !mentioned.has(word.name);
+      if (expands) words.push(...this.#macros.get(word.name) ?? []);
+      mentioned.add(word.name);
+      spelled.push(word);
+    }
+    return spelled.reverse();
   }
-  return wildmatch(rule.pattern, inner, { pathname: true, fold });
 }

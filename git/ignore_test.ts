@@ -8,7 +8,7 @@ const rules = (text: string): IgnoreRules =>
   new IgnoreRules((path) => path === ".gitignore" ? text : undefined);
 
 Deno.test("`parseIgnore()` drops spaces at the end that no backslash is before", () => {
-  const patterns = (text: string): string[] => parseIgnore(text, "", "").map((r) => r.pattern);
+  const patterns = (text: string): string[] => parseIgnore(text).map((rule) => rule.text);
   assertEquals(patterns("a  \nb\\ \nc\\  \nd\\\\  \n  e\n\\\\\\ "), [
     "a",
     "b\\ ",
@@ -17,7 +17,7 @@ Deno.test("`parseIgnore()` drops spaces at the end that no backslash is before",
     "  e",
     "\\\\\\ ",
   ]);
-  assertEquals(patterns("\xef\xbb\xbfa\r\n# no\n\n!b/\n"), ["a", "b"]);
+  assertEquals(patterns("\xef\xbb\xbfa\r\n# no\n\n!b/\n"), ["a", "!b/"]);
   // Once quadratic and worse: half a megabyte of spaces.
   assertEquals(patterns(`${"x ".repeat(100)}${" ".repeat(500_000)}y`).length, 1);
 });

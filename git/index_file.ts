@@ -103,6 +103,14 @@ export function compareEntries(a: IndexEntry, b: IndexEntry): number {
 
 const MAX_CACHE_TREE_DEPTH = 2048;
 
+/** The trees from the root down to a folder, by depth, as far as they are cached. */
+export function cachedTreesAlong(root: CacheTree, names: readonly ByteString[]): CacheTree[] {
+  return names.reduce(
+    (trees, name, depth) => trees.concat(trees[depth]?.children.get(name) ?? []),
+    [root],
+  );
+}
+
 /**
  * An index in memory.
  *
@@ -313,22 +321,13 @@ export class GitIndex {
 
   /** Marks the known trees above a path as stale. */
   invalidate(path: ByteString): void {
-    let node = this.cacheTree;
-    if (node === undefined) return;
-    node.count = -1;
-    let at = 0;
-    for (;;) {
-      const slash = path.indexOf("/", at);
-      if (slash < 0) {
-        node.children.delete(path.slice(at));
-        return;
-      }
-      const child: CacheTree | undefined = node.children.get(path.slice(at, slash));
-      if (child === undefined) return;
-      child.count = -1;
-      node = child;
-      at = slash + 1;
-    }
+    if (this.cacheTree === undefined) return;
+    const names = path.split("/");
+    const trees = cachedTreesAlong(this.cacheTree, names.slice(0, -1));
+
+    // The path itself may have been a folder.
+    trees[names.length - 1]?.children.delete(names.at(-1)!);
+    for (const tree of trees) tree.count = -1;
   }
 
   /** Whether any path is in conflict. */
@@ -451,7 +450,7 @@ export function parseIndex(
     if (i > 0 && path !== "" && compareEntries(entries[i - 1]!, entries[i]!) >= 0) {
       throw corrupt(
         entries[i - 1]!.path === path
-          ? `The index has '${path}' both as resolved and in conflict`
+          ? `The index has the stages of '${path}' twice or out of order`
           : "The entries of the index are out of order",
       );
     }

@@ -6,21 +6,22 @@
 import type { ByteString } from "./_bytes.ts";
 import { isAbsolute, normalisePath } from "./_files.ts";
 import { GitError, outsideRepository } from "./errors.ts";
-import { hasWildcard, wildmatch } from "./wildmatch.ts";
+import { compileGlob, hasWildcard, literalStart } from "./wildmatch.ts";
 
-interface Item {
+/** The paths that a pattern stands for. */
+interface PathSet {
+  has(path: ByteString, isFolder: boolean): boolean;
+  /** Whether a folder, or something in it, may belong to the set. */
+  reaches(folder: ByteString): boolean;
+}
+
+/** A compiled pathspec. */
+interface Item extends PathSet {
   /** As given. */
-  original: ByteString;
+  readonly original: ByteString;
   /** Path from the top of the worktree. */
-  match: ByteString;
-  exclude: boolean;
-  glob: boolean;
-  literal: boolean;
-  fold: boolean;
-  /** Length of the part before the first wildcard. */
-  plain: number;
-  /** Whether a file has the attributes that `attr:` asks for. */
-  hasAttributes?: ((path: ByteString) => boolean) | undefined;
+  readonly match: ByteString;
+  readonly exclude: boolean;
 }
 
 /** Global switches that change how pathspecs are read. */
@@ -68,20 +69,12 @@ export class Pathspec {
     top: ByteString = "",
     settings: PathspecSettings = {},
   ) {
-    const items = specs.map((spec) => parseItem(spec, prefix, top, settings));
+    const items = specs.map((spec) => compile(spec, prefix, top, settings));
     this.items = items;
     this.#positive = items.filter((item) => !item.exclude);
     this.#negative = items.filter((item) => item.exclude);
     if (this.#positive.length === 0 && this.#negative.length > 0) {
-      this.#positive.push({
-        original: ".",
-        match: prefix.replace(/\/$/, ""),
-        exclude: false,
-        glob: false,
-        literal: true,
-        fold: false,
-        plain: prefix.length,
-      });
+      this.#positive.push(compile(".", prefix, top, { literal: true }));
     }
   }
 
@@ -95,26 +88,17 @@ export class Pathspec {
     if (this.#positive.length === 0) return true;
     let any = false;
     for (const item of this.#positive) {
-      if (matchItem(item, path, directory)) {
+      if (item.has(path, directory)) {
         this.matched.add(item.original);
         any = true;
       }
     }
-    return any && !this.#negative.some((item) => matchItem(item, path, directory));
+    return any && !this.#negative.some((item) => item.has(path, directory));
   }
 
   /** Whether a directory can hold something that is meant (or is itself). */
   mayMatchInside(path: ByteString): boolean {
-    if (this.#positive.length === 0) return true;
-    const inner = `${path}/`;
-    for (const item of this.#positive) {
-      if (item.match === "" || matchName(item, path, true)) return true;
-      const plain = item.match.slice(0, item.plain);
-      const a = item.fold ? plain.toLowerCase() : plain;
-      const b = item.fold ? inner.toLowerCase() : inner;
-      if (a.startsWith(b) || (item.plain < item.match.length && b.startsWith(a))) return true;
-    }
-    return false;
+    return this.#positive.length === 0 || this.#positive.some((item) => item.reaches(path));
   }
 
   /** Positive items that matched nothing so far. */
@@ -125,90 +109,95 @@ export class Pathspec {
   }
 }
 
-function parseItem(
-  spec: ByteString,
+/** The long and the short form of magic (gitglossary, "pathspec"). Some signs are only reserved. */
+const MAGIC = /^:(?:\((?<list>[^)]*)\)|(?!\()(?<signs>[/!^"#$%&',;<=>@`~]*):?)/;
+const SIGNS: Readonly<Record<string, string>> = { "!": "exclude", "/": "top", "^": "exclude" };
+const KEYWORD = /^(?:attr:.*|exclude|glob|icase|literal|prefix:.*|top|)$/s;
+
+/** Splits a pathspec into the keywords of its magic and its pattern. */
+function splitMagic(spec: ByteString): { words: ByteString[]; pattern: ByteString } {
+  const magic = MAGIC.exec(spec);
+  const { list, signs = "" } = magic?.groups ?? {};
+  const words = list?.split(",") ?? Array.from(signs, (sign) => SIGNS[sign] ?? sign);
+
+  const mistakes = [
+    words.includes("glob") && words.includes("literal") && "cannot be both literal and a glob",
+    words.filter((word) => word.startsWith("attr:")).length > 1 && "may have 'attr:' only once",
+    ...words.map((word) => !KEYWORD.test(word) && `has the unknown keyword '${word}'`),
+    magic === null && spec.startsWith(":") && "lacks a ')'",
+    spec === "" && "may not be empty; write '.' for everything",
+  ].filter(Boolean);
+  if (mistakes.length > 0) {
+    throw new GitError("invalid", `The pathspec '${spec}' ${mistakes.join(", and ")}`);
+  }
+
+  return { words, pattern: spec.slice(magic?.[0].length) };
+}
+
+/** Rewrites a pattern that was given in `folder` so that it starts at the top of the worktree. */
+function fromTop(pattern: ByteString, folder: ByteString, top: ByteString): ByteString {
+  const root = isAbsolute(pattern) && top !== "" ? `${top}/` : "";
+  const full = `${normalisePath(root === "" ? folder + pattern : pattern)}/`;
+  if (!full.startsWith(root) || full.startsWith("../")) throw outsideRepository(pattern, top);
+
+  const path = full.slice(root.length, -1);
+  return path !== "" && pattern.endsWith("/") ? `${path}/` : path;
+}
+
+const EVERYTHING: PathSet = { has: () => true, reaches: () => true };
+
+/** A path and all that is below it. With a slash at its end, the path must be a folder. */
+function subtree(pattern: ByteString, spell: (path: ByteString) => ByteString): PathSet {
+  const root = spell(pattern.replace(/\/$/, ""));
+  const inside = `${root}/`;
+  const mayBeFile = root.length === pattern.length;
+  return {
+    has: (path, isFolder) =>
+      spell(path).startsWith(inside) || ((isFolder || mayBeFile) && spell(path) === root),
+    reaches: (folder) => overlap(inside, `${spell(folder)}/`),
+  };
+}
+
+function overlap(a: ByteString, b: ByteString): boolean {
+  return a.startsWith(b) || b.startsWith(a);
+}
+
+/** The set for a pattern that starts at the top. `isOn` tells which keywords and settings apply. */
+function pathSet(pattern: ByteString, isOn: (word: keyof PathspecSettings) => boolean): PathSet {
+  const fold = isOn("icase");
+  const spell = (path: ByteString) => fold ? path.toLowerCase() : path;
+  const named = pattern === "" ? EVERYTHING : subtree(pattern, spell);
+  if (!hasWildcard(pattern) || isOn("literal") || (isOn("noglob") && !isOn("glob"))) return named;
+
+  const glob = compileGlob(pattern, { pathname: isOn("glob"), fold });
+  const start = spell(literalStart(pattern));
+  return {
+    has: (path, isFolder) => glob(path) || named.has(path, isFolder),
+    reaches: (folder) => overlap(start, `${spell(folder)}/`),
+  };
+}
+
+function compile(
+  original: ByteString,
   prefix: ByteString,
   top: ByteString,
   settings: PathspecSettings,
 ): Item {
-  let exclude = false,
-    glob = settings.glob ?? false,
-    literal = settings.literal ?? false,
-    fold = settings.icase ?? false;
-  const noglob = settings.noglob ?? false;
-  if (spec === "" && !settings.literal) {
-    throw new GitError(
-      "invalid",
-      "A path may not be empty; write '.' for everything",
-    );
-  }
-  let fromTop = false;
-  let text = spec;
-  let hasAttributes: Item["hasAttributes"];
-  if (!settings.literal && spec.startsWith(":(")) {
-    const end = spec.indexOf(")");
-    if (end < 0) {
-      throw new GitError("invalid", `The pathspec '${spec}' lacks a ')'`);
-    }
-    for (const word of spec.slice(2, end).split(",")) {
-      if (word === "" || word.startsWith("prefix:")) continue;
-      if (word === "top") fromTop = true;
-      else if (word === "literal") literal = true;
-      else if (word === "glob") glob = true;
-      else if (word === "icase") fold = true;
-      else if (word === "exclude") exclude = true;
-      else if (word.startsWith("attr:")) {
-        if (hasAttributes !== undefined) {
-          throw new GitError("invalid", "A pathspec may have 'attr:' only once");
-        }
-        hasAttributes = attributeTest(word.slice("attr:".length), settings);
-      } else {throw new GitError(
-          "invalid",
-          `The pathspec '${spec}' has the unknown keyword '${word}'`,
-        );}
-    }
-    text = spec.slice(end + 1);
-  } else if (!settings.literal && spec.startsWith(":")) {
-    let i = 1;
-    for (; i < spec.length; i++) {
-      const c = spec[i]!;
-      if (c === ":") {
-        i++;
-        break;
-      }
-      if (c === "/") fromTop = true;
-      else if (c === "!" || c === "^") exclude = true;
-      else if (/[^A-Za-z0-9.*?[\\_-]/.test(c) && "#%&,;<=>@`~\"'$".includes(c)) {
-        throw new GitError("invalid", `The pathspec '${spec}' has the unknown prefix '${c}'`);
-      } else break;
-    }
-    text = spec.slice(i);
-  }
-  if (literal && glob && !settings.glob) {
-    throw new GitError("invalid", `The pathspec '${spec}' cannot be both literal and a glob`);
-  }
-  if (noglob && !glob) literal = true;
-  let path: ByteString;
-  if (isAbsolute(text) && top !== "") {
-    const clean = normalisePath(text);
-    if (clean === top) path = "";
-    else if (clean.startsWith(`${top}/`)) path = clean.slice(top.length + 1);
-    else throw outsideRepository(text, top);
-  } else path = normalisePath(fromTop ? text : prefix + text);
-  if (path === ".." || path.startsWith("../")) {
-    throw outsideRepository(text, top);
-  }
-  if (text.endsWith("/") && path !== "") path += "/";
-  const wildcard = literal ? -1 : path.search(/[*?[\\]/);
+  const { words, pattern }: ReturnType<typeof splitMagic> = settings.literal
+    ? { words: [], pattern: original }
+    : splitMagic(original);
+  const match = fromTop(pattern, words.includes("top") ? "" : prefix, top);
+  const paths = pathSet(match, (word) => Boolean(settings[word]) || words.includes(word));
+  const item = { ...paths, original, match, exclude: words.includes("exclude") };
+
+  const required = words.find((word) => word.startsWith("attr:"))?.slice("attr:".length);
+  if (required === undefined) return item;
+
+  // The files of a directory may differ in their attributes, so it is never meant as a whole.
+  const qualifies = attributeTest(required, settings);
   return {
-    original: spec,
-    match: path,
-    exclude,
-    glob,
-    literal,
-    fold,
-    plain: wildcard < 0 ? path.length : wildcard,
-    hasAttributes,
+    ...item,
+    has: (path, isFolder) => !isFolder && paths.has(path, false) && qualifies(path),
   };
 }
 
@@ -236,25 +225,4 @@ function attributeTest(
     const actual = attributes(path);
     return wanted.every(({ name, value }) => actual.get(name) === value);
   };
-}
-
-function matchItem(item: Item, path: ByteString, directory: boolean): boolean {
-  if (!matchName(item, path, directory)) return false;
-  // The files of a directory may differ in their attributes, so it is never meant as a whole.
-  return item.hasAttributes === undefined || (!directory && item.hasAttributes(path));
-}
-
-function matchName(item: Item, path: ByteString, directory: boolean): boolean {
-  let match = item.match;
-  let name = path;
-  if (item.fold) {
-    match = match.toLowerCase();
-    name = name.toLowerCase();
-  }
-  if (match === "" || match === name) return true;
-  if (match.endsWith("/")) {
-    if (name.startsWith(match) || (directory && `${name}/` === match)) return true;
-  } else if (name.startsWith(match) && name.charCodeAt(match.length) === 47) return true;
-  if (item.literal || !hasWildcard(match)) return false;
-  return wildmatch(item.match, path, { pathname: item.glob, fold: item.fold });
 }

@@ -29,25 +29,40 @@ function lower(name: ByteString): ByteString {
   return name.replace(/[A-Z]+/g, (part) => part.toLowerCase());
 }
 
+/** The names that HFS+ and NTFS take a name for. */
+function readings(name: ByteString): { hfs: ByteString; ntfs: ByteString } {
+  const folded = lower(name);
+  return {
+    hfs: folded.replace(HFS_IGNORED, ""),
+    ntfs: /^[^\\:]*[^\\:. ]/.exec(folded)?.[0] ?? "",
+  };
+}
+
+/** A short name has eight characters: as its number grows, its stem shrinks. */
+const MAX_STEM_LENGTH = 6;
+
+/** All that NTFS may call each file. The first short names are made of the name, later ones of a hash. */
+const NTFS_NAMES = new Map(
+  Object.entries(SHORT_NAMES).map(([file, hash]) => {
+    const hashed = Array.from(
+      { length: MAX_STEM_LENGTH + 1 },
+      (_, length) => `${hash.slice(0, length)}~[1-9]\\d{${MAX_STEM_LENGTH - length}}`,
+    );
+    const names = [...hashed, `${file.slice(0, MAX_STEM_LENGTH)}~[1-4]`, `\\.${file}`];
+    return [file, new RegExp(`^(?:${names.join("|")})$`)];
+  }),
+);
+
 /** Whether a name is `.gitmodules` and the like on some file system. */
 export function isDotFile(name: ByteString, wanted: DotFile): boolean {
-  const clean = lower(name);
-  if (clean.replace(HFS_IGNORED, "") === `.${wanted}`) return true;
-  const base = clean.split(/[\\:]/)[0]!.replace(/[ .]+$/, "");
-  if (base === `.${wanted}`) return true;
-  // The first short names are made of the name, later ones of a hash.
-  if (/^~[1-4]$/.test(base.slice(6)) && base.startsWith(wanted.slice(0, 6))) return true;
-  const tilde = base.indexOf("~");
-  return base.length === 8 && tilde >= 0 && SHORT_NAMES[wanted].startsWith(base.slice(0, tilde)) &&
-    /^~[1-9][0-9]*$/.test(base.slice(tilde));
+  const { hfs, ntfs } = readings(name);
+  return NTFS_NAMES.get(wanted)!.test(ntfs) || hfs === `.${wanted}`;
 }
 
 /** Whether a name is `.git` on some file system. */
 export function isDotGit(name: ByteString): boolean {
-  const clean = lower(name);
-  if (clean === ".git" || clean.replace(HFS_IGNORED, "") === ".git") return true;
-  const base = clean.split(/[\\:]/)[0]!.replace(/[ .]+$/, "");
-  return base === ".git" || base === "git~1";
+  const { hfs, ntfs } = readings(name);
+  return ntfs === ".git" || ntfs === "git~1" || hfs === ".git";
 }
 
 /** No part of a path without these is special. */

@@ -5,12 +5,13 @@
  * @module
  */
 import type { ByteString } from "./_bytes.ts";
-import { directoryName, exists, readTextIfAny } from "./_files.ts";
+import { directoriesAbove, directoryName, exists, readTextIfAny } from "./_files.ts";
 import { IgnoreRules } from "./ignore.ts";
-import { type CacheTree, GitIndex, type IndexEntry, makeEntry } from "./index_file.ts";
+import { cachedTreesAlong, GitIndex, type IndexEntry, makeEntry } from "./index_file.ts";
 import { isGitlinkMode, isTreeMode, MODE_TREE } from "./objects/objects.ts";
 import type { Repository } from "./repository.ts";
 import { flattenTree, writeIndexTree } from "./status.ts";
+import { getOrInsert } from "../_internal/get_or_insert.ts";
 
 /** Whether a path belongs in the worktree. */
 export type SparseFilter = (path: ByteString) => boolean;
@@ -69,32 +70,42 @@ export function expandSparseIndex(repository: Repository, index: GitIndex): void
   }
 }
 
+/** The entries by the outermost folder outside the cone that has nothing checked out; "" for none. */
+export function groupByLeftOutFolder(
+  index: GitIndex,
+  includes: SparseFilter,
+): Map<ByteString, IndexEntry[]> {
+  const isNeeded = new Map<ByteString, boolean>();
+  for (const { path, mode, skipWorktree } of index.entries) {
+    if (skipWorktree && !isGitlinkMode(mode)) continue;
+    for (const folder of directoriesAbove(path)) isNeeded.set(folder, true);
+  }
+
+  // In a cone, a folder has either all of its files or none.
+  const isLeftOut = (folder: ByteString) =>
+    !getOrInsert(isNeeded, folder, () => includes(`${folder}/file`));
+  const groups = new Map<ByteString, IndexEntry[]>();
+  for (const entry of index.entries) {
+    getOrInsert(groups, directoriesAbove(entry.path).find(isLeftOut) ?? "", () => []).push(entry);
+  }
+  return groups;
+}
+
 /** The form in which an index is written: sparse where `index.sparse` asks for it. */
 export function collapseSparseIndex(repository: Repository, index: GitIndex): GitIndex {
-  const { config } = repository;
-  const wanted = config.bool("index.sparse", false) &&
-    config.bool("core.sparsecheckoutcone", false);
-  const includes = wanted && !index.unmerged ? sparseFilterOf(repository) : undefined;
-  if (includes === undefined) return index;
+  const isWanted = ["index.sparse", "core.sparsecheckoutcone"]
+    .every((key) => repository.config.bool(key, false));
+  const includes = isWanted && !index.unmerged && sparseFilterOf(repository);
+  if (!includes) return index;
+
+  const groups = groupByLeftOutFolder(index, includes);
   writeIndexTree(repository, index);
-  const sparse = Object.assign(new GitIndex(index.algorithm), index);
-  const covered = new Set<IndexEntry>();
-  const directories: IndexEntry[] = [];
-  const visit = (parent: CacheTree, base: ByteString): void => {
-    for (const [name, node] of parent.children) {
-      const path = `${base}${name}/`;
-      const inside = index.entries.slice(...index.range(path));
-      // In a cone, a directory has either all of its files or none.
-      if (
-        !includes(`${path}file`) &&
-        inside.every((entry) => entry.skipWorktree && !isGitlinkMode(entry.mode))
-      ) {
-        for (const entry of inside) covered.add(entry);
-        directories.push({ ...makeEntry(path, MODE_TREE, node.id), skipWorktree: true });
-      } else visit(node, path);
-    }
+  const standIn = (folder: ByteString): IndexEntry => {
+    const { id } = cachedTreesAlong(index.cacheTree!, folder.split("/")).at(-1)!;
+    return { ...makeEntry(`${folder}/`, MODE_TREE, id), skipWorktree: true };
   };
-  visit(index.cacheTree!, "");
-  sparse.replaceAll(index.entries.filter((entry) => !covered.has(entry)).concat(directories));
+
+  const sparse = Object.assign(new GitIndex(index.algorithm), index);
+  sparse.replaceAll([...groups].flatMap(([folder, entries]) => folder ? standIn(folder) : entries));
   return sparse;
 }

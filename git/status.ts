@@ -36,6 +36,7 @@ import { hashObject, type ObjectId, SHA1, SHA256 } from "./objects/hash_algorith
 import { flattenTree as flattenObjects, peelTo } from "./objects/object_store.ts";
 import {
   formatTree,
+  isFileMode,
   isGitlinkMode,
   isLinkMode,
   MODE_EXECUTABLE,
@@ -86,7 +87,7 @@ export function readWorktreeFile(
   }
   const data = readFileIfAny(full);
   if (data === undefined) {
-    throw new Deno.errors.NotFound(`Cannot pack ${path}: the object is missing or damaged`);
+    throw new Deno.errors.NotFound(`Cannot read '${path}': the working tree has no such file`);
   }
   return cleanWorktreeContent(repository, path, data, options);
 }
@@ -199,28 +200,46 @@ export class WorktreeComparer {
    */
   state(entry: IndexEntry, refresh = false, statOnly = false): EntryState {
     if (entry.assumeValid || entry.skipWorktree) return "clean";
+
     const info = this.info(entry.path);
-    if (info === undefined) return "deleted";
-    if ((entry.mode & 0o170000) === 0o160000) {
-      if (!info.isDirectory) return "type";
-      const head = submoduleHead(this.#repository.worktreePath(entry.path));
-      return head === undefined || head === entry.id ? "clean" : "modified";
+    const mode = this.modeIfPresent(entry, info);
+    if (mode === entry.mode && !entry.intentToAdd) {
+      const id = isGitlinkMode(mode)
+        ? submoduleHead(this.#repository.worktreePath(entry.path)) ?? entry.id
+        : this.#blobId(entry, info!, refresh, statOnly);
+      return id === entry.id ? "clean" : "modified";
     }
-    if (info.isDirectory) return "deleted";
-    if (entry.intentToAdd) return "modified";
-    const mode = this.mode(entry, info);
-    if ((mode & 0o170000) !== (entry.mode & 0o170000)) return "type";
-    const matches = fileMatches(entry.stat, info, this.#trustCtime);
-    if (mode === entry.mode && matches && !this.#isRacy(entry)) return "clean";
-    const now = statDataOf(info);
-    if (mode !== entry.mode || (statOnly && !matches)) return "modified";
-    if (entry.stat.size !== 0 && entry.stat.size !== now.size) return "modified";
-    if (hashWorktreeFile(this.#repository, entry, info) !== entry.id) return "modified";
-    if (refresh && !statMatches(entry.stat, now, true)) {
-      entry.stat = now;
+
+    if (mode === 0) return "deleted";
+    return entry.intentToAdd || (isFileMode(mode) && isFileMode(entry.mode)) ? "modified" : "type";
+  }
+
+  /** The mode on disk, or 0 if nothing is there. A folder counts only for a submodule. */
+  modeIfPresent(entry: IndexEntry, info: Deno.FileInfo | undefined): number {
+    const isPresent = info !== undefined && (!info.isDirectory || isGitlinkMode(entry.mode));
+    return isPresent ? this.mode(entry, info) : 0;
+  }
+
+  /** The id of an entry's file, found as cheaply as possible; `undefined` for "another than its own". */
+  #blobId(
+    entry: IndexEntry,
+    info: Deno.FileInfo,
+    refresh: boolean,
+    statOnly: boolean,
+  ): ObjectId | undefined {
+    const isUntouched = fileMatches(entry.stat, info, this.#trustCtime);
+    // A recorded size of 0 may mean that the size is unknown.
+    const isInDoubt = isUntouched
+      ? this.#isRacy(entry)
+      : !statOnly && [0, info.size >>> 0].includes(entry.stat.size);
+    if (!isInDoubt) return isUntouched ? entry.id : undefined;
+
+    const id = hashWorktreeFile(this.#repository, entry, info);
+    if (refresh && id === entry.id && !fileMatches(entry.stat, info, true)) {
+      entry.stat = statDataOf(info);
       this.#index.changed = true;
     }
-    return "clean";
+    return id;
   }
 }
 
@@ -308,71 +327,109 @@ export function refreshIndex(
   return out;
 }
 
+/** One side of a difference: a stored version of a path or, without one, its absence. */
+function versionOf(
+  { algorithm }: Repository,
+  path: ByteString,
+  stored?: { mode: number; id: ObjectId },
+): DiffFile {
+  return { path, mode: stored?.mode ?? 0, id: stored?.id ?? algorithm.zero, idKnown: !!stored };
+}
+
+function byPath(a: DiffPair, b: DiffPair): number {
+  return a.new.path < b.new.path ? -1 : a.new.path > b.new.path ? 1 : 0;
+}
+
+/** Whether an entry is the first of its path. */
+function opensPath(entry: IndexEntry, at: number, entries: readonly IndexEntry[]): boolean {
+  return entry.stage === 0 || entries[at - 1]?.path !== entry.path;
+}
+
+/** Options of {@linkcode diffIndexWorktree}. */
+interface WorktreeDiffOptions {
+  refresh?: boolean;
+  /** Take a file whose stat data differ for changed, without a look at its content. */
+  statOnly?: boolean;
+  /** The changes to ignore in a submodule. Default: untracked files. */
+  submodules?: (path: ByteString) => SubmoduleIgnore;
+  /** A thread that was started for these entries. */
+  thread?: Pick<StatThread, "hasMatched"> | undefined;
+}
+
+/** The worktree as an overlay on entries: the versions on disk of those that differ from it. */
+function worktreeOverlay(
+  repository: Repository,
+  comparer: WorktreeComparer,
+  entries: readonly IndexEntry[],
+  isSuspect: (entry: IndexEntry, at: number) => boolean,
+  { refresh = true, statOnly }: WorktreeDiffOptions = {},
+): Map<IndexEntry, DiffFile> {
+  const overlay = new Map<IndexEntry, DiffFile>();
+  entries.forEach((entry, at) => {
+    if (!isSuspect(entry, at)) return;
+    const state = comparer.state(entry, refresh && entry.stage === 0, statOnly);
+    if (state === "deleted") overlay.set(entry, versionOf(repository, entry.path));
+    else if (state !== "clean") overlay.set(entry, worktreeFile(repository, comparer, entry));
+  });
+  return overlay;
+}
+
+/** Amends an overlay by what has happened inside a submodule, as far as that is not ignored. */
+function overlaySubmodule(
+  repository: Repository,
+  overlay: Map<IndexEntry, DiffFile>,
+  entry: IndexEntry,
+  ignore: SubmoduleIgnore,
+): void {
+  const version = overlay.get(entry) ?? versionOf(repository, entry.path, entry);
+  if (!isGitlinkMode(version.mode)) return;
+
+  const inside = ignore === "all" || ignore === "dirty"
+    ? undefined
+    : submoduleChanges(repository, entry.path, ignore === "none");
+  const { modified = false, untracked = false } = inside ?? {};
+  const commits = ignore !== "all" && overlay.has(entry);
+  const submodule = { commits, modified, untracked };
+
+  if (modified || untracked) overlay.set(entry, { ...version, submodule, dirty: true });
+  else if (commits) overlay.set(entry, { ...version, submodule });
+  else overlay.delete(entry);
+}
+
 /** Differences between the index and the worktree. */
 export function diffIndexWorktree(
   repository: Repository,
   index: GitIndex,
   pathspec?: Pathspec,
-  options: {
-    refresh?: boolean;
-    showIntentToAdd?: boolean;
-    /** Take a file whose stat data differ for changed, without a look at its content. */
-    statOnly?: boolean;
-    /** The changes to ignore in a submodule. Default: untracked files. */
-    submodules?: (path: ByteString) => SubmoduleIgnore;
-    /** A thread that was started for these entries. */
-    thread?: Pick<StatThread, "hasMatched"> | undefined;
-  } = {},
+  options: WorktreeDiffOptions = {},
 ): DiffPair[] {
+  const { entries } = index;
   const comparer = new WorktreeComparer(repository, index);
-  const out: DiffPair[] = [];
-  const zero = repository.algorithm.zero;
-  let unmerged = "";
-  let position = 0;
-  for (const entry of index.entries) {
-    if (options.thread?.hasMatched(position++) && comparer.trustsStat(entry)) continue;
-    if (pathspec !== undefined && !pathspec.matches(entry.path, isGitlinkMode(entry.mode))) {
-      continue;
-    }
-    if (entry.stage !== 0) {
-      if (unmerged === entry.path) continue;
-      unmerged = entry.path;
-      const info = comparer.info(entry.path);
-      const gone = info === undefined || (info.isDirectory && !isGitlinkMode(entry.mode));
-      const mode = gone ? 0 : comparer.mode(entry, info);
-      const none: DiffFile = { path: entry.path, mode: 0, id: zero, idKnown: false };
-      out.push({ old: none, new: { ...none, mode }, status: "U", score: 0 });
-      continue;
-    }
-    let state = comparer.state(entry, options.refresh ?? true, options.statOnly);
-    let inside: DiffFile["submodule"];
-    if ((entry.mode & 0o170000) === 0o160000 && (state === "clean" || state === "modified")) {
-      const ignore = options.submodules?.(entry.path) ?? "untracked";
-      if (ignore === "all") continue;
-      if (ignore !== "dirty") {
-        inside = submoduleChanges(repository, entry.path, ignore === "none");
-        if (inside !== undefined) {
-          inside.commits = state === "modified";
-          if (inside.modified || inside.untracked) state = "modified";
-        }
-      } else if (state === "modified") {
-        inside = { commits: true, modified: false, untracked: false };
-      }
-    }
-    if (state === "clean") continue;
-    const file: DiffFile = { path: entry.path, mode: entry.mode, id: entry.id, idKnown: true };
-    if (state === "deleted") {
-      out.push(makePair(file, { path: entry.path, mode: 0, id: zero, idKnown: false }));
-      continue;
-    }
-    const after = worktreeFile(repository, comparer, entry);
-    if (inside !== undefined) {
-      after.submodule = inside;
-      if (inside.modified || inside.untracked) after.dirty = true;
-    }
-    out.push(makePair(entry.intentToAdd ? { ...file, mode: 0, idKnown: false } : file, after));
+  const isMeant = ({ path, mode }: IndexEntry) =>
+    pathspec?.matches(path, isGitlinkMode(mode)) ?? true;
+  const isSuspect = (entry: IndexEntry, at: number) =>
+    !(options.thread?.hasMatched(at) && comparer.trustsStat(entry)) &&
+    entry.stage === 0 && isMeant(entry);
+
+  const overlay = worktreeOverlay(repository, comparer, entries, isSuspect, options);
+  const submodules = entries.filter(({ mode, stage }) => isGitlinkMode(mode) && stage === 0);
+  for (const entry of submodules.filter(isMeant)) {
+    overlaySubmodule(repository, overlay, entry, options.submodules?.(entry.path) ?? "untracked");
   }
-  return out;
+
+  const edits = Array.from(overlay, ([entry, version]) => {
+    const staged = versionOf(repository, entry.path, entry);
+    const isNew = entry.intentToAdd && version.mode !== 0;
+    return makePair(isNew ? { ...staged, mode: 0, idKnown: false } : staged, version);
+  });
+
+  const unmerged = entries.filter((entry) => entry.stage > 0 && isMeant(entry));
+  const conflicts = unmerged.filter(opensPath).map((entry) => {
+    const old = versionOf(repository, entry.path);
+    const mode = comparer.modeIfPresent(entry, comparer.info(entry.path));
+    return { old, new: { ...old, mode }, status: "U", score: 0 };
+  });
+  return edits.concat(conflicts).sort(byPath);
 }
 
 function worktreeFile(
@@ -417,6 +474,8 @@ function withoutEqualTrees(
   tree: ObjectId,
   index: GitIndex,
 ): [ReturnType<typeof flattenTree>, IndexEntry[]] {
+  if (index.cacheTree?.id === tree && index.cacheTree.count >= 0) return [new Map(), []];
+
   const equal = new Uint8Array(index.entries.length);
   const files = flattenObjects(repository.objects, tree, (path, id) => {
     const known = path.split("/").reduce((node, name) => node?.children.get(name), index.cacheTree);
@@ -425,6 +484,33 @@ function withoutEqualTrees(
     return true;
   });
   return [files, index.entries.filter((_, at) => equal[at] === 0)];
+}
+
+/** The versions that a commit would take from entries. Conflicts and announced files have none. */
+function stagedVersions(repository: Repository, entries: readonly IndexEntry[]): DiffFile[] {
+  return entries.map((entry) =>
+    versionOf(repository, entry.path, entry.stage > 0 || entry.intentToAdd ? undefined : entry)
+  );
+}
+
+/** The versions of entries on disk. With `fillsGaps`, the entry stands in for a missing file. */
+function worktreeVersions(
+  repository: Repository,
+  index: GitIndex,
+  entries: readonly IndexEntry[],
+  fillsGaps = false,
+): DiffFile[] {
+  const comparer = new WorktreeComparer(repository, index);
+  const overlay = worktreeOverlay(repository, comparer, entries, () => true);
+  for (const [entry, { mode }] of fillsGaps ? overlay : []) if (mode === 0) overlay.delete(entry);
+
+  const versions = entries.map((entry) =>
+    overlay.get(entry) ?? versionOf(repository, entry.path, entry)
+  );
+  for (const version of versions.filter(({ mode }) => isGitlinkMode(mode))) {
+    if (submoduleChanges(repository, version.path, false)?.modified) version.dirty = true;
+  }
+  return versions;
 }
 
 /** Differences between a tree and the index (`cached`) or the worktree seen through the index. */
@@ -439,93 +525,34 @@ export function diffTreeIndex(
     unchanged?: boolean;
   },
 ): DiffPair[] {
-  const zero = repository.algorithm.zero;
-  const spec = options.pathspec?.empty ? undefined : options.pathspec;
-  const out: DiffPair[] = [];
-  const known = index.cacheTree;
-  if (
-    options.cached && known !== undefined && known.count >= 0 && known.id === tree &&
-    !options.unchanged
-  ) return out;
-  const [before, entries] = options.cached && !options.unchanged && tree !== undefined
+  const { cached, pathspec, unchanged } = options;
+  const [committed, candidates] = cached && !unchanged && tree !== undefined
     ? withoutEqualTrees(repository, tree, index)
     : [flattenTree(repository, tree), index.entries];
-  const comparer = options.cached ? undefined : new WorktreeComparer(repository, index);
-  const seen = new Set<ByteString>();
-  for (const entry of entries) {
-    if (spec !== undefined && !spec.matches(entry.path, isGitlinkMode(entry.mode))) continue;
-    const old = before.get(entry.path);
-    if (seen.has(entry.path)) continue;
-    if (entry.stage !== 0 && comparer === undefined) {
-      seen.add(entry.path);
-      const none: DiffFile = { path: entry.path, mode: 0, id: zero, idKnown: false };
-      out.push({
-        old: old === undefined
-          ? none
-          : { path: entry.path, mode: old.mode, id: old.id, idKnown: true },
-        new: none,
-        status: "U",
-        score: 0,
-      });
-      continue;
-    }
-    seen.add(entry.path);
-    if (entry.intentToAdd && options.cached) {
-      if (old !== undefined) {
-        out.push(
-          makePair({ path: entry.path, mode: old.mode, id: old.id, idKnown: true }, {
-            path: entry.path,
-            mode: 0,
-            id: zero,
-            idKnown: false,
-          }),
-        );
-      }
-      continue;
-    }
-    const oldFile: DiffFile = old === undefined
-      ? { path: entry.path, mode: 0, id: zero, idKnown: false }
-      : { path: entry.path, mode: old.mode, id: old.id, idKnown: true };
-    let newFile: DiffFile = { path: entry.path, mode: entry.mode, id: entry.id, idKnown: true };
-    if (comparer !== undefined) {
-      const state = comparer.state(entry, entry.stage === 0);
-      if (state === "deleted") {
-        if (!options.matchMissing) {
-          if (old !== undefined) {
-            out.push(makePair(oldFile, { path: entry.path, mode: 0, id: zero, idKnown: false }));
-          }
-          continue;
-        }
-      } else if (state !== "clean") newFile = worktreeFile(repository, comparer, entry);
-      if (
-        isGitlinkMode(newFile.mode) && submoduleChanges(repository, entry.path, false)?.modified
-      ) {
-        newFile.dirty = true;
-      }
-    }
-    if (
-      oldFile.mode === newFile.mode && newFile.idKnown && oldFile.id === newFile.id &&
-      !newFile.dirty
-    ) {
-      if (options.unchanged) out.push({ old: oldFile, new: newFile, status: "", score: 0 });
-      continue;
-    }
-    out.push(makePair(oldFile, newFile));
-  }
-  for (const [path, old] of before) {
-    if (seen.has(path) || index.hasPath(path) || (spec !== undefined && !spec.matches(path))) {
-      continue;
-    }
-    out.push(
-      makePair({ path, mode: old.mode, id: old.id, idKnown: true }, {
-        path,
-        mode: 0,
-        id: zero,
-        idKnown: false,
-      }),
-    );
-  }
-  return out.sort((a, b) => (a.new.path < b.new.path ? -1 : a.new.path > b.new.path ? 1 : 0));
+  const entries = candidates
+    .filter(({ path, mode }) => pathspec?.matches(path, isGitlinkMode(mode)) ?? true)
+    .filter(opensPath);
+
+  // The newer side gets a version, if only an absent one, for every path of either side.
+  const tracked = new Set(candidates.map(({ path }) => path));
+  const dropped = [...committed.keys()]
+    .filter((path) => !tracked.has(path) && (pathspec?.matches(path) ?? true))
+    .map((path) => versionOf(repository, path));
+  const versions = cached
+    ? stagedVersions(repository, entries)
+    : worktreeVersions(repository, index, entries, options.matchMissing);
+
+  const pairs = versions.concat(dropped).map((version) => {
+    const old = versionOf(repository, version.path, committed.get(version.path));
+    const isEqual = old.mode === version.mode && old.id === version.id && !version.dirty;
+    return isEqual ? { old, new: version, status: "", score: 0 } : makePair(old, version);
+  });
+  entries.forEach(({ stage }, at) => {
+    if (cached && stage > 0) pairs[at]!.status = "U";
+  });
+  return pairs.filter(({ status, old }) => status !== "" || (unchanged && old.mode !== 0)).sort(
+    byPath,
+  );
 }
 
 /** Options of {@linkcode listUntracked}. */

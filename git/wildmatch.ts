@@ -2,7 +2,10 @@
  * Git's wildcard match: `?`, `*`, `[...]` with ranges and classes, and, when `pathname` is set, `*`
  * that stops at slashes and `**` that does not.
  *
- * Matching never recurses and tries no position twice, so no pattern takes exponential time.
+ * A pattern is compiled into runs of fixed length with gaps between them. The outer runs are tied
+ * to the ends of the text, and each inner run takes the first place where it fits, so nothing is
+ * ever undone. The same search works on two levels: on the bytes of a name, where the gap is `*`,
+ * and on the names of a path, where it is `**`.
  *
  * @module
  */
@@ -37,166 +40,147 @@ const CLASSES: Record<string, (c: number) => boolean> = {
   xdigit: (c) => (c >= 48 && c <= 57) || (c >= 65 && c <= 70) || (c >= 97 && c <= 102),
 };
 
-/** More runs of stars than this in one pattern match nothing: the bound on memory. */
+/** A pattern with more runs of stars than this matches nothing. */
 const MAX_STARS = 1024;
 
-/** This many wrong tries are made before they are written down. */
-const FREE_TRIES = 64;
+/** A compiled pattern. */
+export type Glob = (text: ByteString) => boolean;
 
-const ANY_SLASH = 1;
-/** The reading of `**` and its slash as nothing: there is no other try of it. */
-const ONCE = 2;
+/** The bytes that one position accepts: a single byte, or a table with 1 for each. */
+type Atom = number | Uint8Array;
+type Token = Atom | "*" | "**" | "/" | "\\/";
+
+const ANY_BYTE = new Uint8Array(256).fill(1);
+const TOKEN = /(?<stars>\*+)|(?<slash>\\?\/)|\\.|[^\\]/sy;
+
+/** Splits a pattern into tokens; `undefined` if it is malformed or has too many stars. */
+function tokenize(pattern: ByteString, flags: WildmatchFlags): Token[] | undefined {
+  const { pathname = false, fold = false } = flags;
+  const tokens: Token[] = [];
+
+  for (TOKEN.lastIndex = 0; TOKEN.lastIndex < pattern.length;) {
+    const found = TOKEN.exec(pattern);
+    if (found === null) return undefined;
+
+    const { stars, slash } = found.groups!;
+    const byte = pattern.charCodeAt(TOKEN.lastIndex - 1);
+    if (found[0] === "[") {
+      const set = parseBracket(pattern, found.index, fold);
+      if (set === undefined) return undefined;
+      tokens.push(set.members);
+      TOKEN.lastIndex += set.span;
+    } else if (slash && pathname) tokens.push(slash as Token);
+    else if (stars) tokens.push(stars === "*" ? "*" : "**");
+    else if (found[0] === "?") tokens.push(ANY_BYTE);
+    else tokens.push(fold ? lower(byte) : byte);
+  }
+
+  const gaps = tokens.filter((token) => token === "*" || token === "**");
+  return gaps.length > MAX_STARS ? undefined : tokens;
+}
+
+/** Makes the test of whether a sequence consists of the runs, with anything between them. */
+function withGaps<Part, Sequence extends { length: number }>(
+  runs: readonly Part[][],
+  fits: (run: Part[], sequence: Sequence, at: number) => boolean,
+): (sequence: Sequence) => boolean {
+  const first = runs[0]!;
+  if (runs.length === 1) {
+    return (sequence) => sequence.length === first.length && fits(first, sequence, 0);
+  }
+
+  const inner = runs.slice(1, -1);
+  const last = runs.at(-1)!;
+  return (sequence) => {
+    const end = sequence.length - last.length;
+    if (end < first.length || !fits(last, sequence, end) || !fits(first, sequence, 0)) return false;
+
+    let at = first.length;
+    for (const run of inner) {
+      while (at + run.length <= end && !fits(run, sequence, at)) at++;
+      at += run.length;
+    }
+    return at <= end;
+  };
+}
+
+/** Compiles tokens among which there is no separator of names. */
+function nameGlob(tokens: readonly Token[], fold: boolean): Glob {
+  const runs: Atom[][] = [[]];
+  for (const token of tokens) {
+    if (typeof token === "string") runs.push([]);
+    else runs.at(-1)!.push(token);
+  }
+
+  return withGaps(runs, (run, text: ByteString, at) => {
+    for (let i = 0; i < run.length; i++) {
+      const atom = run[i]!;
+      const byte = fold ? lower(text.charCodeAt(at + i)) : text.charCodeAt(at + i);
+      if (typeof atom === "number" ? atom !== byte : atom !== ANY_BYTE && !atom[byte]) return false;
+    }
+    return true;
+  });
+}
+
+function pathGlob(tokens: readonly Token[], fold: boolean): Glob {
+  const ends = tokens.flatMap((token, at) => token === "/" || token === "\\/" ? at : []);
+  const runs: Glob[][] = [[]];
+  for (const [i, end] of [...ends, tokens.length].entries()) {
+    const name = tokens.slice((ends[i - 1] ?? -1) + 1, end);
+    const isGap = name.length === 1 && name[0] === "**";
+    // Only with a plain slash after it may a gap stand for no name at all.
+    if (!isGap || tokens[end] !== "/") runs.at(-1)!.push(nameGlob(name, fold));
+    if (isGap) runs.push([]);
+  }
+
+  const matches = withGaps(
+    runs,
+    (run, names: ByteString[], at) => run.every((glob, i) => glob(names[at + i]!)),
+  );
+  // The last name rules out most paths, which then need not be split.
+  const ending = runs.at(-1)!.at(-1) ?? (() => true);
+  const isNameAnywhere = runs.length === 2 && runs[0]!.length === 0 && runs[1]!.length === 1;
+  return (path) =>
+    ending(path.slice(path.lastIndexOf("/") + 1)) && (isNameAnywhere || matches(path.split("/")));
+}
 
 /**
- * Whether `text` matches `pattern`. Every (run of stars, position) is tried once, on an explicit
- * stack: time is bounded by the product of the lengths times the longest piece without stars, memory
- * by an eighth of 1024 times the length of `text`. A pattern with more than 1024 runs of stars
- * matches nothing.
+ * Compiles a pattern. The time of a match is bounded by the product of the two lengths. A pattern
+ * that is malformed, or has more than 1024 runs of stars, matches nothing.
  */
+export function compileGlob(pattern: ByteString, flags: WildmatchFlags = {}): Glob {
+  const tokens = tokenize(pattern, flags);
+  if (tokens === undefined) return () => false;
+  if (!flags.pathname) return nameGlob(tokens, flags.fold ?? false);
+
+  const glob = pathGlob(tokens, flags.fold ?? false);
+  const start = flags.fold ? "" : literalStart(pattern);
+  return start === "" ? glob : (path) => path.startsWith(start) && glob(path);
+}
+
+/** Recent patterns, compiled for each combination of flags, since most are tried on many names. */
+const compiled = new Map<ByteString, Glob[]>();
+const MAX_COMPILED_BYTES = 65_536;
+let compiledBytes = 0;
+
+/** Whether `text` matches `pattern`. See {@linkcode compileGlob} for the limits. */
 export function wildmatch(
   pattern: ByteString,
   text: ByteString,
   flags: WildmatchFlags = {},
 ): boolean {
-  const pathname = flags.pathname ?? false;
-  const fold = flags.fold ?? false;
-  const width = text.length + 1;
-  // Runs of stars that matched so far, three numbers each: where the pattern goes on, up to where in
-  // the text the stars reach, and flags.
-  let stack: number[] | undefined;
-  let tries = 0;
-  // Which (run of stars, position) failed.
-  let tried: Map<number, Uint8Array> | undefined;
-  let p = 0, t = 0;
-  for (;;) {
-    // Goes on without choices as far as it can; `failed` says that the last choice was wrong.
-    let failed = false;
-    while (!failed) {
-      if (p >= pattern.length) {
-        if (t === text.length) return true;
-        failed = true;
-        break;
-      }
-      let pc = pattern.charCodeAt(p);
-      if (pc === 42) {
-        const start = p;
-        while (pattern.charCodeAt(p + 1) === 42) p++;
-        let anySlash = !pathname;
-        let mayBeNothing = false;
-        if (pathname && p > start) {
-          const before = start === 0 || pattern.charCodeAt(start - 1) === 47;
-          const after = p + 1 >= pattern.length || pattern.charCodeAt(p + 1) === 47 ||
-            (pattern.charCodeAt(p + 1) === 92 && pattern.charCodeAt(p + 2) === 47);
-          if (before && after) {
-            anySlash = true;
-            // `**` and its slash may match nothing at all.
-            mayBeNothing = pattern.charCodeAt(p + 1) === 47;
-          }
-        }
-        const rest = p + 1;
-        if (rest >= pattern.length) {
-          if (anySlash || text.indexOf("/", t) < 0) return true;
-          failed = true;
-          break;
-        }
-        const seen = tried?.get(rest);
-        if (seen !== undefined && (seen[t >> 3]! & (1 << (t & 7))) !== 0) {
-          failed = true;
-          break;
-        }
-        if (!fold && !mayBeNothing && isLiteral(pattern, rest)) {
-          // The common `*.ext`: only the end of the text can match.
-          const at = text.length - (pattern.length - rest);
-          if (at >= t && text.endsWith(pattern.slice(rest))) {
-            const slash = anySlash ? -1 : text.indexOf("/", t);
-            if (slash < 0 || slash >= at) return true;
-          }
-          failed = true;
-          break;
-        }
-        stack ??= [];
-        if (stack.length >= 6 * MAX_STARS) return false;
-        stack.push(rest, t, anySlash ? ANY_SLASH : 0);
-        p = rest;
-        if (mayBeNothing) {
-          // Tried first; when it fails, the stars are.
-          stack.push(rest, t, ONCE);
-          p = rest + 1;
-        }
-        continue;
-      }
-      if (t >= text.length) {
-        failed = true;
-        break;
-      }
-      let tc = text.charCodeAt(t);
-      if (fold) {
-        tc = lower(tc);
-        pc = lower(pc);
-      }
-      if (pc === 92) {
-        if (++p >= pattern.length) {
-          failed = true;
-          break;
-        }
-        pc = pattern.charCodeAt(p);
-        if (fold) pc = lower(pc);
-        if (pc !== tc) failed = true;
-      } else if (pc === 63) {
-        if (pathname && tc === 47) failed = true;
-      } else if (pc === 91) {
-        const end = bracket(pattern, p, tc, fold);
-        if (end < 0 || (pathname && tc === 47)) failed = true;
-        else p = end;
-      } else if (pc !== tc) failed = true;
-      p++;
-      t++;
+  const variants = getOrInsert(compiled, pattern, () => {
+    compiledBytes += pattern.length;
+    if (compiledBytes > MAX_COMPILED_BYTES) {
+      compiled.clear();
+      compiledBytes = pattern.length;
     }
-    // The last run of stars takes one byte more.
-    if (stack === undefined) return false;
-    for (;;) {
-      const top = stack.length - 3;
-      if (top < 0) return false;
-      const rest = stack[top]!, from = stack[top + 1]!, kind = stack[top + 2]!;
-      if (kind === ONCE) {
-        stack.length = top;
-        p = rest;
-        t = from;
-        break;
-      }
-      let seen: Uint8Array | undefined;
-      if (++tries > FREE_TRIES) {
-        tried ??= new Map();
-        seen = tried.get(rest);
-        if (seen === undefined) {
-          if (tried.size >= MAX_STARS) return false;
-          tried.set(rest, seen = new Uint8Array((width + 7) >> 3));
-        }
-        seen[from >> 3]! |= 1 << (from & 7);
-      }
-      const next = from + 1;
-      if (
-        from >= text.length || (kind !== ANY_SLASH && text.charCodeAt(from) === 47) ||
-        (seen !== undefined && (seen[next >> 3]! & (1 << (next & 7))) !== 0)
-      ) {
-        stack.length = top;
-        continue;
-      }
-      stack[top + 1] = next;
-      p = rest;
-      t = next;
-      break;
-    }
-  }
-}
+    return [];
+  });
 
-/** Whether a pattern has no special character from `at` on. */
-function isLiteral(pattern: ByteString, at: number): boolean {
-  for (; at < pattern.length; at++) {
-    const c = pattern.charCodeAt(at);
-    if (c === 42 || c === 63 || c === 91 || c === 92) return false;
-  }
-  return true;
+  const variant = (flags.pathname ? 2 : 0) + (flags.fold ? 1 : 0);
+  const glob = variants[variant] ??= compileGlob(pattern, flags);
+  return glob(text);
 }
 
 /** One item of a bracket expression: a class, or a character that may begin a range. */
@@ -239,26 +223,9 @@ function parseBracket(pattern: ByteString, start: number, fold: boolean): ByteSe
   };
 }
 
-/** Parsed expressions by pattern, since an ignore rule is tried on every path. */
-const parsedBrackets = new Map<ByteString, Map<number, ByteSet | undefined>>();
-const MAX_PARSED_BRACKETS = 4096;
-let parsedCount = 0;
-
-/** Matches `[...]` at `start` with a byte, which `fold` has lowered. Returns where `]` is, or -1. */
-function bracket(pattern: ByteString, start: number, byte: number, fold: boolean): number {
-  if (parsedCount >= MAX_PARSED_BRACKETS) {
-    parsedBrackets.clear();
-    parsedCount = 0;
-  }
-
-  const sets = getOrInsert(parsedBrackets, pattern, () => new Map());
-  const key = fold ? ~start : start;
-  if (!sets.has(key)) {
-    sets.set(key, parseBracket(pattern, start, fold));
-    parsedCount++;
-  }
-  const set = sets.get(key);
-  return set?.members[byte] === 1 ? start + set.span : -1;
+/** The part of a pattern before its first wildcard. */
+export function literalStart(pattern: ByteString): ByteString {
+  return /^[^*?[\\]*/.exec(pattern)![0];
 }
 
 /** Whether a pattern has any wildcard. */

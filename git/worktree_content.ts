@@ -237,7 +237,6 @@ function conversion(repository: Repository, path: ByteString): Conversion {
   const filter = attributes.get("filter");
   const encoding = attributes.get("working-tree-encoding");
   if (encoding === true) {
-    // words-ignore: git's own message
     throw new GitError("encoding", "working-tree-encoding needs the name of an encoding");
   }
   return {
@@ -365,6 +364,57 @@ export interface CleanOptions {
   stores?: boolean;
 }
 
+/** One difference between a blob and its file, in both directions. */
+interface Codec {
+  toFile(data: Uint8Array): Uint8Array;
+  toBlob(data: Uint8Array, options: CleanOptions): Uint8Array;
+}
+
+function lineEndingCodec(
+  repository: Repository,
+  path: ByteString,
+  { text, crlf }: Conversion,
+): Codec {
+  // Detection leaves alone what is binary, and what is already stored with CR LF.
+  const isExempt = (data: Uint8Array, stored: () => Uint8Array | undefined) =>
+    text === "auto" &&
+    (looksBinary(data) || (hasCrLf(data) && hasCrLf(stored() ?? new Uint8Array())));
+
+  return {
+    toFile: (data) => crlf && !isExempt(data, () => data) ? addCr(data) : data,
+    toBlob(data, { renormalize, stores }) {
+      const matters = hasCrLf(data) || (stores && crlf);
+      const staged = () => renormalize ? undefined : stagedContent(repository, path);
+      if (!matters || isExempt(data, staged)) return data;
+
+      if (stores) checkRoundTrip(repository, path, data, crlf);
+      return dropCr(data);
+    },
+  };
+}
+
+/** The codecs of a path, from the blob outwards (gitattributes, "Interaction between checkin/checkout attributes"). */
+function codecsOf(repository: Repository, path: ByteString): Codec[] {
+  const settings = conversion(repository, path);
+  const { ident, text, encoding, filter } = settings;
+  const codecs: (Codec | false)[] = [
+    ident && {
+      toFile: (data) => expandIdent(repository, data),
+      toBlob: (data) => fromByteString(toByteString(data).replace(/\$Id:[^$\n]*\$/g, "$$Id$$")),
+    },
+    text !== "none" && lineEndingCodec(repository, path, settings),
+    encoding !== undefined && {
+      toFile: (data) => data.length === 0 ? data : encodeFile(path, data, encoding),
+      toBlob: (data) => data.length === 0 ? data : decodeFile(path, data, encoding),
+    },
+    filter !== undefined && {
+      toFile: (data) => applyFilter(repository, settings, "smudge", path, data),
+      toBlob: (data) => applyFilter(repository, settings, "clean", path, data),
+    },
+  ];
+  return codecs.filter((codec) => codec !== false);
+}
+
 /** The blob content for what a file in the worktree holds. */
 export function cleanWorktreeContent(
   repository: Repository,
@@ -372,28 +422,10 @@ export function cleanWorktreeContent(
   data: Uint8Array,
   options: CleanOptions = {},
 ): Uint8Array {
-  const conv = conversion(repository, path);
-  let out = applyFilter(repository, conv, "clean", path, data);
-  if (conv.encoding !== undefined && out.length > 0) out = decodeFile(path, out, conv.encoding);
-  if (conv.text !== "none" && (out.includes(13) || (options.stores && conv.crlf))) {
-    let convert = true;
-    if (conv.text === "auto") {
-      if (looksBinary(out)) convert = false;
-      else if (!options.renormalize && hasCrLf(out)) {
-        // A blob that already has CR LF in the index is left as it is.
-        const known = stagedContent(repository, path);
-        if (known !== undefined && hasCrLf(known)) convert = false;
-      }
-    }
-    if (convert && options.stores) checkRoundTrip(repository, path, out, conv.crlf);
-    if (convert) out = dropCr(out);
-  }
-  if (conv.ident) {
-    const text = toByteString(out);
-    const fixed = text.replace(/\$Id:[^$\n]*\$/g, "$$Id$$");
-    if (fixed !== text) out = fromByteString(fixed);
-  }
-  return out;
+  return codecsOf(repository, path).reduceRight(
+    (content, codec) => codec.toBlob(content, options),
+    data,
+  );
 }
 
 /** Writes the blob's id into `$Id$`. With blanks inside it is another program's, and stays. */
@@ -425,27 +457,21 @@ function dropCr(data: Uint8Array): Uint8Array {
   return out.subarray(0, n);
 }
 
+function addCr(data: Uint8Array): Uint8Array {
+  const out = new Uint8Array(data.length * 2);
+  let length = 0;
+  for (let i = 0; i < data.length; i++) {
+    if (data[i] === 10 && data[i - 1] !== 13) out[length++] = 13;
+    out[length++] = data[i]!;
+  }
+  return out.subarray(0, length);
+}
+
 /** Converts a blob to its worktree form. */
 export function smudgeContent(
   repository: Repository,
   path: ByteString,
   data: Uint8Array,
 ): Uint8Array {
-  const conv = conversion(repository, path);
-  let out = data;
-  if (conv.ident) out = expandIdent(repository, out);
-  if (conv.text !== "none" && conv.crlf && out.includes(10)) {
-    const skip = conv.text === "auto" && (hasCrLf(out) || looksBinary(out));
-    if (!skip) {
-      const wide = new Uint8Array(out.length * 2);
-      let n = 0;
-      for (let i = 0; i < out.length; i++) {
-        if (out[i] === 10 && out[i - 1] !== 13) wide[n++] = 13;
-        wide[n++] = out[i]!;
-      }
-      out = wide.subarray(0, n);
-    }
-  }
-  if (conv.encoding !== undefined && out.length > 0) out = encodeFile(path, out, conv.encoding);
-  return applyFilter(repository, conv, "smudge", path, out);
+  return codecsOf(repository, path).reduce((content, codec) => codec.toFile(content), data);
 }

@@ -23,7 +23,7 @@ export function switchRequest(
   refuseTogether(o, "force", "merge");
   if (o.given("track")) {
     create ??= /\/(.+)/.exec(start?.replace(/^(refs\/)?(remotes\/)?/, "") ?? "")?.[1] ??
-      die("Cannot derive a name for the new branch; give one with -b");
+      die("Cannot derive a name for the new branch; give one with 'switch -c' or 'checkout -b'");
   }
   if (create !== undefined && (o.flag("detach") || o.given("orphan"))) {
     die("a new branch cannot be used with '--detach' or '--orphan'");

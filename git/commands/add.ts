@@ -18,38 +18,47 @@ import { pathArguments } from "./_pathspec_file.ts";
 import { applyText } from "./apply.ts";
 
 const OPTIONS: OptionSpecs = [
+  { names: ["A", "all"] },
+  { names: ["chmod"], kind: "value" },
   { names: ["n", "dry-run"] },
-  { names: ["v", "verbose"] },
-  { names: ["i", "interactive"] },
-  { names: ["p", "patch"] },
   { names: ["e", "edit"] },
   { names: ["f", "force"] },
-  { names: ["u", "update"] },
-  { names: ["renormalize"] },
-  { names: ["N", "intent-to-add"] },
-  { names: ["A", "all"] },
-  { names: ["ignore-removal"] },
-  { names: ["refresh"] },
   { names: ["ignore-errors"] },
   { names: ["ignore-missing"] },
-  { names: ["sparse"] },
-  { names: ["chmod"], kind: "value" },
-  { names: ["warn-embedded-repo"] },
-  { names: ["pathspec-from-file"], kind: "value" },
+  { names: ["ignore-removal"] },
+  { names: ["N", "intent-to-add"] },
+  { names: ["i", "interactive"] },
+  { names: ["p", "patch"] },
   { names: ["pathspec-file-nul"] },
+  { names: ["pathspec-from-file"], kind: "value" },
+  { names: ["refresh"] },
+  { names: ["renormalize"] },
+  { names: ["sparse"] },
+  { names: ["u", "update"] },
+  { names: ["v", "verbose"] },
+  { names: ["warn-embedded-repo"] },
 ];
 
-function editPatch(cli: Cli, paths: ByteString[]): number {
-  const file = cli.gitPath("ADD_EDIT.patch");
-  const pairs = diffIndexWorktree(cli.repo, cli.repo.readIndex(), makePathspec(cli, paths));
-  writeFile(file, parseDiffOptions(cli, ["-U7", "--no-color"]).diff.show(cli, pairs, false));
-  cli.edit(file);
-  const patch = readTextIfAny(file) || die("Nothing was staged, because the edited patch is empty");
-  if (applyText(cli, patch, ["--cached", "--recount"]) !== 0) {
-    die(`Cannot stage the edited patch '${file}': it does not fit the index`);
-  }
-  removeFile(file);
-  return 0;
+/** The unstaged changes, with enough context to be edited by hand. */
+function unstagedPatch(cli: Cli, paths: ByteString[]): ByteString {
+  const { diff } = parseDiffOptions(cli, ["-U7", "--no-color"]);
+  return diff.show(
+    cli,
+    diffIndexWorktree(cli.repo, cli.repo.readIndex(), makePathspec(cli, paths)),
+    false,
+  );
+}
+
+/** Stages what the user makes of a patch. A draft that cannot be staged stays on disk. */
+function stageDraft(cli: Cli, proposal: ByteString): number {
+  const draft = cli.gitPath("ADD_EDIT.patch");
+  writeFile(draft, proposal);
+  cli.edit(draft);
+
+  const patch = readTextIfAny(draft);
+  const isStaged = patch && applyText(cli, patch, ["--cached", "--recount"]) === 0;
+  if (isStaged) removeFile(draft);
+  return isStaged ? 0 : die(`Nothing was staged; your version of the patch is in '${draft}'`);
 }
 
 /** `git add` */
@@ -72,7 +81,7 @@ export function run(cli: Cli, args: ByteString[]): number {
       ? applyChosenHunks(cli, "stage", undefined, paths)
       : addInteractively(cli, paths, (chosen) => run(cli, chosen));
   }
-  if (o.flag("edit")) return editPatch(cli, paths);
+  if (o.flag("edit")) return stageDraft(cli, unstagedPatch(cli, paths));
   return add(cli, paths, addOptions(o));
 }
 

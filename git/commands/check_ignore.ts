@@ -11,6 +11,7 @@ import { refuseIndirectPath } from "../verbs/add_path.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
 import { type Options, type OptionSpecs, parseOptions } from "./_options.ts";
+import type { IgnoreMatch } from "../ignore.ts";
 
 /** The command lines that git-check-ignore rules out. */
 const MISUSES: readonly [applies: (o: Options) => boolean, message: string][] = [
@@ -23,13 +24,53 @@ const MISUSES: readonly [applies: (o: Options) => boolean, message: string][] = 
 ];
 
 const OPTIONS: OptionSpecs = [
-  { names: ["q", "quiet"] },
-  { names: ["v", "verbose"] },
-  { names: ["stdin"] },
-  { names: ["z"] },
-  { names: ["n", "non-matching"] },
   { names: ["no-index"] },
+  { names: ["n", "non-matching"] },
+  { names: ["q", "quiet"] },
+  { names: ["stdin"] },
+  { names: ["v", "verbose"] },
+  { names: ["z"] },
 ];
+
+/** A kind of output: the rules that are a match for it, and the record of a path. */
+interface Report {
+  counts(rule: IgnoreMatch | undefined): boolean;
+  format(path: ByteString, rule: IgnoreMatch | undefined): ByteString;
+}
+
+function reportOf({ repo }: Cli, o: Options): Report {
+  const [colon, tab, end] = o.flag("z") ? "\0\0\0" : ":\t\n";
+  const quote = (path: ByteString) => o.flag("z") ? path : quotePath(path);
+  const ignores: Report["counts"] = (rule) => rule?.negative === false;
+
+  const reports: Record<"plain" | "quiet" | "verbose", Report> = {
+    plain: { counts: ignores, format: (path) => quote(path) + end },
+    quiet: { counts: ignores, format: () => "" },
+    verbose: {
+      counts: (rule) => rule !== undefined,
+      format(path, rule) {
+        const source = rule?.source.replace(`${repo.paths.workTree}/.git/`, ".git/");
+        return [source, rule?.line, rule?.text].join(colon) + tab + quote(path) + end;
+      },
+    },
+  };
+  return reports[(["quiet", "verbose"] as const).find((name) => o.flag(name)) ?? "plain"];
+}
+
+/** Makes the function that finds the rule for an argument. Tracked files are subject to none. */
+function ruleFinder(cli: Cli, o: Options): (argument: ByteString) => IgnoreMatch | undefined {
+  const { repo } = cli;
+  const rules = ignoreRulesOf(repo);
+  const index = repo.readIndex();
+  const exempt = new Set(o.flag("no-index") ? [] : index.entries.map(({ path }) => path)).add("");
+
+  return (argument) => {
+    const path = cli.pathArgument(argument);
+    refuseIndirectPath(cli, index, path, argument);
+    const isFolder = lstat(repo.worktreePath(path))?.isDirectory ?? argument.endsWith("/");
+    return exempt.has(path) ? undefined : rules.match(path, isFolder);
+  };
+}
 
 /** `git check-ignore` */
 export function run(cli: Cli, args: ByteString[]): number {
@@ -43,26 +84,14 @@ export function run(cli: Cli, args: ByteString[]): number {
   const misuse = MISUSES.find(([applies]) => applies(o));
   if (misuse !== undefined) die(misuse[1]);
 
-  const { repo } = cli;
-  const rules = ignoreRulesOf(repo);
-  const index = repo.readIndex();
-  let found = false;
-  for (const path of o.flag("stdin") ? cli.stdinPaths(o.flag("z")) : o.rest) {
-    const full = cli.pathArgument(path);
-    refuseIndirectPath(cli, index, full, path);
-    let match = full === "" || (!o.flag("no-index") && index.hasPath(full))
-      ? undefined
-      : rules.match(full, lstat(repo.worktreePath(full))?.isDirectory ?? path.endsWith("/"));
-    if (!o.flag("verbose") && match?.negative) match = undefined;
-    if (match !== undefined) found = true;
-    if (o.flag("quiet") || (match === undefined && !o.flag("non-matching"))) continue;
-    const rule = [
-      match?.source.replace(`${repo.paths.workTree}/.git/`, ".git/"),
-      match?.line,
-      match?.text,
-    ];
-    if (o.flag("verbose")) cli.out(o.flag("z") ? `${rule.join("\0")}\0` : `${rule.join(":")}\t`);
-    cli.out(o.flag("z") ? `${path}\0` : `${quotePath(path)}\n`);
-  }
-  return found ? 0 : 1;
+  const ruleFor = ruleFinder(cli, o);
+  const { counts, format } = reportOf(cli, o);
+
+  // Each answer is written at once, since the caller may wait for it before it asks again.
+  const answers = Array.from(o.flag("stdin") ? cli.stdinPaths(o.flag("z")) : o.rest, (path) => {
+    const rule = ruleFor(path);
+    if (counts(rule) || o.flag("non-matching")) cli.out(format(path, rule));
+    return rule;
+  });
+  return answers.some(counts) ? 0 : 1;
 }

@@ -17,26 +17,26 @@ import { switchRequest } from "./_switch_options.ts";
 const CHECKOUT_OPTIONS: OptionSpecs = [
   { names: ["b"], kind: "value" },
   { names: ["B"], kind: "value" },
-  { names: ["l"] },
-  { names: ["guess"] },
-  { names: ["overlay"] },
-  { names: ["q", "quiet"] },
-  { names: ["recurse-submodules"], kind: "optional" },
-  { names: ["progress"], unread: "harmless" },
-  { names: ["m", "merge"] },
   { names: ["conflict"], kind: "value" },
   { names: ["d", "detach"] },
-  { names: ["t", "track"], kind: "optional" },
   { names: ["f", "force"] },
-  { names: ["orphan"], kind: "value" },
-  { names: ["overwrite-ignore"] },
+  { names: ["guess"] },
   { names: ["ignore-other-worktrees"] },
-  { names: ["2", "ours"] },
-  { names: ["3", "theirs"] },
-  { names: ["p", "patch"] },
   { names: ["ignore-skip-worktree-bits"] },
-  { names: ["pathspec-from-file"], kind: "value" },
+  { names: ["l"] },
+  { names: ["m", "merge"] },
+  { names: ["orphan"], kind: "value" },
+  { names: ["2", "ours"] },
+  { names: ["overlay"] },
+  { names: ["overwrite-ignore"] },
+  { names: ["p", "patch"] },
   { names: ["pathspec-file-nul"] },
+  { names: ["pathspec-from-file"], kind: "value" },
+  { names: ["progress"], unread: "harmless" },
+  { names: ["q", "quiet"] },
+  { names: ["recurse-submodules"], kind: "optional" },
+  { names: ["3", "theirs"] },
+  { names: ["t", "track"], kind: "optional" },
 ];
 
 /** `git checkout` */
@@ -51,7 +51,8 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
     reset: o.given("B"),
     createLog: o.flag("l"),
   };
-  const revision = revisionArgument(cli, o, request);
+  const { revision, create } = readFirstArgument(cli, o, request);
+  request.create ??= create;
   const paths = pathArguments(cli, o, o.rest.slice(revision === undefined ? 0 : 1));
   if (paths.length === 0 && !o.flag("patch")) {
     if (o.lastOf("ours", "theirs")) die("--ours and --theirs work only with paths");
@@ -78,34 +79,41 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   });
 }
 
-/** The first argument if it is a revision. A remote's branch of that name becomes one to create. */
-function revisionArgument(cli: Cli, o: Options, request: SwitchRequest): ByteString | undefined {
-  const [first] = o.rest;
-  if (first === undefined || o.dashes === 0) return undefined;
-  const isFile = o.dashes < 0 && exists(cli.fileArgument(first));
-  if (
-    !/^:($|[(!^]|\/$)/.test(first) &&
-    mergeBaseOrRevision(cli, first === "-" ? "@{-1}" : first) !== undefined
-  ) {
-    if (isFile && o.rest.length > 1) {
-      die(`'${first}' names a commit and a file; put '--' after a commit, or before a file`);
-    }
-    return first;
+/** One thing that the first argument may mean. Without a revision, it is a path. */
+interface Reading {
+  readonly revision?: ByteString;
+  /** The branch to create at that revision. */
+  readonly create?: ByteString;
+}
+
+const PATHSPEC_MAGIC = /^:($|[(!^]|\/$)/;
+
+/** The plausible meanings of a first argument that no `--` precedes. */
+function readingsOf(cli: Cli, o: Options, request: SwitchRequest): Reading[] {
+  const word = o.rest[0]!;
+  const isAlone = o.rest.length === 1;
+  const isRevision = !PATHSPEC_MAGIC.test(word) &&
+    mergeBaseOrRevision(cli, word === "-" ? "@{-1}" : word) !== undefined;
+  const remote = isAlone && !isRevision && !o.flag("patch") && guessStart(cli, word, request);
+  // A revision that stands alone wins over a file (git-checkout, "Argument disambiguation").
+  const isPath = o.dashes < 0 && exists(cli.fileArgument(word)) && !(isAlone && isRevision);
+
+  return [
+    isPath ? [{}] : [],
+    isRevision ? [{ revision: word }] : [],
+    remote ? [{ revision: remote, create: word }] : [],
+  ].flat();
+}
+
+function readFirstArgument(cli: Cli, o: Options, request: SwitchRequest): Reading {
+  const [word] = o.rest;
+  const [reading, rival] = word === undefined || o.dashes === 0 ? [] : readingsOf(cli, o, request);
+
+  if (rival) {
+    die(`'${word}' names both a file and a revision; put '--' before a file, or after a revision`);
   }
-  const guess = o.rest.length === 1 && !o.flag("patch")
-    ? guessStart(cli, first, request)
-    : undefined;
-  if (guess === undefined) {
-    return o.dashes < 0
-      ? undefined
-      : refuse("not_found", `Cannot find a branch or commit named '${first}'`);
+  if (!reading && o.dashes > 0) {
+    refuse("not_found", `Cannot find a branch or commit named '${word}'`);
   }
-  if (isFile) {
-    die(
-      `'${first}' names a file and a remote's branch; put '--' after a branch, or before a ` +
-        "file",
-    );
-  }
-  request.create = first;
-  return guess;
+  return reading ?? {};
 }

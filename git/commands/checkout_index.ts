@@ -41,70 +41,97 @@ function writeTemporary(
   cli.out(`${names.join(" ")}\t${o.flag("z") ? `${shown}\0` : `${quotePath(shown)}\n`}`);
 }
 
-/** Checks out one path; returns why that is not possible. */
-function checkOutPath(
+/** A path that was asked for, with its entry for each of the wanted stages. */
+interface Request {
+  readonly path: ByteString;
+  readonly entries: (IndexEntry | undefined)[];
+}
+
+/** Why a path has no entry to write, in words that programs match. `--stage=all` passes over merged paths. */
+function absence(index: GitIndex, path: ByteString, stages: number[]): ByteString[] {
+  const forTracked = stages.length > 1
+    ? []
+    : stages.map((stage) => stage === 0 ? "is unmerged" : `does not exist at stage ${stage}`);
+  return (index.hasPath(path) ? forTracked : ["is not in the cache"])
+    .map((words) => `git checkout-index: ${path} ${words}`);
+}
+
+/** Writes a copy of an entry. The prefix may lead through links; the path may not. */
+function exportEntry({ repo }: Cli, entry: IndexEntry, prefix: ByteString, force: boolean): void {
+  const target = prefix + entry.path;
+  const obstacle = directoriesAbove(target).find((above) =>
+    lstat(above)?.isDirectory === false && !(above.length <= prefix.length && isDirectory(above))
+  );
+  if (obstacle !== undefined) {
+    if (!force) die(`Cannot create the folder '${obstacle}': a file is in the way`);
+    removeFile(obstacle);
+  }
+
+  makeDirectories(isGitlinkMode(entry.mode) ? target : directoryName(target));
+  if (!isGitlinkMode(entry.mode)) writeBlobTo(repo, entry, target);
+}
+
+/** Writes the entries that the options allow; returns complaints about files that stay different. */
+function writeEntries(cli: Cli, o: Options, index: GitIndex, entries: IndexEntry[]): ByteString[] {
+  const prefix = o.text("prefix") ?? "";
+  const force = o.flag("force");
+  for (const { path, mode } of entries) ensureSafePath(path, mode);
+
+  const present = new Set(entries.filter(({ path }) => exists(prefix + path)));
+  const allowed = entries.filter((entry) => present.has(entry) ? force : !o.flag("no-create"));
+  for (const entry of allowed) {
+    if (prefix !== "") exportEntry(cli, entry, prefix, force);
+    else entry.stat = checkoutFile(cli.repo, entry.path, entry.mode, entry.id, { force }).stat;
+  }
+
+  const files = new WorktreeComparer(cli.repo, index);
+  const differs = (entry: IndexEntry) =>
+    prefix !== "" || files.state({ ...entry, assumeValid: false, skipWorktree: false }) !== "clean";
+  return (force ? [] : [...present]).filter(differs)
+    .map(({ path }) => `${prefix}${path} already exists, no checkout`);
+}
+
+/** Serves the requests that the index can meet; returns complaints about the others. */
+function checkOut(
   cli: Cli,
   o: Options,
   index: GitIndex,
-  path: ByteString,
+  paths: ByteString[],
   stages: number[],
-): ByteString | undefined {
-  const { repo } = cli;
-  const entries = stages.map((stage) => index.get(path, stage));
-  const entry = entries.find(Boolean);
-  if (entry === undefined) {
-    if (!index.hasPath(path)) return `git checkout-index: ${path} is not in the cache`;
-    return stages.length > 1
-      ? undefined
-      : `git checkout-index: ${path} ${
-        stages[0] === 0 ? "is unmerged" : `does not exist at stage ${stages[0]}`
-      }`;
-  }
-  if (entry.skipWorktree && !o.flag("ignore-skip-worktree-bits")) {
-    return o.flag("all")
-      ? undefined
-      : `git checkout-index: ${path} is outside the sparse checkout; pass ` +
-        "--ignore-skip-worktree-bits";
-  }
-  if (o.flag("temp") || stages.length > 1) return void writeTemporary(cli, o, path, entries);
-  ensureSafePath(path, entry.mode);
-  const prefix = o.text("prefix") ?? "";
-  const target = prefix + path;
-  if (exists(target)) {
-    if (
-      prefix === "" && lstat(target)!.isDirectory === isGitlinkMode(entry.mode) &&
-      !new WorktreeComparer(repo, index).hasChanges(entry) && !o.flag("force")
-    ) return undefined;
-    if (!o.flag("force")) return `${target} already exists, no checkout`;
-  } else if (o.flag("no-create")) return undefined;
-  if (prefix === "") {
-    return void (entry.stat =
-      checkoutFile(repo, path, entry.mode, entry.id, { force: o.flag("force") }).stat);
-  }
-  // The prefix may lead through links; the path may not.
-  for (const above of directoriesAbove(target)) {
-    if (lstat(above)?.isDirectory !== false) continue;
-    if (above.length <= prefix.length && isDirectory(above)) continue;
-    if (!o.flag("force")) die(`Cannot create the folder '${above}': a file is in the way`);
-    removeFile(above);
-  }
-  makeDirectories(isGitlinkMode(entry.mode) ? target : directoryName(target));
-  if (!isGitlinkMode(entry.mode)) writeBlobTo(repo, entry, target);
-  return undefined;
+): ByteString[] {
+  const requests = paths.map((path) => ({
+    path,
+    entries: stages.map((stage) => index.get(path, stage)),
+  }));
+  const isKnown = ({ entries }: Request) => entries.some(Boolean);
+  const isLeftOut = ({ entries }: Request) =>
+    entries[0]?.skipWorktree && !o.flag("ignore-skip-worktree-bits");
+
+  const ready = requests.filter((request) => isKnown(request) && !isLeftOut(request));
+  const isTemporary = o.flag("temp") || stages.length > 1;
+  for (const { path, entries } of isTemporary ? ready : []) writeTemporary(cli, o, path, entries);
+
+  return [
+    isTemporary ? [] : writeEntries(cli, o, index, ready.map(({ entries }) => entries[0]!)),
+    requests.flatMap((request) => isKnown(request) ? [] : absence(index, request.path, stages)),
+    (o.flag("all") ? [] : requests).filter(isLeftOut).map(({ path }) =>
+      `The sparse checkout leaves out ${path}; pass --ignore-skip-worktree-bits`
+    ),
+  ].flat();
 }
 
 const OPTIONS: OptionSpecs = [
   { names: ["a", "all"] },
   { names: ["f", "force"] },
-  { names: ["q", "quiet"] },
-  { names: ["n", "no-create"] },
+  { names: ["ignore-skip-worktree-bits"] },
   { names: ["u", "index"] },
-  { names: ["z"] },
+  { names: ["n", "no-create"] },
+  { names: ["prefix"], kind: "value" },
+  { names: ["q", "quiet"] },
+  { names: ["stage"], kind: "value" },
   { names: ["stdin"] },
   { names: ["temp"] },
-  { names: ["prefix"], kind: "value" },
-  { names: ["stage"], kind: "value" },
-  { names: ["ignore-skip-worktree-bits"] },
+  { names: ["z"] },
 ];
 
 /** `git checkout-index` */
@@ -132,9 +159,8 @@ export function run(cli: Cli, args: ByteString[]): number {
       o.flag("stdin") ? cli.stdinPaths(o.flag("z")) : o.rest,
       (path) => cli.pathArgument(path),
     );
-  const problems = [...new Set(paths)].flatMap((path) =>
-    checkOutPath(cli, o, index, path, stages) ?? []
-  );
+
+  const problems = checkOut(cli, o, index, [...new Set(paths)], stages);
   if (!o.flag("quiet")) cli.err(joinLines(problems));
   if (o.flag("index")) cli.repo.writeIndex(index);
   return problems.length > 0 ? 1 : 0;

@@ -3,99 +3,93 @@
  *
  * @module
  */
-import type { ByteString } from "../_bytes.ts";
-import { listDirectory, nativePath, stat } from "../_files.ts";
+import { type ByteString, joinLines } from "../_bytes.ts";
+import { directoriesAbove, listDirectory, nativePath, stat } from "../_files.ts";
 import { isGitDirectory, readGitFile } from "../_git_directory.ts";
 import { GitError } from "../errors.ts";
 import { IgnoreRules } from "../ignore.ts";
 import { reason } from "../lock_file.ts";
 import { quotePath, relativeToPrefix } from "../quote.ts";
 import type { Repository } from "../repository.ts";
-import { ignoreRulesOf, listUntracked } from "../status.ts";
+import { ignoreRulesOf, listUntracked, type UntrackedOptions } from "../status.ts";
 import { makePathspec } from "../verbs/revisions.ts";
 import { die } from "../verbs/context.ts";
 import { confirmRemoval } from "./_clean_interactive.ts";
 import type { Cli } from "./cli.ts";
-import { type OptionSpecs, parseOptions } from "./_options.ts";
+import { type Options, type OptionSpecs, parseOptions } from "./_options.ts";
+import type { GitIndex } from "../index_file.ts";
 
 const OPTIONS: OptionSpecs = [
-  { names: ["q", "quiet"] },
+  { names: ["d"] },
   { names: ["n", "dry-run"] },
+  { names: ["e", "exclude"], kind: "list" },
   { names: ["f", "force"], kind: "count" },
   { names: ["i", "interactive"] },
-  { names: ["d"] },
-  { names: ["e", "exclude"], kind: "list" },
+  { names: ["q", "quiet"] },
   { names: ["x"] },
   { names: ["X"] },
 ];
 
 /** `git clean` */
 export function run(cli: Cli, args: ByteString[]): number {
-  const o = parseOptions(
-    cli,
-    args,
-    OPTIONS,
-    "git clean [options] [--] [PATH...]",
-  );
-
+  const o = parseOptions(cli, args, OPTIONS, "git clean [options] [--] [PATH...]");
   cli.needWorkTree();
-  const { repo } = cli;
-  if (
-    o.count("force") === 0 && !o.flag("dry-run") && !o.flag("interactive") &&
-    cli.config.bool("clean.requireforce", true)
-  ) {
-    die("Nothing was deleted; pass -f to delete, -n to preview or -i to choose");
+  const quoteHigh = cli.config.bool("core.quotepath", true);
+  const shown = (path: ByteString) => quotePath(relativeToPrefix(path, cli.prefix), quoteHigh);
+  const isGuarded = (path: ByteString) =>
+    path.endsWith("/") && o.count("force") < 2 && isNestedRepository(cli.repo.worktreePath(path));
+
+  const offered = candidates(cli, o).filter((path) => !isGuarded(path));
+  const sweep = planSweep(cli, approved(cli, o, offered, shown), isGuarded);
+  const failures = o.flag("dry-run") ? [] : carryOut(cli.repo, sweep);
+
+  for (const { path, error } of failures) {
+    cli.warn(`Cannot delete ${shown(path)}: ${reason(error)}`);
   }
-  if (o.flag("x") && o.flag("X")) die("Cannot combine -x with -X");
+  if (o.flag("dry-run")) cli.out(summary(sweep, "Would remove", shown));
+  else if (!o.flag("quiet")) cli.out(summary(sweep, "Removing", shown));
+  return failures.length > 0 ? 1 : 0;
+}
+
+type Shown = (path: ByteString) => ByteString;
+
+/** The paths to which the user agrees: in a dialogue, by an option or by a setting. */
+function approved(cli: Cli, o: Options, paths: ByteString[], shown: Shown): ByteString[] {
+  if (o.flag("interactive")) return confirmRemoval(cli, paths, shown);
+  if (o.count("force") > 0 || o.flag("dry-run") || !cli.config.bool("clean.requireforce", true)) {
+    return paths;
+  }
+  return die("Nothing was deleted; pass -f to delete, -n to preview or -i to choose");
+}
+
+/** The files, and with a slash at the end the folders, that the options select. */
+function candidates(cli: Cli, o: Options): ByteString[] {
+  const { repo } = cli;
   const index = repo.readIndex();
-  // With -x only what -e names is kept: the repository's own rules say nothing.
+  const pathspec = makePathspec(cli, o.rest.length > 0 || cli.prefix === "" ? o.rest : ["."]);
+  const rules = rulesOf(cli, o, index);
+  const list = (options: UntrackedOptions) =>
+    listUntracked(repo, index, { rules, pathspec, ...options });
+  const emptyFolders = (parent: ByteString) =>
+    emptyFoldersIn(repo, parent)
+      .filter((folder) => !rules.isIgnored(folder, true) && pathspec.matches(folder, true))
+      .map((folder) => `${folder}/`);
+
+  const found = list({ ignored: o.flag("X"), emptyDirectories: o.flag("d") });
+  const paths = o.flag("X")
+    ? found.ignored
+    : sparingIgnored(found.untracked, () => list({ collapse: false, ignored: true }), emptyFolders);
+  return o.flag("d") || o.rest.length > 0 ? paths : paths.filter((path) => !path.endsWith("/"));
+}
+
+/** With -x only what -e names is ignored: the repository's own rules say nothing. */
+function rulesOf({ repo }: Cli, o: Options, index: GitIndex): IgnoreRules {
+  if (o.flag("x") && o.flag("X")) die("Cannot combine -x with -X");
   const rules = o.flag("x")
     ? new IgnoreRules(() => undefined, repo.config.bool("core.ignorecase", false), "")
     : ignoreRulesOf(repo, index);
-  for (const pattern of o.list("exclude")) rules.addPattern(pattern);
-  const spec = o.rest.length > 0
-    ? makePathspec(cli, o.rest)
-    : cli.prefix === ""
-    ? undefined
-    : makePathspec(cli, ["."]);
-  const found = listUntracked(repo, index, {
-    ignored: o.flag("X"),
-    rules,
-    pathspec: spec,
-    emptyDirectories: o.flag("d"),
-  });
-  const chosen = o.flag("X") ? found.ignored : sparingIgnored(
-    found.untracked,
-    () => listUntracked(repo, index, { collapse: false, ignored: true, rules, pathspec: spec }),
-    (path) =>
-      emptyFoldersIn(repo, path).filter((folder) =>
-        !rules.isIgnored(folder, true) && (spec?.matches(folder, true) ?? true)
-      ).map((folder) => `${folder}/`),
-  );
-  const quoteHigh = cli.config.bool("core.quotepath", true);
-  const run: CleanRun = {
-    cli,
-    dry: o.flag("dry-run"),
-    quiet: o.flag("quiet") && !o.flag("dry-run"),
-    nested: o.count("force") > 1,
-    shown: (path) => quotePath(relativeToPrefix(path, cli.prefix), quoteHigh),
-    failed: 0,
-  };
-  const paths = chosen.filter((path) => !path.endsWith("/") || o.flag("d") || o.rest.length > 0);
-  for (const path of o.flag("interactive") ? confirmRemoval(cli, paths, run.shown) : paths) {
-    for (const removed of remove(run, path)) say(run, removed);
-  }
-  return run.failed;
-}
-
-interface CleanRun {
-  readonly cli: Cli;
-  readonly dry: boolean;
-  readonly quiet: boolean;
-  /** Repositories inside go too (`-f` twice). */
-  readonly nested: boolean;
-  readonly shown: (path: ByteString) => ByteString;
-  failed: number;
+  rules.addPattern(o.list("exclude").join("\n"));
+  return rules;
 }
 
 /** The folders directly in `parent`, which ends in a slash, that hold no file at any depth. */
@@ -138,24 +132,6 @@ function sparingIgnored(
   });
 }
 
-function say(run: CleanRun, path: ByteString): void {
-  if (!run.quiet) run.cli.out(`${run.dry ? "Would remove" : "Removing"} ${run.shown(path)}\n`);
-}
-
-function removeOne(run: CleanRun, path: ByteString): boolean {
-  if (run.dry) return true;
-  try {
-    Deno.removeSync(
-      nativePath(run.cli.repo.worktreePath(path.replace(/\/$/, ""))),
-    );
-    return true;
-  } catch (error) {
-    run.cli.err(`warning: Cannot delete ${run.shown(path)}: ${reason(error)}\n`);
-    run.failed = 1;
-    return false;
-  }
-}
-
 /** Whether a directory is the worktree of a repository of its own. */
 function isNestedRepository(full: ByteString): boolean {
   const info = stat(`${full}.git`);
@@ -169,29 +145,56 @@ function isNestedRepository(full: ByteString): boolean {
   }
 }
 
-/**
- * Removes a file, or a folder if the path ends in a slash. Returns the paths to report: this one if
- * all of it is gone, or else the largest parts that are.
- */
-function remove(run: CleanRun, path: ByteString): ByteString[] {
-  if (!path.endsWith("/")) return removeOne(run, path) ? [path] : [];
+/** All that a cleaning touches. The path of a folder ends in a slash. */
+interface Sweep {
+  /** Each file and folder that goes, after the folder that holds it. */
+  readonly doomed: Set<ByteString>;
+  /** The folders that stay although they were selected, each with the reason. */
+  readonly kept: Map<ByteString, string>;
+}
 
-  const { cli } = run;
-  const full = cli.repo.worktreePath(path);
-  if (!run.nested && isNestedRepository(full)) {
-    if (!run.quiet) {
-      cli.out(`Keeping the repository ${run.shown(path)}, unless -f is given twice\n`);
+/** Takes a path out of a sweep, and with it the folders that it needs. */
+function spare({ doomed }: Sweep, path: ByteString): void {
+  doomed.delete(path);
+  for (const folder of directoriesAbove(path)) doomed.delete(`${folder}/`);
+}
+
+function planSweep(cli: Cli, roots: ByteString[], isGuarded: (path: ByteString) => boolean): Sweep {
+  const sweep: Sweep = { doomed: new Set(roots), kept: new Map() };
+  for (const path of sweep.doomed) {
+    if (isGuarded(path)) sweep.kept.set(path, "a repository goes only if -f is given twice");
+    else if (path.endsWith("/")) {
+      for (const { name, isDirectory } of listDirectory(cli.repo.worktreePath(path))) {
+        sweep.doomed.add(path + name + (isDirectory ? "/" : ""));
+      }
     }
-    return [];
   }
 
-  const children = listDirectory(full)
-    .map(({ name, isDirectory }) => path + name + (isDirectory ? "/" : "")).sort();
-  const removed = children.flatMap((child) => remove(run, child));
-  const isEmptied = children.every((child, at) => removed[at] === child);
-  if (isEmptied && path === cli.prefix) {
-    if (!run.quiet) cli.out("Keeping the current directory\n");
-    return removed;
+  if (sweep.doomed.has(cli.prefix)) sweep.kept.set(cli.prefix, "it is the current folder");
+  for (const path of sweep.kept.keys()) spare(sweep, path);
+  return sweep;
+}
+
+/** Deletes from the bottom up. What cannot be deleted leaves the sweep, and is returned. */
+function carryOut(repo: Repository, sweep: Sweep): { path: ByteString; error: unknown }[] {
+  const failures = [];
+  for (const path of [...sweep.doomed].reverse()) {
+    if (!sweep.doomed.has(path)) continue;
+    try {
+      Deno.removeSync(nativePath(repo.worktreePath(path.replace(/\/$/, ""))));
+    } catch (error) {
+      failures.push({ path, error });
+      spare(sweep, path);
+    }
   }
-  return isEmptied && removeOne(run, path) ? [path] : removed;
+  return failures;
+}
+
+/** Names what stays, and the largest parts that go. */
+function summary({ doomed, kept }: Sweep, verb: string, shown: Shown): ByteString {
+  const outermost = [...doomed].filter((path) => !doomed.has(path.replace(/[^/]+\/?$/, "")));
+  return joinLines([
+    ...Array.from(kept, ([path, why]) => `Keeping ${shown(path)}: ${why}`),
+    ...outermost.sort().map((path) => `${verb} ${shown(path)}`),
+  ]);
 }

@@ -6,7 +6,13 @@
 import type { ByteString } from "../_bytes.ts";
 import { lstat, readFileIfAny, readTextIfAny } from "../_files.ts";
 import { IgnoreRules } from "../ignore.ts";
-import { type GitIndex, type IndexEntry, makeEntry, readIndex } from "../index_file.ts";
+import {
+  compareEntries,
+  type GitIndex,
+  type IndexEntry,
+  makeEntry,
+  readIndex,
+} from "../index_file.ts";
 import { readBlob } from "../objects/object_store.ts";
 import { isFileMode, isGitlinkMode } from "../objects/objects.ts";
 import { quotePath, relativeToPrefix } from "../quote.ts";
@@ -19,6 +25,7 @@ import { die } from "../verbs/context.ts";
 import { attributesOf, lineEndings } from "../worktree_content.ts";
 import type { Cli } from "./cli.ts";
 import { type Options, type OptionSpecs, parseOptions, usageError } from "./_options.ts";
+import type { Pathspec } from "../pathspec.ts";
 
 /** The rules that the options `--exclude*` give. */
 function excludeRules(cli: Cli, o: Options, index: GitIndex): IgnoreRules {
@@ -122,36 +129,122 @@ function entriesWithSubmodules(repository: Repository): IndexEntry[] {
 }
 
 const OPTIONS: OptionSpecs = [
-  { names: ["z"] },
-  { names: ["t"] },
-  { names: ["v"] },
-  { names: ["f"] },
-  { names: ["deduplicate"] },
+  { names: ["abbrev"], kind: "optional" },
   { names: ["c", "cached"] },
+  { names: ["debug"] },
+  { names: ["deduplicate"] },
   { names: ["d", "deleted"] },
-  { names: ["m", "modified"] },
-  { names: ["o", "others"] },
-  { names: ["i", "ignored"] },
-  { names: ["s", "stage"] },
-  { names: ["k", "killed"] },
   { names: ["directory"] },
-  { names: ["eol"] },
   { names: ["empty-directory"] },
-  { names: ["u", "unmerged"] },
-  { names: ["resolve-undo"] },
+  { names: ["eol"] },
+  { names: ["error-unmatch"] },
   { names: ["x", "exclude"], kind: "list" },
   { names: ["X", "exclude-from"], kind: "list" },
   { names: ["exclude-per-directory"], kind: "value" },
   { names: ["exclude-standard"] },
-  { names: ["full-name"] },
-  { names: ["recurse-submodules"] },
-  { names: ["error-unmatch"] },
-  { names: ["with-tree"], kind: "value" },
-  { names: ["abbrev"], kind: "optional" },
-  { names: ["debug"] },
-  { names: ["sparse"] },
+  { names: ["f"] },
   { names: ["format"], kind: "value" },
+  { names: ["full-name"] },
+  { names: ["i", "ignored"] },
+  { names: ["k", "killed"] },
+  { names: ["m", "modified"] },
+  { names: ["o", "others"] },
+  { names: ["recurse-submodules"] },
+  { names: ["resolve-undo"] },
+  { names: ["sparse"] },
+  { names: ["s", "stage"] },
+  { names: ["t"] },
+  { names: ["u", "unmerged"] },
+  { names: ["v"] },
+  { names: ["with-tree"], kind: "value" },
+  { names: ["z"] },
 ];
+
+/** The inputs of a listing. */
+interface Query {
+  readonly cli: Cli;
+  readonly o: Options;
+  readonly index: GitIndex;
+  readonly pathspec: Pathspec;
+  readonly rules: IgnoreRules;
+  readonly files: WorktreeComparer;
+}
+
+function untrackedEntries({ cli, o, index, pathspec, rules }: Query): IndexEntry[] {
+  const found = listUntracked(cli.repo, index, {
+    allIgnored: "both",
+    collapse: o.flag("directory"),
+    emptyDirectories: o.flag("directory") && !o.negated("empty-directory"),
+    ignored: o.flag("ignored"),
+    pathspec,
+    rules,
+  });
+  return found[o.flag("ignored") ? "ignored" : "untracked"].map((path) => makeEntry(path, 0, ""));
+}
+
+function trackedEntries({ cli, o, index, pathspec, rules }: Query): IndexEntry[] {
+  const tree = o.text("with-tree");
+  const removed = [...flattenTree(cli.repo, tree && treeArgument(cli, tree))]
+    .filter(([path]) => !index.hasPath(path))
+    .map(([path, { mode, id }]) => makeEntry(path, mode, id, 1));
+  const entries = o.flag("recurse-submodules")
+    ? entriesWithSubmodules(cli.repo)
+    : index.entries.concat(removed).sort(compareEntries);
+
+  const meant = entries.filter(({ path, mode }) => pathspec.matches(path, isGitlinkMode(mode)));
+  return o.flag("ignored") ? meant.filter(({ path }) => rules.isIgnored(path, false)) : meant;
+}
+
+function resolvedEntries({ index, pathspec }: Query): IndexEntry[] {
+  return [...index.resolveUndo]
+    .flatMap(([path, { modes, ids }]) =>
+      modes.map((mode, i) => makeEntry(path, mode, ids[i]!, i + 1))
+    )
+    .filter(({ path, mode }) => mode !== 0 && pathspec.matches(path));
+}
+
+/** A kind of line: the entries that it draws on, and the tag of each that it lists. */
+interface View {
+  source(query: Query): IndexEntry[];
+  tag(entry: IndexEntry, query: Query): string | false;
+}
+
+/** The views, by the option that turns each on. */
+const VIEWS: Readonly<Record<string, View>> = {
+  "cached": {
+    source: trackedEntries,
+    tag: ({ stage, skipWorktree }, { o }) =>
+      stage > 0 ? "M" : !o.flag("unmerged") && (skipWorktree ? "S" : "H"),
+  },
+  "deleted": {
+    source: trackedEntries,
+    tag: ({ path, skipWorktree }, { files }) => !skipWorktree && !files.info(path) && "R",
+  },
+  "modified": {
+    source: trackedEntries,
+    tag: (entry, { files }) => files.state(entry) !== "clean" && "C",
+  },
+  "others": { source: untrackedEntries, tag: () => "?" },
+  "killed": {
+    source: untrackedEntries,
+    tag: ({ path }, { index }) => index.directoryConflict(path) && "K",
+  },
+  "resolve-undo": { source: resolvedEntries, tag: () => "U" },
+};
+
+/** The views that are on, grouped by source, in the order of the output. */
+function sectionsFor(o: Options): { source: View["source"]; tags: View["tag"][] }[] {
+  const named = Object.keys(VIEWS).filter((name) => o.flag(name));
+  const implied = named.length === 0 || o.flag("stage") || o.flag("unmerged") ? ["cached"] : [];
+  const views = Array.from(new Set([...implied, ...named]), (name) => VIEWS[name]!);
+
+  return [untrackedEntries, trackedEntries, resolvedEntries]
+    .map((source) => ({
+      source,
+      tags: views.flatMap((view) => view.source === source ? view.tag : []),
+    }))
+    .filter(({ tags }) => tags.length > 0);
+}
 
 /** `git ls-files` */
 export function run(cli: Cli, args: ByteString[]): number {
@@ -179,52 +272,17 @@ export function run(cli: Cli, args: ByteString[]): number {
   if (o.flag("ignored") && !o.lastOf("others", "cached")) {
     die("-i needs -c for tracked files or -o for untracked ones");
   }
-  if (o.lastOf("others", "killed")) {
-    const collapse = o.flag("directory"), ignored = o.flag("ignored");
-    const found = listUntracked(repo, index, {
-      collapse,
-      ignored,
-      pathspec,
-      rules,
-      allIgnored: "both",
-      emptyDirectories: collapse && !o.negated("empty-directory"),
-    });
-    for (const path of ignored ? found.ignored : found.untracked) {
-      if (o.flag("others")) print("?", makeEntry(path, 0, ""));
-      if (o.flag("killed") && index.directoryConflict(path)) print("K", makeEntry(path, 0, ""));
+
+  const query = { cli, o, index, pathspec, rules, files: new WorktreeComparer(repo, index) };
+  for (const { source, tags } of sectionsFor(o)) {
+    for (const entry of source(query)) {
+      for (const tagOf of tags) {
+        const tag = tagOf(entry, query);
+        if (tag) print(tag, entry);
+      }
     }
   }
-  const withTree = o.text("with-tree");
-  for (const [path, { mode, id }] of flattenTree(repo, withTree && treeArgument(cli, withTree))) {
-    if (!index.hasPath(path)) index.add(makeEntry(path, mode, id, 1));
-  }
-  const cached = o.lastOf("cached", "stage", "unmerged") ||
-    !o.lastOf("deleted", "modified", "others", "killed", "resolve-undo");
-  const comparer = o.lastOf("deleted", "modified") && new WorktreeComparer(repo, index);
-  for (
-    const entry of o.flag("recurse-submodules")
-      ? entriesWithSubmodules(repo)
-      : cached || comparer
-      ? index.entries
-      : []
-  ) {
-    if (
-      !pathspec.matches(entry.path, isGitlinkMode(entry.mode)) ||
-      (o.flag("ignored") && !rules.isIgnored(entry.path, false))
-    ) continue;
-    if (cached && (entry.stage > 0 || !o.flag("unmerged"))) {
-      print(entry.stage > 0 ? "M" : entry.skipWorktree ? "S" : "H", entry);
-    }
-    if (o.flag("deleted") && !entry.skipWorktree && comparer!.info(entry.path) === undefined) {
-      print("R", entry);
-    }
-    if (o.flag("modified") && comparer!.state(entry) !== "clean") print("C", entry);
-  }
-  for (const [path, { modes, ids }] of o.flag("resolve-undo") ? index.resolveUndo : []) {
-    modes.forEach((mode, i) =>
-      mode !== 0 && pathspec.matches(path) && print("U", makeEntry(path, mode, ids[i]!, i + 1))
-    );
-  }
+
   if (o.flag("error-unmatch")) {
     refuseUnmatched(pathspec, "Only tracked files count here; 'git add' starts tracking a file.\n");
   }

@@ -4,14 +4,7 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import {
-  directoryName,
-  exists,
-  isDirectory,
-  lstat,
-  makeDirectories,
-  nativePath,
-} from "../_files.ts";
+import { directoryName, joinPath, lstat, makeDirectories, nativePath } from "../_files.ts";
 import type { GitIndex, IndexEntry } from "../index_file.ts";
 import { reason } from "../lock_file.ts";
 import { isGitlinkMode } from "../objects/objects.ts";
@@ -19,163 +12,231 @@ import { ensureSafePath } from "../safe_path.ts";
 import { WorktreeComparer } from "../status.ts";
 import { recordSubmoduleMove, refuseUnstagedSubmodules } from "../submodules.ts";
 import { reportOutsideSparse, sparseLimit } from "../verbs/stage.ts";
-import { die } from "../verbs/context.ts";
+import { die, Exit } from "../verbs/context.ts";
 import { checkoutFile, linkAbove, removeWorktreeFile } from "../worktree.ts";
 import type { Cli } from "./cli.ts";
-import { type OptionSpecs, parseOptions, usageError } from "./_options.ts";
+import { type Options, type OptionSpecs, parseOptions, usageError } from "./_options.ts";
+import type { SparseFilter } from "../sparse_checkout.ts";
 
 const OPTIONS: OptionSpecs = [
-  { names: ["v", "verbose"] },
   { names: ["n", "dry-run"] },
   { names: ["f", "force"] },
   { names: ["k"] },
   { names: ["sparse"] },
+  { names: ["v", "verbose"] },
 ];
+
+const USAGE = "git mv [options] SOURCE... DESTINATION";
+
+/** One end of a move, as the disk and the index have it. */
+interface Place {
+  readonly path: ByteString;
+  readonly info: Deno.FileInfo | undefined;
+  /** The entries at the path or below it. */
+  readonly entries: IndexEntry[];
+  /** Whether the path has an entry of its own. */
+  readonly isEntry: boolean;
+  /** Whether it is tracked, and the sparse checkout leaves all of it out. */
+  readonly isLeftOut: boolean;
+}
+
+interface Move {
+  readonly from: Place;
+  readonly to: Place;
+  /** Whether the source exists only in the index, because of the sparse checkout. */
+  readonly isHidden: boolean;
+  /** Whether the destination lies outside the sparse checkout. */
+  readonly hides: boolean;
+  /** Whether something else is on disk at the destination. */
+  readonly overwrites: boolean;
+  /** Whether the destination was written with a slash at its end, but is not a folder. */
+  readonly lacksFolder: boolean;
+}
+
+interface Job {
+  readonly cli: Cli;
+  readonly o: Options;
+  readonly index: GitIndex;
+  readonly inCone: SparseFilter;
+}
+
+/** Everything that may speak against a move: about its destination, its source, and the two together. */
+const OBJECTIONS: Readonly<Record<string, (move: Move, job: Job) => boolean | undefined>> = {
+  "something is already there": ({ from, to, isHidden, hides, overwrites }, { o }) => {
+    const isReserved = o.flag("sparse") && (isHidden ? to.entries.length > 0 : hides && to.isEntry);
+    const areFiles = from.isEntry && !from.info?.isDirectory && !to.info?.isDirectory;
+    return (overwrites || isReserved) && !(areFiles && o.flag("force"));
+  },
+  "the folder is missing": ({ from, lacksFolder }) => lacksFolder && !from.info?.isDirectory,
+  "a conflicted file must be resolved first": ({ from }) =>
+    from.entries.some(({ stage }) => stage > 0),
+  "it is not tracked": ({ from: { info, entries, isEntry } }) =>
+    info && (info.isDirectory ? entries.length === 0 : !isEntry),
+  "there is nothing to move": ({ from, isHidden }, { cli }) =>
+    from.info === undefined
+      ? !isHidden
+      : from.entries.some(({ path, skipWorktree }) =>
+        !skipWorktree && !lstat(cli.repo.worktreePath(path))
+      ),
+  "nothing can be moved into itself": ({ from, to }) => `${to.path}/`.startsWith(`${from.path}/`),
+};
+
+function entriesAt(index: GitIndex, path: ByteString): IndexEntry[] {
+  return index.stages(path).concat(index.entries.slice(...index.range(`${path}/`)));
+}
+
+function placeAt({ cli, index, inCone }: Job, path: ByteString): Place {
+  const entries = entriesAt(index, path);
+  return {
+    path,
+    info: lstat(cli.repo.worktreePath(path)),
+    entries,
+    isEntry: index.hasPath(path),
+    isLeftOut: entries.length > 0 &&
+      entries.every((entry) => entry.skipWorktree && !inCone(entry.path)),
+  };
+}
+
+/** The moves that the arguments ask for. */
+function requestedMoves(job: Job): Move[] {
+  const { cli, o } = job;
+  const sources = o.rest.map((word) => placeAt(job, cli.pathArgument(word)));
+  const target = sources.pop()!;
+
+  const isFolder = target.path === "" || target.info?.isDirectory ||
+    (target.isLeftOut && !target.isEntry);
+  if (sources.length > 1 && !isFolder) {
+    die(`Cannot move several paths to '${target.path}': it must be a folder`);
+  }
+
+  const hides = isFolder
+    ? target.info === undefined
+    : cli.config.bool("core.sparsecheckoutcone", false) && !job.inCone(target.path);
+  const takesHiddenFolder = o.flag("sparse") ? isFolder : target.info !== undefined;
+  const lacksFolder = !isFolder && o.rest.at(-1)!.endsWith("/");
+  const folds = cli.config.bool("core.ignorecase", false);
+
+  return sources.map((from) => {
+    const to = isFolder
+      ? placeAt(job, joinPath(target.path, from.path.split("/").at(-1)!))
+      : target;
+    const isRespelling = folds && from.path.toLowerCase() === to.path.toLowerCase();
+    const isHidden = !from.info && from.isLeftOut && (from.isEntry || takesHiddenFolder);
+    const overwrites = to.info !== undefined && !isRespelling;
+    return { from, to, hides, isHidden, lacksFolder, overwrites };
+  });
+}
+
+function movedPath({ from, to }: Move, { path }: IndexEntry): ByteString {
+  return to.path + path.slice(from.path.length);
+}
+
+/** The paths of a move that only `--sparse` may touch. */
+function pathsOutside({ o, inCone }: Job, move: Move): ByteString[] {
+  if (o.flag("sparse")) return [];
+  if (move.isHidden) return move.from.entries.map(({ path }) => path);
+
+  // As in Git, a sparse checkout limits neither a submodule nor a forced overwrite.
+  return move.from.entries
+    .filter(({ mode }) => move.hides || !(move.overwrites || isGitlinkMode(mode)))
+    .flatMap((entry) => [entry.path, movedPath(move, entry)])
+    .filter((path) => !inCone(path));
+}
+
+/** A move, with all that keeps it from happening. */
+interface Verdict {
+  readonly move: Move;
+  readonly objections: string[];
+  readonly outside: ByteString[];
+}
+
+function isAccepted({ objections, outside }: Verdict): boolean {
+  return objections.length + outside.length === 0;
+}
+
+/** Judges each move alone, and then gives each destination to the first that claims it. */
+function judge(job: Job, moves: readonly Move[]): Verdict[] {
+  const verdicts = moves.map((move) => {
+    const isOutOfReach = move.isHidden && !job.o.flag("sparse");
+    const objections = Object.keys(OBJECTIONS).filter((text) =>
+      !isOutOfReach && OBJECTIONS[text]!(move, job)
+    );
+    return { move, objections, outside: objections.length > 0 ? [] : pathsOutside(job, move) };
+  });
+
+  const claims = verdicts.filter(isAccepted);
+  const owners = new Map(claims.toReversed().map(({ move }) => [move.to.path, move]));
+  for (const { move, objections } of claims) {
+    if (owners.get(move.to.path) !== move) objections.push("another path is moved there too");
+  }
+  return verdicts;
+}
+
+/** The moves to make. Unless `-k` is given, one that is rejected stops them all. */
+function acceptedMoves({ cli, o, index }: Job, verdicts: readonly Verdict[]): Move[] {
+  const moves = verdicts.filter(isAccepted).map(({ move }) => move);
+  for (const { to } of moves) ensureSafePath(to.path);
+  if (moves.some(({ from }) => from.isEntry && isGitlinkMode(from.entries[0]!.mode))) {
+    refuseUnstagedSubmodules(cli.repo, index);
+  }
+
+  const complaints = verdicts.flatMap(({ move: { from, to }, objections }) =>
+    objections.map((text) => `fatal: Cannot move '${from.path}' to '${to.path}': ${text}\n`)
+  );
+  if (complaints.length > 0 && !o.flag("k")) throw new Exit(128, complaints.join(""));
+
+  const code = reportOutsideSparse(cli, verdicts.flatMap(({ outside }) => outside));
+  if (code !== 0 && !o.flag("k")) throw new Exit(code);
+  return moves;
+}
+
+/** Moves a file or folder on disk with one rename, and lets its entries follow. */
+function moveWhole({ cli: { repo }, o, index }: Job, move: Move): void {
+  const [from, to] = [move.from, move.to].map(({ path }) => nativePath(repo.worktreePath(path)));
+  try {
+    Deno.renameSync(from!, to!);
+  } catch (error) {
+    if (o.flag("k")) return;
+    die(`Cannot move '${move.from.path}': ${reason(error)}`);
+  }
+
+  // An earlier move may have taken some of the entries away.
+  for (const entry of entriesAt(index, move.from.path)) {
+    const path = movedPath(move, entry);
+    index.remove(entry.path);
+    index.add({ ...entry, path });
+    if (isGitlinkMode(entry.mode)) recordSubmoduleMove(repo, index, entry.path, path);
+  }
+}
+
+function perform(job: Job, move: Move): void {
+  const { cli, o, index, inCone } = job;
+  const hasSubmodule = move.from.entries.some(({ mode }) => isGitlinkMode(mode));
+  const crossesCone = o.flag("sparse") && (move.from.isLeftOut || (move.hides && !hasSubmodule));
+  if (!crossesCone) return moveWhole(job, move);
+
+  for (const entry of entriesAt(index, move.from.path)) {
+    const path = movedPath(move, entry);
+    moveAcrossCone(cli, index, entry, path, inCone(path));
+  }
+}
 
 /** `git mv` */
 export function run(cli: Cli, args: ByteString[]): number {
-  const o = parseOptions(
-    cli,
-    args,
-    OPTIONS,
-    "git mv [options] SOURCE... DESTINATION",
-  );
+  const o = parseOptions(cli, args, OPTIONS, USAGE);
   cli.needWorkTree();
-  if (o.rest.length < 2) throw usageError("", "git mv [options] SOURCE... DESTINATION");
-  const { repo } = cli;
-  using lock = repo.lockIndex();
-  const index = repo.readIndex();
-  const sources = o.rest.slice(0, -1).map((path) => cli.pathArgument(path));
-  const targetText = o.rest.at(-1)!;
-  const target = cli.pathArgument(targetText);
-  const inside = sparseLimit(cli, index, o.flag("sparse"));
-  const inCone = sparseLimit(cli, index, false);
-  const entriesAt = (path: ByteString) =>
-    index.stages(path).concat(index.entries.slice(...index.range(`${path}/`)));
-  const isLeftOut = (path: ByteString) =>
-    entriesAt(path).length > 0 &&
-    entriesAt(path).every((entry) => entry.skipWorktree && !inCone(entry.path));
-  const into = target === "" || lstat(repo.worktreePath(target))?.isDirectory ||
-    (index.hasDirectory(target) && isLeftOut(target));
-  if (!into && sources.length > 1) {
-    die(`Cannot move several paths to '${target}': it must be a folder`);
-  }
-  if (!into && targetText.endsWith("/") && !isDirectory(repo.worktreePath(sources[0]!))) {
-    die(`Cannot move '${sources[0]}' into '${target}/': the folder is missing`);
-  }
-  const isTargetLeftOut = into
-    ? !exists(repo.worktreePath(target))
-    : cli.config.bool("core.sparsecheckoutcone", false) && !inCone(target);
-  // Everything is checked before anything moves.
-  const moves = new Map<ByteString, ByteString>();
-  const outside: ByteString[] = [];
-  for (const source of sources) {
-    const to = into
-      ? `${target === "" ? "" : `${target}/`}${source.slice(source.lastIndexOf("/") + 1)}`
-      : target;
-    const bad = (text: string): void => {
-      if (!o.flag("k")) die(`Cannot move '${source}' to '${to}': ${text}`);
-    };
-    const info = lstat(repo.worktreePath(source));
-    const [start, end] = index.range(`${source}/`);
-    const directory = info?.isDirectory === true && index.get(source) === undefined;
-    if (
-      info === undefined && o.flag("sparse") && isLeftOut(source) && (into || index.hasPath(source))
-    ) {
-      const isTaken = entriesAt(to).length > 0 || exists(repo.worktreePath(to));
-      if (moves.has(to)) bad("another path is moved there too");
-      else if (isTaken && !(o.flag("force") && index.hasPath(source))) {
-        bad("something is already there");
-      } else moves.set(to, source);
-      continue;
-    }
-    if (info === undefined) {
-      if (isLeftOut(source) && (index.hasPath(source) || exists(repo.worktreePath(target)))) {
-        outside.push(...entriesAt(source).map(({ path }) => path));
-      } else bad("there is nothing to move");
-      continue;
-    }
-    if (to === source || to.startsWith(`${source}/`)) {
-      bad("a folder cannot contain itself");
-      continue;
-    }
-    if (directory ? start === end : index.get(source) === undefined) {
-      bad(
-        directory
-          ? "the folder has no tracked files"
-          : index.hasPath(source)
-          ? "conflicted"
-          : "it is not tracked",
-      );
-      continue;
-    }
-    ensureSafePath(to);
-    if (isGitlinkMode(index.get(source)?.mode ?? 0)) refuseUnstagedSubmodules(repo, index);
-    if (
-      entriesAt(source).some(({ path, skipWorktree }) =>
-        !skipWorktree && !lstat(repo.worktreePath(path))
-      )
-    ) {
-      bad("there is nothing to move");
-      continue;
-    }
-    if (entriesAt(source).some(({ stage }) => stage > 0)) {
-      bad("conflicted");
-      continue;
-    }
-    const sameFile = cli.config.bool("core.ignorecase", false) &&
-      source.toLowerCase() === to.toLowerCase();
-    const overwrites = !sameFile && exists(repo.worktreePath(to));
-    if (overwrites || (!sameFile && moves.has(to))) {
-      if (moves.has(to)) {
-        bad("another path is moved there too");
-        continue;
-      }
-      if (!o.flag("force") || info.isDirectory || lstat(repo.worktreePath(to))!.isDirectory) {
-        bad(directory ? "something is already there" : "something is already there");
-        continue;
-      }
-      if (o.flag("verbose")) cli.warn(`overwriting '${to}'`);
-    }
-    if (o.flag("sparse") && isTargetLeftOut && index.hasPath(to) && !o.flag("force")) {
-      bad("a tracked file has that name");
-      continue;
-    }
-    // As in Git, a sparse checkout limits neither a submodule nor a forced overwrite.
-    const beyond = entriesAt(source)
-      .filter(({ mode }) => isTargetLeftOut || !(overwrites || isGitlinkMode(mode)))
-      .flatMap(({ path }) => [path, to + path.slice(source.length)])
-      .filter((path) => !inside(path));
-    if (beyond.length > 0) outside.push(...beyond);
-    else moves.set(to, source);
-  }
-  if (reportOutsideSparse(cli, outside) !== 0 && !o.flag("k")) return 1;
-  for (const [to, source] of moves) {
-    if (o.flag("verbose") || o.flag("dry-run")) cli.out(`Renaming ${source} to ${to}\n`);
-    if (o.flag("dry-run")) continue;
-    const hasSubmodule = entriesAt(source).some(({ mode }) => isGitlinkMode(mode));
-    if (o.flag("sparse") && (isLeftOut(source) || (isTargetLeftOut && !hasSubmodule))) {
-      for (const entry of entriesAt(source)) {
-        const path = to + entry.path.slice(source.length);
-        moveAcrossCone(cli, index, entry, path, inCone(path));
-      }
-      continue;
-    }
-    try {
-      Deno.renameSync(nativePath(repo.worktreePath(source)), nativePath(repo.worktreePath(to)));
-    } catch (error) {
-      if (o.flag("k")) continue;
-      die(`Cannot move '${source}': ${reason(error)}`);
-    }
-    for (const entry of entriesAt(source)) {
-      const path = to + entry.path.slice(source.length);
-      index.remove(entry.path);
-      index.add({ ...entry, path });
-      if (isGitlinkMode(entry.mode)) recordSubmoduleMove(repo, index, entry.path, path);
-    }
-  }
+  if (o.rest.length < 2) throw usageError("", USAGE);
 
-  repo.writeIndex(index, lock);
+  cli.repo.updateIndex((index) => {
+    const job = { cli, o, index, inCone: sparseLimit(cli, index) };
+    const moves = acceptedMoves(job, judge(job, requestedMoves(job)));
+
+    for (const { from, to, overwrites } of o.flag("verbose") || o.flag("dry-run") ? moves : []) {
+      cli.out(`Renaming ${from.path} to ${to.path}\n`);
+      if (overwrites && o.flag("verbose")) cli.warn(`This replaces the file '${to.path}'`);
+    }
+    for (const move of o.flag("dry-run") ? [] : moves) perform(job, move);
+  });
   return 0;
 }
 

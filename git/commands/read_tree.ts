@@ -5,7 +5,7 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { exists, joinPath } from "../_files.ts";
-import { type GitIndex, type IndexEntry, makeEntry } from "../index_file.ts";
+import { GitIndex, type IndexEntry, makeEntry } from "../index_file.ts";
 import { LockFile } from "../lock_file.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo } from "../objects/object_store.ts";
@@ -34,39 +34,36 @@ interface Side {
   readonly id: string;
 }
 
-function same(x: Side | undefined, y: Side | undefined): boolean {
-  return x === y || (x !== undefined && y !== undefined && x.id === y.id && x.mode === y.mode);
+const ABSENT = "";
+
+/** A text that is equal for equal versions of a file. */
+function keyOf(side: Side | undefined): string {
+  return side === undefined ? ABSENT : `${side.mode} ${side.id}`;
 }
 
-/** The result of a trivial merge: a side, `undefined` for a path that goes, `null` for a conflict. */
-function threeWay(
-  bases: readonly (Side | undefined)[],
-  ours: Side | undefined,
-  theirs: Side | undefined,
+/**
+ * The entries that a merge without a look at content leaves of a path, given its versions in the
+ * bases and then in the two heads. A version wins if the heads agree on it, or if it is the only one
+ * that no base has. A deletion wins only in an aggressive merge.
+ */
+function mergedEntries(
+  path: ByteString,
+  versions: (Side | undefined)[],
   aggressive: boolean,
-): Side | undefined | null {
-  if (same(ours, theirs)) {
-    return ours !== undefined || aggressive || bases.includes(undefined) ? ours : null;
-  }
+): IndexEntry[] {
+  const [bases, heads] = [versions.slice(0, -2), versions.slice(-2)];
+  const inherited = new Set(bases.map(keyOf));
+  const offered = new Map(heads.map((head) => [keyOf(head), head]));
+  const contenders = [...offered.keys()].filter((key) => offered.size === 1 || !inherited.has(key));
 
-  const [keptByUs, keptByThem] = [ours, theirs].map((side) =>
-    bases.some((base) => same(base, side))
-  );
-  if (theirs !== undefined && keptByUs && !keptByThem) return theirs;
-  if (ours !== undefined && keptByThem && !keptByUs) return ours;
-  const isDeleted = (ours === undefined && keptByThem) || (theirs === undefined && keptByUs);
-  return aggressive && isDeleted ? undefined : null;
-}
+  const winner = contenders.length === 1 ? offered.get(contenders[0]!) : undefined;
+  const isUnwanted = offered.has(ABSENT) && contenders.every((key) => key === ABSENT);
+  if (isUnwanted && (aggressive || (offered.size === 1 && inherited.has(ABSENT)))) return [];
 
-/** The base that a conflict records: the first that has the file, and none if each side matches one. */
-function conflictBase(
-  bases: readonly (Side | undefined)[],
-  ours: Side | undefined,
-  theirs: Side | undefined,
-): Side | undefined {
-  const isCrissCross = !same(ours, theirs) &&
-    [ours, theirs].every((side) => bases.some((base) => same(base, side)));
-  return isCrissCross ? undefined : bases.find((base) => base !== undefined);
+  // Without a contender, each head has a base on its side, and none of them is the common one.
+  const base = contenders.length === 0 ? undefined : bases.find(Boolean);
+  const byStage = winner ? [winner] : [undefined, base, ...heads];
+  return byStage.flatMap((side, stage) => side ? makeEntry(path, side.mode, side.id, stage) : []);
 }
 
 /** Refuses to write over files that nobody tracks. */
@@ -98,50 +95,47 @@ function bindTree(repo: Repository, index: GitIndex, tree: ObjectId, prefix: Byt
   return { writes, removes: [] };
 }
 
+/** Fails if some entries hold work that `ours` lacks, in the index or in their files. */
+function refuseLostWork(
+  entries: readonly IndexEntry[],
+  ours: ReadonlyMap<ByteString, Side>,
+  files: WorktreeComparer | undefined,
+): void {
+  const changed = entries
+    .filter((entry) => keyOf(entry) !== keyOf(ours.get(entry.path)) || files?.hasChanges(entry))
+    .map(({ path }) => path);
+  if (changed.length > 0) throw new SwitchError({ changed, untracked: [], removed: [] });
+}
+
+/** Merges the trees without regard to the index, and then makes the index follow the result. */
 function mergeThree(repo: Repository, o: Options, index: GitIndex, trees: ObjectId[]): Changes {
   const sides = trees.map((tree) => flattenTree(repo, tree));
-  const comparer = new WorktreeComparer(repo, index);
-  const changes: Changes = { writes: [], removes: [] };
-  const entries: IndexEntry[] = [];
-  for (
-    const path of new Set(
-      sides.flatMap((side) => [...side.keys()]).concat(index.entries.map((entry) => entry.path))
-        .sort(),
-    )
-  ) {
-    const bases = sides.map((side) => side.get(path));
-    const [ours, theirs] = bases.splice(-2);
-    const pick = threeWay(bases, ours, theirs, o.flag("aggressive"));
-    const known = index.get(path);
-    if (pick && known && same(known, pick)) {
-      entries.push(known);
-      continue;
-    }
-    // The index may differ from our side only where it has the result already.
-    if (known && !same(known, ours)) {
-      throw new Exit(
-        128,
-        `error: Cannot read the tree: it would replace the staged changes of '${path}'\n`,
-      );
-    }
-    if (known && !o.flag("i") && comparer.hasChanges(known)) {
-      throw new SwitchError({ changed: [path], untracked: [], removed: [] });
-    }
-    if (pick) {
-      entries.push(makeEntry(path, pick.mode, pick.id));
-      changes.writes.push({ path, ...pick });
-    } else if (pick === undefined) {
-      if (known) changes.removes.push(path);
-    } else if (o.flag("trivial")) {
-      throw new Exit(128, "error: Cannot merge trivially: both sides changed a file\n");
-    } else {
-      for (const [i, side] of [conflictBase(bases, ours, theirs), ours, theirs].entries()) {
-        if (side) entries.push(makeEntry(path, side.mode, side.id, i + 1));
-      }
-    }
+  const paths = new Set(sides.flatMap((side) => [...side.keys()]));
+  const merged = new GitIndex(repo.algorithm);
+  merged.replaceAll(
+    [...paths].flatMap((path) =>
+      mergedEntries(path, sides.map((side) => side.get(path)), o.flag("aggressive"))
+    ),
+  );
+  if (merged.unmerged && o.flag("trivial")) {
+    throw new Exit(128, "error: Cannot merge trivially: both sides changed a file\n");
   }
-  index.replaceAll(entries);
-  return changes;
+
+  const isIn = (other: GitIndex, entry: IndexEntry) =>
+    keyOf(other.get(entry.path, entry.stage)) === keyOf(entry);
+  const leaving = index.entries.filter((entry) => !isIn(merged, entry));
+  const arriving = merged.entries.filter((entry) => !isIn(index, entry));
+  refuseLostWork(
+    leaving,
+    sides.at(-2)!,
+    o.flag("i") ? undefined : new WorktreeComparer(repo, index),
+  );
+
+  index.replaceAll(index.entries.filter((entry) => isIn(merged, entry)).concat(arriving));
+  return {
+    writes: arriving.filter(({ stage }) => stage === 0),
+    removes: leaving.map(({ path }) => path).filter((path) => !merged.hasPath(path)),
+  };
 }
 
 function readTrees(cli: Cli, o: Options, index: GitIndex, trees: ObjectId[]): void {
@@ -185,21 +179,21 @@ function readTrees(cli: Cli, o: Options, index: GitIndex, trees: ObjectId[]): vo
 }
 
 const OPTIONS: OptionSpecs = [
-  { names: ["m"] },
-  { names: ["reset"] },
-  { names: ["u"] },
-  { names: ["i"] },
-  { names: ["n", "dry-run"] },
-  { names: ["v"], unread: "harmless" },
   { names: ["aggressive"] },
-  { names: ["trivial"] },
+  { names: ["n", "dry-run"] },
   { names: ["empty"] },
-  { names: ["prefix"], kind: "value" },
-  { names: ["index-output"], kind: "value" },
   { names: ["exclude-per-directory"], kind: "value", unread: "harmless" },
+  { names: ["i"] },
+  { names: ["index-output"], kind: "value" },
+  { names: ["m"] },
   { names: ["no-sparse-checkout"] },
+  { names: ["prefix"], kind: "value" },
   { names: ["q", "quiet"] },
   { names: ["recurse-submodules"], kind: "optional" },
+  { names: ["reset"] },
+  { names: ["trivial"] },
+  { names: ["u"] },
+  { names: ["v"], unread: "harmless" },
 ];
 
 /** `git read-tree` */

@@ -9,13 +9,12 @@ import { parseBool, writeSettings } from "../config.ts";
 import { parseIgnore } from "../ignore.ts";
 import { LockFile } from "../lock_file.ts";
 import { quotePath } from "../quote.ts";
-import { type SparseFilter, sparseFilterOf } from "../sparse_checkout.ts";
+import { groupByLeftOutFolder, type SparseFilter, sparseFilterOf } from "../sparse_checkout.ts";
 import { die } from "../verbs/context.ts";
 import { applySparsity, linkAbove } from "../worktree.ts";
 import type { Cli } from "./cli.ts";
 import { type Options, type OptionSpecs, parseOptions, subcommandError } from "./_options.ts";
 import type { GitIndex } from "../index_file.ts";
-import { isGitlinkMode } from "../objects/objects.ts";
 import { Pathspec } from "../pathspec.ts";
 import { listUntracked } from "../status.ts";
 
@@ -26,7 +25,7 @@ const TOP_FILES = "/*\n!/*/\n";
 /** The directories that patterns include whole; `undefined` when they are not those of a cone. */
 function coneDirectories(text: ByteString): ByteString[] | undefined {
   const directories = new Set<ByteString>();
-  for (const { text: line } of parseIgnore(text, "", "")) {
+  for (const { text: line } of parseIgnore(text)) {
     if (line === "/*" || line === "!/*/") continue;
     const [, not, path, star] = /^(!?)\/((?:[^*?[\\]|\\.)+)\/(\*\/|)$/.exec(line) ?? [];
     if (path === undefined || !not !== !star) return undefined;
@@ -66,51 +65,60 @@ function configureWorktree(cli: Cli, settings: Record<string, string>): void {
   cli.reopen();
 }
 
-function newPatterns(cli: Cli, o: Options, cone: boolean, old: ByteString): ByteString {
-  const words = o.flag("stdin") ? [...cone ? cli.stdinPaths(false) : cli.stdinLines()] : o.rest;
-  if (!cone) {
-    if (cli.prefix !== "" && words.length > 0) {
-      die("Run this in the repository's top folder, where patterns start");
-    }
-    return joinLines([...parseIgnore(old, "", "").map(({ text }) => text), ...words]) || TOP_FILES;
-  }
-  const index = cli.repo.readIndex();
-  for (const word of o.flag("skip-checks") || o.flag("stdin") ? [] : words) {
-    if (word.startsWith("/")) die("Cone mode takes folders; leave out the slash at the start");
-    if (/^!|[*?[\]]/.test(word)) {
-      die(
-        "Cone mode takes folders, and this looks like a pattern; pass --skip-checks if it is " +
-          "a folder",
-      );
-    }
-    if (index.hasPath(cli.prefix + word)) {
-      die(
-        `Cone mode takes folders, and '${cli.prefix}${word}' is a file; pass --skip-checks ` +
-          "to add it all the same",
-      );
-    }
-  }
-  const kept = coneDirectories(old) ??
-    die("Cannot add a folder: the present patterns are not those of cone mode");
-  return conePatterns([
-    ...kept,
-    ...words.map((word) => cli.pathArgument(trimSpace(word).replace(/^\/+/, ""))),
-  ]);
+/** A way to say what is checked out: by folders, or by patterns. */
+interface Notation {
+  /** The items in the text of a `sparse-checkout` file. */
+  parse(text: ByteString): ByteString[];
+  format(items: ByteString[]): ByteString;
+  /** The items that the user has given. */
+  given(cli: Cli, o: Options): ByteString[];
 }
+
+const PATTERN_SYNTAX = /^[/!]|[*?[\]]/;
+
+/** The arguments, unless some of them are unlikely to mean folders. */
+function folderArguments(cli: Cli, o: Options): ByteString[] {
+  const index = cli.repo.readIndex();
+  const doubtful = o.rest.filter((word) =>
+    index.hasPath(cli.prefix + word) || PATTERN_SYNTAX.test(word)
+  );
+  if (doubtful.length === 0 || o.flag("skip-checks")) return o.rest;
+
+  return die(
+    `Cone mode takes folders such as 'src/app', not files or patterns: '${
+      doubtful.join("', '")
+    }'; ` +
+      "pass --skip-checks if you mean folders",
+  );
+}
+
+const FOLDERS: Notation = {
+  parse: (text) =>
+    coneDirectories(text) ??
+      die("Cannot add a folder: the present patterns are not those of cone mode"),
+  format: conePatterns,
+  given: (cli, o) =>
+    Array.from(
+      o.flag("stdin") ? cli.stdinPaths(false) : folderArguments(cli, o),
+      (word) => cli.pathArgument(trimSpace(word).replace(/^\/+/, "")),
+    ),
+};
+
+const PATTERNS: Notation = {
+  parse: (content) => parseIgnore(content).map(({ text }) => text),
+  format: (patterns) => joinLines(patterns) || TOP_FILES,
+  given(cli, o) {
+    const patterns = o.flag("stdin") ? [...cli.stdinLines()] : o.rest;
+    if (cli.prefix === "" || patterns.length === 0) return patterns;
+    return die("Run this in the repository's top folder, where patterns start");
+  },
+};
 
 /** Removes the directories outside the cone in which nothing but ignored files is left. */
 function removeLeftOutDirectories(cli: Cli, index: GitIndex, includes: SparseFilter): void {
   const { repo } = cli;
   if (index.unmerged) return;
-  const present = index.entries.filter(({ skipWorktree, mode }) =>
-    !skipWorktree || isGitlinkMode(mode)
-  );
-  const kept = new Set(present.flatMap(({ path }) => directoriesAbove(path)));
-  const outside = new Set(
-    index.entries.flatMap(({ path }) =>
-      directoriesAbove(path).find((above) => !kept.has(above) && !includes(`${above}/file`)) ?? []
-    ),
-  );
+  const outside = [...groupByLeftOutFolder(index, includes).keys()].filter(Boolean);
   for (const path of outside) {
     const full = repo.worktreePath(path);
     if (linkAbove(repo, path) !== undefined || !lstat(full)?.isDirectory) continue;
@@ -126,8 +134,8 @@ function removeLeftOutDirectories(cli: Cli, index: GitIndex, includes: SparseFil
 
 const OPTIONS: OptionSpecs = [
   { names: ["cone"] },
-  { names: ["sparse-index"] },
   { names: ["skip-checks"], negatable: false },
+  { names: ["sparse-index"] },
   { names: ["stdin"] },
 ];
 
@@ -142,13 +150,7 @@ export function run(cli: Cli, [word, ...args]: ByteString[]): number {
   const old = readTextIfAny(file);
   const active = cli.config.bool("core.sparsecheckout", false);
   const cone = o.toggle("cone") ?? (!active || cli.config.bool("core.sparsecheckoutcone", false));
-  if (!active && word === "list") {
-    die("The checkout is not sparse; begin with 'git sparse-checkout set'");
-  }
-  if (!active && word === "add") {
-    die("The checkout is not sparse; begin with 'git sparse-checkout set'");
-  }
-  if (!active && word === "reapply") {
+  if (!active && ["add", "list", "reapply"].includes(word!)) {
     die("The checkout is not sparse; begin with 'git sparse-checkout set'");
   }
   if (word === "list") {
@@ -158,7 +160,7 @@ export function run(cli: Cli, [word, ...args]: ByteString[]): number {
     const directories = cone
       ? coneDirectories(old ?? "")?.map((path) => quotePath(path))
       : undefined;
-    cli.out(joinLines(directories ?? parseIgnore(old ?? "", "", "").map(({ text }) => text)));
+    cli.out(joinLines(directories ?? PATTERNS.parse(old ?? "")));
     return 0;
   }
   const on = word !== "disable";
@@ -170,10 +172,10 @@ export function run(cli: Cli, [word, ...args]: ByteString[]): number {
   });
   if (on) {
     using lock = LockFile.takeIn(file);
+    const { parse, format, given } = cone ? FOLDERS : PATTERNS;
+    const kept = word === "add" ? parse(old ?? "") : [];
     lock.write(
-      word === "set" || word === "add"
-        ? newPatterns(cli, o, cone, word === "add" ? old ?? "" : "")
-        : old ?? TOP_FILES,
+      word === "set" || word === "add" ? format([...kept, ...given(cli, o)]) : old ?? TOP_FILES,
     );
     lock.commit(cli.repo.fsync);
   }

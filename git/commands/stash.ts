@@ -4,11 +4,10 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import { commitLinks } from "../merge_base.ts";
 import { peelTo, readCommit } from "../objects/object_store.ts";
-import { diffTreeIndex, writeFilesTree } from "../status.ts";
+import { diffTreeIndex, flattenTree, writeFilesTree } from "../status.ts";
 import { makePathspec } from "../verbs/revisions.ts";
-import { makeStash, storeStash } from "../verbs/stash_commit.ts";
+import { makeStash, reportConflicts, stashTrees, storeStash } from "../verbs/stash_commit.ts";
 import { die, Exit } from "../verbs/context.ts";
 import {
   dropStash,
@@ -16,7 +15,6 @@ import {
   type NamedStash,
   popStash,
   pushStash,
-  sortedFiles,
   STASH_REF,
   type StashOptions,
   type StashPart,
@@ -69,52 +67,69 @@ function push(
   return 0;
 }
 
+/** The trees of a stash that are laid over each other on the two sides of its diff, by option. */
+const COMPARISONS = {
+  "--include-untracked": [["base"], ["worktree", "untracked"]],
+  "--no-include-untracked": [["base"], ["worktree"]],
+  "--only-untracked": [[], ["untracked"]],
+} as const;
+
+/** The options that the settings stand for. */
+const SHOW_SETTINGS = [
+  { key: "stash.showincludeuntracked", option: "--include-untracked", fallback: false },
+  { key: "stash.showpatch", option: "--patch", fallback: false },
+  { key: "stash.showstat", option: "--stat", fallback: true },
+];
+
+function isComparison(word: ByteString): word is keyof typeof COMPARISONS {
+  return Object.hasOwn(COMPARISONS, word);
+}
+
+/** Turns `stash show` into a `diff` of two trees. */
 async function show(cli: Cli, args: ByteString[]): Promise<number> {
-  const { repo } = cli;
-  const options: ByteString[] = [];
-  const names: ByteString[] = [];
-  let untracked = cli.config.bool("stash.showincludeuntracked", false) ?? false;
-  let only = false;
-  for (const word of args) {
-    if (word === "-u" || word === "--include-untracked") untracked = true;
-    else if (word === "--no-include-untracked") untracked = false;
-    else if (word === "--only-untracked") only = true;
-    else if (word.startsWith("-")) options.push(word);
-    else names.push(word);
-  }
-  const stash = oneStash(cli, names);
-  const { parents } = readCommit(repo.objects, stash.id);
-  if (options.length === 0) {
-    if (cli.config.bool("stash.showstat", true)) options.push("--stat");
-    if (cli.config.bool("stash.showpatch", false)) options.push("-p");
-    if (options.length === 0) return 0;
-  }
-  const third = parents[2];
-  if (only) {
-    if (third === undefined) return 0;
-    return await diffCommand(cli, [...options, repo.algorithm.emptyTree, third]);
-  }
-  if (untracked && third !== undefined) {
-    // Both trees side by side: what was not tracked is new.
-    const tracked = new Map(sortedFiles(cli, readCommit(repo.objects, stash.id).tree));
-    for (const [path, file] of sortedFiles(cli, commitLinks(repo.objects, third).tree)) {
-      tracked.set(path, file);
-    }
-    return await diffCommand(cli, [...options, parents[0]!, writeFilesTree(repo, tracked)]);
-  }
-  return await diffCommand(cli, [...options, parents[0]!, stash.id]);
+  const { repo, config } = cli;
+  const given = args.filter((word) => word.startsWith("-")).map((word) =>
+    word === "-u" ? "--include-untracked" : word
+  );
+  const configured = SHOW_SETTINGS.flatMap(({ key, option, fallback }) =>
+    config.bool(key, fallback) ? option : []
+  );
+  const comparison = [...configured, ...given].findLast(isComparison) ?? "--no-include-untracked";
+  const layout = [given, configured].map((words) => words.filter((word) => !isComparison(word)))
+    .find((words) => words.length > 0) ?? ["--no-patch"];
+
+  const trees = stashTrees(cli, oneStash(cli, args.filter((word) => !word.startsWith("-"))).id);
+  const sides = COMPARISONS[comparison].map((names) => {
+    const layers = names.flatMap((name) => trees[name] ?? []);
+    if (layers.length < 2) return layers[0] ?? repo.algorithm.emptyTree;
+    return writeFilesTree(repo, layers.flatMap((tree) => [...flattenTree(repo, tree)]));
+  });
+  return await diffCommand(cli, [...layout, ...sides]);
+}
+
+/** `stash create`, which is for scripts, and so lists each stage of a conflict. */
+function create(cli: Cli, words: readonly ByteString[]): number {
+  const index = cli.repo.readIndex();
+  const stages = index.entries.flatMap(({ path, id, stage }) =>
+    stage > 0 ? `${path}: unmerged (${id})\n` : []
+  );
+  if (stages.length > 0) throw new Exit(1, `${stages.join("")}${reportConflicts(cli, index)}\n`);
+
+  const made = makeStash(cli, words.length === 0 ? undefined : words.join(" "));
+  if (made !== undefined) cli.out(`${made.id}\n`);
+  return 0;
 }
 
 const PUSH_OPTIONS: OptionSpecs = [
-  { names: ["k", "keep-index"] },
-  { names: ["p", "patch"] },
-  { names: ["S", "staged"] },
-  { names: ["q", "quiet"] },
-  { names: ["u", "include-untracked"] },
   { names: ["a", "all"] },
+  { names: ["u", "include-untracked"] },
+  { names: ["k", "keep-index"] },
   { names: ["m", "message"], kind: "value" },
-  { names: ["pathspec-from-file"], kind: "value" },
+  { names: ["p", "patch"] },
   { names: ["pathspec-file-nul"] },
+  { names: ["pathspec-from-file"], kind: "value" },
+  { names: ["q", "quiet"] },
+  { names: ["S", "staged"] },
 ];
 
 /** `git stash` */
@@ -162,11 +177,8 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
       if (unstash(cli, stash, { index: true }) !== "applied") return 1;
       return stash.index === undefined ? 0 : dropStash(cli, stash, false);
     }
-    case "create": {
-      const made = makeStash(cli, rest.length === 0 ? undefined : rest.join(" "));
-      if (made !== undefined) cli.out(`${made.id}\n`);
-      return 0;
-    }
+    case "create":
+      return create(cli, rest);
     case "store": {
       const o = parseOptions(cli, rest, [
         { names: ["m", "message"], kind: "value" },

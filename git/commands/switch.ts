@@ -6,27 +6,27 @@
 import type { ByteString } from "../_bytes.ts";
 import { exists, readTextIfAny } from "../_files.ts";
 import { interpretBranchName } from "../revision.ts";
-import { die, refuse } from "../verbs/context.ts";
-import { guessStart, switchBranch } from "../verbs/switch.ts";
+import { die } from "../verbs/context.ts";
+import { guessStart, switchBranch, type SwitchRequest } from "../verbs/switch.ts";
 import type { Cli } from "./cli.ts";
 import { type OptionSpecs, parseOptions } from "./_options.ts";
 import { switchRequest } from "./_switch_options.ts";
 
 const OPTIONS: OptionSpecs = [
+  { names: ["conflict"], kind: "value" },
   { names: ["c", "create"], kind: "value" },
+  { names: ["d", "detach"] },
+  { names: ["f", "discard-changes", "force"] },
   { names: ["C", "force-create"], kind: "value" },
   { names: ["guess"] },
-  { names: ["f", "discard-changes", "force"] },
-  { names: ["q", "quiet"] },
-  { names: ["d", "detach"] },
-  { names: ["t", "track"], kind: "optional" },
-  { names: ["m", "merge"] },
-  { names: ["conflict"], kind: "value" },
-  { names: ["orphan"], kind: "value" },
-  { names: ["progress"], unread: "harmless" },
-  { names: ["overwrite-ignore"] },
   { names: ["ignore-other-worktrees"] },
+  { names: ["m", "merge"] },
+  { names: ["orphan"], kind: "value" },
+  { names: ["overwrite-ignore"] },
+  { names: ["progress"], unread: "harmless" },
+  { names: ["q", "quiet"] },
   { names: ["recurse-submodules"], kind: "optional" },
+  { names: ["t", "track"], kind: "optional" },
 ];
 
 /** `git switch` */
@@ -39,7 +39,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   );
   cli.needWorkTree();
   if (o.rest.length > 1) die("Name only one branch or commit");
-  let [name] = o.rest;
+  const [name] = o.rest;
   const request = {
     ...switchRequest(cli, o, name, o.text("create") ?? o.text("force-create")),
     reset: o.given("force-create"),
@@ -48,45 +48,43 @@ export function run(cli: Cli, args: ByteString[]): number {
   if (request.empty && name !== undefined) {
     die("A branch made by --orphan has no start; leave out the commit");
   }
-  if (request.create === undefined && !request.empty && !request.detach) {
-    if (name === undefined) die("Name the branch to switch to");
-    name = interpretBranchName(cli.repo, name === "-" ? "@{-1}" : name);
-    if (cli.repo.refs.id(`refs/heads/${name}`) === undefined) {
-      if (cli.tryRevision(name) !== undefined) return expectedBranch(cli, name);
-      const start = (name === o.rest[0] ? guessStart(cli, name, request) : undefined) ??
-        refuse("not_found", `Cannot find a branch or commit named '${name}'`);
-      [request.create, name] = [name, start];
-    }
+
+  const unfinished = unfinishedCommands(cli).map((command) => `'git ${command}'`).join(" and ");
+  if (unfinished) {
+    die(`Cannot switch during ${unfinished}; finish with --continue, or give up with --quit`);
   }
-  const todo = readTextIfAny(cli.gitPath("sequencer/todo"));
-  const sequence = todo && (todo.startsWith("revert") ? "revert" : "cherry-pick");
-  for (const [file, doing, command] of UNFINISHED) {
-    if (exists(cli.gitPath(file)) || command === sequence) {
-      die(`Cannot switch ${doing}; finish that, or drop it with 'git ${command} --quit'`);
-    }
-  }
-  return switchBranch(cli, name, request);
+
+  const takesAnyCommit = request.create !== undefined || request.empty || request.detach;
+  if (takesAnyCommit) return switchBranch(cli, name, request);
+  return switchToNamedBranch(cli, name ?? die("Name the branch to switch to"), request);
 }
 
-const UNFINISHED = [
-  ["MERGE_HEAD", "while merging", "merge"],
-  ["rebase-apply", "while applying patches", "am"],
-  ["rebase-merge", "while rebasing", "rebase"],
-  ["CHERRY_PICK_HEAD", "while cherry-picking", "cherry-pick"],
-  ["REVERT_HEAD", "while reverting", "revert"],
-] as const;
+/** The commands that have stopped halfway. Most leave a ref that is named after them. */
+function unfinishedCommands(cli: Cli): string[] {
+  const has = (file: string) => exists(cli.gitPath(file));
+  const commands = ["cherry-pick", "merge", "revert"]
+    .filter((command) => has(`${command.toUpperCase().replace("-", "_")}_HEAD`));
 
-function expectedBranch(cli: Cli, name: ByteString): number {
-  const { refs } = cli.repo;
-  const kind = refs.id(`refs/tags/${name}`)
-    ? "tag"
-    : refs.id(`refs/remotes/${name}`)
-    ? "remote branch"
-    : "commit";
-  cli.err(`fatal: Cannot switch to the ${kind} '${name}': it is not a local branch\n`);
-  cli.advise(
-    "suggestDetachingHead",
-    "To look at it without a branch, pass --detach.",
-  );
+  const todo = readTextIfAny(cli.gitPath("sequencer/todo"));
+  if (todo) commands.push(todo.startsWith("revert") ? "revert" : "cherry-pick");
+  if (["rebase-merge", "rebase-apply"].some(has)) {
+    commands.push(has("rebase-apply/applying") ? "am" : "rebase");
+  }
+  return [...new Set(commands)];
+}
+
+/** Switches to a local branch, which may first have to be made from a remote's. */
+function switchToNamedBranch(cli: Cli, word: ByteString, request: SwitchRequest): number {
+  const name = interpretBranchName(cli.repo, word === "-" ? "@{-1}" : word);
+  if (cli.repo.refs.id(`refs/heads/${name}`) !== undefined) return switchBranch(cli, name, request);
+
+  const isRevision = cli.tryRevision(name) !== undefined;
+  const start = !isRevision && name === word && guessStart(cli, name, request);
+  if (start) return switchBranch(cli, start, { ...request, create: name });
+
+  cli.err(`fatal: There is no local branch named '${name}'\n`);
+  if (isRevision) {
+    cli.advise("suggestDetachingHead", "To look at it without a branch, pass --detach.");
+  }
   return 128;
 }

@@ -14,7 +14,6 @@ import {
   isGitlinkMode,
   MODE_EXECUTABLE,
   MODE_FILE,
-  MODE_GITLINK,
 } from "../objects/objects.ts";
 import { unquotePath } from "../quote.ts";
 import { isSafePath } from "../safe_path.ts";
@@ -51,6 +50,70 @@ const MARKS: Readonly<Record<string, Partial<IndexEntry>>> = {
 /** Options for caches that only make Git faster. */
 const CACHES = /^--(no-|test-|force-)?(split-index|untracked-cache|fsmonitor|fsmonitor-valid)$/;
 
+/** A change to the entry of one path, from whichever option or input. */
+interface Edit {
+  readonly path: ByteString;
+  /** The options that must have come before it. */
+  readonly needs?: readonly string[];
+  /** The word for it under `--verbose`. */
+  readonly verb?: string;
+  apply(): void;
+}
+
+type Tracked = "file" | "nothing" | "skipped" | "submodule";
+type Found = "content" | "folder" | "nothing" | "unreachable";
+type Action = "drop" | "keep" | "mayDrop" | "stage";
+
+/** How an entry catches up with the worktree. A combination that is not listed is an error. */
+const CATCH_UP: Record<Found, Partial<Record<Tracked, Action>>> = {
+  content: { file: "stage", nothing: "stage", skipped: "mayDrop", submodule: "stage" },
+  folder: { file: "drop", skipped: "mayDrop", submodule: "keep" },
+  nothing: { file: "drop", nothing: "drop", skipped: "mayDrop", submodule: "drop" },
+  unreachable: {},
+};
+
+/** The situations in which an edit needs each option. */
+const REASONS: Readonly<Record<string, string>> = {
+  "--add": "is not tracked",
+  "--remove": "is missing",
+  "--replace": "would make one name both a file and a folder",
+};
+
+function failure(errors: readonly ByteString[]): Exit {
+  const lines = errors.map((error) => `error: ${error}`);
+  return new Exit(128, joinLines([...lines, "fatal: The index was left as it was"]));
+}
+
+function trackedAs(entry: IndexEntry | undefined): Tracked {
+  if (entry === undefined) return "nothing";
+  return entry.skipWorktree ? "skipped" : isGitlinkMode(entry.mode) ? "submodule" : "file";
+}
+
+/** A repository counts as content, since its commit can be staged. */
+function foundAt({ repo }: Cli, path: ByteString): Found {
+  if (linkAbove(repo, path) !== undefined) return "unreachable";
+  const full = repo.worktreePath(path);
+  const info = lstat(full);
+  return !info ? "nothing" : info.isDirectory && !submoduleHead(full) ? "folder" : "content";
+}
+
+const CACHE_INFO = /^(?<mode>[0-7]+),(?<id>[0-9a-f]+),(?<path>.*)$/s;
+const INDEX_INFO =
+  /^(?<mode>[0-7]+) (?:\w+ )?(?<id>[0-9a-f]{40,64})(?: (?<stage>[0-3]))?\t(?<path>.*)$/s;
+
+/** The entry that a text spells out in one of those two forms. */
+function parseEntry(
+  cli: Cli,
+  form: RegExp,
+  text: ByteString,
+  quotes = false,
+): IndexEntry | undefined {
+  const { mode = "", id = "", stage = 0, path: name = "" } = form.exec(text)?.groups ?? {};
+  const path = quotes && name.startsWith('"') ? unquotePath(name)?.path : name;
+  if (path === undefined || !isObjectId(cli.repo.algorithm, id)) return undefined;
+  return makeEntry(path, parseInt(mode, 8), id, Number(stage));
+}
+
 class IndexUpdate {
   readonly #cli: Cli;
   readonly #index: GitIndex;
@@ -62,10 +125,6 @@ class IndexUpdate {
   constructor(cli: Cli, index: GitIndex) {
     this.#cli = cli;
     this.#index = index;
-  }
-
-  #say(line: ByteString): void {
-    if (this.#on.has("--verbose")) this.#cli.out(`${line}\n`);
   }
 
   #refresh(really: boolean): void {
@@ -90,103 +149,118 @@ class IndexUpdate {
     if (lines.size > 0) this.code = 1;
   }
 
-  #checkAddition(path: ByteString, fatal: ByteString): void {
-    const known = this.#index.hasPath(path);
-    const clash = !known && !this.#on.has("--replace") && this.#index.directoryConflict(path);
-    if (!clash && (known || this.#on.has("--add"))) return;
-    if (clash && this.#on.has("--add")) {
-      this.#cli.error(`The index cannot have '${path}' as a file and as a folder`);
-    }
-    this.#cli.error(`${path} is not tracked; pass --add to track it`);
-    die(fatal);
+  /** Applies an edit, if the options allow it. */
+  #commit({ path, needs = [], verb, apply }: Edit): void {
+    const errors = needs.filter((option) => !this.#on.has(option))
+      .map((option) => `'${path}' ${REASONS[option]}; pass ${option}`);
+    if (errors.length > 0) throw failure(errors);
+
+    apply();
+    if (verb !== undefined && this.#on.has("--verbose")) this.#cli.out(`${verb} '${path}'\n`);
   }
 
-  #fromWorktree(path: ByteString): void {
+  /** The options that it takes to give a path an entry. */
+  #needsOf(path: ByteString): string[] {
+    if (this.#index.hasPath(path)) return [];
+    return this.#index.directoryConflict(path) ? ["--add", "--replace"] : ["--add"];
+  }
+
+  /** Tells whether a repository may contain a path, and warns if not. */
+  #admits({ path, mode }: { path: ByteString; mode?: number }): boolean {
+    const isSafe = isSafePath(path, mode);
+    if (!isSafe) this.#cli.err(`Skipping '${path}', which a repository may not contain\n`);
+    return isSafe;
+  }
+
+  /** The edit that brings an entry up to date with the worktree. */
+  #catchUp(path: ByteString): Edit {
     const { repo } = this.#cli;
-    const index = this.#index, on = this.#on;
-    const fatal = `Cannot update the entry of ${path}`;
-    const failure = (text: ByteString) => new Exit(128, `error: ${text}\nfatal: ${fatal}\n`);
-    if (linkAbove(repo, path) !== undefined) {
-      throw failure(`The path '${path}' leads through a symbolic link`);
+    const index = this.#index;
+    const found = foundAt(this.#cli, path);
+    const action = CATCH_UP[found][trackedAs(index.get(path))];
+    if (action === undefined) {
+      const why = found === "folder"
+        ? "is a folder; name the files in it"
+        : "leads through a symbolic link";
+      throw failure([`'${path}' ${why}`]);
     }
-    const info = lstat(repo.worktreePath(path)), known = index.get(path);
-    if (known?.skipWorktree) {
-      if (on.has("--remove") && !on.has("--ignore-skip-worktree-entries")) index.remove(path);
-    } else if (
-      info === undefined ||
-      (info.isDirectory && submoduleHead(repo.worktreePath(path)) === undefined)
-    ) {
-      if (info && known?.mode === MODE_GITLINK) return;
-      if (info && !known) throw failure(`${path} is a folder; name the files in it`);
-      if (!on.has("--remove")) throw failure(`${path} is missing; pass --remove to drop its entry`);
-      index.remove(path);
-    } else {
-      this.#checkAddition(path, fatal);
-      stageFile(
-        repo,
-        index,
+
+    const storage = this.#on.has("--info-only")
+      ? { store: new MemoryObjectStore(repo.algorithm) }
+      : {};
+    const dropsSkipped = this.#on.has("--remove") &&
+      !this.#on.has("--ignore-skip-worktree-entries");
+    const edits: Record<Action, Omit<Edit, "path">> = {
+      drop: { needs: ["--remove"], apply: () => index.remove(path) },
+      keep: { apply: () => {} },
+      mayDrop: { apply: () => dropsSkipped && index.remove(path) },
+      stage: { needs: this.#needsOf(path), apply: () => stageFile(repo, index, path, storage) },
+    };
+    return { path, verb: "add", ...edits[action] };
+  }
+
+  /** The edit that changes fields of an entry. Only a regular file can change its mode. */
+  #amendment(path: ByteString, fields: Partial<IndexEntry>): Edit {
+    const apply = () => {
+      const entry = this.#index.get(path) ??
+        die(`Cannot change the entry of '${path}': it has none`);
+      if (fields.mode && !isFileMode(entry.mode)) {
+        die(`Cannot change the mode of '${path}': it is not a regular file`);
+      }
+      this.#index.add({ ...entry, ...fields });
+    };
+    return { path, apply };
+  }
+
+  /** The edits that the options so far ask for. Those that concern only the index leave the file unread. */
+  #editsOf(path: ByteString): Edit[] {
+    const index = this.#index;
+    const indexOnly: [isAsked: boolean, Edit][] = [
+      [this.#on.has("--force-remove"), { path, verb: "remove", apply: () => index.remove(path) }],
+      [Object.keys(this.#marks).length > 0, this.#amendment(path, this.#marks)],
+      [this.#on.has("--unresolve"), {
         path,
-        on.has("--info-only") ? { store: new MemoryObjectStore(repo.algorithm) } : {},
-      );
-    }
+        apply: () => unresolve(index, (other) => other === path),
+      }],
+    ];
+    const edit = indexOnly.findLast(([isAsked]) => isAsked)?.[1] ?? this.#catchUp(path);
+    if (this.#chmod === undefined) return [edit];
+
+    const mode = this.#chmod === "+x" ? MODE_EXECUTABLE : MODE_FILE;
+    return [edit, { ...this.#amendment(path, { mode }), verb: `chmod ${this.#chmod}` }];
   }
 
   path(argument: ByteString): void {
-    const cli = this.#cli, index = this.#index;
-    cli.needWorkTree();
-    const path = cli.pathArgument(argument);
-    if (!isSafePath(path)) {
-      return cli.err(`Skipping ${argument}, which a repository may not contain\n`);
-    }
-    if (this.#on.has("--unresolve")) return unresolve(index, (one) => one === path);
-    if (Object.keys(this.#marks).length > 0) {
-      const entry = index.get(path) ?? die(`Cannot flag ${path}: it is not tracked`);
-      return index.add({ ...entry, ...this.#marks });
-    }
-    if (this.#on.has("--force-remove")) {
-      index.remove(path);
-      return this.#say(`remove '${path}'`);
-    }
-    this.#fromWorktree(path);
-    this.#say(`add '${path}'`);
-    if (this.#chmod === undefined) return;
-    const entry = index.get(path);
-    if (entry === undefined || !isFileMode(entry.mode)) {
-      die(`Cannot apply ${this.#chmod} to '${path}': it is not a tracked, regular file`);
-    }
-    index.add({ ...entry, mode: this.#chmod === "+x" ? MODE_EXECUTABLE : MODE_FILE });
-    this.#say(`chmod ${this.#chmod} '${path}'`);
+    this.#cli.needWorkTree();
+    const path = this.#cli.pathArgument(argument);
+    for (const edit of this.#admits({ path }) ? this.#editsOf(path) : []) this.#commit(edit);
   }
 
-  #cacheInfo(args: ByteString[]): void {
-    const joined = /^([0-7]+),([0-9a-f]+),(.*)$/s.exec(args[0] ?? "");
-    const words = args.splice(0, joined ? 1 : 3);
-    const [mode = "", id = "", path = ""] = joined?.slice(1) ?? words;
-    if (!isObjectId(this.#cli.repo.algorithm, id)) {
-      throw new Exit(129, "error: --cacheinfo takes MODE,ID,PATH\n");
-    }
-    const fatal = `Cannot make an entry for ${path}`;
-    if (!isSafePath(path, parseInt(mode, 8))) die(fatal);
-    this.#checkAddition(path, fatal);
-    this.#index.add(makeEntry(path, canonicalMode(parseInt(mode, 8)), id));
-    this.#say(`add '${path}'`);
+  /** The edit that `--cacheinfo` spells out in the next argument, or in the next three. */
+  #spelledEdit(args: ByteString[]): Edit {
+    const text = args.splice(0, args[0]?.includes(",") ? 1 : 3).join(",");
+    const entry = parseEntry(this.#cli, CACHE_INFO, text);
+    if (entry === undefined) throw new Exit(129, "error: --cacheinfo takes MODE,ID,PATH\n");
+
+    const apply = () => this.#index.add({ ...entry, mode: canonicalMode(entry.mode) });
+    return { path: entry.path, needs: this.#needsOf(entry.path), verb: "add", apply };
   }
 
-  #indexInfo(): void {
-    const nul = this.#on.has("-z");
-    for (const line of this.#cli.stdinLines(nul ? "\0" : "\n")) {
-      const [, octal, id, stage = 0, name = ""] =
-        /^([0-7]+) (?:\w+ )?([0-9a-f]{40,64})(?: ([0-3]))?\t(.*)$/s.exec(line) ??
-          die(`Expected a mode, an ID, a tab and a path, but read '${line}'`);
-      const path = nul || name[0] !== '"'
-        ? name
-        : unquotePath(name)?.path ?? die("A path has malformed quotes");
-      const mode = parseInt(octal!, 8);
-      if (!isSafePath(path, mode)) {
-        this.#cli.err(`Skipping ${path}, which a repository may not contain\n`);
-      } else if (mode === 0) this.#index.remove(path);
-      else this.#index.add(makeEntry(path, mode, id!, Number(stage)), { keepMerged: true });
-    }
+  /** The edits in the input of `--index-info`, where mode 0 stands for a removal. */
+  #listedEdits(): Edit[] {
+    const index = this.#index;
+    const isText = !this.#on.has("-z");
+    const entries = Array.from(
+      this.#cli.stdinLines(isText ? "\n" : "\0"),
+      (line) =>
+        parseEntry(this.#cli, INDEX_INFO, line, isText) ??
+          die(`Expected a mode, an ID, a tab and a path, but read '${line}'`),
+    );
+
+    return entries.filter((entry) => this.#admits(entry)).map((entry) => ({
+      path: entry.path,
+      apply: () => entry.mode ? index.add(entry, { keepMerged: true }) : index.remove(entry.path),
+    }));
   }
 
   /** Acts on an option, and takes its values from `args`. */
@@ -197,8 +271,8 @@ class IndexUpdate {
     else if (/^--chmod=[+-]x$/.test(name)) this.#chmod = name.slice(-2);
     else if (name === "--refresh" || name === "--really-refresh") {
       this.#refresh(name !== "--refresh");
-    } else if (name === "--cacheinfo") this.#cacheInfo(args);
-    else if (name === "--index-info") this.#indexInfo();
+    } else if (name === "--cacheinfo") this.#commit(this.#spelledEdit(args));
+    else if (name === "--index-info") this.#listedEdits().forEach((edit) => this.#commit(edit));
     else if (name === "--") args.splice(0).forEach((path) => this.path(path));
     else if (name === "--stdin") {
       cli.stdinPaths(this.#on.has("-z")).forEach((path) => this.path(path));
@@ -209,7 +283,7 @@ class IndexUpdate {
           cached: true,
           pathspec,
         })
-      ) if (file.mode !== 0) this.#fromWorktree(file.path);
+      ) if (file.mode !== 0) this.#commit(this.#catchUp(file.path));
     } else if (/^--(index-version|clear-resolve-undo|force-write-index)(=|$)/.test(name)) {
       if (name.startsWith("--index-version")) {
         const version = Number(name.split("=")[1] ?? args.shift());
@@ -222,7 +296,7 @@ class IndexUpdate {
       index.changed = true;
     } else if (!CACHES.test(name)) {
       throw usageError(
-        `error: Unknown option --${name.replace(/^-+/, "")}`,
+        `error: Unknown option ${name}`,
         "git update-index [options] [--] [PATH...]",
       );
     }

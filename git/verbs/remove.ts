@@ -125,6 +125,7 @@ function choosePaths(
   options: RemoveOptions,
 ): { paths: ByteString[]; outside: ByteString[] } {
   const pathspec = makePathspec(context, specs);
+  if (pathspec.empty) die("Name the paths to remove");
   const matches = ({ path, mode }: IndexEntry) => pathspec.matches(path, isGitlinkMode(mode));
   const isInside = sparseLimit(context, index, options.sparse);
 
@@ -146,39 +147,60 @@ function choosePaths(
   return { paths, outside: unused.filter((spec) => !unknown.includes(spec)) };
 }
 
+/** A removal that loses nothing, or nothing that the options protect. */
+interface Removal {
+  /** The paths that leave the index. */
+  readonly entries: readonly ByteString[];
+  /** The paths that leave the worktree, and the submodules among them. */
+  readonly files: readonly ByteString[];
+  readonly submodules: readonly ByteString[];
+  readonly listing: ByteString;
+  /** The pathspecs that the sparse checkout keeps from having an effect. */
+  readonly outside: readonly ByteString[];
+}
+
+function planRemoval(
+  context: Context,
+  index: GitIndex,
+  specs: readonly ByteString[],
+  options: RemoveOptions,
+): Removal {
+  const { paths, outside } = choosePaths(context, index, specs, options);
+  const isSubmodule = (path: ByteString) =>
+    index.stages(path).some(({ mode }) => isGitlinkMode(mode));
+  if (!options.force) {
+    refuseLosses(context, lossesOf(context, index, paths, options.cached ? "cached" : "full"));
+  }
+  if (paths.some(isSubmodule)) refuseUnstagedSubmodules(context.repo, index);
+
+  const entries = options.dryRun ? [] : paths;
+  const files = options.cached ? [] : entries;
+  const listing = options.quiet ? "" : paths.map((path) => `rm '${path}'\n`).join("");
+  return { entries, files, submodules: files.filter(isSubmodule), listing, outside };
+}
+
 /** Removes what matches some pathspecs from the index and the worktree; returns the exit code. */
 export function remove(
   context: Context,
   paths: readonly ByteString[],
   options: RemoveOptions,
 ): number {
-  if (paths.length === 0) die("Name the paths to remove");
   const { repo } = context;
-  const cached = options.cached === true;
-  if (!cached) context.needWorkTree();
-
+  if (!options.cached) context.needWorkTree();
   using lock = repo.lockIndex();
   const index = repo.readIndex();
-  const { paths: chosen, outside } = choosePaths(context, index, paths, options);
-  const code = reportOutsideSparse(context, outside);
-  if (chosen.length === 0) return code;
-
-  const submodules = new Set(
-    index.entries.filter(({ mode }) => isGitlinkMode(mode)).map(({ path }) => path),
+  const { entries, files, submodules, listing, outside } = planRemoval(
+    context,
+    index,
+    paths,
+    options,
   );
-  if (chosen.some((path) => submodules.has(path))) refuseUnstagedSubmodules(repo, index);
-  if (!options.force) {
-    refuseLosses(context, lossesOf(context, index, chosen, cached ? "cached" : "full"));
-  }
 
-  if (!options.quiet) context.out(chosen.map((path) => `rm '${path}'\n`).join(""));
-  if (options.dryRun) return code;
+  for (const path of submodules) removeSubmodule(repo, index, path);
+  for (const path of files) removeWorktreeFile(repo, path, context.prefix);
+  for (const path of entries) index.remove(path);
+  if (entries.length > 0) repo.writeIndex(index, lock);
 
-  for (const path of cached ? [] : chosen) {
-    if (submodules.has(path)) removeSubmodule(repo, index, path);
-    removeWorktreeFile(repo, path, context.prefix);
-  }
-  for (const path of chosen) index.remove(path);
-  repo.writeIndex(index, lock);
-  return code;
+  context.out(listing);
+  return reportOutsideSparse(context, outside);
 }

@@ -11,7 +11,7 @@ import { ensureSafePath } from "../safe_path.ts";
 import { sparseFilterOf } from "../sparse_checkout.ts";
 import { diffIndexWorktree, flattenTree, writeIndexTree } from "../status.ts";
 import { makePathspec } from "./revisions.ts";
-import { SwitchError, switchTree } from "../worktree.ts";
+import { SwitchError, type SwitchOptions, switchTree } from "../worktree.ts";
 import { intendedEntry } from "./add_path.ts";
 import { type Context, die, Exit, refuse, withExitCode } from "./context.ts";
 import { treeArgument } from "./head_tree.ts";
@@ -20,6 +20,7 @@ import { removeBranchState } from "./merging/merge_state.ts";
 import { setOrigHead } from "./record_commit.ts";
 import { moverIfAsked, type Recursion } from "./recurse.ts";
 import { describeDetached } from "./switch_messages.ts";
+import { MODE_FILE } from "../objects/objects.ts";
 
 /** How much a reset changes; see git-reset. */
 export type ResetMode = "soft" | "mixed" | "hard" | "merge" | "keep";
@@ -46,10 +47,8 @@ export function resetEntries(
   const files = flattenTree(context.repo, tree);
   const includes = sparse ? sparseFilterOf(context.repo) : undefined;
   const entries = index.entries.filter(({ path }) => !wanted(path));
-  for (const { path, mode, stage } of intentToAdd ? index.entries : []) {
-    if (stage === 0 && wanted(path) && !files.has(path)) {
-      entries.push(intendedEntry(context, path, mode));
-    }
+  for (const path of new Set(intentToAdd ? index.entries.map(({ path }) => path) : [])) {
+    if (wanted(path) && !files.has(path)) entries.push(intendedEntry(context, path, MODE_FILE));
   }
   for (const [path, { mode, id }] of files) {
     if (!wanted(path)) continue;
@@ -103,6 +102,89 @@ export function obstacles({ conflicts }: SwitchError): ByteString {
   ]);
 }
 
+/** A reset whose target has been looked up. An unborn branch has no commit. */
+interface Reset {
+  readonly context: Context;
+  readonly name: ByteString;
+  readonly from: ObjectId | undefined;
+  readonly to: ObjectId | undefined;
+  readonly tree: ObjectId;
+  readonly options: ResetOptions;
+}
+
+/** Each mode in full. The branch moves only once the index and the files are in place. */
+const MODES: Record<ResetMode, readonly ((reset: Reset) => void)[]> = {
+  hard: [inIndex(overwriteFiles), moveBranch, announce],
+  keep: [refuseDuringMerge, inIndex(keepLocalChanges), moveBranch],
+  merge: [inIndex(keepUnstagedChanges), moveBranch],
+  mixed: [({ context, tree, options }) => resetPaths(context, tree, [], options), moveBranch],
+  soft: [refuseDuringMerge, moveBranch],
+};
+
+function refuseDuringMerge({ context }: Reset): void {
+  if (context.repo.readIndex().unmerged || exists(context.gitPath("MERGE_HEAD"))) {
+    die("While a merge is in progress, only --hard, --merge and --mixed can reset");
+  }
+}
+
+/** Makes a step of a change to the index and the files. */
+function inIndex(change: (reset: Reset, index: GitIndex) => void): (reset: Reset) => void {
+  return (reset) => {
+    const { repo } = reset.context;
+    try {
+      repo.updateIndex((index) => {
+        change(reset, index);
+        writeIndexTree(repo, index, { dry: true });
+      });
+    } catch (error) {
+      if (!(error instanceof SwitchError)) throw error;
+      throw new Exit(128, `${obstacles(error)}fatal: Cannot reset to '${reset.name}'\n`, error);
+    }
+  };
+}
+
+function switchOptions({ context, options }: Reset, force: boolean): SwitchOptions {
+  const submodules = moverIfAsked(context, options.recurseSubmodules, force);
+  return { force, submodules, discardAssumed: options.discardAssumed };
+}
+
+function overwriteFiles(reset: Reset, index: GitIndex): void {
+  switchTree(reset.context.repo, index, undefined, reset.tree, switchOptions(reset, true));
+}
+
+function keepUnstagedChanges(reset: Reset, index: GitIndex): void {
+  const options = { ...switchOptions(reset, false), discardIndex: true };
+  switchTree(reset.context.repo, index, undefined, reset.tree, options);
+}
+
+function keepLocalChanges(reset: Reset, index: GitIndex): void {
+  const { context, from, tree } = reset;
+  const base = context.treeOf(from ?? die("HEAD points to no commit"));
+  switchTree(context.repo, index, base, tree, switchOptions(reset, false));
+  // A deletion that was staged stays a local change, also outside a sparse checkout.
+  resetEntries(context, index, tree, () => true, { sparse: false });
+}
+
+/** Records a reset in the refs, which ends whatever operation was under way. */
+function moveBranch({ context, name, from, to }: Reset): void {
+  if (to !== undefined) {
+    const message = `${context.env.get("GIT_REFLOG_ACTION") ?? "reset"}: moving to ${name}`;
+    setOrigHead(context, from);
+    try {
+      context.repo.refs.update({ name: "HEAD", newId: to, message });
+    } catch (error) {
+      throw withExitCode(error, 1);
+    }
+  }
+
+  removeBranchState(context);
+  finishAutostash(context, false);
+}
+
+function announce({ context, to, options }: Reset): void {
+  if (to && !options.quiet) context.out(`HEAD is now at ${describeDetached(context, to)}\n`);
+}
+
 /** Moves the current branch to a revision. */
 export function resetTo(
   context: Context,
@@ -110,57 +192,13 @@ export function resetTo(
   name: ByteString = "HEAD",
   options: ResetOptions = { quiet: true },
 ): void {
-  const { repo } = context;
-  const head = repo.head();
-  const target = name === "HEAD"
-    ? head
+  const from = context.repo.head();
+  const to = name === "HEAD"
+    ? from
     : context.tryCommit(name) ?? refuse("not_found", `Cannot find an object named '${name}'`);
-  const tree = context.treeOf(target);
-  if (
-    (mode === "soft" || mode === "keep") &&
-    (exists(context.gitPath("MERGE_HEAD")) || repo.readIndex().unmerged)
-  ) die(`Cannot reset with --${mode}: a merge is in progress`);
-  if (mode === "keep" && head === undefined) die("HEAD points to no commit");
-  if (mode === "mixed") resetPaths(context, tree, [], options);
-  else if (mode !== "soft") {
-    repo.updateIndex((index) => {
-      try {
-        switchTree(repo, index, mode === "keep" ? context.treeOf(head) : undefined, tree, {
-          force: mode === "hard",
-          discardAssumed: options.discardAssumed,
-          discardIndex: mode === "merge",
-          submodules: moverIfAsked(context, options.recurseSubmodules, mode === "hard"),
-        });
-      } catch (error) {
-        if (!(error instanceof SwitchError)) throw error;
-        throw new Exit(
-          128,
-          `${obstacles(error)}fatal: Cannot reset to '${name}'\n`,
-          error,
-        );
-      }
-      // A deletion that was staged stays a local change, also outside a sparse checkout.
-      if (mode === "keep") resetEntries(context, index, tree, () => true, { sparse: false });
-      writeIndexTree(repo, index, { dry: true });
-    });
-  }
-  if (target !== undefined) {
-    setOrigHead(context, head);
-    try {
-      repo.refs.update({
-        name: "HEAD",
-        newId: target,
-        message: `${context.env.get("GIT_REFLOG_ACTION") ?? "reset"}: moving to ${name}`,
-      });
-    } catch (error) {
-      throw withExitCode(error, 1);
-    }
-    if (mode === "hard" && !options.quiet) {
-      context.out(`HEAD is now at ${describeDetached(context, target)}\n`);
-    }
-  }
-  removeBranchState(context);
-  finishAutostash(context, false);
+
+  const reset = { context, name, from, to, tree: context.treeOf(to), options };
+  for (const step of MODES[mode]) step(reset);
 }
 
 /** Resets some paths or, without any, the current branch; returns the exit code. */

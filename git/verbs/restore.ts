@@ -9,7 +9,13 @@ import { treeArgument } from "./head_tree.ts";
 import { conflictStyle } from "./merging/merge_settings.ts";
 import { moverIfAsked, type Recursion } from "./recurse.ts";
 import { mergeFile } from "../diff/merge_file.ts";
-import { type GitIndex, makeEntry, unmergedPaths, unresolve } from "../index_file.ts";
+import {
+  type GitIndex,
+  type IndexEntry,
+  makeEntry,
+  unmergedPaths,
+  unresolve,
+} from "../index_file.ts";
 import { readBlob } from "../objects/object_store.ts";
 import { isGitlinkMode } from "../objects/objects.ts";
 import type { Pathspec } from "../pathspec.ts";
@@ -55,33 +61,37 @@ export function mergeStages(
   }).data;
 }
 
-/** The worktree version of each unmerged path; mode 0 if it has none. */
+const STAGES = { ours: 2, theirs: 3 } as const;
+
+/**
+ * The worktree version of each unmerged path; mode 0 if it has none. It is made of the sides that
+ * the request draws on: one, both, or none, in which case the conflict has no version.
+ */
 function unmergedFiles(
   context: Context,
   index: GitIndex,
   paths: ByteString[],
   request: RestoreRequest,
 ): TreeFile[] {
-  const { side } = request;
-  const files: TreeFile[] = [];
-  let errors = "";
-  for (const path of paths) {
-    const entry = index.get(path, side === "theirs" ? 3 : 2);
-    if (side !== undefined) {
-      if (entry || !request.overlay) files.push(entry ?? { path, mode: 0, id: "" });
-      else errors += `error: The conflict in '${path}' lacks ${side.slice(0, -1)} side\n`;
-    } else if (request.merge) {
-      if (entry && index.get(path, 3)) {
-        files.push({
-          ...entry,
-          id: context.repo.objects.write("blob", mergeStages(context, index, path, request.merge)),
-        });
-      } else errors += `error: Cannot merge '${path}' again: a side of its conflict is missing\n`;
-    } else if (!request.ignoreUnmerged) errors += `error: '${path}' has an unresolved conflict\n`;
-    else if (!request.quiet) context.warn(`'${path}' has an unresolved conflict`);
+  const { side, merge, overlay, ignoreUnmerged, quiet } = request;
+  const stages = side ? [STAGES[side]] : merge ? Object.values(STAGES) : [];
+  const isComplete = (path: ByteString) =>
+    stages.length > 0 && stages.every((stage) => index.get(path, stage));
+  const takesDeletions = side !== undefined && !overlay;
+
+  const trouble = stages.length === 0 ? "is unresolved" : "lacks a side that is needed";
+  const notes = paths.filter((path) => !takesDeletions && !isComplete(path))
+    .map((path) => `The conflict in '${path}' ${trouble}`);
+  if (ignoreUnmerged && stages.length === 0) {
+    for (const note of quiet ? [] : notes) context.warn(note);
+    return [];
   }
-  if (errors !== "") throw new Exit(1, errors);
-  return files;
+  if (notes.length > 0) throw new Exit(1, notes.map((note) => `error: ${note}\n`).join(""));
+
+  const files = paths.map((path) => index.get(path, stages[0]) ?? { path, mode: 0, id: "" });
+  const remerge = (path: ByteString) =>
+    context.repo.objects.write("blob", mergeStages(context, index, path, merge));
+  return side ? files : files.map((file) => ({ ...file, id: remerge(file.path) }));
 }
 
 function chooseFiles(
@@ -117,6 +127,48 @@ function chooseFiles(
   ).concat(index.entries.filter((entry) => entry.stage === 0 && wanted(entry)));
 }
 
+/** The entry that has this very version of a file, if any. */
+function entryWith(index: GitIndex, { path, mode, id }: TreeFile): IndexEntry | undefined {
+  const entry = index.get(path);
+  return entry?.id === id && entry.mode === mode ? entry : undefined;
+}
+
+/** Gives the index these versions; returns those that it lacked. */
+function restoreEntries(index: GitIndex, files: readonly TreeFile[]): TreeFile[] {
+  const outdated = files.filter((file) => entryWith(index, file)?.intentToAdd !== false);
+  for (const { path, mode, id } of outdated) {
+    if (mode === 0) index.remove(path);
+    else index.add(makeEntry(path, mode, id));
+  }
+  return outdated;
+}
+
+/** Gives the worktree these versions; returns entries for the files that had to be written. */
+function restoreFiles(
+  context: Context,
+  index: GitIndex,
+  files: readonly TreeFile[],
+  recursion: Recursion,
+): IndexEntry[] {
+  const { repo } = context;
+  const wanted = files.filter(({ mode }) => mode !== 0);
+  prepareCheckout(repo, wanted);
+
+  for (const { path, mode } of files) {
+    if (mode === 0) removeWorktreeFile(repo, path, context.prefix);
+  }
+  const submodules = moverIfAsked(context, recursion, true);
+  for (const { path, mode, id } of wanted) if (isGitlinkMode(mode)) submodules?.move(path, id);
+
+  const comparer = new WorktreeComparer(repo, index);
+  const outdated = wanted.filter((file) => {
+    const entry = entryWith(index, file);
+    return !entry ||
+      comparer.state({ ...entry, assumeValid: false, skipWorktree: false }) !== "clean";
+  });
+  return outdated.map(({ path, mode, id }) => checkoutFile(repo, path, mode, id));
+}
+
 /** Restores what matches some pathspecs; returns the exit code. */
 export function restore(
   context: Context,
@@ -125,45 +177,26 @@ export function restore(
 ): number {
   context.needWorkTree();
   const { repo } = context;
-  const { source, staged, worktree } = request;
-  let count = 0, recreated = 0;
-  repo.updateIndex((index) => {
-    const spec = makePathspec(context, paths);
+  const spec = makePathspec(context, paths);
+
+  const count = repo.updateIndex((index) => {
     const files = chooseFiles(context, index, spec, request);
     refuseUnmatched(spec);
-    const comparer = new WorktreeComparer(repo, index);
-    if (worktree) prepareCheckout(repo, files.filter(({ mode }) => mode !== 0));
-    const submodules = worktree
-      ? moverIfAsked(context, request.recurseSubmodules, true)
-      : undefined;
-    for (const { path, mode, id } of files) {
-      if (isGitlinkMode(mode)) submodules?.move(path, id);
-      if (mode === 0) {
-        if (worktree) removeWorktreeFile(repo, path, context.prefix);
-        if (staged) index.remove(path);
-        continue;
-      }
-      const known = index.get(path);
-      const same = known?.id === id && known.mode === mode && !(staged && known.intentToAdd);
-      if (
-        same &&
-        (!worktree ||
-          comparer.state({ ...known, assumeValid: false, skipWorktree: false }) === "clean")
-      ) continue;
-      const entry = worktree ? checkoutFile(repo, path, mode, id) : makeEntry(path, mode, id);
-      if (same) known.stat = entry.stat;
-      else if (staged) index.add(entry);
-      if (source === undefined && known === undefined && request.merge) recreated++;
-      else count++;
+
+    const written = request.worktree
+      ? restoreFiles(context, index, files, request.recurseSubmodules)
+      : [];
+    const staged = request.staged ? restoreEntries(index, files) : [];
+    for (const file of written) {
+      const entry = entryWith(index, file);
+      if (entry !== undefined) entry.stat = file.stat;
     }
+    return new Set([...written, ...staged].map(({ path }) => path)).size;
   });
-  if (request.counts && recreated > 0) {
-    context.err(`Brought back ${recreated} conflict${recreated === 1 ? "" : "s"}\n`);
-  }
-  if (request.counts && (count > 0 || recreated === 0)) {
+
+  if (request.counts) {
     context.err(
-      `Restored ${count} path${count === 1 ? "" : "s"} from ` +
-        `${source === undefined ? "the index" : context.abbrev(treeArgument(context, source))}\n`,
+      `Restored ${count} path${count === 1 ? "" : "s"} from ${request.source ?? "the index"}\n`,
     );
   }
   const head = repo.head() ?? repo.algorithm.zero;

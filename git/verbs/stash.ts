@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { type ByteString, joinLines } from "../_bytes.ts";
+import type { ByteString } from "../_bytes.ts";
 import { directoriesAbove, lstat, removeEmptyDirectories, removeFile } from "../_files.ts";
 import { commitLinks } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
@@ -14,9 +14,10 @@ import { checkoutFile, removeWorktreeFile } from "../worktree.ts";
 import { makePathspec } from "./revisions.ts";
 import {
   applyStash,
-  hasLocalChanges,
   makeStash,
+  type StashContent,
   type StashOutcome,
+  stashTrees,
   storeStash,
 } from "./stash_commit.ts";
 import { type Context, die, Exit } from "./context.ts";
@@ -24,7 +25,6 @@ import { reset, resetTo } from "./reset.ts";
 import { showStatus } from "./status.ts";
 import { restore } from "./restore.ts";
 import { headTree } from "./head_tree.ts";
-import { unmergedPaths } from "../index_file.ts";
 import { sparseLimit } from "./stage.ts";
 
 /** The options of git-stash, by their long names. One that is left out follows the settings. */
@@ -50,30 +50,27 @@ export interface NamedStash {
   readonly index: number | undefined;
 }
 
+/** A place in the list: `2`, `stash@{2}`, or `stash` for the top. */
+const POSITION = /^(?:(?<bare>\d+)|(?:refs\/)?stash(?:@\{(?<braced>\d+)\})?)$/;
+
 /** The stash that a name or number means; by default the newest. */
 export function findStash(context: Context, text: ByteString | undefined): NamedStash {
-  const { repo } = context;
-  let name = text ?? `${STASH_REF}@{0}`;
-  if (text === undefined && !repo.refs.exists(STASH_REF)) {
-    throw new Exit(1, "No stash entries found.\n");
-  }
-  if (/^\d+$/.test(name)) name = `${STASH_REF}@{${name}}`;
-  const match = /^(?:refs\/)?stash(?:@\{(\d+)\})?$/.exec(name);
-  let id: ObjectId | undefined;
-  let index: number | undefined;
-  if (match !== null) {
-    index = Number(match[1] ?? 0);
-    const entries = repo.refs.readLog(STASH_REF) ?? [];
-    id = entries.at(-1 - index)?.newId;
-    if (entries.length === 0) throw new Exit(1, `error: There is no stash '${name}'\n`);
-    if (id === undefined) die(`The stash's list ends after ${entries.length} entries`);
-  } else id = context.tryRevision(name);
-  if (id === undefined) throw new Exit(1, `error: There is no stash '${text}'\n`);
-  const commit = peelTo(repo.objects, id, "commit");
-  if (commit === undefined || readCommit(repo.objects, commit).parents.length < 2) {
-    die(`The commit '${text}' was not made by 'git stash'`);
-  }
-  return { id: commit, name, index };
+  const { refs, objects } = context.repo;
+  const position = POSITION.exec(text ?? "0")?.groups;
+  const index = position && Number(position.bare ?? position.braced ?? 0);
+  const name = position?.bare === undefined ? text! : `${STASH_REF}@{${index}}`;
+
+  // A name chooses from the list, or else from the one object that it may stand for.
+  const choices = position
+    ? (refs.readLog(STASH_REF) ?? []).map(({ newId }) => newId).reverse()
+    : [context.tryRevision(name) ?? []].flat();
+  const chosen = choices[index ?? 0];
+  const id = chosen && peelTo(objects, chosen, "commit");
+  if (id && readCommit(objects, id).parents.length > 1) return { id, name, index };
+
+  const message = `'${name}' is not a stash; see 'git stash list'`;
+  if (choices.length > 0) die(message);
+  throw new Exit(1, text === undefined ? "No stash entries found.\n" : `error: ${message}\n`);
 }
 
 /** A part of the local changes. */
@@ -84,6 +81,61 @@ export interface StashPart {
   remove(): boolean;
 }
 
+/** The changes that go into a stash, and the way to take them out of the worktree afterwards. */
+interface Selection extends StashContent {
+  /** `staged` is the commit that has the index as it was. */
+  takeOut(staged: ObjectId): void;
+}
+
+/** Whole files: all that have changed, or those that match pathspecs. */
+function selectFiles(
+  context: Context,
+  paths: readonly ByteString[],
+  options: StashOptions,
+): Selection {
+  const { repo } = context;
+  const { all = false, includeUntracked, keepIndex } = options;
+  const spec = makePathspec(context, paths);
+  const found = all || includeUntracked
+    ? listUntracked(repo, repo.readIndex(), { collapse: false, ignored: all, pathspec: spec })
+    : undefined;
+  const untracked = found?.untracked.concat(all ? found.ignored : []);
+
+  return {
+    spec,
+    untracked,
+    takeOut(source) {
+      if (spec.empty) discardAll(context, untracked);
+      else discardPaths(context, spec, untracked ?? []);
+      if (keepIndex) {
+        restore(context, spec.empty ? [":/"] : paths, { source, staged: true, worktree: true });
+      }
+    },
+  };
+}
+
+/** The part that `options.choose` picks, which is asked only once there is something to pick from. */
+function selectPart(
+  context: Context,
+  paths: readonly ByteString[],
+  options: StashOptions,
+): Selection {
+  let part: StashPart;
+  return {
+    spec: makePathspec(context, paths),
+    chooseTree() {
+      part = options.choose!();
+      return part.tree;
+    },
+    takeOut() {
+      if (!part.remove()) {
+        throw new Exit(1, "The changes are stashed, but cannot be taken out of the working tree\n");
+      }
+      if (!options.keepIndex) reset(context, "mixed", "HEAD", paths, { quiet: true });
+    },
+  };
+}
+
 /** Puts the changes of some paths, or of all, away; returns whether there were any. */
 export function pushStash(
   context: Context,
@@ -91,64 +143,21 @@ export function pushStash(
   options: StashOptions,
 ): boolean {
   context.needWorkTree();
-  const { repo } = context;
-  const quiet = options.quiet === true;
+  const selection = (options.choose ? selectPart : selectFiles)(context, paths, options);
+  const made = makeStash(context, options.message, selection);
+  const summary = made
+    ? `Saved working directory as '${made.message}'`
+    : "No local changes to save";
 
-  const all = options.all === true, includeUntracked = options.includeUntracked || all;
-  let spec: Pathspec | undefined;
-  if (paths.length > 0) spec = makePathspec(context, paths);
-  const head = repo.head();
-  if (head === undefined) throw new Exit(1, "Cannot stash before the first commit\n");
-  const index = repo.readIndex();
-  const found = includeUntracked
-    ? listUntracked(repo, index, { collapse: false, ignored: all, pathspec: spec })
-    : undefined;
-  const untracked = found?.untracked.concat(all ? found.ignored : []);
-  if (spec !== undefined && !includeUntracked) {
-    for (const path of paths) {
-      const one = makePathspec(context, [path]);
-      if (!index.entries.some((entry) => one.matches(entry.path))) {
-        throw new Exit(
-          1,
-          `error: '${path}' did not match any file that is tracked; pass -u to stash ` +
-            "untracked files\n",
-        );
-      }
-    }
-  }
-  if (index.unmerged) {
-    context.out(joinLines(unmergedPaths(index).map((path) => `${path}: needs merge`)));
-    throw new Exit(1, "error: Cannot update the index\n");
-  }
-  const part = options.choose && hasLocalChanges(repo, spec) ? options.choose() : undefined;
-  const made = makeStash(context, options.message, { untracked, spec, tree: part?.tree });
-  if (made === undefined) {
-    if (!quiet) context.out("No local changes to save\n");
-    return false;
-  }
-  storeStash(context, made.id, made.message);
-  if (!quiet) context.out(`Saved working directory as '${made.message}'\n`);
-  // The saved changes are removed from the worktree.
-  if (part !== undefined) {
-    if (!part.remove()) {
-      throw new Exit(1, "The changes are stashed, but cannot be taken out of the working tree\n");
-    }
-    if (!options.keepIndex) reset(context, "mixed", "HEAD", paths, { quiet: true });
-    return true;
-  }
-  if (spec === undefined) {
-    if (untracked !== undefined) removeUntracked(context, untracked);
-    resetTo(context, "hard", "HEAD", { quiet: true, recurseSubmodules: false });
-  } else discardPaths(context, spec, untracked ?? []);
-  const staged = commitLinks(repo.objects, made.id).parents[1]!;
-  if (options.keepIndex) {
-    restore(context, spec === undefined ? [":/"] : paths, {
-      source: staged,
-      staged: true,
-      worktree: true,
-    });
-  }
-  return true;
+  if (made) storeStash(context, made.id, made.message);
+  if (!options.quiet) context.out(`${summary}\n`);
+  if (made) selection.takeOut(commitLinks(context.repo.objects, made.id).parents[1]!);
+  return made !== undefined;
+}
+
+function discardAll(context: Context, untracked: readonly ByteString[] | undefined): void {
+  if (untracked !== undefined) removeUntracked(context, untracked);
+  resetTo(context, "hard", "HEAD", { quiet: true, recurseSubmodules: false });
 }
 
 /** Removes files that were saved, and the untracked directories that are empty then. */
@@ -182,14 +191,6 @@ function discardPaths(context: Context, spec: Pathspec, untracked: readonly Byte
   });
 }
 
-/** The files of a tree, sorted by path. */
-export function sortedFiles(
-  context: Context,
-  tree: ObjectId,
-): [ByteString, { mode: number; id: ObjectId }][] {
-  return [...flattenTree(context.repo, tree)].sort(([a], [b]) => (a < b ? -1 : 1));
-}
-
 /** Applies a stash and drops it, unless there are conflicts; returns the exit code. */
 export function popStash(
   context: Context,
@@ -214,8 +215,8 @@ export function unstash(
 ): StashOutcome {
   const { repo } = context;
   context.needWorkTree();
-  const untracked = commitLinks(repo.objects, stash.id).parents[2];
-  const files = untracked === undefined ? [] : sortedFiles(context, context.treeOf(untracked));
+  const files = [...flattenTree(repo, stashTrees(context, stash.id).untracked)]
+    .sort(([a], [b]) => a < b ? -1 : 1);
   let outcome = applyStash(context, stash.id, { index, quiet });
   if (outcome === "refused") return outcome;
   const info = (path: ByteString) => lstat(repo.worktreePath(path));

@@ -3,17 +3,15 @@
  *
  * @module
  */
-import { type ByteString, trimSpaceEnd } from "../_bytes.ts";
+import { type ByteString, joinLines, trimSpaceEnd } from "../_bytes.ts";
 import { mergeTrees, type MergeTreesResult } from "../diff/merge_trees.ts";
 import { diffTrees } from "../diff/tree_diff.ts";
 import { GitError } from "../errors.ts";
-import { GitIndex, makeEntry } from "../index_file.ts";
+import { GitIndex, makeEntry, unmergedPaths } from "../index_file.ts";
 import { commitLinks } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
-import { readCommit } from "../objects/object_store.ts";
 import { formatCommit, MODE_GITLINK } from "../objects/objects.ts";
 import { Pathspec } from "../pathspec.ts";
-import { subjectOf } from "../pretty.ts";
 import type { Repository } from "../repository.ts";
 import {
   diffIndexWorktree,
@@ -29,8 +27,8 @@ import { mergeSettings } from "./merging/merge_settings.ts";
 import { removeBranchState } from "./merging/merge_state.ts";
 import { rerere } from "./merging/rerere.ts";
 import { stageFiles } from "./stage.ts";
-import { switchMessage } from "./switch_messages.ts";
-import { type Context, die, Exit } from "./context.ts";
+import { describeDetached, switchMessage } from "./switch_messages.ts";
+import { type Context, Exit } from "./context.ts";
 import { setOrigHead } from "./record_commit.ts";
 import { directoriesAbove, exists } from "../_files.ts";
 
@@ -50,7 +48,7 @@ function treeOfFiles(repository: Repository, paths: readonly ByteString[]): Obje
 }
 
 /** Whether the index differs from `HEAD`, apart from submodules. */
-function hasStagedChanges(repository: Repository, index: GitIndex, pathspec?: Pathspec): boolean {
+function indexDiffers(repository: Repository, index: GitIndex, pathspec?: Pathspec): boolean {
   const head = repository.head();
   const tree = head && commitLinks(repository.objects, head).tree;
   return diffTreeIndex(repository, tree, index, { cached: true, pathspec })
@@ -70,10 +68,16 @@ export function hasUnstagedChanges(
     .some(({ old, new: { mode } }) => old.mode !== MODE_GITLINK || mode !== 0);
 }
 
+/** The kinds of uncommitted changes that tracked files have, apart from submodules. */
+function kindsOfChanges(repository: Repository, index: GitIndex): string[] {
+  return Object.entries({ staged: indexDiffers, unstaged: hasUnstagedChanges })
+    .flatMap(([kind, differs]) => differs(repository, index) ? kind : []);
+}
+
 /** Whether anything tracked differs from `HEAD`, apart from submodules. */
 export function hasLocalChanges(repository: Repository, spec?: Pathspec): boolean {
   const index = repository.readIndex();
-  return hasStagedChanges(repository, index, spec) || hasUnstagedChanges(repository, index, spec);
+  return indexDiffers(repository, index, spec) || hasUnstagedChanges(repository, index, spec);
 }
 
 /** The untracked files in a directory at a path, or in place of a directory above it. */
@@ -91,105 +95,154 @@ function untrackedInTheWay(
     .filter((inner) => !inner.endsWith("/"));
 }
 
+/** The changes to stash. By default, those of all tracked files. */
+export interface StashContent {
+  readonly spec?: Pathspec;
+  /** Given, even if empty, where untracked files are to be saved. */
+  readonly untracked?: readonly ByteString[] | undefined;
+  /** Gives the tree to save in place of the worktree's. */
+  chooseTree?(): ObjectId;
+}
+
+/** The trees that a stash consists of (git-stash, "Discussion"). */
+export interface StashTrees {
+  readonly base: ObjectId;
+  readonly staged: ObjectId;
+  readonly worktree: ObjectId;
+  readonly untracked: ObjectId | undefined;
+}
+
+/** Reads the trees of a stash. */
+export function stashTrees(context: Context, id: ObjectId): StashTrees {
+  const { tree, parents: [base, staged, untracked] } = commitLinks(context.repo.objects, id);
+  return {
+    base: context.treeOf(base),
+    staged: context.treeOf(staged),
+    worktree: tree,
+    untracked: untracked && context.treeOf(untracked),
+  };
+}
+
+/** Writes the commits that hold the trees of a stash on `HEAD`. */
+function commitTrees(
+  context: Context,
+  trees: Omit<StashTrees, "base">,
+  title: ByteString | undefined,
+): MadeStash {
+  const { repo } = context;
+  const head = repo.head()!;
+  const branch = repo.headBranch()?.replace(/^refs\/heads\//, "") ?? "(no branch)";
+  const origin = `${branch}: ${describeDetached(context, head)}`;
+  const message = title === undefined ? trimSpaceEnd(`WIP on ${origin}`) : `On ${branch}: ${title}`;
+
+  const people = { author: context.ident("author"), committer: context.ident("committer") };
+  const write = (tree: ObjectId, parents: ObjectId[], message: ByteString) =>
+    repo.objects.write("commit", formatCommit({ ...people, tree, parents, extra: [], message }));
+
+  const id = write(trees.worktree, [
+    head,
+    write(trees.staged, [head], `index on ${origin}\n`),
+    ...trees.untracked ? [write(trees.untracked, [], `untracked files on ${origin}\n`)] : [],
+  ], message);
+  return { id, message: trimSpaceEnd(message) };
+}
+
+/** Writes the tree of the tracked files as they are on disk. */
+function worktreeSnapshot(context: Context, { spec, untracked }: StashContent): ObjectId {
+  const { repo } = context;
+  const scratch = repo.readIndex();
+  const files = new WorktreeComparer(repo, scratch);
+  const pairs = [
+    ...diffTreeIndex(repo, context.treeOf(repo.head()), scratch, { cached: false, pathspec: spec }),
+    ...diffIndexWorktree(repo, scratch, spec).filter((pair) => pair.new.mode !== 0),
+  ];
+  const paths = [...new Set(pairs.map((pair) => pair.new.path))].filter((path) =>
+    !scratch.get(path)?.skipWorktree
+  );
+
+  const present = new Set(paths.filter((path) => files.info(path)?.isDirectory === false));
+  const isSubmodule = (path: ByteString) =>
+    scratch.get(path)?.mode === MODE_GITLINK && files.info(path);
+  const gone = paths.filter((path) => !present.has(path) && !isSubmodule(path));
+  for (const path of gone) scratch.remove(path);
+
+  // Restoring a file will destroy whatever has taken its place.
+  const saved = new Set(untracked);
+  const endangered = gone.flatMap((path) => untrackedInTheWay(repo, scratch, files, path))
+    .filter((path) => !saved.has(path));
+  for (const path of [...present, ...endangered]) addPath(context, scratch, path);
+  return writeIndexTree(repo, scratch);
+}
+
+/** Lists the paths in conflict for programs; returns the reason for a refusal, if there are any. */
+export function reportConflicts(context: Context, index: GitIndex): string | undefined {
+  context.out(joinLines(unmergedPaths(index).map((path) => `${path}: needs merge`)));
+  return index.unmerged ? "The index has conflicts; resolve them first" : undefined;
+}
+
+/** Fails with all the reasons why the content cannot be stashed. */
+function refuseUnstashable(context: Context, index: GitIndex, content: StashContent): void {
+  const tracked = content.untracked === undefined ? content.spec : undefined;
+  for (const { path } of index.entries) tracked?.matches(path);
+
+  const conflicts = reportConflicts(context, index);
+  const reasons = [
+    conflicts ? [`error: ${conflicts}`] : [],
+    context.repo.head() ? [] : ["Cannot stash before the first commit"],
+    (tracked?.unmatched() ?? []).map((path) =>
+      `error: '${path}' did not match any file that is tracked; pass -u to stash untracked files`
+    ),
+  ].flat();
+  if (reasons.length > 0) throw new Exit(1, joinLines(reasons));
+}
+
 /** Writes the commits of a stash; `undefined` when there is nothing to keep. */
 export function makeStash(
   context: Context,
   message: ByteString | undefined,
-  options: {
-    /** Given, even if empty, where untracked files are to be saved. */
-    untracked?: readonly ByteString[] | undefined;
-    spec?: Pathspec | undefined;
-    tree?: ObjectId | undefined;
-  } = {},
+  content: StashContent = {},
 ): MadeStash | undefined {
   const { repo } = context;
-  const store = repo.objects;
-  const head = repo.head() ?? die("Cannot stash before the first commit");
-  const untracked = options.untracked ?? [];
-  if (untracked.length === 0 && !hasLocalChanges(repo, options.spec)) return undefined;
-  const branch = repo.headBranch();
-  const name = branch === undefined
-    ? "(no branch)"
-    : branch.startsWith("refs/heads/")
-    ? branch.slice(11)
-    : branch;
-  const where = `${name}: ${context.abbrev(head)} ${subjectOf(readCommit(store, head).message)}\n`;
-  const author = context.ident("author"), committer = context.ident("committer");
-  const commit = (tree: ObjectId, parents: ObjectId[], text: ByteString): ObjectId =>
-    store.write(
-      "commit",
-      formatCommit({ tree, parents, author, committer, extra: [], message: text }),
-    );
+  const { spec, untracked } = content;
   const index = repo.readIndex();
-  if (index.unmerged) {
-    const stages = index.entries.filter(({ stage }) => stage !== 0);
-    const paths = new Set(stages.map(({ path }) => path));
-    for (const path of paths) context.out(`${path}: needs merge\n`);
-    for (const { path, id } of stages) context.err(`${path}: unmerged (${id})\n`);
-    throw new Exit(1, "Cannot stash while the index has conflicts\n");
-  }
-  const indexTree = writeIndexTree(repo, index);
-  const indexCommit = commit(indexTree, [head], `index on ${where}`);
-  let untrackedCommit: ObjectId | undefined;
-  if (options.untracked !== undefined) {
-    const files = untracked.filter((path) => !path.endsWith("/"));
-    untrackedCommit = commit(treeOfFiles(repo, files), [], `untracked files on ${where}`);
-  }
-  let { tree } = options;
-  if (tree === undefined) {
-    // The worktree's tree: the index, with every path updated that differs from `HEAD`.
-    const comparer = new WorktreeComparer(repo, index);
-    const { spec: pathspec } = options;
-    const pairs = diffTreeIndex(repo, context.treeOf(head), index, { cached: false, pathspec });
-    const unstaged = diffIndexWorktree(repo, index, pathspec).filter((pair) => pair.new.mode !== 0);
-    for (const { new: { path } } of pairs.concat(unstaged)) {
-      if (index.get(path)?.skipWorktree) continue;
-      const info = comparer.info(path);
-      if (info?.isDirectory === false) addPath(context, index, path);
-      else if (info === undefined || index.get(path)?.mode !== MODE_GITLINK) {
-        index.remove(path);
-        // Restoring the file will destroy whatever has taken its place.
-        const obstacles = untrackedInTheWay(repo, index, comparer, path);
-        for (const other of obstacles) {
-          if (!untracked.includes(other)) addPath(context, index, other);
-        }
-      }
-    }
-    index.cacheTree = undefined;
-    tree = writeIndexTree(repo, index);
-  }
-  const text = message === undefined ? `WIP on ${trimSpaceEnd(where)}` : `On ${name}: ${message}`;
-  const id = commit(
-    tree,
-    [head, indexCommit, ...(untrackedCommit === undefined ? [] : [untrackedCommit])],
-    text,
-  );
-  return { id, message: trimSpaceEnd(text) };
+  refuseUnstashable(context, index, content);
+  if (!untracked?.length && !hasLocalChanges(repo, spec)) return undefined;
+
+  return commitTrees(context, {
+    untracked: untracked && treeOfFiles(repo, untracked.filter((path) => !path.endsWith("/"))),
+    worktree: content.chooseTree?.() ?? worktreeSnapshot(context, content),
+    staged: writeIndexTree(repo, index),
+  }, message);
 }
 
 /** The outcome of {@linkcode applyStash}: `refused` because of the index, `blocked` by files. */
 export type StashOutcome = "applied" | "conflicts" | "refused" | "blocked";
 
-/** The trees of a stash, and of the index that it is applied to (git-stash, "Discussion"). */
-interface StashTrees {
-  base: ObjectId;
-  staged: ObjectId;
-  worktree: ObjectId;
-  current: ObjectId;
+/** The state in which applying a stash ends. */
+interface Goal {
+  /** The tree of the index beforehand. */
+  readonly start: ObjectId;
+  readonly files: MergeTreesResult;
+  /** Absent where the index is only to gain the new files. */
+  readonly staged: MergeTreesResult | undefined;
 }
 
-/** Merges one of a stash's two states into the current index. Only objects are written. */
-function mergeState(
-  context: Context,
-  trees: StashTrees,
-  state: "staged" | "worktree",
-): MergeTreesResult {
-  return mergeTrees(context.repo.objects, trees.base, trees.current, trees[state], {
-    ...mergeSettings(context),
-    base: "Stash base",
-    ours: trees.base === trees.current ? "Version stash was based on" : "Updated upstream",
-    theirs: "Stashed changes",
-  });
+/** Replays the states of a stash on the tree `start`. Only objects are written. */
+function goalOf(context: Context, trees: StashTrees, start: ObjectId, withIndex = false): Goal {
+  const replay = (state: ObjectId) =>
+    mergeTrees(context.repo.objects, trees.base, start, state, {
+      ...mergeSettings(context),
+      base: "Stash base",
+      ours: trees.base === start ? "Version stash was based on" : "Updated upstream",
+      theirs: "Stashed changes",
+    });
+
+  const hasNews = withIndex && ![trees.base, start].includes(trees.staged);
+  return {
+    start,
+    files: replay(trees.worktree),
+    staged: hasNews ? replay(trees.staged) : undefined,
+  };
 }
 
 /**
@@ -211,7 +264,27 @@ function restage(
   }
 }
 
-/** Merges a stash into worktree and index. Both merges are computed before any file changes. */
+/** Leaves the traces of a reset to `HEAD`, which is what replacing the index counts as. */
+function recordReset(context: Context): void {
+  const head = context.repo.head();
+  setOrigHead(context, head);
+  if (head) {
+    context.repo.refs.update({ name: "HEAD", newId: head, message: "reset: moving to HEAD" });
+  }
+  removeBranchState(context);
+}
+
+/** Takes files and index to a goal, with one write of the index. Throws `SwitchError`. */
+function reach(context: Context, index: GitIndex, { start, files, staged }: Goal): void {
+  if (staged) recordReset(context);
+  applyMerge(context, index, start, files);
+
+  const wanted = files.clean ? staged?.tree ?? start : files.tree;
+  restage(context.repo, index, { merged: files.tree, wanted, keepsNew: !staged });
+  context.repo.writeIndex(index);
+}
+
+/** Merges a stash into worktree and index. The outcome is computed before any file changes. */
 export function applyStash(
   context: Context,
   id: ObjectId,
@@ -219,71 +292,43 @@ export function applyStash(
 ): StashOutcome {
   const { repo } = context;
   const index = repo.readIndex();
-  const refusal = (text: string): StashOutcome => {
-    context.error(text);
+  const trees = stashTrees(context, id);
+  const goal = !index.unmerged &&
+    goalOf(context, trees, writeIndexTree(repo, index), options.index);
+  if (!goal || goal.staged?.clean === false) {
+    context.error(
+      reportConflicts(context, index) ??
+        "The staged part of the stash conflicts with the index; leave out --index",
+    );
     return "refused";
-  };
-  if (index.unmerged) {
-    const paths = new Set(index.entries.filter(({ stage }) => stage !== 0).map(({ path }) => path));
-    for (const path of paths) context.out(`${path}: needs merge\n`);
-    return refusal("Cannot update the index");
   }
 
-  const { tree: worktree, parents } = commitLinks(repo.objects, id);
-  const [base, staged] = [context.treeOf(parents[0]), context.treeOf(parents[1])];
-  const trees = { base, staged, worktree, current: writeIndexTree(repo, index) };
-  const restoresIndex = options.index && staged !== base && staged !== trees.current;
-  const forIndex = restoresIndex ? mergeState(context, trees, "staged") : undefined;
-  if (forIndex?.clean === false) {
-    return refusal("The staged part of the stash conflicts with the index; leave out --index");
-  }
-  const forFiles = mergeState(context, trees, "worktree");
-
-  if (restoresIndex) {
-    // Restoring the index counts as a reset.
-    const head = repo.head();
-    setOrigHead(context, head);
-    if (head) repo.refs.update({ name: "HEAD", newId: head, message: "reset: moving to HEAD" });
-    removeBranchState(context);
-  }
   try {
-    applyMerge(context, index, trees.current, forFiles);
+    reach(context, index, goal);
   } catch (error) {
     if (!(error instanceof SwitchError)) throw error;
     context.err(switchMessage(error, "merge"));
     return "blocked";
   }
-  if (forFiles.clean) {
-    const wanted = forIndex?.tree ?? trees.current;
-    restage(repo, index, { merged: forFiles.tree, wanted, keepsNew: !restoresIndex });
-  }
-  repo.writeIndex(index);
 
+  const { clean } = goal.files;
+  if (options.index && !clean) context.err("What the stash had staged is not staged again.\n");
   if (!options.quiet) {
-    if (worktree === base) context.out("Already up to date.\n");
-    showMerge(context, forFiles);
+    if (trees.worktree === trees.base) context.out("Already up to date.\n");
+    showMerge(context, goal.files);
   }
-  if (forFiles.clean) return "applied";
-  rerere(context);
-  if (options.index) context.err("What the stash had staged is not staged again.\n");
-  return "conflicts";
+  if (!clean) rerere(context);
+  return clean ? "applied" : "conflicts";
 }
 
 /** Fails with `code` when the index or the worktree has changes, which `action` would mix with its own. */
 export function requireClean(context: Context, action: string, code: number): void {
-  const { repo } = context;
-  const index = repo.readIndex();
-  const unstaged = hasUnstagedChanges(repo, index), staged = hasStagedChanges(repo, index);
-  if (!unstaged && !staged) return;
-  const message = `cannot ${action}: ${
-    unstaged ? "You have unstaged changes." : "You have staged changes."
-  }`;
-  const more = unstaged && staged ? "error: You have staged changes too\n" : "";
-  throw new Exit(
-    code,
-    `error: ${message}\n${more}error: Please commit or stash them.\n`,
-    new GitError("conflict", message),
-  );
+  // Programs look for the sentence about unstaged changes, which is the last kind.
+  const kind = kindsOfChanges(context.repo, context.repo.readIndex()).at(-1);
+  if (kind === undefined) return;
+
+  const cause = new GitError("conflict", `cannot ${action}: You have ${kind} changes.`);
+  throw new Exit(code, `error: ${cause.message}\nerror: Please commit or stash them.\n`, cause);
 }
 
 /** Puts a commit on top of the list of stashes. */

@@ -10,13 +10,14 @@ import { type Context, die } from "./context.ts";
 import { headTree } from "./head_tree.ts";
 import { commentCharacter } from "./message.ts";
 import {
-  aheadBehind,
   collectStatus,
   longStatus,
   renamesSetting,
   type StatusInfo,
+  type StatusPaint,
   statusPaint,
   UNMERGED_CODES,
+  upstreamOf,
 } from "./status_text.ts";
 import { showVerbose } from "./_verbose_status.ts";
 import { percent } from "../diff/diff_format.ts";
@@ -25,9 +26,6 @@ import type { GitIndex } from "../index_file.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { isGitlinkMode } from "../objects/objects.ts";
 import { quotePath, relativeToPrefix } from "../quote.ts";
-import { shortenRef } from "../ref_filter.ts";
-import type { Repository } from "../repository.ts";
-import { trackingRef } from "../revision.ts";
 import { hasRacyEntries, worktreeMode } from "../status.ts";
 import { columnLayout } from "./column_layout.ts";
 
@@ -65,77 +63,82 @@ export interface StatusSettings {
   columns: ColumnLayout | undefined;
 }
 
-/** Reads the options that `status` and `commit` share. `deferred`: the user's defaults count. */
+type Choices<Value> = Readonly<Record<string, Value>>;
+
+const PORCELAIN: Choices<"v1" | "v2"> = { 1: "v1", 2: "v2", true: "v1", v1: "v1", v2: "v2" };
+const UNTRACKED: Choices<StatusSettings["untracked"]> = {
+  all: "all",
+  false: "no",
+  no: "no",
+  normal: "normal",
+  true: "normal",
+};
+const IGNORED: Choices<StatusSettings["ignored"]> = {
+  false: false,
+  matching: "matching",
+  no: false,
+  traditional: true,
+  true: true,
+};
+
+function choose<Value>(choices: Choices<Value>, word: ByteString | boolean, rule: string): Value {
+  return Object.hasOwn(choices, `${word}`) ? choices[`${word}`]! : die(`${rule}, not '${word}'`);
+}
+
+function formatOf(options: StatusReportOptions, prefersShort: boolean): StatusSettings["format"] {
+  const { long, short, porcelain = false } = options;
+  if (long && options.null && !short && !porcelain) die("Cannot combine --long with -z");
+
+  if (long || short) return long ? "long" : "short";
+  if (porcelain !== false) return choose(PORCELAIN, porcelain, "--porcelain takes v1 or v2");
+  if (options.null) return "v1";
+  return prefersShort && (long ?? short) === undefined ? "short" : "long";
+}
+
+/** Reads the options that `status` and `commit` share. Only for `status` do settings choose the layout. */
 export function statusSettings(
   context: Context,
   options: StatusReportOptions,
-  deferred: boolean,
+  isStatusCommand: boolean,
 ): StatusSettings {
   const { config } = context;
-  const porcelain = options.porcelain;
-  let format: StatusSettings["format"] = "long";
-  if (options.short) format = "short";
-  else if (options.porcelain !== undefined && porcelain !== false) {
-    if (typeof porcelain === "string" && !/^(v1|1|v2|2)$/.test(porcelain)) {
-      die(`--porcelain takes v1 or v2, not '${porcelain}'`);
-    }
-    format = porcelain === "v2" || porcelain === "2" ? "v2" : "v1";
-  } else if (options.null) {
-    if (options.long) die("Cannot combine --long with -z");
-    format = "v1";
-  } else if (
-    deferred && options.long === undefined && options.short !== false &&
-    config.bool("status.short", false)
-  ) format = "short";
-  if (options.long) format = "long";
-  const human = format === "long" || format === "short";
-  const branch = options.branch !== undefined
-    ? options.branch === true
-    : human && !options.null && config.bool("status.branch", false);
-  let untracked: StatusSettings["untracked"];
-  const configured = options.untrackedFiles ??
-    config.get("status.showuntrackedfiles") ?? "normal";
-  if (configured === true || configured === "all") untracked = "all";
-  else if (configured === "no" || configured === false || configured === "false") untracked = "no";
-  else if (configured === "normal" || configured === "true") untracked = "normal";
-  else die(`The mode for untracked files must be no, normal or all, not '${configured}'`);
-  const ignoredMode = options.ignored;
-  if (
-    typeof ignoredMode === "string" && !/^(traditional|no|matching)$/.test(ignoredMode)
-  ) die(`--ignored takes traditional, matching or no, not '${ignoredMode}'`);
-  if (ignoredMode === "matching" && untracked === "no") {
-    die("Cannot combine --ignored=matching with --untracked-files=no");
-  }
-  const columns = deferred && format === "long"
+  const { untrackedFiles = config.get("status.showuntrackedfiles") ?? "normal", noRenames } =
+    options;
+  const format = formatOf(options, isStatusCommand && config.bool("status.short", false));
+  const isForPeople = (format === "long" || format === "short") && !options.null;
+  const columns = isStatusCommand && format === "long"
     ? columnLayout(context, "status", options.column)
     : undefined;
+
+  const ignored = choose(
+    IGNORED,
+    options.ignored ?? false,
+    "--ignored takes traditional, matching or no",
+  );
+  const untracked = untrackedFiles === true
+    ? "all"
+    : choose(UNTRACKED, untrackedFiles, "The mode for untracked files must be no, normal or all");
+  if (ignored === "matching" && untracked === "no") {
+    die("Cannot combine --ignored=matching with --untracked-files=no");
+  }
+
   return {
+    aheadBehind: options.aheadBehind ?? (!isForPeople || config.bool("status.aheadbehind", true)),
+    branch: options.branch ?? (isForPeople && config.bool("status.branch", false)),
+    columns: columns?.active ? columns.layout : undefined,
     format,
-    branch,
-    untracked,
-    ignored: ignoredMode === "matching"
-      ? ignoredMode
-      : ignoredMode !== undefined && ignoredMode !== false && ignoredMode !== "no",
-    renames: options.noRenames !== undefined
-      ? !options.noRenames
-      : options.findRenames !== undefined
-      ? true
-      : renamesSetting(context),
-    paths: [],
+    ignored,
     ignoreSubmodules: options.ignoreSubmodules === true
       ? "all"
       : options.ignoreSubmodules || undefined,
-    verbose: options.verbose ?? 0,
-    aheadBehind: options.aheadBehind !== undefined
-      ? options.aheadBehind === true
-      : human && !options.null
-      ? config.bool("status.aheadbehind", true)
-      : true,
-    showStash: options.showStash !== undefined
-      ? options.showStash === true
-      : format === "long" && config.bool("status.showstash", false),
     nul: options.null === true,
-    columns: columns?.active ? columns.layout : undefined,
+    paths: [],
+    renames: noRenames === undefined
+      ? options.findRenames !== undefined || renamesSetting(context)
+      : !noRenames,
+    showStash: options.showStash ?? (format === "long" && config.bool("status.showstash", false)),
+    untracked,
+    verbose: options.verbose ?? 0,
   };
 }
 
@@ -220,10 +223,9 @@ export function printStatus(
     if (settings.verbose > 0) showVerbose(context, index, settings.verbose, commit.amend ?? false);
     return;
   }
-  const head = repo.headBranch();
-  const headId = repo.head();
   const color = (slot: string, text: ByteString): ByteString => paint?.(slot, text) ?? text;
-  printBranchHeader(format, branch, context, headId, end, head, repo, settings, color);
+  if (format === "v2") context.out(headersV2(context, settings).map((line) => line + end).join(""));
+  else if (branch) context.out(`## ${branchSummary(context, settings, color)}${end}`);
   const rows = new Map<
     ByteString,
     { x: string; y: string; staged?: DiffPair; unstaged?: DiffPair }
@@ -326,70 +328,41 @@ function submoduleField(modes: readonly number[], unstaged?: DiffPair): string {
   return `S${commits ? "C" : "."}${modified ? "M" : "."}${untracked ? "U" : "."}`;
 }
 
-function printBranchHeader(
-  format: string,
-  branch: boolean,
-  context: Context,
-  headId: string | undefined,
-  end: string,
-  head: string | undefined,
-  repo: Repository,
-  settings: StatusSettings,
-  color: (slot: string, text: ByteString) => ByteString,
-) {
-  if (format === "v2") {
-    if (branch) {
-      context.out(
-        `# branch.oid ${headId ?? "(initial)"}${end}# branch.head ${
-          head === undefined ? "(detached)" : head.replace(/^refs\/heads\//, "")
-        }${end}`,
-      );
-      const short = head?.replace(/^refs\/heads\//, "");
-      const upstream = short === undefined ? undefined : trackingRef(repo, short);
-      if (upstream !== undefined && headId !== undefined) {
-        context.out(`# branch.upstream ${shortenRef(repo, upstream, false)}${end}`);
-        const theirs = repo.refs.id(upstream);
-        if (theirs !== undefined) {
-          if (settings.aheadBehind) {
-            const [a, b] = aheadBehind(context, headId, theirs);
-            context.out(`# branch.ab +${a} -${b}${end}`);
-          } else {context.out(
-              headId === theirs ? `# branch.ab +0 -0${end}` : `# branch.ab +? -?${end}`,
-            );}
-        }
-      } else if (upstream !== undefined) {
-        context.out(`# branch.upstream ${shortenRef(repo, upstream, false)}${end}`);
-      }
-    }
-    if (settings.showStash) {
-      const n = repo.refs.readLog("refs/stash")?.length ?? 0;
-      if (n > 0) context.out(`# stash ${n}${end}`);
-    }
-  } else if (branch) {
-    if (head === undefined) context.out(`## ${color("nobranch", "HEAD (no branch)")}${end}`);
-    else {
-      const short = head.replace(/^refs\/heads\//, "");
-      const upstream = trackingRef(repo, short);
-      let text = `## ${headId === undefined ? "No commits yet on " : ""}${
-        color("localbranch", short)
-      }`;
-      if (upstream !== undefined) {
-        text += `...${color("remotebranch", shortenRef(repo, upstream, false))}`;
-        const theirs = repo.refs.id(upstream);
-        if (theirs === undefined) text += " [gone]";
-        else if (headId !== undefined && theirs !== headId) {
-          if (!settings.aheadBehind) text += " [different]";
-          else {
-            const [a, b] = aheadBehind(context, headId, theirs);
-            const parts = [
-              ...(a > 0 ? [`ahead ${color("localbranch", String(a))}`] : []),
-              ...(b > 0 ? [`behind ${color("remotebranch", String(b))}`] : []),
-            ];
-            if (parts.length > 0) text += ` [${parts.join(", ")}]`;
-          }
-        }
-      }
-      context.out(text + end);
-    }
-  }
+/** The header lines of porcelain v2 that have a value. */
+function headersV2(context: Context, settings: StatusSettings): ByteString[] {
+  const { repo } = context;
+  const branch = repo.headBranch()?.replace(/^refs\/heads\//, "");
+  const upstream = branch && settings.branch
+    ? upstreamOf(context, branch, settings.aheadBehind)
+    : undefined;
+
+  const values = {
+    "branch.oid": settings.branch && (repo.head() ?? "(initial)"),
+    "branch.head": settings.branch && (branch ?? "(detached)"),
+    "branch.upstream": upstream?.name,
+    "branch.ab": upstream && upstream.relation !== "gone" &&
+      `+${upstream.ahead ?? "?"} -${upstream.behind ?? "?"}`,
+    "stash": settings.showStash && repo.refs.readLog("refs/stash")?.length,
+  };
+  return Object.entries(values).flatMap(([name, value]) => value ? `# ${name} ${value}` : []);
+}
+
+/** The branch and its upstream, as the short format has them. */
+function branchSummary(context: Context, settings: StatusSettings, paint: StatusPaint): ByteString {
+  const branch = context.repo.headBranch()?.replace(/^refs\/heads\//, "");
+  if (branch === undefined) return paint("nobranch", "HEAD (no branch)");
+
+  const { name, relation, ahead, behind } = upstreamOf(context, branch, settings.aheadBehind) ?? {};
+  const notes = [
+    ahead && `ahead ${paint("localbranch", `${ahead}`)}`,
+    behind && `behind ${paint("remotebranch", `${behind}`)}`,
+    ahead === undefined && relation,
+  ].filter(Boolean).join(", ");
+
+  return [
+    context.repo.head() === undefined ? "No commits yet on " : "",
+    paint("localbranch", branch),
+    name && `...${paint("remotebranch", name)}`,
+    notes && ` [${notes}]`,
+  ].join("");
 }

@@ -27,7 +27,13 @@ import { readSubmodules, submoduleSetting } from "../submodules.ts";
 import { terminalColumns } from "./diff_output.ts";
 import { makePathspec } from "./revisions.ts";
 import type { Context } from "./context.ts";
-import { detachedLine, formatRemarks, operationText, sparseText } from "./_operation_state.ts";
+import {
+  detachedLine,
+  formatRemarks,
+  operationText,
+  type Remark,
+  sparseText,
+} from "./_operation_state.ts";
 import { submoduleSummary } from "./submodule_summary.ts";
 
 /** The changes that `status` and commit templates show. */
@@ -180,43 +186,69 @@ export function aheadBehind(context: Context, a: ObjectId, b: ObjectId): [number
   return [count(a, b), count(b, a)];
 }
 
+/** A branch's upstream, and the commits that only one of the two has, if they were counted. */
+export interface Upstream {
+  readonly name: ByteString;
+  readonly relation: "ahead" | "behind" | "different" | "diverged" | "equal" | "gone";
+  readonly ahead?: number;
+  readonly behind?: number;
+}
+
+/** By whether the branch has commits of its own, and then by whether the upstream has. */
+const RELATIONS = [["equal", "behind"], ["ahead", "diverged"]] as const;
+
+/** Compares a branch with its upstream, if it has one. Only with `counts` is history walked. */
+export function upstreamOf(
+  context: Context,
+  branch: ByteString,
+  counts: boolean,
+): Upstream | undefined {
+  const { repo } = context;
+  const ref = trackingRef(repo, branch);
+  if (ref === undefined) return undefined;
+
+  const name = shortenRef(repo, ref, false);
+  const [here, there] = [`refs/heads/${branch}`, ref].map((tip) => repo.refs.id(tip));
+  if (here && there && (counts || here === there)) {
+    const [ahead, behind] = aheadBehind(context, here, there);
+    return { name, ahead, behind, relation: RELATIONS[ahead > 0 ? 1 : 0][behind > 0 ? 1 : 0] };
+  }
+  return { name, relation: here && there ? "different" : "gone" };
+}
+
+function upstreamRemark({ name, relation, ahead = 0, behind = 0 }: Upstream): Remark {
+  const distance = `'${name}' by ${ahead + behind} commit${ahead + behind === 1 ? "" : "s"}`;
+  return {
+    ahead: { lines: [`Your branch is ahead of ${distance}.`], hints: ["to send them: git push"] },
+    behind: { lines: [`Your branch is behind ${distance}.`], hints: ["to catch up: git pull"] },
+    different: {
+      lines: [`This branch differs from '${name}'.`],
+      hints: ["to count the commits: git status --ahead-behind"],
+    },
+    diverged: {
+      lines: [
+        `Your branch and '${name}' have diverged.`,
+        `Commits only here: ${ahead}. Commits only there: ${behind}.`,
+      ],
+      hints: ["to combine them: git pull"],
+    },
+    equal: { lines: [`Your branch is up to date with '${name}'.`] },
+    gone: {
+      lines: [`The upstream '${name}' no longer exists.`],
+      hints: ["to forget it: git branch --unset-upstream"],
+    },
+  }[relation];
+}
+
 /** The lines about a branch's upstream. */
 export function trackingText(
   context: Context,
   branch: ByteString,
-  full: boolean,
-  advice = context.config.bool("advice.statushints", true),
+  counts: boolean,
+  showsHints = context.config.bool("advice.statushints", true),
 ): ByteString {
-  const { repo } = context;
-  const upstream = trackingRef(repo, branch);
-  if (upstream === undefined) return "";
-  const short = shortenRef(repo, upstream, false);
-  const theirs = repo.refs.id(upstream);
-  if (theirs === undefined) {
-    return `The upstream '${short}' no longer exists.\n` +
-      `${advice ? "  (to forget it: git branch --unset-upstream)\n" : ""}`;
-  }
-  const own = repo.refs.id(`refs/heads/${branch}`);
-  if (own === undefined) return "";
-  if (own === theirs) return `Your branch is up to date with '${short}'.\n`;
-  if (!full) {
-    return `This branch differs from '${short}'.\n` +
-      `${advice ? "  (to count the commits: git status --ahead-behind)\n" : ""}`;
-  }
-  const [ahead, behind] = aheadBehind(context, own, theirs);
-  const commits = (n: number): string => `${n} commit${n === 1 ? "" : "s"}`;
-  if (behind === 0) {
-    return `Your branch is ahead of '${short}' by ${commits(ahead)}.\n${
-      advice ? "  (to send them: git push)\n" : ""
-    }`;
-  }
-  if (ahead === 0) {
-    return `Your branch is behind '${short}' by ${commits(behind)}.\n` +
-      `${advice ? "  (to catch up: git pull)\n" : ""}`;
-  }
-  return `Your branch and '${short}' have diverged.\n` +
-    `Commits only here: ${ahead}. Commits only there: ${behind}.\n` +
-    `${advice ? "  (to combine them: git pull)\n" : ""}`;
+  const upstream = upstreamOf(context, branch, counts);
+  return formatRemarks(upstream ? [upstreamRemark(upstream)] : [], showsHints);
 }
 
 /** Whether the status detects renames. */
@@ -248,22 +280,6 @@ const SUBMODULE_NOTES = [
   ["untracked", "untracked content"],
 ] as const;
 
-/** The last line when nothing is staged, with and without hints, by what there is instead. */
-const VERDICTS = {
-  amended: ["No changes", "No changes"],
-  changed: [
-    "no changes added to commit; stage some with 'git add', or all with 'git commit -a'",
-    "no changes added to commit",
-  ],
-  untracked: [
-    "nothing added to commit; 'git add' starts tracking a file",
-    "nothing added to commit; there are only untracked files",
-  ],
-  unborn: ["nothing to commit; make a file, and stage it with 'git add'", "nothing to commit"],
-  unknown: ["nothing to commit among the tracked files", "nothing to commit"],
-  clean: ["nothing to commit, working tree clean", "nothing to commit, working tree clean"],
-} as const;
-
 /** A list of paths under a heading. `hints` says of each hint whether it applies. */
 interface Listing {
   title: string;
@@ -281,7 +297,7 @@ class LongStatus {
   readonly #isUnborn: boolean;
   readonly #base: ByteString;
   readonly #quotesAll: boolean;
-  readonly committable: boolean;
+  readonly #hasContent: boolean;
 
   constructor(context: Context, info: StatusInfo, options: LongStatusOptions) {
     const { config } = context;
@@ -294,7 +310,7 @@ class LongStatus {
     this.#isUnborn = context.repo.head() === undefined;
     this.#base = config.bool("status.relativepaths", true) ? context.prefix : "";
     this.#quotesAll = config.bool("core.quotepath", true);
-    this.committable = info.staged.length > 0 ||
+    this.#hasContent = info.staged.length > 0 ||
       (info.unmerged.length === 0 && mergeInProgress(context));
   }
 
@@ -315,24 +331,22 @@ class LongStatus {
     ].join("");
   }
 
-  /** Why there is nothing to commit. */
+  /** Why there is nothing to commit, in a sentence whose start scripts match. */
   verdict(): ByteString {
     const { unstaged, unmerged, untracked } = this.#info;
     const { template, amend, untrackedShown } = this.#options;
-    if (this.committable || template) return "";
+    if (this.#hasContent || template) return "";
 
-    const applies = {
-      amended: amend,
-      changed: unstaged.length + unmerged.length > 0,
-      untracked: untracked.length > 0,
-      unborn: this.#isUnborn,
-      unknown: !untrackedShown,
-      clean: true,
-    };
-    const reason = (Object.keys(VERDICTS) as (keyof typeof VERDICTS)[]).find((key) =>
-      applies[key]
-    )!;
-    return `${VERDICTS[reason][this.#showsHints ? 0 : 1]}\n`;
+    const edits = unstaged.length + unmerged.length;
+    const canStage = edits + untracked.length > 0;
+    const sentence = [
+      edits > 0 ? "no changes" : "nothing",
+      canStage && " added",
+      " to commit",
+      !canStage && untrackedShown && !this.#isUnborn && ", working tree clean",
+      (canStage || this.#isUnborn) && this.#showsHints && "; stage files with 'git add'",
+    ].filter(Boolean).join("");
+    return `${amend ? "The amended commit would be empty" : sentence}\n`;
   }
 
   #position(): ByteString {
@@ -429,7 +443,7 @@ class LongStatus {
     const { untrackedShown, ignoredShown } = this.#options;
     if (!untrackedShown) {
       const hint = this.#showsHints ? " (to list them: git status -u)" : "";
-      return this.committable ? `This leaves out untracked files${hint}\n` : "";
+      return this.#hasContent ? `This leaves out untracked files${hint}\n` : "";
     }
     return this.#format([{
       title: "Untracked files:",
@@ -458,14 +472,14 @@ export function longStatus(
   context: Context,
   info: StatusInfo,
   options: LongStatusOptions,
-): { text: ByteString; committable: boolean } {
+): { text: ByteString } {
   const status = new LongStatus(context, info, options);
   const { comment } = options;
   const commented = (line: ByteString) => comment + (/^[\t\n]/.test(line) ? "" : " ") + line;
   const body = comment === undefined
     ? status.body()
     : splitLines(status.body()).map(commented).join("");
-  return { text: body + status.verdict(), committable: status.committable };
+  return { text: body + status.verdict() };
 }
 
 /** How many commits of each submodule are shown; 0 for none, negative for all. */

@@ -15,15 +15,14 @@ export function switchMessage(error: SwitchError, verb: string): ByteString {
   const { changed, untracked, removed } = error.conflicts;
   let text = "";
   const list = (paths: ByteString[]): string => paths.map((path) => `\t${path}\n`).join("");
-  const again = verb === "merge" ? "merge" : "switch branches";
   if (changed.length > 0) {
     text += `error: Your local changes to the following files would be overwritten by ${verb}:\n` +
-      `${list(changed)}Please commit your changes or stash them, and then ${again}.\n`;
+      `${list(changed)}Please commit your changes or stash them, and then try again.\n`;
   }
   for (const [paths, fate] of [[removed, "removed"], [untracked, "overwritten"]] as const) {
     if (paths.length === 0) continue;
     text += `error: The following untracked working tree files would be ${fate} by ${verb}:\n` +
-      `${list(paths)}Move them away or delete them, and then ${again}.\n`;
+      `${list(paths)}Move them away or delete them, and then try again.\n`;
   }
   return text;
 }

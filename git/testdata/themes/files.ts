@@ -45,7 +45,8 @@ export const THEME: Table = [
   [3, `${REFRESH}; read-tree -m [-u|-u --aggressive|-u --trivial|-n] [HEAD~|main~2] HEAD $REV`],
   [3, `${REFRESH}; checkout-index [|-f|-fu|-n|-fn|--prefix=out/|--stage=2 -f] [-a|$FILE|n]`],
   [4, "ls-files [|-t] [|-s|-u|-d|-m|-o|-cdm|-ci -x a|-oi -x n|-o --directory|--resolve-undo]"],
-  [3, `ls-files -- ${PATHSPEC} ${PATHSPEC}`],
+  // Where the other pathspecs share a folder, Git 2.39 lets a short exclusion hide everything.
+  [3, `ls-files -- b ${PATHSPEC} ${PATHSPEC}`],
   [
     3,
     `!write [|d/].gitignore ${GLOB} [|!]${GLOB}; ` +

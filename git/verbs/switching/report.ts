@@ -1,0 +1,56 @@
+/**
+ * The texts that tell what a switch has done.
+ *
+ * @module
+ */
+import { type ByteString, joinLines } from "../../_bytes.ts";
+import type { Context } from "../context.ts";
+import { describeDetached } from "../switch_messages.ts";
+import type { GitIndex } from "../../index_file.ts";
+import type { ObjectId } from "../../objects/hash_algorithm.ts";
+import { peelTo } from "../../objects/object_store.ts";
+import { walkCommits } from "../../rev_list.ts";
+import { diffTreeIndex } from "../../status.ts";
+import { quotePath } from "../../quote.ts";
+import type { Route } from "../switch.ts";
+
+/** The words before the name of the branch, by whether `HEAD` was on it before. Scripts match them. */
+const ARRIVALS = {
+  existing: { same: "Already on", other: "Switched to branch" },
+  reset: { same: "Reset branch", other: "Switched to and reset branch" },
+};
+
+/** Says where `HEAD` is now. */
+export function arrivalText(context: Context, { from, to, branch, detaches }: Route): ByteString {
+  if (branch === undefined) {
+    return detaches ? `HEAD is now at ${describeDetached(context, to!)}\n` : "";
+  }
+  const words = branch.state === "created"
+    ? "Switched to a new branch"
+    : ARRIVALS[branch.state][from.ref === branch.ref ? "same" : "other"];
+  return `${words} '${branch.name}'\n`;
+}
+
+/** Names the detached commit that was left, and says how to keep what no ref leads to now. */
+export function departureText(context: Context, { from: { ref, commit }, to }: Route): ByteString {
+  if (ref !== undefined || commit === undefined || commit === to) return "";
+
+  const { objects, refs } = context.repo;
+  const tips = refs.list().flatMap(({ id, broken }) =>
+    broken ? [] : peelTo(objects, id, "commit") ?? []
+  );
+  const { length } = [...walkCommits(objects, { include: [commit], exclude: [...tips, to!] })];
+  const rescue = `Commits that no ref leads to now: ${length}. To keep them: git branch NAME ${
+    context.abbrev(commit)
+  }\n`;
+  return `Leaving the detached commit ${describeDetached(context, commit)}\n${
+    length > 0 ? rescue : ""
+  }`;
+}
+
+/** Lists the local changes that have come along. */
+export function carriedText(context: Context, tree: ObjectId, index: GitIndex): ByteString {
+  const quotesAll = context.config.bool("core.quotepath", true);
+  const pairs = diffTreeIndex(context.repo, tree, index, { cached: false });
+  return joinLines(pairs.map((pair) => `${pair.status}\t${quotePath(pair.new.path, quotesAll)}`));
+}
