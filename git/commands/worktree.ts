@@ -27,7 +27,7 @@ import { OTHER_REPOSITORY } from "../repository.ts";
 import { interpretBranchName } from "../revision.ts";
 import { configuredTrack, createBranch } from "../verbs/create_branch.ts";
 import { completeCheckout } from "../verbs/lfs.ts";
-import { describeDetached } from "../verbs/switch_messages.ts";
+import { idAndSubject } from "../verbs/switch_messages.ts";
 import { die, Exit } from "../verbs/context.ts";
 import { resetTo } from "../verbs/reset.ts";
 import { guessRemote } from "../verbs/switch.ts";
@@ -235,7 +235,7 @@ async function add(cli: Cli, args: ByteString[]): Promise<number> {
   }
   if (!o.flag("lock")) removeFile(`${gitDir}/locked`);
   if (o.negated("checkout")) return 0;
-  if (!quiet) cli.out(`HEAD is now at ${describeDetached(cli, commit)}\n`);
+  if (!quiet) cli.out(`HEAD is now at ${idAndSubject(cli, commit)}\n`);
   return cli.runHook("post-checkout", [repo.algorithm.zero, commit, "1"], {
     cwd: workTree,
     env: OTHER_REPOSITORY,

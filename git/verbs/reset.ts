@@ -19,7 +19,7 @@ import { finishAutostash } from "./merging/autostash.ts";
 import { removeBranchState } from "./merging/merge_state.ts";
 import { setOrigHead } from "./record_commit.ts";
 import { moverIfAsked, type Recursion } from "./recurse.ts";
-import { describeDetached } from "./switch_messages.ts";
+import { idAndSubject } from "./switch_messages.ts";
 import { MODE_FILE } from "../objects/objects.ts";
 
 /** How much a reset changes; see git-reset. */
@@ -182,7 +182,7 @@ function moveBranch({ context, name, from, to }: Reset): void {
 }
 
 function announce({ context, to, options }: Reset): void {
-  if (to && !options.quiet) context.out(`HEAD is now at ${describeDetached(context, to)}\n`);
+  if (to && !options.quiet) context.out(`HEAD is now at ${idAndSubject(context, to)}\n`);
 }
 
 /** Moves the current branch to a revision. */

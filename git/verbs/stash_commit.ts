@@ -27,7 +27,7 @@ import { mergeSettings } from "./merging/merge_settings.ts";
 import { removeBranchState } from "./merging/merge_state.ts";
 import { rerere } from "./merging/rerere.ts";
 import { stageFiles } from "./stage.ts";
-import { describeDetached, switchMessage } from "./switch_messages.ts";
+import { idAndSubject, switchMessage } from "./switch_messages.ts";
 import { type Context, Exit } from "./context.ts";
 import { setOrigHead } from "./record_commit.ts";
 import { directoriesAbove, exists } from "../_files.ts";
@@ -59,7 +59,7 @@ function indexDiffers(repository: Repository, index: GitIndex, pathspec?: Pathsp
 }
 
 /** Whether the worktree differs from the index, apart from submodules. */
-export function hasUnstagedChanges(
+export function worktreeDiffers(
   repository: Repository,
   index: GitIndex,
   pathspec?: Pathspec,
@@ -70,14 +70,14 @@ export function hasUnstagedChanges(
 
 /** The kinds of uncommitted changes that tracked files have, apart from submodules. */
 function kindsOfChanges(repository: Repository, index: GitIndex): string[] {
-  return Object.entries({ staged: indexDiffers, unstaged: hasUnstagedChanges })
+  return Object.entries({ staged: indexDiffers, unstaged: worktreeDiffers })
     .flatMap(([kind, differs]) => differs(repository, index) ? kind : []);
 }
 
 /** Whether anything tracked differs from `HEAD`, apart from submodules. */
 export function hasLocalChanges(repository: Repository, spec?: Pathspec): boolean {
   const index = repository.readIndex();
-  return indexDiffers(repository, index, spec) || hasUnstagedChanges(repository, index, spec);
+  return indexDiffers(repository, index, spec) || worktreeDiffers(repository, index, spec);
 }
 
 /** The untracked files in a directory at a path, or in place of a directory above it. */
@@ -132,7 +132,7 @@ function commitTrees(
   const { repo } = context;
   const head = repo.head()!;
   const branch = repo.headBranch()?.replace(/^refs\/heads\//, "") ?? "(no branch)";
-  const origin = `${branch}: ${describeDetached(context, head)}`;
+  const origin = `${branch}: ${idAndSubject(context, head)}`;
   const message = title === undefined ? trimSpaceEnd(`WIP on ${origin}`) : `On ${branch}: ${title}`;
 
   const people = { author: context.ident("author"), committer: context.ident("committer") };

@@ -28,6 +28,6 @@ export function switchMessage(error: SwitchError, verb: string): ByteString {
 }
 
 /** The short id and subject of a commit. */
-export function describeDetached(context: Context, id: ObjectId): ByteString {
+export function idAndSubject(context: Context, id: ObjectId): ByteString {
   return `${context.abbrev(id)} ${subjectOf(readCommit(context.repo.objects, id).message)}`;
 }

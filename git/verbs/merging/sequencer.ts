@@ -31,13 +31,13 @@ import { mergeSettings } from "./merge_settings.ts";
 import { addSignoff, conflictNote } from "../message.ts";
 import { clearOpenConflicts, rerere } from "./rerere.ts";
 import { type Signing, storeCommit } from "../signing.ts";
-import { describeDetached, switchMessage } from "../switch_messages.ts";
+import { idAndSubject, switchMessage } from "../switch_messages.ts";
 import { makeCommit, type MakeCommitOptions } from "../commit.ts";
 import { prepareMessage, setOrigHead } from "../record_commit.ts";
 import { type Context, die, Exit } from "../context.ts";
 import { mergeRevisions } from "../merge.ts";
 import type { RefUpdate } from "../../refs/ref_store.ts";
-import { hasUnstagedChanges } from "../stash_commit.ts";
+import { worktreeDiffers } from "../stash_commit.ts";
 import { unmergedPaths } from "../../index_file.ts";
 import { removeBranchState } from "./merge_state.ts";
 
@@ -768,7 +768,7 @@ export class Rebase {
       case "break":
         throw new Exit(
           0,
-          `Paused at ${describeDetached(context, this.head()).replace(" ", "... ")}\n`,
+          `Paused at ${idAndSubject(context, this.head()).replace(" ", "... ")}\n`,
         );
       case "label":
         this.append("refs-to-delete", `${this.label(step.text)}\n`);
@@ -910,7 +910,7 @@ export class Rebase {
     const { context } = this;
     const { repo } = context;
     const head = this.head(), index = repo.readIndex();
-    if (hasUnstagedChanges(repo, index)) {
+    if (worktreeDiffers(repo, index)) {
       context.out(
         joinLines(unmergedPaths(index).map((path) => `${path}: needs merge`)) +
           "You must edit all merge conflicts and then\nmark them as resolved using git add\n",

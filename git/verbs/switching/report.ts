@@ -5,7 +5,7 @@
  */
 import { type ByteString, joinLines } from "../../_bytes.ts";
 import type { Context } from "../context.ts";
-import { describeDetached } from "../switch_messages.ts";
+import { idAndSubject } from "../switch_messages.ts";
 import type { GitIndex } from "../../index_file.ts";
 import type { ObjectId } from "../../objects/hash_algorithm.ts";
 import { peelTo } from "../../objects/object_store.ts";
@@ -23,7 +23,7 @@ const ARRIVALS = {
 /** Says where `HEAD` is now. */
 export function arrivalText(context: Context, { from, to, branch, detaches }: Route): ByteString {
   if (branch === undefined) {
-    return detaches ? `HEAD is now at ${describeDetached(context, to!)}\n` : "";
+    return detaches ? `HEAD is now at ${idAndSubject(context, to!)}\n` : "";
   }
   const words = branch.state === "created"
     ? "Switched to a new branch"
@@ -43,7 +43,7 @@ export function departureText(context: Context, { from: { ref, commit }, to }: R
   const rescue = `Commits that no ref leads to now: ${length}. To keep them: git branch NAME ${
     context.abbrev(commit)
   }\n`;
-  return `Leaving the detached commit ${describeDetached(context, commit)}\n${
+  return `Leaving the detached commit ${idAndSubject(context, commit)}\n${
     length > 0 ? rescue : ""
   }`;
 }
