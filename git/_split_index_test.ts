@@ -92,17 +92,17 @@ Deno.test("`mergeSplitEntries()` replaces, deletes and adds entries, and refuses
   refuses(base, [], "is missing");
   refuses(base, [entry("b", "5")], "is missing");
   refuses([], [entry("", "5")], "is missing");
-  refuses(base, [entry("", "5"), entry("", "6")], "has no name");
+  refuses(base, [entry("", "5"), entry("", "6")], "without a name");
 });
 
 Deno.test("`parseSplitLink()` refuses bitmaps that are cut or too long", () => {
   const whole = new Uint8Array(20 + 12 + 8);
   assertThrows(() => parseSplitLink(whole.subarray(0, 10), SHA1, 100), GitError, "cut short");
-  assertThrows(() => parseSplitLink(whole.subarray(0, 25), SHA1, 100), GitError, "corrupt link");
+  assertThrows(() => parseSplitLink(whole.subarray(0, 25), SHA1, 100), GitError, "malformed");
   const long = whole.slice();
   long.set([0, 1, 0, 0], 20);
-  assertThrows(() => parseSplitLink(long, SHA1, 100), GitError, "corrupt link");
+  assertThrows(() => parseSplitLink(long, SHA1, 100), GitError, "malformed");
   const words = whole.slice();
   words.set([0xff, 0xff, 0xff, 0xff], 24);
-  assertThrows(() => parseSplitLink(words, SHA1, 100), GitError, "corrupt link");
+  assertThrows(() => parseSplitLink(words, SHA1, 100), GitError, "malformed");
 });

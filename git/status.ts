@@ -214,9 +214,11 @@ export class WorktreeComparer {
     return entry.intentToAdd || (isFileMode(mode) && isFileMode(entry.mode)) ? "modified" : "type";
   }
 
-  /** The mode on disk, or 0 if nothing is there. A folder counts only for a submodule. */
+  /** The mode on disk, or 0 if nothing is there. A folder counts only for a submodule, or one to be. */
   modeIfPresent(entry: IndexEntry, info: Deno.FileInfo | undefined): number {
-    const isPresent = info !== undefined && (!info.isDirectory || isGitlinkMode(entry.mode));
+    if (info === undefined) return 0;
+    const isPresent = !info.isDirectory || isGitlinkMode(entry.mode) ||
+      (entry.intentToAdd && submoduleHead(this.#repository.worktreePath(entry.path)) !== undefined);
     return isPresent ? this.mode(entry, info) : 0;
   }
 
@@ -412,7 +414,10 @@ export function diffIndexWorktree(
     entry.stage === 0 && isMeant(entry);
 
   const overlay = worktreeOverlay(repository, comparer, entries, isSuspect, options);
-  const submodules = entries.filter(({ mode, stage }) => isGitlinkMode(mode) && stage === 0);
+  const submodules = entries.filter((entry) =>
+    entry.stage === 0 &&
+    isGitlinkMode(entry.intentToAdd ? overlay.get(entry)?.mode ?? 0 : entry.mode)
+  );
   for (const entry of submodules.filter(isMeant)) {
     overlaySubmodule(repository, overlay, entry, options.submodules?.(entry.path) ?? "untracked");
   }

@@ -28,6 +28,7 @@ import { isGitlinkMode } from "../objects/objects.ts";
 import { quotePath, relativeToPrefix } from "../quote.ts";
 import { hasRacyEntries, worktreeMode } from "../status.ts";
 import { columnLayout } from "./column_layout.ts";
+import { detectRenames } from "../diff/rename.ts";
 
 /** The options of git-status, by their long names. One that is left out follows the settings. */
 export interface StatusReportOptions {
@@ -169,13 +170,18 @@ export function statusInfo(
   settings: StatusSettings,
 ): StatusInfo {
   const { untracked, ignored, paths, renames, ignoreSubmodules } = settings;
-  return collectStatus(context, index, tree, {
+  const info = collectStatus(context, index, tree, {
     untracked: ignored && untracked === "no" ? "normal" : untracked,
     ignored,
     paths,
     renames,
     ignoreSubmodules,
   });
+
+  // A file that `add -N` has announced may be a deleted one under a new name.
+  if (!renames || !info.unstaged.some(({ status }) => status === "A")) return info;
+  const unstaged = detectRenames(context.repo.objects, info.unstaged, {});
+  return { ...info, unstaged: unstaged.sort((a, b) => a.new.path < b.new.path ? -1 : 1) };
 }
 
 /** Shows the state in any of the formats. */
@@ -271,20 +277,20 @@ export function printStatus(
       continue;
     }
     const row = rows.get(path)!;
-    const renamed = row.x === "R" || row.x === "C";
+    const renamed = [row.staged, row.unstaged].find((pair) => /^[RC]$/.test(pair?.status ?? ""));
     if (format !== "v2") {
       const x = row.x === " " ? " " : color("added", row.x);
       const y = row.y === " " ? " " : color("changed", row.y);
       if (renamed) {
         context.out(
           settings.nul
-            ? `${x}${y} ${path}\0${row.staged!.old.path}\0`
-            : `${x}${y} ${shown(row.staged!.old.path)} -> ${shown(path)}\n`,
+            ? `${x}${y} ${path}\0${renamed.old.path}\0`
+            : `${x}${y} ${shown(renamed.old.path)} -> ${shown(path)}\n`,
         );
       } else context.out(`${x}${y} ${shown(path)}${end}`);
       continue;
     }
-    const entry = index.get(path);
+    const entry = index.get(row.unstaged?.old.path ?? path);
     const headMode = row.staged?.old.mode ?? entry?.mode ?? 0,
       headOid = row.staged === undefined
         ? entry?.id ?? zero
@@ -298,13 +304,13 @@ export function printStatus(
     const headModeShown = entry?.intentToAdd ? 0 : headMode,
       headOidShown = entry?.intentToAdd ? zero : headOid;
     if (renamed) {
-      const score = percent(row.staged!.score);
+      const score = percent(renamed.score);
       context.out(
         `2 ${row.x}${row.y} ${sub} ${octal(headMode)} ${octal(indexMode)} ${
           octal(workMode)
-        } ${headOid} ${indexOid} ${row.x}${score} ${shown(path)}${settings.nul ? "\0" : "\t"}${
-          shown(row.staged!.old.path)
-        }${end}`,
+        } ${headOid} ${indexOid} ${renamed.status}${score} ${shown(path)}${
+          settings.nul ? "\0" : "\t"
+        }${shown(renamed.old.path)}${end}`,
       );
     } else {context.out(
         `1 ${row.x}${row.y} ${sub} ${octal(headModeShown)} ${octal(indexMode)} ${
