@@ -21,7 +21,7 @@ import type { Environment } from "./ident.ts";
 import { isHex } from "./objects/objects.ts";
 
 /** Whether a directory looks like a Git directory: `HEAD`, `objects/`, `refs/`. */
-export function isGitDirectory(
+export function holdsRepository(
   path: ByteString,
   environment: Environment = NO_ENVIRONMENT,
 ): boolean {
@@ -79,7 +79,7 @@ export function readGitFile(path: ByteString): ByteString | undefined {
   const text = found.size > MAX_LINK_BYTES ? undefined : readTextIfAny(path);
   const target = LINK.exec(text ?? "")?.groups?.["target"];
   const gitDir = target && joinPath(directoryName(path), target);
-  if (gitDir && isGitDirectory(gitDir)) return realPath(gitDir) ?? gitDir;
+  if (gitDir && holdsRepository(gitDir)) return realPath(gitDir) ?? gitDir;
 
   throw gitDir
     ? new GitError("not_found", `not a git repository: ${gitDir}`)

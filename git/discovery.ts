@@ -5,7 +5,7 @@
  */
 import type { ByteString } from "./_bytes.ts";
 import { directoryName, isAbsolute, lstat, normalisePath, realPath, stat } from "./_files.ts";
-import { commonDirectory, isGitDirectory, NO_ENVIRONMENT, readGitFile } from "./_git_directory.ts";
+import { commonDirectory, holdsRepository, NO_ENVIRONMENT, readGitFile } from "./_git_directory.ts";
 import { userId } from "./_process.ts";
 import { type ConfigEntry, expandHome } from "./config.ts";
 import { loadConfig } from "./config_files.ts";
@@ -45,7 +45,7 @@ export function discoverRepository(
     const info = stat(dotGit);
     let gitDir: ByteString | undefined;
     if (info?.isFile) gitDir = readGitFile(dotGit);
-    else if (info?.isDirectory && isGitDirectory(dotGit)) gitDir = dotGit;
+    else if (info?.isDirectory && holdsRepository(dotGit)) gitDir = dotGit;
     if (gitDir !== undefined) {
       ensureSafe(at, gitDir, environment);
       const prefix = absolute === at ? "" : `${absolute.slice(at === "/" ? 1 : at.length + 1)}/`;
@@ -57,7 +57,7 @@ export function discoverRepository(
         found: at,
       };
     }
-    if (isGitDirectory(at)) {
+    if (holdsRepository(at)) {
       ensureBareAllowed(at, environment);
       ensureSafe(at, at, environment);
       return {

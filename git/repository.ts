@@ -5,7 +5,7 @@
  */
 import { type ByteString, encodeText } from "./_bytes.ts";
 import { absolutePath, directoryName, stat } from "./_files.ts";
-import { commonDirectory, isGitDirectory, NO_ENVIRONMENT, readGitFile } from "./_git_directory.ts";
+import { commonDirectory, holdsRepository, NO_ENVIRONMENT, readGitFile } from "./_git_directory.ts";
 import { type InitOptions, writeRepository } from "./_init.ts";
 import type { Variables } from "./_program.ts";
 import { type Config, parseInt64 } from "./config.ts";
@@ -209,7 +209,7 @@ export class Repository {
       : inner?.isDirectory
       ? `${at}/.git`
       : at;
-    if (!isGitDirectory(gitDir)) throw new GitError("not_found", `not a git repository: ${at}`);
+    if (!holdsRepository(gitDir)) throw new GitError("not_found", `not a git repository: ${at}`);
     const commonDir = commonDirectory(gitDir);
     let workTree: ByteString | undefined = gitDir === at ? undefined : at;
     if (gitDir === at && at.endsWith("/.git")) workTree = directoryName(at);

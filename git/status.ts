@@ -16,7 +16,7 @@ import {
   readTextIfAny,
   stat,
 } from "./_files.ts";
-import { commonDirectory, isGitDirectory } from "./_git_directory.ts";
+import { commonDirectory, holdsRepository } from "./_git_directory.ts";
 import type { StatThread } from "./_stat_thread.ts";
 import { expandHome } from "./config.ts";
 import { type DiffFile, type DiffPair, makePair } from "./diff/tree_diff.ts";
@@ -597,7 +597,7 @@ export function listUntracked(
         if (
           marker?.isFile
             ? readTextIfAny(dotGit)?.startsWith("gitdir: ")
-            : marker && isGitDirectory(dotGit)
+            : marker && holdsRepository(dotGit)
         ) {
           if (spec !== undefined && !spec.matches(path, true)) continue;
           (isIgnored ? collect.ignored : collect.untracked).push(`${path}/`);

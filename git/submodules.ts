@@ -23,7 +23,7 @@ import {
   removeTree,
   writeFile,
 } from "./_files.ts";
-import { isGitDirectory } from "./_git_directory.ts";
+import { holdsRepository } from "./_git_directory.ts";
 import { parseConfig, renameSection, updateConfigFile, writeSettings } from "./config.ts";
 import { GitError } from "./errors.ts";
 import type { GitIndex } from "./index_file.ts";
@@ -124,7 +124,7 @@ export function submoduleWorktree(repository: Repository, path: ByteString): Byt
 export function submoduleGitDir({ paths }: Repository, name: ByteString): ByteString {
   const root = `${paths.gitDir}/modules`;
   const outer = directoriesAbove(name.replaceAll("\\", "/")).find((above) =>
-    isGitDirectory(`${root}/${above}`)
+    holdsRepository(`${root}/${above}`)
   );
   if (outer !== undefined) {
     throw new GitError(
@@ -166,7 +166,7 @@ export function absorbSubmodule(repository: Repository, { name, path }: Submodul
     }
     movePath(`${workTree}/.git`, gitDir);
   }
-  if (info !== undefined && isGitDirectory(gitDir)) connectSubmodule(workTree, gitDir);
+  if (info !== undefined && holdsRepository(gitDir)) connectSubmodule(workTree, gitDir);
   return info?.isDirectory ?? false;
 }
 
@@ -217,7 +217,7 @@ export function submoduleMover(repository: Repository, force: boolean): Submodul
       const gitDir = submoduleGitDir(repository, module.name);
       const populated = isPopulated(repository, path);
       if (populated) absorbSubmodule(repository, module);
-      else if (commit === undefined || !isGitDirectory(gitDir)) return;
+      else if (commit === undefined || !holdsRepository(gitDir)) return;
       else connectSubmodule(workTree, gitDir);
       using inner = openSubmodule(repository, path)!;
       inner.updateIndex((index) => {
@@ -284,7 +284,7 @@ export function recordSubmoduleMove(
     const gitDir = isAbsolute(target)
       ? target
       : normalisePath(`${repository.worktreePath(from)}/${target}`);
-    if (isGitDirectory(gitDir)) connectSubmodule(workTree, gitDir);
+    if (holdsRepository(gitDir)) connectSubmodule(workTree, gitDir);
   }
   const module = readSubmodules(repository).get(from);
   if (module === undefined || !exists(repository.worktreePath(".gitmodules"))) return;

@@ -112,7 +112,7 @@ export interface ParseSettings {
   /** Stop at the first argument that is not an option. */
   stopAtArgument?: boolean;
   /** Leave unknown options in the rest. */
-  keepUnknown?: boolean;
+  forwardsOthers?: boolean;
   /** Leave `--` in the rest. */
   keepDashes?: boolean;
   /** A number such as `-5` sets this key. */
@@ -237,7 +237,7 @@ export function parseOptions(
         );
       }
       if (found === undefined) {
-        if (settings.keepUnknown) {
+        if (settings.forwardsOthers) {
           out.rest.push(argument);
           continue;
         }
@@ -270,7 +270,7 @@ export function parseOptions(
       const letter = argument[at]!;
       const spec = specs.find((spec) => spec.names.includes(letter));
       if (spec === undefined) {
-        if (settings.keepUnknown && at === 1) {
+        if (settings.forwardsOthers && at === 1) {
           out.rest.push(argument);
           break;
         }

@@ -6,7 +6,7 @@
 import { currentBranch } from "../revision.ts";
 import type { ByteString } from "../_bytes.ts";
 import { listDirectory, removeFile } from "../_files.ts";
-import { isGitDirectory } from "../_git_directory.ts";
+import { holdsRepository } from "../_git_directory.ts";
 import { runChild, shellCommand } from "../_program.ts";
 import { parseBool, writeSettings } from "../config.ts";
 import type { IndexEntry } from "../index_file.ts";
@@ -170,7 +170,7 @@ export async function cloneSubmodule(
   if (listDirectory(workTree).length > 0) {
     die(`Cannot clone into '${workTree}': it already exists and is not empty`, 1);
   }
-  if (isGitDirectory(gitDir)) removeFile(`${gitDir}/index`);
+  if (holdsRepository(gitDir)) removeFile(`${gitDir}/index`);
   else {
     const options = [
       ...(shallow ? ["--depth=1"] : []),

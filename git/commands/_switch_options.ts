@@ -5,7 +5,7 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { interpretBranchName } from "../revision.ts";
-import { configuredTrack, type Track } from "../verbs/create_branch.ts";
+import { configuredTrack, type Tracking } from "../verbs/create_branch.ts";
 import { die, Exit } from "../verbs/context.ts";
 import type { SwitchRequest } from "../verbs/switch.ts";
 import type { Cli } from "./cli.ts";
@@ -44,7 +44,7 @@ export function switchRequest(
 }
 
 /** The kind of tracking that `--track` asks for. */
-export function trackOption(o: Options, fallback: Track): Track {
+export function trackOption(o: Options, fallback: Tracking): Tracking {
   let track = fallback;
   for (const [key, value] of o.order) {
     if (key !== "track") continue;

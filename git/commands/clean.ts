@@ -5,7 +5,7 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { listDirectory, nativePath, stat } from "../_files.ts";
-import { isGitDirectory, readGitFile } from "../_git_directory.ts";
+import { holdsRepository, readGitFile } from "../_git_directory.ts";
 import { GitError } from "../errors.ts";
 import { IgnoreRules } from "../ignore.ts";
 import { reason } from "../lock_file.ts";
@@ -159,7 +159,7 @@ function removeOne(run: CleanRun, path: ByteString): boolean {
 /** Whether a directory is the worktree of a repository of its own. */
 function isNestedRepository(full: ByteString): boolean {
   const info = stat(`${full}.git`);
-  if (info?.isDirectory) return isGitDirectory(`${full}.git`);
+  if (info?.isDirectory) return holdsRepository(`${full}.git`);
   if (!info?.isFile) return false;
   try {
     return readGitFile(`${full}.git`) !== undefined;

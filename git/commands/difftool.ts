@@ -37,7 +37,7 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
     args,
     OPTIONS,
     "git difftool [options] [COMMIT [COMMIT]] [-- PATH...]",
-    { keepUnknown: true, keepDashes: true },
+    { forwardsOthers: true, keepDashes: true },
   );
   const { repo, config } = cli;
   const command = o.text("extcmd");

@@ -314,7 +314,7 @@ async function dispatch(
     return 0;
   }
   if (found !== undefined) {
-    cli.gentle = found.needsRepository === false;
+    cli.worksAnywhere = found.needsRepository === false;
     if (found.checksSettings !== false) checkSettings(cli, name);
     const { run } = await found.load();
     const command = pagerCommand(cli, name, args);

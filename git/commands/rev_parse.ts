@@ -12,7 +12,7 @@ import {
   realPath,
   relativePath,
 } from "../_files.ts";
-import { isGitDirectory, readGitFile } from "../_git_directory.ts";
+import { holdsRepository, readGitFile } from "../_git_directory.ts";
 import { GitError } from "../errors.ts";
 import { commitLinks, mergeBases } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
@@ -245,7 +245,7 @@ const OPTIONS = optionTable<Printer>({
     const path = value();
     p.put(
       readGitFile(path) ??
-        (isGitDirectory(path) ? path : die(`Cannot find a repository at '${path}'`)),
+        (holdsRepository(path) ? path : die(`Cannot find a repository at '${path}'`)),
     );
   },
 });

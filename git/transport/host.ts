@@ -17,7 +17,7 @@ import { immediate, systemClock } from "../../_internal/time.ts";
 import { toWebStream } from "../../_internal/web_stream.ts";
 import { type ByteString, concatBytes, decodeText, encodeText } from "../_bytes.ts";
 import { absolutePath, isDirectory, listDirectory } from "../_files.ts";
-import { isGitDirectory } from "../_git_directory.ts";
+import { holdsRepository } from "../_git_directory.ts";
 import { GitError } from "../errors.ts";
 import { serveLfs } from "../lfs/server.ts";
 import { MemoryObjectStore } from "../objects/object_store.ts";
@@ -565,7 +565,7 @@ async function listPage(
     for (const entry of listDirectory(encodeText(`${root}/${queue[at]}`))) {
       const name = queue[at] + entry.name;
       if (!entry.isDirectory || !NAME.test(name)) continue;
-      if (!["", "/.git"].some((end) => isGitDirectory(encodeText(`${root}/${name}${end}`)))) {
+      if (!["", "/.git"].some((end) => holdsRepository(encodeText(`${root}/${name}${end}`)))) {
         queue.push(`${name}/`);
         continue;
       }
@@ -596,7 +596,7 @@ function requestedVersion(header: string): number {
 function findRepository(root: string, name: string): ByteString | undefined {
   const path = encodeText(`${root}/${name}`);
   return [path, `${path}.git`, `${path}/.git`].find((one) =>
-    isDirectory(one) && isGitDirectory(one)
+    isDirectory(one) && holdsRepository(one)
   );
 }
 
@@ -624,7 +624,7 @@ function isInsideRepository(root: string, name: string): boolean {
   if (parts.includes(".git")) return true;
   for (let i = 1; i < parts.length; i++) {
     const above = encodeText(`${root}/${parts.slice(0, i).join("/")}`);
-    if (isDirectory(above) && (isGitDirectory(above) || isDirectory(`${above}/.git`))) return true;
+    if (isDirectory(above) && (holdsRepository(above) || isDirectory(`${above}/.git`))) return true;
   }
   return false;
 }

@@ -7,7 +7,7 @@
 import type { Connection } from "../../_internal/net/byte_stream.ts";
 import { type ByteString, concatBytes, decodeText, encodeText, fromByteString } from "../_bytes.ts";
 import { isDirectory, nativePath, stat } from "../_files.ts";
-import { isGitDirectory, readGitFile } from "../_git_directory.ts";
+import { holdsRepository, readGitFile } from "../_git_directory.ts";
 import { childSettings } from "../_program.ts";
 import { GitError } from "../errors.ts";
 import { Repository } from "../repository.ts";
@@ -65,7 +65,7 @@ export function findServedRepository(
         continue;
       }
     }
-    if (isDirectory(at) && isGitDirectory(at)) return at;
+    if (isDirectory(at) && holdsRepository(at)) return at;
   }
   return undefined;
 }

@@ -39,7 +39,7 @@ import { findServedRepository } from "../transport/transport.ts";
 import { populateWorktree } from "../worktree.ts";
 import { type ClonePlan, type CloneShape, planClone } from "./_clone_plan.ts";
 import { connect, type Exchange, protocolVersion, remoteMessages } from "./connect.ts";
-import { installTracking } from "./create_branch.ts";
+import { recordUpstream } from "./create_branch.ts";
 import { registerPartialClone } from "./fetching/download.ts";
 import { withLazyFetch } from "./lazy_fetch.ts";
 import { prefetchLfs } from "./lfs.ts";
@@ -553,7 +553,7 @@ function placeHead(
   if (kind !== "normal") return;
 
   if (id !== undefined) refs.update({ name: "HEAD", newId: id, message });
-  installTracking(context, prettyRef(name), origin, [name], true);
+  recordUpstream(context, prettyRef(name), origin, [name], true);
 }
 
 /** Copies the objects that are borrowed from other repositories, and stops borrowing. */

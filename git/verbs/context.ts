@@ -24,7 +24,7 @@ import {
   realPath,
   stat,
 } from "../_files.ts";
-import { commonDirectory, isGitDirectory, readGitFile } from "../_git_directory.ts";
+import { commonDirectory, holdsRepository, readGitFile } from "../_git_directory.ts";
 import { currentProcess } from "../_process.ts";
 import { isExecutable, runChild, shellPath, type Variables } from "../_program.ts";
 import { Config, expandHome, writeSettings } from "../config.ts";
@@ -132,7 +132,7 @@ export class Context {
   #config: Config | undefined;
   #abbrev: number | undefined;
   /** Whether the command works without a repository, even where `GIT_DIR` names none. */
-  gentle = false;
+  worksAnywhere = false;
   /** LFS pointers that were checked out as they are: a checkout cannot wait for the network. */
   missingLfsBlobs: ObjectId[] = [];
   /** Called before a partial clone blocks to fetch objects. It may throw to prevent that. */
@@ -292,8 +292,8 @@ export class Context {
       let resolved = gitDirText;
       const info = stat(gitDirText);
       if (info?.isFile) resolved = readGitFile(gitDirText) ?? gitDirText;
-      if (!isGitDirectory(resolved, env)) {
-        if (this.gentle) return undefined;
+      if (!holdsRepository(resolved, env)) {
+        if (this.worksAnywhere) return undefined;
         die(`not a git repository: '${gitDirText}'`);
       }
       gitDir = resolved;

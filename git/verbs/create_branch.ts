@@ -17,10 +17,17 @@ import { interpretBranchName } from "../revision.ts";
 import { checkedOutAt, listWorktrees } from "../worktree_list.ts";
 
 /** How a new branch follows another. */
-export type Track = "never" | "remote" | "always" | "explicit" | "override" | "inherit" | "simple";
+export type Tracking =
+  | "never"
+  | "remote"
+  | "always"
+  | "explicit"
+  | "override"
+  | "inherit"
+  | "simple";
 
 /** Reads `branch.autoSetupMerge`. */
-export function configuredTrack(config: Config): Track {
+export function configuredTrack(config: Config): Tracking {
   const value = config.entry("branch.autosetupmerge")?.value;
   if (value === "always" || value === "inherit" || value === "simple") return value;
   return config.bool("branch.autosetupmerge", true) ? "remote" : "never";
@@ -78,7 +85,7 @@ function missingUpstream({ config }: Context, name: ByteString): Exit {
 export function branchStart(
   context: Context,
   start: ByteString,
-  track: Track,
+  track: Tracking,
 ): { commit: ObjectId; ref: ByteString | undefined } {
   const mustTrack = track === "explicit" || track === "override";
   const id = startObject(context, start);
@@ -136,7 +143,7 @@ function replaceSettings(context: Context, settings: [ByteString, readonly ByteS
 }
 
 /** Writes what a branch follows into the configuration. */
-export function installTracking(
+export function recordUpstream(
   context: Context,
   branch: ByteString,
   remote: ByteString | undefined,
@@ -221,7 +228,7 @@ function directUpstream(context: Context, ref: ByteString): Upstream {
 
 /** How each mode finds the upstream of a branch that starts at `ref` (`branch.autoSetupMerge`). */
 const UPSTREAMS: Record<
-  Track,
+  Tracking,
   (context: Context, ref: ByteString, branch: ByteString) => Upstream | undefined
 > = {
   never: () => undefined,
@@ -241,11 +248,11 @@ export function setupBranchTracking(
   context: Context,
   branch: ByteString,
   ref: ByteString,
-  track: Track,
+  track: Tracking,
   quiet: boolean,
 ): void {
   const upstream = UPSTREAMS[track](context, ref, branch);
-  if (upstream) installTracking(context, branch, upstream.remote, upstream.merges, quiet);
+  if (upstream) recordUpstream(context, branch, upstream.remote, upstream.merges, quiet);
 }
 
 /** Creates or moves a branch; fails as `git branch` does. */
@@ -253,7 +260,13 @@ export function createBranch(
   context: Context,
   name: ByteString,
   start: ByteString,
-  options: { force: boolean; reflog: boolean; quiet: boolean; track: Track; clobberHead?: boolean },
+  options: {
+    force: boolean;
+    reflog: boolean;
+    quiet: boolean;
+    track: Tracking;
+    evenIfInUse?: boolean;
+  },
 ): void {
   const { repo } = context;
   const full = `refs/heads/${name}`;
@@ -261,7 +274,7 @@ export function createBranch(
     die(`'${name}' is not a valid branch name`);
   }
   const exists = repo.refs.exists(full);
-  if (exists && !options.clobberHead) {
+  if (exists && !options.evenIfInUse) {
     if (!options.force) die(`a branch named '${name}' already exists`);
     const where = branchCheckedOut(context, full);
     if (where !== undefined) {

@@ -19,7 +19,7 @@ import {
 } from "../transport/remote.ts";
 import { type PushReport, PushSession } from "../transport/send_pack.ts";
 import { connect, type Exchange, remoteMessages } from "./connect.ts";
-import { installTracking } from "./create_branch.ts";
+import { recordUpstream } from "./create_branch.ts";
 import { pushLfs } from "./lfs.ts";
 import {
   applyLeases,
@@ -450,7 +450,7 @@ function recordUpstreams(
 
   for (const [local, upstream] of links) {
     const branch = prettyRef(local);
-    if (!dryRun) installTracking(context, branch, remote.name, [upstream], quiet);
+    if (!dryRun) recordUpstream(context, branch, remote.name, [upstream], quiet);
     else if (!quiet) {
       context.out(
         `The branch '${branch}' would track '${prettyRef(upstream)}' of '${remote.name}'\n`,

@@ -35,7 +35,7 @@ import {
   switchTree,
 } from "../worktree.ts";
 import { checkedOutAt, listWorktrees } from "../worktree_list.ts";
-import { branchStart, configuredTrack, createBranch, type Track } from "./create_branch.ts";
+import { branchStart, configuredTrack, createBranch, type Tracking } from "./create_branch.ts";
 import { finishAutostash } from "./merging/autostash.ts";
 import { quotePath } from "../quote.ts";
 import { sparseFilterOf } from "../sparse_checkout.ts";
@@ -58,7 +58,7 @@ export interface SwitchRequest {
   /** Whether a branch that another worktree has may be taken. */
   ignoreOthers?: boolean;
   overwriteIgnored?: boolean;
-  track?: Track;
+  track?: Tracking;
   /** Whether a branch that only a remote has is created. Default: `checkout.guess`. */
   guess?: boolean | undefined;
   recurseSubmodules?: Recursion;
@@ -298,7 +298,7 @@ export function switchTo(
     if (creates) {
       createBranch(context, branch, name, {
         force: true,
-        clobberHead: true,
+        evenIfInUse: true,
         reflog: request.createLog ?? false,
         quiet,
         track,

@@ -16,7 +16,7 @@ import {
 import { currentBranch } from "../../revision.ts";
 import type { Remote } from "../../transport/remote.ts";
 import { checkedOutAt, listWorktrees } from "../../worktree_list.ts";
-import { installTracking } from "../create_branch.ts";
+import { recordUpstream } from "../create_branch.ts";
 import { mustRun } from "../nested.ts";
 import { type Context, die, Exit } from "../context.ts";
 import type { FetchOptions } from "../fetch.ts";
@@ -200,7 +200,7 @@ function setUpstream(context: Context, remote: Remote, heads: readonly FetchedHe
   else if (names.length === 0) ignore("no branch was named; name one");
   else if (names.length > 1) ignore("more than one branch was fetched");
   else if (!/^(HEAD$|refs\/heads\/)/.test(names[0]!)) ignore("the source is not a branch");
-  else installTracking(context, branch, remote.name, names, true);
+  else recordUpstream(context, branch, remote.name, names, true);
 }
 
 /** Makes a commit graph the only layer of a chain, which is where a fetch leaves it. */
