@@ -2,7 +2,7 @@
 import { SUITES } from "../../../_internal/testing/suites.ts";
 import { systemClock } from "../../../_internal/time.ts";
 import { runDuckdb, runSqlite, runTpch } from "./logic.ts";
-import { runIsolation, runRegression } from "./regression.ts";
+import { acceptedOverCeiling, runIsolation, runRegression } from "./regression.ts";
 import type { Runner } from "./suite.ts";
 import { openDatabase, openEngine } from "./targets.ts";
 
@@ -17,12 +17,18 @@ const RUNNERS = new Map<string, Runner>(
   }),
 );
 
-const USAGE = `Usage: run.ts ${[...RUNNERS.keys()].join("|")} [NAME…] [--diff] [--url=URL]
+const USAGE = `Usage: run.ts ${
+  [...RUNNERS.keys()].join("|")
+} [NAME…] [--diff] [--accepted] [--url=URL]
   NAME       a file without its extension, or a folder; all by default
   --diff     show each difference: - is expected, + is actual
+  --accepted show each statement of a regression script that should fail and does not,
+             and fail only if they exceed the ceiling
   --url=URL  run on temporary databases of this server instead of the engine`;
 
-const [suite = "", ...names] = Deno.args.filter((argument) => !/^--(diff$|url=)/.test(argument));
+const [suite = "", ...names] = Deno.args.filter((argument) =>
+  !/^--(diff$|accepted$|url=)/.test(argument)
+);
 const runner = RUNNERS.get(suite);
 if (runner === undefined || names.some((name) => name.startsWith("-"))) {
   console.error(USAGE);
@@ -35,15 +41,26 @@ const open = () => url === undefined ? openEngine(folder, version) : openDatabas
 const start = systemClock.monotonic();
 let passed = 0;
 let all = 0;
-for await (const { name, total, failures } of runner({ folder, names, open })) {
+let refused = 0;
+const accepted = [];
+let isOverCeiling = false;
+for await (const result of runner({ folder, names, open })) {
+  const { name, total, failures, refusals } = result;
+  isOverCeiling ||= acceptedOverCeiling(result).length > 0;
   if (Deno.args.includes("--diff")) { for (const failure of failures) console.log(failure); }
   if (suite !== "duckdb" || failures.length > 0) {
     console.log(`${name}: ${total - failures.length} of ${total}`);
   }
   passed += total - failures.length;
   all += total;
+  refused += refusals?.total ?? 0;
+  accepted.push(...refusals?.accepted ?? []);
 }
+
+if (Deno.args.includes("--accepted")) console.log(accepted.join("\n"));
+if (refused > 0) console.log(`accepted: ${accepted.length} of ${refused} that fail in PostgreSQL`);
 console.log(
   `${suite}: ${passed} of ${all} in ${((systemClock.monotonic() - start) / 1000).toFixed(1)} s`,
 );
-Deno.exitCode = all > 0 && passed === all ? 0 : 1;
+const isGood = Deno.args.includes("--accepted") ? !isOverCeiling : passed === all;
+Deno.exitCode = all > 0 && isGood ? 0 : 1;
