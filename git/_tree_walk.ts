@@ -351,7 +351,7 @@ export class TreeWalk {
       if (i === this.#rawSize) return NOTHING;
       throw new GitError(
         "not_found",
-        `Cannot pack ${toHex(id, at, at + this.#rawSize)}: the object is missing or damaged`,
+        `Cannot read ${toHex(id, at, at + this.#rawSize)}: the object is missing or damaged`,
       );
     }
     if (object.type !== "tree") {

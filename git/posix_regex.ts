@@ -89,7 +89,7 @@ class Parser {
   parse(): RegexpNode {
     const node = this.#alternatives();
     if (this.#at < this.#text.length) {
-      this.#fail("Unmatched ) or \\)");
+      this.#fail("The pattern closes a group that it never opened");
     }
     return node;
   }
@@ -99,7 +99,7 @@ class Parser {
   }
 
   #alternatives(): RegexpNode {
-    if (++this.#depth > MAX_DEPTH) this.#fail("Regular expression too big");
+    if (++this.#depth > MAX_DEPTH) this.#fail("The pattern is too big: its groups nest too deeply");
     const bar = this.#extended ? "|" : "\\|";
     const parts: RegexpNode[] = [this.#sequence()];
     while (this.#looking(bar)) {
@@ -159,12 +159,16 @@ class Parser {
     const closed = match !== null && (this.#extended ? match[4] === "" : match[4] === "\\");
     if (!closed || (match[1] === "" && match[2] === "")) {
       if (this.#extended && !/^[\d,]/.test(this.#text.slice(this.#at + 1))) return undefined;
-      this.#fail(closed ? "Invalid content of \\{\\}" : "Unmatched \\{");
+      this.#fail(
+        closed
+          ? "The braces of a repetition need a number"
+          : "A repetition needs numbers and a closing brace",
+      );
     }
     const min = match[1] === "" ? 0 : Number(match[1]);
     const max = match[2] === "" ? min : match[3] === "" ? Infinity : Number(match[3]);
     if (min > MAX_REPEAT || (max !== Infinity && max > MAX_REPEAT) || min > max) {
-      this.#fail("Invalid content of \\{\\}");
+      this.#fail(`The counts of a repetition must be in order, and at most ${MAX_REPEAT}`);
     }
     this.#at += open + match[0].length;
     return [min, max];
@@ -186,7 +190,7 @@ class Parser {
         this.#at++;
         return this.#literal(42);
       }
-      this.#fail("Invalid preceding regular expression");
+      this.#fail(`The pattern has nothing for '${c}' to repeat`);
     }
     if (c === "[") return this.#bracket();
     if (c === ".") {
@@ -210,7 +214,7 @@ class Parser {
       this.#at++;
       const index = ++this.groupCount;
       const body = this.#alternatives();
-      if (this.#text[this.#at] !== ")") this.#fail("Unmatched ( or \\(");
+      if (this.#text[this.#at] !== ")") this.#fail("The pattern leaves a group open");
       this.#at++;
       return { kind: "group", body, index };
     }
@@ -221,12 +225,12 @@ class Parser {
 
   #escape(): RegexpNode {
     const c = this.#text[this.#at + 1];
-    if (c === undefined) this.#fail("Trailing backslash");
+    if (c === undefined) this.#fail("The pattern ends in the middle of an escape");
     this.#at += 2;
     if (!this.#extended && c === "(") {
       const index = ++this.groupCount;
       const body = this.#alternatives();
-      if (!this.#looking("\\)")) this.#fail("Unmatched ( or \\(");
+      if (!this.#looking("\\)")) this.#fail("The pattern leaves a group open");
       this.#at += 2;
       return { kind: "group", body, index };
     }
@@ -254,7 +258,7 @@ class Parser {
       set[c] = 1;
     };
     for (let first = true;; first = false) {
-      if (at >= text.length) this.#fail("Unmatched [, [^, [:, [., or [=");
+      if (at >= text.length) this.#fail("A set of characters lacks its ']'");
       if (text[at] === "]" && !first) break;
       let low: number;
       const named = /^\[([:.=])(.*?)\1\]/s.exec(text.slice(at, at + 40));
@@ -262,18 +266,18 @@ class Parser {
         at += named[0].length;
         if (named[1] === ":") {
           const test = CLASSES[named[2]!];
-          if (test === undefined) this.#fail("Invalid character class name");
+          if (test === undefined) this.#fail(`There is no class ${named[0]}`);
           for (let c = 0; c < 256; c++) if (test(c)) add(c);
           continue;
         }
-        if (named[2]!.length !== 1) this.#fail("Invalid collation character");
+        if (named[2]!.length !== 1) this.#fail(`${named[0]} must hold a single character`);
         low = named[2]!.charCodeAt(0);
       } else low = text.charCodeAt(at++);
       if (text[at] === "-" && at + 1 < text.length && text[at + 1] !== "]") {
         const end = /^\[[.=](.)[.=]\]/s.exec(text.slice(at + 1, at + 7));
         const high = end === null ? text.charCodeAt(at + 1) : end[1]!.charCodeAt(0);
         at += 1 + (end === null ? 1 : end[0].length);
-        if (high < low) this.#fail("Invalid range end");
+        if (high < low) this.#fail("A range of characters runs backwards");
         for (let c = low; c <= high; c++) add(c);
       } else add(low);
     }
@@ -311,7 +315,7 @@ export class PosixRegex {
   readonly #groupCount: number;
 
   /**
-   * Compiles `source`. Throws `GitError`: "invalid" with the words of the C library for bad
+   * Compiles `source`. Throws `GitError`: "invalid" for bad
    * syntax and for back-references, "limit" when it is too big.
    */
   constructor(source: ByteString, options: PosixRegexOptions = {}) {
@@ -320,7 +324,7 @@ export class PosixRegex {
       longest: true,
       maxStates: MAX_STATES,
       tooLarge() {
-        throw new GitError("limit", "Regular expression too big");
+        throw new GitError("limit", "The pattern is too big to compile");
       },
     });
     this.#groupCount = parser.groupCount;

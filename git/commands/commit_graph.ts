@@ -80,7 +80,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   };
   if (o.flag("stdin-commits")) {
     for (const line of cli.stdinLines()) {
-      if (!store.has(line)) die(`Expected a full object ID on each line, but read '${line}'`);
+      if (!store.has(line)) die(`There is no object with the full ID '${line}'`);
       start(line);
     }
   } else if (o.flag("reachable")) {

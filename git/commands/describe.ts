@@ -19,20 +19,20 @@ import { type Options, type OptionSpecs, parseOptions, usageError } from "./_opt
 import { run as nameRev } from "./name_rev.ts";
 
 const OPTIONS: OptionSpecs = [
+  { names: ["abbrev"], kind: "optional" },
+  { names: ["all"] },
+  { names: ["always"] },
+  { names: ["broken"], kind: "optional" },
+  { names: ["candidates"], kind: "number" },
   { names: ["contains"] },
   { names: ["debug"], unread: "harmless" },
-  { names: ["all"] },
-  { names: ["tags"] },
-  { names: ["long"] },
-  { names: ["first-parent"] },
-  { names: ["abbrev"], kind: "optional" },
-  { names: ["exact-match"] },
-  { names: ["candidates"], kind: "number" },
-  { names: ["match"], kind: "list" },
-  { names: ["exclude"], kind: "list" },
-  { names: ["always"] },
   { names: ["dirty"], kind: "optional" },
-  { names: ["broken"], kind: "optional" },
+  { names: ["exact-match"] },
+  { names: ["exclude"], kind: "list" },
+  { names: ["first-parent"] },
+  { names: ["long"] },
+  { names: ["match"], kind: "list" },
+  { names: ["tags"] },
 ];
 const USAGE = "git describe [<options>] [--dirty[=<mark>] | <commit>... | <blob>]";
 const DEFAULT_CANDIDATES = 10;

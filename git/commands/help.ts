@@ -20,7 +20,7 @@ const ROWS: Readonly<Record<string, Row>> = {
   "apply": ["Change files as a patch describes.", "--index fix.patch"],
   "archive": ["Write a tree as a tar or zip archive.", "-o source.zip HEAD"],
   "bisect": [
-    "Search for the commit that introduced a bug.",
+    "Halve a range of commits until the first bad one is left.",
     "start HEAD HEAD~2",
     "(start | bad | good | skip | reset | log | replay | run) [ARGUMENT...]",
   ],
@@ -184,7 +184,10 @@ const ROWS: Readonly<Record<string, Row>> = {
   ],
   "revert": ["Undo commits with new ones.", "--no-edit HEAD"],
   "rm": ["Delete files, and stop tracking them.", "--cached README.md"],
-  "send-pack": ["Push objects over Git's protocol.", "../origin main"],
+  "send-pack": [
+    "Update the refs of another repository, at a lower level than push.",
+    "../origin main",
+  ],
   "shortlog": [
     "Summarise the history by author.",
     "-sn HEAD",

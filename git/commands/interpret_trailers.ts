@@ -11,17 +11,17 @@ import type { Cli } from "./cli.ts";
 import { type OptionSpecs, parseOptions, usageError } from "./_options.ts";
 
 const OPTIONS: OptionSpecs = [
-  { names: ["in-place"] },
-  { names: ["trim-empty"] },
-  { names: ["where"], kind: "value" },
   { names: ["if-exists"], kind: "value" },
   { names: ["if-missing"], kind: "value" },
-  { names: ["only-trailers"] },
-  { names: ["only-input"] },
-  { names: ["unfold"] },
-  { names: ["parse"], negatable: false },
+  { names: ["in-place"] },
   { names: ["no-divider"] },
+  { names: ["only-input"] },
+  { names: ["only-trailers"] },
+  { names: ["parse"], negatable: false },
   { names: ["trailer"], kind: "list" },
+  { names: ["trim-empty"] },
+  { names: ["unfold"] },
+  { names: ["where"], kind: "value" },
 ];
 
 /** `git interpret-trailers` */

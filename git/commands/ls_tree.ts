@@ -42,7 +42,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   const id = cli.tryRevision(o.rest[0]!, { prefer: "treeish" });
   if (id === undefined) die(`Cannot find an object named '${o.rest[0]}'`);
   const tree = peelTo(repo.objects, id, "tree");
-  if (tree === undefined) die("Only a tree, or a commit or tag that leads to one, can be archived");
+  if (tree === undefined) die(`'${o.rest[0]}' is not a tree, and does not lead to one`);
   const prefix = o.flag("full-tree") ? "" : cli.prefix;
   const shownPrefix = o.flag("full-name") || o.flag("full-tree") ? "" : prefix;
   const paths = o.rest.slice(1).map((path) => {

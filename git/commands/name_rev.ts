@@ -15,16 +15,16 @@ import { landmarksOf, nameCommits, type NamedRef } from "./_commit_names.ts";
 import { type Options, type OptionSpecs, parseOptions, usageError } from "./_options.ts";
 
 const OPTIONS: OptionSpecs = [
-  { names: ["name-only"] },
-  { names: ["tags"] },
-  { names: ["refs"], kind: "list" },
-  { names: ["exclude"], kind: "list" },
   { names: ["all"] },
-  { names: ["stdin"] },
-  { names: ["annotate-stdin"] },
-  { names: ["undefined"] },
   { names: ["always"] },
+  { names: ["annotate-stdin"] },
+  { names: ["exclude"], kind: "list" },
+  { names: ["name-only"] },
   { names: ["peel-tag"] },
+  { names: ["refs"], kind: "list" },
+  { names: ["stdin"] },
+  { names: ["tags"] },
+  { names: ["undefined"] },
 ];
 const USAGE = "git name-rev [<options>] (<commit>... | --all | --annotate-stdin)";
 /** How much older than a commit its descendants may claim to be, and still be searched. */

@@ -163,7 +163,7 @@ export function run(cli: Cli, args: ByteString[]): number {
       let copied = false;
       for (const pair of pairs) {
         if (o.flag("stdin") && pair.length < 2) {
-          die(`Expected two commits on each line, but read '${pair[0]}'`);
+          die(`Expected two objects on each line, but read '${pair[0]}'`);
         }
         const from = object(pair[0]), to = object(pair[1]);
         const note = notes.get(from);

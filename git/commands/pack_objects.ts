@@ -165,7 +165,7 @@ export function run(cli: Cli, args: ByteString[]): number {
       }
       const id = line.slice(0, repo.algorithm.hexSize);
       if (!/^[0-9a-f]+$/.test(id) || id.length !== repo.algorithm.hexSize) {
-        die(`Each line must begin with a full object ID, unlike '${line}'\n`);
+        die(`Each line must begin with a full object ID, unlike '${line}'`);
       }
       list.push({ id, path: line.slice(repo.algorithm.hexSize + 1) });
     }

@@ -43,7 +43,9 @@ export function run(cli: Cli, args: ByteString[]): number {
   }
   const limit = o.text("expire") === undefined ? Infinity : limitOf(cli, o.text("expire")!);
   const used = objectsInUse(repo);
-  const extra = o.rest.map((name) => cli.tryRevision(name) ?? die(`Unknown argument ${name}`));
+  const extra = o.rest.map((name) =>
+    cli.tryRevision(name) ?? die(`Cannot find an object named '${name}'`)
+  );
   for (const object of walkObjects(repo.objects, { include: extra.map((id) => ({ id })) })) {
     used.add(object.id);
   }

@@ -105,7 +105,7 @@ export class MemoryObjectStore implements ObjectStore {
 export function mustRead(store: ObjectStore, id: ObjectId): GitObject {
   const object = store.read(id);
   if (object === undefined) {
-    throw new GitError("not_found", `Cannot pack ${id}: the object is missing or damaged`);
+    throw new GitError("not_found", `Cannot read ${id}: the object is missing or damaged`);
   }
   return object;
 }
