@@ -3,14 +3,12 @@
  *
  * @module
  */
-import { type ByteString, trimSpace, trimSpaceEnd } from "./_bytes.ts";
+import { type ByteString, trimSpaceEnd } from "./_bytes.ts";
 import {
   directoryName,
   isAbsolute,
   isDirectory,
   joinPath,
-  lstat,
-  nativePath,
   normalisePath,
   readTextIfAny,
   realPath,
@@ -18,35 +16,23 @@ import {
 } from "./_files.ts";
 import { GitError } from "./errors.ts";
 import type { Environment } from "./ident.ts";
-import { isHex } from "./objects/objects.ts";
+import { readRefText } from "./refs/loose_ref.ts";
 
-/** Whether a directory looks like a Git directory: `HEAD`, `objects/`, `refs/`. */
+/** A value of `HEAD`: a ref below `refs/`, or an ID of either hash. */
+const HEAD_TEXT = /^ref:\s*refs\/|^\s*[0-9a-f]{40}(?:[0-9a-f]{24})?\s*$/;
+
+function requiredFolders(gitDir: ByteString, environment: Environment): ByteString[] {
+  const shared = commonDirectory(gitDir, environment);
+  return [`${shared}/refs`, environment.get("GIT_OBJECT_DIRECTORY") ?? `${shared}/objects`];
+}
+
+/** Whether a directory has the parts that gitrepository-layout requires. */
 export function holdsRepository(
   path: ByteString,
   environment: Environment = NO_ENVIRONMENT,
 ): boolean {
-  const head = lstat(`${path}/HEAD`);
-  if (head === undefined) return false;
-  if (head.isSymlink) {
-    try {
-      if (!Deno.readLinkSync(nativePath(`${path}/HEAD`)).startsWith("refs/")) return false;
-    } catch {
-      return false;
-    }
-  } else {
-    const text = readTextIfAny(`${path}/HEAD`);
-    if (text === undefined) return false;
-    const trimmed = trimSpace(text);
-    if (
-      !(text.startsWith("ref:") && trimSpace(trimmed.slice(4)).startsWith("refs/")) &&
-      !isHex(trimmed, 40) && !isHex(trimmed, 64)
-    ) {
-      return false;
-    }
-  }
-  const common = commonDirectory(path, environment);
-  const objects = environment.get("GIT_OBJECT_DIRECTORY") ?? `${common}/objects`;
-  return isDirectory(objects) && isDirectory(`${common}/refs`);
+  const head = readRefText(`${path}/HEAD`, { followsLinks: false }) ?? "";
+  return HEAD_TEXT.test(head) && requiredFolders(path, environment).every(isDirectory);
 }
 
 /** The common directory of a Git directory (`commondir` file). */

@@ -3,15 +3,15 @@
  *
  * @module
  */
-import { type ByteString, decodeText } from "./_bytes.ts";
+import type { ByteString } from "./_bytes.ts";
 import {
   absolutePath,
-  directoryName,
   exists,
   isDirectory,
   listDirectory,
   lstat,
   makeDirectories,
+  movePath,
   nativePath,
   readTextIfAny,
   realPath,
@@ -23,7 +23,7 @@ import {
 import { commonDirectory, NO_ENVIRONMENT, readGitFile } from "./_git_directory.ts";
 import { isPermitted } from "./_process.ts";
 import { isExecutable } from "./_program.ts";
-import { editConfig, updateConfigFile } from "./config.ts";
+import { Config, writeSettings } from "./config.ts";
 import { loadConfig, localValue } from "./config_files.ts";
 import { GitError } from "./errors.ts";
 import { type HashAlgorithm, SHA1 } from "./objects/hash_algorithm.ts";
@@ -49,116 +49,183 @@ export interface InitOptions extends OpenOptions {
   shared?: ByteString | undefined;
 }
 
+type Request = InitOptions & { gitDir?: ByteString | undefined; workTree?: ByteString | undefined };
+
+/** The paths that a repository should have, each with the function that creates it. */
+type Blueprint = Map<ByteString, (path: ByteString) => void>;
+
+/** The decisions about a repository, which are made before its files are. */
+interface Design {
+  readonly paths: RepositoryPaths;
+  /** The target of a new `HEAD`; `undefined` if the repository exists. */
+  readonly firstBranch: ByteString | undefined;
+  readonly hash: string;
+  readonly hasReftable: boolean;
+  /** The settings so far, with those of the template. */
+  readonly config: Config;
+}
+
 /** Creates the files of a repository, or those that an existing one lacks. */
 export function writeRepository(
   target: ByteString,
-  options: InitOptions & { gitDir?: ByteString | undefined; workTree?: ByteString | undefined },
+  request: Request,
 ): { paths: RepositoryPaths; existed: boolean } {
-  const environment = options.environment ?? NO_ENVIRONMENT;
-  let gitDir = options.gitDir ?? (options.bare ? target : `${target}/.git`);
-  makeDirectories(options.bare ? gitDir : target);
-  let workTree: ByteString | undefined = options.bare ? undefined : options.workTree ?? target;
-  const existing = stat(gitDir);
-  if (options.separateGitDir !== undefined) {
-    const separate = absolutePath(options.separateGitDir);
-    if (existing !== undefined) {
-      // A symbolic link at `.git` stays and gets the new address written through it.
-      const from = existing.isFile ? readGitFile(gitDir)! : realPath(gitDir);
-      if (from !== separate) {
-        makeDirectories(directoryName(separate));
-        Deno.renameSync(nativePath(from), nativePath(separate));
-        readdressWorktrees(separate);
-      }
-      if (existing.isDirectory) gitDir = from;
-    }
-    makeDirectories(separate);
-    Deno.writeTextFileSync(nativePath(gitDir), `gitdir: ${decodeText(separate)}\n`);
-    gitDir = separate;
-  } else if (existing?.isFile) {
-    gitDir = readGitFile(gitDir)!;
+  const sharing = sharedValue(request.shared ?? "0");
+  const design = designOf(placeRepository(target, request), request);
+  const { paths, firstBranch } = design;
+
+  for (const [path, create] of blueprintOf(design, request)) {
+    if (!exists(path)) create(path);
   }
-  const existed = stat(`${gitDir}/HEAD`) !== undefined || lstat(`${gitDir}/HEAD`) !== undefined;
+  if (design.hasReftable && firstBranch !== undefined) {
+    openRefStore(paths.gitDir, paths.gitDir, request.algorithm ?? SHA1).setSymbolic(
+      "HEAD",
+      firstBranch,
+    );
+  }
+
+  writeSettings(`${paths.commonDir}/config`, settingsOf(design, request.workTree, sharing));
+  shareFiles(paths.gitDir, sharing);
+  return { paths, existed: firstBranch === undefined };
+}
+
+/** Makes the outer folders, and brings the Git directory to where it is wanted. */
+function placeRepository(target: ByteString, request: Request): RepositoryPaths {
+  const { bare, separateGitDir, gitDir: entrance = bare ? target : `${target}/.git` } = request;
+  const present = readGitFile(entrance) ?? entrance;
+  const gitDir = separateGitDir === undefined ? present : absolutePath(separateGitDir);
+  if (!bare) makeDirectories(target);
+
+  if (separateGitDir !== undefined) {
+    // A symbolic link at `.git` stays, and the new address is written through it.
+    const [pointer, source] = [realPath(entrance), realPath(present)];
+    if (isDirectory(source) && source !== gitDir) {
+      movePath(source, gitDir);
+      readdressWorktrees(gitDir);
+    }
+    writeFile(pointer, `gitdir: ${gitDir}\n`);
+  }
+
   makeDirectories(gitDir);
-  const commonDir = commonDirectory(gitDir);
-  const { template } = options;
-  if (template === undefined) writeDefaultTemplate(commonDir);
-  else if (template !== "") copyTemplate(template, commonDir);
-  const reftable = existed ? exists(`${commonDir}/reftable`) : options.refFormat === "reftable";
-  for (
-    const directory of [
-      ...(reftable ? ["refs", "reftable"] : ["refs/heads", "refs/tags"]),
-      "objects/info",
-      "objects/pack",
-    ]
-  ) {
-    if (directory.startsWith("objects") && environment.get("GIT_OBJECT_DIRECTORY") !== undefined) {
-      makeDirectories(`${environment.get("GIT_OBJECT_DIRECTORY")}/${directory.slice(8)}`);
-    } else makeDirectories(`${commonDir}/${directory}`);
-  }
-  const config = loadConfig({
-    environment,
-    paths: { gitDir, commonDir, workTree },
-    ...(options.overrides === undefined ? {} : { overrides: options.overrides }),
-  });
-  const known = localValue(config, "extensions.objectformat") ?? "sha1";
-  if (existed && options.algorithm !== undefined && options.algorithm.name !== known) {
-    throw new GitError("invalid", "Cannot change the hash algorithm of an existing repository");
-  }
-  if (!existed) {
-    const branch = options.initialBranch ?? config.get("init.defaultbranch") ?? "master";
-    if (!isRefName(`refs/heads/${branch}`)) {
-      throw new GitError(
-        "invalid",
-        `Cannot begin with the branch '${branch}': the name is not allowed`,
-      );
+  const workTree = bare ? undefined : request.workTree ?? target;
+  return { gitDir, commonDir: commonDirectory(gitDir), workTree };
+}
+
+/** An existing repository keeps its design. A new one follows the request. */
+function designOf(paths: RepositoryPaths, request: Request): Design {
+  const { environment = NO_ENVIRONMENT, overrides = [], template, algorithm } = request;
+  const own = loadConfig({ environment, paths, overrides });
+
+  if (exists(`${paths.gitDir}/HEAD`)) {
+    const hash = localValue(own, "extensions.objectformat") ?? SHA1.name;
+    if (hash !== (algorithm?.name ?? hash)) {
+      throw new GitError("invalid", "Cannot change the hash algorithm of an existing repository");
     }
-    // Beside reftables, the file is only there so that older programs see a repository.
-    writeFile(`${gitDir}/HEAD`, `ref: refs/heads/${reftable ? ".invalid" : branch}\n`);
-    if (reftable) {
-      writeFile(`${gitDir}/reftable/tables.list`, "");
-      openRefStore(gitDir, gitDir, options.algorithm ?? SHA1).setSymbolic(
-        "HEAD",
-        `refs/heads/${branch}`,
-      );
-    }
+    const hasReftable = exists(`${paths.commonDir}/reftable`);
+    return { paths, config: own, hash, hasReftable, firstBranch: undefined };
   }
-  const sha256 = existed ? known === "sha256" : options.algorithm?.name === "sha256";
-  const configFile = `${commonDir}/config`;
-  const format = localValue(config, "core.repositoryformatversion");
-  const settings: [string, string | undefined][] = [
-    [
-      "core.repositoryformatversion",
-      existed && format !== undefined ? format : sha256 || reftable ? "1" : "0",
-    ],
-    ["core.filemode", String(keepsExecutableBit(gitDir))],
-    ["core.bare", workTree === undefined ? "true" : "false"],
-  ];
-  if (workTree !== undefined && config.entry("core.logallrefupdates") === undefined) {
-    settings.push(["core.logallrefupdates", "true"]);
+
+  const presets = Config.parse((template && readTextIfAny(`${template}/config`)) ?? "", template);
+  const config = new Config([...presets.entries, ...own.entries]);
+  const branch = request.initialBranch ?? config.get("init.defaultbranch") ?? "master";
+  const firstBranch = `refs/heads/${branch}`;
+  if (!isRefName(firstBranch)) {
+    throw new GitError(
+      "invalid",
+      `Cannot begin with the branch '${branch}': the name is not allowed`,
+    );
   }
-  if (options.workTree !== undefined && `${options.workTree}/.git` !== gitDir) {
-    settings.push(["core.worktree", options.workTree]);
+  const hasReftable = request.refFormat === "reftable";
+  return { paths, config, hash: (algorithm ?? SHA1).name, hasReftable, firstBranch };
+}
+
+function fileWith(text: ByteString): (path: ByteString) => void {
+  return (path) => writeFile(path, text);
+}
+
+/** The files of a repository when the user has no template. */
+const DEFAULT_TEMPLATE: Blueprint = new Map([
+  ["branches", makeDirectories],
+  ["description", fileWith("No description yet. Replace this line to give the repository one.\n")],
+  ["hooks", makeDirectories],
+  ["info", makeDirectories],
+  [
+    "info/exclude",
+    fileWith(
+      "# Patterns of files that Git leaves alone in this repository only, one a line.\n" +
+        "# Patterns for everybody belong into .gitignore.\n",
+    ),
+  ],
+]);
+
+/** Lists a template level by level, without its hidden files. An empty path means no template. */
+function readTemplate(root: ByteString): Blueprint {
+  const visibleIn = (folder: ByteString) =>
+    listDirectory(`${root}/${folder}`).filter(({ name }) => name[0] !== ".")
+      .map(({ name, isDirectory, isSymlink }) => ({ name: folder + name, isDirectory, isSymlink }));
+
+  const entries = root === "" ? [] : visibleIn("");
+  for (const { name, isDirectory } of entries) {
+    if (isDirectory) entries.push(...visibleIn(`${name}/`));
   }
-  if (!existed && !hasSymbolicLinks(gitDir)) settings.push(["core.symlinks", "false"]);
-  if (!existed && exists(`${gitDir}/hEaD`)) settings.push(["core.ignorecase", "true"]);
-  if (reftable) settings.push(["extensions.refstorage", "reftable"]);
-  if (sha256) settings.push(["extensions.objectformat", "sha256"]);
-  const shared = options.shared;
-  if (shared !== undefined && sharedValue(shared) !== "0") {
-    settings.push(["core.sharedrepository", sharedValue(shared)]);
-    settings.push(["receive.denyNonFastforwards", "true"]);
-  }
-  updateConfigFile(configFile, (text) => {
-    for (const [key, value] of settings) {
-      text = editConfig(text, `file ${configFile}`, key, value, { all: true }).text;
-    }
-    return text;
-  });
-  if (options.separateGitDir !== undefined && workTree !== undefined) {
-    workTree = options.workTree ?? target;
-  }
-  if (shared !== undefined) shareFiles(gitDir, sharedValue(shared));
-  return { paths: { gitDir, commonDir, workTree }, existed };
+
+  return new Map(entries.map(({ name, isDirectory, isSymlink }) => {
+    const source = nativePath(`${root}/${name}`);
+    const copy = (path: ByteString) =>
+      isSymlink
+        ? Deno.symlinkSync(Deno.readLinkSync(source), nativePath(path))
+        : Deno.copyFileSync(source, nativePath(path));
+    return [name, isDirectory ? makeDirectories : copy];
+  }));
+}
+
+/** `HEAD` comes last, since it marks the repository as existing. */
+function blueprintOf({ paths, firstBranch, hasReftable }: Design, request: Request): Blueprint {
+  const { gitDir, commonDir } = paths;
+  const objects = request.environment?.get("GIT_OBJECT_DIRECTORY") ?? `${commonDir}/objects`;
+  const refs = hasReftable ? ["refs", "reftable"] : ["refs/heads", "refs/tags"];
+  const template = request.template === undefined
+    ? DEFAULT_TEMPLATE
+    : readTemplate(request.template);
+
+  const blueprint: Blueprint = new Map();
+  for (const name of ["info", "pack"]) blueprint.set(`${objects}/${name}`, makeDirectories);
+  for (const name of refs) blueprint.set(`${commonDir}/${name}`, makeDirectories);
+  for (const [name, create] of template) blueprint.set(`${commonDir}/${name}`, create);
+  if (firstBranch === undefined) return blueprint;
+
+  // Beside reftables, the file `HEAD` is only there so that older programs see a repository.
+  if (hasReftable) blueprint.set(`${gitDir}/reftable/tables.list`, fileWith(""));
+  const head = hasReftable ? "refs/heads/.invalid" : firstBranch;
+  return blueprint.set(`${gitDir}/HEAD`, fileWith(`ref: ${head}\n`));
+}
+
+/** The settings that describe a repository, in the order in which its file lists them. */
+function settingsOf(
+  design: Design,
+  namedTree: ByteString | undefined,
+  sharing: ByteString,
+): Record<string, ByteString> {
+  const { paths: { gitDir, workTree }, config, hash, hasReftable } = design;
+  const isNew = design.firstBranch !== undefined;
+  const extensions = {
+    ...(hasReftable && { "extensions.refstorage": "reftable" }),
+    ...(hash === "sha256" && { "extensions.objectformat": hash }),
+  };
+  const version = isNew ? undefined : localValue(config, "core.repositoryformatversion");
+
+  return {
+    "core.repositoryformatversion": version ?? (Object.keys(extensions).length > 0 ? "1" : "0"),
+    "core.filemode": String(keepsExecutableBit(gitDir)),
+    "core.bare": String(workTree === undefined),
+    ...(workTree && !config.has("core.logallrefupdates") && { "core.logallrefupdates": "true" }),
+    ...(namedTree && `${namedTree}/.git` !== gitDir && { "core.worktree": namedTree }),
+    ...(isNew && !hasSymbolicLinks(gitDir) && { "core.symlinks": "false" }),
+    ...(isNew && exists(`${gitDir}/hEaD`) && { "core.ignorecase": "true" }),
+    ...extensions,
+    ...(sharing !== "0" &&
+      { "core.sharedrepository": sharing, "receive.denyNonFastforwards": "true" }),
+  };
 }
 
 function keepsExecutableBit(gitDir: ByteString): boolean {
@@ -184,25 +251,6 @@ function readdressWorktrees(commonDir: ByteString): void {
     const file = readTextIfAny(`${commonDir}/worktrees/${name}/gitdir`)?.trimEnd();
     if (file === undefined || !stat(file)?.isFile) continue;
     writeFile(file, `gitdir: ${commonDir}/worktrees/${name}\n`);
-  }
-}
-
-/** Writes the files that a repository gets when the user has no template. */
-function writeDefaultTemplate(gitDir: ByteString): void {
-  for (const directory of ["branches", "hooks", "info"]) makeDirectories(`${gitDir}/${directory}`);
-  const files: [string, string][] = [
-    [
-      "description",
-      "No description yet. Replace this line to give the repository one.\n",
-    ],
-    [
-      "info/exclude",
-      "# Patterns of files that Git leaves alone in this repository only, one a line.\n# Patterns for everybody belong into .gitignore.\n",
-    ],
-  ];
-  for (const [name, text] of files) {
-    const path = `${gitDir}/${name}`;
-    if (lstat(path) === undefined) Deno.writeTextFileSync(nativePath(path), text);
   }
 }
 
@@ -268,22 +316,6 @@ export function sharedValue(shared: ByteString): ByteString {
         );
       }
       return `0${mode.toString(8)}`;
-    }
-  }
-}
-
-function copyTemplate(from: ByteString, to: ByteString): void {
-  for (const entry of listDirectory(from)) {
-    if (entry.name.startsWith(".")) continue;
-    const source = `${from}/${entry.name}`;
-    const target = `${to}/${entry.name}`;
-    if (entry.isDirectory) {
-      makeDirectories(target);
-      copyTemplate(source, target);
-    } else if (lstat(target) === undefined) {
-      if (entry.isSymlink) {
-        Deno.symlinkSync(Deno.readLinkSync(nativePath(source)), nativePath(target));
-      } else Deno.copyFileSync(nativePath(source), nativePath(target));
     }
   }
 }

@@ -127,25 +127,15 @@ export function runChild(command: readonly ByteString[], options: ProgramOptions
   return runProgram(command, options).code;
 }
 
+/** A quotation, which the end of the text closes too, or an escaped character. */
+const QUOTED = /'(?<single>[^']*)'?|"(?<double>(?:[^"\\]+|\\.?)*)"?|\\./gs;
+const WORD = new RegExp(String.raw`(?:[^\t-\r '"\\]+|${QUOTED.source}|\\)+`, "gs");
+
+function unquote(piece: ByteString, single?: ByteString, double?: ByteString): ByteString {
+  return single ?? (double ?? piece).replace(/\\(.)/gs, "$1");
+}
+
 /** Splits text into words as a shell would, with quotes and backslashes. */
 export function splitWords(text: ByteString): ByteString[] {
-  const out: ByteString[] = [];
-  let word: ByteString | undefined;
-  let quote = "";
-  for (let i = 0; i < text.length; i++) {
-    const c = text[i]!;
-    if (quote === "" && /\s/.test(c)) {
-      if (word !== undefined) out.push(word);
-      word = undefined;
-    } else if (quote === "" && (c === "'" || c === '"')) {
-      quote = c;
-      word ??= "";
-    } else if (c === quote) quote = "";
-    else {
-      if (c === "\\" && quote !== "'" && i + 1 < text.length) i++;
-      word = (word ?? "") + text[i];
-    }
-  }
-  if (word !== undefined) out.push(word);
-  return out;
+  return (text.match(WORD) ?? []).map((word) => word.replace(QUOTED, unquote));
 }

@@ -53,7 +53,7 @@ export interface ConfigToken {
   readonly foldsCase?: boolean;
 }
 
-const MAX_INCLUDE_DEPTH = 10;
+const MAX_NESTED_FILES = 10;
 const HAS_REMOTE_URL = "hasconfig:remote.*.url:";
 
 const BYTE_ORDER_MARK = "\xef\xbb\xbf";
@@ -187,24 +187,17 @@ export class ConfigSyntaxError extends GitError {
   }
 }
 
+const KEY = /^(?<section>[a-z0-9-]+)(?<between>\.(?:[^\n]*\.)?)(?<name>[a-z][a-z0-9-]*)$/i;
+
 /** Lower-cases section and name of a key. Throws `GitError` ("usage") when it cannot be one. */
 export function canonicalKey(key: ByteString): ByteString {
-  const lastDot = key.lastIndexOf(".");
-  if (lastDot <= 0) {
-    throw new GitError("usage", `The key '${key}' needs a section, as in user.name`);
-  }
-  if (lastDot === key.length - 1) {
-    throw new GitError("usage", `The key '${key}' needs a name after its last dot`);
-  }
-  const firstDot = key.indexOf(".");
-  const section = key.slice(0, firstDot).toLowerCase();
-  const name = key.slice(lastDot + 1).toLowerCase();
-  const middle = firstDot === lastDot ? "" : key.slice(firstDot, lastDot);
-  if (!/^[a-z0-9-]+$/.test(section) || !/^[a-z][a-z0-9-]*$/.test(name)) {
-    throw new GitError("usage", `The key '${key}' has a character that is not allowed`);
-  }
-  if (middle.includes("\n")) throw new GitError("usage", `The key '${key}' contains a line break`);
-  return `${section}${middle}.${name}`;
+  const { section, between, name } = KEY.exec(key)?.groups ?? {};
+  if (section && name) return section.toLowerCase() + between + name.toLowerCase();
+
+  throw new GitError(
+    "usage",
+    `The key '${key}' needs a section and a name of letters, digits and dashes, as in user.name`,
+  );
 }
 
 /** The facts that conditional includes are evaluated against. */
@@ -277,13 +270,86 @@ export interface ConfigSource {
   origin: ByteString;
   /** The file as it is opened. Default {@linkcode ConfigSource.origin}. */
   path?: ByteString;
-  /** Refuse `remote.*.url`: what a remote's URL decides may not set one. */
-  refuseRemoteUrl?: boolean;
 }
 
 /** Whether a key is `remote.<name>.url`. */
 export function isRemoteUrlKey(key: ByteString): boolean {
   return key.startsWith("remote.") && key.endsWith(".url") && key.length > 11;
+}
+
+const INCLUDE_KEY = /^include(?:if\.(?<condition>.*))?\.path$/s;
+
+/** A setting that waits for its place in the result. */
+interface QueuedSetting {
+  readonly entry: ConfigEntry;
+  /** The file that it was read from, as it is opened. */
+  readonly path: ByteString;
+  /** The includes that led to it. */
+  readonly route: readonly ConfigEntry[];
+}
+
+function settingsIn(text: ByteString, source: ConfigSource, route: ConfigEntry[]): QueuedSetting[] {
+  const { scope, originType, origin, path = origin } = source;
+  return parseConfig(text, originType === "stdin" ? "standard input" : `${originType} ${origin}`)
+    .filter(({ kind }) => kind === "entry")
+    .map(({ key, value, line }) => ({
+      entry: { key, value, scope, originType, origin, line },
+      path,
+      route,
+    }));
+}
+
+/** The file that an include names. A relative path counts from the including file. */
+function includedFile({ entry, path }: QueuedSetting, home: ByteString | undefined) {
+  const named = expandHome(new Config([entry]).get(entry.key)!, home);
+  if (isAbsolute(named)) return { origin: named, path: named };
+  if (entry.originType !== "file") {
+    throw new GitError("invalid", "Only a file can include another by a relative path");
+  }
+
+  const folder = entry.origin.slice(0, entry.origin.lastIndexOf("/") + 1);
+  return { origin: folder + named, path: joinPath(directoryName(realPath(path)), named) };
+}
+
+/** The settings that a setting brings in: none, unless it is an include that applies. */
+function broughtIn(setting: QueuedSetting, context: IncludeContext): QueuedSetting[] {
+  const { entry: { key, scope }, path, route } = setting;
+  const include = context.includes === false ? undefined : INCLUDE_KEY.exec(key)?.groups;
+  const applies = include !== undefined &&
+    (include.condition === undefined || conditionHolds(include.condition, path, context));
+  if (!applies) return [];
+
+  const source = { ...includedFile(setting, context.home), scope, originType: "file" };
+  return settingsIn(readTextIfAny(source.path) ?? "", source, [...route, setting.entry]);
+}
+
+/** Refuses a setting whose route may be a circle: of files, or of a URL that decides on itself. */
+function refuseCircle({ entry, route }: QueuedSetting): void {
+  if (route.length > MAX_NESTED_FILES) {
+    throw new GitError(
+      "limit",
+      `Includes are nested more than ${MAX_NESTED_FILES} deep, perhaps in a circle. ` +
+        `The last two files:\n\t${route.at(-1)!.origin}\n\t${entry.origin}`,
+    );
+  }
+
+  const dependsOnUrl = route.some(({ key }) => key.startsWith(`includeif.${HAS_REMOTE_URL}`));
+  if (dependsOnUrl && isRemoteUrlKey(entry.key)) {
+    throw new GitError(
+      "invalid",
+      "A file that is included because of a remote's URL may not set such a URL itself",
+    );
+  }
+}
+
+/** Moves settings to `out`, each followed by those that it brings in. */
+function flatten(settings: QueuedSetting[], context: IncludeContext, out: ConfigEntry[]): void {
+  const stack = settings.reverse();
+  for (let next = stack.pop(); next !== undefined; next = stack.pop()) {
+    refuseCircle(next);
+    out.push(next.entry);
+    for (const setting of broughtIn(next, context).reverse()) stack.push(setting);
+  }
 }
 
 /** Reads one file into `out`, following includes. */
@@ -292,64 +358,19 @@ export function readConfigText(
   source: ConfigSource,
   context: IncludeContext,
   out: ConfigEntry[],
-  depth = 0,
 ): void {
-  const describe = source.originType === "file"
-    ? `file ${source.origin}`
-    : source.originType === "stdin"
-    ? "standard input"
-    : `${source.originType} ${source.origin}`;
-  for (const token of parseConfig(text, describe)) {
-    if (token.kind !== "entry") continue;
-    if (source.refuseRemoteUrl && isRemoteUrlKey(token.key)) {
-      throw new GitError(
-        "invalid",
-        "A file that is included because of a remote's URL may not set such a URL itself",
-      );
-    }
-    const { scope, originType, origin } = source;
-    out.push({ key: token.key, value: token.value, scope, originType, origin, line: token.line });
-    if (context.includes === false) continue;
-    let include = token.key === "include.path";
-    let refuseRemoteUrl = source.refuseRemoteUrl ?? false;
-    const opened = source.path ?? source.origin;
-    if (!include && token.key.startsWith("includeif.") && token.key.endsWith(".path")) {
-      const condition = token.key.slice(10, -5);
-      include = conditionHolds(condition, opened, context);
-      if (context.collecting && condition.startsWith(HAS_REMOTE_URL)) refuseRemoteUrl = true;
-    }
-    if (!include) continue;
-    if (token.value === undefined) {
-      throw new GitError("invalid", `The setting '${token.key}' needs a value`);
-    }
-    let path = expandHome(token.value, context.home);
-    let shown = path;
-    if (!isAbsolute(path)) {
-      if (source.originType !== "file") {
-        throw new GitError("invalid", "Only a file can include another by a relative path");
-      }
-      shown = source.origin.includes("/")
-        ? `${source.origin.slice(0, source.origin.lastIndexOf("/") + 1)}${path}`
-        : path;
-      path = joinPath(directoryName(realPath(opened)), path);
-    }
-    if (depth >= MAX_INCLUDE_DEPTH) {
-      throw new GitError(
-        "limit",
-        `Includes are nested more than ${MAX_INCLUDE_DEPTH} deep, perhaps in a circle. ` +
-          `The last two files:\n\t${source.origin}\n\t${shown}`,
-      );
-    }
-    const included = readTextIfAny(path);
-    if (included === undefined) continue;
-    readConfigText(
-      included,
-      { scope: source.scope, originType: "file", origin: shown, path, refuseRemoteUrl },
-      context,
-      out,
-      depth + 1,
-    );
-  }
+  flatten(settingsIn(text, source, []), context, out);
+}
+
+/** Adds the settings of a command line to `out`, following includes. */
+export function readOverrides(
+  overrides: readonly (readonly [ByteString, ByteString | undefined])[],
+  context: IncludeContext,
+  out: ConfigEntry[],
+): void {
+  const place = { scope: "command", originType: "command line", origin: "", line: 0 } as const;
+  const entries = overrides.map(([key, value]) => ({ key, value, ...place }));
+  flatten(entries.map((entry) => ({ entry, path: "", route: [] })), context, out);
 }
 
 /**
@@ -645,18 +666,11 @@ function lineEnd(text: string, at: number): number {
 const MAX_LINE_BYTES = 512 * 1024;
 
 function refuseLongLines(text: ByteString, describe: string): void {
-  let at = 0;
-  for (let line = 1; at < text.length; line++) {
-    const end = lineEnd(text, at);
-    if (end - at >= MAX_LINE_BYTES) {
-      const name = describe.startsWith("file ") ? describe.slice(5) : describe;
-      throw new GitError(
-        "limit",
-        `Line ${line} of '${name}' exceeds the length limit`,
-      );
-    }
-    at = end;
-  }
+  const at = text.split(/(?<=\n)/).findIndex(({ length }) => length >= MAX_LINE_BYTES);
+  if (at < 0) return;
+
+  const name = describe.replace(/^file /, "");
+  throw new GitError("limit", `Line ${at + 1} of '${name}' exceeds the length limit`);
 }
 
 /** Renames or removes (`to` undefined) every section `from`; false when there is none. */

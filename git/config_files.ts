@@ -4,20 +4,22 @@
  * @module
  */
 import { type ByteString, trimSpace } from "./_bytes.ts";
-import { absolutePath, isAbsolute, readTextIfAny } from "./_files.ts";
+import { absolutePath, readTextIfAny } from "./_files.ts";
 import { NO_ENVIRONMENT } from "./_git_directory.ts";
 import {
+  canonicalKey,
   Config,
   type ConfigEntry,
   type ConfigScope,
-  expandHome,
   type IncludeContext,
   isRemoteUrlKey,
   readConfigText,
+  readOverrides,
 } from "./config.ts";
 import { GitError } from "./errors.ts";
 import type { Environment } from "./ident.ts";
 import type { RepositoryPaths } from "./repository.ts";
+import { splitWords } from "./_program.ts";
 
 /** The options of {@linkcode loadConfig}. */
 export interface LoadConfigOptions {
@@ -92,121 +94,73 @@ export function loadConfig(options: LoadConfigOptions = {}): Config {
       read(`${paths.gitDir}/config.worktree`, "worktree");
     }
   }
-  for (const [key, value] of environmentOverrides(environment)) {
-    pushOverride(entries, key, value, context);
-  }
-  for (const [key, value] of options.overrides ?? []) pushOverride(entries, key, value, context);
+  readOverrides(
+    [...environmentOverrides(environment), ...options.overrides ?? []],
+    context,
+    entries,
+  );
   return new Config(entries);
 }
 
-function pushOverride(
-  entries: ConfigEntry[],
-  key: ByteString,
-  value: ByteString | undefined,
-  context: IncludeContext,
-): void {
-  entries.push({ key, value, scope: "command", originType: "command line", origin: "", line: 0 });
-  if (key === "include.path" && context.includes && value !== undefined) {
-    const path = expandHome(value, context.home);
-    if (!isAbsolute(path)) {
-      throw new GitError("invalid", "Only a file can include another by a relative path");
-    }
-    const text = readTextIfAny(path);
-    if (text !== undefined) {
-      readConfigText(
-        text,
-        { scope: "command", originType: "file", origin: path },
-        context,
-        entries,
-        1,
-      );
-    }
+type Override = [key: ByteString, value: ByteString | undefined];
+
+/** A word in a shell's single quotes, which only `\'` and `\!` interrupt. */
+const QUOTED = String.raw`'[^']*'(?:\\['!]'[^']*')*`;
+/** `'key'='value'`, `'key'=`, or both parts in one word. Anything else matches without a key. */
+const PARAMETER = new RegExp(`(?<key>${QUOTED})(?:=(?<value>${QUOTED}|))?(?= |$)|[^ ]`, "g");
+
+/** The settings that `git -c` hands down to other programs. */
+function inheritedOverrides(environment: Environment): Override[] {
+  const text = environment.get("GIT_CONFIG_PARAMETERS") ?? "";
+  return Array.from(text.matchAll(PARAMETER), ({ groups }): Override => {
+    const { key, value } = groups!;
+    if (key === undefined) throw new GitError("invalid", "GIT_CONFIG_PARAMETERS is malformed");
+
+    const word = splitWords(key)[0]!;
+    return value === undefined ? splitAssignment(word) : [word, splitWords(value)[0]];
+  });
+}
+
+/** The settings in pairs of numbered variables. */
+function numberedOverrides(environment: Environment): Override[] {
+  const count = environment.get("GIT_CONFIG_COUNT") || "0";
+  const wanted = /^\s*\d+$/.test(count) ? Number(count) : NaN;
+
+  const pairs: Override[] = [];
+  while (pairs.length < wanted) {
+    const [key, value] = ["KEY", "VALUE"].map((part) =>
+      environment.get(`GIT_CONFIG_${part}_${pairs.length}`)
+    );
+    if (key === undefined || value === undefined) break;
+    pairs.push([key, value]);
   }
+  if (pairs.length === wanted) return pairs;
+
+  throw new GitError(
+    "invalid",
+    `GIT_CONFIG_COUNT is '${count}', which is not the number of pairs of GIT_CONFIG_KEY_n and ` +
+      "GIT_CONFIG_VALUE_n, counted from 0",
+  );
 }
 
 /** Settings in `GIT_CONFIG_COUNT` and `GIT_CONFIG_PARAMETERS`. Throws `GitError` ("invalid"). */
-export function environmentOverrides(
-  environment: Environment,
-): [ByteString, ByteString | undefined][] {
-  const out: [ByteString, ByteString | undefined][] = [];
-  const parameters = environment.get("GIT_CONFIG_PARAMETERS");
-  const countText = environment.get("GIT_CONFIG_COUNT");
-  if (countText !== undefined && countText !== "") {
-    if (!/^\s*\d+$/.test(countText)) {
-      throw new GitError("invalid", "GIT_CONFIG_COUNT must be a number");
-    }
-    const count = Number(countText);
-    if (count > 0x7fffffff) throw new GitError("invalid", "GIT_CONFIG_COUNT is too large");
-    for (let i = 0; i < count; i++) {
-      const key = environment.get(`GIT_CONFIG_KEY_${i}`);
-      const value = environment.get(`GIT_CONFIG_VALUE_${i}`);
-      if (key === undefined) {
-        throw new GitError(
-          "invalid",
-          `GIT_CONFIG_KEY_${i} is not set, but GIT_CONFIG_COUNT includes it`,
-        );
-      }
-      if (value === undefined) {
-        throw new GitError(
-          "invalid",
-          `GIT_CONFIG_VALUE_${i} is not set, but GIT_CONFIG_COUNT includes it`,
-        );
-      }
-      out.push([overrideKey(key), value]);
-    }
-  }
-  if (parameters !== undefined) {
-    let at = 0;
-    const bogus = (): GitError => new GitError("invalid", "GIT_CONFIG_PARAMETERS is malformed");
-    const word = (): string => {
-      if (parameters[at] !== "'") throw bogus();
-      let text = "";
-      for (;;) {
-        const end = parameters.indexOf("'", at + 1);
-        if (end < 0) throw bogus();
-        text += parameters.slice(at + 1, end);
-        at = end + 1;
-        if (
-          parameters[at] === "\\" && (parameters[at + 1] === "'" || parameters[at + 1] === "!") &&
-          parameters[at + 2] === "'"
-        ) {
-          text += parameters[at + 1];
-          at += 2;
-          continue;
-        }
-        return text;
-      }
-    };
-    while (at < parameters.length) {
-      while (parameters[at] === " ") at++;
-      if (at >= parameters.length) break;
-      const first = word();
-      if (parameters[at] === "=") {
-        at++;
-        if (at >= parameters.length || parameters[at] === " ") {
-          out.push([overrideKey(first), undefined]);
-        } else out.push([overrideKey(first), word()]);
-      } else if (at >= parameters.length || parameters[at] === " ") {
-        const equals = first.indexOf("=");
-        if (equals < 0) out.push([overrideKey(first), undefined]);
-        else out.push([overrideKey(first.slice(0, equals)), first.slice(equals + 1)]);
-      } else throw bogus();
-    }
-  }
-  return out;
+function environmentOverrides(environment: Environment): Override[] {
+  const overrides = [...numberedOverrides(environment), ...inheritedOverrides(environment)];
+  return overrides.map(([key, value]) => [overrideKey(key), value]);
+}
+
+/** Splits `KEY=VALUE`, or a lone key. */
+export function splitAssignment(text: ByteString): Override {
+  const at = text.indexOf("=");
+  return at < 0 ? [text, undefined] : [text.slice(0, at), text.slice(at + 1)];
 }
 
 function overrideKey(key: ByteString): ByteString {
-  const trimmed = trimSpace(key);
-  if (trimmed === "") throw new GitError("invalid", "A setting has no key");
-  const last = trimmed.lastIndexOf(".");
-  const first = trimmed.indexOf(".");
-  if (last <= 0) throw new GitError("invalid", `Cannot read a setting from '${trimmed}'`);
-  if (!/^[A-Za-z0-9-]+(\..*)?\.[A-Za-z][A-Za-z0-9-]*$/s.test(trimmed)) {
-    throw new GitError("invalid", `The key '${trimmed}' has a character that is not allowed`);
+  try {
+    return canonicalKey(trimSpace(key));
+  } catch (error) {
+    throw error instanceof GitError ? new GitError("invalid", error.message) : error;
   }
-  return trimmed.slice(0, first).toLowerCase() + trimmed.slice(first, last) +
-    trimmed.slice(last).toLowerCase();
 }
 
 /** The value of a setting in the repository's own file. */

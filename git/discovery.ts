@@ -4,7 +4,16 @@
  * @module
  */
 import type { ByteString } from "./_bytes.ts";
-import { directoryName, isAbsolute, lstat, normalisePath, realPath, stat } from "./_files.ts";
+import {
+  directoriesAbove,
+  directoryName,
+  isAbsolute,
+  joinPath,
+  lstat,
+  normalisePath,
+  realPath,
+  stat,
+} from "./_files.ts";
 import { commonDirectory, holdsRepository, NO_ENVIRONMENT, readGitFile } from "./_git_directory.ts";
 import { userId } from "./_process.ts";
 import { type ConfigEntry, expandHome } from "./config.ts";
@@ -31,49 +40,51 @@ export function discoverRepository(
   start: ByteString,
   environment: Environment = NO_ENVIRONMENT,
 ): Discovery | undefined {
-  const absolute = normalisePath(start) || "/";
-  const ceilings = (environment.get("GIT_CEILING_DIRECTORIES") ?? "").split(":").filter((path) =>
-    isAbsolute(path)
-  )
-    .map((path) => realPath(normalisePath(path)));
-  const device = environment.get("GIT_DISCOVERY_ACROSS_FILESYSTEM") === "1"
-    ? undefined
-    : stat(absolute)?.dev;
-  let at = absolute;
-  for (;;) {
-    const dotGit = `${at === "/" ? "" : at}/.git`;
-    const info = stat(dotGit);
-    let gitDir: ByteString | undefined;
-    if (info?.isFile) gitDir = readGitFile(dotGit);
-    else if (info?.isDirectory && holdsRepository(dotGit)) gitDir = dotGit;
-    if (gitDir !== undefined) {
-      ensureSafe(at, gitDir, environment);
-      const prefix = absolute === at ? "" : `${absolute.slice(at === "/" ? 1 : at.length + 1)}/`;
-      return {
-        gitDir,
-        commonDir: commonDirectory(gitDir, environment),
-        workTree: at,
-        prefix,
-        found: at,
-      };
-    }
-    if (holdsRepository(at)) {
-      ensureBareAllowed(at, environment);
-      ensureSafe(at, at, environment);
-      return {
-        gitDir: at,
-        commonDir: commonDirectory(at, environment),
-        workTree: undefined,
-        prefix: "",
-        found: at,
-      };
-    }
-    const above = directoryName(at);
-    if (above === at) return undefined;
-    if (ceilings.includes(above) || (device !== undefined && stat(above)?.dev !== device)) {
-      return undefined;
-    }
-    at = above;
+  const origin = normalisePath(start) || "/";
+  const [nearest] = repositoriesIn(searchRange(origin, environment));
+  if (nearest === undefined) return undefined;
+
+  const { found, gitDir, workTree } = nearest;
+  ensureSafe(found, gitDir, environment);
+  if (workTree === undefined) ensureBareAllowed(found, environment);
+
+  const prefix = prefixWithin(workTree ?? origin, origin) ?? "";
+  return { ...nearest, commonDir: commonDirectory(gitDir, environment), prefix };
+}
+
+/** The way from `top` down to `path`, with a trailing slash; `undefined` if it is elsewhere. */
+export function prefixWithin(top: ByteString, path: ByteString): ByteString | undefined {
+  const [outer, inner] = [top.replace(/\/?$/, "/"), path.replace(/\/?$/, "/")];
+  return inner.startsWith(outer) ? inner.slice(outer.length) : undefined;
+}
+
+/** Yields the folders to search, nearest first. None is touched before it is asked for. */
+function* searchRange(origin: ByteString, environment: Environment): Generator<ByteString> {
+  yield origin;
+
+  const ceilings = (environment.get("GIT_CEILING_DIRECTORIES") ?? "").split(":")
+    .filter(isAbsolute).map((path) => realPath(normalisePath(path)));
+  const crossesDevices = environment.get("GIT_DISCOVERY_ACROSS_FILESYSTEM") === "1";
+  const device = crossesDevices ? undefined : stat(origin)?.dev;
+  const isInRange = (folder: ByteString) =>
+    !ceilings.includes(folder) && (device === undefined || stat(folder)?.dev === device);
+
+  const parents = directoriesAbove(origin).map((folder) => directoryName(`${folder}/`)).reverse();
+  for (const folder of isAbsolute(origin) ? parents : [...parents, "."]) {
+    if (!isInRange(folder)) return;
+    yield folder;
+  }
+}
+
+/** Yields the repositories that some folders contain or are. */
+function* repositoriesIn(folders: Iterable<ByteString>) {
+  for (const found of folders) {
+    const marker = joinPath(found, ".git");
+    const layout = [
+      { gitDir: readGitFile(marker) ?? marker, workTree: found },
+      { gitDir: found, workTree: undefined },
+    ].find(({ gitDir }) => holdsRepository(gitDir));
+    if (layout !== undefined) yield { ...layout, found };
   }
 }
 
@@ -96,35 +107,42 @@ function ensureBareAllowed(path: ByteString, environment: Environment): void {
   }
 }
 
+/** Whether any of some paths belongs to another user. Under sudo, the caller counts as the user. */
+function hasForeignOwner(paths: readonly ByteString[], environment: Environment): boolean {
+  const uid = userId();
+  if (uid === undefined) return false;
+
+  const selves = [String(uid), uid === 0 && environment.get("SUDO_UID")];
+  const owners = paths.map((path) => String(lstat(path)?.uid ?? uid));
+  return owners.some((owner) => !selves.includes(owner)) ||
+    /^(1|true)$/.test(environment.get("GIT_TEST_ASSUME_DIFFERENT_OWNER") ?? "");
+}
+
+/** The values of `safe.directory` that count: those after the last empty one. */
+function trustedFolders(environment: Environment): Set<ByteString> {
+  const values = protectedSettings(environment, "safe.directory").map(({ value }) => value ?? "");
+  const home = environment.get("HOME");
+  const spell = (value: ByteString) => isAbsolute(value) ? normalisePath(value) : value;
+  return new Set(
+    values.slice(values.lastIndexOf("") + 1).map((value) => spell(expandHome(value, home))),
+  );
+}
+
 /** Throws `GitError` ("unsafe") for another user's repository that `safe.directory` does not name. */
 export function ensureSafe(
   workTree: ByteString,
   gitDir: ByteString,
   environment: Environment,
 ): void {
-  const uid = userId();
-  if (uid === undefined) return;
-  const forced = environment.get("GIT_TEST_ASSUME_DIFFERENT_OWNER");
-  const paths = workTree === gitDir ? [gitDir] : [workTree, gitDir];
-  const foreign = paths.some((path) => {
-    const owner = lstat(path)?.uid;
-    if (owner === uid || owner === undefined || owner === null) return false;
-    // sudo keeps the caller's own repositories usable.
-    return !(uid === 0 && String(owner) === environment.get("SUDO_UID"));
-  });
-  if (!foreign && forced !== "1" && forced !== "true") return;
-  let safe = false;
-  for (const { value } of protectedSettings(environment, "safe.directory")) {
-    if (value === undefined || value === "") safe = false;
-    else if (value === "*") safe = true;
-    else if (normalisePath(expandHome(value, environment.get("HOME"))) === workTree) safe = true;
-  }
-  if (!safe) {
-    throw new GitError(
-      "unsafe",
-      `detected dubious ownership in repository at '${workTree}'\n` +
-        "It belongs to another user, whose hooks and settings could run programs as you.\n" +
-        `If you trust it: git config --global --add safe.directory ${workTree}`,
-    );
-  }
+  if (!hasForeignOwner([gitDir, workTree], environment)) return;
+
+  const trusted = trustedFolders(environment);
+  if (trusted.has(workTree) || trusted.has("*")) return;
+
+  throw new GitError(
+    "unsafe",
+    `detected dubious ownership in repository at '${workTree}'\n` +
+      "It belongs to another user, whose hooks and settings could run programs as you.\n" +
+      `If you trust it: git config --global --add safe.directory ${workTree}`,
+  );
 }

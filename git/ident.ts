@@ -29,7 +29,7 @@ export class UnknownIdentityError extends GitError {
   }
 }
 
-/** Drops what may not be in a name or address: angle brackets, line feeds, crud at the ends. */
+/** Drops angle brackets and line feeds from a name or address, and punctuation from its ends. */
 export function cleanIdent(text: ByteString): ByteString {
   // deno-lint-ignore no-control-regex
   return text.replace(/^[\x00-\x20.,:;<>"\\']+|[\x00-\x20.,:;<>"\\']+$/g, "").replace(
@@ -70,6 +70,55 @@ export interface IdentityOptions {
   email?: ByteString | undefined;
 }
 
+/** The two parts of an identity. */
+const PARTS = ["name", "email"] as const;
+type Part = typeof PARTS[number];
+
+/** Stands for the domain of a host that has none. */
+const NO_DOMAIN = ".(none)";
+
+function guessedPerson(environment: Environment): Record<Part, ByteString> {
+  const { name, user } = account(environment);
+  const host = isPermitted({ name: "sys", kind: "hostname" })
+    ? encodeText(Deno.hostname())
+    : "localhost";
+  return { name, email: `${user}@${host}${host.includes(".") ? "" : NO_DOMAIN}` };
+}
+
+/**
+ * Fails unless a person may be recorded in a commit. `guessed` are the parts that nobody stated.
+ */
+function requireCredible(
+  person: Record<Part, ByteString>,
+  guessed: readonly Part[],
+  config: Config,
+): void {
+  const { name, email } = person;
+  if (name !== "" && cleanIdent(name) === "") {
+    throw new GitError("invalid", `The name '${name}' has only punctuation and spaces`);
+  }
+
+  const forbidden = config.bool("user.useconfigonly") ? guessed : [];
+  const gaps = {
+    name: name === "" && `The name for <${cleanIdent(email)}> is empty`,
+    email: guessed.includes("email") && email.endsWith(NO_DOMAIN) &&
+      `user.email is not set, and the guess '${email}' is not a full address`,
+  };
+  for (const part of forbidden) {
+    gaps[part] = `user.${part} is not set, and user.useConfigOnly forbids guessing it`;
+  }
+
+  const report = Object.values(gaps).filter(Boolean).join("\n");
+  if (report !== "") throw new UnknownIdentityError(report);
+}
+
+/** `seconds zone` for a date, or else for the present. */
+function timestamp(date: ByteString | undefined, now: number): ByteString {
+  const moment = date ? parseDate(date, now) : { time: now, zone: localZone(now) };
+  if (moment === undefined) throw new GitError("invalid", `Cannot read '${date}' as a date`);
+  return `${moment.time} ${moment.zone}`;
+}
+
 /** `Name <mail> seconds zone` for the author or committer. Throws `GitError` ("invalid"). */
 export function identity(
   role: "author" | "committer",
@@ -77,54 +126,17 @@ export function identity(
   environment: Environment,
   options: IdentityOptions = {},
 ): ByteString {
-  const prefix = role === "author" ? "GIT_AUTHOR" : "GIT_COMMITTER";
-  let name = options.name ?? environment.get(`${prefix}_NAME`);
-  let email = options.email ?? environment.get(`${prefix}_EMAIL`);
-  const configOnly = config.bool("user.useconfigonly", false);
-  name ??= config.get(`${role}.name`) ?? config.get("user.name");
-  email ??= config.get(`${role}.email`) ?? config.get("user.email") ?? environment.get("EMAIL");
-  if (name === undefined) {
-    if (options.strict !== false && configOnly) {
-      throw new UnknownIdentityError(
-        "user.name is not set, and user.useConfigOnly forbids guessing it",
-      );
-    }
-    name = account(environment).name;
-  }
-  if (email === undefined || email === "") {
-    if (options.strict !== false && configOnly && email === undefined) {
-      throw new UnknownIdentityError(
-        "user.email is not set, and user.useConfigOnly forbids guessing it",
-      );
-    }
-    if (email === undefined) {
-      const { user } = account(environment);
-      const host = isPermitted({ name: "sys", kind: "hostname" })
-        ? encodeText(Deno.hostname())
-        : "localhost";
-      email = `${user}@${host.includes(".") ? host : `${host}.(none)`}`;
-      if (options.strict !== false && email.endsWith(".(none)")) {
-        throw new UnknownIdentityError(
-          `user.email is not set, and the guess '${email}' is not a full address`,
-        );
-      }
-    }
-  }
-  const cleanName = cleanIdent(name);
-  const cleanEmail = cleanIdent(email);
-  if (options.strict !== false && cleanName === "") {
-    if (name === "") {
-      throw new UnknownIdentityError(`The name for <${cleanEmail}> is empty`);
-    }
-    throw new GitError("invalid", `The name '${name}' has only punctuation and spaces`);
-  }
-  const dateText = options.date ?? environment.get(`${prefix}_DATE`);
-  const now = options.now ?? currentTime(environment);
-  let date = `${now} ${localZone(now)}`;
-  if (dateText !== undefined && dateText !== "") {
-    const parsed = parseDate(dateText, now);
-    if (parsed === undefined) throw new GitError("invalid", `Cannot read '${dateText}' as a date`);
-    date = `${parsed.time} ${parsed.zone}`;
-  }
-  return `${cleanName} <${cleanEmail}> ${date}`;
+  const given = (part: Part | "date") =>
+    options[part] ?? environment.get(`GIT_${role}_${part}`.toUpperCase());
+  const lookUp = (part: Part) =>
+    given(part) ?? config.get(`${role}.${part}`) ?? config.get(`user.${part}`);
+  const stated = { name: lookUp("name"), email: lookUp("email") ?? environment.get("EMAIL") };
+  const when = timestamp(given("date"), options.now ?? currentTime(environment));
+
+  const guessed = PARTS.filter((part) => stated[part] === undefined);
+  const person = guessed.length > 0 ? guessedPerson(environment) : { name: "", email: "" };
+  for (const part of PARTS) person[part] = stated[part] ?? person[part];
+
+  if (options.strict !== false) requireCredible(person, guessed, config);
+  return `${cleanIdent(person.name)} <${cleanIdent(person.email)}> ${when}`;
 }

@@ -25,14 +25,20 @@ import {
 } from "./_files.ts";
 import { holdsRepository } from "./_git_directory.ts";
 import { parseConfig, renameSection, updateConfigFile, writeSettings } from "./config.ts";
-import { GitError } from "./errors.ts";
+import { GitError, unlessFailing } from "./errors.ts";
 import type { GitIndex } from "./index_file.ts";
 import { Pathspec } from "./pathspec.ts";
 import { Repository } from "./repository.ts";
 import { ensureSafePath } from "./safe_path.ts";
 import { diffIndexWorktree, diffTreeIndex, WorktreeComparer } from "./status.ts";
 import { defaultRemoteName } from "./transport/remote.ts";
-import { linkAbove, stageFile, type SubmoduleMover, switchTree } from "./worktree.ts";
+import {
+  linkAbove,
+  stageFile,
+  type SubmoduleMover,
+  type SwitchOptions,
+  switchTree,
+} from "./worktree.ts";
 import { stagedContent } from "./worktree_content.ts";
 import { commitLinks } from "./merge_base.ts";
 import type { ObjectId } from "./objects/hash_algorithm.ts";
@@ -184,54 +190,97 @@ export function submoduleHasChanges(
   }).length > 0;
 }
 
+/** A checkout from one commit to another. No commit means no files. */
+type Leg = readonly [from: ObjectId | undefined, to: ObjectId | undefined];
+
+function treeOf({ objects }: Repository, commit: ObjectId | undefined): ObjectId | undefined {
+  return commit && commitLinks(objects, commit).tree;
+}
+
+function travel(inner: Repository, index: GitIndex, [from, to]: Leg, options: SwitchOptions): void {
+  switchTree(inner, index, treeOf(inner, from), treeOf(inner, to), options);
+}
+
+/**
+ * Whether a submodule's local changes survive every checkout between its `HEAD` and two commits.
+ */
+function keepsChanges(inner: Repository, [recorded, wanted]: Leg): boolean {
+  const head = inner.head();
+  const index = inner.readIndex();
+  const stops = [...new Set([head, recorded, wanted])];
+  const legs = stops.flatMap((from, at) => stops.slice(at + 1).map((to): Leg => [from, to]));
+  const rehearsal = { dry: true, submodules: submoduleMover(inner, false) };
+
+  return unlessFailing(() => {
+    for (const leg of legs) travel(inner, index, leg, rehearsal);
+    return diffTreeIndex(inner, treeOf(inner, head), index, { cached: true }).length === 0;
+  }) ?? false;
+}
+
+/** The folder of a submodule, which can be filled, updated and emptied. */
+class SubmoduleFolder {
+  readonly #outer: Repository;
+  readonly #module: Submodule;
+  readonly #force: boolean;
+  readonly #workTree: ByteString;
+  readonly #gitDir: ByteString;
+
+  constructor(outer: Repository, module: Submodule, force: boolean) {
+    this.#outer = outer;
+    this.#module = module;
+    this.#force = force;
+    this.#workTree = submoduleWorktree(outer, module.path);
+    this.#gitDir = submoduleGitDir(outer, module.name);
+  }
+
+  /** Fills it from the repository that it had before, if there is one. */
+  fill(commit: ObjectId): void {
+    if (!holdsRepository(this.#gitDir)) return;
+
+    connectSubmodule(this.#workTree, this.#gitDir);
+    removeFile(`${this.#gitDir}/index`);
+    this.#checkOut(commit, true);
+  }
+
+  update(commit: ObjectId | undefined): void {
+    absorbSubmodule(this.#outer, this.#module);
+    this.#checkOut(commit, this.#force);
+  }
+
+  empty(): void {
+    this.update(undefined);
+    writeSettings(`${this.#gitDir}/config`, { "core.worktree": undefined });
+    removeFile(`${this.#workTree}/.git`);
+  }
+
+  #checkOut(commit: ObjectId | undefined, force: boolean): void {
+    using inner = openSubmodule(this.#outer, this.#module.path)!;
+    const options = { force, submodules: submoduleMover(inner, this.#force) };
+    inner.updateIndex((index) => travel(inner, index, [inner.head(), commit], options));
+    if (commit !== undefined) inner.refs.update({ name: "HEAD", newId: commit, noDeref: true });
+  }
+}
+
 /** Moves active submodules to the commits that a checkout records; `force` discards their changes. */
 export function submoduleMover(repository: Repository, force: boolean): SubmoduleMover {
-  const active = (path: ByteString) => {
-    const module = readSubmodules(repository).get(path);
-    return module && isActiveSubmodule(repository, module) ? module : undefined;
-  };
-  const treeOf = ({ objects }: Repository, commit: ObjectId | undefined) =>
-    commit && commitLinks(objects, commit).tree;
+  const activeAt = (path: ByteString) =>
+    [readSubmodules(repository).get(path)].find((module) =>
+      module && isActiveSubmodule(repository, module)
+    );
+
   return {
     canMove(path, recorded, commit) {
-      using inner = active(path) && openSubmodule(repository, path);
-      if (inner === undefined) return true;
-      const index = inner.readIndex(), head = treeOf(inner, inner.head());
-      if (diffTreeIndex(inner, head, index, { cached: true }).length > 0) return false;
-      try {
-        const submodules = submoduleMover(inner, false);
-        for (const from of new Set([head, treeOf(inner, recorded)])) {
-          switchTree(inner, index, from, treeOf(inner, commit), { dry: true, submodules });
-        }
-        switchTree(inner, index, head, treeOf(inner, recorded), { dry: true, submodules });
-        return true;
-      } catch (error) {
-        if (error instanceof GitError) return false;
-        throw error;
-      }
+      using inner = activeAt(path) && openSubmodule(repository, path);
+      return inner === undefined || keepsChanges(inner, [recorded, commit]);
     },
     move(path, commit) {
-      const module = active(path);
+      const module = activeAt(path);
       if (module === undefined) return;
-      const workTree = submoduleWorktree(repository, path);
-      const gitDir = submoduleGitDir(repository, module.name);
-      const populated = isPopulated(repository, path);
-      if (populated) absorbSubmodule(repository, module);
-      else if (commit === undefined || !holdsRepository(gitDir)) return;
-      else connectSubmodule(workTree, gitDir);
-      using inner = openSubmodule(repository, path)!;
-      inner.updateIndex((index) => {
-        if (!populated) index.replaceAll([]);
-        switchTree(inner, index, treeOf(inner, inner.head()), treeOf(inner, commit), {
-          force: force || !populated,
-          submodules: submoduleMover(inner, force),
-        });
-      });
-      if (commit !== undefined) inner.refs.update({ name: "HEAD", newId: commit, noDeref: true });
-      else {
-        removeFile(`${workTree}/.git`);
-        writeSettings(`${gitDir}/config`, { "core.worktree": undefined });
-      }
+
+      const folder = new SubmoduleFolder(repository, module, force);
+      const hasFiles = isPopulated(repository, path);
+      if (commit !== undefined) folder[hasFiles ? "update" : "fill"](commit);
+      else if (hasFiles) folder.empty();
     },
   };
 }
@@ -294,27 +343,33 @@ export function recordSubmoduleMove(
   stageFile(repository, index, ".gitmodules");
 }
 
+const RELATIVE_URL = /^(?<steps>(?:\.\.?\/)+)(?<tail>.*)$/s;
+/**
+ * A location that ends in a slash. Its `anchor` is the start of the path, which cannot be cut off.
+ */
+const LOCATION = /^(?<host>\w[\w+.-]*:\/\/[^/]*|[^/]*:|)(?<anchor>\/|(?:\.\.\/)*)(?<rest>.*)$/s;
+
 /** A submodule's URL; `./` and `../` count from the superproject's remote. `up` leads to its top. */
 export function resolveSubmoduleUrl(
   repository: Repository,
   url: ByteString,
   up: ByteString = "",
 ): ByteString {
-  const steps = /^(?:\.\.?\/)*/.exec(url)![0];
-  if (steps === "") return url;
-  const remote = repository.config.get(`remote.${defaultRemoteName(repository)}.url`) ??
+  const { steps, tail } = RELATIVE_URL.exec(url)?.groups ?? {};
+  if (steps === undefined) return url;
+
+  const base = repository.config.get(`remote.${defaultRemoteName(repository)}.url`) ??
     repository.paths.workTree!;
-  const host = /^(?:\w[\w+.-]*:\/\/[^/]*|[^/]*:)?/.exec(remote)![0];
+  const { host, anchor, rest } = LOCATION.exec(base.replace(/\/*$/, "/"))!.groups!;
 
-  // Each `../` takes one part away, even the `.` that `git clone .` leaves at the end. The rest is
-  // not simplified, since a part before `..` may be a symbolic link.
-  const parts = remote.slice(host.length).replace(/\/+$/, "").split("/");
-  for (const step of steps.split("/")) {
-    if (step !== "..") continue;
-    if (parts.every((part) => part === "..")) parts.push("..");
-    else if (parts.length > 1 || parts[0] !== "") parts.pop();
-  }
+  // Every folder counts, even the `.` that `git clone .` leaves at the end. They are not
+  // simplified, since a folder before `..` may be a symbolic link.
+  const folders = rest!.match(/[^/]*\//g) ?? [];
+  const depth = folders.length - (steps.match(/\.\./g)?.length ?? 0);
+  const middle = depth >= 0
+    ? folders.slice(0, depth).join("")
+    : "../".repeat(anchor === "/" ? 0 : -depth);
 
-  const path = [...parts, url.slice(steps.length)].join("/").replace(/^\.\/|(?<=.)\/$/g, "");
-  return host === "" && !isAbsolute(path) ? up + path : host + path;
+  const path = `${anchor}${middle}${tail}`.replace(/^\.\/|(?<=.)\/$/g, "");
+  return (host || (isAbsolute(path) ? "" : up)) + path;
 }

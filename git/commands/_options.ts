@@ -132,7 +132,7 @@ export function refuseSeveralModes(o: Options, ...names: string[]): void {
   const given = o.order.map(([key]) => key).filter((key) => names.includes(key) && o.flag(key));
   const [first, second] = new Set(given);
   if (second === undefined) return;
-  throw new Exit(129, `error: Cannot combine ${optionName(first!)} with '${second}'\n`);
+  throw new Exit(129, `error: Cannot combine ${optionName(first!)} with ${optionName(second)}\n`);
 }
 
 /** An option's name with its dashes. */
@@ -248,16 +248,16 @@ export function parseOptions(
         if (inline !== undefined) {
           throw new Exit(129, `error: The option '${name}' has no value; leave out the '='\n`);
         }
-        set(spec, false, `option \`${name}'`);
+        set(spec, false, `--${name}`);
       } else if (spec.kind === "flag" || spec.kind === "count") {
         if (inline !== undefined) {
           throw new Exit(129, `error: The option '${name}' has no value; leave out the '='\n`);
         }
-        set(spec, true, `option \`${name}'`);
-      } else if (inline !== undefined) set(spec, inline, `option \`${name}'`);
-      else if (spec.kind === "optional") set(spec, true, `option \`${name}'`);
-      else if (i + 1 < args.length) set(spec, args[++i]!, `option \`${name}'`);
-      else if (spec.kind === "last") set(spec, true, `option \`${name}'`);
+        set(spec, true, `--${name}`);
+      } else if (inline !== undefined) set(spec, inline, `--${name}`);
+      else if (spec.kind === "optional") set(spec, true, `--${name}`);
+      else if (i + 1 < args.length) set(spec, args[++i]!, `--${name}`);
+      else if (spec.kind === "last") set(spec, true, `--${name}`);
       else throw new Exit(129, `error: The option '${name}' needs a value\n`);
       continue;
     }
@@ -281,13 +281,13 @@ export function parseOptions(
         throw unknown(`error: Unknown option -${letter}`);
       }
       if (spec.kind === "flag" || spec.kind === "count") {
-        set(spec, true, `switch \`${letter}'`);
+        set(spec, true, `-${letter}`);
         continue;
       }
       const tail = argument.slice(at + 1);
-      if (tail !== "") set(spec, tail, `switch \`${letter}'`);
-      else if (spec.kind === "optional") set(spec, true, `switch \`${letter}'`);
-      else if (i + 1 < args.length) set(spec, args[++i]!, `switch \`${letter}'`);
+      if (tail !== "") set(spec, tail, `-${letter}`);
+      else if (spec.kind === "optional") set(spec, true, `-${letter}`);
+      else if (i + 1 < args.length) set(spec, args[++i]!, `-${letter}`);
       else throw new Exit(129, `error: The option -${letter} needs a value\n`);
       break;
     }

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { type ByteString, toByteString, trimSpace } from "../_bytes.ts";
+import { type ByteString, toByteString } from "../_bytes.ts";
 import { lstat } from "../_files.ts";
 import { COLOR_RESET, colorSequence } from "../color.ts";
 import { currentTime, formatDate, parseDateMode } from "../date.ts";
@@ -13,12 +13,14 @@ import { peelTo, readTag } from "../objects/object_store.ts";
 import { parseSignature } from "../objects/objects.ts";
 import { bodyOf, expandFormat, parseTrailerFormat, subjectOf } from "../pretty.ts";
 import { shortenRef } from "../ref_filter.ts";
-import { mapRefspec, pushRemote, pushTarget, trackingRef } from "../revision.ts";
+import { pushRemote, pushTarget, trackingRef } from "../revision.ts";
 import { aheadBehind } from "../verbs/status_text.ts";
 import { die, Exit } from "../verbs/context.ts";
 import { listWorktrees } from "../worktree_list.ts";
 import type { Cli } from "./cli.ts";
 import type { OptionSpecs, parseOptions } from "./_options.ts";
+import { compileRefTemplate, type RefTemplate } from "./_ref_template.ts";
+import { parseRefspec, unmapRef } from "../refspec.ts";
 
 /** A ref with what it points at. */
 export interface RefRow {
@@ -37,24 +39,17 @@ function listedPushTarget({ repo }: Cli, branch: ByteString): ByteString | undef
   return isSimple && trackingRef(repo, branch) === undefined ? undefined : target;
 }
 
-/** The ref that a push of a branch goes to at its remote, as its refspecs say. */
-function pushRef(cli: Cli, branch: ByteString): ByteString | undefined {
-  const { config } = cli.repo;
-  const remote = pushRemote(cli.repo, branch);
-  const full = `refs/heads/${branch}`;
-  for (const text of config.all(`remote.${remote}.push`)) {
-    const found = mapRefspec(text, full);
-    if (found !== undefined) return found;
-  }
-  const mode = config.get("push.default") ?? "simple";
-  if (config.all(`remote.${remote}.push`).length > 0 || mode === "nothing") return undefined;
-  if (mode === "current" || mode === "matching") return full;
-  const merge = config.get(`branch.${branch}.merge`);
-  if (remote !== config.get(`branch.${branch}.remote`)) {
-    return mode === "simple" && merge !== undefined ? full : undefined;
-  }
-  return mode === "upstream" || merge === full ? merge : undefined;
+/** The remote's name for the ref that `%(push)` shows: its fetch refspecs, read backwards. */
+function pushRef({ repo }: Cli, branch: ByteString, tracking: ByteString): ByteString | undefined {
+  const remote = pushRemote(repo, branch);
+  const sources = repo.config.all(`remote.${remote}.fetch`).flatMap((text) =>
+    unmapRef(parseRefspec(text, "fetch"), tracking) ?? []
+  );
+  return remote === "." ? tracking : sources[0];
 }
+
+/** The format that was used last. A listing uses the same one for every ref. */
+let latest: { format: ByteString; template: RefTemplate; leavesColor: boolean } | undefined;
 
 /** Expands a `for-each-ref` format for one ref. */
 export function expandRefFormat(
@@ -63,108 +58,13 @@ export function expandRefFormat(
   row: RefRow,
   quote: (text: ByteString) => ByteString,
 ): ByteString {
-  const stack: {
-    text: string;
-    kind: string;
-    met?: boolean;
-    wanted?: string | undefined;
-    not?: boolean;
-    value?: string;
-    width?: string;
-  }[] = [{ text: "", kind: "top" }];
-  const top = (): (typeof stack)[number] => stack.at(-1)!;
-  let i = 0;
-  while (i < format.length) {
-    if (format[i] !== "%") {
-      top().text += format[i++];
-      continue;
-    }
-    if (format[i + 1] === "%") {
-      top().text += "%";
-      i += 2;
-      continue;
-    }
-    const hex = /^%([0-9a-fA-F]{2})/.exec(format.slice(i));
-    if (hex !== null) {
-      top().text += String.fromCharCode(parseInt(hex[1]!, 16));
-      i += 3;
-      continue;
-    }
-    const end = format[i + 1] === "(" ? format.indexOf(")", i) : -1;
-    if (end < 0) {
-      if (format[i + 1] === "(") die(`The format lacks a ')' after ${format.slice(i)}`);
-      top().text += format[i++];
-      continue;
-    }
-    const atom = format.slice(i + 2, end);
-    i = end + 1;
-    if (atom === "if" || atom.startsWith("if:")) {
-      const condition = /^if:(equals|notequals)=(.*)$/.exec(atom);
-      stack.push({
-        text: "",
-        kind: "if",
-        wanted: condition?.[2],
-        not: condition?.[1] === "notequals",
-      });
-    } else if (atom === "then") {
-      const frame = top();
-      if (frame.kind !== "if") die("The format has %(then) outside %(if)");
-      frame.met = frame.wanted === undefined
-        ? trimSpace(frame.text) !== ""
-        : (frame.text === frame.wanted) !== frame.not;
-      frame.text = "";
-      frame.kind = "then";
-    } else if (atom === "else") {
-      const frame = top();
-      if (frame.kind !== "then") {
-        die(
-          frame.kind === "if"
-            ? "The format has %(else) before %(then)"
-            : "The format has %(else) outside %(if)",
-        );
-      }
-      frame.value = frame.met ? frame.text : "";
-      frame.text = "";
-      frame.kind = "else";
-    } else if (atom === "align" || atom.startsWith("align:")) {
-      stack.push({ text: "", kind: "align", width: atom.slice(6) });
-    } else if (atom === "end") {
-      const frame = stack.pop()!;
-      if (frame.kind === "top") die("The format has an %(end) that closes nothing");
-      if (frame.kind === "if") die("The format has an %(if) that lacks its %(then)");
-      let text = frame.kind === "then"
-        ? (frame.met ? frame.text : "")
-        : frame.kind === "else"
-        ? (frame.met ? frame.value! : frame.text)
-        : frame.text;
-      if (frame.kind === "align") {
-        let width = 0, position = "left";
-        for (const part of frame.width!.split(",")) {
-          if (/^(width=)?\d+$/.test(part)) width = Number(part.replace("width=", ""));
-          else if (/^(position=)?(left|middle|right)$/.test(part)) {
-            position = part.replace("position=", "");
-          } else die(`%(align) has no option '${part}'`);
-        }
-        const gap = Math.max(0, width - text.length);
-        text = position === "right"
-          ? " ".repeat(gap) + text
-          : position === "middle"
-          ? " ".repeat(Math.floor(gap / 2)) + text + " ".repeat(gap - Math.floor(gap / 2))
-          : text + " ".repeat(gap);
-        if (stack.length === 1) text = quote(text);
-      }
-      if (stack.length === 0) die("The format has an %(end) that closes nothing");
-      top().text += text;
-    } else {top().text += stack.length > 1
-        ? refAtom(cli, atom, row)
-        : quote(refAtom(cli, atom, row));}
+  if (latest?.format !== format) {
+    const lastColor = format.match(/(?<=%\(color:)[^)]*/g)?.at(-1) ?? "reset";
+    latest = { format, template: compileRefTemplate(format), leavesColor: lastColor !== "reset" };
   }
-  if (stack.length > 1) die("The format lacks an %(end)");
-  // A colour that is still on at the end of the line is put out.
-  const last = [...format.matchAll(/%\(color:([^)]*)\)/g)].at(-1)?.[1];
-  return row.color === true && last !== undefined && last !== "reset"
-    ? stack[0]!.text + COLOR_RESET
-    : stack[0]!.text;
+
+  const ending = row.color && latest.leavesColor ? COLOR_RESET : "";
+  return latest.template((field) => refAtom(cli, field, row), quote) + ending;
 }
 
 function refNameForm(cli: Cli, name: ByteString, form: string | undefined): ByteString {
@@ -264,7 +164,7 @@ function refAtom(cli: Cli, atomText: string, row: RefRow): ByteString {
       if (forms.includes("remoteref")) {
         return name === "upstream"
           ? repo.config.get(`branch.${branch}.merge`) ?? ""
-          : pushRef(cli, branch) ?? "";
+          : pushRef(cli, branch, ref) ?? "";
       }
       if (forms.includes("track") || forms.includes("trackshort")) {
         const theirs = repo.refs.id(ref);
@@ -483,18 +383,27 @@ export function compareVersions(a: string, b: string, suffixes: readonly string[
   return x < y ? -1 : x > y ? 1 : 0;
 }
 
+/** The options that narrow a listing by commits. */
+export const FILTERS: readonly string[] = [
+  "contains",
+  "merged",
+  "no-contains",
+  "no-merged",
+  "points-at",
+];
+
 /** Options that choose refs. */
 export const FILTER_OPTIONS: OptionSpecs = [
-  { names: ["sort"], kind: "list" },
-  { names: ["points-at"], kind: "last", negatable: false },
-  { names: ["merged"], kind: "last", negatable: false },
-  { names: ["no-merged"], kind: "last", negatable: false },
-  { names: ["with", "contains"], kind: "last", negatable: false },
-  { names: ["without", "no-contains"], kind: "last", negatable: false },
-  { names: ["format"], kind: "value" },
-  { names: ["count"], kind: "value" },
-  { names: ["i", "ignore-case"] },
   { names: ["color"], kind: "optional" },
+  { names: ["with", "contains"], kind: "last", negatable: false },
+  { names: ["count"], kind: "value" },
+  { names: ["format"], kind: "value" },
+  { names: ["i", "ignore-case"] },
+  { names: ["merged"], kind: "last", negatable: false },
+  { names: ["without", "no-contains"], kind: "last", negatable: false },
+  { names: ["no-merged"], kind: "last", negatable: false },
+  { names: ["points-at"], kind: "last", negatable: false },
+  { names: ["sort"], kind: "list" },
 ];
 
 /** Keeps the refs that `--merged`, `--contains` and their kin want. */
@@ -515,7 +424,7 @@ export function filterRows(cli: Cli, rows: RefRow[], o: ReturnType<typeof parseO
   let out = rows;
   const pointed: ObjectId[] = [];
   for (const [key, value] of o.order) {
-    if (!["points-at", "merged", "no-merged", "contains", "no-contains"].includes(key)) continue;
+    if (!FILTERS.includes(key)) continue;
     const name = value === true ? "HEAD" : value as string;
     if (key === "points-at") {
       const id = cli.tryRevision(name);

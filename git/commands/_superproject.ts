@@ -104,18 +104,31 @@ export class Superproject {
     }));
   }
 
-  /** With `--recursive`, does the same inside a submodule. */
-  async recurse(
-    path: ByteString,
-    action: (inner: Superproject, paths: ByteString[]) => Promise<void>,
-  ): Promise<void> {
-    if (!this.o.flag("recursive") || !isPopulated(this.repo, path)) return;
+  /** With `--recursive`, opens a submodule that is checked out as a superproject. */
+  enter(path: ByteString): Superproject | undefined {
+    if (!this.o.flag("recursive") || !isPopulated(this.repo, path)) return undefined;
     if (this.#above.length >= MAX_DEPTH) die(`submodules are nested more than ${MAX_DEPTH} deep`);
-    using inner = new Superproject(this.cli, this.o, openSubmodule(this.repo, path)!, [
+    return new Superproject(this.cli, this.o, openSubmodule(this.repo, path)!, [
       ...this.#above,
       path,
     ]);
-    await action(inner, []);
+  }
+
+  /**
+   * Yields the chosen submodules with their owners. With `--recursive`, each is followed by those
+   * inside it.
+   */
+  *walk(
+    paths: readonly ByteString[],
+    isChosen: (owner: Repository, link: Gitlink) => boolean,
+  ): Generator<[owner: Superproject, link: Gitlink]> {
+    for (const link of this.list(paths)) {
+      if (!isChosen(this.repo, link)) continue;
+      yield [this, link];
+
+      using inner = this.enter(link.entry.path);
+      if (inner !== undefined) yield* inner.walk([], isChosen);
+    }
   }
 
   /** Runs a command in a submodule. */
@@ -137,25 +150,68 @@ function declaredStrategy(module: Submodule): ByteString | undefined {
   die(`submodule.${module.name}.update in .gitmodules must be checkout, rebase, merge or none`);
 }
 
-/** Copies the URLs of submodules into the settings. */
+/** Whether a submodule is declared, and the user wants it checked out. */
+export function isWanted(owner: Repository, { module }: Gitlink): boolean {
+  return module !== undefined && isActiveSubmodule(owner, module);
+}
+
+/** Splits submodules at the first that stops a command. Those before it are still dealt with. */
+export function untilFirst(
+  links: readonly Gitlink[],
+  stops: (link: Gitlink) => boolean,
+): [before: Gitlink[], stop: Gitlink | undefined] {
+  const at = links.findIndex(stops);
+  return at < 0 ? [[...links], undefined] : [links.slice(0, at), links[at]];
+}
+
+/** The URL to clone a submodule from: the user's, or else the declared one. */
+function urlOf(owner: Repository, module: Submodule): ByteString | undefined {
+  const declared = module.declared("url");
+  return owner.config.get(`submodule.${module.name}.url`) ??
+    (declared && resolveSubmoduleUrl(owner, declared));
+}
+
+function lacksUrl({ shown }: Gitlink): never {
+  die(`Cannot find the URL of the submodule '${shown}'; add it to .gitmodules`);
+}
+
+/** The settings that a submodule has once it is registered. */
+function registrationOf(owner: Repository, module: Submodule): [ByteString, ByteString][] {
+  const strategy = declaredStrategy(module);
+  const values = {
+    active: isActiveSubmodule(owner, module) ? undefined : "true",
+    url: urlOf(owner, module),
+    update: strategy && submoduleSetting(owner, module, "update"),
+  };
+  return Object.entries(values).flatMap(([name, value]) =>
+    value === undefined ? [] : [[`submodule.${module.name}.${name}`, value]]
+  );
+}
+
+/** Registers submodules, by writing the settings that they lack all at once. */
 export function initSubmodules(top: Superproject, paths: ByteString[]): void {
-  const onlyActive = paths.length === 0 && top.repo.config.has("submodule.active");
-  for (const { module, shown } of top.list(paths)) {
-    if (onlyActive && !(module && isActiveSubmodule(top.repo, module))) continue;
-    const noUrl = `Cannot find the URL of the submodule '${shown}'; add it to .gitmodules`;
-    if (module === undefined) die(noUrl);
-    const key = `submodule.${module.name}`;
-    const strategy = declaredStrategy(module);
-    if (!isActiveSubmodule(top.repo, module)) top.configure({ [`${key}.active`]: "true" });
-    if (!top.repo.config.has(`${key}.url`)) {
-      const url = resolveSubmoduleUrl(top.repo, module.declared("url") ?? die(noUrl));
-      top.configure({ [`${key}.url`]: url });
-      top.say(`Registered the submodule '${module.name}' at '${shown}', from ${url}`, "err");
-    }
-    if (strategy !== undefined && !top.repo.config.has(`${key}.update`)) {
-      top.configure({ [`${key}.update`]: strategy });
+  const { repo, repo: { config } } = top;
+  const takesAll = paths.length > 0 || !config.has("submodule.active");
+  const links = top.list(paths).filter((link) => takesAll || isWanted(repo, link));
+  const [known, unknown] = untilFirst(
+    links,
+    ({ module }) => !module || urlOf(repo, module) === undefined,
+  );
+
+  const news = new Map(
+    known.flatMap(({ module }) => registrationOf(repo, module!)).filter(([key, value]) =>
+      config.get(key) !== value
+    ),
+  );
+  if (news.size > 0) top.configure(Object.fromEntries(news));
+
+  for (const { module, shown } of known) {
+    const url = news.get(`submodule.${module!.name}.url`);
+    if (url) {
+      top.say(`Registered the submodule '${module!.name}' at '${shown}', from ${url}`, "err");
     }
   }
+  if (unknown !== undefined) lacksUrl(unknown);
 }
 
 /** Gives a submodule its repository, without files: a clone, or the one it had before. */
@@ -202,38 +258,57 @@ export async function cloneSubmodule(
   connectSubmodule(workTree, gitDir);
 }
 
+/** A commit that a submodule should be at, and how to get it. */
+interface Goal {
+  /** The arguments of the fetches to try, for as long as the commit is not at hand. */
+  readonly fetches: readonly ByteString[][];
+  readonly isAtHand: () => boolean;
+  readonly commit: () => ObjectId;
+  /** The message if the last fetch fails. */
+  readonly failure: ByteString;
+}
+
+function recordedGoal(inner: Repository, { entry: { id }, shown }: Gitlink): Goal {
+  return {
+    fetches: [[], [defaultRemoteName(inner), id]],
+    isAtHand: () => inner.objects.has(id),
+    commit: () => id,
+    failure: `Fetched in submodule path '${shown}', but it did not contain ${id}. ` +
+      "Direct fetching of that commit failed. Check that it was pushed.",
+  };
+}
+
+/** The tip of a remote's branch, where `.` stands for the name of the owner's branch. */
+function remoteGoal(inner: Repository, { module, shown }: Gitlink, owner: Repository): Goal {
+  const branch = (submoduleSetting(owner, module, "branch") ?? "HEAD").replace(
+    /^\.$/,
+    () =>
+      currentBranch(owner) ??
+        die(`The submodule '${shown}' follows this repository's branch, but HEAD is detached`),
+  );
+  const ref = `refs/remotes/${defaultRemoteName(inner)}/${branch}`;
+
+  return {
+    fetches: [[]],
+    isAtHand: () => false,
+    commit: () => inner.refs.id(ref) ?? die(`The submodule '${shown}' has no ${ref}`),
+    failure: `Cannot fetch the submodule '${shown}'`,
+  };
+}
+
 /** The commit that a submodule should be at, fetched if need be. */
-async function obtainCommit(
-  top: Superproject,
-  { entry: { path, id }, module, shown }: Gitlink,
-): Promise<ObjectId> {
-  const { o } = top;
-  using inner = openSubmodule(top.repo, path)!;
-  const remote = defaultRemoteName(inner);
-  const fetch = async (...args: ByteString[]) =>
-    o.flag("no-fetch") ||
-    (await top.git(path, ["fetch", ...o.forward("quiet", "depth"), ...args])).code === 0;
-  if (o.flag("remote")) {
-    let branch = submoduleSetting(top.repo, module, "branch") ?? "HEAD";
-    if (branch === ".") {
-      branch = currentBranch(top.repo) ??
-        die(
-          `Cannot update the submodule '${module!.name}': it follows this repository's ` +
-            "branch, but HEAD is detached",
-        );
-    }
-    if (!await fetch()) die(`Cannot fetch the submodule '${shown}'`);
-    const ref = `refs/remotes/${remote}/${branch}`;
-    return inner.refs.id(ref) ?? die(`The submodule '${shown}' has no ${ref}`);
+async function obtainCommit(top: Superproject, link: Gitlink): Promise<ObjectId> {
+  const { o, repo } = top;
+  using inner = openSubmodule(repo, link.entry.path)!;
+  const goal = o.flag("remote") ? remoteGoal(inner, link, repo) : recordedGoal(inner, link);
+
+  const untried = o.flag("no-fetch") ? [] : [...goal.fetches];
+  while (untried.length > 0 && !goal.isAtHand()) {
+    const args = ["fetch", ...o.forward("quiet", "depth"), ...untried.shift()!];
+    const { code } = await top.git(link.entry.path, args);
+    if (code !== 0 && untried.length === 0) die(goal.failure);
   }
-  if (!inner.objects.has(id)) await fetch();
-  if (!inner.objects.has(id) && !await fetch(remote, id)) {
-    die(
-      `Fetched in submodule path '${shown}', but it did not contain ${id}. ` +
-        "Direct fetching of that commit failed. Check that it was pushed.",
-    );
-  }
-  return id;
+  return goal.commit();
 }
 
 async function moveSubmodule(
@@ -253,7 +328,7 @@ async function moveSubmodule(
     if (runChild(shellCommand(command), { cwd, env: OTHER_REPOSITORY, inherit: true }) !== 0) {
       die(`Cannot update the submodule '${shown}': '${command}' failed`);
     }
-    top.say(`Submodule path '${shown}': '${command}'`);
+    top.say(`Updated the submodule '${shown}' with '${command}'`);
     return true;
   }
   if (!Object.hasOwn(STRATEGIES, strategy)) {
@@ -273,48 +348,63 @@ async function moveSubmodule(
   return moved;
 }
 
+/** The decision about one submodule in an update. */
+interface Job {
+  readonly link: Gitlink;
+  readonly strategy: ByteString;
+  /** The reasons to leave it alone, each with whether the user hears of it. */
+  readonly excuses: readonly { text: string; isTold: boolean }[];
+}
+
+function jobFor({ o, repo }: Superproject, link: Gitlink, isNamed: boolean): Job {
+  const { module, entry } = link;
+  const strategy = o.lastOf("checkout", "merge", "rebase") ??
+    (module && (repo.config.get(`submodule.${module.name}.update`) ?? declaredStrategy(module))) ??
+    "checkout";
+
+  const excuses = [
+    { applies: !isWanted(repo, link), text: "needs --init", isTold: isNamed && !o.flag("quiet") },
+    { applies: strategy === "none", text: "has the update mode 'none'", isTold: true },
+    { applies: entry.stage > 0, text: "has a conflict", isTold: true },
+  ];
+  return { link, strategy, excuses: excuses.filter(({ applies }) => applies) };
+}
+
+/** Brings a submodule, and those inside it, to their commits. Returns whether that worked. */
+async function carryOut(top: Superproject, { link, strategy }: Job): Promise<boolean> {
+  const module = link.module!;
+  const isNew = !isPopulated(top.repo, module.path);
+  if (isNew) {
+    const isShallow = !top.o.negated("recommend-shallow") &&
+      parseBool(module.declared("shallow") ?? "");
+    await cloneSubmodule(
+      top,
+      module.name,
+      module.path,
+      urlOf(top.repo, module) ?? lacksUrl(link),
+      isShallow,
+    );
+  }
+  if (!await moveSubmodule(top, link, strategy, isNew)) return false;
+
+  using inner = top.enter(module.path);
+  if (inner !== undefined) await updateSubmodules(inner, []);
+  return true;
+}
+
 /** Clones the submodules that are missing and brings each to its commit. */
 export async function updateSubmodules(top: Superproject, paths: ByteString[]): Promise<void> {
-  const { cli, o } = top;
-  if (o.flag("init")) initSubmodules(top, paths);
-  let failed = false;
-  for (const link of top.list(paths)) {
-    const { entry: { path, stage }, module, shown } = link;
-    const strategy = o.lastOf("checkout", "rebase", "merge") ??
-      (module &&
-        (top.repo.config.get(`submodule.${module.name}.update`) ?? declaredStrategy(module))) ??
-      "checkout";
-    if (stage > 0) cli.err(`Leaving out the submodule ${shown}, which has a conflict\n`);
-    else if (strategy === "none") cli.err(`Leaving out the submodule '${shown}'\n`);
-    else if (module === undefined || !isActiveSubmodule(top.repo, module)) {
-      if (paths.length > 0) {
-        top.say(
-          `Leaving out the submodule '${shown}', which is not set up; pass --init to include ` +
-            "it",
-          "err",
-        );
-      }
-    } else {
-      const fresh = !isPopulated(top.repo, path);
-      if (fresh) {
-        const url = top.repo.config.get(`submodule.${module.name}.url`) ??
-          resolveSubmoduleUrl(
-            top.repo,
-            module.declared("url") ??
-              die(`Cannot clone the submodule '${module.name}': it has no URL`),
-          );
-        await cloneSubmodule(
-          top,
-          module.name,
-          path,
-          url,
-          !o.negated("recommend-shallow") && parseBool(module.declared("shallow") ?? ""),
-        );
-      }
-      if (await moveSubmodule(top, link, strategy, fresh)) {
-        await top.recurse(path, updateSubmodules);
-      } else failed = true;
-    }
+  if (top.o.flag("init")) initSubmodules(top, paths);
+  const jobs = top.list(paths).map((link) => jobFor(top, link, paths.length > 0));
+
+  for (const { link, excuses } of jobs) {
+    const why = excuses.flatMap(({ text, isTold }) => isTold ? text : []).join(" and ");
+    if (why !== "") top.cli.err(`Leaving out the submodule '${link.shown}', which ${why}\n`);
   }
-  if (failed) throw new Exit(1);
+
+  const results: boolean[] = [];
+  for (const job of jobs.filter(({ excuses }) => excuses.length === 0)) {
+    results.push(await carryOut(top, job));
+  }
+  if (results.includes(false)) throw new Exit(1);
 }

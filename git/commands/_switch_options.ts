@@ -5,7 +5,7 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { interpretBranchName } from "../revision.ts";
-import { configuredTrack, type Tracking } from "../verbs/create_branch.ts";
+import { configuredTrack, TRACKING, type Tracking } from "../verbs/create_branch.ts";
 import { die, Exit } from "../verbs/context.ts";
 import type { SwitchRequest } from "../verbs/switch.ts";
 import type { Cli } from "./cli.ts";
@@ -48,9 +48,9 @@ export function trackOption(o: Options, fallback: Tracking): Tracking {
   let track = fallback;
   for (const [key, value] of o.order) {
     if (key !== "track") continue;
-    if (value === false) track = "never";
-    else if (value === true || value === "direct") track = "explicit";
-    else if (value === "inherit") track = "inherit";
+    if (value === false) track = TRACKING.none;
+    else if (value === true || value === "direct") track = TRACKING.direct;
+    else if (value === "inherit") track = TRACKING.inherit;
     else throw new Exit(129, "error: --track takes direct or inherit\n");
   }
   return track;

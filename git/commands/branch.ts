@@ -3,8 +3,8 @@
  *
  * @module
  */
-import { type ByteString, decodeText, toByteString } from "../_bytes.ts";
-import { readFileIfAny, readTextIfAny, writeFile } from "../_files.ts";
+import { type ByteString, decodeText, joinLines } from "../_bytes.ts";
+import { readTextIfAny, writeFile } from "../_files.ts";
 import { currentProcess } from "../_process.ts";
 import { colorSequence } from "../color.ts";
 import { editConfig, updateConfigFile } from "../config.ts";
@@ -15,15 +15,16 @@ import { shortenRef } from "../ref_filter.ts";
 import { currentBranch, interpretBranchName, trackingRef } from "../revision.ts";
 import { columnLayout } from "../verbs/column_layout.ts";
 import {
+  acceptOffer,
   branchStart,
   configuredTrack,
   createBranch,
   rebaseSetting,
-  setupBranchTracking,
+  TRACKING,
 } from "../verbs/create_branch.ts";
-import { cleanupMessage } from "../verbs/message.ts";
+import { cleanupMessage, commentCharacter } from "../verbs/message.ts";
 import { aheadBehind } from "../verbs/status_text.ts";
-import { deleteBranches, renameBranch } from "../verbs/branch.ts";
+import { deleteBranches, detachedName, renameBranch } from "../verbs/branch.ts";
 import { die, Exit } from "../verbs/context.ts";
 import { wildmatch } from "../wildmatch.ts";
 import { listWorktrees } from "../worktree_list.ts";
@@ -34,6 +35,7 @@ import {
   expandRefFormat,
   FILTER_OPTIONS,
   filterRows,
+  FILTERS,
   type RefRow,
   sortRows,
 } from "./_ref_format.ts";
@@ -46,86 +48,47 @@ const USAGE = "git branch [options] [--list PATTERN...]\n" +
   "       git branch (-u UPSTREAM | --unset-upstream | --edit-description) [NAME]";
 
 const OPTIONS: OptionSpecs = [
-  { names: ["v", "verbose"], kind: "count" },
-  { names: ["q", "quiet"] },
-  { names: ["t", "track"], kind: "optional" },
-  { names: ["u", "set-upstream-to"], kind: "value" },
-  { names: ["unset-upstream"] },
-  { names: ["r", "remotes"] },
   { names: ["abbrev"], kind: "optional" },
   { names: ["a", "all"] },
-  { names: ["d", "delete"] },
-  { names: ["D"] },
-  { names: ["m", "move"] },
-  { names: ["M"] },
-  { names: ["c", "copy"] },
   { names: ["C"] },
-  { names: ["l", "list"] },
-  { names: ["show-current"] },
+  { names: ["column"], kind: "optional" },
+  { names: ["c", "copy"] },
   { names: ["create-reflog"] },
+  { names: ["D"] },
+  { names: ["d", "delete"] },
   { names: ["edit-description"] },
   { names: ["f", "force"] },
-  { names: ["column"], kind: "optional" },
+  { names: ["l", "list"] },
+  { names: ["M"] },
+  { names: ["m", "move"] },
+  { names: ["q", "quiet"] },
   { names: ["recurse-submodules"], unread: "refused" },
+  { names: ["r", "remotes"] },
+  { names: ["u", "set-upstream-to"], kind: "value" },
+  { names: ["show-current"] },
+  { names: ["t", "track"], kind: "optional" },
+  { names: ["unset-upstream"] },
+  { names: ["v", "verbose"], kind: "count" },
   ...FILTER_OPTIONS,
 ];
-
-const FILTERS = ["merged", "no-merged", "contains", "no-contains", "points-at"];
 
 function hasFilter(o: Options): boolean {
   return o.order.some(([key]) => FILTERS.includes(key));
 }
 
-function editDescription(cli: Cli, name: ByteString): void {
-  const { repo } = cli;
-  const key = `branch.${name}.description`;
-  const before = repo.config.get(key);
-  const path = `${repo.paths.gitDir}/EDIT_DESCRIPTION`;
-  const text = (before ?? "").replace(/\n?$/, "\n");
-  writeFile(
-    path,
-    `${text}# Describe the branch ${name} above.\n# Comments like this one are left out.\n`,
+/**
+ * Lets the user revise a text in a file of the Git directory, above a comment with instructions.
+ */
+function revised(cli: Cli, file: string, text: ByteString, instructions: ByteString): ByteString {
+  const path = cli.gitPath(file);
+  const comment = commentCharacter(cli);
+  const notes = [instructions, "Comments like this one are left out."].map((note) =>
+    `${comment} ${note}`
   );
-  cli.edit(path);
-  const after = cleanupMessage(
-    toByteString(readFileIfAny(path) ?? new Uint8Array(0)),
-    "strip",
-    "#",
-  );
-  if (after === "" && before === undefined) return;
-  const file = `${repo.paths.commonDir}/config`;
-  updateConfigFile(
-    file,
-    (config) =>
-      editConfig(config, `file ${file}`, key, after === "" ? undefined : after, { all: true }).text,
-  );
-}
 
-/** The name that `git branch` shows for a detached HEAD. */
-function detachedName(cli: Cli, headId: ObjectId): ByteString {
-  const { repo } = cli;
-  const { gitDir } = repo.paths;
-  for (const directory of ["rebase-merge", "rebase-apply"]) {
-    const branch = readTextIfAny(`${gitDir}/${directory}/head-name`)?.trim();
-    if (branch === undefined) continue;
-    const onto = readTextIfAny(`${gitDir}/${directory}/onto`)?.trim();
-    if (branch.startsWith("refs/heads/")) return `(no branch, rebasing ${branch.slice(11)})`;
-    const place = readTextIfAny(`${gitDir}/${directory}/orig-head`)?.trim() ?? onto;
-    return `(no branch, rebasing detached HEAD ${place === undefined ? "" : cli.abbrev(place)})`;
-  }
-  const bisect = readTextIfAny(`${gitDir}/BISECT_START`)?.trim();
-  if (bisect !== undefined) return `(no branch, bisect started on ${bisect})`;
-  const moved = repo.refs.readLog("HEAD")?.findLast((entry) =>
-    entry.message.startsWith("checkout: moving from ")
-  );
-  const place = moved === undefined
-    ? undefined
-    : /^checkout: moving from .* to ([^ ]+)$/.exec(moved.message)?.[1];
-  if (moved === undefined || place === undefined) return "(no branch)";
-  const hex = new RegExp(`^[0-9a-f]{${repo.algorithm.hexSize}}$`).test(place);
-  return `(HEAD detached ${moved.newId === headId ? "at" : "from"} ${
-    hex ? cli.abbrev(moved.newId) : place
-  })`;
+  writeFile(path, joinLines([text.replace(/\n$/, ""), ...notes]));
+  cli.edit(path);
+  return cleanupMessage(readTextIfAny(path) ?? "", "strip", comment);
 }
 
 function listBranches(cli: Cli, o: Options): void {
@@ -169,7 +132,7 @@ function listBranches(cli: Cli, o: Options): void {
     );
   }
   const detached = head === undefined && headId !== undefined && !remote;
-  const label = detached ? detachedName(cli, headId) : "";
+  const label = detached ? detachedName(cli) : "";
   const showDetached = detached &&
     (o.rest.length === 0 || o.rest.some((pattern) => wildmatch(pattern, label))) &&
     (!hasFilter(o) || filterRows(cli, [{ name: "HEAD", id: headId }], o).length > 0);
@@ -316,7 +279,15 @@ function describe(cli: Cli, o: Options): void {
   const name = namedOrCurrent(cli, o.rest[0], "to describe");
   const absence = absenceOf(cli, name);
   if (absence !== undefined) throw new Exit(1, `error: ${absence}\n`);
-  editDescription(cli, name);
+
+  const key = `branch.${name}.description`;
+  const text = revised(
+    cli,
+    "EDIT_DESCRIPTION",
+    cli.config.get(key) ?? "",
+    `Describe the branch ${name} above.`,
+  );
+  cli.configure({ [key]: text || undefined });
 }
 
 function setUpstream(cli: Cli, o: Options): void {
@@ -325,8 +296,8 @@ function setUpstream(cli: Cli, o: Options): void {
   const absence = absenceOf(cli, name);
   if (absence !== undefined) die(absence);
 
-  const { ref } = branchStart(cli, upstream, "override");
-  setupBranchTracking(cli, name, ref!, "override", o.flag("quiet"));
+  const { offers } = branchStart(cli, upstream, TRACKING.direct);
+  acceptOffer(cli, name, offers, { track: TRACKING.direct, quiet: o.flag("quiet") });
 }
 
 function unsetUpstream(cli: Cli, o: Options): void {

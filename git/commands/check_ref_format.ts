@@ -4,42 +4,50 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import { isRefName } from "../refs/ref_name.ts";
+import { isRefName, isShortName } from "../refs/ref_name.ts";
 import { interpretBranchName } from "../revision.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { usageError } from "./_options.ts";
+import { type Options, type OptionSpecs, parseOptions, usageError } from "./_options.ts";
+import { type Form, performForm } from "./_forms.ts";
+
+const USAGE = "git check-ref-format [options] REF\n       git check-ref-format --branch NAME";
+
+const OPTIONS: OptionSpecs = [
+  { names: ["allow-onelevel"] },
+  { names: ["branch"], kind: "value", negatable: false },
+  { names: ["print", "normalize"], negatable: false },
+  { names: ["refspec-pattern"], negatable: false },
+];
+
+function checkRef(cli: Cli, o: Options): number {
+  const rules = { oneLevel: o.flag("allow-onelevel"), pattern: o.flag("refspec-pattern") };
+  const tidied = o.flag("normalize") ? o.rest[0]!.replace(/(?<=^|\/)\//g, "") : undefined;
+  const isValid = isRefName(tidied ?? o.rest[0]!, rules);
+
+  if (isValid && tidied) cli.out(`${tidied}\n`);
+  return isValid ? 0 : 1;
+}
+
+function checkBranch(cli: Cli, o: Options): void {
+  const typed = o.text("branch")!;
+  const name = cli.findRepository() ? interpretBranchName(cli.repo, typed) : typed;
+  cli.out(isShortName(name) ? `${name}\n` : die(`'${typed}' is not a valid branch name`));
+}
+
+const FORMS: readonly Form[] = [
+  {
+    allows: ["allow-onelevel", "normalize", "refspec-pattern"],
+    operands: [1, 1],
+    perform: checkRef,
+  },
+  { needs: "branch", operands: [0, 0], perform: checkBranch },
+];
 
 /** `git check-ref-format` */
 export function run(cli: Cli, args: ByteString[]): number {
-  let normalize = false, oneLevel = false, pattern = false, i = 0;
-  if (args[0] === "--branch") {
-    const name = args[1] === undefined
-      ? ""
-      : cli.findRepository() === undefined
-      ? args[1]
-      : interpretBranchName(cli.repo, args[1]);
-    if (name.startsWith("-") || name === "HEAD" || !isRefName(`refs/heads/${name}`)) {
-      die(`'${args[1]}' is not a valid branch name`);
-    }
-    cli.out(`${name}\n`);
-    return 0;
-  }
-  for (; i < args.length && args[i]!.startsWith("-"); i++) {
-    if (args[i] === "--normalize" || args[i] === "--print") normalize = true;
-    else if (args[i] === "--allow-onelevel") oneLevel = true;
-    else if (args[i] === "--no-allow-onelevel") oneLevel = false;
-    else if (args[i] === "--refspec-pattern") pattern = true;
-    else break;
-  }
-  if (i !== args.length - 1 || args[i]!.startsWith("-")) {
-    throw usageError(
-      "",
-      "git check-ref-format [options] REF\n       git check-ref-format --branch NAME",
-    );
-  }
-  const name = normalize ? args[i]!.replace(/\/+/g, "/").replace(/^\//, "") : args[i]!;
-  if (!isRefName(name, { oneLevel, pattern })) return 1;
-  if (normalize) cli.out(`${name}\n`);
-  return 0;
+  const o = parseOptions(cli, args, OPTIONS, USAGE, { stopAtArgument: true, forwardsOthers: true });
+  // Scripts pass the names that they have checked to other commands, which would see an option.
+  if (o.rest.some((word) => word.startsWith("-"))) throw usageError("", USAGE);
+  return performForm(cli, o, FORMS, USAGE);
 }

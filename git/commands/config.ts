@@ -3,14 +3,13 @@
  *
  * @module
  */
-import { type ByteString, fromByteString, toByteString } from "../_bytes.ts";
-import { isAbsolute, nativePath, readTextIfAny, stat } from "../_files.ts";
+import type { ByteString } from "../_bytes.ts";
+import { exists } from "../_files.ts";
 import { currentProcess } from "../_process.ts";
 import { colorSequence } from "../color.ts";
 import {
   canonicalKey,
-  type Config,
-  Config as ConfigClass,
+  type ConfigEditOptions,
   type ConfigEntry,
   ConfigSyntaxError,
   editConfig,
@@ -19,7 +18,6 @@ import {
   notNumeric,
   parseBool,
   parseInt64,
-  readConfigText,
   renameSection,
   updateConfigFile,
 } from "../config.ts";
@@ -27,250 +25,69 @@ import { approximateDate, isApproximateDate } from "../date.ts";
 import { GitError } from "../errors.ts";
 import { PosixRegex } from "../posix_regex.ts";
 import { quotePath } from "../quote.ts";
-import { configPaths, loadConfig } from "../config_files.ts";
 import { settingsForUrl } from "../transport/url_match.ts";
 import { die, Exit } from "../verbs/context.ts";
-import { listWorktrees } from "../worktree_list.ts";
 import type { Cli } from "./cli.ts";
-import { type Options, type OptionSpecs, parseOptions, usageError } from "./_options.ts";
+import {
+  optionName,
+  type Options,
+  type OptionSpecs,
+  parseOptions,
+  usageError,
+} from "./_options.ts";
+import { localFile, placeOptions, type SettingsPlace, settingsPlace } from "./_config_source.ts";
+import { parseSignature } from "../objects/objects.ts";
 
-const TYPES = ["bool", "int", "bool-or-int", "bool-or-str", "path", "expiry-date", "color"];
+const USAGE = "git config [options] [KEY [VALUE [PATTERN]]]";
 
-/** Actions whose last argument is a pattern of values, and the arguments they then have. */
-const PATTERN_ARGUMENTS: Record<string, number> = {
-  get: 2,
-  "get-all": 2,
-  "get-regexp": 2,
-  unset: 2,
-  "unset-all": 2,
-  "set-matching": 3,
-  "replace-all": 3,
-};
+const TYPES = ["bool", "bool-or-int", "bool-or-str", "color", "expiry-date", "int", "path"];
 
 const OPTIONS: OptionSpecs = [
-  { names: ["global"] },
-  { names: ["system"] },
-  { names: ["local"] },
-  { names: ["worktree"] },
-  { names: ["f", "file"], kind: "value" },
-  { names: ["blob"], kind: "value" },
-  { names: ["get"] },
-  { names: ["get-all"] },
-  { names: ["get-regexp"] },
-  { names: ["get-urlmatch"] },
-  { names: ["replace-all"] },
   { names: ["add"] },
-  { names: ["unset"] },
-  { names: ["unset-all"] },
-  { names: ["rename-section"] },
-  { names: ["remove-section"] },
-  { names: ["l", "list"] },
-  { names: ["fixed-value"] },
-  { names: ["e", "edit"] },
-  { names: ["get-color"] },
-  { names: ["get-colorbool"] },
-  { names: ["t", "type"], kind: "value" },
+  { names: ["blob"], kind: "value" },
   { names: ["bool"] },
-  { names: ["int"] },
   { names: ["bool-or-int"] },
   { names: ["bool-or-str"] },
-  { names: ["path"] },
+  { names: ["default"], kind: "value" },
+  { names: ["e", "edit"] },
   { names: ["expiry-date"] },
-  { names: ["z", "null"] },
-  { names: ["name-only"] },
+  { names: ["f", "file"], kind: "value" },
+  { names: ["fixed-value"] },
+  { names: ["get"] },
+  { names: ["get-all"] },
+  { names: ["get-color"] },
+  { names: ["get-colorbool"] },
+  { names: ["get-regexp"] },
+  { names: ["get-urlmatch"] },
+  { names: ["global"] },
   { names: ["includes"] },
+  { names: ["int"] },
+  { names: ["l", "list"] },
+  { names: ["local"] },
+  { names: ["name-only"] },
+  { names: ["z", "null"] },
+  { names: ["path"] },
+  { names: ["remove-section"] },
+  { names: ["rename-section"] },
+  { names: ["replace-all"] },
   { names: ["show-origin"] },
   { names: ["show-scope"] },
-  { names: ["default"], kind: "value" },
+  { names: ["system"] },
+  { names: ["t", "type"], kind: "value" },
+  { names: ["unset"] },
+  { names: ["unset-all"] },
+  { names: ["worktree"] },
 ];
 
-/** The action, the type of values and the file, by the command line. */
-function readRequest(cli: Cli, args: ByteString[]) {
-  const usage = "git config [options] [KEY [VALUE [PATTERN]]]";
-  const o = parseOptions(
-    cli,
-    args,
-    OPTIONS,
-    usage,
-    { stopAtArgument: true },
-  );
-  const scopes = ["global", "system", "local", "worktree", "file", "blob"].filter((name) =>
-    o.given(name)
-  );
-  if (scopes.length > 1) throw usageError("error: Choose only one source of settings", usage);
-  const actions = [
-    "get",
-    "get-all",
-    "get-regexp",
-    "get-urlmatch",
-    "replace-all",
-    "add",
-    "unset",
-    "unset-all",
-    "rename-section",
-    "remove-section",
-    "list",
-    "edit",
-    "get-color",
-    "get-colorbool",
-  ].filter((name) => o.flag(name));
-  if (actions.length > 1) throw usageError("error: Choose only one action", usage);
-  let type: string | undefined;
-  for (const [name, value] of o.order) {
-    if (name === "type" && value === false) type = undefined;
-    else if (name === "type" || (TYPES.includes(name) && name !== "color")) {
-      const wanted = name === "type" ? String(value) : name;
-      if (!TYPES.includes(wanted)) {
-        die(`There is no type '${wanted}'; use bool, int, bool-or-int, path, expiry-date or color`);
-      }
-      if (type !== undefined && type !== wanted) {
-        throw usageError("error: Choose only one type", usage);
-      }
-      type = wanted;
-    }
-  }
-  let action = actions[0];
-  const rest = o.rest;
-  if (action === undefined) {
-    if (rest.length === 1) action = "get";
-    else if (rest.length === 2) action = "set";
-    else if (rest.length === 3) action = "set-matching";
-    else throw usageError("", usage);
-  }
-  const arity: Record<string, [number, number]> = {
-    get: [1, 2],
-    "get-all": [1, 2],
-    "get-regexp": [1, 2],
-    "get-urlmatch": [2, 2],
-    "replace-all": [2, 3],
-    add: [2, 2],
-    unset: [1, 2],
-    "unset-all": [1, 2],
-    "rename-section": [2, 2],
-    "remove-section": [1, 1],
-    list: [0, 0],
-    edit: [0, 0],
-    "get-color": [1, 2],
-    "get-colorbool": [1, 2],
-    set: [2, 2],
-    "set-matching": [3, 3],
-  };
-  const [least, most] = arity[action]!;
-  if (rest.length < least || rest.length > most) {
-    throw usageError(
-      "error: The number of arguments for this action must be " +
-        `${least === most ? least : `from ${least} to ${most}`}`,
-      usage,
-    );
-  }
-  if (o.flag("name-only") && action !== "list" && action !== "get-regexp") {
-    throw usageError("error: --name-only works only with --list or --get-regexp", usage);
-  }
-  if (o.given("default") && action !== "get") {
-    throw usageError("error: --default works only with --get", usage);
-  }
-  if (o.flag("show-origin") && !/^(get|get-all|get-regexp|list)$/.test(action)) {
-    throw usageError(
-      "error: --show-origin works only with --list and the actions that get values",
-      usage,
-    );
-  }
-  if (type !== undefined && action.startsWith("get-color")) {
-    throw usageError("error: Cannot combine --get-color with a type", usage);
-  }
-  if (o.flag("fixed-value") && rest.length !== PATTERN_ARGUMENTS[action]) {
-    throw usageError("error: --fixed-value needs a value to compare with", usage);
-  }
-  const paths = configPaths(cli.env);
-  const home = cli.env.get("HOME");
-  let file: ByteString | undefined;
-  if (o.flag("global")) {
-    if (paths.global.length === 0) die("Cannot find the user's settings: set HOME");
-    file = paths.global.length > 1 && stat(paths.global[1]!) === undefined &&
-        stat(paths.global[0]!) !== undefined
-      ? paths.global[0]
-      : paths.global.at(-1);
-  } else if (o.flag("system")) file = cli.env.get("GIT_CONFIG_SYSTEM") ?? "/etc/gitconfig";
-  else if (o.flag("local")) {
-    if (cli.findRepository() === undefined) die("Cannot use --local here: it needs a repository");
-    file = shownPath(cli);
-  } else if (o.flag("worktree")) {
-    if (cli.findRepository() === undefined) {
-      die("Cannot use --worktree here: it needs a repository");
-    }
-    if (
-      !cli.config.bool("extensions.worktreeconfig", false) && listWorktrees(cli.repo).length > 1
-    ) {
-      die(
-        "The worktrees share their settings; turn on extensions.worktreeConfig to use " +
-          "--worktree",
-      );
-    }
-    file = cli.config.bool("extensions.worktreeconfig", false)
-      ? `${cli.repo.paths.gitDir}/config.worktree`
-      : shownPath(cli);
-  } else if (o.given("file")) file = o.text("file") === "-" ? "-" : o.text("file")!;
-  else if (cli.env.get("GIT_CONFIG") !== undefined) file = cli.env.get("GIT_CONFIG");
-  const given = file !== undefined && (o.given("file") || cli.env.get("GIT_CONFIG") !== undefined);
-  if (given && file !== "-" && !isAbsolute(file!)) cli.findRepository();
-  const filePath = given && file !== "-" ? cli.fileArgument(file!) : file;
-  return { o, action, type, rest, paths, home, file, given, filePath };
-}
-
-type ConfigRequest = ReturnType<typeof readRequest>;
-
-function loadSource(
-  cli: Cli,
-  { o, action, paths, home, file, given, filePath }: ConfigRequest,
-): Config {
-  if (o.given("blob")) {
-    const id = cli.revision(o.text("blob")!);
-    const entries: ConfigEntry[] = [];
-    readConfigText(
-      toByteString(cli.repo.objects.read(id)!.data),
-      { scope: "command", originType: "blob", origin: o.text("blob")! },
-      { includes: false },
-      entries,
-    );
-    return new ConfigClass(entries);
-  }
-  if (file === undefined) return o.negated("includes") ? loadPlain(cli) : cli.config;
-  const entries: ConfigEntry[] = [];
-  const includes = o.flag("includes");
-  const scope = o.flag("global")
-    ? "global"
-    : o.flag("system")
-    ? "system"
-    : o.flag("local")
-    ? "local"
-    : o.flag("worktree")
-    ? "worktree"
-    : "command";
-  if (file === "-") {
-    const bytes = cli.readStdin();
-    readConfigText(
-      Array.from(bytes, (c) => String.fromCharCode(c)).join(""),
-      { scope, originType: "stdin", origin: "" },
-      { includes, home },
-      entries,
-    );
-  } else {
-    const files = o.flag("global") ? paths.global : [filePath!];
-    let any = false;
-    for (const one of files) {
-      const text = readTextIfAny(one);
-      if (text === undefined) continue;
-      any = true;
-      readConfigText(text, { scope, originType: "file", origin: given ? file! : one }, {
-        includes,
-        home,
-      }, entries);
-    }
-    if (!any && action === "list") {
-      die(`Cannot read '${file}': the file is missing`);
-    }
-  }
-  return new ConfigClass(entries);
+/** A command line, with its operands under the names that the action gives them. */
+interface Call {
+  readonly cli: Cli;
+  readonly o: Options;
+  readonly place: SettingsPlace;
+  readonly type: string | undefined;
+  readonly key: ByteString;
+  readonly value?: ByteString;
+  readonly pattern?: ByteString;
 }
 
 function typedValue(
@@ -320,7 +137,7 @@ function typedValue(
       return String(bool);
     }
     case "bool-or-str": {
-      const bool = value !== undefined && /^\d+$/.test(value) ? parseBool(value) : parseBool(value);
+      const bool = parseBool(value);
       return bool === undefined ? value! : String(bool);
     }
     case "path":
@@ -398,264 +215,279 @@ function checkedKey(text: ByteString, incompleteCode = 2): ByteString {
   }
 }
 
+/** Prints settings, with their keys if there is a `separator`. Returns 1 if there are none. */
+function print(
+  { cli, o, type }: Call,
+  entries: readonly ConfigEntry[],
+  separator?: string,
+): number {
+  const [between, end] = o.flag("null") ? ["\n", "\0"] : [separator, "\n"];
+  const lines = entries.map((entry) => {
+    const hasValue = !o.flag("name-only") && (entry.value ?? type) !== undefined;
+    const columns = separator === undefined ? [] : [entry.key];
+    if (hasValue) columns.push(typedValue(cli, type, entry.value, entry.key, entry));
+    return originOf(cli, o, entry) + columns.join(between) + end;
+  });
+
+  cli.out(lines.join(""));
+  return lines.length > 0 ? 0 : 1;
+}
+
+function select(
+  { o, place, pattern }: Call,
+  isWanted: (key: ByteString) => boolean,
+): ConfigEntry[] {
+  const matches = valueTest(o, pattern);
+  return place.read().entries.filter(({ key, value = "" }) => isWanted(key) && matches(value));
+}
+
+function valuesOf(call: Call): ConfigEntry[] {
+  const wanted = checkedKey(call.key, 1);
+  return select(call, (key) => key === wanted);
+}
+
+function getLast(call: Call): number {
+  const value = call.o.text("default");
+  const origin = { scope: "unknown", originType: "command line", origin: "", line: 0 } as const;
+  const defaults = value === undefined ? [] : [{ key: call.key, value, ...origin }];
+  return print(call, [...defaults, ...valuesOf(call)].slice(-1));
+}
+
+function getMatching(call: Call): number {
+  const expression = keyPattern(call.key);
+  return print(call, select(call, (key) => expression.test(key)), " ");
+}
+
+function getForUrl(call: Call): number {
+  const wanted = call.key.toLowerCase();
+  const section = wanted.split(".")[0]!;
+  const found = settingsForUrl(call.place.read(), section, call.value!);
+  const entries = [...found.keys()].sort().map((name) => ({
+    ...found.get(name)!,
+    key: `${section}.${name}`,
+  }));
+
+  if (wanted === section) return print(call, entries, " ");
+  return print(call, entries.filter(({ key }) => key === wanted));
+}
+
+/** The escape sequence of a color on the command line. */
+function colorOperand(text: ByteString): ByteString {
+  try {
+    return colorSequence(text);
+  } catch (error) {
+    if (!(error instanceof GitError)) throw error;
+    throw new Exit(128, `error: ${error.message}\nfatal: Cannot use the color '${text}'\n`);
+  }
+}
+
+function getColor({ cli, place, key, value = "" }: Call): void {
+  const stored = key === "" ? undefined : place.read().entry(checkedKey(key))?.value;
+  cli.out(stored === undefined ? colorOperand(value) : colorSequence(stored));
+}
+
+/** Whether a key, its older name or `color.ui` turns color on for a terminal or another stream. */
+function wantsColor({ cli, place, key }: Call, isTerminal: boolean): boolean {
+  const config = place.read();
+  const name = checkedKey(key);
+  const [when = "auto"] = [name, name.replace(/^color\.diff$/, "diff.color"), "color.ui"]
+    .filter((key) => config.has(key)).map((key) => config.entry(key)!.value);
+
+  const canShow = isTerminal && (cli.env.get("TERM") ?? "dumb") !== "dumb";
+  return canShow ? when !== "never" && parseBool(when) !== false : when === "always";
+}
+
+function getColorUse(call: Call): number | void {
+  const { cli, value } = call;
+  if (value === undefined) return wantsColor(call, currentProcess().isTerminal("stdout")) ? 0 : 1;
+
+  const isTerminal = parseBool(value) ?? die(`Expected true or false, not '${value}'`);
+  cli.out(`${wantsColor(call, isTerminal)}\n`);
+}
+
+/** The text that the user's own file begins as. */
+function starterSettings(cli: Cli): ByteString {
+  const { name, email } = parseSignature(cli.ident("committer", { strict: false }));
+  return "# Your settings for all repositories.\n" +
+    "[user]\n# To set who you are, correct these lines and remove their '#':\n" +
+    `#\tname = ${name}\n#\temail = ${email}\n`;
+}
+
+function edit(call: Call): void {
+  const { cli, o, place } = call;
+  if (o.flag("global") && !exists(place.writable())) {
+    rewrite(call, (text) => text || starterSettings(cli));
+  }
+  cli.edit(place.writable());
+}
+
+/** The exit code for a file that cannot be rewritten, if it is not the usual one. */
+function exitCodeOf(error: GitError): number | undefined {
+  if (error instanceof ConfigSyntaxError) return 3;
+  if (error.code === "io" && !(error.cause instanceof GitError)) return 4;
+  return ["io", "limit", "locked"].includes(error.code) ? 255 : undefined;
+}
+
+/** Replaces the text of the file, under its lock. */
+function rewrite(
+  { place }: Call,
+  transform: (text: ByteString, origin: string) => ByteString,
+): void {
+  const file = place.writable();
+  try {
+    updateConfigFile(file, (text) => transform(text, `file ${file}`));
+  } catch (error) {
+    const code = error instanceof GitError && exitCodeOf(error);
+    throw code ? new Exit(code, `error: ${error.message}\n`) : error;
+  }
+}
+
+/** Renames the section `key` to `value`, or removes it if there is no value. */
+function changeSection(call: Call): void {
+  const { key, value } = call;
+  if (value !== undefined && !/^[A-Za-z0-9-]+(\.|$)/.test(value)) {
+    throw new Exit(255, `error: '${value}' is not allowed as the name of a section\n`);
+  }
+  rewrite(
+    call,
+    (text, origin) =>
+      renameSection(text, origin, key, value) ?? die(`There is no section '${key}'`),
+  );
+}
+
+/** Numbers and booleans are stored in their plain form, and all else as it was typed. */
+function storedValue({ cli, type = "", key, value }: Call): ByteString | undefined {
+  if (value === undefined) return undefined;
+  if (type === "color") colorOperand(value);
+  return /^(bool|int)/.test(type) ? typedValue(cli, type, value, key) : value;
+}
+
+/** Sets `key` to `value`, or removes it if there is no value. */
+function changeKey(call: Call, reach: ConfigEditOptions = {}): void {
+  const { o, key, pattern } = call;
+  const value = storedValue(call);
+  checkedKey(key);
+  const options = { ...reach, matches: valueTest(o, pattern) };
+
+  const advice = value === undefined
+    ? ""
+    : "error: Choose a value with a pattern, or pass --add or --replace-all\n";
+  const complaints = {
+    none: "",
+    several: `warning: The key ${key} is set more than once\n${advice}`,
+  };
+  rewrite(call, (before, origin) => {
+    const { text, result } = editConfig(before, origin, key, value, options);
+    if (result !== "done") throw new Exit(5, complaints[result]);
+    return text;
+  });
+}
+
+type Operand = "key" | "value" | "pattern";
+
+/** One of the things that `git config` does. */
+interface Action {
+  readonly operands: readonly Operand[];
+  /** An operand that may follow those. */
+  readonly optional?: Operand;
+  /** Which of {@linkcode DISPLAY_OPTIONS} it takes. */
+  readonly displays?: readonly string[];
+  readonly isUntyped?: true;
+  perform(call: Call): number | void;
+}
+
+const DISPLAY_OPTIONS = ["default", "name-only", "show-origin"];
+const SELECTION = { operands: ["key"], optional: "pattern" } as const;
+const ASSIGNMENT = { operands: ["key", "value"], optional: "pattern" } as const;
+const COLOR = { operands: ["key"], optional: "value", isUntyped: true } as const;
+
+/** The actions, by their options. `set` has no option. */
+const ACTIONS: Readonly<Record<string, Action>> = {
+  "add": { operands: ["key", "value"], perform: (call) => changeKey(call, { add: true }) },
+  "edit": { operands: [], perform: edit },
+  "get": { ...SELECTION, displays: ["default", "show-origin"], perform: getLast },
+  "get-all": {
+    ...SELECTION,
+    displays: ["show-origin"],
+    perform: (call) => print(call, valuesOf(call)),
+  },
+  "get-color": { ...COLOR, perform: getColor },
+  "get-colorbool": { ...COLOR, perform: getColorUse },
+  "get-regexp": { ...SELECTION, displays: ["name-only", "show-origin"], perform: getMatching },
+  "get-urlmatch": { operands: ["key", "value"], perform: getForUrl },
+  "list": {
+    operands: [],
+    displays: ["name-only", "show-origin"],
+    perform: (call) => void print(call, call.place.read(true).entries, "="),
+  },
+  "remove-section": { operands: ["key"], perform: changeSection },
+  "rename-section": { operands: ["key", "value"], perform: changeSection },
+  "replace-all": { ...ASSIGNMENT, perform: (call) => changeKey(call, { all: true }) },
+  "set": { ...ASSIGNMENT, perform: changeKey },
+  "unset": { ...SELECTION, perform: changeKey },
+  "unset-all": { ...SELECTION, perform: (call) => changeKey(call, { all: true }) },
+};
+
+/** The types that a command line asks for, after its last `--no-type`. */
+function typesIn({ order }: Options): string[] {
+  const start = order.findLastIndex(([name, value]) => name === "type" && value === false) + 1;
+  const types = order.slice(start).flatMap(([name, value]) =>
+    name === "type" ? String(value) : TYPES.filter((type) => type === name)
+  );
+
+  const unknown = types.find((type) => !TYPES.includes(type));
+  if (unknown !== undefined) die(`There is no type '${unknown}'; use one of ${TYPES.join(", ")}`);
+  return [...new Set(types)];
+}
+
+/** Returns the only choice of its kind, if any was made. */
+function single(choices: readonly string[]): string | undefined {
+  if (choices.length > 1) {
+    throw usageError(`error: Choose only one of ${choices.join(", ")}`, USAGE);
+  }
+  return choices[0];
+}
+
+/** Names the operands. Fails with everything on the command line that does not fit the action. */
+function bindOperands(
+  o: Options,
+  action: Action,
+  type: string | undefined,
+): Partial<Record<Operand, ByteString>> {
+  const names = action.operands.concat(action.optional ?? []);
+  const bound = Object.fromEntries(o.rest.map((text, at) => [names[at], text]));
+  const unfit = DISPLAY_OPTIONS.filter((name) => !action.displays?.includes(name));
+  if (!("pattern" in bound)) unfit.push("fixed-value");
+
+  const surplus = [
+    ...o.rest.slice(names.length),
+    ...unfit.filter((name) => o.flag(name)).map(optionName),
+    ...(type && action.isUntyped ? [`--type=${type}`] : []),
+  ];
+  const problems = [
+    ...action.operands.slice(o.rest.length).map((name) => `error: The ${name} is missing`),
+    ...surplus.map((word) => `error: '${word}' does not go with the other arguments`),
+  ];
+  if (problems.length > 0) throw usageError(problems.join("\n"), USAGE);
+  return bound;
+}
+
 /** `git config` */
 export function run(cli: Cli, args: ByteString[]): number {
-  const request = readRequest(cli, args);
-  const { o, action, type, rest } = request;
-  const load = () => loadSource(cli, request);
-  const end = o.flag("null") ? "\0" : "\n";
-  switch (action) {
-    case "list":
-      for (const entry of load().entries) {
-        if (o.flag("name-only")) cli.out(`${originOf(cli, o, entry)}${entry.key}${end}`);
-        else if (type !== undefined) {
-          cli.out(
-            `${originOf(cli, o, entry)}${entry.key}${o.flag("null") ? "\n" : "="}${
-              typedValue(cli, type, entry.value, entry.key, entry)
-            }${end}`,
-          );
-        } else {cli.out(
-            entry.value === undefined
-              ? `${originOf(cli, o, entry)}${entry.key}${end}`
-              : `${originOf(cli, o, entry)}${entry.key}${
-                o.flag("null") ? "\n" : "="
-              }${entry.value}${end}`,
-          );}
-      }
-      return 0;
-    case "get":
-    case "get-all": {
-      const name = checkedKey(rest[0]!, 1);
-      const test = valueTest(o, rest[1]);
-      const found = load().entries.filter((entry) => entry.key === name && test(entry.value ?? ""));
-      if (found.length === 0) {
-        const fallback = o.text("default");
-        if (fallback === undefined || action !== "get") return 1;
-        cli.out(`${typedValue(cli, type, fallback, name)}${end}`);
-        return 0;
-      }
-      for (const entry of action === "get" ? found.slice(-1) : found) {
-        cli.out(
-          `${originOf(cli, o, entry)}${typedValue(cli, type, entry.value, name, entry)}${end}`,
-        );
-      }
-      return 0;
-    }
-    case "get-regexp": {
-      const pattern = keyPattern(rest[0]!);
-      const test = valueTest(o, rest[1]);
-      const found = load().entries.filter((entry) =>
-        pattern.test(entry.key) && test(entry.value ?? "")
-      );
-      for (const entry of found) {
-        if (o.flag("name-only")) cli.out(`${originOf(cli, o, entry)}${entry.key}${end}`);
-        else {
-          const text = typedValue(cli, type, entry.value, entry.key, entry);
-          cli.out(
-            `${originOf(cli, o, entry)}${entry.key}${
-              entry.value === undefined && type === undefined
-                ? ""
-                : `${o.flag("null") ? "\n" : " "}${text}`
-            }${end}`,
-          );
-        }
-      }
-      return found.length > 0 ? 0 : 1;
-    }
-    case "get-urlmatch": {
-      const [section, ...tail] = rest[0]!.toLowerCase().split(".");
-      const name = tail.length === 0 ? undefined : tail.join(".");
-      const found = settingsForUrl(load(), section!, rest[1]!);
-      const names = [...found.keys()].filter((one) => name === undefined || one === name).sort();
-      for (const one of names) {
-        const entry = found.get(one)!;
-        const full = `${section}.${one}`;
-        if (o.flag("show-scope")) cli.out(`${entry.scope}${o.flag("null") ? "\0" : "\t"}`);
-        const text = entry.value === undefined && type === undefined
-          ? undefined
-          : typedValue(cli, type, entry.value, full, entry);
-        if (name !== undefined) cli.out(`${text ?? ""}${end}`);
-        else {
-          cli.out(
-            `${full}${text === undefined ? "" : `${o.flag("null") ? "\n" : " "}${text}`}${end}`,
-          );
-        }
-      }
-      return names.length > 0 ? 0 : 1;
-    }
-    case "get-color": {
-      const entry = rest[0] === "" ? undefined : load().entry(checkedKey(rest[0]!));
-      try {
-        cli.out(colorSequence(entry?.value ?? rest[1] ?? ""));
-      } catch (error) {
-        if (!(error instanceof GitError) || entry?.value !== undefined) throw error;
-        throw new Exit(
-          128,
-          `error: ${error.message}\nfatal: Cannot use the default color\n`,
-        );
-      }
-      return 0;
-    }
-    case "get-colorbool": {
-      const config = load();
-      const slot = checkedKey(rest[0]!);
-      const value = (config.entry(slot) ??
-        (slot === "color.diff" ? config.entry("diff.color") : undefined) ??
-        config.entry("color.ui"))?.value ?? "auto";
-      const terminal = rest[1] === undefined
-        ? currentProcess().isTerminal("stdout")
-        : parseBool(rest[1]);
-      if (terminal === undefined) {
-        die(`Expected true or false, not '${rest[1]}'`);
-      }
-      const on = value === "always"
-        ? true
-        : value === "never" || parseBool(value) === false
-        ? false
-        : terminal && (cli.env.get("TERM") ?? "dumb") !== "dumb";
-      if (rest[1] !== undefined) {
-        cli.out(`${on}\n`);
-        return 0;
-      }
-      return on ? 0 : 1;
-    }
-  }
-  return change(cli, request);
-}
+  const o = parseOptions(cli, args, OPTIONS, USAGE, { stopAtArgument: true });
+  const asked = Object.keys(ACTIONS).filter((name) => o.flag(name));
+  if (asked.length + o.rest.length === 0) throw usageError("", USAGE);
 
-function change(cli: Cli, { o, action, type, rest, file, filePath }: ConfigRequest): number {
-  const editing = action === "edit";
-  if (file === undefined && !o.given("blob") && cli.findRepository() === undefined) {
-    die("There is no repository here; pass --global or --file");
-  }
-  if (file === "-") {
-    die(
-      editing
-        ? "Cannot edit settings that come from standard input"
-        : "Cannot change settings that come from standard input",
-    );
-  }
-  if (o.given("blob")) {
-    die(
-      editing
-        ? "Cannot edit settings that come from a blob"
-        : "Cannot change settings that come from a blob",
-    );
-  }
-  const target = filePath ?? shownPath(cli);
-  const describe = `file ${file ?? target}`;
-  if (editing) {
-    if (o.flag("global") && stat(target) === undefined) {
-      const identity = cli.ident("committer", { strict: false });
-      const [, name, mail] = /^(.*) <(.*)> \d+ \S+$/.exec(identity) ?? ["", "", ""];
-      Deno.writeFileSync(
-        nativePath(target),
-        fromByteString(
-          "# Your settings for all repositories.\n" +
-            "[user]\n# To set who you are, correct these lines and remove their '#':\n" +
-            `#\tname = ${name}\n#\temail = ${mail}\n`,
-        ),
-        { createNew: true },
-      );
-    }
-    cli.edit(target);
-    return 0;
-  }
-  let code = 0;
-  try {
-    updateConfigFile(target, (text) => {
-      if (action === "rename-section" || action === "remove-section") {
-        if (action === "rename-section" && !/^[A-Za-z0-9-]+(\..*)?$/s.test(rest[1]!)) {
-          throw new Exit(255, `error: '${rest[1]}' is not allowed as the name of a section\n`);
-        }
-        const out = renameSection(
-          text,
-          describe,
-          rest[0]!,
-          action === "rename-section" ? rest[1]! : undefined,
-        );
-        if (out === undefined) die(`There is no section '${rest[0]}'`);
-        return out;
-      }
-      const name = rest[0]!;
-      checkedKey(name);
-      if (type === "color" && !action!.startsWith("unset")) {
-        try {
-          colorSequence(rest[1]!);
-        } catch (error) {
-          if (!(error instanceof GitError)) throw error;
-          throw new Exit(
-            128,
-            `error: ${error.message}\nfatal: Cannot use the color '${rest[1]}'\n`,
-          );
-        }
-      }
-      const value = action!.startsWith("unset")
-        ? undefined
-        : type === undefined || type === "path" || type === "expiry-date" || type === "color"
-        ? rest[1]!
-        : typedValue(cli, type, rest[1], name);
-      const pattern = action === "set-matching" || action === "replace-all"
-        ? rest[2]
-        : action!.startsWith("unset")
-        ? rest[1]
-        : undefined;
-      const result = editConfig(text, describe, name, value, {
-        matches: valueTest(o, pattern),
-        all: action === "replace-all" || action === "unset-all",
-        add: action === "add",
-      });
-      if (result.result === "several") {
-        code = 5;
-        if (action!.startsWith("unset")) {
-          cli.err(`warning: The key ${name} is set more than once\n`);
-        } else {cli.err(
-            `warning: The key ${name} is set more than once\n` +
-              "error: Choose a value with a pattern, or pass --add or --replace-all\n",
-          );}
-        return undefined;
-      }
-      if (result.result === "none") {
-        code = 5;
-        return undefined;
-      }
-      return result.text;
-    });
-  } catch (error) {
-    if (error instanceof ConfigSyntaxError) throw new Exit(3, `error: ${error.message}\n`);
-    if (error instanceof GitError && error.code === "limit") {
-      throw new Exit(255, `error: ${error.message}\n`);
-    }
-    if (error instanceof GitError && (error.code === "locked" || error.code === "io")) {
-      const isLockFailure = error.code === "locked" || error.cause instanceof GitError;
-      throw new Exit(isLockFailure ? 255 : 4, `error: ${error.message}\n`);
-    }
-    throw error;
-  }
-  return code;
-}
-
-function shownPath(cli: Cli): ByteString {
-  const { paths } = cli.repo;
-  return paths.workTree !== undefined && paths.commonDir === `${paths.workTree}/.git` &&
-      cli.startDirectory === paths.workTree
-    ? ".git/config"
-    : `${paths.commonDir}/config`;
+  const [type, name] = [typesIn(o), asked, placeOptions(o)].map(single);
+  const action = ACTIONS[name ?? (o.rest.length > 1 ? "set" : "get")]!;
+  const operands = bindOperands(o, action, type);
+  return action.perform({ cli, o, type, place: settingsPlace(cli, o), key: "", ...operands }) ?? 0;
 }
 
 function relativeOrigin(cli: Cli, origin: ByteString): ByteString {
   const repository = cli.findRepository();
   if (repository !== undefined && origin === `${repository.paths.commonDir}/config`) {
-    return shownPath(cli);
+    return localFile(cli);
   }
   return origin;
-}
-
-function loadPlain(cli: Cli): Config {
-  return loadConfig({
-    environment: cli.env,
-    paths: cli.findRepository()?.paths,
-    includes: false,
-    overrides: cli.global.overrides,
-  });
 }

@@ -6,19 +6,19 @@
 import { DENIAL, watchDenials } from "../../_internal/cli/denials.ts";
 import { closestName } from "../../_internal/did_you_mean.ts";
 import { messageOf } from "../../_internal/message_of.ts";
-import { type ByteString, decodeText, encodeText, joinLines, toByteString } from "../_bytes.ts";
+import { type ByteString, encodeText, joinLines, toByteString } from "../_bytes.ts";
 import { nativePath } from "../_files.ts";
 import { currentProcess, type ProcessOptions, withProcess } from "../_process.ts";
 import { isExecutable, runChild, shellCommand, splitWords } from "../_program.ts";
-import { canonicalKey } from "../config.ts";
 import { GitError } from "../errors.ts";
 import type { Capture, Outcome } from "../verbs/nested.ts";
-import { checkSettings, exportSettings } from "../verbs/settings.ts";
-import { die, Exit, type GlobalOptions, isBrokenPipe, printError } from "../verbs/context.ts";
+import { checkSettings } from "../verbs/settings.ts";
+import { die, Exit, isBrokenPipe, printError } from "../verbs/context.ts";
 import type { SwitchError } from "../worktree.ts";
 import { Cli } from "./cli.ts";
 import { Pager, pagerCommand } from "./_pager.ts";
 import { ABSENT_COMMANDS, COMMANDS } from "./_table.ts";
+import { applyLeadingOptions } from "./_leading_options.ts";
 
 const HELP = "usage: git [options] COMMAND [ARGUMENT...]\n\n" +
   "    -C FOLDER                  Run in this folder\n" +
@@ -56,6 +56,23 @@ export function main(args: ByteString[], onError?: (error: unknown) => void): Pr
   return runLine(args, [], onError);
 }
 
+/** The words in place of a command that only ask about this program, with their answers. */
+const QUESTIONS: readonly { asks: RegExp; answer(cli: Cli, args: ByteString[]): ByteString }[] = [
+  { asks: /^--exec-path$/, answer: ({ env }) => `${env.get("GIT_EXEC_PATH") ?? ""}\n` },
+  { asks: /^(--help|-h)$/, answer: () => helpText() },
+  { asks: /^--list-cmds=/, answer: () => joinLines(commandNames()) },
+  { asks: /^(--version|-v|version)$/, answer: (_, args) => versionText(args) },
+];
+
+function versionText(args: readonly ByteString[]): string {
+  const build = "cpu: x86_64\nsizeof-long: 8\nsizeof-size_t: 8\nshell-path: /bin/sh\n";
+  return `git version 2.39.5\n${args.includes("--build-options") ? build : ""}`;
+}
+
+function standsForCommand(word: ByteString): boolean {
+  return !word.startsWith("-") || QUESTIONS.some(({ asks }) => asks.test(word));
+}
+
 /** `aliases` are those whose expansion led to this line. */
 async function runLine(
   args: ByteString[],
@@ -64,118 +81,12 @@ async function runLine(
 ): Promise<number> {
   let cli: Cli | undefined;
   try {
-    const global: GlobalOptions = { overrides: [], noPager: false, paginate: false };
-    let i = 0;
-    for (; i < args.length; i++) {
-      const argument = args[i]!;
-      if (!argument.startsWith("-")) break;
-      const value = (name: string): ByteString => {
-        if (argument.startsWith(`${name}=`)) return argument.slice(name.length + 1);
-        const next = args[++i];
-        if (next === undefined) {
-          throw new Exit(129, `The option ${name} needs a value\n${HELP}`);
-        }
-        return next;
-      };
-      const is = (name: string): boolean => argument === name || argument.startsWith(`${name}=`);
-      if (argument === "-C") {
-        const directory = args[++i];
-        if (directory === undefined) {
-          throw new Exit(129, `The option -C needs a folder\n${HELP}`);
-        }
-        if (directory !== "") {
-          try {
-            currentProcess().chdir(nativePath(directory));
-          } catch {
-            throw new Exit(
-              128,
-              `fatal: Cannot enter the folder '${directory}'\n`,
-            );
-          }
-        }
-      } else if (argument === "-c") {
-        const text = args[++i];
-        if (text === undefined) throw new Exit(129, `The option -c needs KEY=VALUE\n${HELP}`);
-        global.overrides.push(parseOverride(text));
-      } else if (is("--config-env")) {
-        if (argument === "--config-env" && i + 1 >= args.length) {
-          throw new Exit(129, `The option --config-env needs KEY=VARIABLE\n${HELP}`);
-        }
-        const text = value("--config-env");
-        const at = text.lastIndexOf("=");
-        if (at < 0) throw new Exit(128, `fatal: --config-env takes KEY=VARIABLE, not '${text}'\n`);
-        const variable = text.slice(at + 1);
-        if (variable === "") {
-          throw new Exit(
-            128,
-            `fatal: --config-env names no variable for '${text.slice(0, at)}'\n`,
-          );
-        }
-        const content = currentProcess().env.get(variable);
-        if (content === undefined) {
-          throw new Exit(
-            128,
-            `fatal: Cannot set '${text.slice(0, at)}': the variable ${variable} is not set\n`,
-          );
-        }
-        global.overrides.push([overrideKey(text.slice(0, at)), encodeText(content)]);
-      } else if (is("--git-dir")) {
-        global.gitDir = value("--git-dir");
-        currentProcess().env.set("GIT_DIR", decodeText(global.gitDir));
-      } else if (is("--work-tree")) {
-        global.workTree = value("--work-tree");
-        currentProcess().env.set("GIT_WORK_TREE", decodeText(global.workTree));
-      } else if (is("--namespace")) {
-        currentProcess().env.set("GIT_NAMESPACE", decodeText(value("--namespace")));
-      } else if (is("--super-prefix")) value("--super-prefix");
-      else if (argument === "--bare") {
-        global.bare = true;
-        currentProcess().env.set("GIT_IMPLICIT_WORK_TREE", "0");
-        if (currentProcess().env.get("GIT_DIR") === undefined) {
-          currentProcess().env.set("GIT_DIR", currentProcess().cwd());
-        }
-      } else if (argument === "-P" || argument === "--no-pager") global.noPager = true;
-      else if (argument === "-p" || argument === "--paginate") global.paginate = true;
-      else if (argument === "--no-replace-objects") {
-        currentProcess().env.set("GIT_NO_REPLACE_OBJECTS", "1");
-      } else if (argument === "--literal-pathspecs") {
-        currentProcess().env.set("GIT_LITERAL_PATHSPECS", "1");
-      } else if (argument === "--glob-pathspecs") {
-        currentProcess().env.set("GIT_GLOB_PATHSPECS", "1");
-      } else if (argument === "--noglob-pathspecs") {
-        currentProcess().env.set("GIT_NOGLOB_PATHSPECS", "1");
-      } else if (argument === "--icase-pathspecs") {
-        currentProcess().env.set("GIT_ICASE_PATHSPECS", "1");
-      } else if (argument === "--no-optional-locks") {
-        currentProcess().env.set("GIT_OPTIONAL_LOCKS", "0");
-      } else if (argument === "--exec-path") {
-        print(`${currentProcess().env.get("GIT_EXEC_PATH") ?? ""}\n`);
-        return 0;
-      } else if (argument.startsWith("--exec-path=")) {
-        currentProcess().env.set("GIT_EXEC_PATH", decodeText(argument.slice(12)));
-      } else if (argument === "--version" || argument === "-v") {
-        args = ["version", ...args.slice(i + 1)];
-        i = 0;
-        break;
-      } else if (argument === "--help" || argument === "-h") {
-        print(helpText());
-        return 0;
-      } else if (argument === "--list-cmds=builtins" || argument.startsWith("--list-cmds=")) {
-        print(`${commandNames().join("\n")}\n`);
-        return 0;
-      } else throw new Exit(129, `Unknown option ${argument}\n${HELP}`);
-    }
-    exportSettings(global.overrides.splice(0));
+    const { global, words } = applyLeadingOptions(args, standsForCommand, HELP);
     cli = new Cli(global, runCommand);
-    const name = args[i];
-    if (name === undefined) {
-      cli.out(helpText());
-      cli.flush();
-      return 1;
-    }
-    const code = await dispatch(cli, name, args.slice(i + 1), aliases);
+
+    const code = await dispatch(cli, words[0] ?? "--help", words.slice(1), aliases);
     cli.flush();
-    return code;
+    return words.length === 0 ? 1 : code;
   } catch (error) {
     onError?.(error);
     return report(cli, error);
@@ -184,16 +95,12 @@ async function runLine(
   }
 }
 
-function print(text: string): void {
-  currentProcess().out(new TextEncoder().encode(text));
-}
-
 const GROUPS: [title: string, names: string][] = [
   ["Get a repository", "clone init"],
   ["Prepare a commit", "add mv restore rm"],
   ["Look around", "bisect diff grep log show status"],
   ["Make and rearrange commits", "branch commit merge rebase reset switch tag"],
-  ["collaborate", "fetch pull push remote"],
+  ["Exchange commits with others", "fetch pull push remote"],
 ];
 
 /** The usage, the commands by what people do with them, and what the program may do. */
@@ -210,31 +117,6 @@ function helpText(all = false): string {
   return `${HELP}\n${
     all ? "" : `${grouped.join("\n")}\n`
   }${rest}Permissions: --allow-read --allow-write --allow-env --allow-run --allow-net --allow-sys\n`;
-}
-
-/** The key and value of an argument of `-c`. */
-function parseOverride(text: ByteString): [ByteString, ByteString | undefined] {
-  const equals = text.indexOf("=");
-  const key = equals < 0 ? text : text.slice(0, equals);
-  return [overrideKey(key), equals < 0 ? undefined : text.slice(equals + 1)];
-}
-
-function overrideKey(key: ByteString): ByteString {
-  if (key === "") {
-    throw new Exit(
-      128,
-      "error: A setting has no key\nfatal: Cannot use the settings among the arguments\n",
-    );
-  }
-  try {
-    return canonicalKey(key.trim());
-  } catch (error) {
-    throw new Exit(
-      128,
-      `error: ${(error as Error).message}\n` +
-        "fatal: Cannot use the settings among the arguments\n",
-    );
-  }
 }
 
 function report(cli: Cli | undefined, error: unknown): number {
@@ -288,13 +170,9 @@ async function dispatch(
   args: ByteString[],
   aliases: readonly ByteString[] = [],
 ): Promise<number> {
-  if (name === "version") {
-    cli.out("git version 2.39.5\n");
-    if (args.includes("--build-options")) {
-      cli.out(
-        "cpu: x86_64\nsizeof-long: 8\nsizeof-size_t: 8\nshell-path: /bin/sh\n",
-      );
-    }
+  const question = QUESTIONS.find(({ asks }) => asks.test(name));
+  if (question !== undefined) {
+    cli.out(question.answer(cli, args));
     return 0;
   }
   if (name === "help") {

@@ -66,11 +66,26 @@ function prune(
 }
 
 const DELETE_ENTRIES_OPTIONS: OptionSpecs = [
+  { names: ["n", "dry-run"] },
   { names: ["rewrite"] },
   { names: ["updateref"] },
-  { names: ["n", "dry-run"] },
   { names: ["verbose"] },
 ];
+
+const ENTRY = /^(?<ref>.*)@\{(?:(?<back>\d+)|(?<date>.*))\}$/;
+
+/** The log and the position, from its start, that `REF@{N}` or `REF@{DATE}` names at present. */
+function locateEntry(cli: Cli, spec: ByteString): { name: ByteString; at: number } | undefined {
+  const { ref, back = 0, date } = ENTRY.exec(spec)?.groups ?? {};
+  const name = ref === undefined ? undefined : logName(cli, ref);
+  if (name === undefined) return undefined;
+
+  const until = date === undefined ? Infinity : timeArgument(cli, date);
+  const earlier = cli.repo.refs.readLog(name)!.filter(({ who }) =>
+    parseSignature(who).time < until
+  );
+  return { name, at: earlier.length - 1 - Number(back) };
+}
 
 function deleteEntries(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
@@ -79,65 +94,104 @@ function deleteEntries(cli: Cli, args: ByteString[]): number {
     DELETE_ENTRIES_OPTIONS,
     "git reflog delete [options] REF@{N}...",
   );
-  if (o.rest.length === 0) return cli.error("Name the entry to delete, as REF@{N}", 255);
-  const { refs } = cli.repo;
+
+  const unknown: ByteString[] = [];
   for (const spec of o.rest) {
-    const [, short, which = ""] = /^(.*)@\{(.*)\}$/.exec(spec) ?? [];
-    if (short === undefined) return cli.error(`'${spec}' names no entry; write REF@{N}`, 255);
-    const name = logName(cli, short);
-    if (name === undefined) return cli.error(`Cannot find the reflog of '${spec}'`, 255);
-    const entries = refs.readLog(name)!;
-    const count = /^\d+$/.test(which)
-      ? entries.length - Number(which)
-      : entries.filter(({ who }) => parseSignature(who).time < timeArgument(cli, which)).length;
-    prune(cli, o, refs, name, (_, at) => at === count - 1);
+    const entry = locateEntry(cli, spec);
+    if (entry === undefined) unknown.push(`, not '${spec}'`);
+    else prune(cli, o, cli.repo.refs, entry.name, (_, at) => at === entry.at);
   }
-  return 0;
+
+  if (o.rest.length > 0 && unknown.length === 0) return 0;
+  return cli.error(`Name entries of existing reflogs, as REF@{N}${unknown.join("")}`, 255);
 }
 
-/** The expiry of a log by `gc.<pattern>.<key>` and `gc.<key>`. Stashes stay. */
-function configuredExpiry({ config }: Cli, name: ByteString, key: string): ByteString | undefined {
-  const pattern = config.subsections("gc").find((pattern) => wildmatch(pattern, name));
-  if (pattern !== undefined) return config.get(`gc.${pattern}.${key}`) ?? "never";
-  return name === "refs/stash" ? "never" : config.get(`gc.${key}`);
+/** How long a kind of entry is kept: the option, the name of the setting, and the default. */
+interface Lifetime {
+  readonly option: string;
+  readonly setting: string;
+  readonly days: number;
 }
 
+const ANY_ENTRY: Lifetime = { option: "expire", setting: "reflogexpire", days: 90 };
+const ABANDONED_ENTRY: Lifetime = {
+  option: "expire-unreachable",
+  setting: "reflogexpireunreachable",
+  days: 30,
+};
+
+/** The time before which a kind of entry expires in a log, in seconds. */
+function cutoffOf(
+  cli: Cli,
+  o: Options,
+  name: ByteString,
+  { option, setting, days }: Lifetime,
+): number {
+  // A log that has a section of its own keeps what that section does not mention. Stashes count as
+  // having one.
+  const section = [...cli.config.subsections("gc"), "refs/stash"].find((glob) =>
+    wildmatch(glob, name)
+  );
+  const key = ["gc", section ?? [], setting].flat().join(".");
+  const text = o.text(option) ?? cli.config.get(key) ?? (section && "never");
+  return text === undefined
+    ? systemClock.now() / 1000 - days * SECONDS_PER_DAY
+    : expiryTime(cli, text);
+}
+
+/** Returns those of some IDs that are not in a ref's history. For `HEAD`, every ref counts. */
+function abandonedAmong(
+  { repo: { objects } }: Cli,
+  refs: FileRefStore,
+  name: ByteString,
+  ids: readonly ObjectId[],
+): Set<ObjectId> {
+  const sought = new Set(ids);
+  if (sought.size === 0) return sought;
+
+  const tips = name === "HEAD" ? refs.list().map(({ id }) => id) : [refs.id(name)];
+  const include = tips.flatMap((tip) => (tip && peelTo(objects, tip, "commit")) ?? []);
+  for (const { id } of walkCommits(objects, { include })) {
+    if (sought.delete(id) && sought.size === 0) break;
+  }
+  return sought;
+}
+
+/**
+ * Sorts a log's entries by age, and searches the history once for those whose age leaves a doubt.
+ */
 function expireLog(cli: Cli, o: Options, refs: FileRefStore, name: ByteString): void {
-  const { objects, algorithm } = cli.repo;
-  const limit = (option: string, key: string, defaultDays: number): number => {
-    const text = o.text(option) ?? configuredExpiry(cli, name, key);
-    if (text !== undefined) return expiryTime(cli, text);
-    return systemClock.now() / 1000 - defaultDays * SECONDS_PER_DAY;
-  };
-  const always = limit("expire", "reflogexpire", 90);
-  const ifUnreachable = limit("expire-unreachable", "reflogexpireunreachable", 30);
-  let reachable: Set<ObjectId> | undefined;
-  const isReachable = (id: ObjectId): boolean => {
-    if (reachable === undefined) {
-      const tips = name === "HEAD" ? refs.list().map((ref) => ref.id) : [refs.id(name)];
-      const include = tips.flatMap((tip) => (tip && peelTo(objects, tip, "commit")) ?? []);
-      reachable = new Set(Array.from(walkCommits(objects, { include }), (commit) => commit.id));
-    }
-    return reachable.has(id);
-  };
-  prune(cli, o, refs, name, ({ who, oldId, newId }) => {
-    const { time } = parseSignature(who);
-    const ids = [oldId, newId].filter((id) => id !== algorithm.zero);
-    return time < always || (o.flag("stale-fix") && !isConnected(cli.repo, ids)) ||
-      (time < ifUnreachable && !ids.every(isReachable));
-  });
+  const entries = (refs.readLog(name) ?? []).map(({ who, oldId, newId }, at) => ({
+    at,
+    time: parseSignature(who).time,
+    ids: [oldId, newId].filter((id) => id !== refs.algorithm.zero),
+  }));
+  const [oldest, oldestAbandoned] = [ANY_ENTRY, ABANDONED_ENTRY].map((kind) =>
+    cutoffOf(cli, o, name, kind)
+  );
+
+  const recent = entries.filter(({ time }) => time >= oldest!);
+  const doubtful = recent.filter(({ time }) => time < oldestAbandoned!);
+  const abandoned = abandonedAmong(cli, refs, name, doubtful.flatMap(({ ids }) => ids));
+
+  const expired = new Set([
+    ...entries.filter(({ time }) => time < oldest!),
+    ...doubtful.filter(({ ids }) => ids.some((id) => abandoned.has(id))),
+    ...o.flag("stale-fix") ? recent.filter(({ ids }) => !isConnected(cli.repo, ids)) : [],
+  ].map(({ at }) => at));
+  prune(cli, o, refs, name, (_, at) => expired.has(at));
 }
 
 const EXPIRE_OPTIONS: OptionSpecs = [
+  { names: ["all"] },
+  { names: ["n", "dry-run"] },
   { names: ["expire"], kind: "value" },
   { names: ["expire-unreachable"], kind: "value" },
   { names: ["rewrite"] },
-  { names: ["updateref"] },
-  { names: ["stale-fix"] },
-  { names: ["n", "dry-run"] },
-  { names: ["verbose"] },
-  { names: ["all"] },
   { names: ["single-worktree"] },
+  { names: ["stale-fix"] },
+  { names: ["updateref"] },
+  { names: ["verbose"] },
 ];
 
 function expire(cli: Cli, args: ByteString[]): number {
@@ -153,7 +207,7 @@ function expire(cli: Cli, args: ByteString[]): number {
   const { repo } = cli;
   for (const short of o.flag("all") ? repo.refs.logNames() : o.rest) {
     const name = logName(cli, short);
-    if (name === undefined) return cli.error(`There is no ref '${short}'`, 255);
+    if (name === undefined) return cli.error(`There is no reflog of '${short}'`, 255);
     expireLog(cli, o, repo.refs, name);
   }
   if (!o.flag("all") || o.flag("single-worktree")) return 0;

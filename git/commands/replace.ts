@@ -3,14 +3,15 @@
  *
  * @module
  */
-import type { ByteString } from "../_bytes.ts";
+import { type ByteString, joinLines } from "../_bytes.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
-import { peelTo, readCommit } from "../objects/object_store.ts";
+import { readCommit } from "../objects/object_store.ts";
 import { formatCommit } from "../objects/objects.ts";
-import { die, Exit } from "../verbs/context.ts";
+import { Exit } from "../verbs/context.ts";
 import { wildmatch } from "../wildmatch.ts";
 import type { Cli } from "./cli.ts";
-import { type OptionSpecs, parseOptions, usageError } from "./_options.ts";
+import { type Options, type OptionSpecs, parseOptions } from "./_options.ts";
+import { type Form, performForm } from "./_forms.ts";
 
 const USAGE = "git replace [-f] OBJECT REPLACEMENT\n" +
   "       git replace [-f] --graft COMMIT [PARENT...]\n" +
@@ -19,97 +20,99 @@ const USAGE = "git replace [-f] OBJECT REPLACEMENT\n" +
 const PREFIX = "refs/replace/";
 
 const OPTIONS: OptionSpecs = [
-  { names: ["l", "list"], negatable: false },
   { names: ["d", "delete"], negatable: false },
-  { names: ["g", "graft"] },
   { names: ["f", "force"] },
-  { names: ["raw"], unread: "refused" },
   { names: ["format"], kind: "value" },
+  { names: ["g", "graft"] },
+  { names: ["l", "list"], negatable: false },
+  { names: ["raw"], unread: "refused" },
+];
+
+function fail(text: ByteString): never {
+  throw new Exit(255, `error: ${text}\n`);
+}
+
+function objectNamed(cli: Cli, name: ByteString): ObjectId {
+  return cli.tryRevision(name) ?? fail(`Cannot find an object named '${name}'`);
+}
+
+function typeOf({ repo }: Cli, id: ObjectId): string {
+  return repo.objects.describe(id)?.type ?? "bad";
+}
+
+/** Stores a replacement. Without `--force`, it must be the first, and of the original's type. */
+function store(cli: Cli, o: Options, [original, standIn]: readonly ObjectId[]): void {
+  const { refs, algorithm: { zero } } = cli.repo;
+  const name = PREFIX + original;
+  const oldId = refs.id(name) ?? zero;
+  const [from, to] = [original!, standIn!].map((id) => typeOf(cli, id));
+
+  const risks = [oldId !== zero && "has a replacement", from !== to && `is a ${from}, not a ${to}`]
+    .filter(Boolean);
+  if (risks.length > 0 && !o.flag("force")) {
+    fail(`Object ${original} ${risks.join(" and ")}; pass -f to replace it all the same`);
+  }
+  refs.update({ name, oldId, newId: standIn });
+}
+
+function replace(cli: Cli, o: Options): void {
+  store(cli, o, o.rest.map((name) => objectNamed(cli, name)));
+}
+
+function graft(cli: Cli, o: Options): void {
+  const { objects } = cli.repo;
+  const [child, ...parents] = o.rest.map((name) =>
+    cli.tryCommit(name) ?? fail(`Cannot find a commit named '${name}'`)
+  );
+  const commit = readCommit(objects, child!);
+  if (commit.parents.join() === parents.join()) fail(`Commit ${child} already has these parents`);
+
+  store(cli, o, [child!, objects.write("commit", formatCommit({ ...commit, parents }))]);
+}
+
+function remove(cli: Cli, o: Options): number {
+  const { refs, algorithm } = cli.repo;
+  const replaced = new Set(refs.list(PREFIX).map(({ name }) => name.slice(PREFIX.length)));
+  const ids = o.rest.map((name) => cli.tryRevision(name) ?? name);
+
+  for (const id of new Set(ids.filter((id) => replaced.has(id)))) {
+    refs.update({ name: PREFIX + id, newId: algorithm.zero });
+    cli.out(`Removed the replacement of ${id}\n`);
+  }
+
+  const others = ids.filter((id) => !replaced.has(id));
+  return others.length === 0 ? 0 : cli.error(`There is no replacement of ${others.join(", ")}`);
+}
+
+/** How many objects of a pair each format shows, and whether with their types. */
+const FORMATS = new Map([
+  ["long", { count: 2, hasTypes: true }],
+  ["medium", { count: 2, hasTypes: false }],
+  ["short", { count: 1, hasTypes: false }],
+]);
+
+function list(cli: Cli, o: Options): void {
+  const format = o.text("format") || "short";
+  const { count, hasTypes } = FORMATS.get(format) ??
+    fail(`--format takes short, medium or long, not '${format}'`);
+  const spell = (id: ObjectId) => hasTypes ? `${id} (${typeOf(cli, id)})` : id;
+
+  const pairs = cli.repo.refs.list(PREFIX).map(({ name, id }) => [name.slice(PREFIX.length), id])
+    .filter(([original]) => wildmatch(o.rest[0] ?? "*", original!));
+  cli.out(joinLines(pairs.map((pair) => pair.slice(0, count).map(spell).join(" -> "))));
+}
+
+const FORMS: readonly Form[] = [
+  { allows: ["force"], operands: [2, 2], perform: replace },
+  { allows: ["format"], operands: [0, 0], perform: list },
+  { needs: "delete", operands: [1, Infinity], perform: remove },
+  { needs: "graft", allows: ["force"], operands: [1, Infinity], perform: graft },
+  { needs: "list", allows: ["format"], operands: [0, 1], perform: list },
 ];
 
 /** `git replace` */
 export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(cli, args, OPTIONS, USAGE);
-  const { repo } = cli;
-  repo.objects.setReplacements(undefined);
-  const { objects, refs } = repo;
-  const resolve = (name: ByteString): ObjectId => {
-    const id = cli.tryRevision(name);
-    if (id !== undefined) return id;
-    const problem = o.flag("graft")
-      ? `Cannot find an object named '${name}'`
-      : `Cannot find an object named '${name}'`;
-    throw new Exit(255, `error: ${problem}\n`);
-  };
-  const type = (id: ObjectId): string => objects.describe(id)?.type ?? "bad";
-  const put = (id: ObjectId, replacement: ObjectId): number => {
-    const name = PREFIX + id;
-    if (type(id) !== type(replacement) && !o.flag("force")) {
-      return cli.error(
-        `Cannot replace the ${type(id)} ${id} with the ${type(replacement)} ${replacement}; ` +
-          "pass -f to allow another type",
-        255,
-      );
-    }
-    const before = refs.id(name);
-    if (before !== undefined && !o.flag("force")) {
-      return cli.error(`The replacement '${name}' already exists; pass -f to change it`, 255);
-    }
-    refs.update({ name, newId: replacement, oldId: before ?? repo.algorithm.zero });
-    return 0;
-  };
-  if (o.flag("delete")) {
-    let failed = 0;
-    for (const raw of o.rest) {
-      const id = cli.tryRevision(raw);
-      if (id === undefined) {
-        failed = cli.error(`Cannot find an object named '${raw}'`);
-        continue;
-      }
-      if (refs.id(PREFIX + id) === undefined) {
-        failed = cli.error(`Object ${id} has no replacement`);
-        continue;
-      }
-      refs.update({ name: PREFIX + id, newId: repo.algorithm.zero });
-      cli.out(`Removed the replacement of ${id}\n`);
-    }
-    return failed;
-  }
-  if (o.flag("graft")) {
-    if (o.rest.length === 0) throw usageError("", USAGE);
-    const [name, ...parents] = o.rest as [ByteString, ...ByteString[]];
-    const id = peelTo(objects, resolve(name), "commit") ??
-      die(`Cannot find a commit named '${name}'`);
-    const replacement = objects.write(
-      "commit",
-      formatCommit({
-        ...readCommit(objects, id),
-        parents: parents.map((one) =>
-          peelTo(objects, resolve(one), "commit") ?? die(`Cannot find a commit named '${one}'`)
-        ),
-      }),
-    );
-    if (replacement === id) return cli.error(`Commit ${id} already has these parents`, 255);
-    return put(id, replacement);
-  }
-  if (o.flag("list") || o.rest.length === 0) {
-    if (o.rest.length > 1) throw usageError("", USAGE);
-    const format = o.text("format") ?? "short";
-    for (const ref of refs.list(PREFIX)) {
-      const id = ref.name.slice(PREFIX.length);
-      if (o.rest[0] !== undefined && !wildmatch(o.rest[0], id)) continue;
-      if (format === "short") cli.out(`${id}\n`);
-      else if (format === "medium") cli.out(`${id} -> ${ref.id}\n`);
-      else if (format === "long") cli.out(`${id} (${type(id)}) -> ${ref.id} (${type(ref.id)})\n`);
-      else {
-        return cli.error(
-          `--format takes short, medium or long, not '${format}'`,
-          255,
-        );
-      }
-    }
-    return 0;
-  }
-  if (o.rest.length !== 2) throw usageError("Expected an object and its replacement", USAGE);
-  return put(resolve(o.rest[0]!), resolve(o.rest[1]!));
+  cli.repo.objects.setReplacements(undefined);
+  return performForm(cli, o, FORMS, USAGE);
 }

@@ -4,12 +4,12 @@
  * @module
  */
 import { type ByteString, shellQuote, trimSpace } from "../_bytes.ts";
-import { exists, isDirectory, makeDirectories, removeTree } from "../_files.ts";
+import { exists, isDirectory, listDirectory, makeDirectories, removeTree } from "../_files.ts";
 import { runChild, shellCommand } from "../_program.ts";
 import { writeSettings } from "../config.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { MODE_GITLINK } from "../objects/objects.ts";
-import { OTHER_REPOSITORY } from "../repository.ts";
+import { OTHER_REPOSITORY, type Repository } from "../repository.ts";
 import { diffIndexWorktree, diffTreeIndex, submoduleHead } from "../status.ts";
 import {
   absorbSubmodule,
@@ -44,9 +44,15 @@ import {
   cloneSubmodule,
   type Gitlink,
   initSubmodules,
+  isWanted,
   Superproject,
+  untilFirst,
   updateSubmodules,
 } from "./_superproject.ts";
+import { peelTo } from "../objects/object_store.ts";
+import { walkCommits } from "../rev_list.ts";
+import { isAncestor } from "../merge_base.ts";
+import { unlessFailing } from "../errors.ts";
 
 const USAGE = "git submodule [--quiet] add [options] URL [PATH]\n" +
   "       git submodule [--quiet] (status | init | update | deinit | sync) [options] " +
@@ -77,76 +83,128 @@ function mapped({ module, entry }: Gitlink): Submodule {
   return module ?? die(`no submodule mapping found in .gitmodules for path '${entry.path}'`);
 }
 
-async function add(top: Superproject, [given, place, ...more]: ByteString[]): Promise<void> {
-  const { cli, o, repo } = top;
-  if (given === undefined || more.length > 0) throw usage();
-  if (!/^\.{0,2}\/|:/.test(given)) {
-    die(`A relative URL must begin with ./ or ../, unlike '${given}'`);
-  }
-  if (given.startsWith(".") && cli.prefix !== "") {
-    die("Run this at the top of the working tree, or give an absolute URL");
-  }
-  const url = resolveSubmoduleUrl(repo, given);
-  const path = cli.pathArgument(place ?? cloneDirectory(given, false));
-  const name = o.text("name") ?? path, branch = o.text("branch");
-  const index = repo.readIndex();
-  if (!isSubmoduleName(name)) die(`'${name}' is not allowed as the name of a submodule`);
-  if (index.hasPath(".gitmodules") && !exists(".gitmodules")) {
-    die(".gitmodules is tracked, but missing from the working tree; restore it first");
-  }
-  if (
-    index.hasDirectory(path) ||
-    (index.hasPath(path) && !(o.flag("force") && index.get(path)?.mode === MODE_GITLINK))
-  ) die(`Cannot add '${path}': the path is already tracked`);
-  if (!o.flag("force")) {
-    await mustRun(cli, ["add", "--dry-run", "--ignore-missing", "--", path], { capture: "both" });
-  }
-  if (isPopulated(repo, path)) {
-    if (submoduleHead(path) === undefined) {
-      die(`Cannot add the repository '${path}': it has no commit`);
-    }
-    cli.out(`Using the repository that is already at '${path}'\n`);
-  } else {
-    if (exists(path)) die(`Cannot add '${path}': something other than a repository is there`);
-    if (exists(submoduleGitDir(repo, name))) {
-      if (!o.flag("force")) {
-        die(
-          `A repository is left from an earlier submodule '${name}'; pass --force to use it, ` +
-            "or --name for a new one",
-        );
-      }
-      cli.out(`Using the repository that is left from the submodule '${name}'\n`);
-    }
-    try {
-      await cloneSubmodule(top, name, path, url);
-    } catch (error) {
-      throw withExitCode(error, 128);
-    }
-    if (
-      (await top.git(path, [
-        "checkout",
-        "-qf",
-        ...(branch ? ["-B", branch, `origin/${branch}`] : []),
-      ])).code !== 0
-    ) die(`Cannot check out the submodule '${path}'`);
-  }
-  const key = `submodule.${name}`;
-  const covered = repo.config.has("submodule.active") && isActiveSubmodule(repo, { name, path });
-  writeSettings(".gitmodules", {
-    [`${key}.path`]: path,
-    [`${key}.url`]: given,
-    ...(branch && { [`${key}.branch`]: branch }),
-  });
-  repo.updateIndex((index) => stageFiles(repo, index, [path, ".gitmodules"], {}));
-  top.configure({ [`${key}.url`]: url, ...(!covered && { [`${key}.active`]: "true" }) });
+/** The facts about a submodule that is to be added. */
+interface Newcomer {
+  readonly name: ByteString;
+  readonly path: ByteString;
+  /** The URL as it was typed, which goes into `.gitmodules`. */
+  readonly address: ByteString;
+  /** Where its repository comes from. */
+  readonly origin: "its folder" | "an earlier submodule" | "a clone";
 }
 
-async function describeIn(top: Superproject, path: ByteString, id: ObjectId): Promise<ByteString> {
-  for (const options of [[], ["--tags"], ["--contains"], ["--all", "--always"]]) {
-    const { code, out } = await top.git(path, ["describe", ...options, id], { capture: "both" });
-    if (code === 0) return ` (${trimSpace(out)})`;
+/**
+ * Everything that speaks against a new submodule: at its place, in its URL, and in its declaration.
+ */
+function objectionsTo(
+  { cli, o, repo }: Superproject,
+  { name, path, address, origin }: Newcomer,
+): string[] {
+  const index = repo.readIndex();
+  const isReadded = o.flag("force") && index.get(path)?.mode === MODE_GITLINK;
+
+  return Object.entries({
+    "something other than a repository with a commit is there": exists(path) &&
+      (origin !== "its folder" || submoduleHead(path) === undefined),
+    "the path is already tracked": !isReadded && (index.hasPath(path) || index.hasDirectory(path)),
+    "a relative URL must begin with ./ or ../": !/^\.{0,2}\/|:/.test(address),
+    "a relative URL works only at the top of the working tree": address[0] === "." &&
+      cli.prefix !== "",
+    [`'${name}' is not allowed as the name of a submodule`]: !isSubmoduleName(name),
+    [`a repository is left from an earlier submodule '${name}' (pass --force to use it, or --name for a new one)`]:
+      origin === "an earlier submodule" && !o.flag("force"),
+    ".gitmodules is tracked, but missing from the working tree": index.hasPath(".gitmodules") &&
+      !exists(".gitmodules"),
+  }).flatMap(([text, holds]) => holds ? text : []);
+}
+
+function newcomerOf(
+  { cli, o, repo }: Superproject,
+  [address, place, surplus]: ByteString[],
+): Newcomer {
+  if (address === undefined || surplus !== undefined) throw usage();
+
+  const path = cli.pathArgument(place ?? cloneDirectory(address, false));
+  const name = o.text("name") ?? path;
+  if (isPopulated(repo, path)) return { name, path, address, origin: "its folder" };
+
+  const isLeftOver = isSubmoduleName(name) && exists(submoduleGitDir(repo, name));
+  return { name, path, address, origin: isLeftOver ? "an earlier submodule" : "a clone" };
+}
+
+async function populate(top: Superproject, { name, path, address }: Newcomer): Promise<void> {
+  await cloneSubmodule(top, name, path, resolveSubmoduleUrl(top.repo, address))
+    .catch((error) => Promise.reject(withExitCode(error, 128)));
+
+  const branch = top.o.text("branch");
+  const start = branch ? ["-B", branch, `origin/${branch}`] : [];
+  const { code } = await top.git(path, ["checkout", "-qf", ...start]);
+  if (code !== 0) die(`Cannot check out the submodule '${path}'`);
+}
+
+/** Writes a new submodule's section in both files of settings, and stages it. */
+function enrol({ o, repo, configFile }: Superproject, { name, path, address }: Newcomer): void {
+  const isCovered = repo.config.has("submodule.active") && isActiveSubmodule(repo, { name, path });
+  const sections = {
+    ".gitmodules": { path, url: address, branch: o.text("branch") },
+    [configFile]: {
+      url: resolveSubmoduleUrl(repo, address),
+      active: isCovered ? undefined : "true",
+    },
+  };
+
+  for (const [file, section] of Object.entries(sections)) {
+    const settings = Object.entries(section).filter(([, value]) => value).map((
+      [key, value],
+    ) => [`submodule.${name}.${key}`, value]);
+    writeSettings(file, Object.fromEntries(settings));
   }
-  return "";
+  repo.updateIndex((index) => stageFiles(repo, index, [path, ".gitmodules"], {}));
+}
+
+async function add(top: Superproject, words: ByteString[]): Promise<void> {
+  const newcomer = newcomerOf(top, words);
+  const { path, origin } = newcomer;
+
+  const objections = objectionsTo(top, newcomer);
+  if (objections.length > 0) die(`Cannot add '${path}': ${objections.join("; ")}`);
+  if (!top.o.flag("force")) {
+    await mustRun(top.cli, ["add", "--dry-run", "--ignore-missing", "--", path], {
+      capture: "both",
+    });
+  }
+
+  if (origin !== "a clone") top.cli.out(`Taking the repository of '${path}' from ${origin}\n`);
+  if (origin !== "its folder") await populate(top, newcomer);
+  enrol(top, newcomer);
+}
+
+/** Chooses the options with which `describe` can name a commit, by where the tags lie. */
+function namingOptions({ refs, objects }: Repository, commit: ObjectId): string[] {
+  const isAnnotated = new Map<ObjectId, boolean>();
+  for (const { id } of refs.list("refs/tags/")) {
+    const tagged = unlessFailing(() => peelTo(objects, id, "commit"));
+    if (tagged && !isAnnotated.get(tagged)) isAnnotated.set(tagged, tagged !== id);
+  }
+
+  let followsTag = false;
+  for (const { id } of isAnnotated.size > 0 ? walkCommits(objects, { include: [commit] }) : []) {
+    if (isAnnotated.get(id)) return [];
+    followsTag ||= isAnnotated.has(id);
+  }
+  if (followsTag) return ["--tags"];
+
+  const precedesTag = [...isAnnotated.keys()].some((tagged) => isAncestor(objects, commit, tagged));
+  return precedesTag ? ["--contains"] : ["--all", "--always"];
+}
+
+/** The name of a submodule's commit in brackets, or nothing if the submodule lacks it. */
+async function describeIn(top: Superproject, path: ByteString, id: ObjectId): Promise<ByteString> {
+  using inner = openSubmodule(top.repo, path)!;
+  const options = unlessFailing(() => namingOptions(inner, id)) ?? [];
+
+  const { code, out } = await top.git(path, ["describe", ...options, id], { capture: "both" });
+  return code === 0 ? ` (${trimSpace(out)})` : "";
 }
 
 async function showStatus(top: Superproject, paths: ByteString[]): Promise<void> {
@@ -160,81 +218,109 @@ async function showStatus(top: Superproject, paths: ByteString[]): Promise<void>
     else {
       const commit = top.o.flag("cached") ? id : head;
       top.say(`${head === id ? " " : "+"}${commit} ${shown}${await describeIn(top, path, commit)}`);
-      await top.recurse(path, showStatus);
+      using inner = top.enter(path);
+      if (inner !== undefined) await showStatus(inner, []);
     }
   }
+}
+
+/** Leaves an empty folder in a submodule's place. Its history is first moved to safety. */
+function vacate(repo: Repository, module: Submodule): void {
+  const folder = submoduleWorktree(repo, module.path);
+  const settings = `${submoduleGitDir(repo, module.name)}/config`;
+  makeDirectories(folder);
+  absorbSubmodule(repo, module);
+
+  if (exists(settings)) writeSettings(settings, { "core.worktree": undefined });
+  for (const { name } of listDirectory(folder)) removeTree(`${folder}/${name}`);
 }
 
 function deinit(top: Superproject, paths: ByteString[]): void {
   const { o, repo } = top;
   if (o.flag("all") === paths.length > 0) {
-    die("Name the submodules to remove, or pass --all");
+    const advice = "Either name the submodules to remove, or pass --all";
+    throw paths.length > 0
+      ? usageError(`error: ${advice}`, USAGE)
+      : new Exit(128, `fatal: ${advice}\n`);
   }
-  for (const { module, shown } of top.list(paths)) {
-    if (module === undefined) continue;
-    const { name, path } = module;
-    const workTree = submoduleWorktree(repo, path), gitDir = submoduleGitDir(repo, name);
-    if (isDirectory(workTree)) {
-      if (!o.flag("force") && submoduleHasChanges(repo, repo.readIndex(), path)) {
-        die(
-          `The submodule '${shown}' has uncommitted changes; pass -f to lose them`,
-        );
-      }
-      absorbSubmodule(repo, module);
-      removeTree(workTree);
-      if (exists(gitDir)) writeSettings(`${gitDir}/config`, { "core.worktree": undefined });
-      top.say(`Emptied the folder '${shown}'`);
-    }
-    makeDirectories(workTree);
-    if (!repo.config.subsections("submodule").includes(name)) continue;
-    removeSubmoduleSection(top.configFile, name);
-    top.say(`Unregistered the submodule '${name}' at '${shown}', from ${module.declared("url")}`);
+
+  const index = repo.readIndex();
+  const [clean, changed] = untilFirst(
+    top.list(paths).filter(({ module }) => module),
+    ({ entry }) => !o.flag("force") && submoduleHasChanges(repo, index, entry.path),
+  );
+  const names = repo.config.subsections("submodule");
+  const registered = clean.filter((link) => names.includes(mapped(link).name));
+  const report = [
+    ...clean.filter(({ entry }) => isDirectory(entry.path)).map(({ shown }) =>
+      `Emptied the folder '${shown}'`
+    ),
+    ...registered.map(({ shown }) => `Unregistered the submodule '${shown}'`),
+  ];
+
+  for (const link of clean) vacate(repo, mapped(link));
+  for (const link of registered) removeSubmoduleSection(top.configFile, mapped(link).name);
+  for (const line of report) top.say(line);
+  if (changed) {
+    die(`The submodule '${changed.shown}' has uncommitted changes; pass -f to lose them`);
   }
 }
 
-async function forEach(top: Superproject): Promise<void> {
-  const [line = ":", ...args] = top.o.rest;
+/** The lines of shell that define the variables which git-submodule documents for `foreach`. */
+function definitionsFor({ paths }: Repository, link: Gitlink): ByteString {
+  const { name, path } = mapped(link);
+  const values = {
+    displaypath: link.shown,
+    name,
+    sha1: link.entry.id,
+    sm_path: path,
+    toplevel: paths.workTree!,
+  };
+  const exports = Object.entries(values).map(([key, value]) =>
+    `export ${key}=${shellQuote(value)}; `
+  );
+  // Where names ignore case, an exported `path` would replace `PATH`.
+  return `${exports.join("")}path=$sm_path; `;
+}
+
+function forEach(top: Superproject, [line = ":", ...args]: ByteString[]): void {
   if (line.startsWith("-")) throw usage();
-  for (const { entry: { path, id }, module, shown } of top.list([])) {
-    if (module === undefined) {
-      die(`Cannot find the URL of the submodule '${shown}'; add it to .gitmodules`);
-    }
-    if (!isPopulated(top.repo, path)) continue;
-    top.say(`Entering '${shown}'`);
+  const env = { ...OTHER_REPOSITORY, GIT_PROTOCOL_FROM_USER: "0" };
+  const checkedOut = top.walk([], (owner, link) => isPopulated(owner, mapped(link).path));
+
+  for (const [{ repo }, link] of checkedOut) {
+    const command = shellCommand(
+      args.length > 0 ? line : definitionsFor(repo, link) + line,
+      ...args,
+    );
+    top.say(`Entering '${link.shown}'`);
     top.cli.flush();
-    const variables = {
-      name: module.name,
-      sm_path: path,
-      displaypath: shown,
-      sha1: id,
-      toplevel: top.repo.paths.workTree!,
-    };
-    const setup = `export ${
-      Object.entries(variables).map(([name, value]) => `${name}=${shellQuote(value)}`).join(" ")
-    }; path=$sm_path; `;
-    const code = runChild(shellCommand(args.length === 0 ? setup + line : line, ...args), {
-      cwd: top.repo.worktreePath(path),
-      env: { ...OTHER_REPOSITORY, GIT_PROTOCOL_FROM_USER: "0" },
-      inherit: true,
-    });
-    if (code !== 0) die(`Stopping, because the command failed in ${shown}`);
-    await top.recurse(path, forEach);
+
+    const code = runChild(command, { cwd: repo.worktreePath(link.entry.path), env, inherit: true });
+    if (code !== 0) die(`Stopping, because the command failed in ${link.shown}`);
   }
 }
 
-async function sync(top: Superproject, paths: ByteString[]): Promise<void> {
-  for (const { module, shown } of top.list(paths)) {
-    if (module === undefined || !isActiveSubmodule(top.repo, module)) continue;
-    const url = module.declared("url") ?? "";
-    top.say(`Copying the URL of '${shown}' from .gitmodules`);
-    top.configure({ [`submodule.${module.name}.url`]: resolveSubmoduleUrl(top.repo, url) });
-    using inner = openSubmodule(top.repo, module.path);
-    if (inner === undefined) continue;
-    const up = "../".repeat(module.path.split("/").length);
-    writeSettings(`${inner.paths.commonDir}/config`, {
-      [`remote.${defaultRemoteName(inner)}.url`]: resolveSubmoduleUrl(top.repo, url, up),
-    });
-    await top.recurse(module.path, sync);
+/**
+ * The settings that hold copies of a submodule's URL. `up` leads from their worktree to the
+ * owner's.
+ */
+function copiesOfUrl(owner: Repository, { name, path }: Submodule) {
+  using inner = openSubmodule(owner, path);
+  const outer = { paths: owner.paths, key: `submodule.${name}.url`, up: "" };
+  if (inner === undefined) return [outer];
+
+  const up = path.replace(/[^/]+\/?/g, "../");
+  return [{ paths: inner.paths, key: `remote.${defaultRemoteName(inner)}.url`, up }, outer];
+}
+
+function sync(top: Superproject, words: ByteString[]): void {
+  for (const [{ repo }, link] of top.walk(words, isWanted)) {
+    const url = mapped(link).declared("url") ?? "";
+    for (const { paths, key, up } of copiesOfUrl(repo, mapped(link))) {
+      writeSettings(`${paths.commonDir}/config`, { [key]: resolveSubmoduleUrl(repo, url, up) });
+    }
+    top.say(`Copied the URL of '${link.shown}' from .gitmodules`);
   }
 }
 
@@ -257,10 +343,10 @@ function setBranch(top: Superproject, paths: ByteString[]): void {
   declare(top, paths[0]!, "branch", top.o.text("branch"));
 }
 
-function setUrl(top: Superproject, words: ByteString[]): Promise<void> {
+function setUrl(top: Superproject, words: ByteString[]): void {
   if (words.length !== 2) throw usage();
   declare(top, words[0]!, "url", words[1]);
-  return sync(top, [words[0]!]);
+  sync(top, [words[0]!]);
 }
 
 function summary({ cli, o, repo }: Superproject, words: ByteString[]): void {
@@ -298,12 +384,12 @@ const SUBCOMMANDS = new Map<
   ["add", {
     spec: [
       { names: ["b", "branch"], kind: "value" },
+      { names: ["depth"], kind: "value" },
+      { names: ["dissociate"] },
       { names: ["f", "force"] },
       { names: ["name"], kind: "value" },
-      { names: ["reference"], kind: "value" },
-      { names: ["dissociate"] },
-      { names: ["depth"], kind: "value" },
       { names: ["progress"] },
+      { names: ["reference"], kind: "value" },
     ],
     action: add,
   }],
@@ -312,22 +398,22 @@ const SUBCOMMANDS = new Map<
   ["deinit", { spec: [{ names: ["f", "force"] }, { names: ["all"] }], action: deinit }],
   ["update", {
     spec: [
-      { names: ["i", "require-init", "init"] },
-      { names: ["remote"] },
-      { names: ["N", "no-fetch"] },
-      { names: ["f", "force"] },
       { names: ["checkout"] },
-      { names: ["r", "rebase"] },
-      { names: ["m", "merge"] },
-      { names: ["recommend-shallow"] },
-      { names: ["reference"], kind: "value" },
-      { names: ["dissociate"] },
       { names: ["depth"], kind: "value" },
-      { names: ["recursive"] },
-      { names: ["j", "jobs"], kind: "value", unread: "harmless" },
-      { names: ["single-branch"] },
+      { names: ["dissociate"] },
       { names: ["filter"], kind: "value" },
+      { names: ["f", "force"] },
+      { names: ["i", "require-init", "init"] },
+      { names: ["j", "jobs"], kind: "value", unread: "harmless" },
+      { names: ["m", "merge"] },
+      { names: ["N", "no-fetch"] },
       { names: ["progress"] },
+      { names: ["r", "rebase"] },
+      { names: ["recommend-shallow"] },
+      { names: ["recursive"] },
+      { names: ["reference"], kind: "value" },
+      { names: ["remote"] },
+      { names: ["single-branch"] },
       { names: ["v", "verbose"], unread: "harmless" },
     ],
     action: updateSubmodules,

@@ -5,64 +5,64 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { shortenRef } from "../ref_filter.ts";
-import { isRefName } from "../refs/ref_name.ts";
+import { isAddressable, isRefName } from "../refs/ref_name.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { type OptionSpecs, parseOptions, usageError } from "./_options.ts";
+import { type Options, type OptionSpecs, parseOptions } from "./_options.ts";
+import { type Form, performForm, reflogReason } from "./_forms.ts";
+import { targetOf } from "../refs/ref_trail.ts";
 
 const OPTIONS: OptionSpecs = [
-  { names: ["q", "quiet"] },
   { names: ["d", "delete"] },
-  { names: ["short"] },
-  { names: ["recurse"] },
   { names: ["m"], kind: "value" },
+  { names: ["q", "quiet"] },
+  { names: ["recurse"] },
+  { names: ["short"] },
+];
+
+const USAGE = "git symbolic-ref [options] NAME [TARGET]\n       git symbolic-ref --delete NAME";
+
+function directTarget({ repo }: Cli, name: ByteString): ByteString | undefined {
+  return isAddressable(name) ? targetOf(repo.refs.read(name)) : undefined;
+}
+
+function show(cli: Cli, o: Options): number {
+  const name = o.rest[0]!;
+  const next = directTarget(cli, name);
+  if (next === undefined) return o.flag("quiet") ? 1 : die(`There is no symbolic ref '${name}'`);
+
+  const target = o.negated("recurse") ? next : cli.repo.refs.resolve(name)!.target;
+  cli.out(`${o.flag("short") ? shortenRef(cli.repo, target, false) : target}\n`);
+  return 0;
+}
+
+function point({ repo }: Cli, o: Options): void {
+  const [name, target] = o.rest as [ByteString, ByteString];
+  // A folder whose HEAD leads elsewhere is not recognised as a repository.
+  const range = name === "HEAD" ? "refs/" : "";
+  if (!isRefName(target, { oneLevel: true }) || !target.startsWith(range)) {
+    die(`'${name}' must point to a valid name${range && ` below ${range}`}, not to '${target}'`);
+  }
+
+  repo.refs.setSymbolic(name, target, reflogReason(o));
+}
+
+function remove(cli: Cli, o: Options): void {
+  const name = o.rest[0]!;
+  if (name === "HEAD" || directTarget(cli, name) === undefined) {
+    die(`Cannot delete '${name}': this takes a symbolic ref other than HEAD`);
+  }
+
+  cli.repo.refs.update({ name, newId: cli.repo.algorithm.zero, noDeref: true });
+}
+
+const FORMS: readonly Form[] = [
+  { operands: [1, 1], perform: show },
+  { operands: [2, 2], perform: point },
+  { needs: "delete", operands: [1, 1], perform: remove },
 ];
 
 /** `git symbolic-ref` */
 export function run(cli: Cli, args: ByteString[]): number {
-  const o = parseOptions(
-    cli,
-    args,
-    OPTIONS,
-    "git symbolic-ref [options] NAME [TARGET]\n       git symbolic-ref --delete NAME",
-  );
-  const { refs } = cli.repo;
-  if (o.given("m") && o.text("m") === "") die("The message of -m may not be empty");
-  const [name, target] = o.rest;
-  if (name === undefined) throw usageError("", "git symbolic-ref");
-  const read = (): ByteString | undefined => {
-    const value = refs.read(name);
-    return value?.kind === "symbolic" ? value.target : undefined;
-  };
-  if (o.flag("delete")) {
-    const now = read();
-    if (now === undefined) {
-      if (o.flag("quiet")) return 1;
-      die(`Cannot delete ${name} with this command: it holds an object ID`);
-    }
-    if (name === "HEAD") die("Cannot delete HEAD: a repository needs it");
-    refs.update({ name, newId: cli.repo.algorithm.zero, noDeref: true });
-    return 0;
-  }
-  if (target === undefined) {
-    const now = o.negated("recurse")
-      ? read()
-      : read() === undefined
-      ? undefined
-      : refs.resolve(name)?.target ?? read();
-    if (now === undefined) {
-      if (o.flag("quiet")) return 1;
-      die(`${name} does not point to another ref`);
-    }
-    cli.out(`${o.flag("short") ? shortenRef(cli.repo, now, false) : now}\n`);
-    return 0;
-  }
-  if (name === "HEAD" && !target.startsWith("refs/")) {
-    die("HEAD must point to a name that begins with refs/");
-  }
-  if (!isRefName(target, { oneLevel: true })) {
-    die(`Cannot point '${name}' to '${target}': the name is not allowed`);
-  }
-  refs.setSymbolic(name, target, o.text("m") ?? "");
-  return 0;
+  return performForm(cli, parseOptions(cli, args, OPTIONS, USAGE), FORMS, USAGE);
 }

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { ByteString } from "../_bytes.ts";
+import { type ByteString, joinLines } from "../_bytes.ts";
 import { columnLayout } from "../verbs/column_layout.ts";
 import { reportSignature } from "../verbs/signing.ts";
 import { die, Exit } from "../verbs/context.ts";
@@ -11,67 +11,75 @@ import { deleteTags, makeTag, type TagOptions } from "../verbs/tag.ts";
 import { wildmatch } from "../wildmatch.ts";
 import type { Cli } from "./cli.ts";
 import { printColumns } from "./_columns.ts";
-import { type Options, type OptionSpecs, parseOptions, usageError } from "./_options.ts";
+import {
+  optionName,
+  type Options,
+  type OptionSpecs,
+  parseOptions,
+  refuseSeveralModes,
+  refuseTogether,
+} from "./_options.ts";
 import {
   expandRefFormat,
   FILTER_OPTIONS,
   filterRows,
+  FILTERS,
   type RefRow,
   sortRows,
 } from "./_ref_format.ts";
+import { type Form, performForm } from "./_forms.ts";
+import { padToWidth } from "./_ref_template.ts";
 
 const USAGE = "git tag [options] NAME [OBJECT]\n" +
   "       git tag [options] [--list PATTERN...]\n" +
   "       git tag (-d | -v) NAME...";
 
-/** Options that belong to the list only, in the order in which they are complained about. */
-const LIST_ONLY = ["n", "contains", "no-contains", "points-at", "merged", "no-merged"];
-
 const OPTIONS: OptionSpecs = [
-  { names: ["l", "list"] },
-  { names: ["n"], kind: "optional" },
-  { names: ["d", "delete"] },
-  { names: ["v", "verify"] },
   { names: ["a", "annotate"] },
-  { names: ["m", "message"], kind: "list" },
-  { names: ["F", "file"], kind: "value" },
-  { names: ["e", "edit"] },
-  { names: ["s", "sign"] },
-  { names: ["u", "local-user"], kind: "value" },
-  { names: ["f", "force"] },
   { names: ["cleanup"], kind: "value" },
-  { names: ["create-reflog"] },
   { names: ["column"], kind: "optional" },
+  { names: ["create-reflog"] },
+  { names: ["d", "delete"] },
+  { names: ["e", "edit"] },
+  { names: ["F", "file"], kind: "value" },
+  { names: ["f", "force"] },
+  { names: ["l", "list"] },
+  { names: ["u", "local-user"], kind: "value" },
+  { names: ["m", "message"], kind: "list" },
+  { names: ["n"], kind: "optional" },
+  { names: ["s", "sign"] },
+  { names: ["v", "verify"] },
   ...FILTER_OPTIONS,
+];
+
+const QUERIES = [...FILTERS, "n"];
+
+const FORMS: readonly Form[] = [
+  {
+    allows: ["annotate", "file", "force", "local-user", "message", "sign"],
+    operands: [1, Infinity],
+    perform: create,
+  },
+  { allows: ["list", ...QUERIES], perform: listTags },
+  { needs: "delete", perform: (cli, o) => deleteTags(cli, o.rest) },
+  { needs: "verify", perform: (cli, o) => verifyTags(cli, o.rest, o.text("format")) },
+  {
+    allows: ["delete", "verify", ...QUERIES],
+    perform: (_, o) => die(`${optionName(o.lastOf(...QUERIES)!)} works only when tags are listed`),
+  },
 ];
 
 /** `git tag` */
 export function run(cli: Cli, args: ByteString[]): number {
-  const o = parseOptions(
-    cli,
-    args,
-    OPTIONS,
-    USAGE,
-  );
-  const modes = ["list", "delete", "verify"].filter((name) => o.flag(name));
-  if (modes.length > 1) {
-    throw new Exit(
-      129,
-      `error: Cannot combine --${modes[0]} with --${modes[1]}\n`,
-    );
-  }
-  let mode: string | undefined = modes[0];
-  const listing = LIST_ONLY.filter((name) => o.given(name));
-  if (mode === undefined && (o.rest.length === 0 || listing.length > 0)) mode = "list";
-  if (
-    mode !== undefined && o.lastOf("sign", "local-user", "annotate", "message", "file", "force")
-  ) throw usageError("", USAGE);
-  if (mode === "list") return listTags(cli, o);
-  if (listing.length > 0) die(`--${listing[0]} works only when tags are listed`);
-  if (mode === "delete") return deleteTags(cli, o.rest);
-  if (mode === "verify") return verifyTags(cli, o.rest, o.text("format"));
-  if (o.rest.length > 2) die("There are more arguments than this command takes");
-  return makeTag(cli, o.rest[0]!, o.rest[1] ?? "HEAD", tagOptions(o));
+  const o = parseOptions(cli, args, OPTIONS, USAGE);
+  refuseSeveralModes(o, "delete", "list", "verify");
+  return performForm(cli, o, FORMS, USAGE);
+}
+
+function create(cli: Cli, o: Options): number {
+  const [name, target = "HEAD", surplus] = o.rest;
+  if (surplus !== undefined) die(`A tag has one name and one object; '${surplus}' is one too many`);
+  return makeTag(cli, name!, target, tagOptions(o));
 }
 
 function verifyTags(cli: Cli, names: ByteString[], format: ByteString | undefined): number {
@@ -93,44 +101,53 @@ function verifyTags(cli: Cli, names: ByteString[], format: ByteString | undefine
   return failed;
 }
 
-function listTags(cli: Cli, o: Options): number {
-  const { repo } = cli;
-  const columns = columnLayout(cli, "tag", o.every("column"));
-  const lines = o.given("n") && !o.negated("n") ? o.values.get("n") : undefined;
-  if (lines !== undefined && o.given("column") && !o.negated("column")) {
-    die("Cannot combine --column with -n");
-  }
-  let rows: RefRow[] = repo.refs.list("refs/tags/").filter((ref) => !ref.broken).map((ref) => ({
-    name: ref.name,
-    id: ref.id,
-    symbolic: ref.symbolic,
-  }));
+/** The width of the names beside which `-n` shows messages. */
+const NAME_COLUMNS = 15;
+
+function shortName({ name }: RefRow): ByteString {
+  return name.slice("refs/tags/".length);
+}
+
+/** The tags that a listing shows, in its order. */
+function chosenTags(cli: Cli, o: Options): RefRow[] {
   const fold = o.flag("ignore-case");
-  if (o.rest.length > 0) {
-    rows = rows.filter((row) =>
-      o.rest.some((pattern) => wildmatch(pattern, row.name.slice(10), { fold }))
-    );
-  }
-  rows = filterRows(cli, rows, o);
-  const keys = o.list("sort").length > 0 ? o.list("sort") : repo.config.all("tag.sort");
-  sortRows(cli, rows, keys.length > 0 ? [...keys].reverse() : ["refname"], fold);
-  const count = lines === true ? 1 : lines === undefined ? undefined : Number(lines);
-  if (count !== undefined && !(count >= 0)) {
-    throw new Exit(129, "error: The value of -n must be a number\n");
-  }
-  const format = o.text("format") ??
-    (count === undefined || count === 0
-      ? "%(refname:strip=2)"
-      : `%(align:15)%(refname:strip=2)%(end) %(contents:lines=${count})`);
-  const color = o.order.findLast(([key]) => key === "color")?.[1];
-  const colored = color === undefined || color === "auto"
-    ? cli.useColor("color.ui")
-    : color === true || color === "always";
-  for (const row of rows) row.color = colored;
-  const shown = rows.map((row) => expandRefFormat(cli, format, row, (text) => text));
-  if (count === undefined) printColumns(cli, shown, columns, { padding: 2 });
-  else for (const line of shown) cli.out(`${line}\n`);
-  return 0;
+  const isWanted = (ref: RefRow) =>
+    o.rest.length === 0 || o.rest.some((pattern) => wildmatch(pattern, shortName(ref), { fold }));
+  const rows = filterRows(
+    cli,
+    cli.repo.refs.list("refs/tags/").filter((ref) => !ref.broken && isWanted(ref)),
+    o,
+  );
+
+  const keys = [o.list("sort"), cli.config.all("tag.sort")].find(({ length }) => length > 0);
+  sortRows(cli, rows, keys?.toReversed() ?? ["refname"], fold);
+  return rows;
+}
+
+/** Builds the function that shows a tag. */
+function presenterOf(cli: Cli, o: Options): (row: RefRow) => ByteString {
+  const lines = Number(o.optional("n") ?? 0);
+  if (!(lines >= 0)) throw new Exit(129, "error: The value of -n must be a number\n");
+
+  const when = o.optional("color") ?? "auto";
+  const color = when === "auto" ? cli.useColor("color.ui") : when === true || when === "always";
+  const expand = (format: ByteString, row: RefRow) =>
+    expandRefFormat(cli, format, { ...row, color }, (text) => text);
+
+  const format = o.text("format");
+  if (format !== undefined) return (row) => expand(format, row);
+  if (lines === 0) return shortName;
+  return (row) =>
+    `${padToWidth(shortName(row), NAME_COLUMNS)} ${expand(`%(contents:lines=${lines})`, row)}`;
+}
+
+function listTags(cli: Cli, o: Options): void {
+  refuseTogether(o, "column", "n");
+  const columns = columnLayout(cli, "tag", o.every("column"));
+  const entries = chosenTags(cli, o).map(presenterOf(cli, o));
+
+  if (o.flag("n")) cli.out(joinLines(entries));
+  else printColumns(cli, entries, columns, { padding: 2 });
 }
 
 function tagOptions(o: Options): TagOptions {

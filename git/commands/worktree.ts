@@ -3,35 +3,33 @@
  *
  * @module
  */
-import { type ByteString, decodeText, trimSpace } from "../_bytes.ts";
+import { type ByteString, decodeText, joinLines } from "../_bytes.ts";
 import {
   absolutePath,
   baseName,
-  directoryName,
   exists,
-  isAbsolute,
   isDirectory,
+  joinPath,
   listDirectory,
-  lstat,
   makeDirectories,
   nativePath,
   readTextIfAny,
   realPath,
+  removeEmptyDirectory,
   removeFile,
   removeTree,
   stat,
   writeFile,
 } from "../_files.ts";
-import { writeSettings } from "../config.ts";
 import { OTHER_REPOSITORY } from "../repository.ts";
 import { interpretBranchName } from "../revision.ts";
 import { configuredTrack, createBranch } from "../verbs/create_branch.ts";
 import { completeCheckout } from "../verbs/lfs.ts";
 import { describeDetached } from "../verbs/switch_messages.ts";
-import { die, Exit } from "../verbs/context.ts";
+import { die, withExitCode } from "../verbs/context.ts";
 import { resetTo } from "../verbs/reset.ts";
 import { guessRemote } from "../verbs/switch.ts";
-import { checkedOutAt, listWorktrees, type WorktreeInfo } from "../worktree_list.ts";
+import { listWorktrees, type WorktreeInfo } from "../worktree_list.ts";
 import { Cli } from "./cli.ts";
 import {
   type Options,
@@ -43,18 +41,24 @@ import {
 } from "./_options.ts";
 import { expiryTime } from "./_revision_arguments.ts";
 import { trackOption } from "./_switch_options.ts";
-import { hasChanges, refuseReplaced, refuseSubmodules } from "./_worktree_state.ts";
-import { GitError } from "../errors.ts";
+import { refuseObstacles } from "./_worktree_state.ts";
+import {
+  claimedGitDir,
+  establish,
+  freeGitDir,
+  type Pairing,
+  pointersOf,
+  registryOf,
+} from "./_worktree_links.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
+import { demand, surveyBranch } from "../verbs/refs/branch_survey.ts";
+import { reason } from "../lock_file.ts";
 
 const USAGE = "git worktree add [options] PATH [COMMIT]\n" +
   "       git worktree (remove | lock | unlock) [options] WORKTREE\n" +
   "       git worktree move WORKTREE PATH\n" +
   "       git worktree (list | prune) [options]\n" +
   "       git worktree repair [PATH...]";
-
-function write(path: ByteString, text: ByteString): void {
-  writeFile(path, text);
-}
 
 /** The worktree that a path, or the end of one, names. */
 function findWorktree(cli: Cli, name: ByteString): WorktreeInfo | undefined {
@@ -67,21 +71,15 @@ function findWorktree(cli: Cli, name: ByteString): WorktreeInfo | undefined {
   return ends.length === 1 ? ends[0] : undefined;
 }
 
-/** Why a linked worktree can be pruned; `undefined` when it is in use. */
-function prunable(cli: Cli, o: Options, id: ByteString): string | undefined {
-  const dir = `${cli.repo.paths.commonDir}/worktrees/${id}`;
-  if (!isDirectory(dir)) return "not a valid directory";
-  if (stat(`${dir}/locked`) !== undefined) return undefined;
-  const text = readTextIfAny(`${dir}/gitdir`);
-  if (text === undefined) return "gitdir file does not exist";
-  const target = trimSpace(text);
-  if (target === "") return "invalid gitdir file";
-  const full = isAbsolute(target) ? target : absolutePath(`${dir}/${target}`);
-  const usedMs = stat(`${dir}/index`)?.mtime?.getTime() ?? 0;
-  if (!exists(full) && usedMs <= expiryTime(cli, o.text("expire") ?? "now") * 1000) {
-    return "gitdir file points to non-existent location";
-  }
-  return undefined;
+/** The reason that git-worktree documents for the output of `list --porcelain`. */
+const FOLDER_IS_GONE = "gitdir file points to non-existent location";
+
+/** Returns the test for linked worktrees that are gone, unlocked, and unused since `--expire`. */
+function abandonment(cli: Cli, o: Options): (worktree: WorktreeInfo) => boolean {
+  const cutoffMs = expiryTime(cli, o.text("expire") ?? "now") * 1000;
+  return ({ id, path, gitDir, locked }) =>
+    id !== undefined && !exists(`${path}/.git`) && locked === undefined &&
+    (stat(`${gitDir}/index`)?.mtime?.getTime() ?? 0) <= cutoffMs;
 }
 
 /** Where a new worktree starts: at `start`, on `branch` if there is one. */
@@ -106,147 +104,121 @@ function chooseStart(
     : { start };
 }
 
-/** Fails when a path is taken; with enough force, forgets a worktree that has gone from there. */
-function claimPath(cli: Cli, path: ByteString, shown: ByteString, force: number): void {
-  if (exists(path) && (!isDirectory(path) || listDirectory(path).length > 0)) {
-    die(`'${shown}' already exists`);
-  }
-  const known = listWorktrees(cli.repo).find((one) => realPath(one.path) === realPath(path));
-  if (known === undefined) return;
-  if (known.locked !== undefined && force < 2) {
-    die(
-      `A locked worktree is still registered at '${shown}'; unlock and prune it, or pass -f ` +
-        "twice",
-    );
-  }
-  if (force < 1) {
-    die(
-      `A worktree is still registered at '${shown}'; run 'git worktree prune', or pass -f`,
-    );
-  }
-  removeTree(known.gitDir);
+/** Deletes folders of worktrees, and the registry if that leaves it empty. */
+function discard(cli: Cli, paths: readonly ByteString[]): void {
+  for (const path of paths) removeTree(path);
+  removeEmptyDirectory(registryOf(cli));
 }
 
-/** Makes the Git directory of a worktree, locked, and returns its path. */
-function register(cli: Cli, workTree: ByteString, lockReason: ByteString): ByteString {
-  const name =
-    baseName(workTree).replace(/[^A-Za-z0-9._-]+/g, "-").replace(/^[.-]+|\.lock$/g, "") ||
-    "worktree";
-  const first = `${realPath(cli.repo.paths.commonDir)}/worktrees/${name}`;
-  let gitDir = first;
-  for (let i = 1; exists(gitDir); i++) gitDir = `${first}${i}`;
-  makeDirectories(gitDir);
-  writeFile(`${gitDir}/locked`, `${lockReason}\n`);
-  writeFile(`${workTree}/.git`, `gitdir: ${gitDir}\n`);
-  writeFile(`${gitDir}/gitdir`, `${workTree}/.git\n`);
-  writeFile(`${gitDir}/commondir`, "../..\n");
-  writeFile(`${gitDir}/HEAD`, "ref: refs/heads/.invalid\n");
-  const sparse = cli.config.bool("core.sparsecheckout", false) ? ["info/sparse-checkout"] : [];
-  for (const file of [...sparse, "config.worktree"]) {
-    const text = readTextIfAny(cli.gitPath(file));
-    if (text === undefined) continue;
-    makeDirectories(directoryName(`${gitDir}/${file}`));
-    writeFile(`${gitDir}/${file}`, text);
-    if (file === "config.worktree") {
-      writeSettings(`${gitDir}/${file}`, { "core.bare": undefined, "core.worktree": undefined });
-    }
-  }
-  return gitDir;
+/** Returns the Git directories that must be discarded before a worktree can take a path. */
+function predecessorsAt(cli: Cli, o: Options, path: ByteString, shown: ByteString): ByteString[] {
+  const isVacant = isDirectory(path) ? listDirectory(path).length === 0 : !exists(path);
+  const known = isVacant ? listWorktrees(cli.repo) : die(`'${shown}' already exists`);
+
+  const predecessors = known.filter((tree) => realPath(tree.path) === realPath(path));
+  for (const tree of predecessors) refuseObstacles(cli, "replace", tree, o.count("force"));
+  return predecessors.map(({ gitDir }) => gitDir);
 }
 
 const ADD_OPTIONS: OptionSpecs = [
-  { names: ["f", "force"], kind: "count" },
   { names: ["b"], kind: "value" },
   { names: ["B"], kind: "value" },
-  { names: ["orphan"], unread: "refused" },
-  { names: ["d", "detach"] },
   { names: ["checkout"] },
-  { names: ["lock"] },
-  { names: ["reason"], kind: "value" },
-  { names: ["q", "quiet"] },
-  { names: ["track"] },
+  { names: ["d", "detach"] },
+  { names: ["f", "force"], kind: "count" },
   { names: ["guess-remote"] },
+  { names: ["lock"] },
+  { names: ["orphan"], unread: "refused" },
+  { names: ["q", "quiet"] },
+  { names: ["reason"], kind: "value" },
+  { names: ["track"] },
 ];
 
-async function add(cli: Cli, args: ByteString[]): Promise<number> {
-  const o = parseOptions(
-    cli,
-    args,
-    ADD_OPTIONS,
-    USAGE,
-  );
-  const { repo } = cli;
-  refuseTogether(o, "b", "B", "detach");
-  if (o.given("reason") && !o.flag("lock")) die("--reason works only with --lock");
-  if (o.rest.length < 1 || o.rest.length > 2) throw usageError("", USAGE);
-  const path = absolutePath(cli.fileArgument(o.rest[0]!));
-  const quiet = o.flag("quiet");
-  const { start, branch, creates } = chooseStart(cli, o, path);
-  const full = `refs/heads/${branch}`;
-  const commit = cli.tryCommit(branch && !creates ? full : start) ??
-    die(`Cannot find a branch or commit named '${start}'`, creates ? 255 : 128);
+/** The `HEAD` of a new worktree: its commit, and its branch unless it is detached. */
+interface NewHead {
+  readonly commit: ObjectId;
+  readonly ref?: ByteString;
+}
 
-  const before = o.given("B") ? repo.refs.id(full) : undefined;
-  const plan = before
-    ? `moving the branch '${branch}' from ${cli.abbrev(before)}`
-    : branch === undefined
-    ? `detached HEAD ${cli.abbrev(commit)}`
-    : `${creates ? "new branch" : "checking out"} '${branch}'`;
-  if (!quiet) cli.err(`Adding a worktree (${plan})\n`);
-  const taken = branch && (!creates || before) && checkedOutAt(listWorktrees(repo), full);
-  if (taken && !o.flag("force")) {
-    die(`The branch '${branch}' is in use by the worktree '${taken.path}'`);
-  }
+/** Settles what a new worktree checks out, and creates or moves its branch if need be. */
+function provideHead(cli: Cli, o: Options, path: ByteString): NewHead {
+  const { start, branch, creates } = chooseStart(cli, o, path);
+  const commitOf = (name: ByteString) =>
+    cli.tryCommit(name) ?? die(`Cannot find a branch or commit named '${start}'`);
+  if (branch === undefined) return { commit: commitOf(start) };
+
+  const survey = surveyBranch(cli.repo, branch);
+  demand(survey, { idle: !o.flag("force") && !o.given("b") });
+
   try {
-    if (creates) {
-      createBranch(cli, branch!, start, {
-        force: o.given("B"),
-        reflog: false,
-        quiet,
-        track: trackOption(o, configuredTrack(cli.config)),
-      });
-    }
+    const track = trackOption(o, configuredTrack(cli.config));
+    const options = { force: o.given("B"), reflog: false, quiet: o.flag("quiet"), track };
+    if (creates) createBranch(cli, branch, start, options);
   } catch (error) {
-    const failure = error instanceof GitError
-      ? new Exit(128, `fatal: ${error.message}\n`, error)
-      : error;
-    throw failure instanceof Exit
-      ? new Exit(255, failure.text, failure.cause as GitError)
-      : failure;
+    throw withExitCode(error, 255);
   }
-  claimPath(cli, path, o.rest[0]!, o.count("force"));
-  makeDirectories(path);
-  const workTree = realPath(path);
-  const gitDir = register(
-    cli,
-    workTree,
-    o.flag("lock") ? o.text("reason") ?? "added with --lock" : "initializing",
-  );
-  const inner = new Cli();
-  inner.adopt(repo.openAt(decodeText(workTree)));
-  try {
-    const { refs } = inner.reopen();
-    if (branch === undefined) refs.update({ name: "HEAD", newId: commit, noDeref: true });
-    else refs.setSymbolic("HEAD", full, "");
-    if (!o.negated("checkout")) resetTo(inner, "hard");
-    await completeCheckout(inner);
-  } finally {
-    inner.close();
+  return { commit: commitOf(survey.ref), ref: survey.ref };
+}
+
+/** Gives a new worktree its `HEAD`, and its files if they are wanted. */
+async function furnish(
+  cli: Cli,
+  path: ByteString,
+  { commit, ref }: NewHead,
+  hasFiles: boolean,
+): Promise<void> {
+  using cleanup = new DisposableStack();
+  const inner = cleanup.adopt(new Cli(), (inner) => inner.close());
+  inner.adopt(cli.repo.openAt(decodeText(path)));
+
+  const { refs } = inner.reopen();
+  if (ref !== undefined) refs.setSymbolic("HEAD", ref, "");
+  else refs.update({ name: "HEAD", newId: commit, noDeref: true });
+  if (!hasFiles) return;
+
+  resetTo(inner, "hard");
+  await completeCheckout(inner);
+}
+
+/** Reads the lasting lock that a new worktree is to have, if any. */
+function requestedLock(o: Options): ByteString | undefined {
+  if (o.flag("lock")) return o.text("reason") ?? "added with --lock";
+  return o.given("reason") ? die("--reason works only with --lock") : undefined;
+}
+
+async function add(cli: Cli, args: ByteString[]): Promise<number> {
+  const o = parseOptions(cli, args, ADD_OPTIONS, USAGE);
+  const [typed, , surplus] = o.rest;
+  if (typed === undefined || surplus !== undefined) throw usageError("", USAGE);
+  refuseTogether(o, "B", "b", "detach");
+
+  const lock = requestedLock(o);
+  const hasFiles = !o.negated("checkout");
+  const place = absolutePath(cli.fileArgument(typed));
+  const head = provideHead(cli, o, place);
+
+  for (const gitDir of predecessorsAt(cli, o, place, typed)) removeTree(gitDir);
+  makeDirectories(place);
+  const pair = { path: realPath(place), gitDir: freeGitDir(cli, place) };
+  establish(cli, pair, lock ?? "being added");
+  await furnish(cli, pair.path, head, hasFiles);
+  if (lock === undefined) removeFile(`${pair.gitDir}/locked`);
+
+  if (!o.flag("quiet")) {
+    cli.err(`Added the worktree '${typed}' on ${head.ref ?? "a detached HEAD"}\n`);
+    if (hasFiles) cli.out(`HEAD is now at ${describeDetached(cli, head.commit)}\n`);
   }
-  if (!o.flag("lock")) removeFile(`${gitDir}/locked`);
-  if (o.negated("checkout")) return 0;
-  if (!quiet) cli.out(`HEAD is now at ${describeDetached(cli, commit)}\n`);
-  return cli.runHook("post-checkout", [repo.algorithm.zero, commit, "1"], {
-    cwd: workTree,
-    env: OTHER_REPOSITORY,
-  });
+  const hookArguments = [cli.repo.algorithm.zero, head.commit, "1"];
+  return hasFiles
+    ? cli.runHook("post-checkout", hookArguments, { cwd: pair.path, env: OTHER_REPOSITORY })
+    : 0;
 }
 
 const LIST_OPTIONS: OptionSpecs = [
-  { names: ["porcelain"] },
-  { names: ["z"] },
-  { names: ["v", "verbose"] },
   { names: ["expire"], kind: "value" },
+  { names: ["porcelain"] },
+  { names: ["v", "verbose"] },
+  { names: ["z"] },
 ];
 
 function list(cli: Cli, args: ByteString[]): number {
@@ -262,8 +234,9 @@ function list(cli: Cli, args: ByteString[]): number {
   const rows = all.length === 0 ? [] : [all[0]!, ...rest];
   const wide = Math.max(...rows.map((row) => row.path.length));
   const short = Math.max(...rows.map((row) => cli.abbrev(row.head ?? zero).length));
+  const isAbandoned = abandonment(cli, o);
   for (const row of rows) {
-    const gone = row.id === undefined ? undefined : prunable(cli, o, row.id);
+    const gone = isAbandoned(row) ? FOLDER_IS_GONE : undefined;
     if (o.flag("porcelain")) {
       cli.out(`worktree ${row.path}${end}`);
       if (row.bare) cli.out(`bare${end}`);
@@ -298,150 +271,110 @@ function list(cli: Cli, args: ByteString[]): number {
 function prune(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(cli, args, [
     { names: ["n", "dry-run"] },
-    { names: ["v", "verbose"] },
     { names: ["expire"], kind: "value" },
+    { names: ["v", "verbose"] },
   ], USAGE);
-  const root = `${cli.repo.paths.commonDir}/worktrees`;
-  for (const { name } of listDirectory(root)) {
-    const why = prunable(cli, o, name);
-    if (why === undefined) continue;
-    if (o.flag("dry-run") || o.flag("verbose")) cli.err(`Forgetting worktrees/${name}: ${why}\n`);
-    if (!o.flag("dry-run")) Deno.removeSync(nativePath(`${root}/${name}`), { recursive: true });
+  const root = registryOf(cli);
+  const isAbandoned = abandonment(cli, o);
+  const living = new Set(
+    listWorktrees(cli.repo).filter((tree) => !isAbandoned(tree)).map(({ id }) => id),
+  );
+
+  // A worktree that is being added has its lock before it can be listed.
+  const leftovers = listDirectory(root).map(({ name }) => name)
+    .filter((name) => !living.has(name) && !exists(`${root}/${name}/locked`));
+  if (o.lastOf("dry-run", "verbose")) {
+    cli.err(
+      joinLines(leftovers.map((name) => `Forgetting worktrees/${name}, which has no worktree`)),
+    );
   }
-  removeIfEmpty(root);
+  if (!o.flag("dry-run")) discard(cli, leftovers.map((name) => `${root}/${name}`));
   return 0;
 }
 
-function removeIfEmpty(path: ByteString): void {
+/** A subcommand that changes the worktree which its first operand names. */
+interface Change {
+  readonly options: OptionSpecs;
+  readonly operands: number;
+  apply(worktree: WorktreeInfo, cli: Cli, o: Options): void;
+}
+
+function relocate({ path, gitDir }: WorktreeInfo, cli: Cli, o: Options): void {
+  const named = absolutePath(cli.fileArgument(o.rest[1]!));
+  const target = isDirectory(named) ? joinPath(named, baseName(path)) : named;
+  const predecessors = predecessorsAt(cli, o, target, target === named ? o.rest[1]! : target);
+
   try {
-    Deno.removeSync(nativePath(path));
-  } catch { /* Others are there, or it was never made. */ }
+    Deno.renameSync(nativePath(path), nativePath(target));
+  } catch (error) {
+    die(`Cannot move '${path}' to '${target}': ${reason(error)}`);
+  }
+  for (const pointer of pointersOf({ path: realPath(target), gitDir })) writeFile(...pointer);
+  discard(cli, predecessors);
 }
 
-function linked(cli: Cli, name: ByteString, verb: string): WorktreeInfo & { id: ByteString } {
-  const found = findWorktree(cli, name);
-  if (found === undefined) die(`There is no worktree '${name}'`);
-  if (found.id === undefined) {
-    die(
-      verb === "lock" || verb === "unlock"
-        ? "Only an added worktree has a lock, not the main one"
-        : `'${name}' is the main worktree, which must stay where it is`,
-    );
-  }
-  return { ...found, id: found.id };
-}
+const FORCE: OptionSpecs = [{ names: ["f", "force"], kind: "count" }];
 
-function remove(cli: Cli, args: ByteString[]): number {
-  const o = parseOptions(cli, args, [{ names: ["f", "force"], kind: "count" }], USAGE);
-  if (o.rest.length !== 1) throw usageError("", USAGE);
-  const one = linked(cli, o.rest[0]!, "remove");
-  const force = o.count("force");
-  if (one.locked !== undefined && force < 2) {
-    die(
-      one.locked === ""
-        ? "The worktree is locked; unlock it, or pass -f twice to remove it"
-        : `The worktree is locked (${one.locked}); unlock it, or pass -f twice to remove it`,
-    );
-  }
-  if (lstat(one.path) !== undefined) {
-    refuseReplaced(one, "remove");
-    if (force === 0) refuseSubmodules(cli, one);
-    if (force === 0 && hasChanges(cli, one)) {
-      die(`'${o.rest[0]}' contains modified or untracked files; pass --force to lose them`);
-    }
-    Deno.removeSync(nativePath(one.path), { recursive: true });
-  }
-  Deno.removeSync(nativePath(one.gitDir), { recursive: true });
-  removeIfEmpty(`${cli.repo.paths.commonDir}/worktrees`);
+const CHANGES = {
+  lock: {
+    options: [{ names: ["reason"], kind: "value" }],
+    operands: 1,
+    apply: ({ gitDir }, _, o) =>
+      writeFile(`${gitDir}/locked`, o.text("reason")?.concat("\n") ?? ""),
+  },
+  move: { options: FORCE, operands: 2, apply: relocate },
+  remove: {
+    options: FORCE,
+    operands: 1,
+    apply: ({ path, gitDir }, cli) => discard(cli, [path, gitDir]),
+  },
+  unlock: { options: [], operands: 1, apply: ({ gitDir }) => removeFile(`${gitDir}/locked`) },
+} satisfies Record<string, Change>;
+
+function change(cli: Cli, operation: keyof typeof CHANGES, args: ByteString[]): number {
+  const { options, operands, apply }: Change = CHANGES[operation];
+  const o = parseOptions(cli, args, options, USAGE);
+  if (o.rest.length !== operands) throw usageError("", USAGE);
+
+  const worktree = findWorktree(cli, o.rest[0]!) ?? die(`There is no worktree '${o.rest[0]}'`);
+  refuseObstacles(cli, operation, worktree, o.count("force"));
+  apply(worktree, cli, o);
   return 0;
 }
 
-function lockTree(cli: Cli, args: ByteString[]): number {
-  const o = parseOptions(cli, args, [{ names: ["reason"], kind: "value" }], USAGE);
-  if (o.rest.length !== 1) throw usageError("", USAGE);
-  const one = linked(cli, o.rest[0]!, "lock");
-  if (one.locked !== undefined) {
-    die(
-      one.locked === ""
-        ? `The worktree '${o.rest[0]}' has a lock already`
-        : `The worktree '${o.rest[0]}' has a lock already (${one.locked})`,
-    );
-  }
-  const reason = o.text("reason");
-  write(`${one.gitDir}/locked`, reason === undefined ? "" : `${reason}\n`);
-  return 0;
-}
-
-function unlock(cli: Cli, args: ByteString[]): number {
-  const o = parseOptions(cli, args, [], USAGE);
-  if (o.rest.length !== 1) throw usageError("", USAGE);
-  const one = linked(cli, o.rest[0]!, "unlock");
-  if (one.locked === undefined) die(`'${o.rest[0]}' is not locked`);
-  removeFile(`${one.gitDir}/locked`);
-  return 0;
-}
-
-function move(cli: Cli, args: ByteString[]): number {
-  const o = parseOptions(cli, args, [{ names: ["f", "force"], kind: "count" }], USAGE);
-  if (o.rest.length !== 2) throw usageError("", USAGE);
-  const one = linked(cli, o.rest[0]!, "move");
-  let target = absolutePath(cli.fileArgument(o.rest[1]!));
-  if (isDirectory(target)) target = `${target}/${one.path.slice(one.path.lastIndexOf("/") + 1)}`;
-  if (lstat(target) !== undefined) {
-    die(`Cannot move the worktree to '${target}': something is already there`);
-  }
-  refuseSubmodules(cli, one);
-  if (one.locked !== undefined && o.count("force") < 2) {
-    die(
-      one.locked === ""
-        ? "The worktree is locked; unlock it, or pass -f twice to move it"
-        : `The worktree is locked (${one.locked}); unlock it, or pass -f twice to move it`,
-    );
-  }
-  refuseReplaced(one, "move");
-  Deno.renameSync(nativePath(one.path), nativePath(target));
-  write(`${one.gitDir}/gitdir`, `${realPath(target)}/.git\n`);
-  return 0;
-}
-
+/**
+ * Works out which folder belongs to each Git directory, and rewrites the pointers that disagree.
+ */
 function repair(cli: Cli, args: ByteString[]): number {
-  const o = parseOptions(cli, args, [], USAGE);
-  const { commonDir } = cli.repo.paths;
-  for (const one of listWorktrees(cli.repo)) {
-    if (one.id === undefined || !isDirectory(one.path)) continue;
-    const text = readTextIfAny(`${one.path}/.git`)?.trim();
-    if (text === `gitdir: ${realPath(one.gitDir)}`) continue;
-    cli.out(
-      `Rewrote the .git file of ${one.path}, which was ` +
-        `${text === undefined ? "missing" : "wrong"}\n`,
-    );
-    write(`${one.path}/.git`, `gitdir: ${realPath(one.gitDir)}\n`);
+  const { rest } = parseOptions(cli, args, [], USAGE);
+  const [main, ...linked] = listWorktrees(cli.repo);
+  const folders = new Map(linked.map(({ gitDir, path }) => [realPath(gitDir), realPath(path)]));
+
+  const known = new Set([main!.path, ...folders.values()]);
+  const claims = (rest.length > 0 ? rest : [cli.repo.paths.workTree ?? main!.path])
+    .map((name) => realPath(absolutePath(cli.fileArgument(name))))
+    .filter((path) => !known.has(path))
+    .map((path) => ({ path, gitDir: claimedGitDir(cli, path) }));
+  for (const { path, gitDir } of claims) if (gitDir) folders.set(gitDir, path);
+
+  const pairs = Array.from(folders, ([gitDir, path]) => ({ gitDir, path })).filter(({ path }) =>
+    exists(path)
+  );
+  const canPoint = ({ path }: Pairing) => isDirectory(path) && !isDirectory(`${path}/.git`);
+  for (const [file, text] of pairs.filter(canPoint).flatMap(pointersOf)) {
+    if (readTextIfAny(file) === text) continue;
+    writeFile(file, text);
+    cli.err(`Corrected the path in ${file}\n`);
   }
-  let code = 0;
-  const main = listWorktrees(cli.repo)[0]?.path;
-  for (const name of o.rest.length > 0 ? o.rest : ["."]) {
-    const path = realPath(absolutePath(cli.fileArgument(name)));
-    if (path === main || (o.rest.length === 0 && !exists(`${path}/.git`))) continue;
-    if (!isDirectory(path)) {
-      code = cli.error(`Cannot find the folder '${name}'`);
-      continue;
-    }
-    const isFolder = isDirectory(`${path}/.git`);
-    const text = isFolder ? undefined : readTextIfAny(`${path}/.git`)?.trim();
-    if (!text?.startsWith("gitdir: ")) {
-      code = cli.error(
-        `Cannot repair '${path}': its .git ${isFolder ? "is not a file" : "names no repository"}`,
-      );
-      continue;
-    }
-    const dir = text.slice(8);
-    if (!dir.startsWith(`${realPath(commonDir)}/worktrees/`) || !isDirectory(dir)) continue;
-    const old = readTextIfAny(`${dir}/gitdir`)?.trim();
-    if (old === `${path}/.git`) continue;
-    cli.out(`Corrected the path in ${dir}/gitdir\n`);
-    write(`${dir}/gitdir`, `${path}/.git\n`);
+
+  const strangers = [
+    ...claims.filter(({ gitDir }) => !gitDir),
+    ...pairs.filter((pair) => !canPoint(pair)),
+  ];
+  for (const { path } of strangers) {
+    cli.error(`Cannot repair '${path}': it is not a folder with a .git file of this repository`);
   }
-  return code;
+  return strangers.length === 0 ? 0 : 1;
 }
 
 /** `git worktree` */
@@ -453,15 +386,12 @@ export function run(cli: Cli, args: ByteString[]): number | Promise<number> {
     case "list":
       return list(cli, rest);
     case "lock":
-      return lockTree(cli, rest);
-    case "unlock":
-      return unlock(cli, rest);
     case "move":
-      return move(cli, rest);
+    case "remove":
+    case "unlock":
+      return change(cli, word, rest);
     case "prune":
       return prune(cli, rest);
-    case "remove":
-      return remove(cli, rest);
     case "repair":
       return repair(cli, rest);
     case "-h":

@@ -41,19 +41,17 @@ export function isRefName(name: ByteString, options: RefNameOptions = {}): boole
   return true;
 }
 
-/** Whether a name is safe to use as a path: under `refs/` without climbing out, or all capitals. */
-export function isSafeRefName(name: ByteString): boolean {
-  if (name.startsWith("refs/")) {
-    let depth = 0;
-    for (const part of name.slice(5).split("/")) {
-      if (part === "") return false;
-      if (part === "..") depth--;
-      else if (part !== ".") depth++;
-      if (depth < 0) return false;
-    }
-    return depth > 0;
-  }
-  return /^[A-Z_-]+$/.test(name);
+/** Whether a branch or a tag may be given a name. It must not look like an option or `HEAD`. */
+export function isShortName(name: ByteString): boolean {
+  return isRefName(`refs/${name}`) && !/^(-|HEAD$)/.test(name);
+}
+
+const KNOWN_PLACE = /^refs\/|^[A-Z_-]+$/;
+const DETOUR = /\/\.{0,2}(?:\/|$)/;
+
+/** Whether a ref may be read or deleted: its name may be malformed, but leads to no other file. */
+export function isAddressable(name: ByteString): boolean {
+  return (KNOWN_PLACE.test(name) && !DETOUR.test(name)) || isRefName(name, { oneLevel: true });
 }
 
 /** Whether a ref belongs to one worktree rather than to the repository. */
@@ -78,6 +76,3 @@ export function expandRule(rule: string, short: ByteString): ByteString {
   const at = rule.indexOf("%");
   return rule.slice(0, at) + short + rule.slice(at + 1);
 }
-
-/** The longest chain of symbolic refs that is followed. */
-export const MAX_SYMREF_DEPTH = 5;

@@ -3,33 +3,34 @@
  *
  * @module
  */
-import { type ByteString, fromByteString, trimSpace } from "../_bytes.ts";
+import { type ByteString, trimSpace } from "../_bytes.ts";
 import {
   directoryName,
   listDirectory,
   lstat,
   makeDirectories,
-  nativePath,
   readTextIfAny,
   removeEmptyDirectories,
   removeEmptyDirectory,
   removeFile,
   stat,
-  writeAll,
+  writeFile,
 } from "../_files.ts";
 import { GitError, unlessFailing } from "../errors.ts";
 import { LockFile, reason } from "../lock_file.ts";
 import type { HashAlgorithm, ObjectId } from "../objects/hash_algorithm.ts";
-import { isHex } from "../objects/objects.ts";
 import {
   formatPackedRefs,
   type PackedRef,
   parsePackedRefs,
   writePackedRefs,
 } from "./packed_refs.ts";
-import { isPerWorktreeRef, isRefName, isSafeRefName, MAX_SYMREF_DEPTH } from "./ref_name.ts";
+import { isAddressable, isPerWorktreeRef, isRefName } from "./ref_name.ts";
 import { RefTransaction } from "./ref_transaction.ts";
 import { formatReflog, parseReflog, type ReflogEntry } from "./reflog.ts";
+import { deadEnd, trailFrom } from "./ref_trail.ts";
+import { parseRefText, readRefText } from "./loose_ref.ts";
+import { transferRef } from "./ref_transfer.ts";
 
 /** The value of a ref, without following symbolic refs. */
 export type RefValue =
@@ -198,30 +199,12 @@ export class FileRefStore {
 
   /** Reads a ref; `undefined` when there is none. Throws "corrupt" when its file is not a ref. */
   read(name: ByteString): RefValue | undefined {
-    const path = this.path(name);
-    const info = lstat(path);
-    if (info?.isSymlink) {
-      const target = Deno.readLinkSync(nativePath(path));
-      if (target.startsWith("refs/") && isRefName(target)) return { kind: "symbolic", target };
-    }
-    const text = info === undefined || info.isDirectory ? undefined : readTextIfAny(path);
-    if (text === undefined) {
-      const packed = this.#packedRefs().map.get(name);
-      return packed && { kind: "id", id: packed.id };
-    }
-    if (text.startsWith("ref:")) {
-      const target = trimSpace(text.slice(4));
-      return { kind: "symbolic", target };
-    }
-    const id = text.slice(0, this.algorithm.hexSize);
-    const after = text.charCodeAt(this.algorithm.hexSize);
-    if (
-      !isHex(id.toLowerCase(), this.algorithm.hexSize) ||
-      !(Number.isNaN(after) || after === 32 || (after >= 9 && after <= 13))
-    ) {
-      throw new GitError("corrupt", `The ref '${name}' is damaged`);
-    }
-    return { kind: "id", id: id.toLowerCase() };
+    const text = readRefText(this.path(name)) ?? this.#packedRefs().map.get(name)?.id;
+    if (text === undefined) return undefined;
+
+    const value = parseRefText(text, this.algorithm.hexSize);
+    if (value === undefined) throw new GitError("corrupt", `The ref '${name}' is damaged`);
+    return value;
   }
 
   /**
@@ -229,23 +212,15 @@ export class FileRefStore {
    * is returned with no id). Throws "corrupt" when broken or too deep.
    */
   resolve(name: ByteString): ResolvedRef | undefined {
-    let target = name;
-    let symbolic = false;
-    for (let depth = 0; depth <= MAX_SYMREF_DEPTH; depth++) {
-      const value = isSafeRefName(target) || isRefName(target, { oneLevel: true })
-        ? this.read(target)
-        : undefined;
-      if (value === undefined) {
-        return symbolic ? { name, target, id: undefined, symbolic } : undefined;
-      }
-      if (value.kind === "id") return { name, target, id: value.id, symbolic };
-      if (!isRefName(value.target, { oneLevel: true })) {
-        throw new GitError("corrupt", `The ref '${target}' is damaged`);
-      }
-      target = value.target;
-      symbolic = true;
-    }
-    throw new GitError("corrupt", `The symbolic refs behind '${name}' are nested too deeply`);
+    if (!isAddressable(name)) return undefined;
+
+    const trail = trailFrom(this, name);
+    const { value, end: target, links } = trail;
+    if (value instanceof GitError) throw value;
+    if (value?.kind === "symbolic") throw new GitError("corrupt", deadEnd(trail));
+
+    const symbolic = links.length > 0;
+    return value || symbolic ? { name, target, id: value?.id, symbolic } : undefined;
   }
 
   /** The id of a ref, or `undefined` when missing, unborn or broken. */
@@ -394,39 +369,7 @@ export class FileRefStore {
 
   /** Appends entries to a reflog, which is made if need be. */
   protected addToLog(name: ByteString, entries: readonly ReflogEntry[]): void {
-    const path = this.logPath(name);
-    for (let attempt = 0;; attempt++) {
-      try {
-        const file = Deno.openSync(nativePath(path), { append: true, create: true, write: true });
-        try {
-          writeAll(file, fromByteString(formatReflog(entries)));
-        } finally {
-          file.close();
-        }
-        return;
-      } catch (error) {
-        if (attempt > 1) {
-          throw new GitError("io", `Cannot add to the reflog '${path}': ${reason(error)}`);
-        }
-        if (stat(path)?.isDirectory) {
-          if (!removeEmptyDirectories(path)) {
-            throw new GitError(
-              "io",
-              `Cannot create the reflog '${path}': a folder of other reflogs is in the way`,
-            );
-          }
-          continue;
-        }
-        try {
-          makeDirectories(directoryName(path));
-        } catch (inner) {
-          throw new GitError(
-            "io",
-            `Cannot create the folder of '${this.logPath(name)}': ${reason(inner)}`,
-          );
-        }
-      }
-    }
+    appendToLogFile(this.logPath(name), formatReflog(entries));
   }
 
   /** Replaces the entries of a reflog. */
@@ -470,7 +413,7 @@ export class FileRefStore {
    */
   setSymbolic(name: ByteString, target: ByteString, message?: ByteString): void {
     for (const one of [name, target]) {
-      if (!isRefName(one, { oneLevel: true }) && !isSafeRefName(one)) {
+      if (!isAddressable(one)) {
         throw new GitError("invalid", `'${one}' is not allowed as the name of a ref`);
       }
     }
@@ -523,32 +466,7 @@ export class FileRefStore {
     message: ByteString,
     options: { copy?: boolean } = {},
   ): void {
-    const value = this.read(from);
-    if (value === undefined) throw new GitError("not_found", `There is no ref '${from}'`);
-    if (value.kind === "symbolic") {
-      throw new GitError(
-        "invalid",
-        `${from} points to another ref, so ${options.copy ? "copying" : "renaming"} it is ` +
-          "impossible",
-      );
-    }
-    if (lstat(this.logPath(from))?.isSymlink) {
-      throw new GitError("invalid", `Cannot move the reflog of ${from}: it is a symbolic link`);
-    }
-    const blocked = this.conflict(to, new Set(options.copy ? [] : [from]));
-    if (blocked !== undefined) {
-      throw new GitError("conflict", `'${blocked}' is in the way of '${to}'`);
-    }
-    const { id } = value;
-    const zero = "0".repeat(id.length);
-    const history = this.readLog(from);
-    if (!options.copy) {
-      this.update({ name: from, newId: zero, noDeref: true, message });
-      if (this.exists(to)) this.update({ name: to, newId: zero, noDeref: true });
-    }
-    this.update({ name: to, newId: id, noDeref: true, skipReflog: true });
-    if (history !== undefined) this.writeLog(to, history);
-    this.appendLog(to, id, id, message, history !== undefined);
+    transferRef(this, { from, to, message, vacated: options.copy ? [] : [from, to] });
   }
 
   /** Removes refs from `packed-refs`, or moves loose ones into it. */
@@ -618,5 +536,21 @@ export class FileRefStore {
   /** Removes directories that a deleted loose ref left empty. */
   removeEmptyAbove(name: ByteString): void {
     this.#removeEmptyAbove(this.path(name), name);
+  }
+}
+
+/** Appends to a reflog's file. The place of a new file is prepared first. */
+function appendToLogFile(path: ByteString, text: ByteString, retries = 2): void {
+  try {
+    if (!stat(path)?.isFile) {
+      makeDirectories(directoryName(path));
+      removeEmptyDirectories(path);
+    }
+    writeFile(path, text, { append: true });
+  } catch (error) {
+    // A process that deletes a neighbouring ref may have tidied the new folder away.
+    const lostFolder = error instanceof Deno.errors.NotFound;
+    if (lostFolder && retries > 0) return appendToLogFile(path, text, retries - 1);
+    throw new GitError("io", `Cannot add to the reflog '${path}': ${reason(error)}`);
   }
 }

@@ -134,3 +134,27 @@ Deno.test("`parseTree()` refuses entries that end early", () => {
     assertEquals(error.code, "corrupt", String(end));
   }
 });
+
+Deno.test("`FileRefStore.rename()` keeps the ref and its log if the new name is locked", () => {
+  inStore((refs) => {
+    refs.update({ name: "refs/heads/a", newId: A, message: "first" });
+    using _held = refs.lockRef("refs/heads/b");
+
+    assertThrows(
+      () => refs.rename("refs/heads/a", "refs/heads/b", "moved"),
+      GitError,
+      "cannot lock",
+    );
+    assertEquals(refs.id("refs/heads/a"), A);
+    assertEquals(refs.readLog("refs/heads/a")?.map(({ message }) => message), ["first"]);
+  });
+});
+
+Deno.test("`FileRefStore.update()` gives up its lock if the reflog cannot be written", () => {
+  inStore((refs, root) => {
+    refs.createLog("refs/heads/a/b");
+
+    assertThrows(() => refs.update({ name: "refs/heads/a", newId: A }), GitError, "reflog");
+    assertEquals([...Deno.readDirSync(`${root}/refs/heads`)], []);
+  });
+});

@@ -4,38 +4,60 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import { directoriesAbove, lstat, removeEmptyDirectories } from "../_files.ts";
+import { exists, lstat, removeEmptyDirectories } from "../_files.ts";
 import { GitError } from "../errors.ts";
-import { type LockFile, reason } from "../lock_file.ts";
+import { reason } from "../lock_file.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
-import { isRefName, isSafeRefName, MAX_SYMREF_DEPTH } from "./ref_name.ts";
-import type { FileRefStore, RefLock, RefUpdate, RefValue } from "./ref_store.ts";
+import { cannotLock, planChanges, type RefChange } from "./ref_plan.ts";
+import type { FileRefStore, RefLock, RefUpdate } from "./ref_store.ts";
+import { trailFrom } from "./ref_trail.ts";
 
-interface Locked {
-  update: RefUpdate;
-  /** The ref that is written. */
-  name: ByteString;
-  /** Names for the error messages: what the caller asked for. */
-  original: ByteString;
-  lock: RefLock | undefined;
-  before: ObjectId | undefined;
-  /** Whether the ref that is written is a symbolic one so far. */
-  symbolic: boolean;
-  /** Symbolic refs between the caller's name and `name`; their logs are written too. */
-  via: ByteString[];
-  remove: boolean;
-  write: boolean;
+/** A change, with what its ref holds under the lock. */
+interface Observed extends RefChange {
+  /** The ID that the ref leads to, or the zero ID. */
+  readonly current: ObjectId;
+  /** Whether the ref itself already holds the new ID. */
+  readonly isSettled: boolean;
 }
 
-/** A prepared set of ref updates. */
+/** Reads a locked ref, and fails unless it is as the update expects. */
+function observe(store: FileRefStore, change: RefChange): Observed {
+  const { zero } = store.algorithm;
+  const { name, oldId, newId } = change.update;
+  const { links, value } = trailFrom(store, change.holder);
+  const current = value !== undefined && "id" in value ? value.id : zero;
+
+  // Overwriting or deleting a damaged ref without a comparison is the way to repair it.
+  const isBlind = oldId === undefined && newId !== undefined;
+  if (value instanceof GitError && links.length === 0 && !isBlind) {
+    throw cannotLock(name, `'${change.holder}' is damaged`);
+  }
+
+  if ((oldId ?? current) !== current) {
+    const difference = oldId === zero
+      ? "exists, but should not"
+      : `points to ${current}, not to ${oldId}`;
+    throw cannotLock(name, `it ${current === zero ? "does not exist" : difference}`);
+  }
+  return { ...change, current, isSettled: links.length === 0 && current === change.stored };
+}
+
+/** The refs whose logs get an entry for a change. */
+function loggedRefs(change: Observed): readonly ByteString[] {
+  const { update, holder, witnesses, stored, isSettled } = change;
+  if (update.skipReflog || update.newId === undefined) return [];
+  if (stored === undefined) return change.current === update.newId ? [] : witnesses;
+  return isSettled ? witnesses : [holder, ...witnesses];
+}
+
+/** A set of ref updates. Preparing turns them into a list of writes, which committing runs. */
 export class RefTransaction {
   readonly #store: FileRefStore;
   readonly #updates: readonly RefUpdate[];
-  #locked: Locked[] = [];
-  /** The locks of the symbolic refs whose logs the updates add to. */
-  #linkLocks: RefLock[] = [];
-  #packedLock: LockFile | undefined;
-  #prepared = false;
+  readonly #locks = new Map<ByteString, RefLock>();
+  /** Gives up the locks, and then removes the folders that only they needed. */
+  readonly #cleanup = new DisposableStack();
+  #writes: (() => void)[] = [];
 
   /** Collects updates; nothing is locked yet. */
   constructor(store: FileRefStore, updates: readonly RefUpdate[]) {
@@ -43,296 +65,101 @@ export class RefTransaction {
     this.#updates = updates;
   }
 
-  #lines(): ByteString {
-    const zero = this.#store.algorithm.zero;
-    return this.#updates.map((update) =>
-      `${update.oldId ?? zero} ${update.newId ?? zero} ${update.name}\n`
-    ).join("");
-  }
-
   /** Locks and compares every ref. Throws `GitError`; call {@linkcode abort} then. */
   prepare(): void {
-    const store = this.#store;
-    const zero = store.algorithm.zero;
-    const seen = new Map<ByteString, Locked>();
-    const names = new Set<ByteString>();
-    for (const update of this.#updates) {
-      if (
-        update.newId !== undefined && update.newId !== zero
-          ? !isRefName(update.name, { oneLevel: true })
-          : !isRefName(update.name, { oneLevel: true }) && !isSafeRefName(update.name)
-      ) throw new GitError("invalid", `'${update.name}' is not allowed as the name of a ref`);
-      if (names.has(update.name)) {
-        throw new GitError("conflict", `A transaction may change '${update.name}' only once`);
-      }
-      names.add(update.name);
-    }
-    this.#refuseNested([...names]);
+    const changes = planChanges(this.#store, this.#updates);
 
-    let headTarget: ByteString | undefined;
-    try {
-      const head = store.read("HEAD");
-      if (head?.kind === "symbolic") headTarget = head.target;
-    } catch { /* A broken HEAD follows nothing. */ }
-    for (const update of [...this.#updates].sort((a, b) => (a.name < b.name ? -1 : 1))) {
-      let name = update.name;
-      const via: ByteString[] = [];
-      if (!update.noDeref) {
-        for (let depth = 0; depth < MAX_SYMREF_DEPTH; depth++) {
-          let value: RefValue | undefined;
-          try {
-            value = store.read(name);
-          } catch {
-            // Overwriting or deleting a broken ref is the way to repair it.
-            if (update.newId !== undefined && update.oldId === undefined) break;
-            throw new GitError(
-              "conflict",
-              `cannot lock ref '${update.name}': '${name}' is damaged`,
-            );
-          }
-          if (value?.kind !== "symbolic") break;
-          if (!isRefName(value.target, { oneLevel: true })) {
-            throw new GitError(
-              "conflict",
-              `cannot lock ref '${update.name}': '${update.name}' is damaged`,
-            );
-          }
-          via.push(name);
-          name = value.target;
-          if (depth + 1 === MAX_SYMREF_DEPTH) {
-            throw new GitError(
-              "conflict",
-              `cannot lock ref '${update.name}': its symbolic refs are nested too deeply`,
-            );
-          }
-        }
-      }
-      if (seen.has(name)) {
-        throw new GitError(
-          "conflict",
-          name === update.name
-            ? `A transaction may change '${name}' only once, and '${seen.get(name)!.original}' ` +
-              "points to it"
-            : `A transaction may change '${name}' only once, and '${update.name}' points to it`,
-        );
-      }
-      const remove = update.newId === zero;
-      const write = update.newId !== undefined && !remove;
-      const locked: Locked = {
-        update,
-        name,
-        original: update.name,
-        lock: undefined,
-        before: undefined,
-        symbolic: false,
-        via,
-        remove,
-        write,
-      };
-      seen.set(name, locked);
-      this.#locked.push(locked);
-      this.#lock(locked);
-      if (
-        via.length === 0 && name === headTarget && update.name !== "HEAD" && !update.skipReflog
-      ) {
-        if (names.has("HEAD")) {
-          throw new GitError(
-            "conflict",
-            `A transaction may change HEAD only once, and it points to '${name}'`,
-          );
-        }
-        via.push("HEAD");
-      }
-      this.#lockLinks(locked);
-    }
-    if (this.#locked.some((locked) => locked.remove)) {
-      const path = `${store.commonDir}/packed-refs.new`;
-      if (lstat(path) !== undefined) {
-        throw new GitError("locked", `Cannot create ${path}: it already exists`);
-      }
-    }
-    if (this.#locked.some((locked) => locked.remove && store.isPacked(locked.name))) {
-      try {
-        this.#packedLock = store.lockPacked();
-      } catch (error) {
-        throw new GitError("locked", `${(error as Error).message}`);
-      }
-    }
-    store.options.hook?.("prepared", this.#lines());
-    this.#prepared = true;
+    for (const { holder, stored } of changes) this.#reserve(holder, stored);
+    for (const name of changes.flatMap(({ witnesses }) => witnesses)) this.#reserve(name);
+
+    // Whatever adds comes before whatever removes, so that a crash leaves every commit reachable.
+    const observed = changes.map((change) => observe(this.#store, change));
+    this.#writes = [
+      ...observed.flatMap((change) => this.#logWrites(change)),
+      ...this.#swaps(observed.filter(({ stored, isSettled }) => stored && !isSettled)),
+      ...this.#removals(changes.filter(({ stored, update }) => !stored && update.newId)),
+    ];
+    this.#notify("prepared");
   }
 
-  /** Refuses `x` beside `x/y`, even if one is deleted: the lock of `x/y` needs `x` as a directory. */
-  #refuseNested(names: readonly ByteString[]): void {
-    const store = this.#store;
-    const all = new Set(names);
-    for (const below of names) {
-      const above = directoriesAbove(below).find((name) => all.has(name));
-      if (above === undefined) continue;
-
-      const pair = names.filter((name) => name === above || name === below);
-      const missing = pair.find((name) => !store.exists(name));
-      if (missing === undefined) continue;
-
-      const other = missing === above ? below : above;
-      const problem = store.exists(other)
-        ? `'${other}' is in the way of '${missing}'`
-        : `'${missing}' and '${other}' cannot both be refs`;
-      throw new GitError("conflict", `cannot lock ref '${missing}': ${problem}`);
-    }
-  }
-
-  #lockLinks({ via }: Locked): void {
-    for (const link of via) {
-      try {
-        this.#linkLocks.push(this.#store.lockRef(link));
-      } catch (error) {
-        if (!(error instanceof GitError)) throw error;
-        throw new GitError("conflict", `cannot lock ref '${link}': ${error.message}`);
-      }
-    }
-  }
-
-  #lock(locked: Locked): void {
-    const store = this.#store;
-    const zero = store.algorithm.zero;
-    const { update, name, original } = locked;
-    const cannot = (text: string): GitError =>
-      new GitError("conflict", `cannot lock ref '${original}': ${text}`);
-    const path = store.path(name);
-    // A file where a directory is needed is named as the ref it is.
-    const creating = locked.write && !store.exists(name);
-    if (creating) {
-      const inTheWay = store.conflict(name);
-      if (inTheWay !== undefined) throw cannot(`'${inTheWay}' is in the way of '${name}'`);
-      for (const other of this.#locked) {
-        if (other === locked) continue;
-        if (other.name.startsWith(`${name}/`) || name.startsWith(`${other.name}/`)) {
-          throw cannot(`'${other.name}' and '${name}' cannot both be refs`);
-        }
-      }
-    }
-    try {
-      locked.lock = store.lockRef(name);
-    } catch (error) {
-      if (update.oldId !== undefined && update.oldId !== zero && !store.exists(name)) {
-        throw cannot(`'${name}' does not exist`);
-      }
-      if (error instanceof GitError) throw cannot(error.message);
-      throw cannot(`Cannot create '${path}.lock': ${reason(error)}`);
-    }
-
-    let before: ObjectId | undefined;
-    try {
-      const value = update.noDeref ? store.read(name) : undefined;
-      locked.symbolic = value?.kind === "symbolic";
-      before = value?.kind === "symbolic" ? store.id(value.target) : store.resolve(name)?.id;
-    } catch (error) {
-      if (!(error instanceof GitError)) throw error;
-      if (update.oldId !== undefined) {
-        throw cannot(`'${name}' is damaged`);
-      }
-    }
-    locked.before = before;
-
-    if (update.oldId !== undefined && (before ?? zero) !== update.oldId) {
-      if (update.oldId === zero) throw cannot("it exists, but should not");
-      if (before === undefined) {
-        throw cannot(
-          store.exists(name)
-            ? `it should point to ${update.oldId}, but does not exist`
-            : `'${name}' does not exist`,
-        );
-      }
-      throw cannot(`it points to ${before}, not to ${update.oldId}`);
-    }
-    if (locked.write) {
-      const id = update.newId!;
-      if (store.options.hasObject !== undefined && !store.options.hasObject(id)) {
-        throw new GitError(
-          "invalid",
-          `Cannot point '${original}' to ${id}: the object is missing`,
-        );
-      }
-      if (
-        (name.startsWith("refs/heads/") || name === "HEAD") &&
-        store.options.isCommit !== undefined &&
-        !store.options.isCommit(id)
-      ) {
-        throw new GitError(
-          "invalid",
-          `Cannot point '${original}' to ${id}: a branch must point to a commit`,
-        );
-      }
-      if (lstat(path)?.isDirectory && !removeEmptyDirectories(path)) {
-        throw cannot(`the folder '${path}' is in the way, and has files`);
-      }
-      locked.lock.prepare({ kind: "id", id });
-    } else locked.lock.prepare(undefined);
-  }
-
-  /** Writes what was prepared. */
+  /** Writes what was prepared. The locks are given up even if that fails. */
   commit(): void {
-    const store = this.#store;
-    const zero = store.algorithm.zero;
-    for (const locked of this.#locked) {
-      if (!locked.write) continue;
-      const { update, name } = locked;
-      const id = update.newId!;
-      const before = locked.before ?? zero;
-      const changes = locked.before !== id || locked.symbolic;
-      if (!update.skipReflog) {
-        if (changes) store.appendLog(name, before, id, update.message ?? "", update.createReflog);
-        for (const link of locked.via) {
-          store.appendLog(link, before, id, update.message ?? "", false);
-        }
-      }
-      if (changes) locked.lock!.commit();
+    try {
+      for (const write of this.#writes.splice(0)) write();
+    } finally {
+      this.#cleanup.dispose();
     }
-    const removed = this.#locked.filter((locked) => locked.remove);
-    if (removed.length > 0) {
-      if (this.#packedLock !== undefined) {
-        store.rewritePacked((map) => {
-          for (const { name } of removed) map.delete(name);
-          return true;
-        }, this.#packedLock);
-        this.#packedLock = undefined;
-      }
-      for (const locked of removed) {
-        locked.lock!.commit();
-        for (const link of locked.via) {
-          if (link === "HEAD" && locked.before !== undefined) {
-            store.appendLog(link, locked.before, zero, locked.update.message ?? "");
-          }
-        }
-        if (!locked.update.skipReflog) store.deleteLog(locked.name);
-      }
-    }
-    this.#release();
-    for (const { name } of removed) store.removeEmptyAbove(name);
-    if (this.#prepared) store.options.hook?.("committed", this.#lines());
-  }
-
-  #release(): void {
-    for (const locked of this.#locked) {
-      locked.lock?.[Symbol.dispose]();
-      locked.lock = undefined;
-    }
-    for (const lock of this.#linkLocks.splice(0)) lock[Symbol.dispose]();
-    this.#packedLock?.rollback();
-    this.#packedLock = undefined;
+    this.#notify("committed");
   }
 
   /** Gives everything up. */
   abort(): void {
-    this.#release();
-    for (const locked of this.#locked) if (!locked.remove) this.#cleanLocked(locked.name);
+    this.#cleanup.dispose();
     try {
-      this.#store.options.hook?.("aborted", this.#lines());
-    } catch { /* The answer of the hook is not asked for. */ }
+      this.#notify("aborted");
+    } catch { /* The hook has no say in this. */ }
   }
 
-  #cleanLocked(name: ByteString): void {
-    if (!this.#store.exists(name)) this.#store.removeEmptyAbove(name);
+  /** Takes a lock and fills it at once, so that a large transaction keeps no files open. */
+  #reserve(name: ByteString, id?: ObjectId): void {
+    const store = this.#store;
+    const path = store.path(name);
+    this.#cleanup.defer(() => {
+      if (!exists(path)) store.removeEmptyAbove(name);
+    });
+
+    try {
+      this.#locks.set(name, this.#cleanup.use(store.lockRef(name)));
+    } catch (error) {
+      throw cannotLock(name, reason(error));
+    }
+    this.#locks.get(name)!.prepare(id === undefined ? undefined : { kind: "id", id });
+
+    if (id !== undefined && lstat(path)?.isDirectory && !removeEmptyDirectories(path)) {
+      throw cannotLock(name, `the folder '${path}' is in the way, and has files`);
+    }
+  }
+
+  #logWrites(change: Observed): (() => void)[] {
+    const { newId, message = "", createReflog } = change.update;
+    return loggedRefs(change).map((name) => () =>
+      this.#store.appendLog(name, change.current, newId!, message, createReflog)
+    );
+  }
+
+  #swaps(changes: readonly RefChange[]): (() => void)[] {
+    return changes.map(({ holder }) => () => this.#locks.get(holder)!.commit());
+  }
+
+  /** A packed value goes first: it would show again once the loose one is gone. */
+  #removals(changes: readonly RefChange[]): (() => void)[] {
+    if (changes.length === 0) return [];
+
+    const logged = changes.filter(({ update }) => !update.skipReflog);
+    return [
+      ...this.#unpacking(changes.map(({ holder }) => holder)),
+      ...this.#swaps(changes),
+      ...logged.map(({ holder }) => () => this.#store.deleteLog(holder)),
+    ];
+  }
+
+  #unpacking(names: readonly ByteString[]): (() => void)[] {
+    const store = this.#store;
+    const draft = `${store.commonDir}/packed-refs.new`;
+    if (exists(draft)) throw new GitError("locked", `Cannot create ${draft}: it already exists`);
+    if (!names.some((name) => store.isPacked(name))) return [];
+
+    const lock = this.#cleanup.use(store.lockPacked());
+    const dropNames = (packed: Map<ByteString, unknown>) => {
+      for (const name of names) packed.delete(name);
+      return true;
+    };
+    return [() => store.rewritePacked(dropNames, lock)];
+  }
+
+  #notify(state: "prepared" | "committed" | "aborted"): void {
+    const { options, algorithm: { zero } } = this.#store;
+    const line = ({ oldId = zero, newId = zero, name }: RefUpdate) => `${oldId} ${newId} ${name}\n`;
+    options.hook?.(state, this.#updates.map(line).join(""));
   }
 }

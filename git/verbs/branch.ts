@@ -4,25 +4,20 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import { realPath } from "../_files.ts";
-import { type Context, die, Exit } from "./context.ts";
+import { readTextIfAny, realPath } from "../_files.ts";
+import { type Context, Exit } from "./context.ts";
 import { copySection, renameSection, updateConfigFile } from "../config.ts";
 import { GitError, unlessFailing } from "../errors.ts";
 import { isAncestor } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo } from "../objects/object_store.ts";
-import { isRefName } from "../refs/ref_name.ts";
 import { openRefStore } from "../refs/reftable_store.ts";
 import { interpretBranchName, trackingRef } from "../revision.ts";
-import { checkedOutAt, listWorktrees, type WorktreeInfo } from "../worktree_list.ts";
-import { branchCheckedOut } from "./create_branch.ts";
-
-function readQuietly(
-  context: Context,
-  name: ByteString,
-): ReturnType<Context["repo"]["refs"]["read"]> {
-  return unlessFailing(() => context.repo.refs.read(name));
-}
+import { listWorktrees, type WorktreeInfo } from "../worktree_list.ts";
+import type { RefValue } from "../refs/ref_store.ts";
+import { type BranchSurvey, demand, surveyBranch, unmetDemand } from "./refs/branch_survey.ts";
+import { isHex } from "../objects/objects.ts";
+import { detachedLine } from "./_operation_state.ts";
 
 /** Whether a branch's upstream has all its commits, or HEAD if it has no upstream (git-branch). */
 function isMerged(context: Context, name: ByteString, id: ObjectId): boolean {
@@ -56,30 +51,35 @@ function editSettings(
   updateConfigFile(file, (text) => edit(text, `file ${file}`));
 }
 
-/** Why a local branch must stay, if it must. */
-function reasonToKeep(context: Context, name: ByteString, force: boolean): ByteString | undefined {
-  const { repo } = context;
-  const full = `refs/heads/${name}`;
-  const where = branchCheckedOut(context, full);
-  if (where !== undefined) {
-    return `Cannot delete the branch '${name}': it is in use by the worktree '${where}'`;
-  }
+/**
+ * Describes what deleting a branch would lose. A symbolic or damaged ref has no commits to lose.
+ */
+function lossOf(context: Context, { name, ref, value }: BranchSurvey): ByteString | undefined {
+  if (value?.kind !== "id") return undefined;
 
-  // A symbolic or broken ref holds no commits of its own.
-  const value = readQuietly(context, full);
-  if (force || value?.kind !== "id") return undefined;
-  const commit = repo.objects.has(value.id) ? peelTo(repo.objects, value.id, "commit") : undefined;
-  if (commit === undefined) return `'${full}' points to no commit`;
-  if (isMerged(context, name, commit)) return undefined;
-  return `The branch '${name}' is not fully merged\n` +
-    `To delete it and lose its commits: git branch -D ${name}`;
+  const tip = unlessFailing(() => peelTo(context.repo.objects, value.id, "commit"));
+  if (tip && isMerged(context, name, tip)) return undefined;
+
+  const doubt = tip ? `The branch '${name}' is not fully merged` : `'${ref}' points to no commit`;
+  return `${doubt}\nTo delete it all the same: git branch -D ${name}`;
 }
 
 /** The value of a ref, in a form that lets the user restore it. */
-function describeValue(context: Context, full: ByteString): ByteString {
-  const value = readQuietly(context, full);
-  if (value === undefined) return "broken";
-  return value.kind === "id" ? context.abbrev(value.id) : value.target;
+function describeValue(context: Context, value: RefValue | undefined): ByteString {
+  return value?.kind === "id" ? context.abbrev(value.id) : value?.target ?? "broken";
+}
+
+/** Removes the settings of some branches, in one write. */
+function forgetSettings(context: Context, branches: readonly BranchSurvey[]): void {
+  const configured = new Set(context.config.subsections("branch"));
+  const sections = branches.flatMap(({ name }) => configured.has(name) ? `branch.${name}` : []);
+  if (sections.length === 0) return;
+
+  editSettings(
+    context,
+    (text, origin) =>
+      sections.reduce((rest, name) => renameSection(rest, origin, name, undefined) ?? rest, text),
+  );
 }
 
 /** Deletes branches, or with `remote` remote-tracking ones; returns the exit code. */
@@ -89,46 +89,25 @@ export function deleteBranches(
   { force = false, remote = false, quiet = false },
 ): number {
   const { repo } = context;
-  const noun = remote ? "remote-tracking branch" : "branch";
-  let code = 0;
+  const spelled = names.map((typed) => {
+    const name = interpretBranchName(repo, typed);
+    return remote && name !== typed ? name.replace(/^refs\/remotes\//, "") : name;
+  });
+  const branches = Array.from(new Set(spelled), (name) => surveyBranch(repo, name, remote));
 
-  for (const typed of names) {
-    const expanded = interpretBranchName(repo, typed);
-    const name = remote && expanded !== typed ? expanded.replace(/^refs\/remotes\//, "") : expanded;
-    const full = `${remote ? "refs/remotes" : "refs/heads"}/${name}`;
-    const obstacle = (remote ? undefined : reasonToKeep(context, name, force)) ??
-      (unlessFailing(() => repo.refs.exists(full)) ? undefined : `There is no ${noun} '${name}'`);
-    if (obstacle !== undefined) {
-      code = context.error(obstacle, 1);
-      continue;
-    }
+  const objections = branches.map((branch) =>
+    unmetDemand(branch, { idle: true, present: true }) ??
+      (force || remote ? undefined : lossOf(context, branch))
+  );
+  for (const objection of objections) if (objection) context.error(objection);
 
-    const was = describeValue(context, full);
-    if (!deleteRef(context, full)) {
-      code = 1;
-      continue;
-    }
-    if (!quiet) context.out(`Deleted ${noun} ${name} (was ${was}).\n`);
-    if (!remote && context.config.subsections("branch").includes(name)) {
-      editSettings(
-        context,
-        (text, origin) => renameSection(text, origin, `branch.${name}`, undefined),
-      );
-    }
+  const deleted = branches.filter(({ ref }, at) => !objections[at] && deleteRef(context, ref));
+  for (const { noun, name, value } of quiet ? [] : deleted) {
+    context.out(`Deleted ${noun} ${name} (was ${describeValue(context, value)}).\n`);
   }
-  return code;
-}
 
-/** Fails unless a branch may take the name `to`. */
-function requireFreeName(context: Context, to: ByteString, force: boolean): void {
-  const full = `refs/heads/${to}`;
-  if (!context.repo.refs.exists(full)) return;
-  if (!force) die(`a branch named '${to}' already exists`);
-
-  const where = branchCheckedOut(context, full);
-  if (where !== undefined) {
-    die(`Cannot move the branch '${to}': it is in use by the worktree '${where}'`);
-  }
+  if (!remote) forgetSettings(context, deleted);
+  return deleted.length === branches.length ? 0 : 1;
 }
 
 /** Points the `HEAD` of some worktrees at the new name of their branch. */
@@ -146,6 +125,10 @@ function moveHeads(
   }
 }
 
+/** How renaming and copying differ. */
+const RENAME = { verb: "rename", done: "renamed", editSection: renameSection };
+const COPY = { verb: "copy", done: "copied", editSection: copySection };
+
 /** Renames or copies a branch, with its reflog and settings. */
 export function renameBranch(
   context: Context,
@@ -155,38 +138,31 @@ export function renameBranch(
   force: boolean,
 ): void {
   const { repo } = context;
-  const [oldName, newName] = [`refs/heads/${from}`, `refs/heads/${to}`];
-  if (to.startsWith("-") || to === "HEAD" || !isRefName(newName)) {
-    die(`'${to}' is not a valid branch name`);
-  }
-  if (to !== from) requireFreeName(context, to, force);
+  const { verb, done, editSection } = copy ? COPY : RENAME;
+  const [source, target] = [surveyBranch(repo, from), surveyBranch(repo, to)];
+  const isNewName = from !== to;
+  const followers = copy && isNewName
+    ? []
+    : listWorktrees(repo).filter(({ branch }) => branch === source.ref);
 
-  // A rebase or a bisection returns to the branch by its name, while HEAD is detached.
-  const worktrees = listWorktrees(repo);
-  const busy = checkedOutAt(worktrees.filter(({ branch }) => branch === undefined), oldName);
-  if (busy !== undefined) {
-    die(`A rebase or bisection of ${oldName} is in progress at ${busy.path}; finish it first`);
-  }
+  // A branch without commits exists only as the target of HEAD, which is enough to rename it.
+  demand(target, { absent: isNewName && !force, idle: isNewName, wellNamed: true });
+  demand(source, { present: copy || followers.length === 0, unawaited: true });
 
-  // A branch without commits exists only as the target of HEAD.
-  const users = worktrees.filter(({ branch }) => branch === oldName);
-  const hasRef = unlessFailing(() => repo.refs.exists(oldName)) === true;
-  if (!hasRef && users.length === 0) die(`There is no branch '${from}'`);
-  if (!hasRef && copy) die(`The branch '${from}' needs a commit first`);
-
-  const message = `Branch: ${copy ? "copied" : "renamed"} ${oldName} to ${newName}`;
   try {
-    if (hasRef) repo.refs.rename(oldName, newName, message, { copy });
-    if (!copy || to === from) moveHeads(context, users, newName, message);
+    const message = `Branch: ${done} ${source.ref} to ${target.ref}`;
+    if (source.exists) repo.refs.rename(source.ref, target.ref, message, { copy });
+    moveHeads(context, followers, target.ref, message);
   } catch (error) {
     if (!(error instanceof GitError)) throw error;
-    const verb = copy ? "copy" : "rename";
     throw new Exit(128, `error: ${error.message}\nfatal: Branch ${verb} failed\n`, error);
   }
 
-  if (to === from) return;
-  const transfer = copy ? copySection : renameSection;
-  editSettings(context, (text, origin) => transfer(text, origin, `branch.${from}`, `branch.${to}`));
+  if (!isNewName) return;
+  editSettings(
+    context,
+    (text, origin) => editSection(text, origin, `branch.${from}`, `branch.${to}`),
+  );
 }
 
 /** Deletes a branch or a tag, or says why that fails. */
@@ -200,4 +176,34 @@ export function deleteRef(context: Context, name: ByteString): boolean {
     context.error(`Cannot delete ${name}: ${error.message}`);
     return false;
   }
+}
+
+/**
+ * The files that say where an operation left from, with the words for a branch and for a commit.
+ */
+const DEPARTURES = [
+  ...["rebase-apply", "rebase-merge"].map((folder) => ({
+    files: [`${folder}/head-name`, `${folder}/orig-head`],
+    branch: "rebasing",
+    commit: "rebasing detached HEAD",
+  })),
+  { files: ["BISECT_START"], branch: "bisect started on", commit: "bisect started on" },
+];
+
+/** The name that `git branch` shows for a detached HEAD. */
+export function detachedName(context: Context): ByteString {
+  const [activity] = DEPARTURES.flatMap(({ files, branch, commit }) =>
+    files.flatMap((file) =>
+      /^(?:refs\/heads\/)?([^ \n]+)\n?$/.exec(readTextIfAny(context.gitPath(file)) ?? "")?.[1] ?? []
+    )
+      .map((place) =>
+        isHex(place, context.repo.algorithm.hexSize)
+          ? `${commit} ${context.abbrev(place)}`
+          : `${branch} ${place}`
+      )
+  );
+  if (activity !== undefined) return `(no branch, ${activity})`;
+
+  const { words, name } = detachedLine(context);
+  return name === "" ? "(no branch)" : `(${words}${name})`;
 }

@@ -16,7 +16,6 @@ import {
   exists,
   isAbsolute,
   isDirectory,
-  joinPath,
   lstat,
   nativePath,
   normalisePath,
@@ -24,10 +23,9 @@ import {
   realPath,
   stat,
 } from "../_files.ts";
-import { commonDirectory, holdsRepository, readGitFile } from "../_git_directory.ts";
 import { currentProcess } from "../_process.ts";
 import { isExecutable, runChild, shellPath, type Variables } from "../_program.ts";
-import { Config, expandHome, writeSettings } from "../config.ts";
+import { type Config, expandHome, writeSettings } from "../config.ts";
 import { GitError, type GitErrorCode, type GitErrorReason, outsideRepository } from "../errors.ts";
 import {
   type Environment,
@@ -39,8 +37,8 @@ import { LockFile } from "../lock_file.ts";
 import { commitLinks } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo } from "../objects/object_store.ts";
-import { Repository } from "../repository.ts";
-import { discoverRepository } from "../discovery.ts";
+import { Repository, type RepositoryPaths } from "../repository.ts";
+import { discoverRepository, prefixWithin } from "../discovery.ts";
 import { loadConfig } from "../config_files.ts";
 import {
   abbreviate,
@@ -52,6 +50,7 @@ import {
 import type { HttpTransportOptions } from "../transport/http_transport.ts";
 import type { CommandRunner } from "./nested.ts";
 import { commandPromisor } from "./promisor.ts";
+import { chooseWorkTree, namedRepository } from "./refs/layout.ts";
 
 /** Colons in braces belong to the revision. `:/`, `:!`, `:^` and `:(` begin a search or a pathspec. */
 const PATH_IN_REVISION =
@@ -110,6 +109,15 @@ export interface GlobalOptions {
   noPager: boolean;
   paginate: boolean;
 }
+
+/** The sources of the editor, in the order of preference that git-var documents. */
+const EDITORS: readonly { read(context: Context): ByteString | undefined; needsScreen?: true }[] = [
+  { read: ({ env }) => env.get("GIT_EDITOR") },
+  { read: ({ config }) => config.get("core.editor") },
+  { read: ({ env }) => env.get("VISUAL"), needsScreen: true },
+  { read: ({ env }) => env.get("EDITOR") },
+  { read: () => exists("/usr/bin/editor") ? "editor" : "vi", needsScreen: true },
+];
 
 /** The size of the buffer for standard output, in bytes. */
 const OUT_SIZE = 65536;
@@ -283,78 +291,42 @@ export class Context {
   findRepository(): Repository | undefined {
     if (this.#looked) return this.#repository;
     this.#looked = true;
-    const { env, global } = this;
-    const gitDirText = global.gitDir ?? env.get("GIT_DIR");
-    const workTreeText = global.workTree ?? env.get("GIT_WORK_TREE");
-    const start = this.startDirectory;
-    let gitDir: ByteString, commonDir: ByteString, workTree: ByteString | undefined;
-    if (gitDirText !== undefined && gitDirText !== "") {
-      let resolved = gitDirText;
-      const info = stat(gitDirText);
-      if (info?.isFile) resolved = readGitFile(gitDirText) ?? gitDirText;
-      if (!holdsRepository(resolved, env)) {
-        if (this.worksAnywhere) return undefined;
-        die(`not a git repository: '${gitDirText}'`);
-      }
-      gitDir = resolved;
-      commonDir = commonDirectory(gitDir, env);
-      const { bare, configured } = layoutSettings(gitDir, commonDir, env);
-      if (workTreeText !== undefined) workTree = workTreeText;
-      else if (configured !== undefined) {
-        workTree = isAbsolute(configured) ? configured : joinPath(absolutePath(gitDir), configured);
-      } else if (
-        bare || global.bare || env.get("GIT_IMPLICIT_WORK_TREE") === "0"
-      ) {
-        workTree = undefined;
-      } else workTree = ".";
-      gitDir = absolutePath(gitDir);
-      commonDir = absolutePath(commonDir);
-      if (workTree !== undefined) workTree = realPath(absolutePath(workTree));
-    } else {
-      const found = discoverRepository(start, env);
-      if (found === undefined) return undefined;
-      gitDir = found.gitDir;
-      commonDir = found.commonDir;
-      workTree = found.workTree;
-      const { bare, configured } = layoutSettings(gitDir, commonDir, env);
-      const isBare = bare === true;
-      if (isBare && configured !== undefined && workTreeText === undefined) {
-        // Git warns only; the worktree setting loses.
-        this.warn("Ignoring core.worktree, because core.bare is set");
-      }
-      if (workTreeText !== undefined) workTree = realPath(absolutePath(workTreeText));
-      else if (configured !== undefined && !isBare) {
-        workTree = realPath(
-          isAbsolute(configured) ? configured : normalisePath(joinPath(gitDir, configured)),
-        );
-      } else if (isBare || global.bare) workTree = undefined;
-      else if (
-        workTree === undefined && bare === false &&
-        gitDir.endsWith("/.git")
-      ) {
-        workTree = gitDir.slice(0, -5) || "/";
-      }
-    }
-    this.#repository = Repository.at({ gitDir, commonDir, workTree }, {
-      environment: env,
-      overrides: global.overrides,
-      fsync: env.get("GIT_TEST_FSYNC") === undefined ? true : env.get("GIT_TEST_FSYNC") !== "0",
-    });
-    this.#config = this.#repository.config;
-    this.#attach();
-    if (workTree !== undefined) {
-      const at = realPath(start);
-      if (at === workTree || at.startsWith(workTree === "/" ? "/" : `${workTree}/`)) {
-        const inGitDir = at === gitDir || at.startsWith(`${gitDir}/`);
-        if (!inGitDir || workTreeText !== undefined) {
-          this.prefix = at === workTree
-            ? ""
-            : `${at.slice(workTree === "/" ? 1 : workTree.length + 1)}/`;
-          if (isDirectory(workTree)) currentProcess().chdir(nativePath(workTree));
-        }
-      }
-    }
+
+    const named = this.global.gitDir ?? this.env.get("GIT_DIR");
+    const found = named
+      ? namedRepository(named, this.env)
+      : discoverRepository(this.startDirectory, this.env);
+    if (found !== undefined) this.#open(found, !named);
+    else if (named && !this.worksAnywhere) die(`not a git repository: '${named}'`);
     return this.#repository;
+  }
+
+  #open(found: RepositoryPaths, wasSearched: boolean): void {
+    const { env: environment, global } = this;
+    const { gitDir, commonDir } = found;
+    const asked = global.workTree ?? environment.get("GIT_WORK_TREE");
+    const workTree = chooseWorkTree(found, {
+      workTree: asked,
+      isBare: global.bare === true,
+      wasSearched,
+      environment,
+      warn: (text) => this.warn(text),
+    });
+
+    const fsync = environment.get("GIT_TEST_FSYNC") !== "0";
+    const options = { environment, overrides: global.overrides, fsync };
+    this.adopt(Repository.at({ gitDir, commonDir, workTree }, options));
+    this.#attach();
+    if (workTree === undefined) return;
+
+    // The Git directory is not a part of the working tree, unless the user has chosen that tree.
+    const start = realPath(this.startDirectory);
+    const prefix = prefixWithin(workTree, start);
+    const isExcluded = asked === undefined && prefixWithin(gitDir, start) !== undefined;
+    if (prefix === undefined || isExcluded) return;
+
+    this.prefix = prefix;
+    if (isDirectory(workTree)) currentProcess().chdir(nativePath(workTree));
   }
 
   /** Connects the repository to standard error, to its remotes and to the hook that sees refs change. */
@@ -644,18 +616,16 @@ export class Context {
 
   /** The editor's command line. */
   editor(): ByteString {
-    const terminal = this.env.get("TERM");
-    const dumb = terminal === undefined || terminal === "dumb";
-    const editor = this.env.get("GIT_EDITOR") ?? this.config.get("core.editor") ??
-      (dumb ? undefined : this.env.get("VISUAL")) ??
-      this.env.get("EDITOR");
-    if (editor === undefined && dumb) {
-      throw new Exit(
-        1,
-        "error: There is no editor for this terminal; set GIT_EDITOR or core.editor\n",
-      );
+    const hasScreen = (this.env.get("TERM") ?? "dumb") !== "dumb";
+    for (const { read } of EDITORS.filter(({ needsScreen }) => hasScreen || !needsScreen)) {
+      const command = read(this);
+      if (command !== undefined) return command;
     }
-    return editor ?? (exists("/usr/bin/editor") ? "editor" : "vi");
+
+    throw new Exit(
+      1,
+      "error: There is no editor for this terminal; set GIT_EDITOR or core.editor\n",
+    );
   }
 
   /** Whether a stream takes colour for a `color.*` setting. */
@@ -682,23 +652,4 @@ export function printError(text: ByteString): void {
   try {
     currentProcess().err(fromByteString(text));
   } catch { /* Nobody listens. */ }
-}
-
-/**
- * Reads `core.bare` and `core.worktree`. In the shared file they describe the main worktree, so a
- * linked one takes them from its own `config.worktree` only.
- */
-function layoutSettings(
-  gitDir: ByteString,
-  commonDir: ByteString,
-  environment: Environment,
-): { bare: boolean | undefined; configured: ByteString | undefined } {
-  const paths = { gitDir, commonDir, workTree: undefined };
-  const isMain = gitDir === commonDir || realPath(gitDir) === realPath(commonDir);
-  const own = new Config(
-    loadConfig({ environment, paths, includes: false }).entries.filter(({ scope }) =>
-      scope === "worktree" || (scope === "local" && isMain)
-    ),
-  );
-  return { bare: own.bool("core.bare"), configured: own.entry("core.worktree")?.value };
 }

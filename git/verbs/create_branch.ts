@@ -4,63 +4,70 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import { readTextIfAny } from "../_files.ts";
 import { type Context, die, Exit } from "./context.ts";
 import { type Config, editConfig, updateConfigFile } from "../config.ts";
 import { GitError, unlessFailing } from "../errors.ts";
 import { mergeBases } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo } from "../objects/object_store.ts";
-import { isRefName } from "../refs/ref_name.ts";
 import { parseRefspec, unmapRef } from "../refspec.ts";
-import { interpretBranchName } from "../revision.ts";
-import { checkedOutAt, listWorktrees } from "../worktree_list.ts";
+import { expandRef, interpretBranchName } from "../revision.ts";
+import { demand, surveyBranch } from "./refs/branch_survey.ts";
 
-/** How a new branch follows another. */
-export type Tracking =
-  | "never"
-  | "remote"
-  | "always"
-  | "explicit"
-  | "override"
-  | "inherit"
-  | "simple";
+/** A possible upstream of a branch. No remote means this repository. */
+interface Offer {
+  /** Whether it is the start point itself, is fetched into it, or is the start point's upstream. */
+  readonly relation: "itself" | "source" | "upstream";
+  readonly remote: ByteString | undefined;
+  readonly merges: readonly ByteString[];
+}
+
+/** Which upstreams a new branch takes from its start point. */
+export interface Tracking {
+  readonly accepts: readonly Offer["relation"][];
+  /** Whether the upstream must have the new branch's name. */
+  readonly needsSameName?: boolean;
+  /** Whether a start point that is not a branch is an error. */
+  readonly needsBranch?: boolean;
+}
+
+/** The meanings of `--track=direct`, `--track=inherit` and `--no-track`. */
+export const TRACKING: Readonly<Record<"direct" | "inherit" | "none", Tracking>> = {
+  direct: { accepts: ["itself", "source"], needsBranch: true },
+  inherit: { accepts: ["upstream"] },
+  none: { accepts: [] },
+};
+
+const AUTOMATIC_TRACKING = new Map<ByteString | undefined, Tracking>([
+  ["always", { accepts: ["itself", "source"] }],
+  ["inherit", TRACKING.inherit],
+  ["simple", { accepts: ["source"], needsSameName: true }],
+]);
 
 /** Reads `branch.autoSetupMerge`. */
 export function configuredTrack(config: Config): Tracking {
-  const value = config.entry("branch.autosetupmerge")?.value;
-  if (value === "always" || value === "inherit" || value === "simple") return value;
-  return config.bool("branch.autosetupmerge", true) ? "remote" : "never";
+  const key = "branch.autosetupmerge";
+  return AUTOMATIC_TRACKING.get(config.entry(key)?.value) ??
+    { accepts: config.bool(key, true) ? ["source"] : [] };
 }
 
-/** Where a branch is checked out (or being rebased or bisected), or `undefined`. */
-export function branchCheckedOut(context: Context, full: ByteString): ByteString | undefined {
-  const trees = listWorktrees(context.repo);
-  const found = checkedOutAt(trees, full)?.path;
-  if (found !== undefined) return found;
-  for (const tree of trees) {
-    const text = readTextIfAny(`${tree.gitDir}/rebase-merge/update-refs`);
-    if (text !== undefined && text.split("\n").includes(full)) return tree.path;
-  }
-  return undefined;
-}
+/** Every upstream that a ref has to offer. Only a local or a fetched branch has any. */
+function offersOf(config: Config, ref: ByteString): Offer[] {
+  const offers = config.subsections("remote").flatMap((remote): Offer[] => {
+    const merges = config.all(`remote.${remote}.fetch`)
+      .flatMap((text) => unlessFailing(() => unmapRef(parseRefspec(text, "fetch"), ref)) ?? []);
+    return merges.slice(0, 1).map((merge) => ({ relation: "source", remote, merges: [merge] }));
+  });
 
-/** The remotes whose fetched branches include a ref: their names and the refs there. */
-function trackedBy(
-  context: Context,
-  full: ByteString,
-): { remote: ByteString; source: ByteString }[] {
-  const out: { remote: ByteString; source: ByteString }[] = [];
-  const { config } = context.repo;
-  for (const remote of config.subsections("remote")) {
-    for (const text of config.all(`remote.${remote}.fetch`)) {
-      const source = unlessFailing(() => unmapRef(parseRefspec(text, "fetch"), full));
-      if (source === undefined) continue;
-      out.push({ remote, source });
-      break;
-    }
-  }
-  return out;
+  const local = /^refs\/heads\/(.*)/s.exec(ref)?.[1];
+  if (local === undefined) return offers;
+  if (offers.length === 0) offers.push({ relation: "itself", remote: undefined, merges: [ref] });
+
+  const remote = config.get(`branch.${local}.remote`);
+  const merges = config.all(`branch.${local}.merge`);
+  return remote && merges.length > 0
+    ? [...offers, { relation: "upstream", remote, merges }]
+    : offers;
 }
 
 /** The object that a start point names. `A...B` is the merge base, if there is exactly one. */
@@ -81,65 +88,53 @@ function missingUpstream({ config }: Context, name: ByteString): Exit {
   return new Exit(128, `fatal: There is no branch '${name}' to use as the upstream\n${hint}`);
 }
 
-/** The commit a branch starts at, and the ref that it may follow. */
+/** The commit that a branch starts at, and the upstreams that are on offer there. */
 export function branchStart(
   context: Context,
   start: ByteString,
-  track: Tracking,
-): { commit: ObjectId; ref: ByteString | undefined } {
-  const mustTrack = track === "explicit" || track === "override";
+  { needsBranch }: Tracking,
+): { commit: ObjectId; offers: readonly Offer[] } {
+  const { repo, config } = context;
   const id = startObject(context, start);
-  if (id === undefined && mustTrack) throw missingUpstream(context, start);
-  if (id === undefined) die(`Cannot find an object named '${start}'`);
-  const commit = peelTo(context.repo.objects, id, "commit") ??
-    die(`Cannot start a branch at '${start}': it is not a commit`);
+  const commit = id && peelTo(repo.objects, id, "commit");
+  const [ref, ...rivals] = expandRef(repo, interpretBranchName(repo, start));
+  const offers = ref ? offersOf(config, repo.refs.resolve(ref.name)?.target ?? ref.name) : [];
 
-  const refs = refOf(context, start);
-  if (refs.length > 1 && context.config.bool("core.warnambiguousrefs", true)) {
-    die(`Several refs are named '${start}'; write the name in full`);
-  }
-  const ref = refs.slice(0, 1)
-    .find((name) => name.startsWith("refs/heads/") || trackedBy(context, name).length > 0);
-  if (ref === undefined && mustTrack) {
-    die(`Cannot track '${start}': only a branch can be an upstream`);
-  }
-  return { commit, ref };
+  const isClear = rivals.length === 0 || !config.bool("core.warnambiguousrefs", true);
+  if (commit && isClear && (offers.length > 0 || !needsBranch)) return { commit, offers };
+  if (!isClear) die(`Several refs are named '${start}'; write the name in full`);
+  if (!needsBranch) die(`Cannot find a commit named '${start}'`);
+  if (id !== undefined) die(`Cannot track '${start}': only a branch can be an upstream`);
+  throw missingUpstream(context, start);
 }
 
-/** The refs a short name may mean. */
-function refOf(context: Context, name: ByteString): ByteString[] {
-  const { refs } = context.repo;
-  const short = interpretBranchName(context.repo, name);
-  const out: ByteString[] = [];
-  for (
-    const full of [
-      short,
-      `refs/${short}`,
-      `refs/tags/${short}`,
-      `refs/heads/${short}`,
-      `refs/remotes/${short}`,
-      `refs/remotes/${short}/HEAD`,
-    ]
-  ) {
-    if (full !== "HEAD" && !full.startsWith("refs/")) continue;
-    const resolved = isRefName(full) || full === "HEAD" ? refs.resolve(full) : undefined;
-    if (resolved?.id !== undefined) out.push(resolved.target ?? full);
-  }
-  return out;
-}
-
-/** Replaces some settings, each by a list of values, in one write. */
-function replaceSettings(context: Context, settings: [ByteString, readonly ByteString[]][]): void {
+/** Gives a branch's settings new lists of values, in one write. An empty list changes nothing. */
+function writeBranchSettings(
+  context: Context,
+  branch: ByteString,
+  settings: Record<string, readonly ByteString[]>,
+): void {
   const file = `${context.repo.paths.commonDir}/config`;
-  updateConfigFile(file, (text) => {
-    for (const [key, values] of settings) {
-      for (const [i, value] of values.entries()) {
-        text = editConfig(text, `file ${file}`, key, value, i === 0 ? { all: true } : { add: true })
-          .text;
-      }
-    }
-    return text;
-  });
+  const edits = Object.entries(settings).flatMap(([name, values]) =>
+    values.map((value, at) => (text: ByteString) =>
+      editConfig(text, `file ${file}`, `branch.${branch}.${name}`, value, {
+        all: true,
+        add: at > 0,
+      }).text
+    )
+  );
+
+  try {
+    updateConfigFile(file, (text) => edits.reduce((edited, edit) => edit(edited), text));
+  } catch (error) {
+    if (!(error instanceof GitError)) throw error;
+    const hint = `hint: '${branch}' did not get its upstream; 'git branch -u' can set it later.\n`;
+    throw new Exit(1, `error: ${error.message}\n${hint}`, error);
+  }
+}
+
+function pullsByRebase(config: Config, remote: ByteString | undefined): boolean {
+  return ["always", remote === undefined ? "local" : "remote"].includes(rebaseSetting(config));
 }
 
 /** Writes what a branch follows into the configuration. */
@@ -150,109 +145,58 @@ export function recordUpstream(
   merges: readonly ByteString[],
   quiet: boolean,
 ): void {
-  if (remote === undefined && merges.includes(`refs/heads/${branch}`)) {
-    return context.warn(`The branch '${branch}' cannot track itself, so it gets no upstream`);
-  }
-  const rebases = ["always", remote === undefined ? "local" : "remote"]
-    .includes(rebaseSetting(context.config));
-  if (rebases && merges.length > 1) {
+  const rebases = pullsByRebase(context.config, remote);
+  const names = merges.map((merge) =>
+    merge.replace(/^(refs\/heads\/)?/, () => remote ? `${remote}/` : "")
+  );
+  const summary = names.length > 1
+    ? [":", ...names].join("\n  ")
+    : ` '${names[0]}'${rebases ? " by rebasing" : ""}.`;
+
+  writeBranchSettings(context, branch, {
+    remote: [remote ?? "."],
+    merge: merges,
+    rebase: rebases ? ["true"] : [],
+  });
+  if (!quiet) context.out(`branch '${branch}' set up to track${summary}\n`);
+}
+
+/** Fails unless the accepted offers amount to one upstream that `pull` can use. */
+function requireSingleUpstream({ config }: Context, offers: readonly Offer[]): void {
+  if (offers.some(({ remote, merges }) => merges.length > 1 && pullsByRebase(config, remote))) {
     die("Cannot inherit several upstreams for a branch that rebases");
   }
+  if (offers.length < 2) return;
 
-  const names = merges.map((merge) =>
-    (remote === undefined ? "" : `${remote}/`) + merge.replace(/^refs\/heads\//, "")
+  const remotes = offers.map(({ remote }) => remote).join(", ");
+  const hint = config.bool("advice.ambiguousfetchrefspec", true)
+    ? "hint: Give each remote a destination of its own in remote.NAME.fetch.\n"
+    : "";
+  throw new Exit(
+    128,
+    `fatal: Cannot tell which remote the upstream belongs to: ${remotes}\n${hint}`,
   );
-  try {
-    replaceSettings(context, [
-      [`branch.${branch}.remote`, [remote ?? "."]],
-      [`branch.${branch}.merge`, merges],
-      [`branch.${branch}.rebase`, rebases ? ["true"] : []],
-    ]);
-  } catch (error) {
-    if (!(error instanceof GitError)) throw error;
-    throw new Exit(
-      1,
-      `error: ${error.message}\nerror: The branch's upstream was not recorded\n` +
-        "hint: Once the settings can be written, run:\n" +
-        `hint:   git branch --set-upstream-to=${names[0]} ${branch}\n`,
-      error,
-    );
-  }
-
-  if (quiet) return;
-  const upstreams = names.length === 1
-    ? ` '${names[0]}'${rebases ? " by rebasing" : ""}.`
-    : `:${names.map((name) => `\n  ${name}`).join("")}`;
-  context.out(`branch '${branch}' set up to track${upstreams}\n`);
 }
 
-/** The settings `branch.NAME.remote` and `branch.NAME.merge`. No remote means this repository. */
-interface Upstream {
-  remote: ByteString | undefined;
-  merges: readonly ByteString[];
-}
-
-/** The upstream of the branch `ref`, with a warning if it has none. */
-function inheritedUpstream(context: Context, ref: ByteString): Upstream | undefined {
-  const name = ref.replace(/^refs\/heads\//, "");
-  const remote = context.repo.config.get(`branch.${name}.remote`);
-  const merges = context.repo.config.all(`branch.${name}.merge`);
-  if (remote !== undefined && merges.length > 0) {
-    return { remote: remote === "." ? undefined : remote, merges };
-  }
-  const lack = remote === undefined ? "has no remote" : "follows no branch";
-  context.warn(`There is no upstream to inherit: '${name}' ${lack}`);
-  return undefined;
-}
-
-/** The remote's branch that is fetched into `ref`, if any. Fails if there are several. */
-function fetchedUpstream(context: Context, ref: ByteString): Upstream | undefined {
-  const owners = trackedBy(context, ref);
-  if (owners.length < 2) {
-    return owners.map(({ remote, source }) => ({ remote, merges: [source] }))[0];
-  }
-
-  const hints = [
-    `These remotes all fetch into '${ref}':`,
-    ...owners.map(({ remote }) => `  ${remote}`),
-    "Give each remote a destination of its own in remote.NAME.fetch.",
-  ];
-  const shown = context.config.bool("advice.ambiguousfetchrefspec", true) ? hints : [];
-  const advice = shown.map((hint) => `hint: ${hint}\n`).join("");
-  throw new Exit(128, `fatal: Cannot tell which remote '${ref}' belongs to\n${advice}`);
-}
-
-function directUpstream(context: Context, ref: ByteString): Upstream {
-  return fetchedUpstream(context, ref) ?? { remote: undefined, merges: [ref] };
-}
-
-/** How each mode finds the upstream of a branch that starts at `ref` (`branch.autoSetupMerge`). */
-const UPSTREAMS: Record<
-  Tracking,
-  (context: Context, ref: ByteString, branch: ByteString) => Upstream | undefined
-> = {
-  never: () => undefined,
-  remote: fetchedUpstream,
-  simple(context, ref, branch) {
-    const upstream = fetchedUpstream(context, ref);
-    return upstream?.merges[0] === `refs/heads/${branch}` ? upstream : undefined;
-  },
-  inherit: inheritedUpstream,
-  always: directUpstream,
-  explicit: directUpstream,
-  override: directUpstream,
-};
-
-/** Makes a branch follow the ref it starts from, as far as `track` wants that. */
-export function setupBranchTracking(
+/** Gives a branch the upstream that `track` accepts among some offers, if there is one. */
+export function acceptOffer(
   context: Context,
   branch: ByteString,
-  ref: ByteString,
-  track: Tracking,
-  quiet: boolean,
+  offers: readonly Offer[],
+  { track, quiet }: { track: Tracking; quiet: boolean },
 ): void {
-  const upstream = UPSTREAMS[track](context, ref, branch);
-  if (upstream) recordUpstream(context, branch, upstream.remote, upstream.merges, quiet);
+  const accepted = offers.filter(({ relation }) => track.accepts.includes(relation));
+  requireSingleUpstream(context, accepted);
+
+  const [offer] = accepted;
+  const hasSameName = offer?.merges[0] === `refs/heads/${branch}`;
+  if (offer?.relation === "itself" && hasSameName) {
+    context.warn(`The branch '${branch}' cannot track itself, so it gets no upstream`);
+  } else if (offer && (hasSameName || !track.needsSameName)) {
+    recordUpstream(context, branch, offer.remote, offer.merges, quiet);
+  } else if (offers.length > 0 && track.accepts.includes("upstream")) {
+    context.warn(`The start point has no upstream for '${branch}' to inherit`);
+  }
 }
 
 /** Creates or moves a branch; fails as `git branch` does. */
@@ -268,29 +212,19 @@ export function createBranch(
     evenIfInUse?: boolean;
   },
 ): void {
-  const { repo } = context;
-  const full = `refs/heads/${name}`;
-  if (name.startsWith("-") || !isRefName(full) || name === "HEAD") {
-    die(`'${name}' is not a valid branch name`);
-  }
-  const exists = repo.refs.exists(full);
-  if (exists && !options.evenIfInUse) {
-    if (!options.force) die(`a branch named '${name}' already exists`);
-    const where = branchCheckedOut(context, full);
-    if (where !== undefined) {
-      die(`Cannot move the branch '${name}': it is in use by the worktree '${where}'`);
-    }
-  }
-  const { commit, ref } = branchStart(context, start, options.track);
-  repo.refs.update({
-    name: full,
+  const { commit, offers } = branchStart(context, start, options.track);
+  const branch = surveyBranch(context.repo, name);
+  const isGuarded = !options.evenIfInUse;
+  demand(branch, { absent: isGuarded && !options.force, idle: isGuarded, wellNamed: true });
+
+  const message = `branch: ${branch.exists ? "Reset to" : "Created from"} ${start}`;
+  context.repo.refs.update({
+    name: branch.ref,
     newId: commit,
-    message: exists ? `branch: Reset to ${start}` : `branch: Created from ${start}`,
+    message,
     createReflog: options.reflog,
   });
-  if (ref !== undefined && options.track !== "never") {
-    setupBranchTracking(context, name, ref, options.track, options.quiet);
-  }
+  acceptOffer(context, name, offers, options);
 }
 
 /** Reads `branch.autoSetupRebase`; fails for an unknown value. */

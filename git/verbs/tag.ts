@@ -14,7 +14,7 @@ import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { readCommit } from "../objects/object_store.ts";
 import { formatTag, isObjectType, parseSignature, type Tag } from "../objects/objects.ts";
 import { subjectOf } from "../pretty.ts";
-import { isRefName } from "../refs/ref_name.ts";
+import { isShortName } from "../refs/ref_name.ts";
 
 /** The options of git-tag, by their long names. One that is left out follows the settings. */
 export interface TagOptions {
@@ -58,6 +58,20 @@ function reflogMessage(context: Context, id: ObjectId): ByteString {
   return `${action} (${what()})`;
 }
 
+/** Looks up a tag's name and object. Fails with all that is wrong with them. */
+function surveyTag(context: Context, name: ByteString, target: ByteString, force = false): NewTag {
+  const ref = `refs/tags/${name}`;
+  const replaced = context.repo.refs.id(ref);
+  const id = context.tryRevision(target);
+
+  const problems = [
+    replaced && !force && `tag '${name}' already exists; pass -f to move it`,
+    !isShortName(name) && `'${name}' is not allowed as the name of a tag`,
+    id === undefined && `Cannot find an object named '${target}'`,
+  ].filter(Boolean);
+  return id && problems.length === 0 ? { name, target, id, replaced } : die(problems.join("\n"));
+}
+
 /** Tags a revision; returns the exit code. */
 export function makeTag(
   context: Context,
@@ -65,31 +79,21 @@ export function makeTag(
   target: ByteString,
   options: TagOptions,
 ): number {
-  const { repo } = context;
+  const { refs, algorithm: { zero } } = context.repo;
+  const tag = surveyTag(context, name, target, options.force);
   const style = styleOf(context, options);
-  const id = context.tryRevision(target) ?? die(`Cannot find an object named '${target}'`);
 
-  const ref = `refs/tags/${name}`;
-  if (name.startsWith("-") || name === "HEAD" || !isRefName(ref)) {
-    die(`'${name}' is not allowed as the name of a tag`);
-  }
-  const replaced = repo.refs.id(ref);
-  if (replaced !== undefined && !options.force) {
-    die(`tag '${name}' already exists; pass -f to move it`);
-  }
-
-  const newId = style === undefined ? id : annotate(context, { name, target, id, replaced }, style);
-  repo.refs.update({
-    name: ref,
-    newId,
-    oldId: replaced ?? repo.algorithm.zero,
-    message: reflogMessage(context, id),
+  const update = {
+    name: `refs/tags/${name}`,
+    oldId: tag.replaced ?? zero,
+    newId: style ? annotate(context, tag, style) : tag.id,
+    message: reflogMessage(context, tag.id),
     createReflog: options.createReflog === true,
-  });
+  };
+  refs.update(update);
 
-  if (replaced !== undefined && replaced !== newId) {
-    context.out(`Updated tag '${name}' (was ${context.abbrev(replaced)})\n`);
-  }
+  const hasMoved = ![zero, update.newId].includes(update.oldId);
+  if (hasMoved) context.out(`Updated tag '${name}' (was ${context.abbrev(update.oldId)})\n`);
   return 0;
 }
 

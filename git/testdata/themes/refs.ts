@@ -20,9 +20,9 @@ const REFS: Table = [
   [2, "? show-ref [|--heads|--tags|--head] [|-d] [|-s|--hash=8|--abbrev|-q] [||main|v1|ain]"],
   [1, `? show-ref --verify [|-q|-d] [|refs/tags/v1] ${REF} [||main]`],
   [1, "? check-ref-format [|--normalize|--allow-onelevel|--branch|-x] [a|/a//b|a/*|@{-1}|a b|]"],
-  [1, "reflog delete [|--rewrite|--updateref|-n] [|none@{0}] [HEAD@{1}|$BRANCH@{0}|main]"],
+  [1, "reflog delete [|--rewrite|--updateref|--dry-run] [|none@{0}] [HEAD@{1}|$BRANCH@{0}|main]"],
   [1, "reflog expire [--expire=now|--expire=never] --expire-unreachable=never [--all|$BRANCH|no]"],
-  [1, "-c gc.[|refs/heads/*.]reflogExpire=[never|now] reflog expire [-n|] [--all|$BRANCH]"],
+  [1, "-c gc.[|refs/heads/*.]reflogExpire=[never|now] reflog expire [--dry-run|] [--all|$BRANCH]"],
   [
     2,
     "replace [|-f] [origin/side v1~2|--graft origin/side|--graft origin/side v1|v1|none v1]; " +
@@ -30,7 +30,7 @@ const REFS: Table = [
   ],
   [
     2,
-    "? for-each-ref [|--shell] '--format=%(refname)%09[%%|%(push)|%(push:remoteref)|%(end)|" +
+    "? for-each-ref [|--shell] '--format=%(refname)%09[%%|%(push)|%(upstream:remoteref)|%(end)|" +
     "%(if)%(upstream)%(then)y%(else)n%(end)|%(align:30,middle)%(refname:short)%(end)|" +
     "%(if:equals=tag)%(objecttype)%(then)%(align:5)t%(end)%(end)|%(if)x%(end)]'",
   ],
@@ -65,7 +65,12 @@ const WORKTREES: Table = [
 ];
 
 const SUBMODULES: Table = [
-  [3, "submodule add [||-f|-b old|--name other] [../lib.git|../lib.git|lib.git] [|lib|ext|a|d]"],
+  // Outside a sparse checkout's patterns, Git gives up between the clone and the index.
+  [
+    3,
+    "-c core.sparseCheckout=false submodule add " +
+    "[||-f|-b old|--name other] [../lib.git|../lib.git|lib.git] [|lib|ext|a|d]",
+  ],
   [2, "submodule [init|sync|status|deinit|deinit -f|deinit --all] [|lib|ext]"],
   [2, "submodule update [|--init] [|--remote|-N|--force|--merge] [|lib]"],
   [1, "? submodule [|-q] foreach ['echo $name $sm_path $sha1'|false|echo a]"],
