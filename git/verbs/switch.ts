@@ -16,7 +16,7 @@ import { peelTo } from "../objects/object_store.ts";
 import { isRefName } from "../refs/ref_name.ts";
 import { interpretBranchName, mapRefspec } from "../revision.ts";
 import { checkedOutAt, listWorktrees } from "../worktree_list.ts";
-import { branchStart, configuredTrack, createBranch, type Track } from "./create_branch.ts";
+import { branchStart, configuredTrack, createBranch, type Tracking } from "./create_branch.ts";
 import { finishAutostash } from "./merging/autostash.ts";
 import { moveFiles } from "./switching/files.ts";
 import { arrivalText, carriedText, departureText } from "./switching/report.ts";
@@ -39,7 +39,7 @@ export interface SwitchRequest {
   /** Whether a branch that another worktree has may be taken. */
   ignoreOthers?: boolean;
   overwriteIgnored?: boolean;
-  track?: Track;
+  track?: Tracking;
   /** Whether a branch that only a remote has is created. Default: `checkout.guess`. */
   guess?: boolean | undefined;
   recurseSubmodules?: Recursion;
@@ -202,7 +202,7 @@ function refUpdates(context: Context, route: Route, request: SwitchRequest): (()
 
   const { quiet = false, createLog = false, track = configuredTrack(context.config) } = request;
   branchStart(context, start, track);
-  const options = { force: true, clobberHead: true, reflog: createLog, quiet, track };
+  const options = { force: true, evenIfInUse: true, reflog: createLog, quiet, track };
   return [() => createBranch(context, branch.name, start, options), attach(message)];
 }
 
