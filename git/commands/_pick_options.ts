@@ -83,7 +83,7 @@ export function pickCommits(cli: Cli, args: ByteString[], action: PickAction): n
     edit: o.given("edit") ? o.flag("edit") : undefined,
     signoff: o.flag("signoff"),
     mainline: Number(mainline ?? 0),
-    recordOrigin: o.flag("x"),
+    citesSource: o.flag("x"),
     allowFastForward: o.flag("ff"),
     allowEmpty: o.flag("allow-empty") || keepRedundant,
     keepRedundant,

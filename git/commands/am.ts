@@ -30,7 +30,7 @@ import { applyMerge } from "../verbs/merging/apply_merge.ts";
 import { formatAuthorScript, parseAuthorScript } from "../verbs/merging/author_script.ts";
 import { headTree } from "../verbs/head_tree.ts";
 import { mergeSettings } from "../verbs/merging/merge_settings.ts";
-import { removeMergeState } from "../verbs/merging/merge_state.ts";
+import { forgetMerge } from "../verbs/merging/merge_state.ts";
 import { addSignoff, cleanupMessage } from "../verbs/message.ts";
 import { encodingHeader, recordCommit, setOrigHead } from "../verbs/record_commit.ts";
 import { clearOpenConflicts, rerere } from "../verbs/merging/rerere.ts";
@@ -417,7 +417,7 @@ class Session {
     cli.repo.updateIndex((index) =>
       switchTree(cli.repo, index, undefined, cli.treeOf(commit), { discardIndex: true })
     );
-    removeMergeState(cli);
+    forgetMerge(cli);
   }
 
   skip(): void {

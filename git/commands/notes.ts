@@ -8,7 +8,7 @@ import { nativePath, readFileIfAny, writeFile } from "../_files.ts";
 import { findNote, listNotes } from "../notes.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo, readBlob } from "../objects/object_store.ts";
-import { commitNotes } from "../verbs/commit_notes.ts";
+import { saveNotes } from "../verbs/commit_notes.ts";
 import { die, Exit } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
 import { defaultNotesRef } from "./_log_tree.ts";
@@ -91,7 +91,7 @@ export function run(cli: Cli, args: ByteString[]): number {
     if (!ref.startsWith("refs/notes/")) {
       die(`Cannot ${command} notes in ${ref}: notes belong below refs/notes/`);
     }
-    commitNotes(cli, ref, tip, notes, message);
+    saveNotes(cli, ref, tip, notes, message);
   };
   const put = (target: ObjectId, text: ByteString, word: string, allowEmpty: boolean): void => {
     const notes = new Map(listNotes(store, tree));

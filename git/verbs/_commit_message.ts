@@ -34,7 +34,7 @@ export interface CommitRequest {
   authorFrom: ObjectId | undefined;
   fixup: { prefix: "fixup" | "amend"; commit: ByteString } | undefined;
   template: ByteString | undefined;
-  useEditor: boolean;
+  opensEditor: boolean;
   allowEmpty: boolean;
   only: boolean;
   cleanup: Cleanup;
@@ -55,7 +55,7 @@ function scissors(comment: string): ByteString {
   return `${comment} ------------------------ >8 ------------------------\n`;
 }
 
-function cutLine(comment: string): ByteString {
+function explainedScissors(comment: string): ByteString {
   return `${
     scissors(comment)
   }${comment} The message ends at the line above, so leave that line as ` +
@@ -194,7 +194,7 @@ export function messageTemplate(
   const { comment, settings } = details;
   const { amend, cleanup, verbose } = request;
   const cutsAll = cleanup === "scissors";
-  const cut = details.hasScissors ? "" : cutLine(comment);
+  const cut = details.hasScissors ? "" : explainedScissors(comment);
 
   const notes = [
     conclusion(request),

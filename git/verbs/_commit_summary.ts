@@ -15,7 +15,7 @@ import { DiffOutput } from "./diff_output.ts";
 import type { Context } from "./context.ts";
 
 /** The lines that `commit` prints when it is done. */
-export function printCommitSummary(
+export function reportNewCommit(
   context: Context,
   id: ObjectId,
   baseTree: ObjectId | undefined,

@@ -7,10 +7,10 @@ import type { ByteString } from "../_bytes.ts";
 import { makeDirectories, readTextIfAny, removeFile, stat, writeFile } from "../_files.ts";
 import { currentProcess } from "../_process.ts";
 import { applyMerge, showMerge } from "./merging/apply_merge.ts";
-import { printCommitSummary } from "./_commit_summary.ts";
+import { reportNewCommit } from "./_commit_summary.ts";
 import { type Context, die, Exit } from "./context.ts";
 import { mergeSettings } from "./merging/merge_settings.ts";
-import { removeBranchState, removeSequence } from "./merging/merge_state.ts";
+import { forgetOperations, removeSequence } from "./merging/merge_state.ts";
 import { addSignoff, cleanupMessage, conflictNote } from "./message.ts";
 import { prepareMessage, recordCommit } from "./record_commit.ts";
 import { rerere } from "./merging/rerere.ts";
@@ -44,7 +44,7 @@ export interface PickOptions {
   edit?: boolean | undefined;
   signoff?: boolean;
   mainline?: number;
-  recordOrigin?: boolean;
+  citesSource?: boolean;
   allowFastForward?: boolean;
   allowEmpty?: boolean;
   keepRedundant?: boolean;
@@ -62,7 +62,7 @@ const SWITCHES = [
   ["allow-empty-message", "allowEmptyMessage"],
   ["keep-redundant-commits", "keepRedundant"],
   ["signoff", "signoff"],
-  ["record-origin", "recordOrigin"],
+  ["record-origin", "citesSource"],
   ["allow-ff", "allowFastForward"],
   ["commit-use-reference", "reference"],
 ] as const;
@@ -310,7 +310,7 @@ class Picker {
       return `${title}\n\nThis reverts commit ${this.#refer(id)}${merge}.\n`;
     }
     let { message } = picked;
-    if (settings.recordOrigin) {
+    if (settings.citesSource) {
       if (message !== "" && !message.endsWith("\n")) message += "\n";
       if (splitTrailers(message).trailers.length === 0) message += "\n";
       message += `(cherry picked from commit ${id})\n`;
@@ -514,7 +514,7 @@ class Picker {
       message: text,
     }, { head, action, signing: settings.signing, picked: true });
     context.runHook("post-commit");
-    printCommitSummary(
+    reportNewCommit(
       context,
       made,
       head === undefined ? undefined : headTree,
@@ -652,7 +652,7 @@ export function resumePick(
 ): number {
   if (step !== "quit") return new Picker(context, action, options).resume(step);
   removeSequence(context);
-  removeBranchState(context);
+  forgetOperations(context);
   finishAutostash(context, false);
   return 0;
 }

@@ -15,7 +15,7 @@ import {
   messageTemplate,
 } from "./_commit_message.ts";
 import { copyRewrittenNotes } from "./commit_notes.ts";
-import { printCommitSummary } from "./_commit_summary.ts";
+import { reportNewCommit } from "./_commit_summary.ts";
 import { type Context, die, Exit } from "./context.ts";
 import { headTree, parentTree } from "./head_tree.ts";
 import { finishAutostash } from "./merging/autostash.ts";
@@ -166,7 +166,7 @@ function refuseContradictions(
   if (options.amend && head === undefined) die("Cannot amend: the branch has no commit");
 }
 
-function cleanupOf(context: Context, options: MakeCommitOptions, useEditor: boolean): Cleanup {
+function cleanupOf(context: Context, options: MakeCommitOptions, opensEditor: boolean): Cleanup {
   const word = options.cleanup ?? context.config.get("commit.cleanup") ?? "default";
   switch (word) {
     case "strip":
@@ -174,9 +174,9 @@ function cleanupOf(context: Context, options: MakeCommitOptions, useEditor: bool
     case "verbatim":
       return word;
     case "scissors":
-      return useEditor ? "scissors" : "whitespace";
+      return opensEditor ? "scissors" : "whitespace";
     case "default":
-      return useEditor ? "strip" : "whitespace";
+      return opensEditor ? "strip" : "whitespace";
   }
   die(`The cleanup mode must be strip, whitespace, verbatim, scissors or default, not '${word}'`);
 }
@@ -219,7 +219,7 @@ function readRequest(
 
   const isWritten = Boolean(options.message?.length) || options.file !== undefined;
   const isComplete = isWritten || options.reuseMessage !== undefined || fixup?.prefix === "fixup";
-  const useEditor = options.edit ?? !isComplete;
+  const opensEditor = options.edit ?? !isComplete;
   const startsEmpty = !isWritten && reuse === undefined && fixup === undefined;
 
   return {
@@ -231,10 +231,10 @@ function readRequest(
     authorFrom: keepsAuthor ? commitNamed(context, original) : undefined,
     fixup,
     template: startsEmpty ? templateOf(context, options) : undefined,
-    useEditor,
+    opensEditor,
     allowEmpty: rewords || options.allowEmpty === true,
     only: rewords || options.only === true,
-    cleanup: cleanupOf(context, options, useEditor),
+    cleanup: cleanupOf(context, options, opensEditor),
     verbose: options.verbose ?? configuredVerbosity(context),
   };
 }
@@ -298,7 +298,7 @@ function commit(context: Context, request: CommitRequest, paths: ByteString[]): 
   const hookEnvironment = {
     ...authorVariables(author),
     ...prepared.environment(),
-    ...(request.useEditor ? {} : { GIT_EDITOR: ":" }),
+    ...(request.opensEditor ? {} : { GIT_EDITOR: ":" }),
   };
   const runHook = (name: string, hookArguments: ByteString[] = []): number =>
     context.runHook(name, hookArguments, { env: hookEnvironment });
@@ -317,7 +317,7 @@ function commit(context: Context, request: CommitRequest, paths: ByteString[]): 
   const tree = writeIndexTree(repo, prepared.committed);
   const refused = !request.allowEmpty && isEmptyCommit(context, request, tree);
   if (
-    request.useEditor &&
+    request.opensEditor &&
     (options.status ?? context.config.bool("commit.status", true))
   ) {
     const info = statusInfo(
@@ -352,7 +352,7 @@ function commit(context: Context, request: CommitRequest, paths: ByteString[]): 
     return 1;
   }
   if (runHook("prepare-commit-msg", [shownFile, ...composed.source]) !== 0) return 1;
-  if (request.useEditor) {
+  if (request.opensEditor) {
     try {
       context.edit(file, prepared.environment());
     } catch (error) {
@@ -372,7 +372,7 @@ function commit(context: Context, request: CommitRequest, paths: ByteString[]): 
     extra: extraHeaders(context, request),
   }, { head, action: options.reflogAction ?? reflogAction(request), signing: options.gpgSign });
   prepared.commit();
-  context.runHook("post-commit", [], { env: request.useEditor ? {} : { GIT_EDITOR: ":" } });
+  context.runHook("post-commit", [], { env: request.opensEditor ? {} : { GIT_EDITOR: ":" } });
   if (amend && !options.noPostRewrite) {
     // Git has put the author of the commit into its environment by now.
     copyRewrittenNotes(context, "amend", [[head!, id]], readCommit(repo.objects, id).author);
@@ -380,7 +380,7 @@ function commit(context: Context, request: CommitRequest, paths: ByteString[]): 
   }
   if (!options.quiet) {
     const from = parents[0] === undefined ? undefined : commitLinks(repo.objects, parents[0]).tree;
-    printCommitSummary(
+    reportNewCommit(
       context,
       id,
       from,

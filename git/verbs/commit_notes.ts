@@ -32,7 +32,7 @@ const MODES = new Map<string, Combine>([
 ]);
 
 /** Commits the notes, by the objects that they are on, to a ref that is at `tip`. */
-export function commitNotes(
+export function saveNotes(
   context: Context,
   ref: ByteString,
   tip: ObjectId | undefined,
@@ -97,6 +97,6 @@ export function copyRewrittenNotes(
       if (text === "" && added === undefined) notes.delete(to);
       else notes.set(to, objects.write("blob", fromByteString(text)));
     }
-    if (changed) commitNotes(context, name, id, notes, `Notes added by '${by}'`, author);
+    if (changed) saveNotes(context, name, id, notes, `Notes added by '${by}'`, author);
   }
 }

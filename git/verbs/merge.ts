@@ -24,7 +24,7 @@ import {
   mergeMessage,
 } from "./merging/merge_message.ts";
 import { parseMergeOptions } from "../commands/merge_options.ts";
-import { removeMergeState } from "./merging/merge_state.ts";
+import { forgetMerge } from "./merging/merge_state.ts";
 import { addSignoff } from "./message.ts";
 import { resetTo } from "./reset.ts";
 import { verifyObject } from "./signing.ts";
@@ -151,7 +151,7 @@ export function endMerge(context: Context, action: "abort" | "quit" | "continue"
       if (stash !== undefined) writeFile(file, stash);
     }
   }
-  removeMergeState(context);
+  forgetMerge(context);
   finishAutostash(context, action === "abort");
   return 0;
 }

@@ -10,7 +10,7 @@ import { isAncestor } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import type { Commit } from "../objects/objects.ts";
 import { type Context, die, Exit } from "./context.ts";
-import { removeBranchState } from "./merging/merge_state.ts";
+import { forgetOperations } from "./merging/merge_state.ts";
 import { recordResolutions, rerereEnabled, writeOpenConflicts } from "./merging/rerere.ts";
 import { type Signing, storeCommit } from "./signing.ts";
 
@@ -57,7 +57,7 @@ export function recordCommit(
     for (const name of ["CHERRY_PICK_HEAD", "MERGE_MSG"]) removeFile(context.gitPath(name));
   } else {
     const open = recordResolutions(context);
-    removeBranchState(context);
+    forgetOperations(context);
     if (rerereEnabled(context)) writeOpenConflicts(context, open);
   }
   return id;

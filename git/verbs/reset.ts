@@ -16,7 +16,7 @@ import { intendedEntry } from "./add_path.ts";
 import { type Context, die, Exit, refuse, withExitCode } from "./context.ts";
 import { treeArgument } from "./head_tree.ts";
 import { finishAutostash } from "./merging/autostash.ts";
-import { removeBranchState } from "./merging/merge_state.ts";
+import { forgetOperations } from "./merging/merge_state.ts";
 import { setOrigHead } from "./record_commit.ts";
 import { moverIfAsked, type Recursion } from "./recurse.ts";
 import { describeDetached } from "./switch_messages.ts";
@@ -159,7 +159,7 @@ export function resetTo(
       context.out(`HEAD is now at ${describeDetached(context, target)}\n`);
     }
   }
-  removeBranchState(context);
+  forgetOperations(context);
   finishAutostash(context, false);
 }
 

@@ -26,7 +26,7 @@ import { checkoutFile, SwitchError } from "../worktree.ts";
 import { addPath } from "./add_path.ts";
 import { applyMerge, showMerge } from "./merging/apply_merge.ts";
 import { mergeSettings } from "./merging/merge_settings.ts";
-import { removeBranchState } from "./merging/merge_state.ts";
+import { forgetOperations } from "./merging/merge_state.ts";
 import { rerere } from "./merging/rerere.ts";
 import { stageFiles } from "./stage.ts";
 import { switchMessage } from "./switch_messages.ts";
@@ -244,7 +244,7 @@ export function applyStash(
     const head = repo.head();
     setOrigHead(context, head);
     if (head) repo.refs.update({ name: "HEAD", newId: head, message: "reset: moving to HEAD" });
-    removeBranchState(context);
+    forgetOperations(context);
   }
   try {
     applyMerge(context, index, trees.current, forFiles);

@@ -9,7 +9,7 @@ import { applyMerge } from "./merging/apply_merge.ts";
 import { type Context, die, Exit, refuse } from "./context.ts";
 import { mergeBaseOrRevision } from "./head_tree.ts";
 import { type conflictStyle, mergeSettings } from "./merging/merge_settings.ts";
-import { removeBranchState } from "./merging/merge_state.ts";
+import { forgetOperations } from "./merging/merge_state.ts";
 import { moverIfAsked, type Recursion } from "./recurse.ts";
 import { obstacles, resetEntries } from "./reset.ts";
 import { findUnstaged, stageFiles } from "./stage.ts";
@@ -321,7 +321,7 @@ export function switchTo(
     if (!quiet && oldBranch !== undefined && !request.detach) adviseDetached(context, name);
     if (!quiet) context.err(`HEAD is now at ${describeDetached(context, target!)}\n`);
   }
-  removeBranchState(context);
+  forgetOperations(context);
   finishAutostash(context, false);
   return context.runHook("post-checkout", [oldHead ?? zero, target ?? zero, "1"]) === 0 ? 0 : 1;
 }

@@ -23,7 +23,7 @@ import { type Context, Exit, refuse } from "../context.ts";
 import { beginAutostash, finishAutostash } from "./autostash.ts";
 import { type MergeHead, mergeTagHeaders, squashMessage } from "./merge_message.ts";
 import { mergeSettings } from "./merge_settings.ts";
-import { removeMergeState } from "./merge_state.ts";
+import { forgetMerge } from "./merge_state.ts";
 import { cleanupMessage, conflictNote, SCISSORS } from "../message.ts";
 import { encodingHeader, nextParents, setOrigHead } from "../record_commit.ts";
 import { rerere } from "./rerere.ts";
@@ -220,7 +220,7 @@ function conclude(
   if (id !== undefined) request.onMoved?.(head, id);
   context.runHook("post-merge", [squash ? "1" : "0"]);
   if (id === undefined) return;
-  removeMergeState(context);
+  forgetMerge(context);
   finishAutostash(context, true);
 }
 
@@ -328,7 +328,7 @@ export function mergeInto(context: Context, head: ObjectId, request: MergeReques
       request,
       `Already up to date.${request.stop === "squash" ? " (nothing to squash)" : ""}\n`,
     );
-    removeMergeState(context);
+    forgetMerge(context);
     return { kind: "up to date", conflicts: [] };
   }
   const bases = octopusBases(store, [head, ...heads.map((one) => one.id)]);

@@ -7,7 +7,7 @@ import { readTextIfAny, removeFile, removeTree, stat } from "../../_files.ts";
 import type { Context } from "../context.ts";
 
 /** Forgets about a merge. */
-export function removeMergeState(context: Context): void {
+export function forgetMerge(context: Context): void {
   for (const name of ["MERGE_HEAD", "MERGE_RR", "MERGE_MSG", "MERGE_MODE", "AUTO_MERGE"]) {
     removeFile(`${context.repo.paths.gitDir}/${name}`);
   }
@@ -32,8 +32,8 @@ export function finishPick(context: Context): void {
 }
 
 /** Forgets about whatever was going on at the branch that is left. */
-export function removeBranchState(context: Context): void {
+export function forgetOperations(context: Context): void {
   finishPick(context);
   removeFile(`${context.repo.paths.gitDir}/SQUASH_MSG`);
-  removeMergeState(context);
+  forgetMerge(context);
 }

@@ -39,7 +39,7 @@ import { mergeRevisions } from "../merge.ts";
 import type { RefUpdate } from "../../refs/ref_store.ts";
 import { hasUnstagedChanges } from "../stash_commit.ts";
 import { unmergedPaths } from "../../index_file.ts";
-import { removeBranchState } from "./merge_state.ts";
+import { forgetOperations } from "./merge_state.ts";
 
 type Verb =
   | "pick"
@@ -983,7 +983,7 @@ export class Rebase {
       if (!(error instanceof SwitchError)) throw error;
       throw new Exit(128, `${switchMessage(error, "reset")}fatal: ${failure}\n`, error);
     }
-    removeBranchState(context);
+    forgetOperations(context);
     finishAutostash(context, false);
   }
 
