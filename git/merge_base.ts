@@ -356,8 +356,14 @@ export function mergeBases(
   one: ObjectId,
   others: readonly ObjectId[],
 ): ObjectId[] {
-  const reach = reachOfGroups(store, [[one], others]);
-  const common = reach.marked().filter((id) => reach.marksOf(id) === BOTH_GROUPS);
+  return bestOfGroups(store, [[one], others]);
+}
+
+/** The best of the commits that every group reaches, newest first. */
+function bestOfGroups(store: ObjectStore, groups: readonly (readonly ObjectId[])[]): ObjectId[] {
+  const reach = reachOfGroups(store, groups);
+  const allGroups = (1n << BigInt(groups.length)) - 1n;
+  const common = reach.marked().filter((id) => reach.marksOf(id) === allGroups);
 
   // Most of them are parents of others, which takes no walk to see.
   const parents = new Set(common.flatMap((id) => commitLinks(store, id).parents));
@@ -384,13 +390,7 @@ export function isAncestor(store: ObjectStore, ancestor: ObjectId, commit: Objec
 
 /** The best common ancestors of all of several commits (`merge-base --octopus`). */
 export function octopusBases(store: ObjectStore, commits: readonly ObjectId[]): ObjectId[] {
-  let bases: ObjectId[] = [commits[0]!];
-  for (const other of commits.slice(1)) {
-    const next: ObjectId[] = [];
-    for (const base of bases) next.push(...mergeBases(store, base, [other]));
-    bases = removeRedundant(store, next);
-  }
-  return bases;
+  return bestOfGroups(store, commits.map((id) => [id]));
 }
 
 /** Whether moving a ref from one object to another loses no history. */

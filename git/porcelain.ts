@@ -26,9 +26,10 @@ import { describeHead } from "./verbs/merging/merge_message.ts";
 import { nextParents, recordCommit } from "./verbs/record_commit.ts";
 import { silently } from "./verbs/silent.ts";
 import { findUnstaged, stageFiles } from "./verbs/stage.ts";
-import { isEmptyCommit, originOf, reflogAction } from "./verbs/commit.ts";
+import { isEmptyCommit, reflogAction } from "./verbs/commit.ts";
 import { refuse } from "./verbs/context.ts";
 import { switchTarget, switchTo } from "./verbs/switch.ts";
+import { originOf } from "./verbs/merging/merge_state.ts";
 
 /** How a file differs. */
 export type FileChange = "added" | "modified" | "deleted" | "type changed";

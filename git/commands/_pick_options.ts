@@ -13,31 +13,38 @@ import {
 } from "../verbs/cherry_pick.ts";
 import { die, Exit } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { type OptionSpecs, parseOptions, signingOption, usageError } from "./_options.ts";
+import {
+  optionName,
+  type Options,
+  type OptionSpecs,
+  parseOptions,
+  signingOption,
+  usageError,
+} from "./_options.ts";
 
 const COMMON_OPTIONS: OptionSpecs = [
-  { names: ["quit"], negatable: false },
-  { names: ["continue"], negatable: false },
   { names: ["abort"], negatable: false },
-  { names: ["skip"], negatable: false },
   { names: ["cleanup"], kind: "value" },
-  { names: ["n", "no-commit"] },
+  { names: ["continue"], negatable: false },
   { names: ["e", "edit"] },
-  { names: ["s", "signoff"] },
+  { names: ["S", "gpg-sign"], kind: "optional" },
   { names: ["m", "mainline"], kind: "value" },
+  { names: ["n", "no-commit"] },
+  { names: ["quit"], negatable: false },
   { names: ["rerere-autoupdate"] },
+  { names: ["s", "signoff"] },
+  { names: ["skip"], negatable: false },
   { names: ["strategy"], kind: "value" },
   { names: ["X", "strategy-option"], kind: "list" },
-  { names: ["S", "gpg-sign"], kind: "optional" },
 ];
 const REVERT_OPTIONS: OptionSpecs = [...COMMON_OPTIONS, { names: ["reference"] }];
 const PICK_OPTIONS: OptionSpecs = [
   ...COMMON_OPTIONS,
-  { names: ["x"] },
-  { names: ["ff"] },
   { names: ["allow-empty"] },
   { names: ["allow-empty-message"] },
+  { names: ["ff"] },
   { names: ["keep-redundant-commits"] },
+  { names: ["x"] },
 ];
 
 function usage(action: PickAction): ByteString {
@@ -45,93 +52,105 @@ function usage(action: PickAction): ByteString {
     `       git ${action} (--continue | --skip | --abort | --quit)`;
 }
 
-/** `git cherry-pick` and `git revert` */
-export function pickCommits(cli: Cli, args: ByteString[], action: PickAction): number {
-  if (args.length === 1 && args[0] === "-h") throw usageError("", usage(action));
-  const isLimit = (argument: ByteString): boolean =>
-    /^(-\d+|--max-count=\d+|--no-merges|--stdin)$/.test(argument);
-  const o = parseOptions(
-    cli,
-    args.filter((argument) => !isLimit(argument)),
-    action === "revert" ? REVERT_OPTIONS : PICK_OPTIONS,
-    usage(action),
-    { keepDashes: true },
-  );
-  cli.needWorkTree();
-  const cleanup = o.text("cleanup");
-  if (
-    cleanup !== undefined &&
-    !["default", "verbatim", "whitespace", "strip", "scissors"].includes(cleanup)
-  ) {
-    die(
-      "The cleanup mode must be strip, whitespace, verbatim, scissors or default, not " +
-        `'${cleanup}'`,
-    );
+const REQUESTS = ["abort", "continue", "quit", "skip"] as const;
+
+/** The options of the revision walk that may stand among the others. */
+const WALK_OPTION = /^(-\d+|--max-count=\d+|--no-merges|--stdin)$/;
+
+/** The options that each option rules out. A request takes these from the stopped operation. */
+const RIVALS: Record<string, readonly string[]> = {
+  abort: REQUESTS,
+  continue: REQUESTS,
+  edit: ["ff"],
+  ff: REQUESTS,
+  mainline: REQUESTS,
+  "no-commit": ["ff", ...REQUESTS],
+  quit: REQUESTS,
+  "rerere-autoupdate": REQUESTS,
+  signoff: ["ff", ...REQUESTS],
+  strategy: REQUESTS,
+  "strategy-option": REQUESTS,
+  x: ["ff", ...REQUESTS],
+};
+
+/** Fails for the leftmost option that has a rival on the command line. */
+function refuseRivals(o: Options): void {
+  // Turning off the staging of resolutions is a choice too, and not the default.
+  const chosen = [...new Map(o.order)].filter(([name, value]) =>
+    value !== false || name === "rerere-autoupdate"
+  )
+    .map(([name]) => name);
+
+  for (const name of chosen) {
+    const rival = chosen.find((other) => other !== name && RIVALS[name]?.includes(other));
+    if (rival !== undefined) die(`Cannot combine ${optionName(name)} with ${optionName(rival)}`);
   }
-  const mainline = o.text("mainline");
-  if (mainline !== undefined && !(Number(mainline) > 0)) {
-    throw new Exit(
-      129,
-      "error: --mainline takes the number of a parent, counted from 1\n",
-    );
+}
+
+function cleanupOption(mode: ByteString | undefined): ByteString | undefined {
+  if (mode === undefined || /^(default|scissors|strip|verbatim|whitespace)$/.test(mode)) {
+    return mode;
   }
-  const keepRedundant = o.flag("keep-redundant-commits");
-  const options: PickOptions = {
-    signing: signingOption(o),
-    stagesResolutions: o.toggle("rerere-autoupdate"),
-    noCommit: o.flag("no-commit"),
-    edit: o.given("edit") ? o.flag("edit") : undefined,
-    signoff: o.flag("signoff"),
-    mainline: Number(mainline ?? 0),
-    citesSource: o.flag("x"),
-    allowFastForward: o.flag("ff"),
-    allowEmpty: o.flag("allow-empty") || keepRedundant,
-    keepRedundant,
+  die(`The cleanup mode must be strip, whitespace, verbatim, scissors or default, not '${mode}'`);
+}
+
+function mainlineOption(text: ByteString | undefined): number {
+  if (text === undefined || Number(text) > 0) return Number(text ?? 0);
+  throw new Exit(129, "error: --mainline takes the number of a parent, counted from 1\n");
+}
+
+function pickOptions(o: Options): PickOptions {
+  return {
+    allowEmpty: o.flag("allow-empty") || o.flag("keep-redundant-commits"),
     allowEmptyMessage: o.flag("allow-empty-message"),
+    allowFastForward: o.flag("ff"),
+    citesSource: o.flag("x"),
+    cleanup: cleanupOption(o.text("cleanup")),
+    edit: o.toggle("edit"),
+    keepRedundant: o.flag("keep-redundant-commits"),
+    mainline: mainlineOption(o.text("mainline")),
+    noCommit: o.flag("no-commit"),
+    reference: o.toggle("reference"),
+    signing: signingOption(o),
+    signoff: o.flag("signoff"),
+    stagesResolutions: o.toggle("rerere-autoupdate"),
     strategy: o.text("strategy"),
     strategyOptions: [...o.list("strategy-option")],
-    cleanup,
-    reference: o.toggle("reference"),
   };
-  const actions = (["quit", "continue", "abort", "skip"] as const).filter((name) => o.flag(name));
-  if (actions.length > 1) {
-    die(`Cannot combine --${actions[0]} with --${actions[1]}`);
-  }
-  if (actions.length === 1) {
-    for (
-      const name of [
-        "no-commit",
-        "signoff",
-        "mainline",
-        "strategy",
-        "strategy-option",
-        "x",
-        "ff",
-        "rerere-autoupdate",
-      ]
-    ) {
-      if (o.given(name)) {
-        const shown = name.length === 1 ? `-${name}` : `--${name}`;
-        die(`Cannot combine ${shown} with --${actions[0]}`);
-      }
-    }
-    if (o.rest.length > 0) throw usageError("", usage(action));
-    return resumePick(cli, action, actions[0]!, options);
-  }
-  if (o.flag("ff")) {
-    for (const name of ["signoff", "no-commit", "x", "edit"]) {
-      if (o.flag(name)) {
-        die(`Cannot combine --ff with ${name.length === 1 ? "-x" : `--${name}`}`);
-      }
-    }
-  }
-  const limits = args.filter(isLimit);
-  if (o.rest.length === 0 && limits.length === 0) throw usageError("", usage(action));
-  const range: PickRange = { names: o.rest.map((name) => name === "-" ? "@{-1}" : name) };
-  for (const limit of limits) {
-    if (limit === "--stdin") range.names.push(...cli.stdinLines());
-    else if (limit === "--no-merges") range.maxParents = 1;
-    else range.maxCount = Number(limit.replace(/^.*[-=]/, ""));
-  }
-  return startPick(cli, action, range, options);
+}
+
+function rangeOf(
+  cli: Cli,
+  operands: readonly ByteString[],
+  walk: readonly ByteString[],
+): PickRange {
+  const count = walk.join().match(/\d+/g)?.at(-1);
+  return {
+    names: [
+      ...operands.map((name) => name === "-" ? "@{-1}" : name),
+      ...walk.includes("--stdin") ? cli.stdinLines() : [],
+    ],
+    ...count && { maxCount: Number(count) },
+    ...walk.includes("--no-merges") && { maxParents: 1 },
+  };
+}
+
+/** `git cherry-pick` and `git revert` */
+export function pickCommits(cli: Cli, args: ByteString[], action: PickAction): number {
+  if (args.join() === "-h") throw usageError("", usage(action));
+  const walk = args.filter((word) => WALK_OPTION.test(word));
+  const others = args.filter((word) => !WALK_OPTION.test(word));
+  const specs = action === "revert" ? REVERT_OPTIONS : PICK_OPTIONS;
+  const o = parseOptions(cli, others, specs, usage(action), { keepDashes: true });
+  cli.needWorkTree();
+  refuseRivals(o);
+
+  // A command line has either a request or commits.
+  const request = REQUESTS.find((name) => o.flag(name));
+  const hasCommits = o.rest.length + walk.length > 0;
+  if (hasCommits === (request !== undefined)) throw usageError("", usage(action));
+
+  return request === undefined
+    ? startPick(cli, action, rangeOf(cli, o.rest, walk), pickOptions(o))
+    : resumePick(cli, action, request, pickOptions(o));
 }

@@ -11,15 +11,15 @@ import type { Cli } from "./cli.ts";
 import { type OptionSpecs, parseOptions, usageError } from "./_options.ts";
 
 const OPTIONS: OptionSpecs = [
-  { names: ["p", "stdout"] },
   { names: ["diff3"] },
-  { names: ["zdiff3"] },
+  { names: ["L"], kind: "list" },
+  { names: ["marker-size"], kind: "value" },
   { names: ["ours"] },
+  { names: ["q", "quiet"], unread: "harmless" },
+  { names: ["p", "stdout"] },
   { names: ["theirs"] },
   { names: ["union"] },
-  { names: ["marker-size"], kind: "value" },
-  { names: ["q", "quiet"], unread: "harmless" },
-  { names: ["L"], kind: "list" },
+  { names: ["zdiff3"] },
 ];
 
 /** `git merge-file` */
@@ -42,9 +42,9 @@ export function run(cli: Cli, args: ByteString[]): number {
     if (data !== undefined) return data;
     throw new Exit(255, `error: Cannot read ${path}: the file is missing\n`);
   }) as [Uint8Array, Uint8Array, Uint8Array];
-  for (const data of [ours, base, theirs]) {
+  for (const [at, data] of [ours, base, theirs].entries()) {
     if (data.subarray(0, 8000).includes(0)) {
-      throw new Exit(255, `error: Cannot merge ${o.rest[0]} line by line: it is binary\n`);
+      throw new Exit(255, `error: Cannot merge ${o.rest[at]} line by line: it is binary\n`);
     }
   }
   const labels = o.list("L");

@@ -36,7 +36,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   if (!args[0] && !args[1]) cli.out(`Adding ${path}\n`);
   const entry = merged && checkoutFile(repo, path, merged.mode, merged.id);
   if (!result.clean) {
-    throw new Exit(1, `ERROR: Cannot merge ${path}: both sides changed the same lines\n`);
+    throw new Exit(1, `ERROR: Cannot merge ${path}: the changes of the two sides conflict\n`);
   }
   if (entry === undefined && args[1]) removeWorktreeFile(repo, path);
   repo.updateIndex((index) => entry ? index.add(entry) : index.remove(path));

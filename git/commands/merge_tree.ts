@@ -4,25 +4,23 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import { mergeCommits } from "../diff/merge_trees.ts";
-import { mergeBases } from "../merge_base.ts";
-import type { ObjectId } from "../objects/hash_algorithm.ts";
-import { peelTo } from "../objects/object_store.ts";
+import { mergeCommits, type MergeConflict, type MergeTreesResult } from "../diff/merge_trees.ts";
+import { octopusBases } from "../merge_base.ts";
 import { quotePath } from "../quote.ts";
-import { showMerge } from "../verbs/merging/apply_merge.ts";
+import { shownMessages, warnOfRenameLimit } from "../verbs/merging/apply_merge.ts";
 import { mergeSettings } from "../verbs/merging/merge_settings.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
 import { type Options, type OptionSpecs, parseOptions, usageError } from "./_options.ts";
 
 const OPTIONS: OptionSpecs = [
-  { names: ["write-tree"] },
-  { names: ["trivial-merge"] },
-  { names: ["messages"] },
-  { names: ["z"] },
-  { names: ["name-only"], negatable: false },
   { names: ["allow-unrelated-histories"], negatable: false },
+  { names: ["messages"] },
+  { names: ["name-only"], negatable: false },
   { names: ["stdin"], negatable: false },
+  { names: ["trivial-merge"] },
+  { names: ["write-tree"] },
+  { names: ["z"] },
 ];
 
 /** `git merge-tree --write-tree` */
@@ -45,53 +43,53 @@ export function run(cli: Cli, args: ByteString[]): number {
     for (const line of cli.stdinLines()) {
       const names = line.split(" ");
       if (names.length !== 2) die(`Expected two commits on each line, but read '${line}'`);
-      mergeOne(cli, o, names[0]!, names[1]!.trimEnd());
+      report(cli, o, mergeNamed(cli, o, names.map((name) => name.trimEnd())));
     }
     return 0;
   }
   if (o.rest.length !== 2) throw usageError("", usage);
-  return mergeOne(cli, o, o.rest[0]!, o.rest[1]!);
+
+  const result = mergeNamed(cli, o, o.rest);
+  report(cli, o, result);
+  return result.clean ? 0 : 1;
 }
 
-/** One merge of `git merge-tree --write-tree`; 1 when it conflicts. */
-function mergeOne(cli: Cli, o: Options, a: ByteString, b: ByteString): number {
+function mergeNamed(
+  cli: Cli,
+  o: Options,
+  [ours = "", theirs = ""]: readonly ByteString[],
+): MergeTreesResult {
   const { objects } = cli.repo;
-  const [ours, theirs] = [a, b].map((name) => {
-    const id = cli.tryRevision(name, { prefer: "committish" });
-    return (id === undefined ? undefined : peelTo(objects, id, "commit")) ??
-      die(`merge: ${name} - not something we can merge`, 1);
-  }) as [ObjectId, ObjectId];
-  const bases = mergeBases(objects, ours, [theirs]);
-  if (bases.length === 0 && !o.flag("allow-unrelated-histories")) {
-    die(
-      "refusing to merge unrelated histories; pass --allow-unrelated-histories to join them",
-    );
-  }
-  const result = mergeCommits(
-    objects,
-    ours,
-    theirs,
-    { ...mergeSettings(cli), ours: a, theirs: b },
-    bases,
+  const commitOf = (name: ByteString) =>
+    cli.tryCommit(name) ?? die(`merge: ${name} - not something we can merge`, 1);
+  const sides = [commitOf(ours), commitOf(theirs)] as const;
+  const bases = octopusBases(objects, sides);
+
+  return bases.length > 0 || o.flag("allow-unrelated-histories")
+    ? mergeCommits(objects, ...sides, { ...mergeSettings(cli), ours, theirs }, bases)
+    : die("refusing to merge unrelated histories; pass --allow-unrelated-histories to join them");
+}
+
+/** Returns what precedes the path in the records of a conflict. */
+function stageColumns({ stages }: MergeConflict): ByteString[] {
+  return stages.flatMap((side, at) =>
+    side ? `${side.mode.toString(8).padStart(6, "0")} ${side.id} ${at + 1}\t` : []
   );
-  const detailed = o.flag("z") || o.flag("stdin");
-  const end = detailed ? "\0" : "\n";
-  if (o.flag("stdin")) cli.out(`${result.clean ? 1 : 0}\0`);
-  cli.out(result.tree + end);
-  for (const { path, stages } of result.conflicts) {
-    const name = (detailed ? path : quotePath(path, cli.config.bool("core.quotepath", true))) + end;
-    if (o.flag("name-only")) cli.out(name);
-    else {
-      stages.forEach((side, i) =>
-        side !== undefined &&
-        cli.out(`${side.mode.toString(8).padStart(6, "0")} ${side.id} ${i + 1}\t${name}`)
-      );
-    }
-  }
-  if (o.given("messages") ? o.flag("messages") : !result.clean) {
-    cli.out(end);
-    showMerge(cli, result, detailed);
-  }
-  if (o.flag("stdin")) cli.out("\0");
-  return result.clean ? 0 : 1;
+}
+
+/** Prints a result as git-merge-tree(1) has it under "Output". */
+function report(cli: Cli, o: Options, result: MergeTreesResult): void {
+  const isRaw = o.flag("z") || o.flag("stdin");
+  const hasMessages = o.toggle("messages") ?? !result.clean;
+  const files = result.conflicts.flatMap((conflict) => {
+    const name = isRaw
+      ? conflict.path
+      : quotePath(conflict.path, cli.config.bool("core.quotepath", true));
+    return o.flag("name-only") ? name : stageColumns(conflict).map((columns) => columns + name);
+  });
+
+  const messages = hasMessages ? [shownMessages(result, isRaw)] : [];
+  const text = [result.tree, ...files, "", ...messages].join(isRaw ? "\0" : "\n");
+  cli.out(o.flag("stdin") ? `${Number(result.clean)}\0${text}\0` : text);
+  if (hasMessages) warnOfRenameLimit(cli, result);
 }

@@ -24,48 +24,51 @@ const USAGE = "git rebase [options] [--onto BASE] [(UPSTREAM | --root) [BRANCH]]
 
 const STEPS = ["continue", "skip", "abort", "quit", "edit-todo", "show-current-patch"] as const;
 
+/** One line that is not blank. */
+const ONE_LINE = /^(?=\s*\S)[^\n]+$/;
+
 const OPTIONS: OptionSpecs = [
-  { names: ["onto"], kind: "value" },
-  { names: ["keep-base"] },
-  { names: ["no-verify"] },
-  { names: ["q", "quiet"] },
-  { names: ["v", "verbose"] },
-  { names: ["n", "no-stat"], unread: "harmless" },
-  { names: ["stat"], unread: "ignored" },
-  { names: ["signoff"] },
-  { names: ["committer-date-is-author-date"] },
-  { names: ["reset-author-date"] },
-  { names: ["ignore-date"] },
-  { names: ["C"], kind: "value", unread: "ignored" },
-  { names: ["ignore-whitespace"] },
-  { names: ["whitespace"], kind: "value", unread: "ignored" },
-  { names: ["f", "force-rebase"] },
-  { names: ["no-ff"] },
-  { names: ["ff"] },
-  { names: ["continue"] },
-  { names: ["skip"] },
   { names: ["abort"] },
-  { names: ["quit"] },
-  { names: ["edit-todo"] },
-  { names: ["show-current-patch"] },
   { names: ["apply"], unread: "harmless" },
-  { names: ["m", "merge"], unread: "harmless" },
-  { names: ["i", "interactive"] },
-  { names: ["rerere-autoupdate"] },
-  { names: ["empty"], kind: "value" },
-  { names: ["keep-empty"] },
   { names: ["autosquash"] },
-  { names: ["update-refs"] },
-  { names: ["S", "gpg-sign"], kind: "optional" },
   { names: ["autostash"] },
+  { names: ["C"], kind: "value", unread: "ignored" },
+  { names: ["committer-date-is-author-date"] },
+  { names: ["continue"] },
+  { names: ["edit-todo"] },
+  { names: ["empty"], kind: "value" },
   { names: ["x", "exec"], kind: "list" },
-  { names: ["r", "rebase-merges"], kind: "optional" },
+  { names: ["ff"] },
+  { names: ["f", "force-rebase"] },
   { names: ["fork-point"] },
+  { names: ["S", "gpg-sign"], kind: "optional" },
+  { names: ["ignore-date"] },
+  { names: ["ignore-whitespace"] },
+  { names: ["i", "interactive"] },
+  { names: ["keep-base"] },
+  { names: ["keep-empty"] },
+  { names: ["m", "merge"], unread: "harmless" },
+  { names: ["no-ff"] },
+  { names: ["n", "no-stat"], unread: "harmless" },
+  { names: ["no-verify"] },
+  { names: ["onto"], kind: "value" },
+  { names: ["q", "quiet"] },
+  { names: ["quit"] },
+  { names: ["reapply-cherry-picks"] },
+  { names: ["r", "rebase-merges"], kind: "optional" },
+  { names: ["rerere-autoupdate"] },
+  { names: ["reschedule-failed-exec"] },
+  { names: ["reset-author-date"] },
+  { names: ["root"] },
+  { names: ["show-current-patch"] },
+  { names: ["signoff"] },
+  { names: ["skip"] },
+  { names: ["stat"], unread: "ignored" },
   { names: ["s", "strategy"], kind: "value" },
   { names: ["X", "strategy-option"], kind: "list" },
-  { names: ["root"] },
-  { names: ["reschedule-failed-exec"] },
-  { names: ["reapply-cherry-picks"] },
+  { names: ["update-refs"] },
+  { names: ["v", "verbose"] },
+  { names: ["whitespace"], kind: "value", unread: "ignored" },
 ];
 
 /** `git rebase` */
@@ -81,13 +84,14 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   if (step !== undefined) return await resumeRebase(cli, step);
   if (o.rest.length > (o.flag("root") ? 1 : 2)) throw usageError("", USAGE);
   if (o.flag("keep-base")) refuseTogether(o, "keep-base", "onto", "root");
+  refuseTogether(o, "fork-point", "root");
+
   const empty = o.text("empty");
   if (empty !== undefined && !/^(drop|keep|ask)$/i.test(empty)) {
     die(`--empty takes drop, keep or ask, not '${empty}'`);
   }
-  for (const command of o.list("exec")) {
-    if (command.includes("\n")) return cli.error("The command of --exec must fit on one line");
-    if (/^[ \t\r\f\v]*$/.test(command)) return cli.error("--exec needs a command");
+  if (!o.list("exec").every((command) => ONE_LINE.test(command))) {
+    return cli.error("--exec takes a command of exactly one line");
   }
 
   return await rebase(cli, o.rest, rebaseOptions(o));

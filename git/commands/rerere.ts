@@ -4,22 +4,22 @@
  * @module
  */
 import { type ByteString, joinLines, toByteString } from "../_bytes.ts";
-import { listDirectory, readFileIfAny, removeFile, stat, writeFile } from "../_files.ts";
+import { listDirectory, readFileIfAny, stat } from "../_files.ts";
 import { formatHunks } from "../diff/diff_format.ts";
 import { unmergedPaths, unresolve } from "../index_file.ts";
 import type { Pathspec } from "../pathspec.ts";
 import {
+  awaitResolutions,
   clearOpenConflicts,
+  contentConflicts,
   dropVariant,
-  findResolution,
   imagePath,
   isContentConflict,
-  normaliseConflicts,
   readOpenConflicts,
   rerere,
   rerereEnabled,
+  surveyConflicts,
   variantsOf,
-  writeOpenConflicts,
 } from "../verbs/merging/rerere.ts";
 import { makePathspec } from "../verbs/revisions.ts";
 import { die } from "../verbs/context.ts";
@@ -48,29 +48,29 @@ function collectGarbage(cli: Cli): void {
   }
 }
 
+/** Treats known conflicts as new ones. They are rebuilt from the index, as the files are resolved. */
 function forget(cli: Cli, spec: Pathspec): void {
   const index = cli.repo.readIndex();
-  const open = readOpenConflicts(cli);
   unresolve(index, (path) => spec.matches(path));
-  for (
-    const path of unmergedPaths(index).filter((path) =>
-      spec.matches(path) && isContentConflict(index, path)
-    )
-  ) {
-    const conflict = normaliseConflicts(cli, path, toByteString(mergeStages(cli, index, path)));
-    const variant = typeof conflict === "string"
-      ? undefined
-      : findResolution(cli, conflict)?.variant;
-    if (typeof conflict === "string" || variant === undefined) {
-      cli.error(`There is no recorded resolution of '${path}'`);
-      continue;
-    }
-    removeFile(imagePath(cli, variant, "postimage"));
-    writeFile(imagePath(cli, variant, "preimage"), conflict.text);
-    cli.err(`Forgot how you resolved '${path}'\n`);
-    open.set(path, variant);
-  }
-  writeOpenConflicts(cli, open);
+  const paths = contentConflicts(index).filter((path) => spec.matches(path));
+
+  const { known } = surveyConflicts(
+    cli,
+    paths,
+    (path) => toByteString(mergeStages(cli, index, path)),
+  );
+  awaitResolutions(cli, known, readOpenConflicts(cli));
+
+  const forgotten = new Set(known.map(({ path }) => path));
+  cli.err(
+    joinLines(
+      paths.map((path) =>
+        forgotten.has(path)
+          ? `Forgot how you resolved '${path}'`
+          : `error: There is no recorded resolution of '${path}'`
+      ),
+    ),
+  );
 }
 
 /** `git rerere` */

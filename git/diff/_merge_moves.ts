@@ -96,29 +96,37 @@ function trace(job: MergeJob, side: Side, losses: Losses): Moves {
     (path) => losses.files.has(path) || isInLostDirectory(path),
   );
 
-  // Each file votes for where its directory went, and the directories above whose names it keeps.
-  const ballots = new Map<ByteString, Map<ByteString, number>>();
-  for (const { source, target } of matches.values()) {
-    let from = source.old.path;
-    let to = target.new.path;
-    files.set(from, to);
+  for (const { source, target } of matches.values()) files.set(source.old.path, target.new.path);
 
-    do {
-      from = parentOf(from);
-      to = parentOf(to);
-      if (!isInLostDirectory(`${from}/`)) break;
-      const votes = ballots.get(from) ?? new Map<ByteString, number>();
-      ballots.set(from, votes.set(to, (votes.get(to) ?? 0) + 1));
-    } while (to !== "" && `/${from}`.endsWith(`/${to.slice(to.lastIndexOf("/") + 1)}`));
-  }
-  return { files, directories: countVotes(job, side, ballots) };
+  const evidence = [...files].flatMap(([from, to]) => explanations(parentOf(from), parentOf(to)))
+    .filter(({ from }) => isInLostDirectory(`${from}/`));
+  return { files, directories: countVotes(job, side, evidence) };
 }
 
-function countVotes(job: MergeJob, side: Side, ballots: Map<ByteString, Map<ByteString, number>>) {
+interface DirectoryMove {
+  readonly from: ByteString;
+  readonly to: ByteString;
+}
+
+/**
+ * Lists the moves of a directory that would take a file from `source` to `target`: one for each
+ * ending that the two share. For `a/x` and `b/x`, either `a/x` became `b/x`, or `a` became `b`.
+ */
+function explanations(source: ByteString, target: ByteString): DirectoryMove[] {
+  const endings = Array.from(`${source}/`.matchAll(/\//g), ({ index }) => source.slice(index));
+  const without = (path: ByteString, ending: ByteString) =>
+    path.substring(0, path.length - ending.length);
+  return endings.reverse().filter((ending) => `/${target}`.endsWith(ending))
+    .map((ending) => ({ from: without(source, ending), to: without(target, ending) }));
+}
+
+function countVotes(job: MergeJob, side: Side, evidence: readonly DirectoryMove[]) {
   const directories = new Map<ByteString, ByteString>();
-  for (const [directory, votes] of ballots) {
-    const [first, second] = [...votes].sort((a, b) => b[1] - a[1]);
-    if (first![1] !== second?.[1]) directories.set(directory, first![0]);
+  for (const [directory, votes] of Map.groupBy(evidence, ({ from }) => from)) {
+    const [first, second] = [...Map.groupBy(votes, ({ to }) => to).values()].sort((a, b) =>
+      b.length - a.length
+    );
+    if (first!.length !== second?.length) directories.set(directory, first![0]!.to);
     else if (gainsFiles(job, directory, OTHER[side])) {
       job.tell(
         "CONFLICT(directory rename unclear split)",

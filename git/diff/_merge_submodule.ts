@@ -5,12 +5,45 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import { isAncestor } from "../merge_base.ts";
+import { octopusBases, removeRedundant } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo } from "../objects/object_store.ts";
 import { walkCommits } from "../rev_list.ts";
 import type { MergeJob } from "./_merge_job.ts";
 import type { MergeMessage, SubmoduleRepository } from "./merge_types.ts";
+
+/** The kind of message and the explanation for each thing that can prevent the merge. */
+const OBSTACLES = {
+  absent: ["CONFLICT (submodule not initialized)", "it is not checked out"],
+  diverged: ["CONFLICT (submodule)", "its commits have diverged"],
+  incomplete: ["CONFLICT (submodule history not available)", "fetch its missing commits first"],
+  joined: [
+    "CONFLICT (submodule with possible resolution)",
+    "its commits have diverged, but someone has merged them in ",
+  ],
+  rewound: ["CONFLICT (submodule may have rewinds)", "one side moved it back or sideways"],
+  unrelated: ["CONFLICT (submodule lacks merge base)", "each side added it at another commit"],
+} as const satisfies Record<string, readonly [MergeMessage["kind"], ByteString]>;
+
+/** The form of the history that the base and the sides span. */
+interface Shape {
+  /** Whether the base is its one lowest commit. */
+  readonly growsFromBase: boolean;
+  /** Its highest commits. */
+  readonly tips: readonly ObjectId[];
+}
+
+/** Returns the shape of some commits, the base first, if the repository has them all. */
+function shapeOf(
+  { objects }: SubmoduleRepository,
+  commits: readonly ObjectId[],
+): Shape | undefined {
+  if (!commits.every((id) => objects.has(id))) return undefined;
+  return {
+    growsFromBase: octopusBases(objects, commits).join() === commits[0],
+    tips: removeRedundant(objects, commits),
+  };
+}
 
 /** Returns the merged commit. Without one, it has told the user why. */
 export function mergeSubmodule(
@@ -21,41 +54,29 @@ export function mergeSubmodule(
   theirs: ObjectId,
 ): ObjectId | undefined {
   const repository = job.options.submodule?.(path);
-  const giveUp = (kind: MergeMessage["kind"], reason: ByteString): undefined => {
-    job.tell(kind, [path], `Cannot merge the submodule ${path}: ${reason}.`);
-    const commit = repository?.objects.has(theirs) ? repository.abbreviate(theirs) : undefined;
-    job.submodules.push({ path, commit });
-  };
-
-  if (repository === undefined) {
-    return giveUp("CONFLICT (submodule not initialized)", "it is not checked out");
-  }
-  if (base === undefined) {
-    return giveUp("CONFLICT (submodule lacks merge base)", "each side added it at another commit");
-  }
-
-  const { objects } = repository;
-  if (![base, ours, theirs].every((id) => objects.has(id))) {
-    return giveUp("CONFLICT (submodule history not available)", "fetch its missing commits first");
-  }
-  if (![ours, theirs].every((id) => isAncestor(objects, base, id))) {
-    return giveUp("CONFLICT (submodule may have rewinds)", "one side moved it back or sideways");
-  }
-
-  for (const [older, newer] of [[ours, theirs], [theirs, ours]] as const) {
-    if (!isAncestor(objects, older, newer)) continue;
-    const text = `The submodule ${path} moves ahead to ${newer}, which contains both sides.`;
+  const shape = repository && base ? shapeOf(repository, [base, ours, theirs]) : undefined;
+  const [tip, otherTip] = shape?.growsFromBase ? shape.tips : [];
+  if (tip !== undefined && otherTip === undefined) {
+    const text = `The submodule ${path} moves ahead to ${tip}, which contains both sides.`;
     job.tell("Fast forwarding submodule", [path], text);
-    return newer;
+    return tip;
   }
 
-  const merges = job.isVirtual ? [] : earliestMerges(repository, ours, theirs);
-  if (merges.length === 0) return giveUp("CONFLICT (submodule)", "its commits have diverged");
-  const names = merges.map((id) => repository.abbreviate(id)).join(" and in ");
-  return giveUp(
-    "CONFLICT (submodule with possible resolution)",
-    `its commits have diverged, but someone has merged them in ${names}`,
-  );
+  // The explanation is the most specific one that the findings support.
+  const merges = otherTip && !job.isVirtual ? earliestMerges(repository!, ours, theirs) : [];
+  const findings = [
+    [merges[0], OBSTACLES.joined],
+    [otherTip, OBSTACLES.diverged],
+    [shape, OBSTACLES.rewound],
+    [repository, base ? OBSTACLES.incomplete : OBSTACLES.unrelated],
+  ] as const;
+  const [kind, reason] = findings.find(([found]) => found)?.[1] ?? OBSTACLES.absent;
+  const names = merges.map((id) => repository!.abbreviate(id)).join(" and in ");
+  job.tell(kind, [path], `Cannot merge the submodule ${path}: ${reason}${names}.`);
+
+  const commit = repository?.objects.has(theirs) ? repository.abbreviate(theirs) : undefined;
+  job.submodules.push({ path, commit });
+  return undefined;
 }
 
 /** The commits that contain both `a` and `b`, while none of their parents does. */

@@ -29,17 +29,23 @@ export function reshape(
   directory: ByteString,
 ): ObjectId {
   const names = directory.split("/").filter((name) => name !== "");
-  const placesIn = (top: ObjectId) =>
-    names.length === 0 ? outerPlaces(store, top) : namedPlace(store, top, names);
-  const bestOf = (places: Place[], pattern: ObjectId) => {
-    const likeness = likenessTo(store, pattern);
-    return places.map((place) => ({ ...place, fit: likeness(place.tree) }))
-      .reduce((best, place) => place.fit > best.fit ? place : best);
-  };
+  const readings = [
+    { host: model, guest: tree, shape: (place: Place) => graft(store, model, place.names, tree) },
+    { host: tree, guest: model, shape: (place: Place) => place.tree },
+  ];
 
-  const inModel = bestOf([{ names: [], tree: model }, ...placesIn(model)], tree);
-  const inTree = bestOf([{ names: [], tree }, ...placesIn(tree)], model);
-  return inTree.fit > inModel.fit ? inTree.tree : graft(store, model, inModel.names, tree);
+  // Every place of either reading is one guess, and all compete in a single ranking.
+  const guesses = readings.flatMap(({ host, guest, shape }) => {
+    const likeness = likenessTo(store, guest);
+    const inner = names.length === 0 ? outerPlaces(store, host) : namedPlace(store, host, names);
+    return [{ names: [], tree: host }, ...inner].map((place) => ({
+      place,
+      shape,
+      fit: likeness(place.tree),
+    }));
+  });
+  const { shape, place } = guesses.sort((a, b) => b.fit - a.fit)[0]!;
+  return shape(place);
 }
 
 function subdirectories(store: ObjectStore, { names, tree }: Place): Place[] {

@@ -6,8 +6,7 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { looksBinary } from "./diff_format.ts";
-import type { LineDiffOptions } from "./line_diff.ts";
-import { DEFAULT_MARKER_SIZE, mergeFile } from "./merge_file.ts";
+import { mergeFile, type MergeFileOptions } from "./merge_file.ts";
 
 /** The input of a merge driver. */
 export interface MergeDriverInput {
@@ -34,54 +33,45 @@ export interface MergeAttributes {
   markerSize?: number;
 }
 
-/** Options of {@linkcode mergeContents}. */
-export interface MergeContentsOptions {
-  /** Labels behind the markers. */
-  labels: { ours: ByteString; base: ByteString; theirs: ByteString };
-  /** The merge attributes. */
-  attributes?: MergeAttributes | undefined;
-  /** Kind of markers. Default `merge`. */
-  style?: "merge" | "diff3" | "zdiff3";
-  /** Resolve conflicts by a side. */
-  favor?: "ours" | "theirs" | "union" | undefined;
-  /** The rules for comparing lines. */
-  whitespace?: LineDiffOptions | undefined;
-  /** Added to the length of markers. Default 0. */
-  markerGrowth?: number;
-  /** The result is only the base of another merge: what cannot be merged stays as it was. */
-  virtual?: boolean;
+/** The choices that the built-in drivers follow. */
+interface Policy {
+  /** The rules for comparing lines and marking conflicts. */
+  readonly lines: MergeFileOptions;
+  /** The winner of a conflict. `base` can only win a whole file, and `union` only lines. */
+  readonly preferred: "base" | "ours" | "theirs" | "union" | undefined;
+  /** Called when a whole file has no winner, and stays as we have it. */
+  onUndecided(): void;
 }
 
-/** Merges three contents. `binary` means that there was nothing to do but take ours. */
-export function mergeContents(
-  path: ByteString,
-  base: Uint8Array,
-  ours: Uint8Array,
-  theirs: Uint8Array,
-  options: MergeContentsOptions,
-): { data: Uint8Array; outcome: "clean" | "conflict" | "binary" } {
-  const { attributes, virtual, favor } = options;
-  const driver = attributes?.driver ?? "text";
-  const markerSize = (attributes?.markerSize ?? DEFAULT_MARKER_SIZE) +
-    (options.markerGrowth ?? 0);
-  if (typeof driver === "function") {
-    const { data, clean } = driver({ path, base, ours, theirs, markerSize });
-    return { data, outcome: clean ? "clean" : "conflict" };
-  }
-  if (driver === "binary" || looksBinary(base) || looksBinary(ours) || looksBinary(theirs)) {
-    if (virtual) return { data: base, outcome: "clean" };
-    return {
-      data: favor === "theirs" ? theirs : ours,
-      outcome: favor === "ours" || favor === "theirs" ? "clean" : "binary",
-    };
-  }
-  const { data, conflicts } = mergeFile(base, ours, theirs, {
-    ...options.whitespace,
-    algorithm: "histogram",
-    labels: options.labels,
-    style: options.style ?? "merge",
-    favor: driver === "union" ? "union" : virtual ? undefined : favor,
-    markerSize,
-  });
-  return { data, outcome: conflicts > 0 ? "conflict" : "clean" };
+function byWholeFile({ preferred = "union", onUndecided }: Policy): MergeDriver {
+  if (preferred !== "union") return (input) => ({ data: input[preferred], clean: true });
+  return ({ ours }) => {
+    onUndecided();
+    return { data: ours, clean: false };
+  };
+}
+
+function byLines({ lines, preferred }: Policy, fallback: MergeDriver): MergeDriver {
+  const favor = preferred === "base" ? undefined : preferred;
+  return (input) => {
+    const { base, ours, theirs, markerSize } = input;
+    if ([base, ours, theirs].some((data) => looksBinary(data))) return fallback(input);
+
+    const { data, conflicts } = mergeFile(base, ours, theirs, {
+      ...lines,
+      algorithm: "histogram",
+      favor,
+      markerSize,
+    });
+    return { data, clean: conflicts === 0 };
+  };
+}
+
+/** Returns the function that a value of the `merge` attribute stands for. */
+export function contentMerger(driver: MergeAttributes["driver"], policy: Policy): MergeDriver {
+  if (typeof driver === "function") return driver;
+
+  const whole = byWholeFile(policy);
+  if (driver === "binary") return whole;
+  return byLines(driver === "union" ? { ...policy, preferred: driver } : policy, whole);
 }

@@ -83,7 +83,6 @@ export function mergeFile(
   const texts = { base: new Lines(base), ours: new Lines(ours), theirs: new Lines(theirs) };
   // Indentation differs between the sides, and could put the same change at two places.
   const rules = { ...options, indentHeuristic: false };
-  const { style = "merge", level = "zealous" } = options;
 
   const sideOf = (lines: Lines) => ({
     lines,
@@ -93,14 +92,8 @@ export function mergeFile(
   const [ourChanges, theirChanges] = widenDoubtfulChanges(texts.base, sides, rules);
   if (ourChanges.length === 0 && theirChanges.length > 0) return { data: theirs, conflicts: 0 };
 
-  let chunks = changedChunks(ourChanges, theirChanges);
-  if (level !== "minimal") {
-    const narrows = level !== "eager" && style !== "diff3";
-    chunks = chunks.flatMap((chunk) =>
-      chunk.winner === "conflict" ? examineConflict(chunk, texts, rules, narrows) : chunk
-    );
-    if (narrows && style === "merge") chunks = joinConflicts(chunks, texts.ours, level);
-  }
+  const coarse = changedChunks(ourChanges, theirChanges);
+  const chunks = options.level === "minimal" ? coarse : redraw(coarse, texts, rules);
 
   const conflicts = options.favor ? 0 : chunks.filter(({ winner }) => winner === "conflict").length;
   return { data: render(chunks, texts, options), conflicts };
@@ -167,32 +160,49 @@ function bytesOf(lines: Lines, { start, end }: Range): Uint8Array {
   return bytesOfLines(lines, start, end);
 }
 
-/** Compares the two sides of a conflict, and returns what remains of it. */
-function examineConflict(
-  chunk: Chunk,
-  texts: Texts,
-  options: MergeFileOptions,
-  narrows: boolean,
-): Chunk[] {
-  const differences = compareLines(
-    new Lines(bytesOf(texts.ours, chunk.ours)),
-    new Lines(bytesOf(texts.theirs, chunk.theirs)),
-    options,
-  );
-  if (differences.length === 0) return [{ ...chunk, winner: "ours" }];
-  if (!narrows) return [chunk];
+/** A stretch of the result that needs a decision, and the chunk that it lies in. */
+interface Spot extends Chunk {
+  readonly source: Chunk;
+}
 
-  const range = (origin: Range, start: number, count: number) => ({
-    start: origin.start + start,
-    end: origin.start + start + count,
+/** Lists the places in a conflict at which the sides differ from each other. */
+function disagreements(source: Chunk, texts: Texts, options: MergeFileOptions): Spot[] {
+  const linesOf = (side: Version) => new Lines(bytesOf(texts[side], source[side]));
+  const within = ({ start }: Range, offset: number, count: number) => ({
+    start: start + offset,
+    end: start + offset + count,
   });
-  const parts = differences.map(({ oldStart, oldCount, newStart, newCount }) => ({
-    ...chunk,
-    ours: range(chunk.ours, oldStart, oldCount),
-    theirs: range(chunk.theirs, newStart, newCount),
+
+  return compareLines(linesOf("ours"), linesOf("theirs"), options).map((change) => ({
+    ...source,
+    source,
+    ours: within(source.ours, change.oldStart, change.oldCount),
+    theirs: within(source.theirs, change.newStart, change.newCount),
   }));
-  // The base's lines cannot be divided among the parts, so a style that shows them keeps one.
-  return options.style === "zdiff3" ? [spanning(parts[0]!, parts.at(-1)!)] : parts;
+}
+
+/** The way in which a style puts markers around disagreements. */
+interface Framing {
+  /** Whether two neighbors get markers of their own. */
+  separates(above: Spot, below: Spot): boolean;
+  /** Returns the conflict that is shown for the spots from `first` to `last`. */
+  frame(first: Spot, last: Spot): Chunk;
+}
+
+function framingOf({ style = "merge", level }: MergeFileOptions, ours: Lines): Framing {
+  // The base's lines cannot be divided, so a style that shows them has one frame for each chunk.
+  const byChunk = (above: Spot, below: Spot) => above.source !== below.source;
+  const byGap = ({ ours: { end: start } }: Spot, { ours: { start: end } }: Spot) =>
+    end - start > MAX_LINES_INSIDE &&
+    (level !== "zealous-alnum" || /[A-Za-z0-9]/.test(toByteString(bytesOf(ours, { start, end }))));
+
+  if (level === "eager" || style === "diff3") {
+    return {
+      separates: byChunk,
+      frame: ({ source }) => source,
+    };
+  }
+  return { separates: style === "merge" ? byGap : byChunk, frame: spanning };
 }
 
 function spanning(first: Chunk, last: Chunk): Chunk {
@@ -200,20 +210,24 @@ function spanning(first: Chunk, last: Chunk): Chunk {
   return { winner: "conflict", base: range("base"), ours: range("ours"), theirs: range("theirs") };
 }
 
-/** Joins conflicts that have too little between them to be worth showing apart. */
-function joinConflicts(chunks: Chunk[], ours: Lines, level: MergeFileOptions["level"]): Chunk[] {
-  const isSlight = (start: number, end: number) =>
-    end - start <= MAX_LINES_INSIDE ||
-    (level === "zealous-alnum" && !/[A-Za-z0-9]/.test(toByteString(bytesOf(ours, { start, end }))));
+/** Draws the borders of conflicts anew, around the places where the sides really disagree. */
+function redraw(chunks: readonly Chunk[], texts: Texts, options: MergeFileOptions): Chunk[] {
+  const spots = chunks.flatMap((source): Spot[] => {
+    const found = source.winner === "conflict" ? disagreements(source, texts, options) : [];
+    const winner = source.winner === "theirs" ? "theirs" : "ours";
+    return found.length > 0 ? found : [{ ...source, source, winner }];
+  });
 
-  const joined: Chunk[] = [];
-  for (const chunk of chunks) {
-    const previous = joined.at(-1);
-    const joins = previous?.winner === "conflict" && chunk.winner === "conflict" &&
-      isSlight(previous.ours.end, chunk.ours.start);
-    joined.push(joins ? spanning(joined.pop()!, chunk) : chunk);
-  }
-  return joined;
+  const { separates, frame } = framingOf(options, texts.ours);
+  const isOpen = (at: number) => spots[at]?.winner === "conflict";
+  const borders = [...spots.keys()].filter((at) =>
+    !isOpen(at - 1) || !isOpen(at) || separates(spots[at - 1]!, spots[at]!)
+  );
+
+  return borders.map((start, at) => {
+    const end = borders[at + 1] ?? spots.length;
+    return isOpen(start) ? frame(spots[start]!, spots[end - 1]!) : spots[start]!;
+  });
 }
 
 /** Writes our text, with the chunks that we do not win replaced. */

@@ -4,7 +4,7 @@
  * @module
  */
 import { type ByteString, toByteString, trimSpace } from "../_bytes.ts";
-import { readTextIfAny } from "../_files.ts";
+import { exists, readTextIfAny } from "../_files.ts";
 import { formatDate } from "../date.ts";
 import type { GitIndex } from "../index_file.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
@@ -13,11 +13,12 @@ import { parseSignature } from "../objects/objects.ts";
 import { bodyOf, subjectOf } from "../pretty.ts";
 import type { MakeCommitOptions } from "./commit.ts";
 import type { StatusSettings } from "./status.ts";
-import type { CommitOrigin } from "./commit_index.ts";
+import type { CommitOrigin } from "./merging/merge_state.ts";
 import { type Context, die, Exit } from "./context.ts";
-import { cleanupMessage, commentCharacter } from "./message.ts";
+import { addSignoff, cleanupMessage } from "./message.ts";
 import { longStatus, type StatusInfo } from "./status_text.ts";
 import { showVerbose } from "./_verbose_status.ts";
+import { interpretTrailers } from "./add_trailers.ts";
 
 /** How a message is cleaned, once the default is settled. */
 export type Cleanup = "strip" | "whitespace" | "scissors" | "verbatim";
@@ -42,12 +43,10 @@ export interface CommitRequest {
 }
 
 /** A message before the editor sees it. */
-export interface ComposedMessage {
+export interface Draft {
   text: ByteString;
   /** The source of the message, as arguments of the hook `prepare-commit-msg`. */
   source: ByteString[];
-  /** A merge's message that has a line of scissors already. */
-  hasScissors: boolean;
 }
 
 /** The line below which nothing belongs to the message. */
@@ -73,9 +72,6 @@ function messageOf(context: Context, name: ByteString): ByteString {
   return readCommit(context.repo.objects, commitNamed(context, name)).message;
 }
 
-/** A message, or a part of one, with the hook's words for where it is from (githooks). */
-type Draft = Pick<ComposedMessage, "text" | "source">;
-
 /** The text that the options supply, if they supply any. */
 function givenDraft(context: Context, { options, fixup, reuse }: CommitRequest): Draft | undefined {
   const source = ["message"];
@@ -94,24 +90,29 @@ function givenDraft(context: Context, { options, fixup, reuse }: CommitRequest):
   return { text: messageOf(context, reuse), source: ["commit", reuse] };
 }
 
-/** The text that a merge, a squashed merge or a cherry-pick has left for this commit. */
-function pendingDraft(context: Context): Draft | undefined {
-  const squash = readTextIfAny(context.gitPath("SQUASH_MSG"));
-  const merge = readTextIfAny(context.gitPath("MERGE_MSG"));
-  if (squash === undefined && merge === undefined) return undefined;
-  return {
-    text: (squash ?? "") + (merge ?? ""),
-    source: [squash === undefined ? "merge" : "squash"],
-  };
-}
+/** The hook's words for a message that starts empty. */
+const BLANK_SOURCES: Record<CommitOrigin, ByteString[]> = {
+  "cherry-pick": ["commit", "CHERRY_PICK_HEAD"],
+  commit: [],
+  merge: ["merge"],
+  rebase: ["commit", "CHERRY_PICK_HEAD"],
+};
 
-function templateDraft({ template, origin }: CommitRequest): Draft {
-  if (template !== undefined) {
-    const text = readTextIfAny(template) ?? die(`Cannot read '${template}': the file is missing`);
-    return { text, source: ["template"] };
-  }
-  if (origin === "commit") return { text: "", source: [] };
-  return { text: "", source: origin === "merge" ? ["merge"] : ["commit", "CHERRY_PICK_HEAD"] };
+/** The text of the files that other commands have left for this commit, or else of the template. */
+function storedDraft(context: Context, { template, origin }: CommitRequest): Draft {
+  const left = ["squash", "merge"].map((word) => ({
+    word,
+    path: context.gitPath(`${word.toUpperCase()}_MSG`),
+  }))
+    .filter(({ path }) => exists(path));
+  const files = left.length > 0 || template === undefined
+    ? left
+    : [{ word: "template", path: template }];
+
+  const texts = files.map(({ path }) =>
+    readTextIfAny(path) ?? die(`Cannot read '${path}': the file is missing`)
+  );
+  return { text: texts.join(""), source: files[0] ? [files[0].word] : BLANK_SOURCES[origin] };
 }
 
 /** The start of a message that `rebase --autosquash` is to fold into another commit. */
@@ -126,17 +127,24 @@ function autosquashSubject(context: Context, { options, fixup, reuse }: CommitRe
   return reusesTarget ? marker : `${marker}${subjectOf(messageOf(context, target))}\n\n`;
 }
 
-/** Takes the message from wherever the options say. */
-export function composeMessage(context: Context, request: CommitRequest): ComposedMessage {
-  const draft = givenDraft(context, request) ?? pendingDraft(context) ?? templateDraft(request);
-  const text = autosquashSubject(context, request) + draft.text;
+/** Returns the message that the options ask for, as the editor is to get it. */
+export function composeMessage(context: Context, request: CommitRequest): Draft {
+  const { options: { signoff, squash, trailer = [] }, cleanup } = request;
+  const { text, source } = givenDraft(context, request) ?? storedDraft(context, request);
 
   // The blank lines of a template are places to write in.
-  const keepsLayout = request.cleanup === "verbatim" || draft.source[0] === "template";
+  const mode = cleanup === "verbatim" || source[0] === "template" ? "verbatim" : "whitespace";
+  const filters: ((text: ByteString) => ByteString)[] = [
+    (text) => cleanupMessage(autosquashSubject(context, request) + text, mode, "#"),
+    (text) => signoff ? addSignoff(context, text) : text,
+    (text) =>
+      trailer.length > 0
+        ? interpretTrailers(context, text, trailer.map((text) => ({ text })))
+        : text,
+  ];
   return {
-    text: keepsLayout ? text : cleanupMessage(text, "whitespace", "#"),
-    source: request.options.squash === undefined ? draft.source : ["message", ""],
-    hasScissors: text.includes(scissors(commentCharacter(context, text))),
+    text: filters.reduce((text, filter) => filter(text), text),
+    source: squash === undefined ? source : ["message", ""],
   };
 }
 
@@ -188,13 +196,14 @@ export function messageTemplate(
     info: StatusInfo;
     settings: StatusSettings;
     index: GitIndex;
-    hasScissors: boolean;
+    /** The message above it. */
+    text: ByteString;
   },
 ): ByteString {
   const { comment, settings } = details;
   const { amend, cleanup, verbose } = request;
   const cutsAll = cleanup === "scissors";
-  const cut = details.hasScissors ? "" : explainedScissors(comment);
+  const cut = details.text.includes(scissors(comment)) ? "" : explainedScissors(comment);
 
   const notes = [
     conclusion(request),
@@ -240,29 +249,45 @@ function substanceOf(message: ByteString): ByteString {
     .filter((line) => trimSpace(line) !== "" && !line.startsWith("Signed-off-by: ")).join("\n");
 }
 
+/** Returns the texts that a message can have without a word from the user, each with its fault. */
+function boilerplate(
+  { template, fixup, cleanup }: CommitRequest,
+  message: ByteString,
+  comment: string,
+): Map<ByteString, string> {
+  const address = fixup?.prefix === "amend" ? /^amend! (.+\n?)*/.exec(message)?.[0] : "";
+  const offered = template && cleanup !== "verbatim" ? readTextIfAny(template) : "";
+
+  // Where two are the same text, the later and plainer description wins.
+  return new Map([
+    [
+      substanceOf(address ?? ""),
+      "Aborting commit due to empty commit message below the line 'amend!'.",
+    ],
+    [
+      substanceOf(cleanupMessage(offered ?? "", cleanup, comment)),
+      "Nothing was committed, because the message is still the template.",
+    ],
+    ["", "Aborting commit due to empty commit message."],
+  ]);
+}
+
 /** Cleans the text that the editor and the hooks have left. Fails if the user wrote nothing. */
 export function acceptMessage(
-  { options, cleanup, verbose, template, fixup }: CommitRequest,
+  request: CommitRequest,
   text: ByteString,
   comment: string,
 ): ByteString {
-  const clean = (text: ByteString) => cleanupMessage(text, cleanup, comment);
-  const message = clean(verbose > 0 ? cleanupMessage(text, "cut", comment) : text);
-  if (options.allowEmptyMessage) return message;
+  const { options, cleanup, verbose } = request;
+  const message = cleanupMessage(
+    verbose > 0 ? cleanupMessage(text, "cut", comment) : text,
+    cleanup,
+    comment,
+  );
 
-  // With `verbatim`, every byte counts as the user's.
-  const isVerbatim = cleanup === "verbatim";
-  const written = isVerbatim ? message : substanceOf(message);
-  const offered = template === undefined || isVerbatim ? "" : readTextIfAny(template) ?? "";
-  const objections = {
-    "Aborting commit due to empty commit message.": written === "",
-    "Nothing was committed, because the message is still the template.":
-      written === substanceOf(clean(offered)),
-    "Aborting commit due to empty commit message below the line 'amend!'.":
-      fixup?.prefix === "amend" && message.startsWith("amend! ") &&
-      substanceOf(bodyOf(message)) === "",
-  };
-  const objection = Object.entries(objections).find(([, holds]) => holds);
-  if (objection !== undefined) throw new Exit(1, `${objection[0]}\n`);
-  return message;
+  // With `verbatim`, even blank lines count as the user's.
+  const written = substanceOf(message) || (cleanup === "verbatim" ? message : "");
+  const fault = boilerplate(request, message, comment).get(written);
+  if (fault === undefined || options.allowEmptyMessage) return message;
+  throw new Exit(1, `${fault}\n`);
 }

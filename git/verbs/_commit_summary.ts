@@ -3,7 +3,6 @@
  *
  * @module
  */
-import type { ByteString } from "../_bytes.ts";
 import { formatDate } from "../date.ts";
 import { diffStats, formatShortStat, formatSummary } from "../diff/diff_format.ts";
 import { diffTrees } from "../diff/tree_diff.ts";
@@ -18,28 +17,28 @@ import type { Context } from "./context.ts";
 export function reportNewCommit(
   context: Context,
   id: ObjectId,
-  baseTree: ObjectId | undefined,
-  branch: ByteString | undefined,
-  root: boolean,
-  author: ByteString,
-  committer: ByteString,
-  show?: { date: boolean },
+  { isFirst, showsDate }: { isFirst: boolean; showsDate: boolean },
 ): void {
   const { repo } = context;
   const made = readCommit(repo.objects, id);
-  const where = branch === undefined ? "detached HEAD" : branch.replace(/^refs\/heads\//, "");
+  const where = repo.headBranch()?.replace(/^refs\/heads\//, "") ?? "detached HEAD";
   context.out(
-    `[${where}${root ? " (root-commit)" : ""} ${context.abbrev(id)}] ${subjectOf(made.message)}\n`,
+    `[${where}${isFirst ? " (root-commit)" : ""} ${context.abbrev(id)}] ${
+      subjectOf(made.message)
+    }\n`,
   );
-  const a = parseSignature(author), c = parseSignature(committer);
+  const a = parseSignature(made.author), c = parseSignature(made.committer);
   if (a.name !== c.name || a.email !== c.email) context.out(` Author: ${a.name} <${a.email}>\n`);
-  if (show?.date ?? (a.time !== c.time || a.zone !== c.zone)) {
+  if (showsDate) {
     context.out(` Date: ${formatDate(a.time, a.zone, { type: "default" })}\n`);
   }
   if (made.parents.length > 1) return;
   const d = new DiffOutput();
   d.findRenames = true;
-  const pairs = d.process(context, diffTrees(repo.objects, baseTree, made.tree));
+  const pairs = d.process(
+    context,
+    diffTrees(repo.objects, context.treeOf(made.parents[0]), made.tree),
+  );
   const format = d.format(context);
   const stats = diffStats(repo.objects, pairs, format);
   if (stats.length > 0) context.out(formatShortStat(stats));

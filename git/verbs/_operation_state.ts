@@ -9,6 +9,7 @@ import { peelTo } from "../objects/object_store.ts";
 import { isHex } from "../objects/objects.ts";
 import { expandRef } from "../revision.ts";
 import type { Context } from "./context.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
 
 /** Some lines of `status`, and the hints that follow them unless hints are off. */
 export interface Remark {
@@ -50,27 +51,43 @@ function rebaseTarget(context: Context): ByteString {
   return shortened(context, stateFile(context, "rebase-merge/onto") ?? "");
 }
 
-/** Where a detached HEAD is said to be: `HEAD detached at v1.0`. */
-export function detachedLine(context: Context): { words: ByteString; name: ByteString } {
+/** The landmark by which a detached HEAD is described. */
+interface Landmark {
+  words: ByteString;
+  name: ByteString;
+}
+
+const CHECKOUT = /^checkout: moving from .* to (?<typed>[^ \n]*)/;
+
+/** Returns what to call a commit: `typed`, while that means this commit and nothing else. */
+function lastingName(context: Context, typed: ByteString, id: ObjectId): ByteString {
+  const { repo } = context;
+  const meanings = expandRef(repo, typed);
+  const holds = meanings.map((ref) => peelTo(repo.objects, ref.id, "commit")).join() === id;
+  return holds && typed !== "HEAD"
+    ? meanings[0]!.name.replace(/^refs\/(remotes|tags)\//, "")
+    : context.abbrev(id);
+}
+
+/** Yields the landmarks that there are, the most recent first. */
+function* landmarks(context: Context): Generator<Landmark> {
+  const kind = isInteractive(context) ? "interactive rebase" : "rebase";
   if (isRebasing(context)) {
-    const kind = isInteractive(context) ? "interactive rebase" : "rebase";
-    return { words: `${kind} in progress; onto `, name: rebaseTarget(context) };
+    yield { words: `${kind} in progress; onto `, name: rebaseTarget(context) };
   }
 
-  const { repo } = context;
-  const checkout = repo.refs.readLog("HEAD")
-    ?.findLast(({ message }) => /^checkout: moving from .* to /.test(message));
-  if (checkout === undefined) return { words: "Not currently on any branch.", name: "" };
+  for (const { message, newId } of context.repo.refs.readLog("HEAD")?.toReversed() ?? []) {
+    const typed = CHECKOUT.exec(message)?.groups?.typed;
+    if (typed === undefined) continue;
+    const words = `HEAD detached ${context.repo.head() === newId ? "at" : "from"} `;
+    yield { words, name: lastingName(context, typed, newId) };
+  }
+}
 
-  // The name that the user typed is good for as long as it means the same commit.
-  const typed = checkout.message.trimEnd().split(" ").at(-1)!;
-  const [ref, ...rivals] = typed === "HEAD" ? [] : expandRef(repo, typed);
-  const holds = ref !== undefined && rivals.length === 0 &&
-    peelTo(repo.objects, ref.id, "commit") === checkout.newId;
-  return {
-    words: `HEAD detached ${repo.head() === checkout.newId ? "at" : "from"} `,
-    name: holds ? ref.name.replace(/^refs\/(tags|remotes)\//, "") : context.abbrev(checkout.newId),
-  };
+/** Where a detached HEAD is said to be: `HEAD detached at v1.0`. */
+export function detachedLine(context: Context): Landmark {
+  const [nearest = { words: "Not currently on any branch.", name: "" }] = landmarks(context);
+  return nearest;
 }
 
 /** A line of a todo list that begins with one of its commands; comments and blank lines do not. */
@@ -123,13 +140,6 @@ export interface StateSettings {
   amend: boolean;
 }
 
-/** Whether HEAD has left the commit that `edit` stopped at, while changes wait to be committed. */
-function splitting(context: Context, settings: StateSettings): boolean {
-  const stoppedAt = stateFile(context, "rebase-merge/amend");
-  return (settings.dirty || settings.amend) && stoppedAt !== undefined &&
-    stoppedAt !== context.repo.head();
-}
-
 /** The ways out of an operation that applies one commit after another. */
 function waysOut(command: string, goOn: string): ByteString[] {
   return [
@@ -141,20 +151,6 @@ function waysOut(command: string, goOn: string): ByteString[] {
 
 const AFTER_CONFLICTS = "after you resolve the conflicts";
 const ALL_RESOLVED = "no conflict is left; to go on";
-
-/** The reasons for which a rebase waits. */
-const REBASE_STOPS = {
-  conflicts: { state: "is unfinished", hints: waysOut("rebase", AFTER_CONFLICTS) },
-  resolved: { state: "is unfinished", hints: [`${ALL_RESOLVED}: git rebase --continue`] },
-  split: {
-    state: "has paused, and a commit is being split",
-    hints: ["after you commit all the parts: git rebase --continue"],
-  },
-  edit: {
-    state: "has paused, so that you can edit a commit",
-    hints: ["to change the commit: git commit --amend", "to go on: git rebase --continue"],
-  },
-};
 
 /** Describes one kind of operation, if it is in progress. */
 type Detector = (context: Context, settings: StateSettings) => Remark | undefined;
@@ -169,18 +165,24 @@ const merge: Detector = (context, { unmerged }) => {
     : { lines: ["A merge is ready to be committed."], hints: ["to finish it: git commit"] };
 };
 
-const rebase: Detector = (context, settings) => {
+/** Describes a rebase in one way, with each piece of advice that applies at the moment. */
+const rebase: Detector = (context, { unmerged, dirty, amend }) => {
   if (!isRebasing(context)) return undefined;
-  const isPicking = stateFile(context, "MERGE_MSG") !== undefined;
-  const pause = splitting(context, settings) ? "split" : "edit";
-  const stop = settings.unmerged ? "conflicts" : isPicking ? "resolved" : pause;
-  const { state, hints } = REBASE_STOPS[stop];
+  const isMidStep = unmerged || stateFile(context, "MERGE_MSG") !== undefined;
+  const branch = shortened(context, stateFile(context, "rebase-merge/head-name") ?? "HEAD");
+  const state = isMidStep ? "is in the middle of a step" : "has paused";
 
-  const branch = stateFile(context, "rebase-merge/head-name");
-  const subject = branch?.startsWith("refs/")
-    ? `The rebase of '${shortened(context, branch)}' onto '${rebaseTarget(context)}'`
-    : "The rebase";
-  return { lines: [`${subject} ${state}.`], hints: stop === "edit" && settings.amend ? [] : hints };
+  const [goOn, ...retreats] = waysOut("rebase", unmerged ? AFTER_CONFLICTS : "to go on");
+  const advice: [applies: boolean, hints: ByteString[]][] = [
+    [!isMidStep && !amend, ["to change the last commit: git commit --amend"]],
+    [!isMidStep && dirty, ["to make another commit: git commit -a"]],
+    [true, [goOn!]],
+    [isMidStep, retreats],
+  ];
+  return {
+    lines: [`The rebase of '${branch}' onto '${rebaseTarget(context)}' ${state}.`],
+    hints: advice.flatMap(([applies, hints]) => applies ? hints : []),
+  };
 };
 
 /** The commands that replay commits: their word in `sequencer/todo`, and their ref. */

@@ -8,6 +8,7 @@ import { diffIndexWorktree, diffTreeIndex } from "../status.ts";
 import { DiffOutput } from "./diff_output.ts";
 import type { Context } from "./context.ts";
 import { headTree, parentTree } from "./head_tree.ts";
+import { joinLines } from "../_bytes.ts";
 
 /** The changes that `-v` shows: staged, and from level 2 unstaged. */
 export function showVerbose(
@@ -17,27 +18,31 @@ export function showVerbose(
   amend: boolean,
   comment?: string,
 ): void {
-  const prefix = comment === undefined ? "" : `${comment} `;
-  const d = new DiffOutput();
-  d.patch = d.given = true;
-  d.applyConfig(context);
-  if (level > 1) [d.output.oldPrefix, d.output.newPrefix] = ["c/", "i/"];
+  const { repo } = context;
   const tree = amend ? parentTree(context) : headTree(context);
-  const staged = d.process(context, diffTreeIndex(context.repo, tree, index, { cached: true }));
-  if (level > 1 && staged.length > 0) {
-    context.out(
-      `${comment === undefined ? "" : `${comment}\n`}${prefix}Changes to be committed:\n`,
-    );
-  }
-  context.out(d.show(context, staged, false));
-  if (level > 1) {
-    const unstaged = diffIndexWorktree(context.repo, index);
-    if (unstaged.length > 0) {
-      context.out(`${prefix}${"-".repeat(50)}\n${prefix}Changes not staged for commit:\n`);
-      const e = Object.assign(new DiffOutput(), d, {
-        output: { ...d.output, oldPrefix: "i/", newPrefix: "w/" },
-      });
-      context.out(e.show(context, unstaged, false));
+  const sections = [
+    {
+      compare: () => diffTreeIndex(repo, tree, index, { cached: true }),
+      heading: [...comment === undefined ? [] : [""], "Changes to be committed:"],
+      prefixes: { oldPrefix: "c/", newPrefix: "i/" },
+    },
+    {
+      compare: () => diffIndexWorktree(repo, index),
+      heading: ["-".repeat(50), "Changes not staged for commit:"],
+      prefixes: { oldPrefix: "i/", newPrefix: "w/" },
+    },
+  ].slice(0, level);
+
+  for (const { compare, heading, prefixes } of sections) {
+    const diff = Object.assign(new DiffOutput(), { patch: true, given: true });
+    diff.applyConfig(context);
+    const pairs = diff.process(context, compare());
+
+    // A lone section needs nothing to tell it from another.
+    if (sections.length > 1 && pairs.length > 0) {
+      Object.assign(diff.output, prefixes);
+      context.out(joinLines(heading.map((line) => `${comment ?? ""} ${line}`.trim())));
     }
+    context.out(diff.show(context, pairs, false));
   }
 }

@@ -133,6 +133,21 @@ const MARKED_AT: Record<Halt, readonly PickAction[]> = {
   empty: ["cherry-pick"],
 };
 
+/** The purpose of each request, for the help at a conflict. */
+const PURPOSES: Record<Resumption, string> = {
+  continue: "To go on:                ",
+  skip: "To leave this commit out:",
+  abort: "To undo all of it:       ",
+};
+
+function conflictHelp(action: PickAction, halt: Halt): string[] {
+  const requests = halt === "conflict" ? Object.entries(PURPOSES) : [];
+  return [
+    "Resolve each conflict, and then run 'git add' or 'git rm' on the file.",
+    ...requests.map(([request, purpose]) => `${purpose} git ${action} --${request}`),
+  ];
+}
+
 /** One run of picks or reverts. */
 class Picker {
   readonly context: Context;
@@ -402,7 +417,10 @@ class Picker {
     const { context, settings, action } = this;
     const note = result.clean ? "" : conflictNote(context, result, settings.cleanup);
     this.#write("MERGE_MSG", message + note);
-    if (MARKED_AT[halt].includes(action)) this.#write(MARKERS[action], `${id}\n`);
+    // A script that brings its own help also makes the commit in its own way.
+    const help = result.clean ? undefined : context.env.get("GIT_CHERRY_PICK_HELP");
+    const isScripted = help !== undefined && action === "cherry-pick";
+    if (MARKED_AT[halt].includes(action) && !isScripted) this.#write(MARKERS[action], `${id}\n`);
 
     if (halt === "uncommitted") return 0;
     // The commit is refused, with the status and the user's choices.
@@ -410,7 +428,10 @@ class Picker {
 
     const subject = firstLineOf(readCommit(context.repo.objects, id).message);
     const verb = action === "revert" ? "revert" : "apply";
-    context.err(`error: Cannot ${verb} ${context.abbrev(id)} ${subject}\n${this.#advice()}`);
+    context.err(`error: Cannot ${verb} ${context.abbrev(id)} ${subject}\n`);
+    for (const line of help?.split("\n") ?? conflictHelp(action, halt)) {
+      context.err(`${`hint: ${line}`.trimEnd()}\n`);
+    }
     rerere(context, settings.stagesResolutions);
     return 1;
   }
@@ -418,22 +439,6 @@ class Picker {
   #mayBeEmpty(originally: boolean): boolean {
     const { settings } = this;
     return settings.keepRedundant || (originally && settings.allowEmpty === true);
-  }
-
-  #advice(): ByteString {
-    const { action } = this;
-    const own = this.context.env.get("GIT_CHERRY_PICK_HELP");
-    if (own !== undefined) {
-      removeFile(`${this.context.repo.paths.gitDir}/CHERRY_PICK_HEAD`);
-      return `${own.split("\n").map((line) => `hint: ${line}`.trimEnd()).join("\n")}\n`;
-    }
-    if (this.settings.noCommit) {
-      return "hint: Resolve each conflict, and then run 'git add' or 'git rm' on the file.\n";
-    }
-    return "hint: Resolve each conflict, and then run 'git add' or 'git rm' on the file.\n" +
-      `hint: To go on:                 git ${action} --continue\n` +
-      `hint: To leave this commit out: git ${action} --skip\n` +
-      `hint: To undo all of it:        git ${action} --abort\n`;
   }
 
   #apply(index: GitIndex, current: ObjectId, result: MergeTreesResult): void {
@@ -514,16 +519,7 @@ class Picker {
       message: text,
     }, { head, action, signing: settings.signing, picked: true });
     context.runHook("post-commit");
-    reportNewCommit(
-      context,
-      made,
-      head === undefined ? undefined : headTree,
-      repo.headBranch(),
-      head === undefined,
-      author,
-      committer,
-      { date: true },
-    );
+    reportNewCommit(context, made, { isFirst: head === undefined, showsDate: true });
     return 0;
   }
 

@@ -4,8 +4,8 @@
  * @module
  */
 import { type ByteString, decodeText, trimSpace } from "../_bytes.ts";
-import { isAbsolute, readTextIfAny, stat, writeFile } from "../_files.ts";
-import { CommitIndex, type CommitOrigin, refusePartial } from "./commit_index.ts";
+import { isAbsolute, writeFile } from "../_files.ts";
+import { CommitIndex, refuseUnresolved, selectContent, type Selection } from "./commit_index.ts";
 import {
   acceptMessage,
   type Cleanup,
@@ -14,24 +14,31 @@ import {
   composeMessage,
   messageTemplate,
 } from "./_commit_message.ts";
-import { copyRewrittenNotes } from "./commit_notes.ts";
+import { announceRewrites } from "./commit_notes.ts";
 import { reportNewCommit } from "./_commit_summary.ts";
-import { type Context, die, Exit } from "./context.ts";
+import { type Context, die } from "./context.ts";
 import { headTree, parentTree } from "./head_tree.ts";
 import { finishAutostash } from "./merging/autostash.ts";
-import { addSignoff, commentCharacter } from "./message.ts";
+import { commentCharacter } from "./message.ts";
 import { encodingHeader, nextParents, recordCommit } from "./record_commit.ts";
 import { approximateDate, isApproximateDate, localZone, parseDate } from "../date.ts";
 import type { IdentityOptions } from "../ident.ts";
-import { commitLinks } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { readCommit } from "../objects/object_store.ts";
 import { type Commit, parseSignature } from "../objects/objects.ts";
 import { walkCommits } from "../rev_list.ts";
 import { writeIndexTree } from "../status.ts";
-import { interpretTrailers } from "./add_trailers.ts";
 import { mergeTagHeaders } from "./merging/merge_message.ts";
-import { printStatus, statusInfo, type StatusReportOptions, statusSettings } from "./status.ts";
+import {
+  printStatus,
+  statusInfo,
+  type StatusReportOptions,
+  type StatusSettings,
+  statusSettings,
+} from "./status.ts";
+import { type CommitOrigin, originOf } from "./merging/merge_state.ts";
+import { reviewMessage } from "./merging/review.ts";
+import type { GitIndex } from "../index_file.ts";
 
 /** The options of git-commit, by their long names. One that is left out follows the settings. */
 export interface MakeCommitOptions {
@@ -70,11 +77,6 @@ export interface MakeCommitOptions {
   choose?: (() => unknown) | undefined;
 }
 
-const EMPTY_AMEND = "The amended commit would change nothing.\n" +
-  "To keep it all the same, pass --allow-empty. To drop it: git reset HEAD^\n";
-const EMPTY_PICK = "The previous cherry-pick is now empty, possibly due to conflict resolution.\n" +
-  "To keep it all the same: git commit --allow-empty\n";
-
 function refuseCombination(pairs: [boolean, string][]): void {
   const given = pairs.filter(([on]) => on).map(([, name]) => `'${name}'`);
   if (given.length < 2) return;
@@ -86,25 +88,18 @@ function refuseCombination(pairs: [boolean, string][]): void {
   );
 }
 
-/** How to go on after a pick that would change nothing. */
-function afterEmptyPick(context: Context, origin: CommitOrigin): ByteString {
-  if (origin === "rebase") return "To leave it out: git rebase --skip\n";
-  return stat(`${context.repo.paths.gitDir}/sequencer`) === undefined
-    ? "To leave it out: git cherry-pick --skip\n"
-    : "To go on after that: git cherry-pick --continue\n" +
-      "To leave it out: git cherry-pick --skip\n";
-}
+/** Returns the user's choices for a commit that would change nothing. */
+function adviceWhenEmpty({ amend, origin }: CommitRequest): ByteString {
+  if (origin === "commit" && !amend) return "";
 
-/** The operation that the next commit concludes. */
-export function originOf(context: Context): CommitOrigin {
-  const { gitDir } = context.repo.paths;
-  if (stat(`${gitDir}/MERGE_HEAD`) !== undefined) return "merge";
-  if (stat(`${gitDir}/CHERRY_PICK_HEAD`) === undefined) return "commit";
-  const { refs } = context.repo;
-  const rebasing = stat(`${gitDir}/rebase-merge`) !== undefined;
-  return rebasing && refs.id("REBASE_HEAD") === refs.id("CHERRY_PICK_HEAD")
-    ? "rebase"
-    : "cherry-pick";
+  const [finding, keep, drop] = amend
+    ? ["The amended commit would change nothing.", "commit --amend", "reset HEAD^"]
+    : [
+      "The previous cherry-pick is now empty, possibly due to conflict resolution.",
+      "commit",
+      `${origin} --skip`,
+    ];
+  return `${finding}\nTo keep it all the same: git ${keep} --allow-empty\nTo leave it out: git ${drop}\n`;
 }
 
 /** Reads `--fixup=[(amend|reword):]COMMIT`. */
@@ -232,7 +227,7 @@ function readRequest(
     fixup,
     template: startsEmpty ? templateOf(context, options) : undefined,
     opensEditor,
-    allowEmpty: rewords || options.allowEmpty === true,
+    allowEmpty: fixup?.prefix === "amend" || options.allowEmpty === true,
     only: rewords || options.only === true,
     cleanup: cleanupOf(context, options, opensEditor),
     verbose: options.verbose ?? configuredVerbosity(context),
@@ -263,136 +258,158 @@ export function makeCommit(
   }
 }
 
+/** Returns the content that the options select. Each way has its own demand on the paths. */
+function selectionOf(request: CommitRequest, [path]: readonly ByteString[]): Selection {
+  const { options, origin, only, amend, allowEmpty, fixup } = request;
+  const hasPaths = path !== undefined;
+  if (options.include) return hasPaths ? "added" : die("--include needs paths");
+  if (options.all) {
+    return hasPaths ? die(`Cannot combine -a with paths such as '${path}'`) : "added";
+  }
+  if (!hasPaths && !only) return "staged";
+
+  if (origin !== "commit") die(`Cannot commit only some paths: a ${origin} is in progress`);
+  const hasPurpose = hasPaths || allowEmpty || (amend && fixup?.prefix !== "fixup");
+  return hasPurpose ? "only" : die("--only needs paths");
+}
+
+/** A request with the content that it would commit. */
+interface Candidate {
+  readonly request: CommitRequest;
+  readonly index: GitIndex;
+  readonly settings: StatusSettings;
+}
+
+function changesOf(context: Context, { request, index, settings }: Candidate) {
+  const tree = request.amend ? parentTree(context) : headTree(context);
+  return statusInfo(context, index, tree, { ...settings, paths: [] });
+}
+
+/** Shows the status in place of a commit; returns whether there is something to commit. */
+function preview(context: Context, candidate: Candidate, committing: boolean): boolean {
+  const { request: { amend, origin }, index, settings } = candidate;
+  const info = changesOf(context, candidate);
+  printStatus(context, index, info, settings, { committing, amend });
+  return info.staged.length > 0 || (origin === "merge" && info.unmerged.length === 0);
+}
+
+/** A complete commit, whose message is still the text for the hooks and the editor. */
+interface Proposal {
+  readonly commit: Commit;
+  readonly source: ByteString[];
+  readonly comment: string;
+}
+
+function propose(context: Context, candidate: Candidate, author: ByteString): Proposal {
+  const { request, index, settings } = candidate;
+  const { head, amend, opensEditor, options } = request;
+  const header = {
+    tree: writeIndexTree(context.repo, index),
+    parents: amend ? readCommit(context.repo.objects, head!).parents : nextParents(context, head),
+    author,
+    committer: context.ident("committer"),
+    extra: extraHeaders(context, request),
+  };
+
+  const { text, source } = composeMessage(context, request);
+  const comment = commentCharacter(context, text);
+  const details = { ...header, comment, index, settings, text };
+  const help = opensEditor && (options.status ?? context.config.bool("commit.status", true))
+    ? messageTemplate(context, request, { ...details, info: changesOf(context, candidate) })
+    : "";
+  return { commit: { ...header, message: text + help }, source, comment };
+}
+
+/** Explains that there is nothing to commit. The message is kept for another try. */
+function declineEmpty(context: Context, candidate: Candidate, message: ByteString): undefined {
+  context.failureReason = "nothing_to_commit";
+  preview(context, candidate, false);
+  context.err(adviceWhenEmpty(candidate.request));
+  writeFile(context.gitPath("COMMIT_EDITMSG"), message);
+}
+
+/** The variable that tells hooks when no editor will be opened. */
+function editorVariable({ opensEditor }: CommitRequest): Record<string, string> {
+  return opensEditor ? {} : { GIT_EDITOR: ":" };
+}
+
+/** Returns the commit that the hooks and the user agree to, if they do. No ref changes. */
+function negotiate(context: Context, offered: Candidate, files: CommitIndex): Commit | undefined {
+  const { request } = offered;
+  const { noVerify } = request.options;
+  const author = authorOf(context, request);
+  const env = {
+    ...authorVariables(author),
+    ...editorVariable(request),
+    GIT_INDEX_FILE: decodeText(files.path),
+  };
+
+  const isInspected = !noVerify && context.hookPath("pre-commit") !== undefined;
+  if (isInspected && context.runHook("pre-commit", [], { env }) !== 0) return undefined;
+  const candidate = isInspected ? { ...offered, index: files.reread() } : offered;
+
+  const { commit, source, comment } = propose(context, candidate, author);
+  const submission = { file: "COMMIT_EDITMSG", text: commit.message, source, env, noVerify };
+  const text = request.allowEmpty || !isEmptyCommit(context, request, commit.tree)
+    ? reviewMessage(context, { ...submission, edit: request.opensEditor })
+    : declineEmpty(context, candidate, commit.message);
+  return text === undefined
+    ? undefined
+    : { ...commit, message: acceptMessage(request, text, comment) };
+}
+
+/** Moves the branch and the index together, or neither; returns the new commit. */
+function transact(
+  context: Context,
+  request: CommitRequest,
+  settings: StatusSettings,
+  paths: ByteString[],
+): ObjectId | undefined {
+  const { head, options } = request;
+  const selection = selectionOf(request, paths);
+  using files = new CommitIndex(context);
+  const indexes = selectContent(context, selection, paths);
+  refuseUnresolved(context, indexes.committed);
+
+  // With nothing to take back, hooks can have the real index, and are free to change it.
+  files.offer(indexes);
+  if (selection === "staged") files.install();
+
+  const agreed = negotiate(context, { request, settings, index: indexes.committed }, files);
+  if (agreed === undefined) return undefined;
+
+  const action = options.reflogAction ?? reflogAction(request);
+  const id = recordCommit(context, agreed, { head, action, signing: options.gpgSign });
+  files.install();
+  return id;
+}
+
+/** Tells the hooks and the user about a new commit. */
+function announce(context: Context, request: CommitRequest, id: ObjectId): void {
+  const { head, amend, authorFrom, options } = request;
+  const rewrites: [ObjectId, ObjectId][] = amend && !options.noPostRewrite ? [[head!, id]] : [];
+  const summary = {
+    isFirst: head === undefined,
+    showsDate: (authorFrom ?? options.date) !== undefined,
+  };
+
+  context.runHook("post-commit", [], { env: editorVariable(request) });
+  announceRewrites(context, "amend", rewrites, readCommit(context.repo.objects, id).author);
+  if (!options.quiet) reportNewCommit(context, id, summary);
+}
+
 function commit(context: Context, request: CommitRequest, paths: ByteString[]): number {
-  const { repo } = context;
-  const options = request.options;
-  const { origin, amend, head } = request;
-  const settings = statusSettings(context, options.report ?? {}, false);
-  if (options.all && paths.length > 0) {
-    die(`Cannot combine -a with paths such as '${paths[0]}'`);
+  const { dryRun, report = {} } = request.options;
+  const settings = statusSettings(context, report, false);
+  if (dryRun || report.long || settings.format !== "long") {
+    const { committed } = selectContent(context, selectionOf(request, paths), paths);
+    return preview(context, { request, settings, index: committed }, true) ? 0 : 1;
   }
 
-  if (
-    paths.length === 0 &&
-    (options.include ||
-      (request.only && !request.allowEmpty && (!amend || request.fixup?.prefix === "fixup")))
-  ) die("--include and --only need paths");
-  const partial = !options.include && (paths.length > 0 || request.only);
-  if (partial) refusePartial(origin);
-  const choice = {
-    all: options.all === true,
-    include: options.include === true,
-    paths,
-    only: request.only,
-  };
-  const dry = options.dryRun || settings.format !== "long" || options.report?.long === true;
-  using prepared = CommitIndex.prepare(context, choice, dry);
-  const showStatus = (committing: boolean): boolean => {
-    const tree = amend ? parentTree(context) : headTree(context);
-    const info = statusInfo(context, prepared.committed, tree, { ...settings, paths: [] });
-    printStatus(context, prepared.committed, info, settings, { committing, amend });
-    return info.staged.length > 0 || (origin === "merge" && info.unmerged.length === 0);
-  };
-  if (dry) return showStatus(true) ? 0 : 1;
-  const author = authorOf(context, request);
-  const hookEnvironment = {
-    ...authorVariables(author),
-    ...prepared.environment(),
-    ...(request.opensEditor ? {} : { GIT_EDITOR: ":" }),
-  };
-  const runHook = (name: string, hookArguments: ByteString[] = []): number =>
-    context.runHook(name, hookArguments, { env: hookEnvironment });
-  if (!options.noVerify && context.hookPath("pre-commit") !== undefined) {
-    if (runHook("pre-commit") !== 0) return 1;
-    prepared.reload();
-  }
-  const composed = composeMessage(context, request);
-  let text = composed.text;
-  if (options.signoff) text = addSignoff(context, text);
-  const committer = context.ident("committer");
-  if (options.trailer?.length) {
-    text = interpretTrailers(context, text, (options.trailer ?? []).map((text) => ({ text })));
-  }
-  const comment = commentCharacter(context, text);
-  const tree = writeIndexTree(repo, prepared.committed);
-  const refused = !request.allowEmpty && isEmptyCommit(context, request, tree);
-  if (
-    request.opensEditor &&
-    (options.status ?? context.config.bool("commit.status", true))
-  ) {
-    const info = statusInfo(
-      context,
-      prepared.committed,
-      amend ? parentTree(context) : headTree(context),
-      {
-        ...settings,
-        paths: [],
-      },
-    );
-    text += messageTemplate(context, request, {
-      author,
-      committer,
-      comment,
-      info,
-      settings,
-      index: prepared.committed,
-      hasScissors: composed.hasScissors,
-    });
-  }
-  const file = `${repo.paths.gitDir}/COMMIT_EDITMSG`;
-  const shownFile = repo.paths.gitDir === `${repo.paths.workTree}/.git`
-    ? ".git/COMMIT_EDITMSG"
-    : file;
-  writeFile(file, text);
-  if (refused) {
-    context.failureReason = "nothing_to_commit";
-    showStatus(false);
-    if (amend) context.err(EMPTY_AMEND);
-    else if (origin !== "commit") context.err(EMPTY_PICK + afterEmptyPick(context, origin));
-    return 1;
-  }
-  if (runHook("prepare-commit-msg", [shownFile, ...composed.source]) !== 0) return 1;
-  if (request.opensEditor) {
-    try {
-      context.edit(file, prepared.environment());
-    } catch (error) {
-      if (!(error instanceof Exit)) throw error;
-      throw new Exit(1, `${error.text}To commit without an editor, pass -m MESSAGE or -F FILE.\n`);
-    }
-  }
-  if (!options.noVerify && runHook("commit-msg", [shownFile]) !== 0) return 1;
-  const message = acceptMessage(request, readTextIfAny(file) ?? "", comment);
-  const parents = amend ? readCommit(repo.objects, head!).parents : nextParents(context, head);
-  const id = recordCommit(context, {
-    tree,
-    parents,
-    author,
-    committer,
-    message,
-    extra: extraHeaders(context, request),
-  }, { head, action: options.reflogAction ?? reflogAction(request), signing: options.gpgSign });
-  prepared.commit();
-  context.runHook("post-commit", [], { env: request.opensEditor ? {} : { GIT_EDITOR: ":" } });
-  if (amend && !options.noPostRewrite) {
-    // Git has put the author of the commit into its environment by now.
-    copyRewrittenNotes(context, "amend", [[head!, id]], readCommit(repo.objects, id).author);
-    context.runHook("post-rewrite", ["amend"], { input: `${head} ${id}\n` });
-  }
-  if (!options.quiet) {
-    const from = parents[0] === undefined ? undefined : commitLinks(repo.objects, parents[0]).tree;
-    reportNewCommit(
-      context,
-      id,
-      from,
-      repo.headBranch(),
-      head === undefined,
-      author,
-      committer,
-      {
-        date: request.authorFrom !== undefined || options.date !== undefined,
-      },
-    );
-  }
+  const id = transact(context, request, settings, paths);
+  if (id === undefined) return 1;
+
+  announce(context, request, id);
   finishAutostash(context, true);
   return 0;
 }

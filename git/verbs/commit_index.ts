@@ -3,117 +3,117 @@
  *
  * @module
  */
-import { type ByteString, decodeText } from "../_bytes.ts";
+import type { ByteString } from "../_bytes.ts";
 import { lstat } from "../_files.ts";
 import { GitError } from "../errors.ts";
-import { formatIndex, GitIndex, makeEntry, readIndex } from "../index_file.ts";
+import { formatIndex, GitIndex, makeEntry, readIndex, unmergedPaths } from "../index_file.ts";
 import { LockFile } from "../lock_file.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { collapseSparseIndex, expandSparseIndex } from "../sparse_checkout.ts";
 import { flattenTree, smudgeRacyEntries, writeIndexTree } from "../status.ts";
 import { makePathspec, refuseUnmatched } from "./revisions.ts";
 import { addPath } from "./add_path.ts";
-import { type Context, die, Exit } from "./context.ts";
+import { type Context, Exit } from "./context.ts";
 import { headTree } from "./head_tree.ts";
 import { findUnstaged, sparseLimit } from "./stage.ts";
 
-/** Which paths of the worktree go into a commit besides what is staged. */
-export interface CommitPaths {
-  /** Every tracked file that changed. */
-  all: boolean;
-  /** The paths on top of the index, not on top of HEAD alone. */
-  include: boolean;
-  paths: ByteString[];
-  /** Commit nothing but these paths, even when there are none. */
-  only: boolean;
+/**
+ * The content of a commit: what is `staged`, that with the changes of tracked files `added`, or
+ * `HEAD` with `only` those changes.
+ */
+export type Selection = "staged" | "added" | "only";
+
+/** The index of a commit, and the one that the user is left with. They may be the same. */
+export interface Indexes {
+  readonly committed: GitIndex;
+  readonly remaining: GitIndex;
 }
 
-/** An index that is made ready and not yet in place. */
+/** Works out both indexes in memory. Without `paths`, `added` means all files and `only` none. */
+export function selectContent(
+  context: Context,
+  selection: Selection,
+  paths: ByteString[],
+): Indexes {
+  const remaining = context.repo.readIndex();
+  return { remaining, committed: SELECTORS[selection](context, remaining, paths) };
+}
+
+type Selector = (context: Context, index: GitIndex, paths: ByteString[]) => GitIndex;
+
+const SELECTORS: Record<Selection, Selector> = {
+  staged: (_, index) => index,
+  only(context, index, paths) {
+    const chosen = choosePaths(context, index, paths, true);
+    for (const path of chosen) stage(context, index, path);
+    return onHead(context, index, new Set(chosen));
+  },
+  added(context, index, paths) {
+    // This refuses a path that matches nothing.
+    choosePaths(context, index, paths, false);
+
+    const inside = sparseLimit(context, index);
+    const { changed, removed } = findUnstaged(
+      context.repo,
+      index,
+      makePathspec(context, paths),
+      "tracked",
+    );
+    for (const path of removed.filter(inside)) index.remove(path);
+    for (const path of changed.filter(inside)) addPath(context, index, path);
+    return index;
+  },
+};
+
+/** The lock on the index for the time of a commit, and the files in which hooks see its content. */
 export class CommitIndex {
   readonly #context: Context;
-  readonly #lock: LockFile | undefined;
-  #temporary: LockFile | undefined;
-  /** The source of the commit's tree. */
-  committed: GitIndex;
-  /** The file in which hooks and editors find it. */
-  readonly path: ByteString;
+  /** The lock of the real index, until that is in place. */
+  #lock: LockFile | undefined;
+  #scratch: LockFile | undefined;
 
-  private constructor(
-    context: Context,
-    lock: LockFile | undefined,
-    temporary: LockFile | undefined,
-    committed: GitIndex,
-  ) {
+  constructor(context: Context) {
     this.#context = context;
-    this.#lock = lock;
-    this.#temporary = temporary;
-    this.committed = committed;
-    const file = temporary ?? lock;
-    this.path = file === undefined ? context.repo.indexPath : `${file.path}.lock`;
+    this.#lock = context.repo.lockIndex();
   }
 
-  /** Takes the lock and writes the index into it. `dry`: nothing is put into place. */
-  static prepare(context: Context, choice: CommitPaths, dry: boolean): CommitIndex {
-    const { repo } = context;
-    const index = repo.readIndex();
-    const partial = !choice.all && !choice.include && (choice.paths.length > 0 || choice.only);
-    const chosen = choice.paths.length > 0
-      ? choosePaths(context, index, choice.paths, partial)
-      : [];
-    if (!dry && !choice.all && !partial) refuseUnresolved(context, index, chosen);
-    const lock = repo.lockIndex();
-    let temporary: LockFile | undefined;
-    try {
-      if (partial) { for (const path of chosen) stage(context, index, path); }
-      else if (choice.all || chosen.length > 0) {
-        const spec = makePathspec(context, choice.paths), inside = sparseLimit(context, index);
-        const { changed, removed } = findUnstaged(repo, index, spec, "tracked");
-        for (const path of removed.filter(inside)) index.remove(path);
-        for (const path of changed.filter(inside)) addPath(context, index, path);
-        if (!dry) refuseUnresolved(context, index);
-      }
-      let committed = index;
-      if (partial) {
-        committed = onHead(context, index, new Set(chosen));
-        temporary = LockFile.take(`${repo.paths.gitDir}/next-index-${Deno.pid}`);
-        write(context, committed, temporary);
-      } else writeIndexTreeQuietly(context, index);
-      write(context, index, lock);
-      if (!dry && !choice.all && !partial && chosen.length === 0) {
-        // Nothing is added to what is staged: hooks find the index where it always is.
-        lock.commit(repo.fsync);
-        return new CommitIndex(context, undefined, undefined, committed);
-      }
-      return new CommitIndex(context, lock, temporary, committed);
-    } catch (error) {
-      lock.rollback();
-      temporary?.rollback();
-      throw error;
-    }
+  /** The file with the content of the commit. */
+  get path(): ByteString {
+    const file = this.#scratch ?? this.#lock;
+    return file === undefined ? this.#context.repo.indexPath : `${file.path}.lock`;
   }
 
-  /** Reads it again: a hook may have changed it. */
-  reload(): void {
-    this.committed = readIndex(this.path, this.#context.repo.algorithm);
-    expandSparseIndex(this.#context.repo, this.committed);
+  /** Writes the indexes, without putting them into place. */
+  offer({ committed, remaining }: Indexes): void {
+    const context = this.#context;
+    // The trees are needed in a moment; with them in the index they need not be made twice.
+    writeIndexTree(context.repo, committed);
+    write(context, remaining, this.#lock!);
+    if (committed === remaining) return;
+
+    this.#scratch = LockFile.take(context.gitPath(`next-index-${Deno.pid}`));
+    write(context, committed, this.#scratch);
   }
 
-  /** Puts the index into place. */
-  commit(): void {
-    this.#temporary?.rollback();
-    this.#temporary = undefined;
+  /** Reads the content again, after a hook may have changed it. */
+  reread(): GitIndex {
+    const index = readIndex(this.path, this.#context.repo.algorithm);
+    expandSparseIndex(this.#context.repo, index);
+    return index;
+  }
+
+  /** Puts the remaining index into place, unless it is there. */
+  install(): void {
     this.#lock?.commit(this.#context.repo.fsync);
+    this[Symbol.dispose]();
   }
 
-  /** The variables under which hooks see it. */
-  environment(): Record<string, string> {
-    return { GIT_INDEX_FILE: decodeText(this.path) };
-  }
-
-  /** Leaves everything as it was, unless it is in place. */
+  /** Gives up whatever is not in place. */
   [Symbol.dispose](): void {
-    this.#temporary?.rollback();
+    this.#scratch?.rollback();
     this.#lock?.rollback();
+    this.#scratch = undefined;
+    this.#lock = undefined;
   }
 }
 
@@ -121,11 +121,6 @@ function write(context: Context, index: GitIndex, lock: LockFile): void {
   smudgeRacyEntries(context.repo, index);
   lock.write(formatIndex(collapseSparseIndex(context.repo, index)));
   lock.close(context.repo.fsync);
-}
-
-function writeIndexTreeQuietly(context: Context, index: GitIndex): void {
-  // The trees are needed in a moment; with them in the index they need not be made twice.
-  if (!index.unmerged) writeIndexTree(context.repo, index);
 }
 
 function stage(context: Context, index: GitIndex, path: ByteString): void {
@@ -140,6 +135,8 @@ function choosePaths(
   paths: ByteString[],
   withHead: boolean,
 ): ByteString[] {
+  if (paths.length === 0) return [];
+
   const spec = makePathspec(context, paths);
   const chosen = new Set<ByteString>();
   for (const entry of index.entries) if (spec.matches(entry.path)) chosen.add(entry.path);
@@ -171,22 +168,11 @@ function onHead(context: Context, index: GitIndex, chosen: Set<ByteString>): Git
   return out;
 }
 
-/** Fails when paths other than `chosen` have conflicts. */
-export function refuseUnresolved(
-  context: Context,
-  index: GitIndex,
-  chosen: ByteString[] = [],
-): void {
+/** Fails when the index has conflicts. */
+export function refuseUnresolved(context: Context, index: GitIndex): void {
   if (!index.unmerged) return;
-  const known = new Set(chosen);
-  const open = [
-    ...new Set(
-      index.entries.filter((entry) => entry.stage > 0 && !known.has(entry.path)).map((entry) =>
-        entry.path
-      ),
-    ),
-  ];
-  if (open.length === 0) return;
+
+  const open = unmergedPaths(index);
   context.out(open.map((path) => `U\t${path}\n`).join(""));
   throw new Exit(
     128,
@@ -195,12 +181,4 @@ export function refuseUnresolved(
       "fatal: Exiting because of an unresolved conflict\n",
     new GitError("conflict", `'${open[0]}' is not resolved yet`),
   );
-}
-
-/** The operation that a commit concludes. */
-export type CommitOrigin = "commit" | "merge" | "cherry-pick" | "rebase";
-
-/** Fails where only a part cannot be committed. */
-export function refusePartial(origin: CommitOrigin): void {
-  if (origin !== "commit") die(`Cannot commit only some paths: a ${origin} is in progress`);
 }

@@ -100,3 +100,17 @@ export function copyRewrittenNotes(
     if (changed) saveNotes(context, name, id, notes, `Notes added by '${by}'`, author);
   }
 }
+
+/** Passes the news that commits have successors on to their notes and to the hook. */
+export function announceRewrites(
+  context: Context,
+  command: "amend" | "rebase",
+  pairs: readonly [ObjectId, ObjectId][],
+  author?: ByteString,
+): void {
+  if (pairs.length === 0) return;
+  copyRewrittenNotes(context, command, pairs, author);
+  context.runHook("post-rewrite", [command], {
+    input: joinLines(pairs.map((pair) => pair.join(" "))),
+  });
+}

@@ -3,20 +3,22 @@
  *
  * @module
  */
-import type { ByteString } from "../_bytes.ts";
-import { exists, readTextIfAny, removeFile, writeFile } from "../_files.ts";
+import { type ByteString, joinLines } from "../_bytes.ts";
+import { exists } from "../_files.ts";
 import { currentProcess } from "../_process.ts";
 import { splitWords } from "../_program.ts";
 import { readTag } from "../objects/object_store.ts";
 import { type Context, die, Exit } from "./context.ts";
 import {
+  closeMerge,
   type FastForward,
   independentHeads,
   mergeInto,
+  type MergeOutcome,
   type MergeRequest,
   refuseUnfinished,
 } from "./merging/merge_into.ts";
-import { finishAutostash } from "./merging/autostash.ts";
+import { withholdAutostash } from "./merging/autostash.ts";
 import {
   describeHead,
   fetchedHeads,
@@ -24,7 +26,6 @@ import {
   mergeMessage,
 } from "./merging/merge_message.ts";
 import { parseMergeOptions } from "../commands/merge_options.ts";
-import { forgetMerge } from "./merging/merge_state.ts";
 import { addSignoff } from "./message.ts";
 import { resetTo } from "./reset.ts";
 import { verifyObject } from "./signing.ts";
@@ -34,10 +35,9 @@ import { commitLinks } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { shortenRef } from "../ref_filter.ts";
 import { currentBranch, interpretBranchName } from "../revision.ts";
-import { switchMessage } from "./switch_messages.ts";
-import { SwitchError, switchTree } from "../worktree.ts";
 import { DiffOutput, terminalColumns } from "./diff_output.ts";
 import { makeCommit } from "./commit.ts";
+import { checkOutOrExit } from "./merging/apply_merge.ts";
 
 /** The options of git-merge, by their long names. One that is left out follows the settings. */
 export interface MergeRevisionsOptions {
@@ -117,154 +117,181 @@ function fastForward(
     : { mode: options.fastForward, given: true };
 }
 
-/** Suggests remote branches for a name that means nothing here. */
-function unknownName(context: Context, name: ByteString): Exit {
-  const similar: ByteString[] = [];
-  for (const ref of context.repo.refs.list("refs/remotes/")) {
-    const branch = /^refs\/remotes\/[^/]+\/(.*)$/.exec(ref.name)?.[1];
-    if (branch === name) similar.push(shortenRef(context.repo, ref.name, true));
-  }
-  const hint = similar.length === 0
-    ? ""
-    : `\nDid you mean ${similar.length === 1 ? "this" : "one of these"}?\n${
-      similar.map((one) => `\t${one}\n`).join("")
-    }`;
-  return new Exit(1, `merge: ${name} - not something we can merge\n${hint}`);
+function undoMerge(context: Context): void {
+  using _stash = withholdAutostash(context);
+  resetTo(context, "merge", "HEAD", { quiet: true });
 }
+
+/** The ways out of a merge that has stopped. */
+const ENDINGS = {
+  abort(context: Context): void {
+    undoMerge(context);
+    closeMerge(context, true);
+  },
+  continue: (context: Context): number => makeCommit(context),
+  quit: (context: Context): void => closeMerge(context, false),
+};
 
 /** `--abort`, `--quit` and `--continue`. */
 export function endMerge(context: Context, action: "abort" | "quit" | "continue"): number {
-  if (action !== "quit" && !exists(context.gitPath("MERGE_HEAD"))) {
-    die(
-      `There is no merge to ${action}`,
-    );
-  }
-  if (action === "continue") return makeCommit(context);
-  if (action === "abort") {
-    // The reset would move the stash to the list of stashes.
-    const file = context.gitPath("MERGE_AUTOSTASH");
-    const stash = readTextIfAny(file);
-    removeFile(file);
-    try {
-      resetTo(context, "merge", "HEAD", { quiet: true });
-    } finally {
-      if (stash !== undefined) writeFile(file, stash);
-    }
-  }
-  forgetMerge(context);
-  finishAutostash(context, action === "abort");
-  return 0;
+  const isPossible = action === "quit" || exists(context.gitPath("MERGE_HEAD"));
+  return isPossible ? ENDINGS[action](context) ?? 0 : die(`There is no merge to ${action}`);
 }
 
-function namedHeads(
-  context: Context,
-  options: MergeRevisionsOptions,
-  names: readonly ByteString[],
-): MergeHead[] {
-  const heads = names.join() === "FETCH_HEAD" ? fetchedHeads(context) : names.map((typed) => {
-    const name = interpretBranchName(context.repo, typed === "-" ? "@{-1}" : typed);
-    const commit = context.tryCommit(name);
-    if (commit === undefined) throw unknownName(context, name);
-    return describeHead(context, name, commit);
-  });
-  for (
-    const { id } of options.verifySignatures ?? context.config.bool("merge.verifysignatures")
-      ? heads
-      : []
-  ) {
+/** Explains that a name means nothing here, with the commands that would work. */
+function unmergeable({ repo }: Context, name: ByteString): ByteString {
+  const hints = repo.refs.list("refs/remotes/")
+    .filter((ref) => ref.name.split("/").slice(3).join("/") === name)
+    .map((ref) => `To merge the remote's branch: git merge ${shortenRef(repo, ref.name, true)}\n`);
+  return `merge: ${name} - not something we can merge\n${hints.join("")}`;
+}
+
+/** Resolves the operands, or fails with a list of all that mean nothing. */
+function namedHeads(context: Context, operands: readonly ByteString[]): MergeHead[] {
+  if (operands.join() === "FETCH_HEAD") return fetchedHeads(context);
+
+  const found = operands.map((typed) =>
+    interpretBranchName(context.repo, typed === "-" ? "@{-1}" : typed)
+  )
+    .map((name) => ({ name, id: context.tryCommit(name) }));
+  const complaints = found.flatMap(({ name, id }) => id ? [] : unmergeable(context, name));
+  if (complaints.length > 0) throw new Exit(1, complaints.join(""));
+  return found.map(({ name, id }) => describeHead(context, name, id!));
+}
+
+/** Checks the signatures of all heads, and fails with every one that is not good enough. */
+function requireSignatures(context: Context, heads: readonly MergeHead[], quiet: boolean): void {
+  const checks = heads.map(({ id }) => {
     const { valid, result, signer } = verifyObject(context, id);
-    const commit = `Commit ${context.abbrev(id)}`;
-    if (result === "N") die(`${commit} is not signed`);
-    if (result === "B") {
-      die(`${commit} claims to be signed by ${signer}, but the signature is wrong`);
-    }
-    if (!valid || (result === "U" && !context.config.has("gpg.mintrustlevel"))) {
-      die(`${commit} is signed by ${signer}, with a key that you do not trust`);
-    }
-    if (!options.quiet) context.out(`${commit} is validly signed by ${signer}\n`);
-  }
-  return heads;
+    const isGood = valid && (result !== "U" || context.config.has("gpg.mintrustlevel"));
+    const quality = isGood ? "a valid" : result === "B" ? "a wrong" : "an untrusted";
+    const finding = result === "N" ? "is not signed" : `has ${quality} signature of ${signer}`;
+    return { isGood, line: `Commit ${context.abbrev(id)} ${finding}` };
+  });
+
+  const failures = checks.filter(({ isGood }) => !isGood);
+  if (failures.length > 0) die(failures.map(({ line }) => line).join("\n"));
+  if (!quiet) context.out(joinLines(checks.map(({ line }) => line)));
 }
 
-function readRequest(
+/** The facts that decide whether a merge may be tried. */
+interface Situation {
+  readonly options: MergeRevisionsOptions;
+  readonly heads: readonly MergeHead[];
+  readonly isUnborn: boolean;
+  readonly needsCommit: boolean;
+}
+
+/** Limits of a branch without commits come first, since no other option lifts them. */
+const REFUSALS: readonly {
+  when(situation: Situation): boolean | undefined;
+  message: ByteString;
+}[] = [
+  {
+    when: ({ isUnborn, heads }) => isUnborn && heads.length !== 1,
+    message: "A branch without commits can take only one other branch",
+  },
+  {
+    when: ({ isUnborn, needsCommit }) => isUnborn && needsCommit,
+    message: "Non-fast-forward commit does not make sense into an empty head",
+  },
+  {
+    when: ({ isUnborn, options }) => isUnborn && options.squash,
+    message: "Cannot use --squash on a branch without commits",
+  },
+  {
+    when: ({ options }) => options.squash && options.commit,
+    message: "Cannot combine --squash with --commit",
+  },
+  {
+    when: ({ options, needsCommit }) => options.squash && needsCommit,
+    message: "Cannot combine --squash with --no-ff",
+  },
+];
+
+/** Returns the heads that bring something new, once it is clear that they may be merged. */
+function admittedHeads(
   context: Context,
   revisions: readonly ByteString[],
   options: MergeRevisionsOptions,
-): MergeRequest {
-  const { config } = context;
-  let strategy = firstStrategy(options.strategy ?? []);
-  const { mode, given } = fastForward(context, options);
-  if (options.squash && (mode === "no" || options.commit)) {
-    die(
-      `Cannot combine --squash with ${mode === "no" ? "--no-ff" : "--commit"}.`,
-    );
+): MergeHead[] {
+  const { config, repo } = context;
+  const implied = () =>
+    config.bool("merge.defaulttoupstream", true)
+      ? ["@{upstream}"]
+      : die("Name what to merge, or turn on merge.defaultToUpstream");
+  const named = namedHeads(context, revisions.length > 0 ? revisions : implied());
+  if (options.verifySignatures ?? config.bool("merge.verifysignatures")) {
+    requireSignatures(context, named, options.quiet === true);
   }
-  if (revisions.length === 0 && !config.bool("merge.defaulttoupstream", true)) {
-    die("Name what to merge, or turn on merge.defaultToUpstream");
-  }
-  if (context.repo.head() === undefined) {
-    if (options.squash) die("Cannot use --squash on a branch without commits");
-    if (mode === "no") die("Non-fast-forward commit does not make sense into an empty head");
-  }
-  const names = revisions.length > 0 ? revisions : ["@{upstream}"];
-  const heads = independentHeads(context, namedHeads(context, options, names));
-  const configured = config.get(heads.length > 1 ? "pull.octopus" : "pull.twohead");
-  strategy ??= firstStrategy(splitWords(configured ?? ""));
-  // An annotated tag that is not kept here is kept in the message of a merge.
-  const keepsTag = !given && heads.length === 1 &&
-    heads.every(({ tag }) =>
-      tag !== undefined &&
-      context.repo.refs.id(`refs/tags/${readTag(context.repo.objects, tag).tag}`) !== tag
-    );
-  const message = mergeMessage(context, options, heads, currentBranch(context.repo));
-  const hasMessage = Boolean(options.message?.length || options.file);
-  const { isTerminal } = currentProcess();
-  return {
-    heads,
-    strategy,
-    strategyOptions: options.strategyOption ?? [],
-    message: options.signoff ? addSignoff(context, message) : message,
-    fastForward: (mode === "allow" && keepsTag) || strategy === "ours" || strategy === "subtree"
-      ? "no"
-      : mode,
-    action: context.env.get("GIT_REFLOG_ACTION") ??
-      `merge ${heads.map(({ name }) => name).join(" ")}`,
-    stop: options.squash ? "squash" : options.commit === false ? "merge" : undefined,
-    allowUnrelated: options.allowUnrelatedHistories === true,
-    autostash: options.autostash ?? config.bool("merge.autostash", false),
-    overwriteIgnored: options.overwriteIgnore !== false,
-    stagesResolutions: options.rerereAutoupdate,
-    quiet: options.quiet === true,
-    note: hasMessage ? " (no commit created; -m option ignored)" : "",
-    noVerify: options.noVerify === true,
-    edit: options.edit ??
-      (!hasMessage && context.env.get("GIT_MERGE_AUTOEDIT") !== "no" && isTerminal("stdin") &&
-        isTerminal("stdout")),
-    cleanup: options.cleanup ?? config.get("commit.cleanup"),
-    signing: options.gpgSign,
-    people: () => ({ author: context.ident("author"), committer: context.ident("committer") }),
-    onMoved: (from, to) => showStat(context, options, from, context.treeOf(to)),
+
+  const situation = {
+    options,
+    heads: independentHeads(context, named),
+    isUnborn: repo.head() === undefined,
+    needsCommit: fastForward(context, options).mode === "no",
   };
+  const refusal = REFUSALS.find(({ when }) => when(situation));
+  return refusal === undefined ? situation.heads : die(refusal.message);
 }
 
-function mergeIntoUnborn(context: Context, { heads }: MergeRequest): number {
-  const { repo } = context;
+/** The part of a request that says how contents are combined. */
+function methodOf(context: Context, heads: readonly MergeHead[], options: MergeRevisionsOptions) {
+  const { config, repo } = context;
+  const configured = config.get(heads.length > 1 ? "pull.octopus" : "pull.twohead") ?? "";
+  const strategy = firstStrategy(
+    options.strategy?.length ? options.strategy : splitWords(configured),
+  );
+  const { mode, given } = fastForward(context, options);
 
-  if (heads.length !== 1) die("A branch without commits can take only one other branch");
-  try {
-    repo.updateIndex((index) => switchTree(repo, index, undefined, context.treeOf(heads[0]!.id)));
-  } catch (error) {
-    throw error instanceof SwitchError
-      ? new Exit(128, switchMessage(error, "merge"), error)
-      : error;
-  }
-  repo.refs.update({
-    name: "HEAD",
-    newId: heads[0]!.id,
-    oldId: repo.algorithm.zero,
-    message: "initial pull",
-  });
-  return 0;
+  // A fast-forward would lose a tag that has no ref here, or the point of these strategies.
+  const isStray = ({ tag }: MergeHead) =>
+    tag !== undefined && repo.refs.id(`refs/tags/${readTag(repo.objects, tag).tag}`) !== tag;
+  const needsCommit = (!given && heads.length === 1 && heads.some(isStray)) ||
+    strategy === "ours" || strategy === "subtree";
+  return {
+    allowUnrelated: options.allowUnrelatedHistories === true,
+    autostash: options.autostash ?? config.bool("merge.autostash", false),
+    fastForward: needsCommit ? "no" : mode,
+    overwriteIgnored: options.overwriteIgnore !== false,
+    stagesResolutions: options.rerereAutoupdate,
+    strategy,
+    strategyOptions: options.strategyOption ?? [],
+  } as const;
+}
+
+/** The part of a request that says how the result is recorded. */
+function recordingOf(
+  context: Context,
+  heads: readonly MergeHead[],
+  options: MergeRevisionsOptions,
+) {
+  const { config, env } = context;
+  const { isTerminal } = currentProcess();
+  const message = mergeMessage(context, options, heads, currentBranch(context.repo));
+  const hasMessage = Boolean(options.message?.length || options.file);
+  const canAsk = env.get("GIT_MERGE_AUTOEDIT") !== "no" && isTerminal("stdin") &&
+    isTerminal("stdout");
+
+  return {
+    action: env.get("GIT_REFLOG_ACTION") ?? `merge ${heads.map(({ name }) => name).join(" ")}`,
+    cleanup: options.cleanup ?? config.get("commit.cleanup"),
+    edit: options.edit ?? (canAsk && !hasMessage),
+    message: options.signoff ? addSignoff(context, message) : message,
+    note: hasMessage ? " (the given message is not used)" : "",
+    noVerify: options.noVerify === true,
+    people: () => ({ author: context.ident("author"), committer: context.ident("committer") }),
+    signing: options.gpgSign,
+    stop: options.squash ? "squash" : options.commit === false ? "merge" : undefined,
+  } as const;
+}
+
+/** Gives a branch without commits the history of another. */
+function adopt(context: Context, { id: newId }: MergeHead): MergeOutcome {
+  const { refs, algorithm } = context.repo;
+  checkOutOrExit(context, newId, { code: 128, verb: "merge" });
+  refs.update({ name: "HEAD", oldId: algorithm.zero, newId, message: "initial pull" });
+  return { kind: "fast-forward", conflicts: [] };
 }
 
 /** Options on top of the current branch's `mergeOptions`, a setting in the syntax of the command line. */
@@ -280,28 +307,46 @@ function withConfigured(context: Context, options: MergeRevisionsOptions): Merge
   return all;
 }
 
+/** The last words and the exit code of a merge that leaves work to the user. */
+const REPORTS: Partial<
+  Record<MergeOutcome["kind"], { out?: string; err?: string; code?: number }>
+> = {
+  conflicts: {
+    out: "Automatic merge failed; fix conflicts and then commit the result.\n",
+    code: 1,
+  },
+  stopped: { err: "The merge is staged, and waits for 'git commit'.\n" },
+};
+
+function report(context: Context, { kind }: MergeOutcome): number {
+  const { out = "", err = "", code = 0 } = REPORTS[kind] ?? {};
+  const isStashed = exists(context.gitPath("MERGE_AUTOSTASH"));
+  context.err(err);
+  context.out(
+    out + (isStashed ? "Your uncommitted changes come back after the next commit.\n" : ""),
+  );
+  return code;
+}
+
 /** Merges revisions, by default the upstream, into the current branch; returns the exit code. */
 export function mergeRevisions(
   context: Context,
   revisions: readonly ByteString[],
-  options: MergeRevisionsOptions,
+  given: MergeRevisionsOptions,
 ): number {
   context.needWorkTree();
   refuseUnfinished(context);
-  const request = readRequest(context, revisions, withConfigured(context, options));
+
+  const options = withConfigured(context, given);
+  const heads = admittedHeads(context, revisions, options);
+  const request: MergeRequest = {
+    heads,
+    ...methodOf(context, heads, options),
+    ...recordingOf(context, heads, options),
+    quiet: options.quiet === true,
+    onMoved: (from, to) => showStat(context, options, from, context.treeOf(to)),
+  };
+
   const head = context.repo.head();
-  if (head === undefined) return mergeIntoUnborn(context, request);
-  const { kind } = mergeInto(context, head, request);
-  if (kind === "conflicts") {
-    context.out(
-      "Automatic merge failed; fix conflicts and then commit the result.\n",
-    );
-  }
-  if (kind === "stopped") {
-    context.err("The merge is staged, and waits for 'git commit'.\n");
-  }
-  if (exists(context.gitPath("MERGE_AUTOSTASH"))) {
-    context.out("Your uncommitted changes are in the stash; 'git stash pop' brings them back.\n");
-  }
-  return kind === "conflicts" ? 1 : 0;
+  return report(context, head ? mergeInto(context, head, request) : adopt(context, heads[0]!));
 }

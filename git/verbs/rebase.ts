@@ -3,20 +3,23 @@
  *
  * @module
  */
-import { type ByteString, joinLines } from "../_bytes.ts";
-import { exists, makeDirectories, readTextIfAny, removeFile, writeFile } from "../_files.ts";
+import type { ByteString } from "../_bytes.ts";
+import { exists, readTextIfAny, removeFile } from "../_files.ts";
 import { runChild, shellPath } from "../_program.ts";
 import { GitError } from "../errors.ts";
-import { commitLinks, mergeBases } from "../merge_base.ts";
+import { commitLinks } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
-import { SwitchError } from "../worktree.ts";
 import { beginAutostash } from "./merging/autostash.ts";
 import { nested } from "./nested.ts";
-import { type Plan, planSteps, readPlan } from "./merging/rebase_plan.ts";
-import { AUTOSTASH, isIdle, Rebase, type Step } from "./merging/sequencer.ts";
-import { signingArguments } from "./signing.ts";
+import { checkOutOrExit } from "./merging/apply_merge.ts";
+import { commentCharacter } from "./message.ts";
+import { AUTOSTASH, RebaseFolder, type Settings, TODO } from "./rebasing/folder.ts";
+import { outline } from "./rebasing/outline.ts";
+import { isInPlace, type Plan, planSteps, readPlan } from "./rebasing/plan.ts";
+import { checkedSteps, runSteps, takeUp } from "./rebasing/sequencer.ts";
+import { formatStep, formatSteps, isIdle, type Step } from "./rebasing/todo.ts";
+import { setOrigHead } from "./record_commit.ts";
 import { requireClean } from "./stash_commit.ts";
-import { switchMessage } from "./switch_messages.ts";
 import { type Context, die, Exit } from "./context.ts";
 
 /** The options of git-rebase, by their long names. One that is left out follows the settings. */
@@ -75,12 +78,12 @@ const TODO_HELP =
   "#   update-ref REF    (u) Move REF here when the rebase ends.\n" +
   "#\n";
 
-function openRebase(context: Context): Rebase {
+function openRebase(context: Context): RebaseFolder {
   context.needWorkTree();
   if (exists(context.gitPath("rebase-apply"))) {
     die("Cannot rebase: an earlier 'git am' is unfinished");
   }
-  return new Rebase(context);
+  return new RebaseFolder(context);
 }
 
 /** Acts on a rebase that has stopped; returns the exit code. */
@@ -88,22 +91,21 @@ export async function resumeRebase(
   context: Context,
   step: "continue" | "skip" | "abort" | "quit" | "edit-todo" | "show-current-patch",
 ): Promise<number> {
-  const run = openRebase(context);
-  if (!run.running) die("There is no unfinished rebase");
-  if (step !== "quit" && run.read("head-name") === undefined) {
-    return context.error(`'${run.dir}/head-name' is missing; end the rebase with --quit`);
+  const folder = openRebase(context);
+  if (!folder.exists) die("There is no unfinished rebase");
+  if (step !== "quit" && folder.read("head-name") === undefined) {
+    return context.error(`'${folder.path}/head-name' is missing; end the rebase with --quit`);
   }
-  run.quiet = run.read("quiet") !== undefined;
+
   switch (step) {
     case "quit":
-      run.removeState(false);
+      folder.remove(false);
       return 0;
     case "edit-todo": {
-      const path = `${run.dir}/git-rebase-todo`;
-      editTodo(context, path, (readTextIfAny(path) ?? "") + TODO_HELP);
-      const steps = readEditedSteps(run, path);
-      run.saveTodo(steps);
-      run.claimRefs(steps);
+      const steps = editList(folder, readTextIfAny(`${folder.path}/${TODO}`) ?? "");
+      if (steps === undefined) return 1;
+      folder.write({ [TODO]: formatSteps(steps) });
+      folder.claimRefs(steps);
       return 0;
     }
     case "show-current-patch": {
@@ -111,139 +113,30 @@ export async function resumeRebase(
       return (await nested(context, ["show", id, "--"])).code;
     }
     default:
-      return run[step]();
+      return takeUp(folder, step);
   }
 }
 
-/** Starts a rebase; `names` are the upstream and the branch, both optional. Returns the exit code. */
-export function rebase(
-  context: Context,
-  names: readonly ByteString[],
-  options: RebaseOptions,
-): number {
-  const run = openRebase(context);
-  if (run.running) {
-    die(
-      "An earlier rebase is unfinished\n" +
-        "End it with 'git rebase --continue' or 'git rebase --abort'.\n" +
-        "To forget it and stay where you are, run 'git rebase --quit', which deletes " +
-        `${run.dir}.\n`,
-    );
-  }
-  run.quiet = options.quiet === true;
-  return begin(context, run, options, readPlan(context, names, options));
-}
-
-function editTodo(context: Context, path: ByteString, text: ByteString): void {
-  writeFile(path, text);
+function runListEditor(context: Context, path: ByteString): void {
   const editor = context.env.get("GIT_SEQUENCE_EDITOR") ?? context.config.get("sequence.editor") ??
     context.editor();
   if (editor === ":") return;
+
   context.flush();
   const code = runChild([shellPath(), "-c", `${editor} "$@"`, editor, path], { inherit: true });
-  if (code !== 0) {
-    throw new Exit(1, `error: The editor '${editor}' failed\n`);
-  }
+  if (code !== 0) throw new Exit(1, `error: The editor '${editor}' failed\n`);
 }
 
-function saveState(
-  context: Context,
-  run: Rebase,
-  options: RebaseOptions,
-  plan: Plan,
-): void {
-  const { interactive, onto, headName, head, squashOnto, force } = plan;
-  const commands = options.exec ?? [];
-  makeDirectories(run.dir);
-  run.write("head-name", `${headName ?? "detached HEAD"}\n`);
-  run.write("onto", `${onto}\n`);
-  run.write("orig-head", `${head}\n`);
+/** Lets the user edit a list. One with a mistake is reported, and stays on disk to be corrected. */
+function editList(folder: RebaseFolder, list: ByteString): Step[] | undefined {
+  const { context } = folder;
+  folder.write({ [TODO]: (list + TODO_HELP).replace(/^#/gm, () => commentCharacter(context)) });
+  runListEditor(context, `${folder.path}/${TODO}`);
 
-  if (run.quiet) run.write("quiet", "t\n");
-  if (options.verbose) run.write("verbose", "");
-  run.write("interactive", "");
-  if (options.signoff) run.write("signoff", "--signoff\n");
-  if (options.committerDateIsAuthorDate) run.write("cdate_is_adate", "");
-  if (options.resetAuthorDate || options.ignoreDate) run.write("ignore_date", "");
-  if (force || options.apply) run.write("force-rebase", "");
-  const empty = options.empty ?? (interactive ? "ask" : commands.length > 0 ? "keep" : "drop");
-  if (empty === "keep" || empty === "drop") run.write(`${empty}_redundant_commits`, "");
-  const signing = options.gpgSign ?? context.config.bool("commit.gpgsign");
-  if (signing) run.write("gpg_sign_opt", joinLines(signingArguments(signing)));
-  if (squashOnto) run.write("squash-onto", `${onto}\n`);
-  if (options.strategy !== undefined) run.write("strategy", `${options.strategy}\n`);
-  if (options.rerereAutoupdate !== undefined) {
-    run.write(
-      "allow_rerere_autoupdate",
-      `--${options.rerereAutoupdate ? "" : "no-"}rerere-autoupdate`,
-    );
-  }
-  if (options.rescheduleFailedExec ?? context.config.bool("rebase.reschedulefailedexec")) {
-    run.write("reschedule-failed-exec", "");
-  }
-  const strategy = [
-    ...options.strategyOption ?? [],
-    ...(options.ignoreWhitespace ? ["ignore-space-change"] : []),
-  ];
-  if (strategy.length > 0) {
-    run.write(
-      "strategy_opts",
-      strategy.map((one) => ` '--${one}'`).join(""),
-    );
-  }
-}
-
-/** Whether the branch already sits, in a straight line, on the commit that it is to be put on. */
-function isUpToDate(context: Context, { upstream, fork, onto, head }: Plan): boolean {
-  const basesWith = (id: ObjectId) => mergeBases(context.repo.objects, id, [head]).join();
-  return upstream !== undefined && (fork ?? onto) === onto && basesWith(onto) === onto &&
-    basesWith(upstream) === onto && linear(context, onto, head);
-}
-
-/** Ends a rebase that has nothing to do but to check out its branch. */
-function stayPut(context: Context, run: Rebase, { branchName, headName, head }: Plan): void {
-  if (branchName !== undefined) {
-    const { refs, algorithm } = context.repo;
-    const before = context.repo.head() ?? algorithm.zero;
-    try {
-      run.checkOut(head);
-    } catch (error) {
-      if (!(error instanceof SwitchError)) throw error;
-      const text = `${switchMessage(error, "checkout")}error: Cannot check out ${branchName}\n`;
-      throw new Exit(1, text, error);
-    }
-    const message = `${context.env.get("GIT_REFLOG_ACTION") ?? "rebase"}: checkout ${branchName}`;
-    if (headName !== undefined) refs.setSymbolic("HEAD", headName, message);
-    else refs.update({ name: "HEAD", newId: head, noDeref: true, message });
-    context.runHook("post-checkout", [before, head, "1"]);
-  }
-  if (run.quiet) return;
-  context.out(
-    headName === undefined
-      ? "There is nothing to rebase.\n"
-      : `Current branch ${headName.replace(/^refs\/heads\//, "")} is up to date.\n`,
-  );
-}
-
-/** Lets the user edit the steps; `undefined` if the list cannot be parsed afterwards. */
-function editSteps(
-  context: Context,
-  run: Rebase,
-  { upstream, head, onto }: Plan,
-  steps: readonly Step[],
-): Step[] | undefined {
-  const path = `${run.dir}/git-rebase-todo`;
-  const count = steps.filter((step) => step.verb !== "noop").length;
-  const from = upstream === undefined ? "" : `${context.abbrev(upstream)}..`;
-  const help = `\n# Rebase ${from}${context.abbrev(head)} onto ${
-    context.abbrev(onto)
-  } (${count} command${count === 1 ? "" : "s"})\n${TODO_HELP}`;
-  const lines = steps.map((step) =>
-    (step.heading === undefined ? "" : `\n${step.heading}`) + run.format(step, true)
-  );
-  editTodo(context, path, lines.join("") + help);
   try {
-    return readEditedSteps(run, path);
+    // Blank lines at the top are not kept.
+    return checkedSteps(folder, folder.read(TODO) ?? "")
+      .map((step, at) => at === 0 ? { ...step, heading: undefined } : step);
   } catch (error) {
     if (!(error instanceof GitError)) throw error;
     context.error(
@@ -255,75 +148,217 @@ function editSteps(
   }
 }
 
-function begin(context: Context, run: Rebase, options: RebaseOptions, plan: Plan): number {
-  const { interactive, branchName, onto, ontoName, force } = plan;
-  let steps: Step[] | undefined;
-  try {
-    if (plan.autostash) beginAutostash(context, AUTOSTASH);
-    requireClean(context, "rebase", 1);
-    const rearranges = options.autosquash ?? context.config.bool("rebase.autosquash", false);
-    if (
-      !interactive && !force && !rearranges && !options.exec?.length && isUpToDate(context, plan)
-    ) {
-      stayPut(context, run, plan);
-      removeFile(context.gitPath("REBASE_HEAD"));
-      run.removeState();
+/** Returns a list as the editor shows it. */
+function presentList(
+  context: Context,
+  { upstream, tip, onto }: Plan,
+  steps: readonly Step[],
+): ByteString {
+  const lines = steps.map((step) =>
+    (step.heading === undefined ? "" : `\n${step.heading}`) +
+    formatStep({ ...step, id: step.id && context.abbrev(step.id) })
+  );
+
+  const range = (upstream ? `${context.abbrev(upstream.id)}..` : "") + context.abbrev(tip);
+  const count = steps.filter((step) => step.verb !== "noop").length;
+  const size = `${count} command${count === 1 ? "" : "s"}`;
+  return `${lines.join("")}\n# Rebase ${range} onto ${context.abbrev(onto.id)} (${size})\n`;
+}
+
+/** The options that ask for new commits even where the old ones have the right parents. */
+const REMAKING = [
+  "committerDateIsAuthorDate",
+  "forceRebase",
+  "ignoreDate",
+  "noFf",
+  "resetAuthorDate",
+  "signoff",
+] as const;
+
+function remakesAll(options: RebaseOptions): boolean {
+  return options.ff === false || REMAKING.some((name) => options[name]);
+}
+
+function settingsOf({ config }: Context, plan: Plan, options: RebaseOptions): Settings {
+  const empty = options.empty?.toLowerCase() ??
+    (options.interactive ? "ask" : options.exec?.length ? "keep" : "drop");
+  return {
+    branch: plan.branch,
+    copiesAuthorDate: options.committerDateIsAuthorDate,
+    dropsEmptied: empty === "drop",
+    keepsEmptied: empty === "keep",
+    oldTip: plan.tip,
+    onto: plan.onto.id,
+    placeholder: plan.makesRoot ? plan.onto.id : undefined,
+    quiet: options.quiet,
+    remakesAll: options.apply || remakesAll(options),
+    resetsAuthorDate: options.resetAuthorDate || options.ignoreDate,
+    retriesExec: options.rescheduleFailedExec ?? config.bool("rebase.reschedulefailedexec"),
+    signing: options.gpgSign ?? config.bool("commit.gpgsign"),
+    signsOff: options.signoff,
+    stagesResolutions: options.rerereAutoupdate,
+    strategy: options.strategy,
+    strategyOptions: [
+      ...options.strategyOption ?? [],
+      ...options.ignoreWhitespace ? ["ignore-space-change"] : [],
+    ],
+    verbose: options.verbose,
+  };
+}
+
+/** The first move of a rebase, and what follows it. */
+interface Opening {
+  /** The place that `HEAD` goes to, if it moves. `oldTip` is for `ORIG_HEAD`. */
+  readonly move?: {
+    id: ObjectId;
+    log: ByteString;
+    branch?: ByteString | undefined;
+    oldTip?: ObjectId;
+  };
+  /** Returns the exit code. */
+  proceed(): number;
+}
+
+/** The opening of a rebase that would change no commit. */
+function idleOpening(
+  folder: RebaseFolder,
+  { tip, tipName, branch }: Plan,
+  options: RebaseOptions,
+): Opening {
+  const report = branch === undefined
+    ? "There is nothing to rebase.\n"
+    : `Current branch ${branch.replace(/^refs\/heads\//, "")} is up to date.\n`;
+
+  return {
+    ...tipName && { move: { id: tip, branch, log: `${folder.action()}: checkout ${tipName}` } },
+    proceed() {
+      if (!options.quiet) folder.context.out(report);
+      removeFile(folder.context.gitPath("REBASE_HEAD"));
+      folder.remove();
       return 0;
-    }
-    const names = [
-      plan.upstreamName ?? "--root",
-      ...(branchName === undefined ? [] : [branchName]),
-    ];
-    if (!options.noVerify && context.runHook("pre-rebase", names) !== 0) {
-      die("The hook pre-rebase stopped the rebase");
-    }
-    saveState(context, run, options, plan);
-    steps = planSteps(context, run, options, plan);
-    if (interactive) steps = editSteps(context, run, plan, steps);
-    if (steps?.length === 0) {
-      throw new Exit(1, "error: The list has no steps, so the rebase is cancelled\n");
-    }
+    },
+  };
+}
+
+/** Stores a list, with the picks that need not be made again as done; returns where they end. */
+function storeList(folder: RebaseFolder, steps: readonly Step[], onto: ObjectId): ObjectId {
+  const { objects } = folder.context.repo;
+  const active = steps.filter((step) => !isIdle(step));
+  const firstNew = folder.setting("remakesAll")
+    ? steps[0]
+    : active.find(({ verb, id }, at) =>
+      verb !== "pick" || commitLinks(objects, id!).parents.join() !== (active[at - 1]?.id ?? onto)
+    );
+  const done = firstNew === undefined ? steps : steps.slice(0, steps.indexOf(firstNew));
+
+  folder.claimRefs(steps);
+  folder.write({
+    done: formatSteps(done),
+    end: `${steps.length}\n`,
+    [TODO]: formatSteps(steps.slice(done.length)),
+    [`${TODO}.backup`]: steps.map(formatStep).join(""),
+  });
+  return done.findLast((step) => !isIdle(step))?.id ?? onto;
+}
+
+/** Has the hook and the user agree to a list. `undefined` if the user has to correct it. */
+function agreeOnList(folder: RebaseFolder, plan: Plan, options: RebaseOptions): Step[] | undefined {
+  const { context } = folder;
+  const operands = [plan.upstream?.name ?? "--root", plan.tipName ?? []].flat();
+  if (!options.noVerify && context.runHook("pre-rebase", operands) !== 0) {
+    die("The hook pre-rebase stopped the rebase");
+  }
+
+  const steps = outline(context, planSteps(context, plan, options), plan.branch, options);
+  folder.create(settingsOf(context, plan, options));
+  return options.interactive ? editList(folder, presentList(context, plan, steps)) : steps;
+}
+
+/** The opening of a rebase that has a list to run. */
+function workingOpening(folder: RebaseFolder, plan: Plan, options: RebaseOptions): Opening {
+  const { context } = folder;
+  if (context.repo.head() === undefined) throw new Exit(1, "error: HEAD points to no commit\n");
+  const steps = agreeOnList(folder, plan, options);
+  if (steps?.length === 0) {
+    throw new Exit(1, "error: The list has no steps, so the rebase is cancelled\n");
+  }
+
+  const move = {
+    id: plan.onto.id,
+    log: `${folder.action("start")}: checkout ${plan.onto.name}`,
+    oldTip: plan.tip,
+  };
+  if (steps === undefined) return { move, proceed: () => 1 };
+  return {
+    move: { ...move, id: storeList(folder, steps, move.id) },
+    proceed() {
+      // In a sparse checkout, an untracked file may be where the new base has one that is left out.
+      if (!context.config.bool("core.sparsecheckout", false)) requireClean(context, "rebase", 1);
+      return runSteps(folder);
+    },
+  };
+}
+
+/** Does all that comes before a ref moves. After a failure, it is as if no rebase had begun. */
+function prepare(folder: RebaseFolder, plan: Plan, options: RebaseOptions): Opening {
+  const { context } = folder;
+  const {
+    autosquash = context.config.bool("rebase.autosquash"),
+    autostash = context.config.bool("rebase.autostash"),
+  } = options;
+  const onlyMoves =
+    !(autosquash || options.exec?.length || options.interactive || remakesAll(options));
+  const open = onlyMoves && isInPlace(context, plan) ? idleOpening : workingOpening;
+
+  try {
+    if (autostash) beginAutostash(context, AUTOSTASH);
+    requireClean(context, "rebase", 1);
+
+    const opening = open(folder, plan, options);
+    const failure = { code: 1, verb: "checkout", text: "error: Cannot begin the rebase\n" };
+    if (opening.move) checkOutOrExit(context, opening.move.id, failure);
+    return opening;
   } catch (error) {
-    run.removeState();
+    folder.remove();
     throw error;
   }
-  if (steps === undefined) {
-    run.begin(onto, ontoName);
-    return 1;
-  }
-  run.claimRefs(steps);
-  run.write("git-rebase-todo.backup", steps.map((step) => run.format(step, false)).join(""));
-  run.write("end", `${steps.length}\n`);
-  run.write("done", "");
-  // Picks that already sit where they belong need not be made again.
-  let base = onto, taken = 0;
-  for (const step of force || options.apply ? [] : steps) {
-    if (!isIdle(step)) {
-      if (step.verb !== "pick") break;
-      if (commitLinks(context.repo.objects, step.id!).parents.join() !== base) break;
-      base = step.id!;
-    }
-    run.append("done", run.stored(step));
-    taken++;
-  }
-  run.saveTodo(steps.slice(taken));
-  run.begin(base, ontoName);
-  // In a sparse checkout, an untracked file may be where the new base has one that is left out.
-  if (!context.config.bool("core.sparsecheckout", false)) requireClean(context, "rebase", 1);
-  return run.run();
 }
 
-function linear(context: Context, from: ObjectId, to: ObjectId): boolean {
-  const store = context.repo.objects;
-  for (let at = to; at !== from;) {
-    const { parents } = commitLinks(store, at);
-    if (parents.length !== 1) return false;
-    at = parents[0]!;
-  }
-  return true;
+function moveHead(
+  context: Context,
+  { id, branch, log, oldTip }: NonNullable<Opening["move"]>,
+): void {
+  const { repo } = context;
+  const before = repo.head() ?? repo.algorithm.zero;
+  if (oldTip !== undefined) setOrigHead(context, oldTip);
+
+  if (branch !== undefined) repo.refs.setSymbolic("HEAD", branch, log);
+  else repo.refs.update({ name: "HEAD", newId: id, noDeref: true, message: log });
+  context.runHook("post-checkout", [before, id, "1"]);
 }
 
-/** Parses the list that the editor left. Blank lines at its top are not kept. */
-function readEditedSteps(run: Rebase, path: ByteString): Step[] {
-  return run.parse((readTextIfAny(path) ?? "").replace(/^(#.*\n|\n)+/, ""));
+/** Starts a rebase; `names` are the upstream and the branch, both optional. Returns the exit code. */
+export function rebase(
+  context: Context,
+  names: readonly ByteString[],
+  options: RebaseOptions,
+): number {
+  const mode = options.rebaseMerges;
+  if (typeof mode === "string" && !/^((no-)?rebase-cousins)?$/.test(mode)) {
+    die(`--rebase-merges takes rebase-cousins or no-rebase-cousins, not '${mode}'`);
+  }
+
+  const folder = openRebase(context);
+  if (folder.exists) {
+    die(
+      "An earlier rebase is unfinished\n" +
+        "End it with 'git rebase --continue' or 'git rebase --abort'.\n" +
+        "To forget it and stay where you are, run 'git rebase --quit', which deletes " +
+        `${folder.path}.\n`,
+    );
+  }
+
+  const { move, proceed } = prepare(folder, readPlan(context, names, options), options);
+  if (move !== undefined) moveHead(context, move);
+  return proceed();
 }

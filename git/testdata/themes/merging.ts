@@ -15,7 +15,10 @@ export const THEME: Table = [
   [4, `${CHANGE}; commit [-a|a|-o a b|-i a|-a a|-o|-i|] [-m $WORD|-m $WORD -s|-C $REV|-c $REV|]`],
   [2, "commit --amend [|-a|-o] [--no-edit|--reset-author|--date=@86400|--trailer k:v|-m '']"],
   [1, "commit --allow-empty [|--allow-empty-message] [-t a|-t none|-F a|-m ' #'|--cleanup=x]"],
-  [1, `${CHANGE}; add -u; ${CHANGE}; ? [commit --short|commit --porcelain -a|status -v|status -vv]`],
+  [
+    1,
+    `${CHANGE}; add -u; ${CHANGE}; ? [commit --short|commit --porcelain -a|status -v|status -vv]`,
+  ],
   [
     6,
     "merge [|--no-ff|--ff-only|--squash|--no-commit] [|--log|--log=1|--signoff|-e|-m $WORD] " +
@@ -23,7 +26,10 @@ export const THEME: Table = [
   ],
   [2, "merge [|--log] [topic|topic~|topic~0|origin/topic^|none] [|origin/feature|sub|v1]"],
   [2, "merge [--abort|--abort|--quit|--continue]"],
-  [1, "fetch origin [topic|topic side|HEAD topic tag v1]; ? fmt-merge-msg [|--log] -F .git/FETCH_HEAD"],
+  [
+    1,
+    "fetch origin [topic|topic side|HEAD topic tag v1]; ? fmt-merge-msg [|--log] -F .git/FETCH_HEAD",
+  ],
   [1, "? merge-tree [|-z|--name-only] --no-messages $REV [$REV|$REV|none]"],
   [1, "? merge-base [--octopus $REV|--fork-point] [$BRANCH|$REMOTE] $REV"],
   [1, `${CHANGE}; ? merge-file -p [|--diff3|--zdiff3|--union|--ours] a c.txt [a|d/y]`],
@@ -33,7 +39,10 @@ export const THEME: Table = [
     "[|-r|--autostash|--update-refs|--fork-point|--reapply-cherry-picks|--no-keep-empty] " +
     "[$REV|$REV $BRANCH|--onto $REV $REV|--onto $REV... $REV|--keep-base $REV|--root|-|]",
   ],
-  [1, "rebase [|--reschedule-failed-exec] -x [false|'git rm -q c.txt'|''] HEAD~; rebase --continue"],
+  [
+    1,
+    "rebase [|--reschedule-failed-exec] -x [false|'git rm -q c.txt'|''] HEAD~; rebase --continue",
+  ],
   [4, `${MARKED}; ${MARKED}; ${MARKED}; rebase -i --autosquash [HEAD~4|--root|side]; ${GO_ON}`],
   [
     4,

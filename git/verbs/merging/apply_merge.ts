@@ -8,8 +8,17 @@ import { exists, writeFile } from "../../_files.ts";
 import type { MergeSubmodule, MergeTreesResult } from "../../diff/merge_trees.ts";
 import { type GitIndex, makeEntry } from "../../index_file.ts";
 import type { ObjectId } from "../../objects/hash_algorithm.ts";
-import { checkoutFile, type SubmoduleMover, switchTree } from "../../worktree.ts";
-import type { Context } from "../context.ts";
+import {
+  checkoutFile,
+  type SubmoduleMover,
+  SwitchError,
+  type SwitchOptions,
+  switchTree,
+} from "../../worktree.ts";
+import { type Context, Exit } from "../context.ts";
+import { writeIndexTree } from "../../status.ts";
+import { switchMessage } from "../switch_messages.ts";
+import { GitError } from "../../errors.ts";
 
 /** The advice for submodules that could not be merged. */
 function submoduleAdvice(submodules: readonly MergeSubmodule[]): ByteString {
@@ -35,8 +44,13 @@ export function shownMessages(result: MergeTreesResult, detailed = false): ByteS
 }
 
 /** Shows the messages of a merge. */
-export function showMerge(context: Context, result: MergeTreesResult, detailed = false): void {
-  context.out(shownMessages(result, detailed));
+export function showMerge(context: Context, result: MergeTreesResult): void {
+  context.out(shownMessages(result));
+  warnOfRenameLimit(context, result);
+}
+
+/** Warns if a merge had too many files to look for renames among them. */
+export function warnOfRenameLimit(context: Context, result: MergeTreesResult): void {
   if (result.neededRenameLimit !== undefined) {
     context.err(
       "warning: Only exact renames were found, since so many files changed\n" +
@@ -70,5 +84,32 @@ export function applyMerge(
       side !== undefined &&
       index.add(makeEntry(path, side.mode, side.id, i + 1), { keepDirectoryConflicts: true })
     );
+  }
+}
+
+/** Moves the index and the worktree from `HEAD` to a commit. No ref changes. */
+export function checkOut(context: Context, id: ObjectId, options: SwitchOptions = {}): void {
+  const { repo } = context;
+  repo.updateIndex((index) => {
+    switchTree(repo, index, context.treeOf(repo.head()), context.treeOf(id), options);
+    writeIndexTree(repo, index, { dry: true });
+  });
+}
+
+/** Like {@linkcode checkOut}, but ends the command as `failure` says if something is in the way. */
+export function checkOutOrExit(
+  context: Context,
+  id: ObjectId,
+  failure: { code: number; verb: string; text?: ByteString },
+  options?: SwitchOptions,
+): void {
+  try {
+    checkOut(context, id, options);
+  } catch (error) {
+    if (!(error instanceof GitError)) throw error;
+    const reason = error instanceof SwitchError
+      ? switchMessage(error, failure.verb)
+      : `error: ${error.message}\n`;
+    throw new Exit(failure.code, reason + (failure.text ?? ""), error);
   }
 }

@@ -14,44 +14,76 @@ import { applyStash, hasLocalChanges, makeStash, storeStash } from "../stash_com
 import { type Context, die } from "../context.ts";
 import { switchTree } from "../../worktree.ts";
 import { headTree } from "../head_tree.ts";
+import type { ObjectId } from "../../objects/hash_algorithm.ts";
 
 const FILE = "MERGE_AUTOSTASH";
+
+const KEPT = "They are kept in the stash, until you pop or drop it.\n";
+
+/** A place that stashed changes can go to. It returns its report, or `undefined` if it declines. */
+type Destination = (context: Context, id: ObjectId) => string | undefined;
+
+const toWorktree: Destination = (context, id) =>
+  applyStash(context, id, { quiet: true }) === "applied"
+    ? "Restored your uncommitted changes.\n"
+    : undefined;
+
+function toList(reason: string): Destination {
+  return (context, id) => {
+    storeStash(context, id, "autostash");
+    return `Your uncommitted changes ${reason}.\n${KEPT}`;
+  };
+}
+
+const RESTORE = [toWorktree, toList("conflict with the result")];
+const SHELVE = [toList("were not restored")];
+
+/**
+ * Changes which stash a file holds. The one that it held goes to the first destination that takes
+ * it, before the file changes, so a crash never leaves a stash without a name.
+ */
+function exchange(
+  context: Context,
+  file: string,
+  next: ObjectId | undefined,
+  destinations: readonly Destination[],
+): void {
+  const path = context.gitPath(file);
+  const held = readTextIfAny(path)?.trim();
+  if (held) {
+    let report: string | undefined;
+    for (const send of destinations) report ??= send(context, held);
+    removeFile(path);
+    context.err(report!);
+  }
+
+  if (next === undefined) return;
+  makeDirectories(directoryName(path));
+  writeFile(path, `${next}\n`);
+}
 
 /** Puts local changes away, if there are any, and names their commit in `file`. */
 export function beginAutostash(context: Context, file = FILE): void {
   const { repo } = context;
   if (!hasLocalChanges(repo)) return;
-  if (repo.readIndex().unmerged) die("Cannot stash your uncommitted changes");
-  const made = makeStash(context, "autostash") ?? die("Cannot stash your uncommitted changes");
-  // Changes that an earlier squash merge put away must not be forgotten.
-  finishAutostash(context, false, file);
-  makeDirectories(directoryName(context.gitPath(file)));
-  writeFile(context.gitPath(file), `${made.id}\n`);
-  context.out(`Stashed your uncommitted changes as ${context.abbrev(made.id)}\n`);
-  repo.updateIndex((index) =>
-    switchTree(repo, index, undefined, headTree(context), { force: true })
-  );
+  const stash = repo.readIndex().unmerged ? undefined : makeStash(context, "autostash");
+  const { id } = stash ?? die("Cannot stash your uncommitted changes");
+
+  repo.updateIndex((index) => {
+    exchange(context, file, id, SHELVE);
+    switchTree(repo, index, undefined, headTree(context), { force: true });
+  });
+  context.out(`Stashed your uncommitted changes as ${context.abbrev(id)}\n`);
 }
 
 /** Brings back what {@linkcode beginAutostash} put away, or keeps it in the list of stashes. */
 export function finishAutostash(context: Context, apply: boolean, file = FILE): void {
-  const path = context.gitPath(file);
-  const id = readTextIfAny(path)?.trim();
-  if (!id) return;
-  const applied = apply && applyStash(context, id, { quiet: true }) === "applied";
-  if (!applied) storeStash(context, id, "autostash");
-  removeFile(path);
-  if (applied) {
-    context.err("Restored your uncommitted changes.\n");
-    return;
-  }
+  exchange(context, file, undefined, apply ? RESTORE : SHELVE);
+}
 
-  context.err(
-    `${
-      apply
-        ? "Your uncommitted changes conflict with the result."
-        : "Your uncommitted changes were not restored."
-    }\n` +
-      "They are kept in the stash, until you pop or drop it.\n",
-  );
+/** Hides a merge's stash from other verbs, which would shelve it, until the result is disposed of. */
+export function withholdAutostash(context: Context): Disposable {
+  const id = readTextIfAny(context.gitPath(FILE))?.trim();
+  removeFile(context.gitPath(FILE));
+  return { [Symbol.dispose]: () => exchange(context, FILE, id, SHELVE) };
 }

@@ -5,22 +5,36 @@
  */
 import type { ByteString } from "../../_bytes.ts";
 import type { Context } from "../context.ts";
-import { mergeBases } from "../../merge_base.ts";
+import { removeRedundant } from "../../merge_base.ts";
 import type { ObjectId } from "../../objects/hash_algorithm.ts";
 import { expandRef, interpretBranchName } from "../../revision.ts";
+import { walkCommits } from "../../rev_list.ts";
 
-/** Where a commit left a ref, at any of the places that the ref's log has. */
+/** Returns every commit that a ref is known to have been at. */
+function positionsOf({ repo }: Context, name: ByteString): ObjectId[] {
+  const ids = expandRef(repo, interpretBranchName(repo, name)).slice(0, 1).flatMap((ref) => [
+    ref.id,
+    ...repo.refs.readLog(ref.name)?.flatMap(({ oldId, newId }) => [oldId, newId]) ?? [],
+  ]);
+  return [...new Set(ids)].filter((id) =>
+    id !== repo.algorithm.zero && repo.objects.describe(id)?.type === "commit"
+  );
+}
+
+/** Returns the position of a ref on which all of a commit's own history rests, if there is one. */
 export function forkPoint(
-  { repo }: Context,
+  context: Context,
   name: ByteString,
   commit: ObjectId,
 ): ObjectId | undefined {
-  const [ref] = expandRef(repo, interpretBranchName(repo, name));
-  if (ref === undefined) return undefined;
-  const logged = (repo.refs.readLog(ref.name) ?? []).flatMap(({ oldId, newId }) => [oldId, newId]);
-  const tips = [...new Set([ref.id, ...logged])].filter((id) =>
-    id !== repo.algorithm.zero && repo.objects.describe(id)?.type === "commit"
-  );
-  const bases = mergeBases(repo.objects, commit, tips);
-  return bases.length === 1 && tips.includes(bases[0]!) ? bases[0] : undefined;
+  const { objects } = context.repo;
+  const positions = positionsOf(context, name);
+  if (positions.length === 0) return undefined;
+
+  const unshared = [...walkCommits(objects, { include: [commit], exclude: positions })];
+  const footing = new Set([commit, ...unshared.flatMap(({ parents }) => parents)]);
+  for (const { id } of unshared) footing.delete(id);
+
+  const highest = removeRedundant(objects, [...footing]).join();
+  return positions.find((id) => id === highest);
 }

@@ -4,7 +4,6 @@
  * @module
  */
 import { type ByteString, joinLines } from "../../_bytes.ts";
-import { exists, readTextIfAny, writeFile } from "../../_files.ts";
 import {
   mergeCommits,
   type MergeConflict,
@@ -21,14 +20,15 @@ import { SwitchError, switchTree } from "../../worktree.ts";
 import { applyMerge, showMerge } from "./apply_merge.ts";
 import { type Context, Exit, refuse } from "../context.ts";
 import { beginAutostash, finishAutostash } from "./autostash.ts";
-import { type MergeHead, mergeTagHeaders, squashMessage } from "./merge_message.ts";
+import { type MergeHead, mergeTagHeaders, squashedLog } from "./merge_message.ts";
 import { mergeSettings } from "./merge_settings.ts";
-import { forgetMerge } from "./merge_state.ts";
+import { forgetMerge, originOf, type StateFiles, writeStateFiles } from "./merge_state.ts";
 import { cleanupMessage, conflictNote, SCISSORS } from "../message.ts";
 import { encodingHeader, nextParents, setOrigHead } from "../record_commit.ts";
 import { rerere } from "./rerere.ts";
 import { type Signing, storeCommit } from "../signing.ts";
 import { switchMessage } from "../switch_messages.ts";
+import { reviewMessage } from "./review.ts";
 
 /** Whether a merge may, must not or must be a fast-forward. */
 export type FastForward = "allow" | "no" | "only";
@@ -164,66 +164,6 @@ function runStrategy(
   }
 }
 
-/** The message after hooks and editor; `undefined` when one of them refuses. */
-function finalMessage(
-  context: Context,
-  { message, noVerify, edit, cleanup = "default" }: MergeRequest,
-): ByteString | undefined {
-  const path = context.gitPath("MERGE_MSG");
-  if (!noVerify && context.runHook("pre-merge-commit") !== 0) return undefined;
-  const cuts = cleanup === "scissors";
-  const help = cuts
-    ? "# To cancel, leave the message empty.\n"
-    : "# Lines that begin with '#' are left out. To cancel, leave the message empty.\n";
-  if (edit) {
-    writeFile(
-      path,
-      `${message}\n${cuts ? SCISSORS : ""}# Say above what this merge brings in, and why.\n` +
-        `${help}`,
-    );
-  }
-  if (context.runHook("prepare-commit-msg", [path, "merge"]) !== 0) return undefined;
-  try {
-    if (edit) context.edit(path);
-  } catch (error) {
-    if (!(error instanceof Exit)) throw error;
-    context.err(error.text);
-    return undefined;
-  }
-  if (!noVerify && context.runHook("commit-msg", [path]) !== 0) return undefined;
-  const mode = (cuts || cleanup === "default") && !edit
-    ? "whitespace"
-    : cleanup === "default"
-    ? "strip"
-    : cleanup;
-  return cleanupMessage(readTextIfAny(path) ?? message, mode, "#") ||
-    void context.error("The message is empty");
-}
-
-function conclude(
-  context: Context,
-  request: MergeRequest,
-  head: ObjectId,
-  id: ObjectId | undefined,
-  how: ByteString,
-): void {
-  const squash = request.stop === "squash";
-  if (squash) {
-    say(context, request, "The changes are squashed, and wait for 'git commit'.\n");
-    squashMessage(context, head, request.heads.map((one) => one.id));
-  } else {context.repo.refs.update({
-      name: "HEAD",
-      newId: id,
-      oldId: head,
-      message: `${request.action}: ${how}`,
-    });}
-  if (id !== undefined) request.onMoved?.(head, id);
-  context.runHook("post-merge", [squash ? "1" : "0"]);
-  if (id === undefined) return;
-  forgetMerge(context);
-  finishAutostash(context, true);
-}
-
 /** Changes index and worktree, with local changes put away if that is asked for. */
 function changeFiles<T>(
   context: Context,
@@ -243,67 +183,194 @@ function changeFiles<T>(
   }
 }
 
-function trueMerge(context: Context, head: ObjectId, request: MergeRequest): MergeOutcome {
-  const { heads, stop, message, strategy = heads.length > 1 ? "octopus" : "ort" } = request;
+/** A merge that is in the index and the worktree, and not yet in the branch. */
+interface Staged {
+  /** The method, in the words of the report and the reflog. */
+  readonly how: ByteString;
+  /** Set if a commit with this content exists. */
+  readonly commit?: ObjectId;
+  /** Set if one has to be made. */
+  readonly draft?: { result: MergeTreesResult; people: Pick<Commit, "author" | "committer"> };
+}
+
+function stageFastForward(context: Context, head: ObjectId, request: MergeRequest): Staged {
+  const { id } = request.heads[0]!;
+  say(context, request, `Updating ${context.abbrev(head)}..${context.abbrev(id)}\n`);
+  changeFiles(
+    context,
+    request,
+    (index) => switchTree(context.repo, index, context.treeOf(head), context.treeOf(id), request),
+  );
+  return { how: `Fast-forward${request.note ?? ""}`, commit: id };
+}
+
+function stageCombination(context: Context, head: ObjectId, request: MergeRequest): Staged {
+  const { strategy = request.heads.length > 1 ? "octopus" : "ort" } = request;
   const people = request.people();
   const result = changeFiles(
     context,
     request,
     (index) => runStrategy(context, index, head, { ...request, strategy }),
   );
-  const trivial = strategy === "resolve" && result.messages.length === 0;
-  if (strategy === "resolve") {
-    say(
-      context,
-      request,
-      "Checking whether any file changed on both sides.\n" +
-        `${trivial ? "None did." : "Some did, so their lines are merged."}\n`,
-    );
-  }
   showMerge(context, result);
-  const note = result.clean ? "" : conflictNote(context, result, request.cleanup);
-  if (stop === "squash") {
-    if (note !== "") writeFile(context.gitPath("MERGE_MSG"), note);
-    conclude(context, request, head, undefined, "");
-  } else {
-    writeFile(context.gitPath("MERGE_HEAD"), joinLines(heads.map((one) => one.tag ?? one.id)));
-    writeFile(context.gitPath("MERGE_MODE"), request.fastForward === "no" ? "no-ff" : "");
-    writeFile(context.gitPath("MERGE_MSG"), message + note);
+
+  const isTrivial = strategy === "resolve" && result.messages.length === 0;
+  if (strategy === "resolve") {
+    say(context, request, `${isTrivial ? "No" : "Some"} files changed on both sides.\n`);
   }
-  if (!result.clean) rerere(context, request.stagesResolutions);
-  if (!result.clean || stop) {
-    return { kind: result.clean ? "stopped" : "conflicts", conflicts: result.conflicts };
-  }
-  const text = finalMessage(context, request);
-  if (text === undefined) {
-    writeFile(context.gitPath("MERGE_MSG"), message);
-    throw new Exit(1, "The merge is not committed yet; finish it with 'git commit'.\n");
-  }
-  const id = storeCommit(context, {
-    tree: result.tree,
-    parents: nextParents(context, head),
-    ...people,
-    extra: [...encodingHeader(context), ...mergeTagHeaders(context)],
-    message: text,
-  }, request.signing);
-  const how = trivial ? "In-index merge" : `Merge made by the '${strategy}' strategy.`;
-  say(context, request, `${how}\n`);
-  conclude(context, request, head, id, how);
-  return { kind: "merged", conflicts: [] };
+  return {
+    how: isTrivial ? "In-index merge" : `Merge made by the '${strategy}' strategy.`,
+    draft: { result, people },
+  };
 }
 
-/** Fails while a merge or a cherry-pick waits to be concluded. */
+/** Returns the files from which `git commit` could finish a staged merge. */
+function handoverFiles(context: Context, request: MergeRequest, { draft }: Staged): StateFiles {
+  const { heads, message, cleanup } = request;
+  const note = draft?.result.clean === false ? conflictNote(context, draft.result, cleanup) : "";
+  if (request.stop === "squash") {
+    return { SQUASH_MSG: squashedLog(context, heads), ...note && { MERGE_MSG: note } };
+  }
+
+  return draft === undefined ? {} : {
+    MERGE_HEAD: joinLines(heads.map(({ tag, id }) => tag ?? id)),
+    MERGE_MODE: request.fastForward === "no" ? "no-ff" : "",
+    MERGE_MSG: message + note,
+  };
+}
+
+/** Returns the help below the message, and the cleanup mode that goes with it. */
+function editorHelp(
+  { edit, cleanup = "default" }: MergeRequest,
+): { help: ByteString; mode: string } {
+  if (!edit) {
+    return { help: "", mode: /^(default|scissors)$/.test(cleanup) ? "whitespace" : cleanup };
+  }
+
+  const mode = cleanup === "default" ? "strip" : cleanup;
+  const help =
+    `\n${mode === "scissors" ? SCISSORS : ""}# Say above what this merge brings in, and why.\n` +
+    `# ${
+      mode === "strip" ? "Lines that begin with '#' are left out. " : ""
+    }To cancel, leave the message empty.\n`;
+  return { help, mode };
+}
+
+/** Makes the commit of a draft. If a hook or the user objects, the merge stays staged. */
+function commitDraft(
+  context: Context,
+  head: ObjectId,
+  request: MergeRequest,
+  { result, people }: NonNullable<Staged["draft"]>,
+): ObjectId {
+  const { edit, noVerify } = request;
+  const { help, mode } = editorHelp(request);
+  const submission = {
+    file: "MERGE_MSG",
+    text: request.message + help,
+    source: ["merge"],
+    edit,
+    noVerify,
+  };
+  const isAllowed = noVerify || context.runHook("pre-merge-commit") === 0;
+  const reviewed = isAllowed ? reviewMessage(context, submission) : undefined;
+
+  const message = cleanupMessage(reviewed ?? "", mode, "#");
+  if (message === "") {
+    writeStateFiles(context, { MERGE_MSG: request.message });
+    const reason = reviewed === undefined ? "" : "error: The message is empty\n";
+    throw new Exit(1, `${reason}The merge is not committed yet; finish it with 'git commit'.\n`);
+  }
+
+  const extra = [...encodingHeader(context), ...mergeTagHeaders(context)];
+  const parents = nextParents(context, head);
+  return storeCommit(
+    context,
+    { tree: result.tree, parents, ...people, extra, message },
+    request.signing,
+  );
+}
+
+/** Ends a merge that has a commit. A squash takes its content, and leaves the branch alone. */
+function land(context: Context, oldId: ObjectId, request: MergeRequest, staged: Staged): void {
+  const newId = staged.commit ?? commitDraft(context, oldId, request, staged.draft!);
+  if (request.stop !== "squash") {
+    context.repo.refs.update({
+      name: "HEAD",
+      oldId,
+      newId,
+      message: `${request.action}: ${staged.how}`,
+    });
+  }
+
+  say(context, request, `${staged.how}\n`);
+  request.onMoved?.(oldId, newId);
+}
+
+/** The place of the merged commits in relation to `HEAD`. */
+type Relation = "ahead" | "diverged" | "unrelated";
+
+const DIVERGED = "Cannot fast-forward: the branches have diverged; merge or rebase instead";
+const UNRELATED =
+  "refusing to merge unrelated histories; pass --allow-unrelated-histories to join them";
+
+/** The way to stage each merge, or the reason for refusing it. */
+const METHODS: Record<Relation, Record<FastForward, typeof stageFastForward | ByteString>> = {
+  ahead: { allow: stageFastForward, no: stageCombination, only: stageFastForward },
+  diverged: { allow: stageCombination, no: stageCombination, only: DIVERGED },
+  unrelated: { allow: UNRELATED, no: UNRELATED, only: UNRELATED },
+};
+
+function relationOf(
+  { repo }: Context,
+  head: ObjectId,
+  { heads, allowUnrelated }: MergeRequest,
+): Relation {
+  const [base] = octopusBases(repo.objects, [head, ...heads.map(({ id }) => id)]);
+  if (base === head && heads.length === 1) return "ahead";
+  return base !== undefined || allowUnrelated ? "diverged" : "unrelated";
+}
+
+function kindOf({ draft }: Staged, { stop }: MergeRequest): MergeOutcome["kind"] {
+  if (draft === undefined) return "fast-forward";
+  if (!draft.result.clean) return "conflicts";
+  return stop === undefined ? "merged" : "stopped";
+}
+
+/** Takes a staged merge as far as it can go without the user. */
+function settle(
+  context: Context,
+  head: ObjectId,
+  request: MergeRequest,
+  staged: Staged,
+): MergeOutcome {
+  const kind = kindOf(staged, request);
+  const isComplete = kind === "fast-forward" || kind === "merged";
+  const squashes = request.stop === "squash";
+  writeStateFiles(context, handoverFiles(context, request, staged));
+
+  if (kind === "conflicts") rerere(context, request.stagesResolutions);
+  if (isComplete) land(context, head, request, staged);
+  if (squashes) say(context, request, "The changes are squashed, and wait for 'git commit'.\n");
+  if (isComplete || squashes) context.runHook("post-merge", [squashes ? "1" : "0"]);
+
+  if (isComplete) closeMerge(context, true);
+  return { kind, conflicts: staged.draft?.result.conflicts ?? [] };
+}
+
+/** Removes the state of a merge. Local changes that it put away come back, or become a stash. */
+export function closeMerge(context: Context, appliesAutostash: boolean): void {
+  forgetMerge(context);
+  finishAutostash(context, appliesAutostash);
+}
+
+/** Fails unless the next commit would be an ordinary one. */
 export function refuseUnfinished(context: Context): void {
   refuseConflicts(context, "Merging");
-  for (
-    const [file, what] of [["MERGE_HEAD", "merge"], ["CHERRY_PICK_HEAD", "cherry-pick"]] as const
-  ) {
-    if (exists(context.gitPath(file))) {
-      refuse(
-        "conflict",
-        `An earlier ${what} is unfinished, as ${file} shows; commit or abort it first`,
-      );
-    }
+
+  const origin = originOf(context);
+  if (origin !== "commit") {
+    refuse("conflict", `An earlier ${origin} is unfinished; commit or abort it first`);
   }
 }
 
@@ -317,44 +384,18 @@ export function independentHeads({ repo }: Context, heads: readonly MergeHead[])
 }
 
 /** Merges commits into `head`, which is checked out. */
-export function mergeInto(context: Context, head: ObjectId, request: MergeRequest): MergeOutcome {
-  const store = context.repo.objects;
+export function mergeInto(context: Context, head: ObjectId, asked: MergeRequest): MergeOutcome {
+  const request = { ...asked, heads: independentHeads(context, asked.heads) };
+  const method = request.heads.length > 0
+    ? METHODS[relationOf(context, head, request)][request.fastForward]
+    : undefined;
   refuseUnfinished(context);
-  const heads = independentHeads(context, request.heads);
   setOrigHead(context, head);
-  if (heads.length === 0) {
-    say(
-      context,
-      request,
-      `Already up to date.${request.stop === "squash" ? " (nothing to squash)" : ""}\n`,
-    );
-    forgetMerge(context);
-    return { kind: "up to date", conflicts: [] };
-  }
-  const bases = octopusBases(store, [head, ...heads.map((one) => one.id)]);
-  if (bases.length === 0 && !request.allowUnrelated) {
-    refuse(
-      "conflict",
-      "refusing to merge unrelated histories; pass --allow-unrelated-histories to join them",
-    );
-  }
-  if (heads.length > 1 || bases[0] !== head || request.fastForward === "no") {
-    if (request.fastForward === "only") {
-      refuse(
-        "conflict",
-        "Cannot fast-forward: the branches have diverged; merge or rebase instead",
-      );
-    }
-    return trueMerge(context, head, { ...request, heads });
-  }
-  const { id } = heads[0]!;
-  say(context, request, `Updating ${context.abbrev(head)}..${context.abbrev(id)}\n`);
-  changeFiles(
-    context,
-    request,
-    (index) => switchTree(context.repo, index, context.treeOf(head), context.treeOf(id), request),
-  );
-  say(context, request, `Fast-forward${request.note ?? ""}\n`);
-  conclude(context, request, head, id, `Fast-forward${request.note ?? ""}`);
-  return { kind: "fast-forward", conflicts: [] };
+
+  if (typeof method === "string") refuse("conflict", method);
+  if (method !== undefined) return settle(context, head, request, method(context, head, request));
+
+  forgetMerge(context);
+  say(context, request, "Already up to date.\n");
+  return { kind: "up to date", conflicts: [] };
 }

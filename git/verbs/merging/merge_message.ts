@@ -4,7 +4,7 @@
  * @module
  */
 import { type ByteString, joinLines, toByteString } from "../../_bytes.ts";
-import { readFileIfAny, readTextIfAny, writeFile } from "../../_files.ts";
+import { readFileIfAny, readTextIfAny } from "../../_files.ts";
 import { isPermitted } from "../../_process.ts";
 import type { ObjectId } from "../../objects/hash_algorithm.ts";
 import { mustRead, peelTo, readCommit, readTag } from "../../objects/object_store.ts";
@@ -36,37 +36,31 @@ export interface MergeHead {
   origin: ByteString;
 }
 
+/** A revision that goes back from a name along first parents, or with `~0` stays there. */
+const ANCESTRY = /^(?<stem>.*?)(?:~0+|(?<back>\^+|~\d*))?$/s;
+const KIND_BY_NAMESPACE = new Map<string | undefined, MergeHead["kind"]>([["heads", "branch"], [
+  "remotes",
+  "remote",
+], ["tags", "tag"]]);
+
 /** A commit to merge, with the words that the message has for it. */
 export function describeHead(context: Context, name: ByteString, id: ObjectId): MergeHead {
-  const { refs, objects } = context.repo;
-  const make = (kind: MergeHead["kind"], label: ByteString, origin: ByteString): MergeHead => ({
-    name,
-    id,
-    kind,
-    label,
-    source: ".",
-    origin,
-  });
-  const [ref] = expandRef(context.repo, name);
-  const full = ref === undefined ? "" : refs.resolve(ref.name)!.target;
-  const object = context.tryRevision(name);
-  const tag = object !== undefined && objects.describe(object)?.type === "tag"
-    ? { tag: object }
-    : {};
-  if (full.startsWith("refs/heads/")) return make("branch", `'${name}'`, name);
-  if (full.startsWith("refs/tags/")) {
-    return { ...make("tag", `'${name}'`, `tag '${name}'`), ...tag };
+  const { repo } = context;
+  const { stem = name, back } = ANCESTRY.exec(name)!.groups!;
+  const object = context.tryRevision(name) ?? id;
+  const head = { name, id, ...object !== id && { tag: object } };
+
+  // Only a branch lends its name to its ancestors.
+  const [ref] = expandRef(repo, stem === name ? name : `refs/heads/${stem}`);
+  const kind = KIND_BY_NAMESPACE.get(ref && repo.refs.resolve(ref.name)!.target.split("/")[1]);
+  if (kind === undefined) {
+    const source = `${object === id ? "commit" : "tag"} '${name}'`;
+    return { ...head, kind: "HEAD", source, label: source, origin: source };
   }
-  if (full.startsWith("refs/remotes/")) return make("remote", `'${name}'`, name);
-  const suffix = /^(.*?)(\^+|~(\d*))$/.exec(name);
-  if (suffix !== null && refs.id(`refs/heads/${suffix[1]}`) !== undefined) {
-    const early = suffix[2]!.startsWith("^") || suffix[3] === "" || /[1-9]/.test(suffix[3]!);
-    const label = `'${suffix[1]}'${early ? " (early part)" : ""}`;
-    return make("branch", label, label);
-  }
-  // What has no ref counts as a source of its own.
-  const source = `${tag.tag === undefined ? "commit" : "tag"} '${name}'`;
-  return { ...make("HEAD", source, source), source, ...tag };
+
+  const label = `'${stem}'${back ? " (early part)" : ""}`;
+  const origin = kind === "tag" ? `tag ${label}` : back ? label : stem;
+  return { ...head, kind, source: ".", label, origin };
 }
 
 /** The commits that the last fetch marked for merging. */
@@ -108,84 +102,93 @@ export function fetchedHeads(
   return out;
 }
 
-function joined(singular: string, plural: string, list: readonly ByteString[]): ByteString {
-  if (list.length === 1) return `${singular} ${list[0]}`;
-  return `${plural} ${list.slice(0, -1).join(", ")} and ${list.at(-1)}`;
+/** The nouns for one and for several heads of each kind, in the order in which a title has them. */
+const NOUNS = {
+  HEAD: ["HEAD", "HEAD"],
+  branch: ["branch", "branches"],
+  remote: ["remote-tracking branch", "remote-tracking branches"],
+  tag: ["tag", "tags"],
+  commit: ["commit", "commits"],
+};
+
+/** Returns a head's part of the title, with the punctuation before it. Its neighbors decide both. */
+function titleWords(
+  { kind, label, source }: MergeHead,
+  before?: MergeHead,
+  after?: MergeHead,
+): ByteString {
+  const sharesSource = (other?: MergeHead) => other?.source === source;
+  const sharesNoun = (other?: MergeHead) => sharesSource(other) && other!.kind === kind;
+  const ending = sharesSource(after) || source === "." ? "" : ` of ${source}`;
+  if (sharesNoun(before)) return `${sharesNoun(after) ? "," : " and"} ${label}${ending}`;
+
+  const mark = before === undefined ? "" : sharesSource(before) ? "," : ";";
+  const noun = NOUNS[kind][Number(sharesNoun(after))];
+  if (kind === "HEAD") return `${mark} ${sharesSource(after) ? noun : source}`;
+  return `${mark} ${noun} ${label}${ending}`;
 }
 
-/** The first line of a merge's message, and the texts of tags. */
+/** Whether `merge.suppressDest` leaves a branch out of titles. */
+function goesWithoutSaying({ config }: Context, branch: ByteString): boolean {
+  const values = config.all("merge.suppressdest");
+  const patterns = values.length === 0
+    ? ["main", "master"]
+    : values.slice(values.lastIndexOf("") + 1);
+  return patterns.some((pattern) => wildmatch(pattern, branch));
+}
+
+/** The first line of a merge's message. */
 export function mergeTitle(
   context: Context,
   heads: readonly MergeHead[],
   into: ByteString | undefined,
 ): ByteString {
-  const sources = [...new Set(heads.map((head) => head.source))];
-  const parts = sources.map((source) => {
-    const of = heads.filter((head) => head.source === source);
-    const kinds: [MergeHead["kind"], string, string][] = [
-      ["branch", "branch", "branches"],
-      ["remote", "remote-tracking branch", "remote-tracking branches"],
-      ["tag", "tag", "tags"],
-      ["commit", "commit", "commits"],
-    ];
-    const groups = kinds.flatMap(([kind, singular, plural]) => {
-      const labels = of.filter((head) => head.kind === kind).map((head) => head.label);
-      return labels.length === 0 ? [] : [joined(singular, plural, labels)];
-    });
-    if (groups.length === 0) return source;
-    if (of.some((head) => head.kind === "HEAD")) groups.unshift("HEAD");
-    return `${groups.join(", ")}${source === "." ? "" : ` of ${source}`}`;
-  });
-  const configured = context.config.all("merge.suppressdest");
-  const suppressed = configured.length === 0
-    ? ["main", "master"]
-    : configured.slice(configured.lastIndexOf("") + 1);
-  const quiet = into !== undefined && suppressed.some((pattern) => wildmatch(pattern, into));
-  return `Merge ${parts.join("; ")}${quiet ? "" : ` into ${into ?? "HEAD"}`}\n`;
+  const sources = heads.map(({ source }) => source);
+  const kinds = Object.keys(NOUNS);
+  const sorted = heads.toSorted((a, b) =>
+    sources.indexOf(a.source) - sources.indexOf(b.source) ||
+    kinds.indexOf(a.kind) - kinds.indexOf(b.kind)
+  ).filter(({ kind, source }, at, all) => kind !== "HEAD" || all[at - 1]?.source !== source);
+
+  const words = sorted.map((head, at) => titleWords(head, sorted[at - 1], sorted[at + 1]));
+  const target = into !== undefined && goesWithoutSaying(context, into)
+    ? ""
+    : ` into ${into ?? "HEAD"}`;
+  return `Merge${words.join("")}${target}\n`;
+}
+
+/** Lists the commits that `HEAD` would gain from some heads, newest first. */
+function incoming({ repo }: Context, heads: readonly MergeHead[], maxParents?: number): ObjectId[] {
+  const range = {
+    include: heads.map(({ id }) => id),
+    exclude: [repo.head() ?? []].flat(),
+    maxParents,
+  };
+  return Array.from(walkCommits(repo.objects, range), ({ id }) => id);
 }
 
 /** The list of commits that a merge brings, for `--log`. */
 export function mergeLog(context: Context, heads: readonly MergeHead[], limit: number): ByteString {
-  if (limit <= 0) return "";
-  const store = context.repo.objects;
-  const head = context.repo.head();
-  let out = "";
-  for (const { id, origin, kind, source } of heads) {
-    const subjects: ByteString[] = [];
-    let count = 0;
-    for (
-      const commit of walkCommits(store, {
-        include: [id],
-        exclude: head === undefined ? [] : [head],
-        maxParents: 1,
-      })
-    ) {
-      count++;
-      if (subjects.length < limit) {
-        subjects.push(subjectOf(readCommit(store, commit.id).message) || commit.id);
-      }
-    }
-    if (count === 0) continue;
-    out += `\n* ${origin}:${count > limit ? ` (${count} commits)` : ""}\n`;
-    if (kind === "branch" && source === ".") out += branchDescription(context, origin);
-    out += subjects.map((subject) => `  ${subject}\n`).join("");
-    if (count > limit) out += "  ...\n";
-  }
-  return out;
+  const lists = limit > 0
+    ? heads.map((head) => ({ ...head, ids: incoming(context, [head], 1) }))
+    : [];
+  const entry = (id: ObjectId, at: number) =>
+    `  ${at === limit ? "..." : subjectOf(readCommit(context.repo.objects, id).message) || id}`;
+
+  return lists.filter(({ ids }) => ids.length > 0).map(({ ids, origin, kind, source }) => {
+    const total = ids.length > limit ? ` (${ids.length} commits)` : "";
+    const about = kind === "branch" && source === "." ? branchDescription(context, origin) : "";
+    return `\n* ${origin}:${total}\n${about}${joinLines(ids.slice(0, limit + 1).map(entry))}`;
+  }).join("");
 }
 
-/** The message of a squashed merge. */
-export function squashMessage(context: Context, head: ObjectId, heads: readonly ObjectId[]): void {
-  const store = context.repo.objects;
-  const lines: ByteString[] = [];
-  for (const { id } of walkCommits(store, { include: heads, exclude: [head] })) {
-    const text = formatMessage(id, readCommit(store, id), {
-      style: "medium",
-      abbrev: (one) => context.abbrev(one),
-    });
-    lines.push(`\ncommit ${id}\n${text}`);
-  }
-  writeFile(context.gitPath("SQUASH_MSG"), `Squashed commit of the following:\n${lines.join("")}`);
+/** The message that is offered for a squashed merge: the log of all that it brings. */
+export function squashedLog(context: Context, heads: readonly MergeHead[]): ByteString {
+  const format = { style: "medium", abbrev: (id: ObjectId) => context.abbrev(id) } as const;
+  const entries = incoming(context, heads).map((id) =>
+    `commit ${id}\n${formatMessage(id, readCommit(context.repo.objects, id), format)}`
+  );
+  return ["Squashed commit of the following:\n", ...entries].join("\n");
 }
 
 /** How many commits a message lists, by `--log` and `merge.log`. */

@@ -5,7 +5,7 @@
  * @module
  */
 import { type ByteString, shellQuote } from "../../_bytes.ts";
-import { nativePath } from "../../_files.ts";
+import { nativePath, removeFile } from "../../_files.ts";
 import { runChild, shellPath } from "../../_program.ts";
 import type { MergeAttributes, MergeDriver } from "../../diff/merge_content.ts";
 import type { MergeTreesOptions, SubmoduleRepository } from "../../diff/merge_trees.ts";
@@ -37,102 +37,67 @@ function similarity(text: ByteString): number | undefined {
   return value >= 1 ? MAX_SCORE : Math.floor(value * MAX_SCORE);
 }
 
-/** Applies one `-X` option; false when there is none of that name. */
-function applyStrategyOption(out: MergeTreesOptions, option: ByteString): boolean {
-  const whitespace = (key: string): true => {
-    out.whitespace = { ...out.whitespace, [key]: true };
-    return true;
-  };
-  const equals = option.indexOf("=");
-  const name = equals < 0 ? option : option.slice(0, equals);
-  const value = equals < 0 ? undefined : option.slice(equals + 1);
-  if (value === undefined) {
-    switch (name) {
-      case "ours":
-      case "theirs":
-        out.favor = name;
-        return true;
-      case "subtree":
-        out.subtree = "";
-        return true;
-      case "patience":
-      case "histogram":
-        // The strategy always compares by histogram.
-        return true;
-      case "ignore-space-change":
-        return whitespace("ignoreSpaceChange");
-      case "ignore-all-space":
-        return whitespace("ignoreAllSpace");
-      case "ignore-space-at-eol":
-        return whitespace("ignoreSpaceAtEol");
-      case "ignore-cr-at-eol":
-        return whitespace("ignoreCrAtEol");
-      case "no-renames":
-        out.renames = false;
-        return true;
-      case "find-renames":
-        out.renames = true;
-        delete out.renameScore;
-        return true;
-    }
-    return false;
-  }
-  if (name === "subtree") {
-    out.subtree = value;
-    return true;
-  }
-  if (name === "diff-algorithm") {
-    return ["myers", "default", "minimal", "patience", "histogram"].includes(value);
-  }
-  if (name === "find-renames" || name === "rename-threshold") {
-    const score = similarity(value);
-    if (score === undefined) return false;
-    out.renames = true;
-    if (score > 0) out.renameScore = score;
-    else delete out.renameScore;
-    return true;
-  }
-  return false;
+/** The options that a form of `-X` sets, given its value; `undefined` if that is malformed. */
+type Meaning = (value: ByteString) => MergeTreesOptions | undefined;
+
+/** The forms of `-X`, from git-merge(1). Lines are always compared by histogram. */
+const STRATEGY_OPTIONS: readonly (readonly [RegExp, Meaning])[] = [
+  [/^diff-algorithm=(?:default|histogram|minimal|myers|patience)$/, () => ({})],
+  [/^(?:find-renames$|find-renames=|rename-threshold=)(.*)$/, (value) => {
+    const renameScore = similarity(value);
+    return renameScore === undefined ? undefined : { renames: true, renameScore };
+  }],
+  [/^(?:histogram|patience)$/, () => ({})],
+  [/^(ignore-(?:all-space|cr-at-eol|space-at-eol|space-change))$/, (name) => ({
+    whitespace: { [name.replace(/-(.)/g, (_, letter: string) => letter.toUpperCase())]: true },
+  })],
+  [/^no-renames$/, () => ({ renames: false })],
+  [/^(ours|theirs)$/, (side) => ({ favor: side as "ours" | "theirs" })],
+  [/^subtree(?:=(.*))?$/s, (subtree) => ({ subtree })],
+];
+
+function meaningOf(option: ByteString): MergeTreesOptions {
+  const [form, meaning] = STRATEGY_OPTIONS.find(([form]) => form.test(option)) ?? [];
+  return meaning?.(form!.exec(option)![1] ?? "") ?? die(`The strategy has no option -X${option}`);
 }
 
-/** Runs a configured merge driver. */
-function commandDriver(
-  context: Context,
-  name: ByteString,
-  command: ByteString | undefined,
-): MergeDriver {
-  return ({ path, base, ours, theirs, markerSize }) => {
-    if (command === undefined) die(`The merge driver '${name}' has no command; set its 'driver'`);
-    const directory = context.repo.paths.workTree ?? context.repo.paths.gitDir;
-    const files = [base, ours, theirs].map((data) => {
-      const file = `.merge_file_${crypto.randomUUID().replaceAll("-", "").slice(0, 6)}`;
-      Deno.writeFileSync(nativePath(`${directory}/${file}`), data, { createNew: true });
-      return file;
-    });
-    try {
-      const values: Record<string, ByteString> = {
-        O: files[0]!,
-        A: files[1]!,
-        B: files[2]!,
-        L: `${markerSize}`,
-        P: shellQuote(path),
-        "%": "%",
-      };
-      const line = command.replace(/%([OABLP%])/g, (_, key: string) => values[key]!);
-      context.flush();
-      const code = runChild([shellPath(), "-c", line], { cwd: directory, inherit: true });
-      if (code > 128) die("Cannot run the merge driver");
-      return {
-        data: Deno.readFileSync(nativePath(`${directory}/${files[1]}`)),
-        clean: code === 0,
-      };
-    } finally {
-      for (const file of files) {
-        try {
-          Deno.removeSync(nativePath(`${directory}/${file}`));
-        } catch { /* The driver removed it. */ }
-      }
+/** The version that each placeholder of a driver's command stands for: gitattributes(5). */
+const FILE_PLACEHOLDERS = new Map<string, "base" | "ours" | "theirs">([["%A", "ours"], [
+  "%B",
+  "theirs",
+], ["%O", "base"]]);
+/** A shell reports a signal with an exit code above this. */
+const MAX_DRIVER_CODE = 128;
+
+/** Compiles the command of a merge driver. Only the versions that it mentions become files. */
+function commandDriver(context: Context, name: ByteString, command: ByteString): MergeDriver {
+  const cwd = context.repo.paths.workTree ?? context.repo.paths.gitDir;
+  const pieces = command.split(/(%[%ABLOP])/);
+  const mentioned = [...FILE_PLACEHOLDERS].filter(([placeholder]) => pieces.includes(placeholder));
+
+  return (input) => {
+    using files = new DisposableStack();
+    const words = new Map([["%%", "%"], ["%L", `${input.markerSize}`], [
+      "%P",
+      shellQuote(input.path),
+    ]]);
+    for (const [placeholder, version] of mentioned) {
+      const file = `.merge_file_${crypto.randomUUID().slice(0, 6)}`;
+      Deno.writeFileSync(nativePath(`${cwd}/${file}`), input[version], { createNew: true });
+      files.defer(() => removeFile(`${cwd}/${file}`));
+      words.set(placeholder, file);
     }
+
+    context.flush();
+    const line = pieces.map((piece) => words.get(piece) ?? piece).join("");
+    const code = runChild([shellPath(), "-c", line], { cwd, inherit: true });
+    if (code > MAX_DRIVER_CODE) die(`The merge driver '${name}' ended with code ${code}`);
+
+    const output = words.get("%A");
+    return {
+      data: output ? Deno.readFileSync(nativePath(`${cwd}/${output}`)) : input.ours,
+      clean: code === 0,
+    };
   };
 }
 
@@ -144,8 +109,9 @@ export function mergeAttributes(
   const { config } = context;
   const named = (name: ByteString): MergeAttributes["driver"] => {
     const command = config.get(`merge.${name}.driver`);
-    if (command !== undefined || config.get(`merge.${name}.name`) !== undefined) {
-      return commandDriver(context, name, command);
+    if (command !== undefined) return commandDriver(context, name, command);
+    if (config.has(`merge.${name}.name`)) {
+      return () => die(`The merge driver '${name}' has no command; set its 'driver'`);
     }
     return name === "binary" || name === "union" ? name : "text";
   };
@@ -229,7 +195,14 @@ export function mergeSettings(
   for (const option of strategyOptions) {
     if (option === "renormalize") renormalize = true;
     else if (option === "no-renormalize") renormalize = false;
-    else if (!applyStrategyOption(out, option)) die(`The strategy has no option -X${option}`);
+    else {
+      const { whitespace, ...others } = meaningOf(option);
+      Object.assign(
+        out,
+        others,
+        whitespace && { whitespace: { ...out.whitespace, ...whitespace } },
+      );
+    }
   }
   if (renormalize) {
     out.renormalize = (path, data) =>

@@ -3,14 +3,43 @@
  *
  * @module
  */
-import { readTextIfAny, removeFile, removeTree, stat } from "../../_files.ts";
+import { exists, readTextIfAny, removeFile, removeTree, writeFile } from "../../_files.ts";
 import type { Context } from "../context.ts";
+import type { ByteString } from "../../_bytes.ts";
+
+/** The wanted contents of files, by name. `undefined` means that the file is not to exist. */
+export type StateFiles = Readonly<Record<string, ByteString | undefined>>;
+
+/** The operation that each file belongs to. */
+const OWNERS = {
+  AUTO_MERGE: "merge",
+  CHERRY_PICK_HEAD: "pick",
+  MERGE_HEAD: "merge",
+  MERGE_MODE: "merge",
+  MERGE_MSG: "merge",
+  MERGE_RR: "merge",
+  REVERT_HEAD: "pick",
+  SQUASH_MSG: "squash",
+};
+
+/** Writes and removes files of the git directory, in the order given. */
+export function writeStateFiles(context: Context, files: StateFiles, prefix = ""): void {
+  for (const [name, text] of Object.entries(files)) {
+    const path = context.gitPath(prefix + name);
+    if (text === undefined) removeFile(path);
+    else writeFile(path, text);
+  }
+}
+
+/** Lists the files that unfinished operations have left. */
+function traces(context: Context): { path: ByteString; owner: string }[] {
+  return Object.entries(OWNERS).map(([name, owner]) => ({ path: context.gitPath(name), owner }))
+    .filter(({ path }) => exists(path));
+}
 
 /** Forgets about a merge. */
 export function forgetMerge(context: Context): void {
-  for (const name of ["MERGE_HEAD", "MERGE_RR", "MERGE_MSG", "MERGE_MODE", "AUTO_MERGE"]) {
-    removeFile(`${context.repo.paths.gitDir}/${name}`);
-  }
+  for (const { path, owner } of traces(context)) if (owner === "merge") removeFile(path);
 }
 
 /** Forgets what a sequence of picks or reverts has still to do. */
@@ -18,22 +47,30 @@ export function removeSequence(context: Context): void {
   removeTree(`${context.repo.paths.gitDir}/sequencer`);
 }
 
-/** Forgets about the commit that was picked or reverted, and the sequence if it was the last. */
-export function finishPick(context: Context): void {
-  const { gitDir } = context.repo.paths;
-  let picking = false;
-  for (const name of ["CHERRY_PICK_HEAD", "REVERT_HEAD"]) {
-    picking ||= stat(`${gitDir}/${name}`) !== undefined;
-    removeFile(`${gitDir}/${name}`);
-  }
-  if (!picking) return;
-  const todo = readTextIfAny(`${gitDir}/sequencer/todo`);
-  if (todo !== undefined && todo.split("\n").length <= 2) removeSequence(context);
+/** Forgets about whatever waits for a commit. A sequence stays while it has other picks to make. */
+export function forgetOperations(context: Context): void {
+  const found = traces(context);
+  const endsSequence = found.some(({ owner }) => owner === "pick") &&
+    readTextIfAny(context.gitPath("sequencer/todo"))?.trimEnd().includes("\n") === false;
+
+  for (const { path } of found) removeFile(path);
+  if (endsSequence) removeSequence(context);
 }
 
-/** Forgets about whatever was going on at the branch that is left. */
-export function forgetOperations(context: Context): void {
-  finishPick(context);
-  removeFile(`${context.repo.paths.gitDir}/SQUASH_MSG`);
-  forgetMerge(context);
+/** The operation that a commit concludes. */
+export type CommitOrigin = "commit" | "merge" | "cherry-pick" | "rebase";
+
+/** The files that each operation has while it waits for a commit. All name the same commit. */
+const SIGNS: readonly { origin: CommitOrigin; files: string[]; folder?: string }[] = [
+  { origin: "cherry-pick", files: ["CHERRY_PICK_HEAD"] },
+  { origin: "rebase", files: ["CHERRY_PICK_HEAD", "REBASE_HEAD"], folder: "rebase-merge" },
+  { origin: "merge", files: ["MERGE_HEAD"] },
+];
+
+/** Returns the operation that the next commit concludes: the last whose signs are all there. */
+export function originOf(context: Context): CommitOrigin {
+  return SIGNS.findLast(({ files, folder = "" }) => {
+    const named = new Set(files.map((name) => readTextIfAny(context.gitPath(name))?.trim()));
+    return named.size === 1 && !named.has(undefined) && exists(context.gitPath(folder));
+  })?.origin ?? "commit";
 }

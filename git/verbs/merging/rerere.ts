@@ -7,7 +7,7 @@
  * @module
  */
 import { systemClock } from "../../../_internal/time.ts";
-import { type ByteString, fromByteString, splitLines, toHex } from "../../_bytes.ts";
+import { type ByteString, fromByteString, joinLines, splitLines, toHex } from "../../_bytes.ts";
 import {
   directoryName,
   exists,
@@ -75,7 +75,7 @@ interface Conflicted {
 }
 
 /** Normalises conflicts; `none` when there are none, `broken` when a marker is missing. */
-export function normaliseConflicts(
+function normaliseConflicts(
   context: Context,
   path: ByteString,
   content = readTextIfAny(context.repo.worktreePath(path)),
@@ -108,7 +108,7 @@ export function normaliseConflicts(
 }
 
 /** The recorded resolution that fits a conflict, applied to it. */
-export function findResolution(
+function findResolution(
   context: Context,
   { id, text }: Conflicted,
 ): { variant: string; data: Uint8Array } | undefined {
@@ -146,46 +146,100 @@ export function recordResolutions(context: Context): Map<ByteString, string> {
   return open;
 }
 
+/** A conflict in a file, with the recorded resolution that fits it, if one does. */
+interface Sighting extends Conflicted {
+  readonly path: ByteString;
+  readonly resolution: { variant: string; data: Uint8Array } | undefined;
+}
+
+/** Looks up the conflicts of some paths; `contentOf` replaces the worktree. Nothing is changed. */
+export function surveyConflicts(
+  context: Context,
+  paths: readonly ByteString[],
+  contentOf?: (path: ByteString) => ByteString,
+): { known: Sighting[]; unknown: Sighting[]; malformed: ByteString[] } {
+  const files = paths.map((path) => ({
+    path,
+    form: normaliseConflicts(context, path, contentOf?.(path)),
+  }));
+  const sightings = files.flatMap(({ path, form }) =>
+    typeof form === "string" ? [] : { ...form, path, resolution: findResolution(context, form) }
+  );
+
+  return {
+    known: sightings.filter(({ resolution }) => resolution !== undefined),
+    unknown: sightings.filter(({ resolution }) => resolution === undefined),
+    malformed: files.filter(({ form }) => form === "broken").map(({ path }) => path),
+  };
+}
+
+/** Lists the paths whose conflicts can be recorded. */
+export function contentConflicts(index: GitIndex): ByteString[] {
+  return unmergedPaths(index).filter((path) => isContentConflict(index, path));
+}
+
+function freeVariant(context: Context, id: string): string {
+  const taken = variantsOf(context, id);
+  return [id, ...taken.map((_, at) => `${id}.${at + 1}`)].find((name) => !taken.includes(name))!;
+}
+
+/** Stores conflicts as unresolved, each in place of its resolution, and lists them beside `open`. */
+export function awaitResolutions(
+  context: Context,
+  sightings: readonly Sighting[],
+  open: Iterable<[ByteString, string]>,
+): void {
+  const all = new Map(open);
+  for (const { id, path, text, resolution } of sightings) {
+    const variant = resolution?.variant ?? freeVariant(context, id);
+    const image = imagePath(context, variant, "preimage");
+    dropVariant(context, variant);
+    makeDirectories(directoryName(image));
+    writeFile(image, text);
+    all.set(path, variant);
+  }
+  writeOpenConflicts(context, all);
+}
+
+function replayResolutions(context: Context, known: readonly Sighting[], stages: boolean): void {
+  const { repo } = context;
+  const now = new Date(systemClock.now());
+  for (const { path, resolution } of known) {
+    // `rerere gc` keeps what was used lately.
+    Deno.utimeSync(nativePath(imagePath(context, resolution!.variant, "postimage")), now, now);
+    writeFile(repo.worktreePath(path), resolution!.data);
+  }
+
+  if (!stages || known.length === 0) return;
+  repo.updateIndex((index) => known.forEach(({ path }) => stageFile(repo, index, path)));
+}
+
 /** Records new conflicts and resolutions, and resolves the conflicts that were seen before. */
 export function rerere(
   context: Context,
   stages = context.config.bool("rerere.autoupdate", false),
 ): void {
   if (!rerereEnabled(context)) return;
-  const { repo } = context;
-  makeDirectories(`${repo.paths.commonDir}/rr-cache`);
+  makeDirectories(`${context.repo.paths.commonDir}/rr-cache`);
+
   const open = recordResolutions(context);
-  const index = repo.readIndex();
-  for (const path of unmergedPaths(index).filter((path) => isContentConflict(index, path))) {
-    const conflict = normaliseConflicts(context, path);
-    if (conflict === "broken") context.error(`The conflict markers in '${path}' are malformed`);
-    if (typeof conflict === "string") continue;
-    const resolution = findResolution(context, conflict);
-    if (resolution !== undefined) {
-      writeFile(repo.worktreePath(path), resolution.data);
-      // `rerere gc` keeps what was used lately.
-      Deno.utimeSync(
-        nativePath(imagePath(context, resolution.variant, "postimage")),
-        new Date(systemClock.now()),
-        new Date(systemClock.now()),
-      );
-      if (stages) repo.updateIndex((index) => stageFile(repo, index, path));
-      context.err(`${stages ? "Staged" : "Resolved"} '${path}' as you resolved it before\n`);
-      open.delete(path);
-    } else if (!open.get(path)?.startsWith(conflict.id)) {
-      let variant = conflict.id;
-      for (let n = 1; exists(imagePath(context, variant, "preimage")); n++) {
-        variant = `${conflict.id}.${n}`;
-      }
-      const image = imagePath(context, variant, "preimage");
-      makeDirectories(directoryName(image));
-      removeFile(imagePath(context, variant, "postimage"));
-      writeFile(image, conflict.text);
-      context.err(`Remembered the conflict in '${path}'\n`);
-      open.set(path, variant);
-    }
-  }
-  writeOpenConflicts(context, open);
+  const { known, unknown, malformed } = surveyConflicts(
+    context,
+    contentConflicts(context.repo.readIndex()),
+  );
+  const fresh = unknown.filter(({ path, id }) => !open.get(path)?.startsWith(id));
+  for (const { path } of known) open.delete(path);
+
+  awaitResolutions(context, fresh, open);
+  replayResolutions(context, known, stages);
+
+  context.err(joinLines([
+    ...malformed.map((path) => `error: The conflict markers in '${path}' are malformed`),
+    ...fresh.map(({ path }) => `Remembered the conflict in '${path}'`),
+    ...known.map(({ path }) =>
+      `${stages ? "Staged" : "Resolved"} '${path}' as you resolved it before`
+    ),
+  ]));
 }
 
 /** Removes a variant from the record. */

@@ -9,7 +9,7 @@ import type { ObjectId } from "../../objects/hash_algorithm.ts";
 import { readCommit } from "../../objects/object_store.ts";
 import { subjectOf } from "../../pretty.ts";
 import type { Context } from "../context.ts";
-import type { Step } from "./sequencer.ts";
+import type { Step } from "./todo.ts";
 
 /** The branches that move to the new base. The others keep their starting points. */
 export interface Moving {
@@ -21,34 +21,29 @@ export interface Moving {
   roots: boolean;
 }
 
-/** The names by which a todo list refers to commits. */
-class Labels {
-  readonly #context: Context;
-  readonly #names = new Map<ObjectId, ByteString>();
-  /** In lower case, since labels are files. */
-  readonly #taken = new Set<ByteString>(["onto"]);
+/** Turns the wishes for labels into distinct names. A commit's first wish counts. */
+function grantLabels(
+  wishes: readonly (readonly [ObjectId, ByteString])[],
+): Map<ObjectId, ByteString> {
+  const stems = Array.from(Map.groupBy(wishes, ([id]) => id), ([id, [first]]) => ({
+    id,
+    stem: first![1].split(/[^A-Za-z0-9\x80-\xff]+/).join("-").replace(/^-/, "") || "branch",
+  }));
 
-  constructor(context: Context, bases: Moving["bases"]) {
-    this.#context = context;
-    for (const id of bases) if (id !== undefined) this.#names.set(id, "onto");
-  }
-
-  get(id: ObjectId): ByteString | undefined {
-    return this.#names.get(id);
-  }
-
-  /** Returns the label of a commit, after making one from `hint` if it has none. */
-  assign(id: ObjectId, hint: ByteString): ByteString {
-    const known = this.#names.get(id);
-    if (known !== undefined) return known;
-    const stem = hint.replace(/[^A-Za-z0-9\x80-\xff]+/g, "-").replace(/^-/, "") ||
-      `rev-${this.#context.abbrev(id)}`;
-    let name = stem;
-    for (let i = 2; this.#taken.has(name.toLowerCase()); i++) name = `${stem}-${i}`;
-    this.#taken.add(name.toLowerCase());
-    this.#names.set(id, name);
-    return name;
-  }
+  // Labels are files, so case does not tell them apart.
+  const rivals = Map.groupBy(
+    [{ id: "", stem: "onto" }, ...stems],
+    ({ stem }) => stem.toLowerCase(),
+  );
+  return new Map(
+    [...rivals].flatMap(([key, group]) =>
+      group.map(({ id, stem }, at): [ObjectId, ByteString] => {
+        // No stem has an underscore, so it is safe where a hyphen would give another stem.
+        const joint = rivals.has(`${key}-${at + 1}`) ? "_" : "-";
+        return [id, at === 0 ? stem : `${stem}${joint}${at + 1}`];
+      })
+    ),
+  );
 }
 
 function mergedBranchName(subject: ByteString): ByteString {
@@ -116,15 +111,14 @@ export function arrangeBranches(
   const runs = splitAtJumps(graph, replayOrder(graph, range.at(-1)));
 
   // Merged commits are named first, because the name of a branch says more than "branch-point".
-  const labels = new Labels(context, moving.bases);
-  for (const [id, [, ...merged]] of graph) {
-    for (const parent of merged) {
-      if (graph.has(parent)) labels.assign(parent, mergedBranchName(subject(id)));
-    }
-  }
-  for (const { base } of runs) {
-    if (base !== undefined && graph.has(base)) labels.assign(base, "branch-point");
-  }
+  const wishes = [
+    ...[...graph].flatMap(([id, [, ...merged]]) =>
+      merged.map((parent) => [parent, mergedBranchName(subject(id))] as const)
+    ),
+    ...runs.map(({ base = "" }) => [base, "branch-point"] as const),
+  ];
+  const labels = grantLabels(wishes.filter(([id]) => graph.has(id)));
+  for (const id of moving.bases) if (id !== undefined) labels.set(id, "onto");
 
   const nameOf = (id: ObjectId) => labels.get(id) ?? context.abbrev(id);
   const startOf = (base: ObjectId | undefined): ByteString => {
