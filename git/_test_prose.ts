@@ -44,6 +44,7 @@ const PROSE = [
   /^ *(notice|note|warn|warning|info|error|status|repair|git|git checkout-index|merge|merge-tree|fast-import): /i,
   /^\s+git \w/,
   /^\S.{0,20} - \(?[a-z]/, // The help for a key.
+  /^ {2}\{\w+\}: /, // The description of a side in `mergetool`.
 ];
 // deno-lint-ignore no-control-regex
 const COLOR = /\x1b\[[\d;]*m/g;

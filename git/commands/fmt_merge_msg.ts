@@ -14,6 +14,7 @@ import {
 } from "../verbs/merging/merge_message.ts";
 import type { Cli } from "./cli.ts";
 import { type OptionSpecs, parseOptions } from "./_options.ts";
+import { removeRedundant } from "../merge_base.ts";
 
 const OPTIONS: OptionSpecs = [
   { names: ["summary", "log"], kind: "optional" },
@@ -30,7 +31,10 @@ export function run(cli: Cli, args: ByteString[]): number {
     OPTIONS,
     "git fmt-merge-msg [options] < FETCH_HEAD",
   );
-  const heads = fetchedHeads(cli, cli.readArgument(o.text("file") ?? "-"));
+  const fetched = fetchedHeads(cli, cli.readArgument(o.text("file") ?? "-"));
+  const ids = fetched.map(({ id }) => id);
+  const tips = new Set(removeRedundant(cli.repo.objects, ids.concat(cli.repo.head() ?? [])));
+  const heads = fetched.filter(({ id }) => tips.has(id));
   if (heads.length === 0) return 0;
   const title = mergeTitle(cli, heads, o.text("into-name") ?? currentBranch(cli.repo));
   cli.out(

@@ -24,9 +24,6 @@ const USAGE = "git rebase [options] [--onto BASE] [(UPSTREAM | --root) [BRANCH]]
 
 const STEPS = ["continue", "skip", "abort", "quit", "edit-todo", "show-current-patch"] as const;
 
-/** One line that is not blank. */
-const ONE_LINE = /^(?=\s*\S)[^\n]+$/;
-
 const OPTIONS: OptionSpecs = [
   { names: ["abort"] },
   { names: ["apply"], unread: "harmless" },
@@ -89,9 +86,6 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const empty = o.text("empty");
   if (empty !== undefined && !/^(drop|keep|ask)$/i.test(empty)) {
     die(`--empty takes drop, keep or ask, not '${empty}'`);
-  }
-  if (!o.list("exec").every((command) => ONE_LINE.test(command))) {
-    return cli.error("--exec takes a command of exactly one line");
   }
 
   return await rebase(cli, o.rest, rebaseOptions(o));

@@ -206,7 +206,7 @@ function readRequest(
   const reuse = options.reuseMessage ?? options.reeditMessage ?? (amend ? "HEAD" : undefined);
 
   const isPick = origin === "cherry-pick" || origin === "rebase";
-  const original = reuse ?? (isPick ? "CHERRY_PICK_HEAD" : undefined);
+  const original = isPick ? "CHERRY_PICK_HEAD" : reuse;
   if (options.resetAuthor && original === undefined) {
     die("--reset-author works only with --amend, -c or -C");
   }

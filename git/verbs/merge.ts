@@ -138,12 +138,13 @@ export function endMerge(context: Context, action: "abort" | "quit" | "continue"
   return isPossible ? ENDINGS[action](context) ?? 0 : die(`There is no merge to ${action}`);
 }
 
-/** Explains that a name means nothing here, with the commands that would work. */
+/** Explains that a name means nothing here, and lists the remotes that have it. */
 function unmergeable({ repo }: Context, name: ByteString): ByteString {
   const hints = repo.refs.list("refs/remotes/")
     .filter((ref) => ref.name.split("/").slice(3).join("/") === name)
-    .map((ref) => `To merge the remote's branch: git merge ${shortenRef(repo, ref.name, true)}\n`);
-  return `merge: ${name} - not something we can merge\n${hints.join("")}`;
+    .map((ref) => `\t${shortenRef(repo, ref.name, true)}\n`);
+  const heading = hints.length > 0 ? "Remotes have branches of that name:\n" : "";
+  return `merge: ${name} - not something we can merge\n${heading}${hints.join("")}`;
 }
 
 /** Resolves the operands, or fails with a list of all that mean nothing. */
@@ -278,7 +279,7 @@ function recordingOf(
     cleanup: options.cleanup ?? config.get("commit.cleanup"),
     edit: options.edit ?? (canAsk && !hasMessage),
     message: options.signoff ? addSignoff(context, message) : message,
-    note: hasMessage ? " (the given message is not used)" : "",
+    note: hasMessage ? " (no commit created; -m option ignored)" : "",
     noVerify: options.noVerify === true,
     people: () => ({ author: context.ident("author"), committer: context.ident("committer") }),
     signing: options.gpgSign,

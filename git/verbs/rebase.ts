@@ -57,6 +57,9 @@ export interface RebaseOptions {
   verbose?: boolean | undefined;
 }
 
+/** One line that is not blank. */
+const ONE_LINE = /^(?=\s*\S)[^\n]+$/;
+
 const TODO_HELP =
   "#\n# Each line is a step, and they run in order. You may move, change and add lines.\n" +
   "# A commit without a line is dropped. An empty list cancels the rebase.\n" +
@@ -356,6 +359,9 @@ export function rebase(
         "To forget it and stay where you are, run 'git rebase --quit', which deletes " +
         `${folder.path}.\n`,
     );
+  }
+  if (options.exec?.some((command) => !ONE_LINE.test(command))) {
+    return context.error("--exec takes a command of exactly one line");
   }
 
   const { move, proceed } = prepare(folder, readPlan(context, names, options), options);

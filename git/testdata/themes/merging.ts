@@ -13,7 +13,7 @@ const FOLD = "[fixup|f|squash|fixup -C|fixup -c|pick]";
 
 export const THEME: Table = [
   [4, `${CHANGE}; commit [-a|a|-o a b|-i a|-a a|-o|-i|] [-m $WORD|-m $WORD -s|-C $REV|-c $REV|]`],
-  [2, "commit --amend [|-a|-o] [--no-edit|--reset-author|--date=@86400|--trailer k:v|-m '']"],
+  [2, "commit --amend [|-a|-o] [--no-edit|--reset-author|--date=@999999999|--trailer k:v|-m '']"],
   [1, "commit --allow-empty [|--allow-empty-message] [-t a|-t none|-F a|-m ' #'|--cleanup=x]"],
   [
     1,

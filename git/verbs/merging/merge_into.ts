@@ -81,7 +81,7 @@ export interface MergeRequest {
   overwriteIgnored?: boolean;
   stagesResolutions?: boolean | undefined;
   quiet?: boolean;
-  /** The text after "Fast-forward". */
+  /** The text after "Fast-forward" in the reflog. */
   note?: string;
   noVerify?: boolean;
   edit?: boolean;
@@ -201,7 +201,7 @@ function stageFastForward(context: Context, head: ObjectId, request: MergeReques
     request,
     (index) => switchTree(context.repo, index, context.treeOf(head), context.treeOf(id), request),
   );
-  return { how: `Fast-forward${request.note ?? ""}`, commit: id };
+  return { how: "Fast-forward", commit: id };
 }
 
 function stageCombination(context: Context, head: ObjectId, request: MergeRequest): Staged {
@@ -295,11 +295,12 @@ function commitDraft(
 function land(context: Context, oldId: ObjectId, request: MergeRequest, staged: Staged): void {
   const newId = staged.commit ?? commitDraft(context, oldId, request, staged.draft!);
   if (request.stop !== "squash") {
+    const note = staged.draft ? "" : request.note ?? "";
     context.repo.refs.update({
       name: "HEAD",
       oldId,
       newId,
-      message: `${request.action}: ${staged.how}`,
+      message: `${request.action}: ${staged.how}${note}`,
     });
   }
 

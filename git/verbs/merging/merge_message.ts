@@ -92,7 +92,7 @@ export function fetchedHeads(
       source: match === null ? label : match[3] ?? ".",
       origin: match === null
         ? label
-        : match[3] === undefined
+        : (match[3] ?? ".") === "."
         ? kind === "tag" ? `tag ${label}` : match[2]!
         : `${kind === "tag" ? "tag " : ""}${label} of ${match[3]}`,
     };
@@ -175,7 +175,7 @@ export function mergeLog(context: Context, heads: readonly MergeHead[], limit: n
   const entry = (id: ObjectId, at: number) =>
     `  ${at === limit ? "..." : subjectOf(readCommit(context.repo.objects, id).message) || id}`;
 
-  return lists.filter(({ ids }) => ids.length > 0).map(({ ids, origin, kind, source }) => {
+  return lists.map(({ ids, origin, kind, source }) => {
     const total = ids.length > limit ? ` (${ids.length} commits)` : "";
     const about = kind === "branch" && source === "." ? branchDescription(context, origin) : "";
     return `\n* ${origin}:${total}\n${about}${joinLines(ids.slice(0, limit + 1).map(entry))}`;

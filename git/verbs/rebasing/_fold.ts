@@ -12,6 +12,7 @@ import type { StateFiles } from "../merging/merge_state.ts";
 import { addSignoff, commentCharacter } from "../message.ts";
 import type { RebaseFolder } from "./folder.ts";
 import type { Step } from "./todo.ts";
+import { readTextIfAny } from "../../_files.ts";
 
 /** The message of the first commit, and the steps that are folded into it. */
 export interface Fold {
@@ -44,16 +45,21 @@ export function openingOf(draft: ByteString): ByteString {
 
 /** Reads the fold under way. Without one, `HEAD` is a fold with no members. */
 export function readFold(folder: RebaseFolder): Fold {
+  const flagged = folder.read("done")?.matchAll(/^f\w* (?:(?<flag>-[cC]) )?(?<id>\w+)/gm) ?? [];
+  const flags = new Map(Array.from(flagged, ({ groups }) => [groups!.id, groups!.flag]));
   const members = folder.lines("current-fixups").map((line): Step => {
     const [verb, id] = line.split(" ");
-    const taken = folder.lines("done").findLast((line) => line.includes(id!));
-    const flag = taken?.match(/(?<=^\w+ )-[cC]/)?.[0];
-    return { verb: verb === "squash" ? verb : "fixup", id, flag, text: "" };
+    return { verb: verb === "squash" ? verb : "fixup", id, flag: flags.get(id), text: "" };
   });
 
-  const draft = members.length > 0 ? folder.read("message-squash") : undefined;
   const { message } = readCommit(folder.context.repo.objects, folder.head);
-  return { members, opening: draft === undefined ? message : openingOf(draft) };
+  if (members.length === 0) return { members, opening: message };
+
+  // Plain fixups leave an exact copy, which no text that looks like a heading can confuse.
+  const copy = members.some(({ flag }) => flag)
+    ? undefined
+    : readTextIfAny(`${folder.path}/message-fixup`);
+  return { members, opening: copy ?? openingOf(folder.read("message-squash") ?? message) };
 }
 
 /** One commit's part of a draft. */

@@ -16,7 +16,7 @@ import type { Step } from "./todo.ts";
 import { type Context, die, Exit } from "../context.ts";
 import type { RebaseOptions } from "../rebase.ts";
 import { refuseTaken } from "../switch.ts";
-import { currentBranch, trackingRef, expandRef, interpretBranchName } from "../../revision.ts";
+import { currentBranch, expandRef, interpretBranchName, trackingRef } from "../../revision.ts";
 import { formatCommit } from "../../objects/objects.ts";
 
 function noUpstream(context: Context): never {
