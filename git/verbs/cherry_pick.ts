@@ -7,10 +7,10 @@ import type { ByteString } from "../_bytes.ts";
 import { makeDirectories, readTextIfAny, removeFile, stat, writeFile } from "../_files.ts";
 import { currentProcess } from "../_process.ts";
 import { applyMerge, showMerge } from "./merging/apply_merge.ts";
-import { printCommitSummary } from "./_commit_summary.ts";
+import { reportNewCommit } from "./_commit_summary.ts";
 import { type Context, die, Exit } from "./context.ts";
 import { mergeSettings } from "./merging/merge_settings.ts";
-import { removeBranchState, removeSequence } from "./merging/merge_state.ts";
+import { forgetOperations, removeSequence } from "./merging/merge_state.ts";
 import { addSignoff, cleanupMessage, conflictNote } from "./message.ts";
 import { prepareMessage, recordCommit } from "./record_commit.ts";
 import { rerere } from "./merging/rerere.ts";
@@ -44,7 +44,7 @@ export interface PickOptions {
   edit?: boolean | undefined;
   signoff?: boolean;
   mainline?: number;
-  recordOrigin?: boolean;
+  citesSource?: boolean;
   allowFastForward?: boolean;
   allowEmpty?: boolean;
   keepRedundant?: boolean;
@@ -62,7 +62,7 @@ const SWITCHES = [
   ["allow-empty-message", "allowEmptyMessage"],
   ["keep-redundant-commits", "keepRedundant"],
   ["signoff", "signoff"],
-  ["record-origin", "recordOrigin"],
+  ["record-origin", "citesSource"],
   ["allow-ff", "allowFastForward"],
   ["commit-use-reference", "reference"],
 ] as const;
@@ -132,6 +132,21 @@ const MARKED_AT: Record<Halt, readonly PickAction[]> = {
   uncommitted: ["revert"],
   empty: ["cherry-pick"],
 };
+
+/** The purpose of each request, for the help at a conflict. */
+const PURPOSES: Record<Resumption, string> = {
+  continue: "To go on:                ",
+  skip: "To leave this commit out:",
+  abort: "To undo all of it:       ",
+};
+
+function conflictHelp(action: PickAction, halt: Halt): string[] {
+  const requests = halt === "conflict" ? Object.entries(PURPOSES) : [];
+  return [
+    "Resolve each conflict, and then run 'git add' or 'git rm' on the file.",
+    ...requests.map(([request, purpose]) => `${purpose} git ${action} --${request}`),
+  ];
+}
 
 /** One run of picks or reverts. */
 class Picker {
@@ -310,7 +325,7 @@ class Picker {
       return `${title}\n\nThis reverts commit ${this.#refer(id)}${merge}.\n`;
     }
     let { message } = picked;
-    if (settings.recordOrigin) {
+    if (settings.citesSource) {
       if (message !== "" && !message.endsWith("\n")) message += "\n";
       if (splitTrailers(message).trailers.length === 0) message += "\n";
       message += `(cherry picked from commit ${id})\n`;
@@ -402,7 +417,10 @@ class Picker {
     const { context, settings, action } = this;
     const note = result.clean ? "" : conflictNote(context, result, settings.cleanup);
     this.#write("MERGE_MSG", message + note);
-    if (MARKED_AT[halt].includes(action)) this.#write(MARKERS[action], `${id}\n`);
+    // A script that brings its own help also makes the commit in its own way.
+    const help = result.clean ? undefined : context.env.get("GIT_CHERRY_PICK_HELP");
+    const isScripted = help !== undefined && action === "cherry-pick";
+    if (MARKED_AT[halt].includes(action) && !isScripted) this.#write(MARKERS[action], `${id}\n`);
 
     if (halt === "uncommitted") return 0;
     // The commit is refused, with the status and the user's choices.
@@ -410,7 +428,10 @@ class Picker {
 
     const subject = firstLineOf(readCommit(context.repo.objects, id).message);
     const verb = action === "revert" ? "revert" : "apply";
-    context.err(`error: Cannot ${verb} ${context.abbrev(id)} ${subject}\n${this.#advice()}`);
+    context.err(`error: Cannot ${verb} ${context.abbrev(id)} ${subject}\n`);
+    for (const line of help?.split("\n") ?? conflictHelp(action, halt)) {
+      context.err(`${`hint: ${line}`.trimEnd()}\n`);
+    }
     rerere(context, settings.stagesResolutions);
     return 1;
   }
@@ -418,22 +439,6 @@ class Picker {
   #mayBeEmpty(originally: boolean): boolean {
     const { settings } = this;
     return settings.keepRedundant || (originally && settings.allowEmpty === true);
-  }
-
-  #advice(): ByteString {
-    const { action } = this;
-    const own = this.context.env.get("GIT_CHERRY_PICK_HELP");
-    if (own !== undefined) {
-      removeFile(`${this.context.repo.paths.gitDir}/CHERRY_PICK_HEAD`);
-      return `${own.split("\n").map((line) => `hint: ${line}`.trimEnd()).join("\n")}\n`;
-    }
-    if (this.settings.noCommit) {
-      return "hint: Resolve each conflict, and then run 'git add' or 'git rm' on the file.\n";
-    }
-    return "hint: Resolve each conflict, and then run 'git add' or 'git rm' on the file.\n" +
-      `hint: To go on:                 git ${action} --continue\n` +
-      `hint: To leave this commit out: git ${action} --skip\n` +
-      `hint: To undo all of it:        git ${action} --abort\n`;
   }
 
   #apply(index: GitIndex, current: ObjectId, result: MergeTreesResult): void {
@@ -514,16 +519,7 @@ class Picker {
       message: text,
     }, { head, action, signing: settings.signing, picked: true });
     context.runHook("post-commit");
-    printCommitSummary(
-      context,
-      made,
-      head === undefined ? undefined : headTree,
-      repo.headBranch(),
-      head === undefined,
-      author,
-      committer,
-      { date: true },
-    );
+    reportNewCommit(context, made, { isFirst: head === undefined, showsDate: true });
     return 0;
   }
 
@@ -652,7 +648,7 @@ export function resumePick(
 ): number {
   if (step !== "quit") return new Picker(context, action, options).resume(step);
   removeSequence(context);
-  removeBranchState(context);
+  forgetOperations(context);
   finishAutostash(context, false);
   return 0;
 }

@@ -16,7 +16,7 @@ import { intendedEntry } from "./add_path.ts";
 import { type Context, die, Exit, refuse, withExitCode } from "./context.ts";
 import { treeArgument } from "./head_tree.ts";
 import { finishAutostash } from "./merging/autostash.ts";
-import { removeBranchState } from "./merging/merge_state.ts";
+import { forgetOperations } from "./merging/merge_state.ts";
 import { setOrigHead } from "./record_commit.ts";
 import { moverIfAsked, type Recursion } from "./recurse.ts";
 import { idAndSubject } from "./switch_messages.ts";
@@ -177,7 +177,7 @@ function moveBranch({ context, name, from, to }: Reset): void {
     }
   }
 
-  removeBranchState(context);
+  forgetOperations(context);
   finishAutostash(context, false);
 }
 
