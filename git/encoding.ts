@@ -12,7 +12,7 @@ const LATIN1 = /^(iso[-_]?8859[-_]1|iso[-_]8859[-_]1:1987|latin[-_]?1|l1|cp819)$
 const ASCII = /^(us-)?ascii$/i;
 
 /** Whether two names mean the same encoding. */
-export function sameEncoding(a: string, b: string): boolean {
+export function areSynonyms(a: string, b: string): boolean {
   const one = (name: string): string => UTF8.test(name) ? "utf-8" : name.toLowerCase();
   return one(a) === one(b);
 }
@@ -83,7 +83,7 @@ export function reencode(text: ByteString, from: string, to: string): ByteString
 /** A commit with its message and its people in another encoding, where that can be. */
 export function reencodeCommit(commit: Commit, encoding: ByteString, raw = false): Commit {
   const own = commit.extra.find(([key]) => key === "encoding")?.[1];
-  if (encoding === "" || sameEncoding(own ?? "UTF-8", encoding)) return commit;
+  if (encoding === "" || areSynonyms(own ?? "UTF-8", encoding)) return commit;
   const convert = (text: ByteString): ByteString | undefined =>
     reencode(text, own ?? "UTF-8", encoding);
   const message = convert(commit.message),
@@ -94,7 +94,7 @@ export function reencodeCommit(commit: Commit, encoding: ByteString, raw = false
   const extra: Commit["extra"] = !raw
     ? commit.extra
     : commit.extra.flatMap(([key, value]): [ByteString, ByteString][] =>
-      key !== "encoding" ? [[key, value]] : sameEncoding(encoding, "UTF-8") ? [] : [[key, encoding]]
+      key !== "encoding" ? [[key, value]] : areSynonyms(encoding, "UTF-8") ? [] : [[key, encoding]]
     );
   return { ...commit, message, author, committer, extra };
 }

@@ -5,7 +5,7 @@
  * @module
  */
 import { type ByteString, splitLines, trimSpace, trimSpaceStart } from "./_bytes.ts";
-import { reencode, sameEncoding } from "./encoding.ts";
+import { areSynonyms, reencode } from "./encoding.ts";
 import { GitError } from "./errors.ts";
 
 const MAX_PART_DEPTH = 5;
@@ -78,7 +78,7 @@ function convert(
   charset: string | undefined,
   { encoding }: MailParsing,
 ): ByteString {
-  return (charset && encoding && !sameEncoding(charset, encoding)
+  return (charset && encoding && !areSynonyms(charset, encoding)
     ? reencode(text, charset, encoding)
     : undefined) ?? text;
 }

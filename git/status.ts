@@ -435,7 +435,7 @@ export function diffTreeIndex(
   options: {
     cached: boolean;
     pathspec?: Pathspec | undefined;
-    matchMissing?: boolean;
+    ignoresDeleted?: boolean;
     unchanged?: boolean;
   },
 ): DiffPair[] {
@@ -490,7 +490,7 @@ export function diffTreeIndex(
     if (comparer !== undefined) {
       const state = comparer.state(entry, entry.stage === 0);
       if (state === "deleted") {
-        if (!options.matchMissing) {
+        if (!options.ignoresDeleted) {
           if (old !== undefined) {
             out.push(makePair(oldFile, { path: entry.path, mode: 0, id: zero, idKnown: false }));
           }

@@ -6,7 +6,7 @@
 import type { ByteString } from "../_bytes.ts";
 import type { BreakOptions } from "../diff/break_rewrites.ts";
 import type { DirstatOptions } from "../diff/diff_format.ts";
-import { MAX_SCORE } from "../diff/tree_diff.ts";
+import { FULL_SCORE } from "../diff/tree_diff.ts";
 import {
   DiffOutput,
   highlighted,
@@ -299,20 +299,20 @@ const DIFF_OPTIONS = optionTable<DiffOutput>({
 });
 
 function score(text: string, option = "break-rewrites"): number {
-  if (text === "") return MAX_SCORE / 2;
+  if (text === "") return FULL_SCORE / 2;
   const percentText = /^(\d+(?:\.\d+)?)%$/.exec(text);
-  if (percentText !== null) return Math.floor(Number(percentText[1]) * MAX_SCORE / 100);
-  if (/^\d*\.\d+$/.test(text)) return Math.floor(Number(text) * MAX_SCORE);
+  if (percentText !== null) return Math.floor(Number(percentText[1]) * FULL_SCORE / 100);
+  if (/^\d*\.\d+$/.test(text)) return Math.floor(Number(text) * FULL_SCORE);
   if (!/^\d+$/.test(text)) usage(`Cannot use this value of ${option}`);
-  return Math.min(MAX_SCORE, Math.floor(Number(`0.${text}`) * MAX_SCORE));
+  return Math.min(FULL_SCORE, Math.floor(Number(`0.${text}`) * FULL_SCORE));
 }
 
 /** The scores of `-B<break>/<merge>`. */
 function breakOptions(text: string): BreakOptions {
   const [first, second] = text.split("/");
   return {
-    ...(first ? { breakScore: score(first) } : {}),
-    ...(second ? { mergeScore: score(second) } : {}),
+    ...(first ? { minChanged: score(first) } : {}),
+    ...(second ? { minRemoved: score(second) } : {}),
   };
 }
 

@@ -20,7 +20,7 @@ import type { RevArguments } from "../verbs/revisions.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
 import { commitFilter, type LogSettings } from "./_log_options.ts";
-import { LogTree } from "./_log_tree.ts";
+import { CommitPrinter } from "./_commit_printer.ts";
 import { compilePattern } from "./_pattern.ts";
 import { excludedCommits, startingCommits } from "./_walk.ts";
 
@@ -190,7 +190,7 @@ export function showLineLog(
     }
   }
   found.splice(0, settings.skip);
-  const tree = new LogTree(cli, settings, diff, {
+  const tree = new CommitPrinter(cli, settings, diff, {
     verbose: true,
     always: true,
     diff: false,

@@ -17,13 +17,13 @@ import { readMailmap } from "../mailmap.ts";
 import type { Cli } from "./cli.ts";
 import { parseDiffOptions } from "./_diff_arguments.ts";
 import { commitFilter, type LogSettings, parseLogOptions, reflogFilter } from "./_log_options.ts";
-import { LogTree } from "./_log_tree.ts";
+import { CommitPrinter } from "./_commit_printer.ts";
 import { dateMode, VALUE_OPTIONS } from "./_revision_arguments.ts";
 import { boundaryCommits, leftSide, walkHistory } from "./_walk.ts";
 
 /** Draws commits with the history beside them. */
 export function showGraph(
-  tree: LogTree,
+  tree: CommitPrinter,
   commits: readonly WalkedCommit[],
   settings: LogSettings,
   mark: (id: ObjectId) => string,
@@ -103,7 +103,7 @@ export function needsDiff(diff: DiffOutput): boolean {
   return diff.anyOutput || diff.pickaxe !== undefined || diff.filter !== undefined;
 }
 
-export function showLog(
+export function printHistory(
   cli: Cli,
   revs: RevArguments,
   settings: LogSettings,
@@ -133,7 +133,7 @@ export function showLog(
       : side.has(id)
       ? "<"
       : ">";
-  const tree = new LogTree(cli, settings, diff, {
+  const tree = new CommitPrinter(cli, settings, diff, {
     pathspec: settings.fullDiff ? undefined : pathspec,
     verbose: true,
     always: always && !follow,
@@ -194,7 +194,7 @@ function showReflogs(
   cli: Cli,
   revs: RevArguments,
   settings: LogSettings,
-  tree: LogTree,
+  tree: CommitPrinter,
 ): void {
   let count = 0;
   const keepsEntry = reflogFilter(settings);

@@ -39,7 +39,7 @@ import { ensureSafePath } from "../safe_path.ts";
 import { readWorktreeFile, WorktreeComparer, writeIndexTree } from "../status.ts";
 import { intendedEntry } from "../verbs/add_path.ts";
 import { DiffOutput } from "../verbs/diff_output.ts";
-import { whitespaceRule } from "../verbs/whitespace.ts";
+import { ruleForPath } from "../verbs/whitespace.ts";
 import { conflictStyle } from "../verbs/merging/merge_settings.ts";
 import { die, Exit } from "../verbs/context.ts";
 import { wildmatch } from "../wildmatch.ts";
@@ -643,7 +643,7 @@ function refuseGarbage(patch: FilePatch): void {
 
 /** The rule of white space for the lines that a patch adds. */
 function ruleOfPatch(cli: Cli, patch: FilePatch): WhitespaceRule {
-  const rule = whitespaceRule(cli, patch.newName ?? patch.oldName!);
+  const rule = ruleForPath(cli, patch.newName ?? patch.oldName!);
   // A file that already has CRLF keeps it in its new lines.
   rule.crAtEol ||= patch.hunks.some(({ lines }) =>
     lines.some((line) => !line.startsWith("+") && line.endsWith("\r"))

@@ -18,7 +18,7 @@ import { VALUE_OPTIONS } from "./_revision_arguments.ts";
 export function run(cli: Cli, args: ByteString[]): number {
   const revs = parseRevs(cli, args, { takesValue: VALUE_OPTIONS });
   const { diff: d, rest } = parseDiffOptions(cli, revs.rest);
-  const matchMissing = d.mergeMode === "m";
+  const ignoresDeleted = d.mergeMode === "m";
   const mergeBase = rest.includes("--merge-base");
   if (revs.names.length !== 1) {
     throw new Exit(
@@ -41,6 +41,6 @@ export function run(cli: Cli, args: ByteString[]): number {
   if (!d.cached) cli.needWorkTree();
   const index = repo.readIndex();
   const pathspec = revs.paths.length > 0 ? makePathspec(cli, revs.paths) : undefined;
-  const pairs = diffTreeIndex(repo, tree, index, { cached: d.cached, pathspec, matchMissing });
+  const pairs = diffTreeIndex(repo, tree, index, { cached: d.cached, pathspec, ignoresDeleted });
   return diffResult(cli, d, d.process(cli, pairs), true);
 }

@@ -13,7 +13,7 @@ import { die, Exit } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
 import { parseDiffOptions } from "./_diff_arguments.ts";
 import { parseLogOptions } from "./_log_options.ts";
-import { LogTree } from "./_log_tree.ts";
+import { CommitPrinter } from "./_commit_printer.ts";
 import { VALUE_OPTIONS } from "./_revision_arguments.ts";
 
 /** `git diff-tree` */
@@ -48,7 +48,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   const store = repo.objects;
   const pathspec = revs.paths.length > 0 ? makePathspec(cli, revs.paths) : undefined;
   if (settings.decorate === "auto") settings.decorate = "no";
-  const tree = new LogTree(cli, settings, d, {
+  const tree = new CommitPrinter(cli, settings, d, {
     pathspec,
     verbose,
     always,

@@ -25,7 +25,12 @@ import { die, Exit } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
 import { parseDiffOptions } from "./_diff_arguments.ts";
 import { type LogSettings, parseLogOptions } from "./_log_options.ts";
-import { LogTree, type MailSettings, MIME_BOUNDARY_LEADER, threadHeaders } from "./_log_tree.ts";
+import {
+  CommitPrinter,
+  type MailSettings,
+  MIME_BOUNDARY_LEADER,
+  threadHeaders,
+} from "./_commit_printer.ts";
 import { optionTable } from "./_option_table.ts";
 import { namesNothing, VALUE_OPTIONS } from "./_revision_arguments.ts";
 
@@ -274,7 +279,7 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
     signoff: o.signoff ? cli.ident("committer").replace(/ \d+ [+-]\d+$/, "") : undefined,
     references: o.inReplyTo === undefined ? [] : [o.inReplyTo],
   };
-  const tree = new LogTree(cli, settings, diff, {
+  const tree = new CommitPrinter(cli, settings, diff, {
     pathspec,
     verbose: true,
     always: o.always,

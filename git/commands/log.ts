@@ -9,7 +9,7 @@ import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
 import { showLineLog } from "./_line_log.ts";
 import { namesNothing } from "./_revision_arguments.ts";
-import { logSettings, needsDiff, showLog } from "./_show_log.ts";
+import { logSettings, needsDiff, printHistory } from "./_show_log.ts";
 
 /** The commits that `--merge` looks at. */
 function mergeRange(cli: Cli): ByteString {
@@ -47,5 +47,5 @@ export function run(cli: Cli, args: ByteString[]): number {
   const { impliedPatches = "none" } = diff;
   const mergesOnly = impliedPatches === "merges" && !needsDiff(diff);
   if (impliedPatches !== "none" && !diff.given) diff.patch = diff.given = true;
-  return showLog(cli, revs, settings, diff, !searching, mergesOnly);
+  return printHistory(cli, revs, settings, diff, !searching, mergesOnly);
 }

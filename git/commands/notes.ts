@@ -11,7 +11,7 @@ import { peelTo, readBlob } from "../objects/object_store.ts";
 import { commitNotes } from "../verbs/commit_notes.ts";
 import { die, Exit } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { defaultNotesRef } from "./_log_tree.ts";
+import { defaultNotesRef } from "./_commit_printer.ts";
 import { type Options, type OptionSpecs, parseOptions, usageError } from "./_options.ts";
 
 const USAGE =

@@ -19,7 +19,7 @@ import { die, Exit } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
 import { parseDiffOptions } from "./_diff_arguments.ts";
 import { commitFilter, Decorations, type LogSettings, parseLogOptions } from "./_log_options.ts";
-import { LogTree } from "./_log_tree.ts";
+import { CommitPrinter } from "./_commit_printer.ts";
 import { dateMode, VALUE_OPTIONS } from "./_revision_arguments.ts";
 import { showGraph } from "./_show_log.ts";
 import {
@@ -85,7 +85,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   empty.color = "never";
   if (settings.decorate === "auto") settings.decorate = "no";
   const children = settings.children ? childrenOf(cli, revs, settings, pathspec) : undefined;
-  const tree = new LogTree(cli, settings, empty, {
+  const tree = new CommitPrinter(cli, settings, empty, {
     verbose,
     always: true,
     diff: false,

@@ -12,9 +12,9 @@ import { isTreeMode, parseSignature } from "../objects/objects.ts";
 import { makePathspec } from "../verbs/revisions.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { LogTree } from "./_log_tree.ts";
+import { CommitPrinter } from "./_commit_printer.ts";
 import { dateMode, namesNothing } from "./_revision_arguments.ts";
-import { logSettings, showLog } from "./_show_log.ts";
+import { logSettings, printHistory } from "./_show_log.ts";
 import { run as lsTree } from "./ls_tree.ts";
 
 /** `git show` */
@@ -30,10 +30,10 @@ export function run(cli: Cli, args: ByteString[]): number {
     : revs.names;
   if (namesNothing(revs)) revs.include = names;
   if (settings.maxCount >= 0 || names.some((name) => name.negative)) {
-    return showLog(cli, revs, settings, diff, true);
+    return printHistory(cli, revs, settings, diff, true);
   }
   const pathspec = revs.paths.length > 0 ? makePathspec(cli, revs.paths) : undefined;
-  const tree = new LogTree(cli, settings, diff, {
+  const tree = new CommitPrinter(cli, settings, diff, {
     pathspec,
     verbose: true,
     always: diff.pickaxe === undefined && diff.filter === undefined,

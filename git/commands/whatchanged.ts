@@ -6,7 +6,7 @@
 import type { ByteString } from "../_bytes.ts";
 import type { Cli } from "./cli.ts";
 import { namesNothing } from "./_revision_arguments.ts";
-import { logSettings, showLog } from "./_show_log.ts";
+import { logSettings, printHistory } from "./_show_log.ts";
 
 /** `git whatchanged` */
 export function run(cli: Cli, args: ByteString[]): number {
@@ -14,5 +14,5 @@ export function run(cli: Cli, args: ByteString[]): number {
   if (!diff.given) diff.raw = diff.given = true;
   if (settings.walk.firstParent) diff.firstParentMerges();
   if (namesNothing(revs)) revs.include.push({ id: cli.revision("HEAD"), name: "HEAD" });
-  return showLog(cli, revs, settings, diff, false);
+  return printHistory(cli, revs, settings, diff, false);
 }

@@ -7,14 +7,14 @@
 import type { ObjectStore } from "../objects/object_store.ts";
 import { isFileMode } from "../objects/objects.ts";
 import { changedBytes } from "./similarity.ts";
-import { type DiffFile, type DiffPair, fileContent, makePair, MAX_SCORE } from "./tree_diff.ts";
+import { type DiffFile, type DiffPair, fileContent, FULL_SCORE, makePair } from "./tree_diff.ts";
 
 /** How much of a file must have changed, 0 to 60000. */
 export interface BreakOptions {
   /** To be taken apart. Default half. */
-  breakScore?: number;
+  minChanged?: number;
   /** To be shown as a rewrite when no rename comes of it. Default 60 %. */
-  mergeScore?: number;
+  minRemoved?: number;
 }
 
 /** Any edit is a large share of a file smaller than this. Git is seen to draw the same line. */
@@ -46,7 +46,7 @@ export function breakRewrites(
 
 /** The score of a pair's halves; `undefined` if it stays whole. */
 function rewriteScore(store: ObjectStore, pair: DiffPair, options: BreakOptions) {
-  if (pair.status === "T") return MAX_SCORE;
+  if (pair.status === "T") return FULL_SCORE;
   if (pair.status !== "M" || !isFileMode(pair.old.mode)) return undefined;
 
   const before = fileContent(store, pair.old);
@@ -56,11 +56,11 @@ function rewriteScore(store: ObjectStore, pair: DiffPair, options: BreakOptions)
   }
 
   const { kept, removed, added } = changedBytes(before, after);
-  const extent = (removed + added) * MAX_SCORE / (kept + Math.max(removed, added));
-  if (extent < (options.breakScore || MAX_SCORE / 2)) return undefined;
+  const extent = (removed + added) * FULL_SCORE / (kept + Math.max(removed, added));
+  if (extent < (options.minChanged || FULL_SCORE / 2)) return undefined;
 
-  const gone = Math.floor(removed * MAX_SCORE / (kept + removed));
-  return gone >= (options.mergeScore || MAX_SCORE * 0.6) ? gone : 0;
+  const gone = Math.floor(removed * FULL_SCORE / (kept + removed));
+  return gone >= (options.minRemoved || FULL_SCORE * 0.6) ? gone : 0;
 }
 
 /** Puts the parts of pairs together for which no rename was found. */

@@ -31,8 +31,8 @@ import {
   type DiffFile,
   type DiffPair,
   fileContent,
+  FULL_SCORE,
   idOf,
-  MAX_SCORE,
 } from "./tree_diff.ts";
 import { blankAtEnd, type WhitespaceRule } from "./whitespace.ts";
 import { diffWords } from "./word_diff.ts";
@@ -161,7 +161,7 @@ function prefixed(options: DiffFormatOptions, prefix: ByteString, path: ByteStri
 
 /** Similarity in percent. */
 export function percent(score: number): number {
-  return Math.floor(score * 100 / MAX_SCORE);
+  return Math.floor(score * 100 / FULL_SCORE);
 }
 
 /**

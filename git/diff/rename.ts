@@ -15,8 +15,8 @@ import {
   type DiffFile,
   type DiffPair,
   fileContent,
+  FULL_SCORE,
   idOf,
-  MAX_SCORE,
 } from "./tree_diff.ts";
 
 /** Options of {@linkcode detectRenames}. */
@@ -48,7 +48,7 @@ const DEFAULT_LIMIT = 1000;
  * Files of the same name that are this alike are paired without a look at any other file, which
  * could hardly be a better match. Less similar ones compete with the rest.
  */
-const NAMESAKE_SCORE = MAX_SCORE * 0.8;
+const NAMESAKE_SCORE = FULL_SCORE * 0.8;
 /** How many origins are remembered for a file, in case better matches take the first ones. */
 const MAX_PROPOSALS = 10;
 
@@ -128,8 +128,8 @@ export function findOrigins(
   const matching = new Matching(store, Boolean(options.copies));
   matching.matchEqual(sources, targets);
 
-  const minimum = options.minimumScore || MAX_SCORE / 2;
-  if (minimum >= MAX_SCORE) return matching.matches;
+  const minimum = options.minimumScore || FULL_SCORE / 2;
+  if (minimum >= FULL_SCORE) return matching.matches;
   const openSources = () =>
     sources.filter((pair) => isFileMode(pair.old.mode) && matching.isAvailable(pair));
   const openTargets = () =>
@@ -222,7 +222,7 @@ class Matching {
         if (this.matches.has(target)) continue;
         const stack = stacks.get(keyOf(target.new));
         const source = reuses ? stack?.at(-1) : stack?.pop();
-        if (source !== undefined) this.#accept({ source, target, score: MAX_SCORE });
+        if (source !== undefined) this.#accept({ source, target, score: FULL_SCORE });
       }
     }
   }
@@ -250,7 +250,7 @@ class Matching {
     const sourceSizes = sources.map((pair) => contentSize(this.#store, pair.old));
     const targetSizes = targets.map((pair) => contentSize(this.#store, pair.new));
     const isInReach = (size: number, others: number[]) =>
-      others.some((other) => Math.min(size, other) * MAX_SCORE >= Math.max(size, other) * minimum);
+      others.some((other) => Math.min(size, other) * FULL_SCORE >= Math.max(size, other) * minimum);
 
     const indexed = sources.filter((_, i) => isInReach(sourceSizes[i]!, targetSizes));
     const index = new SimilarityIndex();
@@ -262,7 +262,7 @@ class Matching {
       index.scores(fileContent(this.#store, target.new)).forEach((score, number) => {
         const source = indexed[number]!;
         if (score < minimum || source.old.path === target.new.path) return;
-        found.push({ source, target, score: Math.min(score, MAX_SCORE - 1) });
+        found.push({ source, target, score: Math.min(score, FULL_SCORE - 1) });
       });
       return found.sort(byMerit).slice(0, MAX_PROPOSALS);
     });

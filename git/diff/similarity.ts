@@ -7,7 +7,7 @@
  *
  * @module
  */
-import { MAX_SCORE } from "./tree_diff.ts";
+import { FULL_SCORE } from "./tree_diff.ts";
 
 /** The bytes that a content has in each kind of piece, by the piece's hash. */
 type Pieces = Map<number, number>;
@@ -92,7 +92,7 @@ export class SimilarityIndex {
 
     const size = Math.max(1, sizeOf(pieces));
     return shared.map((bytes, i) =>
-      Math.floor(bytes * MAX_SCORE / Math.max(size, this.#sizes[i]!))
+      Math.floor(bytes * FULL_SCORE / Math.max(size, this.#sizes[i]!))
     );
   }
 }

@@ -55,7 +55,7 @@ export interface DiffPair {
 }
 
 /** Largest score: the files are the same. */
-export const MAX_SCORE = 60000;
+export const FULL_SCORE = 60000;
 
 /** Options of {@linkcode diffTrees}. */
 export interface TreeDiffOptions {

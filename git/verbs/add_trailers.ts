@@ -29,7 +29,7 @@ function bare(token: ByteString): ByteString {
 }
 
 /** A token may be abbreviated. */
-function sameToken(a: Trailer, b: Trailer): boolean {
+function tokensAgree(a: Trailer, b: Trailer): boolean {
   const [x, y] = [bare(a.token), bare(b.token)];
   return x !== "" && (x.startsWith(y) || y.startsWith(x));
 }
@@ -70,7 +70,7 @@ function insert(config: Config, list: Trailer[], given: Trailer, policy: Policy)
   const trailer = withConfiguredKey(config, given);
   const where = choice("where");
   const behind = where === "end" || where === "after";
-  const existing = list[behind ? "findLast" : "find"]((one) => sameToken(one, trailer));
+  const existing = list[behind ? "findLast" : "find"]((one) => tokensAgree(one, trailer));
   const action = choice(existing ? "ifexists" : "ifmissing");
   if (action === "donothing") return;
   const command = commandOf(config, section, trailer.value || (existing?.value ?? ""));
@@ -84,7 +84,7 @@ function insert(config: Config, list: Trailer[], given: Trailer, policy: Policy)
     ? list.length - 1
     : 0;
   const equal = (one: Trailer) =>
-    sameToken(one, trailer) && one.value.toLowerCase() === trailer.value.toLowerCase();
+    tokensAgree(one, trailer) && one.value.toLowerCase() === trailer.value.toLowerCase();
   if (action === "addifdifferent" && list.some(equal)) return;
   if (action === "addifdifferentneighbor" && equal(list[beside]!)) return;
   list.splice(behind ? beside + 1 : beside, 0, trailer);

@@ -11,7 +11,7 @@ import { LogColors } from "./colors.ts";
 import { type Context, die, Exit } from "./context.ts";
 import { countExternal, diffDrivers } from "./diff_drivers.ts";
 import { submoduleDiff } from "./submodule_summary.ts";
-import { checkWhitespace, whitespaceRule } from "./whitespace.ts";
+import { checkWhitespace, ruleForPath } from "./whitespace.ts";
 import type { MovedOptions } from "../diff/moved_lines.ts";
 import { type BreakOptions, breakRewrites, mergeBroken } from "../diff/break_rewrites.ts";
 import {
@@ -31,7 +31,7 @@ import {
 import type { LineDiffOptions } from "../diff/line_diff.ts";
 import type { DiffColors, WhitespaceHighlight, WordDiffStyle } from "../diff/patch_painter.ts";
 import { detectRenames } from "../diff/rename.ts";
-import { type DiffPair, fileContent, MAX_SCORE } from "../diff/tree_diff.ts";
+import { type DiffPair, fileContent, FULL_SCORE } from "../diff/tree_diff.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { MemoryObjectStore, type ObjectStore } from "../objects/object_store.ts";
 import { isGitlinkMode } from "../objects/objects.ts";
@@ -85,7 +85,7 @@ export class DiffOutput {
   findRenames: boolean | undefined;
   copies: boolean | "harder" = false;
   rewrites: BreakOptions | undefined;
-  renameScore = MAX_SCORE / 2;
+  renameScore = FULL_SCORE / 2;
   renameLimit: number | undefined;
   abbrev: number | undefined;
   fullIndex = false;
@@ -412,7 +412,7 @@ export class DiffOutput {
       ...(this.wordDiff === "none" ? {} : { wordDiff: this.wordDiff }),
       ...(this.wordRegex === undefined ? {} : { wordRegex: this.wordRegex }),
       ...(defaultWords === undefined ? {} : { defaultWordRegex: defaultWords }),
-      whitespace: (path) => whitespaceRule(context, path),
+      whitespace: (path) => ruleForPath(context, path),
       submodule: this.submodule === "log" || this.submodule === "diff"
         ? (pair) => submoduleDiff(context, pair, this.submodule === "diff")
         : undefined,

@@ -20,7 +20,7 @@ import { attributesOf } from "../worktree_content.ts";
 import { type Context, die } from "./context.ts";
 
 /** The rule for a path. */
-export function whitespaceRule(context: Context, path: ByteString): WhitespaceRule {
+export function ruleForPath(context: Context, path: ByteString): WhitespaceRule {
   const repository = context.findRepository();
   const attribute = repository === undefined
     ? undefined
@@ -62,7 +62,7 @@ export function checkWhitespace(
     if (pair.status === "U" || pair.new.mode === 0) continue;
     const before = fileContent(store, pair.old), after = fileContent(store, pair.new);
     if (options.driver?.(path)?.binary ?? looksBinary(after)) continue;
-    const rule = whitespaceRule(context, path);
+    const rule = ruleForPath(context, path);
     const size = repository === undefined
       ? DEFAULT_MARKER
       : Number(attributesOf(repository).get(path).get("conflict-marker-size")) || DEFAULT_MARKER;

@@ -9,7 +9,7 @@ import { nativePath } from "../../_files.ts";
 import { runChild, shellPath } from "../../_program.ts";
 import type { MergeAttributes, MergeDriver } from "../../diff/merge_content.ts";
 import type { MergeTreesOptions, SubmoduleRepository } from "../../diff/merge_trees.ts";
-import { MAX_SCORE } from "../../diff/tree_diff.ts";
+import { FULL_SCORE } from "../../diff/tree_diff.ts";
 import type { ObjectId } from "../../objects/hash_algorithm.ts";
 import { Repository } from "../../repository.ts";
 import { attributesOf, cleanWorktreeContent, smudgeContent } from "../../worktree_content.ts";
@@ -34,7 +34,7 @@ function similarity(text: ByteString): number | undefined {
     : fraction !== undefined
     ? Number(`${whole || "0"}.${fraction || "0"}`)
     : Number(`0.${whole || "0"}`);
-  return value >= 1 ? MAX_SCORE : Math.floor(value * MAX_SCORE);
+  return value >= 1 ? FULL_SCORE : Math.floor(value * FULL_SCORE);
 }
 
 /** Applies one `-X` option; false when there is none of that name. */

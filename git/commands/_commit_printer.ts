@@ -69,8 +69,8 @@ export function threadHeaders({ messageId, references = [] }: MailSettings): Byt
   return `${id}In-Reply-To: <${references.at(-1)}>\nReferences: <${references.join(">\n\t<")}>\n`;
 }
 
-/** How {@linkcode LogTree} shows commits. */
-export interface LogTreeOptions extends ChangeOptions {
+/** How {@linkcode CommitPrinter} shows commits. */
+export interface CommitPrinterOptions extends ChangeOptions {
   /** Show the message, not only the id. */
   verbose: boolean;
   /** Show commits without differences too. */
@@ -125,11 +125,11 @@ export function outputEncoding(cli: Cli, option?: ByteString): ByteString {
 }
 
 /** Shows commits. */
-export class LogTree {
+export class CommitPrinter {
   readonly #cli: Cli;
   readonly #settings: LogSettings;
   readonly #diff: DiffOutput;
-  readonly #options: LogTreeOptions;
+  readonly #options: CommitPrinterOptions;
   readonly #colors: LogColors;
   readonly #decorations: Decorations;
   readonly #decorate: boolean;
@@ -146,7 +146,7 @@ export class LogTree {
   #mailmap: Mailmap | undefined;
   #patchBuffer = new ByteWriter();
 
-  constructor(cli: Cli, settings: LogSettings, diff: DiffOutput, options: LogTreeOptions) {
+  constructor(cli: Cli, settings: LogSettings, diff: DiffOutput, options: CommitPrinterOptions) {
     this.#cli = cli;
     this.#settings = settings;
     this.#diff = diff;
