@@ -167,6 +167,14 @@ const INTENDED: Record<string, (step: Case) => boolean> = {
     stateDifferences(state, ourState).every((one) =>
       /^[rw]\/[^.].*: git nothing|\/index\/.*: git "(.*) skip-worktree", ours "\1"$/.test(one)
     ),
+  "diff --merge-base takes an annotated tag": (step) =>
+    /^diff .*--merge-base v1$/.test(step.line) &&
+    step.git.err.includes("only works with commits") &&
+    step.ours.err === "" && differsOnly(step, /^(exit code|output): /),
+  "am -3 passes over a patch that the branch has, despite local changes": (step) =>
+    step.line.startsWith("am ") && step.git.err.includes("would be overwritten by merge") &&
+    step.ours.out.includes("The branch already has these changes") &&
+    differsOnly(step, /^(exit code|\S*\/rebase-apply): /),
   "a patch that cannot be written changes no file": (step) =>
     step.git.err.includes("unable to write file") && refused(step, /where a folder is needed/),
   "cherry-pick --abort does not undo a rebase": ({ line, git, ours }) =>

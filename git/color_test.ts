@@ -5,11 +5,12 @@ import { GitError } from "./errors.ts";
 import { findNote, listNotes, writeNotes } from "./notes.ts";
 import { MemoryObjectStore, readTree } from "./objects/object_store.ts";
 import {
-  blankAtEnd,
+  grownBlankTail,
   paintWhitespace,
   parseWhitespaceRule,
   whitespaceErrors,
 } from "./diff/whitespace.ts";
+import { Lines } from "./diff/lines.ts";
 
 Deno.test("`colorSequence()` knows names, numbers, RGB, attributes and `reset`", () => {
   for (
@@ -74,8 +75,8 @@ Deno.test("`whitespaceErrors()` finds what `core.whitespace` calls an error", ()
   assertEquals(paintWhitespace(" \tx", rule, colors), "! >\t<x>");
   assertEquals(paintWhitespace("ab ", parseWhitespaceRule("-blank-at-eol"), colors), "<ab >");
   const text = (one: string): Uint8Array => new TextEncoder().encode(one);
-  assertEquals(blankAtEnd(text("a\n"), text("a\n\n\n")), { before: 2, after: 2 });
-  assertEquals(blankAtEnd(text("a\n\n"), text("b\n\n")), undefined);
+  assertEquals(grownBlankTail(new Lines(text("a\n")), new Lines(text("a\n\n\n"))), 1);
+  assertEquals(grownBlankTail(new Lines(text("a\n\n")), new Lines(text("b\n\n"))), undefined);
 });
 
 Deno.test("`writeNotes()` cuts large trees up, and `findNote()` finds notes in them", () => {

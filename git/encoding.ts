@@ -80,21 +80,22 @@ export function reencode(text: ByteString, from: string, to: string): ByteString
   return decoded === undefined ? undefined : encode(decoded, to);
 }
 
-/** A commit with its message and its people in another encoding, where that can be. */
-export function reencodeCommit(commit: Commit, encoding: ByteString, raw = false): Commit {
-  const own = commit.extra.find(([key]) => key === "encoding")?.[1];
-  if (encoding === "" || areSynonyms(own ?? "UTF-8", encoding)) return commit;
-  const convert = (text: ByteString): ByteString | undefined =>
-    reencode(text, own ?? "UTF-8", encoding);
-  const message = convert(commit.message),
-    author = convert(commit.author),
-    committer = convert(commit.committer);
-  if (message === undefined || author === undefined || committer === undefined) return commit;
-  // Raw output names the encoding that it is printed in.
-  const extra: Commit["extra"] = !raw
-    ? commit.extra
-    : commit.extra.flatMap(([key, value]): [ByteString, ByteString][] =>
-      key !== "encoding" ? [[key, value]] : areSynonyms(encoding, "UTF-8") ? [] : [[key, encoding]]
-    );
-  return { ...commit, message, author, committer, extra };
+/** The fields of a commit that are in its encoding. */
+const TEXT_FIELDS = ["author", "committer", "message"] as const;
+
+/**
+ * A commit with its message and its people in another encoding, if all of them can be converted.
+ * With `relabels`, its `encoding` header follows suit.
+ */
+export function reencodeCommit(commit: Commit, to: ByteString, relabels = false): Commit {
+  const at = commit.extra.findIndex(([key]) => key === "encoding");
+  const from = commit.extra[at]?.[1] ?? "UTF-8";
+  const fields = to === "" || areSynonyms(from, to) ? [] : TEXT_FIELDS;
+  const converted = fields.map((field) => [field, reencode(commit[field], from, to)])
+    .filter(([, text]) => text !== undefined);
+  if (converted.length < TEXT_FIELDS.length) return commit;
+
+  const label: Commit["extra"] = UTF8.test(to) ? [] : [["encoding", to]];
+  const extra = relabels && at >= 0 ? commit.extra.toSpliced(at, 1, ...label) : commit.extra;
+  return { ...commit, ...Object.fromEntries(converted), extra };
 }

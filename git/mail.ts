@@ -133,11 +133,17 @@ function bodyLines(
   return splitLines(text).map((line) => ({ line, charset }));
 }
 
-/** Whether a line is mainly scissors and perforation. */
+/** Dashes and scissors, with the spaces between them. */
+const PERFORATION = /(?:-|>[8%]|[8%]<)(?: *(?:-|>[8%]|[8%]<))*/g;
+/** The shortest cutting line is the example of git-mailinfo(1). */
+const SHORTEST_CUT = "-- >8 --";
+
+/** Whether a line is a perforation with scissors. It may have a caption, but is not a sentence. */
 function isScissors(line: ByteString): boolean {
-  const text = trimSpace(line);
-  const perforation = text.match(/(?:-|>8|8<|>%|%<) */g)?.join("") ?? "";
-  return /[<>]/.test(perforation) && text.length >= 8 && perforation.length * 3 > text.length;
+  const drawing = line.match(PERFORATION)?.join(" ") ?? "";
+  const captionWords = line.replace(PERFORATION, " ").match(/\S+/g) ?? [];
+  return /[<>]/.test(drawing) &&
+    drawing.length >= Math.max(SHORTEST_CUT.length, 3 * captionWords.length);
 }
 
 function squeeze(text: ByteString): ByteString {
@@ -154,15 +160,23 @@ function cleanSubject(subject: ByteString, { keep }: MailParsing): ByteString {
   );
 }
 
+/** The tokens of a mailbox (RFC 5322, section 3.4). The last alternatives take whatever is left. */
+const MAILBOX_TOKEN =
+  /"(?<quoted>(?:[^"\\]|\\.)*)"|(?<comment>\([^<]*\))|<(?<angled>[^<>]*)>|(?<atom>[^ \t"(<]+)|[^]/g;
+
 function parseAddress(from: ByteString): { name: ByteString; email: ByteString } {
-  const text = from.replace(
-    /"((?:[^"\\]|\\.)*)"|\(.*\)/g,
-    (all, quoted = all) => quoted.replace(/\\(.)/g, "$1"),
-  );
-  const [whole = "", email = ""] = /<([^<>]*)>/.exec(text) ?? /(?:^| )([^ @]*@[^ ]*)/.exec(text) ??
-    [];
-  const name = squeeze(text.replace(whole, " ")).replace(/^\((.*)\)$/, "$1");
-  return { name: name === "" || /[@<>]/.test(name) ? email : name, email };
+  const tokens = Array.from(from.matchAll(MAILBOX_TOKEN), ({ 0: whole, groups }) => {
+    const { quoted, comment, angled, atom } = groups!;
+    const text = angled ?? (quoted ?? comment)?.replace(/\\(.)/g, "$1") ?? whole;
+    return { text, isAngled: angled !== undefined, isBare: (atom ?? quoted)?.includes("@") };
+  });
+  const address = tokens.find(({ isAngled }) => isAngled) ?? tokens.find(({ isBare }) => isBare);
+  const phrase = squeeze(tokens.map((token) => token === address ? " " : token.text).join(""));
+
+  const email = address?.text ?? "";
+  const { inner, plain } = /^(?:\((?<inner>[^<>@]*)\)|(?<plain>[^<>@]+))$/.exec(phrase)?.groups ??
+    {};
+  return { name: inner || plain || email, email };
 }
 
 /** Takes a mail apart. Headers at the start of its text win over its own. */

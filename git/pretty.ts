@@ -75,7 +75,7 @@ export interface MailOptions {
   /** In front of the subject, as `[PATCH 1/3] `. */
   subjectPrefix?: ByteString;
   /** Header lines after the subject. */
-  extraHeaders?: ByteString;
+  moreHeaders?: ByteString;
   /** The headers give the character set already. */
   plain?: boolean;
   /** Keep the subject's line breaks. */
@@ -263,30 +263,48 @@ function mailMessage(commit: Commit, context: PrettyContext): ByteString {
     context.style === "mboxrd" ? lines.map((line) => line.replace(/^>*From /, ">$&")) : lines,
   );
 
-  const date = formatDate(author.time, author.zone, { type: "rfc" }, author.time);
-  const isEightBit = needsEncodingBody(credit + commit.message);
-  const headers = `${mailFrom(author, context)}Date: ${date}\n${
-    mailSubject(commit, context, isEightBit)
-  }`;
+  const { mail = {}, encoding = "UTF-8" } = context;
+  const subject = mail.keepSubject ? firstParagraph(commit.message) : subjectOf(commit.message);
+  const fields = [
+    headerField("From: ", name, PHRASE, encoding, `<${email}>`),
+    `Date: ${formatDate(author.time, author.zone, { type: "rfc" }, author.time)}`,
+    headerField(`Subject: ${mail.subjectPrefix ?? "[PATCH] "}`, subject, UNSTRUCTURED, encoding),
+    ...mail.plain ? [] : charsetFields(credit + commit.message, encoding),
+  ];
+  const headers = `${joinLines(fields)}${mail.moreHeaders ?? ""}\n`;
   return credit + body === "" ? `${trimSpaceEnd(headers)}\n\n` : headers + credit + body;
 }
 
-/** Bytes over 127 or control characters. */
-function needsEncoding(text: ByteString): boolean {
-  return /[^\x20-\x7e\t]|=\?/.test(text);
+/** A kind of text in a header of a mail (RFC 5322, section 3.2.5). */
+interface HeaderSyntax {
+  /** Matches a text that only RFC 2047's encoded words can carry. */
+  readonly foreign: RegExp;
+  /** The bytes that are escaped in those words (RFC 2047, section 5). */
+  readonly unsafe: RegExp;
+  /** Writes any other text. */
+  literal(text: ByteString): ByteString;
 }
 
-/** The bytes that RFC 2047 wants escaped in unstructured text, and in a name (section 5). */
-const UNSAFE_IN_TEXT = /[^!-~]|[=?_]/g;
-const UNSAFE_IN_PHRASE = /[^A-Za-z0-9!*+/-]/g;
+const UNSTRUCTURED: HeaderSyntax = {
+  foreign: /[^ -~\t]|=\?/,
+  unsafe: /[^!-~]|[=?_]/g,
+  literal: (text) => text,
+};
+const PHRASE: HeaderSyntax = {
+  foreign: /[^ -~]|=\?/,
+  unsafe: /[^A-Za-z0-9!*+/-]/g,
+  // For printable ASCII, JSON's strings are the quoted strings of mail.
+  literal: (text) => /^[\w !#$%&'*+/=?^`{|}~-]*$/.test(text) ? text : JSON.stringify(text),
+};
+const MAX_HEADER_LINE = 78;
 const MAX_ENCODED_LINE = 76;
 
 /** A word of a mail header in RFC 2047's Q encoding, folded at 76 columns. */
 function encodeHeader(
   text: ByteString,
   column: number,
-  inPhrase: boolean,
-  encoding: ByteString = "UTF-8",
+  unsafe: RegExp,
+  encoding: ByteString,
 ): ByteString {
   const escape = (byte: string) =>
     `=${byte.charCodeAt(0).toString(16).toUpperCase().padStart(2, "0")}`;
@@ -298,7 +316,7 @@ function encodeHeader(
   );
   const contents = [""];
   for (const character of characters ?? []) {
-    const encoded = character.replace(inPhrase ? UNSAFE_IN_PHRASE : UNSAFE_IN_TEXT, escape);
+    const encoded = character.replace(unsafe, escape);
     const start = contents.length === 1 ? column : " ".length;
     if (start + wordOf(contents.at(-1) + encoded).length > MAX_ENCODED_LINE) contents.push(encoded);
     else contents[contents.length - 1] += encoded;
@@ -306,14 +324,23 @@ function encodeHeader(
   return contents.map(wordOf).join("\n ");
 }
 
-function mailFrom(author: Signature, { mail, encoding }: PrettyContext): ByteString {
-  const who = mail?.from ?? author;
-  let name = who.name;
-  if (/[^\x20-\x7e]|=\?/.test(name)) name = encodeHeader(name, "From: ".length, true, encoding);
-  else if (/[()<>@,;:\\".[\]]/.test(name)) name = `"${name.replace(/["\\]/g, "\\$&")}"`;
-  const last = `From: ${name}`.split("\n").at(-1)!;
-  const fold = last.length + who.email.length + 3 > 78 ? "\n" : "";
-  return `From: ${name}${fold} <${who.email}>\n`;
+/** A folded header of a mail: its label, a text, and words that are never encoded. */
+function headerField(
+  label: ByteString,
+  text: ByteString,
+  syntax: HeaderSyntax,
+  encoding: ByteString,
+  ...verbatim: ByteString[]
+): ByteString {
+  if (!syntax.foreign.test(text)) {
+    return foldWords(label, [syntax.literal(text), ...verbatim].join(" "), MAX_HEADER_LINE, " ");
+  }
+
+  const encoded = label + encodeHeader(text, label.length, syntax.unsafe, encoding);
+  return encoded.replace(
+    /.*$/,
+    (last) => foldWords(last, ["", ...verbatim].join(" "), MAX_ENCODED_LINE, " "),
+  );
 }
 
 /** Folds words at a column, behind a prefix; further lines start with `indent`. */
@@ -332,28 +359,19 @@ export function foldWords(
   return lines.join("\n");
 }
 
-function mailSubject(commit: Commit, context: PrettyContext, isEightBit: boolean): ByteString {
-  const mail = context.mail;
-  const label = `Subject: ${mail?.subjectPrefix ?? "[PATCH] "}`;
-  const subject = mail?.keepSubject
-    ? skipBlankLines(commit.message).split(/\n[\t ]*\n/)[0]!.replace(/[\t\r ]*$/gm, "").replace(
-      /\n$/,
-      "",
-    )
-    : subjectOf(commit.message);
-  let out = needsEncoding(subject)
-    ? label + encodeHeader(subject, label.length, false, context.encoding)
-    : foldWords(label, subject, 78, " ");
-  out += "\n";
-  if (mail?.plain !== true && isEightBit) {
-    out += `MIME-Version: 1.0\nContent-Type: text/plain; charset=${context.encoding ?? "UTF-8"}\n` +
-      "Content-Transfer-Encoding: 8bit\n";
-  }
-  return `${out}${mail?.extraHeaders ?? ""}\n`;
+function firstParagraph(message: ByteString): ByteString {
+  const lines = `${skipBlankLines(message)}\n`.split("\n").map((line) => trimSpaceEnd(line));
+  return lines.slice(0, lines.indexOf("")).join("\n");
 }
 
-function needsEncodingBody(message: ByteString): boolean {
-  return /[\x80-\xff]/.test(message);
+/** The headers that a mail needs for its text, which are none for ASCII (RFC 2045). */
+export function charsetFields(text: ByteString, encoding: ByteString): ByteString[] {
+  if (!/[\x80-\xff]/.test(text)) return [];
+  return [
+    "MIME-Version: 1.0",
+    `Content-Type: text/plain; charset=${encoding}`,
+    "Content-Transfer-Encoding: 8bit",
+  ];
 }
 
 /** Largest padding and indentation of a format (columns). */
@@ -819,59 +837,45 @@ interface TrailerFormat {
   between: ByteString | undefined;
 }
 
+const TRAILER_OPTION =
+  /^(?<name>key(?==)|key_value_separator|keyonly|only|separator|unfold|valueonly)(?:=(?<value>.*))?$/s;
+
+/** Expands `%n`, `%%` and `%xNN`. */
+function expandLiterals(text: ByteString): ByteString {
+  return text.replace(
+    /%(?:x[0-9a-fA-F]{2}|n|%)/g,
+    (code) => ({ "%n": "\n", "%%": "%" })[code] ?? String.fromCharCode(parseInt(code.slice(2), 16)),
+  );
+}
+
 /**
  * Reads the options of `%(trailers:…)`; returns what is wrong with them as text: an option that is
  * not known, or a missing value.
  */
 export function parseTrailerFormat(text: ByteString): TrailerFormat | string {
-  const out: TrailerFormat = {
-    keys: [],
-    only: undefined,
-    valueOnly: false,
-    keyOnly: false,
-    unfold: false,
-    separator: undefined,
-    between: undefined,
+  const words = text === "" ? [] : text.split(",");
+  const wrong = words.find((word) => !TRAILER_OPTION.test(word));
+  if (wrong === "key") return "The option 'key' of %(trailers) needs a value";
+  if (wrong !== undefined) return `%(trailers) has no option '${wrong}'`;
+
+  const options = words.map((word) => TRAILER_OPTION.exec(word)!.groups!);
+  const last = new Map(options.map(({ name, value }) => [name, value]));
+  const isOn = (name: string) =>
+    last.has(name) && /^(true|yes|on|1)$/i.test(last.get(name) ?? "on");
+  const literal = (name: string) =>
+    last.has(name) ? expandLiterals(last.get(name) ?? "") : undefined;
+
+  return {
+    between: literal("key_value_separator"),
+    keyOnly: isOn("keyonly"),
+    keys: options.filter(({ name }) => name === "key").map(({ value }) =>
+      value!.replace(/:$/, "").toLowerCase()
+    ),
+    only: last.has("only") ? isOn("only") : undefined,
+    separator: literal("separator"),
+    unfold: isOn("unfold"),
+    valueOnly: isOn("valueonly"),
   };
-  const literal = (value: ByteString): ByteString =>
-    value.replace(
-      /%(?:x([0-9a-fA-F]{2})|(n)|(%))/g,
-      (_, hex?: string, n?: string) =>
-        hex !== undefined ? String.fromCharCode(parseInt(hex, 16)) : n !== undefined ? "\n" : "%",
-    );
-  for (const option of text === "" ? [] : text.split(",")) {
-    const equals = option.indexOf("=");
-    const name = equals < 0 ? option : option.slice(0, equals);
-    const value = equals < 0 ? undefined : option.slice(equals + 1);
-    const flag = (): boolean => value === undefined || /^(true|yes|on|1)$/i.test(value);
-    switch (name) {
-      case "key":
-        if (value === undefined) return "The option 'key' of %(trailers) needs a value";
-        out.keys.push(value.replace(/:$/, "").toLowerCase());
-        break;
-      case "separator":
-        out.separator = literal(value ?? "");
-        break;
-      case "key_value_separator":
-        out.between = literal(value ?? "");
-        break;
-      case "only":
-        out.only = flag();
-        break;
-      case "unfold":
-        out.unfold = flag();
-        break;
-      case "keyonly":
-        out.keyOnly = flag();
-        break;
-      case "valueonly":
-        out.valueOnly = flag();
-        break;
-      default:
-        return `%(trailers) has no option '${option}'`;
-    }
-  }
-  return out;
 }
 
 function formatTrailers(message: ByteString, optionsText: ByteString): ByteString | undefined {

@@ -38,20 +38,21 @@ export function parseTrailer(text: ByteString, separators: string): Trailer | un
 
 /** The number of lines before the patch, the scissors, and closing comments or conflicts. */
 function messageLength(lines: readonly ByteString[], comment: string, divider: boolean): number {
-  let length = 0, conflicts = false;
-  for (const [at, line] of lines.entries()) {
-    if ((divider && /^---\s/.test(line)) || line.startsWith(`${comment} ${"-".repeat(24)} >8 `)) {
-      break;
-    }
-    if (line === "Conflicts:\n") conflicts = true;
-    else if (
-      at === 0 || !(line === "\n" || line.startsWith(comment) || (conflicts && line[0] === "\t"))
-    ) {
-      length = at + 1;
-      conflicts = false;
-    }
-  }
-  return length;
+  const scissors = `${comment} ${"-".repeat(24)} >8 `;
+  const cut = lines.findIndex((line) =>
+    line.startsWith(scissors) || (divider && /^---\s/.test(line))
+  );
+  const kept = cut < 0 ? lines : lines.slice(0, cut);
+
+  const isFiller = (line: ByteString) => line === "\n" || line.startsWith(comment);
+  const lastProse = kept.findLastIndex((line) =>
+    !isFiller(line) && !/^(\t|Conflicts:\n)/.test(line)
+  );
+  // Indented lines are text, unless they are the paths below a closing `Conflicts:`.
+  const list = kept.indexOf("Conflicts:\n", lastProse + 1);
+  return kept.slice(0, list < 0 ? undefined : list).findLastIndex((line, at) =>
+    at === 0 || !isFiller(line)
+  ) + 1;
 }
 
 /** A message as the text before its trailers, the trailers, and the text after them. */

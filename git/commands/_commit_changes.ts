@@ -122,28 +122,32 @@ export class CommitChanges {
     return d.process(this.#cli, pairs, unchanged);
   }
 
-  /** A commit's change to the followed file; a rename continues under the old name. */
+  /** A commit's change to the followed file. Older commits know the file by its old side's name. */
   #follow(before: ObjectId | undefined, tree: ObjectId): DiffPair[] {
-    const store = this.#cli.repo.objects;
     const path = this.#followed!;
-    const pairs = diffTrees(store, before, tree, { pathspec: new Pathspec([path]) });
-    if (before === undefined || pairs.length !== 1 || pairs[0]!.status !== "A") return pairs;
-    const all = diffTrees(store, before, tree);
-    const found = detectRenames(
-      store,
-      all.filter((pair) => pair.status !== "A" || pair.new.path === path),
-      {
-        copies: "harder",
-        minimumScore: this.#diff.renameScore,
-        limit: this.#diff.renameLimit ?? this.#cli.config.int("diff.renamelimit") ?? 1000,
-        sources: diffTrees(store, before, tree, { unchanged: true }).filter((pair) =>
-          pair.status === ""
-        ),
-      },
-    ).find((pair) => (pair.status === "R" || pair.status === "C") && pair.new.path === path);
-    if (found === undefined) return pairs;
-    this.#followed = found.old.path;
-    return [found];
+    const changes = diffTrees(this.#cli.repo.objects, before, tree, {
+      pathspec: new Pathspec([path]),
+    })
+      .map((pair) =>
+        pair.status === "A" && pair.new.path === path ? this.#traced(pair, before, tree) : pair
+      );
+
+    this.#followed = changes.find((pair) => pair.new.path === path)?.old.path ?? path;
+    return changes;
+  }
+
+  /** An added file, paired with the file of the tree `before` that it most resembles, if any. */
+  #traced(added: DiffPair, before: ObjectId | undefined, tree: ObjectId): DiffPair {
+    const { repo: { objects }, config } = this.#cli;
+    const sources = diffTrees(objects, before, tree, { unchanged: true })
+      .sort((a, b) => Number(a.status === "") - Number(b.status === ""));
+
+    return detectRenames(objects, [added], {
+      copies: "harder",
+      sources,
+      minimumScore: this.#diff.renameScore,
+      limit: this.#diff.renameLimit ?? config.int("diff.renamelimit") ?? 1000,
+    })[0]!;
   }
 }
 

@@ -13,14 +13,14 @@ import { type Mailmap, readMailmap } from "../mailmap.ts";
 import { findNote } from "../notes.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo, readBlob, readCommit } from "../objects/object_store.ts";
-import type { Commit, Signature } from "../objects/objects.ts";
+import type { Signature } from "../objects/objects.ts";
 import { formatMessage, isMailStyle, type PrettyContext } from "../pretty.ts";
 import type { WalkedCommit } from "../rev_list.ts";
 import { appendTrailer } from "../trailers.ts";
 import { LogColors } from "../verbs/colors.ts";
 import { type DiffOutput, terminalColumns } from "../verbs/diff_output.ts";
 import { signatureField, type Verification, verifyObject } from "../verbs/signing.ts";
-import { wildmatch } from "../wildmatch.ts";
+import { hasWildcard, wildmatch } from "../wildmatch.ts";
 import type { Cli } from "./cli.ts";
 import { combinedDiff } from "./_combined_output.ts";
 import {
@@ -38,22 +38,18 @@ import { describeText } from "./describe.ts";
 /** A buffer for output that grew beyond this (bytes) is not kept. */
 const LARGE = 16 * 1024 * 1024;
 
-/** In front of every boundary between the parts of a mail. */
-export const MIME_BOUNDARY_LEADER = "------------";
-
-/** The settings for formatting patches as mail. */
+/** The settings of one mail. */
 export interface MailSettings {
+  /** In front of the subject, as `[PATCH 2/3] `. */
   subjectPrefix: ByteString;
-  /** Number of the patch and of all patches; `total` 0 leaves the numbers out. */
-  nr: number;
-  total: number;
   /** Header lines that the user wants in every mail. */
-  extraHeaders: ByteString;
-  mimeBoundary?: ByteString | undefined;
+  userHeaders: ByteString;
+  /** The boundary of a mail with parts (RFC 2046). */
+  boundary?: ByteString | undefined;
   /** Parts of a mail are shown as attachments rather than in place. */
   attach: boolean;
   /** Name of the patch inside a mail with parts. */
-  fileName: (id: ObjectId, commit: Commit) => ByteString;
+  fileName: ByteString;
   messageId?: ByteString | undefined;
   references?: ByteString[] | undefined;
   from?: Signature | undefined;
@@ -63,7 +59,7 @@ export interface MailSettings {
 }
 
 /** The headers that place a mail in its thread. */
-export function threadHeaders({ messageId, references = [] }: MailSettings): ByteString {
+function threadHeaders({ messageId, references = [] }: MailSettings): ByteString {
   const id = messageId === undefined ? "" : `Message-Id: <${messageId}>\n`;
   if (references.length === 0) return id;
   return `${id}In-Reply-To: <${references.at(-1)}>\nReferences: <${references.join(">\n\t<")}>\n`;
@@ -86,30 +82,41 @@ export interface CommitPrinterOptions extends ChangeOptions {
   source?: (id: ObjectId) => ByteString | undefined;
 }
 
-/** The refs whose notes are shown. */
-export function notesRefs(cli: Cli, settings: LogSettings): ByteString[] {
-  const out: ByteString[] = [];
-  const add = (name: ByteString): void => {
-    if (!out.includes(name)) out.push(name);
-  };
-  if (settings.defaultNotes || settings.notesRefs.length === 0) {
-    add(defaultNotesRef(cli));
-    const display = cli.env.get("GIT_NOTES_DISPLAY_REF")?.split(":") ??
-      cli.config.entries.filter((entry) => entry.key === "notes.displayref").map((entry) =>
-        entry.value ?? ""
-      );
-    for (const pattern of display) {
-      for (const ref of cli.repo.refs.list("refs/")) {
-        if (pattern !== "" && wildmatch(pattern, ref.name)) add(ref.name);
-      }
-    }
-  }
-  for (const pattern of settings.notesRefs) {
-    for (const ref of cli.repo.refs.list("refs/")) {
-      if (ref.name === pattern || wildmatch(pattern, ref.name)) add(ref.name);
-    }
-  }
-  return out;
+/** A tree of notes, and the line above each of its notes. */
+interface Notebook {
+  readonly tree: ObjectId;
+  readonly title: ByteString;
+}
+
+function configuredNotes(cli: Cli): ByteString[] {
+  const displayed = cli.config.entries.flatMap(({ key, value }) =>
+    key === "notes.displayref" ? value ?? [] : []
+  );
+  return [defaultNotesRef(cli), ...cli.env.get("GIT_NOTES_DISPLAY_REF")?.split(":") ?? displayed];
+}
+
+/** The notes to show: the refs that match a pattern, ranked by the first that they match. */
+function notebooks(cli: Cli, { defaultNotes, notesRefs }: LogSettings): Notebook[] {
+  const { refs, objects } = cli.repo;
+  const patterns = [
+    ...defaultNotes || notesRefs.length === 0 ? configuredNotes(cli) : [],
+    ...notesRefs,
+  ];
+  const rank = (name: ByteString) => patterns.findIndex((pattern) => wildmatch(pattern, name));
+  const listed = patterns.some(hasWildcard) ? refs.list("refs/").map(({ name }) => name) : [];
+  const names = new Set([
+    ...listed,
+    ...patterns.filter((name) => name !== "" && !hasWildcard(name)),
+  ]);
+
+  return [...names].filter((name) => rank(name) >= 0).sort((a, b) => rank(a) - rank(b)).flatMap(
+    (name) => {
+      const id = refs.id(name);
+      const tree = id && peelTo(objects, id, "tree");
+      const title = `Notes (${name.replace(/^refs\/(notes\/)?/, "")}):`.replace(" (commits)", "");
+      return tree ? { tree, title } : [];
+    },
+  );
 }
 
 /** The ref that notes go to. */
@@ -133,11 +140,10 @@ export class CommitPrinter {
   readonly #colors: LogColors;
   readonly #decorations: Decorations;
   readonly #decorate: boolean;
-  readonly #notes: { ref: ByteString; tree: ObjectId }[];
+  readonly #notes: Notebook[];
   /** The drawing, with `--graph`. */
   readonly graph: HistoryGraph | undefined;
-  /** An entry has been shown before. */
-  shownOne = false;
+  #entryCount = 0;
   /** The last commit that was compared with a parent differed from it. */
   lastDiffered = false;
   readonly #margin: LogMargin;
@@ -160,13 +166,7 @@ export class CommitPrinter {
     const wantNotes = settings.showNotes ??
       ((settings.pretty === "" && options.verbose && options.always) ||
         (settings.pretty === "format" && /%[-+ ]?N/.test(settings.format ?? "")));
-    this.#notes = wantNotes
-      ? notesRefs(cli, settings).flatMap((ref) => {
-        const id = cli.repo.refs.id(ref);
-        const tree = id === undefined ? undefined : peelTo(cli.repo.objects, id, "tree");
-        return tree === undefined ? [] : [{ ref, tree }];
-      })
-      : [];
+    this.#notes = wantNotes ? notebooks(cli, settings) : [];
     if (settings.graph) {
       const configured = cli.config.get("log.graphcolors");
       const colors = this.#colors.on
@@ -215,9 +215,15 @@ export class CommitPrinter {
       if (!noCommitId) this.#writeEntry(commit, reflog, comparison);
       if (!this.#diff.anyOutput) continue;
       if (comparison === "combined") this.#writeCombined(commit);
-      else this.#writePairs(commit.id, comparison);
+      else this.#writePairs(comparison);
     }
     return always || comparisons.length > 0;
+  }
+
+  /** Shows an entry for an object that is not a commit. */
+  showOther(title: ByteString, text: ByteString): void {
+    const gap = this.#entryCount++ > 0 ? "\n" : "";
+    this.#cli.out(`${gap}${this.#colors.diff("commit")}${title}${this.#colors.reset}\n${text}`);
   }
 
   /** Writes a commit's text, up to where the output of `comparison` begins. */
@@ -238,11 +244,11 @@ export class CommitPrinter {
     const text = this.#heading(commit, reflog, from) + this.#message(commit.id, context);
     const hasDiff = comparison !== undefined && this.#diff.anyOutput;
 
-    if (this.shownOne && !this.#terminator) margin.writeDelimiter(delimiter);
+    if (this.#entryCount > 0 && !this.#terminator) margin.writeDelimiter(delimiter);
     margin.writeEntry(text);
     if (this.#terminator && !this.#emptyFormat) margin.writeDelimiter(delimiter);
     if (hasDiff) margin.write(this.#gapBefore(comparison, context));
-    this.shownOne = true;
+    this.#entryCount++;
   }
 
   /** Returns the line between a message and its diff. `git am` ends a message at the first `---`. */
@@ -262,19 +268,13 @@ export class CommitPrinter {
     );
   }
 
-  #writePairs(id: ObjectId, { pairs, conflicts }: PairwiseComparison): void {
+  #writePairs({ pairs, conflicts }: PairwiseComparison): void {
     const [cli, diff, buffer] = [this.#cli, this.#diff, this.#patchBuffer];
     const { mail, rawFull = false } = this.#options;
     buffer.clear();
     diff.write(cli, buffer, pairs, rawFull, {
       indent: this.graph?.width ?? 0,
-      ...mail?.mimeBoundary !== undefined &&
-        {
-          statSeparator: patchPartHeaders(
-            mail,
-            mail.fileName(id, readCommit(cli.repo.objects, id)),
-          ),
-        },
+      ...mail?.boundary !== undefined && { statSeparator: patchPartHeaders(mail) },
     });
     if (buffer.length > LARGE) this.#patchBuffer = new ByteWriter();
 
@@ -407,13 +407,13 @@ export class CommitPrinter {
       parents: commit.parents,
       ...(this.#settings.mailmap ? { mailmap: this.#mailmap ??= readMailmap(this.#cli.repo) } : {}),
       readMailmap: () => this.#mailmap ??= readMailmap(this.#cli.repo),
-      notes: this.#noteText(commit.id, this.#userFormat),
+      notes: this.#notesOn(commit.id).map(this.#userFormat ? bareNote : titledNote).join(""),
       ...(isMailStyle(style)
         ? {
           mail: {
-            subjectPrefix: mailPrefix(mail),
-            extraHeaders: mail === undefined ? "" : mail.extraHeaders + multipartHeaders(mail),
-            plain: mail?.mimeBoundary !== undefined,
+            subjectPrefix: mail?.subjectPrefix ?? "[PATCH] ",
+            moreHeaders: mail === undefined ? "" : mail.userHeaders + multipartHeaders(mail),
+            plain: mail?.boundary !== undefined,
             keepSubject: mail?.keepSubject ?? false,
             from: mail?.from,
           },
@@ -422,57 +422,45 @@ export class CommitPrinter {
     };
   }
 
-  #noteText(id: ObjectId, raw: boolean): ByteString {
+  #notesOn(id: ObjectId): Note[] {
     const store = this.#cli.repo.objects;
-    let out = "";
-    for (const { ref, tree } of this.#notes) {
+    return this.#notes.flatMap(({ tree, title }) => {
       const blob = findNote(store, tree, id);
-      if (blob === undefined) continue;
-      const text = toByteString(readBlob(store, blob)).replace(/\n$/, "");
-      if (raw) {
-        out += `${text}\n`;
-        continue;
-      }
-      const label = ref === "refs/notes/commits"
-        ? "Notes:"
-        : `Notes (${ref.replace(/^refs\/(notes\/)?/, "")}):`;
-      out += `\n${label}\n${text.split("\n").map((line) => `    ${line}\n`).join("")}`;
-    }
-    return out;
+      return blob ? { title, text: toByteString(readBlob(store, blob)) } : [];
+    });
   }
 }
 
+interface Note {
+  readonly title: ByteString;
+  readonly text: ByteString;
+}
+
+function bareNote({ text }: Note): ByteString {
+  return text.replace(/[^\n]$/, "$&\n");
+}
+
+function titledNote(note: Note): ByteString {
+  return `\n${note.title}\n${bareNote(note).replace(/[^\n]*\n/g, "    $&")}`;
+}
+
 /** Returns the start of a mail. Its date is fixed, so that programs can recognise a patch. */
-function envelope(id: ObjectId, mail: MailSettings | undefined): ByteString {
+export function envelope(id: ObjectId, mail: MailSettings | undefined): ByteString {
   const sender = mail?.zeroCommit ? "0".repeat(id.length) : id;
   return `From ${sender} Mon Sep 17 00:00:00 2001\n${mail ? threadHeaders(mail) : ""}`;
 }
 
 /** Returns the headers of a mail with parts, and the start of the part with the message. */
-function multipartHeaders({ mimeBoundary }: MailSettings): ByteString {
-  if (mimeBoundary === undefined) return "";
-  const boundary = MIME_BOUNDARY_LEADER + mimeBoundary;
+function multipartHeaders({ boundary }: MailSettings): ByteString {
+  if (boundary === undefined) return "";
   return `MIME-Version: 1.0\nContent-Type: multipart/mixed; boundary="${boundary}"\n\n` +
     `This is a multi-part message in MIME format.\n--${boundary}\n` +
     "Content-Type: text/plain; charset=UTF-8; format=fixed\nContent-Transfer-Encoding: 8bit\n\n";
 }
 
 /** Returns the start of the part with the patch. */
-function patchPartHeaders({ mimeBoundary, attach }: MailSettings, name: ByteString): ByteString {
-  return `\n--${MIME_BOUNDARY_LEADER}${mimeBoundary}\nContent-Type: text/x-patch; name="${name}"\n` +
+function patchPartHeaders({ boundary, attach, fileName: name }: MailSettings): ByteString {
+  return `\n--${boundary}\nContent-Type: text/x-patch; name="${name}"\n` +
     "Content-Transfer-Encoding: 8bit\n" +
     `Content-Disposition: ${attach ? "attachment" : "inline"}; filename="${name}"\n\n`;
-}
-
-/** `[PATCH 2/3] ` */
-function mailPrefix(mail: MailSettings | undefined): ByteString {
-  if (mail === undefined) return "[PATCH] ";
-  const { subjectPrefix, nr, total } = mail;
-  if (total > 0) {
-    const width = String(total).length;
-    return `[${subjectPrefix}${subjectPrefix === "" ? "" : " "}${
-      String(nr).padStart(width, "0")
-    }/${total}] `;
-  }
-  return total === 0 && subjectPrefix !== "" ? `[${subjectPrefix}] ` : "";
 }

@@ -293,8 +293,9 @@ const DIFF_OPTIONS = optionTable<DiffOutput>({
     d.given = true;
     if (name === "--cumulative") d.dirstat.cumulative = true;
     if (name === "--dirstat-by-file") d.dirstat.mode = "files";
-    const problem = dirstatParameters(d.dirstat, inline ?? "");
-    if (problem !== "") die(`Cannot use this value of --dirstat:\n${problem}`);
+    const { options, unknown } = parseDirstat(inline ?? "", d.dirstat);
+    if (unknown !== "") die(`--dirstat takes a way of counting or a percentage, not ${unknown}`);
+    d.dirstat = options;
   },
 });
 
@@ -319,31 +320,37 @@ function breakOptions(text: string): BreakOptions {
 const MOVED_HELP = "the modes are plain, blocks, zebra, dimmed-zebra, default and no";
 
 function dirstatDefaults(cli: Cli): DirstatOptions {
-  const out: DirstatOptions = { mode: "changes", cumulative: false, permille: 30 };
-  const configured = cli.config.get("diff.dirstat");
-  if (configured !== undefined) {
-    const problem = dirstatParameters(out, configured);
-    if (problem !== "") {
-      cli.warn(`Ignoring parts of diff.dirstat:\n${problem.replace(/\n$/, "")}`);
-    }
-  }
-  return out;
+  const builtIn: DirstatOptions = { mode: "changes", cumulative: false, permille: 30 };
+  const { options, unknown } = parseDirstat(cli.config.get("diff.dirstat") ?? "", builtIn);
+  if (unknown !== "") cli.warn(`Ignoring ${unknown} in diff.dirstat`);
+  return options;
 }
 
-/** Takes the parameters of `--dirstat`; returns what is wrong with them. */
-function dirstatParameters(into: DirstatOptions, text: ByteString): ByteString {
-  let problem = "";
-  for (const word of text === "" ? [] : text.split(",")) {
-    if (word === "changes" || word === "lines" || word === "files") into.mode = word;
-    else if (word === "noncumulative") into.cumulative = false;
-    else if (word === "cumulative") into.cumulative = true;
-    else if (/^\d/.test(word)) {
-      const match = /^(\d+)(?:\.(\d)\d*)?$/.exec(word);
-      if (match === null) problem += `  '${word}' is not a percentage\n`;
-      else into.permille = Number(match[1]) * 10 + Number(match[2] ?? 0);
-    } else problem += `  '${word}' is not a way of counting\n`;
-  }
-  return problem;
+const DIRSTAT_WORD =
+  /^(?:(?<percent>\d+)(?:\.(?<tenths>\d)\d*)?|(?<sum>(?:non)?cumulative)|(?<mode>changes|files|lines))$/;
+
+/** Reads the parameters of `--dirstat`. The last word of each kind counts. */
+function parseDirstat(
+  text: ByteString,
+  defaults: DirstatOptions,
+): { options: DirstatOptions; unknown: ByteString } {
+  const words = text === "" ? [] : text.split(",");
+  const parsed = words.map((word) => DIRSTAT_WORD.exec(word)?.groups);
+  const last = (kind: string) => parsed.findLast((groups) => groups?.[kind]) ?? {};
+  const [{ mode = defaults.mode }, { sum }, { percent, tenths = "0" }] = [
+    last("mode"),
+    last("sum"),
+    last("percent"),
+  ];
+
+  return {
+    options: {
+      mode: mode as DirstatOptions["mode"],
+      cumulative: sum ? sum === "cumulative" : defaults.cumulative,
+      permille: percent ? Number(percent + tenths) : defaults.permille,
+    },
+    unknown: words.filter((_, i) => !parsed[i]).map((word) => `'${word}'`).join(", "),
+  };
 }
 
 /** Takes the diff options out of `args`; the others are returned. */
@@ -354,7 +361,7 @@ export function parseDiffOptions(
   const diff = new DiffOutput();
   const rest = DIFF_OPTIONS(cli, diff, args);
   if ([diff.nameOnly, diff.nameStatus, diff.check].filter(Boolean).length > 1) {
-    die("Choose only one of -s, --check, --name-only and --name-status");
+    die("Choose only one of --check, --name-only and --name-status");
   }
   diff.normalise();
   return { diff, rest };

@@ -109,7 +109,7 @@ const LOG_OPTIONS = optionTable<LogSettings>({
     s.abbrevCommit = true;
   },
   "--pretty --format": (s, { cli, name, inline, value }) =>
-    setPretty(cli, s, name === "--format" ? (inline ?? value()) : (inline ?? "medium")),
+    Object.assign(s, resolveFormat(cli, inline ?? (name === "--format" ? value() : "medium"))),
   "--abbrev-commit": (s) => s.abbrevCommit = true,
   "--no-abbrev-commit": (s) => s.abbrevCommit = false,
   "--date": (s, { value }) => s.date = value(),
@@ -315,32 +315,28 @@ export function parseLogOptions(cli: Cli, args: ByteString[]): LogSettings {
   return s;
 }
 
-function setPretty(cli: Cli, s: LogSettings, text: ByteString, aliases: ByteString[] = []): void {
-  if (text.startsWith("format:")) {
-    [s.pretty, s.format, s.terminator] = ["format", text.slice(7), false];
-  } else if (text.startsWith("tformat:")) {
-    [s.pretty, s.format, s.terminator] = ["format", text.slice(8), true];
-  } else if (text === "" || text.includes("%")) {
-    [s.pretty, s.format, s.terminator] = ["format", text, true];
-  } else {
-    const style = STYLES.find((one) => one === text) ??
-      STYLES.find((one) => one.startsWith(text));
-    // As with the built-in styles, the start of a name is enough, and the shortest name wins.
-    const [key] = cli.config.entries.map(({ key }) => key)
-      .filter((key) => key.startsWith(`pretty.${text.toLowerCase()}`))
-      .sort((a, b) => a.length - b.length);
-    if (style === undefined || (key !== undefined && key.length < `pretty.${style}`.length)) {
-      const custom = key && cli.config.get(key);
-      if (custom === undefined) {
-        die(`There is no format named '${text}'; a format of your own needs a '%' or 'format:'`);
-      }
-      if (aliases.includes(text)) {
-        die(`The format '${aliases[0]}' is defined in terms of itself`);
-      }
-      return setPretty(cli, s, custom, [...aliases, text]);
+/** A format that is spelled out, and is not the name of one. */
+const TEMPLATE = /^(?:(?<tag>t?format):|(?=.*%|$))(?<format>.*)$/s;
+
+/** The settings for a value of `--pretty`. */
+function resolveFormat({ config }: Cli, request: ByteString): Partial<LogSettings> {
+  const aliases = config.entries.flatMap(({ key }) => /^pretty\.(.+)/.exec(key)?.[1] ?? []);
+  const names = [...STYLES, ...aliases].sort((a, b) => a.length - b.length);
+
+  // The set grows while it is iterated, and stops growing when the aliases form a circle.
+  const chain = new Set([request]);
+  for (const text of chain) {
+    const template = TEMPLATE.exec(text)?.groups;
+    if (template) {
+      return { pretty: "format", format: template.format, terminator: template.tag !== "format" };
     }
-    s.pretty = style;
+
+    const name = names.find((name) => name.startsWith(text.toLowerCase())) ??
+      die(`There is no format named '${text}'; a format of your own needs a '%' or 'format:'`);
+    if (STYLES.includes(name)) return { pretty: name };
+    chain.add(config.get(`pretty.${name}`) ?? die(`pretty.${name} has no value`));
   }
+  die(`The format '${request}' is defined in terms of itself`);
 }
 
 function integer(text: ByteString): number {
@@ -365,6 +361,34 @@ const REF_KINDS: readonly [RegExp, string][] = [
 const GRAFTED: Decoration = { kind: "grafted", name: "grafted" };
 const REPLACED: Decoration = { kind: "grafted", name: "replaced" };
 
+const USUAL_DECORATIONS = ["HEAD", "heads", "remotes", "replace", "stash", "tags"];
+
+/** The patterns of the refs that decorate commits. `--decorate-refs` overrides the configuration. */
+function decorationPatterns(
+  { config }: Cli,
+  settings: LogSettings,
+): { shown: ByteString[]; hidden: ByteString[] } {
+  const { decorateRefs, decorateRefsExclude, clearDecorations } = settings;
+  if (decorateRefs.length > 0) return { shown: decorateRefs, hidden: decorateRefsExclude };
+
+  const configured = config.entries.flatMap(({ key, value }) =>
+    key === "log.excludedecoration" ? value ?? [] : []
+  );
+  const hidden = [...configured, ...decorateRefsExclude];
+  const showsAll = hidden.length > 0 || clearDecorations ||
+    config.get("log.initialdecorationset") === "all";
+  return { shown: showsAll ? ["HEAD", "refs/"] : USUAL_DECORATIONS, hidden };
+}
+
+/** Whether a ref matches one of some globs, or is at or below one of some names. */
+function covers(patterns: readonly ByteString[], ref: ByteString): boolean {
+  return patterns.map((pattern) => pattern.replace(/^(?!HEAD$|refs\/)/, "refs/")).some((pattern) =>
+    hasWildcard(pattern)
+      ? wildmatch(pattern, ref)
+      : `${ref}/`.startsWith(pattern.replace(/\/?$/, "/"))
+  );
+}
+
 /** Names the refs at commits. */
 export class Decorations {
   readonly #cli: Cli;
@@ -376,28 +400,6 @@ export class Decorations {
     this.#settings = settings;
   }
 
-  #wanted(name: ByteString): boolean {
-    const { decorateRefs, decorateRefsExclude, clearDecorations } = this.#settings;
-    const matches = (pattern: ByteString): boolean => {
-      const full = pattern === "HEAD" || pattern.startsWith("refs/") ? pattern : `refs/${pattern}`;
-      return hasWildcard(full)
-        ? wildmatch(full, name)
-        : name === full || name.startsWith(full.endsWith("/") ? full : `${full}/`);
-    };
-    if (decorateRefsExclude.some(matches)) return false;
-    if (decorateRefs.length > 0) return decorateRefs.some(matches);
-    if (
-      this.#cli.config.entries.some((entry) =>
-        entry.key === "log.excludedecoration" && entry.value !== undefined && matches(entry.value)
-      )
-    ) return false;
-    if (clearDecorations || this.#cli.config.get("log.initialdecorationset") === "all") {
-      return true;
-    }
-    return name === "HEAD" || name === "refs/stash" ||
-      /^refs\/(heads|remotes|tags|replace)\//.test(name);
-  }
-
   /** Whether a commit has a name. */
   has(id: ObjectId): boolean {
     return (this.#map ??= this.#load()).has(id);
@@ -406,6 +408,7 @@ export class Decorations {
   /** The labels in the order in which they are shown: HEAD, then the refs from last to first. */
   #load(): Map<ObjectId, Decoration[]> {
     const { repo } = this.#cli;
+    const { shown, hidden } = decorationPatterns(this.#cli, this.#settings);
     const head = repo.head();
     const refs = [
       ...head === undefined ? [] : [{ name: "HEAD", id: head }],
@@ -413,7 +416,9 @@ export class Decorations {
     ];
     const labels: [ObjectId, Decoration][] = [
       ...[...shallowCommits(repo.objects)].map((id): [ObjectId, Decoration] => [id, GRAFTED]),
-      ...refs.filter(({ name }) => this.#wanted(name)).flatMap((ref) => this.#labelsOf(ref)),
+      ...refs.filter(({ name }) => covers(shown, name) && !covers(hidden, name)).flatMap((ref) =>
+        this.#labelsOf(ref)
+      ),
     ];
 
     const byObject = new Map<ObjectId, Decoration[]>();

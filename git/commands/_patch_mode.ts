@@ -62,10 +62,10 @@ const HELP: Readonly<Record<string, string>> = {
   q: "quit; leave this hunk and all others",
   a: "take this hunk and the later ones of the file",
   d: "leave this hunk and the later ones of the file",
-  k: "go to the previous undecided hunk",
-  K: "go to the previous hunk",
-  j: "go to the next undecided hunk",
-  J: "go to the next hunk",
+  k: "back to a hunk that has no answer yet",
+  K: "back by one hunk",
+  j: "forward to a hunk that has no answer yet",
+  J: "forward by one hunk",
   g: "go to a hunk by its number",
   "/": "search for a hunk by a regular expression",
   s: "split this hunk",
@@ -87,44 +87,48 @@ function applies(cli: Cli, patch: ByteString, args: readonly ByteString[]): bool
   return applyText(cli, patch, [...args, "--check", "--whitespace=nowarn"]) === 0;
 }
 
-function editPart(cli: Cli, mode: Mode, header: ByteString, part: PatchPart): void {
+/** Yields each version of a hunk's lines that the user saves, for as long as the user tries again. */
+function* drafts(cli: Cli, part: PatchPart, isReversed: boolean): Generator<ByteString[]> {
   const file = cli.gitPath("addp-hunk-edit.diff");
   const comment = commentCharacter(cli);
-  const [kept, dropped] = mode.reverse ? "+-" : "-+";
-  writeFile(
-    file,
-    `${comment} Edit the hunk, or delete all of it to leave it as it was.\n${
-      formatPart(part)
-    }${comment} To leave out a '${kept}' line, make it a ' ' line. To leave out a '${dropped}' line, delete it.\n`,
-  );
-  do {
-    cli.edit(file);
-    const body = splitLines(readTextIfAny(file) ?? "").filter((line) =>
-      !line.startsWith(comment) && !line.startsWith("@@ ")
-    );
-    if (body.length === 0) break;
-    const edited: PatchPart = {
-      ...part,
-      kind: "hunk",
-      chosen: true,
-      lines: body.map((line) => line === "\n" ? " \n" : line),
-    };
-    const patch = chosenPatch({ header, parts: [{ ...edited, overlap: 0 }] }, mode.reverse);
-    if (
-      edited.lines.every((line) => /^[ +\\-]/.test(line)) &&
-      mode.applies.slice(-1).every((args) => applies(cli, patch, args))
-    ) {
-      Object.assign(part, edited);
-      break;
+  const [kept, dropped] = isReversed ? "+-" : "-+";
+  const above = `${comment} Edit the hunk, or delete all of it to leave it as it was.\n`;
+  const below = `${comment} To leave out a '${kept}' line, make it a ' ' line. ` +
+    `To leave out a '${dropped}' line, delete it.\n`;
+  const question =
+    "The edited hunk no longer fits the file. Edit it again, or else lose the edit [y/n]? ";
+
+  writeFile(file, above + formatPart(part) + below);
+  try {
+    for (let reply = "y"; /^y/i.test(reply); reply = cli.ask(question) ?? "") {
+      cli.edit(file);
+      yield splitLines(readTextIfAny(file) ?? "")
+        .filter((line) => !line.startsWith(comment) && !line.startsWith("@@ "))
+        .map((line) => line === "\n" ? " \n" : line);
     }
-  } while (
-    /^y/i.test(
-      cli.ask(
-        "The edited hunk no longer fits the file. Edit it again, or else lose the edit [y/n]? ",
-      ) ?? "",
-    )
-  );
-  removeFile(file);
+  } finally {
+    removeFile(file);
+  }
+}
+
+/** Replaces a part by the first draft that fits. An empty draft withdraws the edit. */
+function editPart(cli: Cli, mode: Mode, header: ByteString, part: PatchPart): void {
+  const revised = (lines: ByteString[]): PatchPart => ({
+    ...part,
+    kind: "hunk",
+    chosen: true,
+    lines,
+  });
+  const fits = (lines: ByteString[]) => {
+    const patch = chosenPatch({ header, parts: [{ ...revised(lines), overlap: 0 }] }, mode.reverse);
+    return lines.every((line) => /^[ +\\-]/.test(line)) &&
+      mode.applies.slice(-1).every((args) => applies(cli, patch, args));
+  };
+
+  for (const lines of drafts(cli, part, mode.reverse)) {
+    if (lines.length === 0) return;
+    if (fits(lines)) return void Object.assign(part, revised(lines));
+  }
 }
 
 /** Where `g` or `/` leads. */

@@ -54,7 +54,7 @@ export function logSettings(
 ): { revs: RevArguments; settings: LogSettings; diff: DiffOutput } {
   const configuredMerges = cli.config.get("log.diffmerges");
   if (configuredMerges !== undefined && !new DiffOutput().setMerges(configuredMerges, "none")) {
-    die("Cannot use the value of log.diffMerges\n");
+    die("Cannot use the value of log.diffMerges");
   }
   const revs = parseRevs(cli, args, { takesValue: VALUE_OPTIONS, stdin: true });
   const { diff, rest } = parseDiffOptions(cli, revs.rest);

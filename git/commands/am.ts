@@ -1,31 +1,22 @@
 /**
- * `git am`: makes commits of the patches in mails. Its state is in `rebase-apply/`, as Git keeps
- * it.
+ * `git am`: makes commits of the patches in mails.
+ *
+ * Each mail passes through a route: a list of steps, any of which can end its turn with an outcome.
+ * `--continue` and `--skip` only choose another route for the first mail.
  *
  * @module
  */
-import { type ByteString, joinLines, shellQuote, trimSpace } from "../_bytes.ts";
-import {
-  directoryName,
-  exists,
-  joinPath,
-  makeDirectories,
-  readTextIfAny,
-  removeFile,
-  removeTree,
-  writeFile,
-} from "../_files.ts";
+import { type ByteString, joinLines, shellQuote } from "../_bytes.ts";
+import { directoryName, exists, joinPath } from "../_files.ts";
 import { currentProcess } from "../_process.ts";
 import { splitWords } from "../_program.ts";
 import { currentTime, formatZone, localZone } from "../date.ts";
-import { parsePatches } from "../diff/apply_patch.ts";
 import { mergeTrees } from "../diff/merge_trees.ts";
-import { diffTrees } from "../diff/tree_diff.ts";
-import { parseMail, splitMailbox } from "../mail.ts";
+import { type DiffPair, diffTrees } from "../diff/tree_diff.ts";
+import { type MailedPatch, parseMail, splitMailbox } from "../mail.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
-import { formatSignature, MODE_FILE, parseSignature } from "../objects/objects.ts";
-import { findInTree } from "../revision.ts";
-import { diffTreeIndex, writeFilesTree, writeIndexTree } from "../status.ts";
+import { formatSignature, parseSignature } from "../objects/objects.ts";
+import { diffTreeIndex, writeIndexTree } from "../status.ts";
 import { applyMerge } from "../verbs/merging/apply_merge.ts";
 import { formatAuthorScript, parseAuthorScript } from "../verbs/merging/author_script.ts";
 import { headTree } from "../verbs/head_tree.ts";
@@ -43,58 +34,58 @@ import {
   parseOptions,
   refuseTogether,
   signingOption,
-  usageError,
 } from "./_options.ts";
-import { applyText, patchedTree } from "./apply.ts";
+import { applyText, treesOfPatch } from "./apply.ts";
 import { readMailboxes } from "./mailsplit.ts";
+import { MailQueue } from "./patching/mail_queue.ts";
 
 const USAGE =
   "git am [options] [MAILBOX...]\n       git am (--continue | --skip | --abort | --quit)";
 const OPTIONS: OptionSpecs = [
-  { names: ["i", "interactive"] },
   { names: ["3", "3way"] },
-  { names: ["q", "quiet"] },
-  { names: ["s", "signoff"] },
-  { names: ["u", "utf8"] },
-  { names: ["k", "keep"] },
-  { names: ["keep-non-patch"] },
-  { names: ["m", "message-id"] },
-  { names: ["keep-cr"] },
-  { names: ["c", "scissors"] },
-  { names: ["quoted-cr"], kind: "value" },
-  { names: ["whitespace"], kind: "value" },
+  { names: ["abort"] },
+  { names: ["allow-empty"] },
+  { names: ["C"], kind: "value" },
+  { names: ["committer-date-is-author-date"] },
+  { names: ["r", "resolved", "continue"] },
+  { names: ["directory"], kind: "value" },
+  { names: ["empty"], kind: "value" },
+  { names: ["exclude"], kind: "list" },
+  { names: ["S", "gpg-sign"], kind: "optional" },
+  { names: ["ignore-date"] },
   { names: ["ignore-space-change"] },
   { names: ["ignore-whitespace"] },
-  { names: ["directory"], kind: "value" },
-  { names: ["exclude"], kind: "list" },
   { names: ["include"], kind: "list" },
-  { names: ["C"], kind: "value" },
+  { names: ["i", "interactive"] },
+  { names: ["k", "keep"] },
+  { names: ["keep-cr"] },
+  { names: ["keep-non-patch"] },
+  { names: ["m", "message-id"] },
   { names: ["p"], kind: "value" },
   { names: ["patch-format"], kind: "value" },
-  { names: ["reject"] },
-  { names: ["resolvemsg"], kind: "value" },
-  { names: ["r", "resolved", "continue"] },
-  { names: ["skip"] },
-  { names: ["abort"] },
+  { names: ["q", "quiet"] },
   { names: ["quit"] },
-  { names: ["show-current-patch"], kind: "optional" },
-  { names: ["allow-empty"] },
-  { names: ["committer-date-is-author-date"] },
-  { names: ["ignore-date"] },
+  { names: ["quoted-cr"], kind: "value" },
+  { names: ["reject"] },
   { names: ["rerere-autoupdate"] },
-  { names: ["S", "gpg-sign"], kind: "optional" },
-  { names: ["empty"], kind: "value" },
+  { names: ["resolvemsg"], kind: "value" },
+  { names: ["c", "scissors"] },
+  { names: ["show-current-patch"], kind: "optional" },
+  { names: ["s", "signoff"] },
+  { names: ["skip"] },
+  { names: ["u", "utf8"] },
+  { names: ["whitespace"], kind: "value" },
 ];
 const APPLY_OPTIONS = [
-  "whitespace",
-  "ignore-space-change",
-  "ignore-whitespace",
+  "C",
   "directory",
   "exclude",
+  "ignore-space-change",
+  "ignore-whitespace",
   "include",
-  "C",
   "p",
   "reject",
+  "whitespace",
 ];
 
 /** A patch that StGit or Mercurial exported, as a mail. */
@@ -117,9 +108,6 @@ function asMail(text: ByteString, format: string | undefined): ByteString {
 
 function readMails(cli: Cli, o: Options): ByteString[] {
   const format = o.text("patch-format");
-  if (!/^(mbox|mboxrd|stgit|stgit-series|hg)$/.test(format ?? "mbox")) {
-    throw usageError(`error: There is no patch format '${format}'`, USAGE);
-  }
   let texts = readMailboxes(cli, o.rest);
   if (o.rest.length > 0 && texts[0] === "") {
     throw new Exit(128, "Cannot tell what kind of patch this is; name it with --patch-format\n");
@@ -140,354 +128,384 @@ function readMails(cli: Cli, o: Options): ByteString[] {
   );
 }
 
-class Session {
-  readonly #cli: Cli;
-  readonly #o: Options;
-  readonly #directory: ByteString;
+/** The options that last until the queue is empty, by the names of their files. */
+function lastingOptions({ config }: Cli, o: Options): Record<string, ByteString | boolean> {
+  return {
+    "apply-opt": o.forward(...APPLY_OPTIONS).map(shellQuote).join(" "),
+    "applying": "",
+    "keep": o.flag("keep-non-patch") ? "b" : o.flag("keep"),
+    "messageid": o.toggle("message-id") ?? config.bool("am.messageid", false),
+    "quiet": o.flag("quiet"),
+    "quoted-cr": o.text("quoted-cr") ?? config.get("mailinfo.quotedcr") ?? "",
+    "scissors": o.toggle("scissors") ?? config.bool("mailinfo.scissors", false),
+    "sign": o.flag("signoff"),
+    "threeway": o.toggle("3way") ?? config.bool("am.threeway", false),
+    "utf8": !o.negated("utf8"),
+  };
+}
 
-  constructor(cli: Cli, o: Options) {
-    this.#cli = cli;
-    this.#o = o;
-    this.#directory = cli.gitPath("rebase-apply");
+interface Job {
+  readonly cli: Cli;
+  readonly o: Options;
+  readonly queue: MailQueue;
+}
+
+/** The end of a mail's turn without a commit. */
+interface Outcome {
+  /** Whether the user must step in. Otherwise the mail is dropped. */
+  readonly stops: boolean;
+  readonly text?: ByteString;
+}
+
+type Step = (job: Job) => Outcome | void;
+
+const DROPPED: Outcome = { stops: false };
+const NO_PATCH: Outcome = { stops: true, text: "The mail contains no patch." };
+/** The sender of the note that some mail programs keep in a mailbox. */
+const BOOKKEEPER = "Mail System Internal Data";
+
+function say({ cli, o, queue }: Job, lines: readonly ByteString[]): void {
+  if (!(o.toggle("quiet") ?? queue.isOn("quiet"))) cli.out(joinLines(lines));
+}
+
+function titleOf(queue: MailQueue): ByteString {
+  return queue.read("final-commit").split("\n", 1)[0]!;
+}
+
+function stagedChanges(cli: Cli): DiffPair[] {
+  return diffTreeIndex(cli.repo, headTree(cli), cli.repo.readIndex(), { cached: true });
+}
+
+/** Keeps the user's staged changes out of the commits, and out of the reach of `--abort`. */
+function protectStaged({ cli, queue }: Job): void {
+  const paths = stagedChanges(cli).map((pair) => pair.new.path).join(" ");
+  queue.write({ dirtyindex: paths === "" ? undefined : "t\n" });
+  if (paths !== "") die(`Cannot apply patches over staged changes; commit or stash ${paths}`);
+}
+
+function currentMail({ cli, queue }: Job): MailedPatch {
+  return parseMail(queue.read(queue.current), {
+    encoding: queue.isOn("utf8") ? cli.config.get("i18n.commitencoding") ?? "UTF-8" : undefined,
+    keep: ({ b: "brackets", t: "all" } as const)[queue.value("keep")],
+    messageId: queue.isOn("messageid"),
+    scissors: queue.isOn("scissors"),
+    stripCr: queue.value("quoted-cr") === "strip",
+  });
+}
+
+/** Writes the parts of the mail, unless an earlier run has, since the user may have edited those. */
+function unpack(job: Job): Outcome | void {
+  const { cli, queue } = job;
+  if (queue.read("author-script") !== "") return;
+
+  const { name, email, date, subject, body, patch } = currentMail(job);
+  const message = cleanupMessage(`${subject}\n\n${body}`, "whitespace", "#");
+  queue.write({
+    "final-commit": queue.isOn("sign") ? addSignoff(cli, message) : message,
+    msg: body,
+    patch,
+  });
+  if (name + patch === "") return NO_PATCH;
+  if (name === BOOKKEEPER) return DROPPED;
+
+  const author = cli.ident("author", { name, email, date: date || undefined, strict: true });
+  queue.write({ "author-script": formatAuthorScript(author) });
+}
+
+/** The answers of `--interactive`. The question is repeated after those with an `aside`. */
+const ANSWERS: Readonly<Record<string, { aside?: Step; decide?: Step }>> = {
+  a: { decide: ({ o }) => void o.values.delete("interactive") },
+  e: { aside: ({ cli, queue }) => void cli.edit(queue.path("final-commit")) },
+  n: {
+    decide: (job) => {
+      protectStaged(job);
+      return DROPPED;
+    },
+  },
+  v: { aside: ({ cli, queue }) => cli.out(queue.read("patch")) },
+  y: { decide: () => {} },
+};
+
+function consult(job: Job): Outcome | void {
+  const rule = `${"-".repeat(26)}\n`;
+  const question = "Apply it? (y: yes, n: no, e: edit, v: view, a: all): ";
+
+  while (job.o.flag("interactive")) {
+    const message = rule + job.queue.read("final-commit") + rule;
+    const reply = job.cli.ask(`The commit will have this message:\n${message}${question}`) ??
+      die("The input ended before the question was answered");
+
+    const { aside, decide } = ANSWERS[reply.charAt(0).toLowerCase()] ?? {};
+    if (decide !== undefined) return decide(job);
+    aside?.(job);
+  }
+}
+
+/** A step that runs a hook, with files of the queue as its arguments, and obeys its veto. */
+function approvalOf(hook: string, ...files: string[]): Step {
+  return ({ cli, queue }) => {
+    if (cli.runHook(hook, files.map((name) => queue.path(name))) !== 0) throw new Exit(1);
+  };
+}
+
+function announcement(words: string): Step {
+  return (job) => say(job, [`${words}: ${titleOf(job.queue)}`]);
+}
+
+function misfit({ cli, queue }: Job, error?: ByteString): Outcome {
+  if (error !== undefined) cli.error(error);
+  cli.advise("amWorkDir", "To look at the patch: git am --show-current-patch=diff");
+  return { stops: true, text: `Stopped at patch ${queue.current}: ${titleOf(queue)}` };
+}
+
+function stagePatch(job: Job): Outcome | void {
+  const { cli, o, queue } = job;
+  const mayMerge = o.toggle("3way") ?? queue.isOn("threeway");
+  const patch = queue.read("patch");
+  const args = [...splitWords(queue.read("apply-opt")), ...o.forward("reject")];
+
+  const direct = ["--index", mayMerge ? "--quiet" : "--no-quiet", ...args];
+  if (applyText(cli, patch, direct, ".git/rebase-apply/patch") === 0) return;
+
+  const trees = mayMerge ? treesOfPatch(cli, patch, args, cli.treeOf(cli.repo.head())) : undefined;
+  return typeof trees === "object"
+    ? stageMerge(job, trees.before, trees.after)
+    : misfit(job, trees);
+}
+
+/** Stages the change between two trees as a cherry-pick would. */
+function stageMerge(job: Job, before: ObjectId, after: ObjectId): Outcome | void {
+  const { cli, cli: { repo }, o, queue } = job;
+  const ours = cli.treeOf(repo.head());
+  const labels = { ours: "HEAD", base: "constructed merge base", theirs: titleOf(queue) };
+  // The two trees have only the files of the patch, so they tell nothing of whole directories.
+  const settings = { ...mergeSettings(cli), ...labels, directoryRenames: false };
+  const merge = mergeTrees(repo.objects, before, ours, after, settings);
+  const diverged = diffTrees(repo.objects, ours, before).filter(({ status }) => status !== "D");
+
+  repo.updateIndex((index) => applyMerge(cli, index, ours, merge));
+  say(job, [
+    "Merging the patch, since it was made for other versions of these files:",
+    ...diverged.map((pair) => `${pair.status}\t${pair.new.path}`),
+    ...merge.messages.map(({ text }) => text),
+  ]);
+
+  if (!merge.clean) {
+    rerere(cli, o.toggle("rerere-autoupdate"));
+    return misfit(job, "The patch conflicts with this branch");
+  }
+  if (merge.tree === ours) return { stops: false, text: "The branch already has these changes." };
+}
+
+/** Checks that what the user has staged can stand for the patch. */
+function reviewStaged(job: Job): Outcome | void {
+  const { cli, o, queue } = job;
+  const changes = stagedChanges(cli);
+  const conflicts = changes.filter(({ status }) => status === "U").map((pair) => pair.new.path);
+  const fewest = o.flag("allow-empty") && queue.read("patch") === "" ? 0 : 1;
+  if (conflicts.length === 0 && changes.length >= fewest) {
+    return say(job, changes.length === 0 ? ["Nothing is staged, so the commit is empty."] : []);
   }
 
-  read(name: string): ByteString {
-    return readTextIfAny(`${this.#directory}/${name}`) ?? "";
-  }
+  const text = conflicts.length > 0
+    ? `Resolve the conflicts in ${conflicts.join(", ")}, and then run 'git add' or 'git rm'.`
+    : "Nothing is staged. Stage your fix with 'git add', or skip the patch if the branch already has it.";
+  return { stops: true, text };
+}
 
-  #word(name: string): ByteString {
-    return trimSpace(this.read(name));
-  }
+/** The fields of a commit that come from the mail. */
+function draftOf({ cli, o, queue }: Job) {
+  const sender = parseSignature(parseAuthorScript(cli, queue.read("author-script")));
+  const now = currentTime(cli.env);
+  const { time, zone } = o.flag("ignore-date") ? { time: now, zone: localZone(now) } : sender;
+  const date = o.flag("committer-date-is-author-date") ? `@${time} ${zone}` : undefined;
 
-  #write(name: string, text: ByteString): void {
-    writeFile(`${this.#directory}/${name}`, text);
-  }
+  return {
+    author: formatSignature({ ...sender, time, zone }),
+    committer: cli.ident("committer", { date }),
+    extra: encodingHeader(cli),
+    message: queue.read("final-commit"),
+  };
+}
 
-  #say(line: ByteString): void {
-    if (!(this.#o.toggle("quiet") ?? this.#word("quiet") === "t")) this.#cli.out(`${line}\n`);
-  }
+function commitStaged(job: Job): void {
+  const { cli, cli: { repo }, o } = job;
+  const head = repo.head();
+  recordCommit(cli, {
+    ...draftOf(job),
+    parents: head === undefined ? [] : [head],
+    tree: repo.updateIndex((index) => writeIndexTree(repo, index)),
+  }, { head, action: "am", signing: signingOption(o) });
 
-  /** The name of the current mail's file. */
-  get number(): string {
-    return this.#word("next").padStart(4, "0");
-  }
+  if (head === undefined) cli.err("The patch made the first commit of the branch\n");
+}
 
-  get #subject(): ByteString {
-    return this.read("final-commit").split("\n")[0]!;
-  }
-
-  start(mails: readonly ByteString[]): void {
-    const cli = this.#cli, o = this.#o;
-    const state = {
-      "threeway": o.toggle("3way") ?? cli.config.bool("am.threeway", false),
-      "quiet": o.flag("quiet"),
-      "sign": o.flag("signoff"),
-      "utf8": !o.negated("utf8"),
-      "keep": o.flag("keep-non-patch") ? "b" : o.flag("keep"),
-      "messageid": o.toggle("message-id") ?? cli.config.bool("am.messageid", false),
-      "scissors": o.toggle("scissors") ?? cli.config.bool("mailinfo.scissors", false),
-      "quoted-cr": o.text("quoted-cr") ?? cli.config.get("mailinfo.quotedcr") ?? "",
-      "apply-opt": o.forward(...APPLY_OPTIONS).map(shellQuote).join(" "),
-      "applying": "",
-      "abort-safety": cli.repo.head() ?? "",
-      "next": 1,
-      "last": mails.length,
-    };
-    makeDirectories(this.#directory);
-    mails.forEach((mail, i) => this.#write(String(i + 1).padStart(4, "0"), mail));
-    for (const [name, value] of Object.entries(state)) {
-      this.#write(name, `${value === true ? "t" : value === false ? "f" : value}\n`);
+/** Joins steps into one, which ends at the first outcome. */
+function route(...steps: Step[]): Step {
+  return (job) => {
+    for (const step of steps) {
+      const outcome = step(job);
+      if (outcome) return outcome;
     }
-    setOrigHead(cli, cli.repo.head());
-  }
+  };
+}
 
-  #staged(): ByteString[] {
-    const { repo } = this.#cli;
-    return diffTreeIndex(repo, headTree(this.#cli), repo.readIndex(), { cached: true }).map((
-      pair,
-    ) => pair.new.path);
-  }
+// The places of the hooks are those of githooks(5).
+const approveMessage = approvalOf("applypatch-msg", "final-commit");
+const commit = route(
+  approvalOf("pre-applypatch"),
+  commitStaged,
+  ({ cli }) => void cli.runHook("post-applypatch"),
+);
+const WITH_PATCH = route(approveMessage, announcement("Applying"), stagePatch, commit);
 
-  #stop(reason: ByteString): never {
-    const empty = this.read("patch") === ""
-      ? "To commit it without changes:  git am --allow-empty\n"
-      : "";
-    this.#cli.out(
-      joinLines([
-        reason,
-        this.#o.text("resolvemsg") ??
-          "To go on after you fix this:   git am --continue\n" +
-            "To leave this patch out:       git am --skip\n" +
-            `${empty}To undo all of the patches:    git am --abort`,
-      ]),
-    );
-    throw new Exit(128);
-  }
+/** The routes of a mail without a patch, by the value of `--empty`. */
+const WITHOUT_PATCH: Readonly<Record<string, Step>> = {
+  drop: announcement("Leaving out a mail without a patch"),
+  keep: route(approveMessage, announcement("Committing without changes"), commit),
+  stop: () => NO_PATCH,
+};
 
-  /** Takes the current mail apart; `false` for the note that some mail programs keep in a mailbox. */
-  #parse(): boolean {
-    const cli = this.#cli;
-    const on = (name: string) => this.#word(name) === "t";
-    const { name, email, date, subject, body, patch } = parseMail(this.read(this.number), {
-      keep: on("keep") ? "all" : this.#word("keep") === "b" ? "brackets" : undefined,
-      scissors: on("scissors"),
-      messageId: on("messageid"),
-      encoding: on("utf8") ? cli.config.get("i18n.commitencoding") ?? "UTF-8" : undefined,
-      stripCr: this.#word("quoted-cr") === "strip",
-    });
-    if (name === "Mail System Internal Data") return false;
-    const message = cleanupMessage(`${subject}\n\n${body}`, "whitespace", "#");
-    this.#write("patch", patch);
-    this.#write("msg", body);
-    this.#write("final-commit", on("sign") ? addSignoff(cli, message) : message);
-    if (name === "" && patch === "") this.#stop("The mail contains no patch.");
-    this.#write(
-      "author-script",
-      formatAuthorScript(
-        cli.ident("author", { name, email, date: date || undefined, strict: true }),
-      ),
-    );
-    return true;
-  }
+const FROM_MAIL = route(
+  unpack,
+  consult,
+  (job) =>
+    (job.queue.read("patch") === "" ? WITHOUT_PATCH[job.o.text("empty") ?? "stop"]! : WITH_PATCH)(
+      job,
+    ),
+);
+const FROM_INDEX = route(announcement("Applying"), reviewStaged, consult, commit);
 
-  /** Applies the patch to the blobs that it names, and merges the result. */
-  #threeWay(patch: ByteString, args: ByteString[]): boolean {
-    const cli = this.#cli, { repo } = cli;
-    const ours = cli.treeOf(repo.head());
-    const files = new Map<ByteString, { mode: number; id: ObjectId }>();
-    for (
-      const { oldName, oldId, oldMode = MODE_FILE } of parsePatches(patch, {
-        strip: Number(args.find((word) => word.startsWith("-p"))?.slice(2) ?? 1),
-      })
-    ) {
-      if (oldName === undefined) continue;
-      const id = oldId === ""
-        ? findInTree(repo, ours, oldName)?.id
-        : cli.tryRevision(oldId, { prefer: "blob" });
-      if (id === undefined || !repo.objects.has(id)) {
-        return !cli.error(
-          `Cannot merge ${oldName}: the version that the patch was made for is unknown here`,
-        );
-      }
-      files.set(oldName, { mode: oldMode, id });
+function waysOn({ o, queue }: Job): ByteString {
+  return o.text("resolvemsg") ?? [
+    "To go on after you fix this:   git am --continue",
+    "To leave this patch out:       git am --skip",
+    ...queue.read("patch") === "" ? ["To commit it without changes:  git am --allow-empty"] : [],
+    "To undo all of the patches:    git am --abort",
+  ].join("\n");
+}
+
+/** Gives each mail its turn, or fails at the first that needs the user. */
+function drain(job: Job, firstRoute: Step): void {
+  for (const turn of job.queue.turns()) {
+    const { stops, text } = (turn === 0 ? firstRoute : FROM_MAIL)(job) || DROPPED;
+    if (stops) {
+      job.cli.out(`${text}\n${waysOn(job)}\n`);
+      throw new Exit(128);
     }
-    const base = writeFilesTree(repo, files);
-    this.#say("Looking up the files that the patch was made for");
-    for (const pair of diffTrees(repo.objects, ours, base)) {
-      if (pair.status !== "D") this.#say(`${pair.status}\t${pair.new.path}`);
-    }
-    const theirs = patchedTree(cli, base, patch, args);
-    if (theirs === undefined) {
-      return !cli.error(
-        "The patch does not fit the versions that its own 'index' lines name; it may have " +
-          "been edited",
-      );
-    }
-    this.#say("Merging the patch, since it does not fit as it is");
-    const result = mergeTrees(repo.objects, base, ours, theirs, {
-      ...mergeSettings(cli),
-      directoryRenames: false,
-      ours: "HEAD",
-      base: "constructed merge base",
-      theirs: this.#subject,
-    });
-    repo.updateIndex((index) => applyMerge(cli, index, ours, result));
-    for (const { text } of result.messages) this.#say(text);
-    if (result.clean) return true;
-    rerere(cli, this.#o.toggle("rerere-autoupdate"));
-    return !cli.error("The patch conflicts with this branch");
+    if (text !== undefined) say(job, [text]);
+  }
+}
+
+/** The work of an action, after which the queue is removed. */
+interface Course {
+  /** The ref that the branch, the index and the patched files go back to. */
+  readonly rewindTo?: "HEAD" | "ORIG_HEAD";
+  /** The route of the current mail. Without one, all mails are given up. */
+  readonly firstRoute?: Step;
+}
+
+const COURSES = {
+  "abort": { rewindTo: "ORIG_HEAD" },
+  "allow-empty": { firstRoute: FROM_INDEX },
+  "continue": { firstRoute: FROM_INDEX },
+  "quit": {},
+  "skip": { rewindTo: "HEAD", firstRoute: route() },
+} satisfies Record<string, Course>;
+
+const ACTIONS = [
+  ...Object.keys(COURSES) as (keyof typeof COURSES)[],
+  "show-current-patch",
+] as const;
+
+function courseOf(queue: MailQueue, action: keyof typeof COURSES | undefined): Course {
+  if (action === undefined) return { firstRoute: FROM_MAIL };
+
+  const hasWorkToUndo = queue.condition === "open" && !exists(queue.path("dirtyindex"));
+  return COURSES[action === "abort" && !hasWorkToUndo ? "quit" : action];
+}
+
+function rewind(job: Job, ref: string): void {
+  const { cli, cli: { repo } } = job;
+  const movesBranch = ref !== "HEAD";
+  if (movesBranch && job.queue.value("abort-safety") !== (repo.head() ?? "")) {
+    return cli.warn("Leaving HEAD where it is, because it has moved since 'git am' stopped");
   }
 
-  #confirm(): boolean {
-    const cli = this.#cli, rule = "-".repeat(26);
-    while (this.#o.flag("interactive")) {
-      const [key] = (cli.ask(
-        "The commit will have this message:\n" +
-          `${rule}\n${this.read("final-commit")}${rule}\n` +
-          "Apply it? (y: yes, n: no, e: edit, v: view, a: all): ",
-      ) ?? die("The input ended before the question was answered")).toLowerCase();
-      if (key === "y" || key === "n") return key === "y";
-      if (key === "a") this.#o.values.delete("interactive");
-      if (key === "e") cli.edit(`${this.#directory}/final-commit`);
-      if (key === "v") cli.out(this.read("patch"));
-    }
-    return true;
+  // The files go first: if they cannot, the conflict stays as it was.
+  const target = repo.refs.id(ref);
+  repo.updateIndex((index) =>
+    switchTree(repo, index, undefined, cli.treeOf(target), { discardIndex: true })
+  );
+  if (movesBranch) {
+    repo.refs.update({ name: "HEAD", newId: target ?? repo.algorithm.zero, message: "am --abort" });
   }
 
-  #apply(): void {
-    const cli = this.#cli, o = this.#o;
-    const patch = this.read("patch");
-    if (patch === "" && o.text("empty") === "drop") return this.#say(`Skipping: ${this.#subject}`);
-    if (patch === "" && o.text("empty") !== "keep") this.#stop("The mail contains no patch.");
-    if (cli.runHook("applypatch-msg", [`${this.#directory}/final-commit`]) !== 0) throw new Exit(1);
-    this.#say(`${patch === "" ? "Committing without changes" : "Applying"}: ${this.#subject}`);
-    const args = [...splitWords(this.read("apply-opt")), ...o.forward("reject")];
-    const threeWay = o.toggle("3way") ?? this.#word("threeway") === "t";
-    if (
-      patch !== "" &&
-      applyText(
-          cli,
-          patch,
-          ["--index", ...args, ...(threeWay ? ["-q"] : [])],
-          ".git/rebase-apply/patch",
-        ) !== 0
-    ) {
-      if (!threeWay || !this.#threeWay(patch, args)) {
-        cli.advise("amWorkDir", "To look at the patch: git am --show-current-patch=diff");
-        this.#stop(`Stopped at patch ${this.number}: ${this.#subject}`);
-      }
-      if (this.#staged().length === 0) return this.#say("The branch already has these changes.");
-    }
-    this.#commit();
+  clearOpenConflicts(cli);
+  removeMergeState(cli);
+}
+
+/** The options that take one of a few words. */
+const CHOICES = {
+  "empty": Object.keys(WITHOUT_PATCH),
+  "patch-format": ["hg", "mbox", "mboxrd", "stgit", "stgit-series"],
+  "show-current-patch": ["diff", "raw"],
+};
+
+function refuseMisuse(o: Options): void {
+  for (const [name, words] of Object.entries(CHOICES)) {
+    const word = o.text(name);
+    if (word === undefined || words.includes(word)) continue;
+    throw new Exit(129, `error: --${name} takes one of ${words.join(", ")}, not '${word}'\n`);
   }
 
-  #commit(): void {
-    const cli = this.#cli, o = this.#o, { repo } = cli;
-    if (cli.runHook("pre-applypatch") !== 0) throw new Exit(1);
-    const head = repo.head();
-    if (head === undefined) cli.err("The branch has no commits, so the patch makes its first\n");
-    const now = currentTime(cli.env);
-    const by = {
-      ...parseSignature(parseAuthorScript(cli, this.read("author-script"))),
-      ...(o.flag("ignore-date") && { time: now, zone: localZone(now) }),
-    };
-    const committer = cli.ident("committer", {
-      date: o.flag("committer-date-is-author-date") ? `@${by.time} ${by.zone}` : undefined,
-    });
-    const tree = repo.updateIndex((index) => writeIndexTree(repo, index));
-    recordCommit(cli, {
-      tree,
-      parents: head === undefined ? [] : [head],
-      author: formatSignature(by),
-      committer,
-      extra: encodingHeader(cli),
-      message: this.read("final-commit"),
-    }, { head, action: "am", signing: signingOption(o) });
-    cli.runHook("post-applypatch");
+  refuseTogether(o, ...ACTIONS);
+  if (new Set(o.every("show-current-patch").map((part) => part === "diff")).size > 1) {
+    die("--show-current-patch is either raw or diff");
   }
+}
 
-  #advance(): void {
-    for (const name of ["author-script", "final-commit"]) removeFile(`${this.#directory}/${name}`);
-    this.#write("abort-safety", `${this.#cli.repo.head() ?? ""}\n`);
-    this.#write("next", `${Number(this.number) + 1}\n`);
-  }
+/** The reason why an action does not suit the condition of the queue, if there is one. */
+function refusalOf({ o, queue }: Job, action: string | undefined): ByteString | false {
+  const bringsMail = o.rest.length > 0 || (!action && !currentProcess().isTerminal("stdin"));
+  const lacksAuthor = (action === "continue" || action === "allow-empty") &&
+    !queue.read("author-script");
 
-  /** Applies the mails that are left. */
-  proceed(): void {
-    const staged = this.#staged();
-    if (staged.length > 0) {
-      this.#write("dirtyindex", "t\n");
-      die(`Cannot apply patches over staged changes; commit or stash ${staged.join(" ")}`);
-    }
-    removeFile(`${this.#directory}/dirtyindex`);
-    for (; Number(this.number) <= Number(this.#word("last")); this.#advance()) {
-      if ((this.read("author-script") !== "" || this.#parse()) && this.#confirm()) this.#apply();
-    }
-    this.quit();
-  }
-
-  continue(): void {
-    if (this.read("author-script") === "") {
-      die(`Cannot go on: ${this.#directory}/author-script is missing`);
-    }
-    this.#say(`Applying: ${this.#subject}`);
-    if (this.#staged().length === 0) {
-      if (!this.#o.flag("allow-empty") || this.read("patch") !== "") {
-        this.#stop(
-          "Nothing is staged. Stage your fix with 'git add', or skip the patch if the branch " +
-            "already has it.",
-        );
-      }
-      this.#say("Nothing is staged, so the commit is empty.");
-    }
-    if (this.#cli.repo.readIndex().unmerged) {
-      this.#stop(
-        "Some files still have conflicts. Resolve each, and then run 'git add' or 'git rm' " +
-          "on it.",
-      );
-    }
-    if (this.#confirm()) this.#commit();
-    this.#advance();
-    this.proceed();
-  }
-
-  #returnTo(commit: ObjectId | undefined): void {
-    const cli = this.#cli;
-    clearOpenConflicts(cli);
-    cli.repo.updateIndex((index) =>
-      switchTree(cli.repo, index, undefined, cli.treeOf(commit), { discardIndex: true })
-    );
-    removeMergeState(cli);
-  }
-
-  skip(): void {
-    this.#returnTo(this.#cli.repo.head());
-    this.#advance();
-    this.proceed();
-  }
-
-  abort(): void {
-    const { refs, algorithm } = this.#cli.repo;
-    if (this.#word("abort-safety") !== (refs.id("HEAD") ?? "")) {
-      this.#cli.warn(
-        "Leaving HEAD where it is, because it has moved since 'git am' stopped",
-      );
-    } else if (this.read("dirtyindex") === "") {
-      this.#returnTo(refs.id("ORIG_HEAD"));
-      refs.update({
-        name: "HEAD",
-        newId: refs.id("ORIG_HEAD") ?? algorithm.zero,
-        message: "am --abort",
-      });
-    }
-    this.quit();
-  }
-
-  quit(): void {
-    removeTree(this.#directory);
-  }
+  return {
+    absent: action !== undefined && "No 'git am' is in progress",
+    broken: action !== "abort" && action !== "quit" &&
+      ".git/rebase-apply is left from an earlier run; clear it with 'git am --abort'",
+    open: bringsMail
+      ? "An earlier 'git am' is unfinished; end it with --continue, --skip or --abort first"
+      : lacksAuthor && `Cannot go on: ${queue.path("author-script")} is missing`,
+  }[queue.condition];
 }
 
 /** `git am` */
 export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(cli, args, OPTIONS, USAGE);
   cli.needWorkTree();
-  if (!/^(stop|drop|keep)$/.test(o.text("empty") ?? "stop")) {
-    return cli.error(`--empty takes stop, drop or keep, not '${o.text("empty")}'`, 129);
-  }
-  const actions = [
-    "continue",
-    "allow-empty",
-    "skip",
-    "abort",
-    "quit",
-    "show-current-patch",
-  ] as const;
-  refuseTogether(o, ...actions);
-  const part = o.text("show-current-patch");
-  if (part !== undefined && part !== "raw" && part !== "diff") {
-    return cli.error(`--show-current-patch takes diff or raw, not '${part}'`, 129);
-  }
-  if (new Set(o.forward("show-current-patch").map((word) => word.endsWith("=diff"))).size > 1) {
-    die("--show-current-patch is either raw or diff");
-  }
-  const action = o.lastOf(...actions);
-  const session = new Session(cli, o);
-  if (session.read("last") === "") {
-    if (exists(cli.gitPath("rebase-apply"))) {
-      if (action !== "abort" && action !== "quit") {
-        die(".git/rebase-apply is left from an earlier run; clear it with 'git am --abort'");
-      }
-      session.quit();
-      return 0;
-    }
-    if (action !== undefined) die("No 'git am' is in progress");
-    session.start(readMails(cli, o));
-  } else if (o.rest.length > 0 || (action === undefined && !currentProcess().isTerminal("stdin"))) {
-    die("An earlier 'git am' is unfinished; end it with --continue, --skip or --abort first");
-  }
+  refuseMisuse(o);
+
+  const queue = new MailQueue(cli);
+  const job = { cli, o, queue };
+  const action = o.lastOf(...ACTIONS);
+  const refusal = refusalOf(job, action);
+  if (refusal) die(refusal);
+
   if (action === "show-current-patch") {
-    cli.out(session.read(o.text(action) === "diff" ? "patch" : session.number));
-  } else session[action === "allow-empty" ? "continue" : action ?? "proceed"]();
+    cli.out(queue.read(o.text(action) === "diff" ? "patch" : queue.current));
+    return 0;
+  }
+  if (queue.condition === "absent") {
+    queue.create(readMails(cli, o), lastingOptions(cli, o));
+    setOrigHead(cli, cli.repo.head());
+  }
+
+  const { rewindTo, firstRoute } = courseOf(queue, action);
+  if (firstRoute === FROM_MAIL) protectStaged(job);
+  if (rewindTo) rewind(job, rewindTo);
+  if (firstRoute) drain(job, firstRoute);
+  queue.remove();
   return 0;
 }

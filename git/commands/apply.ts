@@ -3,21 +3,9 @@
  *
  * @module
  */
-import { type ByteString, decodeText, fromByteString, toByteString } from "../_bytes.ts";
+import { type ByteString, fromByteString, joinLines } from "../_bytes.ts";
+import { temporaryDirectory } from "../_files.ts";
 import {
-  directoriesAbove,
-  directoryName,
-  lstat,
-  makeDirectories,
-  nativePath,
-  readFileIfAny,
-  temporaryDirectory,
-  writeAll,
-  writeFile,
-} from "../_files.ts";
-import { applyHunks, PatchConflict } from "../diff/apply_hunks.ts";
-import {
-  applyBinary,
   type FilePatch,
   parsePatches,
   type PatchHunk,
@@ -25,358 +13,41 @@ import {
   reversePatch,
 } from "../diff/apply_patch.ts";
 import { type FileStat, formatNumStat, formatStat, formatSummary } from "../diff/diff_format.ts";
-import { mergeFile } from "../diff/merge_file.ts";
 import type { DiffPair } from "../diff/tree_diff.ts";
 import { fixWhitespace, whitespaceErrors, type WhitespaceRule } from "../diff/whitespace.ts";
-import { GitError, unlessFailing } from "../errors.ts";
-import { type GitIndex, makeEntry, statDataOf } from "../index_file.ts";
-import type { LockFile } from "../lock_file.ts";
-import { hashObject, type ObjectId, SHA1 } from "../objects/hash_algorithm.ts";
-import { readBlob } from "../objects/object_store.ts";
-import { canonicalMode, isGitlinkMode } from "../objects/objects.ts";
+import { GitError } from "../errors.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
+import { MemoryObjectStore } from "../objects/object_store.ts";
+import { isGitlinkMode, MODE_FILE } from "../objects/objects.ts";
 import { Repository } from "../repository.ts";
+import { findInTree } from "../revision.ts";
 import { ensureSafePath } from "../safe_path.ts";
-import { readWorktreeFile, WorktreeComparer, writeIndexTree } from "../status.ts";
+import { writeFilesTree, writeIndexTree } from "../status.ts";
 import { intendedEntry } from "../verbs/add_path.ts";
 import { DiffOutput } from "../verbs/diff_output.ts";
 import { ruleForPath } from "../verbs/whitespace.ts";
 import { conflictStyle } from "../verbs/merging/merge_settings.ts";
 import { die, Exit } from "../verbs/context.ts";
 import { wildmatch } from "../wildmatch.ts";
-import { removeWorktreeFile, switchTree } from "../worktree.ts";
-import { smudgeContent } from "../worktree_content.ts";
+import { switchTree } from "../worktree.ts";
 import { Cli } from "./cli.ts";
-import { type Options, type OptionSpecs, parseOptions } from "./_options.ts";
+import { type Options, type OptionSpecs, parseOptions, refuseTogether } from "./_options.ts";
+import {
+  type Changes,
+  pathOf,
+  Plan,
+  plannedState,
+  type PlanOptions,
+  recordedBase,
+  type Verdict,
+  type Version,
+} from "./patching/plan.ts";
+import { Disk, storedVersion, storeVersion, Workspace } from "./patching/workspace.ts";
 
-interface Result {
-  patch: FilePatch;
-  /** Content after; `undefined` for a deleted file. */
-  data: Uint8Array | undefined;
-  mode: number;
-  rejected: PatchHunk[];
-  /** Stages of a three-way merge that conflicted. */
-  stages?: [ObjectId | undefined, ObjectId, ObjectId];
-}
+const MAX_SHOWN_FAULTS = 5;
 
-class Apply {
-  readonly cli: Cli;
-  readonly o: Options;
-  readonly cached: boolean;
-  readonly useIndex: boolean;
-  readonly threeway: boolean;
-  index: GitIndex | undefined;
-  /** The state of a path after the earlier patches of the same input. */
-  readonly made = new Map<ByteString, { data: Uint8Array; mode: number } | undefined>();
-
-  /** The paths that a patch of the current input removes, so that another may take their names. */
-  readonly leaving = new Set<ByteString>();
-  /** Held from the first change of the index until the last input is done. */
-  lock: LockFile | undefined;
-
-  constructor(cli: Cli, o: Options) {
-    this.cli = cli;
-    this.o = o;
-    this.threeway = o.flag("3way");
-    this.cached = o.flag("cached");
-    this.useIndex = o.flag("index") || this.cached || this.threeway;
-    if (this.useIndex) this.index = cli.repo.readIndex();
-  }
-
-  /** The path in the worktree of a name in a patch. */
-  path(name: ByteString): ByteString {
-    const directory = this.o.text("directory");
-    const inner = directory === undefined ? name : `${directory.replace(/\/+$/, "")}/${name}`;
-    return inner;
-  }
-
-  #file(path: ByteString): ByteString {
-    const repository = this.cli.findRepository();
-    return repository?.paths.workTree === undefined
-      ? `${this.cli.startDirectory}/${path}`
-      : repository.worktreePath(path);
-  }
-
-  /** Content and mode before the patch. */
-  read(path: ByteString, name: ByteString, asItWas = false): { data: Uint8Array; mode: number } {
-    const { cli } = this;
-    if (this.made.has(path) && !asItWas) {
-      const known = this.made.get(path);
-      if (known === undefined) {
-        throw new Exit(1, `error: Cannot patch ${name}: an earlier patch renamed or deleted it\n`);
-      }
-      return known;
-    }
-    const entry = this.index?.get(path);
-    if (this.useIndex) {
-      if (entry === undefined) {
-        throw new Exit(1, `error: Cannot patch ${name}: it is not tracked\n`);
-      }
-      if (isGitlinkMode(entry.mode)) {
-        return { data: fromByteString(`Subproject commit ${entry.id}\n`), mode: entry.mode };
-      }
-      if (!this.cached) {
-        const state = new WorktreeComparer(cli.repo, this.index!).state(entry);
-        if (state === "deleted") {
-          // A file that is only missing is brought back from the index.
-          this.write(path, readBlob(cli.repo.objects, entry.id), entry.mode);
-        } else if (state !== "clean") {
-          throw new Exit(1, `error: Cannot patch ${name}: it has unstaged changes\n`);
-        }
-      }
-      return { data: readBlob(cli.repo.objects, entry.id), mode: entry.mode };
-    }
-    const file = this.#file(path);
-    const info = lstat(file);
-    if (info === undefined || info.isDirectory) {
-      throw new Exit(1, `error: Cannot patch ${name}: the file is missing\n`);
-    }
-    const mode = info.isSymlink ? 0o120000 : canonicalMode(0o100000 | (info.mode ?? 0o644));
-    const repository = cli.findRepository();
-    const data = repository?.paths.workTree === undefined
-      ? info.isSymlink ? fromByteString(Deno.readLinkSync(nativePath(file))) : readFileIfAny(file)!
-      : readWorktreeFile(repository, path, mode);
-    return { data, mode };
-  }
-
-  exists(path: ByteString): "index" | "worktree" | undefined {
-    if (this.made.has(path)) return this.made.get(path) === undefined ? undefined : "index";
-    if (this.leaving.has(path)) return undefined;
-    const entry = this.index?.get(path);
-    if (entry !== undefined && !(entry.intentToAdd && this.cached)) return "index";
-    if (this.cached) return undefined;
-    const info = lstat(this.#file(path));
-    return info !== undefined && !info.isDirectory ? "worktree" : undefined;
-  }
-
-  write(path: ByteString, data: Uint8Array, mode: number): void {
-    const file = this.#file(path);
-    ensureSafePath(path, mode);
-    this.#refuseLinks(path);
-    if (isGitlinkMode(mode)) return makeDirectories(file);
-    makeDirectories(directoryName(file));
-    if (lstat(file) !== undefined) Deno.removeSync(nativePath(file));
-    if (mode === 0o120000) {
-      Deno.symlinkSync(decodeText(toByteString(data)), nativePath(file));
-      return;
-    }
-    const repository = this.cli.findRepository();
-    const content = repository?.paths.workTree === undefined
-      ? data
-      : smudgeContent(repository, path, data);
-    // Unlike `writeFile()`, this leaves the mode to the umask.
-    using handle = Deno.openSync(nativePath(file), {
-      write: true,
-      createNew: true,
-      mode: (mode & 0o111) !== 0 ? 0o777 : 0o666,
-    });
-    writeAll(handle, content);
-  }
-
-  /** Fails, before anything is written, if a file stays where a result needs a directory. */
-  refuseFilesInTheWay(): void {
-    for (const [path, result] of this.made) {
-      const above = result &&
-        directoriesAbove(path).find((one) =>
-          !this.made.has(one) && lstat(this.#file(one))?.isDirectory === false
-        );
-      if (above !== undefined) {
-        throw new Exit(
-          128,
-          `error: Cannot write '${path}': '${above}' is a file, where a folder is needed\n`,
-        );
-      }
-    }
-  }
-
-  /** Nothing is written through a symbolic link. */
-  #refuseLinks(path: ByteString): void {
-    for (let slash = path.indexOf("/"); slash >= 0; slash = path.indexOf("/", slash + 1)) {
-      const above = path.slice(0, slash);
-      if (this.made.get(above)?.mode === 0o120000 || lstat(this.#file(above))?.isSymlink) {
-        throw new Exit(
-          1,
-          `error: Cannot patch '${path}': its path leads through a symbolic link\n`,
-        );
-      }
-    }
-  }
-
-  /** Tries one patch; nothing is written. */
-  attempt(patch: FilePatch): Result {
-    const { cli, o } = this;
-    const oldPath = patch.oldName === undefined ? undefined : this.path(patch.oldName);
-    const newPath = patch.newName === undefined ? undefined : this.path(patch.newName);
-    const name = oldPath ?? newPath!;
-    for (const path of [oldPath, newPath]) {
-      if (path === undefined) continue;
-      try {
-        ensureSafePath(path);
-      } catch {
-        throw new Exit(
-          128,
-          `error: Cannot patch '${path}': a repository may not contain this path\n`,
-        );
-      }
-      this.#refuseLinks(path);
-    }
-    const creates = newPath !== undefined && newPath !== oldPath;
-    if (creates) {
-      const there = this.exists(newPath);
-      const ok = there === undefined || (patch.isNew && o.flag("allow-overlap"));
-      if (!ok && !(this.threeway && patch.isNew)) {
-        throw new Exit(
-          1,
-          `error: ${newPath}: already exists in ${
-            there === "index" ? "the index" : "working directory"
-          }\n`,
-        );
-      }
-    }
-    const before = oldPath === undefined
-      ? { data: new Uint8Array(0), mode: patch.newMode ?? 0o100644 }
-      : this.read(oldPath, oldPath, patch.isRename || patch.isCopy);
-    if (oldPath !== undefined && patch.oldMode !== undefined && before.mode !== patch.oldMode) {
-      if ((before.mode & 0o170000) !== (patch.oldMode & 0o170000)) {
-        throw new Exit(
-          1,
-          `error: Cannot patch ${oldPath}: the patch is for another kind of file\n`,
-        );
-      }
-      cli.warn(
-        `The mode of ${oldPath} is ${before.mode.toString(8)}, but the patch was made for ` +
-          `${patch.oldMode.toString(8)}`,
-      );
-    }
-    const mode = patch.newMode ?? (oldPath === undefined ? 0o100644 : before.mode);
-    const rejected: PatchHunk[] = [];
-    let data: Uint8Array;
-    if (this.threeway && patch.binary === undefined) {
-      const merged = this.#threeway(patch, before.data, newPath ?? name, mode);
-      if (merged !== undefined) return merged;
-    }
-    if (patch.binary !== undefined) data = this.#binary(patch, before.data, name);
-    else {
-      try {
-        data = applyHunks(before.data, patch.hunks, {
-          ...(o.text("C") === undefined ? {} : { context: Number(o.text("C")) }),
-          ignoreSpace: o.flag("ignore-whitespace") || o.flag("ignore-space-change"),
-          unidiffZero: o.flag("unidiff-zero"),
-          anchored: true,
-          ...(o.flag("reject") ? { rejected } : {}),
-          offset: (hunk, found, by) => {
-            if (o.count("verbose") > 0 || o.flag("reject")) {
-              const number = patch.hunks.indexOf(hunk) + 1;
-              cli.err(
-                `Applied hunk ${number} at line ${found}, ${by} ` +
-                  `line${Math.abs(by) === 1 ? "" : "s"} from its stated place\n`,
-              );
-            }
-          },
-        });
-      } catch (error) {
-        if (!(error instanceof PatchConflict)) throw error;
-        throw new Exit(
-          1,
-          `error: ${name}:${error.line}: patch does not apply, because the file has other ` +
-            "lines there\n",
-        );
-      }
-    }
-    if (patch.isDelete && data.length > 0 && rejected.length === 0) {
-      throw new Exit(
-        1,
-        "error: The patch deletes a file, but does not account for all of its lines\n",
-      );
-    }
-    return { patch, data: newPath === undefined ? undefined : data, mode, rejected };
-  }
-
-  /** A binary patch has no context, so the IDs of its `index` line vouch for both sides. */
-  #binary({ binary, oldId, newId }: FilePatch, before: Uint8Array, name: ByteString): Uint8Array {
-    const repository = this.cli.findRepository();
-    const algorithm = repository?.algorithm ?? SHA1;
-    const matches = (data: Uint8Array, id: ByteString): boolean =>
-      id === algorithm.zero ? data.length === 0 : id === hashObject(algorithm, "blob", data);
-    const refusal = (why: string) =>
-      new Exit(1, `error: ${name}: patch does not apply, because ${why}\n`);
-    const incomplete = "it is binary and lacks full IDs; make it with --binary";
-
-    if ([oldId, newId].some((id) => id.length !== algorithm.hexSize)) throw refusal(incomplete);
-    if (!matches(before, oldId)) {
-      throw refusal(`it was made for other content than ${hashObject(algorithm, "blob", before)}`);
-    }
-
-    const sources = [
-      () => new Uint8Array(0),
-      () => typeof binary === "object" ? applyBinary(before, binary.forward) : undefined,
-      () => repository?.objects.read(newId)?.data,
-    ];
-    for (const source of sources) {
-      const data = unlessFailing(source);
-      if (data !== undefined && matches(data, newId)) return data;
-    }
-    throw refusal(binary === "unknown" ? incomplete : `its binary data does not give ${newId}`);
-  }
-
-  /** Merges with the blob that the patch was made from, when it is here. */
-  #threeway(
-    patch: FilePatch,
-    ours: Uint8Array,
-    path: ByteString,
-    mode: number,
-  ): Result | undefined {
-    const { cli } = this;
-    const { repo } = cli;
-    if (patch.isDelete) return undefined;
-    const zero = /^0+$/;
-    let base: Uint8Array, baseId: ObjectId | undefined;
-    if (patch.isNew || zero.test(patch.oldId)) {
-      if (!patch.isNew) return undefined;
-      const there = this.exists(path);
-      if (there === undefined) return undefined;
-      base = new Uint8Array(0);
-      ours = this.read(path, path).data;
-    } else {
-      const found = patch.oldId === "" ? [] : repo.objects.withPrefix(patch.oldId, 2);
-      if (found.length !== 1) {
-        cli.err(
-          "error: Cannot merge: the version that the patch was made for is missing here\n" +
-            "Trying the patch without a merge\n",
-        );
-        return undefined;
-      }
-      baseId = found[0]!;
-      base = readBlob(repo.objects, baseId);
-    }
-    let theirs: Uint8Array;
-    try {
-      theirs = applyHunks(base, patch.hunks);
-    } catch (error) {
-      if (!(error instanceof PatchConflict)) throw error;
-      cli.err("Trying the patch without a merge\n");
-      return undefined;
-    }
-    const result = mergeFile(base, ours, theirs, {
-      labels: { ours: "ours", base: "base", theirs: "theirs" },
-      style: conflictStyle(cli),
-    });
-    if (result.conflicts === 0) {
-      cli.err(`Merged the patch into '${path}'\n`);
-      return { patch, data: result.data, mode, rejected: [] };
-    }
-    cli.err(`Merged the patch into '${path}', which now has conflicts\n`);
-    return {
-      patch,
-      data: result.data,
-      mode,
-      rejected: [],
-      stages: [
-        baseId,
-        repo.objects.write("blob", ours),
-        repo.objects.write("blob", theirs),
-      ],
-    };
-  }
+function counted(count: number, noun: string): string {
+  return `${count} ${noun}${Math.abs(count) === 1 ? "" : "s"}`;
 }
 
 function formatHunk(hunk: PatchHunk): ByteString {
@@ -443,80 +114,73 @@ function withoutBlankEnd(hunk: PatchHunk): PatchHunk {
   return { ...hunk, lines: hunk.lines.slice(0, end), newCount: hunk.newCount - dropped };
 }
 
+/** The lines that a hunk adds, with their numbers in the input. */
+function addedLines(hunk: PatchHunk): { text: ByteString; number: number }[] {
+  return formatHunk(hunk).split("\n").flatMap((line, i) =>
+    line[0] === "+" ? { text: line.slice(1), number: hunk.line + i } : []
+  );
+}
+
 function warnWhitespace(
   cli: Cli,
   name: ByteString,
-  text: ByteString,
   patches: readonly FilePatch[],
   mode: string,
-): number {
-  if (mode === "nowarn") return 0;
-  const rulesOfHunks = patches.flatMap((patch) => {
+): void {
+  if (mode === "nowarn") return;
+
+  const faults = patches.flatMap((patch) => {
     const rule = ruleOfPatch(cli, patch);
-    return patch.hunks.map(() => rule);
+    return patch.hunks.flatMap(addedLines).flatMap(({ text, number }) => {
+      const errors = whitespaceErrors(text, rule);
+      return errors === "" ? [] : `${name}:${number}: ${errors}.\n${text}\n`;
+    });
   });
-  let count = 0;
-  let hunk = 0;
-  let rule: WhitespaceRule | undefined;
-  text.split("\n").forEach((line, i) => {
-    if (line.startsWith("@@ -")) rule = rulesOfHunks[hunk++];
-    else if (line.startsWith("diff --git") || line.startsWith("--- ")) rule = undefined;
-    if (rule === undefined || !line.startsWith("+")) return;
-    const body = line.slice(1);
-    const what = whitespaceErrors(body, rule);
-    if (what === "") return;
-    count++;
-    if (count <= 5) cli.err(`${name}:${i + 1}: ${what}.\n${body}\n`);
-  });
-  if (count === 0) return 0;
-  if (count > 5) {
-    cli.warn(`Not showing ${count - 5} more whitespace error${count - 5 === 1 ? "" : "s"}`);
-  }
-  const lines = `${count} line${count === 1 ? "" : "s"}`;
+  if (faults.length === 0) return;
+
+  const hidden = mode === "error-all" ? 0 : Math.max(0, faults.length - MAX_SHOWN_FAULTS);
+  cli.err(faults.slice(0, faults.length - hidden).join(""));
+  if (hidden > 0) cli.warn(`Not showing ${counted(hidden, "more whitespace error")}`);
+
+  const summary = `whitespace errors in ${counted(faults.length, "line")}`;
+  if (mode === "warn") cli.warn(`The patch has ${summary}`);
   if (mode.startsWith("error")) {
-    throw new Exit(
-      128,
-      `error: Nothing was applied, because of whitespace errors in ${lines}\n`,
-    );
+    throw new Exit(128, `error: Nothing was applied, because of ${summary}\n`);
   }
-  if (mode !== "fix" && mode !== "strip") {
-    cli.warn(`The patch has whitespace errors in ${lines}`);
-  }
-  return count;
 }
 
 const USAGE = "git apply [options] [PATCH...]";
 const OPTIONS: OptionSpecs = [
-  { names: ["exclude"], kind: "list" },
-  { names: ["include"], kind: "list" },
-  { names: ["p"], kind: "value" },
-  { names: ["no-add"], unread: "refused" },
-  { names: ["stat"] },
-  { names: ["numstat"] },
-  { names: ["summary"] },
-  { names: ["check"] },
-  { names: ["index"] },
-  { names: ["N", "intent-to-add"] },
-  { names: ["cached"] },
-  { names: ["unsafe-paths"], unread: "ignored" },
-  { names: ["apply"] },
   { names: ["3", "3way"] },
+  { names: ["allow-empty"] },
+  { names: ["allow-overlap"] },
+  { names: ["apply"] },
   { names: ["build-fake-ancestor"], kind: "value", unread: "refused" },
-  { names: ["z"] },
   { names: ["C"], kind: "value" },
-  { names: ["whitespace"], kind: "value" },
+  { names: ["cached"] },
+  { names: ["check"] },
+  { names: ["directory"], kind: "value" },
+  { names: ["exclude"], kind: "list" },
   { names: ["ignore-space-change"] },
   { names: ["ignore-whitespace"] },
-  { names: ["R", "reverse"] },
-  { names: ["unidiff-zero"] },
-  { names: ["reject"] },
-  { names: ["allow-overlap"] },
-  { names: ["v", "verbose"], kind: "count" },
-  { names: ["q", "quiet"] },
   { names: ["inaccurate-eof"], unread: "refused" },
+  { names: ["include"], kind: "list" },
+  { names: ["index"] },
+  { names: ["N", "intent-to-add"] },
+  { names: ["no-add"], unread: "refused" },
+  { names: ["numstat"] },
+  { names: ["p"], kind: "value" },
+  { names: ["q", "quiet"] },
   { names: ["recount"] },
-  { names: ["directory"], kind: "value" },
-  { names: ["allow-empty"] },
+  { names: ["reject"] },
+  { names: ["R", "reverse"] },
+  { names: ["stat"] },
+  { names: ["summary"] },
+  { names: ["unidiff-zero"] },
+  { names: ["unsafe-paths"], unread: "ignored" },
+  { names: ["v", "verbose"], kind: "count" },
+  { names: ["whitespace"], kind: "value" },
+  { names: ["z"] },
 ];
 
 /** `git apply` */
@@ -546,55 +210,85 @@ export function applyText(
   }
 }
 
+function whitespaceAction(cli: Cli, o: Options): string {
+  const action = o.text("whitespace") ?? cli.config.get("apply.whitespace") ?? "warn";
+  if (/^(error|error-all|fix|nowarn|strip|warn)$/.test(action)) {
+    return action.replace("strip", "fix");
+  }
+  throw new Exit(
+    o.given("whitespace") ? 129 : 128,
+    `error: Unknown action '${action}' for --whitespace; use nowarn, warn, fix, error or error-all\n`,
+  );
+}
+
+function planOptions(cli: Cli, o: Options): PlanOptions {
+  const labels = { ours: "ours", base: "base", theirs: "theirs" };
+  return {
+    objects: cli.findRepository()?.objects ?? new MemoryObjectStore(),
+    matching: {
+      ...(o.text("C") !== undefined && { context: Number(o.text("C")) }),
+      ignoreSpace: o.flag("ignore-whitespace") || o.flag("ignore-space-change"),
+      unidiffZero: o.flag("unidiff-zero"),
+      anchored: true,
+    },
+    allowsRejects: o.flag("reject"),
+    merging: o.flag("3way") ? { labels, style: conflictStyle(cli) } : undefined,
+  };
+}
+
+/** Each input is applied as a whole or not at all, and its files stay when a later one fails. */
 function applyInputs(
   cli: Cli,
   o: Options,
   inputs: readonly { name: ByteString; text: ByteString }[],
   prefix: ByteString,
 ): number {
-  const repository = cli.findRepository();
-  if (o.flag("reject") && o.flag("3way")) {
-    die("Cannot combine --reject with --3way");
+  const whitespace = whitespaceAction(cli, o);
+  const indexOption = o.lastOf("3way", "cached", "index");
+  if (indexOption && !cli.findRepository()) {
+    die(`Cannot use --${indexOption} here: it needs a repository`);
   }
-  if ((o.flag("index") || o.flag("cached") || o.flag("3way")) && repository === undefined) {
-    die(
-      `Cannot use ${o.flag("cached") ? "--cached" : o.flag("index") ? "--index" : "--3way"} ` +
-        "here: it needs a repository",
-    );
-  }
-  const mode = o.text("whitespace") ?? cli.config.get("apply.whitespace") ?? "warn";
-  if (!["warn", "nowarn", "error", "error-all", "fix", "strip"].includes(mode)) {
-    throw new Exit(
-      o.given("whitespace") ? 129 : 128,
-      `error: Unknown action '${mode}' for --whitespace; use nowarn, warn, fix, error or ` +
-        "error-all\n",
-    );
+  refuseTogether(o, "reject", "3way");
+
+  const writes = o.flag("apply") || !o.lastOf("check", "numstat", "stat", "summary");
+  if (!writes && !o.flag("check")) {
+    for (const { text } of inputs) report(cli, o, readPatches(o, text, prefix));
+    return 0;
   }
 
-  const reports = o.lastOf("stat", "numstat", "summary", "check") !== undefined;
-  const writes = !reports || o.flag("apply");
-  const checks = writes || o.flag("check");
-  const state = new Apply(cli, o);
-  let code = 0;
-  try {
-    // Each input is applied as a whole or not at all, and stays applied when a later one fails.
-    for (const { name, text } of inputs) {
-      const patches = readPatches(o, text, prefix);
-      if (checks) {
-        patches.forEach(refuseGarbage);
-        warnWhitespace(cli, name, text, patches, mode);
-      }
-      if (mode === "fix" || mode === "strip") fixAddedLines(cli, o, patches);
+  using workspace = new Workspace(cli, { disk: !o.flag("cached"), index: usesIndex(o) });
+  let hasConflicts = false;
+  const isComplete = inputs.every(({ name, text }) => {
+    const patches = readPatches(o, text, prefix);
+    patches.forEach(refuseUnsafePaths);
+    patches.forEach(refuseGarbage);
+    warnWhitespace(cli, name, patches, whitespace);
+    if (whitespace === "fix") fixAddedLines(cli, o, patches);
 
-      const outcome = checks ? applyPatches(state, patches, !writes) : "applied";
-      if (outcome === "failed") return 1;
-      if (outcome === "conflicts") code = 1;
-      else report(cli, o, patches);
+    workspace.restore(patches.flatMap(({ oldName }) => oldName ?? []));
+    const plan = new Plan(patches, workspace, planOptions(cli, o));
+    hasConflicts ||= writes && plan.verdicts.some(({ stages }) => stages);
+    return carryOut(cli, o, plan, workspace, writes);
+  });
+
+  if (isComplete) workspace.saveIndex();
+  return isComplete && !hasConflicts ? 0 : 1;
+}
+
+function usesIndex(o: Options): boolean {
+  return o.flag("3way") || o.flag("cached") || o.flag("index");
+}
+
+function refuseUnsafePaths({ oldName, newName }: FilePatch): void {
+  for (const path of [oldName, newName]) {
+    try {
+      if (path !== undefined) ensureSafePath(path);
+    } catch {
+      throw new Exit(
+        128,
+        `error: Cannot patch '${path}': a repository may not contain this path\n`,
+      );
     }
-    if (state.lock !== undefined) cli.repo.writeIndex(state.index!, state.lock);
-    return code;
-  } finally {
-    state.lock?.rollback();
   }
 }
 
@@ -621,13 +315,14 @@ function readPatches(o: Options, text: ByteString, prefix: ByteString): FilePatc
   };
   // In a subdirectory, Git's own patches name paths from the top, and others from there.
   const fromTop = /^diff --git /m.test(text);
-  return (o.flag("reverse") ? parsed.reverse().map(reversePatch) : parsed).filter((patch) => {
-    const path = patch.newName ?? patch.oldName!;
-    if (fromTop) return path.startsWith(prefix) && isChosen(path);
-    patch.oldName &&= prefix + patch.oldName;
-    patch.newName &&= prefix + patch.newName;
-    return isChosen(path);
-  });
+  const root = (fromTop ? "" : prefix) + (o.text("directory") ?? "").replace(/(?<=[^/])\/*$/, "/");
+  return (o.flag("reverse") ? parsed.reverse().map(reversePatch) : parsed)
+    .map((patch) => ({
+      ...patch,
+      oldName: patch.oldName && root + patch.oldName,
+      newName: patch.newName && root + patch.newName,
+    }))
+    .filter((patch) => pathOf(patch).startsWith(prefix) && isChosen(pathOf(patch)));
 }
 
 /** Fails for a header that says something about a file, and is followed by no change. */
@@ -684,122 +379,134 @@ function report(cli: Cli, o: Options, patches: readonly FilePatch[]): void {
   if (o.flag("summary")) cli.out(formatSummary(stats.map((one) => one.pair), format));
 }
 
-function applyPatches(
-  state: Apply,
-  patches: readonly FilePatch[],
-  checkOnly: boolean,
-): "applied" | "conflicts" | "failed" {
-  const { cli, o } = state;
-  // A check writes nothing, so the next input needs to see what this one would have made.
-  if (!checkOnly) state.made.clear();
-  state.leaving.clear();
-  for (const { oldName, isDelete, isRename } of patches) {
-    if (oldName !== undefined && (isDelete || isRename)) state.leaving.add(state.path(oldName));
+/** The lines that tell the user how a patch fared. */
+function* account(verdict: Verdict, o: Options): Generator<ByteString> {
+  const { patch, problem, metMode, isMerged, stages, rejected = [], shifts = [] } = verdict;
+  const path = pathOf(patch);
+
+  if (metMode && patch.oldMode && metMode !== patch.oldMode) {
+    yield `warning: The mode of ${patch.oldName} is ${metMode.toString(8)}, but the patch was ` +
+      `made for ${patch.oldMode.toString(8)}`;
+  }
+  if (problem !== undefined) return yield `error: ${problem}`;
+
+  if (isMerged) yield `Merged the patch into '${path}'${stages ? ", which now has conflicts" : ""}`;
+  else if (o.flag("3way")) yield `Taking the patch for '${path}' without a merge`;
+  if (!o.flag("verbose") && !o.flag("reject")) return;
+
+  const name = (hunk: PatchHunk) => `Hunk ${patch.hunks.indexOf(hunk) + 1} of ${path}`;
+  for (const { hunk, line, by } of shifts) {
+    yield `${name(hunk)} fits at line ${line}, ${counted(by, "line")} from its stated place`;
+  }
+  for (const hunk of rejected) yield `error: ${name(hunk)} does not fit near line ${hunk.oldStart}`;
+  yield `The patch for ${path} fits${
+    rejected.length > 0 ? `, except for ${counted(rejected.length, "hunk")}` : ""
+  }`;
+}
+
+/** The content of a `.rej` file, which has the hunks as the input had them. */
+function rejectsText({ patch, rejected = [] }: Verdict, isReversed: boolean): ByteString {
+  const rest = { ...patch, hunks: [...rejected] };
+  const { hunks } = isReversed ? reversePatch(rest) : rest;
+  return `diff a/${pathOf(patch)} b/${pathOf(patch)}\t(rejected hunks)\n${
+    hunks.map(formatHunk).join("")
+  }`;
+}
+
+/** Makes and reports the changes of a plan. Returns whether it had all of every patch. */
+function carryOut(
+  cli: Cli,
+  o: Options,
+  { changes, verdicts }: Plan,
+  workspace: Workspace,
+  writes: boolean,
+): boolean {
+  const accepted = verdicts.filter(({ problem }) => problem === undefined);
+  const isRefused = accepted.length < verdicts.length;
+  const takesEffect = writes && (!isRefused || o.flag("reject"));
+  const made = takesEffect ? accepted : [];
+  const partial = made.filter(({ rejected }) => rejected?.length);
+  const conflicted = made.filter(({ stages }) => stages).map(({ patch }) => `U ${pathOf(patch)}`);
+  const intended = made.filter(({ patch }) =>
+    patch.isNew && o.flag("intent-to-add") && !usesIndex(o)
+  );
+
+  if (takesEffect) workspace.update(changes);
+  else workspace.pretend(changes);
+  for (const verdict of partial) {
+    new Disk(cli).writeRejects(pathOf(verdict.patch), rejectsText(verdict, o.flag("reverse")));
+  }
+  for (const { patch } of intended) {
+    cli.findRepository()?.updateIndex((index) =>
+      index.add(intendedEntry(cli, pathOf(patch), patch.newMode ?? MODE_FILE))
+    );
   }
 
-  const results: Result[] = [];
-  let failed = false;
-  const talk = o.count("verbose") > 0 || o.flag("reject");
-  for (const patch of patches) {
-    const name = patch.newName ?? patch.oldName!;
-    if (talk) {
-      cli.err(
-        patch.isRename && patch.oldName !== patch.newName
-          ? `Testing the patch that renames ${patch.oldName} to ${patch.newName}\n`
-          : `Testing the patch for ${name}\n`,
-      );
-    }
-    try {
-      const result = state.attempt(patch);
-      for (const hunk of result.rejected) {
-        cli.err(
-          `error: Cannot find these lines at ${patch.oldName ?? name}:${hunk.oldStart}:\n` +
-            `${
-              hunk.lines.filter((line) => line[0] !== "+").map((line) => `${line.slice(1)}\n`).join(
-                "",
-              )
-            }\n`,
-        );
-      }
-      results.push(result);
-      if (patch.oldName !== undefined && (patch.isDelete || patch.isRename)) {
-        state.made.set(state.path(patch.oldName), undefined);
-      }
-      if (patch.newName !== undefined && result.data !== undefined) {
-        state.made.set(state.path(patch.newName), { data: result.data, mode: result.mode });
-      }
-    } catch (error) {
-      if (!(error instanceof Exit) || error.code === 128) throw error;
-      if (!o.flag("quiet")) cli.err(error.text);
-      failed = true;
-    }
+  const lines = [...verdicts.flatMap((verdict) => [...account(verdict, o)]), ...conflicted];
+  if (!o.flag("quiet")) cli.err(joinLines(lines));
+
+  const isComplete = !isRefused && partial.length === 0;
+  if (isComplete && conflicted.length === 0) report(cli, o, verdicts.map(({ patch }) => patch));
+  return isComplete;
+}
+
+/**
+ * The files of a patch as its author had them before and after, as two trees; or the reason why they
+ * are not known. A file without an `index` line is taken from the tree `fallback`.
+ */
+export function treesOfPatch(
+  cli: Cli,
+  text: ByteString,
+  args: readonly ByteString[],
+  fallback: ObjectId,
+): { before: ObjectId; after: ObjectId } | ByteString {
+  const { repo } = cli;
+  const o = parseOptions(cli, args, OPTIONS, USAGE);
+  const patches = readPatches(o, text, "");
+  patches.forEach(refuseUnsafePaths);
+  if (whitespaceAction(cli, o) === "fix") fixAddedLines(cli, o, patches);
+
+  const before: Changes = new Map(
+    patches.filter(({ oldName }) => oldName).reverse()
+      .map((patch) => [patch.oldName!, authorsVersion(repo, patch, fallback)]),
+  );
+  const files = {
+    stateOf: (path: ByteString) => plannedState(before.get(path)),
+    isLink: () => false,
+  };
+  const plan = new Plan(patches, files, { ...planOptions(cli, o), allowsRejects: false });
+
+  const failed = plan.verdicts.find(({ problem }) => problem !== undefined)?.patch;
+  if (failed !== undefined) {
+    return `Cannot merge ${pathOf(failed)}: ` +
+      (before.get(failed.oldName!)
+        ? "the patch does not fit the version that it names; it may have been edited"
+        : "the version that the patch was made for is unknown here");
   }
-  if (failed && (checkOnly || !o.flag("reject"))) return "failed";
-  if (checkOnly) return "applied";
-  if (!state.cached) state.refuseFilesInTheWay();
-  const { index } = state;
-  if (index !== undefined) state.lock ??= cli.repo.lockIndex();
-  // Removals come first, to free their names.
-  for (const { patch } of results) {
-    if (patch.oldName === undefined || !(patch.isDelete || patch.isRename)) continue;
-    const path = state.path(patch.oldName);
-    index?.remove(path);
-    if (!state.cached) {
-      const repository = cli.findRepository();
-      if (repository?.paths.workTree !== undefined) removeWorktreeFile(repository, path);
-      else Deno.removeSync(nativePath(`${cli.startDirectory}/${path}`));
-    }
-  }
-  for (const result of results) {
-    const { patch, data, mode } = result;
-    if (patch.newName === undefined || data === undefined) {
-      if (talk) cli.err(`Patched ${patch.oldName}\n`);
-      continue;
-    }
-    const path = state.path(patch.newName);
-    if (!state.cached) state.write(path, data, mode);
-    if (index !== undefined) {
-      if (result.stages !== undefined) {
-        index.remove(path);
-        result.stages.forEach((id, i) => {
-          if (id !== undefined) {
-            index.add(makeEntry(path, mode, id, i + 1), { keepDirectoryConflicts: true });
-          }
-        });
-      } else {
-        const id = isGitlinkMode(mode)
-          ? /^Subproject commit ([0-9a-f]{40,64})/.exec(toByteString(data))?.[1] ??
-            die(`Cannot patch the submodule ${path}: the patch names no commit`)
-          : cli.repo.objects.write("blob", data);
-        const info = state.cached ? undefined : lstat(cli.repo.worktreePath(path));
-        index.add({
-          ...makeEntry(path, mode, id),
-          ...(info === undefined ? {} : { stat: statDataOf(info) }),
-        });
-      }
-    }
-    if (index === undefined && patch.isNew && o.flag("intent-to-add")) {
-      cli.findRepository()?.updateIndex((own) => own.add(intendedEntry(cli, path, mode)));
-    }
-    if (result.rejected.length > 0) {
-      failed = true;
-      const count = result.rejected.length;
-      cli.err(`Patching ${path}, except for ${count} hunk${count === 1 ? "" : "s"}\n`);
-      patch.hunks.forEach((hunk, i) =>
-        cli.err(
-          result.rejected.includes(hunk) ? `Left out hunk ${i + 1}\n` : `Applied hunk ${i + 1}\n`,
-        )
-      );
-      const head = `diff a/${path} b/${path}\t(rejected hunks)\n`;
-      const file = cli.findRepository()?.worktreePath(path) ?? `${cli.startDirectory}/${path}`;
-      writeFile(`${file}.rej`, head + result.rejected.map(formatHunk).join(""));
-    } else if (talk) cli.err(`Patched ${path}\n`);
-  }
-  for (const result of results) {
-    if (result.stages !== undefined) cli.err(`U ${state.path(result.patch.newName!)}\n`);
-  }
-  if (failed) return "failed";
-  return results.some(({ stages }) => stages !== undefined) ? "conflicts" : "applied";
+
+  const treeOf = (versions: Changes) => {
+    const entries = [...versions].flatMap(([path, version]) =>
+      version ? storeVersion(repo, path, version) : []
+    );
+    return writeFilesTree(repo, new Map(entries.map((entry) => [entry.path, entry])));
+  };
+  return { before: treeOf(before), after: treeOf(new Map([...before, ...plan.changes])) };
+}
+
+function authorsVersion(
+  repo: Repository,
+  patch: FilePatch,
+  fallback: ObjectId,
+): Version | undefined {
+  const { oldName, oldId, oldMode: mode = MODE_FILE, hunks } = patch;
+  const entry = oldId === "" ? findInTree(repo, fallback, oldName!) : undefined;
+  if (entry !== undefined) return storedVersion(repo, { id: entry.id, mode });
+
+  // The patch of a submodule has all of its one line.
+  const data = isGitlinkMode(mode)
+    ? fromByteString(`${hunks[0]?.lines[0]?.slice(1)}\n`)
+    : recordedBase(patch, repo.objects);
+  return data && { data, mode };
 }
 
 /** The tree that a patch makes of another; `undefined` when it does not apply. */
@@ -807,7 +514,6 @@ export function patchedTree(
   cli: Cli,
   base: ObjectId,
   patch: ByteString,
-  args: readonly ByteString[] = [],
 ): ObjectId | undefined {
   const { repo } = cli;
   using directory = temporaryDirectory();
@@ -820,7 +526,7 @@ export function patchedTree(
     switchTree(scratch, index, undefined, base, { updateWorktree: false })
   );
   cli.flush();
-  return applyText(inner, patch, ["--cached", "--whitespace=nowarn", ...args]) === 0
+  return applyText(inner, patch, ["--cached", "--whitespace=nowarn"]) === 0
     ? writeIndexTree(scratch, scratch.readIndex())
     : undefined;
 }

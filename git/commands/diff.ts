@@ -13,13 +13,13 @@ import {
   makePair,
 } from "../diff/tree_diff.ts";
 import { unlessFailing } from "../errors.ts";
-import { commitLinks, mergeBases } from "../merge_base.ts";
-import { type ObjectId, SHA1 } from "../objects/hash_algorithm.ts";
+import { mergeBases } from "../merge_base.ts";
+import { SHA1 } from "../objects/hash_algorithm.ts";
 import { MemoryObjectStore, peelTo } from "../objects/object_store.ts";
 import { MODE_FILE } from "../objects/objects.ts";
 import { findInTree } from "../revision.ts";
 import { diffIndexWorktree, diffTreeIndex, readWorktreeFile, worktreeMode } from "../status.ts";
-import { makePathspec, parseRevs } from "../verbs/revisions.ts";
+import { makePathspec, parseRevs, type RevArguments } from "../verbs/revisions.ts";
 import { die, Exit } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
 import { parseDiffOptions } from "./_diff_arguments.ts";
@@ -27,149 +27,204 @@ import { diffResult, showUnmerged, unmergedPairs } from "./_diff_result.ts";
 import { combinedDiff } from "./_combined_output.ts";
 import { usageError } from "./_options.ts";
 import { VALUE_OPTIONS } from "./_revision_arguments.ts";
+import type { DiffOutput } from "../verbs/diff_output.ts";
+import type { Pathspec } from "../pathspec.ts";
+import type { GitIndex } from "../index_file.ts";
+import { headTree } from "../verbs/head_tree.ts";
 
 const USAGE = "git diff [options] [COMMIT [COMMIT]] [-- PATH...]";
 
 /** The options that compare the worktree with one stage of a conflict. */
 const STAGES = new Map([["--base", 1], ["--ours", 2], ["--theirs", 3]]);
 
+const FLAGS = [...STAGES.keys(), "--ita-visible-in-index", "--merge-base", "-0", "-q"];
+
+type Operand = RevArguments["names"][number];
+
+/** A command line, parsed. */
+interface Request {
+  readonly cli: Cli;
+  readonly diff: DiffOutput;
+  readonly flags: readonly ByteString[];
+  /** Blobs and trees. */
+  readonly operands: readonly Operand[];
+  readonly paths: readonly ByteString[];
+  readonly pathspec: Pathspec | undefined;
+}
+
+/** The forms of the manual's synopsis, over a letter for each blob, tree and path that is given. */
+const FORMS: readonly (readonly [RegExp, (request: Request) => number])[] = [
+  [/^(bb|bp)$/, compareBlob],
+  [/^ttp*$/, compareTrees],
+  [/^t{3,}p*$/, compareMerge],
+  [/^tp*$/, compareWithTree],
+  [/^p*$/, (request) => (request.diff.cached ? compareWithTree : compareWithIndex)(request)],
+  [/b.*b.*b/, () => die("Only two blobs can be compared")],
+];
+
 /** `git diff` */
 export function run(cli: Cli, args: ByteString[]): number {
-  const noIndex = args.includes("--no-index");
-  if (noIndex || cli.findRepository() === undefined) {
-    return diffNoIndex(
-      cli,
-      args.filter((one) => one !== "--no-index"),
+  const words = args.filter((word) => word !== "--no-index");
+  if (words.length < args.length || !cli.findRepository()) return diffNoIndex(cli, words);
+
+  const request = parseRequest(cli, words);
+  const kinds = request.operands.map(({ id }) =>
+    cli.repo.objects.describe(id)?.type === "blob" ? "b" : "t"
+  );
+  const shape = kinds.join("") + "p".repeat(request.paths.length);
+
+  const [, compare] = FORMS.find(([form]) => form.test(shape)) ?? [];
+  if (compare === undefined) throw usageError("", USAGE);
+  return compare(request);
+}
+
+function parseRequest(cli: Cli, args: ByteString[]): Request {
+  const revs = parseRevs(cli, args, { takesValue: VALUE_OPTIONS });
+  const { diff, rest: flags } = parseDiffOptions(cli, revs.rest);
+  const unknown = flags.find((flag) => !FLAGS.includes(flag));
+  if (unknown !== undefined) throw usageError(`error: Unknown option ${unknown}`, USAGE);
+
+  diff.runsPrograms = diff.convertsText = true;
+  diff.applyConfig(cli);
+  diff.patch ||= !diff.given;
+
+  const store = cli.repo.objects;
+  const operands = operandsOf(cli, revs, flags.includes("--merge-base")).map((operand) => ({
+    ...operand,
+    id: peelTo(store, operand.id, "tree") ?? peelTo(store, operand.id, "blob") ??
+      die(`Cannot read the object ${operand.id}`),
+  }));
+  const { paths } = revs;
+  return {
+    cli,
+    diff,
+    flags,
+    operands,
+    paths,
+    pathspec: paths.length > 0 ? makePathspec(cli, paths) : undefined,
+  };
+}
+
+/** `A...B` means `--merge-base A B`, which puts a common ancestor in the place of `A`. */
+function operandsOf(
+  cli: Cli,
+  { symmetric, include, names }: RevArguments,
+  fromBase: boolean,
+): Operand[] {
+  if (symmetric && include.length > 2) throw usageError("", USAGE);
+  const given = symmetric?.map((id) => ({ id, name: id, negative: false })) ?? names;
+  if (given.length === 0 || !(symmetric || fromBase)) return given;
+
+  const store = cli.repo.objects;
+  const sides = [given[0]!, given[1] ?? { name: "HEAD", id: cli.revision("HEAD") }];
+  const [left, right] = sides.map(({ id, name }) =>
+    peelTo(store, id, "commit") ?? die(`'${name}' is not a commit`)
+  );
+  const id = mergeBases(store, left!, [right!])[0] ??
+    die(`${sides.map(({ name }) => name).join(" and ")} have no common ancestor`);
+  return given.with(0, { ...given[0]!, id });
+}
+
+function showPairs({ cli, diff }: Request, pairs: DiffPair[], unchanged: DiffPair[] = []): number {
+  return diffResult(cli, diff, diff.process(cli, pairs, unchanged), false);
+}
+
+/** Compares a blob with another, or with a file. */
+function compareBlob(request: Request): number {
+  const { cli, operands, paths } = request;
+  const [old, other] = operands.map(({ id, name }): DiffFile => (
+    { path: /:(.*)/s.exec(name)?.[1] ?? id, mode: blobMode(cli, name), id, idKnown: true }
+  )) as [DiffFile, DiffFile?];
+  if (other !== undefined) {
+    return showPairs(
+      request,
+      old.id === other.id && old.mode === other.mode ? [] : [makePair(old, other)],
     );
   }
-  const revs = parseRevs(cli, args, { takesValue: VALUE_OPTIONS });
-  const { diff: d, rest } = parseDiffOptions(cli, revs.rest);
-  d.runsPrograms = d.convertsText = true;
-  d.applyConfig(cli);
-  let mergeBase = false;
-  let base = 0;
-  let showsIntended = false;
-  for (const option of rest) {
-    if (option === "--merge-base") mergeBase = true;
-    else if (option === "--ita-visible-in-index") showsIntended = true;
-    else if (STAGES.has(option)) base = STAGES.get(option)!;
-    else if (option !== "-q" && option !== "-0") {
-      throw usageError(`error: Unknown option ${option}`, USAGE);
-    }
-  }
-  if (revs.symmetric !== undefined && revs.include.length > 2) throw usageError("", USAGE);
-  if (!d.given) d.patch = true;
-  const { repo } = cli;
-  const store = repo.objects;
-  const pathspec = revs.paths.length > 0 ? makePathspec(cli, revs.paths) : undefined;
-  const trees: ObjectId[] = [];
-  const blobs: { id: ObjectId; name: ByteString }[] = [];
-  const take = (id: ObjectId, name: ByteString): void => {
-    const type = store.describe(peelTo(store, id, "any") ?? id)?.type;
-    if (type === "blob") blobs.push({ id, name });
-    else trees.push(peelTo(store, id, "tree") ?? die(`Cannot read the tree ${id}`));
-  };
-  if (revs.symmetric !== undefined) {
-    const bases = mergeBases(store, revs.symmetric[0], [revs.symmetric[1]]);
-    if (bases.length === 0) {
-      die(`The two sides of ${revs.symmetric.join("...")} have no common ancestor`);
-    }
-    take(bases[0]!, "");
-    take(revs.symmetric[1], "");
-  } else {
-    for (const { id, name } of revs.names) take(id, name);
-  }
-  if (mergeBase && revs.names.length > 0) {
-    const a = peelTo(store, revs.names[0]!.id, "commit")!;
-    const b = revs.names[1] === undefined
-      ? cli.revision("HEAD")
-      : peelTo(store, revs.names[1].id, "commit")!;
-    trees[0] =
-      commitLinks(store, mergeBases(store, a, [b])[0] ?? die("The commits have no common ancestor"))
-        .tree;
-  }
-  const comparesBlobs = blobs.length + revs.paths.length === 2 && trees.length === 0;
-  if (blobs.length > 2) die(`Only two blobs can be compared, and '${blobs[2]!.name}' is a third`);
-  if (blobs.length > 0 && !comparesBlobs) throw usageError("", USAGE);
 
-  let pairs: DiffPair[];
-  const unchanged: DiffPair[] = [];
-  if (blobs.length === 2) {
-    const file = (blob: { id: ObjectId; name: ByteString }): DiffFile => {
-      const path = blob.name.includes(":") ? blob.name.slice(blob.name.indexOf(":") + 1) : blob.id;
-      return { path, mode: blobMode(cli, blob.name), id: blob.id, idKnown: true };
-    };
-    const [old, next] = [file(blobs[0]!), file(blobs[1]!)];
-    pairs = old.id === next.id && old.mode === next.mode ? [] : [makePair(old, next)];
-  } else if (blobs.length === 1 && revs.paths.length === 1) {
-    const path = cli.pathArgument(revs.paths[0]!);
-    const info = lstat(repo.worktreePath(path));
-    const oldMode = blobMode(cli, blobs[0]!.name);
-    const trustsMode = cli.config.bool("core.filemode", true);
-    const mode = info === undefined ? oldMode : worktreeMode(info, oldMode, trustsMode);
-    pairs = [{
-      old: {
-        path,
-        mode: blobs[0]!.name.includes(":") ? oldMode : mode,
-        id: blobs[0]!.id,
-        idKnown: true,
-      },
-      new: {
-        path,
-        mode,
-        id: repo.algorithm.zero,
-        idKnown: false,
-        load: () =>
-          info?.isFile || info?.isSymlink
-            ? readWorktreeFile(repo, path, mode)
-            : die(`Cannot pack ${path}: the object is missing or damaged`),
-      },
-      status: "M",
-      score: 0,
-    }];
-  } else if (trees.length >= 2) {
-    const [a, b] =
-      trees.length === 2 && revs.names[0]?.negative !== true && revs.names[1]?.negative === true
-        ? [trees[1]!, trees[0]!]
-        : [trees[0]!, trees[1]!];
-    if (trees.length > 2) {
-      if (d.combined === "") d.setMerges("cc", "merges");
-      // `<merge>^!` lists the parents first.
-      const merge = Math.max(0, revs.names.findIndex(({ negative }) => !negative));
-      const parents = trees.filter((_, at) => at !== merge);
-      cli.out(combinedDiff(cli, parents, trees[merge]!, d, pathspec, { rawFull: false }));
-      return 0;
-    }
-    pairs = diffTrees(store, a, b, { pathspec });
-    if (d.copies === "harder") {
-      unchanged.push(
-        ...diffTrees(store, a, b, { unchanged: true }).filter((pair) => pair.status === ""),
-      );
-    }
-  } else {
-    const index = repo.readIndex();
-    // The index is not written back, so this only shows such entries as the empty files that they name.
-    for (const entry of showsIntended ? index.entries : []) entry.intentToAdd = false;
-    if (trees.length === 1 || d.cached) {
-      const head = trees[0] ??
-        (repo.head() === undefined ? undefined : commitLinks(store, repo.head()!).tree);
-      if (!d.cached) cli.needWorkTree();
-      d.mnemonicPrefixes(cli, "c/", d.cached ? "i/" : "w/");
-      pairs = diffTreeIndex(repo, head, index, { cached: d.cached, pathspec });
-    } else {
-      cli.needWorkTree();
-      d.mnemonicPrefixes(cli, "i/", "w/");
-      pairs = diffIndexWorktree(repo, index, pathspec);
-      pairs = unmergedPairs(cli, index, pairs, base, d);
-    }
+  const file = worktreeFile(cli, cli.pathArgument(paths[0]!), old.mode);
+  const hasPath = operands[0]!.name.includes(":");
+  return showPairs(request, [
+    makePair(hasPath ? old : { ...old, path: file.path, mode: file.mode }, file),
+  ]);
+}
+
+function worktreeFile({ repo, config }: Cli, path: ByteString, knownMode: number): DiffFile {
+  const info = lstat(repo.worktreePath(path));
+  if (!info?.isFile && !info?.isSymlink) {
+    die(`Cannot compare '${path}': it is not a file in the working tree`);
   }
-  if (
-    pairs.some((pair) => pair.status === "U") && d.patch && trees.length === 0 && !d.cached &&
-    base === 0 && !rest.includes("-0")
-  ) {
-    return showUnmerged(cli, d, pairs);
+
+  const mode = worktreeMode(info, knownMode, config.bool("core.filemode", true));
+  return {
+    path,
+    mode,
+    id: repo.algorithm.zero,
+    idKnown: false,
+    load: () => readWorktreeFile(repo, path, mode),
+  };
+}
+
+function compareTrees(request: Request): number {
+  const { cli: { repo: { objects } }, diff, operands, pathspec } = request;
+  const [a, b] = operands.toSorted((x, y) => Number(y.negative) - Number(x.negative)).map((
+    { id },
+  ) => id);
+  const all = diff.copies === "harder" ? diffTrees(objects, a, b, { unchanged: true }) : [];
+
+  return showPairs(
+    request,
+    diffTrees(objects, a, b, { pathspec }),
+    all.filter(({ status }) => status === ""),
+  );
+}
+
+function compareMerge({ cli, diff, operands, pathspec }: Request): number {
+  // `<merge>^!` lists the parents first.
+  const merge = operands.find(({ negative }) => !negative) ?? operands[0]!;
+  const parents = operands.filter((operand) => operand !== merge).map(({ id }) => id);
+
+  if (diff.combined === "") diff.setMerges("cc", "merges");
+  cli.out(combinedDiff(cli, parents, merge.id, diff, pathspec, { rawFull: false }));
+  return 0;
+}
+
+function indexFor({ cli, diff, flags }: Request): GitIndex {
+  if (!diff.cached) cli.needWorkTree();
+  const index = cli.repo.readIndex();
+
+  // The index is not written back, so this only shows such entries as the empty files that they name.
+  for (const entry of flags.includes("--ita-visible-in-index") ? index.entries : []) {
+    entry.intentToAdd = false;
   }
-  return diffResult(cli, d, d.process(cli, pairs, unchanged), false);
+  return index;
+}
+
+/** Compares the index or the working tree with a tree. */
+function compareWithTree(request: Request): number {
+  const { cli, diff, diff: { cached }, operands, pathspec } = request;
+  const tree = operands[0]?.id ?? headTree(cli);
+
+  diff.mnemonicPrefixes(cli, "c/", cached ? "i/" : "w/");
+  return showPairs(request, diffTreeIndex(cli.repo, tree, indexFor(request), { cached, pathspec }));
+}
+
+function compareWithIndex(request: Request): number {
+  const { cli, diff, flags, pathspec } = request;
+  const index = indexFor(request);
+  const stage = flags.flatMap((flag) => STAGES.get(flag) ?? []).at(-1) ?? 0;
+  const pairs = unmergedPairs(
+    cli,
+    index,
+    diffIndexWorktree(cli.repo, index, pathspec),
+    stage,
+    diff,
+  );
+  const combines = diff.patch && stage === 0 && !flags.includes("-0") &&
+    pairs.some(({ status }) => status === "U");
+
+  diff.mnemonicPrefixes(cli, "i/", "w/");
+  return combines ? showUnmerged(cli, diff, pairs) : showPairs(request, pairs);
 }
 
 /** The mode of a blob that is named as `<tree>:<path>` or `:[<stage>:]<path>`; else that of a file. */

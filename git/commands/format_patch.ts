@@ -4,33 +4,28 @@
  * @module
  */
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
-import { type ByteString, concatBytes } from "../_bytes.ts";
+import { type ByteString, concatBytes, fromByteString, joinLines } from "../_bytes.ts";
 import { makeDirectories, nativePath } from "../_files.ts";
 import { parseBool } from "../config.ts";
 import { formatDate } from "../date.ts";
 import { patchId } from "../diff/patch_id.ts";
 import { diffTrees } from "../diff/tree_diff.ts";
 import { unlessFailing } from "../errors.ts";
-import { commitLinks, isAncestor, mergeBases } from "../merge_base.ts";
+import { commitLinks, mergeBases } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo, readCommit } from "../objects/object_store.ts";
 import { type Commit, parseSignature, type Signature } from "../objects/objects.ts";
 import type { Pathspec } from "../pathspec.ts";
-import { foldWords, subjectOf } from "../pretty.ts";
+import { charsetFields, foldWords, subjectOf } from "../pretty.ts";
 import { walkCommits, type WalkedCommit } from "../rev_list.ts";
 import type { DiffOutput } from "../verbs/diff_output.ts";
 import { outputOf } from "../verbs/nested.ts";
 import { makePathspec, parseRevs, type RevArguments } from "../verbs/revisions.ts";
-import { die, Exit } from "../verbs/context.ts";
+import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
 import { parseDiffOptions } from "./_diff_arguments.ts";
 import { type LogSettings, parseLogOptions } from "./_log_options.ts";
-import {
-  CommitPrinter,
-  type MailSettings,
-  MIME_BOUNDARY_LEADER,
-  threadHeaders,
-} from "./_commit_printer.ts";
+import { CommitPrinter, envelope, type MailSettings } from "./_commit_printer.ts";
 import { optionTable } from "./_option_table.ts";
 import { namesNothing, VALUE_OPTIONS } from "./_revision_arguments.ts";
 
@@ -70,7 +65,6 @@ interface PatchOptions {
   always: boolean;
   noStat: boolean;
   quiet: boolean;
-  description: ByteString;
   /** The commit that the series applies to, or `auto`. */
   base: ByteString | undefined;
 }
@@ -169,7 +163,6 @@ function parsePatchOptions(cli: Cli, args: readonly ByteString[]): [PatchOptions
     always: false,
     noStat: false,
     quiet: false,
-    description: "",
     base: undefined,
   };
   const coverSetting = config.entry("format.coverletter");
@@ -217,226 +210,274 @@ function addresses(label: string, list: readonly ByteString[]): ByteString {
   return list.length === 0 ? "" : `${label}: ${list.join(`,\n${" ".repeat(label.length + 2)}`)}\n`;
 }
 
-/** `git format-patch` */
-export async function run(cli: Cli, args: ByteString[]): Promise<number> {
+/** A command line, parsed. */
+interface Request {
+  readonly o: PatchOptions;
+  readonly revs: RevArguments;
+  readonly diff: DiffOutput;
+  readonly settings: LogSettings;
+  readonly pathspec: Pathspec | undefined;
+}
+
+/** A mail of the series. The cover letter has no commit. */
+interface Letter extends MailSettings {
+  readonly commit: WalkedCommit | undefined;
+}
+
+function parseRequest(cli: Cli, args: ByteString[]): Request {
   const [o, rest] = parsePatchOptions(cli, args);
   const revs = parseRevs(cli, rest, { takesValue: VALUE_OPTIONS });
   const { diff, rest: logArguments } = parseDiffOptions(cli, revs.rest);
-  const settings = parseLogOptions(cli, logArguments);
-  if (settings.rest.length > 0) {
-    throw new Exit(128, `fatal: Unknown argument ${settings.rest[0]}\n`);
-  }
-  if (diff.nameOnly) die("Cannot use --name-only: a mail needs the whole patch");
-  if (diff.nameStatus) die("Cannot use --name-status: a mail needs the whole patch");
-  if (diff.check) die("Cannot use --check: a mail needs the whole patch");
-  const store = cli.repo.objects;
-  const pathspec = revs.paths.length > 0 ? makePathspec(cli, revs.paths) : undefined;
-  const commits = chooseCommits(cli, o, revs, settings, pathspec);
+  const given = parseLogOptions(cli, logArguments);
 
-  const total = commits.length;
-  if (total === 0) return 0;
-  let baseInfo = o.base === undefined
-    ? ""
-    : await describeBase(cli, o.base, commits.map(({ id }) => id));
+  const [, refusal] = ([
+    [given.rest.length > 0, `Unknown argument ${given.rest[0]}`],
+    [
+      diff.check || diff.nameOnly || diff.nameStatus,
+      "A mail needs the whole patch, so --check, --name-only and --name-status cannot be used",
+    ],
+    [o.keepSubject && o.numbered, "Cannot combine -n with -k"],
+  ] as const).find(([applies]) => applies) ?? [];
+  if (refusal !== undefined) die(refusal);
+
+  const { showNotes = false, notesRefs, defaultNotes } = given.showNotes === undefined
+    ? parseLogOptions(cli, notesOptions(cli))
+    : given;
+  const pretty = given.pretty === "mboxrd" ? "mboxrd" : "email";
+  return {
+    o,
+    revs,
+    diff: suitedToMail(cli, diff, o),
+    settings: { ...given, pretty, showNotes, notesRefs, defaultNotes },
+    pathspec: revs.paths.length > 0 ? makePathspec(cli, revs.paths) : undefined,
+  };
+}
+
+function suitedToMail(cli: Cli, diff: DiffOutput, { binary, noStat }: PatchOptions): DiffOutput {
+  diff.color ??= "never";
+  diff.output.binary = binary;
+  diff.output.statWidth ??= MAIL_WIDTH;
+
   if (!diff.noPatch) {
     // Statistics come by default, unless another summary was chosen.
     diff.patch = false;
-    if (!o.noStat && !diff.anyOutput) diff.stat = diff.summary = true;
+    if (!noStat && !diff.anyOutput) diff.stat = diff.summary = true;
     diff.patch = diff.given = true;
   }
-  diff.output.binary = o.binary;
-  diff.output.statWidth ??= MAIL_WIDTH;
-  diff.color ??= "never";
   diff.applyConfig(cli);
-  if (o.coverAuto && total > 1) o.cover = true;
-  const numbered = o.numbered ?? (total > 1 || o.cover);
-  settings.pretty = settings.pretty === "mboxrd" ? "mboxrd" : "email";
-  if (settings.showNotes === undefined) {
-    const { showNotes = false, notesRefs, defaultNotes } = parseLogOptions(cli, notesOptions(cli));
-    Object.assign(settings, { showNotes, notesRefs, defaultNotes });
-  }
-  if (o.keepSubject && o.numbered === true) {
-    throw new Exit(128, "fatal: Cannot combine -n with -k\n");
-  }
-  const fileName = (nr: number, subject: ByteString): ByteString => {
-    const version = o.reroll === "" ? "" : `${sanitised(`v${o.reroll}`)}-`;
-    if (o.numberedFiles) return String(nr);
-    const longest = o.nameLength - o.suffix.length - 1;
-    return `${version}${String(nr).padStart(4, "0")}-${sanitised(subject)}`.slice(0, longest) +
-      o.suffix;
+  return diff;
+}
+
+/** The ends of the range to send. The manual's `<since>` is short for `<since>..HEAD`. */
+function rangeOf(
+  cli: Cli,
+  { o, revs, settings }: Request,
+): { include: ObjectId[]; exclude: ObjectId[] } {
+  const commits = (ids: ObjectId[]) =>
+    ids.flatMap((id) => peelTo(cli.repo.objects, id, "commit") ?? []);
+  const named = revs.include.map(({ id }) => id);
+  const isSince = revs.names.length === 1 && revs.exclude.length === 0 && !o.root &&
+    settings.maxCount < 0;
+
+  return {
+    include: commits(isSince || namesNothing(revs) ? [cli.revision("HEAD")] : named),
+    exclude: commits(isSince ? named : revs.exclude),
   };
-  const mail: MailSettings = {
-    subjectPrefix: o.keepSubject ? "" : o.prefix,
-    nr: o.startNumber,
-    total: numbered && !o.keepSubject ? total + o.startNumber - 1 : 0,
-    extraHeaders: o.headers + addresses("To", o.to) + addresses("Cc", o.cc),
-    mimeBoundary: o.attach === undefined ? undefined : o.boundary,
+}
+
+/** The commits to send, oldest first. */
+function seriesOf(cli: Cli, request: Request): WalkedCommit[] {
+  const { o, settings, pathspec } = request;
+  const store = cli.repo.objects;
+  const { include, exclude } = rangeOf(cli, request);
+  const candidates = [
+    ...walkCommits(store, { include, exclude, pathspec, ...settings.walk, maxParents: 1 }),
+  ];
+
+  const upstream = o.ignoreIfInUpstream
+    ? [...walkCommits(store, { include: exclude, exclude: include })]
+    : [];
+  const known = new Set(upstream.flatMap(({ id }) => patchId(store, id) ?? []));
+  return candidates.filter(({ id }) => known.size === 0 || !known.has(patchId(store, id) ?? ""))
+    .slice(0, settings.maxCount < 0 ? undefined : settings.maxCount).reverse();
+}
+
+function fileNameOf(o: PatchOptions, number: number, subject: ByteString): ByteString {
+  if (o.numberedFiles) return String(number);
+
+  const version = o.reroll === "" ? [] : [sanitised(`v${o.reroll}`)];
+  const stem = [...version, String(number).padStart(4, "0"), sanitised(subject)].join("-");
+  return stem.slice(0, o.nameLength - o.suffix.length - 1) + o.suffix;
+}
+
+/** Puts words in brackets, as in `[PATCH 2/3] `. No words need no brackets. */
+function subjectTag(words: readonly ByteString[]): ByteString {
+  return words.filter((word) => word !== "").join(" ").replace(/.+/s, "[$&] ");
+}
+
+/** Numbers, names and threads all mails, before any is written. */
+function planLetters(cli: Cli, o: PatchOptions, series: readonly WalkedCommit[]): Letter[] {
+  const store = cli.repo.objects;
+  const hasCover = o.cover || (o.coverAuto && series.length > 1);
+  const commits = hasCover ? [undefined, ...series] : series;
+  const last = String(o.startNumber + series.length - 1);
+  const isNumbered = o.numbered ?? commits.length > 1;
+
+  const ids = (o.thread === "" ? [] : commits).map((commit) => {
+    const { time } = commitLinks(store, (commit ?? series.at(-1)!).id);
+    return `${commit?.id ?? "cover"}.${time}.git.${parseSignature(cli.ident("committer")).email}`;
+  });
+  // A shallow thread hangs from the cover letter, or else `--in-reply-to`, or else the first patch.
+  const outside = o.inReplyTo === undefined ? [] : [o.inReplyTo];
+  const answered = o.thread === "deep" ? ids : ids.slice(0, hasCover ? 1 : 1 - outside.length);
+
+  const shared = sharedSettings(cli, o);
+  return commits.map((commit, i) => {
+    const number = commit ? o.startNumber + i - Number(hasCover) : 0;
+    const position = isNumbered ? `${String(number).padStart(last.length, "0")}/${last}` : "";
+    const subject = commit ? subjectOf(readCommit(store, commit.id).message) : "cover-letter";
+    return {
+      ...shared,
+      commit,
+      fileName: fileNameOf(o, number, subject),
+      subjectPrefix: subjectTag(o.keepSubject ? [] : [o.prefix, position]),
+      messageId: ids[i],
+      references: [...outside, ...answered.slice(0, i)],
+    };
+  });
+}
+
+function sharedSettings(
+  cli: Cli,
+  o: PatchOptions,
+): Omit<MailSettings, "fileName" | "subjectPrefix"> {
+  return {
     attach: o.attach ?? false,
-    fileName: (_id, commit) => fileName(mail.nr, subjectOf(commit.message)),
+    boundary: o.attach === undefined ? undefined : `------------${o.boundary}`,
     from: o.from,
     keepSubject: o.keepSubject,
-    zeroCommit: o.zeroCommit,
     signoff: o.signoff ? cli.ident("committer").replace(/ \d+ [+-]\d+$/, "") : undefined,
-    references: o.inReplyTo === undefined ? [] : [o.inReplyTo],
+    userHeaders: o.headers + addresses("To", o.to) + addresses("Cc", o.cc),
+    zeroCommit: o.zeroCommit,
   };
-  const tree = new CommitPrinter(cli, settings, diff, {
-    pathspec,
-    verbose: true,
-    always: o.always,
-    diff: true,
-    showRoot: true,
-    mail,
-  });
-  const ordered = [...commits].reverse();
-  const write = (name: ByteString, body: () => boolean): boolean => {
-    if (o.stdout) return body();
-    const parts: Uint8Array[] = [];
-    const previous = cli.capture;
-    cli.capture = (data) => void parts.push(data.slice());
-    const shown = body();
+}
+
+/** The mail of a commit, without its ending. It is empty for a commit that changes nothing. */
+function patchMail(cli: Cli, { o, settings, diff, pathspec }: Request, mail: Letter): Uint8Array {
+  const options = { pathspec, mail, always: o.always, verbose: true, diff: true, showRoot: true };
+  const parts: Uint8Array[] = [];
+  const previous = cli.capture;
+
+  cli.capture = (data) => void parts.push(data.slice());
+  try {
+    new CommitPrinter(cli, settings, diff, options).show(mail.commit!);
+  } finally {
     cli.capture = previous;
-    tree.shownOne = false;
-    if (!shown) return false;
-    const directory = o.directory ?? "";
-    const shownName = directory === "" ? name : `${directory.replace(/\/$/, "")}/${name}`;
-    const path = cli.fileArgument(shownName);
-    makeDirectories(path.replace(/\/[^/]*$/, ""));
-    Deno.writeFileSync(nativePath(path), concatBytes(parts));
-    if (!o.quiet) cli.out(`${shownName}\n`);
-    return true;
-  };
-  // It goes into the first mail only.
-  const showBase = (): void => {
-    cli.out(baseInfo);
-    baseInfo = "";
-  };
-  const signature = (): void => {
-    if (o.signature !== "") cli.out(`-- \n${o.signature.replace(/\n?$/, "\n")}\n`);
-  };
-  const messageId = (id: ObjectId, time: number): ByteString =>
-    `${id}.${time}.git.${parseSignature(cli.ident("committer")).email}`;
-  if (o.cover) {
-    const saved = mail.nr;
-    mail.nr = 0 + o.startNumber - 1;
-    const head = commits[0]!.id;
-    if (o.thread !== "") mail.messageId = messageId("cover", commitLinks(store, head).time);
-    write(
-      o.numberedFiles ? "0" : fileName(mail.nr, "cover-letter"),
-      () => {
-        coverLetter(cli, { mail, head, ordered, diff, pathspec, o });
-        showBase();
-        signature();
-        return true;
-      },
-    );
-    mail.nr = saved;
   }
-  for (const commit of ordered) {
-    if (o.thread !== "") {
-      // A shallow thread answers the cover letter, or else its first mail.
-      const { messageId: previous, references = [] } = mail;
-      const answersPrevious = o.thread === "deep" || references.length === 0 ||
-        (o.cover && commit === ordered[0]);
-      if (previous !== undefined && answersPrevious) mail.references = [...references, previous];
-      mail.messageId = messageId(commit.id, commitLinks(store, commit.id).time);
-    }
-    write(fileName(mail.nr, subjectOf(readCommit(store, commit.id).message)), () => {
-      const shown = tree.show(commit);
-      if (!shown) return false;
-      showBase();
-      if (mail.mimeBoundary !== undefined) {
-        cli.out(`\n--${MIME_BOUNDARY_LEADER}${mail.mimeBoundary}--\n\n\n`);
-      } else signature();
-      return true;
-    });
-    mail.nr++;
+  return concatBytes(parts);
+}
+
+function subjectsByAuthor(commits: readonly Commit[]): ByteString[] {
+  const groups = new Map<ByteString, ByteString[]>();
+  for (const { author, message } of commits) {
+    const line = foldWords("  ", subjectOf(message), MAIL_WIDTH, "    ");
+    getOrInsert(groups, parseSignature(author).name, () => []).push(line);
   }
-  return 0;
+
+  return [...groups].sort(([a], [b]) => a < b ? -1 : 1)
+    .flatMap(([name, lines]) => [`${name} (${lines.length}):`, ...lines, ""]);
+}
+
+/** The statistics of a whole series, if it starts from one commit. */
+function totalStatistics(
+  cli: Cli,
+  { diff, pathspec }: Request,
+  ids: readonly ObjectId[],
+): ByteString[] {
+  const store = cli.repo.objects;
+  const starts = new Set(ids.flatMap((id) => commitLinks(store, id).parents));
+  for (const id of ids) starts.delete(id);
+  if (starts.size !== 1) return [];
+
+  const [before, after] = [...starts, ids.at(-1)!].map((id) => commitLinks(store, id).tree);
+  const stats = Object.assign(diff.onlyStats(), { stat: true, summary: true });
+  return [
+    stats.show(cli, stats.process(cli, diffTrees(store, before, after, { pathspec })), false),
+  ];
 }
 
 function coverLetter(
   cli: Cli,
-  what: {
-    mail: MailSettings;
-    head: ObjectId;
-    ordered: readonly { id: ObjectId }[];
-    diff: DiffOutput;
-    pathspec: ReturnType<typeof makePathspec> | undefined;
-    o: PatchOptions;
-  },
-): void {
-  const { mail, head, ordered, diff, pathspec, o } = what;
-  const store = cli.repo.objects;
-  const who = parseSignature(cli.ident("committer"));
-  const width = String(mail.total).length;
-  const prefix = mail.total > 0
-    ? `[${o.prefix} ${String(mail.nr).padStart(width, "0")}/${mail.total}] `
-    : `[${o.prefix}] `;
-  const commits = ordered.map(({ id }): Commit => readCommit(store, id));
-  const plain = commits.some((commit) => /[\x80-\xff]/.test(commit.message))
-    ? "MIME-Version: 1.0\nContent-Type: text/plain; charset=UTF-8\nContent-Transfer-Encoding: 8bit\n"
-    : "";
-  cli.out(
-    `From ${o.zeroCommit ? cli.repo.algorithm.zero : head} Mon Sep 17 00:00:00 2001\n` +
-      threadHeaders(mail) +
-      `From: ${who.name} <${who.email}>\nDate: ${
-        formatDate(who.time, who.zone, { type: "rfc" })
-      }\nSubject: ${prefix}*** SUBJECT HERE ***\n${plain}${mail.extraHeaders}\n*** BLURB HERE ***\n\n`,
-  );
-  const groups = new Map<ByteString, ByteString[]>();
-  for (const commit of commits) {
-    const { name } = parseSignature(commit.author);
-    getOrInsert(groups, name, () => []).push(subjectOf(commit.message));
-  }
-  for (const [name, subjects] of [...groups].sort(([a], [b]) => (a < b ? -1 : 1))) {
-    cli.out(`${name} (${subjects.length}):\n`);
-    for (const subject of subjects) cli.out(`${foldWords("  ", subject, MAIL_WIDTH, "    ")}\n`);
-    cli.out("\n");
-  }
-  // Statistics over all of it, when there is one place it starts from.
-  const listed = new Set(ordered.map(({ id }) => id));
-  const [origin, ...others] = new Set(
-    commits.flatMap(({ parents }) => parents).filter((id) => !listed.has(id)),
-  );
-  if (origin === undefined || others.length > 0) return;
-  const pairs = diffTrees(
-    store,
-    commitLinks(store, origin).tree,
-    commitLinks(store, head).tree,
-    { pathspec },
-  );
-  const stats = diff.onlyStats();
-  stats.stat = stats.summary = true;
-  cli.out(`${stats.show(cli, stats.process(cli, pairs), false)}\n`);
+  request: Request,
+  letter: Letter,
+  ids: readonly ObjectId[],
+): Uint8Array {
+  const { name, email, time, zone } = parseSignature(cli.ident("committer"));
+  const commits = ids.map((id) => readCommit(cli.repo.objects, id));
+  const lines = [
+    `From: ${name} <${email}>`,
+    `Date: ${formatDate(time, zone, { type: "rfc" })}`,
+    `Subject: ${letter.subjectPrefix}*** SUBJECT HERE ***`,
+    ...charsetFields(commits.map(({ message }) => message).join(""), "UTF-8"),
+    letter.userHeaders,
+    "*** BLURB HERE ***\n",
+    ...subjectsByAuthor(commits),
+    ...totalStatistics(cli, request, ids),
+  ];
+  return fromByteString(envelope(ids.at(-1)!, letter) + joinLines(lines));
+}
+
+function endingOf({ commit, boundary }: Letter, signature: ByteString): ByteString {
+  if (commit && boundary) return `\n--${boundary}--\n\n\n`;
+  return signature && `-- \n${signature.replace(/\n?$/, "\n")}\n`;
+}
+
+/** The commits that a value of `--base` may mean. */
+function baseCandidates(cli: Cli, name: ByteString, series: ObjectId[]): ObjectId[] {
+  const isAuto = name === "auto";
+  const named = unlessFailing(() => cli.tryCommit(isAuto ? "@{upstream}" : name));
+  if (named === undefined) return [];
+  return isAuto ? mergeBases(cli.repo.objects, named, series) : [named];
 }
 
 /** The lines of `--base`: the commit, and the patches between it and the series. */
-async function describeBase(cli: Cli, name: ByteString, series: ObjectId[]): Promise<ByteString> {
-  const store = cli.repo.objects;
-  const base = name === "auto"
-    ? upstreamBase(cli, series)
-    : cli.tryCommit(name) ?? die(`Cannot find a commit named '${name}'`);
-  if (!series.every((id) => isAncestor(store, base, id))) {
-    die("The commits to send do not descend from the base");
+async function baseLines(cli: Cli, name: ByteString, series: ObjectId[]): Promise<ByteString> {
+  const exclude = baseCandidates(cli, name, series);
+  if (exclude.length !== 1) {
+    const missing = name === "auto"
+      ? "the one commit at which the branch left its upstream"
+      : `'${name}'`;
+    die(`Cannot find ${missing}; name the base with --base=COMMIT`);
   }
-  if (series.includes(base)) die("The base must be older than all commits to send");
 
-  let text = `\nbase-commit: ${base}\n`;
-  const walk = walkCommits(store, {
-    include: series,
-    exclude: [base],
-    maxParents: 1,
-    order: "topo",
-    reverse: true,
-  });
-  for (const { id } of [...walk].filter(({ id }) => !series.includes(id))) {
-    const input = asHashed(
-      await outputOf(cli, ["diff-tree", "-p", "-M", "--full-index", "--root", id]),
-    );
-    const [patch] = (await outputOf(cli, ["patch-id", "--stable"], { input })).split(" ");
-    text += `prerequisite-patch-id: ${patch || cli.repo.algorithm.zero}\n`;
+  // Parents come first, so one pass finds all that descends from the base.
+  const above = [
+    ...walkCommits(cli.repo.objects, { include: series, exclude, order: "topo", reverse: true }),
+  ];
+  const descendants = new Set<ObjectId>();
+  for (const { id } of above) {
+    const { parents } = commitLinks(cli.repo.objects, id);
+    if (parents.some((parent) => parent === exclude[0] || descendants.has(parent))) {
+      descendants.add(id);
+    }
   }
-  return text;
+  if (!series.every((id) => descendants.has(id))) {
+    die("All commits to send must descend from the base");
+  }
+
+  const lines = ["", `base-commit: ${exclude[0]}`];
+  for (
+    const { id } of above.filter(({ id, parents }) => parents.length < 2 && !series.includes(id))
+  ) {
+    lines.push(`prerequisite-patch-id: ${await stablePatchId(cli, id)}`);
+  }
+  return joinLines(lines);
+}
+
+async function stablePatchId(cli: Cli, commit: ObjectId): Promise<string> {
+  const patch = await outputOf(cli, ["diff-tree", "-p", "-M", "--full-index", "--root", commit]);
+  const answer = await outputOf(cli, ["patch-id", "--stable"], { input: asHashed(patch) });
+  return answer.split(" ")[0] || cli.repo.algorithm.zero;
 }
 
 /** A patch as Git hashes it for `--base`: no lines about renames, and both names even without a hunk. */
@@ -451,46 +492,47 @@ function asHashed(patch: ByteString): ByteString {
   }).join("");
 }
 
-function upstreamBase(cli: Cli, series: ObjectId[]): ObjectId {
-  const upstream = unlessFailing(() => cli.tryCommit("@{upstream}")) ??
-    die("The branch has no upstream; name the base with --base=COMMIT");
-  const bases = mergeBases(cli.repo.objects, upstream, series);
-  return bases.length === 1 ? bases[0]! : die(
-    "The branch and its upstream have no single common ancestor; name the base with " +
-      "--base=COMMIT",
-  );
+/** The destination of finished mails. */
+type Outbox = (letter: Letter, content: Uint8Array) => void;
+
+function streamOutbox(cli: Cli, { diff }: Request): Outbox {
+  let gap = "";
+  return ({ commit }, content) => {
+    if (content.length === 0) return;
+    cli.out(gap);
+    cli.out(content);
+    if (commit !== undefined) gap = diff.nul ? "\0" : "\n";
+  };
 }
 
-/** The commits to write, newest first. */
-function chooseCommits(
-  cli: Cli,
-  o: PatchOptions,
-  revs: RevArguments,
-  settings: LogSettings,
-  pathspec: Pathspec | undefined,
-): WalkedCommit[] {
-  const store = cli.repo.objects;
-  if (revs.names.length === 1 && !revs.names[0]!.negative && !o.root && settings.maxCount < 0) {
-    // One revision: what HEAD has that it has not.
-    revs.exclude.push(revs.names[0]!.id);
-    revs.include = [{ id: cli.revision("HEAD"), name: "HEAD" }];
-  } else if (namesNothing(revs)) {
-    revs.include.push({ id: cli.revision("HEAD"), name: "HEAD" });
-  }
+function folderOutbox(cli: Cli, { o }: Request): Outbox {
+  const folder = o.directory ? o.directory.replace(/\/?$/, "/") : "";
+  if (o.directory) makeDirectories(cli.fileArgument(o.directory));
 
-  const exclude = revs.exclude.flatMap((id) => peelTo(store, id, "commit") ?? []);
-  const include = revs.include.flatMap(({ id }) => peelTo(store, id, "commit") ?? []);
-  let commits = [...walkCommits(store, {
-    include,
-    exclude,
-    pathspec,
-    ...settings.walk,
-    maxParents: 1,
-  })];
-  if (o.ignoreIfInUpstream) {
-    const upstream = walkCommits(store, { include: exclude, exclude: include });
-    const applied = new Set([...upstream].flatMap(({ id }) => patchId(store, id) ?? []));
-    commits = commits.filter(({ id }) => !applied.has(patchId(store, id) ?? ""));
+  return ({ fileName }, content) => {
+    Deno.writeFileSync(nativePath(cli.fileArgument(folder + fileName)), content);
+    if (!o.quiet) cli.out(`${folder}${fileName}\n`);
+  };
+}
+
+/** `git format-patch` */
+export async function run(cli: Cli, args: ByteString[]): Promise<number> {
+  const request = parseRequest(cli, args);
+  const { o } = request;
+  const series = seriesOf(cli, request);
+  const send = (o.stdout ? streamOutbox : folderOutbox)(cli, request);
+  if (series.length === 0) return 0;
+
+  const ids = series.map(({ id }) => id);
+  const postscripts = o.base === undefined ? [] : [await baseLines(cli, o.base, ids)];
+  for (const letter of planLetters(cli, o, series)) {
+    const body = letter.commit
+      ? patchMail(cli, request, letter)
+      : coverLetter(cli, request, letter, ids);
+    const ending = body.length === 0
+      ? ""
+      : (postscripts.pop() ?? "") + endingOf(letter, o.signature);
+    send(letter, concatBytes([body, fromByteString(ending)]));
   }
-  return settings.maxCount >= 0 ? commits.slice(0, settings.maxCount) : commits;
+  return 0;
 }

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { currentBranch, expandRef } from "../revision.ts";
+import { currentBranch } from "../revision.ts";
 import type { ByteString } from "../_bytes.ts";
 import { mergeBases } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
@@ -14,6 +14,7 @@ import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
 import { parseOptions } from "./_options.ts";
 
+const USAGE = "git request-pull [-p] START URL [END]";
 const RULE = `${"-".repeat(64)}\n`;
 /** Ends the name under which `ls-remote` lists the object that a tag leads to. */
 const PEELED = "^{}";
@@ -40,59 +41,97 @@ function findPublished(
   return isAdvertised ? { name: short, id: short } : undefined;
 }
 
+/** The work that is offered, as this repository has it. */
+interface Offer {
+  /** The name of its end, and the commit or tag of that name. */
+  readonly name: ByteString;
+  readonly id: ObjectId;
+  readonly tip: ObjectId;
+  readonly start: ObjectId;
+  readonly base: ObjectId;
+}
+
+function offerOf(cli: Cli, startName: ByteString, name: ByteString): Offer {
+  const commitOf = (name: ByteString) =>
+    cli.tryCommit(name) ?? die(`Cannot find a commit named '${name}'`, 1);
+  const [tip, start] = [commitOf(name), commitOf(startName)];
+  const base = mergeBases(cli.repo.objects, start, [tip])[0] ??
+    die(`${startName} and ${name} have no common ancestor`, 1);
+  return { name, id: cli.revision(name), tip, start, base };
+}
+
+/** The author's own words about the work: the tag's message and the branch's description. */
+function remarksOn({ repo, config }: Cli, { name, id, tip }: Offer): ByteString[] {
+  const branch = name === "HEAD" ? currentBranch(repo) : name;
+  const description = config.get(`branch.${branch}.description`);
+  return [
+    id !== tip && `${readTag(repo.objects, id).message.replace(/^-----BEGIN [^]*/m, "")}\n`,
+    description !== undefined && `About the branch ${branch}:\n\n${description}\n`,
+  ].filter((remark) => remark !== false);
+}
+
+/** The text of the request. Mail robots look for the words in front of the two IDs. */
+async function letterFor(
+  cli: Cli,
+  offer: Offer,
+  address: ByteString,
+  diffOptions: ByteString[],
+): Promise<ByteString> {
+  const { base, start, tip } = offer;
+  const cite = (id: ObjectId) => outputOf(cli, ["show", "-s", "--format=%H:%n%n  %s (%ci)%n", id]);
+  const changes = await outputOf(cli, [
+    "diff",
+    "-M",
+    "--stat",
+    "--summary",
+    ...diffOptions,
+    base,
+    tip,
+  ]);
+  const commits = await outputOf(cli, ["shortlog", `${start}..${tip}`]);
+
+  const opening = `Please pull the changes since commit ${await cite(base)}` +
+    `They are published at this address,\n\n  ${address}\n\n` +
+    `for you to fetch changes up to ${await cite(tip)}`;
+  return [opening, ...remarksOn(cli, offer), commits + changes].join(RULE);
+}
+
+/** The address to pull from, and what is wrong if the offer cannot be had there. */
+async function locate(
+  cli: Cli,
+  offer: Offer,
+  url: ByteString,
+  name: ByteString,
+): Promise<{ address: ByteString; problem: ByteString | undefined }> {
+  const { out } = await nested(cli, ["ls-remote", url], { capture: "stdout" });
+  const found = findPublished(out, name || "HEAD", offer.tip);
+  const ref = found?.name.startsWith("refs/tags/") ? found.name : name;
+  const difference = found
+    ? `At ${url}, ${found.name} points to another object`
+    : `No ref at ${url} points to ${offer.tip}`;
+
+  return {
+    address: `${readRemote(cli.repo, url).urls[0]} ${ref.replace(/^(refs\/)?(heads\/)?/, "")}`,
+    problem: found?.id === offer.id ? undefined : difference,
+  };
+}
+
 /** `git request-pull` */
 export async function run(cli: Cli, args: ByteString[]): Promise<number> {
-  const usage = "git request-pull [-p] START URL [END]";
-  const o = parseOptions(cli, args, [{ names: ["p"] }], usage);
+  const o = parseOptions(cli, args, [{ names: ["p"] }], USAGE);
   const [start, url, end = ""] = o.rest;
   if (start === undefined || url === undefined) {
-    cli.out(`usage: ${usage}\n`);
+    cli.out(`usage: ${USAGE}\n`);
     return 1;
   }
-  const { repo } = cli;
-  const local = end.split(":")[0] || "HEAD", remote = end.split(":").at(-1)!;
-  const [from, head] = [start, local].map((name) =>
-    cli.tryCommit(name) ?? die(`Cannot find a commit named '${name}'`, 1)
-  );
-  const base = mergeBases(repo.objects, from!, [head!])[0] ??
-    die(`${start} and ${local} have no common ancestor`, 1);
-  const git = (...words: ByteString[]) => outputOf(cli, words);
-  const id = cli.revision(local);
-  const listing = (await nested(cli, ["ls-remote", url], { capture: "stdout" })).out;
-  const published = findPublished(listing, remote || "HEAD", head!);
-  const isPublished = published?.id === id;
-  if (!isPublished) {
-    const [ref] = expandRef(repo, local);
-    const full = ref === undefined ? id : repo.refs.resolve(ref.name)!.target;
-    const problem = published === undefined
-      ? `No ref at ${url} points to ${head}`
-      : `At ${url}, ${full} points to another object`;
-    cli.err(
-      `warn: ${problem}\nwarn: Push '${remote || "HEAD"}' there before you send this request\n`,
-    );
-  }
-  const name = (published?.name.startsWith("refs/tags/") ? published.name : remote).replace(
-    /^(refs\/)?(heads\/)?/,
-    "",
-  );
-  const commit = (id: ObjectId) => git("show", "-s", "--format=%H:%n%n  %s (%ci)%n", id);
-  cli.out(
-    `Please pull the changes since commit ${await commit(base)}` +
-      "They are published at this address,\n\n" +
-      `  ${readRemote(repo, url).urls[0]} ${name}\n\n` +
-      `for you to fetch changes up to ${await commit(head!)}${RULE}`,
-  );
-  if (id !== head) {
-    cli.out(`${readTag(repo.objects, id).message.replace(/^-----BEGIN [^]*/m, "")}\n${RULE}`);
-  }
-  const branch = local === "HEAD" ? currentBranch(repo) : local;
-  const description = cli.config.get(`branch.${branch}.description`);
-  if (description !== undefined) {
-    cli.out(`About the branch ${branch}:\n\n${description}\n${RULE}`);
-  }
-  cli.out(
-    await git("shortlog", `${from}..${head}`) +
-      await git("diff", "-M", "--stat", "--summary", ...o.forward("p"), base, head!),
-  );
-  return isPublished ? 0 : 1;
+
+  const [here, there = end] = end.split(":");
+  const offer = offerOf(cli, start, here || "HEAD");
+  const { address, problem } = await locate(cli, offer, url, there);
+  cli.out(await letterFor(cli, offer, address, o.forward("p")));
+  if (problem === undefined) return 0;
+
+  // The warning comes last, where a long request does not scroll it away.
+  cli.err(`warn: ${problem}\nwarn: Push '${there || "HEAD"}' there before you send this request\n`);
+  return 1;
 }

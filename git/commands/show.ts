@@ -3,11 +3,11 @@
  *
  * @module
  */
-import { type ByteString, toByteString } from "../_bytes.ts";
+import { type ByteString, joinLines } from "../_bytes.ts";
 import { currentTime, formatDate } from "../date.ts";
 import { commitLinks } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
-import { readTag, readTree } from "../objects/object_store.ts";
+import { readBlob, readTag, readTree } from "../objects/object_store.ts";
 import { isTreeMode, parseSignature } from "../objects/objects.ts";
 import { makePathspec } from "../verbs/revisions.ts";
 import { die } from "../verbs/context.ts";
@@ -15,88 +15,109 @@ import type { Cli } from "./cli.ts";
 import { CommitPrinter } from "./_commit_printer.ts";
 import { dateMode, namesNothing } from "./_revision_arguments.ts";
 import { logSettings, printHistory } from "./_show_log.ts";
-import { run as lsTree } from "./ls_tree.ts";
+import type { LogSettings } from "./_log_options.ts";
+
+/** An object to show, with the argument that led to it. */
+interface Item {
+  readonly name: ByteString;
+  readonly id: ObjectId;
+  readonly type: "blob" | "commit" | "tag" | "tree";
+}
+
+/** The object of an argument, and after a tag all that it leads to. */
+function itemsOf({ repo: { objects } }: Cli, name: ByteString, first: ObjectId): Item[] {
+  const item = (id: ObjectId): Item => ({
+    name,
+    id,
+    type: objects.describe(id)?.type ?? die(`Cannot find an object named '${name}'`),
+  });
+
+  const items = [item(first)];
+  for (const { id, type } of items) {
+    if (type === "tag") items.push(item(readTag(objects, id).object));
+  }
+  return items;
+}
+
+/** The lines about a tag's maker, as detailed as those about an author in the same style. */
+function taggerLines(cli: Cli, tagger: ByteString, settings: LogSettings): ByteString {
+  const { name, email, time, zone } = parseSignature(tagger);
+  const person = `${name} <${email}>`;
+  const date = formatDate(
+    time,
+    zone,
+    dateMode(cli, settings.date) ?? { type: "default" },
+    currentTime(cli.env),
+  );
+
+  return {
+    email: `From: ${person}\nDate: ${formatDate(time, zone, { type: "rfc" })}\n`,
+    fuller: `Tagger:     ${person}\nTaggerDate: ${date}\n`,
+    medium: `Tagger: ${person}\nDate:   ${date}\n`,
+    oneline: "",
+  }[settings.pretty || "medium"] ?? `Tagger: ${person}\n`;
+}
+
+function viewers(
+  cli: Cli,
+  printer: CommitPrinter,
+  settings: LogSettings,
+): Record<Item["type"], (item: Item) => void> {
+  const store = cli.repo.objects;
+  const seen = new Set<ObjectId>();
+  return {
+    blob: ({ id }) => cli.out(readBlob(store, id)),
+    commit({ id }) {
+      if (!seen.has(id)) printer.show({ id, parents: commitLinks(store, id).parents });
+      seen.add(id);
+    },
+    tag({ id }) {
+      const { tag, tagger, message } = readTag(store, id);
+      printer.showOther(
+        `tag ${tag}`,
+        `${tagger && taggerLines(cli, tagger, settings)}\n${message}`,
+      );
+    },
+    tree({ id, name }) {
+      const entries = readTree(store, id).map(({ name, mode }) =>
+        isTreeMode(mode) ? `${name}/` : name
+      );
+      printer.showOther(`tree ${name}`, `\n${joinLines(entries)}`);
+    },
+  };
+}
+
+/** Parses the options of `log`, whose defaults here are `HEAD`, `--patch` and `--cc`. */
+function showSettings(cli: Cli, args: ByteString[]): ReturnType<typeof logSettings> {
+  const { revs, settings, diff } = logSettings(cli, args);
+  if (settings.graph) die("'git show' draws no graph; use 'git log --graph'");
+
+  if (namesNothing(revs)) {
+    revs.names = [{ name: "HEAD", id: cli.revision("HEAD"), negative: false }];
+    revs.include = revs.names;
+  }
+  if (settings.walk.firstParent) diff.firstParentMerges();
+  else if (diff.impliedPatches === undefined) diff.combined = "cc";
+  if (!diff.given && !diff.quiet) diff.patch = diff.given = true;
+  return { revs, settings, diff };
+}
 
 /** `git show` */
 export function run(cli: Cli, args: ByteString[]): number {
-  const { revs, settings, diff } = logSettings(cli, args);
-  if (settings.walk.firstParent) diff.firstParentMerges();
-  else if (diff.impliedPatches === undefined) diff.combined = "cc";
-  if (settings.graph) die("Cannot combine --no-walk with --graph");
-  if (!diff.given && !diff.quiet) diff.patch = diff.given = true;
-  const store = cli.repo.objects;
-  const names = namesNothing(revs)
-    ? [{ name: "HEAD", id: cli.revision("HEAD"), negative: false }]
-    : revs.names;
-  if (namesNothing(revs)) revs.include = names;
-  if (settings.maxCount >= 0 || names.some((name) => name.negative)) {
-    return printHistory(cli, revs, settings, diff, true);
-  }
-  const pathspec = revs.paths.length > 0 ? makePathspec(cli, revs.paths) : undefined;
-  const tree = new CommitPrinter(cli, settings, diff, {
-    pathspec,
+  const { revs, settings, diff } = showSettings(cli, args);
+  const isRange = settings.maxCount >= 0 || revs.names.some(({ negative }) => negative);
+  if (isRange) return printHistory(cli, revs, settings, diff, true);
+
+  const items = revs.names.flatMap(({ name, id }) => itemsOf(cli, name, id));
+  const printer = new CommitPrinter(cli, settings, diff, {
+    pathspec: revs.paths.length > 0 ? makePathspec(cli, revs.paths) : undefined,
     verbose: true,
     always: diff.pickaxe === undefined && diff.filter === undefined,
     diff: true,
     showRoot: settings.showRoot ?? true,
   });
-  let between = false;
-  const colors = diff.colors(cli);
-  for (const { name, id: start } of names) {
-    let id = start;
-    for (;;) {
-      const object = store.read(id);
-      if (object === undefined) die(`Cannot find an object named '${name}'`);
-      if (object.type === "blob") cli.out(object.data);
-      else if (object.type === "tree") {
-        if (between || tree.shownOne) cli.out("\n");
-        cli.out(`${colors.diff("commit")}tree ${name}${colors.reset}\n\n`);
-        const out: ByteString[] = [];
-        const previous = cli.capture;
-        cli.capture = (data) => void out.push(toByteString(data));
-        lsTree(cli, ["--name-only", "--full-tree", id]);
-        cli.capture = previous;
-        const modes = treeModes(cli, id);
-        cli.out(
-          out.join("").split("\n").filter((line) => line !== "").map((line) =>
-            modes.has(line) ? `${line}/\n` : `${line}\n`
-          ).join(""),
-        );
-        between = true;
-      } else if (object.type === "tag") {
-        const tag = readTag(store, id);
-        if (between || tree.shownOne) cli.out("\n");
-        const who = parseSignature(tag.tagger);
-        cli.out(
-          `${colors.diff("commit")}tag ${tag.tag}${colors.reset}\n${
-            tag.tagger === "" ? "" : `Tagger: ${who.name} <${who.email}>\nDate:   ${
-              formatDate(
-                who.time,
-                who.zone,
-                dateMode(cli, settings.date) ?? { type: "default" },
-                currentTime(),
-              )
-            }\n`
-          }\n${tag.message}`,
-        );
-        tree.shownOne = true;
-        id = tag.object;
-        continue;
-      } else {
-        const { parents } = commitLinks(store, id);
-        tree.graph?.update({ id, parents: [] });
-        tree.show({ id, parents });
-      }
-      break;
-    }
-  }
-  return diff.check && diff.problems ? 2 : 0;
-}
 
-function treeModes(cli: Cli, id: ObjectId): Set<ByteString> {
-  return new Set(
-    readTree(cli.repo.objects, id).filter((entry) => isTreeMode(entry.mode)).map((entry) =>
-      entry.name
-    ),
-  );
+  const view = viewers(cli, printer, settings);
+  for (const item of items) view[item.type](item);
+  return diff.check && diff.problems ? 2 : 0;
 }

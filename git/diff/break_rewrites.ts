@@ -29,38 +29,53 @@ export function breakRewrites(
   pairs: readonly DiffPair[],
   options: BreakOptions = {},
 ): DiffPair[] {
-  const absent = ({ path }: DiffFile) => ({
-    path,
-    mode: 0,
-    id: store.algorithm.zero,
-    idKnown: false,
-  });
+  const minChanged = options.minChanged || FULL_SCORE / 2;
+  const minRemoved = options.minRemoved || FULL_SCORE * 0.6;
+
+  const turnovers = new Map([
+    ...pairs.filter(({ status, old }) => status === "M" && isFileMode(old.mode))
+      .map((pair) => [pair, turnoverOf(store, pair)] as const)
+      .filter(([, { isTelling, changed }]) => isTelling && changed >= minChanged),
+    ...pairs.filter(({ status }) => status === "T").map((pair) => [pair, COMPLETE] as const),
+  ]);
 
   return pairs.flatMap((pair) => {
-    const score = rewriteScore(store, pair, options);
-    if (score === undefined) return pair;
-    return [makePair(pair.old, absent(pair.old)), makePair(absent(pair.new), pair.new)]
-      .map((half) => ({ ...half, score, broken: true }));
+    const removed = turnovers.get(pair)?.removed;
+    if (removed === undefined) return pair;
+    const score = removed < minRemoved ? 0 : removed;
+    return halvesOf(pair, store).map((half) => ({ ...half, score, broken: true }));
   });
 }
 
-/** The score of a pair's halves; `undefined` if it stays whole. */
-function rewriteScore(store: ObjectStore, pair: DiffPair, options: BreakOptions) {
-  if (pair.status === "T") return FULL_SCORE;
-  if (pair.status !== "M" || !isFileMode(pair.old.mode)) return undefined;
+/** How much of a file an edit has replaced. */
+interface Turnover {
+  /** The removed and added bytes, as a score of the larger side. */
+  readonly changed: number;
+  /** The removed bytes, as a score of the old side. */
+  readonly removed: number;
+  /** Whether the file is large enough for the scores to mean something. */
+  readonly isTelling: boolean;
+}
 
-  const before = fileContent(store, pair.old);
-  const after = fileContent(store, pair.new);
-  if (before.length === 0 || Math.max(before.length, after.length) < MIN_REWRITE_BYTES) {
-    return undefined;
-  }
+const COMPLETE: Turnover = { changed: FULL_SCORE, removed: FULL_SCORE, isTelling: true };
 
-  const { kept, removed, added } = changedBytes(before, after);
-  const extent = (removed + added) * FULL_SCORE / (kept + Math.max(removed, added));
-  if (extent < (options.minChanged || FULL_SCORE / 2)) return undefined;
+function turnoverOf(store: ObjectStore, pair: DiffPair): Turnover {
+  const { kept, removed, added } = changedBytes(
+    fileContent(store, pair.old),
+    fileContent(store, pair.new),
+  );
+  const larger = kept + Math.max(removed, added);
+  return {
+    changed: (removed + added) * FULL_SCORE / larger,
+    removed: Math.floor(removed * FULL_SCORE / (kept + removed)),
+    isTelling: kept + removed > 0 && larger >= MIN_REWRITE_BYTES,
+  };
+}
 
-  const gone = Math.floor(removed * FULL_SCORE / (kept + removed));
-  return gone >= (options.minRemoved || FULL_SCORE * 0.6) ? gone : 0;
+/** A pair as the removal of its old file and the addition of its new one. */
+export function halvesOf(pair: DiffPair, { algorithm }: ObjectStore): DiffPair[] {
+  const absent = ({ path }: DiffFile) => ({ path, mode: 0, id: algorithm.zero, idKnown: false });
+  return [makePair(pair.old, absent(pair.new)), makePair(absent(pair.old), pair.new)];
 }
 
 /** Puts the parts of pairs together for which no rename was found. */

@@ -3,9 +3,7 @@
  *
  * @module
  */
-import { zlib } from "../_builtins.ts";
-import { type ByteString, ByteWriter, equalBytes, toByteString } from "../_bytes.ts";
-import { DeltaIndex } from "../objects/delta.ts";
+import { type ByteString, ByteWriter, equalBytes, joinLines, toByteString } from "../_bytes.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import type { ObjectStore } from "../objects/object_store.ts";
 import { bigFileThreshold } from "../objects/object_stream.ts";
@@ -19,6 +17,7 @@ import { compareLines, type LineChange, type LineDiffOptions } from "./line_diff
 import { Lines } from "./lines.ts";
 import {
   type DiffColors,
+  type LineKind,
   markWords,
   PatchPainter,
   type WhitespaceHighlight,
@@ -33,9 +32,12 @@ import {
   fileContent,
   FULL_SCORE,
   idOf,
+  makePair,
 } from "./tree_diff.ts";
-import { blankAtEnd, type WhitespaceRule } from "./whitespace.ts";
+import { grownBlankTail, type WhitespaceRule } from "./whitespace.ts";
 import { diffWords } from "./word_diff.ts";
+import { formatBlock } from "./_binary_patch.ts";
+import { halvesOf } from "./break_rewrites.ts";
 
 /** How differences are shown. */
 export interface DiffFormatOptions extends LineDiffOptions, HunkOptions {
@@ -197,6 +199,20 @@ function hasOnlySubmodules(pair: DiffPair): boolean {
   return [pair.old, pair.new].every(({ mode }) => mode === 0 || isGitlinkMode(mode));
 }
 
+/** A section of a patch is about one kind of file, so a change of kind takes two. */
+function sectionsOf(pair: DiffPair, store: ObjectStore): DiffPair[] {
+  return makePair(pair.old, pair.new).status === "T" ? halvesOf(pair, store) : [pair];
+}
+
+function isRewrite({ status, score }: DiffPair): boolean {
+  return status === "M" && score > 0;
+}
+
+/** Whether the IDs alone show that both sides have the same content. */
+function keepsContent({ old, new: now }: DiffPair): boolean {
+  return old.idKnown && now.idKnown && old.id === now.id;
+}
+
 /** The two names of the line `diff --git`. */
 function patchNames(pair: DiffPair, options: DiffFormatOptions): [ByteString, ByteString] {
   const prefixes = [options.oldPrefix ?? "a/", options.newPrefix ?? "b/"];
@@ -251,20 +267,11 @@ export class PatchWriter {
 
   /** Writes the patch of a pair. */
   pair(pair: DiffPair): void {
-    const kind = 0o170000;
-    const external = isFileMode(pair.old.mode) || isFileMode(pair.new.mode)
-      ? this.#options.driver?.(pair.old.path)?.external
-      : undefined;
-    if (
-      external === undefined && pair.old.mode !== 0 && pair.new.mode !== 0 &&
-      (pair.old.mode & kind) !== (pair.new.mode & kind)
-    ) {
-      // Files of another kind are removed and added.
-      const zero = this.#store.algorithm.zero;
-      const nothing = (path: ByteString): DiffFile => ({ path, mode: 0, id: zero, idKnown: false });
-      this.#one({ old: pair.old, new: nothing(pair.new.path), status: "D", score: 0 });
-      this.#one({ old: nothing(pair.old.path), new: pair.new, status: "A", score: 0 });
-    } else this.#one(pair, external);
+    const hasFile = [pair.old, pair.new].some(({ mode }) => isFileMode(mode));
+    const external = hasFile ? this.#options.driver?.(pair.old.path)?.external : undefined;
+    const sections = external ? [pair] : sectionsOf(pair, this.#store);
+
+    for (const section of sections) this.#one(section, external);
   }
 
   #one(pair: DiffPair, external?: DiffDriver["external"]): void {
@@ -321,11 +328,6 @@ export class PatchWriter {
       return !options.text && isBinaryFile(file, data, options) ? undefined : data;
     });
     if (before === undefined || after === undefined) return this.#binary(pair);
-    if (pair.status === "M" && pair.score > 0) {
-      const write = (from: ByteString, to: ByteString) =>
-        this.#rewrite(before, after, from, to, pair.new.path);
-      return { isBinary: false, write };
-    }
     return equalBytes(before, after) ? undefined : this.#hunks(pair, before, after);
   }
 
@@ -347,121 +349,103 @@ export class PatchWriter {
     const options = this.#options;
     const [oldDriver, newDriver] = [pair.old, pair.new].map(({ path }) => options.driver?.(path));
     const heading = oldDriver?.heading ?? newDriver?.heading;
-    const texts = compareTexts(before, after, heading ? { ...options, heading } : options);
+    const texts = comparePair(pair, before, after, heading ? { ...options, heading } : options);
     if (texts.hunks.length === 0) return undefined;
 
     const write = (from: ByteString, to: ByteString): void => {
       this.#painter.labels(from, to);
-      if (this.#plain) return writeHunks(this.#out, texts, options);
-      if (options.wordDiff !== undefined) {
-        const word = options.wordRegex ?? oldDriver?.wordRegex ?? newDriver?.wordRegex;
-        return this.#words(texts, options.wordDiff, word ?? options.defaultWordRegex);
+      const hidesOld = isRewrite(pair) && options.irreversibleDelete === true;
+      if (this.#plain && !hidesOld) return writeHunks(this.#out, texts, options);
+
+      const word = options.wordRegex ?? oldDriver?.wordRegex ?? newDriver?.wordRegex;
+      const view = options.wordDiff === undefined || isRewrite(pair)
+        ? this.#lineView(texts, options.whitespace?.(pair.new.path), hidesOld)
+        : this.#wordView(texts, options.wordDiff, word ?? options.defaultWordRegex);
+      for (const hunk of texts.hunks) {
+        const ranges = hidesOld ? hunkRanges(hunk).replace(/-\S+/, "-?,?") : hunkRanges(hunk);
+        this.#painter.hunk(ranges, texts.headingAt(hunk.oldStart));
+        showHunk(hunk, view);
       }
-      this.#painter.file(options.whitespace?.(pair.new.path), blankAtEnd(before, after));
-      this.#paintHunks(texts);
     };
     return { isBinary: false, write };
   }
 
-  #paintHunks({ a, b, hunks, headingAt }: ComparedTexts): void {
+  #lineView(
+    { a, b }: ComparedTexts,
+    rule: WhitespaceRule | undefined,
+    hidesOld: boolean,
+  ): HunkView {
     const painter = this.#painter;
-    const put = (kind: "old" | "new" | "context", lines: Lines, i: number): void => {
-      const text = lines.text(i);
-      const end = text.endsWith("\n");
-      const line = end ? text.slice(0, -1) : text;
-      if (kind === "context" && line === "" && this.#options.suppressBlankEmpty) painter.plain("");
-      else painter[kind](line);
-      if (!end) painter.plain(NO_END);
+    const tail = (rule?.blankAtEof ? grownBlankTail(a, b) : undefined) ?? Infinity;
+    const put = (kind: LineKind, lines: Lines, i: number): void => {
+      const whole = lines.text(i);
+      const text = withoutFeed(whole);
+      if (kind === "context" && text === "" && this.#options.suppressBlankEmpty) painter.plain("");
+      else painter.line({ kind, text, rule, isSurplus: kind === "new" && i >= tail });
+      if (text === whole) painter.plain(NO_END);
     };
-    for (const hunk of hunks) {
-      painter.hunk(
-        hunkRanges(hunk),
-        headingAt(hunk.oldStart),
-        hunk.oldStart + (hunk.oldCount > 0 ? 1 : 0),
-        hunk.newStart + (hunk.newCount > 0 ? 1 : 0),
-      );
-      let j = hunk.newStart;
-      for (const change of hunk.changes) {
-        for (; j < change.newStart; j++) put("context", b, j);
-        for (let i = 0; i < change.oldCount; i++) put("old", a, change.oldStart + i);
-        for (; j < change.newStart + change.newCount; j++) put("new", b, j);
-      }
-      for (; j < hunk.newStart + hunk.newCount; j++) put("context", b, j);
-    }
+
+    return {
+      unchanged: (i) => put("context", b, i),
+      changed({ oldStart, oldCount, newStart, newCount }) {
+        for (let i = 0; i < oldCount && !hidesOld; i++) put("old", a, oldStart + i);
+        for (let i = 0; i < newCount; i++) put("new", b, newStart + i);
+      },
+    };
   }
 
-  #words(
-    { a, b, hunks, headingAt }: ComparedTexts,
+  #wordView(
+    { a, b }: ComparedTexts,
     style: WordDiffStyle,
     regex: ByteString | undefined,
-  ): void {
+  ): HunkView {
     const painter = this.#painter;
     const expression = regex === undefined ? undefined : wordExpression(regex);
-    const line = (lines: Lines, i: number): ByteString => {
-      const text = lines.text(i);
-      return text.endsWith("\n") ? text : `${text}\n`;
-    };
-    let before: ByteString[] = [], after: ByteString[] = [];
-    const flush = (): void => {
-      if (before.length > 0 || after.length > 0) {
-        diffWords(
-          before.join(""),
-          after.join(""),
-          expression,
-          (kind, text) => painter.raw(markWords(text, kind, style, painter.colors)),
-        );
-      }
-      before = [];
-      after = [];
-    };
-    const context = (i: number): void => {
-      flush();
-      const text = line(b, i).slice(0, -1);
-      if (style === "porcelain") {
-        const blank = text === "" && this.#options.suppressBlankEmpty;
-        painter.plain(blank ? "" : ` ${text}`);
-        painter.raw("~\n");
-      } else painter.plain(text);
-    };
-    for (const hunk of hunks) {
-      flush();
-      painter.hunk(hunkRanges(hunk), headingAt(hunk.oldStart), 0, 0);
-      let j = hunk.newStart;
-      for (const change of hunk.changes) {
-        for (; j < change.newStart; j++) context(j);
-        for (let i = 0; i < change.oldCount; i++) before.push(line(a, change.oldStart + i));
-        for (; j < change.newStart + change.newCount; j++) after.push(line(b, j));
-      }
-      for (; j < hunk.newStart + hunk.newCount; j++) context(j);
-    }
-    flush();
-  }
+    const [indent, lineEnd] = style === "porcelain" ? [" ", "~\n"] : ["", ""];
 
-  /** Everything removed and everything added. */
-  #rewrite(
-    before: Uint8Array,
-    after: Uint8Array,
-    labelA: ByteString,
-    labelB: ByteString,
-    path: ByteString,
-  ): void {
-    const painter = this.#painter;
-    const a = new Lines(before), b = new Lines(after);
-    const range = (n: number): string => n === 0 ? "0,0" : n === 1 ? "1" : `1,${n}`;
-    painter.labels(labelA, labelB);
-    const removed = this.#options.irreversibleDelete ? "?,?" : range(a.count);
-    painter.rewriteHunk(`@@ -${removed} +${range(b.count)} @@`);
-    painter.file(this.#options.whitespace?.(path), blankAtEnd(before, after));
-    for (const [lines, kind] of [[a, "old"], [b, "new"]] as const) {
-      if (kind === "old" && this.#options.irreversibleDelete) continue;
-      for (let i = 0; i < lines.count; i++) {
-        const text = lines.text(i);
-        const end = text.endsWith("\n");
-        painter[kind](end ? text.slice(0, -1) : text);
-        if (!end) painter.plain(NO_END);
-      }
-    }
+    return {
+      unchanged: (i) => {
+        const text = withoutFeed(b.text(i));
+        painter.plain(text === "" && this.#options.suppressBlankEmpty ? "" : indent + text);
+        painter.raw(lineEnd);
+      },
+      changed(change) {
+        const [removed, added] = changedLines(a, b, change);
+        const runs = diffWords(joinLines(removed), joinLines(added), expression);
+        painter.raw(
+          runs.map(({ kind, text }) => markWords(text, kind, style, painter.colors)).join(""),
+        );
+      },
+    };
   }
+}
+
+/** A way to show the inside of hunks. */
+interface HunkView {
+  /** Shows a line of context, by its index in the new text. */
+  unchanged(line: number): void;
+  changed(change: LineChange): void;
+}
+
+function showHunk({ changes, newStart, newCount }: Hunk, view: HunkView): void {
+  let line = newStart;
+  for (const change of changes) {
+    while (line < change.newStart) view.unchanged(line++);
+    view.changed(change);
+    line += change.newCount;
+  }
+  while (line < newStart + newCount) view.unchanged(line++);
+}
+
+function withoutFeed(line: ByteString): ByteString {
+  return line.endsWith("\n") ? line.slice(0, -1) : line;
+}
+
+/** The lines that a change removes and adds, without their line feeds. */
+function changedLines(a: Lines, b: Lines, change: LineChange): [ByteString[], ByteString[]] {
+  const slice = (lines: Lines, start: number, length: number) =>
+    Array.from({ length }, (_, i) => withoutFeed(lines.text(start + i)));
+  return [slice(a, change.oldStart, change.oldCount), slice(b, change.newStart, change.newCount)];
 }
 
 const NO_END = "\\ No newline at end of file";
@@ -493,12 +477,30 @@ function compareTexts(
   options: Partial<DiffFormatOptions>,
 ): ComparedTexts {
   const a = new Lines(before), b = new Lines(after);
-  const changes = compareLines(a, b, options);
-  if (options.ignoreLines !== undefined && options.ignoreLines.length > 0) {
-    ignoreMatching(a, b, changes, options.ignoreLines);
-  }
+  const { ignoreLines = [] } = options;
+  const matters = (line: ByteString) => !ignoreLines.some((matches) => matches(line));
+  const changes = compareLines(a, b, options).map((change) =>
+    ignoreLines.length === 0 || changedLines(a, b, change).flat().some(matters)
+      ? change
+      : { ...change, ignored: true }
+  );
+
   const hunks = makeHunks(a, b, changes, options);
   return { a, b, hunks, headingAt: headingsAbove(a, options.heading) };
+}
+
+/** Compares the texts of a pair. A rewrite is one change that spans both. */
+function comparePair(
+  pair: DiffPair,
+  before: Uint8Array,
+  after: Uint8Array,
+  options: DiffFormatOptions,
+): ComparedTexts {
+  if (!isRewrite(pair)) return compareTexts(before, after, options);
+
+  const [a, b] = [new Lines(before), new Lines(after)];
+  const all = { oldStart: 0, oldCount: a.count, newStart: 0, newCount: b.count };
+  return { a, b, hunks: [{ ...all, changes: [{ ...all, ignored: false }] }], headingAt: () => "" };
 }
 
 /** Writes hunks without colours. */
@@ -533,29 +535,6 @@ function writeHunks(
   }
 }
 
-/** Marks changes whose lines all match one of the patterns as not worth showing. */
-function ignoreMatching(
-  a: Lines,
-  b: Lines,
-  changes: LineChange[],
-  patterns: readonly ((line: ByteString) => boolean)[],
-): void {
-  const matches = (text: ByteString): boolean => {
-    const line = text.replace(/\n$/, "");
-    return patterns.some((pattern) => pattern(line));
-  };
-  for (const change of changes) {
-    let ignored = true;
-    for (let i = 0; ignored && i < change.oldCount; i++) {
-      ignored = matches(a.text(change.oldStart + i));
-    }
-    for (let i = 0; ignored && i < change.newCount; i++) {
-      ignored = matches(b.text(change.newStart + i));
-    }
-    if (ignored) change.ignored = true;
-  }
-}
-
 /** The hunks of a unified diff between two texts. */
 export function formatHunks(
   before: Uint8Array,
@@ -567,43 +546,10 @@ export function formatHunks(
   return toByteString(out.view());
 }
 
-const BASE85 =
-  "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz!#$%&()*+-;<=>?@^_`{|}~";
-
 function binaryPatch(before: Uint8Array, after: Uint8Array, level: number): ByteString {
-  return `GIT binary patch\n${binaryHunk(before, after, level)}${binaryHunk(after, before, level)}`;
-}
-
-/** One direction of a binary patch: the whole content, or a delta where that is shorter. */
-function binaryHunk(from: Uint8Array, to: Uint8Array, level: number): ByteString {
-  let literal = new Uint8Array(zlib().deflateSync(to, { level }));
-  let out = `literal ${to.length}\n`;
-  const delta = from.length > 0 && to.length > 0
-    ? new DeltaIndex(from).make(to, literal.length)
-    : undefined;
-  if (delta !== undefined) {
-    const packed = new Uint8Array(zlib().deflateSync(delta, { level }));
-    if (packed.length < literal.length) {
-      literal = packed;
-      out = `delta ${delta.length}\n`;
-    }
-  }
-  for (let at = 0; at < literal.length; at += 52) {
-    const line = literal.subarray(at, at + 52);
-    out += String.fromCharCode(line.length <= 26 ? 64 + line.length : 96 + line.length - 26);
-    for (let i = 0; i < line.length; i += 4) {
-      let word = 0;
-      for (let k = 0; k < 4; k++) word = word * 256 + (line[i + k] ?? 0);
-      let text = "";
-      for (let k = 0; k < 5; k++) {
-        text = BASE85[word % 85] + text;
-        word = Math.floor(word / 85);
-      }
-      out += text;
-    }
-    out += "\n";
-  }
-  return `${out}\n`;
+  return `GIT binary patch\n${formatBlock(before, after, level)}${
+    formatBlock(after, before, level)
+  }`;
 }
 
 /** Lines added and removed; `undefined` counts for binary files. */
@@ -630,60 +576,44 @@ export function diffStats(
   pairs: DiffPair[],
   options: DiffFormatOptions,
 ): FileStat[] {
-  const out: FileStat[] = [];
-  for (const pair of pairs) {
-    if (pair.status === "U") {
-      out.push({ pair, added: 0, deleted: 0, binary: false, unmerged: true });
-      continue;
-    }
-    const sameId = pair.old.idKnown && pair.new.idKnown &&
-      pair.old.id === pair.new.id;
-    if (isBigBinary(store, pair.old, options) || isBigBinary(store, pair.new, options)) {
-      const [deleted = 0, added = 0] = sameId
-        ? []
-        : [contentSize(store, pair.old), contentSize(store, pair.new)];
-      out.push({ pair, added, deleted, binary: true, unmerged: false });
-      continue;
-    }
-    if (sameId && pair.old.mode !== 0 && pair.new.mode !== 0) {
-      const binary = isFileMode(pair.new.mode) && !options.text &&
-        isBinaryFile(pair.new, fileContent(store, pair.new), options);
-      out.push({ pair, added: 0, deleted: 0, binary, unmerged: false });
-      continue;
-    }
-    const before = fileContent(store, pair.old), after = fileContent(store, pair.new);
-    if (
-      !options.text &&
-      (isBinaryFile(pair.old, before, options) || isBinaryFile(pair.new, after, options))
-    ) {
-      out.push({
-        pair,
-        added: after.length,
-        deleted: before.length,
-        binary: true,
-        unmerged: false,
-      });
-      continue;
-    }
-    let added = 0, deleted = 0;
-    if (pair.status === "M" && pair.score > 0) {
-      added = new Lines(after).count;
-      deleted = new Lines(before).count;
-    } else {
-      for (const hunk of compareTexts(before, after, options).hunks) {
-        for (const change of hunk.changes) {
-          added += change.newCount;
-          deleted += change.oldCount;
-        }
-      }
-    }
-    // A difference only in ignored whitespace does not count.
-    if (added === 0 && deleted === 0 && pair.status === "M" && pair.old.mode === pair.new.mode) {
-      continue;
-    }
-    out.push({ pair, added, deleted, binary: false, unmerged: false });
-  }
-  return out;
+  const stats = pairs.map((pair): FileStat => {
+    const unmerged = pair.status === "U";
+    const { binary, amounts } = unmerged
+      ? { binary: false, amounts: [] }
+      : measure(store, pair, options);
+    const total = (side: keyof Amount) => amounts.reduce((sum, amount) => sum + amount[side], 0);
+    return { pair, added: total("newCount"), deleted: total("oldCount"), binary, unmerged };
+  });
+
+  // A file is not listed for differences that the options ignore.
+  return stats.filter(({ pair, added, deleted, binary }) =>
+    added + deleted > 0 || binary || pair.status !== "M" || pair.old.mode !== pair.new.mode ||
+    keepsContent(pair)
+  );
+}
+
+/** The size of a change: in lines, or in bytes for a binary file. */
+type Amount = Pick<LineChange, "oldCount" | "newCount">;
+
+function measure(
+  store: ObjectStore,
+  pair: DiffPair,
+  options: DiffFormatOptions,
+): { binary: boolean; amounts: Amount[] } {
+  const files = keepsContent(pair) ? [pair.new] : [pair.old, pair.new];
+  const isBig = files.some((file) => isBigBinary(store, file, options));
+  const contents = isBig ? [] : files.map((file) => fileContent(store, file));
+  const binary = isBig ||
+    (!options.text && files.some((file, i) => isBinaryFile(file, contents[i]!, options)));
+  if (files.length === 1) return { binary, amounts: [] };
+
+  const size = (side: number) => contents[side]?.length ?? contentSize(store, files[side]!);
+  const amounts = binary
+    ? [{ oldCount: size(0), newCount: size(1) }]
+    : comparePair(pair, contents[0]!, contents[1]!, options).hunks.flatMap(({ changes }) =>
+      changes
+    );
+  return { binary, amounts };
 }
 
 function shownPath(path: ByteString, options: DiffFormatOptions): ByteString {
@@ -773,21 +703,31 @@ export function formatDirstat(
   how: DirstatOptions,
   options: DiffFormatOptions,
 ): ByteString {
-  const weigh = (pair: DiffPair): number => {
-    if (pair.old.idKnown && pair.new.idKnown && pair.old.id === pair.new.id) return 0;
-    if (how.mode === "files") return 1;
-    const before = fileContent(store, pair.old), after = fileContent(store, pair.new);
-    const { removed, added } = changedBytes(before, after);
-    // A file whose lines only changed places still counts.
-    return Math.max(1, removed + added);
+  const edited = pairs.filter((pair) => !keepsContent(pair));
+  const weighings = {
+    changes: () =>
+      edited.map((pair) => {
+        const { removed, added } = changedBytes(
+          fileContent(store, pair.old),
+          fileContent(store, pair.new),
+        );
+        // A file whose lines only changed places still counts.
+        return { pair, weight: removed + added || 1 };
+      }),
+    files: () => edited.map((pair) => ({ pair, weight: 1 })),
+    lines: () =>
+      stats.map(({ pair, added, deleted, binary }) => ({
+        pair,
+        weight: Math.ceil((added + deleted) / (binary ? BYTES_PER_BINARY_LINE : 1)),
+      })),
   };
 
-  const files = how.mode === "lines"
-    ? stats.map(({ pair, added, deleted, binary }) => ({
-      path: shownPath(pair.new.path, options),
-      weight: binary ? Math.ceil((added + deleted) / BYTES_PER_BINARY_LINE) : added + deleted,
-    }))
-    : pairs.map((pair) => ({ path: shownPath(pair.new.path, options), weight: weigh(pair) }));
+  const weights = new Map(weighings[how.mode]().map(({ pair, weight }) => [pair, weight]));
+  const listed = how.mode === "lines" ? [...weights.keys()] : pairs;
+  const files = listed.map((pair) => ({
+    path: shownPath(pair.new.path, options),
+    weight: weights.get(pair) ?? 0,
+  }));
   return directoryShares(files, how);
 }
 

@@ -86,13 +86,12 @@ Deno.test("`formatPatch()` marks words in the three styles", () => {
 });
 
 Deno.test("`diffWords()` takes the words of a language for what they are", () => {
-  const parts: string[] = [];
-  diffWords("a+=b", "a-=b", undefined, (kind, text) => parts.push(`${kind}:${text}`));
-  assertEquals(parts, ["old:a+=b", "new:a-=b"]);
+  const runs = (...args: Parameters<typeof diffWords>) =>
+    diffWords(...args).map(({ kind, text }) => `${kind}:${text}`);
+  assertEquals(runs("a+=b", "a-=b", undefined), ["old:a+=b", "new:a-=b"]);
 
   const cpp = new PosixRegex(languageWords("cpp")!, { extended: true });
-  parts.length = 0;
-  diffWords("a+=1.5e-3;", "a<<=1.5e-4;", cpp, (kind, text) => parts.push(`${kind}:${text}`));
+  const parts = runs("a+=1.5e-3;", "a<<=1.5e-4;", cpp);
   assertEquals(parts, ["context:a", "old:+=1.5e-3", "new:<<=1.5e-4", "context:;"]);
   assertEquals(languageWords("toString"), undefined);
 });

@@ -11,7 +11,7 @@ import {
   type MovedStyle,
   type PatchPiece,
 } from "./moved_lines.ts";
-import { type BlankAtEnd, paintWhitespace, type WhitespaceRule } from "./whitespace.ts";
+import { paintWhitespace, type WhitespaceRule } from "./whitespace.ts";
 
 /** Escape sequences of the parts of a diff. */
 export interface DiffColors {
@@ -59,10 +59,22 @@ export interface PainterOptions {
   indicators?: readonly [string, string, string] | undefined;
 }
 
+/** The side that a line or a run of words is on. */
+export type LineKind = keyof WhitespaceHighlight;
+
+/** A line of a hunk, with all that its colours depend on. */
+interface HunkLine {
+  readonly kind: LineKind;
+  /** Without its line feed. */
+  readonly text: ByteString;
+  readonly rule: WhitespaceRule | undefined;
+  /** Whether the line as a whole is a whitespace error. */
+  readonly isSurplus: boolean;
+}
+
 /** Output that is held back until the whole patch is known. */
 interface Waiting extends PatchPiece {
-  readonly rule?: WhitespaceRule | undefined;
-  readonly blankAtEnd?: boolean;
+  readonly line?: HunkLine;
 }
 
 const NO_COLORS: DiffColors = {
@@ -87,10 +99,6 @@ export class PatchPainter {
   readonly #indicators: readonly [string, string, string];
   readonly #moved: MovedOptions | undefined;
   readonly #waiting: Waiting[] = [];
-  #rule: WhitespaceRule | undefined;
-  #blank: BlankAtEnd | undefined;
-  #oldLine = 0;
-  #newLine = 0;
 
   /** Paints to `write`. */
   constructor(options: PainterOptions, write: (text: ByteString) => void) {
@@ -99,13 +107,6 @@ export class PatchPainter {
     this.#highlight = options.highlight ?? { old: false, new: true, context: false };
     this.#indicators = options.indicators ?? ["+", "-", " "];
     this.#moved = options.colors === undefined ? undefined : options.moved;
-  }
-
-  /** Starts the lines of a file. */
-  file(rule: WhitespaceRule | undefined, blank: BlankAtEnd | undefined): void {
-    this.#rule = rule;
-    this.#blank = blank;
-    this.#oldLine = this.#newLine = 1;
   }
 
   /** Text as it is. */
@@ -130,50 +131,21 @@ export class PatchPainter {
     );
   }
 
-  /** The line that starts a hunk, by its parts. */
-  hunk(ranges: ByteString, heading: ByteString, oldStart: number, newStart: number): void {
+  /** The line that starts a hunk. */
+  hunk(ranges: ByteString, heading: ByteString): void {
     const { frag, func, context, reset } = this.colors;
-    this.#oldLine = oldStart;
-    this.#newLine = newStart;
-    let out = frag + ranges + reset;
-    let text = heading;
-    const end = /[\r\n]*$/.exec(text)![0];
-    text = text.slice(0, text.length - end.length);
-    const space = /^[ \t]*/.exec(text)![0];
-    if (space !== "") out += context + space + reset;
-    if (text.length > space.length) out += func + text.slice(space.length) + reset;
-    this.raw(`${out}\n`);
-  }
-
-  /** `@@ -1,2 +1,3 @@` of a file that is shown as rewritten. */
-  rewriteHunk(text: ByteString): void {
-    const { frag, reset } = this.colors;
-    this.raw(`${frag}${text}${reset}\n`);
-  }
-
-  /** A line of both texts; `text` is without line feed. */
-  context(text: ByteString): void {
-    this.#oldLine++;
-    this.#newLine++;
-    this.raw(this.#line("context", this.colors.context, { text, rule: this.#rule }));
-  }
-
-  /** A removed line, without its line feed. */
-  old(text: ByteString): void {
-    this.#oldLine++;
-    this.#changed("old", text, false);
-  }
-
-  /** An added line, without its line feed. */
-  new(text: ByteString): void {
-    this.#newLine++;
-    const blank = this.#blank;
-    this.#changed(
-      "new",
-      text,
-      blank !== undefined && this.#rule?.blankAtEof === true && blank.before <= this.#oldLine &&
-        blank.after <= this.#newLine && !/[^\t\n\r ]/.test(text),
+    const title = heading.replace(
+      /^([ \t]+)|.+/gs,
+      (part, gap) => (gap ? context : func) + part + reset,
     );
+    this.raw(`${frag}${ranges}${reset}${title}\n`);
+  }
+
+  /** A line inside a hunk. */
+  line(line: HunkLine): void {
+    const { kind, text } = line;
+    if (kind === "context" || this.#moved === undefined) this.raw(this.#paint(line));
+    else this.#waiting.push({ kind, text, line });
   }
 
   /** A line in the colour of unchanged ones with nothing in front. */
@@ -187,38 +159,20 @@ export class PatchPainter {
     return cut === 0 ? text : color + text.slice(0, cut) + this.colors.reset + text.slice(cut);
   }
 
-  #changed(kind: "old" | "new", text: ByteString, blankAtEnd: boolean): void {
-    const one = { kind, text, rule: this.#rule, blankAtEnd };
-    if (this.#moved === undefined) this.#write(this.#paint(one));
-    else this.#waiting.push(one);
-  }
+  #paint({ kind, text, rule, isSurplus }: HunkLine, style?: MovedStyle): ByteString {
+    const { whitespace, reset, oldMoved, newMoved, [kind]: usual } = this.colors;
+    const shades = kind === "new" ? newMoved : oldMoved;
+    const line = (style && shades?.[Number(style.alternate) + 2 * Number(style.dimmed)]) ?? usual;
+    const checked = this.#highlight[kind] && whitespace !== "" ? rule : undefined;
 
-  #paint(one: Waiting, style?: MovedStyle): ByteString {
-    if (one.kind === "other") return one.text;
-    const { colors } = this;
-    const isNew = one.kind === "new";
-    const moved = isNew ? colors.newMoved : colors.oldMoved;
-    const color = style !== undefined && moved !== undefined
-      ? moved[(style.alternate ? 1 : 0) + (style.dimmed ? 2 : 0)]!
-      : colors[one.kind];
-    return this.#line(one.kind, color, one);
-  }
-
-  /** A whole line of a hunk, with the whitespace errors that `rule` finds if its kind shows them. */
-  #line(
-    kind: keyof WhitespaceHighlight,
-    color: string,
-    { text, rule, blankAtEnd }: Omit<Waiting, "kind">,
-  ): ByteString {
-    const { whitespace, reset } = this.colors;
+    // The line is a head in one colour, and a rest in which errors are picked out.
+    const cut = checked && !isSurplus ? 0 : text.length;
     const mark = this.#indicators[INDICATOR_POSITIONS[kind]];
-    const showsErrors = this.#highlight[kind] && whitespace !== "" && rule !== undefined;
-
-    if (showsErrors && !blankAtEnd) {
-      const content = paintWhitespace(text, rule, { line: color, whitespace, reset });
-      return `${color}${mark}${reset}${content}\n`;
-    }
-    return `${marked(showsErrors ? whitespace : color, mark, text, reset)}\n`;
+    const head = marked(checked && isSurplus ? whitespace : line, mark, text.slice(0, cut), reset);
+    const rest = checked
+      ? paintWhitespace(text.slice(cut), checked, { line, whitespace, reset })
+      : "";
+    return `${head}${rest}\n`;
   }
 
   /** Writes what waited for lines that moved to be found. */
@@ -226,7 +180,9 @@ export class PatchPainter {
     if (this.#moved === undefined) return;
     const pieces = this.#waiting.splice(0);
     const styles = findMovedLines(pieces, this.#moved);
-    for (const [i, piece] of pieces.entries()) this.#write(this.#paint(piece, styles.get(i)));
+    for (const [i, { line, text }] of pieces.entries()) {
+      this.#write(line ? this.#paint(line, styles.get(i)) : text);
+    }
   }
 }
 
@@ -239,26 +195,29 @@ export function marked(color: string, mark: string, text: ByteString, reset: str
 /** How words are marked. */
 export type WordDiffStyle = "plain" | "color" | "porcelain";
 
-const WORD_MARKS: Record<
-  WordDiffStyle,
-  { old: [string, string]; new: [string, string]; context: [string, string]; newline: string }
-> = {
-  porcelain: { new: ["+", "\n"], old: ["-", "\n"], context: [" ", "\n"], newline: "~\n" },
-  plain: { new: ["{+", "+}"], old: ["[-", "-]"], context: ["", ""], newline: "\n" },
-  color: { new: ["", ""], old: ["", ""], context: ["", ""], newline: "\n" },
-};
+const SIGNS = { old: "-", new: "+", context: " " };
 
-/** Marks a text of words, line by line. */
+function bracketed(words: ByteString, kind: LineKind): ByteString {
+  return kind === "context" ? words : kind === "old" ? `[-${words}-]` : `{+${words}+}`;
+}
+
+/** Marks a run of words as git-diff(1) describes under `--word-diff`. No mark spans lines. */
 export function markWords(
   text: ByteString,
-  kind: "old" | "new" | "context",
+  kind: LineKind,
   style: WordDiffStyle,
   colors: DiffColors,
 ): ByteString {
-  const { [kind]: [open, close], newline } = WORD_MARKS[style];
-  const color = colors[kind];
-  const reset = color === "" ? "" : colors.reset;
-  return text.split("\n")
-    .map((line) => line === "" ? "" : color + open + line + close + reset)
-    .join(newline);
+  const paint = (words: ByteString) => colors[kind] ? colors[kind] + words + colors.reset : words;
+
+  if (style === "porcelain") {
+    return text.replace(
+      /[^\n]+|\n/g,
+      (part) => part === "\n" ? "~\n" : paint(`${SIGNS[kind]}${part}\n`),
+    );
+  }
+  return text.replace(
+    /[^\n]+/g,
+    (words) => paint(style === "plain" ? bracketed(words, kind) : words),
+  );
 }

@@ -114,41 +114,94 @@ export function findOrigins(
   options: RenameOptions,
   matters: (path: ByteString) => boolean = () => true,
 ): Map<DiffPair, Match> {
-  const takesPart = (file: DiffFile) =>
-    file.mode !== 0 && (options.empty !== false || idOf(store, file) !== store.algorithm.emptyBlob);
-  const targets = pairs.filter((pair) => pair.status === "A" && takesPart(pair.new));
-  if (targets.length === 0) return new Map();
-
-  const unchanged = options.copies === "harder" ? options.sources ?? [] : [];
-  const sources = [...pairs, ...unchanged].filter((pair) =>
-    (options.copies ? pair.status !== "U" : pair.status === "D") && takesPart(pair.old)
-  );
-  if (sources.length === 0) return new Map();
-
   const matching = new Matching(store, Boolean(options.copies));
-  matching.matchEqual(sources, targets);
+  const search: Search = {
+    ...options,
+    matching,
+    minimum: options.minimumScore || FULL_SCORE / 2,
+    matters: ({ old }) => matters(old.path),
+    isOneToOne: !options.copies && !pairs.some(({ broken }) => broken),
+  };
 
-  const minimum = options.minimumScore || FULL_SCORE / 2;
-  if (minimum >= FULL_SCORE) return matching.matches;
-  const openSources = () =>
-    sources.filter((pair) => isFileMode(pair.old.mode) && matching.isAvailable(pair));
-  const openTargets = () =>
-    targets.filter((pair) => isFileMode(pair.new.mode) && !matching.matches.has(pair));
+  let pool = poolOf(store, pairs, options);
+  for (const { bestScore, sift } of SIEVES) {
+    if (pool.sources.length * pool.targets.length === 0) break;
+    if (bestScore >= Math.min(search.minimum, FULL_SCORE)) sift(pool, search);
+    pool = matching.leftOver(pool);
+  }
+  return matching.matches;
+}
 
-  if (!options.copies && !pairs.some((pair) => pair.broken)) {
-    const threshold = Math.max(minimum, NAMESAKE_SCORE);
-    for (const [source, target] of namesakes(openSources(), openTargets())) {
-      if (matters(source.old.path)) matching.matchSimilar([source], [target], threshold);
+/** The files that look for an origin, and those that can be one. */
+interface Pool {
+  readonly sources: DiffPair[];
+  readonly targets: DiffPair[];
+}
+
+interface Search extends RenameOptions {
+  readonly matching: Matching;
+  readonly minimum: number;
+  readonly matters: (source: DiffPair) => boolean;
+  /** Whether every source is a file that is gone, and serves one target at most. */
+  readonly isOneToOne: boolean;
+}
+
+/** The ways to pair files, cheapest first. Each gets the files that those before it left over. */
+const SIEVES: readonly { bestScore: number; sift(pool: Pool, search: Search): void }[] = [
+  { bestScore: FULL_SCORE, sift: (pool, { matching }) => matching.matchEqual(pool) },
+  { bestScore: FULL_SCORE - 1, sift: siftNamesakes },
+  { bestScore: FULL_SCORE - 1, sift: siftAll },
+];
+
+function poolOf(
+  store: ObjectStore,
+  pairs: readonly DiffPair[],
+  { copies, empty = true, sources = [] }: RenameOptions,
+): Pool {
+  const counts = (file: DiffFile) =>
+    file.mode !== 0 && (empty || idOf(store, file) !== store.algorithm.emptyBlob);
+  return {
+    sources: pairs.concat(copies === "harder" ? sources : [])
+      .filter(({ status, old }) => (copies ? status !== "U" : status === "D") && counts(old)),
+    targets: pairs.filter((pair) => pair.status === "A" && counts(pair.new)),
+  };
+}
+
+function siftNamesakes(pool: Pool, { matching, minimum, matters, isOneToOne }: Search): void {
+  for (const [source, target] of isOneToOne ? namesakes(pool.sources, pool.targets) : []) {
+    if (matters(source)) {
+      matching.matchSimilar([source], [target], Math.max(minimum, NAMESAKE_SCORE));
     }
   }
+}
 
-  const lastSources = openSources().filter((pair) => matters(pair.old.path));
-  const lastTargets = openTargets();
-  const limit = options.limit ?? DEFAULT_LIMIT;
-  if (limit > 0 && lastSources.length * lastTargets.length > limit ** 2) {
-    options.onLimit?.(Math.max(lastSources.length, lastTargets.length));
-  } else matching.matchSimilar(lastSources, lastTargets, minimum);
-  return matching.matches;
+function siftAll({ sources, targets }: Pool, search: Search): void {
+  const { matching, minimum, matters, limit = DEFAULT_LIMIT, onLimit } = search;
+  const wanted = sources.filter(matters);
+  const budget = limit > 0 ? limit ** 2 : Infinity;
+
+  if (wanted.length * targets.length <= budget) matching.matchSimilar(wanted, targets, minimum);
+  else onLimit?.(Math.max(wanted.length, targets.length));
+}
+
+/**
+ * Gives each source to one target, by deferred acceptance (Gale and Shapley, 1962). `wishes` has the
+ * matches of each target, best first, and is used up. Of equal matches, the earlier target wins.
+ */
+function stableMatches(wishes: readonly Match[][]): Map<DiffPair, Match> {
+  const held = new Map<DiffPair, { match: Match; suitor: number }>();
+  const waiting = [...wishes.keys()];
+
+  for (const suitor of waiting) {
+    const match = wishes[suitor]!.shift();
+    if (match === undefined) continue;
+
+    const rival = held.get(match.source);
+    const wins = rival === undefined || (byMerit(match, rival.match) || suitor - rival.suitor) < 0;
+    if (wins) held.set(match.source, { match, suitor });
+    if (rival !== undefined) waiting.push(wins ? rival.suitor : suitor);
+  }
+  return new Map([...held.values()].map(({ match }) => [match.target, match]));
 }
 
 function nameOf({ path }: DiffFile): ByteString {
@@ -193,11 +246,16 @@ class Matching {
     this.#allowsCopies = allowsCopies;
   }
 
-  isAvailable(source: DiffPair): boolean {
-    return this.#allowsCopies || !this.#used.has(source);
+  /** The files of a pool that could still be paired by similarity, which only regular files have. */
+  leftOver({ sources, targets }: Pool): Pool {
+    const isFree = (source: DiffPair) => this.#allowsCopies || !this.#used.has(source);
+    return {
+      sources: sources.filter((pair) => isFileMode(pair.old.mode) && isFree(pair)),
+      targets: targets.filter((pair) => isFileMode(pair.new.mode) && !this.matches.has(pair)),
+    };
   }
 
-  matchEqual(sources: readonly DiffPair[], targets: readonly DiffPair[]): void {
+  matchEqual({ sources, targets }: Pool): void {
     const contentKey = (file: DiffFile) =>
       `${isFileMode(file.mode) ? "" : file.mode} ${
         isTreeMode(file.mode) ? file.id : idOf(this.#store, file)
@@ -228,24 +286,24 @@ class Matching {
   }
 
   matchSimilar(sources: readonly DiffPair[], targets: readonly DiffPair[], minimum: number): void {
-    if (sources.length === 0 || targets.length === 0) return;
-    const proposals = this.#propose(sources, targets, minimum).sort(byMerit);
+    if (sources.length === 0) return;
+    const wishes = this.#propose(sources, targets, minimum);
+    const isRename = ({ source }: Match) => source.status === "D" && !this.#used.has(source);
+    const renames = stableMatches(wishes.map((matches) => matches.filter(isRename)));
 
-    for (const match of proposals) {
-      if (match.source.status === "D" && !this.#used.has(match.source)) this.#accept(match);
-    }
-    if (!this.#allowsCopies) return;
-    for (const match of proposals) this.#accept(match);
+    const chosen = targets.flatMap((target, i) =>
+      renames.get(target) ?? wishes[i]!.slice(0, this.#allowsCopies ? 1 : 0)
+    );
+    for (const match of chosen.sort(byMerit)) this.#accept(match);
   }
 
   #accept(match: Match): void {
-    if (this.matches.has(match.target)) return;
     this.matches.set(match.target, match);
     this.#used.add(match.source);
   }
 
   /** The best few sources of each target. */
-  #propose(sources: readonly DiffPair[], targets: readonly DiffPair[], minimum: number): Match[] {
+  #propose(sources: readonly DiffPair[], targets: readonly DiffPair[], minimum: number): Match[][] {
     // A file whose size is out of reach of all on the other side is not even read.
     const sourceSizes = sources.map((pair) => contentSize(this.#store, pair.old));
     const targetSizes = targets.map((pair) => contentSize(this.#store, pair.new));
@@ -256,7 +314,7 @@ class Matching {
     const index = new SimilarityIndex();
     for (const source of indexed) index.add(fileContent(this.#store, source.old));
 
-    return targets.flatMap((target, i) => {
+    return targets.map((target, i) => {
       if (!isInReach(targetSizes[i]!, sourceSizes)) return [];
       const found: Match[] = [];
       index.scores(fileContent(this.#store, target.new)).forEach((score, number) => {

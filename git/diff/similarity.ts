@@ -7,6 +7,7 @@
  *
  * @module
  */
+import { Lines, wordsOf } from "./lines.ts";
 import { FULL_SCORE } from "./tree_diff.ts";
 
 /** The bytes that a content has in each kind of piece, by the piece's hash. */
@@ -19,25 +20,47 @@ const MIN_CUT_BYTES = 64;
 const MAX_PIECE_BYTES = 256;
 /** Hashes are this short so that the pieces of a content of any size fit a `Map`. */
 const HASH_BITS = 23;
+const GOLDEN_RATIO = 0x9e3779b1;
+
+/** The end of the piece that begins at `start`, in a line whose text ends at `end`. */
+function pieceEnd(data: Uint8Array, start: number, end: number): number {
+  const limit = Math.min(end, start + MAX_PIECE_BYTES);
+  for (let cut = start + MIN_CUT_BYTES; cut < limit; cut++) {
+    if ((data[cut - 1]! + 3 * data[cut - 2]!) % 8 === 0) return cut;
+  }
+  return limit;
+}
+
+/** Fibonacci hashing, four bytes at a time. */
+function hashOf(words: DataView, start: number, end: number, seed: number): number {
+  let hash = Math.imul(seed, GOLDEN_RATIO);
+  let at = start;
+  for (; at + 4 <= end; at += 4) {
+    hash = Math.imul((hash ^ hash >>> 15) + words.getInt32(at, true), GOLDEN_RATIO);
+  }
+  for (; at < end; at++) hash = Math.imul((hash ^ hash >>> 15) + words.getUint8(at), GOLDEN_RATIO);
+  return hash >>> (32 - HASH_BITS);
+}
 
 function piecesOf(data: Uint8Array): Pieces {
   const pieces: Pieces = new Map();
-  let hash = 0;
-  let length = 0;
+  const words = wordsOf(data);
+  const { starts, count } = new Lines(data);
 
-  for (let at = 0; at < data.length; at++) {
-    const byte = data[at]!;
-    // A file whose line ends were converted is still the same file.
-    if (byte === CARRIAGE_RETURN && data[at + 1] === LINE_FEED) continue;
-    hash = Math.imul(hash + byte + 1, 0x9e3779b1);
-    length++;
+  for (let line = 0; line < count; line++) {
+    // Either kind of line end weighs one byte, so a converted file is still the same file.
+    const next = starts[line + 1]!;
+    const feed = data[next - 1] === LINE_FEED ? 1 : 0;
+    const textEnd = next - (data[next - 2] === CARRIAGE_RETURN ? 2 * feed : feed);
 
-    const isCut = length >= MIN_CUT_BYTES &&
-      ((byte + 3 * data[at - 1]!) % 8 === 0 || length === MAX_PIECE_BYTES);
-    if (byte !== LINE_FEED && !isCut && at + 1 < data.length) continue;
-    const key = hash >>> (32 - HASH_BITS);
-    pieces.set(key, (pieces.get(key) ?? 0) + length);
-    hash = length = 0;
+    let start = starts[line]!;
+    do {
+      const end = pieceEnd(data, start, textEnd);
+      const weight = end - start + (end === textEnd ? feed : 0);
+      const key = hashOf(words, start, end, weight);
+      pieces.set(key, (pieces.get(key) ?? 0) + weight);
+      start = end;
+    } while (start < textEnd);
   }
   return pieces;
 }

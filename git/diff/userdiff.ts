@@ -219,16 +219,33 @@ export function languageHeadings(name: string): HeadingFinder | undefined {
  * first group, or all that it matches, is the heading. Throws `GitError` for an invalid one.
  */
 export function headingFinder(source: ByteString, options: { extended?: boolean }): HeadingFinder {
-  const patterns = source.split("\n");
-  const expressions = patterns.map((pattern) => new PosixRegex(pattern.replace(/^!/, ""), options));
+  const rules = source.split("\n").map((pattern) => headingRule(pattern, options));
 
   return (line) => {
     const text = line.replace(/\r?\n$/, "");
-    const index = expressions.findIndex((expression) => expression.test(text));
-    if (index < 0 || patterns[index]!.startsWith("!")) return undefined;
+    return rules.reduce<Ruling | undefined>((ruling, rule) => ruling ?? rule(text), undefined)
+      ?.heading;
+  };
+}
 
-    const match = expressions[index]!.exec(text)!;
-    const { start, end } = expressions[index]!.group(text, match, 1) ?? match;
-    return trimSpaceEnd(text.slice(start, end));
+/** The answer of a pattern that matches a line. */
+interface Ruling {
+  readonly heading?: ByteString;
+}
+
+function headingRule(
+  pattern: ByteString,
+  options: { extended?: boolean },
+): (line: ByteString) => Ruling | undefined {
+  if (pattern.startsWith("!")) {
+    const veto = new PosixRegex(pattern.slice(1), options);
+    return (line) => veto.test(line) ? {} : undefined;
+  }
+
+  const expression = new PosixRegex(pattern, options);
+  return (line) => {
+    const match = expression.exec(line);
+    const span = match && (expression.group(line, match, 1) ?? match);
+    return span && { heading: trimSpaceEnd(line.slice(span.start, span.end)) };
   };
 }

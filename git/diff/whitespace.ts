@@ -3,8 +3,8 @@
  *
  * @module
  */
-import { type ByteString, trimSpaceEnd } from "../_bytes.ts";
-import { isBlankLine, Lines } from "./lines.ts";
+import type { ByteString } from "../_bytes.ts";
+import { bytesOfLines, type Lines, linesWithin } from "./lines.ts";
 
 /** Which whitespace is an error. */
 export interface WhitespaceRule {
@@ -67,8 +67,12 @@ const ERROR_NAMES = {
 
 type WhitespaceError = keyof typeof ERROR_NAMES;
 
-/** A part of a line: its text, white space that is in order, or white space that breaks a rule. */
-type Segment = readonly [text: ByteString, kind: "text" | "layout" | WhitespaceError];
+/** A stretch of a line that breaks a rule. */
+interface Fault {
+  readonly error: WhitespaceError;
+  readonly start: number;
+  readonly end: number;
+}
 
 /** Colours for {@linkcode paintWhitespace}. */
 export interface WhitespaceColors {
@@ -84,34 +88,43 @@ function isSpace(c: number): boolean {
   return c === 32 || c === 9 || c === 10 || c === 13;
 }
 
-/** Divides a line (without its line feed) into segments. */
-function segmentsOf(line: ByteString, rule: WhitespaceRule): Segment[] {
-  const ending = rule.crAtEol && line.endsWith("\r") ? "\r" : "";
-  const content = line.slice(0, line.length - ending.length);
-  const visible = rule.blankAtEol ? trimSpaceEnd(content) : content;
-  const indentation = /^[ \t]*/.exec(visible)![0];
+/** Where each error is looked for, and what it looks like. The lookbehinds keep the search linear. */
+const SEARCHES: readonly { error: WhitespaceError; within: "indent" | "line"; pattern: RegExp }[] =
+  [
+    { error: "blankAtEol", within: "line", pattern: /(?<![ \t\r])[ \t\r]+$/g },
+    { error: "indentWithNonTab", within: "indent", pattern: /(?<! ) +$/g },
+    { error: "spaceBeforeTab", within: "indent", pattern: /(?<! ) +(?=\t)/g },
+    { error: "tabInIndent", within: "indent", pattern: /\t/g },
+  ];
 
-  const runsOfSpaces = indentation.split("\t");
-  const lastRun = runsOfSpaces.pop()!;
-  const segments = runsOfSpaces.flatMap((spaces): Segment[] => {
-    const hidesSpaces = rule.spaceBeforeTab && spaces !== "";
-    return [
-      [spaces, hidesSpaces ? "spaceBeforeTab" : "layout"],
-      ["\t", rule.tabInIndent && !hidesSpaces ? "tabInIndent" : "layout"],
-    ];
-  });
+function withoutAllowedCr(line: ByteString, rule: WhitespaceRule): ByteString {
+  return rule.crAtEol && line.endsWith("\r") ? line.slice(0, -1) : line;
+}
 
-  const text = visible.slice(indentation.length);
-  if (rule.indentWithNonTab && lastRun.length >= rule.tabWidth) {
-    segments.push([lastRun, "indentWithNonTab"], [text, "text"]);
-  } else segments.push([lastRun + text, "text"]);
+/** The faults of a line (without its line feed), from left to right. */
+function faultsOf(text: ByteString, rule: WhitespaceRule): Fault[] {
+  const line = withoutAllowedCr(text, rule);
+  const parts = { line, indent: /^[ \t]*/.exec(line)![0] };
+  const found: Fault[] = [];
+  for (const { error, within, pattern } of SEARCHES) {
+    if (!rule[error] || parts[within].search(pattern) < 0) continue;
+    for (const { 0: { length }, index } of parts[within].matchAll(pattern)) {
+      if (error !== "indentWithNonTab" || length >= rule.tabWidth) {
+        found.push({ error, start: index, end: index + length });
+      }
+    }
+  }
+  found.sort((a, b) => a.start - b.start);
 
-  segments.push([content.slice(visible.length), "blankAtEol"], [ending, "layout"]);
-  return segments.filter(([part]) => part !== "");
+  // Nothing is reported twice: neither the inside of a blank line, nor the tab after faulty spaces.
+  if (found[0]?.error === "blankAtEol") return [found[0]];
+  return found.filter(({ start }, i) =>
+    found[i - 1]?.error !== "spaceBeforeTab" || found[i - 1]!.end < start
+  );
 }
 
 function kindsIn(line: ByteString, rule: WhitespaceRule): Set<string> {
-  return new Set(segmentsOf(line, rule).map(([, kind]) => kind));
+  return new Set(faultsOf(line, rule).map(({ error }) => error));
 }
 
 /** A line (without its line feed) with what is wrong in it in a colour of its own. */
@@ -120,11 +133,23 @@ export function paintWhitespace(
   rule: WhitespaceRule,
   colors: WhitespaceColors,
 ): ByteString {
-  return segmentsOf(line, rule).map(([text, kind]) =>
-    kind === "layout"
-      ? text
-      : (kind === "text" ? colors.line : colors.whitespace) + text + colors.reset
-  ).join("");
+  const faults = faultsOf(line, rule);
+  const paint = (color: string, start: number, end: number) =>
+    start < end ? color + line.slice(start, end) + colors.reset : "";
+
+  // Indentation up to its last tab has no colour of its own.
+  const textStart = /^[ \t]*\t/.exec(line)?.[0].length ?? 0;
+  const textEnd = withoutAllowedCr(line, rule).length;
+  const gapBefore = (i: number) => {
+    const [start, end] = [faults[i - 1]?.end ?? 0, faults[i]?.start ?? textEnd];
+    return line.slice(start, Math.min(end, textStart)) +
+      paint(colors.line, Math.max(start, textStart), end);
+  };
+
+  const painted = faults.map(({ start, end }, i) =>
+    gapBefore(i) + paint(colors.whitespace, start, end)
+  );
+  return painted.join("") + gapBefore(faults.length) + line.slice(textEnd);
 }
 
 /** Lists the whitespace errors of a line (without its line feed), separated by commas; or "". */
@@ -158,29 +183,14 @@ export function fixWhitespace(line: ByteString, rule: WhitespaceRule): ByteStrin
   return fixed + text.slice(indent.length) + carriageReturn;
 }
 
-/** Where blank lines at the end begin, when a text ends with more of them than it did before. */
-export interface BlankAtEnd {
-  /** Line (from 1) in the text before. */
-  before: number;
-  /** Line (from 1) in the text after. */
-  after: number;
-}
-
-/** The number of lines up to the last one that has more than whitespace. */
-function contentLength(lines: Lines): number {
-  let length = lines.count;
-  while (length > 0 && isBlankLine(lines, length - 1)) length--;
-  return length;
-}
-
-/** Looks for blank lines that were added at the end. */
-export function blankAtEnd(before: Uint8Array, after: Uint8Array): BlankAtEnd | undefined {
-  const [oldLines, newLines] = [new Lines(before), new Lines(after)];
-  const [oldLength, newLength] = [contentLength(oldLines), contentLength(newLines)];
-
+/** The index of the first of the blank lines that end `after`, unless `before` ended with as many. */
+export function grownBlankTail(before: Lines, after: Lines): number | undefined {
+  const lastVisible = after.data.findLastIndex((byte) => !isSpace(byte));
   // A file of nothing but blank lines, such as a placeholder, has no text for them to trail.
-  if (newLength === 0) return undefined;
+  if (lastVisible < 0) return undefined;
 
-  const hasGrown = newLines.count - newLength > oldLines.count - oldLength;
-  return hasGrown ? { before: oldLength + 1, after: newLength + 1 } : undefined;
+  const tail = linesWithin(after, lastVisible) + 1;
+  const counterpart = tail + before.count - after.count;
+  const isOld = counterpart >= 0 && bytesOfLines(before, counterpart, before.count).every(isSpace);
+  return isOld ? undefined : tail;
 }

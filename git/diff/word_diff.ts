@@ -40,37 +40,52 @@ function spanOf(words: readonly Span[], first: number, count: number): Span {
   return { start: count === 0 ? end : words[first]!.start, end };
 }
 
-/**
- * Compares two texts by words and calls back with runs of what is the same (as the new text has
- * it), removed and added, in order.
- */
+/** Words that are in both texts, or only in the old or the new one. */
+interface Run {
+  readonly kind: "context" | "old" | "new";
+  readonly text: ByteString;
+}
+
+/** The places of the new text that differ, each with the old text that stood there. */
+function replacements(
+  before: ByteString,
+  after: ByteString,
+  expression: PosixRegex | undefined,
+): (Span & { was: ByteString })[] {
+  const [old, now] = [before, after].map((text) => {
+    const words = [...wordsOf(text, expression)];
+    return {
+      words,
+      list: fromByteString(joinLines(words.map(({ start, end }) => text.slice(start, end)))),
+    };
+  });
+
+  return diffLines(old!.list, now!.list, { indentHeuristic: false }).map((change) => {
+    const { start, end } = spanOf(old!.words, change.oldStart, change.oldCount);
+    return {
+      ...spanOf(now!.words, change.newStart, change.newCount),
+      was: before.slice(start, end),
+    };
+  });
+}
+
+/** Compares two texts by words. The runs are the new text, cut up, with the removed words put in. */
 export function diffWords(
   before: ByteString,
   after: ByteString,
   expression: PosixRegex | undefined,
-  emit: (kind: "context" | "old" | "new", text: ByteString) => void,
-): void {
+): Run[] {
   // Whitespace is taken from the new text, so without one the old lines would lose their ends.
-  if (after === "") return emit("old", before);
+  const places = after === ""
+    ? [{ start: 0, end: 0, was: before }]
+    : replacements(before, after, expression);
+  const cuts = [0, ...places.flatMap(({ start, end }) => [start, end])];
 
-  const oldWords = [...wordsOf(before, expression)];
-  const newWords = [...wordsOf(after, expression)];
-  const asLines = (text: ByteString, words: readonly Span[]) =>
-    fromByteString(joinLines(words.map(({ start, end }) => text.slice(start, end))));
-  const changes = diffLines(asLines(before, oldWords), asLines(after, newWords), {
-    indentHeuristic: false,
-  });
-
-  const put = (kind: "context" | "old" | "new", { start, end }: Span): void => {
-    if (end > start) emit(kind, (kind === "old" ? before : after).slice(start, end));
-  };
-  let shown = 0;
-  for (const change of changes) {
-    const added = spanOf(newWords, change.newStart, change.newCount);
-    put("context", { start: shown, end: added.start });
-    put("old", spanOf(oldWords, change.oldStart, change.oldCount));
-    put("new", added);
-    shown = added.end;
-  }
-  put("context", { start: shown, end: after.length });
+  return cuts.map((cut, i) => after.slice(cut, cuts[i + 1]))
+    .flatMap((text, i): Run[] =>
+      i % 2 === 0
+        ? [{ kind: "context", text }]
+        : [{ kind: "old", text: places[i >> 1]!.was }, { kind: "new", text }]
+    )
+    .filter(({ text }) => text !== "");
 }

@@ -600,43 +600,41 @@ export function movedMode(text: ByteString): "no" | "default" | MovedOptions["mo
     : undefined;
 }
 
+const INDENTATION_MODE = "allow-indentation-change";
+const IGNORING_MODES = new Map<string, keyof LineDiffOptions>([
+  ["ignore-all-space", "ignoreAllSpace"],
+  ["ignore-space-at-eol", "ignoreSpaceAtEol"],
+  ["ignore-space-change", "ignoreSpaceChange"],
+]);
+
 /** The modes of `--color-moved-ws`. */
 export function movedWhitespace(
   text: ByteString,
 ): { whitespace: LineDiffOptions; indentation: boolean } {
-  let whitespace: LineDiffOptions = {};
-  let indentation = false;
-  for (const word of text.split(",").map((one) => one.trim())) {
-    if (word === "no") [whitespace, indentation] = [{}, false];
-    else if (word === "ignore-space-change") whitespace.ignoreSpaceChange = true;
-    else if (word === "ignore-space-at-eol") whitespace.ignoreSpaceAtEol = true;
-    else if (word === "ignore-all-space") whitespace.ignoreAllSpace = true;
-    else if (word === "allow-indentation-change") indentation = true;
-    else {
-      usage(
-        `There is no mode '${word}' for the whitespace of moved lines`,
-      );
-    }
-  }
-  if (indentation && Object.keys(whitespace).length > 0) {
+  const words = text.split(",").map((word) => word.trim());
+  const active = new Set(words.slice(words.lastIndexOf("no") + 1));
+  const indentation = active.has(INDENTATION_MODE);
+
+  const known = ["no", INDENTATION_MODE, ...IGNORING_MODES.keys()];
+  if (!words.every((word) => known.includes(word)) || (indentation && active.size > 1)) {
     usage(
-      "For moved lines, allow-indentation-change must be the only whitespace mode",
+      `The whitespace of moved lines cannot be '${text}'; use no, ${INDENTATION_MODE} alone, ` +
+        `or any of ${[...IGNORING_MODES.keys()].join(", ")}`,
     );
   }
-  return { whitespace, indentation };
+
+  const ignored = [...IGNORING_MODES].filter(([word]) => active.has(word));
+  return { whitespace: Object.fromEntries(ignored.map(([, key]) => [key, true])), indentation };
 }
 
 /** The lines of `--ws-error-highlight`; `undefined` for a word that is not known. */
 export function highlighted(text: ByteString): WhitespaceHighlight | undefined {
-  let out: WhitespaceHighlight = { old: false, new: false, context: false };
-  for (const word of text.split(",")) {
-    if (word === "none") out = { old: false, new: false, context: false };
-    else if (word === "default") out = { old: false, new: true, context: false };
-    else if (word === "all") out = { old: true, new: true, context: true };
-    else if (word === "old" || word === "new" || word === "context") out[word] = true;
-    else return undefined;
-  }
-  return out;
+  if (!/^((all|context|default|new|none|old),)+$/.test(`${text},`)) return undefined;
+
+  // Only the words after the last `none` count.
+  const words = text.replaceAll("default", "none,new").split("none").at(-1)!;
+  const has = (kind: string) => words.includes(kind) || words.includes("all");
+  return { old: has("old"), new: has("new"), context: has("context") };
 }
 
 /** Columns of the terminal, or of what stands for it. */

@@ -10,7 +10,7 @@ import { Lines } from "../diff/lines.ts";
 import { MemoryObjectStore } from "../objects/object_store.ts";
 import { type DiffPair, fileContent } from "../diff/tree_diff.ts";
 import {
-  blankAtEnd,
+  grownBlankTail,
   paintWhitespace,
   parseWhitespaceRule,
   whitespaceErrors,
@@ -35,7 +35,10 @@ export function ruleForPath(context: Context, path: ByteString): WhitespaceRule 
     typeof attribute === "string" ? attribute : context.config.get("core.whitespace") ?? "",
   );
   if (rule.tabInIndent && rule.indentWithNonTab) {
-    die("core.whitespace may have tab-in-indent or indent-with-non-tab, but not both");
+    const origin = attribute === undefined
+      ? "core.whitespace"
+      : `The whitespace attribute of ${path}`;
+    die(`${origin} may have tab-in-indent or indent-with-non-tab, but not both`);
   }
   return rule;
 }
@@ -66,11 +69,13 @@ export function checkWhitespace(
     const size = repository === undefined
       ? DEFAULT_MARKER
       : Number(attributesOf(repository).get(path).get("conflict-marker-size")) || DEFAULT_MARKER;
-    const lines = new Lines(after);
-    for (const change of compareLines(new Lines(before), lines, { indentHeuristic: false })) {
+    const [oldLines, lines] = [new Lines(before), new Lines(after)];
+    for (const change of compareLines(oldLines, lines, { indentHeuristic: false })) {
       for (let i = change.newStart; i < change.newStart + change.newCount; i++) {
         const line = lines.text(i).replace(/\n$/, "");
-        if (isMarker(line, size)) out += `${path}:${i + 1}: leftover conflict marker\n`;
+        if (MARKER.exec(line)?.[0].length === size) {
+          out += `${path}:${i + 1}: leftover conflict marker\n`;
+        }
         const found = whitespaceErrors(line, rule);
         if (found === "") continue;
         out += `${path}:${i + 1}: ${found}.\n${colors.new}+${colors.reset}${
@@ -78,18 +83,13 @@ export function checkWhitespace(
         }\n`;
       }
     }
-    const blank = rule.blankAtEof ? blankAtEnd(before, after) : undefined;
-    if (blank !== undefined) out += `${path}:${blank.after}: new blank line at EOF.\n`;
+    const blank = rule.blankAtEof ? grownBlankTail(oldLines, lines) : undefined;
+    if (blank !== undefined) out += `${path}:${blank + 1}: new blank line at EOF.\n`;
   }
   return out;
 }
 
 const DEFAULT_MARKER = 7;
 
-/** Whether a line is a marker of a conflict that nobody resolved. */
-function isMarker(line: ByteString, size: number): boolean {
-  const c = line[0];
-  if (c !== "=" && c !== ">" && c !== "<" && c !== "|") return false;
-  const next = line[size] ?? "\n";
-  return line.startsWith(c.repeat(size)) && /[\t\n\r ]/.test(next);
-}
+/** A conflict marker of any size. */
+const MARKER = /^(?:<+|=+|>+|\|+)(?![^\t\r ])/;

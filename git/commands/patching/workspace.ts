@@ -1,0 +1,257 @@
+/**
+ * The places that `git apply` reads and writes: the files on disk, the index, or both.
+ *
+ * @module
+ */
+import {
+  type ByteString,
+  decodeText,
+  encodeText,
+  fromByteString,
+  toByteString,
+} from "../../_bytes.ts";
+import {
+  directoriesAbove,
+  directoryName,
+  lstat,
+  makeDirectories,
+  nativePath,
+  readFileIfAny,
+  removeFile,
+  writeAll,
+  writeFile,
+} from "../../_files.ts";
+import { type GitIndex, type IndexEntry, makeEntry, statDataOf } from "../../index_file.ts";
+import type { LockFile } from "../../lock_file.ts";
+import { readBlob } from "../../objects/object_store.ts";
+import { canonicalMode, isGitlinkMode, MODE_SYMLINK } from "../../objects/objects.ts";
+import type { Repository } from "../../repository.ts";
+import { ensureSafePath } from "../../safe_path.ts";
+import { readWorktreeFile, WorktreeComparer } from "../../status.ts";
+import { die, Exit } from "../../verbs/context.ts";
+import { removeWorktreeFile } from "../../worktree.ts";
+import { smudgeContent } from "../../worktree_content.ts";
+import type { Cli } from "../cli.ts";
+import { type Changes, type Files, type PathState, plannedState, type Version } from "./plan.ts";
+
+/** The version that an entry of a tree or of the index stands for in a patch. */
+export function storedVersion(
+  repo: Repository,
+  { id, mode }: Pick<IndexEntry, "id" | "mode">,
+): Version {
+  return {
+    mode,
+    get data() {
+      return isGitlinkMode(mode)
+        ? fromByteString(`Subproject commit ${id}\n`)
+        : readBlob(repo.objects, id);
+    },
+  };
+}
+
+/** The inverse of {@linkcode storedVersion}. */
+export function storeVersion(
+  repo: Repository,
+  path: ByteString,
+  { data, mode }: Version,
+  stage = 0,
+): IndexEntry {
+  const id = isGitlinkMode(mode)
+    ? /^Subproject commit ([0-9a-f]{40,64})/.exec(toByteString(data))?.[1] ??
+      die(`Cannot patch the submodule ${path}: the patch names no commit`)
+    : repo.objects.write("blob", data);
+  return makeEntry(path, mode, id, stage);
+}
+
+/** The working tree, or the current directory if there is none. */
+export class Disk implements Files {
+  readonly #repo: Repository | undefined;
+  readonly #root: ByteString;
+
+  constructor(cli: Cli) {
+    const workTree = cli.findRepository()?.paths.workTree;
+    this.#repo = workTree === undefined ? undefined : cli.repo;
+    this.#root = workTree ?? cli.startDirectory;
+  }
+
+  info(path: ByteString): ReturnType<typeof lstat> {
+    return lstat(`${this.#root}/${path}`);
+  }
+
+  isLink(path: ByteString): boolean {
+    return this.info(path)?.isSymlink === true;
+  }
+
+  /** The files and links that are where `path` needs a folder. */
+  obstacles(path: ByteString): ByteString[] {
+    return directoriesAbove(path).filter((above) => this.info(above)?.isDirectory === false);
+  }
+
+  stateOf(path: ByteString): PathState {
+    if (this.obstacles(path).length > 0) return { isBelowFile: true };
+    const info = this.info(path);
+    if (info === undefined || info.isDirectory) return { isFolder: info !== undefined };
+
+    const mode = info.isSymlink ? MODE_SYMLINK : canonicalMode(0o100000 | (info.mode ?? 0o644));
+    const read = () => this.#read(path, mode);
+    return {
+      takenIn: "working directory",
+      version: {
+        mode,
+        get data() {
+          return read();
+        },
+      },
+    };
+  }
+
+  #read(path: ByteString, mode: number): Uint8Array {
+    if (this.#repo !== undefined) return readWorktreeFile(this.#repo, path, mode);
+    const file = `${this.#root}/${path}`;
+    return mode === MODE_SYMLINK
+      ? fromByteString(encodeText(Deno.readLinkSync(nativePath(file))))
+      : readFileIfAny(file)!;
+  }
+
+  remove(path: ByteString): void {
+    if (this.#repo === undefined) removeFile(`${this.#root}/${path}`);
+    else removeWorktreeFile(this.#repo, path);
+  }
+
+  write(path: ByteString, { data, mode }: Version): void {
+    const file = this.#prepare(path, mode);
+    if (isGitlinkMode(mode)) return makeDirectories(file);
+
+    if (lstat(file) !== undefined) Deno.removeSync(nativePath(file));
+    if (mode === MODE_SYMLINK) {
+      return Deno.symlinkSync(decodeText(toByteString(data)), nativePath(file));
+    }
+
+    const content = this.#repo === undefined ? data : smudgeContent(this.#repo, path, data);
+    // Unlike `writeFile()`, this leaves the mode to the umask.
+    using handle = Deno.openSync(nativePath(file), {
+      write: true,
+      createNew: true,
+      mode: (mode & 0o111) !== 0 ? 0o777 : 0o666,
+    });
+    writeAll(handle, content);
+  }
+
+  /** Writes `PATH.rej`. A link of that name is replaced, not followed. */
+  writeRejects(path: ByteString, text: ByteString): void {
+    const file = this.#prepare(`${path}.rej`);
+    removeFile(file);
+    writeFile(file, text);
+  }
+
+  /** Makes a file's folder. Links are checked again, since a file system may fold two names into one. */
+  #prepare(path: ByteString, mode?: number): ByteString {
+    ensureSafePath(path, mode);
+    if (directoriesAbove(path).some((above) => this.isLink(above))) {
+      throw new Exit(1, `error: Cannot patch '${path}': its path leads through a symbolic link\n`);
+    }
+
+    const file = `${this.#root}/${path}`;
+    makeDirectories(directoryName(file));
+    return file;
+  }
+}
+
+/** The disk and the index as one. Changes of the index are lost without {@linkcode saveIndex}. */
+export class Workspace implements Files, Disposable {
+  readonly #cli: Cli;
+  readonly #disk: Disk | undefined;
+  readonly #index: GitIndex | undefined;
+  readonly #pretended: Changes = new Map();
+  #lock: LockFile | undefined;
+
+  constructor(cli: Cli, uses: { disk: boolean; index: boolean }) {
+    this.#cli = cli;
+    this.#disk = uses.disk ? new Disk(cli) : undefined;
+    this.#index = uses.index ? cli.repo.readIndex() : undefined;
+  }
+
+  isLink(path: ByteString): boolean {
+    if (this.#pretended.has(path)) return this.#pretended.get(path)?.mode === MODE_SYMLINK;
+    return this.#disk?.isLink(path) || this.#index?.get(path)?.mode === MODE_SYMLINK;
+  }
+
+  stateOf(path: ByteString): PathState {
+    if (this.#pretended.has(path)) return plannedState(this.#pretended.get(path));
+    const onDisk = this.#disk?.stateOf(path);
+    if (this.#index === undefined) return onDisk!;
+
+    const { repo } = this.#cli;
+    const entry = this.#index.get(path);
+    const isCompared = entry !== undefined && onDisk !== undefined && !isGitlinkMode(entry.mode);
+    return {
+      version: entry && storedVersion(repo, entry),
+      takenIn: entry && (onDisk || !entry.intentToAdd) ? "the index" : onDisk?.takenIn,
+      hasUnstagedChanges: isCompared &&
+        new WorktreeComparer(repo, this.#index).state(entry) !== "clean",
+    };
+  }
+
+  /** Brings back from the index those of some files that are merely missing on disk. */
+  restore(paths: readonly ByteString[]): void {
+    const disk = this.#disk;
+    if (disk === undefined) return;
+
+    for (const entry of paths.flatMap((path) => this.#index?.get(path) ?? [])) {
+      const isMissing = disk.info(entry.path) === undefined &&
+        disk.obstacles(entry.path).length === 0;
+      if (isMissing) disk.write(entry.path, storedVersion(this.#cli.repo, entry));
+    }
+  }
+
+  /** Lets later patches see changes, without making them. */
+  pretend(changes: Changes): void {
+    for (const [path, version] of changes) this.#pretended.set(path, version);
+  }
+
+  /** Makes changes. Whatever can refuse them does so before the first file is touched. */
+  update(changes: Changes): void {
+    const written = [...changes].flatMap(([path, version]) => version ? { path, version } : []);
+    for (const { path, version } of written) {
+      ensureSafePath(path, version.mode);
+      const obstacle = this.#disk?.obstacles(path).find((above) => !changes.has(above));
+      if (obstacle === undefined) continue;
+      throw new Exit(
+        128,
+        `error: Cannot write '${path}': '${obstacle}' is a file, where a folder is needed\n`,
+      );
+    }
+    const entries = this.#index
+      ? written.flatMap(({ path, version }) => this.#entries(path, version))
+      : [];
+    this.#lock ??= this.#index && this.#cli.repo.lockIndex();
+
+    for (const [path, version] of changes) if (version === undefined) this.#disk?.remove(path);
+    for (const { path, version } of written) this.#disk?.write(path, version);
+
+    for (const [path, version] of changes) {
+      if (!version || version.stages) this.#index?.remove(path);
+    }
+    for (const entry of entries) {
+      const info = entry.stage === 0 ? this.#disk?.info(entry.path) : undefined;
+      this.#index!.add(info ? { ...entry, stat: statDataOf(info) } : entry, {
+        keepDirectoryConflicts: entry.stage > 0,
+      });
+    }
+  }
+
+  #entries(path: ByteString, { data, mode, stages }: Version): IndexEntry[] {
+    const byStage = stages === undefined ? [data] : [undefined, ...stages];
+    return byStage.flatMap((data, stage) =>
+      data ? storeVersion(this.#cli.repo, path, { data, mode }, stage) : []
+    );
+  }
+
+  saveIndex(): void {
+    if (this.#lock !== undefined) this.#cli.repo.writeIndex(this.#index!, this.#lock);
+  }
+
+  [Symbol.dispose](): void {
+    this.#lock?.rollback();
+  }
+}
