@@ -6,12 +6,32 @@ import {
   isSelected,
   listFiles,
   readApplicable,
+  type Refusals,
   runOnFile,
   type RunOptions,
 } from "./suite.ts";
 
 export const ISOLATION_TESTER =
   "/usr/lib/postgresql/15/lib/pgxs/src/test/isolation/isolationtester";
+
+/**
+ * The ceiling on the statements that fail in PostgreSQL and not in the engine, by script of the suite
+ * `postgres`. The other scripts may have none.
+ */
+const MAX_ACCEPTED: Record<string, number> = {
+  // A constant that fails in a branch of CASE that no row takes.
+  case: 1,
+  // Both follow the setting `restrict_nonsystem_relation_kind`, which fails with 0A000.
+  create_view: 2,
+  // RETURNING xmin of a row that moves between partitions with different layouts.
+  update: 1,
+};
+
+/** The wrongly accepted statements of a script, if they are more than its ceiling allows. */
+export function acceptedOverCeiling({ name, refusals }: FileResult): string[] {
+  const accepted = refusals?.accepted ?? [];
+  return accepted.length > (MAX_ACCEPTED[name] ?? 0) ? accepted : [];
+}
 
 const SETTINGS = {
   PGTZ: "PST8PDT",
@@ -47,6 +67,27 @@ function statementEndingAt(script: readonly string[], line: number): string {
   return script.slice(start + 1, line).join(" ").replace(/\s+/g, " ").slice(0, 300);
 }
 
+function errorsOf(output: readonly string[] = []): string[] {
+  return output.filter((line) => line.startsWith("ERROR:  "));
+}
+
+/** A statement that was not reached counts as accepted, so that a crash cannot lower the count. */
+function findRefusals(
+  expected: Map<number, string[]>,
+  actual: Map<number, string[]>,
+  describe: (line: number) => string,
+): Refusals {
+  let total = 0;
+  const accepted = [];
+  for (const [line, output] of expected) {
+    const errors = errorsOf(output);
+    const missed = errors.slice(errorsOf(actual.get(line)).length);
+    total += errors.length;
+    accepted.push(...missed.map((error) => `${describe(line)}\n  - ${error}`));
+  }
+  return { total, accepted };
+}
+
 /**
  * The scripts share one database, so one that is run alone may miss the tables of another. The `psql` in
  * `PATH` must be of the suite's version.
@@ -79,15 +120,19 @@ export async function* runRegression(
     const script = echoedLines(Deno.readTextFileSync(`${root}/sql/${name}.sql`));
     const expected = splitOutput(script, Deno.readTextFileSync(`${root}/expected/${name}.out`));
     const actual = splitOutput(script, await run(name));
+    const describe = (line: number) => `${name}:${line} ${statementEndingAt(script, line)}`;
     const failures = lines.flatMap((line) => {
       const wanted = expected.get(line) ?? ["(not in the expected output)"];
       const got = actual.get(line) ?? ["(not reached)"];
       if (JSON.stringify(wanted) === JSON.stringify(got)) return [];
-      return `${name}:${line} ${statementEndingAt(script, line)}\n${
-        describeDifference(wanted, got)
-      }`;
+      return `${describe(line)}\n${describeDifference(wanted, got)}`;
     });
-    yield { name, total: lines.length, failures };
+    yield {
+      name,
+      total: lines.length,
+      failures,
+      refusals: findRefusals(expected, actual, describe),
+    };
   }
 }
 
