@@ -70,6 +70,13 @@ function isOnDisk(state: DiskState, path: string): boolean {
   return state.has(path) || state.has(`${path}/`);
 }
 
+/** Whether the two sides are the same without the parts of their values that match. */
+function agreeWithout({ state, ourState }: Case, part: RegExp): boolean {
+  const reduced = (side: DiskState) =>
+    new Map([...side].map(([key, value]) => [key, value.replace(part, "")]));
+  return stateDifferences(reduced(state), reduced(ourState)).length === 0;
+}
+
 const INTENDED: Record<string, (step: Case) => boolean> = {
   "rebase --apply uses the merge backend": ({ line, git, state, ourState }) =>
     line.startsWith("rebase --apply") &&
@@ -175,6 +182,27 @@ const INTENDED: Record<string, (step: Case) => boolean> = {
     step.line.startsWith("am ") && step.git.err.includes("would be overwritten by merge") &&
     step.ours.out.includes("The branch already has these changes") &&
     differsOnly(step, /^(exit code|\S*\/rebase-apply): /),
+  "am leaves the REBASE_HEAD of a stopped rebase": (step) =>
+    step.line.startsWith("am ") && differsOnly(step, /^\S*\/REBASE_HEAD: git nothing/),
+  "apply --cached writes no file": (step) =>
+    step.line.startsWith("apply -3 --cached") &&
+    differsOnly(
+      step,
+      /^[rw]\/(?!\.git\/).*, ours nothing$|\/index\/.*: git "(.*)", ours "\1 skip-worktree"$/,
+    ),
+  "a patch whose file would replace a full folder changes nothing": (step) =>
+    /Directory not empty|would lose untracked files/.test(step.git.err) &&
+    refused(step, /a folder that is not empty/),
+  "similarities and binary deltas are computed in our own way": (step) =>
+    /^(diff|format-patch) /.test(step.line) &&
+    agreeWithout(step, /(?<=^similarity index )\d\d%$|(?<=^delta )\d+\n(.+\n)+/gm),
+  "the patch of an added, dirty submodule has both its commit and the mark": (step) =>
+    step.line.startsWith("diff ") &&
+    has(step.ourState, /^(output|fix)$/, /^[-+]Subproject commit \w+-dirty$/m) &&
+    agreeWithout(step, /(?<=^@@ (-0,0 \+1|-1 \+0,0) @@\n.Subproject commit ).*/gm),
+  "the lines of a graph take other columns": (step) =>
+    step.line.startsWith("log --graph") && differsOnly(step, /^output: /) &&
+    agreeWithout(step, /^[-+*|\\/_.' ]+\n?/gm),
   "a patch that cannot be written changes no file": (step) =>
     step.git.err.includes("unable to write file") && refused(step, /where a folder is needed/),
   "cherry-pick --abort does not undo a rebase": ({ line, git, ours }) =>

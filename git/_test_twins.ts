@@ -53,7 +53,7 @@ const REPORTS = /^(status|diff|log|ls-files|stash list|worktree list|submodule s
 
 /** The commands in which Git takes a file with outdated stat data for a changed one. */
 const TRUSTS_STAT =
-  /^(reset --(keep|merge)|\S+ --(abort|skip)|merge|pull|sparse-checkout|rebase)\b/;
+  /^(reset --(keep|merge)|\S+ --(abort|skip)|apply|merge|pull|sparse-checkout|rebase)\b/;
 
 /** The heading of a combined hunk, of which Git drops the last character. */
 const COMBINED_HEADING = /(?<=^@@@ .* @@@) .*/gm;

@@ -7,7 +7,7 @@
  * @module
  */
 import { type ByteString, joinLines, shellQuote } from "../_bytes.ts";
-import { directoryName, exists, joinPath } from "../_files.ts";
+import { directoryName, exists, joinPath, readTextIfAny } from "../_files.ts";
 import { currentProcess } from "../_process.ts";
 import { splitWords } from "../_program.ts";
 import { currentTime, formatZone, localZone } from "../date.ts";
@@ -494,7 +494,8 @@ export function run(cli: Cli, args: ByteString[]): number {
   if (refusal) die(refusal);
 
   if (action === "show-current-patch") {
-    cli.out(queue.read(o.text(action) === "diff" ? "patch" : queue.current));
+    const file = queue.path(o.text(action) === "diff" ? "patch" : queue.current);
+    cli.out(readTextIfAny(file) ?? die(`There is no current patch: ${file} is missing`));
     return 0;
   }
   if (queue.condition === "absent") {

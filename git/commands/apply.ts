@@ -265,7 +265,9 @@ function applyInputs(
     warnWhitespace(cli, name, patches, whitespace);
     if (whitespace === "fix") fixAddedLines(cli, o, patches);
 
-    workspace.restore(patches.flatMap(({ oldName }) => oldName ?? []));
+    workspace.restore(
+      patches.flatMap((patch) => patch.oldName ?? (o.flag("3way") ? pathOf(patch) : [])),
+    );
     const plan = new Plan(patches, workspace, planOptions(cli, o));
     hasConflicts ||= writes && plan.verdicts.some(({ stages }) => stages);
     return carryOut(cli, o, plan, workspace, writes);

@@ -9,6 +9,7 @@ import { commitLinks } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { readBlob, readTag, readTree } from "../objects/object_store.ts";
 import { isTreeMode, parseSignature } from "../objects/objects.ts";
+import { quotePath } from "../quote.ts";
 import { makePathspec } from "../verbs/revisions.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
@@ -80,7 +81,7 @@ function viewers(
     },
     tree({ id, name }) {
       const entries = readTree(store, id).map(({ name, mode }) =>
-        isTreeMode(mode) ? `${name}/` : name
+        quotePath(name, cli.config.bool("core.quotepath", true)) + (isTreeMode(mode) ? "/" : "")
       );
       printer.showOther(`tree ${name}`, `\n${joinLines(entries)}`);
     },

@@ -185,7 +185,9 @@ function filePatch(section: readonly Token[], strip: number): FilePatch {
 
   const headers = new Map(section.map((token) => [token.keyword, token]));
   const names = (kind === "g" ? extendedNames : unifiedNames)(headers, strip);
-  if (!names.oldName && !names.newName) malformed(line, `no file name is left with -p${strip}`);
+  const { oldName, newName, isNew, isDelete } = names;
+  const isNamed = oldName ? newName || isDelete : newName && isNew;
+  if (!isNamed) malformed(line, `no file name is left with -p${strip}`);
 
   const either = (a: string, b: string) => headers.get(a) ?? headers.get(b);
   const { oldId = "", newId = "", mode } = INDEX.exec(headers.get("index")?.value ?? "")?.groups ??

@@ -91,7 +91,7 @@ export function plannedState(version: Version | undefined): PathState {
 
 /** Whether a patch would look the same for an empty file as for a new one, as those of `diff -u` can. */
 function mayCreate({ oldName, newName, oldId, oldMode, hunks }: FilePatch): boolean {
-  const onlyAdds = hunks.length === 1 && hunks[0]!.oldCount === 0;
+  const onlyAdds = hunks.length === 1 && hunks[0]!.oldCount === 0 && hunks[0]!.newCount > 0;
   return onlyAdds && oldName === newName && oldId === "" && oldMode === undefined;
 }
 

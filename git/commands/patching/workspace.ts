@@ -13,6 +13,7 @@ import {
 import {
   directoriesAbove,
   directoryName,
+  listDirectory,
   lstat,
   makeDirectories,
   nativePath,
@@ -85,6 +86,27 @@ export class Disk implements Files {
   /** The files and links that are where `path` needs a folder. */
   obstacles(path: ByteString): ByteString[] {
     return directoriesAbove(path).filter((above) => this.info(above)?.isDirectory === false);
+  }
+
+  /** Says what would still be in the way of a new version after the removals of `changes`. */
+  hindrance(path: ByteString, { mode }: Version, changes: Changes): ByteString | undefined {
+    const [above] = this.obstacles(path);
+    if (above !== undefined) {
+      return changes.has(above) ? undefined : `'${above}' is a file, where a folder is needed`;
+    }
+
+    const folders = this.info(path)?.isDirectory && !isGitlinkMode(mode) ? [path] : [];
+    for (const folder of folders) {
+      const entries = listDirectory(`${this.#root}/${folder}`);
+      const staying = entries.filter(({ name }) => !changes.has(`${folder}/${name}`));
+      if (
+        staying.some(({ isDirectory }) => !isDirectory) || (entries.length === 0 && folder !== path)
+      ) {
+        return "it is a folder that is not empty";
+      }
+      for (const { name } of staying) folders.push(`${folder}/${name}`);
+    }
+    return undefined;
   }
 
   stateOf(path: ByteString): PathState {
@@ -214,12 +236,8 @@ export class Workspace implements Files, Disposable {
     const written = [...changes].flatMap(([path, version]) => version ? { path, version } : []);
     for (const { path, version } of written) {
       ensureSafePath(path, version.mode);
-      const obstacle = this.#disk?.obstacles(path).find((above) => !changes.has(above));
-      if (obstacle === undefined) continue;
-      throw new Exit(
-        128,
-        `error: Cannot write '${path}': '${obstacle}' is a file, where a folder is needed\n`,
-      );
+      const hindrance = this.#disk?.hindrance(path, version, changes) ?? this.#clash(path, changes);
+      if (hindrance) throw new Exit(128, `error: Cannot write '${path}': ${hindrance}\n`);
     }
     const entries = this.#index
       ? written.flatMap(({ path, version }) => this.#entries(path, version))
@@ -238,6 +256,16 @@ export class Workspace implements Files, Disposable {
         keepDirectoryConflicts: entry.stage > 0,
       });
     }
+  }
+
+  /** Names a file above or below `path` that the index would keep, or that `changes` brings. */
+  #clash(path: ByteString, changes: Changes): ByteString | undefined {
+    const index = this.#index;
+    const below = index?.entries.slice(...index.range(`${path}/`)).map((entry) => entry.path) ?? [];
+    const other = [...directoriesAbove(path), ...below].find((name) =>
+      changes.has(name) ? changes.get(name) : index?.get(name)
+    );
+    return other && `it cannot exist together with the file '${other}'`;
   }
 
   #entries(path: ByteString, { data, mode, stages }: Version): IndexEntry[] {
