@@ -153,7 +153,7 @@ const USAGE = "git apply [options] [PATCH...]";
 const OPTIONS: OptionSpecs = [
   { names: ["3", "3way"] },
   { names: ["allow-empty"] },
-  { names: ["allow-overlap"] },
+  { names: ["allow-overlap"], unread: "ignored" },
   { names: ["apply"] },
   { names: ["build-fake-ancestor"], kind: "value", unread: "refused" },
   { names: ["C"], kind: "value" },

@@ -195,7 +195,9 @@ export class Workspace implements Files, Disposable {
 
   isLink(path: ByteString): boolean {
     if (this.#pretended.has(path)) return this.#pretended.get(path)?.mode === MODE_SYMLINK;
-    return this.#disk?.isLink(path) || this.#index?.get(path)?.mode === MODE_SYMLINK;
+
+    // A link on disk counts even for the index alone, since a checkout would meet it.
+    return new Disk(this.#cli).isLink(path) || this.#index?.get(path)?.mode === MODE_SYMLINK;
   }
 
   stateOf(path: ByteString): PathState {
