@@ -11,7 +11,7 @@ import { LogColors } from "./colors.ts";
 import { type Context, die, Exit } from "./context.ts";
 import { countExternal, diffDrivers } from "./diff_drivers.ts";
 import { submoduleDiff } from "./submodule_summary.ts";
-import { checkWhitespace, whitespaceRule } from "./whitespace.ts";
+import { checkWhitespace, ruleForPath } from "./whitespace.ts";
 import type { MovedOptions } from "../diff/moved_lines.ts";
 import { type BreakOptions, breakRewrites, mergeBroken } from "../diff/break_rewrites.ts";
 import {
@@ -31,7 +31,7 @@ import {
 import type { LineDiffOptions } from "../diff/line_diff.ts";
 import type { DiffColors, WhitespaceHighlight, WordDiffStyle } from "../diff/patch_painter.ts";
 import { detectRenames } from "../diff/rename.ts";
-import { type DiffPair, fileContent, MAX_SCORE } from "../diff/tree_diff.ts";
+import { type DiffPair, fileContent, FULL_SCORE } from "../diff/tree_diff.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { MemoryObjectStore, type ObjectStore } from "../objects/object_store.ts";
 import { isGitlinkMode } from "../objects/objects.ts";
@@ -85,7 +85,7 @@ export class DiffOutput {
   findRenames: boolean | undefined;
   copies: boolean | "harder" = false;
   rewrites: BreakOptions | undefined;
-  renameScore = MAX_SCORE / 2;
+  renameScore = FULL_SCORE / 2;
   renameLimit: number | undefined;
   abbrev: number | undefined;
   fullIndex = false;
@@ -412,7 +412,7 @@ export class DiffOutput {
       ...(this.wordDiff === "none" ? {} : { wordDiff: this.wordDiff }),
       ...(this.wordRegex === undefined ? {} : { wordRegex: this.wordRegex }),
       ...(defaultWords === undefined ? {} : { defaultWordRegex: defaultWords }),
-      whitespace: (path) => whitespaceRule(context, path),
+      whitespace: (path) => ruleForPath(context, path),
       submodule: this.submodule === "log" || this.submodule === "diff"
         ? (pair) => submoduleDiff(context, pair, this.submodule === "diff")
         : undefined,
@@ -600,43 +600,41 @@ export function movedMode(text: ByteString): "no" | "default" | MovedOptions["mo
     : undefined;
 }
 
+const INDENTATION_MODE = "allow-indentation-change";
+const IGNORING_MODES = new Map<string, keyof LineDiffOptions>([
+  ["ignore-all-space", "ignoreAllSpace"],
+  ["ignore-space-at-eol", "ignoreSpaceAtEol"],
+  ["ignore-space-change", "ignoreSpaceChange"],
+]);
+
 /** The modes of `--color-moved-ws`. */
 export function movedWhitespace(
   text: ByteString,
 ): { whitespace: LineDiffOptions; indentation: boolean } {
-  let whitespace: LineDiffOptions = {};
-  let indentation = false;
-  for (const word of text.split(",").map((one) => one.trim())) {
-    if (word === "no") [whitespace, indentation] = [{}, false];
-    else if (word === "ignore-space-change") whitespace.ignoreSpaceChange = true;
-    else if (word === "ignore-space-at-eol") whitespace.ignoreSpaceAtEol = true;
-    else if (word === "ignore-all-space") whitespace.ignoreAllSpace = true;
-    else if (word === "allow-indentation-change") indentation = true;
-    else {
-      usage(
-        `There is no mode '${word}' for the whitespace of moved lines`,
-      );
-    }
-  }
-  if (indentation && Object.keys(whitespace).length > 0) {
+  const words = text.split(",").map((word) => word.trim());
+  const active = new Set(words.slice(words.lastIndexOf("no") + 1));
+  const indentation = active.has(INDENTATION_MODE);
+
+  const known = ["no", INDENTATION_MODE, ...IGNORING_MODES.keys()];
+  if (!words.every((word) => known.includes(word)) || (indentation && active.size > 1)) {
     usage(
-      "For moved lines, allow-indentation-change must be the only whitespace mode",
+      `The whitespace of moved lines cannot be '${text}'; use no, ${INDENTATION_MODE} alone, ` +
+        `or any of ${[...IGNORING_MODES.keys()].join(", ")}`,
     );
   }
-  return { whitespace, indentation };
+
+  const ignored = [...IGNORING_MODES].filter(([word]) => active.has(word));
+  return { whitespace: Object.fromEntries(ignored.map(([, key]) => [key, true])), indentation };
 }
 
 /** The lines of `--ws-error-highlight`; `undefined` for a word that is not known. */
 export function highlighted(text: ByteString): WhitespaceHighlight | undefined {
-  let out: WhitespaceHighlight = { old: false, new: false, context: false };
-  for (const word of text.split(",")) {
-    if (word === "none") out = { old: false, new: false, context: false };
-    else if (word === "default") out = { old: false, new: true, context: false };
-    else if (word === "all") out = { old: true, new: true, context: true };
-    else if (word === "old" || word === "new" || word === "context") out[word] = true;
-    else return undefined;
-  }
-  return out;
+  if (!/^((all|context|default|new|none|old),)+$/.test(`${text},`)) return undefined;
+
+  // Only the words after the last `none` count.
+  const words = text.replaceAll("default", "none,new").split("none").at(-1)!;
+  const has = (kind: string) => words.includes(kind) || words.includes("all");
+  return { old: has("old"), new: has("new"), context: has("context") };
 }
 
 /** Columns of the terminal, or of what stands for it. */
