@@ -8,10 +8,10 @@ import { nativePath, readFileIfAny, writeFile } from "../_files.ts";
 import { findNote, listNotes } from "../notes.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo, readBlob } from "../objects/object_store.ts";
-import { commitNotes } from "../verbs/commit_notes.ts";
+import { saveNotes } from "../verbs/commit_notes.ts";
 import { die, Exit } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { defaultNotesRef } from "./_log_tree.ts";
+import { defaultNotesRef } from "./_commit_printer.ts";
 import { type Options, type OptionSpecs, parseOptions, usageError } from "./_options.ts";
 
 const USAGE =
@@ -91,7 +91,7 @@ export function run(cli: Cli, args: ByteString[]): number {
     if (!ref.startsWith("refs/notes/")) {
       die(`Cannot ${command} notes in ${ref}: notes belong below refs/notes/`);
     }
-    commitNotes(cli, ref, tip, notes, message);
+    saveNotes(cli, ref, tip, notes, message);
   };
   const put = (target: ObjectId, text: ByteString, word: string, allowEmpty: boolean): void => {
     const notes = new Map(listNotes(store, tree));
@@ -163,7 +163,7 @@ export function run(cli: Cli, args: ByteString[]): number {
       let copied = false;
       for (const pair of pairs) {
         if (o.flag("stdin") && pair.length < 2) {
-          die(`Expected two commits on each line, but read '${pair[0]}'`);
+          die(`Expected two objects on each line, but read '${pair[0]}'`);
         }
         const from = object(pair[0]), to = object(pair[1]);
         const note = notes.get(from);
