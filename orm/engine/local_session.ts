@@ -186,7 +186,7 @@ export class LocalSession implements EngineSession {
       return statements;
     }
     const prepared = statements[0] ?? new Prepared(backend, undefined, parameters);
-    prepared.describe();
+    prepared.plan();
     return [prepared];
   }
 

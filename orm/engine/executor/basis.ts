@@ -54,21 +54,28 @@ export class Basis {
     backend: Session,
     compile: (standIn: Session) => T,
   ): Based<T> {
+    return new Basis(sessionOf(backend).names).extend(backend, compile);
+  }
+
+  /** Records a further step of the compilation, for a session whose names it {@linkcode isFrom}. */
+  extend<Session extends CompilingSession, T>(
+    backend: Session,
+    compile: (standIn: Session) => T,
+  ): Based<T> {
     const session = sessionOf(backend);
-    const { names, names: { catalog } } = session;
-    const basis = new Basis(names);
+    const { catalog } = session.names;
     const outer = Basis.current;
     const outerSession = switchSession(session);
     const mark = personalUseMark();
-    Basis.current = basis;
+    Basis.current = this;
     try {
-      const value = catalog.recording(basis.reads, () => {
+      const value = catalog.recording(this.reads, () => {
         // The rights of the current role may have been worked out before.
         catalog.ofKind("role");
         return compile(standInFor(session));
       });
-      if (personalUseMark() !== mark) basis.reads.isIncomplete = true;
-      return { value, basis };
+      if (personalUseMark() !== mark) this.reads.isIncomplete = true;
+      return { value, basis: this };
     } finally {
       Basis.current = outer;
       switchSession(outerSession);
@@ -79,8 +86,13 @@ export class Basis {
     return !this.reads.isIncomplete;
   }
 
+  /** Whether it was recorded with this very catalog, role and settings. */
+  isFrom(names: Names): boolean {
+    return names.id === this.#namesId;
+  }
+
   holdsIn(names: Names): boolean {
-    if (names.id === this.#namesId) return true;
+    if (this.isFrom(names)) return true;
     return this.isShared && names.commonEnvironment === this.#commonEnvironment &&
       this.reads.holdIn(names.catalog) &&
       (names.environment === this.#environment || !this.involvesTemporary(names.catalog));

@@ -174,8 +174,15 @@ export function rowFunction(
   if (!picked.includes(-1)) return (row) => picked.map((index) => row[index]!);
   const c = new Compiler(scope);
   c.canPause = false;
-  return c.link(c.subroutine(() => {
+  const routine = c.subroutine(() => {
     const result = c.row(exprs);
     return `${c.assign(slots, (i) => `x[${i}] ?? null`)} return ${result};`;
-  }, "function"));
+  }, "function");
+
+  // Migrations define many checks and indexes that never see a row.
+  let compute = (row: Row): Value[] => {
+    compute = c.link(routine);
+    return compute(row);
+  };
+  return (row) => compute(row);
 }

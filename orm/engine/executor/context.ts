@@ -46,6 +46,8 @@ export interface ExecutorContext extends StateContext, PlannerContext, ExternalC
   readonly state: "idle" | "block" | "failed";
   /** For each trigger that is running, from the outermost, its transition tables. */
   readonly transitions: (Transition | undefined)[];
+  /** The number of notices that have not been delivered. */
+  readonly noticeCount: number;
   notice(severity: string, code: string, message: string, fields?: SqlErrorFields): void;
   /** Waits for a promise, unless the statement is interrupted first. */
   wait<T>(promise: PromiseLike<T>): Task<T>;

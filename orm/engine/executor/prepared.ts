@@ -1,5 +1,5 @@
 import { analyzePlannable } from "../analyzer/modifications.ts";
-import { Analysis, type Parameters, Scope } from "../analyzer/scope.ts";
+import { type Analysis, type Parameters, Scope } from "../analyzer/scope.ts";
 import type { Row } from "../plan/rows.ts";
 import { placeWithin, SqlError, unsupported } from "../sql_error.ts";
 import { sessionOf, switchSession } from "../state/running_session.ts";
@@ -8,7 +8,8 @@ import type { Task } from "../state/wait.ts";
 import type { Plannable } from "../syntax/ast.ts";
 import type { Written } from "../syntax/statements.ts";
 import { type Type, unknown } from "../types/mod.ts";
-import { type Based, Basis } from "./basis.ts";
+import { analysisOf, AnalyzedQuery, copyParameters } from "./analyzed_query.ts";
+import type { Based, Basis } from "./basis.ts";
 import { bulkDeletion, deleteInBulk } from "./bulk_delete.ts";
 import type { ExecutorContext } from "./context.ts";
 import { CompiledQuery } from "./query.ts";
@@ -34,26 +35,6 @@ export function compileQuery(
   return new CompiledQuery(scope, analyzePlannable(scope, query), counted);
 }
 
-/** Compiles a statement for all sessions that its basis holds for. The types of open parameters are filled in. */
-export function compileShared(
-  backend: ExecutorContext,
-  query: Plannable,
-  parameters: Parameters,
-  literals: Partial<Pick<Analysis, "lifted" | "literals">>,
-): Based<CompiledQuery> {
-  return Basis.record(backend, (shared) => {
-    const analysis = Object.assign(analysisOf(shared, parameters), literals);
-    return compileQuery(new Scope(analysis), query);
-  });
-}
-
-function analysisOf(backend: ExecutorContext, parameters: Parameters): Analysis<ExecutorContext> {
-  const { types, open } = parameters;
-  // An enum may have gained labels since the last analysis.
-  if (open) types.forEach((type, i) => types[i] = type && backend.typeByOid(type.oid));
-  return new Analysis(backend, parameters);
-}
-
 /** A plan, and the values of the literals that it takes as parameters. */
 export interface BoundPlan {
   readonly plan: Based<CompiledQuery>;
@@ -64,12 +45,18 @@ export interface BoundPlan {
 export interface PlanSource {
   /** The syntax tree with this text's own literals. */
   readonly query: Plannable;
-  plan(parameters: Parameters, mayLift: boolean): BoundPlan;
+  cachedPlan(parameters: Parameters, mayLift: boolean): BoundPlan | undefined;
+  /** Finds or makes a plan. `analyzed` is a current analysis of `query`, which spares another. */
+  plan(parameters: Parameters, mayLift: boolean, analyzed?: AnalyzedQuery): BoundPlan;
 }
 
 function isValid(bound: BoundPlan | undefined, backend: ExecutorContext): boolean {
   return bound !== undefined && bound.plan.basis.holdsIn(backend.names) &&
     bound.plan.value.suits(backend);
+}
+
+function returnsRows(query: Plannable): boolean {
+  return !("table" in query) || Boolean(query.returning);
 }
 
 function sameTypes(a: readonly ResultField[], b: readonly ResultField[]): boolean {
@@ -94,6 +81,10 @@ export class Prepared {
   /** The basis of the cached routine that it is part of, until its first plan has been counted there. */
   keeper: Basis | undefined;
   #bound: BoundPlan | undefined;
+  /** Takes the place of the plan while the statement has only been described. */
+  #analyzed: AnalyzedQuery | undefined;
+  /** Whether `#analyzed` has the values of literals from an earlier analysis. */
+  #hasEarlierLiterals = false;
   /** In a routine that sessions share, the plan of each for its own temporary objects. */
   #temporaryPlans: WeakMap<ExecutorContext, BoundPlan> | undefined;
   /** The columns that the client has been told. */
@@ -112,6 +103,15 @@ export class Prepared {
 
   get #compiled(): CompiledQuery | undefined {
     return this.#bound?.plan.value;
+  }
+
+  get #analysis(): Analysis<ExecutorContext> | undefined {
+    return (this.#analyzed ?? this.#compiled)?.analysis;
+  }
+
+  /** The values that a new analysis must give its literals, whose plan then serves nobody else. */
+  get #keptLiterals(): Analysis["literals"] {
+    return this.isNamed ? this.#analysis?.literals : undefined;
   }
 
   /** Makes the next run read the clock again for literals such as `'now'`. */
@@ -138,10 +138,10 @@ export class Prepared {
     this.preparedMicros = this.backend.statementMicros;
     this.#promised = this.describe();
     // Reading them refuses a parameter whose type is unknown.
-    if (this.#bound) void this.parameterTypes;
+    if (this.#analysis) void this.parameterTypes;
   }
 
-  /** The columns of the result, if the statement returns rows. */
+  /** The columns of the result, if the statement returns rows. It makes no plan. */
   describe(): readonly ResultField[] | undefined {
     const { statement } = this;
     const backend = sessionOf(this.backend);
@@ -150,29 +150,33 @@ export class Prepared {
       return statement && backend.describeUtility(this.#scope(backend), statement);
     }
 
+    const isKnown = this.#analyzed?.isCurrent(backend) ?? isValid(this.#bound, backend);
+    if (!isKnown) this.#analyze(backend, statement.query);
+    return returnsRows(statement.query) ? (this.#analyzed ?? this.#compiled!).fields : undefined;
+  }
+
+  /** Like `describe()`, for a statement that is about to run, and so needs a valid plan. */
+  plan(): readonly ResultField[] | undefined {
+    const { statement } = this;
+    if (statement?.kind !== "plannable") return this.describe();
+    const backend = sessionOf(this.backend);
+    this.#checkState(backend);
+
     if (!isValid(this.#bound, backend)) {
       const kept = this.#temporaryPlans?.get(backend);
-      const bound = kept && isValid(kept, backend) ? kept : this.#plan(backend, statement.query);
-      if (this.#promised && !sameTypes(this.#promised, bound.plan.value.fields)) {
-        throw new SqlError("0A000", "cached plan must not change result type", {
-          routine: "RevalidateCachedQuery",
-        });
-      }
-      this.#bound = bound;
+      this.#adopt(kept && isValid(kept, backend) ? kept : this.#plan(backend, statement.query));
     }
-    return "table" in statement.query && !statement.query.returning
-      ? undefined
-      : this.#compiled!.fields;
+    return returnsRows(statement.query) ? this.#compiled!.fields : undefined;
   }
 
   /** Takes the locks that its run will need, once it has been described. */
   lockTables(): void {
-    for (const [table, mode] of this.#compiled?.analysis.locks ?? []) {
+    for (const [table, mode] of this.#analysis?.locks ?? []) {
       this.backend.transaction.lockTable(table, mode);
     }
   }
 
-  /** Throws what PostgreSQL would when it plans the statement, once it has been described. */
+  /** Throws what PostgreSQL would when it plans the statement. It follows `plan()`. */
   checkPlan(): void {
     this.#compiled?.checkConstants();
   }
@@ -211,7 +215,7 @@ export class Prepared {
           this.#checkState(backend);
           return yield* backend.runUtility(this.#scope(backend), statement, params);
         }
-        const fields = this.describe(), compiled = this.#compiled!;
+        const fields = this.plan(), compiled = this.#compiled!;
         const values = this.#bound!.literals ?? params;
         const run = compiled.open(values);
         onStart?.(compiled.changesRows ? undefined : fields);
@@ -232,10 +236,10 @@ export class Prepared {
     }
   }
 
-  /** Its one row, if it has been described before and needs no run; see {@linkcode CompiledQuery.compute}. */
+  /** Its one row, if it has been planned before and needs no run; see {@linkcode CompiledQuery.compute}. */
   computeNested(params: Row): { fields: readonly ResultField[]; row: Row } | undefined {
     if (!this.#compiled?.isFormula) return undefined;
-    this.describe();
+    this.plan();
     const compiled = this.#compiled;
     return compiled.isFormula
       ? { fields: compiled.fields, row: compiled.compute(params) }
@@ -269,13 +273,42 @@ export class Prepared {
     }
   }
 
+  /** Learns the columns and the types of the parameters from a cached plan, or else by analysis. */
+  #analyze(backend: ExecutorContext, query: Plannable): void {
+    const earlier = this.#keptLiterals;
+    const cached = earlier ? undefined : this.#cachedPlan(backend);
+    if (cached) return this.#adopt(cached);
+
+    const analyzed = this.#newAnalysis(backend, query, copyParameters(this.parameters));
+    this.#accept(analyzed);
+    this.#analyzed = analyzed;
+    this.#hasEarlierLiterals = earlier !== undefined;
+    this.#bound = undefined;
+  }
+
+  #newAnalysis(backend: ExecutorContext, query: Plannable, parameters: Parameters): AnalyzedQuery {
+    const earlier = this.#keptLiterals;
+    const literals = earlier && new Map(earlier);
+    return new AnalyzedQuery(backend, this.source?.query ?? query, parameters, { literals });
+  }
+
+  #cachedPlan(backend: ExecutorContext): BoundPlan | undefined {
+    // A Describe message comes between statements, and reading a literal may run the check of a domain.
+    const outer = switchSession(backend);
+    try {
+      return this.source?.cachedPlan(this.parameters, !this.isNamed);
+    } finally {
+      switchSession(outer);
+    }
+  }
+
   #plan(backend: ExecutorContext, query: Plannable): BoundPlan {
     const { source, parameters, isNamed } = this;
-    const earlier = isNamed ? this.#compiled?.analysis.literals : undefined;
-    if (!source || earlier) {
+    const analyzed = this.#analyzed?.isCurrent(backend) ? this.#analyzed : undefined;
+    const isPrivate = analyzed ? this.#hasEarlierLiterals : this.#keptLiterals !== undefined;
+    if (!source || isPrivate) {
       backend.database.plans.compilations.uncached++;
-      const literals = earlier && new Map(earlier);
-      const plan = compileShared(backend, source?.query ?? query, parameters, { literals });
+      const plan = (analyzed ?? this.#newAnalysis(backend, query, parameters)).compile(backend);
       const bound = { plan, literals: undefined };
       this.keeper?.grow(plan.basis.sizeBytes);
       this.keeper = undefined;
@@ -285,15 +318,29 @@ export class Prepared {
       return bound;
     }
 
-    // A Describe message comes between statements, and reading a literal may run the check of a domain.
     const outer = switchSession(backend);
     try {
-      const bound = source.plan(parameters, !isNamed);
-      bound.plan.value.analysis.parameters.types.forEach((type, i) => parameters.types[i] = type);
-      return bound;
+      const mayLift = !isNamed && !analyzed?.isSingleUse;
+      return source.plan(analyzed?.declared ?? parameters, mayLift, analyzed);
     } finally {
       switchSession(outer);
     }
+  }
+
+  #adopt(bound: BoundPlan): void {
+    this.#accept(bound.plan.value);
+    this.#bound = bound;
+    this.#analyzed = undefined;
+  }
+
+  /** Checks that the columns are as promised, and takes over the inferred types of parameters. */
+  #accept({ fields, analysis }: AnalyzedQuery | CompiledQuery): void {
+    if (this.#promised && !sameTypes(this.#promised, fields)) {
+      throw new SqlError("0A000", "cached plan must not change result type", {
+        routine: "RevalidateCachedQuery",
+      });
+    }
+    analysis.parameters.types.forEach((type, i) => this.parameters.types[i] = type);
   }
 
   #scope(backend: ExecutorContext): Scope<ExecutorContext> {

@@ -44,6 +44,13 @@ function* rowOf(formula: Formula, execution: Execution): RowStream {
 
 type Formula = (execution: Pick<Execution, "params">) => Row;
 
+export function resultFields(columns: Relation["columns"]): ResultField[] {
+  return fieldsOf(columns).map((field, i) => {
+    const { expr } = columns[i]!;
+    return { ...field, origin: expr.kind === "slot" ? expr.origin : undefined };
+  });
+}
+
 /** An analyzed statement, optimized and compiled. */
 export class CompiledQuery {
   readonly fields: ResultField[];
@@ -62,10 +69,7 @@ export class CompiledQuery {
   constructor(scope: Scope<ExecutorContext>, { plan, columns }: Relation, counted = false) {
     if (scope.analysis.refusal) throw scope.analysis.refusal;
     const exprs = columns.map(({ expr }) => expr);
-    this.fields = fieldsOf(columns).map((field, i) => ({
-      ...field,
-      origin: exprs[i]!.kind === "slot" ? exprs[i]!.origin : undefined,
-    }));
+    this.fields = resultFields(columns);
     this.isStreamable = scope.analysis.locks.every(([, mode]) => mode === "access share");
     this.changesRows = scope.analysis.locks.some(([, mode]) => mode === "row exclusive");
     const c = this.compiler = new Compiler(scope);

@@ -139,7 +139,7 @@ function compileSql(
   try {
     statements = sqlStatements(backend, routine, inputs);
     for (const statement of statements) statement.keeper = Basis.current;
-    if (result !== t.voidType) checkResult(backend, statements.at(-1)?.describe(), result);
+    if (result !== t.voidType) checkResult(backend, statements.at(-1)?.plan(), result);
   } catch (error) {
     if (!(error instanceof SqlError)) throw error;
     const phase = isInlined(routine, statements) ? "inlining" : "startup";

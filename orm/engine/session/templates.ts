@@ -2,9 +2,10 @@
 // parameters, the database, the role and the settings are the key of the plan.
 import { LiftableLiterals, LiftedLiterals } from "../analyzer/lifted_literals.ts";
 import type { Parameters } from "../analyzer/scope.ts";
+import { AnalyzedQuery, copyParameters } from "../executor/analyzed_query.ts";
 import type { Based } from "../executor/basis.ts";
 import type { Entry } from "../executor/plan_cache.ts";
-import { type BoundPlan, compileShared, type PlanSource } from "../executor/prepared.ts";
+import type { BoundPlan, PlanSource } from "../executor/prepared.ts";
 import type { CompiledQuery } from "../executor/query.ts";
 import { attempt } from "../planner/folding.ts";
 import { SqlError } from "../sql_error.ts";
@@ -22,6 +23,8 @@ type Query = Of<Statement, "plannable">;
 /** For each compared literal that repeats an earlier one, the index of that. */
 type Twins = Map<number, number> | undefined;
 type SharedPlan = Based<CompiledQuery>;
+/** Gives the statement to compile when the cache has no plan for a lifting, if one is wanted. */
+type OnMiss = (lifting: Lifting, twins: Twins) => AnalyzedQuery | undefined;
 
 /** One choice of the literals that become parameters. */
 interface Lifting {
@@ -102,24 +105,38 @@ export class TemplateUse implements PlanSource {
     return this.#query ??= (parseStatements(this.sql, this.backend.version)[0] as Query).query;
   }
 
+  cachedPlan(parameters: Parameters, mayLift: boolean): BoundPlan | undefined {
+    return this.#firstPlan(parameters, mayLift, () => undefined);
+  }
+
+  plan(parameters: Parameters, mayLift: boolean, analyzed?: AnalyzedQuery): BoundPlan {
+    return this.#firstPlan(parameters, mayLift, (lifting, twins) => {
+      const isExact = lifting === this.template.exact;
+      if (isExact && analyzed) return analyzed;
+      const lifted = isExact ? undefined : this.#lift(lifting, twins);
+      return new AnalyzedQuery(this.backend, this.query, copyParameters(parameters), { lifted });
+    })!;
+  }
+
   /** After any error with lifted literals, the text is analyzed as it is, which gives the error its position. */
-  plan(parameters: Parameters, mayLift: boolean): BoundPlan {
+  #firstPlan(parameters: Parameters, mayLift: boolean, onMiss: OnMiss): BoundPlan | undefined {
     const { liftings, exact } = this.template;
     const { noticeCount } = this.backend;
     for (const lifting of mayLift && parameters.types.length === 0 ? liftings : []) {
-      const bound = attempt(() => this.#bind(this.#find(lifting, parameters)));
+      const bound = attempt(() => this.#bind(this.#find(lifting, parameters, onMiss)));
       if (bound) return bound;
       this.backend.withdrawNotices(noticeCount);
     }
-    return { plan: this.#find(exact, parameters), literals: undefined };
+    const plan = this.#find(exact, parameters, onMiss);
+    return plan && { plan, literals: undefined };
   }
 
-  #bind(plan: SharedPlan): BoundPlan | undefined {
-    if (!plan.basis.isShared || !plan.value.isGeneric) return undefined;
+  #bind(plan: SharedPlan | undefined): BoundPlan | undefined {
+    if (!plan?.basis.isShared || !plan.value.isGeneric) return undefined;
     return { plan, literals: plan.value.analysis.lifted!.bind(this.texts) };
   }
 
-  #find(lifting: Lifting, parameters: Parameters): SharedPlan {
+  #find(lifting: Lifting, parameters: Parameters, onMiss: OnMiss): SharedPlan | undefined {
     const { names: { environment }, database: { plans, lineage } } = this.backend;
     const twins = this.#twins(lifting);
     const variant = this.#variantOf(lifting, parameters, twins);
@@ -132,7 +149,11 @@ export class TemplateUse implements PlanSource {
     const key = `plan ${lifting.id} ${environment} ${lineage}${variant}`;
     const entry = plans.entryOf<CompiledQuery>(key);
     if (entry) lifting.latest = { variant, environment, lineage, entry };
-    return (entry && this.#choose(entry)) ?? this.#compile(key, lifting, parameters, twins);
+    const cached = entry && this.#choose(entry);
+    if (cached) return cached;
+
+    const analyzed = onMiss(lifting, twins);
+    return analyzed && this.#compile(key, analyzed);
   }
 
   #choose(entry: Entry<SharedPlan[]>): SharedPlan | undefined {
@@ -142,16 +163,15 @@ export class TemplateUse implements PlanSource {
     }
   }
 
-  #compile(key: string, lifting: Lifting, parameters: Parameters, twins: Twins): SharedPlan {
-    const lifted = lifting === this.template.exact ? undefined : this.#lift(lifting, twins);
+  #compile(key: string, analyzed: AnalyzedQuery): SharedPlan {
     const { noticeCount } = this.backend;
-    const own = { ...parameters, types: [...parameters.types] };
-    const plan = compileShared(this.backend, this.query, own, { lifted });
+    const plan = analyzed.compile(this.backend);
     plan.basis.grow(treeBytes(this.sql, this.texts.length));
 
     const { hasClockLiteral, denial } = plan.value.analysis;
     // The next statement must read the clock, and give the error or the notice, itself.
-    const isSingleUse = hasClockLiteral || denial || this.backend.noticeCount > noticeCount;
+    const isSingleUse = analyzed.isSingleUse || hasClockLiteral || denial ||
+      this.backend.noticeCount > noticeCount;
     const { names, database: { plans } } = this.backend;
     if (!isSingleUse) return plans.keep(key, plan, names);
 

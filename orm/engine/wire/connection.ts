@@ -417,7 +417,7 @@ export class Connection {
     backend.query = prepared.sql;
     yield* backend.retrying(() => {
       const isBinary = binaryFlags(inputCodes, values.length, "parameters");
-      const width = prepared.describe()?.length ?? outputCodes.length;
+      const width = prepared.plan()?.length ?? outputCodes.length;
       const types = prepared.parameterTypes;
       if (values.length !== types.length) {
         throw new SqlError(
