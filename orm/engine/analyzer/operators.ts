@@ -1,6 +1,7 @@
+import { getOrInsert } from "../../../_internal/get_or_insert.ts";
 import { allInDefaultOrder } from "./collations.ts";
 import { mayLackOverload } from "../catalog/missing.ts";
-import { isOperator, type Routine, type UserOperator } from "../catalog/objects.ts";
+import { FIRST_USER_OID, isOperator, type Routine, type UserOperator } from "../catalog/objects.ts";
 import { builtins, type ScalarFunction } from "../functions/mod.ts";
 import { baseType, call, constant, type Expr, junction, withoutRelabeling } from "../plan/expr.ts";
 import { operatorText } from "../plan/print.ts";
@@ -27,6 +28,10 @@ import { functionKey, systemPrivileges } from "../catalog/acl.ts";
 import { ORDERING_FUNCTIONS } from "./functions.ts";
 
 type Overload = ScalarFunction & Optional<{ definition: UserOperator; routine: Routine }>;
+
+const MAX_CHOICES = 4096;
+/** An operator such as `=` has over a hundred overloads, and a schema uses the same few again and again. */
+const builtinChoices = new Map<string, Overload[]>();
 
 /** `operator` may have a schema. */
 function nameOf(operator: string): Name {
@@ -65,6 +70,27 @@ function overloadsOf(scope: Scope, operator: string): Overload[] {
 
 /** None if no operator fits, and several if the choice is ambiguous. */
 function matchingOperators(scope: Scope, operator: string, types: t.Type[]): Overload[] {
+  const key = choiceKey(scope, operator, types);
+  if (key === undefined) return chooseOperators(scope, operator, types);
+  if (builtinChoices.size >= MAX_CHOICES) builtinChoices.clear();
+  return getOrInsert(builtinChoices, key, () => chooseOperators(scope, operator, types));
+}
+
+/** Everything that decides the choice of an operator, unless a user's definition may take part. */
+function choiceKey(scope: Scope, operator: string, types: t.Type[]): string | undefined {
+  const { catalog, version } = scope.backend;
+  const name = nameOf(operator);
+  const isBuiltin =
+    types.every((type) => type.oid < FIRST_USER_OID && !isRow(type.element ?? type)) &&
+    catalog.ofKind("cast").length === 0 && catalog.ofKind("range").length === 0 &&
+    scope.overloads(`operator ${operator}`, name, isOperator).length === 0;
+  if (!isBuiltin) return undefined;
+
+  const oids = types.map(({ oid }) => oid);
+  return `${name.name} ${oids} ${version} ${!scope.stored} ${scope.providers(name.schema)}`;
+}
+
+function chooseOperators(scope: Scope, operator: string, types: t.Type[]): Overload[] {
   const overloads = overloadsOf(scope, operator);
   const known = types.find((type) => type !== t.unknown) ?? t.unknown;
   const assumed = types.map((type) => type === t.unknown ? known : type);

@@ -287,6 +287,8 @@ export class Catalog {
   }
 
   findCast(source: t.Type, target: t.Type): UserCast | undefined {
+    // Resolving one operator asks for dozens of casts, and few databases define any.
+    if (this.ofKind("cast").length === 0) return undefined;
     return this.named(`${source.oid},${target.oid}`).find((one) => one.kind === "cast");
   }
 
