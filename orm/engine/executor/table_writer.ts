@@ -7,6 +7,7 @@ import { referencesInto } from "../catalog/inheritance.ts";
 import { type Constraint, liveColumns, type Table } from "../catalog/objects.ts";
 import type { Row } from "../plan/rows.ts";
 import { SqlError, type SqlErrorFields } from "../sql_error.ts";
+import { sessionOf } from "../state/running_session.ts";
 import type { Task } from "../state/wait.ts";
 import { cellsOf, isLazyRow, rowOfCells } from "../storage/lazy_row.ts";
 import { heapOf, type TreeHandle, type Tuple } from "../storage/versions.ts";
@@ -53,6 +54,9 @@ export class TableWriter {
   /** Fills in the generated columns. */
   readonly generate: (values: Row) => Row;
   readonly #heap: TreeHandle<Tuple>;
+  readonly #hasGenerated: boolean;
+  /** The indexes of the columns that are NOT NULL. */
+  readonly #required: number[];
   readonly #checks: Constraint[];
   readonly #evaluateChecks: (values: Row) => Row;
   readonly #outgoing: ForeignKeyGuard[];
@@ -89,6 +93,8 @@ export class TableWriter {
       ),
     );
     this.generate = (values) => withGenerated(table, values, compute(values));
+    this.#hasGenerated = table.columns.some(({ generated }) => generated);
+    this.#required = table.columns.flatMap(({ notNull }, i) => notNull ? i : []);
     this.#heap = heapOf(table.oid);
     this.triggers = new TableTriggers(backend, table);
     this.indexes = catalog.children(table.oid, "index")
@@ -142,6 +148,23 @@ export class TableWriter {
     const tuple = (yield* this.#replace(effects, undefined, prepared, false, rowId))!;
     this.triggers.afterRow(effects, "insert", { row: prepared, stored: tuple });
     return tuple;
+  }
+
+  /** Whether an insertion never has to wait, as in the bare tables that a dump's rows go to. */
+  get canAppend(): boolean {
+    return this.indexes.length === 0 && this.#outgoing.length === 0 &&
+      !this.triggers.hasBefore("insert");
+  }
+
+  /**
+   * Does the work of `prepareInsert()` and `insert()` without their generators, if `canAppend`.
+   * `values` must have every column, and may become the stored row.
+   */
+  append(effects: Effects, values: Row): void {
+    const row = this.#hasGenerated ? this.generate(values) : values;
+    this.#checkConstraints(row);
+    const stored = this.#store(effects, undefined, row);
+    this.triggers.afterRow(effects, "insert", { row, stored });
   }
 
   /** Replaces a row that is locked and current. Returns the new version, unless a trigger skips it. */
@@ -235,7 +258,9 @@ export class TableWriter {
 
   #nullColumn(values: Row): string | undefined {
     const cells = cellsOf(values);
-    return this.table.columns.find(({ notNull }, i) => notNull && cells[i] === null)?.name;
+    for (const i of this.#required) {
+      if (cells[i] === null) return this.table.columns[i]!.name;
+    }
   }
 
   #checkConstraints(values: Row): void {
@@ -249,7 +274,7 @@ export class TableWriter {
         { column },
       );
     }
-    const failed = this.#evaluateChecks(values).indexOf(false);
+    const failed = this.#checks.length > 0 ? this.#evaluateChecks(values).indexOf(false) : -1;
     if (failed < 0) return this.checkBounds(values);
     const constraint = this.#checks[failed]!.name;
     this.#reject(
@@ -290,25 +315,7 @@ export class TableWriter {
     const { transaction } = this.backend;
     const checksKeys = this.#incoming.length + this.#outgoing.length > 0 && !isMove &&
       !this.backend.isReplica && !this.table.skipsForeignKeys;
-    if (old && !transaction.isLatest(this.table, old)) {
-      throw alreadyModified(values ? "updated" : "deleted");
-    }
-    if (!values) this.backend.memory.checkHeadroom(0);
-    if (old) transaction.writes.remove(this.#heap, old);
-    const like = old?.values ?? (effects.isDetached ? values : this.#lastInserted);
-    const keepsKeys = old && values && this.#keepsKeys(old, values);
-    const root = old && values && (keepsKeys ? (old.stored ?? old).root : "here");
-    const tuple = values && transaction.addTuple(this.#heap, values, like, rowId, undefined, root);
-    // Other databases share this writer, and must not get the pages of this one's values.
-    if (!old) this.#lastInserted = isLazyRow(values!) ? undefined : values;
-    const { database } = this.backend;
-    if (database.feed.isRecording) this.backend.recordRow(this.table, old?.values, tuple?.values);
-
-    const counts = transaction.countsOf(this.table.oid);
-    if (!old) counts.inserted++;
-    else if (!values) counts.deleted++;
-    else counts.updated++;
-    if (keepsKeys) counts.hotUpdated++;
+    const tuple = this.#store(effects, old, values, rowId);
 
     for (const index of this.indexes) yield* this.#reindex(effects, index, old, tuple);
     if (transaction.writes.runCount >= MAX_INDEX_RUNS) yield* transaction.updateIndexes();
@@ -320,6 +327,36 @@ export class TableWriter {
     if (tuple && checksKeys) {
       for (const guard of this.#outgoing) guard.childChanged(effects, old, tuple);
     }
+    return tuple;
+  }
+
+  /** Changes the heap, and tells the change feed and the statistics. */
+  #store(
+    effects: Effects,
+    old: Tuple | undefined,
+    values: Row | undefined,
+    rowId?: number,
+  ): Tuple | undefined {
+    const backend = sessionOf(this.backend);
+    const { transaction, database } = backend;
+    if (old && !transaction.isLatest(this.table, old)) {
+      throw alreadyModified(values ? "updated" : "deleted");
+    }
+    if (!values) backend.memory.checkHeadroom(0);
+    if (old) transaction.writes.remove(this.#heap, old);
+    const like = old?.values ?? (effects.isDetached ? values : this.#lastInserted);
+    const keepsKeys = old && values && this.#keepsKeys(old, values);
+    const root = old && values && (keepsKeys ? (old.stored ?? old).root : "here");
+    const tuple = values && transaction.addTuple(this.#heap, values, like, rowId, undefined, root);
+    // Other databases share this writer, and must not get the pages of this one's values.
+    if (!old) this.#lastInserted = isLazyRow(values!) ? undefined : values;
+    if (database.feed.isRecording) backend.recordRow(this.table, old?.values, tuple?.values);
+
+    const counts = transaction.countsOf(this.table.oid);
+    if (!old) counts.inserted++;
+    else if (!values) counts.deleted++;
+    else counts.updated++;
+    if (keepsKeys) counts.hotUpdated++;
     return tuple;
   }
 

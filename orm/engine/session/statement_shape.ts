@@ -78,6 +78,9 @@ export class Shape {
   /** The literals of another text, if it has this shape. This is faster than making and hashing its key. */
   read(sql: string): string[] | undefined {
     const { parts, classes } = this;
+    // Most other texts differ in this character, which is cheaper to compare than a slice.
+    const probe = (parts[0]!.length * 3) >> 2;
+    if (probe > 0 && sql[probe] !== parts[0]![probe]) return undefined;
     if (!hasAt(sql, parts[0]!, 0)) return undefined;
 
     const texts: string[] = [];

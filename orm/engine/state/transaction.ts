@@ -375,10 +375,12 @@ export class Transaction {
     wait?: Locking["wait"],
     toleratesUpdate?: () => boolean,
   ): Task<boolean | undefined> {
-    if (!wait) yield* this.acquire(tuple.rowId, ROW_LOCKS[mode]);
-    else if (!this.tryAcquire(tuple.rowId, ROW_LOCKS[mode])) {
+    if (!this.tryAcquire(tuple.rowId, ROW_LOCKS[mode])) {
       if (wait === "skip locked") return undefined;
-      throw new SqlError("55P03", `could not obtain lock on row in relation "${table.name}"`);
+      if (wait) {
+        throw new SqlError("55P03", `could not obtain lock on row in relation "${table.name}"`);
+      }
+      yield* this.acquire(tuple.rowId, ROW_LOCKS[mode]);
     }
     const isLatest = this.isLatest(table, tuple);
     if (

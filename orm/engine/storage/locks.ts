@@ -68,7 +68,7 @@ export class LockManager {
 
   tryAcquire(lock: Lock): boolean {
     const held = this.#held.get(lock.resource);
-    if ((held || this.#bulk.size > 0) && this.#blockers(lock).length > 0) return false;
+    if ((held || this.#bulk.size > 0) && this.#isBlocked(lock, held)) return false;
     if (held) held.push(lock);
     else this.#held.set(lock.resource, [lock]);
     return true;
@@ -169,6 +169,22 @@ export class LockManager {
       }
     }
     return ahead;
+  }
+
+  /** Most requests share a table with others, or meet the holder of a row, and need no lists. */
+  #isBlocked(request: Lock, held: readonly Lock[] = []): boolean {
+    for (const { pid, mode } of held) {
+      if (pid !== request.pid && mode.bit & request.mode.conflicts) return true;
+    }
+    const mayBeBlocked = this.#bulk.size > 0 || this.#hasWaiter(request.resource);
+    return mayBeBlocked && this.#blockers(request).length > 0;
+  }
+
+  #hasWaiter(resource: Resource): boolean {
+    for (const { lock } of this.#waiting.values()) {
+      if (lock.resource === resource) return true;
+    }
+    return false;
   }
 
   /** A request overtakes the waiters that in turn wait for its session. */

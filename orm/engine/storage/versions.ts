@@ -38,6 +38,8 @@ const TOTAL = -(2 ** 29);
 const MAX_CATALOG_ID = 99;
 /** A longer log is not applied again to a new base; the base's changes are applied to the result. */
 const MAX_REPLAYED_CHANGES = 256;
+/** A log of this length is likely to outlive several collections of the young generation. */
+const MIN_LASTING_CHANGES = 10_000;
 
 const byPosition = (a: Tuple, b: Tuple) => a.position - b.position;
 const storedValues = (tuple: Tuple) => (tuple.stored ?? tuple).values;
@@ -323,6 +325,13 @@ export class Snapshot {
 
 export const NO_WRITES: WriteSet = new Map();
 
+/** Each statement that writes makes a copy, and `new Map(writes)` allocates a pair for each entry. */
+function copyOf(writes: WriteSet): Map<number, TreeLog> {
+  const copy = new Map<number, TreeLog>();
+  for (const log of writes.values()) copy.set(log.handle.id, log);
+  return copy;
+}
+
 /** The means to move a transaction's changes to pages. */
 export interface Overflow {
   readonly pager: Pager;
@@ -433,7 +442,7 @@ export class Writes {
       dirtyBytes: from?.dirtyBytes ?? 0,
       generation: this.#generation,
     };
-    (this.#open ??= new Map(this.#frozen)).set(handle.id, log);
+    (this.#open ??= copyOf(this.#frozen)).set(handle.id, log);
     return log;
   }
 
@@ -443,7 +452,10 @@ export class Writes {
     log.handle = handle;
     log.length++;
     log.bytes += removed ? -sizeBytes : sizeBytes;
-    log.last = new Change(log.last, item, removed);
+    // A long log that stays in memory is best made in the old generation; see items.ts.
+    log.last = !log.pager && log.length > MIN_LASTING_CHANGES
+      ? { previous: log.last, item, removed }
+      : new Change(log.last, item, removed);
     if (!log.pager) return;
 
     const isHeap = handle.compare === byPosition;

@@ -320,16 +320,18 @@ export class CopyFormat {
 
   /** The fields of a line of text without escapes. */
   #split(data: string, start: number, end: number): Fields {
-    const fields: Fields = [];
+    // An array that grows from nothing gets room for 17 fields.
+    const fields: Fields = new Array(this.columns.length);
+    let count = 0;
     // A search in the line alone does not run through the rest of the data.
     const line = data.slice(start, end);
     for (let at = 0; at <= line.length;) {
       const found = line.indexOf(this.#delimiter, at), next = found < 0 ? line.length : found;
       const text = line.slice(at, next);
-      fields.push(text === this.#null ? null : text);
+      fields[count++] = text === this.#null ? null : text;
       at = next + 1;
     }
-    return fields;
+    return count < fields.length ? fields.slice(0, count) : fields;
   }
 
   #endsField(character: string | undefined): boolean {

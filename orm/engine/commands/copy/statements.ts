@@ -14,6 +14,7 @@ import { Effects } from "../../executor/effects.ts";
 import { rowWriter } from "../../executor/hierarchy_writer.ts";
 import { compileQuery } from "../../executor/prepared.ts";
 import type { Result } from "../../executor/result.ts";
+import { TableWriter } from "../../executor/table_writer.ts";
 import { AllowedFile } from "../../external/allowed_file.ts";
 import { freeReferences } from "../../plan/plan.ts";
 import type { Row } from "../../plan/rows.ts";
@@ -221,6 +222,7 @@ export function* copyFrom(
   );
   const [writer, effects] = [rowWriter(backend, table), new Effects(backend)];
   effects.isDetached = !format.binary;
+  const appender = writer instanceof TableWriter && writer.canAppend ? writer : undefined;
   const isWanted = rowFilter(scope, table, statement);
   let [line, count] = [0, 0];
   let isReceiving = false;
@@ -285,6 +287,11 @@ export function* copyFrom(
         continue;
       }
       if (!isWanted(values)) continue;
+      if (appender) {
+        appender.append(effects, values);
+        count++;
+        continue;
+      }
       const row = yield* writer.prepareInsert(values);
       if (row && (yield* writer.insert(effects, row))) count++;
     }
