@@ -87,7 +87,7 @@ function choiceKey(scope: Scope, operator: string, types: t.Type[]): string | un
   if (!isBuiltin) return undefined;
 
   const oids = types.map(({ oid }) => oid);
-  return `${name.name} ${oids} ${version} ${!scope.stored} ${scope.providers(name.schema)}`;
+  return JSON.stringify([name.name, oids, version, !scope.stored, scope.providers(name.schema)]);
 }
 
 function chooseOperators(scope: Scope, operator: string, types: t.Type[]): Overload[] {

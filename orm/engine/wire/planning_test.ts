@@ -63,6 +63,9 @@ Deno.test("errors of analysis answer Parse, and errors of planning answer Bind",
   assertEquals(await run("SELECT $2::int"), "E 42P18");
   assertEquals(await run("SELECT 1 / 0 + $1"), "1tTE 22012");
 
+  await query(peer, "ALTER TABLE item ALTER name TYPE varchar(1)");
+  assertEquals(await run("INSERT INTO item VALUES ($1, 'long')"), "1tnE 22001");
+
   await query(peer, "CREATE MATERIALIZED VIEW unfilled AS TABLE item WITH NO DATA");
   assertEquals(await run("SELECT id + $1 FROM unfilled"), "1tTE 55000");
 });
