@@ -13,6 +13,7 @@ import { checkCommitted, readLiteral } from "./literals.ts";
 import { rowOf } from "./rows.ts";
 import { located, type Scope } from "./scope.ts";
 import { mapBounds, type Spans } from "../types/range.ts";
+import { refuseDefaultClass } from "../catalog/default_classes.ts";
 
 type Context = Cast["context"];
 type Convert = (value: t.Value) => t.Value;
@@ -515,6 +516,9 @@ export function unify(
 export function comparable(scope: Scope, expr: Expr, purpose: "ordering" | "equality"): Expr {
   const typed = resolveUnknown(scope, expr);
   if (typed.type.compare) return typed;
+  if (purpose === "equality") {
+    refuseDefaultClass(scope.backend.catalog, typed.type, "grouping only");
+  }
 
   const hint = purpose === "ordering"
     ? "Sort by a value that has an order, or name an operator with USING."

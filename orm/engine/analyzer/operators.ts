@@ -25,6 +25,7 @@ import { freeReferences } from "../plan/plan.ts";
 import { refuseLackingMember } from "../catalog/extensions.ts";
 import { functionKey, systemPrivileges } from "../catalog/acl.ts";
 import { ORDERING_FUNCTIONS } from "./functions.ts";
+import { strategyOf } from "../catalog/default_classes.ts";
 
 type Overload = ScalarFunction & Optional<{ definition: UserOperator; routine: Routine }>;
 
@@ -141,7 +142,8 @@ export function applyOperator(
   const isOrdering = !found.routine &&
     (found.definition ? ORDERING_FUNCTIONS.test(found.name) : ORDERING.has(found.name));
   const args = isOrdering ? allInDefaultOrder(scope, typed) : typed;
-  const isLenient = args.some(t.isLenient);
+  const isOfOtherOrder = args.every(({ type }) => type.withoutClass) ||
+    (args.some(t.isLenient) && !isPlainLookup(args));
   const result = resolve(found.result);
   const { definition, routine } = found;
   if (definition) {
@@ -160,8 +162,12 @@ export function applyOperator(
   });
   return call(result, args, {
     id: definition ? `operator ${definition.oid}` : found.name,
-    // The planner understands only the built-in operators, and equality of one collation.
-    operator: definition || (isLenient && !isPlainLookup(args)) ? undefined : found.name,
+    // The planner understands only the operators of a type's own order, and equality of one collation.
+    operator: definition
+      ? strategyOf(scope.backend.catalog, definition)
+      : isOfOtherOrder
+      ? undefined
+      : found.name,
     run,
     strict: found.strict ?? true,
     // Concatenation is only as mutable as the text forms of its operands.

@@ -29,6 +29,7 @@ import {
 } from "./objects.ts";
 import { catalogOfType, rowTypesOf } from "./row_type_oids.ts";
 import { CatalogReads, type Search } from "./reads.ts";
+import { withDefaultClass } from "./default_classes.ts";
 
 function compareNames(a: string, b: string): number {
   return a === b ? 0 : a < b ? -1 : 1;
@@ -330,7 +331,11 @@ export class Catalog {
     if (!known) {
       const owner = this.typeOwner(oid);
       if (!owner) return listedType(oid, this.builtins.version);
-      this.#types.set(oid, known = this.#derived(owner, oid, () => this.#buildType(oid)));
+      known = this.#derived(owner, oid, () => {
+        const type = this.#buildType(oid);
+        return type && withDefaultClass(this, type);
+      });
+      this.#types.set(oid, known);
     }
     this.#reads?.include(known.reads);
     return known.value;

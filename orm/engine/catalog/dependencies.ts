@@ -17,6 +17,7 @@ import {
   type StoredSql,
 } from "./objects.ts";
 import { classOwner } from "./extension_classes.ts";
+import { classesOfIndex } from "./default_classes.ts";
 
 /** An object, a column, or a column's default. */
 export type Part = readonly [
@@ -74,6 +75,7 @@ function directNeeds(catalog: Catalog, object: CatalogObject): Address[] {
       return [
         ...columns([...object.keys.map(({ source }) => source), ...object.include]),
         ...object.keys.map((key): Address => [classOwner(catalog, object.method, key)?.oid ?? 0]),
+        ...classesOfIndex(catalog, object).map(({ oid }): Address => [oid]),
       ];
     case "extension":
       return (object.requires ?? EXTENSIONS.get(object.name)?.requires ?? []).flatMap((name) =>

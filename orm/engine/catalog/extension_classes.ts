@@ -1,4 +1,4 @@
-// The operator classes of the built-in extensions. They are hints, like all others.
+// The operator classes of the built-in extensions. They are hints.
 import type { Type } from "../types/mod.ts";
 import { systemTypes } from "./builtin_types.ts";
 import type { Catalog } from "./catalog.ts";

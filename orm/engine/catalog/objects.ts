@@ -165,6 +165,8 @@ export type Table =
 export type IndexKey = Direction & {
   source: number | StoredSql;
   operatorClass?: string | undefined;
+  /** The type of an expression, if a user's default class orders it. */
+  classType?: number;
   /** The OID of the user's class or of its extension, or 0. Before format 11, the name alone decides. */
   classOwner?: number;
   classOptions?: string[];
@@ -415,7 +417,7 @@ export type UserMapping = Base<"user mapping"> & {
   options: Record<string, string>;
 };
 export type OperatorFamily = Base<"operator family"> & { method: string };
-/** It is a hint: no index compares its keys by the members. */
+/** A default class takes effect; see default_classes.ts. Any other is a hint. */
 export type OperatorClass = Base<"operator class"> & {
   method: string;
   type: number;

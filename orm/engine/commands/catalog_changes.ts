@@ -79,6 +79,8 @@ export function clash(
   if (kind !== other.kind || kind === "system privileges" || object.parent !== other.parent) {
     return undefined;
   }
+  // Each access method has its own operator classes and families.
+  if ("method" in object && "method" in other && object.method !== other.method) return undefined;
   if (kind === "collation") {
     const schema = catalog.get(object.schema).name;
     return new SqlError("42710", `collation "${name}" already exists in schema "${schema}"`);
@@ -431,11 +433,12 @@ function findParent(
 /** Looks for an object by its name alone. `word` is what an error calls it if it is missing. */
 function lookUpByName(
   { names, catalog }: CatalogContext,
-  { kind, name }: ObjectReference,
+  { kind, name, method }: ObjectReference,
   parent: CatalogObject | undefined,
   relationNoun: string,
 ): { found: CatalogObject | undefined; word: string } {
-  const hasKind = (object: CatalogObject): object is CatalogObject => object.kind === kind;
+  const hasKind = (object: CatalogObject): object is CatalogObject =>
+    object.kind === kind && (!method || ("method" in object && object.method === method));
 
   if (parent || KINDS_WITHOUT_SCHEMA.includes(kind)) {
     const parentOid = parent?.oid ?? 0;

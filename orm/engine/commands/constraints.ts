@@ -64,6 +64,7 @@ import {
   resolveClass,
 } from "./key_classes.ts";
 import { classOwner } from "../catalog/extension_classes.ts";
+import { classesWithin } from "../catalog/default_classes.ts";
 
 /** Whether an index method is built in, or belongs to an extension that is installed. */
 export function hasIndexMethod(
@@ -187,12 +188,14 @@ function indexKey(
   const expr = analyzeExpr(scope, node);
   requireImmutable(backend, expr, "functions in index expression must be marked IMMUTABLE");
 
-  const key = { ...rest, source: expr.kind === "slot" ? expr.origin![1] : stored };
+  const key: IndexKey = { ...rest, source: expr.kind === "slot" ? expr.origin![1] : stored };
+  const defaults = classesWithin(backend.catalog, expr.type);
+  if (expr.kind !== "slot" && defaults.length > 0) key.classType = expr.type.oid;
   if (!operatorClass) return key;
   const owner = resolveClass(backend, method, operatorClass, expr.type);
   const isImplied = owner === 0 && !key.classOptions &&
     isDefaultClass(backend, method, operatorClass.name, expr.type);
-  if (isImplied) return key;
+  if (isImplied || defaults.some(({ oid }) => oid === owner)) return key;
   return { ...key, operatorClass: operatorClass.name, classOwner: owner };
 }
 

@@ -2,11 +2,11 @@ import { Buffer } from "node:buffer";
 import { systemClock } from "../../../_internal/time.ts";
 import { Analysis, Scope } from "../analyzer/scope.ts";
 import { PlanDescriber, type PlanNode } from "../executor/description.ts";
-import { compileQuery } from "../executor/prepared.ts";
+import { compileQuery, type Prepared } from "../executor/prepared.ts";
 import { BATCH_ROWS, locksOf } from "../executor/query_run.ts";
 import type { Result } from "../executor/result.ts";
 import type { Row } from "../plan/rows.ts";
-import { SqlError } from "../sql_error.ts";
+import { SqlError, unsupported } from "../sql_error.ts";
 import { initialSetting, isOn, settingNames } from "../state/settings.ts";
 import type { Task } from "../state/wait.ts";
 import type { Of } from "../syntax/ast.ts";
@@ -14,7 +14,7 @@ import type { Statement } from "../syntax/statement_ast.ts";
 import * as t from "../types/mod.ts";
 import type { CommandContext } from "./context.ts";
 import { needsVersion } from "../versions.ts";
-import { formatReport, type Report } from "./explain_formats.ts";
+import { formatReport, formatUtility, type Report } from "./explain_formats.ts";
 import type { CompiledQuery } from "../executor/query.ts";
 import { invalidParameter } from "../types/errors.ts";
 import { createTableAs } from "./views.ts";
@@ -98,7 +98,7 @@ function changedSettings(backend: CommandContext): Record<string, string> {
   return Object.fromEntries(changed.map((name) => [name, backend.setting(name)]));
 }
 
-export function explainFields({ options }: Of<Statement, "explain">): t.Field[] {
+export function explainFields({ options }: Pick<Of<Statement, "explain">, "options">): t.Field[] {
   const format = options.get("format")?.toLowerCase();
   const type = format === "json" ? t.json : format === "xml" ? t.xml : t.text;
   return [{ name: "QUERY PLAN", type, typmod: -1 }];
@@ -181,10 +181,8 @@ export function* explain(
     withTimes: isTimed,
     isGeneric: options.has("generic_plan") ||
       backend.setting("plan_cache_mode") === "force_generic_plan",
+    outputs: options.has("verbose") ? query.outputs : undefined,
   }).describe();
-  if (options.has("verbose") && query.fields.length > 0) {
-    root.Output = query.fields.map(({ name }) => name);
-  }
   const hasSummary = options.has("summary", analyzes);
   const report: Report = {
     Plan: withZeros(root, [
@@ -198,8 +196,40 @@ export function* explain(
       { ...serialization, Time: isTimed ? serialization.Time : undefined },
     "Execution Time": hasSummary && analyzes ? executionMs : undefined,
   };
-  const fields = explainFields(statement);
-  const texts = formatReport(options.format, report, backend.version);
+  return resultOf(
+    backend,
+    statement.options,
+    formatReport(options.format, report, backend.version),
+  );
+}
+
+/** EXPLAIN EXECUTE. Through the protocol, a client can prepare a statement of any kind. */
+export function* explainPrepared(
+  backend: CommandContext,
+  { statement, parameterTypes: types }: Prepared,
+  options: Map<string, string>,
+  args: Row,
+): Task<Result> {
+  const scope = new Scope(new Analysis(backend, { types }));
+  if (statement?.kind === "plannable" || statement?.kind === "declare") {
+    return yield* explain(scope, { kind: "explain", options, query: statement.query }, args);
+  }
+  const creates = statement?.kind === "definition" ? statement.definition : undefined;
+  if (creates?.kind === "createTableAs") {
+    if (creates.execution) throw unsupported("EXPLAIN CREATE TABLE ... AS EXECUTE");
+    return yield* explain(
+      scope,
+      { kind: "explain", options, query: creates.query.node, creates },
+      args,
+    );
+  }
+
+  const { format } = new Options(options, backend.version);
+  return resultOf(backend, options, formatUtility(format, statement?.kind));
+}
+
+function resultOf(backend: CommandContext, options: Map<string, string>, texts: string[]): Result {
+  const fields = explainFields({ options });
   return {
     command: "EXPLAIN",
     fields,

@@ -40,12 +40,13 @@ function title(node: PlanNode): string {
   const names = [...new Set([source, node.Alias])].flatMap((name) =>
     name ? quoteIdentifier(name) : []
   );
+  const schema = node.Schema === undefined ? "" : `${quoteIdentifier(node.Schema)}.`;
   return [
     relationship?.endsWith("Plan") && `${relationship}:`,
     name,
     node["Scan Direction"] === "Backward" && "Backward",
     index && `using ${index.split(", ").map(quoteIdentifier).join(", ")}`,
-    names.length > 0 && `on ${names.join(" ")}`,
+    names.length > 0 && `on ${schema}${names.join(" ")}`,
   ].filter(Boolean).join(" ");
 }
 
@@ -124,11 +125,27 @@ function xml(key: string, value: unknown): string[] {
   return [`<${tag}>`, ...children.map(indented), `</${tag}>`];
 }
 
+function xmlDocument(lines: string[]): string {
+  const start = '<explain xmlns="http://www.postgresql.org/2009/explain">';
+  return [start, ...lines.map(indented), "</explain>"].join("\n");
+}
+
 /** The rows of the result. */
 export function formatReport(format: string, report: Report, version: number): string[] {
   if (format === "text") return textLines(report, version);
   if (format === "json") return [JSON.stringify([report], null, 2)];
   if (format === "yaml") return [yaml([report]).join("\n")];
-  const start = '<explain xmlns="http://www.postgresql.org/2009/explain">';
-  return [[start, ...xml("Query", report).map(indented), "</explain>"].join("\n")];
+  return [xmlDocument(xml("Query", report))];
+}
+
+/** The rows for a statement without a plan. An empty statement has no `kind`. */
+export function formatUtility(format: string, kind: string | undefined): string[] {
+  const labels = kind === undefined ? [] : [kind === "notify" ? "Notify" : "Utility Statement"];
+  if (format === "json") return [kind ? JSON.stringify(labels, null, 2) : "[\n]"];
+  if (format === "yaml") return [yaml(labels).join("\n")];
+  if (format === "xml") {
+    return [xmlDocument(labels.map((label) => `<${label.replace(" ", "-")} />`))];
+  }
+  if (kind === undefined) return [];
+  return [kind === "notify" ? "NOTIFY" : "Utility statements have no plan structure"];
 }

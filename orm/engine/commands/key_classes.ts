@@ -4,7 +4,7 @@ import type { CatalogContext } from "../catalog/context.ts";
 import { extensionClass, extensionClasses } from "../catalog/extension_classes.ts";
 import { type CatalogObject, type OperatorClass, PG_CATALOG } from "../catalog/objects.ts";
 import { recorded } from "../catalog/recorded.ts";
-import { SqlError } from "../sql_error.ts";
+import { SqlError, unsupported } from "../sql_error.ts";
 import { type Name, nameText } from "../syntax/ast.ts";
 import type { Type } from "../types/mod.ts";
 import type { AnalyzerContext } from "../analyzer/context.ts";
@@ -85,11 +85,16 @@ export function resolveClass(
   }
 
   const { category } = catalog.type(found.type);
-  if (category !== "P" && category !== keyType.category) {
+  const isOfOtherType = catalog.type(found.type).withoutClass &&
+    baseOf(catalog.type(found.type)).oid !== baseOf(keyType).oid;
+  if (isOfOtherType || (category !== "P" && category !== keyType.category)) {
     throw new SqlError(
       "42804",
       `operator class "${nameText(name)}" does not accept data type ${names.printType(keyType)}`,
     );
+  }
+  if (found.owner === 0 && keyType.withoutClass) {
+    throw unsupported("a built-in operator class for a type with a default class of its own");
   }
   return found.owner;
 }

@@ -26,6 +26,7 @@ import { everyRow } from "./catalog_changes.ts";
 import { rowScope } from "./constraints.ts";
 import type { CommandContext } from "./context.ts";
 import { keyHash } from "../executor/partition_hash.ts";
+import { refuseDefaultClass } from "../catalog/default_classes.ts";
 
 export function storeKey(
   backend: CommandContext,
@@ -40,6 +41,7 @@ export function storeKey(
   const storedKeys = keys.map(({ sql, node }) => {
     const [scope, stored] = rowScope(backend, table, sql, "partition key expression");
     const expr = comparable(scope, analyzeExpr(scope, node), "ordering");
+    refuseDefaultClass(backend.catalog, expr.type, "a partition key");
     isCollated ||= withDefaultOrder(expr.type, defaultOrder) !== expr.type;
     if (strategy === "hash") keyHash(backend, expr.type);
     requireImmutable(

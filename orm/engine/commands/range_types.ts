@@ -8,6 +8,7 @@ import { inCategory } from "../types/categories.ts";
 import { isCollatable, withDefaultOrder } from "../types/collation.ts";
 import { placeFor, saveObject } from "./catalog_changes.ts";
 import type { CommandContext } from "./context.ts";
+import { refuseDefaultClass } from "../catalog/default_classes.ts";
 
 /** Creates a range type and its multirange type. */
 export function createRange(backend: CommandContext, node: Of<Definition, "createRange">): void {
@@ -16,6 +17,7 @@ export function createRange(backend: CommandContext, node: Of<Definition, "creat
   if (!subtype.compare || inCategory(subtype, "pseudo", "unknown")) {
     throw new SqlError("42804", `range subtype cannot be ${subtype.sqlName}`);
   }
+  refuseDefaultClass(backend.catalog, subtype, "a range type");
   if (node.collation && !isCollatable(subtype)) {
     throw new SqlError("42809", "range collation specified but subtype does not support collation");
   }

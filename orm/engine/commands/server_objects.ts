@@ -1,5 +1,10 @@
-// Foreign-data wrappers, servers and user mappings, and operator classes and families, which are hints.
-import type { CatalogObject, ForeignServer, UserMapping } from "../catalog/objects.ts";
+// Foreign-data wrappers, servers and user mappings, and operator classes and families.
+import type {
+  CatalogObject,
+  ForeignServer,
+  OperatorClass,
+  UserMapping,
+} from "../catalog/objects.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
 import type { Of } from "../syntax/ast.ts";
 import type { ServerDefinition } from "../syntax/server_objects.ts";
@@ -16,6 +21,8 @@ import { hasIndexMethod } from "./constraints.ts";
 import type { CommandContext } from "./context.ts";
 import { changedOptions, checkOptionNames } from "./foreign_options.ts";
 import { granteeOf } from "./roles.ts";
+import { isEffective } from "../catalog/default_classes.ts";
+import { checkDefaultClass } from "./routines/default_classes.ts";
 
 /** A server that a user has created. */
 export function findServer({ catalog }: CommandContext, name: string): ForeignServer | undefined {
@@ -107,10 +114,6 @@ function createClass(
   const { method, isDefault } = node;
   names.rights.requireSuperuser("create an operator class");
   const type = names.type(node.type);
-  // PostgreSQL would then compare and sort the type by it, unless it is a domain.
-  if (isDefault && !type.base && (method === "btree" || method === "hash")) {
-    throw unsupported(`a default operator class for type ${type.sqlName}`);
-  }
   const storage = node.storage && names.type(node.storage).oid;
   if (storage && storage !== type.oid && (method === "btree" || method === "hash")) {
     throw new SqlError(
@@ -120,9 +123,9 @@ function createClass(
   }
   const place = placeFor(backend, node.name);
   const family = node.family
-    ? findObject(backend, { kind: "operator family", name: node.family })
-    : backend.catalog.named(place.name).find(({ kind, schema }) =>
-      kind === "operator family" && schema === place.schema
+    ? findObject(backend, { kind: "operator family", name: node.family, method })
+    : backend.catalog.named(place.name).find((other) =>
+      other.kind === "operator family" && other.schema === place.schema && other.method === method
     ) ??
       createFamily(backend, node);
   const members = node.members.map(({ kind, number, text }) => ({
@@ -130,7 +133,7 @@ function createClass(
     number,
     oid: objectNames!.parse(kind === "operator" ? "regoperator" : "regprocedure", text),
   }));
-  saveObject(backend, {
+  const created = saveObject<OperatorClass>(backend, {
     kind: "operator class",
     ...place,
     method,
@@ -140,6 +143,7 @@ function createClass(
     storage: storage === type.oid ? undefined : storage,
     members,
   });
+  if (isEffective(backend.catalog, created)) checkDefaultClass(backend, created);
 }
 
 export function defineServerObject(backend: CommandContext, node: ServerDefinition): void {

@@ -26,7 +26,7 @@ import { copyFrom, copyTo } from "./copy/statements.ts";
 import { declareCursor, fetch } from "./cursors.ts";
 import { runDefinition } from "./definitions.ts";
 import { dropObjects } from "./drop.ts";
-import { explain, explainFields } from "./explain.ts";
+import { explain, explainFields, explainPrepared } from "./explain.ts";
 import { maintain } from "./maintenance.ts";
 import { findPrepared, storePrepared } from "./prepared_statements.ts";
 import { inBody } from "./routines/routines.ts";
@@ -106,9 +106,9 @@ function* execute(
   params: Row,
 ): Task<Result> {
   const args = yield* bindArguments(scope, node, params);
-  if (!node.explain) return yield* findPrepared(scope.backend, node.name).execute(args);
-  const [inner, query] = preparedQuery(scope, node.name);
-  return yield* explain(inner, { kind: "explain", options: node.explain, query }, args);
+  const prepared = findPrepared(scope.backend, node.name);
+  if (!node.explain) return yield* prepared.execute(args);
+  return yield* explainPrepared(scope.backend, prepared, node.explain, args);
 }
 
 function* define(

@@ -5,6 +5,7 @@ import { type Cost, costOf } from "../planner/costs.ts";
 import { type Expr, junction, sameExpr } from "../plan/expr.ts";
 import {
   expressionsOf,
+  freeReferences,
   freeSlots,
   isCorrelated,
   isPartitionScan,
@@ -19,6 +20,7 @@ import { isComputable } from "../planner/folding.ts";
 import { usableIndexes } from "../planner/indexes.ts";
 import { PlanPrinter } from "../planner/plan_printer.ts";
 import { selectedAtStart } from "./partition_scan.ts";
+import { collectOutputs } from "../planner/plan_outputs.ts";
 
 /** A node of `EXPLAIN (FORMAT JSON)`. Rows are those of one loop. */
 export interface PlanNode {
@@ -31,10 +33,12 @@ export interface PlanNode {
   "Relation Name"?: string;
   "CTE Name"?: string;
   "Function Name"?: string;
+  /** With VERBOSE, that of the relation. */
+  Schema?: string;
   Alias?: string;
   "Index Name"?: string;
   "Scan Direction"?: "Forward" | "Backward";
-  /** With VERBOSE, the names of the columns of the result. Only the root has them. */
+  /** With VERBOSE, the columns that the node produces. */
   Output?: string[];
   "Index Cond"?: string;
   /** The equalities by which a join finds its pairs of rows. */
@@ -161,11 +165,14 @@ export interface DescriptionOptions {
   readonly withTimes: boolean;
   /** Whether parameters are shown as `$n`, and leave all partitions in the plan. */
   readonly isGeneric: boolean;
+  /** With VERBOSE, the columns of the result. */
+  readonly outputs?: readonly Expr[] | undefined;
 }
 
 export class PlanDescriber {
   readonly #costs = new Map<Plan, Cost>();
   readonly #described = new Set<Expr>();
+  readonly #outputs = new Map<Plan, readonly Expr[]>();
   readonly #printer: PlanPrinter;
 
   constructor(
@@ -186,7 +193,14 @@ export class PlanDescriber {
     }
 
     const values = options.isGeneric ? undefined : params;
-    this.#printer = new PlanPrinter(compiler.backend, [...nodes], onlyPartitions, values);
+    this.#printer = new PlanPrinter(
+      compiler.backend,
+      [...nodes],
+      onlyPartitions,
+      values,
+      options.outputs !== undefined,
+    );
+    if (options.outputs) collectOutputs(root, options.outputs, this.#outputs);
   }
 
   /**
@@ -206,7 +220,17 @@ export class PlanDescriber {
       Object.assign(node, this.#estimated(part, node), this.#actual(part, node));
       Plans.push(...this.#subplansOf(part));
     }
-    return { ...node, ...Plans.length > 0 && { Plans } };
+    // An Append lists no columns, but a client looks for them in the inner input of a join.
+    const output = (node["Node Type"] !== "Append" || ofJoin) && this.#output(plan);
+    return { ...node, ...output, ...Plans.length > 0 && { Plans } };
+  }
+
+  #output(plan: Plan): Partial<PlanNode> | undefined {
+    const outputs = this.#outputs.get(plan);
+    if (!outputs?.length) return undefined;
+    const shown = shownNodeOf(plan);
+    const inputSlots = shown.kind === "with" ? [] : shown.inputs.flatMap(slotsWithin);
+    return { Output: outputs.map((expr) => this.#printer.output(expr, inputSlots)) };
   }
 
   #node(plan: Plan, filters: Expr[], isJoined: boolean): PlanNode {
@@ -214,6 +238,8 @@ export class PlanDescriber {
       ...this.describe(input, plan.kind === "join" && i === 1 ? joinFiltersOf(plan) : undefined),
       "Parent Relationship": plan.kind === "union" ? "Member" : i === 0 ? "Outer" : "Inner",
     }));
+    if (plan.kind === "with" && filters.length === 0) return this.#withCommonTable(plan, inputs);
+
     const node: PlanNode = {
       ...this.#common(plan),
       ...this.#relation(plan),
@@ -226,6 +252,16 @@ export class PlanDescriber {
       ...this.#estimated(plan, node),
       ...this.#actual(plan, node),
       Plans: [...inputs, ...this.#subplansOf(plan)],
+    };
+  }
+
+  /** A common table is shown as the first child of the query that it belongs to. */
+  #withCommonTable(plan: Plan, [body, table]: PlanNode[]): PlanNode {
+    const { "Parent Relationship": _, Plans = [], ...node } = body!;
+    return {
+      ...node,
+      ...this.#estimated(plan, node),
+      Plans: [{ ...table!, "Parent Relationship": "InitPlan" }, ...Plans],
     };
   }
 
@@ -276,6 +312,11 @@ export class PlanDescriber {
     const plan = this.compiler.subqueries.get(expr)?.plan;
     if (!plan || this.#described.has(expr)) return [];
     this.#described.add(expr);
+    if (this.options.outputs) {
+      const provided = slotsWithin(plan);
+      const read = expr.args.flatMap(freeReferences).filter(({ slot }) => provided.includes(slot));
+      collectOutputs(plan, read, this.#outputs);
+    }
     return [{
       ...this.describe(plan),
       "Parent Relationship": isCorrelated(plan) ? "SubPlan" : "InitPlan",
@@ -295,8 +336,13 @@ export class PlanDescriber {
     if (Alias === undefined) return undefined;
     switch (plan.kind) {
       case "scan":
-      case "modify":
-        return { "Relation Name": plan.table.name, Alias };
+      case "modify": {
+        const { catalog } = this.compiler.backend;
+        const Schema = catalog.isTemporary(plan.table)
+          ? "pg_temp"
+          : catalog.get(plan.table.schema).name;
+        return { "Relation Name": plan.table.name, ...this.options.outputs && { Schema }, Alias };
+      }
       case "cteScan":
         return { "CTE Name": plan.name, Alias };
       case "functions":

@@ -8,6 +8,7 @@ import type { Code } from "./code_builder.ts";
 import type { Compiler } from "./compiler.ts";
 import { withDecimalArithmetic } from "./decimal_arithmetic.ts";
 import { compileSubquery, membership, ValueSet } from "./subqueries.ts";
+import { hasLastingKeys } from "../types/identity.ts";
 
 type Call = Of<Expr, "call">;
 
@@ -74,7 +75,7 @@ function hashedList(c: Compiler, [left, list]: readonly Expr[]): Code | undefine
     for (const value of array?.values ?? [null]) set.include(value);
     return set;
   };
-  const set = list!.kind === "const"
+  const set = list!.kind === "const" && left!.type !== t.record && hasLastingKeys(left!.type)
     ? c.constant(setOf(c.kept(list!.value as t.SqlArray)))
     : c.memoized(() => c.js`return ${setOf}(${c.expr(list!)});`)();
   return membership(c, set, left!);

@@ -32,6 +32,7 @@ import type { ExecutorContext } from "./context.ts";
 import { entryBytes, isMeasured, MAX_BTREE_ENTRY_BYTES, MAX_ENTRY_BYTES } from "./entry_size.ts";
 import { type EntryOrder, EntrySorter } from "./entry_sorter.ts";
 import { sortWithPauses } from "./paused_sort.ts";
+import { classesOfIndex, refuseDefaultClass } from "../catalog/default_classes.ts";
 
 const ENTRY_BYTES = 128;
 /** The memory that sorting entries and making a tree of them take beside each entry itself. */
@@ -126,6 +127,7 @@ export class IndexAccess implements TreeHandle<IndexEntry> {
    * anything. A row that a partial index leaves out has an empty key there.
    */
   readonly keptKeys: TreeHandle<Tuple> | undefined;
+  readonly mayFail: boolean;
   readonly #table: Table;
   readonly #hasLongKeys: boolean;
   /** How many of the first two keys are integers in JavaScript. */
@@ -137,6 +139,7 @@ export class IndexAccess implements TreeHandle<IndexEntry> {
   constructor(readonly backend: ExecutorContext, readonly index: Index) {
     const scope = rootScope(backend);
     this.id = index.oid;
+    this.mayFail = classesOfIndex(backend.catalog, index).length > 0;
     this.#table = backend.catalog.get(index.parent);
     const { slots } = tableEntry(scope, this.#table);
     ({ keys: this.keys, where: this.where } = indexExprs(scope, index, this.#table, slots));
@@ -193,8 +196,10 @@ export class IndexAccess implements TreeHandle<IndexEntry> {
     const { writes } = this.backend.transaction;
     if (this.keptKeys) writes.put(this.keptKeys, keptKey(key, tuple));
     if (!key) return;
-    if (!this.terms) return writes.put(this, this.#entry(key, tuple));
-    for (const entry of this.#entries(key, tuple)) writes.put(this, entry);
+    if (!this.terms) writes.put(this, this.#entry(key, tuple));
+    else for (const entry of this.#entries(key, tuple)) writes.put(this, entry);
+    // Changes are applied lazily, but an error of the comparison belongs to this statement.
+    if (this.mayFail) this.backend.transaction.peek(this);
   }
 
   /** `key` is the result of `storedKeyOf()`. */
@@ -302,6 +307,9 @@ export class IndexAccess implements TreeHandle<IndexEntry> {
   /** Fails if the type of a key has no order. */
   checkKeyTypes(): void {
     const unordered = this.keys.find(({ type }) => !type.compare);
+    if (unordered && this.index.method === "hash") {
+      refuseDefaultClass(this.backend.catalog, unordered.type, "an index only");
+    }
     if (unordered && !(unordered.type.category === "G" && this.index.method.endsWith("gist"))) {
       throw new SqlError(
         "42704",

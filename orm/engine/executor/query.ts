@@ -48,6 +48,8 @@ type Formula = (execution: Pick<Execution, "params">) => Row;
 export class CompiledQuery {
   readonly fields: ResultField[];
   readonly plan: Plan;
+  /** The columns of the result, over the slots of the plan. */
+  readonly outputs: readonly Expr[];
   readonly compiler: Compiler;
   /** Whether it neither changes nor locks rows, and so may be left unfinished. */
   readonly isStreamable: boolean;
@@ -62,6 +64,7 @@ export class CompiledQuery {
   constructor(scope: Scope<ExecutorContext>, { plan, columns }: Relation, counted = false) {
     if (scope.analysis.refusal) throw scope.analysis.refusal;
     const exprs = columns.map(({ expr }) => expr);
+    this.outputs = exprs;
     this.fields = fieldsOf(columns).map((field, i) => ({
       ...field,
       origin: exprs[i]!.kind === "slot" ? exprs[i]!.origin : undefined,

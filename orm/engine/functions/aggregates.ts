@@ -128,7 +128,7 @@ function defineSums(library: Library): void {
 export function defineExtremes(library: Library, type: string): void {
   for (const [name, sign] of [["min", -1], ["max", 1]] as const) {
     library.aggregate(`${name}(${type}) -> ${type}`, ({ result }) => {
-      const compare = orderOf(result);
+      const compare = orderOf(result.withoutClass ?? result);
       // Of equal values, `bpchar` keeps the first and the other types the last.
       const tie = type === "bpchar" ? 1 : 0;
       return folding((best, value) => (compare(best, value) * sign || tie) > 0 ? best : value);

@@ -99,7 +99,7 @@ function bindByType(comparison: Comparison, type: t.Type, { args }: CallSite): I
     !inputs.some((input) => t.isLenient(input));
   if (isIdentity) return comparison.primitive;
 
-  return comparison.ordered(orderOf(t.deriveCollation(args[0]!, inputs)));
+  return comparison.ordered(orderOf(t.deriveCollation(args[0]!.withoutClass ?? args[0]!, inputs)));
 }
 
 function operatorName(comparison: Comparison, type: t.Type): string {

@@ -109,6 +109,8 @@ function extremeRow(
   if (planner.backend.catalog.named(name).some(isRoutine) || hasOwnOrder(args[0]!)) {
     return undefined;
   }
+  // The built-in aggregates do not follow the operator class of the index.
+  if (args[0]!.type.withoutClass) return undefined;
   const expr = withoutRelabeling(args[0]!);
   const indexed = inIndexOrder(planner, input, [{ expr, descending, nullsFirst: descending }]);
   const values = indexed && withoutLeadingNulls(indexed, expr);

@@ -3,7 +3,7 @@
 import type { CatalogContext } from "../catalog/context.ts";
 import { call, comparisons, constant, type Expr, junction, rewrite } from "../plan/expr.ts";
 import { type AggregateCall, freeSlots, type Plan, type SortKey } from "../plan/plan.ts";
-import { printQualified } from "../plan/print.ts";
+import { printQualified, withoutImplicitCasts } from "../plan/print.ts";
 import type { Row } from "../plan/rows.ts";
 import { attempt, evaluate, isComputable } from "./folding.ts";
 
@@ -33,19 +33,23 @@ export class PlanPrinter {
   readonly #relationOfSlot = new Map<number, string>();
   readonly #exprOfSlot = new Map<number, Expr>();
   readonly #hasSeveralRelations: boolean;
+  readonly #isVerbose: boolean;
 
   /**
    * @param nodes All nodes that are shown.
    * @param onlyPartitions The one scan that stands for a partitioned table, by the union that it
    * replaces.
    * @param params The values to print in place of `$n`, unless the plan is generic.
+   * @param isVerbose Whether all columns in conditions and keys have their relation.
    */
   constructor(
     backend: CatalogContext,
     nodes: readonly Plan[],
     onlyPartitions: ReadonlyMap<Plan, Plan>,
     params: Row | undefined,
+    isVerbose: boolean,
   ) {
+    this.#isVerbose = isVerbose;
     this.#backend = backend;
     this.#params = params;
     for (const node of nodes) {
@@ -63,12 +67,24 @@ export class PlanPrinter {
 
   /** An expression of a node above the scans. */
   expr(expr: Expr): string {
-    return printQualified(this.#resolve(expr), this.#backend, () => this.#hasSeveralRelations);
+    return printQualified(
+      this.#resolve(expr),
+      this.#backend,
+      () => this.#isVerbose || this.#hasSeveralRelations,
+    );
+  }
+
+  /** A column of a node's output. It has parentheses if the node only passes on its value. */
+  output(expr: Expr, inputSlots: readonly number[]): string {
+    const resolved = this.#resolve(expr);
+    const text = printQualified(resolved, this.#backend, () => this.#hasSeveralRelations);
+    const isPassed = expr.kind === "slot" && inputSlots.includes(expr.slot);
+    return isPassed && resolved.kind !== "slot" && resolved.kind !== "const" ? `(${text})` : text;
   }
 
   /** A key that the node below has computed, which then has parentheses of its own. */
   key(expr: Expr): string {
-    const resolved = this.#resolve(expr);
+    const resolved = withoutImplicitCasts(this.#resolve(expr));
     return resolved.kind === "slot" ? this.expr(expr) : `(${this.expr(expr)})`;
   }
 
@@ -81,7 +97,7 @@ export class PlanPrinter {
 
   /** The conditions of a scan, whose own columns have no relation before them. */
   scanConditions(conditions: readonly Expr[], scan: Plan): string {
-    const isQualified = (slot: number) => !scan.slots.includes(slot);
+    const isQualified = (slot: number) => this.#isVerbose || !scan.slots.includes(slot);
     return printQualified(this.#resolve(junction("and", conditions)), this.#backend, isQualified);
   }
 

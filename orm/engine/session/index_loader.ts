@@ -17,6 +17,8 @@ import { quoteIdentifier } from "../syntax/quote.ts";
 import { raise } from "../types/errors.ts";
 import { hasOwnOrder } from "../types/mod.ts";
 import { type Backend, toSqlError } from "./backend.ts";
+import { classesOfIndex, comparisonOf } from "../catalog/default_classes.ts";
+import { inSession } from "../state/running_session.ts";
 
 /** The settings by which a function that is declared immutable most often is not. */
 const FORMAT_SETTINGS =
@@ -55,7 +57,8 @@ function dependsOnRuntime({ index, keys }: IndexAccess): boolean {
 
 function routinesOf({ catalog }: Backend, index: Index): Routine[] {
   return storedSqlOf(index).flatMap(({ uses }) => uses)
-    .flatMap(([oid]) => catalog.find(oid) ?? []).filter(isRoutine);
+    .flatMap(([oid]) => catalog.find(oid) ?? []).filter(isRoutine)
+    .concat(classesOfIndex(catalog, index).flatMap((entry) => comparisonOf(catalog, entry) ?? []));
 }
 
 function define({ transaction }: Backend, index: Index): Index {
@@ -96,7 +99,7 @@ function restore(
   if (isSameRuntime && !isComputed(index) && !stored.changed.has(index.oid)) return false;
   const access = indexAccess(backend, index);
   const isSound = isSameRuntime || (stored.runtime !== undefined && !dependsOnRuntime(access));
-  if (isSound) stored.replay(access);
+  if (isSound) inSession(backend, () => stored.replay(access));
   else rebuild(access);
   return !isSound;
 }

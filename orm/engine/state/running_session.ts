@@ -74,6 +74,22 @@ export function switchSession(session: object | undefined): object | undefined {
   return outer;
 }
 
+/** Runs `work` with a session as the running one. */
+export function inSession<T>(session: object, work: () => T): T {
+  const outer = switchSession(session);
+  try {
+    return work();
+  } finally {
+    switchSession(outer);
+  }
+}
+
+/** The session whose statement is running, for code that is given none. */
+export function runningSession<Session>(): Session {
+  if (!running) throw new Error("No statement is running");
+  return running as Session;
+}
+
 export function isRunning(session: object): boolean {
   return session === running;
 }

@@ -37,6 +37,7 @@ import type { ChangeRecorder } from "./change_log.ts";
 import type { StateContext } from "./context.ts";
 import { PendingCounts } from "./relation_activity.ts";
 import { type Task, Wait } from "./wait.ts";
+import { inSession } from "./running_session.ts";
 
 /** A check or a trigger that is put off until the commit. */
 interface Deferred {
@@ -489,6 +490,12 @@ export class Transaction {
   publish(): void {
     const { backend, backend: { database } } = this;
     const writes = this.writes.freeze();
+    // Nothing may fail once the commit is in the log. Merging reuses these results.
+    for (const { handle } of writes.values()) {
+      if (handle.mayFail) {
+        inSession(backend, () => new Snapshot(database.forest, writes).tree(handle));
+      }
+    }
     const growth = database.pager ? 0 : backend.uncommittedBytes;
     // Loading a folder replaces the catalog, and must succeed whatever the limit.
     if (growth > 0 && !writes.get(BY_OID.id)?.cleared) backend.memory.checkCommit(growth);

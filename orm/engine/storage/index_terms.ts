@@ -1,7 +1,7 @@
 // The terms under which a GIN index lists a value. A value that contains another has all of its terms.
 // They are hashes, and are never stored on disk. The condition is tested again on each row that is found.
 import { Decimal } from "../types/decimal.ts";
-import { keyOf } from "../types/identity.ts";
+import { hasLastingKeys, keyOf } from "../types/identity.ts";
 import type { Jsonb } from "../types/json.ts";
 import { jsonb, type SqlArray, type Type, type Value } from "../types/mod.ts";
 
@@ -47,6 +47,7 @@ export function termsOf(
   if (method !== "gin" || exclusion || keys.length !== 1) return undefined;
   let { type } = keys[0]!;
   while (type.base) type = type.base;
+  if (!hasLastingKeys(type)) return undefined;
   if (type === jsonb) return jsonbTerms;
   return type.category === "A" && type.element ? arrayTerms(type.element) : undefined;
 }

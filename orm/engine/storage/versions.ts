@@ -24,6 +24,8 @@ export type { IndexEntry, Tuple };
 
 /** The identity and the order of a tree. The id of a table or an index is its OID. */
 export interface TreeHandle<T> {
+  /** Whether `compare` calls a user's function, which needs a running session and may throw. */
+  readonly mayFail?: boolean;
   readonly id: number;
   compare(a: T, b: T): number;
   /** The memory of an item. Only tables and indexes count. */

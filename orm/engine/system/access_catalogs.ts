@@ -274,8 +274,8 @@ export const ACCESS_CATALOGS: Record<string, SystemTable> = {
         cmd: privilegeLetter(one.command) ?? "*",
         permissive: one.permissive,
         roles: one.roles,
-        qual: nodeTree((pretty) => policyText(backend, one, "using", pretty)),
-        withcheck: nodeTree((pretty) => policyText(backend, one, "check", pretty)),
+        qual: nodeTree(backend, (pretty) => policyText(backend, one, "using", pretty)),
+        withcheck: nodeTree(backend, (pretty) => policyText(backend, one, "check", pretty)),
       })),
   },
   pg_policies: {

@@ -106,7 +106,7 @@ function publicationTableRows(backend: SystemContext, names: string[]): Value[][
         i + 1
       );
       const attributes = numbers?.length ? new SqlArray(numbers, [numbers.length], [0]) : null;
-      const filter = nodeTree((pretty) => filterText(backend, oid, where, pretty));
+      const filter = nodeTree(backend, (pretty) => filterText(backend, oid, where, pretty));
       return [publication.oid, oid, attributes, filter ?? null];
     })
   );
@@ -134,11 +134,10 @@ export const AUXILIARY_CATALOGS: Record<string, SystemTable> = {
         stattarget: one.target,
         keys: one.keys.flatMap((key) => typeof key === "number" ? key + 1 : []),
         kind: one.kinds,
-        exprs: nodeTree((pretty) =>
+        exprs: nodeTree(backend, (pretty) =>
           one.keys.flatMap((key) =>
             typeof key === "number" ? [] : filterText(backend, one.table, key, pretty)
-          ).join(", ")
-        ),
+          ).join(", ")),
       })),
   },
   pg_publication: {
@@ -189,7 +188,7 @@ export const AUXILIARY_CATALOGS: Record<string, SystemTable> = {
         oid,
         prpubid: parent,
         prrelid: target,
-        prqual: nodeTree((pretty) => filterText(backend, target, where, pretty)),
+        prqual: nodeTree(backend, (pretty) => filterText(backend, target, where, pretty)),
         prattrs: targetColumns?.map((column) => column + 1),
       })),
   },

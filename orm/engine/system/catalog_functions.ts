@@ -47,6 +47,11 @@ import { pgNodeTree, STATISTICS_TYPES } from "../catalog/builtin_types.ts";
 import { encodeUtf8 } from "../types/binary.ts";
 import { TABLESPACES } from "./access_catalogs.ts";
 import { commentOn } from "./builtins/comments.ts";
+import { expressionText } from "./inspection/expressions.ts";
+import {
+  triggerConstraintDefinition,
+  triggerOfConstraint,
+} from "./inspection/trigger_constraints.ts";
 
 type Arguments = Parameters<Implementation>;
 
@@ -164,6 +169,8 @@ function addDefinitions(library: Library): void {
       withQuoting(backend, () => {
         const one = backend.catalog.find(oid) ?? findDerivedConstraint(backend, oid);
         if (one?.kind === "constraint") return constraintDefinition(backend, one, pretty);
+        const trigger = triggerOfConstraint(backend.catalog, oid);
+        if (trigger) return triggerConstraintDefinition(trigger);
         const domains = memberOwners(backend.catalog, oid).filter(({ kind }) => kind === "domain");
         if (domains.some((domain) => memberOid(domain.oid, 0) === oid)) return "NOT NULL";
         const table = memberOwner(backend.catalog, oid, notNullOid);
@@ -288,13 +295,7 @@ function addDefinitions(library: Library): void {
     "pg_partition_root(regclass) -> regclass",
     (backend, oid) => [...partitionAncestors(backend, oid)].at(-1),
   );
-  library.scalar("pg_get_expr(text, oid [, bool]) -> text", (tree, _, pretty) => {
-    try {
-      return String(JSON.parse(tree)[pretty ? 1 : 0]);
-    } catch {
-      throw new SqlError("22023", "argument is not an expression from a system catalog");
-    }
-  });
+  definer(library)("pg_get_expr(text, oid [, bool]) -> text", expressionText);
 }
 
 export function addCatalogFunctions(library: Library): void {

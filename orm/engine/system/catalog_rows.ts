@@ -494,7 +494,8 @@ export function typeRows(backend: SystemContext, types: t.Type[]): SystemRow[] {
       notnull: domain?.value.notNull,
       typmod: domain?.value.typmod ?? -1,
       default: domain && defaultDefinition(backend, domain),
-      defaultbin: domain && nodeTree((pretty) => defaultDefinition(backend, domain, 0, pretty)),
+      defaultbin: domain &&
+        nodeTree(backend, (pretty) => defaultDefinition(backend, domain, 0, pretty)),
       ...owner?.kind === "base type" && !element && baseTypeColumns(backend, owner),
       ...owner?.kind === "enum" && owner.isShell &&
         { type: "p", category: "P", isdefined: false, array: 0 },
@@ -536,7 +537,7 @@ export function constraintRow(backend: SystemContext, one: Constraint): SystemRo
     fdeltype: " ",
     fmatchtype: " ",
     ...(one.type === "check"
-      ? { bin: nodeTree((pretty) => checkExpression(backend, one, pretty)) }
+      ? { bin: nodeTree(backend, (pretty) => checkExpression(backend, one, pretty)) }
       : { indid: one.index }),
     ...(one.type === "foreign" &&
       {
@@ -622,12 +623,15 @@ export function indexRow(backend: SystemContext, index: Index): SystemRow {
     ),
     class: indexClasses(backend, index).map(({ oid }) => oid),
     option: index.keys.map((key) => Number(key.descending) + 2 * Number(key.nullsFirst)),
-    exprs: nodeTree((pretty) =>
-      keys.filter(({ kind }) => kind !== "slot").map((key) => printExpr(key, backend, pretty)).join(
-        ", ",
-      )
+    exprs: nodeTree(
+      backend,
+      (pretty) =>
+        keys.filter(({ kind }) => kind !== "slot").map((key) => printExpr(key, backend, pretty))
+          .join(
+            ", ",
+          ),
     ),
-    pred: nodeTree((pretty) => where && printExpr(where, backend, pretty)),
+    pred: nodeTree(backend, (pretty) => where && printExpr(where, backend, pretty)),
   };
 }
 
@@ -759,6 +763,7 @@ export function triggerRow(backend: CatalogContext, one: Trigger): SystemRow {
     enabled: FIRING_CODES[`${one.enabled}`],
     deferrable: one.deferrable,
     initdeferred: one.deferred,
+    constraint: one.isConstraint ? memberOid(one.oid, 0) : 0,
     nargs: one.args.length,
     args: encodeUtf8(one.args.map((arg) => `${arg}\0`).join("")),
     qual: one.when?.sql,

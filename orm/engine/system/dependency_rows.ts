@@ -38,6 +38,7 @@ import {
 } from "./catalog_rows.ts";
 import type { Finder, SystemRow } from "./system_table.ts";
 import { extensionClassAt, PG_OPCLASS } from "./builtin_classes.ts";
+import { triggerOfConstraint } from "./inspection/trigger_constraints.ts";
 
 export const PG_LANGUAGE = 2612;
 
@@ -237,6 +238,10 @@ function impliedLinks(backend: CatalogContext, object: CatalogObject): Link[] {
   if (object.kind === "constraint" && ownsIndex(object)) {
     links.push([placeOf(object.index), place, "i"]);
   }
+  if (object.kind === "trigger" && object.isConstraint) {
+    const constraint: Place = [PG_CONSTRAINT, memberOid(object.oid, 0)];
+    links.push([constraint, place, "i"], [constraint, placeOf(object.parent), "a"]);
+  }
   if (object.kind === "rule") {
     // Its actions have the rows OLD and NEW, even if they use no column of them.
     const uses = storedSqlOf(object).flatMap(({ uses }) => uses);
@@ -345,6 +350,10 @@ export function describeMember(
   if (listedIn === PG_REWRITE) {
     const view = memberOwner(catalog, oid + 1);
     return view?.query && `rule _RETURN on ${describeObject(names, view)}`;
+  }
+  const trigger = listedIn === PG_CONSTRAINT && triggerOfConstraint(catalog, oid);
+  if (trigger) {
+    return `constraint ${trigger.name} on ${describeObject(names, catalog.get(trigger.parent))}`;
   }
   const oidOf = listedIn === PG_CONSTRAINT ? notNullOid : memberOid;
   const table = memberOwner(catalog, oid, oidOf);

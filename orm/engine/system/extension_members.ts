@@ -10,6 +10,7 @@ import type { BuiltinEntry } from "./recorded_entries.ts";
 import type { SystemRow } from "./system_table.ts";
 import { extensionClasses } from "../catalog/extension_classes.ts";
 import { derivedClassOid, PG_OPCLASS } from "./builtin_classes.ts";
+import { aggregateParts } from "./builtins/extension_aggregates.ts";
 
 const PG_TS_TEMPLATE = 3764;
 
@@ -42,6 +43,11 @@ export function memberRows(backend: SystemContext): SystemRow[] {
   for (const entry of builtinEntries(backend).filter(({ extension }) => extension)) {
     const member = addressOf(catalog, entry);
     addMember(entry.extension, member, entry.kind !== "cast");
+    if ("form" in entry && entry.form === "a") {
+      for (const part of new Set(aggregateParts(backend, entry).values())) {
+        links.push([member, addressOf(catalog, part), "n"]);
+      }
+    }
     for (const oid of new Set(typesOf(entry))) {
       const type = catalog.findType(oid);
       if (catalog.extension((type?.element ?? type)?.extension)) {

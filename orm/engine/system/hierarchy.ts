@@ -62,7 +62,7 @@ export function hierarchyFacts(backend: SystemContext, relation: Relation): Syst
   return {
     hassubclass: childrenOf(catalog, relation).length > 0,
     ispartition: relation.bound !== undefined,
-    partbound: nodeTree(() => boundDefinition(backend, relation)),
+    partbound: nodeTree(backend, () => boundDefinition(backend, relation)),
     ...relation.partitionKey && { kind: "p", am: 0 },
   };
 }
@@ -104,9 +104,11 @@ export function partitionedRows(backend: SystemContext, among: Candidates): Syst
       attrs: keys.map((key) => key.kind === "slot" ? key.origin![1] + 1 : 0),
       class: keys.map(({ type }) => keyClass(backend, method, type).oid),
       collation: keys.map(({ type }) => physical(backend, type).collation),
-      exprs: nodeTree((pretty) =>
-        keys.filter(({ kind }) => kind !== "slot").map((key) => printExpr(key, backend, pretty))
-          .join(", ")
+      exprs: nodeTree(
+        backend,
+        (pretty) =>
+          keys.filter(({ kind }) => kind !== "slot").map((key) => printExpr(key, backend, pretty))
+            .join(", "),
       ),
     };
   });

@@ -27,13 +27,7 @@ import { bestMatches } from "../analyzer/overloads.ts";
 import { unknown } from "../types/mod.ts";
 import type { SystemContext } from "./context.ts";
 import { withExtensionSchema } from "../catalog/extensions.ts";
-
-/** The state of an extension's aggregate is private, so it names no functions. */
-function builtinAggregateRow({ oid, form, directArgs, extension }: BuiltinRoutine): SystemRow[] {
-  return form === "a" && extension
-    ? [{ fnoid: oid, kind: directArgs === undefined ? "n" : "o", numdirectargs: directArgs }]
-    : [];
-}
+import { extensionAggregateRows } from "./builtins/extension_aggregates.ts";
 
 /** The OID of the function that an aggregate calls with arguments of these types, or 0. */
 function partOid(backend: SystemContext, name: Name | undefined, types: number[]): number {
@@ -162,7 +156,7 @@ export const OPERATOR_CATALOGS: Record<string, SystemTable> = {
     cachedBy: "definitions",
     builtinRows: (backend) => [
       ...recorded("aggregates", backend.version),
-      ...builtinRoutines(backend).flatMap(builtinAggregateRow),
+      ...builtinRoutines(backend).flatMap((routine) => extensionAggregateRows(backend, routine)),
     ],
     rows: (backend) =>
       mentioning<Routine>(backend.catalog, "aggregate").flatMap((one) =>

@@ -51,6 +51,7 @@ import { isRelocatable } from "../catalog/extensions.ts";
 import { functionOid } from "../catalog/recorded.ts";
 import { commentRows, initialCommentRows } from "./builtins/comments.ts";
 import { INDEX_METHODS } from "../commands/key_classes.ts";
+import { triggerConstraintRows } from "./inspection/trigger_constraints.ts";
 
 export function sequenceRow(one: Sequence): SystemRow {
   const numbers = (["start", "increment", "min", "max", "cache"] as const).map((
@@ -62,7 +63,7 @@ export function sequenceRow(one: Sequence): SystemRow {
 /** The access methods whose functions are not named like `gisthandler`. */
 const HANDLER_STEMS: Record<string, string> = { heap: "heap_tableam_", btree: "bt", spgist: "spg" };
 
-const withConstraints = anyOf(withOid, partsOf(withOid, "constraint"));
+const withConstraints = anyOf(withOid, partsOf(withOid, "constraint"), partsOf(withOid, "trigger"));
 
 export const CATALOGS: Record<string, SystemTable> = {
   pg_namespace: {
@@ -183,7 +184,7 @@ export const CATALOGS: Record<string, SystemTable> = {
         oid: rows.memberOid(table.oid, i),
         relid: table.oid,
         num: i + 1,
-        bin: nodeTree((pretty) => defaultDefinition(backend, table, i, pretty)),
+        bin: nodeTree(backend, (pretty) => defaultDefinition(backend, table, i, pretty)),
       })).filter(({ bin }) => bin),
   },
   pg_type: {
@@ -319,6 +320,7 @@ export const CATALOGS: Record<string, SystemTable> = {
           rows.constraintRow(backend, key)
         );
       }
+      if (one.kind === "trigger") return triggerConstraintRows(backend.catalog, one);
       if (one.kind === "domain") return rows.domainNotNullRows(backend, one);
       return isTable(one) ? rows.notNullRows(backend, one) : [];
     },

@@ -72,6 +72,11 @@ function lockRows([{ pid, resource, mode }, granted]: [Lock, boolean]): SystemRo
     : [{ ...row, locktype: "tuple" }];
 }
 
+/** A session may hold the same lock several times, and for several durations. */
+function distinctRows(rows: SystemRow[]): SystemRow[] {
+  return [...new Map(rows.map((row) => [JSON.stringify(row), row])).values()];
+}
+
 export function activityRow({ rights, shared }: Names, one: SystemContext): SystemRow {
   const { pid, query, settings: { loginRole }, database: { config } } = one;
   const identity = {
@@ -414,7 +419,7 @@ export const SYSTEM_VIEWS: Record<string, SystemTable> = {
     },
     rows: ({ database, names }) =>
       [...database.cluster.databases].flatMap(([name, { locks }]) =>
-        [...locks.entries()].flatMap(lockRows).map((row) => ({
+        distinctRows([...locks.entries()].flatMap(lockRows)).map((row) => ({
           ...row,
           database: names.shared.findDatabase(name)?.oid,
         }))

@@ -115,8 +115,11 @@ export interface SystemTable {
   keys?: Record<string, Finder>;
 }
 
-/** A value of `pg_node_tree`: the plain and the pretty text, of which `pg_get_expr` picks one. */
-export function nodeTree(print: (pretty: boolean) => string | undefined): string | undefined {
+/** A value of `pg_node_tree`: the plain and the pretty text, and the search path that they are for. */
+export function nodeTree(
+  { names }: SystemContext,
+  print: (pretty: boolean) => string | undefined,
+): string | undefined {
   const plain = print(false);
-  return plain ? JSON.stringify([plain, print(true)]) : undefined;
+  return plain ? JSON.stringify([plain, print(true), names.searchPath]) : undefined;
 }

@@ -53,7 +53,7 @@ function withElement(type: Type, element: Type): Type {
 
 /** The variant of a type in which all strings without a collation have `order`, at any depth. */
 export function withDefaultOrder(type: Type, order: Order): Type {
-  if (type.collation || !type.compare || isByCodePoint(order)) return type;
+  if (type.collation || !type.compare || type.withoutClass || isByCodePoint(order)) return type;
   if (type.element) {
     const element = withDefaultOrder(type.element, order);
     return element === type.element ? type : withElement(type, element);

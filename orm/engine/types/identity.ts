@@ -21,6 +21,12 @@ export function baseOf(type: Type): Type {
   return type.base === undefined ? type : baseOf(type.base);
 }
 
+/** Whether hash keys outlast their transaction. Those by a user's operator class do not. */
+export function hasLastingKeys({ withoutClass, element, fields = [] }: Type): boolean {
+  if (withoutClass) return false;
+  return element ? hasLastingKeys(element) : fields.every(({ type }) => hasLastingKeys(type));
+}
+
 export function keyOf(type: Type, value: Value): HashKey {
   return type.hashKey === undefined ? value as HashKey : type.hashKey(value);
 }

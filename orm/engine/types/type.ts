@@ -145,6 +145,8 @@ export interface Type<T extends Value = Value> {
   readonly baseTypmod?: number;
   /** The collation that `compare` follows, unless it is the default. An array has that of its elements. */
   readonly collation?: TypeCollation;
+  /** If `compare` follows a user's operator class, the type as the built-in operators order it. */
+  readonly withoutClass?: Type;
   readonly modifier?: Modifier<T>;
   /** Reads the text form. The caller applies the modifier; `typmod` is for types whose syntax depends on it. */
   parse(text: string, context: CallContext, typmod?: number): T;

@@ -141,6 +141,31 @@ function defineDense(library: Library, name: string): void {
   );
   library.aggregate(`sum(${name}) -> ${name}`, () => () => summing(name, false));
   library.aggregate(`avg(${name}) -> ${name}`, () => () => summing(name, true));
+  defineAverageSteps(library, name);
+}
+
+/** Adds two states of `avg`, each of which has a count and then the sums. */
+function addStates(a: readonly number[], b: readonly number[]): t.SqlArray {
+  if (a.length <= 1 || b.length <= 1) return new t.SqlArray(a.length <= 1 ? b : a);
+  if (a.length !== b.length) {
+    throw dataError(`expected ${a.length - 1} dimensions, not ${b.length - 1}`);
+  }
+  return new t.SqlArray(a.map((value, at) => value + b[at]!));
+}
+
+function defineAverageSteps(library: Library, name: string): void {
+  library.scalar(
+    `${name}_accum(float8[], ${name}) -> float8[]`,
+    (state, value) => addStates(numbersOf(state), [1, ...value]),
+  );
+  library.scalar(
+    `${name}_combine(float8[], float8[]) -> float8[]`,
+    (a, b) => addStates(numbersOf(a), numbersOf(b)),
+  );
+  library.scalar(`${name}_avg(float8[]) -> ${name}`, (state) => {
+    const [count, ...sums] = numbersOf(state);
+    return count ? denseVector(sums.map((sum) => sum / count), name) : null;
+  });
 }
 
 function numbersOf({ values, lengths }: t.SqlArray): number[] {
