@@ -1,0 +1,101 @@
+/** Compares what a statement does on two servers. */
+import type { Client } from "../../_test_client.ts";
+import { SCHEMA, TARGETS } from "./schema.ts";
+
+/** How often each notice, notification, returned row and stored row occurs. */
+type Effects = Map<string, number>;
+
+const JOIN_METHODS_OFF = [
+  [],
+  ["hashjoin", "mergejoin"],
+  ["nestloop", "mergejoin"],
+  ["nestloop", "hashjoin"],
+];
+const OTHER_METHODS_OFF = [
+  [],
+  ["material", "memoize"],
+  ["hashagg"],
+  ["sort"],
+  ["seqscan"],
+  ["indexscan", "bitmapscan"],
+];
+const PLANNER_SETTINGS = [
+  ...OTHER_METHODS_OFF.flatMap((others) =>
+    JOIN_METHODS_OFF.map((joins) => [...joins, ...others].map((name) => `enable_${name} = off`))
+  ).slice(1),
+  ["from_collapse_limit = 1", "join_collapse_limit = 1"],
+];
+
+const RESET = "CLOSE ALL; DEALLOCATE ALL; SELECT setval('counter', 1)";
+const READ_LOG = "DELETE FROM log RETURNING 'write ' || site; " +
+  "SELECT 'nextval' FROM counter, generate_series(2, last_value)";
+
+/**
+ * - `same`: the effects of PostgreSQL's default plan.
+ * - `in range`: each count is between those that its planner settings give.
+ * - `fewer stable calls`: in range, but for the calls of a stable function, which may be optimized
+ *   away ("Function Volatility Categories" in the manual).
+ */
+export type Verdict = "same" | "in range" | "fewer stable calls" | "different";
+
+async function run(client: Client, sql: string): Promise<string[]> {
+  const lines = await client.query(sql);
+  const error = lines.find((line) => line.startsWith("ERROR"));
+  if (error) throw new Error(`Cannot run ${sql}: ${error}`);
+  return lines;
+}
+
+function refill(table: string): string {
+  return `TRUNCATE ${table}; INSERT INTO ${table} (a, b) VALUES (1, 1), (2, 2), (3, NULL);`;
+}
+
+/** Creates the objects in an empty database. */
+export async function prepare(client: Client): Promise<void> {
+  await run(client, SCHEMA + Object.values(TARGETS).map(refill).join("") + RESET);
+}
+
+async function observe(client: Client, sql: string, settings: string[] = []): Promise<Effects> {
+  const lines = await client.query([...settings.map((one) => `SET LOCAL ${one}`), sql].join(";"));
+  const stored = await run(client, READ_LOG);
+
+  const table = TARGETS[/(\w+) (?:AS )?t /.exec(sql)?.[1] ?? ""];
+  if (table) stored.push(...await run(client, `SELECT 'stored', a, b FROM ${table}`));
+  await run(client, (table ? refill(table) : "") + RESET);
+
+  const effects: Effects = new Map();
+  for (const line of [...lines, ...stored.filter((line) => /^[a-z]/.test(line))]) {
+    // The number only keeps the server from merging equal notifications.
+    const effect = line.replace(/#\d+$/, "").replace("NOTICE 00000 ", "");
+    effects.set(effect, (effects.get(effect) ?? 0) + 1);
+  }
+  return effects;
+}
+
+function outOfRange(ours: Effects, plans: Effects[]) {
+  const names = new Set([ours, ...plans].flatMap((effects) => [...effects.keys()]));
+  return Array.from(names, (name) => {
+    const counts = plans.map((effects) => effects.get(name) ?? 0);
+    return { name, count: ours.get(name) ?? 0, min: Math.min(...counts), max: Math.max(...counts) };
+  }).filter(({ count, min, max }) => count < min || count > max);
+}
+
+/** Runs a statement on both servers. PostgreSQL tries other plans only if its default differs. */
+export async function compareEffects(
+  engine: Client,
+  postgres: Client,
+  sql: string,
+): Promise<{ verdict: Verdict; details?: string }> {
+  const [ours, ...plans] = await Promise.all([observe(engine, sql), observe(postgres, sql)]);
+  if (outOfRange(ours, plans).length === 0) return { verdict: "same" };
+
+  for (const settings of PLANNER_SETTINGS) {
+    plans.push(await observe(postgres, sql, settings));
+    if (outOfRange(ours, plans).length === 0) return { verdict: "in range" };
+  }
+
+  const details = outOfRange(ours, plans)
+    .filter(({ name, count, min }) => !(name.startsWith("stable") && count < min))
+    .map(({ name, count, min, max }) => `${name}: ${count}, not ${min} to ${max}`)
+    .join("; ");
+  return details ? { verdict: "different", details } : { verdict: "fewer stable calls" };
+}

@@ -1,0 +1,85 @@
+/** The objects that generated statements use. The first argument of a function numbers the call. */
+
+export const SCHEMA = `
+CREATE TABLE plain (a int, b int);
+CREATE TABLE keyed (a int PRIMARY KEY, b int);
+CREATE TABLE vacant (a int, b int);
+INSERT INTO plain VALUES (2, 1), (2, 1), (1, NULL), (3, 2);
+INSERT INTO keyed VALUES (1, 2), (2, 2), (4, 0);
+CREATE TABLE log (site int);
+CREATE SEQUENCE counter;
+CREATE SEQUENCE messages;
+
+CREATE FUNCTION noisy(site int, n int) RETURNS int LANGUAGE plpgsql
+  AS $$ BEGIN RAISE NOTICE 'call %', site; RETURN n; END $$;
+CREATE FUNCTION noisy_strict(site int, n int) RETURNS int STRICT LANGUAGE plpgsql
+  AS $$ BEGIN RAISE NOTICE 'call %', site; RETURN n; END $$;
+CREATE FUNCTION noisy_sql(site int, n int) RETURNS int LANGUAGE sql AS 'SELECT noisy(site, n)';
+CREATE FUNCTION steady(site int, n int) RETURNS int STABLE LANGUAGE plpgsql
+  AS $$ BEGIN RAISE NOTICE 'stable %', site; RETURN n; END $$;
+CREATE FUNCTION steady_sql(site int, n int) RETURNS int STABLE LANGUAGE sql
+  AS 'SELECT steady(site, n)';
+CREATE FUNCTION writes(site int, n int) RETURNS int LANGUAGE plpgsql
+  AS $$ BEGIN INSERT INTO log VALUES (site); RETURN n; END $$;
+CREATE FUNCTION writes_sql(site int, n int) RETURNS int LANGUAGE sql
+  AS 'INSERT INTO log VALUES (site) RETURNING n';
+CREATE FUNCTION notifies(site int, n int) RETURNS int LANGUAGE sql
+  AS $$ SELECT pg_notify('calls', site || '#' || nextval('messages')); SELECT n $$;
+CREATE FUNCTION pair(site int, n int, OUT a int, OUT b int) LANGUAGE plpgsql
+  AS $$ BEGIN a := noisy(site, n); b := 1; END $$;
+
+CREATE FUNCTION noisy_set(site int, n int) RETURNS SETOF int LANGUAGE plpgsql
+  AS $$ BEGIN RETURN NEXT noisy(site, n); RETURN NEXT 2; END $$;
+CREATE FUNCTION noisy_sql_set(site int, n int) RETURNS SETOF int LANGUAGE sql
+  AS 'SELECT noisy(site, i) FROM generate_series(1, least(n, 3)) i';
+CREATE FUNCTION steady_set(site int, n int) RETURNS SETOF int STABLE LANGUAGE plpgsql
+  AS $$ BEGIN RETURN NEXT steady(site, n); RETURN NEXT 2; END $$;
+CREATE FUNCTION writes_set(site int, n int) RETURNS SETOF int LANGUAGE sql
+  AS 'INSERT INTO log VALUES (site), (site) RETURNING n';
+
+CREATE VIEW computed AS SELECT a, noisy(101, b) AS b FROM plain;
+CREATE VIEW filtered AS SELECT a, b FROM plain WHERE noisy(102, a) > 1;
+CREATE VIEW barred WITH (security_barrier) AS SELECT a, b FROM plain WHERE noisy(103, a) > 1;
+CREATE DOMAIN checked AS int CHECK (noisy(104, VALUE) > -100);
+
+CREATE TABLE target (a int UNIQUE, b int);
+CREATE TABLE defaulted (
+  a int UNIQUE, b int DEFAULT noisy(105, 1) CHECK (noisy(106, b) > -100),
+  c checked DEFAULT writes(107, 1), d bigint DEFAULT nextval('counter')
+);
+CREATE VIEW writable AS SELECT a, b FROM target WHERE noisy(108, a) IS DISTINCT FROM -100
+  WITH CHECK OPTION;
+
+CREATE TABLE secured (a int UNIQUE, b int);
+ALTER TABLE secured ENABLE ROW LEVEL SECURITY;
+CREATE POLICY reads ON secured FOR SELECT USING (noisy(109, a) IS DISTINCT FROM -100);
+CREATE POLICY inserts ON secured FOR INSERT WITH CHECK (noisy(110, 1) = 1);
+CREATE POLICY updates ON secured FOR UPDATE
+  USING (noisy(111, 1) = 1) WITH CHECK ((SELECT noisy(112, 1)) = 1);
+CREATE POLICY deletes ON secured FOR DELETE USING (noisy(113, a) > 0);
+
+CREATE TABLE watched (a int UNIQUE, b int);
+CREATE FUNCTION report() RETURNS trigger LANGUAGE plpgsql
+  AS $$ BEGIN RAISE NOTICE '% %', TG_NAME, TG_OP; RETURN coalesce(NEW, OLD); END $$;
+CREATE TRIGGER before_row BEFORE INSERT OR UPDATE OR DELETE ON watched
+  FOR EACH ROW EXECUTE FUNCTION report();
+CREATE TRIGGER after_row AFTER INSERT OR UPDATE ON watched
+  FOR EACH ROW WHEN (noisy(114, NEW.a) > 1) EXECUTE FUNCTION report();
+CREATE TRIGGER before_all BEFORE INSERT OR UPDATE OR DELETE ON watched EXECUTE FUNCTION report();
+CREATE TRIGGER after_all AFTER INSERT OR UPDATE OR DELETE ON watched EXECUTE FUNCTION report();
+
+DO $$ BEGIN CREATE ROLE effects_user; EXCEPTION WHEN duplicate_object THEN END $$;
+GRANT ALL ON ALL TABLES IN SCHEMA public TO effects_user;
+GRANT ALL ON ALL SEQUENCES IN SCHEMA public TO effects_user;
+SET ROLE effects_user;
+LISTEN calls;
+`;
+
+/** The relations that statements change, each with the table that holds its rows. */
+export const TARGETS: Record<string, string> = {
+  target: "target",
+  defaulted: "defaulted",
+  writable: "target",
+  secured: "secured",
+  watched: "watched",
+};
