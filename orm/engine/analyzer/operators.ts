@@ -21,10 +21,11 @@ import {
 } from "./overloads.ts";
 import { requireExecute } from "./privileges.ts";
 import { Scope } from "./scope.ts";
-import { freeReferences } from "../plan/plan.ts";
+import { freeReferences, isVolatile } from "../plan/plan.ts";
 import { refuseLackingMember } from "../catalog/extensions.ts";
 import { functionKey, systemPrivileges } from "../catalog/acl.ts";
 import { ORDERING_FUNCTIONS } from "./functions.ts";
+import { isObservable } from "../plan/observable.ts";
 
 type Overload = ScalarFunction & Optional<{ definition: UserOperator; routine: Routine }>;
 
@@ -247,6 +248,20 @@ export function binary(
     );
   }
   const last = compare(operator, pairs.pop()!);
+  if (!scope.trace && [left, right].some(isVolatile)) {
+    // Each field is computed at most once, and only if those before it are equal.
+    const decide = (pair: Expr[], rest: Expr): Expr => (
+      {
+        kind: "case",
+        type: t.bool,
+        args: [compare(`${qualifier}=`, pair), rest, compare(operator, pair)],
+      }
+    );
+    return pairs.reduceRight(
+      (rest, [a, b]) => sharing(scope, a, (a) => sharing(scope, b, (b) => decide([a, b], rest))),
+      last,
+    );
+  }
   return pairs.reduceRight(
     (rest, pair) =>
       junction("or", [
@@ -374,9 +389,13 @@ export function inList(
 ): Expr {
   const operator = negated ? "<>" : "=";
   if (list.length === 1) return binary(scope, operator, left, list[0]!, position);
-  const columns = scope.trace ? list.filter((item) => freeReferences(item).length > 0) : [];
+  const hasColumn = (item: Expr) =>
+    freeReferences(item).some(({ level }) => scope.trace || (level ?? scope.level) === scope.level);
+  const columns = scope.trace || isObservable(left) || list.some(isObservable)
+    ? list.filter(hasColumn)
+    : [];
   if (columns.length > 0) {
-    // PostgreSQL prints an array only for several items without columns, and a comparison for each
+    // PostgreSQL makes an array only for several items without columns, and a comparison for each
     // other.
     const constants = list.filter((item) => !columns.includes(item));
     const compare = (item: Expr) => binary(scope, operator, left, item, position);

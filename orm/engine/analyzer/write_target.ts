@@ -167,7 +167,7 @@ export class WriteTarget {
       action.when = allOf([
         action.when,
         ...this.#policies(slots, tuple)!.checks(
-          this.#commands(kind),
+          this.statement.kind === "merge" ? [kind] : this.#commands(kind),
           this.statement.kind === "merge" ? "target" : "new",
         ),
       ]);

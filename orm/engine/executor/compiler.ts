@@ -1,13 +1,14 @@
 import { systemClock } from "../../../_internal/time.ts";
 import type { Scope } from "../analyzer/scope.ts";
 import type { Expr, Slot } from "../plan/expr.ts";
-import { type Plan, slotsWithin } from "../plan/plan.ts";
+import { isVolatile, outerSlots, type Plan, slotsWithin } from "../plan/plan.ts";
 import { isRow, type Row } from "../plan/rows.ts";
 import { Optimizer } from "../planner/optimizer.ts";
 import type { Value } from "../types/mod.ts";
 import { type Code, CodeBuilder } from "./code_builder.ts";
 import type { ExecutorContext } from "./context.ts";
 import { compileExpr, compileTest } from "./expressions.ts";
+import { Rescans } from "./rescans.ts";
 
 /** The code of a plan node. Each part is emitted once, so a pipeline of nodes becomes one loop. */
 export interface Operator {
@@ -40,12 +41,13 @@ export class Compiler extends CodeBuilder {
   canPause = true;
   /** Whether the code may run more than once in an execution. */
   isRepeated = false;
+  readonly rescans: Rescans = new Rescans(() => `x.memos[${this.#memos++}]`);
   #memos = 0;
 
   constructor(readonly scope: Scope<ExecutorContext>) {
     super();
     this.backend = scope.backend;
-    this.optimizer = new Optimizer(scope.backend);
+    this.optimizer = new Optimizer(scope.backend, (type) => scope.newSlot(type));
   }
 
   /** The slots of `plan` that the code so far reads. */
@@ -76,7 +78,11 @@ export class Compiler extends CodeBuilder {
   }
 
   plan(plan: Plan): Operator {
-    const operator = this.backend.compileNode(this, plan);
+    const node = this.backend.compileNode(this, plan);
+    const step = this.rescans.step(plan);
+    const operator: Operator = step
+      ? { ...node, next: (end) => `${node.next(end)} ${step};` }
+      : node;
     if (!this.counts) return operator;
     const usage = this.constant(this.#usageOf(plan));
     const now = this.js`${systemClock}.monotonic()`;
@@ -135,14 +141,23 @@ export class Compiler extends CodeBuilder {
   /**
    * Compiles the body of a function whose result is reused within one run, for as long as the outer
    * values that it reads stay the same. `finish` makes the result from its generator. Returns a function
-   * that emits a use of it.
+   * that emits a use of it. If the plan `source` is volatile, each new outer row ends the reuse.
    */
-  memoized(build: () => Code, finish = (call: Code) => `yield* ${call}`): () => Code {
+  memoized(
+    build: () => Code,
+    { finish = (call: Code): Code => `yield* ${call}`, source }: {
+      finish?: (call: Code) => Code;
+      source?: Plan;
+    } = {},
+  ): () => Code {
     const routine = this.subroutine(build);
     const result = `x.memos[${this.#memos++}]`;
-    const kept = routine.inputs.map(() => `x.memos[${this.#memos++}]`);
+    const counters = source && this.isRepeated && isVolatile(source)
+      ? this.rescans.countersOf(outerSlots(source))
+      : [];
+    const kept = [...routine.inputs, ...counters].map(() => `x.memos[${this.#memos++}]`);
     return () => {
-      const inputs = routine.inputs.map((slot) => this.read(slot));
+      const inputs = routine.inputs.map((slot) => this.read(slot)).concat(counters);
       const same = inputs.map((input, i) => ` && Object.is(${kept[i]}, ${input})`).join("");
       const keep = inputs.map((input, i) => `${kept[i]} = ${input}, `).join("");
       return `(${result} !== undefined${same} ? ${result}

@@ -3,9 +3,11 @@ import { taskOf } from "../state/wait.ts";
 import { SqlError } from "../sql_error.ts";
 import type { Of } from "../syntax/ast.ts";
 import type { SqlRow, Value } from "../types/mod.ts";
+import type { Code } from "./code_builder.ts";
 import { nested } from "./combinators.ts";
 import type { Compiler, Operator } from "./compiler.ts";
 import type { Row } from "../plan/rows.ts";
+import { isObservable, isObservableSet } from "../plan/observable.ts";
 
 function outputRow({ expand }: SetCall, value: Value): Row {
   if (!expand || value === null) return [value];
@@ -18,13 +20,29 @@ function outputRow({ expand }: SetCall, value: Value): Row {
   throw new SqlError("42804", "function return row and query-specified return row do not match");
 }
 
-function compileCall(c: Compiler, call: SetCall) {
-  const args = c.local(), iterator = c.local(), step = c.local();
+/** The iterable that a call returns for the array of arguments `given`. */
+function invocation(c: Compiler, call: SetCall, given: Code): Code {
+  const args = c.local();
   const task = taskOf(call.run);
   const values = task ? c.js`yield* ${task}(...${args})` : c.js`${call.run}(...${args})`;
+  return `(${args} = ${given}, ${call.strict} && ${args}.includes(null) ? [] : ${values})`;
+}
+
+/** A function in FROM keeps its rows until a row that supplies its arguments changes. */
+function valuesOf(c: Compiler, plan: Of<Plan, "functions">, call: SetCall): Code {
+  const source = { ...plan, inputs: [], calls: [call] };
+  const run = () => invocation(c, call, c.row(call.args));
+  if (plan.inSelectList || !c.isRepeated || !isObservable(source)) return run();
+  if (isObservableSet(call)) return c.memoized(() => `return [...${run()}];`, { source })();
+
+  // The same arguments give the same rows, which may be too many to keep.
+  return invocation(c, call, c.memoized(() => `return ${c.row(call.args)};`, { source })());
+}
+
+function compileCall(c: Compiler, plan: Of<Plan, "functions">, call: SetCall) {
+  const iterator = c.local(), step = c.local();
   return {
-    start: `${args} = ${c.row(call.args)};
-      ${iterator} = (${call.strict} && ${args}.includes(null) ? [] : ${values})[Symbol.iterator]();`,
+    start: `${iterator} = ${valuesOf(c, plan, call)}[Symbol.iterator]();`,
     isDone: `(${step} = ${iterator}.next()).done`,
     load: call.expand
       ? c.js`${step} = ${outputRow}(${call}, ${step}.value ?? null);
@@ -35,12 +53,13 @@ function compileCall(c: Compiler, call: SetCall) {
 
 /** Steps through set-returning functions side by side, for each input row. */
 export function functionScan(c: Compiler, plan: Of<Plan, "functions">): Operator {
-  const calls = plan.calls.map((call) => compileCall(c, call));
+  const calls = plan.calls.map((call) => compileCall(c, plan, call));
+  const atEnd = plan.atEnd?.length ? `${c.row(plan.atEnd)};` : "";
   const ordinality = c.fill(plan.slots[0]!);
   return nested(c, c.plan(plan.inputs[0]!), {
     open: `${calls.map(({ start }) => start).join("")} ${ordinality} = 0;`,
     next: (end) =>
-      `if (${calls.map(({ isDone }) => isDone).join(" & ")}) { ${end} }
+      `if (${calls.map(({ isDone }) => isDone).join(" & ")}) { ${atEnd} ${end} }
       ${ordinality}++; ${c.tick()} ${calls.map(({ load }) => load).join("")}`,
   });
 }

@@ -13,7 +13,9 @@ function nulls(c: Compiler, plan: Plan): Code {
 
 export function nestedLoop(c: Compiler, { inputs, type }: Of<Plan, "join">): Operator {
   const padding = type === "left" ? nulls(c, inputs[1]!) : undefined;
-  const inner = c.repeated(() => c.plan(inputs[1]!)), outer = c.plan(inputs[0]!);
+  const loop = { driver: inputs[0]!, inner: inputs[1]! };
+  const inner = c.repeated(() => c.rescans.within(loop, () => c.plan(loop.inner)));
+  const outer = c.plan(inputs[0]!);
   if (type === "inner" || type === "left") return nested(c, outer, inner, padding);
   const exists = c.local(), search = c.label();
   const probe = `${exists} = false; ${inner.open}
@@ -28,10 +30,13 @@ function hashProbe(c: Compiler, plan: Of<Plan, "hash" | "fullJoin">, input: Plan
   const table = c.local(), index = c.local(), following = c.local(), row = c.local();
   const built = c.memoized(
     () => c.yieldEach(input, [...keys, ...slots]),
-    (rows) =>
-      c.js`yield* new ${HashTable}(${c.workspace(plan)}, ${keys}, ${
-        plan.buckets ?? 0
-      }).build(${rows})`,
+    {
+      source: input,
+      finish: (rows) =>
+        c.js`yield* new ${HashTable}(${c.workspace(plan)}, ${keys}, ${
+          plan.buckets ?? 0
+        }).build(${rows})`,
+    },
   );
   const load = slots.length === 0
     ? ""
@@ -56,7 +61,7 @@ export function hashLookup(c: Compiler, plan: Of<Plan, "hash">): Operator {
   const slots = c.live(input);
   const spool = c.memoized(
     () => c.yieldEach(input, slots),
-    (rows) => c.js`new ${Spool}(${c.workspace(plan)}).reading(${rows})`,
+    { source: input, finish: (rows) => c.js`new ${Spool}(${c.workspace(plan)}).reading(${rows})` },
   );
   return spoolScan(c, spool(), slots);
 }

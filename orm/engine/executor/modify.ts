@@ -140,9 +140,8 @@ class ModifyCompiler {
     if (row = yield* ${this.#writer}.prepareInsert([${values.join()}], ${
       this.#admission(action)
     })) {
-      ${this.#check(action, "row")}
       ${plan.conflict ? `${this.#conflict()} else` : ""}
-      affected = yield* ${this.#writer}.insert(x.effects, row);
+      { affected = yield* ${this.#writer}.insert(x.effects, row); ${this.#check(action, "row")} }
     }`;
   }
 

@@ -47,6 +47,16 @@ function values(c: Compiler, { rows, slots }: Of<Plan, "values">): Operator {
   };
 }
 
+function gate(c: Compiler, { inputs, conditions }: Of<Plan, "filter">): Operator {
+  const isOpen = c.local();
+  const test = c.test(conditions);
+  const { open, next } = c.plan(inputs[0]!);
+  return {
+    open: `if (${isOpen} = ${test}) { ${open} }`,
+    next: (end) => `if (!${isOpen}) { ${end} } ${next(end)}`,
+  };
+}
+
 function filter(c: Compiler, { inputs: [input], conditions }: Of<Plan, "filter">): Operator {
   if (input!.kind === "scan") return tableScan(c, input!, conditions);
   const test = c.test(conditions);
@@ -121,7 +131,7 @@ export function compileNode(c: Compiler, plan: Plan): Operator {
     case "functions":
       return functionScan(c, plan);
     case "filter":
-      return filter(c, plan);
+      return plan.isGate ? gate(c, plan) : filter(c, plan);
     case "project":
       return project(c, plan);
     case "join":

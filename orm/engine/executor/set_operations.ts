@@ -4,6 +4,7 @@ import type { Plan } from "../plan/plan.ts";
 import { rowBytes } from "../storage/sizes.ts";
 import type { Of } from "../syntax/ast.ts";
 import { int4 } from "../types/mod.ts";
+import type { Code } from "./code_builder.ts";
 import { concatenated, followedBy } from "./combinators.ts";
 import type { Compiler, Operator } from "./compiler.ts";
 import { distinctRows, GroupTable, type Reducer } from "./grouping.ts";
@@ -12,6 +13,7 @@ import { KeyTable } from "./key_table.ts";
 import { isRow, type RowStream } from "../plan/rows.ts";
 import { Spool } from "./spool.ts";
 import type { Workspace } from "./workspace.ts";
+import { isObservable } from "../plan/observable.ts";
 
 type SetOperation = Of<Plan, "union" | "intersect" | "except">;
 
@@ -113,9 +115,14 @@ export function recursiveUnion(c: Compiler, plan: Of<Plan, "recursive">): Operat
 
 export function withTable(c: Compiler, plan: Of<Plan, "with">): Operator {
   const { open, next } = c.plan(plan.inputs[0]!);
-  const spool = c.fill(plan.slots[0]!), rows = c.stream(plan.inputs[1]!, plan.columns);
+  const spool = c.fill(plan.slots[0]!);
+  const source = plan.inputs[1]!;
+  const finish = (rows: Code) => c.js`new ${Spool}(${c.workspace(plan)}).reading(${rows})`;
+  const stored = c.isRepeated && isObservable(source)
+    ? c.memoized(() => c.yieldEach(source, plan.columns), { source, finish })()
+    : finish(c.stream(source, plan.columns));
   return {
-    open: c.js`${spool} = new ${Spool}(${c.workspace(plan)}).reading(${rows});
+    open: `${spool} = ${stored};
       ${plan.writes ? `x.effects.unfinished.unshift(${spool}.fetch(Infinity));` : ""} ${open}`,
     next,
   };

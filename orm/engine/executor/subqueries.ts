@@ -1,16 +1,18 @@
 // The subqueries that the planner has not turned into joins.
 import { accumulateArrays } from "../functions/mod.ts";
-import { hashKeys, readsOnly } from "../planner/conditions.ts";
-import { type Expr, isArrayType } from "../plan/expr.ts";
+import { readsAny, readsOnly } from "../planner/conditions.ts";
+import { comparisons, conjuncts, type Expr, familyOf, isArrayType } from "../plan/expr.ts";
 import { isCorrelated, isVolatile, materialize, outputsOf, type Plan } from "../plan/plan.ts";
+import type { Row } from "../plan/rows.ts";
 import { SqlError } from "../sql_error.ts";
-import { valueBytes } from "../storage/sizes.ts";
+import { rowBytes, valueBytes } from "../storage/sizes.ts";
 import type { Of } from "../syntax/ast.ts";
 import { SqlArray, type Value } from "../types/mod.ts";
 import type { Code } from "./code_builder.ts";
 import type { Compiler } from "./compiler.ts";
 import { findKey, KEY_BYTES, KeyTable } from "./key_table.ts";
 import type { Workspace } from "./workspace.ts";
+import { isObservable } from "../plan/observable.ts";
 
 type Subquery = Of<Expr, "subquery">;
 
@@ -25,6 +27,40 @@ export class ValueSet extends KeyTable {
   }
 }
 
+/** The right side of IN, where that has several columns. */
+class RowSet {
+  readonly #rows: Row[] = [];
+  readonly #compare: ((a: Value, b: Value) => number)[];
+
+  constructor(keys: Expr[], readonly workspace: Workspace) {
+    this.#compare = keys.map(({ type }) => familyOf(type).compare!);
+  }
+
+  get isEmpty(): boolean {
+    return this.#rows.length === 0;
+  }
+
+  include(row: Row): void {
+    this.workspace.grow(rowBytes(row));
+    this.#rows.push(row);
+  }
+
+  /** NULL if only NULLs keep the row from being equal to a member. */
+  test(probe: Row): boolean | null {
+    const mayEqual = (value: Value, i: number) =>
+      value === null || probe[i] === null || this.#compare[i]!(value, probe[i]!) === 0;
+    this.workspace.backend.scheduler.fuel -= this.#rows.length;
+
+    let result: false | null = false;
+    for (const row of this.#rows) {
+      if (!row.every(mayEqual)) continue;
+      if (!row.includes(null) && !probe.includes(null)) return true;
+      result = null;
+    }
+    return result;
+  }
+}
+
 /** The three-valued test of whether a {@linkcode ValueSet} has a value. */
 export function membership(c: Compiler, source: Code, probe: Expr): Code {
   const set = c.temporary(), value = c.temporary();
@@ -32,14 +68,42 @@ export function membership(c: Compiler, source: Code, probe: Expr): Code {
     : ${findKey(set, [value])} >= 0 || ${set}.otherwise))`;
 }
 
-function hashed(c: Compiler, plan: Plan, test: Expr): (() => Code) | undefined {
-  const { keys, probes } = hashKeys([test], outputsOf(plan));
-  if (keys.length === 0) return undefined;
-  const set = c.memoized(() =>
+/** The sides of the equalities that make up the test of IN, if a hash table can answer them. */
+function sidesOf(test: Expr, plan: Plan): { keys: Expr[]; probes: Expr[] } | undefined {
+  const slots = outputsOf(plan);
+  const pairs = conjuncts(test).map((part) =>
+    comparisons(part).find(({ left, operator, right }) =>
+      operator === "=" && readsAny(left, slots) && readsOnly(left, slots) && !readsAny(right, slots)
+    )
+  );
+  if (!pairs.every((pair) => pair !== undefined)) return undefined;
+  return { keys: pairs.map(({ left }) => left), probes: pairs.map(({ right }) => right) };
+}
+
+/** IN for a row: it reads the whole subquery first, and computes its left side once. */
+function rowMembership(c: Compiler, plan: Plan, keys: Expr[], probes: Expr[]): () => Code {
+  const build = () =>
+    c.js`const set = new ${RowSet}(${keys}, ${c.workspace()});
+    ${c.forEach(plan, `set.include(${c.row(keys)});`)}
+    return set;`;
+  const stored = c.memoized(build, { source: plan });
+  return () => {
+    const set = c.temporary();
+    return `(!(${set} = ${stored()}).isEmpty && ${set}.test(${c.row(probes)}))`;
+  };
+}
+
+function hashed(c: Compiler, plan: Plan, expr: Subquery): (() => Code) | undefined {
+  const sides = sidesOf(expr.args[0]!, plan);
+  if (!sides) return undefined;
+  const { keys, probes } = sides;
+  if (keys.length > 1) return isObservable(expr) ? rowMembership(c, plan, keys, probes) : undefined;
+
+  const build = () =>
     c.js`const set = new ${ValueSet}(${keys}), workspace = ${c.workspace()};
     ${c.forEach(plan, `set.include(${c.expr(keys[0]!)}, workspace);`)}
-    return set;`
-  );
+    return set;`;
+  const set = c.memoized(build, { source: plan });
   return () => membership(c, set(), probes[0]!);
 }
 
@@ -74,14 +138,21 @@ function evaluation(c: Compiler, { mode, args }: Subquery, plan: Plan): Code {
 /** As in PostgreSQL, an uncorrelated subquery runs once even if it is volatile. */
 function emitter(c: Compiler, expr: Subquery, plan: Plan): () => Code {
   const test = expr.args[0]!;
-  const correlated = isCorrelated(expr.plan);
-  const lookup = expr.mode === "any" && !correlated && hashed(c, plan, test);
+  const correlated = isObservable(expr)
+    ? c.rescans.readsParent(expr.plan)
+    : isCorrelated(expr.plan);
+  const lookup = expr.mode === "any" && !correlated && hashed(c, plan, expr);
   if (lookup) return lookup;
   const isRescanned = !correlated && (isVolatile(test) || !readsOnly(test, outputsOf(plan)));
-  const build = () => evaluation(c, expr, isRescanned ? materialize(plan) : plan);
-  if (!isRescanned && !(correlated && isVolatile(expr))) return c.memoized(build);
+  const build = () =>
+    c.rescans.within(
+      { driver: expr, inner: expr.plan },
+      () => evaluation(c, expr, isRescanned ? materialize(plan) : plan),
+    );
+  if (!isRescanned && !(correlated && isVolatile(expr))) return c.memoized(build, { source: plan });
   const routine = c.subroutine(build);
-  return () => `(yield* ${c.call(routine)})`;
+  const step = c.rescans.step(expr);
+  return () => `(${step ? `${step}, ` : ""}yield* ${c.call(routine)})`;
 }
 
 export function compileSubquery(c: Compiler, expr: Subquery): Code {

@@ -1,5 +1,6 @@
 import { type Partition, type Span, WINDOW_FUNCTIONS } from "../functions/window.ts";
 import {
+  isVolatile,
   keyExprs,
   type Plan,
   type WindowBound,
@@ -18,6 +19,7 @@ import type { Value } from "../types/mod.ts";
 import { guardedInputs } from "./aggregate.ts";
 import type { Compiler, Operator } from "./compiler.ts";
 import type { Workspace } from "./workspace.ts";
+import { isObservable } from "../plan/observable.ts";
 
 interface Peers extends Pick<Partition, "groups" | "groupStarts"> {
   /** The first sort key of each row. */
@@ -99,6 +101,7 @@ function movingAggregate(
   { create, strict }: WindowCall,
   { args, frame }: Partition,
   isIncluded: (row: number) => Value,
+  compute?: (row: number) => Task<Row | undefined>,
 ): (row: number) => Task<Value> {
   let state = create!();
   let covered: Span | undefined;
@@ -112,12 +115,55 @@ function movingAggregate(
     covered = only;
     for (const [start, end] of spans) {
       for (let i = start; i < end; i++) {
-        if (isIncluded(i) && !(strict && args[i]!.includes(null))) state.add(...args[i]!);
+        const values = compute ? yield* compute(i) : isIncluded(i) ? args[i] : undefined;
+        if (values && !(strict && values.includes(null))) state.add(...values);
         if (--scheduler.fuel < 0) yield* scheduler.pause();
       }
     }
     return result = state.result();
   };
+}
+
+/** Computes an argument of a call for an input row. The filter follows the arguments. */
+type Argument = (row: Row) => Task<Value>;
+
+/** A call whose arguments have effects, and are computed each time that it needs them. */
+function onDemand(
+  backend: StateContext,
+  call: WindowCall,
+  partition: Partition,
+  argument: (index: number, row: number) => Task<Value>,
+): (row: number) => Task<Value> {
+  const arity = call.args.length;
+  if (call.create) {
+    return movingAggregate(backend, call, partition, () => true, function* (row) {
+      if (call.filter && !(yield* argument(arity, row))) return undefined;
+      const values: Value[] = [];
+      for (let i = 0; i < arity; i++) values.push(yield* argument(i, row));
+      return values;
+    });
+  }
+
+  // With row numbers for values, the function tells which row's value it takes.
+  const [, compute] = WINDOW_FUNCTIONS[call.name]!;
+  const args = partition.groups.map((_, row): Value[] => [row]);
+  const numbered = { ...partition, args };
+  return function* (row) {
+    if (call.name === "ntile") {
+      if (row === 0) args[0] = [yield* argument(0, 0)];
+      return compute(numbered, row);
+    }
+
+    if (arity > 1) args[row]!.push(yield* argument(1, row));
+    const taken = compute(numbered, row) as number | null;
+    if (taken !== null) return yield* argument(0, taken);
+    return arity > 2 && args[row]![1] !== null ? yield* argument(2, row) : null;
+  };
+}
+
+/** A stable argument of an aggregate is computed once, since many frames may have its row. */
+function isOnDemand({ create, args, filter }: WindowCall): boolean {
+  return args.concat(filter ?? []).some(create ? isVolatile : isObservable);
 }
 
 /** Where an input row has the filter and the arguments of a call. It starts with the window's keys. */
@@ -158,7 +204,7 @@ class PartitionRows {
   }
 
   /** Ends the partition. The evaluators must be given its rows in turn. */
-  evaluators(backend: StateContext, offsets: Row[]): Evaluator[] {
+  evaluators(backend: StateContext, offsets: Row[], deferred: Argument[][]): Evaluator[] {
     const { rows } = this;
     this.#groupStarts.push(rows.length);
     const peers = {
@@ -171,6 +217,12 @@ class PartitionRows {
     return this.layouts.map(({ call, filterAt }, i) => {
       const frame = framer(peers, call.frame, offsets[i]!);
       const partition = { ...peers, args: this.#args[i]!, frame };
+      if (deferred[i]!.length > 0) {
+        return {
+          task: onDemand(backend, call, partition, (at, row) => deferred[i]![at]!(rows[row]!)),
+        };
+      }
+
       const isIncluded = (row: number) => filterAt === undefined || rows[row]![filterAt]!;
       if (call.create) return { task: movingAggregate(backend, call, partition, isIncluded) };
       const [, compute] = WINDOW_FUNCTIONS[call.name]!;
@@ -185,6 +237,7 @@ function* windowRows(
   window: WindowGroup,
   layouts: Layout[],
   offsets: Row[],
+  deferred: Argument[][],
   source: RowStream,
 ): RowStream {
   const compare = rowComparator(window.partition);
@@ -197,7 +250,7 @@ function* windowRows(
       partition.add(ahead);
     } while ((ahead = yield* nextRow(source)) && compare(rows[0]!, ahead) === 0);
 
-    const calls = partition.evaluators(workspace.backend, offsets);
+    const calls = partition.evaluators(workspace.backend, offsets, deferred);
     for (let i = 0; i < rows.length; i++) {
       const row = rows[i]!.slice();
       for (const call of calls) row.push(call.task ? yield* call.task(i) : call.value(i));
@@ -208,19 +261,34 @@ function* windowRows(
 
 /** Computes window functions over an input that is sorted by partition and order. */
 export function windowAggregate(c: Compiler, plan: Of<Plan, "window">): Operator {
+  const routines = plan.calls.map((call) =>
+    (isOnDemand(call) ? call.args.concat(call.filter ?? []) : []).map((expr) =>
+      c.subroutine(() => `return ${c.expr(expr)};`)
+    )
+  );
+  for (const slot of routines.flat().flatMap(({ inputs }) => inputs)) c.read(slot);
+
   const slots = c.live(plan.inputs[0]!);
   const inputs = keyExprs([...plan.partition, ...plan.order]);
   const layouts = plan.calls.map((call): Layout => ({
     call,
     filterAt: call.filter && inputs.length,
-    argsAt: inputs.push(...guardedInputs(c, call.filter, call.args)) - call.args.length,
+    argsAt: isOnDemand(call)
+      ? 0
+      : inputs.push(...guardedInputs(c, call.filter, call.args)) - call.args.length,
   }));
+  const valueOf = (slot: number) =>
+    slots.includes(slot) ? `row[${inputs.length + slots.indexOf(slot)}]` : c.read(slot);
+  const deferred = routines.map((list) =>
+    `[${list.map(({ name, inputs }) => `(row) => ${name}(x, ${inputs.map(valueOf)})`)}]`
+  );
   const offsets = plan.calls.map(({ frame: { start, end } }) =>
     `[${[start, end].map(({ offset }) => offset ? c.expr(offset) : 0)}]`
   );
   const source = c.stream(plan.inputs[0]!, [...inputs, ...slots]);
   return c.reader(
-    c.js`${windowRows}(${c.workspace(plan)}, ${plan}, ${layouts}, [${offsets.join()}], ${source})`,
+    c.js`${windowRows}(${c.workspace(plan)}, ${plan}, ${layouts}, [${offsets.join()}],
+      [${deferred.join()}], ${source})`,
     [...slots, ...plan.slots],
     inputs.length,
   );

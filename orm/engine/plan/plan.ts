@@ -156,10 +156,11 @@ export type Plan =
     // One slot for each column, then one for the tuple.
     | { kind: "scan"; table: Table; order?: ScanOrder | undefined } & ScanPath
     | { kind: "values"; rows: Expr[][] }
-    // The first slot is the ordinality.
-    | { kind: "functions"; calls: SetCall[]; inSelectList?: boolean }
-    | { kind: "filter"; conditions: Expr[] }
-    | { kind: "project"; exprs: Expr[] }
+    // The first slot is the ordinality. `atEnd` is computed, for its effects, after each set.
+    | { kind: "functions"; calls: SetCall[]; inSelectList?: boolean; atEnd?: Expr[] }
+    // A gate tests its conditions once, before it opens its input.
+    | { kind: "filter"; conditions: Expr[]; isGate?: boolean }
+    | { kind: "project"; exprs: Expr[]; keepsInput?: boolean }
     // Opens its second input for each row of the first.
     | { kind: "join"; type: JoinType; conditions: Expr[] }
     // Its first input ascends by the probes, and its second by the keys.
@@ -213,12 +214,18 @@ export function filter(input: Plan, conditions: Expr[]): Plan {
     : { kind: "filter", inputs: [input], slots: [], conditions };
 }
 
+export function gate(input: Plan, conditions: Expr[]): Plan {
+  return conditions.length === 0
+    ? input
+    : { kind: "filter", inputs: [input], slots: [], conditions, isGate: true };
+}
+
 export function join(
   type: JoinType,
   left: Plan,
   right: Plan,
   conditions: Expr[] = [],
-): Plan {
+): Of<Plan, "join"> {
   return { kind: "join", type, inputs: [left, right], slots: [], conditions };
 }
 
@@ -319,7 +326,7 @@ const REPLACES_ROW = new Set(["project", "aggregate", "union", "intersect", "exc
 /** The slots that make up a row of the plan. */
 export function outputsOf(plan: Plan): number[] {
   if (plan.kind === "with") return outputsOf(plan.inputs[0]!);
-  return REPLACES_ROW.has(plan.kind)
+  return REPLACES_ROW.has(plan.kind) && !(plan.kind === "project" && plan.keepsInput)
     ? plan.slots
     : plan.inputs.flatMap(outputsOf).concat(plan.slots);
 }

@@ -7,7 +7,8 @@ import {
   sameExpr,
   withoutRelabeling,
 } from "../plan/expr.ts";
-import { freeSlots, isVolatile, outerSlots } from "../plan/plan.ts";
+import { freeSlots, isVolatile, outerSlots, type Plan } from "../plan/plan.ts";
+import type { Of } from "../syntax/ast.ts";
 
 export function partition<T>(items: readonly T[], test: (item: T) => boolean): [T[], T[]] {
   const parts: [T[], T[]] = [[], []];
@@ -71,4 +72,9 @@ export function hashKeys(
     } else result.rest.push(condition);
   }
   return result;
+}
+
+/** Whether a filter must stay where it is, since that decides how often a function runs. */
+export function isPinned({ isGate, conditions }: Of<Plan, "filter">): boolean {
+  return isGate === true || conditions.some(isVolatile);
 }

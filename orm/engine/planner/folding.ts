@@ -7,6 +7,7 @@ import { dayOf, isInfinite, timeOf, type Timestamp } from "../types/calendar.ts"
 import { builtins } from "../functions/mod.ts";
 import * as t from "../types/mod.ts";
 import { constant, type Expr, junction, rewrite } from "../plan/expr.ts";
+import { isObservable } from "../plan/observable.ts";
 
 /** Whether it consists of immutable built-in functions of constants and of leaves of one more kind. */
 export function isComputable(expr: Expr, leaf: "const" | "param" | "slot"): boolean {
@@ -68,14 +69,59 @@ function foldJunction(kind: "and" | "or", args: readonly Expr[]): Expr {
   return rest.find((arg) => is(arg, kind === "or")) ?? junction(kind, rest);
 }
 
+/** Drops the branches that a constant condition rules out. */
+function foldCase(expr: Expr, context: t.CallContext): Expr {
+  const args: Expr[] = [];
+  let otherwise = expr.args.at(-1)!;
+  for (let i = 0; i + 1 < expr.args.length; i += 2) {
+    const when = fold(expr.args[i]!, context);
+    if (when.kind !== "const") args.push(when, fold(expr.args[i + 1]!, context));
+    else if (when.value === true) {
+      otherwise = expr.args[i + 1]!;
+      break;
+    }
+  }
+  return withChoices(expr, [...args, fold(otherwise, context)]);
+}
+
+function foldCoalesce(expr: Expr, context: t.CallContext): Expr {
+  const args: Expr[] = [];
+  for (const given of expr.args) {
+    const arg = fold(given, context);
+    if (isNull(arg)) continue;
+    args.push(arg);
+    if (arg.kind === "const") break;
+  }
+  return args.length === 0 ? constant(expr.type, null) : withChoices(expr, args);
+}
+
+function withChoices(expr: Expr, args: Expr[]): Expr {
+  if (args.length === 1 && args[0]!.type === expr.type) return args[0]!;
+  return expr.args.every((arg, i) => arg === args[i]) ? expr : { ...expr, args };
+}
+
+function isNull(expr: Expr): boolean {
+  return expr.kind === "const" && expr.value === null;
+}
+
 export function fold(expr: Expr, context: t.CallContext): Expr {
   if (expr.kind === "subquery" || expr.args.length === 0) return expr;
+  if (expr.kind === "case") return foldCase(expr, context);
+  if (expr.kind === "coalesce") return foldCoalesce(expr, context);
+
   const args = expr.args.map((arg) => fold(arg, context));
+  if (expr.kind === "let" && args[0]!.kind === "const") {
+    const inline = (part: Expr) =>
+      part.kind === "slot" && part.slot === expr.slot ? args[0] : undefined;
+    return fold(rewrite(args[1]!, inline), context);
+  }
   if ((expr.kind === "and" || expr.kind === "or") && args.some(({ kind }) => kind === "const")) {
     return foldJunction(expr.kind, args);
   }
   const folded = args.every((arg, i) => arg === expr.args[i]) ? expr : { ...expr, args };
   if (folded.kind !== "call") return folded;
+  if (folded.strict && args.some(isNull) && isObservable(folded)) return constant(expr.type, null);
+
   const isKnown = args.every(({ kind }) => kind === "const") && isConstant(folded);
   const value = isKnown ? tryEvaluate(folded) : undefined;
   return value === undefined ? narrowed(folded, context) : constant(expr.type, value);

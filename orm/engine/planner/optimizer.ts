@@ -4,6 +4,7 @@
 import { conjuncts, constant, contains, type Expr, hasSubquery } from "../plan/expr.ts";
 import {
   filter,
+  gate,
   isCorrelated,
   isPartitionScan,
   isVolatile,
@@ -32,6 +33,8 @@ import type { Planner } from "./planner.ts";
 import { pushThrough } from "./pushdown.ts";
 import { recheckOf } from "./recheck.ts";
 import { planAsPostgres, planCatalogsAsPostgres, scanAsPostgres } from "./small/mod.ts";
+import { isObservable } from "../plan/observable.ts";
+import { CallRewriter, inTestOrder } from "./calls/mod.ts";
 
 type Join = Of<Plan, "join">;
 
@@ -92,10 +95,11 @@ export class Optimizer implements Planner {
   /** The constant expressions that folding has left, since they fail. */
   readonly unfolded: Expr[] = [];
   needsValues = false;
+  readonly #calls = new CallRewriter(this);
   #switches: Map<PlannerSwitch, boolean> | undefined;
   #followsPostgres: boolean | undefined;
 
-  constructor(readonly backend: PlannerContext) {
+  constructor(readonly backend: PlannerContext, readonly newSlot: Planner["newSlot"]) {
     this.estimates = new Estimates(backend);
   }
 
@@ -126,7 +130,7 @@ export class Optimizer implements Planner {
 
   optimize(plan: Plan): Plan {
     this.#noteFailingOutputs(plan);
-    const rewritten = this.#rewrite(plan);
+    const rewritten = this.#rewrite(this.#calls.rewrite(plan));
     return planCatalogsAsPostgres(this, rewritten) ?? this.#plan(rewritten, []);
   }
 
@@ -157,7 +161,7 @@ export class Optimizer implements Planner {
     if (plan.kind === "lock" || plan.kind === "modify") {
       plan.recheck = recheckOf(plan.inputs[0]!, plan.tuple);
     }
-    if (plan.kind !== "filter") return plan;
+    if (plan.kind !== "filter" || plan.isGate) return plan;
 
     return joinLists(plan, (list, test) => {
       const hasLookup = lookupCost(this, plan.inputs[0]!, [test]) < Infinity;
@@ -190,6 +194,7 @@ export class Optimizer implements Planner {
     }
 
     if (plan.kind === "filter") {
+      if (plan.isGate) return gate(this.#plan(plan.inputs[0]!, conditions), plan.conditions);
       return this.#restrict(plan.inputs[0]!, [...plan.conditions, ...conditions]);
     }
     if (plan.kind === "join") {
@@ -239,7 +244,8 @@ export class Optimizer implements Planner {
     // The cheapest conditions are tested first.
     const [costly, cheap] = partition(conditions, isCostly);
     const [withSubquery, plain] = partition(cheap, hasSubquery);
-    let plan = filter(input, [...plain, ...withSubquery]);
+    const tests = [...plain, ...withSubquery];
+    let plan = filter(input, tests.some(isObservable) ? inTestOrder(this, tests) : tests);
 
     for (const condition of costly) {
       const semiJoin = asSemiJoin(condition);
@@ -250,14 +256,32 @@ export class Optimizer implements Planner {
     return plan;
   }
 
+  withVolatile(input: Plan, conditions: Expr[]): Plan {
+    if (!conditions.some(isVolatile)) return input;
+
+    const tested: Expr[] = [];
+    let rows = input;
+    while (
+      rows.kind === "filter" && !rows.isGate &&
+      rows.conditions.every((test) => conditions.includes(test))
+    ) {
+      tested.push(...rows.conditions);
+      rows = rows.inputs[0]!;
+    }
+    const tests = conditions.filter((test) => isVolatile(test) || tested.includes(test));
+    return filter(rows, inTestOrder(this, tests));
+  }
+
   /** Like `#plan` for conditions that may be volatile or read the rows of an outer query. */
   #restrict(plan: Plan, conditions: Expr[]): Plan {
-    const [volatile, stable] = partition(conditions, isVolatile);
-    if (!this.#mayHash(plan, stable)) return filter(this.#plan(plan, stable), volatile);
+    const stable = conditions.filter((condition) => !isVolatile(condition));
+    if (!this.#mayHash(plan, stable)) {
+      return this.withVolatile(this.#plan(plan, stable), conditions);
+    }
 
     const access = Access.of(this, plan, stable);
     const { method } = access.choose(CORRELATED_RUNS, ["hash"]);
-    return filter(this.#inner(access, method), volatile);
+    return this.withVolatile(this.#inner(access, method), conditions);
   }
 
   /** Whether the runs of a correlated subquery may share a hash table of the rows of `plan`. */
@@ -280,6 +304,10 @@ export class Optimizer implements Planner {
   /** The inner side of a nested loop. */
   #inner({ operand, conditions, equalities }: Access, method: JoinMethod): Plan {
     if (method === "rescan") {
+      // The conditions of a join do not spare an operand any of its calls.
+      if (isVolatile(operand.plan)) {
+        return this.filter(this.#plan(operand.plan, operand.conditions), conditions);
+      }
       return this.#plan(operand.plan, [...operand.conditions, ...conditions]);
     }
 
@@ -323,7 +351,7 @@ export class Optimizer implements Planner {
     );
 
     const joined = this.#join("left", outer, access, method);
-    joined.inputs[1] = filter(joined.inputs[1]!, volatile);
+    joined.inputs[1] = filter(joined.inputs[1]!, inTestOrder(this, volatile));
     return this.filter(joined, after);
   }
 
@@ -345,6 +373,6 @@ export class Optimizer implements Planner {
       const joined = plan ? this.#join("inner", plan, access, method) : this.#inner(access, method);
       plan = this.filter(joined, costlyByStep.get(step) ?? []);
     }
-    return filter(plan!, volatile);
+    return filter(plan!, inTestOrder(this, volatile));
   }
 }

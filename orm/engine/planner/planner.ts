@@ -1,7 +1,8 @@
-import type { Expr } from "../plan/expr.ts";
+import type { Expr, Slot } from "../plan/expr.ts";
 import type { Plan, ScanOrder } from "../plan/plan.ts";
 import type { PlannerSwitch } from "../state/planner_settings.ts";
 import type { Of } from "../syntax/ast.ts";
+import type { Type } from "../types/mod.ts";
 import type { PlannerContext } from "./context.ts";
 import type { Estimates } from "./estimates.ts";
 
@@ -19,6 +20,7 @@ export interface Planner {
    */
   needsValues: boolean;
   enabled(name: PlannerSwitch): boolean;
+  newSlot(type: Type): Slot;
   /** Computes the constant parts of an expression. */
   fold(expr: Expr): Expr;
   /**
@@ -28,4 +30,6 @@ export interface Planner {
   scan(plan: Of<Plan, "scan">, conditions: Expr[], order?: ScanOrder): Plan;
   /** Applies conditions to a finished plan, those with subqueries last. */
   filter(input: Plan, conditions: Expr[]): Plan;
+  /** Adds the volatile conditions of a filter to a finished plan that tests the others. */
+  withVolatile(input: Plan, conditions: Expr[]): Plan;
 }

@@ -23,8 +23,16 @@ function substituting({ slots }: Plan, exprs: Expr[][], conditions: Expr[]): Spl
 
 /** Whether a condition can reveal nothing about the rows that it is tried on, not even by an error. */
 export function isLeakproof(condition: Expr): boolean {
-  const [found] = comparisons(condition);
-  return found !== undefined && condition.kind === "call" && !taskOf(condition.run) &&
+  if (condition.kind !== "call") return false;
+  if (condition.id === "IS NULL" || condition.id === "IS NOT NULL") {
+    return condition.args[0]!.kind === "slot";
+  }
+  if (condition.id === "not") return isLeakproof(condition.args[0]!);
+
+  const [found] = comparisons(
+    condition.operator === "<>" ? { ...condition, operator: "=" } : condition,
+  );
+  return found !== undefined && !taskOf(condition.run) &&
     [found.left, found.right].every(({ kind }) => ["slot", "const", "param"].includes(kind));
 }
 
@@ -40,13 +48,26 @@ function byGroup(plan: Plan, keys: Expr[], conditions: Expr[]): Split {
   return { kept, pushed: [moved] };
 }
 
+/** Whether a condition gets past the nodes that belong to the select list over `input`, if any. */
+export function passesSelectList(input: Plan, condition: Expr): boolean {
+  const isOfList = input.kind === "window" || input.kind === "distinct" ||
+    (input.kind === "functions" && input.inSelectList);
+  return !isOfList || (!isVolatile(condition) && pushThrough(input, [condition]).kept.length === 0);
+}
+
 /** Splits conditions on the rows of a node that is neither a filter nor a join. */
 export function pushThrough(plan: Plan, conditions: Expr[]): Split {
   const nothing = { kept: conditions, pushed: [] };
   if (conditions.length === 0) return nothing;
   switch (plan.kind) {
-    case "project":
-      return substituting(plan, [plan.exprs], conditions);
+    case "project": {
+      if (!plan.exprs.some(isVolatile)) return substituting(plan, [plan.exprs], conditions);
+      const [moved, kept] = partition(conditions, (condition) => {
+        const [below] = substituting(plan, [plan.exprs], [condition]).pushed[0]!;
+        return below !== undefined && passesSelectList(plan.inputs[0]!, below);
+      });
+      return { kept, pushed: substituting(plan, [plan.exprs], moved).pushed };
+    }
     case "union":
       return plan.all ? substituting(plan, plan.columns, conditions) : nothing;
     case "aggregate":
@@ -59,7 +80,7 @@ export function pushThrough(plan: Plan, conditions: Expr[]): Split {
       return byGroup(plan, plan.keys, conditions);
     case "functions": {
       // In FROM, such a condition decides whether the function is called at all.
-      if (plan.inSelectList && plan.calls.some(({ volatile }) => volatile)) break;
+
       const [kept, moved] = partition(conditions, (one) => readsAny(one, plan.slots));
       return { kept, pushed: [moved] };
     }

@@ -24,6 +24,7 @@ const PLANNER_SETTINGS = [
     JOIN_METHODS_OFF.map((joins) => [...joins, ...others].map((name) => `enable_${name} = off`))
   ).slice(1),
   ["from_collapse_limit = 1", "join_collapse_limit = 1"],
+  ["cursor_tuple_fraction = 1"],
 ];
 
 const RESET = "CLOSE ALL; DEALLOCATE ALL; SELECT setval('counter', 1)";

@@ -2,7 +2,7 @@
 import { getOrInsert } from "../../../../_internal/get_or_insert.ts";
 import { comparisons, type Expr } from "../../plan/expr.ts";
 import { freeSlots, outputsOf, type Plan, type SlotUsage, type SortKey } from "../../plan/plan.ts";
-import { hashKeys, partition, rejectsNulls } from "../conditions.ts";
+import { hashKeys, isPinned, partition, rejectsNulls } from "../conditions.ts";
 import { type Candidate, cheapest, type Search, wholeRows } from "./candidates.ts";
 import type { Guesses } from "./guesses.ts";
 import { hashJoin, mergeJoin, mergeOrder, nestedLoop, type Pairing } from "./join_methods.ts";
@@ -155,7 +155,7 @@ export class JoinSearch {
 
   /** Notes the tables and the conditions of a tree, to whose rows `above` applies, and later `further`. Returns its tables. */
   #collect(plan: Plan, above: Expr[], further: Expr[] = []): number {
-    if (plan.kind === "filter") {
+    if (plan.kind === "filter" && !isPinned(plan)) {
       return this.#collect(plan.inputs[0]!, [...plan.conditions, ...above], further);
     }
     if (plan.kind !== "join" && plan.kind !== "fullJoin") {

@@ -6,7 +6,7 @@
 import { inDefaultOrder, withoutDefaultOrder } from "../../analyzer/collations.ts";
 import { type Expr, hasSubquery, sameExpr } from "../../plan/expr.ts";
 import {
-  filter,
+  gate,
   groupingKeys,
   isCorrelated,
   isPartitionScan,
@@ -16,7 +16,7 @@ import {
   type SortKey,
 } from "../../plan/plan.ts";
 import type { Of } from "../../syntax/ast.ts";
-import { partition } from "../conditions.ts";
+import { isPinned, partition } from "../conditions.ts";
 import { isConstant, tryEvaluate } from "../folding.ts";
 import { bestPath, findsOneRow } from "../indexes.ts";
 import type { Planner } from "../planner.ts";
@@ -148,19 +148,27 @@ export class Model implements JoinContext {
   }
 
   #joined(plan: Plan, conditions: Expr[], wanted: readonly SortKey[]): Candidate[] | undefined {
+    if (plan.kind === "filter" && plan.isGate) {
+      return under(
+        this.candidatesOf(plan.inputs[0]!, conditions, wanted),
+        (input) => gate(input, plan.conditions),
+      );
+    }
+
     // A condition with a subquery is tested last, which keeps the order of the other tables.
     if (plan.kind === "filter") {
-      const [late, early] = partition(
-        [...plan.conditions, ...conditions],
-        (one) => hasSubquery(one) || isVolatile(one),
-      );
-      const [volatile, stable] = partition(late, isVolatile);
+      const all = [...plan.conditions, ...conditions];
+      const [late, early] = partition(all, (one) => hasSubquery(one) || isVolatile(one));
+      const stable = late.filter((condition) => !isVolatile(condition));
       const found = this.candidatesOf(plan.inputs[0]!, early, wanted);
-      return under(found, (input) => filter(this.filter(input, stable), volatile));
+      return under(found, (input) => this.planner.withVolatile(this.filter(input, stable), all));
     }
 
     const isPlain = (node: Plan): boolean => {
-      if (node.kind !== "join" && node.kind !== "fullJoin" && node.kind !== "filter") {
+      if (
+        node.kind !== "join" && node.kind !== "fullJoin" &&
+        (node.kind !== "filter" || isPinned(node))
+      ) {
         // A function may take its arguments from the tables before it.
         return !isCorrelated(node) || readsNoTable(node);
       }

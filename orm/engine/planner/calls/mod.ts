@@ -1,0 +1,2 @@
+export { CallRewriter } from "./call_rewriter.ts";
+export { inTestOrder } from "./test_order.ts";
