@@ -526,7 +526,7 @@ export function diffTreeIndex(
   options: {
     cached: boolean;
     pathspec?: Pathspec | undefined;
-    matchMissing?: boolean;
+    ignoresDeleted?: boolean;
     unchanged?: boolean;
   },
 ): DiffPair[] {
@@ -545,7 +545,7 @@ export function diffTreeIndex(
     .map((path) => versionOf(repository, path));
   const versions = cached
     ? stagedVersions(repository, entries)
-    : worktreeVersions(repository, index, entries, options.matchMissing);
+    : worktreeVersions(repository, index, entries, options.ignoresDeleted);
 
   const pairs = versions.concat(dropped).map((version) => {
     const old = versionOf(repository, version.path, committed.get(version.path));

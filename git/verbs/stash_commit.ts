@@ -24,7 +24,7 @@ import { checkoutFile, SwitchError } from "../worktree.ts";
 import { addPath } from "./add_path.ts";
 import { applyMerge, showMerge } from "./merging/apply_merge.ts";
 import { mergeSettings } from "./merging/merge_settings.ts";
-import { removeBranchState } from "./merging/merge_state.ts";
+import { forgetOperations } from "./merging/merge_state.ts";
 import { rerere } from "./merging/rerere.ts";
 import { stageFiles } from "./stage.ts";
 import { idAndSubject, switchMessage } from "./switch_messages.ts";
@@ -271,7 +271,7 @@ function recordReset(context: Context): void {
   if (head) {
     context.repo.refs.update({ name: "HEAD", newId: head, message: "reset: moving to HEAD" });
   }
-  removeBranchState(context);
+  forgetOperations(context);
 }
 
 /** Takes files and index to a goal, with one write of the index. Throws `SwitchError`. */

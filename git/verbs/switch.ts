@@ -8,7 +8,7 @@ import { exists } from "../_files.ts";
 import { type Context, die, refuse } from "./context.ts";
 import { mergeBaseOrRevision } from "./head_tree.ts";
 import type { conflictStyle } from "./merging/merge_settings.ts";
-import { removeBranchState } from "./merging/merge_state.ts";
+import { forgetOperations } from "./merging/merge_state.ts";
 import type { Recursion } from "./recurse.ts";
 import { trackingText } from "./status_text.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
@@ -229,7 +229,7 @@ export function switchTo(
     }
   }
   for (const update of updates) update();
-  removeBranchState(context);
+  forgetOperations(context);
   finishAutostash(context, false);
 
   if (!request.quiet) reportSwitch(context, route, request);
