@@ -55,6 +55,8 @@ export interface Parameters {
 export class Analysis<Host extends AnalyzerContext = AnalyzerContext> {
   /** Slot 0 holds the execution. */
   slotCount = 1;
+  /** Whether the plan is for EXPLAIN, and so is not kept. */
+  isExplained = false;
   /** The relations that the statement must lock. */
   readonly locks: [Table, TableLockMode][] = [];
   /** Each returns further partitions to lock for reading, which the parameters of a run decide. */

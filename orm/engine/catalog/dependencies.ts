@@ -275,6 +275,9 @@ export function describeObject(names: Names, object: CatalogObject): string {
     }`;
   }
   if (object.kind === "system privileges") return `${object.on} ${object.name}`;
+  if (object.kind === "operator class" || object.kind === "operator family") {
+    return `${object.kind} ${names.print(object)} for access method ${object.method}`;
+  }
   if (object.kind === "extension") return `extension ${object.name}`;
   if (object.kind === "table" && object.foreign) return `foreign table ${names.print(object)}`;
   if (object.kind === "user mapping") {

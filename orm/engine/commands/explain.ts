@@ -158,6 +158,7 @@ export function* explain(
     scope = new Scope(new Analysis(backend, { types: [], open: true }));
   }
 
+  scope.analysis.isExplained = true;
   const planningStart = systemClock.monotonic();
   const query = compileQuery(scope, statement.query, analyzes);
   const planningMs = millisecondsSince(planningStart);

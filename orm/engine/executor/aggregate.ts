@@ -24,6 +24,7 @@ import {
   type RowStream,
 } from "../plan/rows.ts";
 import type { Workspace } from "./workspace.ts";
+import { MAX_QUICKSORT_LENGTH, sortRows } from "./sorting.ts";
 
 type Aggregate = Of<Plan, "aggregate">;
 /** The result of an aggregate that sorts its input is a task, since that may take seconds. */
@@ -72,7 +73,10 @@ function sorting({ create, args, order, distinct }: AggregateCall): Create {
       },
       *result(...direct) {
         const state = create();
-        for (const row of yield* sortWithPauses(scheduler, rows, compare)) {
+        const sorted = rows.length <= MAX_QUICKSORT_LENGTH
+          ? sortRows(rows, compare)
+          : yield* sortWithPauses(scheduler, rows, compare);
+        for (const row of sorted) {
           state.add(...row.slice(0, args.length));
           if (--scheduler.fuel < 0) yield* scheduler.pause();
         }

@@ -73,6 +73,7 @@ export class CompiledQuery {
     this.changesRows = scope.analysis.locks.some(([, mode]) => mode === "row exclusive");
     const c = this.compiler = new Compiler(scope);
     c.counts = counted;
+    c.optimizer.isKept = !scope.analysis.isExplained;
     this.plan = c.optimizer.optimize(plan);
     if (this.plan.kind === "project") {
       this.plan.exprs = this.plan.exprs.map((expr) => c.optimizer.fold(expr));

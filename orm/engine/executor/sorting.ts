@@ -3,7 +3,7 @@
 // with one observed addition: a part that is already sorted stays as it is.
 
 /** Longer inputs use the platform's merge sort, which is never quadratic. */
-const MAX_QUICKSORT_LENGTH = 1000;
+export const MAX_QUICKSORT_LENGTH = 1000;
 
 /** The paper sorts shorter parts by insertion, and splits a part of this length at its middle. */
 const MIN_SPLIT_LENGTH = 7;

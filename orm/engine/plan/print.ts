@@ -3,7 +3,8 @@ import type { CatalogContext } from "../catalog/context.ts";
 import type { Of } from "../syntax/ast.ts";
 import { quoteIdentifier } from "../syntax/quote.ts";
 import * as t from "../types/mod.ts";
-import type { Expr } from "./expr.ts";
+import { baseType, type Expr, unchanged } from "./expr.ts";
+import { builtins } from "../functions/mod.ts";
 
 /** Marks a line break of the layout. No SQL text can contain it. */
 export const BREAK = "\0";
@@ -24,9 +25,21 @@ function formOf(expr: Expr): Form {
   return expr.operator || /^(?:IS|COLLATE|operator) /.test(id) ? "operator" : "atom";
 }
 
+/** Whether a cast only relabels a value, or converts it through its text. */
+function lacksFunction({ run, type, args }: Of<Expr, "call">): boolean {
+  const source = baseType(args[0]!.type);
+  if (type.base || source.oid === type.oid) return false;
+  const involvesText = [source, type].some((side) => t.inCategory(side, "string"));
+  return run === unchanged || (involvesText && !builtins().findCast(source, type));
+}
+
 function needsParentheses(child: Expr, outer: Form, index: number): boolean {
   const inner = child.kind === "subquery" ? "operator" : formOf(child);
-  if (inner === "atom" || inner === "cast" || outer === "atom") return false;
+  if (inner === "atom" || outer === "atom") return false;
+  if (inner === "cast") {
+    return child.kind === "call" && lacksFunction(child) &&
+      needsParentheses(child.args[0]!, "cast", 0);
+  }
   if (inner === "quantified") return true;
   if (inner === "or") return outer !== "or";
   if (outer === "and" || outer === "or") return false;

@@ -115,6 +115,10 @@ export class Estimates {
       isSmall(this.#stateOf(oid));
   }
 
+  isEmpty({ oid }: Table): boolean {
+    return this.#stateOf(oid).rows === 0;
+  }
+
   /** Notes where the slots of a node come from. Its inputs must be known. */
   register(plan: Plan): void {
     if (plan.kind === "with") this.#commonTables.set(plan.slots[0]!, plan.inputs[1]!);

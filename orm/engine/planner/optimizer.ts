@@ -35,6 +35,7 @@ import { recheckOf } from "./recheck.ts";
 import { planAsPostgres, planCatalogsAsPostgres, scanAsPostgres } from "./small/mod.ts";
 import { isObservable } from "../plan/observable.ts";
 import { CallRewriter, inTestOrder } from "./calls/mod.ts";
+import { withLateColumns } from "./late_columns.ts";
 
 type Join = Of<Plan, "join">;
 
@@ -95,6 +96,7 @@ export class Optimizer implements Planner {
   /** The constant expressions that folding has left, since they fail. */
   readonly unfolded: Expr[] = [];
   needsValues = false;
+  isKept = true;
   readonly #calls = new CallRewriter(this);
   #switches: Map<PlannerSwitch, boolean> | undefined;
   #followsPostgres: boolean | undefined;
@@ -130,7 +132,7 @@ export class Optimizer implements Planner {
 
   optimize(plan: Plan): Plan {
     this.#noteFailingOutputs(plan);
-    const rewritten = this.#rewrite(this.#calls.rewrite(plan));
+    const rewritten = this.#rewrite(this.#calls.rewrite(withLateColumns(plan)));
     return planCatalogsAsPostgres(this, rewritten) ?? this.#plan(rewritten, []);
   }
 

@@ -3,9 +3,10 @@
 import type { CatalogContext } from "../catalog/context.ts";
 import { call, comparisons, constant, type Expr, junction, rewrite } from "../plan/expr.ts";
 import { type AggregateCall, freeSlots, type Plan, type SortKey } from "../plan/plan.ts";
-import { printQualified, withoutImplicitCasts } from "../plan/print.ts";
+import { printQualified } from "../plan/print.ts";
 import type { Row } from "../plan/rows.ts";
 import { attempt, evaluate, isComputable } from "./folding.ts";
+import { withoutDefaultOrder } from "../analyzer/collations.ts";
 
 /** An aggregate as an expression, which is only printed. */
 function aggregateExpr({ name, slot, args, distinct }: AggregateCall): Expr {
@@ -84,7 +85,7 @@ export class PlanPrinter {
 
   /** A key that the node below has computed, which then has parentheses of its own. */
   key(expr: Expr): string {
-    const resolved = withoutImplicitCasts(this.#resolve(expr));
+    const resolved = withoutDefaultOrder(this.#resolve(expr));
     return resolved.kind === "slot" ? this.expr(expr) : `(${this.expr(expr)})`;
   }
 

@@ -19,6 +19,8 @@ export interface Planner {
    * tables.
    */
   needsValues: boolean;
+  /** Whether the plan may run again later, when tables that are empty now have rows. */
+  readonly isKept: boolean;
   enabled(name: PlannerSwitch): boolean;
   newSlot(type: Type): Slot;
   /** Computes the constant parts of an expression. */

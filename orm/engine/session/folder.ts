@@ -18,7 +18,8 @@
 //   7  has large values within their rows, no values of dropped columns, and has had no replication slot
 //   8  may have had a replication slot
 //   9  may have large values on pages of their own, but has no base types or conversions
-//  10  has definitions that see every extension, whatever its schema
+//  10  has definitions that see every extension, whatever its schema, and no index in the order of a
+//      user's operator class
 //
 // Opening converts the earlier ones, which have a key for each row and no pages:
 //

@@ -108,6 +108,14 @@ export class Guesses {
     for (const slot of slots) this.columns.set(slot, facts);
   }
 
+  /** Notes the columns that a subquery passes on as they are. */
+  project(slots: readonly number[], exprs: readonly Expr[]): void {
+    for (const [i, expr] of exprs.entries()) {
+      const facts = this.columnOf(expr);
+      if (facts) this.columns.set(slots[i]!, facts);
+    }
+  }
+
   columnOf(expr: Expr): ColumnFacts | undefined {
     const bare = withoutRelabeling(expr);
     return bare.kind === "slot" ? this.columns.get(bare.slot) : undefined;

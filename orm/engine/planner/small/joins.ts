@@ -414,7 +414,7 @@ export class JoinSearch {
     const methodsFrom = (outer: Relation, inner: Relation): Candidate[] => {
       const { keys, probes, rest } = hashKeys(tested, inner.slots);
       const type = joinTypeOf(outerJoin, inner);
-      const isUnique = this.#tableIn(inner)?.isKey(keys) ?? false;
+      const isUnique = this.#isKeyOf(this.#leaves[Math.log2(inner.tables)], keys);
       const pairing = { type, conditions, keys, probes, rest, share, rows, isUnique };
       return this.#methods(pairing, outer, inner, inner === bound);
     };
@@ -426,6 +426,22 @@ export class JoinSearch {
       order: this.#isUseful(one.order, a.tables | b.tables) ? one.order : [],
       build: () => this.context.filter(one.build(), after),
     }));
+  }
+
+  /** Whether a table, or a subquery, has at most one row for each value of `keys`. */
+  #isKeyOf(plan: Plan | undefined, keys: Expr[]): boolean {
+    if (!plan) return false;
+    const positions = keys.map((key) => key.kind === "slot" ? plan.slots.indexOf(key.slot) : -1);
+    switch (plan.kind) {
+      case "filter":
+        return this.#isKeyOf(plan.inputs[0], keys);
+      case "project":
+        return this.#isKeyOf(plan.inputs[0], positions.flatMap((i) => plan.exprs[i] ?? []));
+      case "aggregate":
+        return plan.sets.length === 1 && plan.sets[0]!.every((i) => positions.includes(i));
+      default:
+        return this.context.tableOf(plan)?.isKey(keys) ?? false;
+    }
   }
 
   #tableIn({ tables }: Relation): SmallTable | undefined {

@@ -196,12 +196,12 @@ export class Model implements JoinContext {
           order: [],
           build: () => plan,
         }];
-      case "project":
+      case "project": {
         this.search.values.project(plan.slots, plan.exprs);
-        return under(
-          this.candidatesOf(input, pushed, wanted),
-          (one) => ({ ...plan, inputs: [one] }),
-        );
+        const inputs = this.candidatesOf(input, pushed, wanted);
+        if (isLookup(plan)) this.guesses.project(plan.slots, plan.exprs);
+        return under(inputs, (one) => ({ ...plan, inputs: [one] }));
+      }
       case "sort": {
         const inputs = this.candidatesOf(input, pushed, plan.keys);
         return inputs &&

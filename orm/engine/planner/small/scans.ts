@@ -17,6 +17,7 @@ const RANDOM_PAGE_COST = 4;
 const INDEX_ROW_COST = 0.005;
 /** The index of a small table has a page of metadata and one of entries. */
 const INDEX_PAGES = 2;
+const EMPTY_INDEX_PAGES = 1;
 const DESCENT_COST = 50 * OPERATOR_COST;
 /** Whether an index is read backward. */
 const DIRECTIONS = [false, true];
@@ -193,7 +194,9 @@ export class SmallTable {
           return { expr, descending, nullsFirst };
         }),
         isUnique: index.unique,
-        pages: INDEX_PAGES,
+        pages: !this.planner.isKept && this.planner.estimates.isEmpty(this.scan.table)
+          ? EMPTY_INDEX_PAGES
+          : INDEX_PAGES,
       }));
   }
 
