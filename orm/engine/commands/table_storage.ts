@@ -6,12 +6,14 @@ import {
   type Index,
   isRelation,
   isTable,
+  PG_CATALOG,
   type Sequence,
   type Table,
 } from "../catalog/objects.ts";
 import { indexAccess } from "../executor/indexes.ts";
 import { sortWithPauses } from "../executor/paused_sort.ts";
 import { type Row, rowComparator } from "../plan/rows.ts";
+import { enforce, type Refusal } from "../refusals.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
 import type { Task } from "../state/wait.ts";
 import type { Of } from "../syntax/ast.ts";
@@ -31,15 +33,37 @@ function indexNamed({ catalog }: CatalogContext, table: Table, name: string): In
   return index;
 }
 
-function refusePublished({ catalog }: CatalogContext, { oid, name }: Table | Sequence): void {
-  const isPublished = catalog.ofKind("publication member").some(({ target }) => target === oid);
-  if (!isPublished) return;
-
-  const message = `cannot change table "${name}" to unlogged because it is part of a publication`;
-  throw new SqlError("55000", message, {
-    detail: "An unlogged table writes no changes that could be published.",
-  });
+interface LoggingChange {
+  name: string;
+  unlogged: boolean;
+  isPartitioned: boolean;
+  isPublished: boolean;
+  isTemporary: boolean;
 }
+
+const FIXED_LOGGING: Refusal<LoggingChange>[] = [
+  {
+    code: "55000",
+    when: ({ unlogged, isPublished }) => unlogged && isPublished,
+    message: ({ name }) =>
+      `cannot change table "${name}" to unlogged because it is part of a publication`,
+    detail: "An unlogged table writes no changes that could be published.",
+  },
+  {
+    code: "42809",
+    when: ({ isPartitioned }) => isPartitioned,
+    message: ({ name, unlogged }) =>
+      `ALTER action SET ${
+        unlogged ? "UNLOGGED" : "LOGGED"
+      } cannot be performed on relation "${name}"`,
+    detail: "A partitioned table does not allow this.",
+  },
+  {
+    code: "42P16",
+    when: ({ isTemporary }) => isTemporary,
+    message: ({ name }) => `cannot change logged status of table "${name}" because it is temporary`,
+  },
+];
 
 /** Carries out SET LOGGED and SET UNLOGGED. The sequences that a table owns follow it. */
 export function setLogging(
@@ -48,31 +72,33 @@ export function setLogging(
   unlogged: boolean,
 ): void {
   const { catalog } = backend;
-  if (catalog.isTemporary(object)) {
-    throw new SqlError(
-      "42P16",
-      `cannot change logged status of table "${object.name}" because it is temporary`,
-    );
+  const { oid, name } = object;
+  const change = {
+    name,
+    unlogged,
+    isPartitioned: object.kind === "table" && Boolean(object.partitionKey),
+    isPublished: catalog.ofKind("publication member").some(({ target }) => target === oid),
+    isTemporary: catalog.isTemporary(object),
+  };
+  // Before version 18, the statement passes over a table that stores no rows.
+  if (change.isPartitioned && backend.version < 18) {
+    return enforce(FIXED_LOGGING, { ...change, isPartitioned: false });
   }
 
-  if (object.kind === "table" && object.partitionKey) {
-    if (backend.version < 18) return;
-    const action = unlogged ? "SET UNLOGGED" : "SET LOGGED";
-    const message = `ALTER action ${action} cannot be performed on relation "${object.name}"`;
-    throw new SqlError("42809", message, { detail: "A partitioned table does not allow this." });
+  // Each foreign key must be one that could be created afterwards.
+  const afterwards = (table: number): Table => ({
+    ...catalog.get(table),
+    ...table === oid && { unlogged },
+  });
+  for (const key of [...catalog.referencesTo(oid), ...catalog.children(oid, "constraint")]) {
+    if (key.type === "foreign") {
+      checkPersistence(backend, afterwards(key.parent), afterwards(key.target));
+    }
   }
-  if (unlogged) refusePublished(backend, object);
+  enforce(FIXED_LOGGING, change);
 
-  for (const relation of [object, ...catalog.children(object.oid, "sequence")]) {
+  for (const relation of [object, ...catalog.children(oid, "sequence")]) {
     saveObject(backend, { ...relation, unlogged });
-  }
-
-  // Unlike `catalog`, `backend.catalog` has the relations as they were just saved.
-  const keys = [...catalog.children(object.oid, "constraint"), ...catalog.referencesTo(object.oid)];
-  keys.sort((a, b) => a.oid - b.oid);
-  for (const key of keys) {
-    if (key.type !== "foreign") continue;
-    checkPersistence(backend, backend.catalog.get(key.parent), backend.catalog.get(key.target));
   }
 }
 
@@ -86,6 +112,10 @@ export function setReplicaIndex(backend: CommandContext, table: Table, name: str
   const index = indexNamed(backend, table, name);
   if (!identifiesRows(index, table)) {
     throw new SqlError("42809", `index "${name}" cannot be used as replica identity`);
+  }
+
+  if (indexAccess(backend, index).constraint?.deferrable) {
+    throw new SqlError("0A000", `cannot use non-immediate index "${name}" as replica identity`);
   }
 
   saveObject(backend, { ...table, replicaIdentity: index.oid });
@@ -159,11 +189,26 @@ function checkReindexable(
   object: CatalogObject,
   { object: reference, concurrently }: Of<Definition, "reindex">,
 ): void {
+  const hasSeveralTables = !isRelation(object) ||
+    backend.catalog.get(object.parent || object.oid).partitionKey;
   if (concurrently) refuseInBlock(backend, "REINDEX CONCURRENTLY");
-  else if (!isRelation(object)) refuseInBlock(backend, `REINDEX ${object.kind.toUpperCase()}`);
+  else if (hasSeveralTables) refuseInBlock(backend, `REINDEX ${object.kind.toUpperCase()}`);
 
   const kind = object.kind === "materialized view" ? "table" : object.kind;
   if (kind !== reference.kind) throw wrongKind(object, reference.kind);
+
+  if (
+    concurrently && object.kind === "index" && object.exclusion && !hasSeveralTables &&
+    !backend.catalog.isTemporary(object)
+  ) {
+    throw new SqlError(
+      "0A000",
+      "concurrent index creation for exclusion constraints is not supported",
+    );
+  }
+  if (concurrently && object.schema === PG_CATALOG) {
+    throw new SqlError("0A000", "cannot reindex system catalogs concurrently");
+  }
 
   if (object.kind === "database" && object.name !== backend.database.config.database) {
     throw new SqlError("0A000", "can only reindex the currently open database");

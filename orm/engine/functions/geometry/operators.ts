@@ -1,8 +1,9 @@
 /** The functions, operators and casts of geometric types (PostgreSQL 15, section 9.11). */
-import { SqlError } from "../../sql_error.ts";
+import { enforce, type Refusal } from "../../refusals.ts";
 import { divisionByZero, invalidParameter } from "../../types/errors.ts";
 import { corners, type Path, type Point, type Triple } from "../../types/geometry.ts";
 import { checkRoom, PART_BYTES } from "../../types/room.ts";
+import { addFloats, multiplyFloats } from "../float.ts";
 import * as g from "./shapes.ts";
 import type { Library } from "../library.ts";
 import type { Implementation } from "../registry.ts";
@@ -24,15 +25,19 @@ const pathEdges = ({ points, closed }: Path) => g.edgesOf(points, closed);
 const sum = (numbers: number[]) => numbers.reduce((a, b) => a + b, 0);
 const least = (all: g.Closest[]) => all.length > 0 ? g.closestOf(all).distance : null;
 
+function dot(a: Point, x: number, y: number): number {
+  return addFloats(multiplyFloats(a[0], x), multiplyFloats(a[1], y));
+}
+
 /** Points are complex numbers. */
 const ARITHMETIC: Record<string, (a: Point, b: Point) => Point> = {
-  "+": (a, b) => [a[0] + b[0], a[1] + b[1]],
-  "-": (a, b) => [a[0] - b[0], a[1] - b[1]],
-  "*": (a, b) => [a[0] * b[0] - a[1] * b[1], a[0] * b[1] + a[1] * b[0]],
-  "/": (a, b) => {
-    const norm = b[0] * b[0] + b[1] * b[1];
+  "+": (a, b) => [addFloats(a[0], b[0]), addFloats(a[1], b[1])],
+  "-": (a, b) => [addFloats(a[0], -b[0]), addFloats(a[1], -b[1])],
+  "*": (a, [x, y]) => [dot(a, x, -y), dot(a, y, x)],
+  "/": (a, [x, y]) => {
+    const norm = dot([x, y], x, y);
     if (norm === 0) throw divisionByZero();
-    return [(a[0] * b[0] + a[1] * b[1]) / norm, (a[1] * b[0] - a[0] * b[1]) / norm];
+    return [dot(a, x, y) / norm, dot(a, -y, x) / norm];
   },
 };
 
@@ -41,12 +46,18 @@ function circleAround(points: Point[]): Triple {
   return [x!, y!, sum(points.map((point) => g.distance(point, [x!, y!]))) / points.length];
 }
 
+const BAD_POLYGONS: Refusal<{ count: number; radius: number }>[] = [
+  { code: "54000", when: ({ count }) => count > MAX_CORNERS, message: "too many points requested" },
+  { code: "22023", when: ({ count }) => count < 2, message: "must request at least 2 points" },
+  {
+    code: "0A000",
+    when: ({ radius }) => g.isNear(radius, 0),
+    message: "cannot convert circle with radius zero to polygon",
+  },
+];
+
 function polygonIn(count: number, [x, y, radius]: Triple): Point[] {
-  if (g.isNear(radius, 0)) {
-    throw new SqlError("0A000", "cannot convert circle with radius zero to polygon");
-  }
-  if (count < 2) throw invalidParameter("must request at least 2 points");
-  if (count > MAX_CORNERS) throw new SqlError("54000", "too many points requested");
+  enforce(BAD_POLYGONS, { count, radius });
   checkRoom(count * PART_BYTES);
   const step = 2 * Math.PI / count;
   return Array.from(
