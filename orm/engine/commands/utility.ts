@@ -221,13 +221,7 @@ export function describeUtility(
     case "explain":
       return explainFields(statement);
     case "execute":
-      if (statement.explain) {
-        return explainFields({
-          kind: "explain",
-          options: statement.explain,
-          query: preparedQuery(scope, statement.name)[1],
-        });
-      }
+      if (statement.explain) return explainFields({ options: statement.explain });
       return findPrepared(backend, statement.name).describe();
     case "fetch":
       return statement.move ? undefined : backend.cursors.get(statement.name)?.fields;

@@ -25,12 +25,12 @@ function formOf(expr: Expr): Form {
   return expr.operator || /^(?:IS|COLLATE|operator) /.test(id) ? "operator" : "atom";
 }
 
-/** Whether a cast only relabels a value, or converts it through its text. */
+/** Whether a cast only relabels a string, or converts a value through its text. */
 function lacksFunction({ run, type, args }: Of<Expr, "call">): boolean {
   const source = baseType(args[0]!.type);
   if (type.base || source.oid === type.oid) return false;
   const involvesText = [source, type].some((side) => t.inCategory(side, "string"));
-  return run === unchanged || (involvesText && !builtins().findCast(source, type));
+  return involvesText && (run === unchanged || !builtins().findCast(source, type));
 }
 
 function needsParentheses(child: Expr, outer: Form, index: number): boolean {
@@ -147,7 +147,9 @@ export class ExprPrinter {
     if (arg.kind === "call" && arg.id === "row") return print([this.expr(arg)]);
     if (type.base) arg = withoutImplicitCasts(arg);
     else if (formOf(arg) === "cast" && arg.type.oid === type.oid && arg.typmod === -1) {
+      const isEnclosed = this.pretty && needsParentheses(arg, "cast", 0);
       arg = arg.args[0]!;
+      if (isEnclosed) return print([`(${this.operand(arg, "cast")})`]);
     }
     return print([this.enclose(this.operand(arg, "cast"))]);
   }

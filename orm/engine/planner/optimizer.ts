@@ -4,6 +4,7 @@
 import { conjuncts, constant, contains, type Expr, hasSubquery } from "../plan/expr.ts";
 import {
   filter,
+  freeSlots,
   gate,
   isCorrelated,
   isPartitionScan,
@@ -89,6 +90,17 @@ function bestStepFor(condition: Expr, steps: readonly JoinStep[]): JoinStep {
   const earliest = steps.findLastIndex(({ access }) => readsAny(condition, access.operand.outputs));
   const candidates = steps.slice(Math.max(0, earliest));
   return candidates.reduce((best, step) => step.rows < best.rows ? step : best);
+}
+
+/**
+ * Whether a lateral function is joined by keys to a function that does not supply its arguments. One hash
+ * table then serves all rows of that other function.
+ */
+function pairsFunctions(previous: JoinStep | undefined, { access }: JoinStep): boolean {
+  const { operand, equalities } = access;
+  const other = previous?.access.operand;
+  return other?.plan.kind === "functions" && operand.plan.kind === "functions" && operand.isCorrelated &&
+    equalities.keys.length > 0 && !freeSlots(operand.plan).some((slot) => other.outputs.includes(slot));
 }
 
 export class Optimizer implements Planner {
@@ -370,8 +382,9 @@ export class Optimizer implements Planner {
     const costlyByStep = Map.groupBy(costly, (condition) => bestStepFor(condition, steps));
 
     let plan: Plan | undefined;
-    for (const step of steps) {
-      const { access, method } = step;
+    for (const [i, step] of steps.entries()) {
+      const { access } = step;
+      const method = pairsFunctions(steps[i - 1], step) && this.enabled("hashjoin") ? "hash" : step.method;
       const joined = plan ? this.#join("inner", plan, access, method) : this.#inner(access, method);
       plan = this.filter(joined, costlyByStep.get(step) ?? []);
     }

@@ -1,6 +1,7 @@
 // `pg_get_expr()`. A value of `pg_node_tree` has the text for the search path under which its row
 // was read. Under another path, the text is in the same place of the catalog as that path sees it.
-import { PG_CATALOG, type Table } from "../../catalog/objects.ts";
+import type { Of } from "../../syntax/ast.ts";
+import { type CatalogObject, PG_CATALOG, type Table } from "../../catalog/objects.ts";
 import { SqlError } from "../../sql_error.ts";
 import type { Value } from "../../types/mod.ts";
 import type { SystemContext } from "../context.ts";
@@ -29,7 +30,7 @@ function parseTree(tree: string): { plain: string; pretty: string; searchPath?: 
 
 function underPath<T>({ settings, catalog }: SystemContext, searchPath: string, read: () => T): T {
   const leave = settings.enter({
-    ...catalog.get(PG_CATALOG),
+    ...catalog.get<Of<CatalogObject, "schema">>(PG_CATALOG),
     securityDefiner: false,
     settings: [["search_path", searchPath]],
   });
