@@ -99,8 +99,10 @@ function bestStepFor(condition: Expr, steps: readonly JoinStep[]): JoinStep {
 function pairsFunctions(previous: JoinStep | undefined, { access }: JoinStep): boolean {
   const { operand, equalities } = access;
   const other = previous?.access.operand;
-  return other?.plan.kind === "functions" && operand.plan.kind === "functions" && operand.isCorrelated &&
-    equalities.keys.length > 0 && !freeSlots(operand.plan).some((slot) => other.outputs.includes(slot));
+  return other?.plan.kind === "functions" && operand.plan.kind === "functions" &&
+    operand.isCorrelated &&
+    equalities.keys.length > 0 &&
+    !freeSlots(operand.plan).some((slot) => other.outputs.includes(slot));
 }
 
 export class Optimizer implements Planner {
@@ -384,7 +386,9 @@ export class Optimizer implements Planner {
     let plan: Plan | undefined;
     for (const [i, step] of steps.entries()) {
       const { access } = step;
-      const method = pairsFunctions(steps[i - 1], step) && this.enabled("hashjoin") ? "hash" : step.method;
+      const method = pairsFunctions(steps[i - 1], step) && this.enabled("hashjoin")
+        ? "hash"
+        : step.method;
       const joined = plan ? this.#join("inner", plan, access, method) : this.#inner(access, method);
       plan = this.filter(joined, costlyByStep.get(step) ?? []);
     }

@@ -14,7 +14,7 @@ import {
 import { functionOid, recorded } from "../catalog/recorded.ts";
 import type { Name, TypeName } from "../syntax/ast.ts";
 import { builtinEntries, builtinRoutines, overloadsNamed } from "./builtin_entries.ts";
-import type { BuiltinOperator, BuiltinRoutine } from "./recorded_entries.ts";
+import type { BuiltinOperator } from "./recorded_entries.ts";
 import { named } from "./catalog_rows.ts";
 import {
   amongBuiltins,
