@@ -11,8 +11,8 @@
 // header lists it as `garbage: [from, to][]` in hexadecimal until it has been deleted in parts, which opening
 // completes after a crash.
 //
-// This is format 11. Opening a folder from before format 10 adds `needsUpgrade` to its header,
-// which stays until upgrade.ts has brought its definitions and rows up to date. Formats 7 to 10 need
+// This is format 12. Opening a folder from before format 10 adds `needsUpgrade` to its header,
+// which stays until upgrade.ts has brought its definitions and rows up to date. Formats 7 to 11 need
 // no other change:
 //
 //   7  has large values within their rows, no values of dropped columns, and has had no replication slot
@@ -20,6 +20,7 @@
 //   9  may have large values on pages of their own, but has no base types or conversions
 //  10  has definitions that see every extension, whatever its schema, and no index in the order of a
 //      user's operator class
+//  11  has no type in the order of a default operator class
 //
 // Opening converts the earlier ones, which have a key for each row and no pages:
 //

@@ -15,7 +15,7 @@ export const FORMATS = {
   lastWithRows: 6,
   pages: 7,
   currentOids: 10,
-  latest: 11,
+  latest: 12,
 } as const;
 
 const decoder = new TextDecoder();

@@ -283,6 +283,17 @@ async function earlierFolder(name: string): Promise<{ files: MemoryFileSystem; r
   return { files, row };
 }
 
+Deno.test("a folder of format 11 opens whole, with definitions that are now refused", async () => {
+  const { files } = await earlierFolder("format_11.json");
+  await using db = await openOn(files);
+  assertEquals(await valuesOf(db, "select n, tenant() from parts"), [5, "a"]);
+
+  await assertFails(db.query("insert into t values ('(1,a)')"), "23505");
+  await assertFails(db.query(`insert into t values ('(3,c)', '{"k": 1}')`), "23505");
+  await db.query("insert into t values ('(0,z)'); create table copied (like t including all)");
+  assertEquals(await valuesOf(db, "select (p).a from t where seen notnull order by p"), [0, 1, 2]);
+});
+
 Deno.test("definitions of format 10 keep the members of extensions outside the search path", async () => {
   const { files } = await earlierFolder("format_10.json");
   await using db = await openOn(files);
@@ -326,7 +337,7 @@ Deno.test("a folder of format 8 with large values in its rows and a slot opens w
       ),
       [false, true, false],
     );
-    assertEquals(parseJson(folderOf(db).store.getSync(keyOf(HEADER))!).format, 11);
+    assertEquals(parseJson(folderOf(db).store.getSync(keyOf(HEADER))!).format, 12);
     await db.query("update t set n = 1");
   }
   await using db = await openOn(files);
