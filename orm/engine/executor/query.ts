@@ -55,6 +55,8 @@ export function resultFields(columns: Relation["columns"]): ResultField[] {
 export class CompiledQuery {
   readonly fields: ResultField[];
   readonly plan: Plan;
+  /** The columns of the result, over the slots of the plan. */
+  readonly outputs: readonly Expr[];
   readonly compiler: Compiler;
   /** Whether it neither changes nor locks rows, and so may be left unfinished. */
   readonly isStreamable: boolean;
@@ -69,11 +71,13 @@ export class CompiledQuery {
   constructor(scope: Scope<ExecutorContext>, { plan, columns }: Relation, counted = false) {
     if (scope.analysis.refusal) throw scope.analysis.refusal;
     const exprs = columns.map(({ expr }) => expr);
+    this.outputs = exprs;
     this.fields = resultFields(columns);
     this.isStreamable = scope.analysis.locks.every(([, mode]) => mode === "access share");
     this.changesRows = scope.analysis.locks.some(([, mode]) => mode === "row exclusive");
     const c = this.compiler = new Compiler(scope);
     c.counts = counted;
+    c.optimizer.isKept = !scope.analysis.isExplained;
     this.plan = c.optimizer.optimize(plan);
     if (this.plan.kind === "project") {
       this.plan.exprs = this.plan.exprs.map((expr) => c.optimizer.fold(expr));

@@ -3,7 +3,8 @@ import type { CatalogContext } from "../catalog/context.ts";
 import type { Of } from "../syntax/ast.ts";
 import { quoteIdentifier } from "../syntax/quote.ts";
 import * as t from "../types/mod.ts";
-import type { Expr } from "./expr.ts";
+import { baseType, type Expr, unchanged } from "./expr.ts";
+import { builtins } from "../functions/mod.ts";
 
 /** Marks a line break of the layout. No SQL text can contain it. */
 export const BREAK = "\0";
@@ -24,9 +25,21 @@ function formOf(expr: Expr): Form {
   return expr.operator || /^(?:IS|COLLATE|operator) /.test(id) ? "operator" : "atom";
 }
 
+/** Whether a cast only relabels a string, or converts a value through its text. */
+function lacksFunction({ run, type, args }: Of<Expr, "call">): boolean {
+  const source = baseType(args[0]!.type);
+  if (type.base || source.oid === type.oid) return false;
+  const involvesText = [source, type].some((side) => t.inCategory(side, "string"));
+  return involvesText && (run === unchanged || !builtins().findCast(source, type));
+}
+
 function needsParentheses(child: Expr, outer: Form, index: number): boolean {
   const inner = child.kind === "subquery" ? "operator" : formOf(child);
-  if (inner === "atom" || inner === "cast" || outer === "atom") return false;
+  if (inner === "atom" || outer === "atom") return false;
+  if (inner === "cast") {
+    return child.kind === "call" && lacksFunction(child) &&
+      needsParentheses(child.args[0]!, "cast", 0);
+  }
   if (inner === "quantified") return true;
   if (inner === "or") return outer !== "or";
   if (outer === "and" || outer === "or") return false;
@@ -134,7 +147,9 @@ export class ExprPrinter {
     if (arg.kind === "call" && arg.id === "row") return print([this.expr(arg)]);
     if (type.base) arg = withoutImplicitCasts(arg);
     else if (formOf(arg) === "cast" && arg.type.oid === type.oid && arg.typmod === -1) {
+      const isEnclosed = this.pretty && needsParentheses(arg, "cast", 0);
       arg = arg.args[0]!;
+      if (isEnclosed) return print([`(${this.operand(arg, "cast")})`]);
     }
     return print([this.enclose(this.operand(arg, "cast"))]);
   }
