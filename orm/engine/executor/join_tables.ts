@@ -5,8 +5,7 @@ import type { Task } from "../state/wait.ts";
 import { inChainOrder, rowHash } from "./hash_order.ts";
 import { KEY_BYTES, KeyTable } from "./key_table.ts";
 import { ascendingOrder, hasNull, isRow, nextRow, type Row, type RowStream } from "../plan/rows.ts";
-import { Spool } from "./spool.ts";
-import { RowStore, type Workspace } from "./workspace.ts";
+import { RowStore, Spool, type Workspace } from "./workspace.ts";
 
 /** Probes read rows at random, so pages are small. */
 const PAGE_ROWS = 4;

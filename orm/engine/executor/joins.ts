@@ -5,7 +5,7 @@ import { concatenated, filtered, followedBy, nested, spoolScan } from "./combina
 import type { Compiler, Operator } from "./compiler.ts";
 import { HashTable, MergeCursor } from "./join_tables.ts";
 import { findKey } from "./key_table.ts";
-import { Spool } from "./spool.ts";
+import { Spool } from "./workspace.ts";
 
 function nulls(c: Compiler, plan: Plan): Code {
   return c.assign(c.live(plan), () => "null");

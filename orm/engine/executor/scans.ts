@@ -28,7 +28,7 @@ import type { Execution } from "./execution.ts";
 import { foreignStream, NO_TUPLE } from "./foreign_scan.ts";
 import { type IndexAccess, indexAccess } from "./indexes.ts";
 import { sortWithPauses } from "./paused_sort.ts";
-import { Spool } from "./spool.ts";
+import { Spool } from "./workspace.ts";
 
 type Scan = Of<Plan, "scan">;
 type Entry = Pick<IndexEntry, "position" | "tuple">;

@@ -11,8 +11,7 @@ import { distinctRows, GroupTable, type Reducer } from "./grouping.ts";
 import { inGroupOrder } from "./hash_order.ts";
 import { KeyTable } from "./key_table.ts";
 import { isRow, type RowStream } from "../plan/rows.ts";
-import { Spool } from "./spool.ts";
-import type { Workspace } from "./workspace.ts";
+import { Spool, type Workspace } from "./workspace.ts";
 import { isObservable } from "../plan/observable.ts";
 
 type SetOperation = Of<Plan, "union" | "intersect" | "except">;

@@ -1,7 +1,8 @@
-import type { Row } from "../plan/rows.ts";
+import { nextRow, type Row, type RowStream } from "../plan/rows.ts";
 import { SqlError } from "../sql_error.ts";
 import type { StateContext } from "../state/context.ts";
 import { sizeInBytes } from "../state/planner_settings.ts";
+import type { Task } from "../state/wait.ts";
 import { rowBytes } from "../storage/sizes.ts";
 import { canSpill, SpillFile } from "../storage/spill_file.ts";
 
@@ -104,5 +105,24 @@ export class RowStore {
     if (page === undefined) return this.#tail[index % this.pageRows];
     if (this.#cached?.page !== page) this.#cached = { page, rows: this.workspace.readPage(page) };
     return this.#cached.rows[index % this.pageRows];
+  }
+}
+
+/** Keeps the rows of a stream, which is read only as far as somebody asks. */
+export class Spool extends RowStore {
+  source: RowStream | undefined;
+
+  reading(source: RowStream): this {
+    this.source = source;
+    return this;
+  }
+
+  *fetch(index: number): Task<Row | undefined> {
+    while (this.source && this.length <= index) {
+      const row = yield* nextRow(this.source);
+      if (row) this.push(row);
+      else this.source = undefined;
+    }
+    return this.at(index);
   }
 }
