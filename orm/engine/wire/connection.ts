@@ -530,14 +530,15 @@ export class Connection {
   #describe(kind: string, name: string): void {
     const portal = kind === "S" ? undefined : this.#portal(name);
     const prepared = portal?.prepared ?? findPrepared(this.backend, name);
-    const fields = prepared.describe();
+    // A failed transaction is reported before the parameters, and an outdated statement after them.
+    if (this.backend.state === "failed") prepared.describe();
     if (!portal) {
       this.channel.send("t", (out) => {
         out.u16(prepared.parameterTypes.length);
         for (const { oid } of prepared.parameterTypes) out.u32(oid);
       });
     }
-    sendDescription(this.channel, fields, portal?.binary);
+    sendDescription(this.channel, prepared.describe(), portal?.binary);
   }
 
   #execute(portal: Portal, maxRows: number, simple?: SimpleStep): Outcome {

@@ -85,7 +85,7 @@ Deno.test("the first Bind sees the definitions that have changed since Parse", a
   await query(peer, "ALTER TABLE item ADD price int; SET datestyle = dmy");
 
   assertEquals(await exchange(peer, bind("view", "1"), EXECUTE), "2DC A");
-  assertEquals(await exchange(peer, describe("star")), "E 0A000");
+  assertEquals(await exchange(peer, describe("star")), "tE 0A000");
   assertEquals(await exchange(peer, bind("star", "1"), EXECUTE), "E 0A000");
   assertEquals(await exchange(peer, bind("day", "0"), EXECUTE), "2DC 2");
 });
