@@ -19,7 +19,7 @@ const SCHEMA = "CREATE TABLE item (id int, name text); INSERT INTO item VALUES (
 /** The types of the answers before ReadyForQuery, then the last value or the error's code. */
 async function summary(peer: Peer): Promise<string> {
   const bodies = await peer.until("Z");
-  const detail = bodies.get("E")?.match(/\0C(\w+)/)![1] ?? bodies.get("D")?.slice(6) ?? "";
+  const detail = bodies.get("E")?.match(/\0C(\w+)/)?.[1] ?? bodies.get("D")?.slice(6) ?? "";
   return `${[...bodies.keys()].slice(0, -1).join("")} ${detail}`.trim();
 }
 
