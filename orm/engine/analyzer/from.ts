@@ -597,7 +597,7 @@ export function analyzeFrom(scope: Scope, items: FromItem[]): Source {
   return items.reduce<Source>(({ plan, entries }, item) => {
     const next = analyzeFromItem(scope.with({ entries }), item);
     return {
-      plan: plan === SINGLE_ROW ? next.plan : join("inner", plan, next.plan),
+      plan: plan === SINGLE_ROW ? next.plan : { ...join("inner", plan, next.plan), isOfList: true },
       entries: combineEntries(entries, next.entries),
     };
   }, { plan: SINGLE_ROW, entries: [] });

@@ -195,7 +195,10 @@ function updateOrDelete(
   if (node.currentOf) conditions.push(currentOf(scope, entries[0]!, node.currentOf));
   return {
     input: () =>
-      filter(from.plan === SINGLE_ROW ? plan() : join("inner", plan(), from.plan), conditions),
+      filter(
+        from.plan === SINGLE_ROW ? plan() : { ...join("inner", plan(), from.plan), isOfList: true },
+        conditions,
+      ),
     slots,
     entries: scope.entries,
     tuple: entries[0]!.presence,

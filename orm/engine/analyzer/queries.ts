@@ -42,13 +42,17 @@ function flattened({ plan, columns }: ReturnType<typeof combine>): Relation {
   };
 }
 
-function setOperation(scope: Scope, node: Of<Query, "setOperation">): Relation {
+function refuseLocking(node: Query): void {
   if (node.locking) {
     throw new SqlError(
       "0A000",
       `FOR ${node.locking[0]!.mode.toUpperCase()} is not allowed with UNION/INTERSECT/EXCEPT`,
     );
   }
+}
+
+function setOperation(scope: Scope, node: Of<Query, "setOperation">): Relation {
+  refuseLocking(node);
   const computed = node.order?.find(({ expr }) =>
     expr.kind !== "column" && expr.kind !== "literal"
   );
@@ -65,7 +69,11 @@ function setOperation(scope: Scope, node: Of<Query, "setOperation">): Relation {
     chain.push(left);
   }
   if (chain.length > MAX_NESTING) throw tooDeep();
+  scope.level.sortsOperands = node.operator === "union"
+    ? !node.all && scope.version >= 17
+    : scope.version >= 18;
   return chain.reduceRight((left, step) => {
+    if (!scope.stored) [step.left, step.right].forEach(refuseLocking);
     const right = analyzeQuery(
       step.operator === "except" ? scope.with({ barrier: "EXCEPT" }) : scope,
       step.right,

@@ -135,6 +135,8 @@ export class QueryLevel {
   /** Whether the calls are those of a key, which stands for a column that is written alike. */
   #isInKey = false;
   hasGrouping = false;
+  /** Whether it is a set operation whose operands compute all their columns before they sort. */
+  sortsOperands = false;
   nesting: Trampoline<Expression, Expr> | undefined;
   locking: readonly Locking[] | undefined;
 

@@ -1,13 +1,11 @@
 // The clauses of one SELECT, in the order in which they are evaluated.
 import { inOrderOf } from "./collations.ts";
 import { refuseForeign } from "../catalog/foreign.ts";
-import { conjuncts, constant, type Expr, sameExpr } from "../plan/expr.ts";
+import { conjuncts, constant, contains, type Expr, sameExpr } from "../plan/expr.ts";
 import {
   filter,
   freeReferences,
   freeSlots,
-  isVolatile,
-  keyExprs,
   type Plan,
   type SetCall,
   sort,
@@ -28,6 +26,7 @@ import { requirePrivilege } from "./privileges.ts";
 import { project, type Relation } from "./relations.ts";
 import type { LockedTuple, NamedExpr, Scope } from "./scope.ts";
 import { defineWindow, rowIndependent } from "./windows.ts";
+import { callsVolatile, isObservable, precomputed } from "../plan/observable.ts";
 
 type Select = Of<Query, "select">;
 
@@ -299,6 +298,11 @@ function limit(scope: Scope, node: Select, input: Plan, order: SortKey[]): Plan 
   };
 }
 
+function isCostly(expr: Expr): boolean {
+  return (expr.kind === "subquery" || (expr.kind === "call" && expr.routine !== undefined)) &&
+    isObservable(expr);
+}
+
 function where(scope: Scope, input: Plan, node: Expression | undefined): Plan {
   return filter(input, conjuncts(node && condition(scope.in("WHERE"), node)));
 }
@@ -355,23 +359,41 @@ export function analyzeSelect(
     expr: inOrderOf(scope, node.order?.[i], columns[index]!.expr),
   }));
   // Volatile columns and sets are computed after sorting, and so only for the rows that are taken.
-  const early = keys.map((key, i) => ({
-    ...key,
-    expr: inOrderOf(scope, node.order?.[i], targets.items[sorted[i]!]!.expr),
-  }));
-  const sortsSets = setCalls.some(({ slots }) =>
-    keyExprs(early).flatMap(freeSlots).some((slot) => slots.includes(slot))
-  );
-  const postpones = order.length > 0 && node.distinct !== true &&
-    ((setCalls.length > 0 && !sortsSets) || targets.items.some(({ expr }) => isVolatile(expr))) &&
-    !early.some(({ expr }) => isVolatile(expr));
+  const readsSet = ({ expr }: NamedExpr) =>
+    setCalls.some(({ slots }) => freeSlots(expr).some((slot) => slots.includes(slot)));
+  const isLate = (item: NamedExpr, index: number) =>
+    !sorted.includes(index) &&
+    (callsVolatile(item.expr) || (node.limit !== undefined && contains(item.expr, isCostly)));
+  const isCompared = () =>
+    keepUnknown && scope.chain().find(({ level }) => level !== scope.level)?.level.sortsOperands;
+  const sortsSets = sorted.some((index) => readsSet(targets.items[index]!));
+  const postpones = order.length > 0 && !isCompared() && node.distinct !== true &&
+    ((setCalls.length > 0 && !sortsSets) || targets.items.some(isLate));
   const unique = (input: Plan, items: NamedExpr[]): Plan =>
     distinct
       ? { kind: "distinct", inputs: [input], slots: [], keys: distinct.map((i) => items[i]!.expr) }
       : input;
   if (postpones) {
-    const taken = unique(sort(sortsSets ? plan : rows, early), targets.items);
-    plan = { ...projected, inputs: [sortsSets ? taken : expandSets(scope, taken, setCalls)] };
+    const first = targets.items.filter((item, i) =>
+      (distinct ? sorted.includes(i) : !isLate(item, i)) && (sortsSets || !readsSet(item))
+    );
+    const { rows: unsorted, read } = precomputed(
+      scope,
+      sortsSets ? plan : rows,
+      first.map(({ expr }) => expr),
+    );
+    const items = targets.items.map(({ name, expr }) => ({ name, expr: read(expr) }));
+    const early = keys.map((key, i) => ({
+      ...key,
+      expr: inOrderOf(scope, node.order?.[i], items[sorted[i]!]!.expr),
+    }));
+    const taken = unique(sort(unsorted, early), items);
+    plan = {
+      kind: "project",
+      inputs: [sortsSets ? taken : expandSets(scope, taken, setCalls)],
+      slots: projected.slots,
+      exprs: items.map(({ expr }) => expr),
+    };
   } else plan = unique(sort(projected, keys), columns);
   const tuples: LockedTuple[] = [];
   for (const { index, ...lock } of locks ?? []) {

@@ -20,6 +20,13 @@ export function* declareCursor(
   const { backend } = scope;
   if (!hold && !backend.inBlock) throw needsBlock("DECLARE CURSOR");
   if (backend.cursors.has(name)) throw new SqlError("42P03", `cursor "${name}" already exists`);
+  if (hold && query.locking) {
+    throw new SqlError(
+      "0A000",
+      `DECLARE CURSOR WITH HOLD ... FOR ${query.locking[0]!.mode.toUpperCase()} is not supported`,
+      { detail: "A cursor that outlasts its transaction cannot lock rows." },
+    );
+  }
   const { plan, columns, rowIds = [] } = scope.analyzeQuery(
     query.kind === "select" && !hold ? { ...query, tracksRows: true } : query,
   );

@@ -3,7 +3,7 @@
 import { isRoutine } from "../catalog/objects.ts";
 import type { Accumulator, Implementation } from "../functions/mod.ts";
 import { constant, type Expr } from "../plan/expr.ts";
-import { type AggregateCall, groupingKeys, keyExprs, type Plan } from "../plan/plan.ts";
+import { type AggregateCall, groupingKeys, isVolatile, keyExprs, type Plan } from "../plan/plan.ts";
 import type { Task } from "../state/wait.ts";
 import { rowBytes, valueBytes } from "../storage/sizes.ts";
 import type { Of } from "../syntax/ast.ts";
@@ -201,7 +201,24 @@ function accumulatingLoop(c: Compiler, plan: Aggregate, inputs: Expr[], table: C
   );
 }
 
+/** Yields each group of a sorted input before it computes any argument for the next. */
+function stepwiseGroups(c: Compiler, plan: Aggregate, inputs: Expr[]): Code {
+  const { keys } = plan;
+  const each = c.js`const row = ${c.row(keys)};
+    if (group && ${
+    ascendingOrder(groupingKeys(plan))
+  }(group, row) !== 0) { yield group; group = null; }
+    group ??= reducer.start(row, workspace.clear());
+    reducer.add(group, row.concat(${c.row(inputs.slice(keys.length))}));`;
+  return `const workspace = ${c.workspace(plan)}, reducer = ${compileReducer(c, plan, inputs)};
+    let group; ${c.forEach(plan.inputs[0]!, `{ ${each} }`)} if (group) yield group;`;
+}
+
 function groupStream(c: Compiler, plan: Aggregate, inputs: Expr[]): Code {
+  if (plan.sorted && inputs.some(isVolatile)) {
+    return c.call(c.subroutine(() => stepwiseGroups(c, plan, inputs)));
+  }
+
   const common = `${c.workspace(plan)}, ${compileReducer(c, plan, inputs)}`;
   if (plan.sorted) return c.js`${sortedGroups}(${common}, ${c.stream(plan.inputs[0]!, inputs)})`;
   const table = c.scope.analysis.slotCount++;
@@ -225,6 +242,7 @@ function totalStream(c: Compiler, plan: Aggregate, inputs: Expr[]): Code {
 export function aggregate(c: Compiler, plan: Aggregate): Operator {
   const { keys, calls, slots, sets } = plan;
   const states = calls.map(({ slot }) => slot.slot);
+  for (const { slot, directArgs } of calls) if (directArgs.some(isVolatile)) c.read(slot.slot);
   const finish = c.assign(states, (i) => {
     const result = `${c.read(states[i]!)}.result(${
       calls[i]!.directArgs.map((arg) => c.expr(arg))

@@ -72,4 +72,11 @@ export interface ExecutorContext extends StateContext, PlannerContext, ExternalC
 }
 
 /** Runs a routine. It returns one value unless it returns a set. */
-export type RoutineBody = (args: Row) => Task<t.Value[]>;
+export type RoutineBody = (args: Row, rest?: RemainingRows) => Task<t.Value[]>;
+
+/** With this, a routine may return only the start of a set, and leave here the way to the rest. */
+export interface RemainingRows {
+  /** Returns no values at the end. */
+  fetch?: (() => Task<t.Value[]>) | undefined;
+  close?: () => void;
+}

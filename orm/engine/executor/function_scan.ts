@@ -1,11 +1,13 @@
 import type { Plan, SetCall } from "../plan/plan.ts";
-import { taskOf } from "../state/wait.ts";
+import { type Task, taskOf } from "../state/wait.ts";
 import { SqlError } from "../sql_error.ts";
 import type { Of } from "../syntax/ast.ts";
 import type { SqlRow, Value } from "../types/mod.ts";
 import type { Code } from "./code_builder.ts";
 import { nested } from "./combinators.ts";
 import type { Compiler, Operator } from "./compiler.ts";
+import type { RemainingRows, RoutineBody } from "./context.ts";
+import type { Execution } from "./execution.ts";
 import type { Row } from "../plan/rows.ts";
 import { isObservable, isObservableSet } from "../plan/observable.ts";
 
@@ -39,11 +41,42 @@ function valuesOf(c: Compiler, plan: Of<Plan, "functions">, call: SetCall): Code
   return invocation(c, call, c.memoized(() => `return ${c.row(call.args)};`, { source })());
 }
 
+/** In a select list, a volatile SQL function computes each row only when it is needed. */
+class StepwiseCall {
+  #rest: RemainingRows = {};
+  #values: Iterator<Value> = [].values();
+
+  constructor(execution: Execution, readonly body: RoutineBody, readonly isStrict: boolean) {
+    execution.onClose(() => this.#rest.close?.());
+  }
+
+  *start(args: Row): Task<this> {
+    this.#rest.close?.();
+    this.#rest = {};
+    const values = this.isStrict && args.includes(null) ? [] : yield* this.body(args, this.#rest);
+    this.#values = values.values();
+    return this;
+  }
+
+  *next(): Task<IteratorResult<Value>> {
+    const step = this.#values.next();
+    if (!step.done || !this.#rest.fetch) return step;
+    this.#values = (yield* this.#rest.fetch()).values();
+    return this.#values.next();
+  }
+}
+
 function compileCall(c: Compiler, plan: Of<Plan, "functions">, call: SetCall) {
   const iterator = c.local(), step = c.local();
+  const body = plan.inSelectList && (call.run as { stepwise?: RoutineBody }).stepwise;
+  const values = body
+    ? `yield* ${c.once(c.js`new ${StepwiseCall}(x, ${body}, ${call.strict})`)}.start(${
+      c.row(call.args)
+    })`
+    : `${valuesOf(c, plan, call)}[Symbol.iterator]()`;
   return {
-    start: `${iterator} = ${valuesOf(c, plan, call)}[Symbol.iterator]();`,
-    isDone: `(${step} = ${iterator}.next()).done`,
+    start: `${iterator} = ${values};`,
+    isDone: `(${step} = ${body ? "yield* " : ""}${iterator}.next()).done`,
     load: call.expand
       ? c.js`${step} = ${outputRow}(${call}, ${step}.value ?? null);
         ${c.assign(call.slots, (i) => `${step}[${i}] ?? null`)}`

@@ -26,10 +26,12 @@ export function seenThrough(
     : { ...home.tuple, values: convertRow(backend, home.tuple.values, home.table, table), home };
 }
 
-export type RowWriter = Pick<
-  TableWriter,
-  "triggers" | "prepareInsert" | "destination" | "insert" | "update" | "delete"
->;
+export type RowWriter =
+  & Pick<
+    TableWriter,
+    "triggers" | "prepareInsert" | "destination" | "insert" | "update" | "delete"
+  >
+  & Partial<Pick<TableWriter, "checkUpdate">>;
 
 /** Changes rows through a table that has partitions or children. */
 class HierarchyWriter implements RowWriter {
@@ -75,6 +77,17 @@ class HierarchyWriter implements RowWriter {
   }
 
   /** A row that leaves its partition is deleted there and inserted anew. */
+  *checkUpdate(old: Tuple, columns: readonly number[], assigned: Row, admit?: Admission): Task {
+    const { table, tuple } = homeOf(this.table, old);
+    const map = columnMap(table, this.table);
+    yield* this.#writer(table).checkUpdate(
+      tuple,
+      columns.map((i) => map[i]!),
+      assigned,
+      this.#admissionOf(table, admit),
+    );
+  }
+
   *update(
     effects: Effects,
     old: Tuple,

@@ -92,5 +92,12 @@ export function fullJoin(c: Compiler, plan: Of<Plan, "fullJoin">): Operator {
     next: (end) =>
       `if ((${index} = ${unmatched}.pop()) === undefined) { ${end} } ${c.tick()} ${load}`,
   }]);
-  return { open: `${build} ${matched} = new Uint8Array(${table}.rows.length); ${open}`, next };
+  const start = `${matched} = new Uint8Array(${table}.rows.length); ${open}`;
+  if (!plan.dropsOuter) return { open: build + start, next };
+
+  const isEmpty = `${table}.rows.length === 0`;
+  return {
+    open: `${build} if (!(${isEmpty})) { ${start} }`,
+    next: (end) => `if (${isEmpty}) { ${end} } ${next(end)}`,
+  };
 }

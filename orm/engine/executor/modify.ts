@@ -28,6 +28,10 @@ function isComputedEarly(expr: Expr): boolean {
   return expr.kind === "call" && isComputable(expr, "param");
 }
 
+function hasJoin({ kind, inputs }: Plan): boolean {
+  return kind === "join" || kind === "mergeJoin" || inputs.some(hasJoin);
+}
+
 class ModifyCompiler {
   readonly #writer: RowWriter;
 
@@ -102,7 +106,9 @@ class ModifyCompiler {
     if (action.kind === "insert") return this.#insert(action);
     const isDelete = action.kind === "delete";
     return c.js`const newest = yield* locker.claim(old, "${isDelete ? "update" : "no key update"}");
-      if (newest === undefined) ${this.plan.merge ? c.js`throw ${mergedTwice}();` : "break;"}
+      if (newest === undefined) ${
+      this.plan.merge ? c.js`throw ${mergedTwice}();` : `{ ${this.#furtherMatch(action)} break; }`
+    }
       if (newest !== old) { old = newest; continue; }
       ${
       isDelete
@@ -111,10 +117,21 @@ class ModifyCompiler {
     }`;
   }
 
+  /** A join may find a row again that has been updated. Its new values are computed and checked, but not stored. */
+  #furtherMatch(action: Action): Code {
+    const { c, plan: { inputs } } = this;
+    if (action.kind !== "update" || !this.#writer.checkUpdate || !hasJoin(inputs[0]!)) return "";
+
+    const assigned = c.row([...action.values.values()]);
+    return c.js`yield* ${this.#writer}.checkUpdate(old, ${[
+      ...action.values.keys(),
+    ]}, ${assigned}, ${this.#admission(action)});`;
+  }
+
   #update(action: Action): Code {
     const { c } = this, { values } = action;
     const assigned = Array.from(values.values(), (value) => c.optimizer.fold(value));
-    c.optimizer.unfolded.push(...unfoldedParts(assigned));
+    c.optimizer.unfolded.push(...unfoldedParts(assigned, this.plan.inputs[0]));
     const move = this.plan.conflict ? c.js`${refuseMove}` : c.js`undefined`;
     return c.js`action = "UPDATE"; affected = yield* ${this.#writer}
         .update(x.effects, old, ${[...values.keys()]}, ${c.row(assigned)}, ${move}, ${

@@ -17,7 +17,13 @@ import { partitionScan } from "./partition_scan.ts";
 import { lockRows } from "./row_locks.ts";
 import { type Row, rowComparator } from "../plan/rows.ts";
 import { tableScan } from "./scans.ts";
-import { intersectOrExcept, recursiveUnion, union, withTable } from "./set_operations.ts";
+import {
+  completed,
+  intersectOrExcept,
+  recursiveUnion,
+  union,
+  withTable,
+} from "./set_operations.ts";
 import { Sorter, sortStream } from "./sorter.ts";
 import { windowAggregate } from "./window.ts";
 
@@ -88,7 +94,7 @@ function distinct(c: Compiler, plan: Of<Plan, "distinct">): Operator {
   const rows = c.stream(input!, [...keys, ...slots]);
   const firsts = plan.sorted
     ? c.js`${sortedGroups}(${c.workspace(plan)}, ${keepingFirst(keys)}, ${rows})`
-    : c.js`${distinctRows}(${c.workspace(plan)}, ${keys}, ${rows})`;
+    : c.js`${distinctRows}(${c.workspace(plan)}, ${keys}, ${completed(c, plan, rows)})`;
   const ordered = plan.expectedGroups
     ? c.js`${inGroupOrder}(x.backend, ${keys}, ${plan.expectedGroups}, ${firsts})`
     : firsts;

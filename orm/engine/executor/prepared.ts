@@ -249,7 +249,7 @@ export class Prepared {
   *runNested(
     params: Row,
     text?: string,
-    stopsAtFirstRow = false,
+    stopsAtFirstRow: boolean | "resumable" = false,
     onStart?: () => void,
   ): Task<Result> {
     const kind = this.statement?.kind;
@@ -261,7 +261,7 @@ export class Prepared {
     if (!this.#bound || --scheduler.fuel < 0) yield* scheduler.pause();
     try {
       const result = yield* this.#run(params, stopsAtFirstRow ? 1 : Infinity, onStart);
-      result.more?.close();
+      if (stopsAtFirstRow !== "resumable") result.more?.close();
       return result;
     } catch (error) {
       if (error instanceof SqlError) placeWithin(error, text);

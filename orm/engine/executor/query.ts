@@ -4,7 +4,7 @@ import type { Analysis, Scope } from "../analyzer/scope.ts";
 import { contains, type Expr } from "../plan/expr.ts";
 import type { Plan } from "../plan/plan.ts";
 import type { Row, RowStream } from "../plan/rows.ts";
-import { evaluate, unfoldedParts } from "../planner/folding.ts";
+import { evaluate, failingColumns } from "../planner/folding.ts";
 import { findsOneRow } from "../planner/indexes.ts";
 import { type Task, taskOf } from "../state/wait.ts";
 import { Compiler } from "./compiler.ts";
@@ -73,8 +73,8 @@ export class CompiledQuery {
     this.plan = c.optimizer.optimize(plan);
     if (this.plan.kind === "project") {
       this.plan.exprs = this.plan.exprs.map((expr) => c.optimizer.fold(expr));
-      c.optimizer.unfolded.push(...unfoldedParts(this.plan.exprs));
     }
+    c.optimizer.unfolded.push(...failingColumns(plan, c.backend));
 
     const parts = counted ? undefined : formulaOf(this.plan, exprs);
     if (parts) {

@@ -13,8 +13,9 @@ interface Loop {
 
 /** The first operand of nested loops whose row has a slot. */
 function supplierOf(outer: Plan, slot: number): Plan {
-  const isLoop = outer.kind === "join" || outer.kind === "filter";
   const first = outer.inputs[0]!;
+  // A scan and its filter are compiled as one.
+  const isLoop = outer.kind === "join" || (outer.kind === "filter" && first.kind !== "scan");
   return isLoop && slotsWithin(first).includes(slot) ? supplierOf(first, slot) : outer;
 }
 

@@ -104,7 +104,12 @@ function checkCall(call: Prepared): void {
 }
 
 /** Runs a statement of the function whose text is `body`. */
-function runSql(prepared: Prepared, args: Row, body: string, needsOneRow: boolean): Task<Result> {
+function runSql(
+  prepared: Prepared,
+  args: Row,
+  body: string,
+  needsOneRow: boolean | "resumable",
+): Task<Result> {
   const { statement } = prepared;
   if (statement?.kind === "transaction") {
     const { control } = statement;
@@ -154,7 +159,7 @@ function compileSql(
   const hasFrame = !isInlined(routine, statements);
   const isScalar = !routine.returnsSet && result !== t.voidType;
   let plannedMicros: number | undefined;
-  return function* (args) {
+  return function* (args, rest) {
     if (plannedMicros !== backend.transactionMicros) {
       plannedMicros = backend.transactionMicros;
       for (const statement of statements) statement.forgetClock();
@@ -162,7 +167,8 @@ function compileSql(
 
     let last!: Result;
     for (let i = 0; i < statements.length; i++) {
-      const needsOneRow = isScalar && i === statements.length - 1;
+      const needsOneRow = i === statements.length - 1 &&
+        (rest && result !== t.voidType ? "resumable" : isScalar);
       const task = runSql(statements[i]!, args, routine.body, needsOneRow);
       last = yield* hasFrame
         ? inFrame(sessionOf(backend), () => `${name} statement ${i + 1}`, task)
@@ -173,7 +179,18 @@ function compileSql(
       if (routine.returnsSet) return [];
       return [last?.fields?.[0]?.type === t.voidType ? last.rows[0]?.[0] ?? null : null];
     }
-    return last.rows.map((row) => resultValue(backend, last.fields!, row, result));
+
+    const valueOf = (row: Row) => resultValue(backend, last.fields!, row, result);
+    const { more } = last;
+    if (rest && more) {
+      const frame = () => `${name} statement ${statements.length}`;
+      const step = () => inFrame(sessionOf(backend), frame, more.fetch(1));
+      rest.close = () => more.close();
+      rest.fetch = function* () {
+        return (yield* backend.inRoutine(routine, step)).map(valueOf);
+      };
+    }
+    return last.rows.map(valueOf);
   };
 }
 
@@ -193,7 +210,8 @@ export function compileRoutine(
       ? compileHostFunction(shared, routine, inputs, result)
       : shared.compileProgram(routine, inputs, result);
   };
-  return (args) => backend.inRoutine(routine, () => compiledOnce(backend, key, compile)(args));
+  return (args, rest) =>
+    backend.inRoutine(routine, () => compiledOnce(backend, key, compile)(args, rest));
 }
 
 function inputFields(routine: Routine, types: readonly t.Type[]): t.Field[] {
@@ -246,7 +264,8 @@ function bindRoutine(routine: Routine, { args, result, context }: CallSite): Rou
   const body = compileRoutine(backend, routine, inputFields(routine, types), result, key);
   return rest < 0
     ? body
-    : (values) => body([...values.slice(0, rest), new t.SqlArray(values.slice(rest))]);
+    : (values, remaining) =>
+      body([...values.slice(0, rest), new t.SqlArray(values.slice(rest))], remaining);
 }
 
 /** A routine as overload resolution sees it. */
@@ -288,9 +307,12 @@ export function routineFunction(
   }
   const binder = <T>(pick: (values: t.Value[]) => T) => (site: CallSite) => {
     const body = bindRoutine(routine, site);
-    return pausing(site.context as ExecutorContext, function* (...args) {
+    const run = pausing(site.context as ExecutorContext, function* (...args) {
       return pick(yield* body(args));
     });
+    const isStepwise = routine.returnsSet && routine.language === "sql" &&
+      routine.volatility === "volatile";
+    return isStepwise ? Object.assign(run, { stepwise: body }) : run;
   };
   return routine.returnsSet
     ? { ...signature, kind: "set", bind: binder((values) => values) }

@@ -1,6 +1,6 @@
 // UNION, INTERSECT, EXCEPT, and common tables.
 import { constant, type Expr } from "../plan/expr.ts";
-import type { Plan } from "../plan/plan.ts";
+import { isVolatile, type Plan } from "../plan/plan.ts";
 import { rowBytes } from "../storage/sizes.ts";
 import type { Of } from "../syntax/ast.ts";
 import { int4 } from "../types/mod.ts";
@@ -11,7 +11,7 @@ import { distinctRows, GroupTable, type Reducer } from "./grouping.ts";
 import { inGroupOrder } from "./hash_order.ts";
 import { KeyTable } from "./key_table.ts";
 import { isRow, type RowStream } from "../plan/rows.ts";
-import { Spool } from "./spool.ts";
+import { drained, Spool } from "./spool.ts";
 import type { Workspace } from "./workspace.ts";
 import { isObservable } from "../plan/observable.ts";
 
@@ -21,11 +21,19 @@ function* chain(...sources: Iterable<unknown>[]): RowStream {
   for (const source of sources) yield* source as RowStream;
 }
 
+/** PostgreSQL fills a hash table before it returns a row, so a reader that stops early saves no calls. */
+export function completed(c: Compiler, plan: Plan, rows: Code): Code {
+  return isVolatile(plan) ? c.js`${drained}(${c.workspace()}, ${rows})` : rows;
+}
+
 export function union(c: Compiler, plan: SetOperation): Operator {
   const { inputs, columns, slots } = plan;
   if (!plan.all) {
     const rows = c.js`${chain}(${inputs.map((input, i) => c.stream(input, columns[i]!)).join()})`;
-    return c.reader(c.js`${distinctRows}(${c.workspace(plan)}, ${columns[0]}, ${rows})`, slots);
+    return c.reader(
+      c.js`${distinctRows}(${c.workspace(plan)}, ${columns[0]}, ${completed(c, plan, rows)})`,
+      slots,
+    );
   }
   const operands = inputs.map((input, side) => {
     const copy = c.assign(slots, (i) => c.expr(columns[side]![i]!));

@@ -1,6 +1,6 @@
 import type { Task } from "../state/wait.ts";
 import { nextRow, type Row, type RowStream } from "../plan/rows.ts";
-import { RowStore } from "./workspace.ts";
+import { RowStore, type Workspace } from "./workspace.ts";
 
 /** Keeps the rows of a stream, which is read only as far as somebody asks. */
 export class Spool extends RowStore {
@@ -19,4 +19,11 @@ export class Spool extends RowStore {
     }
     return this.at(index);
   }
+}
+
+/** Reads a stream to its end before it passes on the first row. */
+export function* drained(workspace: Workspace, source: RowStream): RowStream {
+  const spool = new Spool(workspace).reading(source);
+  yield* spool.fetch(Infinity);
+  for (let i = 0; i < spool.length; i++) yield spool.at(i)!;
 }

@@ -149,7 +149,9 @@ function emitter(c: Compiler, expr: Subquery, plan: Plan): () => Code {
       { driver: expr, inner: expr.plan },
       () => evaluation(c, expr, isRescanned ? materialize(plan) : plan),
     );
-  if (!isRescanned && !(correlated && isVolatile(expr))) return c.memoized(build, { source: plan });
+  if (!isRescanned && !(correlated && (isVolatile(expr) || isObservable(test)))) {
+    return c.memoized(build, { source: plan });
+  }
   const routine = c.subroutine(build);
   const step = c.rescans.step(expr);
   return () => `(${step ? `${step}, ` : ""}yield* ${c.call(routine)})`;

@@ -144,6 +144,23 @@ export class TableWriter {
     return tuple;
   }
 
+  #assigned(old: Tuple, columns: readonly number[], assigned: Row): Row {
+    const cells = cellsOf(old.values)
+      .map((cell, i) => this.table.columns[i]!.generated ? null : cell);
+    columns.forEach((column, i) => cells[column] = assigned[i]!);
+    return isLazyRow(old.values) ? rowOfCells(cells) : cells;
+  }
+
+  /** Checks an update that is not made, unless a trigger or a move would come before the checks. */
+  *checkUpdate(old: Tuple, columns: readonly number[], assigned: Row, admit?: Admission): Task {
+    const row = this.#assigned(old, columns, assigned);
+    if (this.triggers.hasBefore("update") || !isWithinBounds(this.backend, this.table, row)) return;
+
+    const values = this.generate(row);
+    if (admit) yield* admit(values);
+    this.#checkConstraints(values);
+  }
+
   /** Replaces a row that is locked and current. Returns the new version, unless a trigger skips it. */
   *update(
     effects: Effects,
@@ -154,10 +171,7 @@ export class TableWriter {
     admit?: Admission,
   ): Task<Tuple | undefined> {
     const { transaction } = this.backend;
-    const cells = cellsOf(old.values)
-      .map((cell, i) => this.table.columns[i]!.generated ? null : cell);
-    columns.forEach((column, i) => cells[column] = assigned[i]!);
-    const proposed = isLazyRow(old.values) ? rowOfCells(cells) : cells;
+    const proposed = this.#assigned(old, columns, assigned);
     const row = this.triggers.hasBefore("update")
       ? yield* this.triggers.beforeRow("update", old, proposed, columns)
       : proposed;

@@ -21,6 +21,8 @@ import type { Compiler, Operator } from "./compiler.ts";
 import type { Workspace } from "./workspace.ts";
 import { isObservable } from "../plan/observable.ts";
 
+const RANKING = new Set(["row_number", "rank", "dense_rank", "percent_rank", "cume_dist", "ntile"]);
+
 interface Peers extends Pick<Partition, "groups" | "groupStarts"> {
   /** The first sort key of each row. */
   keys: Row;
@@ -282,8 +284,15 @@ export function windowAggregate(c: Compiler, plan: Of<Plan, "window">): Operator
   const deferred = routines.map((list) =>
     `[${list.map(({ name, inputs }) => `(row) => ${name}(x, ${inputs.map(valueOf)})`)}]`
   );
-  const offsets = plan.calls.map(({ frame: { start, end } }) =>
-    `[${[start, end].map(({ offset }) => offset ? c.expr(offset) : 0)}]`
+  // Since version 16, a function that only numbers the rows does not compute its frame.
+  const needsFrame = ({ create, name }: WindowCall) =>
+    create || !RANKING.has(name) || c.backend.version < 16;
+  const offsets = plan.calls.map((call) =>
+    `[${
+      [call.frame.start, call.frame.end].map(({ offset }) =>
+        offset && needsFrame(call) ? c.expr(offset) : 0
+      )
+    }]`
   );
   const source = c.stream(plan.inputs[0]!, [...inputs, ...slots]);
   return c.reader(

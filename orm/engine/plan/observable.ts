@@ -1,7 +1,8 @@
 // The calls whose number a user can tell, by their results, writes or notices.
 import { taskOf } from "../state/wait.ts";
-import { contains, type Expr } from "./expr.ts";
+import { contains, type Expr, type Slot } from "./expr.ts";
 import { expressionsOf, type Plan, type SetCall } from "./plan.ts";
+import { FIRST_USER_OID } from "../catalog/objects.ts";
 
 /** Whether an expression has a volatile call outside the plans of its subqueries. */
 export function callsVolatile(expr: Expr): boolean {
@@ -11,6 +12,8 @@ export function callsVolatile(expr: Expr): boolean {
 function isObservablePart(expr: Expr): boolean {
   if (expr.kind === "subquery") return isObservable(expr.plan);
   if (expr.kind !== "call") return false;
+  // The checks of a domain may call anything.
+  if (expr.cast && expr.type.base && expr.type.oid >= FIRST_USER_OID) return true;
   return expr.volatility === "volatile" ||
     (expr.volatility === "stable" && expr.routine !== undefined);
 }
@@ -25,4 +28,22 @@ export function isObservable(node: Plan | Expr): boolean {
   if (!("inputs" in node)) return contains(node, isObservablePart);
   if (node.kind === "functions" && node.calls.some(isObservableSet)) return true;
   return node.inputs.some(isObservable) || expressionsOf(node).some(isObservable);
+}
+
+/** Adds the observable keys to the rows of `input`, for a sort and the node above it. */
+export function precomputed(
+  scope: { newSlot(type: Expr["type"]): Slot },
+  input: Plan,
+  keys: Expr[],
+): { rows: Plan; read(key: Expr): Expr } {
+  const exprs = keys.filter(isObservable);
+  const slots = exprs.map(({ type }) => scope.newSlot(type));
+  const rows: Plan = exprs.length === 0 ? input : {
+    kind: "project",
+    inputs: [input],
+    slots: slots.map(({ slot }) => slot),
+    exprs,
+    keepsInput: true,
+  };
+  return { rows, read: (key: Expr): Expr => slots[exprs.indexOf(key)] ?? key };
 }

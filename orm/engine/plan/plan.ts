@@ -161,8 +161,8 @@ export type Plan =
     // A gate tests its conditions once, before it opens its input.
     | { kind: "filter"; conditions: Expr[]; isGate?: boolean }
     | { kind: "project"; exprs: Expr[]; keepsInput?: boolean }
-    // Opens its second input for each row of the first.
-    | { kind: "join"; type: JoinType; conditions: Expr[] }
+    // Opens its second input for each row of the first. `isOfList` marks a comma in FROM.
+    | { kind: "join"; type: JoinType; conditions: Expr[]; isOfList?: boolean }
     // Its first input ascends by the probes, and its second by the keys.
     | { kind: "mergeJoin"; type: JoinType; conditions: Expr[]; keys: Expr[]; probes: Expr[] }
     // With `dropsOuter`, only its second input keeps the rows without a match.

@@ -1,12 +1,12 @@
 // The rule that computes constant expressions while planning.
-import { isVolatile, type Plan } from "../plan/plan.ts";
+import { expressionsOf, isPartitionScan, isVolatile, type Plan } from "../plan/plan.ts";
 import { taskOf } from "../state/wait.ts";
 import { SqlError } from "../sql_error.ts";
 import type { Of } from "../syntax/ast.ts";
 import { dayOf, isInfinite, timeOf, type Timestamp } from "../types/calendar.ts";
 import { builtins } from "../functions/mod.ts";
 import * as t from "../types/mod.ts";
-import { constant, type Expr, junction, rewrite } from "../plan/expr.ts";
+import { constant, contains, type Expr, junction, rewrite } from "../plan/expr.ts";
 import { isObservable } from "../plan/observable.ts";
 
 /** Whether it consists of immutable built-in functions of constants and of leaves of one more kind. */
@@ -127,17 +127,75 @@ export function fold(expr: Expr, context: t.CallContext): Expr {
   return value === undefined ? narrowed(folded, context) : constant(expr.type, value);
 }
 
+function isConstantCall(expr: Expr): boolean {
+  return expr.kind === "call" && isConstant(expr);
+}
+
+/** Whether a plan fills a slot with values that cannot be known before it runs. */
+function isReadFromRows(slot: number, plan: Plan): boolean {
+  const at = plan.slots.indexOf(slot);
+  if (at < 0) return plan.inputs.some((input) => isReadFromRows(slot, input));
+  if (plan.kind === "project") return needsRows(plan.exprs[at]!, plan.inputs[0]!);
+  if (plan.kind === "values") return plan.rows.length > 1;
+  if (plan.kind === "functions") {
+    return plan.calls.every((call) => builtins().functions.get(call.name)?.[0]?.kind === "set");
+  }
+  return plan.kind === "scan" || plan.kind === "aggregate" || plan.kind === "window" ||
+    isPartitionScan(plan);
+}
+
+/** Whether PostgreSQL is sure not to know a value while it plans, even from parameters or SQL functions. */
+function needsRows(expr: Expr, input: Plan): boolean {
+  const varies = (arg: Expr) => needsRows(arg, input);
+  if (expr.kind === "slot") {
+    return expr.boundTo ? varies(expr.boundTo) : isReadFromRows(expr.slot, input);
+  }
+  if (expr.kind === "and" || expr.kind === "or") return expr.args.every(varies);
+  if (expr.kind === "case" || expr.kind === "coalesce") return varies(expr.args[0]!);
+  if (expr.kind !== "call") return expr.kind === "subquery";
+
+  const unknown = expr.args.filter((arg) => arg.kind !== "const" || arg.value === null);
+  return !taskOf(expr.run) && unknown.every(varies) &&
+    (unknown.length > 0 || expr.volatility === "volatile");
+}
+
+/** The parts of a CASE or COALESCE up to the first test that may rule out the others. */
+function reachedParts({ kind, args }: Expr, input: Plan): readonly Expr[] {
+  const isTest = (index: number) => kind === "coalesce" || (kind === "case" && index % 2 === 0);
+  const last = args.findIndex((arg, i) => isTest(i) && !needsRows(arg, input));
+  return last < 0 ? args : args.slice(0, last + 1);
+}
+
+/** The failing constants in the select list of a query, and in the arguments of its aggregates. */
+export function failingColumns(plan: Plan, context: t.CallContext, isBelowList = false): Expr[] {
+  const input = plan.inputs[0]!;
+  if (
+    plan.kind === "limit" || plan.kind === "with"
+      ? !isBelowList
+      : ["sort", "distinct", "lock", "filter"].includes(plan.kind)
+  ) {
+    return failingColumns(input, context, isBelowList);
+  }
+  if (plan.kind !== (isBelowList ? "aggregate" : "project")) return [];
+
+  const parts = expressionsOf(plan).filter((expr) => contains(expr, isConstantCall))
+    .flatMap((expr) => unfoldedParts([fold(expr, context)], input));
+  return isBelowList ? parts : parts.concat(failingColumns(input, context, true));
+}
+
 /**
  * The constant calls within folded expressions. PostgreSQL computes them while it plans, so they fail even
- * if no row is read. Those that a CASE or a parameter may guard are left to the execution.
+ * if no row is read. Those that a parameter or another constant may guard are left to the execution.
  */
-export function unfoldedParts(exprs: readonly Expr[]): Expr[] {
+export function unfoldedParts(exprs: readonly Expr[], input?: Plan): Expr[] {
   const parts = [];
   for (const expr of exprs) {
-    if (expr.kind === "call" && isConstant(expr)) parts.push(expr);
+    if (isConstantCall(expr)) parts.push(expr);
     else if (expr.type === t.bool && isComputable(expr, "param")) break;
     else if (expr.kind === "call" || expr.kind === "and" || expr.kind === "or") {
-      parts.push(...unfoldedParts(expr.args));
+      parts.push(...unfoldedParts(expr.args, input));
+    } else if (input && expr.kind !== "subquery" && contains(expr, isConstantCall)) {
+      parts.push(...reachedParts(expr, input).flatMap((part) => unfoldedParts([part], input)));
     }
   }
   return parts;

@@ -70,6 +70,13 @@ function isJoinKey(condition: Expr, operands: Plan[], others: Expr[]): boolean {
   });
 }
 
+/** A function or a common table keeps its rows itself, so each loop over them tests them anew. */
+function isTestedAgain(plan: Plan): boolean {
+  if (plan.kind !== "filter" || !plan.conditions.some(isVolatile)) return false;
+  const source = plan.inputs[0]!;
+  return source.kind === "cteScan" || (source.kind === "functions" && !source.inSelectList);
+}
+
 function isAlwaysTrue(condition: Expr): boolean {
   return condition.kind === "const" && condition.value === true;
 }
@@ -157,7 +164,7 @@ export class Optimizer implements Planner {
     const plan = { ...naive, inputs };
     this.estimates.register(plan);
 
-    if ("conditions" in plan) plan.conditions = this.#simplify(plan.conditions);
+    if ("conditions" in plan) plan.conditions = this.#simplify(plan.conditions, plan);
     if (plan.kind === "lock" || plan.kind === "modify") {
       plan.recheck = recheckOf(plan.inputs[0]!, plan.tuple);
     }
@@ -170,13 +177,13 @@ export class Optimizer implements Planner {
   }
 
   /** Folds conditions, splits them at AND, and leaves out those that always hold. */
-  #simplify(conditions: Expr[]): Expr[] {
+  #simplify(conditions: Expr[], plan: Plan): Expr[] {
     const simplified = conditions
       .flatMap((condition) => conjuncts(this.fold(condition)))
       .flatMap(factor)
       .filter((condition) => !isAlwaysTrue(condition));
 
-    if (!simplified.some(isNeverTrue)) this.unfolded.push(...unfoldedParts(simplified));
+    if (!simplified.some(isNeverTrue)) this.unfolded.push(...unfoldedParts(simplified, plan));
     return simplified;
   }
 
@@ -259,6 +266,13 @@ export class Optimizer implements Planner {
   withVolatile(input: Plan, conditions: Expr[]): Plan {
     if (!conditions.some(isVolatile)) return input;
 
+    if (input.kind === "join" && (input.type === "semi" || input.type === "anti")) {
+      return {
+        ...input,
+        inputs: input.inputs.with(0, this.withVolatile(input.inputs[0]!, conditions)),
+      };
+    }
+
     const tested: Expr[] = [];
     let rows = input;
     while (
@@ -303,7 +317,7 @@ export class Optimizer implements Planner {
 
   /** The inner side of a nested loop. */
   #inner({ operand, conditions, equalities }: Access, method: JoinMethod): Plan {
-    if (method === "rescan") {
+    if (method === "rescan" || (method === "materialize" && isTestedAgain(operand.plan))) {
       // The conditions of a join do not spare an operand any of its calls.
       if (isVolatile(operand.plan)) {
         return this.filter(this.#plan(operand.plan, operand.conditions), conditions);
@@ -337,7 +351,10 @@ export class Optimizer implements Planner {
   #leftJoin({ inputs: [left, right], conditions: on }: Join, conditions: Expr[]): Plan {
     const nullable = outputsOf(right!);
     const [after, before] = partition(conditions, (condition) => readsAny(condition, nullable));
-    const [volatile, stable] = partition(on, isVolatile);
+    const [volatile, stable] = partition(
+      on,
+      (condition) => isVolatile(condition) || (readsOnly(condition, []) && isVolatile(right!)),
+    );
 
     const outer = this.#restrict(left!, before);
     const access = Access.of(this, right!, stable);

@@ -18,7 +18,9 @@ export function recheckOf(plan: Plan, tuple: Expr | undefined): Recheck | undefi
   if (plan.kind === "scan" || plan.kind === "union") {
     return plan.slots.at(-1) === tuple.slot ? { slots: plan.slots, plan: SINGLE_ROW } : undefined;
   }
-  const source = plan.kind === "project" ? plan.exprs[plan.slots.indexOf(tuple.slot)] : tuple;
+  const isComputed = plan.kind === "project" &&
+    (!plan.keepsInput || plan.slots.includes(tuple.slot));
+  const source = isComputed ? plan.exprs[plan.slots.indexOf(tuple.slot)] : tuple;
   const [first, second] = plan.inputs.map((input) => recheckOf(input, source));
   const below = first ?? second;
   if (!below || plan.kind === "sort" || plan.kind === "lock" || isSecurityBarrier(plan)) {

@@ -27,7 +27,8 @@ const PLANNER_SETTINGS = [
   ["cursor_tuple_fraction = 1"],
 ];
 
-const RESET = "CLOSE ALL; DEALLOCATE ALL; SELECT setval('counter', 1)";
+const ROW = /^\w+\|\w+$/;
+const RESET = "CLOSE ALL; DEALLOCATE ALL; DELETE FROM log; SELECT setval('counter', 1)";
 const READ_LOG = "DELETE FROM log RETURNING 'write ' || site; " +
   "SELECT 'nextval' FROM counter, generate_series(2, last_value)";
 
@@ -36,8 +37,9 @@ const READ_LOG = "DELETE FROM log RETURNING 'write ' || site; " +
  * - `in range`: each count is between those that its planner settings give.
  * - `fewer stable calls`: in range, but for the calls of a stable function, which may be optimized
  *   away ("Function Volatility Categories" in the manual).
+ * - `other first row`: in range, but a cursor without ORDER BY starts with another row ("Sorting Rows").
  */
-export type Verdict = "same" | "in range" | "fewer stable calls" | "different";
+export type Verdict = "same" | "in range" | "fewer stable calls" | "other first row" | "different";
 
 async function run(client: Client, sql: string): Promise<string[]> {
   const lines = await client.query(sql);
@@ -66,10 +68,20 @@ async function observe(client: Client, sql: string, settings: string[] = []): Pr
   const effects: Effects = new Map();
   for (const line of [...lines, ...stored.filter((line) => /^[a-z]/.test(line))]) {
     // The number only keeps the server from merging equal notifications.
-    const effect = line.replace(/#\d+$/, "").replace("NOTICE 00000 ", "");
+    const effect = line.replace(/#\d+$/, "").replace("NOTICE 00000 ", "").replace(
+      / (?:DETAIL|HINT): .*/,
+      "",
+    );
     effects.set(effect, (effects.get(effect) ?? 0) + 1);
   }
   return effects;
+}
+
+function isUnorderedCursor(sql: string): boolean {
+  const outer = sql.replace(/\([^()]*\)/g, "");
+  return outer === sql
+    ? sql.startsWith("DECLARE") && !sql.includes("ORDER BY")
+    : isUnorderedCursor(outer);
 }
 
 function outOfRange(ours: Effects, plans: Effects[]) {
@@ -94,9 +106,16 @@ export async function compareEffects(
     if (outOfRange(ours, plans).length === 0) return { verdict: "in range" };
   }
 
-  const details = outOfRange(ours, plans)
-    .filter(({ name, count, min }) => !(name.startsWith("stable") && count < min))
+  const rest = outOfRange(ours, plans).filter(({ name, count, min }) =>
+    !(name.startsWith("stable") && count < min)
+  );
+  if (rest.length === 0) return { verdict: "fewer stable calls" };
+  if (isUnorderedCursor(sql) && rest.every(({ name }) => ROW.test(name))) {
+    return { verdict: "other first row" };
+  }
+
+  const details = rest
     .map(({ name, count, min, max }) => `${name}: ${count}, not ${min} to ${max}`)
     .join("; ");
-  return details ? { verdict: "different", details } : { verdict: "fewer stable calls" };
+  return { verdict: "different", details };
 }

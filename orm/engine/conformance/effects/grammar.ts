@@ -116,10 +116,23 @@ const CHANGES = [
   "DELETE FROM {target} t USING {from} @x WHERE t.a = @x.a AND {bool t x}",
 ];
 
+/** Statements whose rows show in which order they drew from a sequence. */
+const NUMBERED = [
+  "SELECT {next}, {int x}, {next} FROM plain @x WHERE {bool x}",
+  "SELECT @x.a, {next} FROM plain @x ORDER BY @x.a DESC {limit}",
+  "SELECT {next}, {set}({site}, {int x}) FROM plain @x",
+  "SELECT {set}({site}, {int x}), {next} FROM plain @x",
+  "SELECT @x.a, (SELECT n FROM nextval('counter') n WHERE {bool x}) FROM plain @x",
+  "SELECT @x.a, sum({next}) OVER (ORDER BY @x.a {frame}) FROM plain @x",
+  "INSERT INTO {target} AS t (b, a) VALUES ({next}, 10 + {next})",
+  "UPDATE {target} t SET b = {next}, a = 10 + nextval('counter') WHERE {bool t} RETURNING {next}",
+];
+
 const MERGE_SOURCE = "(SELECT a, max(b) b FROM {from} @y GROUP BY a) @x";
 
 const STATEMENTS = [
-  ...Array.from({ length: 12 }, () => "{query}"),
+  ...Array.from({ length: 11 }, () => "{query}"),
+  "{numbered}",
   "{change}",
   "{change}",
   "{change} RETURNING {list t}",
@@ -137,6 +150,14 @@ const STATEMENTS = [
 /** The generator itself supplies the kinds `site`, `value` and `column`. */
 export const GRAMMAR: Record<string, Forms> = {
   statement: { simple: [], nested: STATEMENTS },
+  numbered: { simple: NUMBERED },
+  next: {
+    simple: [
+      "nextval('counter')",
+      "(SELECT nextval('counter'))",
+      "{function}({site}, nextval('counter')::int)",
+    ],
+  },
   change: { simple: CHANGES, nested: CHANGES },
   query: { simple: ["SELECT {list x} FROM {from} @x WHERE {bool x}"], nested: QUERIES },
   list: { simple: ["{int} a, {int} b"] },

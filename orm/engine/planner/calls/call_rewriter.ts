@@ -1,9 +1,9 @@
 // A function that writes or draws from a sequence must run as often as in PostgreSQL. These rules
 // rewrite a naive plan to that end; `conformance/effects` compares the result with a real server.
-import { type Expr, rewrite } from "../../plan/expr.ts";
+import { type Expr, junction, rewrite, sameExpr } from "../../plan/expr.ts";
 import { mapExpressions } from "../../plan/map_expressions.ts";
 import { isObservable } from "../../plan/observable.ts";
-import { isVolatile, outputsOf, type Plan } from "../../plan/plan.ts";
+import { isVolatile, outputsOf, type Plan, sort } from "../../plan/plan.ts";
 import type { Of } from "../../syntax/ast.ts";
 import { inlineCommonTables } from "../inlining.ts";
 import type { Planner } from "../planner.ts";
@@ -11,6 +11,8 @@ import { forExistence } from "./existence.ts";
 import { Placement } from "./placement.ts";
 import { withSharedValues } from "./shared_values.ts";
 import { readsAny } from "../conditions.ts";
+import { withoutUnused } from "./unused.ts";
+import { isFixed } from "./equalities.ts";
 
 /** The columns beside a set-returning call are computed once more, in the step that ends the set. */
 function withFinalStep(plan: Of<Plan, "project">): Plan {
@@ -30,6 +32,15 @@ function withMatchesOnly(plan: Of<Plan, "modify">): Plan {
   return { ...plan, inputs: [{ ...input, type: "inner" }] };
 }
 
+/** In a condition, `a OR a` tests `a` once. */
+function withoutRepeats(condition: Expr): Expr {
+  const { kind, args } = condition;
+  if (kind === "and") return junction(kind, args.map(withoutRepeats));
+  return kind === "or" && args.length > 0 && args.every((arm) => sameExpr(arm, args[0]))
+    ? args[0]!
+    : condition;
+}
+
 export class CallRewriter {
   readonly #planner: Planner;
   /** A subquery is rewritten with the query around it, and planned later. */
@@ -39,11 +50,14 @@ export class CallRewriter {
     this.#planner = planner;
   }
 
-  /** Returns a plan without observable calls as it is. */
-  rewrite(plan: Plan): Plan {
+  /** Returns a plan without observable calls as it is. `read` has the outputs in use, if not all are. */
+  rewrite(plan: Plan, read?: number[]): Plan {
     if (this.#finished.has(plan) || !isObservable(plan)) return plan;
 
-    const rewritten = new Placement(this.#planner).place(this.#node(plan), []);
+    // Placing conditions may turn a full join into a left join that nothing needs.
+    const prune = (whole: Plan) =>
+      withoutUnused(this.#planner, whole, new Set(read ?? outputsOf(plan)));
+    const rewritten = prune(new Placement(this.#planner).place(prune(this.#node(plan)), []));
     this.#finished.add(rewritten);
     return rewritten;
   }
@@ -57,19 +71,44 @@ export class CallRewriter {
       { ...shared, inputs },
       (expr) => isObservable(expr) ? this.#expr(this.#planner.fold(expr)) : expr,
     );
-    if (plan.kind === "modify") return withMatchesOnly(plan);
+    if (plan.kind === "sort") {
+      return sort(
+        inputs[0]!,
+        plan.keys.filter(({ expr }) => !isFixed(expr, inputs[0]!)),
+      );
+    }
+    if ("conditions" in plan) return { ...plan, conditions: plan.conditions.map(withoutRepeats) };
+    if (plan.kind === "modify") {
+      const actions = plan.actions.map((action) => ({
+        ...action,
+        when: action.when && withoutRepeats(action.when),
+      }));
+      return withMatchesOnly({ ...plan, actions });
+    }
     return plan.kind === "project" ? withFinalStep(plan) : plan;
   }
 
   /** Each use of a subquery gets a copy, which runs on its own. */
   #expr(expr: Expr): Expr {
     return rewrite(expr, (part) => {
+      if (part.kind === "call" && part.id === "not") return this.#negation(part);
       if (part.kind === "let") return this.#comparison(part);
       if (part.kind !== "subquery") return undefined;
 
-      const plan = this.rewrite(part.mode === "exists" ? forExistence(part.plan) : part.plan);
+      const source = part.mode === "exists" && forExistence(part.plan);
+      const plan = source ? this.rewrite(source, []) : this.rewrite(part.plan);
       return { ...part, plan, args: part.args.map((arg) => this.#expr(arg)) };
     });
+  }
+
+  /** NOT moves below AND and OR, whose operands may then be tested one by one. */
+  #negation(not: Of<Expr, "call">): Expr | undefined {
+    const operand = not.args[0]!;
+    if (operand.kind === "call" && operand.id === "not") return this.#expr(operand.args[0]!);
+    if (operand.kind !== "and" && operand.kind !== "or") return undefined;
+
+    const negated = operand.args.map((arg) => this.#expr({ ...not, args: [arg] }));
+    return junction(operand.kind === "and" ? "or" : "and", negated);
   }
 
   /** The left side of ANY or ALL is computed for each comparison, and so never without a row. */

@@ -35,7 +35,7 @@ function sourceOf(plan: Plan, isBelowList: boolean): Plan | undefined {
   }
 }
 
-/** The query of EXISTS without the select list and the order, which are then never computed. */
-export function forExistence(plan: Plan): Plan {
-  return sourceOf(plan, false) ?? plan;
+/** The query of EXISTS without its select list and order, if it needs neither. */
+export function forExistence(plan: Plan): Plan | undefined {
+  return sourceOf(plan, false);
 }

@@ -1,2 +1,2 @@
 export { CallRewriter } from "./call_rewriter.ts";
-export { inTestOrder } from "./test_order.ts";
+export { costOf, inTestOrder } from "./test_order.ts";

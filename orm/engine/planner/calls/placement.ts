@@ -1,11 +1,13 @@
 // The node at which a condition is tested, where that decides how often a function runs. The rest
 // of the planner leaves volatile conditions and gates where these rules put them.
-import { conjuncts, contains, type Expr, rewrite } from "../../plan/expr.ts";
+import { baseType, conjuncts, constant, contains, type Expr } from "../../plan/expr.ts";
 import { callsVolatile, isObservable } from "../../plan/observable.ts";
 import {
   filter,
   freeSlots,
   gate,
+  isCorrelated,
+  isSecurityBarrier,
   isVolatile,
   join,
   outputsOf,
@@ -15,23 +17,31 @@ import type { Of } from "../../syntax/ast.ts";
 import { partition, readsAny, rejectsNulls } from "../conditions.ts";
 import type { Planner } from "../planner.ts";
 import { passesSelectList, pushThrough } from "../pushdown.ts";
+import { bool } from "../../types/mod.ts";
+import { inlined, isMerged, merged } from "./merging.ts";
+import { withKnownValue, withKnownValues } from "./equalities.ts";
+import { inTestOrder } from "./test_order.ts";
 
 type Join = Of<Plan, "join" | "fullJoin">;
+
+const FALSE = constant(bool, false);
+
+function isFalse(condition: Expr): boolean {
+  return condition.kind === "const" && condition.value !== true;
+}
+
+/** Whether a constant condition leaves a plan without rows. */
+function isEmpty(plan: Plan): boolean {
+  if (plan.kind === "filter" && plan.conditions.some(isFalse)) return true;
+  const passesRows = ["filter", "project", "sort"].includes(plan.kind) || isSecurityBarrier(plan);
+  return passesRows && isEmpty(plan.inputs[0]!);
+}
 
 function subqueryReads(condition: Expr, slots: number[]): boolean {
   return contains(
     condition,
     (part) => part.kind === "subquery" && freeSlots(part.plan).some((slot) => slots.includes(slot)),
   );
-}
-
-/** Whether a subquery only joins and filters, so that it becomes a part of the query around it. */
-export function isMerged(plan: Plan): boolean {
-  const input = plan.inputs[0]!;
-  if (plan.kind === "project") return !plan.exprs.some(isVolatile) && isMerged(input);
-  if (plan.kind === "filter") return isMerged(input);
-  if (plan.kind === "functions") return !plan.inSelectList;
-  return ["scan", "values", "join", "fullJoin", "cteScan"].includes(plan.kind);
 }
 
 /** Whether an outer query's condition is tested before the volatile select list over `input`. */
@@ -64,18 +74,21 @@ export class Placement {
   /** The rows of `plan` that meet the conditions. */
   place(plan: Plan, given: Expr[]): Plan {
     if (plan.kind === "filter") return this.#filter(plan, given);
-    if (plan.kind === "modify" && plan.tuple) this.#targets.push(plan.tuple);
+    if (plan.kind === "modify" && plan.tuple && !plan.merge) this.#targets.push(plan.tuple);
     if (given.length === 0) return this.#push(plan, []);
 
     const outputs = outputsOf(plan);
     const hasCalls = isObservable(plan) || given.some(isObservable);
-    const [constant, varying] = partition(
-      given.flatMap((condition) => conjuncts(this.#planner.fold(condition))),
+    const hasEffects = isVolatile(plan) || given.some(isVolatile);
+    const conditions = this.#split(hasEffects ? withKnownValues(this.#split(given)) : given);
+    const [fixed, varying] = partition(
+      conditions,
       (condition) => hasCalls && !callsVolatile(condition) && !readsAny(condition, outputs),
     );
-    const hasEffects = isVolatile(plan) || varying.some(isVolatile);
+
     const rows = hasEffects ? this.#push(plan, varying) : filter(this.#push(plan, []), varying);
-    return gate(rows, constant);
+    const isNever = conditions.some((test) => isFalse(test) || this.#isImpossible(plan, test));
+    return gate(rows, isNever || isEmpty(rows) ? [FALSE] : inTestOrder(this.#planner, fixed));
   }
 
   #filter(plan: Of<Plan, "filter">, above: Expr[]): Plan {
@@ -83,11 +96,15 @@ export class Placement {
     if (plan.isGate) return gate(this.place(input, above), plan.conditions);
 
     // A view's own condition comes first when it is read, and last when it is changed.
-    const isTarget = this.#targets.some((tuple) => readsAny(tuple, input.slots));
+
     return this.place(
       input,
-      isTarget ? above.concat(plan.conditions) : plan.conditions.concat(above),
+      this.#isTarget(input) ? above.concat(plan.conditions) : plan.conditions.concat(above),
     );
+  }
+
+  #isTarget(scan: Plan): boolean {
+    return this.#targets.some((tuple) => readsAny(tuple, scan.slots));
   }
 
   #push(plan: Plan, conditions: Expr[]): Plan {
@@ -120,40 +137,70 @@ export class Placement {
   #substituted(plan: Plan, lists: Expr[][], condition: Expr): Expr[] {
     const { slots } = plan;
     const opaque = slots.filter((_, i) => lists.some((list) => isVolatile(list[i]!)));
-    if (readsAny(condition, opaque) || subqueryReads(condition, slots)) return [];
+    if (readsAny(condition, opaque)) return [];
 
-    const moved = lists.map((list) =>
-      rewrite(
-        condition,
-        (part) => part.kind === "slot" ? list[slots.indexOf(part.slot)] : undefined,
-      )
-    );
-    const isBlocked = plan.kind === "project" && plan.exprs.some(isVolatile) &&
-      !entersSelectList(plan.inputs[0]!, moved[0]!);
-    return isBlocked ? [] : moved;
+    const moved = lists.map((exprs) => inlined(condition, { slots, exprs }));
+    const isBlocked = plan.kind === "project" && !isMerged(plan) &&
+      (subqueryReads(condition, slots) || !entersSelectList(plan.inputs[0]!, moved[0]!));
+    return isBlocked || moved.some((test) => readsAny(test, slots)) ? [] : moved;
   }
 
-  #join(plan: Join, above: Expr[]): Plan {
-    const [left, right] = plan.inputs as [Plan, Plan];
-    if (plan.kind === "fullJoin" || (above.length === 0 && !isVolatile(plan))) {
-      return filter({ ...plan, inputs: [this.place(left, []), this.place(right, [])] }, above);
+  #join(given: Join, above: Expr[]): Plan {
+    const hasLateralCalls = isCorrelated(given.inputs[1]!) && isObservable(given.inputs[1]!);
+    const hasCalls = above.length > 0 || isVolatile(given) || hasLateralCalls ||
+      given.conditions.some(isObservable);
+    if (given.kind === "fullJoin" || !hasCalls) {
+      return filter(
+        { ...given, inputs: given.inputs.map((input) => this.place(input, [])) },
+        above,
+      );
     }
+
+    const plan = merged(given, (scan) => this.#isTarget(scan));
+    if (plan.kind !== "join") return this.place(plan, above);
     if (plan.type === "inner" && plan.conditions.length > 0) {
       return this.place({ ...plan, conditions: [] }, [...plan.conditions, ...above]);
     }
+    return this.#distributed(plan, above);
+  }
 
-    const [leftSlots, rightSlots] = [outputsOf(left), outputsOf(right)];
-    const [ofLeft, rest] = partition(
-      above,
-      (condition) => readsAny(condition, leftSlots) && !readsAny(condition, rightSlots),
-    );
+  /** Gives each operand of a join the conditions that read it alone. */
+  #distributed(plan: Of<Plan, "join">, above: Expr[]): Plan {
+    const [left, right] = plan.inputs as [Plan, Plan];
+    const readsLeft = (condition: Expr) => readsAny(condition, outputsOf(left));
+    const readsRight = (condition: Expr) => readsAny(condition, outputsOf(right));
+    const [ofLeft, rest] = partition(above, (test) => readsLeft(test) && !readsRight(test));
+
+    const isInner = plan.type === "inner";
+    const on = isInner
+      ? rest
+      : this.#split(plan.conditions).map((test) => withKnownValue(test, ofLeft));
+    const isGate = (test: Expr) =>
+      test.kind === "const" || (!callsVolatile(test) && !isCorrelated(right));
     const [ofRight, conditions] = partition(
-      plan.type === "inner" ? rest : plan.conditions,
-      (condition) =>
-        !readsAny(condition, leftSlots) &&
-        (readsAny(condition, rightSlots) || !callsVolatile(condition)),
+      on,
+      (test) => !readsLeft(test) && (readsRight(test) || isGate(test)),
     );
+
     const inputs = [this.place(left, ofLeft), this.place(right, ofRight)];
-    return filter({ ...plan, inputs, conditions }, plan.type === "inner" ? [] : rest);
+    const joined = filter({ ...plan, inputs, conditions }, isInner ? [] : rest);
+    return inputs.slice(0, isInner ? 2 : 1).some(isEmpty) ? gate(joined, [FALSE]) : joined;
+  }
+
+  #split(conditions: Expr[]): Expr[] {
+    return conditions.flatMap((condition) => conjuncts(this.#planner.fold(condition)));
+  }
+
+  /** Since version 17, IS NULL of a column that is NOT NULL keeps the table from being read. */
+  #isImpossible(plan: Plan, condition: Expr): boolean {
+    const [column] = condition.args;
+    if (plan.kind !== "scan" || condition.kind !== "call" || condition.id !== "IS NULL") {
+      return false;
+    }
+    if (
+      column?.kind !== "slot" || baseType(column.type).fields || this.#planner.backend.version < 17
+    ) return false;
+    const { notNull, notNullTraits } = plan.table.columns[plan.slots.indexOf(column.slot)] ?? {};
+    return notNull === true && !notNullTraits?.notValid && !plan.table.foreign;
   }
 }

@@ -2,19 +2,21 @@
 import { withoutDefaultOrder } from "../../analyzer/collations.ts";
 import { isRowConstructor } from "../../analyzer/operators.ts";
 import { contains, type Expr, rewrite, sameExpr, type Slot, TRUE } from "../../plan/expr.ts";
-import { isObservable } from "../../plan/observable.ts";
+import { callsVolatile, isObservable, precomputed } from "../../plan/observable.ts";
 import {
   type Action,
   type AggregateCall,
   filter,
   gate,
   keyExprs,
+  outputsOf,
   type Plan,
   sort,
   type SortKey,
 } from "../../plan/plan.ts";
 import type { Of } from "../../syntax/ast.ts";
 import type { Planner } from "../planner.ts";
+import { readsAny } from "../conditions.ts";
 
 function storing(slot: Slot, value: Expr, result: Expr): Expr {
   return { kind: "let", type: result.type, slot: slot.slot, args: [value, result] };
@@ -68,23 +70,32 @@ function aggregateInputs(planner: Planner, call: AggregateCall): AggregateCall {
   return { ...call, args, order };
 }
 
-/** Adds the observable keys to the rows of `input`, for a sort and the node above it. */
-function precomputed(planner: Planner, input: Plan, keys: Expr[]) {
-  const exprs = keys.filter(isObservable);
-  const slots = exprs.map(({ type }) => planner.newSlot(type));
-  const rows: Plan = exprs.length === 0 ? input : {
-    kind: "project",
-    inputs: [input],
-    slots: slots.map(({ slot }) => slot),
-    exprs,
-    keepsInput: true,
-  };
-  return { rows, read: (key: Expr): Expr => slots[exprs.indexOf(key)] ?? key };
+/** A key that reads no column is computed for each group, and a sort key of that kind never. */
+function groupKeys(planner: Planner, plan: Of<Plan, "aggregate">): Plan {
+  const input = plan.inputs[0]!;
+  const isIdle = (key: Expr) =>
+    isObservable(key) && !callsVolatile(key) && !readsAny(key, outputsOf(input));
+  const calls = plan.calls.map((call) =>
+    aggregateInputs(planner, { ...call, order: call.order.filter(({ expr }) => !isIdle(expr)) })
+  );
+
+  const exprs = plan.sets.length === 1 ? plan.keys.filter(isIdle) : [];
+  const late = exprs.map((key) => plan.slots[plan.keys.indexOf(key)]!);
+  const keys = plan.keys.map((key) => exprs.includes(key) ? TRUE : key);
+  const slots = plan.slots.map((slot) =>
+    late.includes(slot) ? planner.newSlot(TRUE.type).slot : slot
+  );
+
+  const { rows, read } = precomputed(planner, input, keys);
+  const groups = { ...plan, inputs: [rows], keys: keys.map(read), slots, calls };
+  return exprs.length === 0
+    ? groups
+    : { kind: "project", inputs: [groups], slots: late, exprs, keepsInput: true };
 }
 
 function windowKeys(planner: Planner, plan: Of<Plan, "window">): Plan {
   const keys = keyExprs([...plan.partition, ...plan.order]);
-  if (!keys.some(isObservable)) return plan;
+  if (!keys.some(isObservable) || plan.inputs[0]!.kind !== "sort") return plan;
 
   const unsorted = plan.inputs[0]!.inputs[0]!;
   const { rows, read } = precomputed(planner, unsorted, keys);
@@ -116,11 +127,8 @@ export function withSharedValues(planner: Planner, plan: Plan): Plan {
       return sampleArguments(planner, plan);
     case "window":
       return windowKeys(planner, plan);
-    case "aggregate": {
-      const { rows, read } = precomputed(planner, plan.inputs[0]!, plan.keys);
-      const calls = plan.calls.map((call) => aggregateInputs(planner, call));
-      return { ...plan, inputs: [rows], keys: plan.keys.map(read), calls };
-    }
+    case "aggregate":
+      return groupKeys(planner, plan);
     case "modify": {
       const actions = plan.actions.map((action) => assignments(planner, action));
       const conflict = plan.conflict?.update

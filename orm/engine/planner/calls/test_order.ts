@@ -27,16 +27,18 @@ function surcharge(planner: Planner, expr: Expr): number {
   if (expr.kind === "subquery" && (expr.mode === "all" || isCorrelated(expr.plan))) {
     return ofArgs + planCost(planner, expr.plan);
   }
+  if (expr.kind === "call" && expr.id === "IS DISTINCT") return ofArgs + 1;
   if (expr.kind !== "call" || expr.routine === undefined) return ofArgs;
   return ofArgs + (planner.backend.catalog.get<Routine>(expr.routine).cost ?? ROUTINE_COST) - 1;
 }
 
-function costOf(planner: Planner, expr: Expr): number {
+/** The cost of one evaluation, in operators. */
+export function costOf(planner: Planner, expr: Expr): number {
   return operatorCount([expr]) + surcharge(planner, expr);
 }
 
 /** Whether PostgreSQL's EXPLAIN shows an IN as a join, which follows all filters. */
-export function isJoinedList(condition: Expr): boolean {
+function isJoinedList(condition: Expr): boolean {
   const test = condition.kind === "let" ? condition.args[1]! : condition;
   return test.kind === "subquery" && test.mode === "any" && !callsVolatile(condition) &&
     !readsOnly(test.args[0]!, outputsOf(test.plan));

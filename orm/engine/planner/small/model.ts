@@ -38,6 +38,8 @@ import { lookUp } from "./join_methods.ts";
 import { type JoinContext, JoinSearch } from "./joins.ts";
 import { SmallTable } from "./scans.ts";
 import { combined, isSetOperation } from "./set_operations.ts";
+import { isObservable } from "../../plan/observable.ts";
+import { costOf } from "../calls/mod.ts";
 
 /** The guess for a LIMIT that is a parameter. */
 const USUAL_LIMIT = 10;
@@ -160,7 +162,16 @@ export class Model implements JoinContext {
       const all = [...plan.conditions, ...conditions];
       const [late, early] = partition(all, (one) => hasSubquery(one) || isVolatile(one));
       const stable = late.filter((condition) => !isVolatile(condition));
-      const found = this.candidatesOf(plan.inputs[0]!, early, wanted);
+      const calls = late.filter(isObservable);
+      const testCost = calls.reduce(
+        (sum, test) => sum + OPERATOR_COST * costOf(this.planner, test),
+        0,
+      );
+      const found = this.candidatesOf(plan.inputs[0]!, early, wanted)?.map((input) => ({
+        ...input,
+        total: input.total + testCost * input.rows,
+        rows: wholeRows(input.rows * this.guesses.share(calls)),
+      }));
       return under(found, (input) => this.planner.withVolatile(this.filter(input, stable), all));
     }
 
@@ -316,7 +327,9 @@ export class Model implements JoinContext {
     const mayHash = plan.calls.every((call) => !call.distinct && call.order.length === 0) &&
       lists * this.#groupCount(order, cheapest(inputs)) <= MAX_HASHED_LISTS;
     const hashed = (input: Plan, expectedGroups: number) => ({ ...over(input), expectedGroups });
-    return this.#groups(inputs, order, plan.calls.length, over, mayHash ? hashed : undefined);
+    // A reader that stops early must not cause the calls of later groups.
+    const sorted = (input: Plan) => ({ ...over(input), sorted: isVolatile(plan) });
+    return this.#groups(inputs, order, plan.calls.length, sorted, mayHash ? hashed : undefined);
   }
 
   #deduplicated(plan: Node<"distinct">, pushed: Expr[]): Candidate[] | undefined {

@@ -1,0 +1,52 @@
+// From `a = b` and `a = 1` follows `b = 1`, which spares the other table's rows their calls.
+import { comparisons, type Expr, sameExpr, withoutRelabeling } from "../../plan/expr.ts";
+import { hasOwnOrder } from "../../types/collation.ts";
+import { isVolatile, type Plan, slotsWithin } from "../../plan/plan.ts";
+import { callsVolatile } from "../../plan/observable.ts";
+import { readsAny } from "../conditions.ts";
+import { inlined } from "./merging.ts";
+
+function equalSides(condition: Expr): { left: Expr; right: Expr }[] {
+  return comparisons(condition).filter(({ left, operator }) =>
+    operator === "=" && left.kind === "slot" && !hasOwnOrder(left)
+  );
+}
+
+/** The constant or parameter that one of the conditions says a column equals. */
+function knownValue(column: Expr, conditions: Expr[]): Expr | undefined {
+  return conditions.flatMap(equalSides).find(({ left, right }) =>
+    sameExpr(left, column) && (right.kind === "const" || right.kind === "param")
+  )?.right;
+}
+
+/** Puts the value of a column into an equality, given conditions that hold. */
+export function withKnownValue(condition: Expr, known: Expr[]): Expr {
+  for (const { left } of equalSides(condition)) {
+    const value = knownValue(left, known);
+    if (!value || isVolatile(condition)) continue;
+    const args = condition.args.map((arg) => withoutRelabeling(arg) === left ? value : arg);
+    return { ...condition, args };
+  }
+  return condition;
+}
+
+/** The same for conditions that all hold. */
+export function withKnownValues(given: Expr[]): Expr[] {
+  const conditions = [...given];
+  for (let i = conditions.length - 1; i >= 0; i--) {
+    conditions[i] = withKnownValue(conditions[i]!, conditions.toSpliced(i, 1));
+  }
+  return conditions;
+}
+
+/** Whether an expression has one value for all rows of a plan, so that sorting by it does nothing. */
+export function isFixed(expr: Expr, rows: Plan): boolean {
+  if (callsVolatile(expr)) return false;
+  if (!readsAny(expr, slotsWithin(rows))) return true;
+  if (rows.kind === "project") {
+    const below = inlined(expr, rows);
+    return !readsAny(below, rows.slots) && isFixed(below, rows.inputs[0]!);
+  }
+  return rows.kind === "filter" &&
+    (knownValue(expr, rows.conditions) !== undefined || isFixed(expr, rows.inputs[0]!));
+}
