@@ -92,10 +92,15 @@ function parameter(scope: Scope, number: number, position: number): Expr {
   return { kind: "param", index: number - 1, type: types[number - 1] ?? t.unknown, args: [] };
 }
 
-function caseExpression(scope: Scope, node: Of<Expression, "case">): Expr {
-  const inner = scope.allowed.includes("set-returning")
-    ? scope.in("CASE", ...scope.allowed.filter((one) => one !== "set-returning"))
+/** The scope within a construct that evaluates only some of its arguments. */
+function withoutSets(scope: Scope, construct: string): Scope {
+  return scope.allowed.includes("set-returning")
+    ? scope.in(construct, ...scope.allowed.filter((kind) => kind !== "set-returning"))
     : scope;
+}
+
+function caseExpression(scope: Scope, node: Of<Expression, "case">): Expr {
+  const inner = withoutSets(scope, "CASE");
   const build = (subject?: Expr): Expr => {
     const conditions = node.branches.map(([when]) =>
       subject
@@ -201,26 +206,18 @@ function compareWithQuery(
           node.pos,
         ),
         t.bool,
-        "ANY",
+        mode === "scalar" ? "row comparison" : mode.toUpperCase(),
       );
     }));
 }
 
-/**
- * The other side of `= NULL`, if `transform_null_equals` makes that IS NULL. Stored SQL keeps its
- * first meaning.
- */
-function comparedWithNull(
-  { backend, stored, recording }: Scope,
-  left: Expression,
-  right: Expression,
-): Expression | undefined {
-  const isNull = (side: Expression) => side.kind === "literal" && side.type === "null";
-  if (!isNull(left) && !isNull(right)) return undefined;
-  const isOn = stored ? stored.nullEquals : backend.setting("transform_null_equals") === "on";
-  if (!isOn) return undefined;
-  if (recording) recording.nullEquals = true;
-  return isNull(left) ? right : left;
+/** Whether `transform_null_equals` makes `= NULL` mean IS NULL. Stored SQL keeps its first meaning. */
+function equalsTestsNull({ backend, stored, recording }: Scope): boolean {
+  const isOn = stored
+    ? Boolean(stored.nullEquals)
+    : backend.setting("transform_null_equals") === "on";
+  if (isOn && recording) recording.nullEquals = true;
+  return isOn;
 }
 
 /**
@@ -240,19 +237,28 @@ function hasOwnOperators({ stored }: Scope): boolean {
   return Object.keys(stored?.names ?? {}).some((key) => key.startsWith("operator "));
 }
 
+/** The kind of an operand, as far as it can change the meaning of an operator. */
+function operandForm(node: Expression): string {
+  if (node.kind === "literal") return node.type;
+  return node.kind === "subquery" ? node.mode : node.kind;
+}
+
 function operatorExpression(
   scope: Scope,
-  { operator, args: [first, second], pos }: Of<Expression, "operator">,
+  { operator, args, pos }: Of<Expression, "operator">,
 ): Expr {
-  const tested = operator === "=" && second && comparedWithNull(scope, first!, second);
-  if (tested) return isTest(scope, analyzeExpr(scope, tested), "null", false);
+  const forms = args.map(operandForm);
+  // A query opposite a row yields a row, and so is not an expression by itself.
+  const query = forms[0] === "row" && forms[1] === "scalar" &&
+    args[1] as Of<Expression, "subquery">;
+  const left = analyzeExpr(scope, args[0]!);
+  if (query) return compareWithQuery(scope, left, operator, { ...query, pos }, "scalar");
+  if (!args[1]) return applyOperator(scope, operator, [left], pos);
 
-  const left = analyzeExpr(scope, first!);
-  if (!second) return applyOperator(scope, operator, [left], pos);
-  if (first!.kind === "row" && second.kind === "subquery" && second.mode === "scalar") {
-    return compareWithQuery(scope, left, operator, { ...second, pos }, "scalar");
-  }
-  return binary(scope, operator, left, analyzeExpr(scope, second), pos);
+  const right = analyzeExpr(scope, args[1]);
+  return forms.includes("null") && operator === "=" && equalsTestsNull(scope)
+    ? isTest(scope, forms[0] === "null" ? right : left, "null", false)
+    : binary(scope, operator, left, right, pos);
 }
 
 function cast(scope: Scope, { arg, type: name, pos }: Of<Expression, "cast">): Expr {
@@ -342,8 +348,14 @@ function analyzeNode(scope: Scope, node: Expression): Expr {
       return cast(scope, node);
     case "case":
       return caseExpression(scope, node);
-    case "coalesce":
-      return { kind: "coalesce", ...unify(scope, node.args.map(analyze), "COALESCE") };
+    case "coalesce": {
+      // Earlier releases have stored views with sets in it.
+      const inner = scope.stored ? scope : withoutSets(scope, "COALESCE");
+      return {
+        kind: "coalesce",
+        ...unify(scope, node.args.map((arg) => analyzeExpr(inner, arg)), "COALESCE"),
+      };
+    }
     case "nullif":
       return nullIf(unqualifiedScope(scope, node), node.args.map(analyze), pos);
     case "greatest":

@@ -13,6 +13,7 @@ import {
   type Sequence,
   type Table,
 } from "../catalog/objects.ts";
+import { identityColumns } from "../catalog/publications.ts";
 import { rowFunction } from "../executor/compiler.ts";
 import { tableWriter } from "../executor/table_writer.ts";
 import { constant, type Expr } from "../plan/expr.ts";
@@ -27,7 +28,7 @@ import type { Expression, Of } from "../syntax/ast.ts";
 import { quoteIdentifier } from "../syntax/quote.ts";
 import type { Alteration, ColumnChange } from "../syntax/statement_ast.ts";
 import type { Type } from "../types/mod.ts";
-import { changeColumn, rowsOf, saveObject, skipping } from "./catalog_changes.ts";
+import { changeColumn, requireTypeUsage, rowsOf, saveObject, skipping } from "./catalog_changes.ts";
 import { addConstraints, primaryKeyOf, validateForeignKey } from "./constraints.ts";
 import type { CommandContext } from "./context.ts";
 import { changedColumnOptions } from "./foreign_options.ts";
@@ -103,24 +104,29 @@ export function setKeyStatistics(
   column: string | number,
   target: number,
 ): void {
-  const names = indexColumnNames(backend, index);
-  const at = typeof column === "number" ? column - 1 : names.indexOf(column);
-  if (names[at] === undefined) {
+  const statistics = statisticsTarget(backend, target);
+  const found = indexColumnNames(backend, index).map((name, at) => ({
+    name,
+    number: at + 1,
+    key: index.keys[at],
+  }))
+    .find(({ name, number }) => column === name || column === number);
+
+  if (typeof found?.key?.source === "object") {
+    const keys = index.keys.map((key) => key === found.key ? { ...key, statistics } : key);
+    saveObject(backend, { ...index, keys });
+  } else if (found) {
+    throw new SqlError(
+      "0A000",
+      `cannot alter statistics on ${
+        found.key ? "non-expression" : "included"
+      } column "${found.name}" of index "${index.name}"`,
+      { hint: found.key && "Set the target on the table's column." },
+    );
+  } else {
     const written = typeof column === "number" ? `number ${column}` : `"${column}"`;
     throw new SqlError("42703", `column ${written} of relation "${index.name}" does not exist`);
   }
-
-  const key = index.keys[at];
-  const subject = `column "${names[at]}" of index "${index.name}"`;
-  if (!key) throw new SqlError("0A000", `cannot alter statistics on included ${subject}`);
-  if (typeof key.source === "number") {
-    throw new SqlError("0A000", `cannot alter statistics on non-expression ${subject}`, {
-      hint: "Set the target on the table's column.",
-    });
-  }
-
-  const statistics = statisticsTarget(backend, target);
-  saveObject(backend, { ...index, keys: index.keys.with(at, { ...key, statistics }) });
 }
 
 function isNullConstant(node: Expression): boolean {
@@ -202,6 +208,7 @@ function* changeType(
     clause: "transform expressions",
   });
   const { type, typmod } = scope.type(change.type);
+  requireTypeUsage(backend, [type.oid]);
   const collation = change.collation && checkCollation(backend, change.collation, type);
   checkVirtualType(column, type);
   const problem = `column "${column.name}" cannot be cast automatically to type ${type.sqlName}`;
@@ -326,6 +333,10 @@ function changedAttributes(
       if (!change.notNull && primaryKeyOf(backend, table)?.columns.includes(index)) {
         throw new SqlError("42P16", `column "${column.name}" is in a primary key`);
       }
+      if (
+        !change.notNull && typeof table.replicaIdentity === "number" &&
+        identityColumns(backend.catalog, table)?.includes(index)
+      ) throw new SqlError("42P16", `column "${column.name}" is in index used as replica identity`);
       return {
         notNull: change.notNull,
         notNullTraits: change.notNull && column.notNullTraits

@@ -1,17 +1,20 @@
 // CREATE and ALTER PUBLICATION.
 import { condition } from "../analyzer/coercion.ts";
 import { SYSTEM_COLUMNS } from "../analyzer/system_columns.ts";
+import { userCollation } from "../catalog/collations.ts";
 import { withDescendants } from "../catalog/inheritance.ts";
 import { columnIndex } from "../catalog/names.ts";
 import {
   type CatalogObject,
   FIRST_USER_OID,
+  PG_CATALOG,
   type Publication,
   type PublicationMember,
   type Table,
 } from "../catalog/objects.ts";
 import { isPublishable } from "../catalog/publications.ts";
 import { contains, type Expr } from "../plan/expr.ts";
+import { firstRepeat } from "../refusals.ts";
 import { SqlError } from "../sql_error.ts";
 import { isOn } from "../state/settings.ts";
 import type { Of } from "../syntax/ast.ts";
@@ -65,31 +68,48 @@ export function withPublicationOptions(
   };
 }
 
+/** The columns that replication does not carry, each with its kind. */
+function unpublishableColumns({ columns }: Table, version: number): Map<string, string> {
+  const computed = columns.filter(({ dropped, generated, virtual }) =>
+    !dropped && (version < 18 ? generated : virtual)
+  );
+  return new Map([
+    ...computed.map(({ name, virtual }) =>
+      [name, virtual ? "virtual generated" : "generated"] as const
+    ),
+    ...Array.from(SYSTEM_COLUMNS.keys(), (name) => [name, "system"] as const),
+  ]);
+}
+
 function listedColumns({ version }: CommandContext, table: Table, names: string[]): number[] {
-  return names.map((name, i) => {
-    const refusal = (kind: string) =>
-      new SqlError("42P10", `cannot use ${kind} column "${name}" in publication column list`);
-    if (SYSTEM_COLUMNS.has(name)) throw refusal("system");
-    const index = columnIndex(table, name);
-    const { generated, virtual } = table.columns[index]!;
-    if (virtual) throw refusal("virtual generated");
-    if (generated && version < 18) throw refusal("generated");
-    if (names.indexOf(name) < i) {
-      throw new SqlError("42710", `duplicate column "${name}" in publication column list`);
+  const repeated = firstRepeat(names);
+  if (repeated) {
+    throw new SqlError("42710", `duplicate column "${repeated}" in publication column list`);
+  }
+
+  for (const [name, kind] of unpublishableColumns(table, version)) {
+    if (names.includes(name)) {
+      throw new SqlError("42P10", `cannot use ${kind} column "${name}" in publication column list`);
     }
-    return index;
-  }).sort((a, b) => a - b);
+  }
+  return names.map((name) => columnIndex(table, name)).sort((a, b) => a - b);
 }
 
 /** A filter must give the same answer for a row whoever asks, and whatever is defined later. */
-function checkFilter(filter: Expr): void {
+function checkFilter({ catalog }: CommandContext, filter: Expr): void {
   const isUnsafe = (one: Expr) =>
     one.kind === "call" && (one.volatility ?? one.routine) !== undefined;
-  const detail =
-    contains(filter, ({ type }) => type.oid >= FIRST_USER_OID || Boolean(type.extension))
-      ? "A row filter can use only built-in types."
-      : contains(filter, isUnsafe) &&
-        "A row filter can call only built-in functions that are immutable.";
+  const detail = contains(
+      filter,
+      ({ type }) =>
+        type.oid >= FIRST_USER_OID ||
+        Boolean(
+          type.extension ?? (type.collation && userCollation(catalog, type.collation.name)),
+        ),
+    )
+    ? "A row filter can use only built-in types and collations."
+    : contains(filter, isUnsafe) &&
+      "A row filter can call only built-in functions that are immutable.";
   if (detail) throw new SqlError("0A000", "invalid publication WHERE expression", { detail });
 }
 
@@ -103,7 +123,7 @@ function tableContent(
   const [scope, stored] = where
     ? rowScope(backend, table, where.sql, "publication WHERE expression")
     : [];
-  if (scope) checkFilter(condition(scope, where!.node, "PUBLICATION WHERE"));
+  if (scope) checkFilter(backend, condition(scope, where!.node, "PUBLICATION WHERE"));
   return {
     target: table.oid,
     targetColumns: columns && listedColumns(backend, table, columns),
@@ -211,6 +231,11 @@ function contentsOf(backend: CommandContext, node: Published): Content[] {
     const target = node.schema === undefined ? names.explicitPath[0] : names.schema(node.schema);
     if (target === undefined) {
       throw new SqlError("3F000", "no schema has been selected for CURRENT_SCHEMA");
+    }
+    if (target === PG_CATALOG) {
+      throw new SqlError("22023", 'cannot add schema "pg_catalog" to publication', {
+        detail: "The system's tables are not replicated.",
+      });
     }
     return [{ target }];
   }

@@ -5,7 +5,6 @@ import { analyzeExpr } from "../analyzer/expressions.ts";
 import { requireImmutable } from "../analyzer/immutability.ts";
 import { isPolymorphic } from "../analyzer/overloads.ts";
 import { definitionScope, recordingScope, rootScope, storedExpr } from "../analyzer/stored.ts";
-import { aclClassOf } from "../catalog/acl.ts";
 import type { Catalog } from "../catalog/catalog.ts";
 import type { CatalogContext } from "../catalog/context.ts";
 import { mentioning } from "../catalog/mentions.ts";
@@ -40,7 +39,13 @@ import type {
 import { sourcedExpression } from "../syntax/table_elements.ts";
 import { builtinType } from "../syntax/type_names.ts";
 import * as t from "../types/mod.ts";
-import { generateName, placeRelation, rowsOf, saveObject } from "./catalog_changes.ts";
+import {
+  generateName,
+  placeRelation,
+  requireTypeUsage,
+  rowsOf,
+  saveObject,
+} from "./catalog_changes.ts";
 import { addConstraints, rowScope, saveIndex } from "./constraints.ts";
 import type { CommandContext } from "./context.ts";
 import { NewRows } from "./new_rows.ts";
@@ -211,10 +216,7 @@ export function bareColumn(
   const serial = written.array ? undefined : SERIALS.get(written.name);
   const { type, typmod } = rootScope(backend).type(serial ? builtinType(serial) : written);
   const collationKey = collation && checkCollation(backend, collation, type);
-  const definition = backend.catalog.typeOwner(type.oid);
-  if (definition && aclClassOf(definition) === "type") {
-    backend.names.rights.require(definition, "usage");
-  }
+  requireTypeUsage(backend, [type.oid]);
   checkToastable(type, { compression });
   return {
     name,
@@ -264,23 +266,28 @@ export function storeGeneration(
 ): StoredSql {
   const [scope, stored] = rowScope(backend, table, sql, "column generation expression");
   const expr = analyzeExpr(scope, node);
-  const nested = freeReferences(expr).find(({ origin }) => table.columns[origin![1]]!.generated);
-  if (nested) {
+  const column = table.columns[index]!;
+
+  // The result must suit the column.
+  const field = backend.catalog.field(column);
+  checkVirtualType(column, backend.catalog.type(column.type));
+  coerceToColumn(scope, expr, field, "default expression");
+
+  // It must follow from the row's written values alone.
+  requireImmutable(backend, expr, "generation expression is not immutable");
+  if (column.virtual) checkVirtualExpression(expr);
+  for (const { origin, name, pos: position } of freeReferences(expr)) {
+    if (!table.columns[origin![1]]!.generated) continue;
     throw new SqlError(
       "42P17",
-      `cannot use generated column "${nested.name}" in column generation expression`,
+      `cannot use generated column "${name}" in column generation expression`,
       {
-        position: nested.pos,
+        position,
         detail:
           "Repeat the other column's expression here: one generated column cannot read another.",
       },
     );
   }
-  requireImmutable(backend, expr, "generation expression is not immutable");
-  const column = table.columns[index]!;
-  checkVirtualType(column, backend.catalog.type(column.type));
-  if (column.virtual) checkVirtualExpression(expr);
-  coerceToColumn(scope, expr, backend.catalog.field(column), "default expression");
   return stored;
 }
 
