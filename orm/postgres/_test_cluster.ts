@@ -109,7 +109,7 @@ rm -rf "$2"
 `;
 
 /** Where the server's programs are: `GROUNDWORK_POSTGRES_BIN`, the newest of Debian's folders, or PATH. */
-function findPrograms(): string | undefined {
+export function findPrograms(): string | undefined {
   const chosen = setting("GROUNDWORK_POSTGRES_BIN");
   if (chosen) return chosen;
   const candidates: string[] = [];

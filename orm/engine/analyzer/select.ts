@@ -336,8 +336,8 @@ export function analyzeSelect(
     (node.tracksRows && !scope.level.hasGrouping && !mergingClause(scope, node)
       ? scope.entries
       : [])
-      .flatMap(({ table, presence }) =>
-        table?.kind === "table" && presence
+      .flatMap(({ table, presence, nullable }) =>
+        table?.kind === "table" && presence && (!nullable || node.locking)
           ? { table, index: targets.add(rowIdOf({ table, expr: presence })) }
           : []
       );
@@ -374,7 +374,8 @@ export function analyzeSelect(
       : input;
   if (postpones) {
     const first = targets.items.filter((item, i) =>
-      (distinct ? sorted.includes(i) : !isLate(item, i)) && (sortsSets || !readsSet(item))
+      (sorted.includes(i) || !(callsVolatile(item.expr) || contains(item.expr, isCostly))) &&
+      (sortsSets || !readsSet(item))
     );
     const { rows: unsorted, read } = precomputed(
       scope,

@@ -35,6 +35,8 @@ export class Compiler extends CodeBuilder {
   readonly usage = new Map<Plan, Usage>();
   /** The plan of each subquery, and a function that emits its evaluation. */
   readonly subqueries = new Map<Expr, { plan: Plan; emit(): Code }>();
+  /** For the set-returning calls of a select list, the volatile columns before and after them. */
+  readonly besideSets: Map<Plan, { before: Code; after: Code }> = new Map();
   /** Whether the loops, rows and time of each node are counted. */
   counts = false;
   /** Whether the code is that of a generator. */

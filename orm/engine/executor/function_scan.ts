@@ -1,4 +1,4 @@
-import type { Plan, SetCall } from "../plan/plan.ts";
+import { isVolatile, type Plan, type SetCall } from "../plan/plan.ts";
 import { type Task, taskOf } from "../state/wait.ts";
 import { SqlError } from "../sql_error.ts";
 import type { Of } from "../syntax/ast.ts";
@@ -9,7 +9,9 @@ import type { Compiler, Operator } from "./compiler.ts";
 import type { RemainingRows, RoutineBody } from "./context.ts";
 import type { Execution } from "./execution.ts";
 import type { Row } from "../plan/rows.ts";
-import { isObservable, isObservableSet } from "../plan/observable.ts";
+import { isDomainCheck, isObservable, isObservableSet } from "../plan/observable.ts";
+import { partition, readsAny } from "../planner/conditions.ts";
+import { contains } from "../plan/expr.ts";
 
 function outputRow({ expand }: SetCall, value: Value): Row {
   if (!expand || value === null) return [value];
@@ -89,12 +91,36 @@ function compileCall(c: Compiler, plan: Of<Plan, "functions">, call: SetCall) {
 /** Steps through set-returning functions side by side, for each input row. */
 export function functionScan(c: Compiler, plan: Of<Plan, "functions">): Operator {
   const calls = plan.calls.map((call) => compileCall(c, plan, call));
-  const atEnd = plan.atEnd?.length ? `${c.row(plan.atEnd)};` : "";
+  const { before = "", after = "" } = c.besideSets.get(plan) ?? {};
   const ordinality = c.fill(plan.slots[0]!);
   return nested(c, c.plan(plan.inputs[0]!), {
-    open: `${calls.map(({ start }) => start).join("")} ${ordinality} = 0;`,
+    open: `${before} ${calls.map(({ start }) => start).join("")} ${ordinality} = 0;`,
     next: (end) =>
-      `if (${calls.map(({ isDone }) => isDone).join(" & ")}) { ${atEnd} ${end} }
-      ${ordinality}++; ${c.tick()} ${calls.map(({ load }) => load).join("")}`,
+      `${before && `if (${ordinality} > 0) { ${before} }`}
+      if (${calls.map(({ isDone }) => isDone).join(" & ")}) { ${after} ${end} }
+      ${ordinality}++; ${c.tick()} ${calls.map(({ load }) => load).join("")} ${after}`,
   });
+}
+
+/**
+ * Leaves the volatile columns of a select list to the set-returning calls beside them, and returns
+ * their slots. They are computed in each step, even in the one that finds the end of the sets.
+ */
+export function computeBesideSets(
+  c: Compiler,
+  { inputs, slots, exprs }: Of<Plan, "project">,
+): number[] {
+  const sets = inputs[0]!;
+  if (sets.kind !== "functions" || !sets.inSelectList) return [];
+  if (exprs.some((expr) => expr.kind !== "slot" && readsAny(expr, sets.slots))) return [];
+
+  const first = exprs.findIndex((expr) => readsAny(expr, sets.slots));
+  const columns = [...exprs.keys()].filter((i) =>
+    isVolatile(exprs[i]!) || contains(exprs[i]!, isDomainCheck)
+  );
+  const [before, after] = partition(columns, (i) => i < first).map((some) =>
+    some.map((i) => `${c.fill(slots[i]!)} = ${c.expr(exprs[i]!)};`).join("")
+  );
+  c.besideSets.set(sets, { before: before!, after: after! });
+  return columns.map((i) => slots[i]!);
 }

@@ -8,7 +8,7 @@ import type { Value } from "../types/mod.ts";
 import { aggregate } from "./aggregate.ts";
 import { filtered, followedBy, spoolScan } from "./combinators.ts";
 import type { Compiler, Operator } from "./compiler.ts";
-import { functionScan } from "./function_scan.ts";
+import { computeBesideSets, functionScan } from "./function_scan.ts";
 import { distinctRows, keepingFirst, sortedGroups } from "./grouping.ts";
 import { inGroupOrder } from "./hash_order.ts";
 import { fullJoin, hashLookup, mergeJoin, nestedLoop } from "./joins.ts";
@@ -69,9 +69,14 @@ function filter(c: Compiler, { inputs: [input], conditions }: Of<Plan, "filter">
   return filtered(c.plan(input!), test);
 }
 
-function project(c: Compiler, { inputs, slots, exprs }: Of<Plan, "project">): Operator {
+function project(c: Compiler, plan: Of<Plan, "project">): Operator {
+  const { inputs, slots, exprs } = plan;
+  const computed = computeBesideSets(c, plan);
   exprs.forEach((expr, i) => !c.isRead(slots[i]!) && isVolatile(expr) && c.read(slots[i]!));
-  const compute = c.assign(slots, (i) => c.expr(exprs[i]!));
+  const compute = c.assign(
+    slots,
+    (i) => computed.includes(slots[i]!) ? c.read(slots[i]!) : c.expr(exprs[i]!),
+  );
   return followedBy(c.plan(inputs[0]!), compute);
 }
 

@@ -2,9 +2,9 @@ import type { Relation } from "../analyzer/relations.ts";
 import { fieldsOf } from "../analyzer/rows.ts";
 import type { Analysis, Scope } from "../analyzer/scope.ts";
 import { contains, type Expr } from "../plan/expr.ts";
-import type { Plan } from "../plan/plan.ts";
+import { expressionsOf, type Plan } from "../plan/plan.ts";
 import type { Row, RowStream } from "../plan/rows.ts";
-import { evaluate, failingColumns } from "../planner/folding.ts";
+import { evaluate, listNodesOf, unfoldedParts } from "../planner/folding.ts";
 import { findsOneRow } from "../planner/indexes.ts";
 import { type Task, taskOf } from "../state/wait.ts";
 import { Compiler } from "./compiler.ts";
@@ -12,6 +12,7 @@ import type { ExecutorContext } from "./context.ts";
 import type { Execution } from "./execution.ts";
 import { QueryRun } from "./query_run.ts";
 import type { ResultField } from "./result.ts";
+import { mapExpressions } from "../plan/map_expressions.ts";
 
 const SINGLE_ROW_KINDS = new Set(["project", "filter", "values", "modify", "lock", "limit"]);
 
@@ -71,10 +72,10 @@ export class CompiledQuery {
     const c = this.compiler = new Compiler(scope);
     c.counts = counted;
     this.plan = c.optimizer.optimize(plan);
-    if (this.plan.kind === "project") {
-      this.plan.exprs = this.plan.exprs.map((expr) => c.optimizer.fold(expr));
+    for (const node of listNodesOf(this.plan)) {
+      Object.assign(node, mapExpressions(node, (expr) => c.optimizer.fold(expr)));
+      c.optimizer.unfolded.push(...unfoldedParts(expressionsOf(node), node.inputs[0]));
     }
-    c.optimizer.unfolded.push(...failingColumns(plan, c.backend));
 
     const parts = counted ? undefined : formulaOf(this.plan, exprs);
     if (parts) {

@@ -1,7 +1,7 @@
 import type { Expr } from "./expr.ts";
 import type { Action, Plan, SortKey } from "./plan.ts";
 
-/** Copies a node of a naive plan, and replaces the expressions that it computes for each row. */
+/** Copies a node, and replaces the expressions that it computes for each row. */
 export function mapExpressions(plan: Plan, map: (expr: Expr) => Expr): Plan {
   const mapKey = (key: SortKey) => ({ ...key, expr: map(key.expr) });
   const mapCall = <Call extends { args: Expr[]; filter?: Expr | undefined }>(call: Call) => (

@@ -9,11 +9,16 @@ export function callsVolatile(expr: Expr): boolean {
   return contains(expr, (part) => part.kind === "call" && part.volatility === "volatile");
 }
 
+/** Whether it is a cast to a user's domain, whose checks may call anything. */
+export function isDomainCheck(expr: Expr): boolean {
+  return expr.kind === "call" && expr.cast !== undefined && expr.type.base !== undefined &&
+    expr.type.oid >= FIRST_USER_OID;
+}
+
 function isObservablePart(expr: Expr): boolean {
   if (expr.kind === "subquery") return isObservable(expr.plan);
   if (expr.kind !== "call") return false;
-  // The checks of a domain may call anything.
-  if (expr.cast && expr.type.base && expr.type.oid >= FIRST_USER_OID) return true;
+  if (isDomainCheck(expr)) return true;
   return expr.volatility === "volatile" ||
     (expr.volatility === "stable" && expr.routine !== undefined);
 }

@@ -156,8 +156,8 @@ export type Plan =
     // One slot for each column, then one for the tuple.
     | { kind: "scan"; table: Table; order?: ScanOrder | undefined } & ScanPath
     | { kind: "values"; rows: Expr[][] }
-    // The first slot is the ordinality. `atEnd` is computed, for its effects, after each set.
-    | { kind: "functions"; calls: SetCall[]; inSelectList?: boolean; atEnd?: Expr[] }
+    // The first slot is the ordinality.
+    | { kind: "functions"; calls: SetCall[]; inSelectList?: boolean }
     // A gate tests its conditions once, before it opens its input.
     | { kind: "filter"; conditions: Expr[]; isGate?: boolean }
     | { kind: "project"; exprs: Expr[]; keepsInput?: boolean }

@@ -1,5 +1,5 @@
 // The rule that computes constant expressions while planning.
-import { expressionsOf, isPartitionScan, isVolatile, type Plan } from "../plan/plan.ts";
+import { isPartitionScan, isVolatile, type Plan } from "../plan/plan.ts";
 import { taskOf } from "../state/wait.ts";
 import { SqlError } from "../sql_error.ts";
 import type { Of } from "../syntax/ast.ts";
@@ -166,21 +166,15 @@ function reachedParts({ kind, args }: Expr, input: Plan): readonly Expr[] {
   return last < 0 ? args : args.slice(0, last + 1);
 }
 
-/** The failing constants in the select list of a query, and in the arguments of its aggregates. */
-export function failingColumns(plan: Plan, context: t.CallContext, isBelowList = false): Expr[] {
-  const input = plan.inputs[0]!;
-  if (
-    plan.kind === "limit" || plan.kind === "with"
-      ? !isBelowList
-      : ["sort", "distinct", "lock", "filter"].includes(plan.kind)
-  ) {
-    return failingColumns(input, context, isBelowList);
-  }
-  if (plan.kind !== (isBelowList ? "aggregate" : "project")) return [];
+/** The nodes of a query's own select list and aggregates. */
+export function listNodesOf(plan: Plan): Plan[] {
+  let list = plan;
+  while (["with", "limit", "lock", "distinct", "sort"].includes(list.kind)) list = list.inputs[0]!;
+  if (list.kind !== "project") return [];
 
-  const parts = expressionsOf(plan).filter((expr) => contains(expr, isConstantCall))
-    .flatMap((expr) => unfoldedParts([fold(expr, context)], input));
-  return isBelowList ? parts : parts.concat(failingColumns(input, context, true));
+  let source = list.inputs[0]!;
+  while (source.kind === "filter" || source.kind === "sort") source = source.inputs[0]!;
+  return source.kind === "aggregate" ? [list, source] : [list];
 }
 
 /**

@@ -77,6 +77,12 @@ function isTestedAgain(plan: Plan): boolean {
   return source.kind === "cteScan" || (source.kind === "functions" && !source.inSelectList);
 }
 
+function isSingleRow(plan: Plan): boolean {
+  return plan.kind === "filter"
+    ? isSingleRow(plan.inputs[0]!)
+    : plan.kind === "scan" && findsOneRow(plan);
+}
+
 function isAlwaysTrue(condition: Expr): boolean {
   return condition.kind === "const" && condition.value === true;
 }
@@ -283,7 +289,7 @@ export class Optimizer implements Planner {
       rows = rows.inputs[0]!;
     }
     const tests = conditions.filter((test) => isVolatile(test) || tested.includes(test));
-    return filter(rows, inTestOrder(this, tests));
+    return filter(rows, inTestOrder(this, tests, rows));
   }
 
   /** Like `#plan` for conditions that may be volatile or read the rows of an outer query. */
@@ -386,7 +392,10 @@ export class Optimizer implements Planner {
 
     let plan: Plan | undefined;
     for (const step of steps) {
-      const { access, method } = step;
+      const { access } = step;
+      // An operand that is read once in each run of a subquery makes its calls in each run.
+      const isReadOnce = !plan || isSingleRow(plan);
+      const method = isReadOnce && isVolatile(access.operand.plan) ? "rescan" : step.method;
       const joined = plan ? this.#join("inner", plan, access, method) : this.#inner(access, method);
       plan = this.filter(joined, costlyByStep.get(step) ?? []);
     }

@@ -1,7 +1,16 @@
 // The rule that moves conditions towards the scans.
 import { taskOf } from "../state/wait.ts";
 import { partition, readsAny } from "./conditions.ts";
-import { comparisons, type Expr, hasSubquery, rewrite, sameExpr, TRUE } from "../plan/expr.ts";
+import {
+  comparisons,
+  type Expr,
+  familyOf,
+  hasSubquery,
+  isNativelyOrdered,
+  rewrite,
+  sameExpr,
+  TRUE,
+} from "../plan/expr.ts";
 import { isSecurityBarrier, isVolatile, keyExprs, outputsOf, type Plan } from "../plan/plan.ts";
 
 /** The conditions that stay above a node, and those for each of its inputs. */
@@ -21,11 +30,21 @@ function substituting({ slots }: Plan, exprs: Expr[][], conditions: Expr[]): Spl
   return { kept, pushed: exprs.map((list) => moved.map((one) => inline(one, list))) };
 }
 
+function isPlainValue({ kind }: Expr): boolean {
+  return kind === "slot" || kind === "const" || kind === "param";
+}
+
 /** Whether a condition can reveal nothing about the rows that it is tried on, not even by an error. */
 export function isLeakproof(condition: Expr): boolean {
   if (condition.kind !== "call") return false;
   if (condition.id === "IS NULL" || condition.id === "IS NOT NULL") {
     return condition.args[0]!.kind === "slot";
+  }
+  if (condition.id === "IS DISTINCT") {
+    return condition.args.every((arg) =>
+      isPlainValue(arg) && !arg.type.base && isNativelyOrdered(arg.type) &&
+      familyOf(arg.type) === familyOf(condition.args[0]!.type)
+    );
   }
   if (condition.id === "not") return isLeakproof(condition.args[0]!);
 
@@ -33,7 +52,7 @@ export function isLeakproof(condition: Expr): boolean {
     condition.operator === "<>" ? { ...condition, operator: "=" } : condition,
   );
   return found !== undefined && !taskOf(condition.run) &&
-    [found.left, found.right].every(({ kind }) => ["slot", "const", "param"].includes(kind));
+    [found.left, found.right].every(isPlainValue);
 }
 
 /** For a node that treats each group of equal `keys` alone: a condition on the keys removes whole groups. */
@@ -50,6 +69,7 @@ function byGroup(plan: Plan, keys: Expr[], conditions: Expr[]): Split {
 
 /** Whether a condition gets past the nodes that belong to the select list over `input`, if any. */
 export function passesSelectList(input: Plan, condition: Expr): boolean {
+  if (input.kind === "window" && !readsAny(condition, outputsOf(input))) return false;
   const isOfList = input.kind === "window" || input.kind === "distinct" ||
     (input.kind === "functions" && input.inSelectList);
   return !isOfList || (!isVolatile(condition) && pushThrough(input, [condition]).kept.length === 0);
@@ -61,7 +81,10 @@ export function pushThrough(plan: Plan, conditions: Expr[]): Split {
   if (conditions.length === 0) return nothing;
   switch (plan.kind) {
     case "project": {
-      if (!plan.exprs.some(isVolatile)) return substituting(plan, [plan.exprs], conditions);
+      const hasCalls = plan.inputs[0]!.kind === "window"
+        ? isVolatile(plan)
+        : plan.exprs.some(isVolatile);
+      if (!hasCalls) return substituting(plan, [plan.exprs], conditions);
       const [moved, kept] = partition(conditions, (condition) => {
         const [below] = substituting(plan, [plan.exprs], [condition]).pushed[0]!;
         return below !== undefined && passesSelectList(plan.inputs[0]!, below);

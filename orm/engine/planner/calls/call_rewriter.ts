@@ -1,6 +1,6 @@
 // A function that writes or draws from a sequence must run as often as in PostgreSQL. These rules
 // rewrite a naive plan to that end; `conformance/effects` compares the result with a real server.
-import { type Expr, junction, rewrite, sameExpr } from "../../plan/expr.ts";
+import { type Expr, hasSubquery, junction, rewrite, sameExpr } from "../../plan/expr.ts";
 import { mapExpressions } from "../../plan/map_expressions.ts";
 import { isObservable } from "../../plan/observable.ts";
 import { isVolatile, outputsOf, type Plan, sort } from "../../plan/plan.ts";
@@ -13,15 +13,7 @@ import { withSharedValues } from "./shared_values.ts";
 import { readsAny } from "../conditions.ts";
 import { withoutUnused } from "./unused.ts";
 import { isFixed } from "./equalities.ts";
-
-/** The columns beside a set-returning call are computed once more, in the step that ends the set. */
-function withFinalStep(plan: Of<Plan, "project">): Plan {
-  const sets = plan.inputs[0]!;
-  if (sets.kind !== "functions" || !sets.inSelectList) return plan;
-
-  const isNested = plan.exprs.some((expr) => expr.kind !== "slot" && readsAny(expr, sets.slots));
-  return isNested ? plan : { ...plan, inputs: [{ ...sets, atEnd: plan.exprs.filter(isVolatile) }] };
-}
+import { withOuterTests } from "./semi_joins.ts";
 
 /** MERGE needs no outer join if it does nothing for an unmatched row of its source. */
 function withMatchesOnly(plan: Of<Plan, "modify">): Plan {
@@ -65,7 +57,10 @@ export class CallRewriter {
   #node(given: Plan): Plan {
     if (this.#finished.has(given)) return given;
 
-    const shared = withSharedValues(this.#planner, inlineCommonTables(given));
+    const shared = withSharedValues(
+      this.#planner,
+      this.#withJoinedLists(inlineCommonTables(given)),
+    );
     const inputs = shared.inputs.map((input) => this.#node(input));
     const plan = mapExpressions(
       { ...shared, inputs },
@@ -85,7 +80,19 @@ export class CallRewriter {
       }));
       return withMatchesOnly({ ...plan, actions });
     }
-    return plan.kind === "project" ? withFinalStep(plan) : plan;
+    return plan;
+  }
+
+  #withJoinedLists(plan: Plan): Plan {
+    if (
+      (plan.kind !== "filter" && plan.kind !== "join") || !plan.conditions.some(hasSubquery) ||
+      !isVolatile(plan)
+    ) return plan;
+    const { version } = this.#planner.backend;
+    return {
+      ...plan,
+      conditions: plan.conditions.flatMap((test) => withOuterTests(test, plan, version)),
+    };
   }
 
   /** Each use of a subquery gets a copy, which runs on its own. */

@@ -50,3 +50,21 @@ export function isFixed(expr: Expr, rows: Plan): boolean {
   return rows.kind === "filter" &&
     (knownValue(expr, rows.conditions) !== undefined || isFixed(expr, rows.inputs[0]!));
 }
+
+/** Two columns among `slots` that equal the same column of another table equal each other. */
+export function withLocalEqualities(conditions: Expr[], slots: number[]): Expr[] {
+  const links = conditions.map((condition) =>
+    equalSides(condition).find(({ left, right }) =>
+      right.kind === "slot" && readsAny(right, slots) && !readsAny(left, slots)
+    )
+  );
+  return conditions.map((condition, i) => {
+    const other = links[i]?.left;
+    const first = other && links.slice(0, i).find((link) => sameExpr(link?.left, other));
+    if (!first) return condition;
+    return {
+      ...condition,
+      args: condition.args.map((arg) => withoutRelabeling(arg) === other ? first.right : arg),
+    };
+  });
+}

@@ -19,8 +19,7 @@ import type { Planner } from "../planner.ts";
 import { passesSelectList, pushThrough } from "../pushdown.ts";
 import { bool } from "../../types/mod.ts";
 import { inlined, isMerged, merged } from "./merging.ts";
-import { withKnownValue, withKnownValues } from "./equalities.ts";
-import { inTestOrder } from "./test_order.ts";
+import { withKnownValue, withKnownValues, withLocalEqualities } from "./equalities.ts";
 
 type Join = Of<Plan, "join" | "fullJoin">;
 
@@ -79,16 +78,21 @@ export class Placement {
 
     const outputs = outputsOf(plan);
     const hasCalls = isObservable(plan) || given.some(isObservable);
-    const hasEffects = isVolatile(plan) || given.some(isVolatile);
+    const hasEffects = isVolatile(plan) ||
+      given.some((test) =>
+        isVolatile(test) || (test.kind === "subquery" && test.args.some(isObservable))
+      );
     const conditions = this.#split(hasEffects ? withKnownValues(this.#split(given)) : given);
     const [fixed, varying] = partition(
       conditions,
-      (condition) => hasCalls && !callsVolatile(condition) && !readsAny(condition, outputs),
+      (condition) =>
+        hasCalls && !(hasEffects && isMerged(plan)) && !callsVolatile(condition) &&
+        !readsAny(condition, outputs),
     );
 
     const rows = hasEffects ? this.#push(plan, varying) : filter(this.#push(plan, []), varying);
     const isNever = conditions.some((test) => isFalse(test) || this.#isImpossible(plan, test));
-    return gate(rows, isNever || isEmpty(rows) ? [FALSE] : inTestOrder(this.#planner, fixed));
+    return gate(rows, isNever || isEmpty(rows) ? [FALSE] : fixed);
   }
 
   #filter(plan: Of<Plan, "filter">, above: Expr[]): Plan {
@@ -161,7 +165,7 @@ export class Placement {
     if (plan.type === "inner" && plan.conditions.length > 0) {
       return this.place({ ...plan, conditions: [] }, [...plan.conditions, ...above]);
     }
-    return this.#distributed(plan, above);
+    return this.#distributed(plan, plan.inputs.map(outputsOf).reduce(withLocalEqualities, above));
   }
 
   /** Gives each operand of a join the conditions that read it alone. */
@@ -183,7 +187,8 @@ export class Placement {
     );
 
     const inputs = [this.place(left, ofLeft), this.place(right, ofRight)];
-    const joined = filter({ ...plan, inputs, conditions }, isInner ? [] : rest);
+    const [after, during] = isInner ? partition(conditions, isVolatile) : [rest, conditions];
+    const joined = filter({ ...plan, inputs, conditions: during }, after);
     return inputs.slice(0, isInner ? 2 : 1).some(isEmpty) ? gate(joined, [FALSE]) : joined;
   }
 

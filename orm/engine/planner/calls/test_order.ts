@@ -2,7 +2,13 @@
 import type { Routine } from "../../catalog/objects.ts";
 import { comparisons, type Expr } from "../../plan/expr.ts";
 import { callsVolatile } from "../../plan/observable.ts";
-import { expressionsOf, isCorrelated, outputsOf, type Plan } from "../../plan/plan.ts";
+import {
+  expressionsOf,
+  isCorrelated,
+  isSecurityBarrier,
+  outputsOf,
+  type Plan,
+} from "../../plan/plan.ts";
 import { readsOnly } from "../conditions.ts";
 import type { Planner } from "../planner.ts";
 import { operatorCount } from "../small/guesses.ts";
@@ -28,6 +34,9 @@ function surcharge(planner: Planner, expr: Expr): number {
     return ofArgs + planCost(planner, expr.plan);
   }
   if (expr.kind === "call" && expr.id === "IS DISTINCT") return ofArgs + 1;
+  if (expr.kind === "call" && / A(?:NY|LL)$/.test(expr.id)) {
+    return ofArgs + operatorCount(expr.args);
+  }
   if (expr.kind !== "call" || expr.routine === undefined) return ofArgs;
   return ofArgs + (planner.backend.catalog.get<Routine>(expr.routine).cost ?? ROUTINE_COST) - 1;
 }
@@ -44,14 +53,23 @@ function isJoinedList(condition: Expr): boolean {
     !readsOnly(test.args[0]!, outputsOf(test.plan));
 }
 
-/** Sorts conditions by cost. Among equals, equalities without a volatile call come last. */
-export function inTestOrder(planner: Planner, conditions: Expr[]): Expr[] {
+function hasPolicies(rows: Plan): boolean {
+  if (rows.kind === "scan") return Boolean(rows.table.rowSecurity);
+  return (rows.kind === "filter" || isSecurityBarrier(rows)) && hasPolicies(rows.inputs[0]!);
+}
+
+/**
+ * Sorts conditions by cost. Among equals, equalities without a volatile call come last, unless the
+ * `rows` are under policies.
+ */
+export function inTestOrder(planner: Planner, conditions: Expr[], rows?: Plan): Expr[] {
   if (conditions.length < 2) return conditions;
 
   const ranked = conditions.map((condition) => ({
     condition,
     cost: isJoinedList(condition) ? Number.MAX_VALUE : costOf(planner, condition),
-    isLate: comparisons(condition)[0]?.operator === "=" && !callsVolatile(condition),
+    isLate: comparisons(condition)[0]?.operator === "=" && !callsVolatile(condition) &&
+      !(rows && hasPolicies(rows)),
   }));
   ranked.sort((a, b) => a.cost - b.cost || Number(a.isLate) - Number(b.isLate));
   return ranked.map(({ condition }) => condition);

@@ -6,6 +6,7 @@ import { freeSlots } from "../../plan/plan.ts";
 import * as t from "../../types/mod.ts";
 import { partition } from "../conditions.ts";
 import { wholeRows } from "./candidates.ts";
+import { callsVolatile } from "../../plan/observable.ts";
 
 export const TABLE_PAGES = 10;
 const DEFAULT_DISTINCT = 200;
@@ -143,7 +144,7 @@ export class Guesses {
       );
     return conditions.reduce((product, one, i) => {
       // A condition without columns, such as a query builder's `1 = $1`, keeps all rows or needs no plan.
-      if (freeSlots(one).length === 0) return product;
+      if (freeSlots(one).length === 0 && !callsVolatile(one)) return product;
 
       // A column's bounds on one side count once, and those on both sides make a narrow range.
       const earlier = earlierBounds(i);

@@ -445,7 +445,8 @@ export class JoinSearch {
         : [];
     }
 
-    const mayMerge = hasKeys && !pairing.keys.some((key) => search.values.classOf(key).constant);
+    const mayMerge = hasKeys && (pairing.type !== "full" || pairing.rest.length === 0) &&
+      !pairing.keys.some((key) => search.values.classOf(key).constant);
     const lookups = mayLoop && mayMerge && !isBound ? this.#lookups(pairing, inner) : [];
     const isIndexed = this.#tableIn(inner) !== undefined;
     const misses = lookups.length > 0 ? this.#cacheMisses(pairing, outer) : 1;
