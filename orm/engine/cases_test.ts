@@ -34,7 +34,7 @@ function variantsOf(file: string): string[] {
   if (file.startsWith("additions.")) return [String(versionOf(file) - 1)];
   if (file === "changed_functions") return ["16", "17", LATEST];
 
-  const latest = file === "feed_decoderbufs" ? [] : [LATEST];
+  const latest = file === "feed_decoderbufs" || file === "effects.17" ? [] : [LATEST];
   if (setting("GROUNDWORK_RECORD")) return latest;
   if (IS_SOAK) return [...latest, PAGES];
   return [...SENSITIVE.test(file) ? latest : [], ...PAGED.test(file) ? [PAGES] : []];

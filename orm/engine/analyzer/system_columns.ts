@@ -7,6 +7,7 @@ import type { RowVersion } from "../state/transaction.ts";
 import type { Tuple } from "../storage/versions.ts";
 import * as t from "../types/mod.ts";
 import type { AnalyzerContext } from "./context.ts";
+import type { Watched } from "./privileges.ts";
 import type { RangeEntry, Scope } from "./scope.ts";
 
 /** The `ctid` (4294967295,0), which PostgreSQL shows for a row that has not been stored. */
@@ -168,6 +169,7 @@ export function systemColumn(
   const { type } = SYSTEM_COLUMNS.get(name)!;
   const written = { id: name, print: () => name };
   if (presence) {
+    (presence as Watched).onRead?.();
     const needsCheck = entry.inserted && table.partitionKey && (type === t.xid || type === t.cid);
     const run = (tuple: Tuple) => {
       const home = homeOf(table, tuple);

@@ -143,13 +143,17 @@ export class WriteTarget {
     const watched = this.table.rowSecurity
       ? slots.map((slot) => watch(slot, () => this.#isRead = true))
       : slots;
-    return rowEntry(this.scope, this.#named, this.#path.over(watched).columns, name, presence);
+    const tuple = presence && this.table.rowSecurity
+      ? watch(presence, () => this.#isRead = true)
+      : presence;
+    return rowEntry(this.scope, this.#named, this.#path.over(watched).columns, name, tuple);
   }
 
   /** The rows of a scan that the statement can change. It must have been analyzed in full. */
   restrict(scan: Plan, slots: Slot[], tuple: Expr | undefined): Plan {
     const { kind } = this.statement;
-    const commands = kind === "merge" ? ["select" as const] : this.#commands(kind);
+    const reads = this.#isRead ? ["select" as const] : [];
+    const commands = kind === "merge" ? reads : this.#commands(kind);
     return this.#path.over(slots).layers.reduce(
       (plan, { view, conditions }) =>
         hasOption(view, "security_barrier")

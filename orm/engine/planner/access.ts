@@ -59,6 +59,13 @@ export function lookupCost(planner: Planner, plan: Plan, conditions: Expr[]): nu
   return total / (readsOne ? plan.inputs.length : 1) || Infinity;
 }
 
+/** Whether a join may look up rows in an operand. Volatile conditions then see only those rows. */
+export function takesJoinConditions(plan: Plan): boolean {
+  const passesRows = plan.kind === "filter" || plan.kind === "join" ||
+    (plan.kind === "project" && !plan.exprs.some(isVolatile));
+  return passesRows ? plan.inputs.every(takesJoinConditions) : !isVolatile(plan);
+}
+
 /** The cost of reading all that is under a naive plan. */
 function scanCost(planner: Planner, plan: Plan): number {
   return plan.inputs.reduce((sum, input) => sum + scanCost(planner, input), 0) ||
@@ -104,7 +111,7 @@ export class Access {
     this.matches = operand.rows * planner.estimates.selectivity(conditions);
     this.equalities = hashKeys(conditions, operand.outputs);
     // Only a table is rescanned whole: other plans may be costly or have effects.
-    const lookup = conditions.length === 0 || isVolatile(plan)
+    const lookup = conditions.length === 0 || !takesJoinConditions(plan)
       ? Infinity
       : lookupCost(planner, plan, [...conditions, ...operand.conditions]);
     this.#rescanCost = plan.kind === "scan" || operand.isCorrelated

@@ -18,7 +18,7 @@ import { PLANNER_SWITCHES, type PlannerSwitch } from "../state/planner_settings.
 import type { Of } from "../syntax/ast.ts";
 import { memoize } from "../types/memoize.ts";
 import * as t from "../types/mod.ts";
-import { Access, type JoinMethod, lookupCost } from "./access.ts";
+import { Access, type JoinMethod, lookupCost, takesJoinConditions } from "./access.ts";
 import { factor, hashKeys, partition, readsAny, readsOnly, rejectsNulls } from "./conditions.ts";
 import type { PlannerContext } from "./context.ts";
 import { asSemiJoin, joinLists } from "./decorrelation.ts";
@@ -324,8 +324,10 @@ export class Optimizer implements Planner {
   /** The inner side of a nested loop. */
   #inner({ operand, conditions, equalities }: Access, method: JoinMethod): Plan {
     if (method === "rescan" || (method === "materialize" && isTestedAgain(operand.plan))) {
-      // The conditions of a join do not spare an operand any of its calls.
-      if (isVolatile(operand.plan)) {
+      // Without an index, the conditions of a join do not spare an operand any of its calls.
+      const isLookup = () =>
+        takesJoinConditions(operand.plan) && lookupCost(this, operand.plan, conditions) < Infinity;
+      if (isVolatile(operand.plan) && !isLookup()) {
         return this.filter(this.#plan(operand.plan, operand.conditions), conditions);
       }
       return this.#plan(operand.plan, [...operand.conditions, ...conditions]);

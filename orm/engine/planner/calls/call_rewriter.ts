@@ -3,7 +3,7 @@
 import { type Expr, hasSubquery, junction, rewrite, sameExpr } from "../../plan/expr.ts";
 import { mapExpressions } from "../../plan/map_expressions.ts";
 import { isObservable } from "../../plan/observable.ts";
-import { isVolatile, outputsOf, type Plan, sort } from "../../plan/plan.ts";
+import { expressionsOf, isVolatile, outputsOf, type Plan, sort } from "../../plan/plan.ts";
 import type { Of } from "../../syntax/ast.ts";
 import { inlineCommonTables } from "../inlining.ts";
 import type { Planner } from "../planner.ts";
@@ -33,6 +33,19 @@ function withoutRepeats(condition: Expr): Expr {
     : condition;
 }
 
+/** An INSERT of given values, whose defaults are all that it calls, needs none of the rules. */
+function isPlainInsert(plan: Plan): boolean {
+  const input = plan.inputs[0]!;
+  if (plan.kind === "project") return isPlainInsert(input) && !plan.exprs.some(isObservable);
+  if (plan.kind !== "modify" || input.kind !== "values" || plan.conflict?.update) return false;
+
+  const isPlain = (expr: Expr): boolean =>
+    expr.args.length === 0 ||
+    (expr.kind === "call" && expr.args.length === 1 && isPlain(expr.args[0]!)) ||
+    !isObservable(expr);
+  return expressionsOf(plan).every(isPlain) && input.rows.every((row) => row.every(isPlain));
+}
+
 export class CallRewriter {
   readonly #planner: Planner;
   /** A subquery is rewritten with the query around it, and planned later. */
@@ -44,7 +57,7 @@ export class CallRewriter {
 
   /** Returns a plan without observable calls as it is. `read` has the outputs in use, if not all are. */
   rewrite(plan: Plan, read?: number[]): Plan {
-    if (this.#finished.has(plan) || !isObservable(plan)) return plan;
+    if (this.#finished.has(plan) || isPlainInsert(plan) || !isObservable(plan)) return plan;
 
     // Placing conditions may turn a full join into a left join that nothing needs.
     const prune = (whole: Plan) =>

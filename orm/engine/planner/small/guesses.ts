@@ -220,6 +220,7 @@ export class Guesses {
     switch (condition.id) {
       case "=":
         return equal();
+      case "IS DISTINCT":
       case "<>":
         return 1 - equal();
       case "= ANY":
