@@ -27,7 +27,7 @@ import { copyFrom, copyTo } from "./copy/statements.ts";
 import { declareCursor, fetch } from "./cursors.ts";
 import { runDefinition } from "./definitions.ts";
 import { dropObjects } from "./drop.ts";
-import { explain, explainFields } from "./explain.ts";
+import { explain, explainFields, explainPrepared } from "./explain.ts";
 import { maintain } from "./maintenance.ts";
 import { findPrepared, storePrepared } from "./prepared_statements.ts";
 import { inBody } from "./routines/routines.ts";
@@ -108,9 +108,9 @@ function* execute(
   params: Row,
 ): Task<Result> {
   const args = yield* bindArguments(scope, node, params);
-  if (!node.explain) return yield* findPrepared(scope.backend, node.name).execute(args);
-  const [inner, query] = preparedQuery(scope, node.name);
-  return yield* explain(inner, { kind: "explain", options: node.explain, query }, args);
+  const prepared = findPrepared(scope.backend, node.name);
+  if (!node.explain) return yield* prepared.execute(args);
+  return yield* explainPrepared(scope.backend, prepared, node.explain, args);
 }
 
 function* define(
@@ -221,13 +221,7 @@ export function describeUtility(
     case "explain":
       return explainFields(statement);
     case "execute":
-      if (statement.explain) {
-        return explainFields({
-          kind: "explain",
-          options: statement.explain,
-          query: preparedQuery(scope, statement.name)[1],
-        });
-      }
+      if (statement.explain) return explainFields({ options: statement.explain });
       return findPrepared(backend, statement.name).describe();
     case "fetch":
       return statement.move ? undefined : backend.cursors.get(statement.name)?.fields;

@@ -4,9 +4,14 @@ import { contains, type Expr, type Slot } from "./expr.ts";
 import { expressionsOf, type Plan, type SetCall } from "./plan.ts";
 import { FIRST_USER_OID } from "../catalog/objects.ts";
 
-/** Whether an expression has a volatile call outside the plans of its subqueries. */
+/** Whether an expression may make a volatile call outside the plans of its subqueries. */
 export function callsVolatile(expr: Expr): boolean {
-  return contains(expr, (part) => part.kind === "call" && part.volatility === "volatile");
+  if (expr.kind === "call" && expr.volatility === "volatile") return true;
+  for (const arg of expr.args) {
+    if (callsVolatile(arg)) return true;
+    if (expr.kind === "coalesce" && arg.kind === "const" && arg.value !== null) break;
+  }
+  return false;
 }
 
 /** Whether it is a cast to a user's domain, whose checks may call anything. */

@@ -4,6 +4,7 @@
 import { conjuncts, constant, contains, type Expr, hasSubquery } from "../plan/expr.ts";
 import {
   filter,
+  freeSlots,
   gate,
   isCorrelated,
   isPartitionScan,
@@ -35,6 +36,7 @@ import { recheckOf } from "./recheck.ts";
 import { planAsPostgres, planCatalogsAsPostgres, scanAsPostgres } from "./small/mod.ts";
 import { isObservable } from "../plan/observable.ts";
 import { CallRewriter, inTestOrder } from "./calls/mod.ts";
+import { withLateColumns } from "./late_columns.ts";
 
 type Join = Of<Plan, "join">;
 
@@ -103,11 +105,25 @@ function bestStepFor(condition: Expr, steps: readonly JoinStep[]): JoinStep {
   return candidates.reduce((best, step) => step.rows < best.rows ? step : best);
 }
 
+/**
+ * Whether a lateral function is joined by keys to a function that does not supply its arguments. One hash
+ * table then serves all rows of that other function.
+ */
+function pairsFunctions(previous: JoinStep | undefined, { access }: JoinStep): boolean {
+  const { operand, equalities } = access;
+  const other = previous?.access.operand;
+  return other?.plan.kind === "functions" && operand.plan.kind === "functions" &&
+    operand.isCorrelated &&
+    equalities.keys.length > 0 &&
+    !freeSlots(operand.plan).some((slot) => other.outputs.includes(slot));
+}
+
 export class Optimizer implements Planner {
   readonly estimates: Estimates;
   /** The constant expressions that folding has left, since they fail. */
   readonly unfolded: Expr[] = [];
   needsValues = false;
+  isKept = true;
   readonly #calls = new CallRewriter(this);
   #switches: Map<PlannerSwitch, boolean> | undefined;
   #followsPostgres: boolean | undefined;
@@ -143,7 +159,7 @@ export class Optimizer implements Planner {
 
   optimize(plan: Plan): Plan {
     this.#noteFailingOutputs(plan);
-    const rewritten = this.#rewrite(this.#calls.rewrite(plan));
+    const rewritten = this.#rewrite(this.#calls.rewrite(withLateColumns(plan)));
     return planCatalogsAsPostgres(this, rewritten) ?? this.#plan(rewritten, []);
   }
 
@@ -393,11 +409,14 @@ export class Optimizer implements Planner {
     const costlyByStep = Map.groupBy(costly, (condition) => bestStepFor(condition, steps));
 
     let plan: Plan | undefined;
-    for (const step of steps) {
+    for (const [i, step] of steps.entries()) {
       const { access } = step;
+      const chosen = pairsFunctions(steps[i - 1], step) && this.enabled("hashjoin")
+        ? "hash"
+        : step.method;
       // An operand that is read once in each run of a subquery makes its calls in each run.
       const isReadOnce = !plan || isSingleRow(plan);
-      const method = isReadOnce && isVolatile(access.operand.plan) ? "rescan" : step.method;
+      const method = isReadOnce && isVolatile(access.operand.plan) ? "rescan" : chosen;
       const joined = plan ? this.#join("inner", plan, access, method) : this.#inner(access, method);
       plan = this.filter(joined, costlyByStep.get(step) ?? []);
     }

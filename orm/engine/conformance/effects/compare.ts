@@ -25,6 +25,7 @@ const PLANNER_SETTINGS = [
   ).slice(1),
   ["from_collapse_limit = 1", "join_collapse_limit = 1"],
   ["cursor_tuple_fraction = 1"],
+  ["work_mem = '1GB'"],
 ];
 
 const ROW = /^\w+\|\w+$/;

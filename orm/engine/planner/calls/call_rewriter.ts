@@ -70,9 +70,10 @@ export class CallRewriter {
   #node(given: Plan): Plan {
     if (this.#finished.has(given)) return given;
 
+    const naive = given.kind === "modify" ? withMatchesOnly(given) : inlineCommonTables(given);
     const shared = withSharedValues(
       this.#planner,
-      this.#withJoinedLists(inlineCommonTables(given)),
+      this.#withJoinedLists(naive),
     );
     const inputs = shared.inputs.map((input) => this.#node(input));
     const plan = mapExpressions(
@@ -91,7 +92,7 @@ export class CallRewriter {
         ...action,
         when: action.when && withoutRepeats(action.when),
       }));
-      return withMatchesOnly({ ...plan, actions });
+      return { ...plan, actions };
     }
     return plan;
   }

@@ -61,6 +61,16 @@ function lifted(
       : filter(merged({ ...plan, inputs }, isTarget), moved);
   }
 
+  if (side === 1 && top.kind === "join" && top.type === "inner") {
+    const [moved, kept] = partition(
+      top.conditions,
+      (test) => readsAny(test, outputsOf(inputs[0]!)),
+    );
+    if (moved.length === 0) return undefined;
+    inputs[1] = { ...top, conditions: kept };
+    return { ...plan, inputs, conditions: [...moved, ...plan.conditions] };
+  }
+
   if (top.kind !== "project" || !isMerged(top)) return undefined;
   if (isNullable && !top.exprs.every((expr) => isNullWithout(top.inputs[0]!, expr))) {
     return undefined;

@@ -7,7 +7,10 @@ import { isObservable } from "../../plan/observable.ts";
 
 function outerTestsOfExists(query: Plan, rows: Plan): Expr[] {
   const source = forExistence(query);
-  if (source?.kind !== "filter" || source.conditions.some(isVolatile)) return [];
+  if (
+    source?.kind !== "filter" || source.conditions.some(isVolatile) ||
+    isCorrelated(source.inputs[0]!)
+  ) return [];
   return source.conditions.filter((test) =>
     !isObservable(test) && readsAny(test, outputsOf(rows)) && !readsAny(test, outputsOf(source))
   );

@@ -16,7 +16,7 @@ import {
 } from "../../plan/plan.ts";
 import type { Of } from "../../syntax/ast.ts";
 import type { Planner } from "../planner.ts";
-import { readsAny } from "../conditions.ts";
+import { partition, readsAny } from "../conditions.ts";
 
 function storing(slot: Slot, value: Expr, result: Expr): Expr {
   return { kind: "let", type: result.type, slot: slot.slot, args: [value, result] };
@@ -68,6 +68,33 @@ function aggregateInputs(planner: Planner, call: AggregateCall): AggregateCall {
     return { ...key, expr: read(key.expr) };
   });
   return { ...call, args, order };
+}
+
+/** Groups by a table's primary key alone, if the keys have it. That decides which group comes first. */
+function byPrimaryKey({ backend }: Planner, plan: Of<Plan, "aggregate">): Of<Plan, "aggregate"> {
+  const input = plan.inputs[0]!;
+  const scan = input.kind === "filter" ? input.inputs[0]! : input;
+  if (scan.kind !== "scan" || plan.sets.length > 1) return plan;
+
+  const primary = backend.catalog.children(scan.table.oid, "constraint").find((
+    { type, deferrable },
+  ) => type === "primary" && !deferrable);
+  const columns = plan.keys.map((key) => key.kind === "slot" ? scan.slots.indexOf(key.slot) : -1);
+  if (columns.includes(-1) || !primary?.columns.every((column) => columns.includes(column))) {
+    return plan;
+  }
+
+  const [leading, rest] = partition(
+    [...columns.keys()],
+    (i) => primary.columns.includes(columns[i]!),
+  );
+  const order = [...leading, ...rest];
+  return {
+    ...plan,
+    keys: order.map((i) => plan.keys[i]!),
+    slots: plan.slots.map((_, i) => plan.slots[order[i] ?? i]!),
+    sets: [[...leading.keys()]],
+  };
 }
 
 /** A key that reads no column is computed for each group, and a sort key of that kind never. */
@@ -128,7 +155,7 @@ export function withSharedValues(planner: Planner, plan: Plan): Plan {
     case "window":
       return windowKeys(planner, plan);
     case "aggregate":
-      return groupKeys(planner, plan);
+      return groupKeys(planner, byPrimaryKey(planner, plan));
     case "modify": {
       const actions = plan.actions.map((action) => assignments(planner, action));
       const conflict = plan.conflict?.update
