@@ -302,6 +302,18 @@ function isCostly(expr: Expr): boolean {
     isObservable(expr);
 }
 
+/** Whether an expression is costly, with the columns of plain subqueries that it reads. */
+function isCostlyOver(rows: Plan, expr: Expr): boolean {
+  if (contains(expr, isCostly)) return true;
+  if (rows.kind === "filter" || rows.kind === "join") {
+    return rows.inputs.some((input) => isCostlyOver(input, expr));
+  }
+  if (rows.kind !== "project" || rows.exprs.some(callsVolatile)) return false;
+
+  const columns = freeSlots(expr).flatMap((slot) => rows.exprs[rows.slots.indexOf(slot)] ?? []);
+  return columns.some((column) => isCostlyOver(rows.inputs[0]!, column));
+}
+
 function where(scope: Scope, input: Plan, node: Expression | undefined): Plan {
   return filter(input, conjuncts(node && condition(scope.in("WHERE"), node)));
 }
@@ -374,7 +386,7 @@ export function analyzeSelect(
       : input;
   if (postpones) {
     const first = targets.items.filter((item, i) =>
-      (sorted.includes(i) || !(callsVolatile(item.expr) || contains(item.expr, isCostly))) &&
+      (sorted.includes(i) || !(callsVolatile(item.expr) || isCostlyOver(rows, item.expr))) &&
       (sortsSets || !readsSet(item))
     );
     const { rows: unsorted, read } = precomputed(
