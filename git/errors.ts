@@ -22,7 +22,14 @@ export type GitErrorCode =
   | "io";
 
 /** A finer cause of an error with the code `refused`, for the cases that programs often handle. */
-export type GitErrorReason = "authentication_failed" | "push_rejected" | "nothing_to_commit";
+export type GitErrorReason =
+  | "authentication_failed"
+  | "push_rejected"
+  | "nothing_to_commit"
+  | "conflict"
+  | "exists"
+  | "invalid"
+  | "not_found";
 
 /**
  * Every failure of the module: hostile or damaged data, names that do not resolve, locks that are
@@ -41,6 +48,8 @@ export class GitError extends CodedError {
   readonly code: GitErrorCode;
   /** The finer cause, if there is one. */
   readonly reason: GitErrorReason | undefined;
+  /** The exit code of the command, if a method of `Git` ran one. */
+  readonly exitCode: number | undefined;
   /** Always `GitError`. */
   override readonly name = "GitError";
 
@@ -48,11 +57,20 @@ export class GitError extends CodedError {
   constructor(
     code: GitErrorCode,
     message: string,
-    options?: ErrorOptions & { reason?: GitErrorReason | undefined },
+    options?: ErrorOptions & { reason?: GitErrorReason | undefined; exitCode?: number },
   ) {
     super(message, options);
     this.code = code;
     this.reason = options?.reason;
+    this.exitCode = options?.exitCode;
+  }
+
+  /**
+   * Tells whether this is the error's code or its reason. A cause matches the same word in every
+   * method: an unknown revision is always `not_found`, even where `code` is `refused`.
+   */
+  is(cause: GitErrorCode | GitErrorReason): boolean {
+    return this.code === cause || this.reason === cause;
   }
 }
 

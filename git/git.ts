@@ -3,39 +3,45 @@
  *
  * @module
  */
-import {
-  checkOptions,
-  numeric,
-  type OptionPolicy,
-  type OptionRules,
-  truthy,
-} from "../_internal/options.ts";
 import { Mutex } from "../_internal/sync/mutex.ts";
 import { currentBranch } from "./revision.ts";
 import { type ByteString, decodeText, encodeText, fromByteString, toByteString } from "./_bytes.ts";
-import { absolutePath, directoryName, exists } from "./_files.ts";
+import {
+  absolutePath,
+  directoryName,
+  exists,
+  isDirectory,
+  readTextIfAny,
+  writeFile,
+} from "./_files.ts";
 import { type ProcessOptions, withProcess } from "./_process.ts";
 import { environmentWith } from "./_program.ts";
 import { runCommand } from "./commands/main.ts";
 import { canonicalKey } from "./config.ts";
 import { localZone } from "./date.ts";
-import { reencodeCommit } from "./encoding.ts";
 import { GitError, type GitErrorReason } from "./errors.ts";
 import { unmergedPaths } from "./index_file.ts";
+import {
+  followCommand,
+  type GitLogOptions,
+  listCommits,
+  type LoggedCommit,
+  summaryOf,
+} from "./methods/history.ts";
+import { idOf, literal, nameOf } from "./methods/names.ts";
+import { diffArguments, type GitDiffOptions, textPatch } from "./methods/patch.ts";
+import { storeSetting, textEntries } from "./methods/settings.ts";
+import { checkCall, type ConfigValue, misuse } from "./methods/signatures.ts";
+import { type GitTransferOptions, push, transferOf } from "./methods/transfer.ts";
 import type { ObjectId } from "./objects/hash_algorithm.ts";
-import { readBlob, readCommit } from "./objects/object_store.ts";
-import { parseSignature } from "./objects/objects.ts";
+import { readBlob } from "./objects/object_store.ts";
 import { status, type StatusEntry, type StatusOptions } from "./porcelain.ts";
 import { OTHER_REPOSITORY, Repository } from "./repository.ts";
-import { walkCommits } from "./rev_list.ts";
-import type { Credential } from "./transport/http_transport.ts";
-import { defaultPushRemoteName, defaultRemoteName, readRemote } from "./transport/remote.ts";
-import type { Exchange } from "./verbs/connect.ts";
+import { defaultRemoteName } from "./transport/remote.ts";
 import { configuredTrack, createBranch } from "./verbs/create_branch.ts";
 import { MissingObjects, prefetchChanges, withLazyFetch } from "./verbs/lazy_fetch.ts";
 import { completeCheckout } from "./verbs/lfs.ts";
 import type { Outcome } from "./verbs/nested.ts";
-import { makePathspec, parseRevs } from "./verbs/revisions.ts";
 import { checkSettings, exportSettings } from "./verbs/settings.ts";
 import { add } from "./verbs/add.ts";
 import { Bisect, FOUND } from "./verbs/bisect.ts";
@@ -49,12 +55,11 @@ import {
 } from "./verbs/cherry_pick.ts";
 import { cloneAndCheckOut, leaveRepository } from "./verbs/clone.ts";
 import { makeCommit } from "./verbs/commit.ts";
-import { Context, Exit, type GlobalOptions, refuse } from "./verbs/context.ts";
+import { Context, Exit, type GlobalOptions } from "./verbs/context.ts";
 import { fetchRefs } from "./verbs/fetch.ts";
 import { init } from "./verbs/init.ts";
 import { endMerge, mergeRevisions } from "./verbs/merge.ts";
 import { pull } from "./verbs/pull.ts";
-import { pushRefs } from "./verbs/push.ts";
 import { rebase, resumeRebase } from "./verbs/rebase.ts";
 import { remove } from "./verbs/remove.ts";
 import { reset } from "./verbs/reset.ts";
@@ -66,21 +71,11 @@ import { deleteTags, makeTag } from "./verbs/tag.ts";
 /** Options of {@linkcode Git.open}, {@linkcode Git.init} and {@linkcode Git.clone}. */
 export interface GitOptions {
   /** Settings that win over all files, such as `{ "user.name": "Ada" }`. They are not stored. */
-  config?: Readonly<Record<string, string>>;
+  config?: Readonly<Record<string, ConfigValue>>;
   /** The environment of verbs and hooks. Default: this process's, without `GIT_DIR` and the like. */
   env?: Readonly<Record<string, string>>;
   /** Whether hooks run. Default true. */
   hooks?: boolean;
-}
-
-/** Options of the methods of {@linkcode Git} that talk to a remote. `onProgress` does not count submodules. */
-export interface GitTransferOptions {
-  /** Cancels the transfer. The method then rejects with the signal's reason. */
-  signal?: AbortSignal | undefined;
-  /** Called with the number of objects that have been indexed or sent. */
-  onProgress?: ((done: number, total: number) => void) | undefined;
-  /** Called, in place of credential helpers, when an HTTP remote asks for credentials. */
-  onAuth?: ((url: URL) => Credential | undefined | Promise<Credential | undefined>) | undefined;
 }
 
 /** The result of a verb that can stop at conflicts. */
@@ -89,18 +84,6 @@ export interface Integration {
   head: ObjectId;
   /** The paths to resolve and stage before {@linkcode Git.continue}; empty when it is finished. */
   conflicts: string[];
-}
-
-/** A commit, as text. */
-export interface CommitSummary {
-  /** Its id. */
-  id: ObjectId;
-  /** The ids of its parents. */
-  parents: ObjectId[];
-  /** Its author and author date. */
-  author: { name: string; email: string; date: Date };
-  /** Its whole message. */
-  message: string;
 }
 
 type Verb<T> = (context: Context) => T | Promise<T>;
@@ -112,8 +95,14 @@ function resume(context: Context, step: "continue" | "abort"): number | Promise<
   if (has("MERGE_HEAD")) return endMerge(context, step);
   if (has("CHERRY_PICK_HEAD")) return resumePick(context, "cherry-pick", step);
   if (has("REVERT_HEAD")) return resumePick(context, "revert", step);
-  // A squash merge and a stash leave conflicts without recording an operation.
-  if (step === "abort" && unmergedPaths(context.repo.readIndex()).length > 0) {
+
+  const squashMessage = readTextIfAny(context.gitPath("SQUASH_MSG"));
+  if (step === "continue" && squashMessage !== undefined) {
+    return makeCommit(context, { message: [squashMessage], quiet: true });
+  }
+  // A stash leaves conflicts without recording an operation.
+  const hasConflicts = unmergedPaths(context.repo.readIndex()).length > 0;
+  if (step === "abort" && (hasConflicts || squashMessage !== undefined)) {
     return reset(context, "merge", "HEAD", [], { quiet: true });
   }
   throw new GitError("usage", "no merge, rebase, cherry-pick or revert is in progress");
@@ -135,6 +124,17 @@ async function pick(
   return startPick(context, action, range, options);
 }
 
+/** An option that is false lifts the setting that says the opposite. */
+function fastForwardOf(
+  { fastForwardOnly, noFastForward }: { fastForwardOnly?: boolean; noFastForward?: boolean },
+  configured: ByteString | undefined,
+): "only" | "no" | "allow" | undefined {
+  if (fastForwardOnly) return "only";
+  if (noFastForward) return "no";
+  const option = configured === "only" ? fastForwardOnly : noFastForward;
+  return option === false && configured !== undefined ? "allow" : undefined;
+}
+
 function expectSuccess(code: number): void {
   if (code !== 0) throw new Exit(code);
 }
@@ -145,7 +145,7 @@ function failure({ code, out, err, error }: Outcome, reason?: GitErrorReason): G
   return new GitError(
     cause instanceof GitError ? cause.code : code === 129 ? "usage" : "refused",
     decodeText(err || out).trim() || `failed with exit code ${code}`,
-    { cause, reason: cause instanceof GitError ? cause.reason : reason },
+    { cause, reason: cause instanceof GitError ? cause.reason : reason, exitCode: code },
   );
 }
 
@@ -157,93 +157,10 @@ function outputOf(outcome: Outcome): ByteString {
 /** The commands that read files' contents and change nothing, so that they are safe to repeat. */
 const READERS = new Set(["archive", "blame", "cat-file", "diff", "grep", "log", "show"]);
 
-/** The options that keep the user's settings from changing the format of a patch. */
-const PLAIN_PATCH = [
-  "--binary",
-  "--no-color",
-  "--no-ext-diff",
-  "--no-textconv",
-  "--src-prefix=a/",
-  "--dst-prefix=b/",
-];
-
-const POLICY: OptionPolicy = { error: (message) => new GitError("usage", message) };
-const COUNT = numeric("nonNegative");
-
-/** Checks the options of a method, and turns text into byte strings. */
-function checked<T extends object>(method: string, options: T, rules: NoInfer<OptionRules<T>>): T {
-  return Object.fromEntries(
-    Object.entries(checkOptions(`Git.${method}()`, options, rules, POLICY))
-      .map(([key, value]) => [key, typeof value === "string" ? encodeText(value) : value]),
-  ) as T;
-}
-
-const TRANSFER_RULES = { signal: "signal", onProgress: "function", onAuth: "function" } as const;
-
-/** Connects a program's signal and callbacks to a verb; returns the verb's option `transfer`. */
-function transferOf(
-  context: Context,
-  { signal, onProgress, onAuth }: GitTransferOptions,
-): NonNullable<Exchange["transfer"]> {
-  signal?.throwIfAborted();
-  if (signal !== undefined) context.http.signal = signal;
-  if (onAuth !== undefined) {
-    const ignore = () => Promise.resolve();
-    const fill = async (url: URL) => await onAuth(new URL(url));
-    context.http.credentials = { fill, approve: ignore, reject: ignore };
-  }
-  return { ...signal && { signal }, ...onProgress && { progress: onProgress } };
-}
-
-function checkedDirectory(directory: string): string {
-  if (typeof directory === "string") return directory;
-  throw new GitError("usage", "expected the path of a directory as a string");
-}
-
-/** A name as a byte string. It may not pass for an option of a hook or of `ssh`. */
-function nameOf(text: string): ByteString {
-  if (typeof text !== "string" || /^(-|$)/.test(text)) {
-    throw new GitError("invalid", `'${text}' is not a valid name`);
-  }
-  return encodeText(text);
-}
-
 /** A moment in the form of a signature, in the local time zone. */
 function dateOf(date: Date): ByteString {
-  const seconds = date instanceof Date ? Math.floor(date.getTime() / 1000) : NaN;
-  if (!(seconds >= 0)) throw new GitError("usage", "expected a valid Date since 1970 as the date");
+  const seconds = Math.floor(date.getTime() / 1000);
   return `@${seconds} ${localZone(seconds)}`;
-}
-
-function idOf(context: Context, revision: string): ObjectId {
-  return context.tryRevision(nameOf(revision)) ??
-    refuse("not_found", `unknown revision '${encodeText(revision)}'`);
-}
-
-function summaryOf({ objects }: Repository, id: ObjectId): CommitSummary {
-  const { parents, author, message } = reencodeCommit(readCommit(objects, id), "UTF-8");
-  const { name, email, time } = parseSignature(author);
-  return {
-    id,
-    parents: [...parents],
-    author: { name: decodeText(name), email: decodeText(email), date: new Date(time * 1000) },
-    message: decodeText(message),
-  };
-}
-
-/** Whether the settings decide what a push without refspecs sends to a remote. */
-function settingsChooseRefs({ repo, config }: Context, remote: ByteString): boolean {
-  const { push, mirror } = readRemote(repo, remote);
-  // To push `HEAD` to the repository itself would do nothing and report success.
-  return remote === "." || push.length > 0 || mirror || config.has("push.default") ||
-    config.bool("push.autosetupremote", false);
-}
-
-function literal(paths: readonly string[]): string[] {
-  if (!Array.isArray(paths) || paths.length === 0 || paths.includes("")) {
-    throw new GitError("usage", 'expected an array of paths; ["."] is everything');
-  }
-  return paths.map((path) => `:(literal)${encodeText(path)}`);
 }
 
 /**
@@ -274,16 +191,14 @@ export class Git {
   readonly #settings: GlobalOptions["overrides"];
   readonly #mutex = new Mutex();
 
-  private constructor(directory: string, options: GitOptions) {
-    const rules = { config: "object", env: "object", hooks: "boolean" } as const;
-    const { config, env, hooks } = checkOptions("Git", options, rules, POLICY);
-    this.directory = decodeText(absolutePath(encodeText(checkedDirectory(directory))));
+  private constructor(directory: string, { config, env, hooks }: GitOptions) {
+    this.directory = decodeText(absolutePath(encodeText(directory)));
     this.#env = {
-      ...env ?? environmentWith(OTHER_REPOSITORY),
+      ...env ? Object.fromEntries(textEntries(env)) : environmentWith(OTHER_REPOSITORY),
       GIT_EDITOR: ":",
       GIT_CEILING_DIRECTORIES: directoryName(this.directory),
     };
-    this.#settings = Object.entries({
+    this.#settings = textEntries({
       ...config,
       ...(hooks === false && { "core.hooksPath": "/dev/null" }),
     }).map(([key, value]) => [canonicalKey(encodeText(key)), encodeText(value)]);
@@ -291,20 +206,19 @@ export class Git {
 
   /** Opens the repository at a directory. */
   static async open(directory: string, options: GitOptions = {}): Promise<Git> {
-    Repository.open(checkedDirectory(directory)).close();
-    const git = new Git(directory, options);
+    const git = new Git(directory, checkCall("open", arguments, options));
+    Repository.open(directory).close();
     await git.#call((context) => checkSettings(context, "rev-parse"));
     return git;
   }
 
-  /** Makes a repository. */
+  /** Makes a repository. One that exists keeps its history and its current branch. */
   static async init(
     directory: string,
-    { bare, initialBranch, ...options }: GitOptions & { bare?: boolean; initialBranch?: string } =
-      {},
+    options: GitOptions & { bare?: boolean; initialBranch?: string } = {},
   ): Promise<Git> {
-    checked("init", { bare }, { bare: truthy });
-    const git = new Git(directory, options);
+    const { bare, initialBranch, ...rest } = checkCall("init", arguments, options);
+    const git = new Git(directory, rest);
     await git.#call(
       (context) =>
         init(context, encodeText(git.directory), {
@@ -321,7 +235,7 @@ export class Git {
   static async clone(
     url: string,
     directory: string,
-    { bare, branch, depth, submodules, signal, onProgress, onAuth, ...options }:
+    options:
       & GitOptions
       & GitTransferOptions
       & {
@@ -331,17 +245,14 @@ export class Git {
         submodules?: boolean;
       } = {},
   ): Promise<Git> {
-    const steering = checked("clone", { signal, onProgress, onAuth }, TRANSFER_RULES);
-    checked("clone", { bare, depth, submodules }, {
-      bare: truthy,
-      depth: COUNT,
-      submodules: truthy,
-    });
-    const git = new Git(directory, options);
+    const { bare, branch, depth, submodules, ...rest } = checkCall("clone", arguments, options);
+    const git = new Git(directory, rest);
     const request = {
       bare,
       branch: branch && nameOf(branch),
       depth: depth?.toString(),
+      // A plain copy of a folder's objects has neither a depth nor progress.
+      local: depth !== undefined || rest.onProgress ? false : undefined,
       submodules: submodules ? ["."] : [],
       quiet: true,
     };
@@ -350,7 +261,7 @@ export class Git {
       expectSuccess(
         await cloneAndCheckOut(context, nameOf(url), encodeText(git.directory), {
           ...request,
-          transfer: transferOf(context, steering),
+          transfer: transferOf(context, rest),
         }),
       );
     }, Deno.cwd());
@@ -359,15 +270,18 @@ export class Git {
 
   /** Waits for earlier calls, then runs with this instance's directory, environment and settings. */
   #enter<T>(options: Partial<ProcessOptions>, run: () => Promise<T>): Promise<T> {
-    return this.#mutex.run(() =>
-      withProcess(
+    return this.#mutex.run(() => {
+      if (!isDirectory(encodeText(options.cwd ?? this.directory))) {
+        throw new GitError("not_found", `Cannot use the repository: '${this.directory}' is gone`);
+      }
+      return withProcess(
         { cwd: this.directory, env: this.#env, input: new Uint8Array(), ...options },
         () => {
           exportSettings(this.#settings);
           return run();
         },
-      )
-    );
+      );
+    });
   }
 
   /** Calls a verb in a new context. */
@@ -394,7 +308,8 @@ export class Git {
             context.failureReason,
           );
         }
-        throw error instanceof GitError
+        // An error with an exit code is that of an inner command, and is already text.
+        throw error instanceof GitError && error.exitCode === undefined
           ? failure({ code: 128, out, err: err + error.message, error })
           : error;
       } finally {
@@ -412,11 +327,12 @@ export class Git {
   }
 
   /**
-   * Runs any command, such as `["diff", "--stat"]`, and returns its output as UTF-8 text. Arguments are
-   * not checked. For binary output, use {@linkcode Git.runBytes}.
+   * Runs any command, such as `["diff", "--stat"]`, and returns its output as UTF-8 text. Options are
+   * not filtered. For binary output, use {@linkcode Git.runBytes}.
    */
   async run(args: readonly string[], input = ""): Promise<string> {
-    return decodeText(await this.#output(args, new TextEncoder().encode(input)));
+    checkCall("run", arguments);
+    return decodeText(await this.#output(args, new TextEncoder().encode(input ?? "")));
   }
 
   /** Runs any command, such as `["archive", "HEAD"]`, with bytes as its input and output. */
@@ -424,25 +340,30 @@ export class Git {
     args: readonly string[],
     input: Uint8Array = new Uint8Array(),
   ): Promise<Uint8Array> {
-    if (!(input instanceof Uint8Array)) throw new GitError("usage", "expected bytes as the input");
-    return fromByteString(await this.#output(args, input.slice()));
+    checkCall("runBytes", arguments);
+    return fromByteString(await this.#output(args, new Uint8Array(input)));
   }
 
-  async #output(args: readonly string[], input: Uint8Array): Promise<ByteString> {
-    if (READERS.has(args[0]!)) {
-      return await this.#call(repeatable(async (context) => {
-        const options = { cwd: this.directory, env: environmentWith(), input };
-        const beforeLazyFetch = context.beforeLazyFetch;
-        const outcome = await runCommand(args.map(encodeText), { ...options, beforeLazyFetch });
-        if (outcome.error instanceof MissingObjects) throw outcome.error;
-        return outcome;
-      })).then(outputOf);
-    }
-    const outcome = await this.#enter(
-      { input },
-      () => runCommand(args.map(encodeText), { cwd: this.directory, env: environmentWith() }),
-    );
+  async #output(
+    args: readonly string[],
+    input: Uint8Array = new Uint8Array(),
+  ): Promise<ByteString> {
+    const outcome = READERS.has(args[0]!)
+      ? await this.#call(repeatable((context) => this.#command(args, input, context)))
+      : await this.#enter({}, () => this.#command(args, input));
     return outputOf(outcome);
+  }
+
+  /** Runs a command. With a context, it leaves the missing objects of a partial clone to that. */
+  async #command(args: readonly string[], input: Uint8Array, context?: Context): Promise<Outcome> {
+    const outcome = await runCommand(args.map((word) => encodeText(String(word))), {
+      cwd: this.directory,
+      env: environmentWith(),
+      input,
+      beforeLazyFetch: context?.beforeLazyFetch,
+    });
+    if (outcome.error instanceof MissingObjects) throw outcome.error;
+    return outcome;
   }
 
   #refNames(prefix: string): Promise<string[]> {
@@ -454,45 +375,50 @@ export class Git {
   }
 
   /** The id that a revision means. */
-  resolve(revision: string): Promise<ObjectId> {
-    return this.#call((context) => idOf(context, revision));
+  async resolve(revision: string): Promise<ObjectId> {
+    checkCall("resolve", arguments);
+    return await this.#call((context) => idOf(context, revision));
   }
 
   /** The paths that differ between `HEAD`, the index and the worktree. */
-  status(options: StatusOptions = {}): Promise<StatusEntry[]> {
-    return this.#call(({ repo }) =>
-      status(repo, checked("status", options, { ignored: truthy, signal: "signal" })).map((
+  async status(options: StatusOptions = {}): Promise<StatusEntry[]> {
+    const request = checkCall("status", arguments, options);
+    return await this.#call(({ repo }) =>
+      status(repo, request).map((
         entry,
       ) => ({ ...entry, path: decodeText(entry.path) }))
     );
   }
 
   /** Stages new, changed and deleted files at or below paths; `force` takes ignored ones too. */
-  stage(paths: readonly string[], options: { force?: boolean } = {}): Promise<void> {
-    return this.#perform(
+  async stage(paths: readonly string[], options: { force?: boolean } = {}): Promise<void> {
+    const request = checkCall("stage", arguments, options);
+    return await this.#perform(
       "add",
-      (context) => add(context, literal(paths), checked("stage", options, { force: truthy })),
+      (context) => add(context, literal(paths), request),
     );
   }
 
   /** Makes paths of the index as `HEAD` has them. */
-  unstage(paths: readonly string[]): Promise<void> {
-    return this.#perform(
+  async unstage(paths: readonly string[]): Promise<void> {
+    checkCall("unstage", arguments);
+    return await this.#perform(
       "reset",
       (context) => reset(context, "mixed", "HEAD", literal(paths), { quiet: true }),
     );
   }
 
   /** Removes paths from the index and, unless `cached`, from the worktree; `force` even with changes. */
-  remove(
+  async remove(
     paths: readonly string[],
     options: { cached?: boolean; force?: boolean } = {},
   ): Promise<void> {
-    return this.#perform(
+    const request = checkCall("remove", arguments, options);
+    return await this.#perform(
       "rm",
       (context) =>
         remove(context, literal(paths), {
-          ...checked("remove", options, { cached: truthy, force: truthy }),
+          ...request,
           recursive: true,
         }),
     );
@@ -500,7 +426,8 @@ export class Git {
 
   /** Overwrites files with their content in the index, or in the revision `source`. */
   async restore(paths: readonly string[], options: { source?: string } = {}): Promise<void> {
-    const { source } = checked("restore", options, { source: "string" });
+    const request = checkCall("restore", arguments, options);
+    const source = request.source && encodeText(request.source);
     await this.#perform(
       "restore",
       repeatable((context) => restore(context, literal(paths), { source, worktree: true })),
@@ -511,9 +438,10 @@ export class Git {
    * Commits the index, or with `all` every tracked change. With `paths` it commits only those
    * tracked or staged files, as they are in the worktree, and leaves the rest staged: use that when
    * several callers share a worktree. `author` is `Name <mail>`, and `date` is the author's date.
+   * With `amend`, a message that is `undefined` keeps the old one.
    */
-  commit(
-    message: string,
+  async commit(
+    message: string | undefined,
     options: {
       all?: boolean;
       amend?: boolean;
@@ -524,23 +452,20 @@ export class Git {
       sign?: boolean;
     } = {},
   ): Promise<ObjectId> {
-    return this.#call((context) => {
-      const { sign, date, paths, ...rest } = checked("commit", options, {
-        all: truthy,
-        amend: truthy,
-        allowEmpty: truthy,
-        author: "string",
-        date: "object",
-        paths: "array",
-        sign: truthy,
-      });
+    const request = checkCall("commit", arguments, options);
+    if (message == null && !request.amend) throw misuse("commit", 'only "amend" needs no message');
+
+    return await this.#call((context) => {
+      const { author, sign, date, paths, ...rest } = request;
       checkSettings(context, "commit");
       expectSuccess(
         makeCommit(context, {
           ...rest,
           date: date && dateOf(date),
           gpgSign: sign,
-          message: [encodeText(message)],
+          author: author && encodeText(author),
+          edit: false,
+          message: message == null ? [] : [encodeText(message)],
           quiet: true,
         }, paths && literal(paths)),
       );
@@ -549,51 +474,49 @@ export class Git {
   }
 
   /** The commits of a revision or range, newest first; none for `HEAD` before the first commit. */
-  log(
-    revision = "HEAD",
-    { paths, ...options }: { limit?: number; paths?: readonly string[] } = {},
-  ): Promise<CommitSummary[]> {
-    return this.#call((context) => {
-      const { limit = Infinity } = checked("log", options, { limit: COUNT });
-      if (revision === "HEAD" && context.tryRevision("HEAD") === undefined) return [];
-      const { include, exclude } = parseRevs(context, [nameOf(revision), "--"]);
-      const commitOf = (id: ObjectId) => context.tryCommit(id) ?? [];
-      const found: CommitSummary[] = [];
-      const walk = walkCommits(context.repo.objects, {
-        include: include.flatMap(({ id }) => commitOf(id)),
-        exclude: exclude.flatMap(commitOf),
-        pathspec: paths && makePathspec(context, literal(paths)),
-      });
-      for (const { id } of walk) {
-        if (found.length >= limit) break;
-        found.push(summaryOf(context.repo, id));
-      }
-      return found;
-    });
+  async log(revision?: string, options: GitLogOptions = {}): Promise<LoggedCommit[]> {
+    const request = checkCall("log", arguments, options);
+    const start = revision ?? "HEAD";
+    const command = request.follow ? followCommand(start, request) : undefined;
+
+    return await this.#call(repeatable(async (context) => {
+      if (start === "HEAD" && context.tryRevision("HEAD") === undefined) return [];
+      const ids = command === undefined
+        ? listCommits(context, start, request)
+        : outputOf(await this.#command(command, new Uint8Array(), context)).match(/\w+/g) ?? [];
+      return ids.map((id) => summaryOf(context.repo, id));
+    }));
   }
 
   /**
    * The changes as a patch that `git apply` takes: from the index to the working tree, unless `from` and
-   * `to` name revisions in their place. With `staged`, from `HEAD` or `from` to the index.
+   * `to` name revisions in their place. With `staged`, from `HEAD` or `from` to the index. A file whose
+   * lines are not UTF-8 gets a binary patch.
    *
    * @throws {GitError} With the code `usage` for `to` without `from`, or with `staged`.
    */
-  async diff(
-    options: { from?: string; to?: string; staged?: boolean; paths?: readonly string[] } = {},
-  ): Promise<string> {
-    const rules = { from: "string", to: "string", staged: "boolean", paths: "array" } as const;
-    const { from, to, staged, paths } = checkOptions("Git.diff()", options, rules, POLICY);
-    if (to !== undefined && (from === undefined || staged)) {
-      throw new GitError("usage", "Git.diff() takes to only with from, and without staged");
-    }
-    const revisions = [from, to].filter((name) => name !== undefined).map(nameOf);
-    const names = [...revisions, "--", ...paths ? literal(paths) : []].map(decodeText);
-    return await this.run(["diff", ...PLAIN_PATCH, ...staged ? ["--cached"] : [], ...names]);
+  async diff(options: GitDiffOptions = {}): Promise<string> {
+    const request = checkCall("diff", arguments, options);
+    const args = diffArguments(request);
+    return await this.#call(
+      repeatable((context) =>
+        textPatch(async (flags) =>
+          outputOf(await this.#command(["diff", ...flags, ...args], new Uint8Array(), context))
+        )
+      ),
+    );
+  }
+
+  /** The same as bytes, with a file's lines in its own encoding. */
+  async diffBytes(options: GitDiffOptions = {}): Promise<Uint8Array> {
+    const request = checkCall("diffBytes", arguments, options);
+    return await this.runBytes(["diff", ...diffArguments(request)]);
   }
 
   /** The bytes of a file as a revision stores them. */
-  readFile(revision: string, path: string): Promise<Uint8Array> {
-    return this.#call(
+  async readFile(revision: string, path: string): Promise<Uint8Array> {
+    checkCall("readFile", arguments);
+    return await this.#call(
       repeatable((context) =>
         new Uint8Array(readBlob(context.repo.objects, idOf(context, `${revision}:${path}`)))
       ),
@@ -602,28 +525,32 @@ export class Git {
 
   /** The same as UTF-8 text. */
   async readTextFile(revision: string, path: string): Promise<string> {
+    checkCall("readTextFile", arguments);
     return new TextDecoder().decode(await this.readFile(revision, path));
   }
 
   /** The branch that is checked out; `undefined` when `HEAD` is detached. */
   async currentBranch(): Promise<string | undefined> {
+    checkCall("currentBranch", arguments);
     const name = await this.#call(({ repo }) => currentBranch(repo));
     return name && decodeText(name);
   }
 
   /** The names of the local branches. */
-  branches(): Promise<string[]> {
-    return this.#refNames("refs/heads/");
+  async branches(): Promise<string[]> {
+    checkCall("branches", arguments);
+    return await this.#refNames("refs/heads/");
   }
 
   /** Makes a branch at `start` (default `HEAD`), or deletes it. */
-  branch(
+  async branch(
     name: string,
-    { start, ...options }: { start?: string; delete?: boolean; force?: boolean } = {},
+    options: { start?: string; delete?: boolean; force?: boolean } = {},
   ): Promise<void> {
-    return this.#perform("branch", (context) => {
-      const { force = false } = checked("branch", options, { delete: truthy, force: truthy });
-      if (options.delete) return deleteBranches(context, [nameOf(name)], { force });
+    const request = checkCall("branch", arguments, options);
+    return await this.#perform("branch", (context) => {
+      const { force = false, start } = request;
+      if (request.delete) return deleteBranches(context, [nameOf(name)], { force });
       createBranch(context, nameOf(name), nameOf(start ?? "HEAD"), {
         force,
         reflog: false,
@@ -635,47 +562,45 @@ export class Git {
   }
 
   /** The names of the tags. */
-  tags(): Promise<string[]> {
-    return this.#refNames("refs/tags/");
+  async tags(): Promise<string[]> {
+    checkCall("tags", arguments);
+    return await this.#refNames("refs/tags/");
   }
 
   /** Makes a tag at `target` (default `HEAD`), an annotated one with `message`; or deletes it. */
-  tag(
+  async tag(
     name: string,
-    { target, ...options }: {
+    options: {
       target?: string;
       message?: string;
       delete?: boolean;
       force?: boolean;
     } = {},
   ): Promise<void> {
-    return this.#perform("tag", (context) => {
-      const { message, force } = checked("tag", options, {
-        message: "string",
-        delete: truthy,
-        force: truthy,
-      });
-      if (options.delete) return deleteTags(context, [nameOf(name)]);
+    const request = checkCall("tag", arguments, options);
+    return await this.#perform("tag", (context) => {
+      const { message, force, target } = request;
+      if (request.delete) return deleteTags(context, [nameOf(name)]);
       return makeTag(context, nameOf(name), nameOf(target ?? "HEAD"), {
         force,
-        message: message === undefined ? [] : [message],
+        message: message === undefined ? [] : [encodeText(message)],
       });
     });
   }
 
   /** Switches to a branch or commit. A branch that only a remote has is made from there. */
-  checkout(
+  async checkout(
     revision: string,
-    { create, ...options }: { create?: boolean; force?: boolean } = {},
+    options: { create?: boolean; force?: boolean } = {},
   ): Promise<void> {
-    return this.#perform(
+    const request = checkCall("checkout", arguments, options);
+    return await this.#perform(
       "checkout",
       repeatable((context) => {
-        checked("checkout", { create }, { create: truthy });
-        const request = { ...checked("checkout", options, { force: truthy }), quiet: true };
+        const { create = false, force = false } = request;
         return switchBranch(
           context,
-          ...switchTarget(context, nameOf(revision), create ?? false, request),
+          ...switchTarget(context, nameOf(revision), create, { force, quiet: true }),
         );
       }),
     );
@@ -683,9 +608,7 @@ export class Git {
 
   /** Moves the current branch, and as much of index and worktree as `mode` says. */
   async reset(revision: string, mode: "soft" | "mixed" | "hard" | "keep" = "mixed"): Promise<void> {
-    if (!["soft", "mixed", "hard", "keep"].includes(mode)) {
-      throw new GitError("usage", `unknown mode '${mode}'`);
-    }
+    checkCall("reset", arguments);
     await this.#perform(
       "reset",
       repeatable((context) => reset(context, mode, nameOf(revision), [], { quiet: true })),
@@ -708,8 +631,11 @@ export class Git {
     });
   }
 
-  /** Merges a revision into the current branch. */
-  merge(
+  /**
+   * Merges a revision into the current branch. A fast-forward makes no commit, and so has no `message`.
+   * `squash` only stages the changes, which {@linkcode Git.continue} commits with `message`.
+   */
+  async merge(
     revision: string,
     options: {
       message?: string;
@@ -718,85 +644,90 @@ export class Git {
       squash?: boolean;
     } = {},
   ): Promise<Integration> {
-    return this.#integrate(
+    const request = checkCall("merge", arguments, options);
+    return await this.#integrate(
       "merge",
-      repeatable((context) => {
-        const { message, squash } = checked("merge", options, {
-          message: "string",
-          noFastForward: truthy,
-          fastForwardOnly: truthy,
-          squash: truthy,
-        });
-        return mergeRevisions(context, [nameOf(revision)], {
+      repeatable(async (context) => {
+        const { message, squash } = request;
+        const code = await mergeRevisions(context, [nameOf(revision)], {
           squash,
-          message: message === undefined ? [] : [message],
-          fastForward: options.fastForwardOnly ? "only" : options.noFastForward ? "no" : undefined,
+          message: message === undefined ? [] : [encodeText(message)],
+          fastForward: fastForwardOf(request, context.config.entry("merge.ff")?.value),
         });
+
+        const draft = context.gitPath("SQUASH_MSG");
+        if (squash && message && exists(draft)) writeFile(draft, `${encodeText(message)}\n`);
+        return code;
       }),
     );
   }
 
   /** Replays the commits that `upstream` lacks on top of it, or of `onto`. */
-  rebase(
+  async rebase(
     upstream: string,
     options: { onto?: string; autostash?: boolean } = {},
   ): Promise<Integration> {
-    return this.#integrate(
+    const request = checkCall("rebase", arguments, options);
+    return await this.#integrate(
       "rebase",
       async (context) => {
-        const request = checked("rebase", options, { onto: "string", autostash: truthy });
-        const names = [nameOf(upstream), request.onto ?? "HEAD"];
+        const onto = request.onto && encodeText(request.onto);
+        const names = [nameOf(upstream), onto ?? "HEAD"];
         await prefetchChanges(context, names.flatMap((name) => context.tryCommit(name) ?? []));
-        return rebase(context, [nameOf(upstream)], request);
+        return rebase(context, [nameOf(upstream)], { ...request, onto });
       },
     );
   }
 
   /** Applies a commit or a range; `mainline` is the parent that a merge is compared with. */
-  cherryPick(revision: string, options: { mainline?: number } = {}): Promise<Integration> {
-    return this.#integrate(
+  async cherryPick(revision: string, options: { mainline?: number } = {}): Promise<Integration> {
+    const request = checkCall("cherryPick", arguments, options);
+    return await this.#integrate(
       "cherry-pick",
-      (context) =>
-        pick(context, "cherry-pick", revision, checked("cherryPick", options, { mainline: COUNT })),
+      (context) => pick(context, "cherry-pick", revision, request),
     );
   }
 
   /** Undoes a commit or a range by new commits. */
-  revert(revision: string, options: { mainline?: number } = {}): Promise<Integration> {
-    return this.#integrate(
+  async revert(revision: string, options: { mainline?: number } = {}): Promise<Integration> {
+    const request = checkCall("revert", arguments, options);
+    return await this.#integrate(
       "revert",
-      (context) =>
-        pick(context, "revert", revision, checked("revert", options, { mainline: COUNT })),
+      (context) => pick(context, "revert", revision, request),
     );
   }
 
   /** Goes on with the merge, rebase, cherry-pick or revert whose conflicts are now staged. */
-  continue(): Promise<Integration> {
-    return this.#integrate("commit", (context) => resume(context, "continue"));
+  async continue(): Promise<Integration> {
+    checkCall("continue", arguments);
+    return await this.#integrate("commit", (context) => resume(context, "continue"));
   }
 
   /**
    * Aborts the operation that stopped at conflicts. After a squash merge or {@linkcode Git.stashPop} it
    * is `git reset --merge`: everything staged or conflicted is discarded, and the stash is kept.
    */
-  abort(): Promise<void> {
-    return this.#perform("reset", (context) => resume(context, "abort"));
+  async abort(): Promise<void> {
+    checkCall("abort", arguments);
+    return await this.#perform("reset", (context) => resume(context, "abort"));
   }
 
   /** Puts local changes away; returns whether there were any. */
   async stash(options: { message?: string; untracked?: boolean } = {}): Promise<boolean> {
-    const { message, untracked } = checked("stash", options, {
-      message: "string",
-      untracked: truthy,
-    });
+    const request = checkCall("stash", arguments, options);
+    const { message, untracked } = request;
     return await this.#call((context) =>
-      pushStash(context, [], { message, includeUntracked: untracked })
+      pushStash(context, [], {
+        message: message && encodeText(message),
+        includeUntracked: untracked,
+      })
     );
   }
 
   /** Brings back the newest stash; it is kept if there are conflicts. */
-  stashPop(): Promise<Integration> {
-    return this.#integrate(
+  async stashPop(): Promise<Integration> {
+    checkCall("stashPop", arguments);
+    return await this.#integrate(
       "stash",
       repeatable((context) => popStash(context, findStash(context, undefined), { quiet: true })),
     );
@@ -808,6 +739,7 @@ export class Git {
     bad: string,
     isGood: (commit: ObjectId) => boolean | Promise<boolean>,
   ): Promise<ObjectId> {
+    checkCall("bisect", arguments);
     const step = (act: (bisect: Bisect) => Promise<number>) =>
       this.#call(async (context) => {
         const result = await act(new Bisect(context));
@@ -831,24 +763,20 @@ export class Git {
   }
 
   /** Fetches from a remote; by default that of the current branch. */
-  fetch(
+  async fetch(
     remote?: string,
     options: GitTransferOptions & { prune?: boolean; tags?: boolean; depth?: number } = {},
   ): Promise<void> {
-    return this.#perform("fetch", (context) => {
-      const { prune, tags, depth } = checked("fetch", options, {
-        ...TRANSFER_RULES,
-        prune: truthy,
-        tags: truthy,
-        depth: COUNT,
-      });
+    const request = checkCall("fetch", arguments, options);
+    return await this.#perform("fetch", (context) => {
+      const { prune, tags, depth } = request;
       // With a name, a missing default remote is an error.
-      const name = remote === undefined ? defaultRemoteName(context.repo) : nameOf(remote);
+      const name = remote == null ? defaultRemoteName(context.repo) : nameOf(remote);
       return fetchRefs(context, [name], {
         prune,
         tags,
         depth: depth?.toString(),
-        transfer: transferOf(context, options),
+        transfer: transferOf(context, request),
       });
     });
   }
@@ -857,20 +785,17 @@ export class Git {
    * Fetches the upstream of the current branch, and merges it or rebases on it. Options that are left
    * out follow `pull.rebase`, `branch.<name>.rebase` and `pull.ff`; without those, it merges.
    */
-  pull(
+  async pull(
     options: GitTransferOptions & { rebase?: boolean; fastForwardOnly?: boolean } = {},
   ): Promise<Integration> {
-    return this.#integrate("pull", (context) => {
-      const { rebase, fastForwardOnly } = checked("pull", options, {
-        ...TRANSFER_RULES,
-        rebase: truthy,
-        fastForwardOnly: truthy,
-      });
+    const request = checkCall("pull", arguments, options);
+    return await this.#integrate("pull", (context) => {
+      const setting = context.config.entry("pull.ff") ?? context.config.entry("merge.ff");
       return pull(context, [], {
-        rebase,
+        rebase: request.rebase,
         mergeByDefault: true,
-        fetch: { transfer: transferOf(context, options) },
-        merge: fastForwardOnly ? { fastForward: "only" } : {},
+        fetch: { transfer: transferOf(context, request) },
+        merge: { fastForward: fastForwardOf(request, setting?.value) },
       });
     });
   }
@@ -878,41 +803,44 @@ export class Git {
   /**
    * Pushes refspecs, by default to the remote that `git push` would choose. Without refspecs it follows
    * `remote.<name>.push` and `push.default`; without those, it pushes the current branch under its own
-   * name. `force` holds only if the remote is as last fetched.
+   * name. With `force`, a branch of a named remote is overwritten only if it is as last fetched.
+   * Tags, and the refs at a URL, are overwritten without that check.
    */
-  push(
+  async push(
     remote?: string,
     refspecs?: readonly string[],
     options: GitTransferOptions & { force?: boolean; tags?: boolean; setUpstream?: boolean } = {},
   ): Promise<void> {
-    return this.#perform("push", (context) => {
-      const { force = false, tags, setUpstream } = checked("push", options, {
-        ...TRANSFER_RULES,
-        force: truthy,
-        tags: truthy,
-        setUpstream: truthy,
-      });
-      const name = remote === undefined ? defaultPushRemoteName(context.repo) : nameOf(remote);
-      const fallback = !tags && settingsChooseRefs(context, name) ? [] : ["HEAD"];
-      return pushRefs(context, [name, ...(refspecs ?? fallback).map(nameOf)], {
-        tags,
-        setUpstream,
-        transfer: transferOf(context, options),
-        forceWithLease: [force],
-      });
+    const request = checkCall("push", arguments, options);
+    return await this.#perform("push", (context) => push(context, remote, refspecs, request));
+  }
+
+  /** The value of a setting; the last one, if it has several. */
+  async getConfig(key: string): Promise<string | undefined> {
+    checkCall("getConfig", arguments);
+    return (await this.getConfigValues(key)).at(-1);
+  }
+
+  /** All values of a setting, such as `remote.origin.fetch`. */
+  async getConfigValues(key: string): Promise<string[]> {
+    checkCall("getConfigValues", arguments);
+    return await this.#call(({ config }) => {
+      const name = canonicalKey(encodeText(key));
+      const entries = config.entries.filter((entry) => entry.key === name);
+      return entries.map(({ value = "" }) => decodeText(value));
     });
   }
 
-  /** The value of a setting. */
-  async getConfig(key: string): Promise<string | undefined> {
-    const entry = await this.#call(({ config }) => config.entry(canonicalKey(encodeText(key))));
-    return entry && decodeText(entry.value ?? "");
-  }
-
-  /** Stores a setting in the repository; `undefined` removes it. */
-  setConfig(key: string, value: string | undefined): Promise<void> {
-    return this.#call((context) =>
-      context.configure({ [encodeText(key)]: value && encodeText(value) })
-    );
+  /**
+   * Stores a setting in the repository. An array replaces all its values, and `undefined` removes them.
+   *
+   * @throws {GitError} With the code `usage` for a single value where the key has several.
+   */
+  async setConfig(
+    key: string,
+    value: ConfigValue | readonly ConfigValue[] | undefined,
+  ): Promise<void> {
+    checkCall("setConfig", arguments);
+    return await this.#call((context) => storeSetting(context, key, value));
   }
 }

@@ -36,13 +36,11 @@
  * @module
  */
 export { type ByteString, decodeText, encodeText, fromByteString, toByteString } from "./_bytes.ts";
-export {
-  type CommitSummary,
-  Git,
-  type GitOptions,
-  type GitTransferOptions,
-  type Integration,
-} from "./git.ts";
+export { Git, type GitOptions, type Integration } from "./git.ts";
+export type { CommitSummary, GitLogOptions, LoggedCommit } from "./methods/history.ts";
+export type { GitDiffOptions } from "./methods/patch.ts";
+export type { ConfigValue } from "./methods/signatures.ts";
+export type { GitTransferOptions } from "./methods/transfer.ts";
 export { GitError, type GitErrorCode, type GitErrorReason } from "./errors.ts";
 export {
   type HashAlgorithm,

@@ -1,0 +1,56 @@
+/** Repositories for the tests of the class `Git`. */
+import { temporaryDirectory } from "../_files.ts";
+import { ENV } from "../_test_support.ts";
+import { Git } from "../git.ts";
+
+export const env = { ...ENV, PATH: Deno.env.get("PATH") ?? "" };
+
+export function write(git: Git, path: string, content: string | Uint8Array): void {
+  const bytes = typeof content === "string" ? new TextEncoder().encode(content) : content;
+  Deno.writeFileSync(`${git.directory}/${path}`, bytes);
+}
+
+/** Commits one file, with its text as the message. */
+export async function save(git: Git, path: string, text: string): Promise<string> {
+  write(git, path, text);
+  await git.stage([path]);
+  return await git.commit(text);
+}
+
+export interface Scene extends Disposable {
+  root: string;
+  git: Git;
+  /** Makes the bare remote `origin`, which has `main`. */
+  publish(): Promise<Git>;
+}
+
+/**
+ * `main` has the commits `one` and `two` of the file `a`, and the tag `v1`. `ahead` adds `b` to
+ * `two`, `side` adds `c` to `one`, and `rival` changes `a` of `one`.
+ */
+export async function scene(): Promise<Scene> {
+  const root = temporaryDirectory();
+  const git = await Git.init(`${root.path}/work`, { env, initialBranch: "main" });
+  const branchOff = async (name: string, path: string) => {
+    await git.checkout(name, { create: true });
+    await save(git, path, name);
+    await git.checkout("main");
+  };
+
+  await save(git, "a", "one");
+  await branchOff("side", "c");
+  await branchOff("rival", "a");
+  await save(git, "a", "two");
+  await branchOff("ahead", "b");
+  await git.tag("v1");
+
+  async function publish(): Promise<Git> {
+    const options = { env, bare: true, initialBranch: "main" };
+    const origin = await Git.init(`${root.path}/origin.git`, options);
+    await git.run(["remote", "add", "origin", origin.directory]);
+    await git.push("origin", ["main"], { setUpstream: true });
+    return origin;
+  }
+
+  return { root: root.path, git, publish, [Symbol.dispose]: () => root[Symbol.dispose]() };
+}

@@ -1,0 +1,71 @@
+/**
+ * The patches of `Git.diff()`.
+ *
+ * @module
+ */
+import { type ByteString, decodeText, encodeText } from "../_bytes.ts";
+import { GitError } from "../errors.ts";
+import { literal, nameOf } from "./names.ts";
+import { misuse } from "./signatures.ts";
+
+/** Options of {@linkcode Git.diff}. */
+export interface GitDiffOptions {
+  /** The revision on the old side. Default: the index, or `HEAD` with `staged`. */
+  from?: string;
+  /** The revision on the new side. Default: the working tree. */
+  to?: string;
+  /** Whether the index is the new side. */
+  staged?: boolean;
+  /** The files and folders to compare. Default: all. */
+  paths?: readonly string[];
+}
+
+/** The options that keep the user's settings from changing the format of a patch. */
+const PLAIN_PATCH = [
+  "--binary",
+  "--no-color",
+  "--no-ext-diff",
+  "--no-textconv",
+  "--src-prefix=a/",
+  "--dst-prefix=b/",
+];
+
+const START_OF_FILE = /(?<=\n)(?=diff --)/;
+
+/** The arguments of the command `diff`. */
+export function diffArguments({ from, to, staged, paths = [] }: GitDiffOptions): string[] {
+  if (to !== undefined && from === undefined) throw misuse("diff", "it takes to only with from");
+
+  const revisions = [from, to].filter((name) => name !== undefined).map(nameOf);
+  const names = [...revisions, "--", ...literal(paths)].map(decodeText);
+  return [...PLAIN_PATCH, ...staged ? ["--cached"] : [], ...names];
+}
+
+function isUtf8(text: ByteString): boolean {
+  return encodeText(decodeText(text)) === text;
+}
+
+function firstLine(text: ByteString): ByteString {
+  return text.slice(0, text.indexOf("\n"));
+}
+
+/** Returns a patch as text. A file whose lines are not UTF-8 gets a binary patch, which is ASCII. */
+export async function textPatch(diff: (flags: string[]) => Promise<ByteString>): Promise<string> {
+  const patch = await diff([]);
+  if (isUtf8(patch)) return decodeText(patch);
+
+  const binary = (await diff(["--all-binary"])).split(START_OF_FILE);
+  const files = patch.split(START_OF_FILE).map((file, position) => {
+    if (isUtf8(file)) return file;
+
+    const substitute = binary[position] ?? "";
+    if (firstLine(substitute) === firstLine(file) && isUtf8(substitute)) return substitute;
+    throw new GitError(
+      "encoding",
+      `Cannot give "${
+        decodeText(firstLine(file))
+      }" as text, since it is not UTF-8. Use diffBytes().`,
+    );
+  });
+  return decodeText(files.join(""));
+}

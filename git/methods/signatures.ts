@@ -1,0 +1,232 @@
+/**
+ * The parameters and options of each method of `Git`. The checks and their messages read this table.
+ *
+ * @module
+ */
+import {
+  checkOptions,
+  checkValue,
+  type CustomRule,
+  either,
+  numeric,
+  oneOf,
+  type OptionPolicy,
+  type Rule,
+  truthy,
+} from "../../_internal/options.ts";
+import { GitError } from "../errors.ts";
+
+/** A value of a setting or a variable. It is stored as text. */
+export type ConfigValue = string | number | boolean;
+
+interface Signature {
+  /** The parameters before the options, in their order. */
+  readonly parameters?: Readonly<Record<string, Rule>>;
+  readonly options?: Readonly<Record<string, Rule>>;
+  /** Pairs of options of which one would have no effect. */
+  readonly exclusive?: readonly (readonly [string, string])[];
+}
+
+/** No path, name or setting can hold a NUL. */
+function isText(value: unknown): boolean {
+  return typeof value === "string" && !value.includes("\0");
+}
+
+function isValue(value: unknown): boolean {
+  return isText(value) || typeof value === "number" || typeof value === "boolean";
+}
+
+function arrayOf(expected: string, test: (item: unknown) => boolean, least = 0): CustomRule {
+  return {
+    expected,
+    test: (value) => Array.isArray(value) && value.length >= least && [...value].every(test),
+  };
+}
+
+function optional(rule: Rule): CustomRule {
+  return either(rule, { expected: "undefined", test: (value) => value == null });
+}
+
+const TEXT: CustomRule = { expected: "a string without NUL", test: isText };
+/** Text that names a ref or a remote. A wrong one has the code `invalid`. */
+const NAME: CustomRule = { ...TEXT };
+const OPTIONAL_NAME = optional(NAME);
+const COUNT = numeric("nonNegative");
+const PATHS = arrayOf(
+  'an array of paths, such as ["."] for everything',
+  (path) => isText(path) && path !== "",
+  1,
+);
+const WORDS = arrayOf('an array of strings, such as ["status", "--short"]', isValue);
+const DATE: CustomRule = {
+  expected: "a valid Date since 1970",
+  test: (value) => value instanceof Date && value.getTime() >= 0,
+};
+const VALUES: CustomRule = {
+  expected: "a plain object of strings, numbers and booleans",
+  test: (value) =>
+    typeof value === "object" && value !== null && !(Symbol.iterator in value) &&
+    Object.values(value).every((item) => item === undefined || isValue(item)),
+};
+const SETTING: CustomRule = {
+  expected: "a string, a number, a boolean, an array of those, or undefined",
+  test: (value) => value === undefined || [value].flat().every(isValue),
+};
+
+const INSTANCE = { config: VALUES, env: VALUES, hooks: "boolean" } as const;
+const TRANSFER = { signal: "signal", onProgress: "function", onAuth: "function" } as const;
+const DIFF: Signature = {
+  options: { from: TEXT, to: TEXT, staged: "boolean", paths: PATHS },
+  exclusive: [["to", "staged"]],
+};
+const PICK: Signature = { parameters: { revision: NAME }, options: { mainline: COUNT } };
+const READ: Signature = { parameters: { revision: TEXT, path: TEXT } };
+
+/** The signatures, by the names of their methods. */
+export const SIGNATURES: Readonly<Record<string, Signature>> = {
+  abort: {},
+  bisect: { parameters: { good: NAME, bad: NAME, isGood: "function" } },
+  branch: {
+    parameters: { name: NAME },
+    options: { start: TEXT, delete: truthy, force: truthy },
+    exclusive: [["delete", "start"]],
+  },
+  branches: {},
+  checkout: { parameters: { revision: NAME }, options: { create: truthy, force: truthy } },
+  cherryPick: PICK,
+  clone: {
+    parameters: { url: NAME, directory: TEXT },
+    options: {
+      bare: truthy,
+      branch: TEXT,
+      depth: COUNT,
+      submodules: truthy,
+      ...TRANSFER,
+      ...INSTANCE,
+    },
+    exclusive: [["bare", "submodules"]],
+  },
+  commit: {
+    parameters: { message: optional(TEXT) },
+    options: {
+      all: truthy,
+      amend: truthy,
+      allowEmpty: truthy,
+      author: TEXT,
+      date: DATE,
+      paths: PATHS,
+      sign: truthy,
+    },
+  },
+  continue: {},
+  currentBranch: {},
+  diff: DIFF,
+  diffBytes: DIFF,
+  fetch: {
+    parameters: { remote: OPTIONAL_NAME },
+    options: { prune: truthy, tags: truthy, depth: COUNT, ...TRANSFER },
+  },
+  getConfig: { parameters: { key: TEXT } },
+  getConfigValues: { parameters: { key: TEXT } },
+  init: {
+    parameters: { directory: TEXT },
+    options: { bare: truthy, initialBranch: TEXT, ...INSTANCE },
+  },
+  log: {
+    parameters: { revision: OPTIONAL_NAME },
+    options: { limit: COUNT, paths: PATHS, since: DATE, follow: "boolean" },
+  },
+  merge: {
+    parameters: { revision: NAME },
+    options: { message: TEXT, noFastForward: truthy, fastForwardOnly: truthy, squash: truthy },
+    exclusive: [["noFastForward", "fastForwardOnly"]],
+  },
+  open: { parameters: { directory: TEXT }, options: INSTANCE },
+  pull: { options: { rebase: truthy, fastForwardOnly: truthy, ...TRANSFER } },
+  push: {
+    parameters: {
+      remote: OPTIONAL_NAME,
+      refspecs: optional(arrayOf('an array of strings, such as ["main"],', isText)),
+    },
+    options: { force: truthy, tags: truthy, setUpstream: truthy, ...TRANSFER },
+  },
+  readFile: READ,
+  readTextFile: READ,
+  rebase: { parameters: { upstream: NAME }, options: { onto: TEXT, autostash: truthy } },
+  remove: { parameters: { paths: PATHS }, options: { cached: truthy, force: truthy } },
+  reset: {
+    parameters: { revision: NAME, mode: oneOf("soft", "mixed", "hard", "keep", undefined) },
+  },
+  resolve: { parameters: { revision: NAME } },
+  restore: { parameters: { paths: PATHS }, options: { source: TEXT } },
+  revert: PICK,
+  run: { parameters: { args: WORDS, input: optional("string") } },
+  runBytes: { parameters: { args: WORDS, input: optional("bytes") } },
+  setConfig: { parameters: { key: TEXT, value: SETTING } },
+  stage: { parameters: { paths: PATHS }, options: { force: truthy } },
+  stash: { options: { message: TEXT, untracked: truthy } },
+  stashPop: {},
+  status: { options: { ignored: truthy, signal: "signal" } },
+  tag: {
+    parameters: { name: NAME },
+    options: { target: TEXT, message: TEXT, delete: truthy, force: truthy },
+    exclusive: [["delete", "target"], ["delete", "message"]],
+  },
+  tags: {},
+  unstage: { parameters: { paths: PATHS } },
+};
+
+/** Returns the error for a call that cannot work, with the form of a right one. */
+export function misuse(method: string, problem: string): GitError {
+  return policyOf(method, "usage").error(`Cannot use Git.${method}(): ${problem}`);
+}
+
+function policyOf(
+  method: string,
+  code: "usage" | "invalid",
+): OptionPolicy & { error(message: string): GitError } {
+  function error(message: string): GitError {
+    const { parameters = {}, options } = SIGNATURES[method]!;
+    const names = Object.keys(parameters);
+    if (options) names.push(`{ ${Object.keys(options).join(", ")} }`);
+
+    const sentence = /[.?]$/.test(message) ? message : `${message}.`;
+    return new GitError(code, `${sentence} Write ${method}(${names.join(", ")}).`);
+  }
+  return { error };
+}
+
+/**
+ * Checks the arguments of a call, and returns its options, converted.
+ *
+ * @throws {GitError} With the code `usage`, or `invalid` for a name.
+ */
+export function checkCall<Options extends object>(
+  method: string,
+  args: ArrayLike<unknown>,
+  options?: Options,
+): Options {
+  const { parameters = {}, options: rules, exclusive = [] } = SIGNATURES[method]!;
+  const owner = `Git.${method}()`;
+
+  const entries = Object.entries(parameters);
+  for (const [position, [name, rule]] of entries.entries()) {
+    const code = rule === NAME || rule === OPTIONAL_NAME ? "invalid" : "usage";
+    checkValue(owner, name, args[position], rule, policyOf(method, code));
+  }
+
+  // Other surplus arguments pass, such as the index that `map()` adds.
+  const surplus = args[entries.length + (rules ? 1 : 0)];
+  if (surplus?.constructor === Object && Object.keys(surplus).length > 0) {
+    throw misuse(method, "it takes no options in that place");
+  }
+
+  const given = options as Record<string, unknown>;
+  const checked = checkOptions(owner, given, rules ?? {}, policyOf(method, "usage"));
+  for (const [first, second] of exclusive) {
+    if (checked[first] && checked[second]) {
+      throw misuse(method, `give "${first}" or "${second}", not both`);
+    }
+  }
+  return checked as Options;
+}
