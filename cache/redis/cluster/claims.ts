@@ -1,6 +1,7 @@
 /**
  * Applies what peers say about roles and slots, and moves this node to the primary that has its shard's slots.
- * Source: the Redis cluster specification, "Hash slots configuration propagation".
+ * Source: the Redis cluster specification, "Hash slots configuration propagation". The rules for empty
+ * shards, stale packets and replicas of replicas are those of Valkey 8.
  */
 import { equals } from "@std/bytes";
 import type { ClusterContext } from "./context.ts";

@@ -60,7 +60,10 @@ export function cutFragments(
   return fragments;
 }
 
-/** Scores a fragment like a small document by BM25, with a slight preference for the text's start. */
+/**
+ * Scores a fragment like a small document by BM25, with a slight preference for the text's start.
+ * Source: Lucene's formula for passages.
+ */
 export function scoreOf({ start, end, marks }: Fragment): number {
   const counts = new Map<string, number>();
   const saturation = 1.2 * (0.25 + 0.75 * (end - start) / 87);
