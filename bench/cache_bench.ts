@@ -2,7 +2,8 @@
  * In-process caches: the time of one request (a read, and a write where it missed) on a Zipf load
  * and on one that scans, with 10,000 entries of room for 100,000 keys; and the hit rates.
  *
- * Every cache is bounded by entries only, the one bound that all peers have, and starts full.
+ * Every cache is bounded by entries only, the one bound that all peers have, and starts full. The rows
+ * without a class's name are those of `LruCache`.
  */
 import { LRUCache } from "npm:lru-cache@11.5.3";
 import { LRUMap } from "npm:mnemonist@0.40.8";
@@ -17,6 +18,7 @@ import {
   SieveCache,
   TinyLfuCache,
 } from "../cache/mod.ts";
+import "./_only.ts";
 
 const ENTRIES = 10_000;
 const KEYS = 100_000;
@@ -62,7 +64,7 @@ const zipfLoad = zipf();
 const loads = { zipf: zipfLoad, scan: scanning(zipfLoad) };
 
 const makers: Record<string, () => Store> = {
-  "groundwork LruCache": () => new LruCache<string, number>({ maxEntries: ENTRIES }),
+  "groundwork": () => new LruCache<string, number>({ maxEntries: ENTRIES }),
   "groundwork SieveCache": () => new SieveCache<string, number>({ maxEntries: ENTRIES }),
   "groundwork S3FifoCache": () => new S3FifoCache<string, number>({ maxEntries: ENTRIES }),
   "groundwork TinyLfuCache": () => new TinyLfuCache<string, number>({ maxEntries: ENTRIES }),
@@ -92,7 +94,7 @@ for (const [loadName, load] of Object.entries(loads)) {
     Deno.bench({
       name,
       group: `cache ${loadName} x${REQUESTS}`,
-      baseline: name === "groundwork LruCache",
+      baseline: name === "groundwork",
       fn: () => void run(store, load),
     });
   }

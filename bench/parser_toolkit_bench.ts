@@ -5,6 +5,7 @@
 import { createToken, EmbeddedActionsParser, Lexer as Chevrotain } from "npm:chevrotain@11.0.3";
 import peggy from "npm:peggy@4.2.0";
 import { Lexer, PrattParser, TokenStream } from "../parser/mod.ts";
+import "./_only.ts";
 
 const TEXT = JSON.stringify(
   Array.from({ length: 3000 }, (_, i) => ({

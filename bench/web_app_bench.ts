@@ -7,6 +7,7 @@ import { Hono } from "npm:hono@4.13.19";
 import { getCookie, setCookie } from "npm:hono@4.13.19/cookie";
 import { validator } from "npm:hono@4.13.19/validator";
 import { App, type Middleware, validate } from "../web/mod.ts";
+import "./_only.ts";
 
 /** As cheap as a request can be: a server's own is lazy, the platform's costs microseconds. */
 class LazyRequest {

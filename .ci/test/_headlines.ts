@@ -1,4 +1,4 @@
-/** The row that stands for each system, and the table of them that opens `docs/reference/benchmarks.md`. */
+/** The row that stands for each system, and the tables of them that open `docs/reference/benchmarks.md`. */
 
 /** A figure of a benchmark. Without a peer it has no ratio. */
 export interface Row {
@@ -17,122 +17,173 @@ export interface Headline {
   /** The file in `bench/`, and its arguments. */
   command: string;
   group: string;
-  /** The beginning of the name of the peer whose row it is. */
-  peer: string;
+  peers: readonly string[];
   /** The operations in one iteration of `Deno.bench()`. */
   operations?: number;
 }
 
-export const HEADLINES: readonly Headline[] = ([
-  [
-    "[PostgreSQL](#postgresql)",
-    "A transaction of `pgbench`, 4 clients",
-    "sql_bench.ts pgbench",
-    "pgbench transaction, clients: 4",
-    "PostgreSQL",
-  ],
-  [
-    "[Redis](#redis)",
-    "`SET`, 16 in flight",
-    "load/redis.ts --pipeline=16 --commands=set",
-    "redis: set, pipeline 16",
-    "redis-server",
-  ],
-  [
-    "[RabbitMQ](#kafka-and-rabbitmq)",
-    "Confirmed publishes",
-    "broker_bench.ts",
-    "broker: confirmed publishes",
-    "RabbitMQ",
-  ],
-  [
-    "[Kafka](#kafka-and-rabbitmq)",
-    "Records from kcat",
-    "broker_bench.ts",
-    "broker: kcat's produce",
-    "",
-  ],
-  [
-    "[Elasticsearch](#search)",
-    "Searches for two words",
-    "load/search.ts",
-    "search over HTTP, two words",
-    "OpenSearch",
-  ],
-  [
-    "[etcd](#raft-and-etcd)",
-    "Puts, 200 clients",
-    "raft_bench.ts",
-    "1000 times put, 200 clients",
-    "etcd",
-    1_000,
-  ],
-  [
-    "[Deno KV](#deno-kv)",
-    "Puts, 200 clients",
-    "sharded_bench.ts",
-    "2000 times put, 200 at once",
-    "etcd",
-    2_000,
-  ],
-  [
-    "[Prometheus](#prometheus)",
-    "Remote write of 5.76 million samples",
-    "tsdb_bench.ts",
-    "tsdb remote write",
-    "prometheus",
-  ],
-  [
-    "[Loki](#loki)",
-    "A rare word in a million lines",
-    "logs_bench.ts",
-    "logs search for a rare word",
-    "zgrep",
-  ],
-  [
-    "[HTTP/1.1](#web)",
-    "Plain text",
-    "load/http.ts --deno-only",
-    "HTTP/1.1 plaintext",
-    "Deno.serve",
-  ],
-  ["[Proxy](#web)", "13 bytes", "load/proxy.ts --nginx-only", "reverse proxy, 13 B", "nginx"],
-  ["[kv](#kv)", "A random write in a batch", "kv_fill.ts", "kv: write", "classic-level"],
-  [
-    "[ORM](#orm)",
-    "Prepared point selects",
-    "orm_bench.ts",
-    "point select by key, prepared, x100",
-    "drizzle-orm",
-    100,
-  ],
-  [
-    "[RPC](#rpc)",
-    "Calls, 1,000 in flight",
-    "rpc_bench.ts",
-    "RPC: 1,000 calls at once",
-    "birpc",
-    1_000,
-  ],
-  ["[Git](#git)", "`status` of 100,000 files", "git_scale.ts", "git: status", "git"],
-  [
-    "[Containers](#containers)",
-    "`docker run --rm … true`",
-    "container_bench.ts",
-    "docker run --rm",
-    "dockerd",
-  ],
-  [
-    "[Platform](#platform)",
-    "Deploying 3 replicas",
-    "platform_bench.ts swarm",
-    "3 replicas responding",
-    "Docker Swarm",
-  ],
-] as [string, string, string, string, string, number?][])
-  .map(([system, work, command, group, peer, operations]) => (
-    { system, work, command, group, peer, ...operations && { operations } }
-  ));
+/** These need no installed program. A peer that is one, such as etcd, takes part if it is there. */
+export const MODULES: readonly Headline[] = [
+  {
+    system: "[parser](#other-libraries)",
+    work: "A grammar for JSON",
+    command: "parser_toolkit_bench.ts",
+    group: "toolkit: a JSON grammar",
+    peers: ["chevrotain", "peggy"],
+    operations: 1,
+  },
+  {
+    system: "[web](#web)",
+    work: "Requests with cookies and validated JSON",
+    command: "web_app_bench.ts",
+    group: "app: cookies and validated JSON",
+    peers: ["hono"],
+    operations: 1,
+  },
+  {
+    system: "[kv](#kv)",
+    work: "A random write in a batch",
+    command: "kv_fill.ts",
+    group: "kv: write",
+    peers: ["classic-level"],
+  },
+  {
+    system: "[rpc](#rpc)",
+    work: "Calls, 1,000 in flight",
+    command: "rpc_bench.ts",
+    group: "RPC: 1,000 calls at once",
+    peers: ["birpc"],
+    operations: 1_000,
+  },
+  {
+    system: "[raft](#raft-and-etcd)",
+    work: "Puts, 200 clients",
+    command: "raft_bench.ts",
+    group: "1000 times put, 200 clients",
+    peers: ["etcd"],
+    operations: 1_000,
+  },
+  {
+    system: "[cache](#caches-and-lua)",
+    work: "Requests to `LruCache`, Zipf",
+    command: "cache_bench.ts",
+    group: "cache zipf x200000",
+    peers: ["lru-cache", "mnemonist LRUMap", "quick-lru"],
+    operations: 200_000,
+  },
+  {
+    system: "[orm](#orm)",
+    work: "Prepared point selects",
+    command: "orm_bench.ts",
+    group: "point select by key, prepared, x100",
+    peers: ["drizzle-orm"],
+    operations: 100,
+  },
+  {
+    system: "[git](#git)",
+    work: "`status()` of 3,000 files",
+    command: "git_library_bench.ts",
+    group: "git library: status",
+    peers: ["isomorphic-git", "git"],
+    operations: 1,
+  },
+];
+
+/** These need their peers' programs, and tools such as `wrk`. */
+export const SERVERS: readonly Headline[] = [
+  {
+    system: "[PostgreSQL](#postgresql)",
+    work: "A transaction of `pgbench`, 4 clients",
+    command: "sql_bench.ts pgbench",
+    group: "pgbench transaction, clients: 4",
+    peers: ["PostgreSQL"],
+  },
+  {
+    system: "[Redis](#redis)",
+    work: "`SET`, 16 in flight",
+    command: "load/redis.ts --pipeline=16 --commands=set",
+    group: "redis: set, pipeline 16",
+    peers: ["redis-server"],
+  },
+  {
+    system: "[RabbitMQ](#kafka-and-rabbitmq)",
+    work: "Confirmed publishes",
+    command: "broker_bench.ts",
+    group: "broker: confirmed publishes",
+    peers: ["RabbitMQ"],
+  },
+  {
+    system: "[Kafka](#kafka-and-rabbitmq)",
+    work: "Records from kcat",
+    command: "broker_bench.ts",
+    group: "broker: kcat's produce",
+    peers: [],
+  },
+  {
+    system: "[Elasticsearch](#search)",
+    work: "Searches for two words",
+    command: "load/search.ts",
+    group: "search over HTTP, two words",
+    peers: ["OpenSearch"],
+  },
+  {
+    system: "[Deno KV](#deno-kv)",
+    work: "Puts, 200 clients",
+    command: "sharded_bench.ts",
+    group: "2000 times put, 200 at once",
+    peers: ["etcd"],
+    operations: 2_000,
+  },
+  {
+    system: "[Prometheus](#prometheus)",
+    work: "Remote write of 5.76 million samples",
+    command: "tsdb_bench.ts",
+    group: "tsdb remote write",
+    peers: ["prometheus"],
+  },
+  {
+    system: "[Loki](#loki)",
+    work: "A rare word in a million lines",
+    command: "logs_bench.ts",
+    group: "logs search for a rare word",
+    peers: ["zgrep"],
+  },
+  {
+    system: "[HTTP/1.1](#web)",
+    work: "Plain text",
+    command: "load/http.ts --deno-only",
+    group: "HTTP/1.1 plaintext",
+    peers: ["Deno.serve"],
+  },
+  {
+    system: "[Proxy](#web)",
+    work: "13 bytes",
+    command: "load/proxy.ts --nginx-only",
+    group: "reverse proxy, 13 B",
+    peers: ["nginx"],
+  },
+  {
+    system: "[Git](#git)",
+    work: "`status` of 100,000 files",
+    command: "git_scale.ts",
+    group: "git: status",
+    peers: ["git"],
+  },
+  {
+    system: "[Containers](#containers)",
+    work: "`docker run --rm … true`",
+    command: "container_bench.ts",
+    group: "docker run --rm",
+    peers: ["dockerd"],
+  },
+  {
+    system: "[Platform](#platform)",
+    work: "Deploying 3 replicas",
+    command: "platform_bench.ts swarm",
+    group: "3 replicas responding",
+    peers: ["Docker Swarm"],
+  },
+];
 
 function figureOf({ operations }: Headline, { ours, unit }: Row): string {
   const value = operations ? operations * 1e9 / ours : ours;
@@ -142,8 +193,13 @@ function figureOf({ operations }: Headline, { ours, unit }: Row): string {
 
 /** Returns the cells of a system's line, from the rows that its benchmark has printed. */
 export function describeHeadline(headline: Headline, rows: readonly Row[]): string[] {
-  const { system, work, group, peer } = headline;
-  const row = rows.find((one) => one.group === group && (one.peer ?? "") === peer);
-  if (row === undefined) return [system, work, "not measured", peer, ""];
-  return [system, work, figureOf(headline, row), peer, row.ratio?.toFixed(2) ?? ""];
+  const { system, work, group, peers } = headline;
+  const measured = rows.filter((row) => row.group === group);
+  if (measured.length === 0) return [system, work, "not measured", ""];
+
+  const ratios = peers.map((peer) => {
+    const ratio = measured.find((row) => row.peer === peer)?.ratio;
+    return `${peer} ${ratio?.toFixed(2) ?? "not measured"}`;
+  });
+  return [system, work, figureOf(headline, measured[0]!), ratios.join(", ")];
 }

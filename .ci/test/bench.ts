@@ -4,9 +4,10 @@
  *
  * `deno task bench` runs every `bench/*_bench.ts`; `deno task bench kv` only those whose name
  * contains `kv`; `deno task bench load` the socket load tests under `bench/load/`, which need
- * their tools (wrk, redis-benchmark …) installed. `deno task bench --summary` runs one row for each system.
+ * their tools (wrk, redis-benchmark …) installed. `deno task bench --summary` runs one row for each module,
+ * and then one for each server; `--summary modules` stops after the first table.
  */
-import { describeHeadline, HEADLINES, type Row } from "./_headlines.ts";
+import { describeHeadline, type Headline, MODULES, type Row, SERVERS } from "./_headlines.ts";
 import { listFiles, ROOT } from "../_project.ts";
 import { findSuites } from "./_suites.ts";
 
@@ -48,20 +49,16 @@ function readBenches(output: string): Row[] {
   for (const ours of benches) {
     if (!ours.name.startsWith(OURS)) continue;
     const own = ours.results[0]?.ok?.avg;
-    for (const peer of benches) {
-      if (peer.group !== ours.group || peer.name.startsWith(OURS)) continue;
-      const other = peer.results[0]?.ok?.avg;
-      if (own === undefined || other === undefined) continue;
-      const variant = ours.name.slice(OURS.length).trim();
-      rows.push({
-        group: [ours.group ?? "", variant].filter((part) => part !== "").join(" "),
-        unit: "ns",
-        ours: own,
-        peer: peer.name,
-        peerValue: other,
-        ratio: other / own,
-      });
-    }
+    if (own === undefined) continue;
+
+    const variant = ours.name.slice(OURS.length).trim();
+    const row = { group: `${ours.group ?? ""} ${variant}`.trim(), unit: "ns", ours: own };
+    const compared = benches.flatMap(({ group, name, results }) => {
+      const peerValue = results[0]?.ok?.avg;
+      if (group !== ours.group || name.startsWith(OURS) || peerValue === undefined) return [];
+      return { ...row, peer: name, peerValue, ratio: peerValue / own };
+    });
+    rows.push(...compared.length > 0 ? compared : [row]);
   }
   return rows;
 }
@@ -93,10 +90,13 @@ function print(rows: Row[]): void {
 }
 
 /** Prints the headlines in Markdown; only those of some systems if they are named. */
-async function summarize(): Promise<void> {
-  const table = [["system", "work", "groundwork", "peer", "ratio"]];
-  for (const headline of HEADLINES) {
-    if (names.length > 0 && !names.some((name) => headline.system.includes(name))) continue;
+async function summarize(kind: string, headlines: readonly Headline[]): Promise<void> {
+  const isWanted = ({ system }: Headline) =>
+    names.length === 0 || names.some((name) => name === `${kind}s` || system.includes(name));
+  if (!headlines.some(isWanted)) return;
+
+  const table = [[kind, "work", "groundwork", "ratio"]];
+  for (const headline of headlines.filter(isWanted)) {
     const [file, ...args] = `bench/${headline.command}`.split(" ") as [string];
     const isProgram = !Deno.readTextFileSync(`${ROOT}/${file}`).includes("Deno.bench(");
     const startMs = performance.now();
@@ -112,12 +112,14 @@ async function summarize(): Promise<void> {
   }
   table.splice(1, 0, table[0]!.map(() => "---"));
   for (const cells of table) console.log(`| ${cells.join(" | ")} |`);
+  console.log();
 }
 
 const std = Deno.args.filter((argument) => /^--(?!skip=|summary$)/.test(argument));
 const names = Deno.args.filter((argument) => !argument.startsWith("--"));
 if (Deno.args.includes("--summary")) {
-  await summarize();
+  await summarize("module", MODULES);
+  await summarize("server", SERVERS);
   Deno.exit(failed ? 1 : 0);
 }
 const load = names[0] === "load";
