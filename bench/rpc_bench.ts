@@ -256,5 +256,5 @@ else {
   await addBenches();
   await takeTurns({ rounds: 40, sliceMs: 150 });
   // The peers' clients keep their connections open.
-  if (!IS_WHOLE) Deno.exit();
+  Deno.exit();
 }
