@@ -5,7 +5,7 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { interpretBranchName } from "../revision.ts";
-import { configuredTrack, type Track } from "../verbs/create_branch.ts";
+import { configuredTrack, TRACKING, type Tracking } from "../verbs/create_branch.ts";
 import { die, Exit } from "../verbs/context.ts";
 import type { SwitchRequest } from "../verbs/switch.ts";
 import type { Cli } from "./cli.ts";
@@ -23,7 +23,7 @@ export function switchRequest(
   refuseTogether(o, "force", "merge");
   if (o.given("track")) {
     create ??= /\/(.+)/.exec(start?.replace(/^(refs\/)?(remotes\/)?/, "") ?? "")?.[1] ??
-      die("Cannot derive a name for the new branch; give one with -b");
+      die("Cannot derive a name for the new branch; give one with 'switch -c' or 'checkout -b'");
   }
   if (create !== undefined && (o.flag("detach") || o.given("orphan"))) {
     die("a new branch cannot be used with '--detach' or '--orphan'");
@@ -44,13 +44,13 @@ export function switchRequest(
 }
 
 /** The kind of tracking that `--track` asks for. */
-export function trackOption(o: Options, fallback: Track): Track {
+export function trackOption(o: Options, fallback: Tracking): Tracking {
   let track = fallback;
   for (const [key, value] of o.order) {
     if (key !== "track") continue;
-    if (value === false) track = "never";
-    else if (value === true || value === "direct") track = "explicit";
-    else if (value === "inherit") track = "inherit";
+    if (value === false) track = TRACKING.none;
+    else if (value === true || value === "direct") track = TRACKING.direct;
+    else if (value === "inherit") track = TRACKING.inherit;
     else throw new Exit(129, "error: --track takes direct or inherit\n");
   }
   return track;

@@ -32,7 +32,7 @@ const MODES = new Map<string, Combine>([
 ]);
 
 /** Commits the notes, by the objects that they are on, to a ref that is at `tip`. */
-export function commitNotes(
+export function saveNotes(
   context: Context,
   ref: ByteString,
   tip: ObjectId | undefined,
@@ -97,6 +97,20 @@ export function copyRewrittenNotes(
       if (text === "" && added === undefined) notes.delete(to);
       else notes.set(to, objects.write("blob", fromByteString(text)));
     }
-    if (changed) commitNotes(context, name, id, notes, `Notes added by '${by}'`, author);
+    if (changed) saveNotes(context, name, id, notes, `Notes added by '${by}'`, author);
   }
+}
+
+/** Passes the news that commits have successors on to their notes and to the hook. */
+export function announceRewrites(
+  context: Context,
+  command: "amend" | "rebase",
+  pairs: readonly [ObjectId, ObjectId][],
+  author?: ByteString,
+): void {
+  if (pairs.length === 0) return;
+  copyRewrittenNotes(context, command, pairs, author);
+  context.runHook("post-rewrite", [command], {
+    input: joinLines(pairs.map((pair) => pair.join(" "))),
+  });
 }
