@@ -126,7 +126,7 @@ export class CommitChanges {
   #follow(before: ObjectId | undefined, tree: ObjectId): DiffPair[] {
     const path = this.#followed!;
     const changes = diffTrees(this.#cli.repo.objects, before, tree, {
-      pathspec: new Pathspec([path]),
+      pathspec: new Pathspec([`:(literal)${path}`]),
     })
       .map((pair) =>
         pair.status === "A" && pair.new.path === path ? this.#traced(pair, before, tree) : pair

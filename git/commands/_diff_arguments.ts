@@ -131,6 +131,10 @@ const DIFF_OPTIONS = optionTable<DiffOutput>({
   "--inter-hunk-context": (d, { value }) => d.output.interHunk = Number(value()),
   "-W --function-context": (d) => d.output.functionContext = true,
   "-a --text": (d) => d.output.text = true,
+  // Not an option of Git: it lets a program keep any patch as text.
+  "--all-binary": (d) => {
+    d.isAllBinary = true;
+  },
   "--binary": (d) => {
     d.output.binary = true;
     d.fullIndex = true;

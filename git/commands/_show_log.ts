@@ -142,7 +142,7 @@ export function printHistory(
     showRoot: settings.showRoot ?? true,
     mark,
     ...(source === undefined ? {} : { source }),
-    ...(follow ? { follow: cli.pathArgument(revs.paths[0]!) } : {}),
+    ...(follow ? { follow: pathspec?.items[0]?.match ?? "" } : {}),
   });
   // Parents are the commit's own, unless the simplified history is what is shown.
   const display = (commit: WalkedCommit): boolean =>

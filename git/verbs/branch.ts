@@ -95,10 +95,11 @@ export function deleteBranches(
   });
   const branches = Array.from(new Set(spelled), (name) => surveyBranch(repo, name, remote));
 
-  const objections = branches.map((branch) =>
-    unmetDemand(branch, { idle: true, present: true }) ??
-      (force || remote ? undefined : lossOf(context, branch))
-  );
+  const objections = branches.map((branch) => {
+    const unmet = unmetDemand(branch, { idle: true, present: true });
+    context.failureReason ??= unmet?.reason;
+    return unmet?.complaint ?? (force || remote ? undefined : lossOf(context, branch));
+  });
   for (const objection of objections) if (objection) context.error(objection);
 
   const deleted = branches.filter(({ ref }, at) => !objections[at] && deleteRef(context, ref));
@@ -173,6 +174,7 @@ export function deleteRef(context: Context, name: ByteString): boolean {
     return true;
   } catch (error) {
     if (!(error instanceof GitError)) throw error;
+    if (error.is("conflict")) context.failureReason = "conflict";
     context.error(`Cannot delete ${name}: ${error.message}`);
     return false;
   }

@@ -348,6 +348,7 @@ class Picker {
   }
 
   #refuseDirty(): never {
+    this.context.failureReason = "conflict";
     throw new Exit(
       128,
       `error: Cannot ${this.action} over uncommitted changes\n` +
@@ -449,6 +450,7 @@ class Picker {
       applyMerge(context, index, current, result);
     } catch (error) {
       if (!(error instanceof SwitchError)) throw error;
+      context.failureReason = "conflict";
       throw new Exit(
         128,
         `${switchMessage(error, "merge")}fatal: ${this.action} failed\n`,

@@ -79,6 +79,11 @@ export function refuse(code: GitErrorCode, message: ByteString): never {
   throw new Exit(128, `fatal: ${message}\n`, new GitError(code, message));
 }
 
+/** Fails as {@linkcode die} does, with a reason for programs. */
+export function decline(reason: GitErrorReason, message: ByteString): never {
+  throw new Exit(128, `fatal: ${message}\n`, new GitError("refused", message, { reason }));
+}
+
 /** The same failure with another exit code, as where Git reports the failure of a child. Other errors are returned as they are. */
 export function withExitCode(error: unknown, code: number): unknown {
   if (error instanceof GitError) return new Exit(code, `fatal: ${error.message}\n`, error);

@@ -4,7 +4,7 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import { type Context, die, Exit } from "./context.ts";
+import { type Context, decline, die, Exit } from "./context.ts";
 import { type Config, editConfig, updateConfigFile } from "../config.ts";
 import { GitError, unlessFailing } from "../errors.ts";
 import { mergeBases } from "../merge_base.ts";
@@ -103,7 +103,7 @@ export function branchStart(
   const isClear = rivals.length === 0 || !config.bool("core.warnambiguousrefs", true);
   if (commit && isClear && (offers.length > 0 || !needsBranch)) return { commit, offers };
   if (!isClear) die(`Several refs are named '${start}'; write the name in full`);
-  if (!needsBranch) die(`Cannot find a commit named '${start}'`);
+  if (!needsBranch) decline("not_found", `Cannot find a commit named '${start}'`);
   if (id !== undefined) die(`Cannot track '${start}': only a branch can be an upstream`);
   throw missingUpstream(context, start);
 }

@@ -93,6 +93,8 @@ export class DiffOutput {
   exitCode = false;
   quiet = false;
   cached = false;
+  /** Whether every file counts as binary, whatever its attributes say. */
+  isAllBinary = false;
   pickaxe: { kind: "S" | "G"; text: ByteString; regex: boolean; all: boolean } | undefined;
   pickaxeIgnoresCase = false;
   filter: string | undefined;
@@ -400,7 +402,7 @@ export class DiffOutput {
       nul: this.nul,
       reverse: this.reverse,
       textconv: this.textconv ?? this.convertsText,
-      driver: this.#drivers ??= diffDrivers(context, {
+      driver: this.isAllBinary ? () => ({ binary: true }) : this.#drivers ??= diffDrivers(context, {
         external: this.externalDrivers ?? this.runsPrograms,
       }),
       compression: config.int("core.loosecompression") ?? config.int("core.compression") ?? 1,

@@ -156,7 +156,10 @@ function namedHeads(context: Context, operands: readonly ByteString[]): MergeHea
   )
     .map((name) => ({ name, id: context.tryCommit(name) }));
   const complaints = found.flatMap(({ name, id }) => id ? [] : unmergeable(context, name));
-  if (complaints.length > 0) throw new Exit(1, complaints.join(""));
+  if (complaints.length > 0) {
+    context.failureReason = "not_found";
+    throw new Exit(1, complaints.join(""));
+  }
   return found.map(({ name, id }) => describeHead(context, name, id!));
 }
 

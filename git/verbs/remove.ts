@@ -4,7 +4,7 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import { type Context, die, Exit } from "./context.ts";
+import { type Context, decline, die, Exit } from "./context.ts";
 import { headTree } from "./head_tree.ts";
 import { reportOutsideSparse, sparseLimit } from "./stage.ts";
 import { isGitlinkMode } from "../objects/objects.ts";
@@ -114,6 +114,7 @@ function refuseLosses(context: Context, losses: readonly { path: ByteString; los
     const heading = lines.length === 1 ? one : many;
     return `error: ${heading}\n${lines.join("")}${showsHints ? `${hint}\n` : ""}`;
   });
+  context.failureReason = "conflict";
   throw new Exit(1, paragraphs.join(""));
 }
 
@@ -136,7 +137,9 @@ function choosePaths(
   // Matching the other entries too leaves only the pathspecs that match nothing at all.
   if (unused.length > 0) index.entries.forEach(matches);
   const unknown = pathspec.unmatched();
-  if (unknown.length > 0 && !options.ignoreUnmatch) die(`'${unknown[0]}' did not match any file`);
+  if (unknown.length > 0 && !options.ignoreUnmatch) {
+    decline("not_found", `'${unknown[0]}' did not match any file`);
+  }
 
   for (const { original, match } of options.recursive ? [] : pathspec.items) {
     const folder = match.replace(/(?<=[^/])$/, "/");

@@ -86,7 +86,10 @@ function unmergedFiles(
     for (const note of quiet ? [] : notes) context.warn(note);
     return [];
   }
-  if (notes.length > 0) throw new Exit(1, notes.map((note) => `error: ${note}\n`).join(""));
+  if (notes.length > 0) {
+    context.failureReason = "conflict";
+    throw new Exit(1, notes.map((note) => `error: ${note}\n`).join(""));
+  }
 
   const files = paths.map((path) => index.get(path, stages[0]) ?? { path, mode: 0, id: "" });
   const remerge = (path: ByteString) =>

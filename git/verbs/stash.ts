@@ -68,6 +68,7 @@ export function findStash(context: Context, text: ByteString | undefined): Named
   const id = chosen && peelTo(objects, chosen, "commit");
   if (id && readCommit(objects, id).parents.length > 1) return { id, name, index };
 
+  context.failureReason = "not_found";
   const message = `'${name}' is not a stash; see 'git stash list'`;
   if (choices.length > 0) die(message);
   throw new Exit(1, text === undefined ? "No stash entries found.\n" : `error: ${message}\n`);

@@ -177,6 +177,7 @@ function worktreeSnapshot(context: Context, { spec, untracked }: StashContent): 
 /** Lists the paths in conflict for programs; returns the reason for a refusal, if there are any. */
 export function reportConflicts(context: Context, index: GitIndex): string | undefined {
   context.out(joinLines(unmergedPaths(index).map((path) => `${path}: needs merge`)));
+  if (index.unmerged) context.failureReason = "conflict";
   return index.unmerged ? "The index has conflicts; resolve them first" : undefined;
 }
 

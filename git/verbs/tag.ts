@@ -3,10 +3,11 @@
  *
  * @module
  */
+import type { GitErrorReason } from "../errors.ts";
 import { type ByteString, toByteString } from "../_bytes.ts";
 import { readTextIfAny, removeFile, writeFile } from "../_files.ts";
 import { deleteRef } from "./branch.ts";
-import { type Context, die, Exit } from "./context.ts";
+import { type Context, decline, die, Exit } from "./context.ts";
 import { cleanupMessage, commentCharacter } from "./message.ts";
 import { signText } from "./signing.ts";
 import { formatDate } from "../date.ts";
@@ -36,6 +37,7 @@ export function deleteTags(context: Context, names: ByteString[]): number {
   for (const name of names) {
     const id = repo.refs.id(`refs/tags/${name}`);
     if (id === undefined) {
+      context.failureReason = "not_found";
       failed = context.error(`There is no tag '${name}'`);
       continue;
     }
@@ -64,12 +66,16 @@ function surveyTag(context: Context, name: ByteString, target: ByteString, force
   const replaced = context.repo.refs.id(ref);
   const id = context.tryRevision(target);
 
-  const problems = [
-    replaced && !force && `tag '${name}' already exists; pass -f to move it`,
-    !isShortName(name) && `'${name}' is not allowed as the name of a tag`,
-    id === undefined && `Cannot find an object named '${target}'`,
-  ].filter(Boolean);
-  return id && problems.length === 0 ? { name, target, id, replaced } : die(problems.join("\n"));
+  const problems = new Map<GitErrorReason, ByteString>();
+  if (replaced && !force) {
+    problems.set("exists", `tag '${name}' already exists; pass -f to move it`);
+  }
+  if (!isShortName(name)) problems.set("invalid", `'${name}' is not allowed as the name of a tag`);
+  if (id === undefined) problems.set("not_found", `Cannot find an object named '${target}'`);
+
+  const [reason] = problems.keys();
+  if (reason) decline(reason, [...problems.values()].join("\n"));
+  return { name, target, id: id!, replaced };
 }
 
 /** Tags a revision; returns the exit code. */

@@ -13,7 +13,7 @@ import { walkCommits } from "../../rev_list.ts";
 import { forkPoint } from "../merging/fork_point.ts";
 import { arrangeBranches } from "./_rebase_merges.ts";
 import type { Step } from "./todo.ts";
-import { type Context, die, Exit } from "../context.ts";
+import { type Context, decline, die, Exit } from "../context.ts";
 import type { RebaseOptions } from "../rebase.ts";
 import { refuseTaken } from "../switch.ts";
 import { currentBranch, expandRef, interpretBranchName, trackingRef } from "../../revision.ts";
@@ -78,7 +78,8 @@ function operandsOf(context: Context, names: readonly ByteString[], { root }: Re
 }
 
 function commitOf(context: Context, name: ByteString): ObjectId {
-  return context.tryCommit(name) ?? die(`Cannot find a branch or commit named '${name}'`);
+  return context.tryCommit(name) ??
+    decline("not_found", `Cannot find a branch or commit named '${name}'`);
 }
 
 /** Evaluates a base, where `A...B` means the one best ancestor that the two have in common. */
@@ -126,7 +127,7 @@ export function readPlan(
     };
   }
 
-  const id = context.tryCommit(name) ?? die(`invalid upstream '${name}'`);
+  const id = context.tryCommit(name) ?? decline("not_found", `invalid upstream '${name}'`);
   const kept = options.keepBase
     ? baseOf(context, `${id}...${moved.tip}`, `${name}...${tipName ?? "HEAD"}`)
     : undefined;

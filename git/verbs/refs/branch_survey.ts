@@ -11,7 +11,8 @@ import type { RefValue } from "../../refs/ref_store.ts";
 import { inspectRef } from "../../refs/ref_trail.ts";
 import type { Repository } from "../../repository.ts";
 import { checkedOutAt, listWorktrees, type WorktreeInfo } from "../../worktree_list.ts";
-import { die } from "../context.ts";
+import type { GitErrorReason } from "../../errors.ts";
+import { decline } from "../context.ts";
 
 /** A branch, which may not exist. */
 export interface BranchSurvey {
@@ -66,14 +67,28 @@ export type Demands = Partial<
   Record<"absent" | "idle" | "present" | "unawaited" | "wellNamed", boolean>
 >;
 
-/** The complaint about a condition that a branch does not meet, if there is one. */
-export function unmetDemand(branch: BranchSurvey, demands: Demands): ByteString | undefined {
-  return Object.entries(CONDITIONS)
-    .flatMap(([name, check]) => (demands[name as keyof Demands] && check(branch)) || [])[0];
+const REASONS: Readonly<Record<keyof Demands, GitErrorReason>> = {
+  absent: "exists",
+  idle: "conflict",
+  present: "not_found",
+  unawaited: "conflict",
+  wellNamed: "invalid",
+};
+
+/** A condition that a branch does not meet, if there is one. */
+export function unmetDemand(
+  branch: BranchSurvey,
+  demands: Demands,
+): { reason: GitErrorReason; complaint: ByteString } | undefined {
+  for (const name of Object.keys(CONDITIONS) as (keyof Demands)[]) {
+    const complaint = demands[name] && CONDITIONS[name](branch);
+    if (complaint) return { reason: REASONS[name], complaint };
+  }
+  return undefined;
 }
 
 /** Fails unless a branch meets some conditions. */
 export function demand(branch: BranchSurvey, demands: Demands): void {
-  const complaint = unmetDemand(branch, demands);
-  if (complaint !== undefined) die(complaint);
+  const unmet = unmetDemand(branch, demands);
+  if (unmet) decline(unmet.reason, unmet.complaint);
 }
