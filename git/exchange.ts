@@ -137,9 +137,9 @@ export async function pushBranches(
       lfs: false,
       recurseSubmodules: false,
       onPlan(refs) {
-        for (const { name, status } of refs) {
-          if (status === "uptodate") result.refs.set(name, undefined);
-          else if (status !== "ok") {
+        for (const { name, source, oldId, newId, refusal } of refs) {
+          if (source !== undefined && oldId === newId) result.refs.set(name, undefined);
+          else if (refusal !== undefined) {
             throw new GitError(
               "refused",
               `'${decodeText(prettyRef(name))}' would lose history of the remote`,

@@ -187,21 +187,11 @@ function parentName(name: ByteString, index: number): ByteString {
   return match === null ? `${name}^` : `${match[1]}~${Number(match[2]) + 1}`;
 }
 
-/** Why the bytes of a tree cannot be read. */
+/** Says where the bytes of a tree stop being entries. */
 function treeDamage(data: Uint8Array, rawSize: number): string {
-  for (let at = 0; at < data.length;) {
-    if (data.length - at < rawSize + 3 || data[data.length - rawSize - 1] !== 0) {
-      return "A tree ends in the middle of an entry";
-    }
-    const space = data.indexOf(0x20, at);
-    const mode = space < 0 ? "" : toByteString(data, at, space);
-    if (!/^[0-7]+$/.test(mode)) return "A tree has an entry whose mode is not an octal number";
-    if (data[space + 1] === 0) return "A tree has an entry without a name";
-    const nul = data.indexOf(0, space);
-    if (nul < 0 || nul + 1 + rawSize > data.length) return "A tree ends in the middle of an entry";
-    at = nul + 1 + rawSize;
-  }
-  return "A tree ends in the middle of an entry";
+  const entries = new RegExp(`[0-7]+ [^\\0]+\\0.{${rawSize}}`, "gsy");
+  const rest = toByteString(data).replace(entries, "");
+  return `A tree needs an octal mode, a name and an ID at byte ${data.length - rest.length}`;
 }
 
 /** The objects that have been seen or named so far. */

@@ -120,56 +120,59 @@ export function packFindings(
   return findingsByIndex(repository, pack, examine);
 }
 
-/** Reads a pack whose index may be wrong, object by object, and says what is wrong. */
-function* findingsByIndex(
-  repository: Repository,
-  pack: Pack,
-  examine: Examiner,
-): Generator<Finding> {
-  const { objects, algorithm } = repository;
-  const name = `${shownPath(repository, pack.path)}.pack`;
-  try {
-    if (!pack.index.verify()) yield failure(`The index of ${name} fails its checksum`, DAMAGE.pack);
-  } catch (error) {
-    if (!(error instanceof GitError)) throw error;
-    return yield failure(`Cannot read the index of ${name}`, DAMAGE.pack);
-  }
-  const { index } = pack;
-  let file: Pack["file"];
-  try {
-    file = pack.file;
-  } catch (error) {
-    if (!isUnreadable(error)) throw error;
-    return yield failure(`Cannot read the pack ${name}`, DAMAGE.pack);
-  }
-
-  const end = file.size - algorithm.rawSize;
+/** The checksum that a pack's content calls for, and the one that it ends with. */
+function checksumsOf({ algorithm }: Repository, { source, size }: Pack["file"]): string[] {
+  const end = size - algorithm.rawSize;
   const hasher = algorithm.create(1 << 20);
   for (let at = 0; at < end; at += 1 << 20) {
-    hasher.update(file.source.read(at, Math.min(1 << 20, end - at)));
+    hasher.update(source.read(at, Math.min(1 << 20, end - at)));
   }
-  const trailer = toHex(file.source.read(end, algorithm.rawSize));
-  if (toHex(hasher.digest()) !== trailer) {
-    yield failure(`The pack ${name} fails its checksum`, DAMAGE.pack);
-  }
-  if (toHex(index.packChecksum()) !== trailer) {
-    yield failure(`The index of ${name} was made for another pack`, DAMAGE.pack);
-  }
+  return [toHex(hasher.digest()), toHex(source.read(end, algorithm.rawSize))];
+}
 
-  const offsets = index.offsets();
-  for (const at of reverseIndex(offsets)) {
-    const id = index.id(at);
-    try {
-      const { type, data } = file.read(offsets[at]!, (base) => {
-        const offset = pack.find(base);
-        return offset >= 0 ? offset : objects.read(base);
-      });
-      if (hashObject(algorithm, type, data) === id) yield* examine(id, type, data);
-      else yield failure(`Object ${id} in ${name} is damaged`, DAMAGE.pack);
-    } catch (error) {
-      if (!(error instanceof GitError)) throw error;
-      const place = `at byte ${offsets[at]} of ${name}`;
-      yield failure(`Cannot decompress object ${id} ${place}: ${error.message}`, DAMAGE.pack);
-    }
+/** Returns the object at a position of a pack's index. Throws `GitError` if another is there. */
+function unpackListed(
+  { objects, algorithm }: Repository,
+  pack: Pack,
+  id: ObjectId,
+  offset: number,
+): [ObjectType, Uint8Array] {
+  const { type, data } = pack.file.read(offset, (base) => {
+    const baseOffset = pack.find(base);
+    return baseOffset >= 0 ? baseOffset : objects.read(base);
+  });
+  const actual = hashObject(algorithm, type, data);
+  if (actual === id) return [type, data];
+  throw new GitError("corrupt", `The entry holds the ${type} ${actual}`);
+}
+
+/** Runs a part of the inspection of a pack. A failure to read ends only that part. */
+function attempt(subject: ByteString, inspect: () => Finding[]): Finding[] {
+  try {
+    return inspect();
+  } catch (error) {
+    if (!isUnreadable(error)) throw error;
+    return [failure(`Cannot read ${subject}: ${(error as Error).message}`, DAMAGE.pack)];
   }
+}
+
+/** Salvages the objects of a suspect pack one by one, and ends with a verdict on its files. */
+function findingsByIndex(repository: Repository, pack: Pack, examine: Examiner): Finding[] {
+  const name = `${shownPath(repository, pack.path)}.pack`;
+  return attempt(`the pack ${name}`, () => {
+    const { index, file } = pack;
+    const offsets = index.offsets();
+    const findings = [...reverseIndex(offsets)].flatMap((at) => {
+      const id = index.id(at);
+      return attempt(
+        `object ${id} at byte ${offsets[at]} of ${name}`,
+        () => examine(id, ...unpackListed(repository, pack, id, offsets[at]!)),
+      );
+    });
+
+    const witnesses = new Set([...checksumsOf(repository, file), toHex(index.packChecksum())]);
+    if (witnesses.size === 1 && index.verify()) return findings;
+    const culprit = witnesses.size === 1 ? "The index of" : "The pack";
+    return [...findings, failure(`${culprit} ${name} fails its checksum`, DAMAGE.pack)];
+  });
 }

@@ -13,7 +13,7 @@ import { peelTo, readCommit, readTag } from "../objects/object_store.ts";
 import { parseSignature } from "../objects/objects.ts";
 import { writePack } from "../objects/pack_writer.ts";
 import { subjectOf } from "../pretty.ts";
-import { REF_RULES } from "../refspec.ts";
+import { fullNames } from "../refspec.ts";
 import { parseFilter, type RevListOptions, walkCommits, walkObjects } from "../rev_list.ts";
 import { formatBundleHeader, parseBundleHeader, readBundleHeader } from "../transport/bundle.ts";
 import { PackReceiver } from "../transport/pack_receiver.ts";
@@ -32,8 +32,7 @@ const USAGE = "git bundle create [options] FILE REVISION...\n" +
 /** The full name of the ref that a name means. */
 function fullRef(cli: Cli, name: ByteString): ByteString | undefined {
   const { refs } = cli.repo;
-  for (const rule of REF_RULES) {
-    const full = rule(name);
+  for (const full of fullNames(name)) {
     const resolved = refs.resolve(full);
     if (resolved?.id !== undefined) return resolved.symbolic ? full : resolved.target;
   }
@@ -149,7 +148,8 @@ function create(cli: Cli, args: ByteString[]): number {
     die(`A bundle's version must be 2 or 3, not ${o.text("version")}`);
   }
   if (version === 2 && (repo.algorithm.name !== "sha1" || filter !== undefined)) {
-    die(`A bundle of a ${repo.algorithm.name} repository needs version 3`);
+    const cause = filter === undefined ? `of a ${repo.algorithm.name} repository` : "with --filter";
+    die(`A bundle ${cause} needs version 3`);
   }
   const header = formatBundleHeader({
     version,
@@ -224,6 +224,21 @@ function listed(
   }
 }
 
+/** A sentence that sums a header up, and then the objects that it names. */
+function describeBundle(
+  { version, algorithm, filter, refs, prerequisites }: OpenBundle["header"],
+): ByteString {
+  const traits = [`version ${version}`, algorithm.name, ...filter ? [`filtered by ${filter}`] : []];
+  const lists = {
+    "It provides": refs.map(({ id, name }) => `${id} ${name}\n`),
+    "It needs": prerequisites.map(({ id, comment }) => `${id} ${comment}\n`),
+  };
+  const sections = Object.entries(lists).map(([title, rows]) =>
+    rows.length === 0 ? "" : `${title}:\n${rows.join("")}`
+  );
+  return `This is a bundle (${traits.join(", ")}).\n${sections.join("")}`;
+}
+
 function verify(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(cli, args, [{ names: ["q", "quiet"] }], USAGE);
   const [file] = o.rest;
@@ -234,24 +249,8 @@ function verify(cli: Cli, args: ByteString[]): number {
   const { header } = open(cli, file);
   if (o.flag("quiet") && missingPrerequisites(cli.repo, header).length > 0) return 1;
   requirePrerequisites(cli, header);
-  if (!o.flag("quiet")) {
-    const { refs, prerequisites } = header;
-    cli.out(
-      refs.length === 1 ? "It provides one ref:\n" : `It provides ${refs.length} refs:\n`,
-    );
-    listed(cli, refs, []);
-    if (prerequisites.length === 0) cli.out("It needs no earlier commits.\n");
-    else {
-      cli.out(
-        prerequisites.length === 1
-          ? "It needs one commit:\n"
-          : `It needs ${prerequisites.length} commits:\n`,
-      );
-      for (const { id, comment } of prerequisites) cli.out(`${id} ${comment}\n`);
-    }
-    cli.out(`Its objects are named by ${header.algorithm.name}.\n`);
-    if (header.filter !== undefined) cli.out(`Its objects are filtered by ${header.filter}.\n`);
-  }
+
+  if (!o.flag("quiet")) cli.out(describeBundle(header));
   cli.err(`The bundle ${file} can be used here\n`);
   return 0;
 }

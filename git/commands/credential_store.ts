@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { type ByteString, decodeText, encodeText, fromByteString } from "../_bytes.ts";
+import { type ByteString, decodeText, encodeText } from "../_bytes.ts";
 import { nativePath, readTextIfAny } from "../_files.ts";
 import { LockFile } from "../lock_file.ts";
 import { die } from "../verbs/context.ts";
@@ -19,77 +19,87 @@ function escapePart(text: string): string {
   ).replace(/%[0-9A-F]{2}/g, (escape) => escape.toLowerCase());
 }
 
+/** The attributes that tell one login from another. */
+const IDENTITY = ["host", "path", "protocol", "username"];
+const LOGIN_URL = /^[^:/?#]+:\/\/[^:@/]*:[^@/]*@/;
+
+/** A file of credentials, divided by a query. */
+interface Shelf {
+  path: ByteString;
+  exists: boolean;
+  matches: Attributes[];
+  otherLines: string[];
+}
+
+function readShelf(path: ByteString, query: Attributes): Shelf {
+  const text = readTextIfAny(path);
+  const shelf: Shelf = { path, exists: text !== undefined, matches: [], otherLines: [] };
+  const keys = IDENTITY.filter((key) => query.has(key));
+
+  for (const line of decodeText(text ?? "").match(/[^\n]+/g) ?? []) {
+    const login: Attributes = new Map();
+    if (LOGIN_URL.test(line)) readUrl(login, line);
+    if (login.size > 0 && keys.every((key) => login.get(key) === query.get(key))) {
+      shelf.matches.push(login);
+    } else shelf.otherLines.push(line);
+  }
+  return shelf;
+}
+
+/** Replaces the matches in a file by some lines. */
+function writeShelf({ path, matches, otherLines }: Shelf, lines: readonly string[]): void {
+  if (matches.length + lines.length === 0) return;
+
+  using lock = LockFile.take(path, 1000, 0o600);
+  lock.write(encodeText([...lines, ...otherLines].map((line) => `${line}\n`).join("")));
+  lock.close();
+  Deno.chmodSync(nativePath(`${path}.lock`), 0o600);
+  lock.commit();
+}
+
+/** The line for a login; `undefined` if a part of it is missing. */
+function formatLogin(login: Attributes): string | undefined {
+  const { protocol, username, password, host, path } = Object.fromEntries(login);
+  if ([protocol, username, password, host ?? path].includes(undefined)) return undefined;
+
+  const place = [host ?? "", ...path?.split("/") ?? []].map(escapePart).join("/");
+  return `${protocol}://${escapePart(username!)}:${escapePart(password!)}@${place}`;
+}
+
+/** The default files, by precedence (git-credential-store, "Files"). */
+function defaultPaths({ env }: Cli): ByteString[] {
+  const home = env.get("HOME");
+  const settings = env.get("XDG_CONFIG_HOME") || (home && `${home}/.config`);
+  const paths = [home && `${home}/.git-credentials`, settings && `${settings}/git/credentials`]
+    .flatMap((path) => path || []);
+  return paths.length > 0
+    ? paths
+    : die("Cannot find the file of credentials: set HOME, or pass --file");
+}
+
 /** `git credential-store (get|store|erase)` */
 export function run(cli: Cli, args: ByteString[]): number {
   const usage = "git credential-store [--file FILE] (get | store | erase)";
   const o = parseOptions(cli, args, [{ names: ["file"], kind: "value" }], usage);
-  const action = o.rest[0];
   if (o.rest.length !== 1) throw usageError("", usage);
-  const wanted = readAttributes(cli);
-  const home = cli.env.get("HOME");
-  const given = o.text("file");
-  const xdg = cli.env.get("XDG_CONFIG_HOME") ??
-    (home === undefined ? undefined : `${home}/.config`);
-  const files = given !== undefined ? [cli.fileArgument(given)] : [
-    ...(home === undefined ? [] : [`${home}/.git-credentials`]),
-    ...(xdg === undefined ? [] : [`${xdg}/git/credentials`]),
-  ];
-  if (files.length === 0) die("Cannot find the file of credentials: set HOME, or pass --file");
-  const parse = (line: string): Attributes | undefined => {
-    const known: Attributes = new Map();
-    if (!/^[^:/?#]+:\/\/[^:@/]*:[^@/]*@/.test(line)) return undefined;
-    readUrl(known, line);
-    return known;
-  };
-  const matches = (known: Attributes, keys: string[]): boolean =>
-    keys.every((key) => !wanted.has(key) || wanted.get(key) === known.get(key));
-  const linesOf = (file: ByteString): string[] =>
-    decodeText(readTextIfAny(file) ?? "").split("\n").filter((line) => line !== "");
-  if (action === "get") {
-    for (const file of files) {
-      for (const line of linesOf(file)) {
-        const known = parse(line);
-        if (known === undefined || !matches(known, ["protocol", "host", "path", "username"])) {
-          continue;
-        }
-        cli.out(
-          encodeText(`username=${known.get("username")}\npassword=${known.get("password")}\n`),
-        );
-        return 0;
-      }
-    }
-    return 0;
+
+  const [action] = o.rest;
+  const query = readAttributes(cli);
+  const file = o.text("file");
+  const shelves = (file === undefined ? defaultPaths(cli) : [cli.fileArgument(file)]).map((path) =>
+    readShelf(path, query)
+  );
+
+  // To store is to erase with a replacement. A query for nothing must not erase everything.
+  const added = action === "store" ? formatLogin(query) : undefined;
+  if (added || (action === "erase" && IDENTITY.some((key) => query.has(key)))) {
+    const main = shelves.find(({ exists }) => exists) ?? shelves[0];
+    for (const shelf of shelves) writeShelf(shelf, added && shelf === main ? [added] : []);
   }
-  if (action !== "store" && action !== "erase") return 0;
-  const complete = ["protocol", "username", "password"].every((key) => wanted.has(key)) &&
-    (wanted.has("host") || wanted.has("path"));
-  if (action === "store" && !complete) return 0;
-  if (
-    action === "erase" && !["protocol", "host", "path", "username"].some((key) => wanted.has(key))
-  ) {
-    return 0;
+
+  const [login] = action === "get" ? shelves.flatMap(({ matches }) => matches) : [];
+  if (login) {
+    cli.out(encodeText(`username=${login.get("username")}\npassword=${login.get("password")}\n`));
   }
-  const existing = files.filter((file) => readTextIfAny(file) !== undefined);
-  const targets = existing.length === 0 ? (action === "store" ? [files[0]!] : []) : existing;
-  targets.forEach((file, i) => {
-    const kept = linesOf(file).filter((line) => {
-      const known = parse(line);
-      return known === undefined || !matches(known, ["protocol", "host", "path", "username"]);
-    });
-    if (action === "store" && i === 0) {
-      const part = (key: string): string => escapePart(wanted.get(key) ?? "");
-      const path = wanted.get("path");
-      kept.unshift(
-        `${wanted.get("protocol")}://${part("username")}:${part("password")}@${part("host")}${
-          path === undefined ? "" : `/${path.split("/").map(escapePart).join("/")}`
-        }`,
-      );
-    }
-    using lock = LockFile.take(file, 1000, 0o600);
-    lock.write(fromByteString(encodeText(kept.map((line) => `${line}\n`).join(""))));
-    lock.close();
-    Deno.chmodSync(nativePath(`${file}.lock`), 0o600);
-    lock.commit();
-  });
   return 0;
 }

@@ -326,19 +326,19 @@ class Audit {
 }
 
 const OPTIONS: OptionSpecs = [
-  { names: ["v", "verbose"], unread: "harmless" },
-  { names: ["unreachable"] },
-  { names: ["dangling"] },
-  { names: ["tags"] },
-  { names: ["root"] },
   { names: ["cache"] },
-  { names: ["reflogs"] },
-  { names: ["full"] },
   { names: ["connectivity-only"] },
-  { names: ["strict"] },
+  { names: ["dangling"] },
+  { names: ["full"] },
   { names: ["lost-found"] },
-  { names: ["progress"], unread: "harmless" },
   { names: ["name-objects"] },
+  { names: ["progress"], unread: "harmless" },
+  { names: ["reflogs"] },
+  { names: ["root"] },
+  { names: ["strict"] },
+  { names: ["tags"] },
+  { names: ["unreachable"] },
+  { names: ["v", "verbose"], unread: "harmless" },
 ];
 
 /** `git fsck` */

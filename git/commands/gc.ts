@@ -4,11 +4,12 @@
  * @module
  */
 import { systemClock } from "../../_internal/time.ts";
-import { type ByteString, encodeText, fromByteString } from "../_bytes.ts";
-import { listDirectory, nativePath, readTextIfAny, removeFile, stat, writeAll } from "../_files.ts";
-import { Exit } from "../verbs/context.ts";
+import { type ByteString, encodeText } from "../_bytes.ts";
+import { listDirectory, readTextIfAny, removeFile, stat } from "../_files.ts";
+import { die } from "../verbs/context.ts";
+import { LockFile } from "../lock_file.ts";
 import type { Cli } from "./cli.ts";
-import { type OptionSpecs, parseOptions, usageError } from "./_options.ts";
+import { type Options, type OptionSpecs, parseOptions, usageError } from "./_options.ts";
 import { run as packRefs } from "./pack_refs.ts";
 import { run as prune } from "./prune.ts";
 import { run as reflog } from "./reflog.ts";
@@ -16,58 +17,56 @@ import { run as repack } from "./repack.ts";
 import { run as rerereCommand } from "./rerere.ts";
 import { run as worktreeCommand } from "./worktree.ts";
 
-/** Whether there is so much loose that `gc --auto` has work. */
-function needsWork(cli: Cli): boolean {
-  const { repo } = cli;
-  const most = repo.config.int("gc.auto") ?? 6700;
-  if (most <= 0) return false;
-  const sample = listDirectory(`${repo.objects.directory}/17`).length;
-  if (sample > Math.ceil(most / 256)) return true;
-  const packs = repo.config.int("gc.autopacklimit") ?? 50;
-  return packs > 0 && repo.objects.packs().length > packs;
+/** The load of the fuller of the limits `gc.auto` and `gc.autoPackLimit`; above 1, it is exceeded. */
+function clutter({ repo: { config, objects } }: Cli): number {
+  const looseLimit = config.int("gc.auto", 6700);
+  const gauges = [
+    { limit: config.int("gc.autopacklimit", 50), count: objects.packs().length },
+    // Ids are spread evenly, so one folder stands for all 256.
+    { limit: Math.ceil(looseLimit / 256), count: listDirectory(`${objects.directory}/17`).length },
+  ].filter(({ limit }) => Math.min(limit, looseLimit) > 0);
+
+  return Math.max(0, ...gauges.map(({ count, limit }) => count / limit));
 }
 
 /** How long another run is believed to go on (milliseconds). */
 const LONGEST_RUN_MS = 12 * 3600 * 1000;
 
-/**
- * Notes in `gc.pid` which process of which host collects garbage. A note whose process is gone, on this host, or that
- * is twelve hours old, is left from a run that was killed.
- */
-function takeTurn(path: ByteString, isForced: boolean): void {
-  const host = encodeText(Deno.hostname());
-  const lock = `${path}.lock`;
-  if (systemClock.now() - (stat(lock)?.mtime?.getTime() ?? Infinity) > LONGEST_RUN_MS) {
-    removeFile(lock);
+/** The content of `gc.pid`. */
+const CLAIM = /^(?<pid>\d+) (?<host>[^\s\0]+)/;
+
+function isOutdated(path: ByteString): boolean {
+  return systemClock.now() - (stat(path)?.mtime?.getTime() ?? Infinity) > LONGEST_RUN_MS;
+}
+
+/** Replaces the content of a file, unless another process has changed it since it was read. */
+function compareAndSwap(
+  path: ByteString,
+  expected: ByteString | undefined,
+  text: ByteString,
+): boolean {
+  if (isOutdated(`${path}.lock`)) removeFile(`${path}.lock`);
+  using lock = LockFile.take(path);
+  if (readTextIfAny(path) !== expected) return false;
+
+  lock.write(text);
+  lock.commit(false);
+  return true;
+}
+
+/** Claims the repository for this process, until the result is disposed of. */
+function claim(path: ByteString, isForced: boolean): Disposable {
+  const here = encodeText(Deno.hostname());
+  const seen = readTextIfAny(path);
+  const { pid, host } = CLAIM.exec(seen ?? "")?.groups ?? {};
+  const hasEnded = pid === undefined || (host === here && !isAlive(Number(pid))) ||
+    isOutdated(path);
+
+  if ((hasEnded || isForced) && compareAndSwap(path, seen, `${Deno.pid} ${here}`)) {
+    return { [Symbol.dispose]: () => void removeFile(path) };
   }
-  let file: Deno.FsFile;
-  try {
-    file = Deno.openSync(nativePath(lock), { write: true, createNew: true });
-  } catch (error) {
-    if (!(error instanceof Deno.errors.AlreadyExists)) throw error;
-    throw new Exit(128, `fatal: Another gc holds ${lock}; remove that file if none is running\n`);
-  }
-  try {
-    const match = /^(\d+) (\S+)$/.exec((readTextIfAny(path) ?? "").replace(/\0?\n?$/, ""));
-    const age = systemClock.now() - (stat(path)?.mtime?.getTime() ?? 0);
-    if (!isForced && match !== null && age < LONGEST_RUN_MS) {
-      const [, pid, where] = match;
-      if (where !== host || isAlive(Number(pid))) {
-        throw new Exit(
-          128,
-          `fatal: Process ${pid} on '${where}' is running a gc; pass --force if it has ` +
-            "ended\n",
-        );
-      }
-    }
-    writeAll(file, fromByteString(`${Deno.pid} ${host}`));
-  } catch (error) {
-    file.close();
-    removeFile(lock);
-    throw error;
-  }
-  file.close();
-  Deno.renameSync(nativePath(lock), nativePath(path));
+  const rival = hasEnded ? "Another process" : `Process ${pid} on '${host}'`;
+  return die(`${rival} is running a gc; pass --force if it has ended`);
 }
 
 function isAlive(pid: number): boolean {
@@ -81,65 +80,71 @@ function isAlive(pid: number): boolean {
 }
 
 const OPTIONS: OptionSpecs = [
-  { names: ["q", "quiet"] },
-  { names: ["prune"], kind: "optional" },
-  { names: ["cruft"], unread: "harmless" },
   { names: ["aggressive"] },
   { names: ["auto"] },
+  { names: ["cruft"], unread: "harmless" },
   { names: ["force"] },
   { names: ["keep-largest-pack"], unread: "harmless" },
+  { names: ["prune"], kind: "optional" },
+  { names: ["q", "quiet"] },
 ];
+
+/** A command with its arguments. */
+type Chore = readonly [run: (cli: Cli, args: ByteString[]) => unknown, ...args: ByteString[]];
+
+/** The chores that tidy the records which name objects. */
+function recordChores({ config }: Cli): Chore[] {
+  const chores: Chore[] = [[rerereCommand, "gc"], [reflog, "expire", "--all"]];
+  return config.bool("gc.packrefs", true) ? [...chores, [packRefs, "--all", "--prune"]] : chores;
+}
+
+/** The chores that pack objects, by how long unreachable ones are spared. */
+function objectChores({ config }: Cli, o: Options): Chore[] {
+  if (config.bool("extensions.preciousobjects", false)) return [];
+
+  const effort = Object.entries(o.flag("aggressive") ? { depth: 50, window: 250 } : {})
+    .map(([name, usual]) => `--${name}=${config.int(`gc.aggressive${name}`) ?? usual}`);
+  const packing = (
+    ...args: ByteString[]
+  ): Chore => [repack, ...args, ...effort, "--local", "--quiet"];
+  const given = o.values.get("prune");
+  const grace = typeof given === "string" ? given : config.get("gc.pruneexpire") ?? "2.weeks.ago";
+  if (o.negated("prune") || grace === "never") return [packing("-Ad")];
+
+  return [grace === "now" ? packing("-ad") : packing("-Ad", `--unpack-unreachable=${grace}`), [
+    prune,
+    "--expire",
+    grace,
+  ]];
+}
 
 /** `git gc` */
 export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const usage = "git gc [options]";
-  const o = parseOptions(
-    cli,
-    args,
-    OPTIONS,
-    usage,
-  );
-  const { repo } = cli;
-  const quiet = o.flag("quiet");
+  const o = parseOptions(cli, args, OPTIONS, usage);
   if (o.rest.length > 0) throw usageError("", usage);
-  if (o.flag("auto")) {
-    if (!needsWork(cli)) return 0;
-    if (!quiet) {
-      cli.err(
-        "Packing the repository's objects. Set gc.auto to 0 to turn this off.\n",
-      );
-    }
-    if (cli.runHook("pre-auto-gc") !== 0) return 0;
-  }
-  const running = `${repo.paths.commonDir}/gc.pid`;
-  takeTurn(running, o.flag("force"));
-  try {
-    if (repo.config.bool("gc.packrefs", true)) packRefs(cli, ["--all", "--prune"]);
-    await reflog(cli, ["expire", "--all"]);
-    let expire = repo.config.get("gc.pruneexpire") ?? "2.weeks.ago";
-    if (o.negated("prune")) expire = "never";
-    else if (typeof o.values.get("prune") === "string") expire = o.text("prune")!;
-    const options = expire === "now"
-      ? ["-a"]
-      : ["-A", ...(expire === "never" ? [] : [`--unpack-unreachable=${expire}`])];
-    const deep = o.flag("aggressive")
-      ? [
-        `--window=${repo.config.int("gc.aggressivewindow") ?? 250}`,
-        `--depth=${repo.config.int("gc.aggressivedepth") ?? 50}`,
-      ]
-      : [];
-    if (!repo.config.bool("extensions.preciousobjects", false)) {
-      repack(cli, ["-d", "-l", "-q", ...options, ...deep]);
-      cli.reopen();
-      if (expire !== "never") prune(cli, ["--expire", expire]);
-    }
-    await worktreeCommand(cli, [
+
+  const { config, paths } = cli.repo;
+  const chores: Chore[] = [
+    ...recordChores(cli),
+    ...objectChores(cli, o),
+    // Last, so that the commits of a lost worktree outlive it until the next run.
+    [
+      worktreeCommand,
       "prune",
-      `--expire=${repo.config.get("gc.worktreepruneexpire") ?? "3.months.ago"}`,
-    ]);
-    rerereCommand(cli, ["gc"]);
-    return 0;
-  } finally {
-    removeFile(running);
+      `--expire=${config.get("gc.worktreepruneexpire") ?? "3.months.ago"}`,
+    ],
+  ];
+  const isDue = !o.flag("auto") || (clutter(cli) > 1 && cli.runHook("pre-auto-gc") === 0);
+  if (!isDue) return 0;
+
+  using _claim = claim(`${paths.commonDir}/gc.pid`, o.flag("force"));
+  if (o.flag("auto") && !o.flag("quiet")) {
+    cli.err("Packing the repository's objects. Set gc.auto to 0 to turn this off.\n");
   }
+  for (const [command, ...words] of chores) {
+    await command(cli, words);
+    if (command === repack) cli.reopen();
+  }
+  return 0;
 }

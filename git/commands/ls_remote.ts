@@ -9,127 +9,132 @@ import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { FetchSession, type RemoteRef } from "../transport/fetch_pack.ts";
 import { defaultRemoteName, readRemote, rewriteUrl } from "../transport/remote.ts";
 import { connect, protocolVersion } from "../verbs/connect.ts";
-import { die, Exit } from "../verbs/context.ts";
+import { die } from "../verbs/context.ts";
 import { wildmatch } from "../wildmatch.ts";
 import type { Cli } from "./cli.ts";
-import { type OptionSpecs, parseOptions } from "./_options.ts";
+import { type Options, type OptionSpecs, parseOptions } from "./_options.ts";
 
 const OPTIONS: OptionSpecs = [
-  { names: ["q", "quiet"] },
-  { names: ["upload-pack"], kind: "value" },
   { names: ["exec"], kind: "value" },
-  { names: ["t", "tags"] },
-  { names: ["h", "heads"] },
-  { names: ["refs"] },
-  { names: ["get-url"] },
-  { names: ["sort"], kind: "list" },
   { names: ["exit-code"] },
-  { names: ["symref"] },
+  { names: ["get-url"] },
+  { names: ["h", "heads"] },
+  { names: ["q", "quiet"] },
+  { names: ["refs"] },
   { names: ["o", "server-option"], kind: "list" },
+  { names: ["sort"], kind: "list" },
+  { names: ["symref"] },
+  { names: ["t", "tags"] },
+  { names: ["upload-pack"], kind: "value" },
 ];
+
+/** A ref, or the peeled value of a tag. */
+interface Row {
+  id: ObjectId;
+  name: ByteString;
+  symbolic?: ByteString | undefined;
+}
+
+type Order = (a: Row, b: Row) => number;
+
+const byText = (field: "id" | "name"): Order => (a, b) =>
+  Number(a[field] > b[field]) - Number(a[field] < b[field]);
+const byVersion: Order = (a, b) => compareVersions(a.name, b.name, []);
+const ORDERS = new Map([["objectname", byText("id")], ["refname", byText("name")], [
+  "v:refname",
+  byVersion,
+], ["version:refname", byVersion]]);
+
+function orderBy(key: ByteString): Order {
+  const order = ORDERS.get(key.replace(/^-/, "")) ??
+    die(`Cannot sort remote refs by '${key}'; use one of ${[...ORDERS.keys()].join(", ")}`);
+  return key.startsWith("-") ? (a, b) => order(b, a) : order;
+}
+
+/** Compiles the command line into the prefixes to ask for, and a view of the answer. */
+function compileQuery(o: Options): { prefixes: ByteString[]; view(refs: RemoteRef[]): Row[] } {
+  const prefixes = [
+    ...o.flag("heads") ? ["refs/heads/"] : [],
+    ...o.flag("tags") ? ["refs/tags/"] : [],
+  ];
+  const orders = o.list("sort").map(orderBy);
+
+  // A name must match one glob of each group.
+  const groups = [
+    o.rest.slice(1).map((tail) => `*/${tail}`),
+    prefixes.map((prefix) => `/${prefix}*`),
+    o.flag("refs") ? ["/refs/*"] : [],
+  ].filter((globs) => globs.length > 0);
+  const isListed = (row: RemoteRef): row is Row =>
+    row.id !== undefined &&
+    groups.every((globs) =>
+      globs.some((glob) => wildmatch(glob, `/${row.name}`, { pathname: false }))
+    );
+  const rowsOf = (ref: RemoteRef): RemoteRef[] =>
+    o.flag("refs") ? [ref] : [ref, { name: `${ref.name}^{}`, id: ref.peeled }];
+
+  return {
+    prefixes,
+    view: (refs) =>
+      orders.reduce((rows, order) => rows.sort(order), refs.flatMap(rowsOf).filter(isListed)),
+  };
+}
+
+interface Peer {
+  url: ByteString;
+  program?: ByteString | undefined;
+}
+
+function findPeer(cli: Cli, name: ByteString | undefined): Peer {
+  const repo = cli.findRepository();
+  const remote = repo && readRemote(repo, name ?? defaultRemoteName(repo));
+  if (remote && (name || remote.configured)) {
+    return { url: remote.urls[0]!, program: remote.uploadPack };
+  }
+  return name
+    ? { url: rewriteUrl(cli.config, name) ?? name }
+    : die("There is no default remote; name one, or give a URL");
+}
+
+async function ask(
+  cli: Cli,
+  o: Options,
+  { url, program }: Peer,
+  prefixes: ByteString[],
+): Promise<RemoteRef[]> {
+  const transport = connect(cli, url, {
+    program: o.text("upload-pack") ?? o.text("exec") ?? program,
+  });
+  let session: FetchSession | undefined;
+  try {
+    session = await FetchSession.open(transport, {
+      version: protocolVersion(cli),
+      serverOptions: o.list("server-option"),
+    });
+    return await session.listRefs(prefixes);
+  } finally {
+    await (session ?? transport).close();
+  }
+}
 
 /** `git ls-remote` */
 export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const usage = "git ls-remote [options] [REMOTE [PATTERN...]]";
-  const o = parseOptions(
-    cli,
-    args,
-    OPTIONS,
-    usage,
-    { stopAtArgument: true },
-  );
-  const [given, ...patterns] = o.rest;
-  const repository = cli.findRepository();
-  let name = given;
-  let urls: readonly ByteString[];
-  let program: ByteString | undefined;
-  if (repository !== undefined) {
-    name ??= defaultRemoteName(repository);
-    const remote = readRemote(repository, name);
-    if (given === undefined && !remote.configured) {
-      die("There is no default remote; name one, or give a URL");
-    }
-    urls = remote.urls;
-    program = remote.uploadPack;
-  } else {
-    if (name === undefined) die("There is no default remote; name one, or give a URL");
-    urls = [rewriteUrl(cli.config, name) ?? name];
-  }
-  const url = urls[0]!;
+  const o = parseOptions(cli, args, OPTIONS, usage, { stopAtArgument: true });
+  const peer = findPeer(cli, o.rest[0]);
   if (o.flag("get-url")) {
-    cli.out(`${url}\n`);
+    cli.out(`${peer.url}\n`);
     return 0;
   }
-  const transport = connect(cli, url, {
-    program: o.text("upload-pack") ?? o.text("exec") ?? program,
-  });
-  let refs: RemoteRef[];
-  try {
-    const session = await FetchSession.open(transport, {
-      version: protocolVersion(cli),
-      serverOptions: o.list("server-option"),
-    });
-    const prefixes: ByteString[] = [];
-    if (patterns.length === 0) {
-      if (o.flag("heads")) prefixes.push("refs/heads/");
-      if (o.flag("tags")) prefixes.push("refs/tags/");
-    }
-    refs = await session.listRefs(prefixes);
-    await session.close();
-  } catch (error) {
-    await transport.close();
-    throw error;
-  }
-  if (given === undefined && !o.flag("quiet")) cli.err(`From ${url}\n`);
-  const rows: { id: ObjectId; name: ByteString; symbolic: ByteString | undefined }[] = [];
-  for (const ref of refs) {
-    if (ref.id === undefined) continue;
-    if ((o.flag("heads") || o.flag("tags"))) {
-      const fits = (o.flag("heads") && ref.name.startsWith("refs/heads/")) ||
-        (o.flag("tags") && ref.name.startsWith("refs/tags/"));
-      if (!fits) continue;
-    }
-    if (o.flag("refs") && !ref.name.startsWith("refs/")) continue;
-    const fits = (name: ByteString): boolean =>
-      patterns.length === 0 ||
-      patterns.some((pattern) => wildmatch(`*/${pattern}`, `/${name}`, { pathname: false }));
-    if (fits(ref.name)) rows.push({ id: ref.id, name: ref.name, symbolic: ref.symbolic });
-    if (ref.peeled !== undefined && !o.flag("refs") && fits(`${ref.name}^{}`)) {
-      rows.push({ id: ref.peeled, name: `${ref.name}^{}`, symbolic: undefined });
-    }
-  }
-  for (const key of [...o.list("sort")].reverse()) sortRefs(rows, key);
-  for (const row of rows) {
-    if (o.flag("symref") && row.symbolic !== undefined) {
-      cli.out(`ref: ${row.symbolic}\t${row.name}\n`);
-    }
-    cli.out(`${row.id}\t${row.name}\n`);
-  }
-  return o.flag("exit-code") && rows.length === 0 ? 2 : 0;
-}
 
-function sortRefs(
-  rows: { id: ObjectId; name: ByteString }[],
-  keyText: ByteString,
-): void {
-  const down = keyText.startsWith("-");
-  const key = keyText.replace(/^-/, "");
-  const version = /^(?:version|v):refname$/.exec(key) !== null;
-  if (!version && key !== "refname" && key !== "objectname") {
-    throw new Exit(128, `fatal: Cannot sort by '${key}': it needs objects that were not fetched\n`);
-  }
-  const compare = (
-    a: { id: ObjectId; name: ByteString },
-    b: { id: ObjectId; name: ByteString },
-  ) => {
-    if (key === "objectname") return a.id < b.id ? -1 : a.id > b.id ? 1 : 0;
-    return version
-      ? compareVersions(a.name, b.name, [])
-      : a.name < b.name
-      ? -1
-      : a.name > b.name
-      ? 1
-      : 0;
-  };
-  rows.sort((a, b) => down ? -compare(a, b) : compare(a, b));
+  const { prefixes, view } = compileQuery(o);
+  const lines = view(await ask(cli, o, peer, prefixes)).flatMap(({ id, name, symbolic }) =>
+    (symbolic && o.flag("symref") ? [`ref: ${symbolic}`, id] : [id]).map((value) =>
+      `${value}\t${name}\n`
+    )
+  );
+
+  if (o.rest.length === 0 && !o.flag("quiet")) cli.err(`From ${peer.url}\n`);
+  cli.out(lines.join(""));
+  return lines.length === 0 && o.flag("exit-code") ? 2 : 0;
 }

@@ -241,7 +241,7 @@ async function show(cli: Cli, o: Options, verbose: boolean): Promise<void> {
 
 async function prune(cli: Cli, o: Options): Promise<void> {
   const isDryRun = o.flag("dry-run");
-  const [label, tense] = isDryRun ? ["would prune", "will become"] : ["pruned", "has become"];
+  const [label, tense] = isDryRun ? ["would prune", "would point"] : ["pruned", "now points"];
   for (const name of o.rest) {
     const remote = readRemote(cli.repo, name);
     const { stale } = await surveyRemote(cli, remote);
@@ -254,7 +254,7 @@ async function prune(cli: Cli, o: Options): Promise<void> {
       `Pruning ${name}`,
       `URL: ${remote.urls[0] ?? "(no URL)"}`,
       ...stale.map((ref) => ` * [${label}] ${prettyRef(ref)}`),
-      ...orphans.map((ref) => ` ${ref.name} ${tense} dangling!`),
+      ...orphans.map((ref) => `The symbolic ref ${ref.name} ${tense} to nothing`),
     ];
     const deletions = stale.map((ref) => ({ name: ref, message: "remote: prune" }));
     if (!isDryRun) applyEdits(cli, { deletions });
@@ -279,10 +279,10 @@ const SUBCOMMANDS = new Map<ByteString, Subcommand>([
   ["add", {
     options: [
       { names: ["f", "fetch"] },
-      { names: ["tags"] },
-      { names: ["t", "track"], kind: "list" },
       { names: ["m", "master"], kind: "value" },
       { names: ["mirror"], kind: "optional" },
+      { names: ["tags"] },
+      { names: ["t", "track"], kind: "list" },
     ],
     operands: [2, 2],
     run: add,
@@ -324,7 +324,7 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
 
   const [word = "show", ...rest] = verbose ? args.slice(1) : args;
   if (word.startsWith("-")) {
-    throw usageError(`error: Unknown option --${word.replace(/^-+/, "")}`, USAGE);
+    throw usageError(`error: Unknown option ${word}`, USAGE);
   }
   const subcommand = SUBCOMMANDS.get(word === "rm" ? "remove" : word);
   if (subcommand === undefined) {

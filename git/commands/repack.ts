@@ -34,43 +34,56 @@ function loosenUnreachable(
   spared: number,
 ): void {
   const { objects } = cli.repo;
-  const stays = objects.packs().filter((pack) => !going.includes(pack));
-  for (const pack of going) {
-    const time = pack.modified / 1000;
-    if (time < spared) continue;
-    for (let at = 0; at < pack.index.count; at++) {
-      const id = pack.index.id(at);
-      if (reachable.has(id) || objects.loosePath(id) !== undefined) continue;
-      if (stays.some((other) => other.find(id) >= 0)) continue;
-      const object = objects.read(id);
-      if (object === undefined) continue;
-      objects.writeLoose(id, object.type, object.data);
-      // It is as old as the pack it was in.
-      const path = objects.loosePath(id);
-      if (path !== undefined) Deno.utimeSync(nativePath(path), time, time);
+  const lastSeen = newestCopies(going, reachable);
+  const staying = objects.packs().filter((pack) => !going.includes(pack));
+  const survives = (id: ObjectId) =>
+    staying.some((pack) => pack.find(id) >= 0) || objects.loosePath(id) !== undefined;
+  const rescued = [...lastSeen].filter(([id, time]) => time >= spared && !survives(id));
+
+  for (const [id, time] of rescued) {
+    const object = objects.read(id);
+    if (object !== undefined) objects.writeLoose(id, object.type, object.data);
+
+    // `prune` counts the age from this time.
+    const path = objects.loosePath(id);
+    if (path !== undefined) Deno.utimeSync(nativePath(path), time, time);
+  }
+}
+
+/** For each object of some packs, the time of the newest pack that has it (seconds). */
+function newestCopies(
+  packs: readonly Pack[],
+  except: ReadonlySet<ObjectId>,
+): Map<ObjectId, number> {
+  const times = new Map<ObjectId, number>();
+  for (const { index, modified } of packs) {
+    for (let at = 0; at < index.count; at++) {
+      const id = index.id(at);
+      if (!except.has(id)) times.set(id, Math.max(times.get(id) ?? 0, modified / 1000));
     }
   }
+  return times;
 }
 
 const OPTIONS: OptionSpecs = [
   { names: ["a"] },
   { names: ["A"] },
+  { names: ["cruft"], unread: "refused" },
   { names: ["d"] },
+  { names: ["depth"], kind: "value" },
   { names: ["f"] },
   { names: ["F"] },
-  { names: ["n"] },
-  { names: ["q", "quiet"] },
+  { names: ["keep-pack"], kind: "list" },
+  { names: ["k", "keep-unreachable"] },
   { names: ["l", "local"] },
-  { names: ["b", "write-bitmap-index"], unread: "ignored" },
+  { names: ["n"] },
+  { names: ["pack-kept-objects"] },
+  { names: ["q", "quiet"] },
+  { names: ["threads"], kind: "value", unread: "harmless" },
+  { names: ["unpack-unreachable"], kind: "value" },
   { names: ["window"], kind: "value" },
   { names: ["window-memory"], kind: "value", unread: "harmless" },
-  { names: ["depth"], kind: "value" },
-  { names: ["threads"], kind: "value", unread: "harmless" },
-  { names: ["k", "keep-unreachable"] },
-  { names: ["keep-pack"], kind: "list" },
-  { names: ["pack-kept-objects"] },
-  { names: ["unpack-unreachable"], kind: "value" },
-  { names: ["cruft"], unread: "refused" },
+  { names: ["b", "write-bitmap-index"], unread: "ignored" },
 ];
 
 /** `git repack` */

@@ -37,21 +37,23 @@ export function readChunkTable(
 ): Map<string, Chunk> {
   const table = source.read(at, (count + 1) * ENTRY);
   if (table.length !== (count + 1) * ENTRY) throw corrupt(`${what}: chunk table is cut off`);
-  const out = new Map<string, Chunk>();
-  const first = at + table.length, last = source.size - algorithm.rawSize;
-  for (let i = 0; i < count; i++) {
-    const name = String.fromCharCode(...table.subarray(i * ENTRY, i * ENTRY + 4));
-    const start = readU64(table, i * ENTRY + 4, what);
-    const end = readU64(table, (i + 1) * ENTRY + 4, what);
-    if (readU32(table, i * ENTRY) === 0) throw corrupt(`${what}: chunk table ends too early`);
-    if (start < first || end < start || end > last) {
-      throw corrupt(`${what}: chunk '${name}' lies outside of the file`);
-    }
-    if (out.has(name)) throw corrupt(`${what}: two chunks '${name}'`);
-    out.set(name, { at: start, size: end - start });
-  }
-  if (readU32(table, count * ENTRY) !== 0) throw corrupt(`${what}: chunk table has no end`);
-  return out;
+
+  const rows = Array.from({ length: count + 1 }, (_, row) => table.subarray(row * ENTRY));
+  const names = rows.map((row) => String.fromCharCode(...row.subarray(0, 4)));
+  const starts = rows.map((row) => readU64(row, 4, what));
+
+  // The offsets divide the space between the table and the checksum.
+  const fences = [at + table.length, ...starts, source.size - algorithm.rawSize];
+  const isSound = fences.every((fence, i) => fence >= (fences[i - 1] ?? 0)) &&
+    new Set(names).size === names.length && names.at(-1) === "\0\0\0\0";
+  if (!isSound) throw corrupt(`${what}: the chunk table does not describe this file`);
+
+  return new Map(
+    names.slice(0, -1).map((
+      name,
+      i,
+    ) => [name, { at: starts[i]!, size: starts[i + 1]! - starts[i]! }]),
+  );
 }
 
 /** A sorted table of ids with its fan-out of 256 counts. */

@@ -38,47 +38,80 @@ export function applyDelta(
   maxSize: number = 0x7fffffff,
 ): Uint8Array {
   const from = readDeltaSize(delta, 0);
-  if (from.size !== base.length) throw corrupt("delta does not fit its base");
   const to = readDeltaSize(delta, from.at);
   if (to.size > maxSize) throw corrupt(`delta result of ${to.size} bytes is over the limit`);
-  // A copy instruction of at most 7 bytes makes at most 0xffffff bytes.
-  if (to.size > (delta.length - to.at) * 0xffffff) {
-    throw corrupt("delta announces an impossible size");
+
+  // The delta is measured first, so one that lies about its size allocates nothing.
+  if (from.size !== base.length || new Spans(base, delta, to.at).measure() !== to.size) {
+    throw corrupt("delta does not fit its base, or the size that it announces");
   }
-  const out = new Uint8Array(to.size);
-  let at = to.at, written = 0;
-  const end = delta.length;
-  while (at < end) {
-    const op = delta[at++]!;
-    if (op & 0x80) {
-      let offset = 0, size = 0;
-      if (op & 0x01) offset = delta[at++]!;
-      if (op & 0x02) offset |= delta[at++]! << 8;
-      if (op & 0x04) offset |= delta[at++]! << 16;
-      if (op & 0x08) offset += delta[at++]! * 0x1000000;
-      if (op & 0x10) size = delta[at++]!;
-      if (op & 0x20) size |= delta[at++]! << 8;
-      if (op & 0x40) size |= delta[at++]! << 16;
-      if (size === 0) size = 0x10000;
-      if (at > end || offset + size > base.length || written + size > out.length) {
-        throw corrupt("delta copies outside its base or result");
-      }
-      if (size < 32) {
-        for (let i = 0; i < size; i++) out[written++] = base[offset++]!;
-      } else {
-        out.set(base.subarray(offset, offset + size), written);
-        written += size;
-      }
-    } else {
-      if (op === 0) throw corrupt("delta has an instruction of zero");
-      if (at + op > end || written + op > out.length) {
-        throw corrupt("delta inserts outside its result");
-      }
-      for (let i = 0; i < op; i++) out[written++] = delta[at++]!;
+  return new Spans(base, delta, to.at).join(to.size);
+}
+
+/** Below this length, a loop is quicker than making a view to copy from. */
+const SHORT_SPAN_BYTES = 32;
+
+/** Reads a delta as a sequence of spans, each a range of the base or of the delta itself. */
+class Spans {
+  readonly #base: Uint8Array;
+  readonly #delta: Uint8Array;
+  #at: number;
+  #start = 0;
+  #length = 0;
+
+  constructor(base: Uint8Array, delta: Uint8Array, at: number) {
+    this.#base = base;
+    this.#delta = delta;
+    this.#at = at;
+  }
+
+  /** The length of all spans together; -1 if one is empty, cut off or out of bounds. */
+  measure(): number {
+    let total = 0;
+    while (this.#at < this.#delta.length) {
+      const source = this.#advance();
+      if (this.#length === 0 || this.#start + this.#length > source.length) return -1;
+      total += this.#length;
     }
+    return this.#at === this.#delta.length ? total : -1;
   }
-  if (written !== out.length) throw corrupt("delta makes less than it announces");
-  return out;
+
+  /** Concatenates spans that have been measured. */
+  join(size: number): Uint8Array {
+    const out = new Uint8Array(size);
+    for (let filled = 0; filled < size; filled += this.#length) {
+      const source = this.#advance();
+      const start = this.#start;
+      const length = this.#length;
+      if (length >= SHORT_SPAN_BYTES) out.set(source.subarray(start, start + length), filled);
+      else for (let i = 0; i < length; i++) out[filled + i] = source[start + i]!;
+    }
+    return out;
+  }
+
+  /** Moves to the next span, and returns the buffer that it lies in. */
+  #advance(): Uint8Array {
+    const head = this.#delta[this.#at++]!;
+    if (head <= MAX_INSERT_BYTES) {
+      this.#start = this.#at;
+      this.#length = head;
+      this.#at += head;
+      return this.#delta;
+    }
+
+    this.#start = this.#sparseNumber(head & 0b1111);
+    this.#length = this.#sparseNumber((head >> 4) & 0b111) || 0x10000;
+    return this.#base;
+  }
+
+  /** Reads a little-endian number of which only the bytes in `mask` are stored. */
+  #sparseNumber(mask: number): number {
+    let value = 0;
+    for (let shift = 0; mask !== 0; mask >>= 1, shift += 8) {
+      if (mask & 1) value |= this.#delta[this.#at++]! << shift;
+    }
+    return value >>> 0;
+  }
 }
 
 /** The number of bytes that are hashed, and so the shortest copy. */

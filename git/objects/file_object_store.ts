@@ -160,6 +160,40 @@ export function parseLooseHeader(
   return Number.isSafeInteger(size) ? { type: match[1]!, size, at: nul + 1 } : undefined;
 }
 
+/** The paths that an object directory lists in `info/alternates`, as they are written. */
+export function listedAlternates(directory: ByteString): ByteString[] {
+  return readTextIfAny(`${directory}/info/alternates`)?.match(/^[^#\n][^\n]*/gm) ?? [];
+}
+
+/** Expands a list of directories round by round: each newcomer gets its alternates behind it. */
+function withAlternates(own: ByteString, extras: readonly ByteString[]): ByteString[] {
+  const lenders = (directory: ByteString) =>
+    listedAlternates(directory)
+      .filter((path) => directory === own || isAbsolute(path))
+      .map((path) => joinPath(directory, path).replace(/\/+$/, "")).filter(isDirectory);
+
+  let all = [own, ...extras.filter(isDirectory)];
+  let expanded = new Set<ByteString>();
+  for (let round = 0; round <= MAX_ALTERNATE_DEPTH && expanded.size < all.length; round++) {
+    const longer = all.flatMap((path) => expanded.has(path) ? path : [path, ...lenders(path)]);
+    expanded = new Set(all);
+    all = [...new Set(longer)];
+  }
+  return all;
+}
+
+/** Composes replacements into single steps. A result that is still a key is nested too deeply. */
+function composeReplacements(steps: ReadonlyMap<ObjectId, ObjectId>): Map<ObjectId, ObjectId> {
+  const ends = new Map(steps);
+  for (let objects = 2; objects < MAX_REPLACE_DEPTH; objects++) {
+    for (const [id, end] of ends) ends.set(id, steps.get(end) ?? end);
+  }
+  return ends;
+}
+
+/** Looks an object up in one index, be it of one pack or of many. */
+type Locator = (id: ObjectId) => { pack: Pack; offset: number } | undefined;
+
 /**
  * Objects in files.
  *
@@ -194,29 +228,7 @@ export class FileObjectStore implements ObjectStore {
 
   /** This directory and its alternates, in search order. */
   directories(): ByteString[] {
-    if (this.#directories !== undefined) return this.#directories;
-    const out: ByteString[] = [this.directory];
-    const visit = (directory: ByteString, depth: number): void => {
-      const text = readTextIfAny(`${directory}/info/alternates`);
-      if (text === undefined || depth > MAX_ALTERNATE_DEPTH) return;
-      for (const line of text.split("\n")) {
-        if (line === "" || line.startsWith("#")) continue;
-        if (!isAbsolute(line) && depth > 0) continue;
-        const path = joinPath(directory, line).replace(/\/+$/, "");
-        if (!out.includes(path) && isDirectory(path)) {
-          out.push(path);
-          visit(path, depth + 1);
-        }
-      }
-    };
-    visit(this.directory, 0);
-    for (const extra of this.#options.alternates ?? []) {
-      if (!out.includes(extra) && isDirectory(extra)) {
-        out.push(extra);
-        visit(extra, 1);
-      }
-    }
-    return this.#directories = out;
+    return this.#directories ??= withAlternates(this.directory, this.#options.alternates ?? []);
   }
 
   /** All packs, newest first. */
@@ -243,15 +255,14 @@ export class FileObjectStore implements ObjectStore {
         if (!(error instanceof GitError)) throw error;
       }
     }
-    this.#covered = new Set(out.flatMap(({ packs }) => packs.filter((pack) => pack !== undefined)));
     return this.#indexes = out;
   }
-  #covered: ReadonlySet<Pack> = new Set();
 
   #closeIndexes(): void {
     for (const { file } of this.#indexes ?? []) file.close();
     this.#indexes = undefined;
-    this.#covered = new Set();
+    this.#locators = undefined;
+    this.#turn = 0;
   }
 
   #graph: CommitGraph | undefined | null = null;
@@ -314,32 +325,46 @@ export class FileObjectStore implements ObjectStore {
     return true;
   }
 
-  #findPacked(id: ObjectId): { pack: Pack; offset: number } | undefined {
-    const last = this.#lastPack;
-    if (last !== undefined) {
-      const offset = last.find(id);
-      if (offset >= 0) return { pack: last, offset };
-    }
-    for (const { file, packs } of this.#multiPackIndexes()) {
-      const found = file.find(id);
-      const pack = found === undefined ? undefined : packs[found.pack];
-      if (pack !== undefined) return { pack, offset: found!.offset };
-    }
-    for (const pack of this.packs()) {
-      if (pack === last || this.#covered.has(pack)) continue;
-      let offset: number;
-      try {
-        offset = pack.find(id);
-      } catch (error) {
-        if (isMissing(error)) continue;
-        throw error;
-      }
-      if (offset >= 0) {
-        this.#lastPack = pack;
-        return { pack, offset };
-      }
+  /** A ring, which stays turned to the locator that answered last. */
+  #locators: Locator[] | undefined;
+  #turn = 0;
+
+  #findPacked(id: ObjectId): ReturnType<Locator> {
+    const ring = this.#locators ??= this.#makeLocators();
+    for (let left = ring.length; left > 0; left--) {
+      const found = ring[this.#turn]!(id);
+      if (found !== undefined) return found;
+      this.#turn = (this.#turn + 1) % ring.length;
     }
     return undefined;
+  }
+
+  #makeLocators(): Locator[] {
+    const indexes = this.#multiPackIndexes();
+    const covered = new Set(indexes.flatMap(({ packs }) => packs));
+    const single = this.packs().filter((pack) => !covered.has(pack));
+
+    return [
+      ...single.map((pack): Locator => (id) => this.#findIn(pack, id)),
+      ...indexes.map(({ file, packs }): Locator => (id) => {
+        const found = file.find(id);
+        const pack = found && packs[found.pack];
+        return pack && { pack, offset: found.offset };
+      }),
+    ];
+  }
+
+  #findIn(pack: Pack, id: ObjectId): ReturnType<Locator> {
+    try {
+      const offset = pack.find(id);
+      if (offset < 0) return undefined;
+      this.#lastPack = pack;
+      return { pack, offset };
+    } catch (error) {
+      // Another process may have repacked.
+      if (isMissing(error)) return undefined;
+      throw error;
+    }
   }
 
   /** Path of a loose object, wherever it is; `undefined` when it is not loose. */
@@ -386,7 +411,13 @@ export class FileObjectStore implements ObjectStore {
 
   /** Says which objects stand for others when they are read; `undefined` for none. */
   setReplacements(source: (() => ReadonlyMap<ObjectId, ObjectId>) | undefined): void {
-    this.#replacements = source;
+    this.#replacements = source && (() => {
+      // Looking the replacements up must not look for replacements.
+      this.#replacements = undefined;
+      const ends = composeReplacements(source());
+      if (ends.size > 0) this.#replacements = () => ends;
+      return ends;
+    });
   }
 
   #suspensions = 0;
@@ -401,19 +432,10 @@ export class FileObjectStore implements ObjectStore {
 
   /** The object that is read for an id. Replacements of replacements are followed a little way. */
   #replaced(id: ObjectId): ObjectId {
-    const source = this.#replacements;
-    if (source === undefined || this.#suspensions > 0) return id;
-    // Looking the replacements up must not look for replacements.
-    this.#replacements = undefined;
-    const map = source();
-    this.#replacements = map.size === 0 ? undefined : () => map;
-    let at = id;
-    for (let depth = 0; depth < MAX_REPLACE_DEPTH; depth++) {
-      const next = map.get(at);
-      if (next === undefined) return at;
-      at = next;
-    }
-    throw corrupt(`The replacements of ${id} are nested too deeply`);
+    const ends = this.#suspensions === 0 ? this.#replacements?.() : undefined;
+    const end = ends?.get(id) ?? id;
+    if (ends?.has(end)) throw corrupt(`The replacements of ${id} are nested too deeply`);
+    return end;
   }
 
   /** The object, or `undefined`. */

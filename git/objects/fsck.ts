@@ -41,8 +41,8 @@ const TREE_PROBLEMS = {
   mailmapSymlink: ["info", ".mailmap is a symbolic link, which is not followed"],
   nullSha1: ["warn", "an entry has an ID of all zeros"],
   fullPathname: ["warn", "an entry's name has a slash"],
-  hasDot: ["warn", "contains '.'"],
-  hasDotdot: ["warn", "contains '..'"],
+  hasDot: ["warn", "an entry is named '.'"],
+  hasDotdot: ["warn", "an entry is named '..'"],
   hasDotgit: ["warn", "an entry is named '.git'"],
   zeroPaddedFilemode: ["warn", "an entry's mode begins with a zero"],
   badFilemode: ["info", "an entry has an unknown mode"],
@@ -93,9 +93,8 @@ export class ObjectChecker {
   readonly #algorithm: HashAlgorithm;
   readonly #options: ObjectCheckerOptions;
   readonly #knownNames = new Map<ByteString, NameVerdict>();
-  readonly #modules = new Set<ObjectId>();
-  readonly #attributes = new Set<ObjectId>();
-  readonly #done = new Set<ObjectId>();
+  /** The objects that trees use as special files. They are examined once all trees are known. */
+  readonly #roles = new Map<ObjectId, Set<Role>>();
 
   /** Takes what to check by. */
   constructor(algorithm: HashAlgorithm, options: ObjectCheckerOptions = {}) {
@@ -117,8 +116,7 @@ export class ObjectChecker {
         found = checkTag(data, this.#algorithm);
         break;
       case "blob":
-        if (this.#modules.size === 0 && this.#attributes.size === 0) return NO_PROBLEMS;
-        found = this.#blob(id, data);
+        return NO_PROBLEMS;
     }
     if (found.length === 0) return NO_PROBLEMS;
     return this.#judge(id, type, found);
@@ -193,48 +191,37 @@ export class ObjectChecker {
     for (const problem of problems) found.add(problem);
     for (const file of dotFiles) {
       if (isLinkMode(mode)) found.add(`${file}Symlink`);
-      else if (file === "gitmodules") this.#modules.add(id);
-      else if (file === "gitattributes") this.#attributes.add(id);
-    }
-  }
-
-  #blob(id: ObjectId, data: Uint8Array): FsckProblem[] {
-    const out: FsckProblem[] = [];
-    if (this.#modules.has(id) && !this.#done.has(`m${id}`)) {
-      this.#done.add(`m${id}`);
-      out.push(...checkSubmodules(data));
-    }
-    if (this.#attributes.has(id) && !this.#done.has(`a${id}`)) {
-      this.#done.add(`a${id}`);
-      out.push(...checkAttributes(data));
-    }
-    return out;
-  }
-
-  /** Checks the blobs that came before the trees that name them, and those that did not come. */
-  *finish(
-    read: (id: ObjectId) => GitObject | undefined,
-  ): Generator<{ id: ObjectId; type: ObjectType; problem: FsckProblem }> {
-    for (
-      const [ids, key, name, word] of [
-        [this.#modules, "m", ".gitmodules", "gitmodules"],
-        [this.#attributes, "a", ".gitattributes", "gitattributes"],
-      ] as const
-    ) {
-      for (const id of ids) {
-        if (this.#done.has(key + id)) continue;
-        const object = read(id);
-        let found: FsckProblem[];
-        if (object === undefined) {
-          found = [problem(`${word}Missing`, "error", `the content of ${name} is missing`)];
-        } else if (object.type !== "blob") {
-          found = [problem(`${word}Blob`, "error", `${name} must be a file`)];
-        } else found = this.#blob(id, object.data);
-        const type = object?.type ?? "blob";
-        for (const one of this.#judge(id, type, found)) yield { id, type, problem: one };
+      else if (file in CONTENT_CHECKS) {
+        getOrInsert(this.#roles, id, () => new Set<Role>()).add(file as Role);
       }
     }
   }
+
+  /** Checks the content of the special files that the trees have named. */
+  *finish(
+    read: (id: ObjectId) => GitObject | undefined,
+  ): Generator<{ id: ObjectId; type: ObjectType; problem: FsckProblem }> {
+    for (const [id, roles] of this.#roles) {
+      const object = read(id);
+      const type = object?.type ?? "blob";
+      if (object !== undefined) this.#roles.delete(id);
+
+      const found = [...roles].flatMap((role) => checkInRole(object, role));
+      yield* this.#judge(id, type, found).map((problem) => ({ id, type, problem }));
+    }
+  }
+}
+
+const CONTENT_CHECKS = { gitattributes: checkAttributes, gitmodules: checkSubmodules };
+
+/** A file whose content can do harm, without its dot. */
+type Role = keyof typeof CONTENT_CHECKS;
+
+function checkInRole(object: GitObject | undefined, role: Role): FsckProblem[] {
+  if (object?.type === "blob") return CONTENT_CHECKS[role](object.data);
+
+  const [ending, state] = object ? ["Blob", `a ${object.type}`] : ["Missing", "missing"];
+  return [problem(role + ending, "error", `.${role} must be a file, but it is ${state}`)];
 }
 
 const NO_PROBLEMS: FsckProblem[] = [];
@@ -418,25 +405,28 @@ const MAX_ATTRIBUTES = 100 * 1024 * 1024;
 /** The longest line of a `.gitattributes` that is read (bytes). */
 const MAX_ATTRIBUTES_LINE = 2048;
 
+/** Whether some window of `limit` bytes lacks a line feed. Each hop passes all lines of a window. */
+function hasLongLine(data: Uint8Array, limit: number): boolean {
+  let rest = data;
+  for (let hop = 1; hop > 0 && rest.length >= limit; rest = rest.subarray(hop)) {
+    hop = rest.lastIndexOf(0x0a, limit - 1) + 1;
+  }
+  return rest.length >= limit;
+}
+
 function checkAttributes(data: Uint8Array): FsckProblem[] {
-  if (data.length > MAX_ATTRIBUTES) {
-    return [problem("gitattributesLarge", "error", ".gitattributes exceeds the size limit")];
-  }
-  for (let at = 0; at < data.length;) {
-    const newline = data.indexOf(10, at);
-    const end = newline < 0 ? data.length : newline;
-    if (end - at >= MAX_ATTRIBUTES_LINE) {
-      return [
-        problem(
-          "gitattributesLineLength",
-          "error",
-          "a line of .gitattributes exceeds the length limit",
-        ),
-      ];
-    }
-    at = end + 1;
-  }
-  return [];
+  const isLarge = data.length > MAX_ATTRIBUTES;
+  if (!isLarge && !hasLongLine(data, MAX_ATTRIBUTES_LINE)) return [];
+
+  return [
+    isLarge
+      ? problem("gitattributesLarge", "error", ".gitattributes exceeds the size limit")
+      : problem(
+        "gitattributesLineLength",
+        "error",
+        "a line of .gitattributes exceeds the length limit",
+      ),
+  ];
 }
 
 /** Whether a submodule's name would lead out of `modules/`. */
@@ -444,32 +434,41 @@ function isBadSubmoduleName(name: ByteString): boolean {
   return name === "" || name.split(/[\\/]/).includes("..");
 }
 
-/** Whether a submodule's URL could be taken for an option, or changes host on its way. */
-function isBadSubmoduleUrl(url: ByteString): boolean {
-  const hasLineFeed = /\n|%0a/i.test(url);
-  if (url.startsWith("-")) return true;
-  if (url.startsWith("git://")) return hasLineFeed;
-
-  // Enough `../` eat the host of the superproject's URL, and what follows then takes its place.
-  const climb = /^(?:\.\.?[/\\])+/.exec(url)?.[0];
-  if (climb !== undefined) {
-    return hasLineFeed || (climb.includes("..") && /^[:/]/.test(url.slice(climb.length)));
-  }
-
-  // A credential helper would answer a URL without a host with any password that it has.
-  const web = /^(?:https?|ftps?):(?::(?<inner>.*)|\/\/)/s.exec(url);
-  if (web === null) return false;
-  const authority = /^[A-Za-z][A-Za-z0-9+.-]*:\/\/([^/?#]*)/.exec(web.groups?.inner ?? url)?.[1] ??
-    "";
-  const host = authority.slice(authority.lastIndexOf("@") + 1).split(":", 1)[0];
-  return hasLineFeed || host === "";
+/** A dangerous value in `.gitmodules`. */
+interface Hazard {
+  readonly variables: readonly string[];
+  readonly value: { test(value: ByteString): boolean };
+  readonly why: string;
 }
 
+const WEB_URL =
+  /^(?:https?|ftps?):(?:(?::[A-Za-z][A-Za-z0-9+.-]*:)?\/\/(?:[^/?#]*@)?(?<host>[^:/?#]*)|:)/;
+const CLIMB = /^(?<steps>(?:\.\.?[/\\])+)[:/]/;
+
+const HAZARDS: readonly Hazard[] = [
+  { variables: ["update"], value: /^!/, why: "runs a command" },
+  { variables: ["path", "url"], value: /^-/, why: "could be taken for an option" },
+  {
+    // A credential helper would answer it with any password that it has.
+    variables: ["url"],
+    value: { test: (url) => WEB_URL.test(url) && !WEB_URL.exec(url)!.groups!.host },
+    why: "has no host",
+  },
+  {
+    variables: ["url"],
+    value: { test: (url) => CLIMB.exec(url)?.groups!.steps!.includes("..") ?? false },
+    why: "could replace the superproject's host",
+  },
+  {
+    variables: ["url"],
+    value: /^(?:\.\.?[/\\]|git:\/\/|(?:https?|ftps?):(?::|\/\/)).*?(?:\n|%0[aA])/s,
+    why: "could add a line to a protocol",
+  },
+];
+
+const SUBMODULE_KEY = /^submodule\.(?<name>.*)\.(?<variable>[^.]*)$/s;
+
 function checkSubmodules(data: Uint8Array): FsckProblem[] {
-  const out: FsckProblem[] = [];
-  const bad = (id: string, what: string, value: ByteString): void => {
-    out.push(problem(id, "error", `disallowed submodule ${what}: ${value}`));
-  };
   let tokens: ReturnType<typeof parseConfig>;
   try {
     tokens = parseConfig(toByteString(data), ".gitmodules");
@@ -477,18 +476,29 @@ function checkSubmodules(data: Uint8Array): FsckProblem[] {
     if (!(error instanceof GitError)) throw error;
     return [problem("gitmodulesParse", "info", ".gitmodules has a syntax error")];
   }
-  for (const { kind, key, value } of tokens) {
-    const match = /^submodule\.(.*)\.([^.]*)$/s.exec(key);
-    if (kind !== "entry" || match === null) continue;
-    const name = match[1]!, variable = match[2]!, text = value ?? "";
-    if (isBadSubmoduleName(name)) bad("gitmodulesName", "name", name);
-    if (variable === "url" && isBadSubmoduleUrl(text)) bad("gitmodulesUrl", "url", text);
-    if (variable === "path" && text.startsWith("-")) bad("gitmodulesPath", "path", text);
-    if (variable === "update" && text.startsWith("!")) {
-      bad("gitmodulesUpdate", "update setting", text);
-    }
-  }
-  return out;
+
+  const settings = tokens.filter(({ kind }) => kind === "entry").flatMap(({ key, value }) => {
+    const parts = SUBMODULE_KEY.exec(key)?.groups;
+    return parts ? { name: parts.name!, variable: parts.variable!, text: value ?? "" } : [];
+  });
+  const names = new Set(settings.map(({ name }) => name));
+  const report = (part: string, text: ByteString, why: string) =>
+    problem(
+      `gitmodules${part[0]!.toUpperCase()}${part.slice(1)}`,
+      "error",
+      `a submodule's ${part} ${why}: ${text}`,
+    );
+
+  return [
+    ...HAZARDS.flatMap(({ variables, value, why }) =>
+      settings.filter(({ variable, text }) => variables.includes(variable) && value.test(text)).map(
+        ({ variable, text }) => report(variable, text, why),
+      )
+    ),
+    ...[...names].filter(isBadSubmoduleName).map((name) =>
+      report("name", name, "leads out of its folder")
+    ),
+  ];
 }
 
 /** Whether everything that received objects refer to is there, as what they say it is. */

@@ -275,7 +275,7 @@ class PackIndexer {
     }
     const checksum = hasher.digest();
     if (!equalBytes(checksum, source.read(end, this.#algorithm.rawSize))) {
-      throw corrupt("pack is corrupted (checksum mismatch)");
+      throw corrupt("The pack fails its checksum");
     }
     return checksum;
   }
@@ -339,7 +339,7 @@ class PackIndexer {
       this.#finish(i, this.#types[base]!, made);
       this.#recent.add(i, made);
     }
-    if (at !== end) throw corrupt("The pack has bytes after its checksum");
+    if (at !== end) throw corrupt("The pack has bytes between its last object and its checksum");
   }
 
   /** Hashes a blob piece by piece; returns where its entry ends. */
@@ -375,7 +375,7 @@ class PackIndexer {
     this.#done++;
   }
 
-  /** Checks the blobs that came before the trees that name them as settings of Git. */
+  /** Checks the blobs that trees name as settings of Git. */
   #checkSettings(checker: ObjectChecker): void {
     let numbers: Map<ObjectId, number> | undefined;
     const offsetOf = (id: ObjectId): number | undefined => {

@@ -148,14 +148,8 @@ export function compareTreeNames(
   b: ByteString,
   bIsTree: boolean,
 ): number {
-  const n = Math.min(a.length, b.length);
-  for (let i = 0; i < n; i++) {
-    const d = a.charCodeAt(i) - b.charCodeAt(i);
-    if (d !== 0) return d;
-  }
-  const ca = a.length > n ? a.charCodeAt(n) : aIsTree ? 47 : 0;
-  const cb = b.length > n ? b.charCodeAt(n) : bIsTree ? 47 : 0;
-  return ca - cb;
+  if (a === b) return Number(aIsTree) - Number(bIsTree);
+  return (aIsTree ? `${a}/` : a) < (bIsTree ? `${b}/` : b) ? -1 : 1;
 }
 
 /**

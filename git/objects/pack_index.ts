@@ -165,6 +165,52 @@ export function seal(out: ByteWriter, algorithm: HashAlgorithm): Uint8Array {
 }
 
 const WHOLE_AFTER = 48;
+const FANOUT_BYTES = 256 * 4;
+const MAGIC = 0xff744f63;
+
+/** The positions and sizes in one version of the format (bytes). */
+interface Layout {
+  version: number;
+  fanoutAt: number;
+  namesAt: number;
+  /** From one id to the next. */
+  stride: number;
+  perObject: number;
+  perLargeOffset: number;
+}
+
+function layoutOf(head: Uint8Array, idBytes: number): Layout {
+  if (readU32(head, 0) !== MAGIC) {
+    const stride = idBytes + 4;
+    return {
+      version: 1,
+      fanoutAt: 0,
+      namesAt: FANOUT_BYTES + 4,
+      stride,
+      perObject: stride,
+      perLargeOffset: 0,
+    };
+  }
+
+  const version = readU32(head, 4);
+  if (version !== 2) throw corrupt(`pack index version ${version} is not supported`);
+  return {
+    version,
+    fanoutAt: 8,
+    namesAt: 8 + FANOUT_BYTES,
+    stride: idBytes,
+    perObject: idBytes + 8,
+    perLargeOffset: 8,
+  };
+}
+
+/** Whether the buckets of a fan-out explain the size of an index without its checksums. */
+function accountsFor(layout: Layout, fanout: Uint32Array, sizeBytes: number): boolean {
+  const count = fanout[255]!;
+  const spareBytes = sizeBytes - layout.fanoutAt - FANOUT_BYTES - count * layout.perObject;
+  const buckets = Array.from(fanout, (end, i) => end - (fanout[i - 1] ?? 0));
+  return Math.min(spareBytes, ...buckets) >= 0 && spareBytes <= count * layout.perLargeOffset;
+}
 
 /**
  * An open pack index.
@@ -179,7 +225,7 @@ export class PackIndex {
   readonly #algorithm: HashAlgorithm;
   readonly #file: Deno.FsFile | undefined;
   readonly #size: number;
-  readonly #fanout = new Uint32Array(256);
+  readonly #fanout: Uint32Array;
   readonly #wanted: Uint8Array;
   #whole: Uint8Array | undefined;
   #buckets = new Map<number, Uint8Array>();
@@ -190,34 +236,24 @@ export class PackIndex {
   constructor(source: Uint8Array | Deno.FsFile, size: number, algorithm: HashAlgorithm) {
     this.#algorithm = algorithm;
     this.#size = size;
-    const raw = algorithm.rawSize;
-    this.#wanted = new Uint8Array(raw);
-    if (size < 256 * 4 + 2 * raw) throw corrupt("pack index is too small");
+    this.#wanted = new Uint8Array(algorithm.rawSize);
     if (source instanceof Uint8Array) this.#whole = source;
     else this.#file = source;
-    const head = this.#read(0, Math.min(size, 8 + 1024));
-    let at = 0;
-    if (readU32(head, 0) === 0xff744f63) {
-      this.version = readU32(head, 4);
-      if (this.version !== 2) throw corrupt(`pack index version ${this.version} is not supported`);
-      at = 8;
-    } else this.version = 1;
-    let previous = 0;
-    for (let i = 0; i < 256; i++) {
-      const n = readU32(head, at + i * 4);
-      if (n < previous) throw corrupt("pack index has a non-monotonic fan-out");
-      this.#fanout[i] = previous = n;
+
+    const head = this.#read(0, Math.min(size, 8 + FANOUT_BYTES));
+    const layout = layoutOf(head, algorithm.rawSize);
+    this.#fanout = Uint32Array.from(
+      { length: 256 },
+      (_, i) => readU32(head, layout.fanoutAt + 4 * i),
+    );
+    this.version = layout.version;
+    this.count = this.#fanout[255]!;
+    this.#namesAt = layout.namesAt;
+    this.#stride = layout.stride;
+
+    if (!accountsFor(layout, this.#fanout, size - 2 * algorithm.rawSize)) {
+      throw corrupt("The counts in a pack index do not add up to its size");
     }
-    this.count = previous;
-    const least = at + 1024 + previous * (raw + (this.version === 2 ? 8 : 4)) + 2 * raw;
-    if (size < least || (this.version === 1 && size !== least)) {
-      throw corrupt("pack index has a wrong size");
-    }
-    if (this.version === 2 && size > least + Math.max(0, previous - 1) * 8) {
-      throw corrupt("pack index has a wrong size");
-    }
-    this.#namesAt = at + 1024 + (this.version === 1 ? 4 : 0);
-    this.#stride = this.version === 1 ? raw + 4 : raw;
   }
 
   /** Opens the index at a path. */

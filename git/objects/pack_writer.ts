@@ -287,60 +287,68 @@ class PackPlan {
 
   /** Finds where everything is, and which deltas can be copied. */
   *locate(store: ObjectStore, options: PackWriterOptions): Generator<Uint8Array, void> {
-    const layouts = new Map<Pack, number>();
-    const files = store instanceof FileObjectStore ? store : undefined;
-    // A partial clone fetches its missing objects in one request.
-    files?.prefetch(this.ids);
-    let pause = systemClock.monotonic() + SLICE_MS;
-    for (let i = 0; i < this.total; i++) {
-      if ((i & 255) === 0) {
-        options.signal?.throwIfAborted();
-        if (systemClock.monotonic() > pause) {
-          yield NOTHING;
-          pause = systemClock.monotonic() + SLICE_MS;
-        }
-      }
-      const id = this.ids[i]!;
-      const stored = files?.packed(id);
-      if (stored === undefined) {
-        this.#describe(store, i);
-        continue;
-      }
-      let layout = layouts.get(stored.pack);
-      if (layout === undefined) {
-        layout = this.layouts.length;
-        layouts.set(stored.pack, layout);
-        this.layouts.push(new PackLayout(stored.pack));
-      }
-      this.packs[i] = layout;
-      this.storedAt[i] = stored.offset;
-      const header = stored.pack.file.header(stored.offset);
-      if (PACK_TYPES[header.type] !== undefined) {
-        this.types[i] = header.type;
-        this.sizes[i] = header.size;
-        this.isStoredWhole[i] = 1;
-        continue;
-      }
-      if (i < this.count && options.reuseDeltas !== false) {
-        const baseId = header.type === OFS_DELTA
-          ? this.layouts[layout]!.idAt(header.baseOffset)
-          : header.baseId;
-        const base = this.numbers.get(baseId);
-        if (base !== undefined && base < this.count) {
-          this.bases[i] = base;
-          this.isCopiedDelta[i] = 1;
-          continue;
-        }
-        if (base !== undefined || options.receiverHas?.(baseId)) {
-          this.bases[i] = EXTERNAL_BASE;
-          this.externalBases.set(i, baseId);
-          this.isCopiedDelta[i] = 1;
-          continue;
-        }
-      }
-      this.#describe(store, i);
+    if (store instanceof FileObjectStore) {
+      // A partial clone fetches its missing objects in one request.
+      store.prefetch(this.ids);
+      const packs = new Map<Pack, number>();
+      yield* this.#sweep(options, (i) => this.#place(store, packs, i));
+      yield* this.#sweep(options, (i) => this.#readHeader(options, i));
+      this.#shapeForest(options.depth ?? 50);
     }
-    this.#breakChains(store, options.depth ?? 50);
+
+    yield* this.#sweep(options, (i) => {
+      if (this.bases[i] !== NO_BASE) this.isCopiedDelta[i] = 1;
+      else if (!this.isStoredWhole[i]) this.#describe(store, i);
+    });
+  }
+
+  /** Visits every object, and pauses now and then. */
+  *#sweep({ signal }: PackWriterOptions, visit: (i: number) => void): Generator<Uint8Array, void> {
+    let pauseAt = systemClock.monotonic() + SLICE_MS;
+    for (let i = 0; i < this.total; i++) {
+      visit(i);
+      if ((i & 255) !== 0) continue;
+
+      signal?.throwIfAborted();
+      if (systemClock.monotonic() <= pauseAt) continue;
+      yield NOTHING;
+      pauseAt = systemClock.monotonic() + SLICE_MS;
+    }
+  }
+
+  #place(store: FileObjectStore, packs: Map<Pack, number>, i: number): void {
+    const stored = store.packed(this.ids[i]!);
+    if (stored === undefined) return;
+
+    if (!packs.has(stored.pack)) {
+      packs.set(stored.pack, this.layouts.length);
+      this.layouts.push(new PackLayout(stored.pack));
+    }
+    this.packs[i] = packs.get(stored.pack)!;
+    this.storedAt[i] = stored.offset;
+  }
+
+  #readHeader(options: PackWriterOptions, i: number): void {
+    const layout = this.layouts[this.packs[i]!];
+    if (layout === undefined) return;
+
+    const header = layout.pack.file.header(this.storedAt[i]!);
+    if (PACK_TYPES[header.type] !== undefined) {
+      this.isStoredWhole[i] = 1;
+      this.types[i] = header.type;
+      this.sizes[i] = header.size;
+    } else if (i < this.count && options.reuseDeltas !== false) {
+      const id = header.type === OFS_DELTA ? layout.idAt(header.baseOffset) : header.baseId;
+      this.bases[i] = this.#asBase(id, options);
+      if (this.bases[i] === EXTERNAL_BASE) this.externalBases.set(i, id);
+    }
+  }
+
+  /** The value in `bases` for a delta against an object. */
+  #asBase(id: ObjectId, options: PackWriterOptions): number {
+    const number = this.numbers.get(id);
+    if (number === undefined) return options.receiverHas?.(id) ? EXTERNAL_BASE : NO_BASE;
+    return number < this.count ? number : EXTERNAL_BASE;
   }
 
   #describe(store: ObjectStore, i: number): void {
@@ -355,41 +363,44 @@ class PackPlan {
     this.sizes[i] = info.size;
   }
 
-  /** Deltas from several packs can form circles, and chains that are longer than asked for. */
-  #breakChains(store: ObjectStore, maxDepth: number): void {
-    const { bases, depths, heights } = this;
-    const done = new Uint8Array(this.total);
-    const chain: number[] = [];
-    for (let i = 0; i < this.count; i++) {
-      let at = i;
-      chain.length = 0;
-      while (at >= 0 && done[at] === 0) {
-        done[at] = 1;
-        chain.push(at);
-        at = bases[at]!;
+  /**
+   * Makes the stored deltas a forest of limited height, by peeling leaves as in Kahn's topological
+   * sort. What cannot be peeled lies on a cycle, which deltas from several packs can form.
+   */
+  #shapeForest(maxDepth: number): void {
+    const { bases, depths, heights, count } = this;
+    const dependents = new Int32Array(count);
+    for (const base of bases) if (base >= 0) dependents[base]!++;
+
+    const peeled: number[] = [];
+    const detach = (i: number): void => {
+      bases[i] = NO_BASE;
+      this.externalBases.delete(i);
+    };
+    const peelFrom = (leaf: number): void => {
+      while (leaf >= 0 && dependents[leaf] === 0) {
+        const base = bases[leaf]!;
+        dependents[leaf] = -1;
+        peeled.push(leaf);
+        if (heights[leaf]! >= maxDepth) detach(leaf);
+        else if (base >= 0) heights[base] = Math.max(heights[base]!, heights[leaf]! + 1);
+        if (base >= 0) dependents[base]!--;
+        leaf = base;
       }
-      // An object that is still on the chain being walked closes a cycle.
-      const circle = at >= 0 && done[at] === 1 ? at : -1;
-      for (let k = chain.length - 1; k >= 0; k--) {
-        const one = chain[k]!;
-        const base = bases[one]!;
-        if (base !== NO_BASE) {
-          const depth = base >= 0 ? depths[base]! + 1 : 1;
-          if ((k === chain.length - 1 && circle >= 0) || depth > maxDepth) {
-            bases[one] = NO_BASE;
-            this.isCopiedDelta[one] = 0;
-            this.externalBases.delete(one);
-            this.#describe(store, one);
-          } else depths[one] = depth;
-        }
-        done[one] = 2;
-      }
+    };
+    for (let i = 0; i < count; i++) peelFrom(i);
+
+    for (let i = 0; peeled.length < count; i++) {
+      if (dependents[i]! < 0) continue;
+      const base = bases[i]!;
+      detach(i);
+      dependents[base]!--;
+      peelFrom(base);
     }
-    for (let i = 0; i < this.count; i++) {
-      let height = 0;
-      for (let at = bases[i]!; at >= 0 && heights[at]! < ++height; at = bases[at]!) {
-        heights[at] = height;
-      }
+
+    for (const i of peeled.reverse()) {
+      const base = bases[i]!;
+      if (base !== NO_BASE) depths[i] = base >= 0 ? depths[base]! + 1 : 1;
     }
   }
 }

@@ -32,63 +32,61 @@ export interface BundleHeader {
 
 const MAX_HEADER = 64 * 1024 * 1024;
 
+/** The grammar of a header: a signature, capabilities in version 3, and the list of objects. */
+const SIGNATURE = /^# v(?<version>[23]) git bundle\n/;
+const CAPABILITY = /^@(?<key>object-format|filter)=(?<value>.*)$/s;
+const PREREQUISITE = /^-(?<id>\w+)(?: (?<comment>.*))?$/s;
+const REFERENCE = /^(?<id>\w+) (?<name>.+)$/s;
+
+type Read = (at: number, length: number) => Uint8Array;
+
+/** The text before the first empty line, or before the last line feed of a file without a pack. */
+function headerText(read: Read): ByteString {
+  for (let size = 1 << 16; size <= MAX_HEADER; size *= 4) {
+    const text = toByteString(read(0, size));
+    if (!SIGNATURE.test(text)) throw new GitError("invalid", "The file is not a bundle");
+
+    const isWhole = text.length < size;
+    const end = text.search(isWhole ? /\n\n|\n$/ : /\n\n/);
+    if (end >= 0) return text.slice(0, end);
+    if (isWhole) break;
+  }
+  throw new GitError("corrupt", "The bundle ends within its header");
+}
+
 /** Parses the header from the start of a bundle. Throws `GitError` ("corrupt" or "invalid"). */
-export function parseBundleHeader(read: (at: number, length: number) => Uint8Array): BundleHeader {
-  let text = toByteString(read(0, 65536));
-  const version = /^# v([23]) git bundle\n/.exec(text)?.[1];
-  if (version === undefined) {
-    throw new GitError("invalid", "The file is not a bundle");
+export function parseBundleHeader(read: Read): BundleHeader {
+  const text = headerText(read);
+  const version = Number(SIGNATURE.exec(`${text}\n`)!.groups!.version);
+  const lines = text.split("\n").slice(1);
+  const all = (rule: RegExp) =>
+    lines.map((line) => rule.exec(line)?.groups).filter((parts) => parts !== undefined);
+
+  const capabilities = new Map(all(CAPABILITY).map(({ key, value }) => [key, value]));
+  const hash = capabilities.get("object-format") ?? SHA1.name;
+  const algorithm = hashAlgorithm(hash);
+  if (algorithm === undefined) {
+    throw new GitError("invalid", `The bundle uses the unknown hash algorithm '${hash}'`);
   }
-  let end = text.indexOf("\n\n");
-  while (end < 0) {
-    const more = read(text.length, 1 << 20);
-    if (more.length === 0 && text.endsWith("\n")) {
-      // The end of the file also ends the header.
-      end = text.length - 1;
-      break;
-    }
-    if (more.length === 0 || text.length > MAX_HEADER) {
-      throw new GitError("corrupt", "The bundle ends within its header");
-    }
-    text += toByteString(more);
-    end = text.indexOf("\n\n");
+
+  const stray = lines.find((line) => {
+    const id = (REFERENCE.exec(line) ?? PREREQUISITE.exec(line))?.groups!.id;
+    return id ? !isHex(id, algorithm.hexSize) : version < 3 || !CAPABILITY.test(line);
+  });
+  if (stray !== undefined) {
+    throw version === 3 && stray.startsWith("@")
+      ? new GitError("invalid", `The bundle needs the unknown capability '${stray.slice(1)}'`)
+      : new GitError("corrupt", `The bundle's header has a malformed line: ${stray}`);
   }
-  let algorithm = SHA1;
-  let filter: ByteString | undefined;
-  const prerequisites: { id: ObjectId; comment: ByteString }[] = [];
-  const refs: { id: ObjectId; name: ByteString }[] = [];
-  for (const line of text.slice(0, end).split("\n").slice(1)) {
-    if (line.startsWith("@") && version === "3") {
-      if (line.startsWith("@object-format=")) {
-        const found = hashAlgorithm(line.slice(15));
-        if (found === undefined) {
-          throw new GitError(
-            "invalid",
-            `The bundle uses the unknown hash algorithm '${line.slice(15)}'`,
-          );
-        }
-        algorithm = found;
-      } else if (line.startsWith("@filter=")) filter = line.slice(8);
-      else {throw new GitError(
-          "invalid",
-          `The bundle needs the unknown capability '${line.slice(1)}'`,
-        );}
-      continue;
-    }
-    const needed = line.startsWith("-");
-    const rest = needed ? line.slice(1) : line;
-    const id = rest.slice(0, algorithm.hexSize);
-    const after = rest.slice(algorithm.hexSize);
-    if (
-      !isHex(id, algorithm.hexSize) || (after !== "" && after[0] !== " ") ||
-      (!needed && after.length < 2)
-    ) {
-      throw new GitError("corrupt", `The bundle's header has a malformed line: ${line}`);
-    }
-    if (needed) prerequisites.push({ id, comment: after.slice(1) });
-    else refs.push({ id, name: after.slice(1) });
-  }
-  return { version: Number(version), algorithm, filter, prerequisites, refs, packOffset: end + 2 };
+
+  return {
+    version,
+    algorithm,
+    filter: capabilities.get("filter"),
+    prerequisites: all(PREREQUISITE).map(({ id, comment = "" }) => ({ id: id!, comment })),
+    refs: all(REFERENCE).map(({ id, name }) => ({ id: id!, name: name! })),
+    packOffset: text.length + "\n\n".length,
+  };
 }
 
 /** Reads the header of a bundle file. */

@@ -35,7 +35,7 @@ export interface RemoteRef {
 }
 
 /** Depth that stands for all of history. */
-export const INFINITE_DEPTH = 0x7fffffff;
+export const FULL_DEPTH = 0x7fffffff;
 
 /** The objects to fetch, and the options of the transfer. */
 export interface FetchRequest {
@@ -245,64 +245,54 @@ export class FetchSession {
 
   /** Fetches objects into a repository; refs are left alone. Throws `GitError`. */
   async fetch(repository: Repository, request: FetchRequest): Promise<FetchResult> {
-    if (this.objectFormat !== repository.algorithm.name) {
-      throw new GitError(
-        "protocol",
-        `This repository uses the hash algorithm ${repository.algorithm.name}, but the remote uses ` +
-          `${this.objectFormat}`,
-      );
+    const lacking = this.#lacking(repository, request).join(" or ");
+    if (lacking) {
+      throw new GitError("protocol", `Cannot fetch: the remote does not offer ${lacking}`);
     }
-    const deepen = (request.depth ?? 0) > 0 || request.since !== undefined ||
-      (request.not?.length ?? 0) > 0;
-    if (deepen && !this.supports("shallow")) {
-      throw new GitError("protocol", "The server cannot send a shallow history");
-    }
-    if (this.version !== 2) {
-      if (request.since !== undefined && !this.supports("deepen-since")) {
-        throw new GitError(
-          "protocol",
-          "The server cannot cut a history by date, as --shallow-since asks",
-        );
-      }
-      if ((request.not?.length ?? 0) > 0 && !this.supports("deepen-not")) {
-        throw new GitError(
-          "protocol",
-          "The server cannot cut a history at a ref, as --shallow-exclude asks",
-        );
-      }
-      if (request.relative && !this.supports("deepen-relative")) {
-        throw new GitError(
-          "protocol",
-          "The server cannot extend a shallow history, as --deepen asks",
-        );
-      }
-    }
-    const filtered = request.filter !== undefined && this.supports("filter");
-    if (request.filter !== undefined && !filtered) {
+
+    const deepens = cutsHistory(request);
+    const state: FetchState = {
+      repository,
+      request,
+      negotiator: this.#startNegotiation(repository, request),
+      own: readShallow(repository.paths.commonDir),
+      filtered: request.filter !== undefined && this.supports("filter"),
+      shallow: [],
+      unshallow: [],
+    };
+    if (request.filter !== undefined && !state.filtered) {
       request.remoteMessage?.(
         "warning: Fetching all objects, because the server offers no filters\n",
       );
     }
-    const negotiator = this.#startNegotiation(repository, request);
-    const own = readShallow(repository.paths.commonDir);
-    const state: FetchState = {
-      repository,
-      request,
-      negotiator,
-      own,
-      filtered,
-      shallow: [],
-      unshallow: [],
-    };
-    const pack = await this.#download(state, deepen);
-    for (const id of request.wants) {
-      if (!repository.objects.hasLocally(id)) {
-        throw new GitError("protocol", `The remote's history is incomplete: ${id} is missing`);
-      }
+
+    const pack = await this.#download(state, deepens);
+    const missing = request.wants.find((id) => !repository.objects.hasLocally(id));
+    if (missing) {
+      throw new GitError("protocol", `The remote's history is incomplete: ${missing} is missing`);
     }
-    const changed = this.#applyShallow(state, deepen);
-    const offeredRoots = deepen ? [] : [...state.shallow, ...this.#remoteShallow];
-    return { pack, filtered, shallowChanged: changed, offeredRoots };
+
+    // The ends of a remote that is shallow itself bind a clone. Others take them only on request.
+    const offeredRoots = deepens ? [] : [...state.shallow, ...this.#remoteShallow];
+    const shallowChanged = deepens || request.cloning
+      ? moveEnds(state, [...state.shallow, ...offeredRoots])
+      : request.updateShallow === true && addShallowRoots(repository, request.wants, offeredRoots);
+    return { pack, filtered: state.filtered, shallowChanged, offeredRoots };
+  }
+
+  /** Everything that a request needs and the other side lacks, in the user's words. */
+  #lacking({ algorithm }: Repository, request: FetchRequest): string[] {
+    // Version 2 has one feature for all ways to cut a history.
+    const offers = (capability: string) => this.version === 2 || this.supports(capability);
+    const isMet = {
+      "--deepen": !request.relative || offers("deepen-relative"),
+      "--shallow-exclude": !request.not?.length || offers("deepen-not"),
+      "--shallow-since": request.since === undefined || offers("deepen-since"),
+      "a shallow history": !cutsHistory(request) || this.supports("shallow"),
+      [`the hash algorithm ${algorithm.name} (it uses ${this.objectFormat})`]:
+        algorithm.name === this.objectFormat,
+    };
+    return Object.keys(isMet).filter((need) => !isMet[need]);
   }
 
   /**
@@ -330,18 +320,17 @@ export class FetchSession {
     const plain = request.cloning || request.noNegotiation;
     const negotiator = new Negotiator(store, plain ? "noop" : request.negotiation);
     if (plain || request.negotiation === "noop") return negotiator;
-    const deepen = (request.depth ?? 0) > 0 || request.since !== undefined ||
-      (request.not?.length ?? 0) > 0;
+    const deepen = cutsHistory(request);
     for (const ref of request.remoteRefs ?? []) {
       if (ref.id === undefined || deepen || !store.hasLocally(ref.id)) continue;
       const commit = peelTo(store, ref.id, "commit");
-      if (commit !== undefined) negotiator.knownCommon(commit);
+      if (commit !== undefined) negotiator.offerAlone(commit);
     }
     const tips = request.haveTips ??
       repository.refs.list().filter((ref) => !ref.broken).map((ref) => ref.id);
     for (const id of tips) {
       const commit = store.has(id) ? peelTo(store, id, "commit") : undefined;
-      if (commit !== undefined) negotiator.addTip(commit);
+      if (commit !== undefined) negotiator.startFrom(commit);
     }
     return negotiator;
   }
@@ -456,29 +445,6 @@ export class FetchSession {
     return pack;
   }
 
-  /** Writes the file `shallow` after the pack is in place. */
-  #applyShallow(state: FetchState, deepen: boolean): boolean {
-    const { repository, request } = state;
-    const store = repository.objects;
-    const ends = new Set(state.own);
-    const before = [...ends].sort().join();
-    let offered = state.shallow;
-    if (!deepen) {
-      // The other side is shallow itself. Only a clone, or who asks for it, takes its ends.
-      offered = [...state.shallow, ...this.#remoteShallow];
-      if (!request.cloning) {
-        return request.updateShallow === true &&
-          addShallowRoots(repository, request.wants, offered);
-      }
-    }
-    for (const id of offered) if (store.has(id)) ends.add(id);
-    for (const id of state.unshallow) ends.delete(id);
-    if ([...ends].sort().join() === before) return false;
-    writeShallow(repository.paths.commonDir, ends, repository.fsync);
-    setShallow(store, ends);
-    return true;
-  }
-
   /** Ends of the other side's history that are not ends here, where it told. */
   get remoteShallow(): readonly ObjectId[] {
     return this.#remoteShallow;
@@ -493,6 +459,27 @@ export class FetchSession {
     }
     await this.transport.close();
   }
+}
+
+function cutsHistory({ depth = 0, since, not = [] }: FetchRequest): boolean {
+  return depth > 0 || since !== undefined || not.length > 0;
+}
+
+/** Records where the history ends once the pack is in place. Returns whether that has changed. */
+function moveEnds(
+  { repository, own, unshallow }: FetchState,
+  announced: readonly ObjectId[],
+): boolean {
+  const { objects, paths, fsync } = repository;
+  const lifted = new Set(unshallow);
+  const ends = new Set(
+    [...own, ...announced.filter((id) => objects.has(id))].filter((id) => !lifted.has(id)),
+  );
+  if (ends.size === own.length && own.every((id) => ends.has(id))) return false;
+
+  writeShallow(paths.commonDir, ends, fsync);
+  setShallow(objects, ends);
+  return true;
 }
 
 /** The wishes about the pack, which have the same names in all versions. */

@@ -222,7 +222,7 @@ Deno.test("`Negotiator` finds what both sides have, in strides if told to", asyn
     using repository = Repository.open(`${root}/r`);
     const offered = (algorithm: NegotiationAlgorithm, common: number): string[] => {
       const negotiator = new Negotiator(repository.objects, algorithm);
-      negotiator.addTip(commits.at(-1)!);
+      negotiator.startFrom(commits.at(-1)!);
       const out: string[] = [];
       for (let id = negotiator.next(); id !== undefined; id = negotiator.next()) {
         out.push(id);

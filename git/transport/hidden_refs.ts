@@ -8,6 +8,8 @@ import type { ByteString } from "../_bytes.ts";
 import type { Config } from "../config.ts";
 import { namespacePrefix } from "./namespace.ts";
 
+const PATTERN = /^(?<shows>!)?(?<isFull>\^)?(?<path>.*?)\/*$/s;
+
 /**
  * A test for hidden refs; `undefined` when nothing is hidden. A pattern hides a ref and what is
  * below it; `!` in front shows it again; the last pattern that matches decides. After `^`, a
@@ -18,18 +20,23 @@ export function hiddenRefs(
   section: "uploadpack" | "receive",
   namespace?: ByteString,
 ): ((name: ByteString) => boolean) | undefined {
-  const patterns = config.entries.filter((entry) =>
-    entry.key === "transfer.hiderefs" || entry.key === `${section}.hiderefs`
-  ).map((entry) => (entry.value ?? "").replace(/\/+$/, "")).reverse();
-  if (patterns.length === 0) return undefined;
+  const keys = ["transfer.hiderefs", `${section}.hiderefs`];
+  const values = config.entries.filter(({ key }) => keys.includes(key)).map(({ value }) =>
+    value ?? ""
+  );
+  if (values.length === 0) return undefined;
+
+  // Each pattern becomes a folder of full names. It overrides all that was said of names inside it.
   const prefix = namespacePrefix(namespace);
-  return (short) => {
-    for (const pattern of patterns) {
-      const shown = pattern.startsWith("!");
-      const name = /^!?\^/.test(pattern) ? prefix + short : short;
-      const plain = pattern.replace(/^!?\^?/, "");
-      if (plain !== "" && (name === plain || name.startsWith(`${plain}/`))) return !shown;
-    }
-    return false;
-  };
+  const folders = new Map<ByteString, boolean>();
+  for (const value of values) {
+    const { shows, isFull, path } = PATTERN.exec(value)!.groups!;
+    const folder = `${isFull ? "" : prefix}${path}/`;
+    for (const inner of folders.keys()) if (inner.startsWith(folder)) folders.delete(inner);
+    folders.set(folder, !shows);
+  }
+
+  const innermostFirst = [...folders].sort(([a], [b]) => b.length - a.length);
+  return (name) =>
+    innermostFirst.find(([folder]) => `${prefix}${name}/`.startsWith(folder))?.[1] ?? false;
 }

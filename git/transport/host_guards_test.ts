@@ -1,6 +1,7 @@
-import { assertEquals, assertRejects } from "@std/assert";
+import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { stub } from "@std/testing/mock";
 import { serve } from "../../web/mod.ts";
+import { concatBytes } from "../_bytes.ts";
 import { removeTree, temporaryDirectory, writeFile } from "../_files.ts";
 import { withProcess } from "../_process.ts";
 import { ENV, HAVE_GIT, ourGitHere, realGit } from "../_test_support.ts";
@@ -8,6 +9,7 @@ import { GitError } from "../errors.ts";
 import { Git } from "../git.ts";
 import { Repository } from "../mod.ts";
 import { createGitHost, type GitHostOptions } from "./host.ts";
+import { FLUSH, packet } from "./pkt_line.ts";
 
 async function ask(options: GitHostOptions, path: string): Promise<number> {
   const service = path.includes("service=") ? path : `${path}/info/refs?service=git-receive-pack`;
@@ -138,4 +140,28 @@ Deno.test({
     }
     await Deno.remove(root, { recursive: true });
   },
+});
+
+Deno.test("`createGitHost()` takes no `want` after the wants have been checked", async () => {
+  const root = await Deno.makeTempDir();
+  const repository = Repository.init(`${root}/a.git`, { bare: true });
+  const [shown, hidden] = ["shown", "hidden"].map((name) => {
+    const newId = repository.objects.write("blob", new TextEncoder().encode(name));
+    repository.refs.update({ name: `refs/tags/${name}`, newId });
+    return newId;
+  });
+  repository.close();
+
+  const host = createGitHost({ root, hideRef: (name) => name === "refs/tags/hidden" });
+  const lines = [packet(`want ${shown}\n`), FLUSH, packet(`want ${hidden}\n`), packet("done\n")];
+  const response = await host(
+    new Request("http://localhost/a.git/git-upload-pack", {
+      method: "POST",
+      headers: { "content-type": "application/x-git-upload-pack-request" },
+      body: new Uint8Array(concatBytes(lines)),
+    }),
+  );
+
+  assertStringIncludes(await response.text(), "a line that does not belong there");
+  await Deno.remove(root, { recursive: true });
 });

@@ -12,7 +12,6 @@ import type { Environment } from "../ident.ts";
 import { type HttpClient, httpClient, httpSettings } from "./http_client.ts";
 import { PacketStream } from "./packet_stream.ts";
 import { bodyChunks, type GitService, type RequestBody, type Transport } from "./transport.ts";
-import { AGENT } from "./upload_pack.ts";
 
 /** A user name and a password. */
 export interface Credential {
@@ -259,8 +258,7 @@ export class HttpTransport implements Transport {
       const found = await this.#options.credentials?.fill(this.#base, this.#username);
       if (found === undefined) {
         throw unauthenticated(
-          `The server '${this.#base.origin}' needs a login, and asking on the terminal is ` +
-            "turned off",
+          `The server '${this.#base.origin}' needs a login, and none was given or stored`,
         );
       }
       this.#credential = found;
@@ -293,7 +291,10 @@ export class HttpTransport implements Transport {
       if (follow === "false" || hops >= MAX_REDIRECTS) {
         throw new GitError(
           "refused",
-          `unable to access '${this.#shown}': it redirects more than ${MAX_REDIRECTS} times`,
+          `unable to access '${this.#shown}': it redirects` +
+            (follow === "false"
+              ? ", and http.followRedirects is false"
+              : ` more than ${MAX_REDIRECTS} times`),
         );
       }
       const next = new URL(location, url);
@@ -367,49 +368,29 @@ export class HttpTransport implements Transport {
   async request(service: GitService, body: RequestBody): Promise<PacketStream> {
     const url = new URL(this.#base.href);
     url.pathname += `/${service}`;
-    const headers: Record<string, string> = {
-      "content-type": `application/x-${service}-request`,
-      accept: `application/x-${service}-result`,
-    };
-    const limit = this.#options.config?.int("http.postbuffer") ?? 1 << 20;
-    let makeBody: () => BodyInit;
-    if (body instanceof Uint8Array ? body.length <= limit : body.size <= limit) {
-      const parts = await Array.fromAsync(bodyChunks(body));
-      let whole = concatBytes(parts);
-      if (whole.length > 1024 && service === "git-upload-pack") {
-        whole = zlib().gzipSync(whole);
-        headers["content-encoding"] = "gzip";
-      }
-      makeBody = () => whole as Uint8Array<ArrayBuffer>;
-    } else {
-      // A large body is streamed and cannot be sent again, so a small request asks first whether
-      // the credentials do.
-      const probe = await this.#send(url, {
+    const accept = `application/x-${service}-result`;
+    const bufferBytes = this.#options.config?.int("http.postbuffer") ?? 1 << 20;
+
+    let response!: Response;
+    for (const { makeBody, headers } of await uploadsFor(service, body, bufferBytes)) {
+      await response?.body?.cancel();
+      response = await this.#send(url, {
         method: "POST",
-        headers,
-        makeBody: () => fromByteString("0000") as Uint8Array<ArrayBuffer>,
+        headers: { ...headers, accept, "content-type": `application/x-${service}-request` },
+        makeBody,
       });
-      await probe.body?.cancel();
-      makeBody = () => ReadableStream.from(bodyChunks(body));
     }
-    const response = await this.#send(url, { method: "POST", headers, makeBody });
-    if (!response.ok) {
-      await response.body?.cancel();
-      throw new GitError(
-        "refused",
-        `The server answered the request with status ${response.status}`,
-      );
-    }
-    const type = response.headers.get("content-type");
-    if (type !== `application/x-${service}-result`) {
-      await response.body?.cancel();
-      throw new GitError(
+
+    const type = response.headers.get("content-type") ?? "";
+    if (response.ok && type === accept) return this.#stream(response);
+
+    await response.body?.cancel();
+    throw response.ok
+      ? new GitError(
         "protocol",
-        `The server answered with the content type '${encodeText(type ?? "")}', which is not ` +
-          `Git's (agent ${AGENT})`,
-      );
-    }
-    return this.#stream(response);
+        `The server answered with the content type '${encodeText(type)}', which is not Git's`,
+      )
+      : new GitError("refused", `The server answered the request with status ${response.status}`);
   }
 
   close(): Promise<void> {
@@ -417,6 +398,37 @@ export class HttpTransport implements Transport {
     this.#client = undefined;
     return Promise.resolve();
   }
+}
+
+/** The content of one POST. */
+interface Upload {
+  makeBody(): BodyInit;
+  headers?: Record<string, string>;
+}
+
+/** An empty request, which settles the login before a long upload is spent on that. */
+const KNOCK: Upload = { makeBody: () => fromByteString("0000") as Uint8Array<ArrayBuffer> };
+
+/** Compression pays only if it saves about one network packet. */
+const MIN_SAVING_BYTES = 1400;
+
+/** The POSTs that carry a body. The answer to the last one counts. */
+async function uploadsFor(
+  service: GitService,
+  body: RequestBody,
+  bufferBytes: number,
+): Promise<Upload[]> {
+  const size = body instanceof Uint8Array ? body.length : body.size;
+  if (size > bufferBytes) return [KNOCK, { makeBody: () => ReadableStream.from(bodyChunks(body)) }];
+
+  // The ids of a fetch shrink by half. The pack of a push is compressed already.
+  const saving = service === "git-upload-pack" ? size / 2 : 0;
+  const plain = concatBytes(await Array.fromAsync(bodyChunks(body))) as Uint8Array<ArrayBuffer>;
+  if (saving < MIN_SAVING_BYTES) return [{ makeBody: () => plain }];
+  return [{
+    makeBody: () => new Uint8Array(zlib().gzipSync(plain)),
+    headers: { "content-encoding": "gzip" },
+  }];
 }
 
 function configuredPace(config: Config | undefined, url: URL): Pace | undefined {

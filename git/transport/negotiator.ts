@@ -38,14 +38,14 @@ export class Negotiator {
   }
 
   /** Adds a commit to start from. */
-  addTip(id: ObjectId): void {
+  startFrom(id: ObjectId): void {
     this.#distances.set(id, 0);
     this.#walk.mark(id, OURS);
   }
 
   /** Adds a commit that a ref of the other side names. It is offered, but not its ancestors. */
-  knownCommon(id: ObjectId): void {
-    this.addTip(id);
+  offerAlone(id: ObjectId): void {
+    this.startFrom(id);
     for (const parent of commitLinks(this.#store, id).parents) this.#walk.mark(parent, IMPLIED);
   }
 

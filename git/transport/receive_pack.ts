@@ -5,7 +5,7 @@
  * @module
  */
 import { systemClock } from "../../_internal/time.ts";
-import { type ByteString, concatBytes, decodeText, fromByteString } from "../_bytes.ts";
+import { type ByteString, decodeText } from "../_bytes.ts";
 import {
   exists,
   listDirectory,
@@ -20,16 +20,17 @@ import { isAncestor, realHistory, setShallow, shallowCommits } from "../merge_ba
 import { FileObjectStore } from "../objects/file_object_store.ts";
 import { checkerSettings } from "../objects/fsck_settings.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
-import { isHex } from "../objects/objects.ts";
 import { isRefName } from "../refs/ref_name.ts";
+import type { RefUpdate } from "../refs/ref_store.ts";
 import type { Repository } from "../repository.ts";
 import { checkedOutAt, listWorktrees } from "../worktree_list.ts";
 import { findUnconnected } from "./connectivity.ts";
 import { namespacePrefix } from "./namespace.ts";
 import { PackReceiver } from "./pack_receiver.ts";
 import { PacketStream } from "./packet_stream.ts";
-import { FLUSH, packet, sideBand } from "./pkt_line.ts";
+import { packet } from "./pkt_line.ts";
 import { addShallowRoots, lacksParents } from "./shallow_roots.ts";
+import { IncomingPush } from "./_incoming_push.ts";
 
 /** One ref that a push wants to change. */
 export interface PushCommand {
@@ -90,11 +91,6 @@ export interface ReceivePackOptions {
   signal?: AbortSignal;
 }
 
-/** Most ref commands in one push unless the options say otherwise. */
-const MAX_COMMANDS = 1_000_000;
-/** Most options of a push, and ends of a shallow history. */
-const MAX_OPTIONS = 10_000;
-const MAX_SHALLOW = 1_000_000;
 /** While objects are checked, a sign of life is sent this often. */
 const KEEP_ALIVE_MS = 5000;
 /** Refs that change in one transaction where a push does not ask for more. */
@@ -119,317 +115,279 @@ export async function* receivePack(
   options: ReceivePackOptions = {},
 ): AsyncGenerator<Uint8Array> {
   using _real = realHistory(repository.objects);
-  const { algorithm, config } = repository;
-  const hex = algorithm.hexSize;
-  const zero = algorithm.zero;
-  const reader = new PacketStream(body instanceof Uint8Array ? once(body) : body);
-  const prefix = namespacePrefix(options.namespace);
-  const asSent = (command: PushCommand): PushCommand => ({
-    ...command,
-    name: command.name.slice(prefix.length),
-  });
-  const commands: PushCommand[] = [];
-  const shallow: ObjectId[] = [];
-  let capabilities = new Set<string>();
-  for (
-    let line = await reader.line();
-    line !== undefined && line !== "flush";
-    line = await reader.line()
-  ) {
-    const nul = line.indexOf("\0");
-    if (nul >= 0) capabilities = new Set(line.slice(nul + 1).trim().split(" "));
-    const text = nul < 0 ? line : line.slice(0, nul);
-    if (text.startsWith("shallow ")) {
-      if (!isHex(text.slice(8), hex)) throw new GitError("protocol", `bad line '${text}'`);
-      if (shallow.length >= MAX_SHALLOW) throw new GitError("limit", "too many shallow lines");
-      shallow.push(text.slice(8));
-      continue;
-    }
-    const oldId = text.slice(0, hex),
-      newId = text.slice(hex + 1, 2 * hex + 1),
-      name = text.slice(2 * hex + 2);
-    if (!isHex(oldId, hex) || !isHex(newId, hex) || name === "") {
-      throw new GitError("protocol", `expected a ref command, got '${text}'`);
-    }
-    if (commands.length >= (options.maxCommands ?? MAX_COMMANDS)) {
-      throw new GitError("limit", "too many ref commands");
-    }
-    commands.push({ name: prefix + name, oldId, newId });
-  }
-  if (commands.length === 0) return;
-  const pushOptions: ByteString[] = [];
-  if (capabilities.has("push-options")) {
-    for (
-      let line = await reader.line();
-      line !== undefined && line !== "flush";
-      line = await reader.line()
-    ) {
-      if (pushOptions.length >= MAX_OPTIONS) throw new GitError("limit", "too many push options");
-      pushOptions.push(line);
-    }
-  }
-  const banded = capabilities.has("side-band-64k");
-  let said: Uint8Array[] = [];
+  const stream = new PacketStream(body instanceof Uint8Array ? once(body) : body);
+  const push = await IncomingPush.read(stream, repository.algorithm.hexSize, options.maxCommands);
+  if (push.standing.length === 0) return;
+
   const quarantine = temporaryName(`${repository.objects.directory}/tmp_objdir-incoming-`);
-  const context: PushContext = {
-    options: pushOptions,
-    quarantine,
-    say: (text) => {
-      if (banded) said.push(...sideBand(2, fromByteString(text)));
-    },
+  const prefix = namespacePrefix(options.namespace);
+  const reception: Reception = {
+    repository,
+    options,
+    stream,
+    push,
+    context: { options: push.options, quarantine, say: (text) => push.say(text) },
+    storedName: ({ name }) => prefix + name,
+    deletes: ({ newId }) => newId === repository.algorithm.zero,
   };
-  const drain = (): Uint8Array[] => {
-    const out = said;
-    said = [];
-    return out;
-  };
-  const results = new Map<PushCommand, string | undefined>();
-  const refuse = (command: PushCommand, why: string): void => void results.set(command, why);
-  const skipped = new Set<PushCommand>();
-  let unpack = "ok";
+
   try {
-    if (commands.some((command) => command.newId !== zero)) {
-      try {
-        makeDirectories(`${quarantine}/pack`);
-        const strict = options.strict ?? config.bool("receive.fsckobjects") ??
-          config.bool("transfer.fsckobjects", false) ?? false;
-        const maxSize = options.maxPackSize ?? (config.int("receive.maxinputsize") || 0x7fffffff);
-        using loose = new FileObjectStore(quarantine, algorithm, {
-          fsync: repository.fsync,
-          alternates: repository.objects.directories(),
-        });
-        using receiver = new PackReceiver(quarantine, algorithm, {
-          store: repository.objects,
-          strict,
-          checks: strict ? checkerSettings(repository, "receive.fsck") : undefined,
-          maxSize,
-          ...(options.maxObjects === undefined ? {} : { maxObjects: options.maxObjects }),
-          ...(options.maxObjectSize === undefined ? {} : { maxObjectSize: options.maxObjectSize }),
-          unpackLimit: options.unpackLimit ?? 0,
-          unpackInto: loose,
-          fsync: repository.fsync,
-          ...(options.signal === undefined ? {} : { signal: options.signal }),
-        });
-        for await (const chunk of reader.rest()) receiver.write(chunk);
-        if (receiver.size > 0) {
-          let spoken = systemClock.now();
-          const steps = receiver.finishSteps();
-          for (let step = steps.next(); !step.done; step = steps.next()) {
-            if (banded && systemClock.now() - spoken >= KEEP_ALIVE_MS) {
-              spoken = systemClock.now();
-              yield packet("\x01");
-            } else yield NOTHING;
-          }
-        } else receiver.close();
-        yield* checkConnected(repository, quarantine, commands, shallow, refuse, options.signal);
-      } catch (error) {
-        unpack = describeFailure(error);
-        // The client reads the answer once it has said everything.
-        try {
-          for await (const _ of reader.rest()) { /* Nothing of it is wanted. */ }
-        } catch (late) {
-          if (!(late instanceof GitError)) throw late;
-        }
-        for (const command of commands) refuse(command, "unpacker error");
-      }
+    for (const stage of STAGES) {
+      if (push.standing.length > 0) yield* await stage(reception) ?? [];
+      yield* push.takeMessages();
     }
-    for (const command of commands) {
-      if (!results.has(command) && options.hideRef?.(asSent(command).name)) {
-        refuse(
-          command,
-          command.newId === zero ? "deny deleting a hidden ref" : "deny updating a hidden ref",
-        );
-      }
-    }
-    const open = (): PushCommand[] => commands.filter((command) => !results.has(command));
-    const atomic = capabilities.has("atomic");
-    const failRest = (why: string): void => open().forEach((command) => refuse(command, why));
-    if (atomic && results.size > 0) failRest("atomic push failure");
-    const waiting = open();
-    const refused = waiting.length === 0
-      ? undefined
-      : await options.preReceive?.(waiting.map(asSent), context);
-    if (refused !== undefined) failRest(refused);
-    yield* drain();
-    try {
-      if (open().some((command) => command.newId !== zero)) migrate(quarantine, repository);
-    } catch (error) {
-      failRest(describeFailure(error));
-    }
-    for (const command of open()) {
-      const why = policy(repository, asSent(command), command.name, context) ??
-        await options.update?.(asSent(command), context);
-      if (why !== undefined) refuse(command, why);
-    }
-    yield* drain();
-    if (atomic && results.size > 0) failRest("atomic push failure");
-    const transact = (list: readonly PushCommand[]): void =>
-      repository.refs.transaction(
-        list.map((command) => ({
-          name: command.name,
-          newId: command.newId,
-          ...(command.newId === zero && !repository.refs.exists(command.name)
-            ? {}
-            : { oldId: command.oldId }),
-          message: "push",
-        })),
-      );
-    const apply = (list: readonly PushCommand[]): void => {
-      try {
-        for (const command of list) {
-          if (!isCheckedOut(repository, command.name)) continue;
-          if (denyCurrent(repository) !== "updateinstead" || command.newId === zero) continue;
-          const why = options.updateWorktree?.(command);
-          if (why !== undefined) {
-            refuse(command, why);
-            return;
-          }
-        }
-        transact(list);
-      } catch (error) {
-        context.say(`error: ${describeFailure(error)}\n`);
-        for (const command of list) {
-          refuse(
-            command,
-            atomic
-              ? "transaction failed"
-              : command.newId === zero
-              ? "failed to delete"
-              : "failed to update ref",
-          );
-        }
-      }
-    };
-    refuseAliases(repository, open(), refuse, skipped);
-    const list = open().filter((command) => !skipped.has(command));
-    const absent = new Set<PushCommand>();
-    for (const command of list) {
-      if (command.newId === zero && !repository.refs.exists(command.name)) {
-        absent.add(command);
-        context.say("warning: The ref to delete does not exist\n");
-      }
-    }
-    if (takesShallow(repository)) {
-      addShallowRoots(
-        repository,
-        list.map(({ newId }) => newId),
-        shallow,
-      );
-    }
-    if (atomic && list.length > 0) apply(list);
-    else {
-      // Many at a time where nothing is in the way of any; else each for itself.
-      for (let at = 0; at < list.length; at += REFS_AT_A_TIME) {
-        const some = list.slice(at, at + REFS_AT_A_TIME);
-        let done = false;
-        if (some.length > 1 && !some.some(({ name }) => isCheckedOut(repository, name))) {
-          try {
-            transact(some);
-            done = true;
-          } catch (error) {
-            if (!(error instanceof GitError)) throw error;
-          }
-        }
-        if (!done) { for (const command of some) apply([command]); }
-        yield NOTHING;
-      }
-    }
-    const done = open().filter((command) => !absent.has(command));
-    if (done.length > 0) await options.postReceive?.(done.map(asSent), context);
-    yield* drain();
   } finally {
-    await reader.close();
+    await stream.close();
     try {
       Deno.removeSync(nativePath(quarantine), { recursive: true });
     } catch { /* It was never made. */ }
   }
-  if (!capabilities.has("report-status") && !capabilities.has("report-status-v2")) {
-    if (banded) yield FLUSH;
-    return;
-  }
-  const report = concatBytes([
-    packet(`unpack ${unpack}\n`),
-    ...commands.map((command) =>
-      packet(
-        results.get(command) === undefined
-          ? `ok ${asSent(command).name}\n`
-          : `ng ${asSent(command).name} ${results.get(command)}\n`,
-      )
-    ),
-    FLUSH,
-  ]);
-  if (banded) {
-    yield* sideBand(1, report);
-    yield FLUSH;
-  } else yield report;
+  yield* push.report();
 }
 
-/**
- * A ref and a symbolic ref that leads to it may come in one push when they want the same; the
- * symbolic one is then left alone.
- */
-function refuseAliases(
-  repository: Repository,
-  commands: readonly PushCommand[],
-  refuse: (command: PushCommand, why: string) => void,
-  skipped: Set<PushCommand>,
-): void {
-  const byName = new Map(commands.map((command) => [command.name, command]));
-  for (const command of commands) {
-    let target: ByteString | undefined;
-    try {
-      target = repository.refs.resolve(command.name)?.target;
-    } catch {
-      continue;
-    }
-    if (target === undefined || target === command.name) continue;
-    const other = byName.get(target);
-    if (other === undefined) continue;
-    if (other.oldId === command.oldId && other.newId === command.newId) skipped.add(command);
-    else {
-      refuse(command, "inconsistent aliased update");
-      refuse(other, "inconsistent aliased update");
-    }
+/** A push on its way into a repository. */
+interface Reception {
+  readonly repository: Repository;
+  readonly options: ReceivePackOptions;
+  readonly stream: PacketStream;
+  readonly push: IncomingPush;
+  readonly context: PushContext;
+  /** The name of a command's ref with its namespace. */
+  storedName(command: PushCommand): ByteString;
+  deletes(command: PushCommand): boolean;
+}
+
+/** Works on the commands that still stand, and may refuse some. A long stage yields signs of life. */
+type Stage = (reception: Reception) => void | Promise<void> | AsyncIterable<Uint8Array>;
+
+/** The hooks fix this order: githooks says which of them sees the quarantine, and which the refs. */
+const STAGES: readonly Stage[] = [
+  admitObjects,
+  screenNames,
+  askForAll,
+  askForEach,
+  moveWorktree,
+  writeRefs,
+];
+
+/** Fills the quarantine, and refuses the commands that it does not suffice for. */
+async function* admitObjects(reception: Reception): AsyncGenerator<Uint8Array> {
+  const { push, stream, deletes } = reception;
+  const updates = push.standing.filter((command) => !deletes(command));
+  if (updates.length === 0) return;
+
+  try {
+    yield* storePack(reception);
+    const incomplete = yield* incompleteTips(reception, updates.map(({ newId }) => newId));
+    push.refuse(
+      updates.filter(({ newId }) => incomplete.has(newId)),
+      push.shallow.length > 0 ? "shallow update not allowed" : "missing necessary objects",
+    );
+  } catch (error) {
+    push.packFailure = describeFailure(error);
+    await discardRest(stream);
   }
 }
 
-/** Refuses commands whose objects are not all there. */
-function* checkConnected(
-  repository: Repository,
-  quarantine: ByteString,
-  commands: readonly PushCommand[],
-  shallow: readonly ObjectId[],
-  refuse: (command: PushCommand, why: string) => void,
-  signal: AbortSignal | undefined,
-): Generator<Uint8Array> {
-  const zero = repository.algorithm.zero;
-  using incoming = new FileObjectStore(quarantine, repository.algorithm, {
+/** The client reads the answer only once it has sent everything. */
+async function discardRest(stream: PacketStream): Promise<void> {
+  try {
+    for await (const _ of stream.rest()) { /* Nothing of it is wanted. */ }
+  } catch (error) {
+    if (!(error instanceof GitError)) throw error;
+  }
+}
+
+async function* storePack(
+  { repository, options, stream, push, context: { quarantine } }: Reception,
+): AsyncGenerator<Uint8Array> {
+  const { algorithm, config } = repository;
+  makeDirectories(`${quarantine}/pack`);
+  const strict = options.strict ?? config.bool("receive.fsckobjects") ??
+    config.bool("transfer.fsckobjects", false) ?? false;
+  const maxSize = options.maxPackSize ?? (config.int("receive.maxinputsize") || 0x7fffffff);
+  using loose = new FileObjectStore(quarantine, algorithm, {
+    fsync: repository.fsync,
     alternates: repository.objects.directories(),
   });
-  const offered = takesShallow(repository)
-    ? shallow.filter((id) => lacksParents(incoming, id))
+  using receiver = new PackReceiver(quarantine, algorithm, {
+    store: repository.objects,
+    strict,
+    checks: strict ? checkerSettings(repository, "receive.fsck") : undefined,
+    maxSize,
+    ...(options.maxObjects === undefined ? {} : { maxObjects: options.maxObjects }),
+    ...(options.maxObjectSize === undefined ? {} : { maxObjectSize: options.maxObjectSize }),
+    unpackLimit: options.unpackLimit ?? 0,
+    unpackInto: loose,
+    fsync: repository.fsync,
+    ...(options.signal === undefined ? {} : { signal: options.signal }),
+  });
+
+  for await (const chunk of stream.rest()) receiver.write(chunk);
+  if (receiver.size === 0) return;
+
+  let dueAt = systemClock.now() + KEEP_ALIVE_MS;
+  for (const _ of receiver.finishSteps()) {
+    const isDue = push.hasSideBand && systemClock.now() >= dueAt;
+    if (isDue) dueAt = systemClock.now() + KEEP_ALIVE_MS;
+    yield isDue ? packet("\x01") : NOTHING;
+  }
+}
+
+function halves<T>(items: readonly T[]): T[][] {
+  return [items.slice(0, items.length >> 1), items.slice(items.length >> 1)];
+}
+
+/** Finds, by bisection, the tips from which a missing object can be reached. */
+function* incompleteTips(
+  { repository, push, context, options: { signal } }: Reception,
+  tips: readonly ObjectId[],
+): Generator<Uint8Array, Set<ObjectId>> {
+  const { objects, refs, algorithm } = repository;
+  using store = new FileObjectStore(context.quarantine, algorithm, {
+    alternates: objects.directories(),
+  });
+  const newEnds = takesShallow(repository)
+    ? push.shallow.filter((id) => lacksParents(store, id))
     : [];
-  setShallow(incoming, new Set([...shallowCommits(repository.objects), ...offered]));
-  const known = repository.refs.list().filter((ref) =>
-    !ref.broken && repository.objects.has(ref.id)
-  ).map((ref) => ref.id);
-  const settings = signal === undefined ? {} : { signal };
-  const test = function* (list: readonly PushCommand[]): Generator<Uint8Array, boolean> {
-    const walk = findUnconnected(incoming, list.map((one) => one.newId), known, settings);
-    for (;;) {
-      const next = walk.next();
-      if (next.done) return next.value === undefined;
-      yield NOTHING;
+  setShallow(store, new Set([...shallowCommits(objects), ...newEnds]));
+  const complete = refs.list().filter((ref) => !ref.broken && objects.has(ref.id)).map(({ id }) =>
+    id
+  );
+
+  const suspects = new Set(tips);
+  const groups = [[...suspects]];
+  for (const group of groups) {
+    const walk = findUnconnected(store, group, complete, signal ? { signal } : {});
+    let step = walk.next();
+    for (; !step.done; step = walk.next()) yield NOTHING;
+
+    if (step.value === undefined) group.forEach((id) => suspects.delete(id));
+    else if (group.length > 1) groups.push(...halves(group));
+  }
+  return suspects;
+}
+
+/** The standing commands by the ref that they change in the end, past any symbolic ref. */
+function byFinalRef({ repository, push, storedName }: Reception): Map<ByteString, PushCommand[]> {
+  return Map.groupBy(push.standing, (command) => {
+    const name = storedName(command);
+    try {
+      return (isRefName(name) && repository.refs.resolve(name)?.target) || name;
+    } catch {
+      // The transaction reports a ref that cannot be read.
+      return name;
     }
-  };
-  const list = commands.filter((command) => command.newId !== zero);
-  if (yield* test(list)) return;
-  for (const command of list) {
-    if (list.length > 1 && (yield* test([command]))) continue;
-    refuse(
-      command,
-      shallow.length > 0 ? "shallow update not allowed" : "missing necessary objects",
+  });
+}
+
+/** Refuses what the names alone rule out, so that no hook is asked about it. */
+function screenNames(reception: Reception): void {
+  const { push, options } = reception;
+  push.refuse(
+    push.standing.filter(({ name }) => options.hideRef?.(name)),
+    "deny updating a hidden ref",
+  );
+
+  for (const group of byFinalRef(reception).values()) {
+    const moves = new Set(group.map(({ oldId, newId }) => oldId + newId));
+    if (moves.size > 1) push.refuse(group, "the push has two values for one ref");
+  }
+}
+
+/** Asks about the push as a whole. Consent releases its objects from the quarantine. */
+async function askForAll(
+  { repository, push, options, context, deletes }: Reception,
+): Promise<void> {
+  push.refuse(push.standing, await options.preReceive?.(push.standing, context));
+
+  try {
+    if (!push.standing.every(deletes)) migrate(context.quarantine, repository);
+  } catch (error) {
+    push.refuse(push.standing, describeFailure(error));
+  }
+}
+
+async function askForEach(
+  { repository, push, options, context, storedName }: Reception,
+): Promise<void> {
+  for (const command of push.standing) {
+    const objection = policy(repository, command, storedName(command), context);
+    push.refuse([command], objection ?? await options.update?.(command, context));
+  }
+}
+
+function moveWorktree({ repository, push, options, storedName, deletes }: Reception): void {
+  if (denyCurrent(repository) !== "updateinstead") return;
+  const current = push.standing.filter((command) =>
+    !deletes(command) && isCheckedOut(repository, storedName(command))
+  );
+  if (current[0] === undefined) return;
+
+  try {
+    push.refuse(current, options.updateWorktree?.({ ...current[0], name: storedName(current[0]) }));
+  } catch (error) {
+    push.refuse(current, describeFailure(error));
+  }
+}
+
+/** Changes the refs, and announces those that did change. */
+async function* writeRefs(reception: Reception): AsyncGenerator<Uint8Array> {
+  const { repository, push, options, context, storedName, deletes } = reception;
+  const needless = new Set(
+    push.standing.filter((command) =>
+      deletes(command) && !repository.refs.exists(storedName(command))
+    ),
+  );
+  needless.forEach(() => push.say("warning: The ref to delete does not exist\n"));
+  if (takesShallow(repository)) {
+    addShallowRoots(
+      repository,
+      push.standing.map(({ newId }) => newId),
+      push.shallow,
     );
+  }
+
+  const writes = [...byFinalRef(reception)].map(([target, commands]): Write => {
+    const command = commands.find((command) => storedName(command) === target) ?? commands[0]!;
+    const oldId = needless.has(command) ? undefined : command.oldId;
+    return {
+      commands,
+      update: { name: storedName(command), oldId, newId: command.newId, message: "push" },
+    };
+  });
+  const batchSize = push.isAtomic ? writes.length : REFS_AT_A_TIME;
+  for (let at = 0; at < writes.length; at += batchSize) {
+    writeBatch(reception, writes.slice(at, at + batchSize));
+    yield NOTHING;
+  }
+
+  const changed = push.standing.filter((command) => !needless.has(command));
+  if (changed.length > 0) await options.postReceive?.(changed, context);
+}
+
+/** An update of a ref, with the commands that ask for it. */
+interface Write {
+  readonly update: RefUpdate;
+  readonly commands: readonly PushCommand[];
+}
+
+/** Writes refs in one transaction. Unless the push is atomic, a failure is narrowed down to its refs. */
+function writeBatch(reception: Reception, batch: readonly Write[]): void {
+  const { repository, push } = reception;
+  try {
+    repository.refs.transaction(batch.map(({ update }) => update));
+  } catch (error) {
+    const failure = describeFailure(error);
+    if (batch.length > 1 && !push.isAtomic) {
+      for (const half of halves(batch)) writeBatch(reception, half);
+    } else {
+      push.say(`error: ${failure}\n`);
+      push.refuse(
+        batch.flatMap(({ commands }) => commands),
+        push.isAtomic ? "transaction failed" : "failed to update ref",
+      );
+    }
   }
 }
 

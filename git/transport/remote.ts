@@ -103,57 +103,69 @@ export function defaultPushRemoteName(
     repository.config.get("remote.pushdefault") ?? defaultRemoteName(repository, branch);
 }
 
+/** A line of a remote's definition, in the terms of the configuration. */
+type Definition = readonly [key: string, value: ByteString];
+
+/** The older files that define a remote, by their folder (git-fetch, "Remotes"). */
+const LEGACY_FORMATS = {
+  remotes(text: ByteString): Definition[] {
+    return [...text.matchAll(/^(?<label>URL|Pull|Push):(?<value>.*)/gm)].map((
+      { groups },
+    ) => [groups!.label!.toLowerCase().replace("pull", "fetch"), trimSpace(groups!.value!)]);
+  },
+
+  branches(text: ByteString, name: ByteString, { environment, config }: Repository): Definition[] {
+    const parts = /^(?<url>[^#\r\n]+)(?:#(?<head>.*))?/.exec(trimSpace(text))?.groups;
+    if (parts === undefined) return [];
+
+    const head = parts.head ?? environment.get("GIT_TEST_DEFAULT_INITIAL_BRANCH_NAME") ??
+      config.get("init.defaultbranch") ?? "master";
+    return [
+      ["fetch", `refs/heads/${head}:refs/heads/${name}`],
+      ["push", `HEAD:refs/heads/${head}`],
+      ["url", parts.url!],
+    ];
+  },
+};
+
+/** Translates the first older file that says anything about a remote. */
+function legacyDefinitions(repository: Repository, name: ByteString): Definition[] {
+  return Object.entries(LEGACY_FORMATS).map(([folder, translate]) =>
+    translate(
+      readTextIfAny(`${repository.paths.commonDir}/${folder}/${name}`) ?? "",
+      name,
+      repository,
+    )
+  ).find((definitions) => definitions.length > 0) ?? [];
+}
+
 /** Reads what is known of a remote; an unknown name is taken for an address. */
 export function readRemote(repository: Repository, name: ByteString): Remote {
   const { config } = repository;
-  const text = (key: string): ByteString | undefined =>
-    config.entry(`remote.${name}.${key}`)?.value;
-  let urls = config.all(`remote.${name}.url`);
-  let fetchTexts = config.all(`remote.${name}.fetch`);
-  let pushTexts = config.all(`remote.${name}.push`);
-  let configured = config.entries.some((entry) => entry.key.startsWith(`remote.${name}.`)) &&
-    config.subsections("remote").includes(name);
-  if (urls.length === 0 && isPlainName(name)) {
-    const old = readTextIfAny(`${repository.paths.commonDir}/remotes/${name}`);
-    const branch = readTextIfAny(`${repository.paths.commonDir}/branches/${name}`);
-    if (old !== undefined) {
-      const take = (word: string): ByteString[] =>
-        old.split("\n").filter((line) => line.startsWith(`${word}:`)).map((line) =>
-          trimSpace(line.slice(word.length + 1))
-        );
-      urls = take("URL");
-      fetchTexts = [...fetchTexts, ...take("Pull")];
-      pushTexts = [...pushTexts, ...take("Push")];
-      configured = true;
-    } else if (branch !== undefined && trimSpace(branch) !== "") {
-      const line = trimSpace(branch.split("\n")[0]!);
-      const hash = line.indexOf("#");
-      const head = hash < 0
-        ? repository.environment.get("GIT_TEST_DEFAULT_INITIAL_BRANCH_NAME") ??
-          config.get("init.defaultbranch") ?? "master"
-        : line.slice(hash + 1);
-      urls = [hash < 0 ? line : line.slice(0, hash)];
-      fetchTexts = [...fetchTexts, `refs/heads/${head}:refs/heads/${name}`];
-      pushTexts = [...pushTexts, `HEAD:refs/heads/${head}`];
-      configured = true;
-    }
-  }
-  const pushUrls = config.all(`remote.${name}.pushurl`);
-  if (urls.length === 0 && name !== "") urls = [name];
-  const rewritten = urls.map((url) => rewriteUrl(config, url) ?? url);
-  const filter = text("partialclonefilter");
+  const mayBeLegacy = isPlainName(name) && !config.has(`remote.${name}.url`);
+  const legacy = mayBeLegacy ? legacyDefinitions(repository, name) : [];
+  const text = (key: string) => config.entry(`remote.${name}.${key}`)?.value;
+  const list = (
+    key: string,
+  ) => [
+    ...config.all(`remote.${name}.${key}`),
+    ...legacy.filter(([defined]) => defined === key).map(([, value]) => value),
+  ];
+
+  const rewrite = (url: ByteString) => rewriteUrl(config, url) ?? url;
+  const addresses = list("url").length > 0 || name === "" ? list("url") : [name];
+  const pushUrls = list("pushurl").map(rewrite);
   const promised = config.entry("extensions.partialclone")?.value === name;
+
   return {
     name,
-    configured,
-    urls: rewritten,
+    configured: legacy.length > 0 || remoteNames(repository).includes(name),
+    urls: addresses.map(rewrite),
     pushUrls: pushUrls.length > 0
-      ? pushUrls.map((url) => rewriteUrl(config, url) ?? url)
-      : urls.map((url) =>
-        rewriteUrl(config, url, "pushinsteadof") ?? rewriteUrl(config, url) ?? url
-      ),
-    fetch: fetchTexts.map((spec) => parseRefspec(spec, "fetch")),
-    push: pushTexts.map((spec) => parseRefspec(spec, "push")),
+      ? pushUrls
+      : addresses.map((url) => rewriteUrl(config, url, "pushinsteadof") ?? rewrite(url)),
+    fetch: list("fetch").map((spec) => parseRefspec(spec, "fetch")),
+    push: list("push").map((spec) => parseRefspec(spec, "push")),
     tagOption: text("tagopt"),
     prune: config.bool(`remote.${name}.prune`),
     pruneTags: config.bool(`remote.${name}.prunetags`),
@@ -163,7 +175,7 @@ export function readRemote(repository: Repository, name: ByteString): Remote {
     uploadPack: text("uploadpack"),
     receivePack: text("receivepack"),
     promisor: promised || (config.bool(`remote.${name}.promisor`, false) ?? false),
-    filter,
+    filter: text("partialclonefilter"),
   };
 }
 
@@ -213,7 +225,7 @@ export function parseRemoteAddress(url: ByteString): RemoteAddress {
       if (path === "") {
         throw new GitError(
           "invalid",
-          "The URL names a host, but no repository",
+          "The URL needs a path after file://",
         );
       }
       return { kind: "file", path, explicit: true };

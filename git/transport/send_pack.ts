@@ -16,7 +16,7 @@ import { readAdvertisement, type RemoteRef } from "./fetch_pack.ts";
 import { PacketStream } from "./packet_stream.ts";
 import { FLUSH, packet } from "./pkt_line.ts";
 import { thinBases } from "./thin_bases.ts";
-import type { RequestBody, Transport } from "./transport.ts";
+import type { Transport } from "./transport.ts";
 import { AGENT } from "./upload_pack.ts";
 
 /** One change asked of the other side. */
@@ -147,65 +147,48 @@ export class PushSession {
     options: PushOptions = {},
   ): Promise<PushReport> {
     using _real = realHistory(repository.objects);
-    const { capabilities } = this;
-    const { algorithm } = repository;
-    const zero = algorithm.zero;
-    const format = capabilities.get("object-format") ?? "sha1";
-    if (format !== algorithm.name) {
-      throw new GitError(
-        "protocol",
-        "Cannot push: the remote uses another hash algorithm",
-      );
-    }
-    if (options.atomic && !capabilities.has("atomic")) {
-      throw new GitError("protocol", "Cannot push with --atomic: the remote does not offer it");
-    }
-    const pushOptions = options.pushOptions ?? [];
-    if (pushOptions.length > 0 && !capabilities.has("push-options")) {
-      throw new GitError("protocol", "Cannot send push options: the remote does not accept them");
-    }
-    const words = [
-      "report-status",
-      "side-band-64k",
-      ...(options.quiet ? ["quiet"] : []),
-      ...(options.atomic ? ["atomic"] : []),
-      ...(pushOptions.length > 0 ? ["push-options"] : []),
-    ].filter((word) => capabilities.has(word));
-    if (capabilities.has("object-format")) words.push(`object-format=${algorithm.name}`);
-    words.push(`agent=${AGENT}`);
-    const head: Uint8Array[] = readShallow(repository.paths.commonDir).map((id) =>
-      packet(`shallow ${id}`)
-    );
-    updates.forEach((update, i) =>
-      head.push(
-        packet(
-          `${update.oldId} ${update.newId} ${update.name}${i === 0 ? `\0 ${words.join(" ")}` : ""}`,
-        ),
-      )
-    );
-    head.push(FLUSH);
-    if (words.includes("push-options")) {
-      for (const option of pushOptions) head.push(packet(option));
-      head.push(FLUSH);
-    }
+    const { algorithm, paths } = repository;
+    const agreed = this.#agree(algorithm.name, options);
+    const tips = updates.map(({ newId }) => newId).filter((id) => id !== algorithm.zero);
+
     using spool = new Spool();
-    spool.write(concatBytes(head));
-    const wanted = updates.filter((update) => update.newId !== zero).map((update) => update.newId);
-    if (wanted.length > 0) this.#writePack(repository, wanted, spool, options);
-    const body: RequestBody = spool;
-    const stream = await this.transport.request("git-receive-pack", body);
+    spool.write(
+      formatRequest(readShallow(paths.commonDir), updates, agreed, options.pushOptions ?? []),
+    );
+    if (tips.length > 0) this.#writePack(repository, tips, spool, options);
+
+    const stream = await this.transport.request("git-receive-pack", spool);
     try {
-      if (!words.includes("report-status")) {
-        return { unpack: "ok", refs: new Map(), reported: false };
-      }
-      const banded = words.includes("side-band-64k");
-      const reader = banded ? new PacketStream(demultiplex(stream, options.remoteMessage)) : stream;
-      const report = await readReport(reader);
-      if (banded) { for await (const _ of reader.rest()) { /* What follows is for the user. */ } }
-      return report;
+      return await readAnswer(stream, agreed, options);
     } finally {
       if (this.transport.stateless) await stream.close();
     }
+  }
+
+  /** Intersects our wishes with the remote's capabilities. Throws if an essential one is lacking. */
+  #agree(hash: string, { atomic, quiet, pushOptions }: PushOptions): string[] {
+    const offered = [...this.capabilities].map(([name, value]) =>
+      value ? `${name}=${value}` : name
+    );
+    const implied = this.capabilities.has("object-format") ? [] : ["object-format=sha1"];
+    const wishes = [
+      { word: "report-status", applies: true },
+      { word: "side-band-64k", applies: true },
+      { word: "quiet", applies: quiet },
+      { word: "atomic", applies: atomic, neededFor: "--atomic" },
+      { word: "push-options", applies: pushOptions?.length, neededFor: "push options" },
+      { word: `object-format=${hash}`, applies: true, neededFor: `the hash algorithm ${hash}` },
+    ].filter(({ word, applies }) => applies && !implied.includes(word));
+
+    const { met = [], unmet = [] } = Object.groupBy(
+      wishes,
+      ({ word }) => offered.includes(word) ? "met" : "unmet",
+    );
+    const lacking = unmet.flatMap(({ neededFor }) => neededFor ?? []).join(" or ");
+    if (lacking) {
+      throw new GitError("protocol", `Cannot push with ${lacking}: the remote does not offer it`);
+    }
+    return [...met.map(({ word }) => word), `agent=${AGENT}`];
   }
 
   #writePack(
@@ -252,6 +235,37 @@ export class PushSession {
   async close(): Promise<void> {
     await this.transport.close();
   }
+}
+
+/** The part of a request before the pack: up to two sections, each ended by a flush packet. */
+function formatRequest(
+  shallow: readonly ObjectId[],
+  updates: readonly PushUpdate[],
+  capabilities: readonly string[],
+  pushOptions: readonly ByteString[],
+): Uint8Array {
+  const section = (lines: readonly ByteString[]) => [...lines.map((line) => packet(line)), FLUSH];
+  const commands = updates.map(({ oldId, newId, name }) => `${oldId} ${newId} ${name}`);
+  if (commands.length > 0) commands[0] += `\0 ${capabilities.join(" ")}`;
+
+  return concatBytes([
+    ...section([...shallow.map((id) => `shallow ${id}`), ...commands]),
+    ...pushOptions.length > 0 ? section(pushOptions) : [],
+  ]);
+}
+
+async function readAnswer(
+  stream: PacketStream,
+  agreed: readonly string[],
+  { remoteMessage }: PushOptions,
+): Promise<PushReport> {
+  if (!agreed.includes("report-status")) return { unpack: "ok", refs: new Map(), reported: false };
+  if (!agreed.includes("side-band-64k")) return await readReport(stream);
+
+  const inner = new PacketStream(demultiplex(stream, remoteMessage));
+  const report = await readReport(inner);
+  for await (const _ of inner.rest()) { /* What follows is for the user. */ }
+  return report;
 }
 
 async function* demultiplex(

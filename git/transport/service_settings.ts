@@ -13,29 +13,25 @@ import type { UploadPackOptions } from "./upload_pack.ts";
 
 /** The name of a filter's kind, as `uploadpackfilter.<kind>.allow` has it. */
 function filterKind(spec: ByteString): ByteString {
-  if (spec.startsWith("blob:limit=")) return "blob:limit";
-  if (spec.startsWith("tree:")) return "tree";
-  if (spec.startsWith("object:type=")) return "object:type";
-  if (spec.startsWith("sparse:oid=")) return "sparse:oid";
-  if (spec.startsWith("combine:")) return "combine";
-  return spec;
+  return /^(?:combine(?=:)|tree(?=:)|[^=]*)/.exec(spec)![0];
 }
 
-function filterPolicy(config: Config): ((spec: ByteString) => string | undefined) | undefined {
-  if (!config.entries.some((entry) => entry.key.startsWith("uploadpackfilter."))) return undefined;
-  const refusal = (spec: ByteString): string | undefined => {
-    const kind = filterKind(spec);
-    const allowed = config.bool(`uploadpackfilter.${kind}.allow`) ??
-      config.bool("uploadpackfilter.allow") ?? true;
-    if (!allowed) return `This server does not offer the filter '${kind}'`;
-    const depth = /^tree:(\d+)$/.exec(spec);
-    const limit = config.int("uploadpackfilter.tree.maxdepth");
-    if (depth !== null && limit !== undefined && Number(depth[1]) > limit) {
-      return `This server filters trees to a depth of ${limit} at most, not ${depth[1]}`;
-    }
-    return undefined;
-  };
-  return (spec) => [spec, ...filterParts(spec)].map(refusal).find((text) => text !== undefined);
+/** Sums a filter up as its kinds and its greatest depth, and names all that exceeds the settings. */
+function filterObjections(config: Config, spec: ByteString): string | undefined {
+  const parts = Map.groupBy([spec, ...filterParts(spec)], filterKind);
+  const depth = (parts.get("tree") ?? []).reduce(
+    (most, part) => Math.max(most, Number(part.slice("tree:".length)) || 0),
+    0,
+  );
+  const maxDepth = config.int("uploadpackfilter.tree.maxdepth") ?? Infinity;
+  const byDefault = config.bool("uploadpackfilter.allow", true);
+
+  const objections = [
+    ...depth > maxDepth ? [`filters trees to a depth of ${maxDepth} at most, not ${depth}`] : [],
+    ...[...parts.keys()].filter((kind) => !config.bool(`uploadpackfilter.${kind}.allow`, byDefault))
+      .map((kind) => `does not offer the filter '${kind}'`),
+  ];
+  return objections.length > 0 ? `This server ${objections.join(", and ")}` : undefined;
 }
 
 /** The settings of the serving side of fetch. */
@@ -43,7 +39,7 @@ export function uploadSettings(config: Config, namespace: ByteString = ""): Uplo
   const hideRef = hiddenRefs(config, "uploadpack", namespace);
   const any = config.bool("uploadpack.allowanysha1inwant", false) ?? false;
   const reachable = any || (config.bool("uploadpack.allowreachablesha1inwant", false) ?? false);
-  const refuseFilter = filterPolicy(config);
+  const limitsFilters = config.entries.some(({ key }) => key.startsWith("uploadpackfilter."));
   const keepAlive = config.int("uploadpack.keepalive");
   return {
     namespace,
@@ -57,7 +53,9 @@ export function uploadSettings(config: Config, namespace: ByteString = ""): Uplo
     unborn: config.get("lsrefs.unborn") !== "ignore",
     ...(keepAlive === undefined ? {} : { keepAliveMs: Math.max(0, keepAlive) * 1000 }),
     ...(hideRef === undefined ? {} : { hideRef }),
-    ...(refuseFilter === undefined ? {} : { refuseFilter }),
+    ...(limitsFilters
+      ? { refuseFilter: (spec: ByteString) => filterObjections(config, spec) }
+      : {}),
   };
 }
 

@@ -53,21 +53,22 @@ export function findServedRepository(
   path: ByteString,
   options: { strict?: boolean } = {},
 ): ByteString | undefined {
-  const endings = options.strict ? [""] : ["/.git", "", ".git/.git", ".git"];
-  for (const ending of endings) {
-    const at = `${path.replace(/\/+$/, "") || "/"}${ending}`;
-    const info = stat(at);
-    if (info === undefined) continue;
-    if (info.isFile) {
-      try {
-        return readGitFile(at);
-      } catch {
-        continue;
-      }
-    }
-    if (isDirectory(at) && holdsRepository(at)) return at;
+  const folder = path.replace(/\/+$/, "") || "/";
+  if (options.strict) return asGitDirectory(folder);
+
+  const repositoryIn = (place: ByteString) =>
+    asGitDirectory(`${place}/.git`) ?? asGitDirectory(place);
+  return repositoryIn(folder) ?? repositoryIn(`${folder}.git`);
+}
+
+/** The Git directory that a path is, or that it points to as a `.git` file. */
+function asGitDirectory(path: ByteString): ByteString | undefined {
+  if (isDirectory(path)) return holdsRepository(path) ? path : undefined;
+  try {
+    return stat(path)?.isFile ? readGitFile(path) : undefined;
+  } catch {
+    return undefined;
   }
-  return undefined;
 }
 
 /** The options of a {@linkcode LocalTransport}. */
@@ -192,7 +193,8 @@ export class BundleTransport implements Transport {
       return new PacketStream(
         bodyChunks(
           concatBytes([
-            ...this.#header.refs.map(({ id, name }) => packet(`${id} ${name}\n`)),
+            // Git lists the refs of a bundle from last to first.
+            ...this.#header.refs.toReversed().map(({ id, name }) => packet(`${id} ${name}\n`)),
             FLUSH,
           ]),
         ),

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { systemClock } from "../../_internal/time.ts";
 import { type ByteString, concatBytes, fromByteString } from "../_bytes.ts";
 import { GitError } from "../errors.ts";
@@ -312,7 +313,7 @@ function shallowBoundary(source: UploadPackSource, request: FetchRequest): Bound
     const id = source.refs.id(name) ?? source.refs.id(`refs/heads/${name}`) ??
       source.refs.id(`refs/tags/${name}`);
     if (id === undefined) {
-      throw new GitError("protocol", `'deepen-not' must name exactly one ref, unlike '${name}'`);
+      throw new GitError("protocol", `Cannot cut the history at '${name}': there is no such ref`);
     }
     const tip = peelTo(store, id, "commit");
     const stack = tip === undefined ? [] : [tip];
@@ -463,43 +464,41 @@ function* answerPack(
   }
 }
 
-/** Whether every wanted commit has an ancestor that the client has. Each commit is visited once. */
+/** Whether every wanted commit descends from one that the client has. */
 function enoughInCommon(
   store: ObjectStore,
   wants: readonly ObjectId[],
   common: readonly ObjectId[],
 ): boolean {
-  const known = new Set(common);
-  if (known.size === 0) return false;
-  let oldest = Infinity;
-  for (const id of known) {
-    const commit = peelTo(store, id, "commit");
-    if (commit !== undefined) oldest = Math.min(oldest, commitLinks(store, commit).time);
+  if (common.length === 0) return false;
+  const commitsOf = (ids: readonly ObjectId[]) =>
+    ids.flatMap((id) => peelTo(store, id, "commit") ?? []);
+  const tips = commitsOf(wants);
+  const covered = new Set(commitsOf(common));
+  const children = childrenAbove(store, tips, covered);
+
+  for (const id of covered) children.get(id)?.forEach((child) => covered.add(child));
+  return tips.every((id) => covered.has(id));
+}
+
+/** Inverts the history between some tips and a floor. Commits older than all of the floor are left out. */
+function childrenAbove(
+  store: ObjectStore,
+  tips: readonly ObjectId[],
+  floor: ReadonlySet<ObjectId>,
+): Map<ObjectId, ObjectId[]> {
+  const since = [...floor].reduce(
+    (time, id) => Math.min(time, commitLinks(store, id).time),
+    Infinity,
+  );
+  const children = new Map<ObjectId, ObjectId[]>(tips.map((id) => [id, []]));
+
+  for (const id of children.keys()) {
+    const { parents, time } = commitLinks(store, id);
+    if (floor.has(id) || time < since) continue;
+    for (const parent of parents) getOrInsert(children, parent, () => []).push(id);
   }
-  const reaches = new Map<ObjectId, boolean>();
-  for (const want of wants) {
-    const start = peelTo(store, want, "commit");
-    if (start === undefined) continue;
-    const path: { id: ObjectId; parents: readonly ObjectId[]; next: number }[] = [];
-    let found = false;
-    const enter = (id: ObjectId): void => {
-      const before = reaches.get(id);
-      if (before === true || known.has(id)) found = true;
-      if (before !== undefined || found) return;
-      reaches.set(id, false);
-      const { parents, time } = commitLinks(store, id);
-      path.push({ id, parents: time >= oldest ? parents : [], next: 0 });
-    };
-    enter(start);
-    while (path.length > 0 && !found) {
-      const top = path[path.length - 1]!;
-      if (top.next === top.parents.length) path.pop();
-      else enter(top.parents[top.next++]!);
-    }
-    if (!found) return false;
-    for (const { id } of path) reaches.set(id, true);
-  }
-  return true;
+  return children;
 }
 
 function* authorise(
@@ -554,7 +553,6 @@ export function* serveV2(
   source = inNamespace(source, options.namespace);
   using _real = realHistory(source.objects);
   const reader = input instanceof Uint8Array ? new PacketReader(input) : input;
-  const hex = source.objects.algorithm.hexSize;
   let command = "";
   let line = reader.line();
   if (line === undefined || line === "flush") return;
@@ -575,46 +573,69 @@ export function* serveV2(
       }
     }
   }
-  const more = line === "delimiter";
-  const argument = (): ByteString | undefined => {
-    const next = more ? reader.line() : undefined;
-    return next === undefined || next === "flush" ? undefined : next;
-  };
-  if (command === "ls-refs") {
-    const prefixes: ByteString[] = [];
-    let symrefs = false, peel = false, unborn = false;
-    for (let line = argument(); line !== undefined; line = argument()) {
-      if (line === "symrefs") symrefs = true;
-      else if (line === "peel") peel = true;
-      else if (line === "unborn") unborn = true;
-      else if (!line.startsWith("ref-prefix ")) throw unexpectedLine(line);
-      else if (prefixes.length < MAX_PREFIXES) prefixes.push(line.slice(11));
-    }
-    const refs = advertisedRefs(source, options, {
-      peel,
-      ...(prefixes.length === 0 || prefixes.length >= MAX_PREFIXES
-        ? {}
-        : { matches: prefixTest(prefixes) }),
-    });
-    if (unborn && options.unborn !== false && source.refs.id("HEAD") === undefined) {
-      const head = source.refs.read("HEAD");
-      if (head?.kind === "symbolic" && !options.hideRef?.(head.target)) {
-        yield packet(`unborn HEAD${symrefs ? ` symref-target:${head.target}` : ""}\n`);
-      }
-    }
-    for (const ref of refs) {
-      yield packet(
-        `${ref.id} ${ref.name}${
-          symrefs && ref.symbolic !== undefined ? ` symref-target:${ref.symbolic}` : ""
-        }${ref.peeled === undefined ? "" : ` peeled:${ref.peeled}`}\n`,
-      );
-    }
-    yield FLUSH;
-    return;
+
+  const answer = COMMANDS.get(command);
+  if (answer === undefined) throw new GitError("protocol", `There is no command '${command}'`);
+  yield* answer(source, line === "delimiter" ? linesToFlush(reader) : [], options);
+}
+
+const COMMANDS = new Map([["fetch", answerFetch], ["ls-refs", answerListing]]);
+
+function* linesToFlush(reader: PacketSource): Generator<ByteString> {
+  for (let line = reader.line(); line !== undefined && line !== "flush"; line = reader.line()) {
+    yield line;
   }
-  if (command !== "fetch") throw new GitError("protocol", `There is no command '${command}'`);
+}
+
+const LISTING_ARGUMENT = /^(?:peel|symrefs|unborn|ref-prefix (?<prefix>.*))$/s;
+
+/** The row for a `HEAD` whose branch has no commit yet, if it may be shown. */
+function unbornRows({ refs }: UploadPackSource, options: UploadPackOptions): Advertised[] {
+  const head = refs.read("HEAD");
+  const isShown = head?.kind === "symbolic" && options.unborn !== false &&
+    refs.id("HEAD") === undefined && !options.hideRef?.(head.target);
+  return isShown ? [{ id: "unborn", name: "HEAD", symbolic: head.target, peeled: undefined }] : [];
+}
+
+function* answerListing(
+  source: UploadPackSource,
+  lines: Iterable<ByteString>,
+  options: UploadPackOptions,
+): Generator<Uint8Array> {
+  const flags = new Set<string>();
+  const prefixes: ByteString[] = [];
+  for (const line of lines) {
+    const argument = LISTING_ARGUMENT.exec(line)?.groups;
+    if (argument === undefined) throw unexpectedLine(line);
+    if (argument.prefix === undefined) flags.add(line);
+    else if (prefixes.length < MAX_PREFIXES) prefixes.push(argument.prefix);
+  }
+
+  const matches = prefixTest([0, MAX_PREFIXES].includes(prefixes.length) ? [""] : prefixes);
+  const rows = [
+    ...flags.has("unborn") ? unbornRows(source, options) : [],
+    ...advertisedRefs(source, options, { matches, peel: flags.has("peel") }),
+  ];
+  for (const { id, name, symbolic, peeled } of rows) {
+    const fields = [
+      id,
+      name,
+      flags.has("symrefs") && symbolic && `symref-target:${symbolic}`,
+      peeled && `peeled:${peeled}`,
+    ];
+    yield packet(`${fields.filter(Boolean).join(" ")}\n`);
+  }
+  yield FLUSH;
+}
+
+function* answerFetch(
+  source: UploadPackSource,
+  lines: Iterable<ByteString>,
+  options: UploadPackOptions,
+): Generator<Uint8Array> {
+  const hex = source.objects.algorithm.hexSize;
   const request = emptyRequest();
-  for (let line = argument(); line !== undefined; line = argument()) {
+  for (const line of lines) {
     if (options.refInWant && line.startsWith("want-ref ")) {
       const name = line.slice(9);
       const id = options.hideRef?.(name) ? undefined : source.refs.id(name);
@@ -626,36 +647,36 @@ export function* serveV2(
     }
   }
   yield* authorise(source, request, options, 2);
-  const common = request.haves.filter((id) => source.objects.has(id));
-  if (!request.done) {
-    if (request.haves.length > 0 || request.wants.length > 0) {
-      yield packet("acknowledgments\n");
-      if (common.length === 0) yield packet("NAK\n");
-      for (const id of new Set(common)) yield packet(`ACK ${id}\n`);
-      const ready = !request.capabilities.has("wait-for-done") &&
-        enoughInCommon(source.objects, request.wants, common);
-      if (!ready) {
-        yield FLUSH;
-        return;
-      }
-      yield packet("ready\n");
-      yield DELIMITER;
-    }
-  }
-  const boundary = shallowBoundary(source, request);
-  if (boundary !== undefined) {
-    yield packet("shallow-info\n");
-    for (const id of boundary.shallow) yield packet(`shallow ${id}\n`);
-    for (const id of boundary.unshallow) yield packet(`unshallow ${id}\n`);
-    yield DELIMITER;
-  }
-  if (request.wantedRefs.length > 0) {
-    yield packet("wanted-refs\n");
-    for (const { name, id } of request.wantedRefs) yield packet(`${id} ${name}\n`);
-    yield DELIMITER;
-  }
-  yield packet("packfile\n");
-  yield* inBands(answerPack(source, request, boundary, common, options), options);
+
+  const { wants, haves, wantedRefs, capabilities } = request;
+  const common = [...new Set(haves)].filter((id) => source.objects.has(id));
+  const negotiates = !request.done && haves.length + wants.length > 0;
+  const sendsPack = !negotiates ||
+    (!capabilities.has("wait-for-done") && enoughInCommon(source.objects, wants, common));
+  const boundary = sendsPack ? shallowBoundary(source, request) : undefined;
+  const acknowledged = common.length === 0 ? ["NAK"] : common.map((id) => `ACK ${id}`);
+
+  yield* formatSections({
+    "acknowledgments": negotiates && [...acknowledged, ...sendsPack ? ["ready"] : []],
+    "shallow-info": boundary !== undefined && boundaryLines(boundary),
+    "wanted-refs": sendsPack && wantedRefs.length > 0 &&
+      wantedRefs.map(({ id, name }) => `${id} ${name}`),
+    "packfile": sendsPack && [],
+  });
+  yield* sendsPack
+    ? inBands(answerPack(source, request, boundary, common, options), options)
+    : [FLUSH];
+}
+
+/** The packets of the sections that are present, with delimiters between them. */
+function formatSections(sections: Record<string, ByteString[] | false>): Uint8Array[] {
+  return Object.entries(sections).flatMap(([title, lines]) =>
+    lines ? [DELIMITER, ...[title, ...lines].map((line) => packet(`${line}\n`))] : []
+  ).slice(1);
+}
+
+function boundaryLines({ shallow, unshallow }: Boundary): ByteString[] {
+  return [...shallow.map((id) => `shallow ${id}`), ...unshallow.map((id) => `unshallow ${id}`)];
 }
 
 /**
@@ -688,6 +709,66 @@ function* inBands(
   yield FLUSH;
 }
 
+/** A block of `have` lines, and what it has brought. */
+interface Round {
+  /** Its objects that we have too. */
+  readonly found: readonly ObjectId[];
+  /** The last such object of all rounds. */
+  readonly latest: ObjectId | undefined;
+  /** Whether the earlier rounds found nothing. */
+  readonly isFirstFind: boolean;
+  /** Whether it ends in `done`. */
+  readonly isLast: boolean;
+  suffices(): boolean;
+}
+
+/** A way to answer a round (gitprotocol-pack, "Packfile Negotiation"). */
+type Dialect = (round: Round) => { lines: string[]; endsTalk?: boolean };
+
+const singleAck: Dialect = ({ found: [first], isFirstFind }) => ({
+  lines: isFirstFind ? [first === undefined ? "NAK" : `ACK ${first}`] : [],
+});
+
+function ackEach({ found, latest, isLast }: Round, word: string): string[] {
+  return [...found.map((id) => `ACK ${id} ${word}`), isLast && latest ? `ACK ${latest}` : "NAK"];
+}
+
+function detailedAck(round: Round, endsTalk: boolean): ReturnType<Dialect> {
+  const usual = ackEach(round, "common");
+  if (round.isLast || !round.suffices()) return { lines: usual };
+
+  const ack = `ACK ${round.latest}`;
+  return { lines: [...usual.toSpliced(-1, 0, `${ack} ready`), ...endsTalk ? [ack] : []], endsTalk };
+}
+
+function dialectOf(capabilities: ReadonlySet<string>): Dialect {
+  if (capabilities.has("multi_ack_detailed")) {
+    return (round) => detailedAck(round, capabilities.has("no-done"));
+  }
+  return capabilities.has("multi_ack")
+    ? (round) => ({ lines: ackEach(round, "continue") })
+    : singleAck;
+}
+
+/** Reads the ids of a round; `undefined` if the input ends first. */
+function readRound(
+  reader: PacketSource,
+  request: FetchRequest,
+  hex: number,
+  options: UploadPackOptions,
+): ObjectId[] | undefined {
+  while (!request.done) {
+    const line = reader.line();
+    if (line === undefined) return undefined;
+    if (line === "flush") break;
+
+    // The wants have been authorised, so no more may follow.
+    if (!/^(?:have |done$)/.test(line)) throw unexpectedLine(line);
+    takeLine(request, line, hex, options);
+  }
+  return request.haves.splice(0);
+}
+
 /** Answers one version 0 or 1 request: all of it at once, or as a conversation. */
 export function* serveV0(
   source: UploadPackSource,
@@ -699,9 +780,7 @@ export function* serveV0(
   const reader = input instanceof Uint8Array ? new PacketReader(input) : input;
   const hex = source.objects.algorithm.hexSize;
   const request = emptyRequest();
-  for (let line = reader.line(); line !== undefined && line !== "flush"; line = reader.line()) {
-    takeLine(request, line, hex, options);
-  }
+  for (const line of linesToFlush(reader)) takeLine(request, line, hex, options);
   if (request.wants.length === 0) return;
   if (request.capabilities.has("deepen-relative")) request.relative = true;
   yield* authorise(source, request, options, 0);
@@ -709,46 +788,33 @@ export function* serveV0(
     request.deepenNot.length > 0;
   const boundary = asked ? shallowBoundary(source, request) : undefined;
   if (boundary !== undefined) {
-    for (const id of boundary.shallow) yield packet(`shallow ${id}`);
-    for (const id of boundary.unshallow) yield packet(`unshallow ${id}`);
-    yield FLUSH;
+    yield* [...boundaryLines(boundary).map((line) => packet(line)), FLUSH];
   }
-  const detailed = request.capabilities.has("multi_ack_detailed");
-  const multi = detailed || request.capabilities.has("multi_ack");
-  const noDone = request.capabilities.has("no-done");
-  let last: ObjectId | undefined;
-  let ready = false;
+
+  const reply = dialectOf(request.capabilities);
   const common = new Set<ObjectId>();
-  for (let line = reader.line(); line !== undefined; line = reader.line()) {
-    if (line === "flush") {
-      if (detailed && common.size > 0 && !ready) {
-        if (enoughInCommon(source.objects, request.wants, [...common])) {
-          ready = true;
-          yield packet(`ACK ${last} ready\n`);
-        }
-      }
-      if (common.size === 0 || multi) yield packet("NAK\n");
-      if (noDone && ready) {
-        request.done = true;
-        break;
-      }
-      continue;
-    }
-    takeLine(request, line, hex, options);
-    if (request.done) break;
-    const id = request.haves.at(-1);
-    if (id !== undefined && source.objects.has(id)) {
-      const first = common.size === 0;
-      common.add(id);
-      last = id;
-      if (detailed) yield packet(`ACK ${id} common\n`);
-      else if (multi) yield packet(`ACK ${id} continue\n`);
-      else if (first) yield packet(`ACK ${id}\n`);
-    }
+  let latest: ObjectId | undefined;
+  let isReady = false;
+  while (!request.done) {
+    const haves = readRound(reader, request, hex, options);
+    if (haves === undefined) return;
+
+    const found = haves.filter((id) => source.objects.has(id));
+    const isFirstFind = common.size === 0;
+    for (const id of found) common.add(id);
+    latest = found.at(-1) ?? latest;
+
+    const { lines, endsTalk } = reply({
+      found,
+      latest,
+      isFirstFind,
+      isLast: request.done,
+      suffices: () => isReady ||= enoughInCommon(source.objects, request.wants, [...common]),
+    });
+    yield* lines.map((line) => packet(`${line}\n`));
+    request.done ||= endsTalk === true;
   }
-  if (!request.done) return;
-  if (last === undefined) yield packet("NAK\n");
-  else if (multi) yield packet(`ACK ${last}\n`);
+
   const large = request.capabilities.has("side-band-64k");
   const band = large || request.capabilities.has("side-band");
   const chunks = answerPack(source, request, boundary, [...common], options);

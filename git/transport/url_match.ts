@@ -97,20 +97,31 @@ function hostMatches(host: string, pattern: string): boolean {
     wanted.every((label, i) => label === "*" || label === labels[i]);
 }
 
-/** How much of the path a prefix matches, in characters; 0 for not at all. */
-function pathMatch(path: string, prefix: string): number {
-  const folder = prefix.endsWith("/") ? prefix : `${prefix}/`;
-  return `${path}/`.startsWith(folder) ? folder.length : 0;
+function asFolder(path: string): string {
+  return path.endsWith("/") ? path : `${path}/`;
 }
 
-type Rank = readonly [host: number, path: number, user: number];
+/** Whether a URL lies in the scope of a setting. */
+function covers(scope: NormalUrl, url: NormalUrl): boolean {
+  return `${url.path}/`.startsWith(asFolder(scope.path)) && hostMatches(url.host, scope.host) &&
+    (["port", "scheme", "user"] as const).every((part) => (scope[part] ?? url[part]) === url[part]);
+}
 
-function rank(url: NormalUrl, pattern: NormalUrl): Rank | undefined {
-  if (url.scheme !== pattern.scheme || url.port !== pattern.port) return undefined;
-  if (pattern.user !== undefined && pattern.user !== url.user) return undefined;
-  if (!hostMatches(url.host, pattern.host)) return undefined;
-  const path = pathMatch(url.path, pattern.path);
-  return path === 0 ? undefined : [pattern.host.length, path, pattern.user === undefined ? 0 : 1];
+/** The URL in a subsection's name; `undefined` if it is something else. */
+function scopeOf(subsection: ByteString): NormalUrl | undefined {
+  try {
+    return splitUrl(subsection, true);
+  } catch (error) {
+    if (error instanceof GitError) return undefined;
+    throw error;
+  }
+}
+
+/** A key by which wider scopes sort before narrower ones. */
+function narrowness({ host, path, user }: NormalUrl): string {
+  return [host.length, asFolder(path).length, user === undefined ? 0 : 1].map((measure) =>
+    String(measure).padStart(10, "0")
+  ).join("");
 }
 
 /**
@@ -126,30 +137,17 @@ export function settingsForUrl(
   url: ByteString,
 ): Map<ByteString, ConfigEntry> {
   const wanted = splitUrl(url, false);
-  const best = new Map<ByteString, { entry: ConfigEntry; rank: Rank }>();
-  const prefix = `${section}.`;
-  for (const entry of config.entries) {
-    if (!entry.key.startsWith(prefix)) continue;
-    const rest = entry.key.slice(prefix.length);
-    const dot = rest.lastIndexOf(".");
-    let found: Rank | undefined = [0, 0, 0];
-    if (dot >= 0) {
-      try {
-        found = rank(wanted, splitUrl(rest.slice(0, dot), true));
-      } catch (error) {
-        if (!(error instanceof GitError)) throw error;
-        found = undefined;
-      }
-    }
-    if (found === undefined) continue;
-    const name = rest.slice(dot + 1);
-    const before = best.get(name)?.rank;
-    if (before !== undefined && compare(found, before) < 0) continue;
-    best.set(name, { entry, rank: found });
+  const layerOf = new Map([[section, ""]]);
+  for (const subsection of config.subsections(section)) {
+    const scope = scopeOf(subsection);
+    if (scope && covers(scope, wanted)) layerOf.set(`${section}.${subsection}`, narrowness(scope));
   }
-  return new Map([...best].map(([name, { entry }]) => [name, entry]));
-}
 
-function compare(a: Rank, b: Rank): number {
-  return a[0] - b[0] || a[1] - b[1] || a[2] - b[2];
+  // The layers are laid over each other, so that a later entry hides an earlier one.
+  const layers = Map.groupBy(
+    config.entries,
+    ({ key }) => layerOf.get(key.slice(0, key.lastIndexOf("."))),
+  );
+  const entries = [...new Set(layerOf.values())].sort().flatMap((layer) => layers.get(layer) ?? []);
+  return new Map(entries.map((entry) => [entry.key.split(".").at(-1)!, entry]));
 }

@@ -46,7 +46,7 @@ export function planClone(shape: CloneShape, advertised: readonly RemoteRef[]): 
   const { kind, origin, singleBranch } = shape;
   const head = advertised.find(({ name }) => name === "HEAD");
   const offered = advertised.filter(({ name }) => name.startsWith("refs/") && isRefName(name));
-  const defaultBranch = guessHead(head, offered);
+  const defaultBranch = branchOfHead(head, offered);
   const start = shape.branch === undefined
     ? defaultBranch ?? startWithoutDefault(shape, head, offered)
     : namedStart(shape, offered);
@@ -109,14 +109,16 @@ function startWithoutDefault(
   return refs.find((ref) => ref.name === name) ?? { name, id: undefined };
 }
 
-function guessHead(
+/** The usual names of a default branch, the likeliest last. */
+const USUAL_DEFAULTS = [`${HEADS}main`, `${HEADS}master`];
+
+/** The likeliest ref that agrees with all that the remote tells of its `HEAD`. Old servers tell only the id. */
+function branchOfHead(
   head: RemoteRef | undefined,
   refs: readonly RemoteRef[],
 ): RemoteRef | undefined {
-  if (head === undefined) return undefined;
-  if (head.symbolic !== undefined) return refs.find((ref) => ref.name === head.symbolic);
-  // An old server does not tell: a branch at the same commit stands in.
-  const same = refs.filter((ref) => ref.name.startsWith("refs/heads/") && ref.id === head.id);
-  return same.find((ref) => ref.name === "refs/heads/master") ??
-    same.find((ref) => ref.name === "refs/heads/main") ?? same[0];
+  const agrees = ({ name, id }: RemoteRef) =>
+    head?.symbolic ? name === head.symbolic : name.startsWith(HEADS) && id === head?.id;
+  const likelihood = ({ name }: RemoteRef) => USUAL_DEFAULTS.indexOf(name);
+  return refs.filter(agrees).sort((a, b) => likelihood(b) - likelihood(a))[0];
 }

@@ -28,12 +28,24 @@ export function traced(context: Context, transport: Transport, name: string): Tr
   });
 }
 
+const MARKERS = { flush: "0000", delimiter: "0001", end: "0002" };
+const DATA_BAND = 1;
+
+/** A packet on one line. Bulk data is shown by its size. */
+function describePacket(packet: Packet): ByteString {
+  if (typeof packet === "string") return MARKERS[packet];
+  if (packet[0] === DATA_BAND) return `(${packet.length - 1} bytes of data)`;
+  return toByteString(packet).replace(/\n$/, "").replace(
+    /[^ -~]/g,
+    (byte) => `\\${byte.charCodeAt(0).toString(8)}`,
+  );
+}
+
 class TracedTransport implements Transport {
   readonly stateless: boolean;
   readonly #inner: Transport;
   readonly #name: string;
   readonly #print: (line: ByteString) => void;
-  #inPack = false;
 
   constructor(inner: Transport, name: string, print: (line: ByteString) => void) {
     this.stateless = inner.stateless;
@@ -43,24 +55,12 @@ class TracedTransport implements Transport {
   }
 
   #show(direction: "<" | ">", packet: Packet): void {
-    let text: ByteString;
-    if (packet instanceof Uint8Array) {
-      const band = packet[0];
-      if (band === 1 || this.#inPack) {
-        if (this.#inPack) return;
-        this.#inPack = true;
-        text = "PACK ...";
-      } else {
-        text = toByteString(packet).replace(/\n$/, "")
-          .replace(/[^\x20-\x7e]/g, (byte) => `\\${byte.charCodeAt(0).toString(8)}`);
-      }
-    } else text = { flush: "0000", delimiter: "0001", end: "0002" }[packet];
+    const text = describePacket(packet);
     const time = new Date(systemClock.now()).toISOString().slice(11, 23);
     this.#print(`${time}000 pkt-line                packet: ${this.#name}${direction} ${text}\n`);
   }
 
   #watch(stream: PacketStream): PacketStream {
-    this.#inPack = false;
     stream.onPacket = (packet) => this.#show("<", packet);
     return stream;
   }
@@ -71,7 +71,6 @@ class TracedTransport implements Transport {
 
   async request(service: GitService, body: RequestBody): Promise<PacketStream> {
     if (body instanceof Uint8Array) {
-      this.#inPack = false;
       const reader = new PacketReader(body);
       for (let next = reader.next(); next !== undefined; next = reader.next()) {
         this.#show(">", next);

@@ -21,6 +21,7 @@ import { currentProcess } from "../_process.ts";
 import { canonicalKey, type Config, editConfig, updateConfigFile } from "../config.ts";
 import { approximateDate } from "../date.ts";
 import { GitError } from "../errors.ts";
+import { listedAlternates } from "../objects/file_object_store.ts";
 import { hashAlgorithm, type ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo } from "../objects/object_store.ts";
 import { isRefName } from "../refs/ref_name.ts";
@@ -28,12 +29,7 @@ import { parseRefspec, prettyRef, refPrefixes } from "../refspec.ts";
 import { initRepository, LOCAL_VARIABLES, type Repository } from "../repository.ts";
 import { loadConfig } from "../config_files.ts";
 import { isBundle } from "../transport/bundle.ts";
-import {
-  FetchSession,
-  INFINITE_DEPTH,
-  isConnected,
-  type RemoteRef,
-} from "../transport/fetch_pack.ts";
+import { FetchSession, FULL_DEPTH, isConnected, type RemoteRef } from "../transport/fetch_pack.ts";
 import { anonymousUrl, rewriteUrl } from "../transport/remote.ts";
 import { findServedRepository } from "../transport/transport.ts";
 import { populateWorktree } from "../worktree.ts";
@@ -326,21 +322,34 @@ export async function cloneAndCheckOut(
   if (options.bare || options.mirror) return 0;
   if (!populated || options.noCheckout) return 0;
 
-  const code = await checkOut(context, origin, options.quiet === true);
-  return code === 0 ? await cloneSubmodules(context, options) : code;
+  const repo = context.reopen();
+  const head = repo.head();
+  if (head === undefined) {
+    context.warn("No files were checked out, because the remote's default branch does not exist");
+    return 0;
+  }
+
+  await writeFiles(context, origin, head);
+  const isAccepted = context.runHook("post-checkout", [repo.algorithm.zero, head, "1"]) === 0;
+  const code = isAccepted ? await cloneSubmodules(context, options) : 1;
+  if (repo.headBranch() === undefined && !options.quiet) adviseDetached(context, head);
+  return code;
 }
 
 async function cloneSubmodules(context: Context, options: CloneRequest): Promise<number> {
   if (!options.submodules?.length) return 0;
 
-  const args = ["submodule", "update", "--init", "--recursive"];
-  args.push(...asArguments({ quiet: options.quiet, singleBranch: options.singleBranch }));
-  if (options.shallowSubmodules) args.push("--depth=1");
-  if (options.remoteSubmodules) args.push("--remote", "--no-fetch");
-  if (options.alsoFilterSubmodules) args.push(...asArguments({ filter: options.filter }));
-
-  const { code } = await nested(context, args);
-  return code;
+  const inherited = asArguments({
+    depth: options.shallowSubmodules ? "1" : undefined,
+    fetch: options.remoteSubmodules ? false : undefined,
+    filter: options.alsoFilterSubmodules ? options.filter : undefined,
+    init: true,
+    quiet: options.quiet,
+    recursive: true,
+    remote: options.remoteSubmodules || undefined,
+    singleBranch: options.singleBranch,
+  });
+  return (await nested(context, ["submodule", "update", ...inherited])).code;
 }
 
 /** The Git directory that a plain path leads to. */
@@ -392,7 +401,7 @@ async function build(context: Context, job: CloneJob, session: FetchSession): Pr
   const prefixes = shape.kind === "mirror" ? ["refs/"] : ["refs/heads/", "refs/tags/"];
   const plan = planClone(
     shape,
-    await session.listRefs(["HEAD", ...prefixes, ...refPrefixes(shape.refspecs, "fetch")]),
+    await session.listRefs(["HEAD", ...prefixes, ...refPrefixes(shape.refspecs)]),
   );
   const tips = [...new Set([...plan.refs.values(), plan.start.id ?? []].flat())];
   if (tips.length === 0) context.warn("The repository has no commits yet, so the clone is empty");
@@ -520,7 +529,7 @@ async function fetchObjects(
   const { offeredRoots } = await session.fetch(repo, {
     wants,
     cloning: true,
-    depth: depth === undefined ? undefined : Math.min(Number(depth), INFINITE_DEPTH),
+    depth: depth === undefined ? undefined : Math.min(Number(depth), FULL_DEPTH),
     since: shallowSince === undefined ? undefined : approximateDate(shallowSince),
     not: options.shallowExclude ?? [],
     filter: options.filter,
@@ -623,33 +632,36 @@ function borrowObjects(repo: Repository, name: ByteString): ByteString | undefin
   return undefined;
 }
 
-/** Copies a folder of an object directory. `folder` is its path there. */
-function copyObjects(from: ByteString, to: ByteString, mayLink: boolean, folder = ""): void {
-  makeDirectories(`${to}/${folder}`);
-
-  for (const entry of listDirectory(`${from}/${folder}`)) {
-    const path = folder === "" ? entry.name : `${folder}/${entry.name}`;
-    if (path.startsWith(".")) continue;
-    if (entry.isSymlink) {
-      die(`Cannot copy the repository: '${path}' is a symbolic link; pass --no-local`);
+/** The paths below a directory by kind, each with a leading slash. Parents come first. */
+function inventory(root: ByteString): Record<"folders" | "files" | "links", ByteString[]> {
+  const found = { folders: [""], files: [] as ByteString[], links: [] as ByteString[] };
+  for (const folder of found.folders) {
+    for (const { name, isDirectory, isSymlink } of listDirectory(root + folder)) {
+      const path = `${folder}/${name}`;
+      if (!path.startsWith("/.")) {
+        found[isSymlink ? "links" : isDirectory ? "folders" : "files"].push(path);
+      }
     }
-
-    const isTemporary = entry.name.endsWith(".lock") || entry.name.startsWith("tmp_");
-    if (entry.isDirectory) copyObjects(from, to, mayLink, path);
-    else if (path === "info/alternates") copyAlternates(from, to);
-    else if (!isTemporary) linkOrCopy(`${from}/${path}`, `${to}/${path}`, mayLink);
   }
+  return found;
 }
 
-/** Adds the alternates of one object directory to those of another, as absolute paths. */
-function copyAlternates(from: ByteString, to: ByteString): void {
-  const lines = (readTextIfAny(`${from}/info/alternates`) ?? "").split("\n");
-  for (const line of lines) {
-    if (line === "" || line.startsWith("#")) continue;
+/** Temporary files, and the list whose relative paths would be wrong elsewhere. */
+const NOT_COPIED = /\.lock$|\/tmp_[^/]*$|^\/info\/alternates$/;
 
-    const directory = isAbsolute(line) ? line : absolutePath(`${from}/${line}`);
-    appendLine(`${to}/info/alternates`, directory);
+/** Gives an object directory all that another has or borrows. */
+function copyObjects(from: ByteString, to: ByteString, mayLink: boolean): void {
+  const { folders, files, links: [link] } = inventory(from);
+  if (link) {
+    die(`Cannot copy the repository: '${link.slice(1)}' is a symbolic link; pass --no-local`);
   }
+  const lenders = listedAlternates(from).map((path) =>
+    isAbsolute(path) ? path : absolutePath(`${from}/${path}`)
+  );
+
+  for (const folder of folders) makeDirectories(to + folder);
+  for (const file of files) if (!NOT_COPIED.test(file)) linkOrCopy(from + file, to + file, mayLink);
+  for (const lender of lenders) appendLine(`${to}/info/alternates`, lender);
 }
 
 function linkOrCopy(source: ByteString, target: ByteString, mayLink: boolean): void {
@@ -665,15 +677,9 @@ function linkOrCopy(source: ByteString, target: ByteString, mayLink: boolean): v
   Deno.copyFileSync(nativePath(source), nativePath(target));
 }
 
-async function checkOut(context: Context, origin: ByteString, quiet: boolean): Promise<number> {
-  const repo = context.reopen();
-  const head = repo.head();
-  if (head === undefined) {
-    context.warn("No files were checked out, because the remote's default branch does not exist");
-    return 0;
-  }
-  if (repo.headBranch() === undefined && !quiet) adviseDetached(context, head);
-
+/** Fills the working tree, and makes it the current directory. */
+async function writeFiles(context: Context, origin: ByteString, head: ObjectId): Promise<void> {
+  const { repo } = context;
   const { workTree } = repo.paths;
   if (workTree !== undefined) {
     makeDirectories(workTree);
@@ -684,9 +690,6 @@ async function checkOut(context: Context, origin: ByteString, quiet: boolean): P
     await prefetchLfs(context, origin, head);
     populateWorktree(repo);
   });
-
-  const hookCode = context.runHook("post-checkout", [repo.algorithm.zero, head, "1"]);
-  return hookCode === 0 ? 0 : 1;
 }
 
 /** Unsets the variables of the repository in which a clone is started, say from a hook. */

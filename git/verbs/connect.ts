@@ -131,7 +131,7 @@ export function receiveOptions(repository: Repository): ReceivePackOptions {
 /** Brings the worktree of a branch that was pushed to along. */
 function updateWorktree(repository: Repository, command: PushCommand): string | undefined {
   const { index, dirty } = worktreeState(repository);
-  if (dirty) return "Working directory has unstaged changes";
+  if (dirty) return "the working tree has uncommitted changes";
   const before = repository.head();
   const tree = (id: ByteString): ByteString => commitLinks(repository.objects, id).tree;
   try {
@@ -147,7 +147,7 @@ function updateWorktree(repository: Repository, command: PushCommand): string | 
     return undefined;
   } catch (error) {
     if (error instanceof SwitchError || error instanceof GitError) {
-      return "Could not update working tree to new HEAD";
+      return "the pushed files cannot be checked out";
     }
     throw error;
   }
@@ -165,6 +165,24 @@ function worktreeState(repository: Repository): { index: GitIndex; dirty: boolea
   return { index, dirty: staged.length > 0 };
 }
 
+const FIRST_WORD = /"[^"]*"|'[^']*'|\S+/;
+const KNOWN_SSH = /(?<=^['"]?|[/\\])(?:plink|ssh|tortoiseplink)(?=(?:\.exe)?['"]?$)/i;
+
+/** The options for each variant that can make a connection (git-config, `ssh.variant`). */
+function sshSynopses(
+  port: ByteString | undefined,
+  version: number,
+): Map<string, ByteString[] | undefined> {
+  const portAs = (flag: string) => port === undefined ? [] : [flag, port];
+  return new Map([
+    ["plink", portAs("-P")],
+    ["putty", portAs("-P")],
+    ["simple", port === undefined ? [] : undefined],
+    ["ssh", [...version > 0 ? ["-o", "SendEnv=GIT_PROTOCOL"] : [], ...portAs("-p")]],
+    ["tortoiseplink", ["-batch", ...portAs("-P")]],
+  ]);
+}
+
 /** A program's name and arguments for the user's ssh. */
 export function sshCommand(
   context: Context,
@@ -176,31 +194,24 @@ export function sshCommand(
   version: number,
 ): ByteString[] {
   const line = context.env.get("GIT_SSH_COMMAND") ?? config.get("core.sshcommand");
-  const single = context.env.get("GIT_SSH");
-  const words = line !== undefined ? [shellPath(), "-c", `${line} "$@"`, line] : [single ?? "ssh"];
-  let variant = context.env.get("GIT_SSH_VARIANT") ?? config.get("ssh.variant") ?? "auto";
-  if (variant === "auto") {
-    const base =
-      (line === undefined ? single ?? "ssh" : /^\s*("[^"]*"|'[^']*'|\S+)/.exec(line)?.[1] ?? "")
-        .replace(/^['"]|['"]$/g, "").replace(/^.*[/\\]/, "").toLowerCase().replace(/\.exe$/, "");
-    if (base === "ssh") variant = "ssh";
-    else if (base === "plink") variant = "plink";
-    else if (base === "tortoiseplink") variant = "tortoiseplink";
-    else {
-      // An unknown program that takes -G prints its settings as OpenSSH does.
-      const probe = [...words, "-G", ...(version > 0 ? ["-o", "SendEnv=GIT_PROTOCOL"] : []), host];
-      const code = runChild(probe, { stdout: "capture", stderr: "capture" });
-      variant = code === 0 ? "ssh" : "simple";
-    }
-  }
-  const args: ByteString[] = [];
-  if (variant === "ssh" && version > 0) args.push("-o", "SendEnv=GIT_PROTOCOL");
-  if (variant === "tortoiseplink") args.push("-batch");
-  if (port !== undefined) {
-    if (variant === "simple") die("Cannot pass a port to this SSH program; set ssh.variant");
-    args.push(variant === "ssh" ? "-p" : "-P", port);
-  }
-  return [...words, ...args, host, `${program} ${shellQuote(path)}`];
+  const file = context.env.get("GIT_SSH") ?? "ssh";
+  const launcher = line === undefined ? [file] : [shellPath(), "-c", `${line} "$@"`, line];
+  const synopses = sshSynopses(port, version);
+
+  const chosen = context.env.get("GIT_SSH_VARIANT") ?? config.get("ssh.variant") ?? "auto";
+  const executable = line?.match(FIRST_WORD)?.[0] ?? file;
+  const named = chosen === "auto" ? KNOWN_SSH.exec(executable)?.[0].toLowerCase() : chosen;
+  // With -G, OpenSSH checks its arguments without connecting.
+  const actsLikeOpenSsh = () =>
+    runChild([...launcher, "-G", ...synopses.get("ssh")!, host], {
+      stdout: "capture",
+      stderr: "capture",
+    }) === 0;
+  const variant = named ?? (actsLikeOpenSsh() ? "ssh" : "simple");
+
+  const args = synopses.get(synopses.has(variant) ? variant : "ssh") ??
+    die("Cannot pass a port to this SSH program; set ssh.variant");
+  return [...launcher, ...args, host, `${program} ${shellQuote(path)}`];
 }
 
 /** A program's control over a fetch, push or clone. */

@@ -12,7 +12,7 @@ import { connect, type Exchange, protocolVersion } from "./connect.ts";
 import { negotiationTips } from "./fetching/download.ts";
 import { fetchFrom } from "./fetching/fetch_from.ts";
 import { asArguments, nested } from "./nested.ts";
-import { fetchWithSubmodules, forwardedFetchArguments, type Recursion } from "./recurse.ts";
+import { fetchWithSubmodules, type Recursion } from "./recurse.ts";
 import { type Context, die, Exit } from "./context.ts";
 
 /** The options of git-fetch, by their long names. One that is left out follows the settings. */
@@ -208,13 +208,12 @@ async function fetchOne(
   return (await fetchFrom(context, remote, refspecs, { ...options, action, append })).code;
 }
 
-/** The text for reflogs when `name` is one of several remotes: the command that Git runs for it. */
-function actionOfOne(options: FetchOptions, name: ByteString): ByteString {
-  return [
-    "fetch --append --no-auto-gc --no-write-commit-graph",
-    ...forwardedFetchArguments(options),
-    name,
-  ].join(" ");
+/** Reports an expected failure, and returns an exit code in its place. */
+function reportFailure(context: Context, error: unknown): number {
+  if (error instanceof Exit) context.err(error.text);
+  else if (error instanceof GitError) context.err(`fatal: ${error.message}\n`);
+  else throw error;
+  return 1;
 }
 
 async function fetchSeveral(
@@ -223,33 +222,21 @@ async function fetchSeveral(
   names: readonly ByteString[],
   action: ByteString,
 ): Promise<number> {
-  const quiet = options.quiet === true;
-  let code = 0;
-  const { gitDir } = context.repo.paths;
-  if (!options.append && !options.dryRun && options.writeFetchHead !== false) {
-    Deno.writeFileSync(nativePath(`${gitDir}/FETCH_HEAD`), new Uint8Array(0));
+  const keepsOldHeads = options.append || options.dryRun || options.writeFetchHead === false;
+  if (!keepsOldHeads) {
+    Deno.writeFileSync(nativePath(`${context.repo.paths.gitDir}/FETCH_HEAD`), new Uint8Array(0));
   }
-  // A caller such as `pull` names the action for all remotes.
-  const isShared = context.env.get("GIT_REFLOG_ACTION") !== undefined ||
-    !action.startsWith("fetch");
-  const actionFor = (name: ByteString) => isShared ? action : actionOfOne(options, name);
-  for (const name of names) {
-    if (!quiet) {
-      context.out(`Fetching ${name}\n`);
-      context.flush();
-    }
-    try {
-      const one = await fetchOne(context, options, name, [], actionFor(name), true);
-      if (one !== 0) {
-        context.err(`error: Cannot fetch from ${name}\n`);
-        code = 1;
-      }
-    } catch (error) {
-      const text = error instanceof Exit ? error.text : `fatal: ${(error as Error).message}\n`;
-      if (!(error instanceof Exit) && !(error instanceof GitError)) throw error;
-      context.err(`${text}error: Cannot fetch from ${name}\n`);
-      code = 1;
-    }
-  }
-  return code;
+
+  const codes = await Array.fromAsync(names, (name) => {
+    if (!options.quiet) context.out(`Fetching ${name}\n`);
+    context.flush();
+    return fetchOne(context, options, name, [], action, true).catch((error) =>
+      reportFailure(context, error)
+    );
+  });
+
+  // One line at the end, where it is not lost among the reports.
+  const failed = names.filter((_, i) => codes[i] !== 0);
+  if (failed.length > 0) context.error(`Cannot fetch from ${failed.join(", ")}`);
+  return Math.min(failed.length, 1);
 }

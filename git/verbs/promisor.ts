@@ -33,11 +33,12 @@ export function commandPromisor(context: Context): void {
 
 /** The command line that fetches the objects whose ids are on its standard input. */
 export function lazyFetchArguments(remote: ByteString): ByteString[] {
-  return [
-    ...["-c", "fetch.negotiationAlgorithm=noop", "fetch", remote],
-    ...["--no-tags", "--no-write-fetch-head", "--recurse-submodules=no", "--filter=blob:none"],
-    ...["--quiet", "--stdin"],
-  ];
+  // A refetch offers no commits, from which the remote would conclude that we have their blobs.
+  const onlyThese = ["--stdin", "--refetch", "--filter=blob:none"];
+  const withoutTraces = ["recurse-submodules", "tags", "write-fetch-head"].map((effect) =>
+    `--no-${effect}`
+  );
+  return ["fetch", "--quiet", ...onlyThese, ...withoutTraces, remote];
 }
 
 /** The environment of that command. */

@@ -22,23 +22,25 @@ import { connect, type Exchange, remoteMessages } from "./connect.ts";
 import { recordUpstream } from "./create_branch.ts";
 import { pushLfs } from "./lfs.ts";
 import {
-  applyLeases,
   defaultRefspecs,
-  headSource,
-  judge,
-  type Lease,
   type LocalRef,
   mapped,
-  Matcher,
-  missingTags,
-  pruneRemote,
-  type PushRef,
+  pairRefs,
   sourceRefName,
   trackingName,
 } from "./push_plan.ts";
 import { advise, statusLine } from "./_push_report.ts";
 import { pushSubmodules, type Recursion } from "./recurse.ts";
-import { type Context, die, Exit } from "./context.ts";
+import { type Context, die } from "./context.ts";
+import {
+  compileLeases,
+  isLive,
+  isSettled,
+  type Leases,
+  type PushRef,
+  type Refusal,
+  review,
+} from "./pushing/review.ts";
 
 /** The options of git-push, by their long names. One that is left out follows the settings. */
 export interface PushRequest extends Exchange {
@@ -217,200 +219,192 @@ export async function pushRefspecs(
   refspecs: Refspec[],
   options: PushRequest,
 ): Promise<number> {
-  const { repo } = context;
-  const { mirror = false, setUpstream = false } = options;
-  const local = localRefs(repo);
-  const follow = options.followTags ?? context.config.bool("push.followtags", false) ?? false;
-  const leases: Lease[] = [];
-  let everywhere = false;
-  for (const value of options.forceWithLease ?? []) {
-    if (value === false) {
-      leases.length = 0;
-      everywhere = false;
-    } else if (value === true) everywhere = true;
-    else if (typeof value === "string") {
-      const colon = value.indexOf(":");
-      const expectText = colon < 0 ? undefined : value.slice(colon + 1);
-      let expect: ObjectId | undefined;
-      if (expectText !== undefined) {
-        expect = expectText === "" ? repo.algorithm.zero : context.tryRevision(expectText);
-        if (expect === undefined) {
-          throw new Exit(
-            129,
-            `error: Cannot find the object '${expectText}' of --force-with-lease\n`,
-          );
-        }
-      }
-      leases.push({ name: colon < 0 ? value : value.slice(0, colon), expect });
-    }
-  }
-  const ifIncludes = options.forceIfIncludes ??
-    context.config.bool("push.useforceifincludes", false) ?? false;
-  let code = 0;
+  const { repo, config } = context;
+  const ifIncludes = options.forceIfIncludes ?? config.bool("push.useforceifincludes", false);
+  const shared = {
+    remote,
+    refspecs,
+    local: localRefs(repo),
+    leases: compileLeases(context, remote, options.forceWithLease ?? [], ifIncludes),
+    options: {
+      ...options,
+      followTags: options.followTags ?? config.bool("push.followtags", false),
+    },
+  };
+
+  const codes: number[] = [];
   for (const url of remote.pushUrls) {
-    const one = await pushTo(context, {
-      options,
-      remote,
-      url,
-      refspecs,
-      local,
-      mirror,
-      follow,
-      leases,
-      everywhere,
-      ifIncludes,
-      setUpstream,
-    });
-    code ||= one;
+    const run = { ...shared, url };
+    const outcome = await converse(context, run);
+    codes.push(conclude(context, run, outcome));
   }
-  return code;
+  return Math.max(0, ...codes);
 }
 
+/** A push to one address. */
 interface PushRun {
   options: PushRequest;
   remote: Remote;
   url: ByteString;
   refspecs: Refspec[];
   local: LocalRef[];
-  mirror: boolean;
-  follow: boolean;
-  leases: Lease[];
-  everywhere: boolean;
-  ifIncludes: boolean;
-  setUpstream: boolean;
+  leases: Leases;
 }
 
-async function pushTo(context: Context, push: PushRun): Promise<number> {
-  const { options, remote, url, refspecs, local } = push;
-  const { repo } = context;
-  const zero = repo.algorithm.zero;
-  const shownUrl = anonymousUrl(url);
-  const quiet = options.quiet === true;
-  const porcelain = options.porcelain === true;
-  if (options.verbose) context.err(`Pushing to ${shownUrl}\n`);
-  const failed = (): number => {
-    if (options.plumbing) return 255;
-    context.err(`error: failed to push some refs to '${shownUrl}'\n`);
-    return 1;
-  };
-  const transport = connect(context, url, {
-    command: "push",
-    program: options.receivePack ?? remote.receivePack,
-    open: options.open,
+/** The fate of each ref, or the reasons why the push as a whole was called off. */
+type Outcome = { refs: readonly PushRef[] } | { problems: readonly ByteString[] };
+
+/** Refuses the live updates to which `object` has an objection. */
+function veto(refs: readonly PushRef[], object: (ref: PushRef) => Refusal | undefined): PushRef[] {
+  return refs.map((ref) => isLive(ref) ? { ...ref, refusal: object(ref) } : ref);
+}
+
+/** Predicts the outcome from the remote's advertisement, without any effect. */
+function plan(
+  context: Context,
+  { options, local, refspecs, leases }: PushRun,
+  session: PushSession,
+): Outcome {
+  const { zero } = context.repo.algorithm;
+  const remote = new Map(session.refs.map(({ name, id }) => [name, id ?? zero]));
+  const { pairings, problems } = pairRefs(context, { local, remote }, refspecs, options);
+  if (problems.length > 0) return { problems };
+  if (pairings.length + remote.size === 0) {
+    return { problems: ["Nothing was pushed, because no branch exists on both sides; name one"] };
+  }
+
+  const forcesAll = options.force || (options.mirror && !options.plumbing);
+  const refs = pairings.map(({ target, source, force }) => {
+    const ref = {
+      name: target,
+      source: source?.name,
+      oldId: remote.get(target) ?? zero,
+      newId: source?.id ?? zero,
+    };
+    return source !== undefined || session.capabilities.has("delete-refs")
+      ? review(context, ref, leases, forcesAll || force)
+      : { ...ref, refusal: { reason: "the remote accepts no deletions" } };
   });
-  const messages = remoteMessages(context);
+  return { refs };
+}
+
+function hookAgrees(context: Context, { remote, url }: PushRun, refs: readonly PushRef[]): boolean {
+  const input = refs.filter((ref) => !isSettled(ref) && !ref.refusal?.skipsHook)
+    .map(({ source = "(delete)", newId, name, oldId }) => `${source} ${newId} ${name} ${oldId}\n`)
+    .join("");
+  return context.runHook("pre-push", [remote.name, url], { input }) === 0;
+}
+
+/** Does everything that needs the connection. */
+async function converse(context: Context, run: PushRun): Promise<Outcome> {
+  const { options, remote, url } = run;
+  if (options.verbose) context.err(`Pushing to ${anonymousUrl(url)}\n`);
+  const program = options.receivePack ?? remote.receivePack;
+  const transport = connect(context, url, { command: "push", program, open: options.open });
+
   try {
     const session = await PushSession.open(transport);
-    const matcher = new Matcher(context, local, session.refs);
-    const explicit = refspecs.filter((one) => !one.pattern && !one.matching && !one.negative);
-    for (const refspec of explicit) {
-      matcher.explicit(refspec.source === "HEAD" ? headSource(context, refspec) : refspec);
-    }
-    if (matcher.errors.length > 0) {
-      for (const text of matcher.errors) context.err(`error: ${text}\n`);
-      await session.close();
-      return failed();
-    }
-    matcher.patterns(refspecs, false);
-    if (push.follow) missingTags(context, matcher, local);
-    if (options.prune) pruneRemote(context, matcher, refspecs, local);
-    const refs = [...matcher.refs.values()];
-    if (push.mirror) {
-      for (const ref of refs) {
-        if (!ref.matched) {
-          ref.matched = true;
-          ref.newId = zero;
-        }
-      }
-    }
-    let chosen = refs.filter((ref) => ref.matched);
-    applyLeases(context, remote, chosen, push.leases, push.everywhere, push.ifIncludes);
-    judge(context, chosen, options.force || (push.mirror && !options.plumbing));
-    if (!session.capabilities.has("delete-refs")) {
-      for (const ref of chosen) if (ref.newId === zero) ref.status = "no-delete";
-    }
-    options.onPlan?.(chosen);
-    if (!options.noVerify) {
-      const lines = chosen.filter((ref) =>
-        !["non-fast-forward", "stale", "remote-updated", "uptodate"].includes(ref.status)
-      ).map((ref) =>
-        `${ref.newId === zero ? "(delete)" : ref.source} ${ref.newId} ${ref.name} ${ref.oldId}\n`
-      );
-      if (context.runHook("pre-push", [remote.name, url], { input: lines.join("") }) !== 0) {
-        await session.close();
-        return failed();
-      }
-    }
-    if (session.refs.length === 0 && chosen.length === 0) {
-      context.err(
-        "Nothing was pushed, because no branch exists on both sides; name one.\n",
-      );
-      await session.close();
-      return failed();
-    }
-    if (options.atomic && chosen.some(isRejected)) {
-      for (const ref of chosen) if (ref.status === "ok") ref.status = "atomic";
-    }
-    let sending = chosen.filter((ref) => ref.status === "ok");
-    const pushOptions = options.pushOption?.length
-      ? options.pushOption
-      : context.config.all("push.pushoption");
-    const tips = sending.map((ref) => ref.newId).filter((id) => id !== zero);
-    const known = refs.map((ref) => ref.oldId).filter((id) => repo.objects.hasLocally(id));
-    const recurses = !options.plumbing || options.recurseSubmodules !== undefined;
-    if (recurses && await pushSubmodules(context, options, tips, known) === "only") {
-      chosen = chosen.filter((ref) => ref.status !== "ok");
-      sending = [];
-    }
-    if (sending.length > 0 && !options.dryRun) {
-      if (options.lfs !== false && usesOwnLfs(context.config)) {
-        await pushLfs(context, remote.name, url, tips, known);
-      }
-      const report = await session.push(repo, sending, {
-        atomic: options.atomic === true,
-        thin: options.thin !== false,
-        ...(context.config.bool("push.negotiate", false)
-          ? { common: await negotiated(context, push, sending) }
-          : {}),
-        pushOptions,
-        ...options.transfer,
-        quiet,
-        remoteMessage: messages.write,
-      });
-      messages.end();
-      options.onReport?.(report);
-      if (report.reported) {
-        if (report.unpack !== "ok") {
-          context.err(`error: The remote could not store the objects: ${report.unpack}\n`);
-        }
-        for (const ref of sending) {
-          if (!report.refs.has(ref.name)) ref.status = "no-report";
-          else if (report.refs.get(ref.name) !== undefined) {
-            ref.status = "remote-rejected";
-            ref.message = report.refs.get(ref.name);
-          }
-        }
-      }
-    }
-    await session.close();
-    reportRefs(context, options, chosen, shownUrl);
-    if (push.setUpstream) recordUpstreams(context, push, chosen);
-    const bad = chosen.some(isRejected);
-    if (!options.dryRun) updateTracking(context, remote, chosen);
-    if (porcelain) context.out("Done\n");
-    else if (!quiet && !bad && sending.length === 0) context.err("Everything up-to-date\n");
-    if (bad) {
-      context.failureReason = "push_rejected";
-      const code = failed();
-      if (!options.plumbing) advise(context, chosen);
-      return code;
-    }
-    return 0;
-  } catch (error) {
-    messages.end();
+    const planned = plan(context, run, session);
+    if ("problems" in planned) return planned;
+
+    const { refs } = planned;
+    options.onPlan?.(refs);
+    if (!options.noVerify && !hookAgrees(context, run, refs)) return { problems: [] };
+
+    const isDoomed = options.atomic && refs.some(isRejected);
+    return {
+      refs: isDoomed
+        ? veto(refs, () => ({ reason: "atomic push failed" }))
+        : await deliver(context, run, session, refs),
+    };
+  } finally {
     await transport.close();
-    throw error;
   }
+}
+
+/** Sends the live updates, after the submodules and large files on which they depend. */
+async function deliver(
+  context: Context,
+  run: PushRun,
+  session: PushSession,
+  refs: readonly PushRef[],
+): Promise<readonly PushRef[]> {
+  const { options, remote, url } = run;
+  const live = refs.filter(isLive);
+  const tips = live.filter(({ source }) => source !== undefined).map(({ newId }) => newId);
+  const known = session.refs.flatMap(({ id }) =>
+    id && context.repo.objects.hasLocally(id) ? id : []
+  );
+
+  const recurses = !options.plumbing || options.recurseSubmodules !== undefined;
+  if (recurses && await pushSubmodules(context, options, tips, known) === "only") {
+    return refs.filter((ref) => !isLive(ref));
+  }
+  if (live.length === 0 || options.dryRun) return refs;
+  if (options.lfs !== false && usesOwnLfs(context.config)) {
+    await pushLfs(context, remote.name, url, tips, known);
+  }
+
+  const report = await transmit(context, run, session, live);
+  options.onReport?.(report);
+  if (report.unpack !== "ok") {
+    context.error(`The remote could not store the objects: ${report.unpack}`);
+  }
+  return veto(refs, ({ name }) => refusalIn(report, name));
+}
+
+async function transmit(
+  context: Context,
+  run: PushRun,
+  session: PushSession,
+  refs: readonly PushRef[],
+): Promise<PushReport> {
+  const { repo, config } = context;
+  const { atomic = false, thin = true, quiet = false, pushOption, transfer } = run.options;
+  const messages = remoteMessages(context);
+
+  return await session.push(repo, refs, {
+    atomic,
+    thin,
+    quiet,
+    common: config.bool("push.negotiate", false) ? await negotiated(context, run, refs) : [],
+    pushOptions: pushOption?.length ? pushOption : config.all("push.pushoption"),
+    remoteMessage: messages.write,
+    ...transfer,
+  }).finally(() => messages.end());
+}
+
+function refusalIn({ refs, reported }: PushReport, name: ByteString): Refusal | undefined {
+  const reason = refs.get(name);
+  if (reason !== undefined) return { summary: "remote rejected", reason };
+  return reported && !refs.has(name)
+    ? { summary: "remote failure", reason: "missing from the remote's report" }
+    : undefined;
+}
+
+/** Records an outcome in this repository and tells the user. Returns the exit code. */
+function conclude(context: Context, run: PushRun, outcome: Outcome): number {
+  const { options, remote } = run;
+  const url = anonymousUrl(run.url);
+  const fail = (problems: readonly ByteString[], refs: readonly PushRef[]): number => {
+    for (const problem of problems) context.error(problem);
+    if (options.plumbing) return 255;
+
+    context.error(`failed to push some refs to '${url}'`);
+    advise(context, refs);
+    return 1;
+  };
+  if ("problems" in outcome) return fail(outcome.problems, []);
+
+  const { refs } = outcome;
+  if (!options.dryRun) updateTracking(context, remote, refs);
+  reportRefs(context, options, refs, url);
+  if (options.setUpstream) recordUpstreams(context, run, refs);
+  if (options.porcelain) context.out("Done\n");
+  if (!refs.some(isRejected)) return 0;
+
+  context.failureReason = "push_rejected";
+  return fail([], refs);
 }
 
 /** Prints a line for each ref, with the failures last, where they are seen. */
@@ -421,19 +415,19 @@ function reportRefs(
   url: ByteString,
 ): void {
   const shown = [
-    ...porcelain || (verbose && !quiet) ? refs.filter(({ status }) => status === "uptodate") : [],
-    ...porcelain || !quiet ? refs.filter(({ status }) => status === "ok") : [],
+    ...porcelain || (verbose && !quiet) ? refs.filter(isSettled) : [],
+    ...porcelain || !quiet ? refs.filter(isLive) : [],
     ...refs.filter(isRejected),
   ];
-  if (shown.length === 0) return;
 
-  const text = `To ${url}\n${shown.map((ref) => statusLine(context, ref, porcelain)).join("")}`;
-  if (porcelain) context.out(text);
-  else context.err(text);
+  const lines = shown.map((ref) => statusLine(context, ref, porcelain));
+  const table = lines.length === 0 ? "" : `To ${url}\n${lines.join("")}`;
+  if (porcelain) context.out(table);
+  else context.err(!quiet && refs.every(isSettled) ? `${table}Everything up-to-date\n` : table);
 }
 
-function isRejected({ status }: PushRef): boolean {
-  return status !== "ok" && status !== "uptodate";
+function isRejected({ refusal }: PushRef): boolean {
+  return refusal !== undefined;
 }
 
 /** Makes each local branch track the remote's branch that now has its commit. */
@@ -463,7 +457,7 @@ function updateTracking(context: Context, remote: Remote, refs: readonly PushRef
   const { repo } = context;
   const zero = repo.algorithm.zero;
   for (const ref of refs) {
-    if (ref.status !== "ok" && ref.status !== "uptodate") continue;
+    if (isRejected(ref)) continue;
     const tracking = trackingName(remote, ref.name);
     if (tracking === undefined) continue;
     try {

@@ -50,7 +50,7 @@ export function footprintOf({ repo, config }: Context, remote: Remote): Footprin
 
 /** Whether a fetch from a remote may write a local ref. */
 export function fetchesInto({ fetch }: Remote, name: ByteString): boolean {
-  return fetch.some((refspec) => !refspec.negative && unmapRef(refspec, name) !== undefined);
+  return fetch.some((refspec) => !refspec.excludes && unmapRef(refspec, name) !== undefined);
 }
 
 function foreignWarnings({ foreignMentions }: Footprint): ByteString[] {
@@ -94,9 +94,9 @@ export function erasing({ repo }: Context, footprint: Footprint): Edits {
   };
 }
 
-function formatRefspec({ force, negative, matching, source, destination }: Refspec): ByteString {
-  const mark = negative ? "^" : force ? "+" : "";
-  if (matching) return `${mark}:`;
+function formatRefspec({ force, excludes, selects, source, destination }: Refspec): ByteString {
+  const mark = excludes ? "^" : force ? "+" : "";
+  if (selects === "shared") return `${mark}:`;
   return destination === undefined ? mark + source : `${mark}${source}:${destination}`;
 }
 

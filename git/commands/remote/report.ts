@@ -25,10 +25,10 @@ const NOT_ASKED = " (the remote was not asked)";
 
 /** The words for the values of `branch.<name>.rebase` that are not booleans. */
 const REBASE_MODES = new Map([
-  ["interactive", "rebases interactively onto remote"],
-  ["i", "rebases interactively onto remote"],
-  ["merges", "rebases interactively (with merges) onto remote"],
-  ["m", "rebases interactively (with merges) onto remote"],
+  ["interactive", "is rebased, with a todo list, onto"],
+  ["i", "is rebased, with a todo list, onto"],
+  ["merges", "is rebased, keeping merges, onto"],
+  ["m", "is rebased, keeping merges, onto"],
 ]);
 
 function shortBranch(name: ByteString): ByteString {
@@ -61,7 +61,7 @@ function defaultBranchText(survey: Survey | undefined): ByteString {
 
 /** The short name on the remote of a ref that was fetched from there. */
 function sourceOf({ fetch }: Remote, name: ByteString): ByteString {
-  const sources = fetch.filter(({ negative }) => !negative).map((spec) => unmapRef(spec, name));
+  const sources = fetch.filter(({ excludes }) => !excludes).map((spec) => unmapRef(spec, name));
   return shortBranch(sources.find((source) => source !== undefined) ?? name);
 }
 
@@ -72,7 +72,7 @@ function fetchedRows({ repo }: Context, remote: Remote): Row[] {
 }
 
 function stateRows({ repo }: Context, remote: Remote, survey: Survey): Row[] {
-  const wanted = remote.fetch.filter(({ negative }) => !negative);
+  const wanted = remote.fetch.filter(({ excludes }) => !excludes);
   const present = [...survey.refs.keys()].flatMap((name): Row[] => {
     const copies = wanted.flatMap((refspec) => mapRef(refspec, name) ?? []);
     if (copies.length === 0) return [];
@@ -108,10 +108,10 @@ function pullRows(context: Context, remote: Remote): Row[] {
 function routesOf(context: Context, refspec: Refspec, survey: Survey): Route[] {
   const { source, destination } = refspec;
   const local = (prefix?: ByteString) => context.repo.refs.list(prefix).map(({ name }) => name);
-  if (refspec.matching) {
+  if (refspec.selects === "shared") {
     return local("refs/heads/").filter((name) => survey.refs.has(name)).map((name) => [name, name]);
   }
-  if (refspec.pattern) {
+  if (refspec.selects === "glob") {
     return local().flatMap((name): Route[] => {
       const target = mapRef({ ...refspec, destination: destination ?? source }, name);
       return target === undefined ? [] : [[name, target]];
@@ -138,10 +138,10 @@ function forecast(context: Context, [source, target]: Route, survey: Survey): st
 
 function pushRows(context: Context, remote: Remote, survey: Survey | undefined): Row[] {
   const refspecs = remote.push.length > 0 ? remote.push : [parseRefspec(":", "push")];
-  return refspecs.filter(({ negative }) => !negative).flatMap((refspec): Row[] => {
+  return refspecs.filter(({ excludes }) => !excludes).flatMap((refspec): Row[] => {
     const verb = refspec.force ? "forces to" : "pushes to";
     if (survey === undefined) {
-      const source = refspec.matching ? "(matching)" : refspec.source || "(delete)";
+      const source = refspec.selects === "shared" ? "(matching)" : refspec.source || "(delete)";
       return [[source, verb, refspec.destination || source]];
     }
 

@@ -113,7 +113,7 @@ export function printDangling(
 ): void {
   for (const { name, symbolic } of symbolicRefs) {
     if (!gone.some((change) => change.name === symbolic && change.error === undefined)) continue;
-    context.err(`   (${name} ${isDryRun ? "will become" : "has become"} dangling)\n`);
+    context.err(`   (${name} ${isDryRun ? "would point" : "now points"} to nothing)\n`);
   }
 }
 

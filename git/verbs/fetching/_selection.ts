@@ -69,8 +69,8 @@ function parseArguments(words: readonly ByteString[]): Refspec[] {
 
 /** Spells out a destination such as `topic` or `tags/v1`. */
 function withFullDestination(refspec: Refspec): Refspec {
-  const { destination, pattern } = refspec;
-  if (!destination || pattern || destination.startsWith("refs/")) return refspec;
+  const { destination, selects } = refspec;
+  if (!destination || selects === "glob" || destination.startsWith("refs/")) return refspec;
 
   const namesKind = ["heads/", "tags/", "remotes/"].some((kind) => destination.startsWith(kind));
   return { ...refspec, destination: `${namesKind ? "refs" : "refs/heads"}/${destination}` };
@@ -88,7 +88,7 @@ function effective(refspecs: readonly Refspec[], { prefetch }: FetchOptions): Re
       force: true,
       destination: refspec.destination!.replace(/^(refs\/)?/, "refs/prefetch/"),
     }));
-  return [...diverted, ...full.filter(({ negative }) => negative)];
+  return [...diverted, ...full.filter(({ excludes }) => excludes)];
 }
 
 function queryOfArguments(
@@ -123,7 +123,9 @@ function queryOfSettings(
     options,
   );
   const mergesFirst = isUnspecified || merges.length === 0;
-  const merged = mergesFirst ? refspecs.slice(0, 1).filter(({ pattern }) => !pattern) : [];
+  const merged = mergesFirst
+    ? refspecs.slice(0, 1).filter(({ selects }) => selects !== "glob")
+    : [];
 
   const prunesTags = options.pruneTags ?? remote.pruneTags ?? config.bool("fetch.prunetags", false);
   if (prunesTags && !options.prefetch) refspecs.push(TAG_REFSPEC);
@@ -152,21 +154,23 @@ export function readQuery(
 
 /** The beginnings of the names that can matter to a query. There are none if it has only ids. */
 export function prefixesOf({ refspecs, upstreams, tags }: Query): ByteString[] {
-  const named = upstreams.map((source) => ({ ...TAG_REFSPEC, pattern: false, source }));
-  return refPrefixes([...refspecs, ...named, ...tags === "none" ? [] : [TAG_REFSPEC]], "fetch");
+  const named = upstreams.map((source) => ({ ...TAG_REFSPEC, selects: "name" as const, source }));
+  return refPrefixes([...refspecs, ...named, ...tags === "none" ? [] : [TAG_REFSPEC]]);
 }
 
 /** The sources that a refspec names. */
 function sourcesOf(refspec: Refspec, offered: readonly Source[]): Source[] {
-  if (refspec.exactId) return [{ name: refspec.source, id: refspec.source }];
-  if (refspec.pattern) return offered.filter(({ name }) => mapRef(refspec, name) !== undefined);
+  if (refspec.selects === "id") return [{ name: refspec.source, id: refspec.source }];
+  if (refspec.selects === "glob") {
+    return offered.filter(({ name }) => mapRef(refspec, name) !== undefined);
+  }
 
   const source = findAbbreviated(offered, refspec.source || "HEAD");
   return source === undefined ? [] : [source];
 }
 
 function destinationOf(refspec: Refspec, { name }: Source): ByteString | undefined {
-  return refspec.pattern ? mapRef(refspec, name) : refspec.destination || undefined;
+  return refspec.selects === "glob" ? mapRef(refspec, name) : refspec.destination || undefined;
 }
 
 /** The answer to a query: the lines of `FETCH_HEAD`, and the new values of local refs. */
@@ -188,9 +192,9 @@ export class Selection {
       query.upstreams.flatMap((name) => findAbbreviated(this.#offered, name) ?? []),
     );
     for (const refspec of [...query.refspecs, ...query.tags === "all" ? [TAG_REFSPEC] : []]) {
-      if (refspec.negative) continue;
+      if (refspec.excludes) continue;
       const sources = sourcesOf(refspec, this.#offered);
-      if (sources.length === 0 && !refspec.pattern && !missingOk) {
+      if (sources.length === 0 && refspec.selects !== "glob" && !missingOk) {
         die(`The remote has no ref named ${refspec.source || "HEAD"}`);
       }
       for (const source of sources) {
@@ -225,7 +229,7 @@ export class Selection {
       if (!forMerge || isLeftOut(refmap, source.name)) continue;
 
       for (const refspec of refmap) {
-        if (refspec.exactId || sourcesOf(refspec, [source]).length === 0) continue;
+        if (refspec.selects === "id" || sourcesOf(refspec, [source]).length === 0) continue;
         const local = destinationOf(refspec, source);
         if (local === undefined || !this.#isAllowed(local) || this.assignments.has(local)) continue;
         copies.set(local, { source, force: refspec.force });

@@ -11,7 +11,7 @@ import type { ObjectId } from "../../objects/hash_algorithm.ts";
 import {
   type FetchRequest,
   FetchSession,
-  INFINITE_DEPTH,
+  FULL_DEPTH,
   isConnected,
   type RemoteRef,
 } from "../../transport/fetch_pack.ts";
@@ -32,7 +32,7 @@ type Boundary = Pick<FetchRequest, "depth" | "relative" | "since" | "not">;
 /** Where the options move the end of the history; `undefined` if they leave it alone. */
 function boundaryOf(options: FetchOptions): Boundary | undefined {
   const { unshallow, deepen, shallowSince, shallowExclude: not = [] } = options;
-  const depth = unshallow ? INFINITE_DEPTH : Number(deepen ?? options.depth ?? 0);
+  const depth = unshallow ? FULL_DEPTH : Number(deepen ?? options.depth ?? 0);
   if (depth === 0 && shallowSince === undefined && not.length === 0) return undefined;
 
   return {

@@ -53,40 +53,49 @@ export function kindOf(source: ByteString): "branch" | "tag" | "ref" {
   return source.startsWith("refs/tags/") ? "tag" : "ref";
 }
 
+/** What becomes of a ref without force, and with it. */
+type Outlook = readonly [unforced: Verdict, forced: Verdict];
+
+/** The outlook for a ref that is to leave one object for another. Only commits have a history to lose. */
+function historyOutlook(
+  { repo: { objects } }: Context,
+  ids: readonly ObjectId[],
+  skipsWalk: boolean,
+): Outlook {
+  const [from, to] = ids.filter((id) => objects.has(id)).flatMap((id) =>
+    peelTo(objects, id, "commit") ?? []
+  );
+  const loses = from && to && !skipsWalk && !isAncestor(objects, from, to);
+  const harmless = to ? "fast-forward" : "created";
+  return loses ? ["not-fast-forward", "forced"] : [harmless, harmless];
+}
+
 /** Decides what becomes of a local ref, by the rules of git-fetch, "<refspec>". */
 export function planChange(
-  { repo, config }: Context,
+  context: Context,
   name: ByteString,
   { source, force }: Assignment,
   options: FetchOptions,
 ): RefChange {
-  const oldId = repo.refs.id(name);
-  const mayLose = force || options.force === true;
-
-  const decide = (): Verdict => {
-    if (oldId === undefined) return "created";
-    if (oldId === source.id) return "unchanged";
-    if (kindOf(name) === "tag") return mayLose ? "tag-moved" : "tag-kept";
-
-    // Only commits have a history to lose.
-    const [from, to] = [oldId, source.id].map((id) =>
-      repo.objects.has(id) ? peelTo(repo.objects, id, "commit") : undefined
-    );
-    if (from === undefined || to === undefined) return "created";
-
-    // The walk may be skipped where it only chooses a word, but never where it protects commits.
-    const tellsForced = options.showForcedUpdates ?? config.bool("fetch.showforcedupdates", true);
-    if ((mayLose && !tellsForced) || isAncestor(repo.objects, from, to)) return "fast-forward";
-    return mayLose ? "forced" : "not-fast-forward";
-  };
-
-  return {
+  const { repo, config } = context;
+  const held = repo.refs.id(name);
+  const change = {
     name,
     source: source.name,
-    oldId: oldId ?? repo.algorithm.zero,
+    oldId: held ?? repo.algorithm.zero,
     newId: source.id,
-    verdict: decide(),
   };
+  const values = [...new Set([held ?? source.id, source.id])];
+  if (values.length === 1) return { ...change, verdict: held ? "unchanged" : "created" };
+
+  // The walk may be skipped where it only chooses a word, but never where it protects commits.
+  const isForced = force || options.force === true;
+  const skipsWalk = isForced &&
+    !(options.showForcedUpdates ?? config.bool("fetch.showforcedupdates", true));
+  const [unforced, forced]: Outlook = kindOf(name) === "tag"
+    ? ["tag-kept", "tag-moved"]
+    : historyOutlook(context, values, skipsWalk);
+  return { ...change, verdict: isForced ? forced : unforced };
 }
 
 /** The change that prunes a ref. */
@@ -142,7 +151,7 @@ export function staleRefs(
     const sources: ByteString[] = [];
     for (const refspec of refspecs) {
       const destination = refspec.destination;
-      const full = refspec.pattern || destination === undefined || destination === "" ||
+      const full = refspec.selects === "glob" || destination === undefined || destination === "" ||
           destination.startsWith("refs/")
         ? refspec
         : { ...refspec, destination: `refs/heads/${destination}` };
