@@ -36,7 +36,7 @@ const DATA = [
 const PROSE = [
   /^ {0,2}([A-Z][a-z'-]*|HEAD),? +\S/,
   /^(\*{3} )?[A-Z][a-z]+(:| \*{3})$/, // A heading.
-  /^[A-Z][a-z]{4,}\.$/,
+  /^([A-Z][a-z]{4,}|Bye)\.$/,
   /^(and|bad|corrupt|dropping|unknown|-c| {1,3}(-|or|to)) /,
   /^\S+ (is|was) /,
   /^ *\([A-Za-z]+ /,
@@ -44,6 +44,7 @@ const PROSE = [
   /^ *(notice|note|warn|warning|info|error|status|repair|git|git checkout-index|merge|merge-tree|fast-import): /i,
   /^\s+git \w/,
   /^\S.{0,20} - \(?[a-z]/, // The help for a key.
+  /^ {2}\{\w+\}: /, // The description of a side in `mergetool`.
 ];
 // deno-lint-ignore no-control-regex
 const COLOR = /\x1b\[[\d;]*m/g;

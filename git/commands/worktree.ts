@@ -25,7 +25,7 @@ import { OTHER_REPOSITORY } from "../repository.ts";
 import { interpretBranchName } from "../revision.ts";
 import { configuredTrack, createBranch } from "../verbs/create_branch.ts";
 import { completeCheckout } from "../verbs/lfs.ts";
-import { describeDetached } from "../verbs/switch_messages.ts";
+import { idAndSubject } from "../verbs/switch_messages.ts";
 import { die, withExitCode } from "../verbs/context.ts";
 import { resetTo } from "../verbs/reset.ts";
 import { guessRemote } from "../verbs/switch.ts";
@@ -206,7 +206,7 @@ async function add(cli: Cli, args: ByteString[]): Promise<number> {
 
   if (!o.flag("quiet")) {
     cli.err(`Added the worktree '${typed}' on ${head.ref ?? "a detached HEAD"}\n`);
-    if (hasFiles) cli.out(`HEAD is now at ${describeDetached(cli, head.commit)}\n`);
+    if (hasFiles) cli.out(`HEAD is now at ${idAndSubject(cli, head.commit)}\n`);
   }
   const hookArguments = [cli.repo.algorithm.zero, head.commit, "1"];
   return hasFiles
