@@ -200,6 +200,17 @@ const INTENDED: Record<string, (step: Case) => boolean> = {
     step.line.startsWith("diff ") &&
     has(step.ourState, /^(output|fix)$/, /^[-+]Subproject commit \w+-dirty$/m) &&
     agreeWithout(step, /(?<=^@@ (-0,0 \+1|-1 \+0,0) @@\n.Subproject commit ).*/gm),
+  "an atomic push changes nothing if one of its refs is hidden": ({ line, git, ours }) =>
+    line.includes("--atomic") && /a hidden ref/.test(git.out + git.err) &&
+    /atomic push failure/.test(ours.out + ours.err),
+  "`--force-if-includes` looks at the branch that is pushed, not at the destination's namesake": (
+    { line, git, ours },
+  ) =>
+    /--force-if-includes origin (?<source>[^:]+):(?!\k<source>$)/.test(line) && git.code === 0 &&
+    ours.out.includes("updated since checkout"),
+  "a fetch does not prune a tag whose source exists under a short name": (step) =>
+    /fetch .* \w+:refs\/tags\/\w+$/.test(step.line) && step.git.err.includes("[deleted]") &&
+    differsOnly(step, /refs\/tags\/\w+: git nothing/),
   "the lines of a graph take other columns": (step) =>
     step.line.startsWith("log --graph") && differsOnly(step, /^output: /) &&
     agreeWithout(step, /^[-+*|\\/_.' ]+\n?/gm),

@@ -254,7 +254,7 @@ async function prune(cli: Cli, o: Options): Promise<void> {
       `Pruning ${name}`,
       `URL: ${remote.urls[0] ?? "(no URL)"}`,
       ...stale.map((ref) => ` * [${label}] ${prettyRef(ref)}`),
-      ...orphans.map((ref) => `The symbolic ref ${ref.name} ${tense} to nothing`),
+      ...orphans.map((ref) => ` ${ref.name} ${tense} to nothing`),
     ];
     const deletions = stale.map((ref) => ({ name: ref, message: "remote: prune" }));
     if (!isDryRun) applyEdits(cli, { deletions });

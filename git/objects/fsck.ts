@@ -456,7 +456,7 @@ const HAZARDS: readonly Hazard[] = [
   },
   {
     variables: ["url"],
-    value: { test: (url) => CLIMB.exec(url)?.groups!.steps!.includes("..") ?? false },
+    value: { test: (url) => CLIMB.exec(url)?.groups?.steps?.includes("..") ?? false },
     why: "could replace the superproject's host",
   },
   {
@@ -481,7 +481,7 @@ function checkSubmodules(data: Uint8Array): FsckProblem[] {
     const parts = SUBMODULE_KEY.exec(key)?.groups;
     return parts ? { name: parts.name!, variable: parts.variable!, text: value ?? "" } : [];
   });
-  const names = new Set(settings.map(({ name }) => name));
+  const names = settings.map(({ name }) => name);
   const report = (part: string, text: ByteString, why: string) =>
     problem(
       `gitmodules${part[0]!.toUpperCase()}${part.slice(1)}`,
@@ -490,13 +490,13 @@ function checkSubmodules(data: Uint8Array): FsckProblem[] {
     );
 
   return [
+    ...names.filter(isBadSubmoduleName).map((name) =>
+      report("name", name, "leads out of its folder")
+    ),
     ...HAZARDS.flatMap(({ variables, value, why }) =>
       settings.filter(({ variable, text }) => variables.includes(variable) && value.test(text)).map(
         ({ variable, text }) => report(variable, text, why),
       )
-    ),
-    ...[...names].filter(isBadSubmoduleName).map((name) =>
-      report("name", name, "leads out of its folder")
     ),
   ];
 }

@@ -182,7 +182,11 @@ Deno.test("`indexPack()` refuses sizes, counts, and instructions that lie", () =
   }
   const trailing = concatBytes([bytes.subarray(0, bytes.length - 20), encode("junk")]);
   const whole = sealed(concatBytes([trailing, new Uint8Array(20)]));
-  assertThrows(() => indexPack(new MemorySource(whole), SHA1), GitError, "after its checksum");
+  assertThrows(
+    () => indexPack(new MemorySource(whole), SHA1),
+    GitError,
+    "between its last object and its checksum",
+  );
   // The entry says 101 bytes, its stream has 100.
   const lying = bytes.slice();
   lying[12]! += 1;

@@ -34,7 +34,7 @@ Deno.test("`PackIndex` refuses a fan-out that goes back", () => {
   const entries = [{ id: "1".repeat(40), offset: 12, crc: 0 }];
   const data = formatPackIndex(entries, new Uint8Array(20), SHA1);
   data[8 + 4 * 5 + 3] = 1;
-  assertThrows(() => new PackIndex(data, data.length, SHA1), GitError, "non-monotonic");
+  assertThrows(() => new PackIndex(data, data.length, SHA1), GitError, "do not add up");
 });
 
 Deno.test("`MultiPackIndex` refuses a pack that it does not name", () => {

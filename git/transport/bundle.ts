@@ -70,7 +70,7 @@ export function parseBundleHeader(read: Read): BundleHeader {
   }
 
   const stray = lines.find((line) => {
-    const id = (REFERENCE.exec(line) ?? PREREQUISITE.exec(line))?.groups!.id;
+    const id = (REFERENCE.exec(line) ?? PREREQUISITE.exec(line))?.groups?.id;
     return id ? !isHex(id, algorithm.hexSize) : version < 3 || !CAPABILITY.test(line);
   });
   if (stray !== undefined) {

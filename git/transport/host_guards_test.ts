@@ -152,7 +152,7 @@ Deno.test("`createGitHost()` takes no `want` after the wants have been checked",
   });
   repository.close();
 
-  const host = createGitHost({ root, hideRef: (name) => name === "refs/tags/hidden" });
+  const host = createGitHost({ root, hideRef: (_, name) => name === "refs/tags/hidden" });
   const lines = [packet(`want ${shown}\n`), FLUSH, packet(`want ${hidden}\n`), packet("done\n")];
   const response = await host(
     new Request("http://localhost/a.git/git-upload-pack", {

@@ -313,7 +313,7 @@ function shallowBoundary(source: UploadPackSource, request: FetchRequest): Bound
     const id = source.refs.id(name) ?? source.refs.id(`refs/heads/${name}`) ??
       source.refs.id(`refs/tags/${name}`);
     if (id === undefined) {
-      throw new GitError("protocol", `Cannot cut the history at '${name}': there is no such ref`);
+      throw new GitError("protocol", `There is no ref '${name}' for 'deepen-not'`);
     }
     const tip = peelTo(store, id, "commit");
     const stack = tip === undefined ? [] : [tip];
