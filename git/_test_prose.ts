@@ -50,7 +50,7 @@ const COLOR = /\x1b\[[\d;]*m/g;
 const COMMENTS = /(?:^[#;](?:[ \t].*)?\n)+/gm;
 /** The comments of `packed-refs`, a bundle and the log of `bisect`, which are formats. */
 const STORED_COMMENT = /^# (pack-refs |v\d git |[\w ]+: \[|status: )/m;
-const BISECT_STATUS = /^# (status:|only skipped) .*/gm;
+const BISECT_STATUS = /^# (status:|only skipped|every other suspect) .*/gm;
 
 function matches(patterns: readonly RegExp[], line: ByteString): boolean {
   return patterns.some((pattern) => pattern.test(line));

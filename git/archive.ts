@@ -204,6 +204,79 @@ function dosTime(time: number): [number, number] {
   ];
 }
 
+/** The signatures of zip's records (APPNOTE.TXT, section 4.3). */
+const SIGNATURES = { local: 0x04034b50, central: 0x02014b50, end: 0x06054b50 };
+const METHODS = { stored: 0, deflated: 8 };
+const VERSION_NEEDED = 10;
+const MADE_ON_UNIX = 0x0317;
+const UTF8_FLAG = 0x800;
+const TIMESTAMP_FIELD = 0x5455;
+
+/** How each kind of entry is recorded. Only what MS-DOS cannot express has a Unix mode. */
+const ZIP_KINDS = {
+  executable: { madeBy: MADE_ON_UNIX, dosAttributes: 0, compresses: true },
+  file: { madeBy: 0, dosAttributes: 0, compresses: true },
+  folder: { madeBy: 0, dosAttributes: 0x10, compresses: false },
+  link: { madeBy: MADE_ON_UNIX, dosAttributes: 0, compresses: false },
+};
+
+function u16(...values: number[]): Uint8Array {
+  return Uint8Array.from(values.flatMap((value) => [value, value >>> 8]));
+}
+
+function u32(...values: number[]): Uint8Array {
+  return u16(...values.flatMap((value) => [value, value >>> 16]));
+}
+
+function zipKind({ path, mode }: ArchiveEntry): keyof typeof ZIP_KINDS {
+  if (path.endsWith("/")) return "folder";
+  return mode === 0o120000 ? "link" : mode & 0o111 ? "executable" : "file";
+}
+
+/** An entry as bytes. Its record in the central directory depends on where it is put. */
+interface ZipMember {
+  readonly pieces: Uint8Array[];
+  centralRecord(offset: number): Uint8Array;
+}
+
+function zipMember(entry: ArchiveEntry, { time, level = -1 }: ArchiveOptions): ZipMember {
+  const kind = zipKind(entry);
+  const { madeBy, dosAttributes, compresses } = ZIP_KINDS[kind];
+  const unixMode = madeBy === 0 ? 0 : entry.mode | (kind === "link" ? 0o777 : 0);
+
+  const data = kind === "folder" ? new Uint8Array(0) : entry.data;
+  const deflated = compresses && level !== 0 ? zlib().deflateRawSync(data, { level }) : data;
+  const body = deflated.length < data.length ? deflated : data;
+
+  const name = fromByteString(entry.path);
+  const isUtf8 = name.some((byte) => byte > 0x7f) && !decodeText(entry.path).includes("\ufffd");
+  const extra = concatBytes([u16(TIMESTAMP_FIELD, 5), Uint8Array.of(1), u32(time)]);
+  const description = concatBytes([
+    u16(VERSION_NEEDED, isUtf8 ? UTF8_FLAG : 0, body === data ? METHODS.stored : METHODS.deflated),
+    u16(...dosTime(time)),
+    u32(zlib().crc32(data), body.length, data.length),
+    u16(name.length, extra.length),
+  ]);
+
+  return {
+    pieces: [concatBytes([u32(SIGNATURES.local), description]), name, extra, body].filter((
+      { length },
+    ) => length > 0),
+    centralRecord: (offset) =>
+      concatBytes([
+        u32(SIGNATURES.central),
+        u16(madeBy),
+        description,
+        // No comment, the first disk, and no internal attributes.
+        u16(0, 0, 0),
+        u16(dosAttributes, unixMode),
+        u32(offset),
+        name,
+        extra,
+      ]),
+  };
+}
+
 /**
  * Writes a zip archive piece by piece. Entries of 4 GiB and more are not possible.
  *
@@ -213,81 +286,23 @@ export function* writeZip(
   entries: Iterable<ArchiveEntry>,
   options: ArchiveOptions,
 ): Generator<Uint8Array> {
-  const central: Uint8Array[] = [];
-  let offset = 0, count = 0;
-  const [clock, day] = dosTime(options.time);
-  for (const { path, mode, data: content } of entries) {
-    const directory = path.endsWith("/");
-    const data = directory ? new Uint8Array(0) : content;
-    const name = fromByteString(path);
-    const crc = zlib().crc32(data) >>> 0;
-    let packed: Uint8Array = data, method = 0;
-    if (data.length > 0 && options.level !== 0 && mode !== 0o120000) {
-      const deflated = zlib().deflateRawSync(data, { level: options.level ?? -1 });
-      if (deflated.length < data.length) {
-        packed = deflated;
-        method = 8;
-      }
-    }
-    // deno-lint-ignore no-control-regex
-    const flags = /[^\x00-\x7f]/.test(path) && !decodeText(path).includes("\ufffd") ? 0x800 : 0;
-    const link = mode === 0o120000;
-    const executable = (mode & 0o111) !== 0 && !directory;
-    const attributes = directory
-      ? 16
-      : link
-      ? ((mode | 0o777) << 16) >>> 0
-      : executable
-      ? (mode << 16) >>> 0
-      : 0;
-    const extra = new Uint8Array(9);
-    const extraView = new DataView(extra.buffer);
-    extraView.setUint16(0, 0x5455, true);
-    extraView.setUint16(2, 5, true);
-    extra[4] = 1;
-    extraView.setUint32(5, options.time, true);
-    const local = new Uint8Array(30);
-    const view = new DataView(local.buffer);
-    view.setUint32(0, 0x04034b50, true);
-    view.setUint16(4, 10, true);
-    view.setUint16(6, flags, true);
-    view.setUint16(8, method, true);
-    view.setUint16(10, clock, true);
-    view.setUint16(12, day, true);
-    view.setUint32(14, crc, true);
-    view.setUint32(18, packed.length, true);
-    view.setUint32(22, data.length, true);
-    view.setUint16(26, name.length, true);
-    view.setUint16(28, extra.length, true);
-    const head = new Uint8Array(46);
-    const own = new DataView(head.buffer);
-    own.setUint32(0, 0x02014b50, true);
-    own.setUint16(4, link || executable ? 0x0317 : 0, true);
-    own.setUint16(6, 10, true);
-    head.set(local.subarray(6, 30), 8);
-    own.setUint16(28, name.length, true);
-    own.setUint16(30, extra.length, true);
-    own.setUint32(38, attributes, true);
-    own.setUint32(42, offset, true);
-    central.push(head, name, extra);
-    yield local;
-    yield name;
-    yield extra;
-    if (packed.length > 0) yield packed;
-    offset += local.length + name.length + extra.length + packed.length;
-    count++;
+  const records: Uint8Array[] = [];
+  let offset = 0;
+  for (const entry of entries) {
+    const { pieces, centralRecord } = zipMember(entry, options);
+    records.push(centralRecord(offset));
+    offset += pieces.reduce((sum, { length }) => sum + length, 0);
+    yield* pieces;
   }
-  const directory = concatBytes(central);
-  yield directory;
+
+  const directory = concatBytes(records);
   const comment = fromByteString(options.commit ?? "");
-  const end = new Uint8Array(22);
-  const view = new DataView(end.buffer);
-  view.setUint32(0, 0x06054b50, true);
-  view.setUint16(8, count, true);
-  view.setUint16(10, count, true);
-  view.setUint32(12, directory.length, true);
-  view.setUint32(16, offset, true);
-  view.setUint16(20, comment.length, true);
-  yield end;
-  yield comment;
+  yield concatBytes([
+    directory,
+    u32(SIGNATURES.end),
+    u16(0, 0, records.length, records.length),
+    u32(directory.length, offset),
+    u16(comment.length),
+    comment,
+  ]);
 }

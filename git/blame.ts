@@ -1,12 +1,13 @@
 /**
  * Which commit each line of a file comes from.
  *
- * Lines are handed from a version of the file to the versions in the parents of its commit as long
- * as they are there too; what no parent has comes from that commit. Renames of the whole file are
- * followed, and on request lines that were moved or copied.
+ * Every line has a marker: a version of a file, and a line number in it. A diff is a table from new
+ * line numbers to old ones, by which markers move into the past until no table has them. Runs are
+ * formed only at the end. Renames are followed, and on request lines that were moved or copied.
  *
  * @module
  */
+import { getOrInsert } from "../_internal/get_or_insert.ts";
 import { type ByteString, fromByteString } from "./_bytes.ts";
 import { GitError } from "./errors.ts";
 import type { ObjectId } from "./objects/hash_algorithm.ts";
@@ -17,7 +18,7 @@ import { flattenTree, type ObjectStore, readBlob } from "./objects/object_store.
 import { detectRenames } from "./diff/rename.ts";
 import { findInTree } from "./revision.ts";
 import { diffTrees } from "./diff/tree_diff.ts";
-import { isGitlinkMode } from "./objects/objects.ts";
+import { isGitlinkMode, isTreeMode } from "./objects/objects.ts";
 
 /** A run of lines from one commit. */
 export interface BlameEntry {
@@ -75,12 +76,30 @@ export interface BlameOptions {
   signal?: AbortSignal;
 }
 
-interface Suspect {
-  commit: ObjectId;
-  path: ByteString;
-  blob: ObjectId;
-  entries: { line: number; count: number; origin: number }[];
+/** A file in a commit. Uncommitted content has the zero ID for its commit and its blob. */
+interface Version {
+  readonly commit: ObjectId;
+  readonly path: ByteString;
+  readonly blob: ObjectId;
 }
+
+/** A line of the result, and its number in the version that it has been traced to. */
+interface Marker {
+  readonly line: number;
+  origin: number;
+}
+
+/** Some markers in one version. */
+interface Group {
+  readonly version: Version;
+  readonly markers: readonly Marker[];
+}
+
+/** A way to find lines in older versions. It renumbers the markers that it returns. */
+type Search = (markers: readonly Marker[]) => Group[];
+
+/** In a table of line numbers: the older text does not have the line. */
+const ABSENT = -1;
 
 /**
  * Finds the origin of each line of a file as it is in a commit. Costs a diff for each version of
@@ -109,252 +128,295 @@ export function blame(
   path: ByteString,
   options: BlameOptions = {},
 ): BlameResult {
+  const history = new FileHistory(store, start, options);
   const { zero } = store.algorithm;
-  const worktree = options.content;
-  const blobAt = (commit: ObjectId, name: ByteString): ObjectId | undefined => {
-    const found = findInTree({ objects: store }, commitLinks(store, commit).tree, name);
-    return found === undefined || (found.mode & 0o170000) === 0o40000 ? undefined : found.id;
-  };
-  const startBlob = blobAt(start, path);
-  if (startBlob === undefined && worktree === undefined) {
-    throw new GitError("not_found", `no such path '${path}' in ${start}`);
+  const version = options.content === undefined
+    ? history.find(start, path)
+    : { commit: zero, path, blob: zero };
+  if (version === undefined) throw new GitError("not_found", `no such path '${path}' in ${start}`);
+
+  const lines = history.linesOf(version);
+  const markers = (options.ranges?.(lines) ?? [[0, lines.count] as const]).flatMap(([from, to]) =>
+    Array.from(
+      { length: to - from },
+      (_, offset) => ({ line: from + offset, origin: from + offset }),
+    )
+  );
+
+  const traced = [
+    ...trace(history, new LineFinder(history, lines, options), { version, markers }, options),
+  ];
+  const runs = runsOf(traced, (a, b) => a.commit === b.commit && a.path === b.path);
+  return { lines, entries: runs.map((run) => ({ ...run[0]!, count: run.length })), path };
+}
+
+/** Sorts markers into runs of lines that are adjacent on both sides. */
+function runsOf<T extends Marker>(
+  markers: readonly T[],
+  isRelated: (a: T, b: T) => boolean = () => true,
+): T[][] {
+  const sorted = markers.toSorted((a, b) => a.line - b.line);
+  const follows = (a: T, b: T) =>
+    b.line === a.line + 1 && b.origin === a.origin + 1 && isRelated(a, b);
+  const starts = [...sorted.keys()].filter((at) =>
+    at === 0 || !follows(sorted[at - 1]!, sorted[at]!)
+  );
+  return starts.map((start, at) => sorted.slice(start, starts[at + 1]));
+}
+
+/** Yields each marker where it comes to rest. */
+function* trace(
+  history: FileHistory,
+  finder: LineFinder,
+  first: Group,
+  options: BlameOptions,
+): Generator<Omit<BlameEntry, "count">> {
+  const { maxVersions = Infinity, rootIsNoBoundary, signal } = options;
+  const stops = new Set(options.stop);
+  const agenda = new Agenda(history);
+  agenda.add(first);
+
+  let visits = options.content === undefined ? 0 : -1;
+  for (const { version, markers } of agenda) {
+    signal?.throwIfAborted();
+    const { commit, path } = version;
+    const isCutOff = stops.has(commit) || visits++ >= maxVersions;
+    const parents = isCutOff ? [] : history.parentsOf(commit);
+    const older = parents.flatMap((parent) => history.predecessor(version, parent) ?? []);
+
+    const { found, left } = distribute(markers, finder.searches(version, older, parents));
+    for (const group of found) agenda.add(group);
+
+    const boundary = isCutOff || (parents.length === 0 && !rootIsNoBoundary);
+    const previous = older[0] && { commit: older[0].commit, path: older[0].path };
+    for (const { line, origin } of left) yield { line, origin, commit, path, boundary, previous };
   }
-  const data = worktree ?? readBlob(store, startBlob!);
-  const lines = new Lines(data);
-  const firstParent = options.firstParent ?? false;
-  const boundary = new Set<ObjectId>(options.stop ?? []);
-  const whitespace = options.ignoreWhitespace ? { ignoreAllSpace: true } : {};
-  const result: BlameEntry[] = [];
-  const suspects = new Map<string, Suspect>();
-  const queue = new TimeQueue();
-  const pending = new Map<ObjectId, Set<string>>();
-  const add = (
-    commit: ObjectId,
-    name: ByteString,
-    blob: ObjectId,
-    entries: Suspect["entries"],
-  ): void => {
-    const key = `${commit}\0${name}`;
-    const known = suspects.get(key);
-    if (known !== undefined) known.entries.push(...entries);
-    else suspects.set(key, { commit, path: name, blob, entries });
-    let keys = pending.get(commit);
-    if (keys === undefined) {
-      pending.set(commit, keys = new Set());
-      queue.push(commit, commitLinks(store, commit).time);
+}
+
+/** Gives each marker to the first search that finds it. */
+function distribute(
+  markers: readonly Marker[],
+  searches: readonly Search[],
+): { found: Group[]; left: readonly Marker[] } {
+  let found: Group[] = [];
+  let left = markers;
+  for (const search of searches) {
+    const groups = search(left).filter((group) => group.markers.length > 0);
+    found = found.concat(groups);
+    const count = groups.reduce((sum, group) => sum + group.markers.length, 0);
+    if (count === left.length) return { found, left: [] };
+
+    const taken = new Set(groups.flatMap((group) => group.markers));
+    left = left.filter((marker) => !taken.has(marker));
+  }
+  return { found, left };
+}
+
+/** The groups that wait, newest first, so that the sides of a merge meet again at their fork. */
+class Agenda {
+  readonly #history: FileHistory;
+  readonly #order = new TimeQueue();
+  readonly #groups = new Map<string, Group[]>();
+
+  constructor(history: FileHistory) {
+    this.#history = history;
+  }
+
+  add(group: Group): void {
+    const { commit, path } = group.version;
+    const key = commit + path;
+    if (!this.#groups.has(key)) this.#order.push(key, this.#history.timeOf(commit));
+    getOrInsert(this.#groups, key, () => []).push(group);
+  }
+
+  *[Symbol.iterator](): Generator<Group> {
+    for (let key = this.#order.pop(); key !== undefined; key = this.#order.pop()) {
+      const groups = this.#groups.get(key)!;
+      this.#groups.delete(key);
+      yield groups.length === 1
+        ? groups[0]!
+        : { version: groups[0]!.version, markers: groups.flatMap(({ markers }) => markers) };
     }
-    keys.add(key);
-  };
-  /** Hands runs of lines to whichever of some files in a parent has them; returns the rest. */
-  const passMoved = (
-    entries: Suspect["entries"],
-    parent: ObjectId,
-    sources: readonly { path: ByteString; id: ObjectId }[],
-    minimum: number,
-  ): Suspect["entries"] => {
-    const contents = sources.map(({ id }) => readBlob(store, id));
-    const kept: Suspect["entries"] = [];
-    const open = [...entries];
-    for (let entry = open.pop(); entry !== undefined; entry = open.pop()) {
-      const found = findRun(lines, entry, contents, minimum, whitespace);
-      if (found === undefined) {
-        kept.push(entry);
-        continue;
-      }
-      const { run, source } = found;
-      add(parent, sources[source]!.path, sources[source]!.id, [run]);
-      const before = run.line - entry.line, after = before + run.count;
-      open.push(...[
-        { ...entry, count: before },
-        { line: entry.line + after, origin: entry.origin + after, count: entry.count - after },
-      ].filter(({ count }) => count > 0));
-    }
-    return kept;
-  };
-  const { moveScore, copies } = options;
-  const wanted = options.ranges?.(lines) ?? (lines.count === 0 ? [] : [[0, lines.count] as const]);
-  const initial = wanted.map(([from, to]) => ({ line: from, count: to - from, origin: from }));
-  if (worktree !== undefined) {
-    const before = startBlob === undefined ? new Uint8Array(0) : readBlob(store, startBlob);
-    const { passed, kept } = passThrough(before, worktree, initial, whitespace);
-    const moves = moveScore !== undefined && startBlob !== undefined;
-    for (
-      const entry of moves ? passMoved(kept, start, [{ path, id: startBlob }], moveScore) : kept
-    ) {
-      result.push({
-        ...entry,
-        commit: zero,
-        path,
-        boundary: false,
-        previous: startBlob === undefined ? undefined : { commit: start, path },
-      });
-    }
-    if (passed.length > 0) add(start, path, startBlob!, passed);
-  } else add(start, path, startBlob!, initial);
-  let versions = 0;
-  for (let id = queue.pop(); id !== undefined; id = queue.pop()) {
-    options.signal?.throwIfAborted();
-    const keys = pending.get(id)!;
-    pending.delete(id);
-    for (const key of keys) {
-      const suspect = suspects.get(key)!;
-      suspects.delete(key);
-      let { entries } = suspect;
-      const stopHere = boundary.has(id) || versions++ >= (options.maxVersions ?? Infinity);
-      const parents = stopHere
+  }
+}
+
+/** The versions of files, with uncommitted content as a child of the newest commit. */
+class FileHistory {
+  readonly #store: ObjectStore;
+  readonly #newest: ObjectId;
+  readonly #options: BlameOptions;
+
+  constructor(store: ObjectStore, newest: ObjectId, options: BlameOptions) {
+    this.#store = store;
+    this.#newest = newest;
+    this.#options = options;
+  }
+
+  #isStored(id: ObjectId): boolean {
+    return id !== this.#store.algorithm.zero;
+  }
+
+  #treeOf(commit: ObjectId): ObjectId {
+    return commitLinks(this.#store, commit).tree;
+  }
+
+  timeOf(commit: ObjectId): number {
+    return this.#isStored(commit) ? commitLinks(this.#store, commit).time : Infinity;
+  }
+
+  parentsOf(commit: ObjectId): readonly ObjectId[] {
+    if (!this.#isStored(commit)) return [this.#newest];
+    const { parents } = commitLinks(this.#store, commit);
+    return this.#options.firstParent ? parents.slice(0, 1) : parents;
+  }
+
+  linesOf({ blob }: Version): Lines {
+    return new Lines(this.#isStored(blob) ? readBlob(this.#store, blob) : this.#options.content!);
+  }
+
+  find(commit: ObjectId, path: ByteString): Version | undefined {
+    const entry = findInTree({ objects: this.#store }, this.#treeOf(commit), path);
+    return entry === undefined || isTreeMode(entry.mode)
+      ? undefined
+      : { commit, path, blob: entry.id };
+  }
+
+  /** The same file in a parent, under whichever name. */
+  predecessor({ commit, path }: Version, parent: ObjectId): Version | undefined {
+    const namesake = this.find(parent, path);
+    if (namesake !== undefined || !this.#isStored(commit)) return namesake;
+
+    // Where other new files came from does not matter.
+    const changes = diffTrees(this.#store, this.#treeOf(parent), this.#treeOf(commit)).filter((
+      pair,
+    ) => pair.status !== "A" || pair.new.path === path);
+    const rename = detectRenames(this.#store, changes, {}).find((pair) =>
+      pair.new.path === path && "RC".includes(pair.status)
+    );
+    return rename && { commit: parent, path: rename.old.path, blob: rename.old.id };
+  }
+
+  /** The other files of a parent that lines may have been copied from, at some effort. */
+  neighbours(version: Version, parent: ObjectId, effort: number): Version[] {
+    if (!this.#isStored(version.commit)) return [];
+    const formerPath = this.predecessor(version, parent)?.path;
+    const tree = this.#treeOf(parent);
+    const files = effort >= (formerPath === version.path ? 3 : 2)
+      ? Array.from(flattenTree(this.#store, tree), ([path, file]) => ({ path, ...file }))
+      : diffTrees(this.#store, tree, this.#treeOf(version.commit)).map(({ old }) => old);
+    return files.filter(({ path, mode }) =>
+      mode !== 0 && !isGitlinkMode(mode) && path !== formerPath
+    )
+      .map(({ path, id }) => ({ commit: parent, path, blob: id }));
+  }
+}
+
+/** Finds the lines of the blamed file in other texts. */
+class LineFinder {
+  readonly #history: FileHistory;
+  readonly #lines: Lines;
+  readonly #options: BlameOptions;
+
+  constructor(history: FileHistory, lines: Lines, options: BlameOptions) {
+    this.#history = history;
+    this.#lines = lines;
+    this.#options = options;
+  }
+
+  /** The searches for the lines of a version, with the most convincing first. */
+  searches(version: Version, older: readonly Version[], parents: readonly ObjectId[]): Search[] {
+    const twin = older.find(({ blob }) => blob === version.blob);
+    if (twin !== undefined) return [(markers) => [{ version: twin, markers }]];
+
+    const { moveScore, copies } = this.#options;
+    return [
+      ...older.map((source) => this.#inPlace(source, version)),
+      ...moveScore === undefined
         ? []
-        : firstParent
-        ? commitLinks(store, id).parents.slice(0, 1)
-        : commitLinks(store, id).parents;
-      let previous: BlameEntry["previous"];
-      const origins = parents.map((parent) => {
-        let name = suspect.path;
-        let blob = blobAt(parent, name);
-        if (blob === undefined) {
-          // Where other new files came from does not matter.
-          const candidates = diffTrees(
-            store,
-            commitLinks(store, parent).tree,
-            commitLinks(store, id!).tree,
-          ).filter((pair) => pair.status !== "A" || pair.new.path === suspect.path);
-          const pairs = detectRenames(store, candidates, {});
-          const from = pairs.find((pair) =>
-            pair.new.path === suspect.path && (pair.status === "R" || pair.status === "C")
-          );
-          if (from !== undefined) {
-            name = from.old.path;
-            blob = from.old.id;
-          }
-        }
-        return blob === undefined ? undefined : { parent, name, blob };
-      });
-      const same = origins.find((origin) => origin !== undefined && origin.blob === suspect.blob);
-      if (same !== undefined) {
-        add(same.parent, same.name, same.blob, entries);
-        continue;
-      }
-      for (const origin of origins) {
-        if (origin === undefined || entries.length === 0) continue;
-        previous ??= { commit: origin.parent, path: origin.name };
-        const split = passThrough(
-          readBlob(store, origin.blob),
-          readBlob(store, suspect.blob),
-          entries,
-          whitespace,
-        );
-        if (split.passed.length > 0) add(origin.parent, origin.name, origin.blob, split.passed);
-        entries = split.kept;
-      }
-      for (const origin of moveScore === undefined ? [] : origins) {
-        if (origin === undefined || entries.length === 0) continue;
-        entries = passMoved(
-          entries,
-          origin.parent,
-          [{ path: origin.name, id: origin.blob }],
-          moveScore!,
-        );
-      }
-      for (const [i, parent] of parents.entries()) {
-        if (copies === undefined || entries.length === 0) break;
-        const name = origins[i]?.name, { tree } = commitLinks(store, parent);
-        const files = copies.effort >= (name === suspect.path ? 3 : 2)
-          ? Array.from(flattenTree(store, tree), ([path, file]) => ({ path, ...file }))
-          : diffTrees(store, tree, commitLinks(store, id).tree).map(({ old }) => old);
-        const sources = files.filter(({ path, mode }) =>
-          mode !== 0 && !isGitlinkMode(mode) && path !== name
-        );
-        entries = passMoved(entries, parent, sources, copies.score);
-      }
-      const isRoot = commitLinks(store, id).parents.length === 0;
-      for (const entry of entries) {
-        result.push({
-          ...entry,
-          commit: id,
-          path: suspect.path,
-          boundary: stopHere ||
-            (isRoot && !(options.rootIsNoBoundary ?? false)),
-          previous,
-        });
-      }
-    }
+        : older.map((source) => this.#anywhere(() => [source], moveScore)),
+      ...copies === undefined ? [] : parents.map((parent) =>
+        this.#anywhere(
+          () => this.#history.neighbours(version, parent, copies.effort),
+          copies.score,
+        )
+      ),
+    ];
   }
-  result.sort((a, b) => a.line - b.line);
-  const merged: BlameEntry[] = [];
-  for (const entry of result) {
-    const last = merged.at(-1);
-    if (
-      last !== undefined && last.commit === entry.commit && last.path === entry.path &&
-      last.line + last.count === entry.line && last.origin + last.count === entry.origin
-    ) {
-      last.count += entry.count;
-    } else merged.push({ ...entry });
-  }
-  return { lines, entries: merged, path };
-}
 
-/** The longest run of an entry's lines, by letters and digits, that one of some texts has. */
-function findRun(
-  lines: Lines,
-  entry: Suspect["entries"][number],
-  texts: readonly Uint8Array[],
-  minimum: number,
-  options: { ignoreAllSpace?: boolean },
-): { run: Suspect["entries"][number]; source: number } | undefined {
-  const textOf = ({ line, count }: typeof entry) =>
-    Array.from({ length: count }, (_, i) => lines.text(line + i)).join("");
-  const scoreOf = (run: typeof entry) => textOf(run).replace(/[^A-Za-z0-9]/g, "").length;
-  if (scoreOf(entry) < minimum) return undefined;
-  const own = fromByteString(textOf(entry));
-  let best: ReturnType<typeof findRun>;
-  for (const [source, text] of texts.entries()) {
-    for (const run of passThrough(text, own, [{ ...entry, origin: 0 }], options).passed) {
-      const score = scoreOf(run);
-      if (score < minimum) continue;
-      best = { run, source };
-      minimum = score;
+  /** For each line of `after`, its number in `before`. */
+  #table(before: Lines, after: Lines): Int32Array {
+    const ignoreAllSpace = this.#options.ignoreWhitespace ?? false;
+    const table = new Int32Array(after.count);
+    const isRemoved = new Uint8Array(before.count);
+    for (const change of compareLines(before, after, { ignoreAllSpace, traces: true })) {
+      table.fill(ABSENT, change.newStart, change.newStart + change.newCount);
+      isRemoved.fill(1, change.oldStart, change.oldStart + change.oldCount);
     }
-  }
-  return best;
-}
 
-/** Splits entries into lines that the older text has too, and the rest. */
-function passThrough(
-  before: Uint8Array,
-  after: Uint8Array,
-  entries: Suspect["entries"],
-  options: { ignoreAllSpace?: boolean },
-): { passed: Suspect["entries"]; kept: Suspect["entries"] } {
-  const passed: Suspect["entries"] = [], kept: Suspect["entries"] = [];
-  const changes = compareLines(new Lines(before), new Lines(after), { ...options, traces: true });
-  for (const entry of entries) {
-    let at = entry.origin;
-    const end = entry.origin + entry.count;
-    const put = (list: Suspect["entries"], from: number, to: number, shift: number): void => {
-      if (to > from) {
-        list.push({
-          line: entry.line + (from - entry.origin),
-          count: to - from,
-          origin: from + shift,
-        });
-      }
+    // The lines that remain on the two sides pair up in order.
+    let old = 0;
+    for (let line = 0; line < table.length; line++) {
+      while (isRemoved[old] === 1) old++;
+      if (table[line] !== ABSENT) table[line] = old++;
+    }
+    return table;
+  }
+
+  #inPlace(source: Version, version: Version): Search {
+    return (markers) => {
+      const table = this.#table(this.#history.linesOf(source), this.#history.linesOf(version));
+      const found = markers.filter(({ origin }) => table[origin] !== ABSENT);
+      for (const marker of found) marker.origin = table[marker.origin]!;
+      return [{ version: source, markers: found }];
     };
-    let shift = 0;
-    for (const change of changes) {
-      if (change.newStart >= end) break;
-      const stop = change.newStart + change.newCount;
-      if (stop > at || change.newStart >= at) {
-        if (change.newStart > at) {
-          put(passed, at, Math.min(change.newStart, end), shift);
-          at = Math.min(change.newStart, end);
-        }
-        if (stop > at) {
-          put(kept, at, Math.min(stop, end), 0);
-          at = Math.min(stop, end);
-        }
-      }
-      shift = change.oldStart + change.oldCount - stop;
-    }
-    put(passed, at, end, shift);
   }
-  return { passed, kept };
+
+  #textOf(run: readonly Marker[]): ByteString {
+    return run.map(({ line }) => this.#lines.text(line)).join("");
+  }
+
+  #scoreOf(run: readonly Marker[]): number {
+    return this.#textOf(run).replace(/[^A-Za-z0-9]/g, "").length;
+  }
+
+  /** The stretches of a run that a text has, as new markers with their numbers in that text. */
+  #stretches(run: readonly Marker[], text: Lines): Marker[][] {
+    const table = this.#table(text, new Lines(fromByteString(this.#textOf(run))));
+    return runsOf(
+      run.map(({ line }, at) => ({ line, origin: table[at]! })).filter(({ origin }) =>
+        origin !== ABSENT
+      ),
+    );
+  }
+
+  /** Covers runs greedily with the longest stretches that any of the sources has. */
+  #anywhere(listSources: () => Version[], minScore: number): Search {
+    return (markers) => {
+      const sources = listSources().map((version) => ({
+        version,
+        text: this.#history.linesOf(version),
+      }));
+      const groups: Group[] = [];
+      const runs = runsOf(markers);
+      while (runs.length > 0) {
+        const run = runs.pop()!;
+        if (run.length === 0 || this.#scoreOf(run) < minScore) continue;
+        const best = sources.flatMap(({ version, text }) =>
+          this.#stretches(run, text).map((stretch) => ({
+            version,
+            stretch,
+            score: this.#scoreOf(stretch),
+          }))
+        ).sort((a, b) => a.score - b.score).at(-1);
+        if (best === undefined || best.score < minScore) continue;
+
+        const start = best.stretch[0]!.line - run[0]!.line;
+        const covered = run.slice(start, start + best.stretch.length);
+        covered.forEach((marker, at) => marker.origin = best.stretch[at]!.origin);
+        groups.push({ version: best.version, markers: covered });
+        runs.push(run.slice(0, start), run.slice(start + covered.length));
+      }
+      return groups;
+    };
+  }
 }

@@ -210,138 +210,110 @@ const NUMBERS = [
 
 /** Parses a date as a person would write it; what makes no sense reads as now. */
 export function approximateDate(text: ByteString, now: number = currentTime()): number {
-  return readApproximateDate(text, now).time;
+  return parseDate(text, now)?.time ?? timeOf(describeDate(text), now);
 }
 
 /** Whether {@linkcode approximateDate} finds anything of a date in a text. */
 export function isApproximateDate(text: ByteString): boolean {
-  return readApproximateDate(text, currentTime()).understood;
+  const { distances, fields } = describeDate(text);
+  return parseDate(text) !== undefined || distances.length + Object.keys(fields).length > 0;
 }
 
-function readApproximateDate(
-  text: ByteString,
-  now: number,
-): { time: number; understood: boolean } {
-  const exact = parseDate(text, now);
-  if (exact !== undefined) return { time: exact.time, understood: true };
+const NAMED_HOURS: Readonly<Record<string, number>> = { midnight: 0, noon: 12, tea: 17 };
+
+/** A pattern for some names, each of which may be cut down to three letters. */
+function abbreviations(names: readonly string[]): string {
+  return names.flatMap((name) =>
+    Array.from(name.slice(2), (_, cut) => name.slice(0, name.length - cut))
+  ).join("|");
+}
+
+const COUNT = String.raw`\d+|last|${NUMBERS.join("|")}`;
+const UNIT = `${Object.keys(UNITS).join("|")}|month|year|yesterday|${abbreviations(FULL_DAYS)}`;
+
+/** The phrases of an informal date, as patterns whose groups name the fields that they give. */
+const PHRASES = [
+  String.raw`(?<hour>\d\d?):(?<minute>\d\d)(?::(?<second>\d\d))?(?: ?(?<half>[ap]m))?`,
+  String.raw`(?<hour>\d\d?)[ .]?(?<half>[ap]m)`,
+  String.raw`(?<year>\d{4})-(?<month>\d\d?)-(?<day>\d\d?)`,
+  String.raw`(?<day>\d\d?)\.(?<month>0?\d|1[0-2])\.(?<year>\d{4})`,
+  String.raw`(?<month>0?\d|1[0-2])[./](?<day>\d\d?)[./](?<year>\d{4})`,
+  String.raw`(?<day>\d\d?)/(?<month>\d\d?)/(?<year>\d{4})`,
+  String.raw`(?<year>19[7-9]\d|20\d\d)(?![^a-z\d]*(?:${UNIT}))`,
+  String.raw`(?:(?<count>${COUNT})[^a-z\d]*)?(?<unit>${UNIT})s?`,
+  `(?<monthName>${abbreviations(FULL_MONTHS)})`,
+  `(?<hourName>${Object.keys(NAMED_HOURS).join("|")})`,
+  "(?<never>never)",
+  "(?<present>now|today)",
+];
+/** Neither within a word nor within a number. */
+const EDGE = String.raw`(?!(?<=[a-z])[a-z]|(?<=\d)\d)`;
+
+/** The content of an informal date. */
+interface DateDescription {
+  /** How far to go back from now. A unit may be a day of the week. */
+  readonly distances: { count: number; unit: string }[];
+  /** The fields that are stated outright, by their names in {@linkcode PHRASES}. */
+  readonly fields: Record<string, string>;
+  /** A small number outside all phrases, which is taken for the day of the month. */
+  readonly spareNumber: string | undefined;
+}
+
+/** Takes each kind of phrase out of a text in turn. Other words are ignored. */
+function describeDate(text: ByteString): DateDescription {
+  const found: Record<string, string>[] = [];
+  let rest = text.toLowerCase();
+  for (const phrase of PHRASES) {
+    const pattern = new RegExp(EDGE + phrase + EDGE, "g");
+    for (const { groups } of rest.matchAll(pattern)) found.push(groups!);
+    rest = rest.replace(pattern, " ");
+  }
+
+  const valueOf = (count = "last") =>
+    count === "last" ? 1 : NUMBERS.includes(count) ? NUMBERS.indexOf(count) : Number(count);
+  return {
+    distances: found.flatMap(({ count, unit }) => unit ? [{ count: valueOf(count), unit }] : []),
+    fields: Object.fromEntries(found.filter(({ unit }) => !unit).flatMap(Object.entries)),
+    spareNumber: found.length > 0 ? /(?<!\d)(?:[0-2]?\d|3[01])(?!\d)/.exec(rest)?.[0] : undefined,
+  };
+}
+
+function goBack(date: Date, count: number, unit: string): void {
+  if (unit === "month" || unit === "year") {
+    date.setMonth(date.getMonth() - count * (unit === "year" ? 12 : 1));
+    return;
+  }
+
+  // The last Friday is between one and seven days ago.
+  const weekday = FULL_DAYS.findIndex((name) => name.startsWith(unit));
+  const days = unit === "yesterday" ? 1 : 7 * count - (weekday - date.getDay() + 7) % 7;
+  const seconds = unit in UNITS ? count * UNITS[unit]! : days * UNITS.day!;
+  date.setTime(date.getTime() - seconds * 1000);
+}
+
+/** The time that a description means. A named month or hour is the latest that has begun. */
+function timeOf({ distances, fields, spareNumber }: DateDescription, now: number): number {
+  if (fields.never !== undefined) return 0;
+  const { year, monthName, day = spareNumber, hourName = "", half, minute = 0, second = 0 } =
+    fields;
+  const namedHour = NAMED_HOURS[hourName];
+
   const date = new Date(now * 1000);
-  let number: number | undefined;
-  let touched = false;
-  let setYear = -1, setMonth = -1, setDay = -1;
-  const clock = /(\d{1,2}):(\d{2})(?::(\d{2}))?/.exec(text);
-  let rest = text;
-  let time: [number, number, number] | undefined;
-  if (clock !== null) {
-    time = [Number(clock[1]), Number(clock[2]), Number(clock[3] ?? 0)];
-    rest = rest.replace(clock[0], " ");
-    touched = true;
+  for (const { count, unit } of distances) goBack(date, count, unit);
+  if (distances.length === 0 && date.getHours() < (namedHour ?? 0)) goBack(date, 1, "day");
+
+  if (year ?? monthName ?? day) {
+    const month = monthName === undefined
+      ? Number(fields.month ?? date.getMonth() + 1) - 1
+      : FULL_MONTHS.findIndex((name) => name.startsWith(monthName));
+    const latestYear = date.getFullYear() - (month > date.getMonth() ? 1 : 0);
+    date.setFullYear(Number(year ?? latestYear), month, Number(day ?? date.getDate()));
   }
-  const iso = /(\d{4})-(\d{1,2})-(\d{1,2})/.exec(rest);
-  if (iso !== null) {
-    [setYear, setMonth, setDay] = [Number(iso[1]), Number(iso[2]) - 1, Number(iso[3])];
-    rest = rest.replace(iso[0], " ");
-    touched = true;
-  }
-  const numeric = /(\d{1,2})([./])(\d{1,2})\2(\d{4})/.exec(rest);
-  if (numeric !== null) {
-    const [a, b] = [Number(numeric[1]), Number(numeric[3])];
-    [setDay, setMonth] = (numeric[2] === "." || a > 12) && b <= 12 ? [a, b - 1] : [b, a - 1];
-    rest = rest.replace(numeric[0], ` ${numeric[4]} `);
-  }
-  let relative = false;
-  for (const word of rest.toLowerCase().match(/[a-z]+|\d+/g) ?? []) {
-    if (/^\d/.test(word)) {
-      // A number that no unit took is the day of the month.
-      if (number !== undefined && number < 32 && setDay < 0) setDay = number;
-      number = Number(word);
-      if (word.length === 4 && number > 1969 && number < 2100) {
-        setYear = number;
-        number = undefined;
-        touched = true;
-      }
-      continue;
-    }
-    if (word === "now") {
-      touched = true;
-      continue;
-    }
-    if (word === "never") return { time: 0, understood: true };
-    if (word === "yesterday") {
-      date.setTime(date.getTime() - 86400_000);
-      touched = relative = true;
-      continue;
-    }
-    if (word === "today") {
-      touched = true;
-      continue;
-    }
-    if (word === "noon" || word === "midnight" || word === "tea") {
-      const hour = word === "noon" ? 12 : word === "tea" ? 17 : 0;
-      if (date.getHours() < hour && !relative) date.setTime(date.getTime() - 86400_000);
-      time = [hour, 0, 0];
-      touched = true;
-      continue;
-    }
-    if (word === "am" || word === "pm") {
-      const hour = number !== undefined ? number : time?.[0] ?? 0;
-      time = [(hour % 12) + (word === "pm" ? 12 : 0), time?.[1] ?? 0, time?.[2] ?? 0];
-      number = undefined;
-      touched = true;
-      continue;
-    }
-    if (word === "last") {
-      number = 1;
-      continue;
-    }
-    const spelled = NUMBERS.indexOf(word);
-    if (spelled >= 0) {
-      number = spelled;
-      continue;
-    }
-    const single = word.replace(/s$/, "");
-    if (single in UNITS) {
-      date.setTime(date.getTime() - (number ?? 1) * UNITS[single]! * 1000);
-      number = undefined;
-      touched = relative = true;
-      continue;
-    }
-    if (single === "month" || single === "year") {
-      const n = number ?? 1;
-      if (single === "month") date.setMonth(date.getMonth() - n);
-      else date.setFullYear(date.getFullYear() - n);
-      number = undefined;
-      touched = relative = true;
-      continue;
-    }
-    if (word.length >= 3) {
-      const weekday = FULL_DAYS.findIndex((name) => name.startsWith(word));
-      if (weekday >= 0) {
-        // The first one back is between one and seven days ago.
-        const diff = (date.getDay() - weekday + 6) % 7 + 1 + 7 * ((number ?? 1) - 1);
-        number = undefined;
-        date.setTime(date.getTime() - diff * 86400_000);
-        touched = relative = true;
-        continue;
-      }
-      const month = FULL_MONTHS.findIndex((name) => name.startsWith(word));
-      if (month >= 0) {
-        setMonth = month;
-        touched = true;
-        continue;
-      }
-    }
-  }
-  if (number !== undefined) {
-    if (setDay < 0 && number < 32 && setMonth >= 0) setDay = number;
-    else if (setDay < 0 && number < 32 && touched) setDay = number;
-  }
-  if (setYear >= 0) date.setFullYear(setYear);
-  if (setMonth >= 0) {
-    if (setYear < 0 && setMonth > date.getMonth()) date.setFullYear(date.getFullYear() - 1);
-    date.setMonth(setMonth, setDay >= 0 ? setDay : date.getDate());
-  } else if (setDay >= 0) date.setDate(setDay);
-  if (time !== undefined) date.setHours(time[0], time[1], time[2]);
-  return { time: Math.floor(date.getTime() / 1000), understood: touched };
+
+  const hour = namedHour ?? Number(fields.hour);
+  const hourOfDay = half === undefined ? hour : hour % 12 + (half === "pm" ? 12 : 0);
+  if (!Number.isNaN(hour)) date.setHours(hourOfDay, Number(minute), Number(second));
+  return Math.floor(date.getTime() / 1000);
 }
 
 /** How {@linkcode formatDate} writes. */
@@ -420,8 +392,8 @@ export function formatDate(
     case "iso":
       return `${pad(y, 4)}-${pad(mo + 1)}-${pad(d)} ${clock} ${shown}`;
     case "iso-strict": {
-      const suffix = minutes === 0 ? "Z" : `${shown.slice(0, 3)}:${shown.slice(3)}`;
-      return `${pad(y, 4)}-${pad(mo + 1)}-${pad(d)}T${clock}${minutes === 0 ? "+00:00" : suffix}`;
+      const offset = `${shown.slice(0, 3)}:${shown.slice(3)}`;
+      return `${pad(y, 4)}-${pad(mo + 1)}-${pad(d)}T${clock}${offset}`;
     }
     case "rfc":
       return `${DAYS[w]}, ${d} ${MONTHS[mo]} ${y} ${clock} ${shown}`;

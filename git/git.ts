@@ -38,7 +38,7 @@ import type { Outcome } from "./verbs/nested.ts";
 import { makePathspec, parseRevs } from "./verbs/revisions.ts";
 import { checkSettings, exportSettings } from "./verbs/settings.ts";
 import { add } from "./verbs/add.ts";
-import { Bisect, FOUND } from "./verbs/bisect.ts";
+import { Bisect } from "./verbs/bisect.ts";
 import { deleteBranches } from "./verbs/branch.ts";
 import {
   commitsOf,
@@ -808,25 +808,21 @@ export class Git {
     bad: string,
     isGood: (commit: ObjectId) => boolean | Promise<boolean>,
   ): Promise<ObjectId> {
-    const step = (act: (bisect: Bisect) => Promise<number>) =>
-      this.#call(async (context) => {
-        const result = await act(new Bisect(context));
-        if (result !== FOUND) expectSuccess(result);
-        return result === FOUND;
-      });
+    const step = <T>(act: (bisect: Bisect) => Promise<T>) =>
+      this.#call((context) => act(new Bisect(context)));
     await this.#call((context) => {
       const ends = [good, bad].flatMap((name) => context.tryCommit(nameOf(name)) ?? []);
       return prefetchChanges(context, ends);
     });
-    let found = await step((bisect) => bisect.start([nameOf(bad), nameOf(good), "--"]));
+    let state = await step((bisect) => bisect.start([nameOf(bad), nameOf(good), "--"]));
     try {
-      while (!found) {
+      while (state.culprit === undefined) {
         const verdict = await isGood(await this.resolve("HEAD")) ? "good" : "bad";
-        found = await step((bisect) => bisect.state(verdict, []));
+        state = await step((bisect) => bisect.judge(verdict));
       }
-      return await this.resolve("refs/bisect/bad");
+      return state.culprit;
     } finally {
-      await step((bisect) => bisect.reset(undefined));
+      await step((bisect) => bisect.reset());
     }
   }
 

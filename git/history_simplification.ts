@@ -34,12 +34,16 @@ interface Verdict {
   readonly parents: readonly ObjectId[];
 }
 
+/** The stand-in of commits that are hidden down to a root. */
+const NO_COMMIT = "";
+
 /** Decides which commits of a walk are shown, and which parents are followed. */
 export class PathLimit {
   readonly #store: ObjectStore;
   readonly #walk: LimitedWalk;
   readonly #verdicts = new Map<ObjectId, Verdict>();
-  readonly #standIns = new Map<ObjectId, ObjectId | undefined>();
+  /** A disjoint-set forest, in which each hidden commit is in the set of its stand-in. */
+  readonly #forest = new Map<ObjectId, ObjectId>([[NO_COMMIT, NO_COMMIT]]);
 
   constructor(store: ObjectStore, walk: LimitedWalk) {
     this.#store = store;
@@ -62,7 +66,7 @@ export class PathLimit {
         ? parent
         : this.#standIn(parent)
     );
-    return [...new Set(standIns)].filter((parent) => parent !== undefined);
+    return [...new Set(standIns)].filter((parent) => parent !== NO_COMMIT);
   }
 
   #judge(id: ObjectId): Verdict {
@@ -95,27 +99,29 @@ export class PathLimit {
     return diffTrees(store, before, commitLinks(store, id).tree, { pathspec }).length === 0;
   }
 
-  /** Follows hidden commits down. Returns `undefined` if they end in a root. */
-  #standIn(start: ObjectId): ObjectId | undefined {
-    const passed: ObjectId[] = [];
-    let id: ObjectId | undefined = start;
-    while (id !== undefined && !this.#walk.isOutside(id) && !this.verdict(id).changesPaths) {
-      if (this.#standIns.has(id)) {
-        id = this.#standIns.get(id);
-        break;
-      }
-
-      const { parents } = this.verdict(id);
-      const ways = parents.length < 2 || this.#walk.firstParent
-        ? parents.slice(0, 1)
-        : this.#inRange(parents);
-      if (parents.length > 0 && ways.length !== 1) break;
-      passed.push(id);
-      id = ways[0];
+  /** Finds the representative of a commit's set, with path halving. */
+  #standIn(member: ObjectId): ObjectId {
+    let id = member;
+    while (this.#link(id) !== id) {
+      this.#forest.set(id, this.#link(this.#link(id)));
+      id = this.#link(id);
     }
-
-    for (const hidden of passed) this.#standIns.set(hidden, id);
     return id;
+  }
+
+  /** The edge from a commit in the forest: to its only heir, or else to itself. */
+  #link(id: ObjectId): ObjectId {
+    return getOrInsert(this.#forest, id, () => {
+      const heirs = this.#walk.isOutside(id) ? [] : this.#heirs(this.verdict(id));
+      return heirs.length === 1 ? heirs[0]! : id;
+    });
+  }
+
+  /** The parents that could take the place of a commit. */
+  #heirs({ changesPaths, parents }: Verdict): ObjectId[] {
+    if (changesPaths) return [];
+    const forks = parents.length > 1 && !this.#walk.firstParent;
+    return forks ? this.#inRange(parents) : [parents[0] ?? NO_COMMIT];
   }
 }
 

@@ -3,37 +3,24 @@
  *
  * @module
  */
+import { getOrInsert } from "../_internal/get_or_insert.ts";
 import { type ByteString, toByteString, trimSpace } from "./_bytes.ts";
 import { readTextIfAny } from "./_files.ts";
 import { expandHome } from "./config.ts";
 import type { Repository } from "./repository.ts";
 import { resolveRevision } from "./revision.ts";
 
-interface Proper {
-  name: ByteString | undefined;
-  email: ByteString | undefined;
+/** A line of a mailmap. An empty field matches any name, or replaces nothing. */
+interface Rule {
+  /** The name in commits, in lower case. */
+  readonly alias: ByteString;
+  readonly name: ByteString;
+  readonly email: ByteString;
 }
 
-interface Entry {
-  /** For any name with the address. */
-  any: Proper | undefined;
-  /** By lower-case name. */
-  byName: Map<ByteString, Proper>;
-}
-
-/** Takes `name <email>` off the start of a line; `undefined` when it has none. */
-function parsePerson(
-  line: ByteString,
-): { name: ByteString; email: ByteString; rest: ByteString } | undefined {
-  const open = line.indexOf("<");
-  const close = open < 0 ? -1 : line.indexOf(">", open);
-  if (close < 0) return undefined;
-  return {
-    name: trimSpace(line.slice(0, open)),
-    email: line.slice(open + 1, close),
-    rest: line.slice(close + 1),
-  };
-}
+/** The four forms of a line. In each, the last address is the one that commits carry. */
+const RULE =
+  /(?<=^|\n)(?!#)(?<name>[^<\n]*)(?!<>)(?:<(?<email>[^>\n]+)>(?<alias>[^<\n]*))?<(?<address>[^>\n]*)>/g;
 
 /**
  * A mapping of names and addresses.
@@ -52,42 +39,32 @@ function parsePerson(
  * ```
  */
 export class Mailmap {
-  readonly #entries = new Map<ByteString, Entry>();
+  /** The rules in the order of their lines, by the lower-case address that they apply to. */
+  readonly #rules = new Map<ByteString, Rule[]>();
 
   /** Whether it maps nothing. */
   get empty(): boolean {
-    return this.#entries.size === 0;
+    return this.#rules.size === 0;
   }
 
   /** Adds the lines of a mailmap file; later lines win. */
   add(text: ByteString): void {
-    for (const line of text.split("\n")) {
-      if (line.startsWith("#")) continue;
-      const first = parsePerson(line);
-      if (first === undefined || first.email === "") continue;
-      const second = parsePerson(first.rest);
-      const name = first.name === "" ? undefined : first.name;
-      const oldEmail = (second ?? first).email.toLowerCase();
-      const proper: Proper = { name, email: second === undefined ? undefined : first.email };
-      const oldName = second === undefined || second.name === "" ? undefined : second.name;
-      let entry = this.#entries.get(oldEmail);
-      if (entry === undefined) {
-        this.#entries.set(oldEmail, entry = { any: undefined, byName: new Map() });
-      }
-      if (oldName === undefined) {
-        entry.any = {
-          name: proper.name ?? entry.any?.name,
-          email: proper.email ?? entry.any?.email,
-        };
-      } else entry.byName.set(oldName.toLowerCase(), proper);
+    for (const { groups } of text.matchAll(RULE)) {
+      const { name = "", email = "", alias = "", address = "" } = groups!;
+      const rule = { alias: trimSpace(alias).toLowerCase(), name: trimSpace(name), email };
+      getOrInsert(this.#rules, address.toLowerCase(), () => []).push(rule);
     }
   }
 
   /** The proper name and address. */
   lookup(name: ByteString, email: ByteString): { name: ByteString; email: ByteString } {
-    const entry = this.#entries.get(email.toLowerCase());
-    const found = entry?.byName.get(name.toLowerCase()) ?? entry?.any;
-    return { name: found?.name ?? name, email: found?.email ?? email };
+    const rules = this.#rules.get(email.toLowerCase()) ?? [];
+    const exact = rules.findLast(({ alias }) => alias !== "" && alias === name.toLowerCase());
+    const applicable = exact === undefined ? rules.filter(({ alias }) => alias === "") : [exact];
+    return applicable.reduce(
+      (person, rule) => ({ name: rule.name || person.name, email: rule.email || person.email }),
+      { name, email },
+    );
   }
 
   /** Maps the name and address of an identity line, and leaves the rest. */
@@ -99,24 +76,26 @@ export class Mailmap {
   }
 }
 
-/** Reads `.mailmap`, `mailmap.blob` and `mailmap.file` of a repository. */
+function blobText(repository: Repository, name: ByteString): ByteString | undefined {
+  const id = resolveRevision(repository, name);
+  const object = id === undefined ? undefined : repository.objects.read(id);
+  return object?.type === "blob" ? toByteString(object.data) : undefined;
+}
+
+/** Reads `.mailmap`, `mailmap.blob` and `mailmap.file` as one text, in rising precedence. */
 export function readMailmap(repository: Repository): Mailmap {
-  const map = new Mailmap();
-  const { config } = repository;
-  if (!repository.bare) {
-    const text = readTextIfAny(repository.worktreePath(".mailmap"));
-    if (text !== undefined) map.add(text);
-  }
-  const blob = config.get("mailmap.blob") ?? (repository.bare ? "HEAD:.mailmap" : undefined);
-  if (blob !== undefined) {
-    const id = resolveRevision(repository, blob);
-    const object = id === undefined ? undefined : repository.objects.read(id);
-    if (object?.type === "blob") map.add(toByteString(object.data));
-  }
+  const { config, bare, environment } = repository;
   const file = config.get("mailmap.file");
-  if (file !== undefined) {
-    const text = readTextIfAny(expandHome(file, repository.environment.get("HOME")));
-    if (text !== undefined) map.add(text);
-  }
-  return map;
+  const blob = config.get("mailmap.blob");
+  const texts = [
+    bare
+      ? blob === undefined && blobText(repository, "HEAD:.mailmap")
+      : readTextIfAny(repository.worktreePath(".mailmap")),
+    blob && blobText(repository, blob),
+    file && readTextIfAny(expandHome(file, environment.get("HOME"))),
+  ];
+
+  const mailmap = new Mailmap();
+  mailmap.add(texts.filter(Boolean).join("\n"));
+  return mailmap;
 }

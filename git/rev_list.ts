@@ -355,6 +355,8 @@ export interface ObjectWalkOptions {
   pathspec?: Pathspec | undefined;
   /** Skip objects: `blob:none`, `blob:limit=n`, `tree:n`. */
   filter?: ObjectFilter | undefined;
+  /** Take only so many commits, and the objects of those. No limit by default. */
+  maxCommits?: number | undefined;
   /** Further options of the commit walk. */
   commits?: Partial<RevListOptions>;
   /** Stops the walk. */
@@ -414,6 +416,81 @@ export function parseFilter(spec: ByteString): ObjectFilter | undefined {
   return undefined;
 }
 
+const MAX_TAG_DEPTH = 1000;
+
+/** Lists named objects, each tag followed by what it points to. A missing one has no type. */
+function withTargets(
+  store: ObjectStore,
+  named: ObjectWalkOptions["include"],
+): { id: ObjectId; path: ByteString; type: ObjectType | undefined }[] {
+  return named.flatMap(({ id, name = "" }) => {
+    const chain = [{ id, path: name, type: store.describe(id)?.type }];
+    for (const link of chain) {
+      if (link.type !== "tag" || chain.length > MAX_TAG_DEPTH) break;
+      const { tag, object } = readTag(store, link.id);
+      link.path = tag;
+      chain.push({ id: object, path: "", type: store.describe(object)?.type });
+    }
+    return chain;
+  });
+}
+
+/** An object at which a walk enters the graph. A hidden one is left out with all below it. */
+interface Root extends WalkedObject {
+  readonly isHidden?: boolean;
+}
+
+/** Lists the roots of a walk without reading a tree. Hidden ones come before all that they hide. */
+function* rootsOf(store: ObjectStore, options: ObjectWalkOptions): Generator<Root> {
+  const wanted = withTargets(store, options.include);
+  const unwanted = withTargets(store, (options.exclude ?? []).map((id) => ({ id })));
+  const [include = [], exclude = []] = [wanted, unwanted].map((side) =>
+    side.filter(({ type }) => type === "commit").map(({ id }) => id)
+  );
+  const { signal, filter, maxCommits = Infinity } = options;
+
+  // A filter for another type spares the commits that were named.
+  const spared = (filter?.only ?? "commit") === "commit" ? undefined : new Set(include);
+  const commits: ObjectId[] = [];
+  const trees: ObjectId[] = [];
+  for (
+    const { id } of walkCommits(store, {
+      include,
+      exclude,
+      ...options.commits,
+      ...signal && { signal },
+    })
+  ) {
+    commits.push(id);
+    if (commits.length > maxCommits) {
+      // The rest of a range is needed only to find its edge.
+      if (exclude.length === 0) break;
+      continue;
+    }
+
+    trees.push(commitLinks(store, id).tree);
+    if (spared?.has(id) ?? true) yield { id, path: "", type: "commit" };
+  }
+
+  const outside = exclude.length === 0 ? [] : [...exclude, ...parentsOutside(store, commits)];
+  for (const id of outside) {
+    yield { id: commitLinks(store, id).tree, path: "", type: "tree", isHidden: true };
+  }
+  for (const { id, path, type = "blob" } of unwanted) yield { id, path, type, isHidden: true };
+
+  for (const { id, path, type } of wanted) {
+    if (type !== undefined && type !== "commit") yield { id, path, type };
+  }
+  for (const id of trees) yield { id, path: "", type: "tree" };
+}
+
+/** The stored parents of some commits that are not among those commits. */
+function parentsOutside(store: ObjectStore, commits: readonly ObjectId[]): ObjectId[] {
+  const parents = new Set(commits.flatMap((id) => commitLinks(store, id).parents));
+  for (const id of commits) parents.delete(id);
+  return [...parents].filter((id) => store.has(id));
+}
+
 /**
  * A cursor over commits and then every tree and blob they reach. Ids and paths stay bytes until they
  * are asked for. {@linkcode walkObjects} is the same as an iterator.
@@ -426,14 +503,11 @@ export class ObjectWalk {
   /** The current object where it is not one of `trees`. */
   #id: ObjectId | undefined;
   #path: ByteString = "";
-  readonly #store: ObjectStore;
-  readonly #options: ObjectWalkOptions;
-  readonly #steps: Generator<void>;
+  readonly #only: string | undefined;
+  readonly #roots: Iterator<Root, undefined>;
 
   /** Looks at what is to be walked. */
   constructor(store: ObjectStore, options: ObjectWalkOptions) {
-    this.#store = store;
-    this.#options = options;
     const { filter, pathspec, signal } = options;
     this.trees = new TreeWalk(store, {
       pathspec: pathspec?.empty ? undefined : pathspec,
@@ -441,12 +515,18 @@ export class ObjectWalk {
       treeDepth: filter?.treeDepth,
       signal,
     });
-    this.#steps = this.#walk();
+    this.#only = filter?.only;
+    this.#roots = rootsOf(store, options);
   }
 
   /** Goes to the next object; false when there is none. */
   next(): boolean {
-    return this.#steps.next().done !== true;
+    while (this.#advance()) {
+      if (this.#only === undefined || this.type === this.#only || this.type === "commit") {
+        return true;
+      }
+    }
+    return false;
   }
 
   /** Whether the current object is a tree or blob found below another; else it was asked for, or a commit. */
@@ -464,99 +544,35 @@ export class ObjectWalk {
     return this.#id === undefined ? this.trees.pathText() : this.#path;
   }
 
-  *#walk(): Generator<void> {
-    const store = this.#store;
-    const options = this.#options;
-    const { trees } = this;
-    const only = options.filter?.only;
-    const commits: ObjectId[] = [];
-    const pending: { id: ObjectId; name: ByteString; type: "tag" | "tree" | "blob" }[] = [];
-    for (const { id: start, name } of options.include) {
-      let id = start;
-      let path = name ?? "";
-      for (let depth = 0; depth < 1000; depth++) {
-        const type = store.describe(id)?.type;
-        if (type === "tag") {
-          const tag = readTag(store, id);
-          pending.push({ id, name: tag.tag, type: "tag" });
-          id = tag.object;
-          path = "";
-          continue;
-        }
-        if (type === "commit") commits.push(id);
-        else if (type !== undefined) pending.push({ id, name: path, type });
-        break;
-      }
+  /** Goes on below the current root, or else to the next root that is new. */
+  #advance(): boolean {
+    while (!this.trees.next()) {
+      const root = this.#roots.next().value;
+      if (root === undefined) return false;
+      if (root.isHidden) this.#hide(root);
+      else if (this.#enter(root)) return true;
     }
-    const excluded: ObjectId[] = [];
-    for (let id of options.exclude ?? []) {
-      for (let depth = 0; depth < 1000; depth++) {
-        const type = store.describe(id)?.type;
-        if (type === "tag") {
-          trees.skip(id);
-          id = readTag(store, id).object;
-          continue;
-        }
-        if (type === "commit") excluded.push(id);
-        else if (type === "tree") trees.skipTree(id);
-        else trees.skip(id);
-        break;
-      }
-    }
-    // A filter for another type spares the commits that were named.
-    const named = only === undefined || only === "commit" ? undefined : new Set(commits);
-    const walked: ObjectId[] = [];
-    this.#path = "";
-    this.type = "commit";
-    for (
-      const { id } of walkCommits(store, {
-        include: commits,
-        exclude: excluded,
-        ...options.commits,
-        ...(options.signal === undefined ? {} : { signal: options.signal }),
-      })
-    ) {
-      walked.push(id);
-      if (named !== undefined && !named.has(id)) continue;
-      this.#id = id;
-      yield;
-    }
-    if (excluded.length > 0) {
-      // Trees at the edge are known to the other side.
-      for (const id of excluded) trees.skipTree(commitLinks(store, id).tree);
-      const shown = new Set(walked);
-      for (const id of walked) {
-        for (const parent of commitLinks(store, id).parents) {
-          if (!shown.has(parent) && store.has(parent)) {
-            trees.skipTree(commitLinks(store, parent).tree);
-          }
-        }
-      }
-    }
-    const wanted = (): boolean => {
-      this.type = trees.isTree ? "tree" : "blob";
-      return only === undefined || only === this.type;
-    };
-    for (const { id, name, type } of pending) {
-      if (trees.known(id)) continue;
-      if (type === "tree") {
-        this.#id = undefined;
-        if (trees.start(id, name) && wanted()) yield;
-        while (trees.next()) if (wanted()) yield;
-      } else {
-        trees.done(id);
-        if (only !== undefined && only !== type) continue;
-        this.#id = id;
-        this.#path = name;
-        this.type = type;
-        yield;
-      }
-    }
-    this.#id = undefined;
-    for (const id of walked) {
-      if (trees.start(commitLinks(store, id).tree, "") && wanted()) yield;
-      while (trees.next()) if (wanted()) yield;
-    }
+
+    this.type = this.trees.isTree ? "tree" : "blob";
+    return true;
+  }
+
+  #hide({ id, type }: Root): void {
+    if (type === "tree") this.trees.skipTree(id);
+    else this.trees.skip(id);
+  }
+
+  /** Makes a root the current object, and returns whether it is new. */
+  #enter({ id, path, type }: Root): boolean {
+    this.type = type;
+    this.#path = path;
+    this.#id = type === "tree" ? undefined : id;
+    if (type === "commit") return true;
+    if (type === "tree") return this.trees.start(id, path);
+
+    const isNew = !this.trees.known(id);
+    this.trees.done(id);
+    return isNew;
   }
 }
 

@@ -6,14 +6,15 @@
 import type { ByteString } from "./_bytes.ts";
 import { findEntry } from "./_tree_walk.ts";
 import { approximateDate, currentTime, formatDate } from "./date.ts";
-import { GitError } from "./errors.ts";
+import { GitError, unlessFailing } from "./errors.ts";
 import type { ObjectId, ObjectType } from "./objects/hash_algorithm.ts";
 import { type ObjectStore, peelTo, readCommit, readTyped } from "./objects/object_store.ts";
-import { parseSignature } from "./objects/objects.ts";
+import { isObjectType, parseSignature } from "./objects/objects.ts";
 import { PosixRegex } from "./posix_regex.ts";
 import { expandRule, isRefName, REF_RULES } from "./refs/ref_name.ts";
 import { mapRef, parseRefspec } from "./refspec.ts";
 import type { Repository } from "./repository.ts";
+import { walkCommits } from "./rev_list.ts";
 
 /** A name that could be a prefix of several objects. */
 export class AmbiguousIdError extends GitError {
@@ -96,17 +97,17 @@ export function mapRefspec(spec: ByteString, name: ByteString): ByteString | und
   return mapRef(parseRefspec(spec, "push"), name);
 }
 
+/** Applies the first refspec that matches. */
+function mapByAny(specs: readonly ByteString[], name: ByteString): ByteString | undefined {
+  return specs.map((spec) => mapRefspec(spec, name)).find((mapped) => mapped !== undefined);
+}
+
 /** The ref that tracks what a branch merges from. */
-export function trackingRef(repository: Repository, branch: ByteString): ByteString | undefined {
-  const remote = repository.config.get(`branch.${branch}.remote`);
-  const merge = repository.config.get(`branch.${branch}.merge`);
+export function trackingRef({ config }: Repository, branch: ByteString): ByteString | undefined {
+  const remote = config.get(`branch.${branch}.remote`);
+  const merge = config.get(`branch.${branch}.merge`);
   if (remote === undefined || merge === undefined) return undefined;
-  if (remote === ".") return merge;
-  for (const spec of repository.config.all(`remote.${remote}.fetch`)) {
-    const mapped = mapRefspec(spec, merge);
-    if (mapped !== undefined) return mapped;
-  }
-  return undefined;
+  return remote === "." ? merge : mapByAny(config.all(`remote.${remote}.fetch`), merge);
 }
 
 /** The remote that a branch is pushed to. */
@@ -121,30 +122,22 @@ export function pushRemote(repository: Repository, branch: ByteString | undefine
 export function pushTarget(repository: Repository, branch: ByteString): ByteString | undefined {
   const { config } = repository;
   const remote = pushRemote(repository, branch);
-  const track = (name: ByteString): ByteString | undefined => {
-    for (const spec of config.all(`remote.${remote}.fetch`)) {
-      const mapped = mapRefspec(spec, name);
-      if (mapped !== undefined) return mapped;
-    }
-    return undefined;
-  };
-  for (const spec of config.all(`remote.${remote}.push`)) {
-    const mapped = mapRefspec(
-      spec.includes(":") ? spec : `${spec}:${spec}`,
-      `refs/heads/${branch}`,
-    );
-    if (mapped !== undefined) return track(mapped);
-  }
-  const mode = config.get("push.default") ?? "simple";
-  if (mode === "nothing") return undefined;
-  if (mode === "upstream" || mode === "tracking") return trackingRef(repository, branch);
-  if (mode === "simple") {
-    const upstream = trackingRef(repository, branch);
-    const current = track(`refs/heads/${branch}`);
-    if (config.get(`branch.${branch}.remote`) !== remote) return current;
-    return upstream !== undefined && upstream === current ? current : undefined;
-  }
-  return track(`refs/heads/${branch}`);
+  const ref = `refs/heads/${branch}`;
+  const specs = config.all(`remote.${remote}.push`).map((spec) =>
+    spec.includes(":") ? spec : `${spec}:${spec}`
+  );
+  const destination = mapByAny(specs, ref);
+  const mode = destination === undefined ? config.get("push.default") ?? "simple" : "current";
+
+  // A mode goes by the name, by the upstream, by both or by neither. There must be one answer.
+  const usesName = !["nothing", "tracking", "upstream"].includes(mode);
+  const usesUpstream = ["tracking", "upstream"].includes(mode) ||
+    (mode === "simple" && config.get(`branch.${branch}.remote`) === remote);
+  const answers = new Set([
+    ...usesName ? [mapByAny(config.all(`remote.${remote}.fetch`), destination ?? ref)] : [],
+    ...usesUpstream ? [trackingRef(repository, branch)] : [],
+  ]);
+  return answers.size === 1 ? [...answers][0] : undefined;
 }
 
 const KIND_OF: Record<string, ObjectType[]> = {
@@ -181,149 +174,246 @@ function byPrefix(
   return found[0];
 }
 
-function reflogAt(
-  repository: Repository,
-  base: ByteString,
-  spec: ByteString,
-  warn: ((message: ByteString) => void) | undefined,
-): ObjectId | undefined {
-  const refs = base === ""
-    ? [{ name: repository.headBranch() ?? "HEAD", id: repository.head() ?? "" }]
-    : expandRef(repository, base);
-  let chosen = refs.find((ref) => repository.refs.hasLog(ref.name));
-  chosen ??= refs.map((ref) => ({
-    name: repository.refs.resolve(ref.name)?.target ?? ref.name,
-    id: ref.id,
-  })).find((ref) => repository.refs.hasLog(ref.name));
-  if (chosen === undefined) {
-    if (refs.length === 0) return undefined;
-    throw new GitError(
-      "not_found",
-      `The reflog of '${base === "" ? refs[0]!.name.replace(/^refs\/heads\//, "") : base}' ` +
-        "is empty",
-    );
-  }
-  const log = repository.refs.readLog(chosen.name) ?? [];
-  if (/^\d+$/.test(spec) && spec.length < 9) {
-    const n = Number(spec);
-    if (n === 0 && log.length === 0) return chosen.id;
-    if (n < log.length) return log[log.length - 1 - n]!.newId;
-    if (n === log.length && log.length > 0 && !/^0+$/.test(log[0]!.oldId)) return log[0]!.oldId;
-    throw new GitError(
-      "not_found",
-      `The reflog of '${base === "" ? chosen.name.replace(/^refs\/heads\//, "") : base}' ` +
-        `ends after ${log.length} entries`,
-    );
-  }
-  const time = approximateDate(spec, currentTime(repository.environment));
-  const dateOf = (who: ByteString): ByteString => {
-    const { time, zone } = parseSignature(who);
-    return formatDate(time, zone, { type: "rfc" });
-  };
-  for (let i = log.length - 1; i >= 0; i--) {
-    const entry = log[i]!;
-    const at = parseSignature(entry.who).time;
-    if (at > time) continue;
-    const next = log[i + 1];
-    if (next !== undefined && next.oldId !== entry.newId && !/^0+$/.test(next.oldId)) {
-      warn?.(`The reflog of ${chosen.name} lacks entries after ${dateOf(entry.who)}`);
-    } else if (next === undefined && at !== time && entry.newId !== chosen.id) {
-      warn?.(
-        `The reflog of ${chosen.name} stops at ${dateOf(entry.who)}, before the ref's last ` +
-          "change",
-      );
-      return chosen.id;
-    }
-    return entry.newId;
-  }
-  if (log.length === 0) return chosen.id;
-  warn?.(
-    `The reflog of '${base === "" ? chosen.name : base}' begins at ${dateOf(log[0]!.who)}, ` +
-      "so its oldest entry is used",
-  );
-  return /^0+$/.test(log[0]!.oldId) ? log[0]!.newId : log[0]!.oldId;
+/** A value that a ref has had. */
+interface Period {
+  readonly id: ObjectId;
+  /** When it began, in seconds. */
+  readonly since: number;
+  /** Why it may be the wrong answer for a date. */
+  readonly doubt?: ByteString | undefined;
+  /** Whether it is a guess for a time that the log does not cover. `@{n}` does not count it. */
+  readonly isGuess?: boolean;
 }
 
-function basic(
+/** Divides all time among the values of a ref, newest first. */
+function timelineOf({ refs, algorithm }: Repository, name: ByteString): Period[] {
+  const log = refs.readLog(name) ?? [];
+  const present = refs.id(name);
+  if (log.length === 0) return present === undefined ? [] : [{ id: present, since: -Infinity }];
+
+  return log.flatMap(({ oldId, newId, who }, at) => {
+    const { time, zone } = parseSignature(who);
+    const date = () => formatDate(time, zone, { type: "rfc" });
+    const finalId = log[at + 1]?.oldId ?? present ?? newId;
+    const isComplete = finalId === newId || finalId === algorithm.zero;
+    const doubt = isComplete ? undefined : `lacks entries after ${date()}`;
+
+    const periods: Period[] = at === log.length - 1 && !isComplete
+      ? [{ id: newId, since: time }, { id: finalId, since: time + 1, doubt, isGuess: true }]
+      : [{ id: newId, since: time, doubt }];
+    if (at > 0) return periods;
+
+    const isGuess = oldId === algorithm.zero;
+    const tooEarly = `begins at ${date()}, so its oldest entry is used`;
+    return [
+      { id: isGuess ? newId : oldId, since: -Infinity, doubt: tooEarly, isGuess },
+      ...periods,
+    ];
+  }).reverse();
+}
+
+/** Resolves `name@{position}`, where the position is a count or a date. */
+function formerValue(
   repository: Repository,
   name: ByteString,
-  options: RevisionOptions,
+  position: ByteString,
+  { warn }: RevisionOptions,
 ): ObjectId | undefined {
-  const hex = repository.algorithm.hexSize;
-  if (name.length === hex && /^[0-9a-fA-F]+$/.test(name)) return name.toLowerCase();
-  if (name === "@") return repository.head();
-  const at = /^(.*)@\{([^{}]*)\}$/s.exec(name);
-  if (at !== null && name !== "@{") {
-    const [, base, spec] = at as unknown as [string, string, string];
-    const previous = /^-(\d+)$/.exec(spec);
-    if (previous !== null && base === "") {
-      const branch = previousBranch(repository, Number(previous[1]));
-      return branch === undefined ? undefined : basic(repository, branch, options);
-    }
-    if (/^(u|upstream|push)$/i.test(spec)) {
-      const full = interpretBranchName(repository, base === "" ? "HEAD" : base);
-      const branch = full === "HEAD" ? currentBranch(repository) : full;
-      if (branch === undefined) throw new GitError("invalid", "HEAD is detached; name a branch");
-      if (
-        base !== "" && full !== "HEAD" && repository.refs.id(`refs/heads/${branch}`) === undefined
-      ) {
-        throw new GitError("invalid", `There is no branch '${branch}'`);
-      }
-      const ref = spec.toLowerCase() === "push"
-        ? pushTarget(repository, branch)
-        : trackingRef(repository, branch);
-      if (ref === undefined) {
-        if (
-          spec.toLowerCase() !== "push" &&
-          repository.config.get(`branch.${branch}.merge`) !== undefined
-        ) {
-          throw new GitError(
-            "invalid",
-            "No fetch refspec stores the upstream " +
-              `'${repository.config.get(`branch.${branch}.merge`)}' locally`,
-          );
-        }
-        throw new GitError("invalid", `The branch '${branch}' has no upstream`);
-      }
-      return repository.refs.id(ref);
-    }
-    const inner = base === "" ? "" : interpretBranchName(repository, base === "@" ? "HEAD" : base);
-    const id = reflogAt(repository, inner, spec, options.warn);
-    if (id !== undefined) return id;
+  const { refs } = repository;
+  const meanings = name === ""
+    ? [repository.headBranch() ?? "HEAD"]
+    : expandRef(repository, name).map((ref) => ref.name);
+  if (meanings.length === 0) return undefined;
+
+  const targets = meanings.map((ref) => refs.resolve(ref)?.target ?? ref);
+  const logged = [...meanings, ...targets].find((ref) => refs.hasLog(ref));
+  const timeline = logged === undefined ? [] : timelineOf(repository, logged);
+  const recorded = timeline.filter(({ isGuess }) => !isGuess);
+
+  const time = /^\d{1,8}$/.test(position)
+    ? undefined
+    : approximateDate(position, currentTime(repository.environment));
+  const period = time === undefined
+    ? recorded[Number(position)]
+    : timeline.find(({ since }) => since <= time);
+
+  const title = `The reflog of '${name || currentBranch(repository) || "HEAD"}'`;
+  if (period === undefined) {
+    const count = recorded.filter(({ since }) => since > -Infinity).length;
+    throw new GitError(
+      "not_found",
+      `${title} ${count === 0 ? "is empty" : `ends after ${count} entries`}`,
+    );
   }
-  const refs = expandRef(repository, name);
-  if (refs.length > 0) {
-    if (
-      refs.length > 1 && options.warn !== undefined &&
-      repository.config.bool("core.warnambiguousrefs", true)
-    ) {
-      options.warn(`Several refs are named '${name}'`);
-    }
-    return refs[0]!.id;
-  }
-  if (/^[0-9a-fA-F]+$/.test(name) && name.length >= 4 && name.length < hex) {
-    return byPrefix(repository, name, options.prefer);
-  }
-  const described = /-g([0-9a-fA-F]{4,})$/.exec(name);
-  if (described !== null) return byPrefix(repository, described[1]!, "commit");
-  return undefined;
+  if (time !== undefined && period.doubt !== undefined) warn?.(`${title} ${period.doubt}`);
+  return period.id;
 }
 
-/** Splits off the last `^…` or `~…` suffix. */
-function splitSuffix(name: ByteString): { base: ByteString; suffix: ByteString } | undefined {
-  if (name.endsWith("}")) {
-    let depth = 0;
-    for (let i = name.length - 1; i > 0; i--) {
-      if (name[i] === "}") depth++;
-      else if (name[i] === "{" && --depth === 0) {
-        if (name[i - 1] === "^") return { base: name.slice(0, i - 1), suffix: name.slice(i - 1) };
-        return undefined;
-      }
-    }
-    return undefined;
+/** Says why a branch has no `@{push}` or `@{upstream}`. */
+function whyUntracked(
+  { config, refs }: Repository,
+  branch: ByteString | undefined,
+  isPush: boolean,
+): ByteString {
+  if (branch === undefined) return "HEAD is detached; name a branch";
+  if (refs.id(`refs/heads/${branch}`) === undefined) return `There is no branch '${branch}'`;
+  if (isPush) return `No local ref tracks where '${branch}' is pushed to`;
+
+  const merge = config.get(`branch.${branch}.merge`);
+  return merge === undefined
+    ? `The branch '${branch}' has no upstream`
+    : `No fetch refspec stores the upstream '${merge}' locally`;
+}
+
+/** Applies `@{-n}`, `@{upstream}` or `@{push}`, each of which leads from one name to another. */
+function redirect(repository: Repository, name: ByteString, word: string): ByteString | undefined {
+  if (word.startsWith("-")) {
+    return name === "" ? previousBranch(repository, -Number(word)) : undefined;
   }
-  const match = /([\^~])(\d*)$/.exec(name);
-  return match === null ? undefined : { base: name.slice(0, match.index), suffix: match[0] };
+
+  const isPush = word.toLowerCase() === "push";
+  const branch = name === "" || name === "HEAD"
+    ? currentBranch(repository)
+    : name.replace(/^refs\/heads\//, "");
+  const ref = branch && (isPush ? pushTarget : trackingRef)(repository, branch);
+  if (!ref) throw new GitError("invalid", whyUntracked(repository, branch, isPush));
+  return ref;
+}
+
+/** Hexadecimal digits, alone or at the end of what `git describe` prints. */
+const DIGITS = /(?:^|(?<described>-g))(?<digits>[0-9a-fA-F]{4,})$/;
+
+/** Resolves a name without operators. A ref hides an abbreviated ID, but not a whole one. */
+function objectNamed(
+  repository: Repository,
+  name: ByteString,
+  { prefer, warn }: RevisionOptions,
+): ObjectId | undefined {
+  const { digits, described } = DIGITS.exec(name)?.groups ?? {};
+  const missingDigits = repository.algorithm.hexSize - (digits?.length ?? 0);
+  if (digits === name && missingDigits === 0) return name.toLowerCase();
+
+  const [ref, rival] = expandRef(repository, name);
+  if (rival !== undefined && repository.config.bool("core.warnambiguousrefs", true)) {
+    warn?.(`Several refs are named '${name}'`);
+  }
+  if (ref !== undefined || digits === undefined || missingDigits < 0) return ref?.id;
+  return byPrefix(repository, digits, described ? "commit" : prefer);
+}
+
+/** A step from one object to another. */
+interface Operator {
+  /** The kind of object that it expects, which settles an ambiguous prefix before it. */
+  readonly expects: RevisionOptions["prefer"];
+  apply(repository: Repository, id: ObjectId): ObjectId | undefined;
+}
+
+/** A revision, taken apart from left to right. */
+interface Expression {
+  readonly name: ByteString;
+  readonly redirections: readonly string[];
+  /** The place in the reflog. */
+  readonly position: ByteString | undefined;
+  readonly operators: readonly Operator[];
+}
+
+const OPERAND =
+  /^(?<name>[^~^:]*?)(?=@\{|[~^:]|$)(?<redirections>(?:@\{(?:-\d+|u|upstream|push)\})*)(?:@\{(?<position>[^{}]*)\})?/i;
+const OPERATOR =
+  /:(?<path>.*)|\^\{(?<braced>(?:[^{}]|\{[^{}]*\})*)\}|(?<sign>[~^])(?<count>\d*)/gsy;
+/** The forms without an operand. */
+const COLON_FORM = /^:(?:\/(?<search>.*)|(?:(?<stage>[0-3]):)?(?<path>.*))$/s;
+
+function peeling(type: ObjectType | "any"): Operator {
+  const kinds = {
+    any: undefined,
+    blob: "blob",
+    commit: "committish",
+    tag: "tag",
+    tree: "treeish",
+  } as const;
+  return { expects: kinds[type], apply: ({ objects }, id) => peelTo(objects, id, type) };
+}
+
+/** An operator that takes what an object peels to. */
+function operatorOn(type: ObjectType, apply: Operator["apply"]): Operator {
+  return {
+    expects: peeling(type).expects,
+    apply(repository, id) {
+      const peeled = peelTo(repository.objects, id, type);
+      return peeled && apply(repository, peeled);
+    },
+  };
+}
+
+/** Goes to the parent with a number, some times over. */
+function ancestry(parent: number, generations: number): Operator {
+  return operatorOn("commit", ({ objects }, start) => {
+    let id: ObjectId | undefined = start;
+    for (let left = generations; left > 0 && id !== undefined; left--) {
+      id = readCommit(objects, id).parents[parent - 1];
+    }
+    return id;
+  });
+}
+
+function compileOperator({ groups }: RegExpMatchArray, prefix: ByteString): Operator | undefined {
+  const { path, braced, sign, count } = groups!;
+  if (path !== undefined) {
+    return operatorOn(
+      "tree",
+      (repository, id) => findInTree(repository, id, relativeTo(path, prefix))?.id,
+    );
+  }
+  if (braced === undefined) {
+    const number = Number(count || 1);
+    return sign === "^" && number > 0 ? ancestry(number, 1) : ancestry(1, number);
+  }
+
+  if (braced.startsWith("/")) {
+    return operatorOn("commit", ({ objects }, id) => newestMatch(objects, [id], braced.slice(1)));
+  }
+  if (braced === "object") {
+    return { expects: undefined, apply: ({ objects }, id) => objects.has(id) ? id : undefined };
+  }
+  return braced === "" || isObjectType(braced) ? peeling(braced || "any") : undefined;
+}
+
+/** Parses a revision without a look at the repository. */
+function parseExpression(text: ByteString, prefix: ByteString): Expression | undefined {
+  const operand = OPERAND.exec(text)!;
+  const tail = text.slice(operand[0].length);
+  const tokens = [...tail.matchAll(OPERATOR)];
+  const operators = tokens.map((token) => compileOperator(token, prefix));
+  const isWhole = operand[0] !== "" && tokens.map(([token]) => token).join("") === tail;
+  if (!isWhole || !operators.every((operator) => operator !== undefined)) return undefined;
+
+  const { name = "", redirections = "", position } = operand.groups!;
+  return {
+    name: name === "@" ? "HEAD" : name,
+    redirections: redirections.match(/[-\w]+/g) ?? [],
+    position,
+    operators,
+  };
+}
+
+function evaluate(
+  repository: Repository,
+  expression: Expression,
+  options: RevisionOptions,
+): ObjectId | undefined {
+  const { redirections, position, operators } = expression;
+  let name: ByteString | undefined = expression.name;
+  for (const word of redirections) {
+    name = redirect(repository, name, word);
+    if (name === undefined) return undefined;
+  }
+
+  const prefer = operators.find(({ expects }) => expects !== undefined)?.expects;
+  const start = position === undefined
+    ? objectNamed(repository, name, prefer === undefined ? options : { ...options, prefer })
+    : formerValue(repository, name, position, options);
+  return operators.reduce((id, { apply }) => id && apply(repository, id), start);
 }
 
 /**
@@ -338,83 +428,22 @@ export function resolveRevision(
   name: ByteString,
   options: RevisionOptions = {},
 ): ObjectId | undefined {
-  const { objects } = repository;
-  if (name.startsWith(":/")) return searchMessage(repository, name.slice(2), undefined);
-  if (name.startsWith(":")) {
-    const match = /^:(?:([0-3]):)?(.*)$/s.exec(name)!;
-    const path = relativeTo(match[2]!, options.prefix ?? "");
-    return repository.readIndex().get(path, Number(match[1] ?? 0))?.id;
+  const { prefix = "" } = options;
+  const expression = parseExpression(name, prefix);
+  if (expression !== undefined) return evaluate(repository, expression, options);
+
+  const { search, stage = 0, path } = COLON_FORM.exec(name)?.groups ?? {};
+  if (path !== undefined) {
+    return repository.readIndex().get(relativeTo(path, prefix), Number(stage))?.id;
   }
-  const direct = name.includes(":") ? undefined : unsuffixed(repository, name, options);
-  if (direct !== undefined) return direct;
-  // `rev:path`; colons inside braces belong to `^{/text}` and `@{date}`.
-  let depth = 0;
-  for (let i = 0; i < name.length; i++) {
-    const c = name[i];
-    if (c === "{") depth++;
-    else if (c === "}") depth--;
-    else if (c === ":" && depth === 0) {
-      const root = resolveRevision(repository, name.slice(0, i), { ...options, prefer: "treeish" });
-      if (root === undefined) return undefined;
-      const tree = peelTo(objects, root, "tree");
-      if (tree === undefined) return undefined;
-      return findInTree(repository, tree, relativeTo(name.slice(i + 1), options.prefix ?? ""))?.id;
-    }
-  }
-  return unsuffixed(repository, name, options);
+  return search === undefined
+    ? undefined
+    : newestMatch(repository.objects, allTips(repository), search);
 }
 
-function unsuffixed(
-  repository: Repository,
-  name: ByteString,
-  options: RevisionOptions,
-): ObjectId | undefined {
-  const { objects } = repository;
-  const split = splitSuffix(name);
-  if (split !== undefined && split.base !== "") {
-    const { suffix } = split;
-    const curly = suffix.startsWith("^{") ? suffix.slice(2, -1) : undefined;
-    const prefer = curly === undefined || curly === "commit" || curly.startsWith("/")
-      ? "committish"
-      : curly === "tree"
-      ? "treeish"
-      : curly === "blob" || curly === "tag"
-      ? curly
-      : undefined;
-    const base = resolveRevision(repository, split.base, {
-      ...options,
-      ...(prefer === undefined ? {} : { prefer }),
-    });
-    if (base === undefined) return undefined;
-    if (curly !== undefined) {
-      if (curly === "") return peelTo(objects, base, "any");
-      if (curly === "object") return objects.has(base) ? base : undefined;
-      if (curly.startsWith("/")) {
-        const commit = peelTo(objects, base, "commit");
-        return commit === undefined
-          ? undefined
-          : curly === "/"
-          ? commit
-          : searchMessage(repository, curly.slice(1), commit);
-      }
-      if (curly === "commit" || curly === "tree" || curly === "blob" || curly === "tag") {
-        return peelTo(objects, base, curly);
-      }
-      return undefined;
-    }
-    let commit = peelTo(objects, base, "commit");
-    if (commit === undefined) return undefined;
-    const n = suffix.length === 1 ? 1 : Number(suffix.slice(1));
-    if (suffix[0] === "^") {
-      if (n === 0) return commit;
-      return readCommit(objects, commit).parents[n - 1];
-    }
-    for (let i = 0; i < n && commit !== undefined; i++) {
-      commit = readCommit(objects, commit).parents[0];
-    }
-    return commit;
-  }
-  return basic(repository, name, options);
+function allTips(repository: Repository): ObjectId[] {
+  const ids = [repository.head(), ...repository.refs.list().map(({ id }) => id)];
+  return ids.flatMap((id) => (id && peelTo(repository.objects, id, "commit")) ?? []);
 }
 
 /** Resolves `./x` and `../x` against a prefix; other paths are from the top. */
@@ -454,45 +483,22 @@ export function findInTree(
   return at;
 }
 
-function searchMessage(
-  repository: Repository,
-  text: ByteString,
-  from: ObjectId | undefined,
+/** `!-` negates a search, `!!` stands for `!`, and any other leading `!` is reserved. */
+const SEARCH = /^(?:(?<negation>!-)|!(?=!)|(?!!))(?<source>.*)$/s;
+
+/** Finds the first commit in the log of some tips whose message fits a search. */
+function newestMatch(
+  store: ObjectStore,
+  include: readonly ObjectId[],
+  search: ByteString,
 ): ObjectId | undefined {
-  let negate = false;
-  if (text.startsWith("!")) {
-    if (text.startsWith("!-")) {
-      negate = true;
-      text = text.slice(2);
-    } else if (text.startsWith("!!")) text = text.slice(1);
-    else return undefined;
-  }
-  let pattern: PosixRegex;
-  try {
-    pattern = new PosixRegex(text, { extended: true });
-  } catch {
-    return undefined;
-  }
-  const seen = new Set<ObjectId>();
-  const queue: { id: ObjectId; time: number }[] = [];
-  const push = (id: ObjectId): void => {
-    if (seen.has(id)) return;
-    seen.add(id);
-    queue.push({ id, time: parseSignature(readCommit(repository.objects, id).committer).time });
-    queue.sort((a, b) => b.time - a.time);
-  };
-  if (from !== undefined) push(from);
-  else {
-    for (const ref of [{ name: "HEAD", id: repository.head() }, ...repository.refs.list()]) {
-      const id = ref.id === undefined ? undefined : peelTo(repository.objects, ref.id, "commit");
-      if (id !== undefined) push(id);
-    }
-  }
-  while (queue.length > 0) {
-    const { id } = queue.shift()!;
-    const commit = readCommit(repository.objects, id);
-    if (pattern.test(commit.message) !== negate) return id;
-    for (const parent of commit.parents) push(parent);
+  const { negation, source } = SEARCH.exec(search)?.groups ?? {};
+  const pattern = source !== undefined &&
+    unlessFailing(() => new PosixRegex(source, { extended: true }));
+  if (!pattern) return undefined;
+
+  for (const { id } of walkCommits(store, { include })) {
+    if (pattern.test(readCommit(store, id).message) === (negation === undefined)) return id;
   }
   return undefined;
 }

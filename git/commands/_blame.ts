@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { type ByteString, decodeText } from "../_bytes.ts";
+import { type ByteString, decodeText, joinLines } from "../_bytes.ts";
 import { blame, type BlameEntry, type BlameResult } from "../blame.ts";
 import { currentTime, formatDate, localZone, parseDateMode } from "../date.ts";
 import type { Lines } from "../diff/lines.ts";
@@ -48,101 +48,74 @@ export function blameFile(
     copies: effort > 0 ? { effort, score: score("-C") || 40 } : undefined,
     content: worktree,
     stop,
-    ranges: (lines) => parseRanges(lines, ranges),
+    ranges: (lines) => selectLines(lines, ranges.map(parseRange)),
     firstParent: options.includes("--first-parent"),
     ignoreWhitespace: options.includes("-w"),
     rootIsNoBoundary: options.includes("--root") || cli.config.bool("blame.showroot", false),
   });
 }
 
-function parseRanges(lines: Lines, ranges: ByteString[]): [number, number][] {
-  if (ranges.length === 0) return lines.count === 0 ? [] : [[0, lines.count]];
-  const out: [number, number][] = [];
-  let anchor = 0;
-  const find = (text: string, from: number): number => {
-    const pattern = new PosixRegex(text, { multiline: true });
-    for (let i = from; i < lines.count; i++) {
-      if (pattern.test(lines.text(i).replace(/\n$/, ""))) return i;
-    }
-    throw new Exit(128, `fatal: Cannot find '${text}' of -L from line ${from + 1} on\n`);
+/** The value of `-L`, by the names of the groups in {@linkcode RANGE}. */
+type RangeSyntax = Readonly<Record<string, ByteString | undefined>>;
+
+const PATTERN = String.raw`(?:[^\\/]|\\.)*`;
+const START = String.raw`(?<first>\d+)|/(?<opening>${PATTERN})/`;
+const END = String.raw`(?<last>\d+)|(?<count>[+-]\d+)|/(?<closing>${PATTERN})/`;
+const RANGE = new RegExp(
+  String.raw`^(?<fromTop>\^(?=[/:]))?(?::(?<heading>.*)|(?:${START})?(?:,(?:${END})?)?)$`,
+  "s",
+);
+const HEADING = /^[A-Za-z_$]/;
+
+function parseRange(text: ByteString): RangeSyntax {
+  const range = RANGE.exec(text)?.groups;
+  if (range === undefined) throw new Exit(129, "usage: git blame [options] [REVISION] [--] FILE\n");
+  if ([range.first, range.last, range.count].map(Number).includes(0)) {
+    die(`Lines and counts of -L begin at 1, so '${text}' is not allowed`);
+  }
+  return range;
+}
+
+/** The numbers of the lines at the two ends of a range, in any order. Searches skip some lines. */
+function endsOf(range: RangeSyntax, texts: readonly ByteString[], skipped: number): number[] {
+  const { first = 1, last = Infinity, count, opening, closing, heading } = range;
+  const search = (source: ByteString, after: number) => {
+    const pattern = new PosixRegex(source, { multiline: true });
+    const fits = (text: ByteString) =>
+      (heading === undefined || HEADING.test(text)) && pattern.test(text);
+    return texts.findIndex((text, at) => at >= after && fits(text)) + 1 ||
+      die(`Cannot find '${source}' of -L from line ${after + 1} on`);
   };
+
+  const sought = heading ?? opening;
+  const start = sought === undefined ? Number(first) : search(sought, range.fromTop ? 0 : skipped);
+  if (count !== undefined) {
+    return [start, Math.max(1, start + Number(count) - Math.sign(Number(count)))];
+  }
+  if (closing !== undefined) return [start, search(closing, start)];
+
+  const next = heading === undefined
+    ? -1
+    : texts.findIndex((text, at) => at >= start && HEADING.test(text));
+  return [start, next < 0 ? Number(last) : next];
+}
+
+/** Ticks off the lines that any range covers, and returns each as a range of its own. */
+function selectLines(lines: Lines, ranges: readonly RangeSyntax[]): [number, number][] {
+  if (ranges.length === 0) return [[0, lines.count]];
+  const texts = Array.from({ length: lines.count }, (_, at) => lines.text(at).replace(/\n$/, ""));
+  const isChosen = texts.map(() => false);
+
+  let skipped = 0;
   for (const range of ranges) {
-    const match = /^(\/(?:[^\\/]|\\.)*\/|\^\/(?:[^\\/]|\\.)*\/|\d*)(?:,(.*))?$/s.exec(range);
-    if (match === null) {
-      if (range.startsWith(":") || range.startsWith("^:")) {
-        const pattern = new PosixRegex(range.replace(/^\^?:/, ""), { multiline: true });
-        let from = range.startsWith("^") ? 0 : anchor;
-        while (
-          from < lines.count &&
-          !(/^[A-Za-z_$]/.test(lines.text(from)) && pattern.test(lines.text(from)))
-        ) from++;
-        if (from >= lines.count) {
-          throw new Exit(
-            128,
-            `fatal: Cannot find '${range.replace(/^\^?:/, "")}' of -L from line ` +
-              `${anchor + 1} on\n`,
-          );
-        }
-        let to = from + 1;
-        while (to < lines.count && !/^[A-Za-z_$]/.test(lines.text(to))) to++;
-        out.push([from, to]);
-        anchor = to;
-        continue;
-      }
-      throw new Exit(129, "usage: git blame [options] [REVISION] [--] FILE\n");
+    const ends = endsOf(range, texts, skipped);
+    if (range.first !== undefined && ends.every((end) => end > lines.count)) {
+      die(`The range of -L begins after the file's last line, which is ${lines.count}`);
     }
-    const startText = match[1]!;
-    let from = 0;
-    if (startText.startsWith("/")) from = find(startText.slice(1, -1), anchor);
-    else if (startText.startsWith("^/")) from = find(startText.slice(2, -1), 0);
-    else if (startText !== "") {
-      from = Number(startText) - 1;
-      if (from < 0) {
-        throw new Exit(128, `fatal: Lines of -L count from 1, so ${startText} is not allowed\n`);
-      }
-    }
-    let to = lines.count;
-    const endText = match[2];
-    if (endText !== undefined && /^[+-]/.test(endText) && !/^[+-]\d+$/.test(endText)) {
-      throw new Exit(129, "usage: git blame [options] [REVISION] [--] FILE\n");
-    }
-    if (endText !== undefined && /^0+$/.test(endText)) {
-      throw new Exit(128, `fatal: Lines of -L count from 1, so ${endText} is not allowed\n`);
-    }
-    if (endText !== undefined && endText !== "") {
-      if (endText.startsWith("+")) {
-        if (Number(endText.slice(1)) === 0) {
-          throw new Exit(128, "fatal: The range of -L contains no line\n");
-        }
-        to = from + Number(endText.slice(1));
-      } else if (endText.startsWith("-")) {
-        if (Number(endText.slice(1)) === 0) {
-          throw new Exit(128, "fatal: The range of -L contains no line\n");
-        }
-        [from, to] = [Math.max(0, from + 1 - Number(endText.slice(1))), from + 1];
-      } else if (endText.startsWith("/")) to = find(endText.slice(1, -1), from + 1) + 1;
-      else if (/^\d+$/.test(endText)) to = Number(endText);
-      else throw new Exit(129, "usage: git blame [options] [REVISION] [--] FILE\n");
-    }
-    if (from >= to && to > 0 && endText !== undefined) [from, to] = [to - 1, from + 1];
-    if (from >= lines.count && !(startText === "" && lines.count === 0)) {
-      throw new Exit(
-        128,
-        `fatal: The range of -L begins after the file's ${lines.count} ` +
-          `line${lines.count === 1 ? "" : "s"}\n`,
-      );
-    }
-    out.push([from, Math.min(to, lines.count)]);
-    anchor = Math.min(to, lines.count);
+    skipped = Math.min(Math.max(...ends), lines.count);
+    isChosen.fill(true, Math.min(...ends) - 1, skipped);
   }
-  out.sort((a, b) => a[0] - b[0]);
-  const merged: [number, number][] = [];
-  for (const range of out) {
-    const last = merged.at(-1);
-    if (last !== undefined && range[0] <= last[1]) last[1] = Math.max(last[1], range[1]);
-    else merged.push([...range]);
-  }
-  return merged;
+  return [...texts.keys()].filter((at) => isChosen[at]).map((at) => [at, at + 1]);
 }
 
 /** Returns a function that reads each commit once, with the mailmap applied. */
@@ -276,7 +249,7 @@ export function formatBlame(
   const commitOf = commitReader(cli, result.path);
   const text = (line: number): ByteString => result.lines.text(line).replace(/\n?$/, "\n");
   if (flags.has("-p", "--porcelain", "--line-porcelain", "--incremental")) {
-    return formatPorcelain(result, commitOf, flags.has, text);
+    return formatRecords(result.entries, commitOf, flags, text);
   }
 
   const commits = result.entries.map(({ commit }) => commitOf(commit));
@@ -287,57 +260,52 @@ export function formatBlame(
   ).join("");
 }
 
-function formatPorcelain(
-  result: BlameResult,
+function commitFields(commit: Commit, isBoundary: boolean): ByteString[] {
+  const people = (["author", "committer"] as const).flatMap((role) => {
+    const { name, email, time, zone } = parseSignature(commit[role]);
+    return [` ${name}`, `-mail <${email}>`, `-time ${time}`, `-tz ${zone}`].map((field) =>
+      role + field
+    );
+  });
+  return [...people, `summary ${subjectOf(commit.message)}`, ...isBoundary ? ["boundary"] : []];
+}
+
+function fileFields({ previous, path }: BlameEntry): ByteString[] {
+  return [...previous ? [`previous ${previous.commit} ${previous.path}`] : [], `filename ${path}`];
+}
+
+/** The formats for programs. They differ in which lines have a record, and which have its fields. */
+function formatRecords(
+  entries: readonly BlameEntry[],
   commitOf: (id: ObjectId) => Commit,
-  has: (...names: string[]) => boolean,
-  text: (i: number) => ByteString,
-) {
-  let out = "";
-  const seen = new Set<ObjectId>();
-  const paths = new Map<ObjectId, Set<ByteString>>();
-  for (const entry of result.entries) {
-    const set = paths.get(entry.commit);
-    if (set === undefined) paths.set(entry.commit, new Set([entry.path]));
-    else set.add(entry.path);
-  }
-  const details = (entry: BlameEntry): ByteString => {
-    const commit = commitOf(entry.commit);
-    const a = parseSignature(commit.author), c = parseSignature(commit.committer);
-    let lines =
-      `author ${a.name}\nauthor-mail <${a.email}>\nauthor-time ${a.time}\nauthor-tz ${a.zone}\n`;
-    lines +=
-      `committer ${c.name}\ncommitter-mail <${c.email}>\ncommitter-time ${c.time}\ncommitter-tz ${c.zone}\nsummary ${
-        subjectOf(commit.message)
-      }\n`;
-    if (entry.boundary) lines += "boundary\n";
-    return lines;
-  };
-  const file = (entry: BlameEntry): ByteString =>
-    (entry.previous === undefined
-      ? ""
-      : `previous ${entry.previous.commit} ${entry.previous.path}\n`) +
-    `filename ${entry.path}\n`;
-  for (const entry of result.entries) {
-    if (has("--incremental")) {
-      out += `${entry.commit} ${entry.origin + 1} ${entry.line + 1} ${entry.count}\n`;
-      if (!seen.has(entry.commit)) out += details(entry);
-      seen.add(entry.commit);
-      out += file(entry);
-      continue;
-    }
-    for (let k = 0; k < entry.count; k++) {
-      out += `${entry.commit} ${entry.origin + k + 1} ${entry.line + k + 1}${
-        k === 0 ? ` ${entry.count}` : ""
-      }\n`;
-      const fresh = !seen.has(entry.commit);
-      if (fresh || has("--line-porcelain")) out += details(entry) + file(entry);
-      else if (k === 0 && paths.get(entry.commit)!.size > 1) out += file(entry);
-      seen.add(entry.commit);
-      out += `\t${text(entry.line + k)}`;
-    }
-  }
-  return out;
+  flags: BlameFlags,
+  text: (line: number) => ByteString,
+): ByteString {
+  const isBrief = flags.has("--incremental");
+  const repeats = flags.has("--line-porcelain") && !isBrief;
+  const firsts = new Map(entries.toReversed().map((entry) => [entry.commit, entry]));
+  const withSeveralPaths = new Set(
+    entries.filter(({ commit, path }) => firsts.get(commit)!.path !== path).map(({ commit }) =>
+      commit
+    ),
+  );
+
+  return entries.flatMap((entry) => {
+    const { commit, origin, line, count, boundary } = entry;
+    const introduces = repeats || firsts.get(commit) === entry;
+    const fields = joinLines([
+      ...introduces ? commitFields(commitOf(commit), boundary) : [],
+      ...introduces || isBrief || withSeveralPaths.has(commit) ? fileFields(entry) : [],
+    ]);
+
+    return Array.from({ length: isBrief ? 1 : count }, (_, offset) =>
+      [
+        `${commit} ${origin + offset + 1} ${line + offset + 1}`,
+        offset === 0 ? ` ${count}\n` : "\n",
+        offset === 0 || repeats ? fields : "",
+        isBrief ? "" : `\t${text(line + offset)}`,
+      ].join(""));
+  }).join("");
 }
 
 function dateWidth(type: string, text: string): number {

@@ -6,7 +6,7 @@
 import { type ByteString, joinLines, shellQuote, trimSpaceStart } from "../_bytes.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { optionName, type OptionSpec, parseOptions, usageError } from "./_options.ts";
+import { optionName, type Options, type OptionSpec, parseOptions, usageError } from "./_options.ts";
 
 const USAGE = "git rev-parse --parseopt [options] -- [ARGUMENT...]";
 
@@ -34,17 +34,30 @@ function specOf({ names, flags }: Line): OptionSpec {
   return { names, kind, negatable: !flags.includes("!") };
 }
 
-function describeLine({ names, flags, hint, help }: Line): ByteString {
-  if (names.length === 0) return help === "" ? "\n" : `\n${help}\n`;
-  const value = hint === "" ? "..." : /[()<>[\]|]/.test(hint) ? hint : `<${hint}>`;
-  let text = `    ${names.map(optionName).join(", ")}`;
-  if (flags.includes("?")) text += names.at(-1)!.length > 1 ? `[=${value}]` : `[${value}]`;
-  else if (flags.includes("=")) text += ` ${value}`;
-  return `${
-    text.length <= HELP_COLUMN - 2
-      ? text.padEnd(HELP_COLUMN)
-      : `${text}\n${" ".repeat(HELP_COLUMN)}`
-  }${help}\n`;
+/** An option as its help spells it. */
+function synopsisOf(line: Line): ByteString {
+  const { names, hint } = line;
+  const value = hint.replace(/^[^()<>[\]|]+$/, "<$&>") || "...";
+  const endings: Record<string, ByteString> = {
+    flag: "",
+    optional: `[${joint(names.at(-1)!)}${value}]`,
+    value: ` ${value}`,
+  };
+  return names.map(optionName).join(", ") + endings[specOf(line).kind!];
+}
+
+/** The text between an option and a value that is attached to it. */
+function joint(name: ByteString): string {
+  return name.length > 1 ? "=" : "";
+}
+
+/** The rows of the help for a line, each as a left and a right cell. */
+function helpRows(line: Line): [left: ByteString, right?: ByteString][] {
+  const { names, help } = line;
+  if (names.length === 0) return help === "" ? [[""]] : [[""], [help]];
+
+  const left = `    ${synopsisOf(line)}`;
+  return `${left}  `.length > HELP_COLUMN ? [[left], ["", help]] : [[left, help]];
 }
 
 function helpText(usage: readonly ByteString[], lines: readonly Line[]): ByteString {
@@ -52,9 +65,10 @@ function helpText(usage: readonly ByteString[], lines: readonly Line[]): ByteStr
   const head = usage.map((line, i) =>
     i >= forms ? line && `    ${line}` : `${i === 0 ? "usage" : "   or"}: ${line}`
   );
-  return `${joinLines(head)}${lines[0]?.names.length ? "\n" : ""}${
-    lines.map(describeLine).join("")
-  }\n`;
+  const body = lines.flatMap(helpRows).map(([left, right]) =>
+    right === undefined ? left : left.padEnd(HELP_COLUMN) + right
+  );
+  return joinLines([...head, ...lines[0]?.names.length ? [""] : [], ...body, ""]);
 }
 
 function normalised(
@@ -65,40 +79,59 @@ function normalised(
   if (value === false) return `--no-${names.at(-1)}`;
   const name = names.at(stuck ? -1 : 0)!;
   if (value === true) return optionName(name);
-  return optionName(name) + (!stuck ? " " : name.length > 1 ? "=" : "") + shellQuote(value);
+  return optionName(name) + (stuck ? joint(name) : " ") + shellQuote(value);
+}
+
+/** The input: at least one line of usage, a line `--`, and the options. */
+const SPECIFICATION = /^(?!--\n)(?<usage>.*?)\n--\n(?<options>.*)$/s;
+const MODES = ["keep-dashdash", "stop-at-non-option", "stuck-long"];
+
+/** The command line that a script accepts. */
+class ScriptSyntax {
+  readonly #usage: ByteString[];
+  readonly #lines: Line[];
+
+  constructor(specification: ByteString) {
+    const { usage = "", options = "" } = SPECIFICATION.exec(specification)?.groups ??
+      die("The specification must begin with the usage, and a line '--' after it");
+    this.#usage = usage.split("\n");
+    this.#lines = options.split("\n").filter(Boolean).map(parseLine);
+  }
+
+  /** Help that was asked for goes through the script's `eval`. */
+  #help(asked: string | undefined): ByteString {
+    const shown = this.#lines.filter(({ flags }) => asked === "--help-all" || !flags.includes("*"));
+    const text = helpText(this.#usage, shown);
+    return asked ? `cat <<\\EOF\n${text}EOF\n` : text;
+  }
+
+  /** Returns the script's arguments in their normal form, quoted for the shell. */
+  normalise(cli: Cli, request: Options): ByteString[] {
+    const [keepDashes = false, stopAtArgument = false, isStuck = false] = MODES.map((mode) =>
+      request.flag(mode)
+    );
+    const specs = this.#lines.filter(({ names }) => names.length > 0).map(specOf);
+    const namesOf = (key: string) => specs.findLast(({ names }) => names.at(-1) === key)!.names;
+
+    const { order, rest } = parseOptions(cli, request.rest, specs, this.#usage[0]!, {
+      keepDashes,
+      stopAtArgument,
+      help: (asked) => this.#help(asked),
+    });
+    return [
+      ...order.map(([key, value]) => normalised(namesOf(key), value, isStuck)),
+      "--",
+      ...rest.map(shellQuote),
+    ];
+  }
 }
 
 /** Reads a specification from standard input, and prints a `set` command with the parsed arguments. */
 export function parseScriptOptions(cli: Cli, args: readonly ByteString[]): number {
-  const o = parseOptions(cli, args, [
-    { names: ["keep-dashdash"] },
-    { names: ["stop-at-non-option"] },
-    { names: ["stuck-long"] },
-  ], USAGE);
-  if (o.dashes !== 0) throw usageError("", USAGE);
-  const input = [...cli.stdinLines()];
-  const end = input.indexOf("--");
-  if (end < 0) die("The specification lacks the line '--' after its usage");
-  if (end === 0) die("The specification must begin with a usage line");
-  const lines = input.slice(end + 1).filter(Boolean).map(parseLine);
-  const options = new Map(
-    lines.filter(({ names }) => names.length > 0).map((line) => [line.names.at(-1), line]),
-  );
-  const specs = Array.from(options.values(), specOf);
-  const { order, rest } = parseOptions(cli, o.rest, specs, input[0]!, {
-    keepDashes: o.flag("keep-dashdash"),
-    stopAtArgument: o.flag("stop-at-non-option"),
-    help(asked) {
-      const text = helpText(
-        input.slice(0, end),
-        lines.filter(({ flags }) => asked === "--help-all" || !flags.includes("*")),
-      );
-      return asked ? `cat <<\\EOF\n${text}EOF\n` : text;
-    },
-  });
-  const words = order.map(([key, value]) =>
-    normalised(options.get(key)!.names, value, o.flag("stuck-long"))
-  );
-  cli.out(`${["set --", ...words, "--", ...rest.map(shellQuote)].join(" ")}\n`);
+  const request = parseOptions(cli, args, MODES.map((mode) => ({ names: [mode] })), USAGE);
+  if (request.dashes !== 0) throw usageError("", USAGE);
+
+  const syntax = new ScriptSyntax(joinLines(cli.stdinLines()));
+  cli.out(`set -- ${syntax.normalise(cli, request).join(" ")}\n`);
   return 0;
 }

@@ -4,8 +4,14 @@
  * @module
  */
 import { zlib } from "../_builtins.ts";
-import { type ByteString, concatBytes, fromByteString, toByteString } from "../_bytes.ts";
-import { baseName, readFileIfAny, readTextIfAny } from "../_files.ts";
+import {
+  type ByteString,
+  concatBytes,
+  fromByteString,
+  joinLines,
+  toByteString,
+} from "../_bytes.ts";
+import { baseName, readTextIfAny } from "../_files.ts";
 import { isExecutable, runProgram, shellCommand } from "../_program.ts";
 import { type ArchiveEntry, type ArchiveOptions, writeTar, writeZip } from "../archive.ts";
 import { Attributes } from "../attributes.ts";
@@ -19,9 +25,11 @@ import {
   isTreeMode,
   MODE_EXECUTABLE,
   MODE_FILE,
+  MODE_TREE,
 } from "../objects/objects.ts";
 import { expandFormat } from "../pretty.ts";
 import { unquotePath } from "../quote.ts";
+import { findInTree } from "../revision.ts";
 import { FLUSH, packet, PacketReader } from "../transport/pkt_line.ts";
 import { parseRemoteAddress } from "../transport/remote.ts";
 import { sshCommand } from "../verbs/connect.ts";
@@ -35,164 +43,176 @@ import { type Options, type OptionSpecs, parseOptions, usageError } from "./_opt
 const FORMATS = ["tar", "tgz", "tar.gz", "zip"];
 
 const OPTIONS: OptionSpecs = [
-  { names: ["format"], kind: "value" },
-  { names: ["prefix"], kind: "list" },
   { names: ["add-file"], kind: "list" },
   { names: ["add-virtual-file"], kind: "list" },
-  { names: ["o", "output"], kind: "value" },
-  { names: ["worktree-attributes"] },
-  { names: ["v", "verbose"] },
-  { names: ["l", "list"] },
-  { names: ["remote"], kind: "value" },
   { names: ["exec"], kind: "value" },
+  { names: ["format"], kind: "value" },
+  { names: ["l", "list"] },
+  { names: ["o", "output"], kind: "value" },
+  { names: ["prefix"], kind: "list" },
+  { names: ["remote"], kind: "value" },
+  { names: ["v", "verbose"] },
+  { names: ["worktree-attributes"] },
 ];
+
+const USAGE =
+  "git archive [options] TREE [PATH...]\n       git archive [--remote REPOSITORY] --list";
+const LEVEL = /^-\d$/;
+
+/** The tree to archive. In a subfolder of the worktree, that is only the subfolder. */
+interface Source {
+  readonly tree: ObjectId;
+  readonly commit: ObjectId | undefined;
+  readonly attributes: Attributes;
+}
+
+/** A file or folder of the source. */
+interface Item {
+  readonly path: ByteString;
+  readonly mode: number;
+  readonly id: ObjectId;
+}
+
+function formatNames({ config }: Cli): string[] {
+  const custom = config.subsections("tar").filter((name) =>
+    config.entry(`tar.${name}.command`) !== undefined
+  );
+  return [...new Set(["tar", "tgz", "tar.gz", ...custom, "zip"])];
+}
+
+/** The format that is named, or else the one that is the longest extension of the output. */
+function chooseFormat(cli: Cli, o: Options, level: number | undefined): string {
+  const names = formatNames(cli);
+  const extensions = names.filter((name) => o.text("output")?.endsWith(`.${name}`));
+  const format = o.text("format") ?? extensions.sort((a, b) => b.length - a.length)[0] ?? "tar";
+
+  const possible = names.filter((name) => level === undefined || name !== "tar");
+  const condition = level === undefined ? "" : ` with -${level}`;
+  return possible.includes(format)
+    ? format
+    : die(`Cannot write the format '${format}'${condition}; use one of ${possible.join(", ")}`);
+}
+
+function openSource(cli: Cli, name: ByteString, usesWorktreeAttributes: boolean): Source {
+  const { repo, prefix } = cli;
+  const id = cli.tryRevision(name);
+  const folder = id && cli.tryRevision(`${id}:${prefix}`);
+  if (!id || !folder || repo.objects.read(folder)?.type !== "tree") {
+    die(`Cannot archive '${name}': it does not lead to a tree${prefix && ` that has ${prefix}`}`);
+  }
+
+  const readRules = (path: ByteString) => {
+    if (usesWorktreeAttributes) return readTextIfAny(repo.worktreePath(prefix + path));
+    const file = findInTree(repo, folder, path);
+    return file && toByteString(readBlob(repo.objects, file.id));
+  };
+  return {
+    tree: folder,
+    commit: peelTo(repo.objects, id, "commit"),
+    attributes: new Attributes(
+      readRules,
+      [],
+      readTextIfAny(`${repo.paths.commonDir}/info/attributes`),
+    ),
+  };
+}
+
+/** Lists the exported items that some paths select, each after the folders above it. */
+function listItems(cli: Cli, { tree, attributes }: Source, paths: readonly ByteString[]): Item[] {
+  const spec = paths.length > 0 ? makePathspec(cli, paths) : undefined;
+  const below = (folder: ObjectId, base: ByteString, depth: number): Item[] => {
+    checkTreeDepth(depth);
+    return readTree(cli.repo.objects, folder).flatMap(({ name, mode, id }) => {
+      const path = base + name;
+      if (attributes.get(path).get("export-ignore") === true) return [];
+      const inner = isTreeMode(mode) ? below(id, `${path}/`, depth + 1) : [];
+      const isWanted = inner.length > 0 || (spec?.matches(cli.prefix + path) ?? true);
+      return isWanted ? [{ path, mode, id }, ...inner] : [];
+    });
+  };
+
+  const items = below(tree, "", 0);
+  const idle = paths.find((given) => {
+    const single = makePathspec(cli, [given]);
+    return !items.some(({ path }) => single.matches(cli.prefix + path));
+  });
+  return idle === undefined ? items : die(`'${idle}' did not match any file`);
+}
+
+function folderEntry(path: ByteString): ArchiveEntry {
+  return { path, mode: MODE_TREE, data: new Uint8Array(0) };
+}
+
+function entryOf(
+  cli: Cli,
+  { commit, attributes }: Source,
+  { path, mode, id }: Item,
+  { prefix, format }: { prefix: ByteString; format: string },
+): ArchiveEntry {
+  if (isTreeMode(mode) || isGitlinkMode(mode)) return { ...folderEntry(`${prefix}${path}/`), id };
+
+  const { repo } = cli;
+  const expands = attributes.get(path).get("export-subst") === true && commit !== undefined;
+  return {
+    path: prefix + path,
+    mode,
+    id,
+    // Read when it is written, so that only one file is in memory at a time.
+    get data() {
+      const blob = readBlob(repo.objects, id);
+      const data = isFileMode(mode) ? smudgeContent(repo, path, blob) : blob;
+      return expands ? substitute(cli, data, commit) : data;
+    },
+    openLarge() {
+      const streams = format === "tar" && isFileMode(mode) && !expands;
+      const pieces = streams ? bigBlobPieces(repo, path, id) : undefined;
+      return pieces && { size: repo.objects.describe(id)!.size, pieces };
+    },
+  };
+}
+
+/** Works out the whole archive before a byte is written. */
+function planArchive(
+  cli: Cli,
+  o: Options,
+  level: number | undefined,
+): { format: string; entries: ArchiveEntry[]; options: ArchiveOptions } {
+  const [name, ...paths] = o.rest;
+  if (name === undefined) throw usageError("", USAGE);
+  const source = openSource(cli, name, o.flag("worktree-attributes"));
+  useAttributes(cli.repo, source.attributes);
+
+  const format = chooseFormat(cli, o, level);
+  const prefix = o.list("prefix").at(-1) ?? "";
+  const entries = [
+    ...prefix.endsWith("/") ? [folderEntry(prefix)] : [],
+    ...listItems(cli, source, paths).map((item) => entryOf(cli, source, item, { prefix, format })),
+    ...addedFiles(cli, o),
+  ];
+
+  const { commit } = source;
+  const time = commit === undefined ? currentTime() : commitLinks(cli.repo.objects, commit).time;
+  const umask = cli.config.get("tar.umask") ?? "user";
+  return {
+    format,
+    entries,
+    options: { time, commit, level, umask: umask === "user" ? 0o002 : parseInt(umask, 8) },
+  };
+}
 
 /** `git archive` */
 export function run(cli: Cli, args: ByteString[]): number | Promise<number> {
-  const usage =
-    "git archive [options] TREE [PATH...]\n       git archive [--remote REPOSITORY] --list";
-  const o = parseOptions(
-    cli,
-    args.filter((word) => !/^-\d$/.test(word)),
-    OPTIONS,
-    usage,
-  );
-  const level = args.map((word) => /^-(\d)$/.exec(word)?.[1]).filter((one) => one !== undefined)
-    .map(Number).at(-1);
+  const o = parseOptions(cli, args.filter((word) => !LEVEL.test(word)), OPTIONS, USAGE);
+  const level = args.filter((word) => LEVEL.test(word)).map((word) => Number(word[1])).at(-1);
   if (o.given("remote")) return fetchArchive(cli, o, level);
-  const custom = cli.config.subsections("tar").filter((name) =>
-    cli.config.entry(`tar.${name}.command`) !== undefined
-  );
   if (o.flag("list")) {
-    for (const name of ["tar", ...new Set(["tgz", "tar.gz", ...custom]), "zip"]) {
-      cli.out(`${name}\n`);
-    }
+    cli.out(joinLines(formatNames(cli)));
     return 0;
   }
-  const [treeish, ...paths] = o.rest;
-  if (treeish === undefined) throw usageError("", usage);
+
+  const { format, entries, options } = planArchive(cli, o, level);
   const output = o.text("output");
-  let format = o.text("format");
-  if (format === undefined && output !== undefined) {
-    format = [...custom, ...FORMATS].sort((a, b) => b.length - a.length).find((one) =>
-      output.endsWith(`.${one}`)
-    );
-  }
-  format ??= "tar";
-  if (!FORMATS.includes(format) && !custom.includes(format)) {
-    die(`There is no format '${format}'; 'git archive --list' shows the formats`);
-  }
-  if (format === "tar" && level !== undefined) {
-    die(`Cannot use -${level}: a plain tar archive is not compressed`);
-  }
-  const { repo } = cli;
-  const store = repo.objects;
-  const id = cli.tryRevision(treeish);
-  if (id === undefined) die(`Cannot find an object named '${treeish}'`);
-  const commit = peelTo(store, id, "commit");
-  let tree = peelTo(store, id, "tree");
-  if (tree === undefined) die("Only a tree, or a commit or tag that leads to one, can be archived");
-  const time = commit === undefined ? currentTime() : commitLinks(store, commit).time;
-  if (cli.prefix !== "") {
-    // Started in a subdirectory: only that is archived.
-    for (const part of cli.prefix.split("/").filter((one) => one !== "")) {
-      const entry: { id: ObjectId; mode: number } | undefined = readTree(store, tree!).find((one) =>
-        one.name === part
-      );
-      if (entry === undefined || !isTreeMode(entry.mode)) {
-        die("Cannot archive this folder: it is not in the tree");
-      }
-      tree = entry.id;
-    }
-  }
-  const prefix = o.list("prefix").at(-1) ?? "";
-  const root = tree!;
-  const rules = new Attributes(
-    (path) => {
-      if (o.flag("worktree-attributes")) {
-        const data = readFileIfAny(repo.worktreePath(`${cli.prefix}${path}`));
-        return data === undefined ? undefined : toByteString(data);
-      }
-      let at: ObjectId | undefined = root;
-      for (const part of path.split("/")) {
-        const found: { id: ObjectId } | undefined = readTree(store, at).find((one) =>
-          one.name === part
-        );
-        if (found === undefined) return undefined;
-        at = found.id;
-      }
-      return toByteString(readBlob(store, at));
-    },
-    [],
-    readTextIfAny(`${repo.paths.commonDir}/info/attributes`),
-  );
-  useAttributes(repo, rules);
-  const entries: ArchiveEntry[] = [];
-  const spec = paths.length > 0 ? makePathspec(cli, paths) : undefined;
-  const seenPaths = new Set<ByteString>();
-  const visit = (treeId: ObjectId, base: ByteString, depth: number): void => {
-    checkTreeDepth(depth);
-    for (const entry of readTree(store, treeId)) {
-      const path = base + entry.name;
-      const attributes = rules.get(path);
-      if (attributes.get("export-ignore") === true) continue;
-      if (isTreeMode(entry.mode) || isGitlinkMode(entry.mode)) {
-        const before = entries.length;
-        const directory = {
-          path: `${prefix}${path}/`,
-          mode: 0o40000,
-          data: new Uint8Array(0),
-          id: entry.id,
-        };
-        entries.push(directory);
-        if (isTreeMode(entry.mode)) visit(entry.id, `${path}/`, depth + 1);
-        // Directories without anything that was asked for are left out.
-        if (spec !== undefined && entries.length === before + 1 && !spec.matches(path)) {
-          entries.pop();
-        }
-        continue;
-      }
-      if (spec !== undefined && !spec.matches(path)) continue;
-      seenPaths.add(path);
-      const { mode, id } = entry;
-      const expands = attributes.get("export-subst") === true && commit !== undefined;
-      entries.push({
-        path: prefix + path,
-        mode,
-        id,
-        // Read when it is written, so that only one file is in memory at a time.
-        get data() {
-          const blob = readBlob(store, id);
-          const data = isFileMode(mode) ? smudgeContent(repo, path, blob) : blob;
-          return expands ? substitute(cli, data, commit) : data;
-        },
-        openLarge() {
-          const streams = format === "tar" && isFileMode(mode) && !expands;
-          const pieces = streams ? bigBlobPieces(repo, path, id) : undefined;
-          return pieces && { size: store.describe(id)!.size, pieces };
-        },
-      });
-    }
-  };
-  if (prefix.endsWith("/")) {
-    entries.push({ path: prefix, mode: 0o40000, data: new Uint8Array(0) });
-  }
-  visit(root, "", 0);
-  for (const path of paths) {
-    const one = makePathspec(cli, [path]);
-    if (![...seenPaths].some((known) => one.matches(known))) {
-      die(`'${path}' did not match any file`);
-    }
-  }
-  entries.push(...addedFiles(cli, o));
-  if (o.flag("verbose")) { for (const { path } of entries) cli.err(`${path}\n`); }
-  const umaskText = cli.config.get("tar.umask");
-  const options = {
-    time,
-    commit,
-    level,
-    umask: umaskText === undefined || umaskText === "user" ? 0o002 : parseInt(umaskText, 8),
-  };
+  if (o.flag("verbose")) cli.err(joinLines(entries.map(({ path }) => path)));
   if (output !== undefined) cli.redirect(cli.fileArgument(output));
   writeArchive(cli, format, entries, options);
   return 0;

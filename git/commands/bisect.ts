@@ -3,8 +3,10 @@
  *
  * @module
  */
-import type { ByteString } from "../_bytes.ts";
-import { Bisect, FOUND } from "../verbs/bisect.ts";
+import { type ByteString, joinLines } from "../_bytes.ts";
+import { readTextIfAny } from "../_files.ts";
+import { Bisect } from "../verbs/bisect.ts";
+import { readLedger, termsOf, verdictsOf } from "../verbs/bisecting/ledger.ts";
 import { Exit } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
 import { subcommandError } from "./_options.ts";
@@ -16,68 +18,63 @@ const USAGE = "git bisect start [BAD [GOOD...]] [-- PATH...]\n" +
   "       git bisect replay FILE\n" +
   "       git bisect (log | next | terms | view)";
 
-/** `git bisect` */
-export async function run(cli: Cli, args: ByteString[]): Promise<number> {
-  const [word, ...rest] = args;
-  const run = new Bisect(cli);
-  const { bad, good } = run.terms;
-  const done = (code: number): number => code === FOUND ? 0 : code;
-  switch (word) {
-    case undefined:
-    case "help":
-    case "-h":
-      cli.out(`usage: ${USAGE}\n`);
-      return word === "help" ? 0 : word === "-h" ? 129 : 1;
-    case "start":
-      return done(await run.start(rest));
-    case "skip":
-      return done(await run.skip(rest));
-    case "next":
-      run.needRunning();
-      return done(await run.next());
-    case "reset":
-      return await run.reset(rest[0]);
-    case "log": {
-      const text = run.read("BISECT_LOG");
-      if (text === undefined) throw new Exit(1, "error: No bisection is in progress\n");
-      cli.out(`${text}\n`);
-      return 0;
-    }
-    case "replay":
-      if (rest[0] === undefined) throw new Exit(1, "error: Name the log file to replay\n");
-      return done(await run.replay(rest[0]));
-    case "run":
-      return await run.run(rest);
-    case "terms": {
-      if (run.read("BISECT_TERMS") === undefined) {
-        throw new Exit(1, "error: There are no terms until a bisection has started\n");
-      }
-      const option = rest[0];
-      if (option === undefined) {
-        cli.out(
-          `Commits before the change are called ${good}, and those with it ${bad}.\n`,
-        );
-      } else if (option === "--term-good" || option === "--term-old") cli.out(`${good}\n`);
-      else if (option === "--term-bad" || option === "--term-new") cli.out(`${bad}\n`);
-      else {
-        throw new Exit(
-          1,
-          `error: Unknown option ${option}; use --term-good, --term-old, --term-bad or ` +
-            "--term-new\n",
-        );
-      }
-      return 0;
-    }
-    case "visualize":
-    case "view": {
-      const { run: log } = await import("./log.ts");
-      const known = run.known();
-      return await log(cli, [known.bad ?? "HEAD", ...known.good.map((id) => `^${id}`), ...rest]);
-    }
-    default:
-      if (["good", "bad", "old", "new", good, bad].includes(word)) {
-        return done(await run.state(word, rest));
-      }
-      throw subcommandError(word, USAGE);
+function fail(problem: ByteString): never {
+  throw new Exit(1, `error: ${problem}\n`);
+}
+
+function showTerms(cli: Cli, [question = ""]: ByteString[]): void {
+  const [bad, good] = readLedger(cli.repo).terms ?? [];
+  const answers = new Map([
+    ["", good && `Commits before the change are called ${good}, and those with it ${bad}.`],
+    ["--term-bad", bad],
+    ["--term-good", good],
+    ["--term-new", bad],
+    ["--term-old", good],
+  ]);
+  if (!answers.has(question)) {
+    fail(`Unknown option ${question}; use one of${[...answers.keys()].join(" ")}`);
   }
+  cli.out(`${answers.get(question) ?? fail("There are no terms until a bisection has started")}\n`);
+}
+
+async function showSuspects(cli: Cli, args: ByteString[]): Promise<void> {
+  const { run: log } = await import("./log.ts");
+  const { bad = "HEAD", good } = verdictsOf(readLedger(cli.repo));
+  const code = await log(cli, [bad, ...good.map((id) => `^${id}`), ...args]);
+  if (code !== 0) throw new Exit(code);
+}
+
+function readLog(cli: Cli, file: ByteString | undefined): ByteString {
+  if (file === undefined) fail("Name the log file to replay");
+  return readTextIfAny(cli.fileArgument(file)) ?? fail(`cannot read the log '${file}'`);
+}
+
+/** The subcommands other than verdicts. Each throws `Exit` if it fails. */
+const SUBCOMMANDS = new Map<string, (cli: Cli, args: ByteString[]) => unknown>([
+  [
+    "log",
+    (cli) => cli.out(joinLines(readLedger(cli.repo).log ?? fail("No bisection is in progress"))),
+  ],
+  ["next", (cli) => new Bisect(cli).next()],
+  ["replay", (cli, [file]) => new Bisect(cli).replay(readLog(cli, file))],
+  ["reset", (cli, [name]) => new Bisect(cli).reset(name)],
+  ["run", (cli, command) => new Bisect(cli).run(command)],
+  ["start", (cli, args) => new Bisect(cli).start(args)],
+  ["terms", showTerms],
+  ["view", showSuspects],
+  ["visualize", showSuspects],
+]);
+/** The ways to ask for the usage, with their exit codes. */
+const HELP_CODES = new Map([["", 1], ["-h", 129], ["help", 0]]);
+
+/** `git bisect` */
+export async function run(cli: Cli, [word = "", ...args]: ByteString[]): Promise<number> {
+  const { good, bad } = termsOf(readLedger(cli.repo));
+  const isVerdict = ["bad", "good", "new", "old", "skip", good, bad].includes(word);
+
+  if (isVerdict) await new Bisect(cli).judge(word, args);
+  else if (SUBCOMMANDS.has(word)) await SUBCOMMANDS.get(word)!(cli, args);
+  else if (HELP_CODES.has(word)) cli.out(`usage: ${USAGE}\n`);
+  else throw subcommandError(word, USAGE);
+  return HELP_CODES.get(word) ?? 0;
 }

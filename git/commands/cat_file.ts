@@ -4,15 +4,21 @@
  * @module
  */
 import { type ByteString, toByteString } from "../_bytes.ts";
-import { GitError } from "../errors.ts";
+import { GitError, unlessFailing } from "../errors.ts";
 import { UnknownTypeError } from "../objects/file_object_store.ts";
 import type { FileObjectStore } from "../objects/file_object_store.ts";
 import type { ObjectId, ObjectType } from "../objects/hash_algorithm.ts";
-import { peelTo, readTree } from "../objects/object_store.ts";
+import { peelTo, readBlob } from "../objects/object_store.ts";
 import type { ObjectStream } from "../objects/object_stream.ts";
-import { isObjectType, isTreeMode, parseTree, type TreeEntry } from "../objects/objects.ts";
+import {
+  isLinkMode,
+  isObjectType,
+  isTreeMode,
+  parseTree,
+  type TreeEntry,
+} from "../objects/objects.ts";
 import { quotePath } from "../quote.ts";
-import { AmbiguousIdError, findInTree, resolveRevision } from "../revision.ts";
+import { AmbiguousIdError, findInTree, relativeTo, resolveRevision } from "../revision.ts";
 import { diffDrivers } from "../verbs/diff_drivers.ts";
 import { die } from "../verbs/context.ts";
 import { smudgeContent } from "../worktree_content.ts";
@@ -27,7 +33,7 @@ import {
 } from "./_options.ts";
 
 /** Writes an object the way `cat-file -p` does. */
-export function prettyPrint(cli: Cli, id: ObjectId, type: ObjectType, data: Uint8Array): void {
+function prettyPrint(cli: Cli, type: ObjectType, data: Uint8Array): void {
   if (type === "tree") {
     for (const entry of parseTree(data, cli.repo.algorithm)) {
       cli.out(
@@ -35,7 +41,6 @@ export function prettyPrint(cli: Cli, id: ObjectId, type: ObjectType, data: Uint
       );
     }
   } else cli.out(data);
-  void id;
 }
 
 function treeLine(entry: TreeEntry): string {
@@ -95,22 +100,22 @@ function formOf(o: Options): { mode: string | undefined; batch: string | undefin
 }
 
 const OPTIONS: OptionSpecs = [
-  { names: ["e"], negatable: false },
-  { names: ["p"], negatable: false },
-  { names: ["t"], negatable: false },
-  { names: ["s"], negatable: false },
   { names: ["allow-unknown-type"] },
-  { names: ["textconv"], negatable: false },
-  { names: ["filters"], negatable: false },
-  { names: ["path"], kind: "value" },
-  { names: ["buffer"] },
   { names: ["batch"], kind: "optional", negatable: false },
+  { names: ["batch-all-objects"] },
   { names: ["batch-check"], kind: "optional", negatable: false },
   { names: ["batch-command"], kind: "optional", negatable: false },
-  { names: ["batch-all-objects"] },
-  { names: ["unordered"], unread: "harmless" },
+  { names: ["buffer"] },
+  { names: ["e"], negatable: false },
+  { names: ["filters"], negatable: false },
   { names: ["follow-symlinks"] },
   { names: ["use-mailmap", "mailmap"], unread: "ignored" },
+  { names: ["p"], negatable: false },
+  { names: ["path"], kind: "value" },
+  { names: ["s"], negatable: false },
+  { names: ["t"], negatable: false },
+  { names: ["textconv"], negatable: false },
+  { names: ["unordered"], unread: "harmless" },
   { names: ["z"] },
 ];
 
@@ -125,13 +130,7 @@ export function run(cli: Cli, args: ByteString[]): number | Promise<number> {
   const { mode, batch } = formOf(o);
   const conversion = CONVERSIONS.includes(mode ?? "");
   if (batch !== undefined) {
-    return batchObjects(cli, o.optional(batch), batch, {
-      all: o.flag("batch-all-objects"),
-      nul: o.flag("z"),
-      buffer: o.flag("buffer"),
-      follow: o.flag("follow-symlinks"),
-      convert: conversion ? converter(cli, mode) : undefined,
-    });
+    return runBatch(cli, o, batch, conversion ? converter(cli, mode) : undefined);
   }
 
   const name = o.rest.at(-1)!;
@@ -180,7 +179,7 @@ export function run(cli: Cli, args: ByteString[]): number | Promise<number> {
     );
   }
   if (mode === "p") {
-    prettyPrint(cli, id, object.type, object.data);
+    prettyPrint(cli, object.type, object.data);
     return 0;
   }
   if (conversion) {
@@ -192,8 +191,7 @@ export function run(cli: Cli, args: ByteString[]): number | Promise<number> {
     cli.out(isFile ? converter(cli, mode)(path, id, object.data) : object.data);
     return 0;
   }
-  if (!isObjectType(want!)) die(`The type must be blob, tree, commit or tag, not '${want}'`);
-  const peeled = object.type === want ? id : peelTo(objects, id, want);
+  const peeled = object.type === want ? id : peelTo(objects, id, want!);
   if (peeled === undefined) die(`Cannot read ${name} as an object of that type`);
   cli.out(objects.read(peeled)!.data);
   return 0;
@@ -240,104 +238,79 @@ function namesSymbolicLink(cli: Cli, name: ByteString): boolean {
   return folder !== undefined && findInTree(cli.repo, folder, name.slice(cut))?.mode === 0o120000;
 }
 
-function batchObjects(
-  cli: Cli,
-  formatValue: unknown,
-  kind: string,
-  settings: {
-    all: boolean;
-    nul: boolean;
-    buffer: boolean;
-    follow: boolean;
-    convert: Converter | undefined;
-  },
-): number {
-  const format = typeof formatValue === "string"
-    ? formatValue
-    : "%(objectname) %(objecttype) %(objectsize)";
-  const split = /%\(rest\)/.test(format);
-  const { repo } = cli;
-  const { objects } = repo;
-  const expand = (id: ObjectId, type: string, size: number, rest: string): ByteString =>
-    format.replace(/%%|%\(([^)]*)\)/g, (_, atom: string | undefined) => {
-      switch (atom) {
-        case undefined:
-          return "%";
-        case "objectname":
-          return id;
-        case "objecttype":
-          return type;
-        case "objectsize":
-          return String(size);
-        case "objectsize:disk":
-          return String(objects.locate(id)?.diskSize ?? 0);
-        case "deltabase":
-          return objects.locate(id)?.deltaBase ?? repo.algorithm.zero;
-        case "rest":
-          return rest;
-        default:
-          die(`There is no field '${atom}'`);
-      }
-    });
-  const withContents = kind === "batch";
-  const show = (id: ObjectId, rest: string, contents: boolean, name: string): void => {
-    const info = orReport(cli, () => objects.describe(id));
-    if (info === undefined) {
-      cli.out(`${name} missing\n`);
-      return;
-    }
-    if (!contents) {
-      cli.out(`${expand(id, info.type, info.size, rest)}\n`);
-      return;
-    }
-    let data = objects.read(id)?.data;
-    if (data === undefined) die(`Object ${id} was removed while it was being read`);
-    if (info.type === "blob" && rest !== "") data = settings.convert?.(rest, id, data) ?? data;
-    cli.out(`${expand(id, info.type, data.length, rest)}\n`);
-    cli.out(data);
-    cli.out("\n");
-  };
-  if (settings.all) {
+const DEFAULT_FORMAT = "%(objectname) %(objecttype) %(objectsize)";
+
+/** An object of a batch, with the rest of the line that asked for it. */
+interface BatchRow {
+  readonly id: ObjectId;
+  readonly type: string;
+  readonly size: number;
+  readonly rest: ByteString;
+}
+
+const FIELDS = new Map<string, (row: BatchRow, objects: FileObjectStore) => ByteString | number>([
+  ["%%", () => "%"],
+  ["%(deltabase)", ({ id }, objects) => objects.locate(id)?.deltaBase ?? objects.algorithm.zero],
+  ["%(objectname)", ({ id }) => id],
+  ["%(objectsize)", ({ size }) => size],
+  ["%(objectsize:disk)", ({ id }, objects) => objects.locate(id)?.diskSize ?? 0],
+  ["%(objecttype)", ({ type }) => type],
+  ["%(rest)", ({ rest }) => rest],
+]);
+
+function compileFormat(
+  format: ByteString,
+  objects: FileObjectStore,
+): (row: BatchRow) => ByteString {
+  const parts = format.split(/(%%|%\([^)]*\))/).map((text, at) =>
+    at % 2 === 0 ? () => text : FIELDS.get(text) ?? die(`There is no field ${text}`)
+  );
+  return (row) => `${parts.map((part) => part(row, objects)).join("")}\n`;
+}
+
+/** Every kind of batch, as the requests of `--batch-command`. */
+function* requestsOf(cli: Cli, o: Options, kind: string): Generator<BatchRequest> {
+  const command = kind === "batch" ? "contents" : "info";
+  if (o.flag("batch-all-objects")) {
+    const { objects } = cli.repo;
     objects.setReplacements(undefined);
-    const seen = new Set<ObjectId>();
-    for (const id of objects.ids()) seen.add(id);
-    for (const id of [...seen].sort()) show(id, "", withContents, id);
-    return 0;
+    return yield* [...new Set(objects.ids())].sort().map((object) => ({ command, object }));
   }
-  const single = (line: ByteString, contents: boolean): void => {
-    let name = line;
-    let rest = "";
-    if (split || settings.convert !== undefined) {
-      const space = line.search(/[ \t]/);
-      if (space >= 0) {
-        name = line.slice(0, space);
-        rest = line.slice(space).replace(/^[ \t]+/, "");
-      }
+
+  const lines = cli.stdinLines(o.flag("z") ? "\0" : "\n");
+  if (kind === "batch-command") {
+    for (const group of requestGroups(lines, o.flag("buffer"))) yield* group;
+  } else {
+    for (const line of lines) {
+      yield { command, object: o.flag("z") ? line : line.replace(/\r$/, "") };
     }
-    if (settings.follow && name.includes(":")) {
-      followName(cli, name, (id) => show(id, rest, contents, name));
-      return;
-    }
-    let id: ObjectId | undefined;
-    try {
-      id = cli.repo && resolveQuiet(cli, name);
-    } catch (error) {
-      if (error instanceof Ambiguous) {
-        cli.out(`${name} ambiguous\n`);
-        return;
-      }
-      throw error;
-    }
-    if (id === undefined) cli.out(`${name} missing\n`);
-    else show(id, rest, contents, name);
+  }
+}
+
+function runBatch(cli: Cli, o: Options, kind: string, convert: Converter | undefined): number {
+  const { objects } = cli.repo;
+  const format = o.text(kind) ?? DEFAULT_FORMAT;
+  const heading = compileFormat(format, objects);
+  const syntax = convert !== undefined || format.includes("%(rest)")
+    ? /^(?<name>[^ \t]*)[ \t]*(?<rest>.*)/s
+    : /^(?<name>.*)/s;
+  const locate = o.flag("follow-symlinks") ? locateThroughLinks : locateObject;
+
+  const answer = ({ command, object }: BatchRequest): (ByteString | Uint8Array)[] => {
+    const { name = "", rest = "" } = syntax.exec(object)!.groups!;
+    const { id, excuse = `${name} missing\n` } = locate(cli, name);
+    const info = id && orReport(cli, () => objects.describe(id));
+    if (!id || !info) return [excuse];
+    if (command === "info") return [heading({ id, type: info.type, size: info.size, rest })];
+
+    const { type, data } = objects.read(id) ??
+      die(`Object ${id} was removed while it was being read`);
+    const content = convert && type === "blob" && rest !== "" ? convert(rest, id, data) : data;
+    return [heading({ id, type, size: content.length, rest }), content, "\n"];
   };
-  const lines = cli.stdinLines(settings.nul ? "\0" : "\n");
-  if (kind !== "batch-command") {
-    for (const line of lines) single(settings.nul ? line : line.replace(/\r$/, ""), withContents);
-    return 0;
-  }
-  for (const requests of requestGroups(lines, settings.buffer)) {
-    for (const { command, object } of requests) single(object, command === "contents");
+
+  for (const request of requestsOf(cli, o, kind)) {
+    for (const piece of answer(request)) cli.out(piece);
   }
   return 0;
 }
@@ -378,69 +351,61 @@ function* requestGroups(lines: Iterable<ByteString>, buffers: boolean): Generato
   yield group;
 }
 
-class Ambiguous extends Error {}
+/** An object, or the answer in its place. With neither, the object is missing. */
+interface Location {
+  readonly id?: ObjectId | undefined;
+  readonly excuse?: ByteString;
+}
 
-function resolveQuiet(cli: Cli, name: ByteString): ObjectId | undefined {
+function locateObject(cli: Cli, name: ByteString): Location {
   try {
-    return resolveRevision(cli.repo, name, { prefix: cli.prefix });
+    return { id: resolveRevision(cli.repo, name, { prefix: cli.prefix }) };
   } catch (error) {
-    if (error instanceof AmbiguousIdError) throw new Ambiguous();
-    if (error instanceof GitError) return undefined;
-    throw error;
+    if (!(error instanceof GitError)) throw error;
+    return error instanceof AmbiguousIdError ? { excuse: `${name} ambiguous\n` } : {};
   }
 }
 
-function followName(cli: Cli, name: ByteString, found: (id: ObjectId) => void): void {
-  const colon = name.indexOf(":");
-  const say = (word: string, text: ByteString): void =>
-    cli.out(`${word} ${text.length}\n${text}\n`);
-  const root = resolveQuiet(cli, name.slice(0, colon));
-  const tree = root === undefined ? undefined : peelTo(cli.repo.objects, root, "tree");
-  if (tree === undefined) {
-    cli.out(`${name} missing\n`);
-    return;
+const MAX_LINKS = 40;
+
+/** Splits a path at the first part that is not a folder of a tree, or else at its end. */
+function firstObstacle(
+  cli: Cli,
+  tree: ObjectId,
+  path: ByteString,
+): { place: ByteString; entry: ReturnType<typeof findInTree>; tail: ByteString } {
+  let place = "";
+  let tail = `/${path}`;
+  let entry = findInTree(cli.repo, tree, place);
+  while (tail !== "" && entry !== undefined && isTreeMode(entry.mode)) {
+    const [step] = /^\/[^/]*/.exec(tail)!;
+    tail = tail.slice(step.length);
+    // All parts so far are true folders, so `..` can be resolved as text.
+    place = unlessFailing(() => relativeTo(`./${place}${step}`, "")) ?? "..";
+    entry = place === ".." ? undefined : findInTree(cli.repo, tree, place);
   }
-  let rest = name.slice(colon + 1).split("/").filter((part) => part !== "");
-  const stack: ObjectId[] = [tree];
-  let viaLink = false, trailing = false;
-  for (let links = 0; links < 40;) {
-    if (rest.length === 0) return found(stack.at(-1)!);
-    const part = rest[0]!;
-    rest = rest.slice(1);
-    if (part === ".") continue;
-    if (part === "..") {
-      if (stack.length === 1) {
-        return say("symlink", ["..", ...rest].join("/") + (trailing ? "/" : ""));
-      }
-      stack.pop();
-      continue;
-    }
-    const entry = readTree(cli.repo.objects, stack.at(-1)!).find((entry) => entry.name === part);
-    if (entry === undefined) {
-      if (viaLink) return say("dangling", name);
-      cli.out(`${name} missing\n`);
-      return;
-    }
-    if (isTreeMode(entry.mode)) {
-      stack.push(entry.id);
-      continue;
-    }
-    if ((entry.mode & 0o170000) === 0o120000) {
-      const target = toByteString(cli.repo.objects.read(entry.id)!.data);
-      viaLink = true;
-      links++;
-      if (target.startsWith("/")) {
-        return say("symlink", target + (rest.length > 0 ? `/${rest.join("/")}` : ""));
-      }
-      // A slash at the end shows where the link leaves the tree.
-      trailing = target.endsWith("/") && rest.length === 0;
-      rest = [...target.split("/").filter((piece) => piece !== ""), ...rest];
-      continue;
-    }
-    if (rest.length > 0 || trailing) return say("notdir", name);
-    return found(entry.id);
+  return { place, entry, tail };
+}
+
+/** Rewrites the path of `TREE:PATH`, one link at a time, until it has no links. */
+function locateThroughLinks(cli: Cli, name: ByteString): Location {
+  const { revision, start = "" } = /^(?<revision>[^:]+):(?<start>.*)/s.exec(name)?.groups ?? {};
+  const tree = revision && locateObject(cli, `${revision}:`).id;
+  if (!tree) return locateObject(cli, name);
+  const excuse = (word: string, text = name) => ({ excuse: `${word} ${text.length}\n${text}\n` });
+
+  let path = start;
+  for (let links = 0; links < MAX_LINKS; links++) {
+    const { place, entry, tail } = firstObstacle(cli, tree, path);
+    if (place === "..") return excuse("symlink", place + tail);
+    if (entry === undefined) return links > 0 ? excuse("dangling") : {};
+    if (!isLinkMode(entry.mode)) return tail === "" ? entry : excuse("notdir");
+
+    const target = toByteString(readBlob(cli.repo.objects, entry.id)) + tail;
+    if (target.startsWith("/")) return excuse("symlink", target);
+    path = place.slice(0, place.lastIndexOf("/") + 1) + target;
   }
-  say("loop", name);
+  return excuse("loop");
 }
 
 /** Returns what is read of an object, or prints why it cannot be read. */

@@ -4,61 +4,62 @@
  * @module
  */
 import { type ByteString, toByteString } from "../_bytes.ts";
-import { readFileIfAny } from "../_files.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { encodingHeader } from "../verbs/record_commit.ts";
 import { storeCommit } from "../verbs/signing.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { type OptionSpecs, parseOptions, signingOption, usageError } from "./_options.ts";
+import {
+  type Options,
+  type OptionSpecs,
+  parseOptions,
+  signingOption,
+  usageError,
+} from "./_options.ts";
 
 const OPTIONS: OptionSpecs = [
-  { names: ["p"], kind: "list", negatable: false },
-  { names: ["m"], kind: "list", negatable: false },
   { names: ["F"], kind: "list", negatable: false },
   { names: ["S", "gpg-sign"], kind: "optional" },
+  { names: ["m"], kind: "list", negatable: false },
+  { names: ["p"], kind: "list", negatable: false },
 ];
+
+const USAGE = "git commit-tree [options] TREE";
+
+/** Resolves a name that must be of exactly one type: nothing is peeled. */
+function objectOfType(cli: Cli, type: "commit" | "tree", name: ByteString): ObjectId {
+  const id = cli.tryRevision(name, { prefer: type === "tree" ? "treeish" : "committish" });
+  return id !== undefined && cli.repo.objects.describe(id)?.type === type
+    ? id
+    : die(`'${name}' does not name a ${type}`);
+}
+
+/** The paragraphs of `-m` and `-F`, or without any, the standard input as it is. */
+function messageOf(cli: Cli, o: Options): ByteString {
+  const paragraphs = o.order.filter(([key]) => key === "m" || key === "F").map(([key, value]) =>
+    key === "m" ? `${value}` : cli.readArgument(`${value}`)
+  );
+  return paragraphs.length === 0
+    ? toByteString(cli.readStdin())
+    : paragraphs.map((text) => text.replace(/[^\n]$/, "$&\n")).join("\n");
+}
 
 /** `git commit-tree` */
 export function run(cli: Cli, args: ByteString[]): number {
-  const usage = "git commit-tree [options] TREE";
-  const o = parseOptions(cli, args, OPTIONS, usage);
-  if (args.length === 0) throw usageError("", usage);
-  if (o.rest.length !== 1) die("Name one tree");
-  const { repo } = cli;
-  const treeId = cli.tryRevision(o.rest[0]!, { prefer: "treeish" });
-  if (treeId === undefined) die(`Cannot find an object named '${o.rest[0]}'`);
-  if (repo.objects.describe(treeId)?.type !== "tree") die(`${treeId} is not a tree`);
-  const parents: ObjectId[] = [];
-  for (const name of o.list("p")) {
-    const id = cli.tryRevision(name, { prefer: "committish" });
-    if (id === undefined) die(`Cannot find an object named '${name}'`);
-    if (repo.objects.describe(id)?.type !== "commit") die(`${id} is not a commit`);
-    if (parents.includes(id)) cli.err(`error: The parent ${id} is given twice, and is used once\n`);
-    else parents.push(id);
-  }
-  let message = "";
-  let given = false;
-  for (const [key, value] of o.order) {
-    if (key !== "m" && key !== "F") continue;
-    given = true;
-    if (message !== "") message += "\n";
-    if (key === "m") message += value;
-    else {message += toByteString(
-        value === "-" ? cli.readStdin() : readFileIfAny(cli.fileArgument(value as string)) ??
-          die(`Cannot read '${value}': the file is missing`),
-      );}
-    if (!message.endsWith("\n")) message += "\n";
-  }
-  if (!given) message = toByteString(cli.readStdin());
+  const o = parseOptions(cli, args, OPTIONS, USAGE);
+  if (args.length === 0) throw usageError("", USAGE);
+
+  const named = o.list("p").map((name) => objectOfType(cli, "commit", name));
   const commit = {
-    tree: treeId,
-    parents,
     author: cli.ident("author"),
     committer: cli.ident("committer"),
     extra: encodingHeader(cli),
-    message,
+    parents: [...new Set(named)],
+    tree: o.rest.length === 1 ? objectOfType(cli, "tree", o.rest[0]!) : die("Name one tree"),
+    message: messageOf(cli, o),
   };
+
+  if (commit.parents.length < named.length) cli.error("A parent that is given twice is used once");
   cli.out(`${storeCommit(cli, commit, signingOption(o) ?? false)}\n`);
   return 0;
 }

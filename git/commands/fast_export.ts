@@ -34,23 +34,23 @@ function quoted(path: ByteString): ByteString {
 }
 
 const OPTIONS: OptionSpecs = [
-  { names: ["progress"], kind: "value" },
-  { names: ["signed-tags"], kind: "value" },
-  { names: ["tag-of-filtered-object"], kind: "value" },
-  { names: ["reencode"], kind: "value" },
+  { names: ["anonymize"], unread: "refused" },
+  { names: ["data"] },
   { names: ["export-marks"], kind: "value" },
-  { names: ["import-marks"], kind: "value" },
-  { names: ["import-marks-if-exists"], kind: "value" },
   { names: ["fake-missing-tagger"] },
   { names: ["full-tree"] },
-  { names: ["use-done-feature"] },
-  { names: ["no-data"] },
-  { names: ["data"] },
-  { names: ["refspec"], kind: "list" },
-  { names: ["anonymize"], unread: "refused" },
-  { names: ["reference-excluded-parents"] },
-  { names: ["show-original-ids"] },
+  { names: ["import-marks"], kind: "value" },
+  { names: ["import-marks-if-exists"], kind: "value" },
   { names: ["mark-tags"] },
+  { names: ["no-data"] },
+  { names: ["progress"], kind: "value" },
+  { names: ["reencode"], kind: "value" },
+  { names: ["reference-excluded-parents"] },
+  { names: ["refspec"], kind: "list" },
+  { names: ["show-original-ids"] },
+  { names: ["signed-tags"], kind: "value" },
+  { names: ["tag-of-filtered-object"], kind: "value" },
+  { names: ["use-done-feature"] },
 ];
 
 /** `git fast-export` */
@@ -58,10 +58,6 @@ export function run(cli: Cli, args: ByteString[]): number {
   const usage = "git fast-export [options] [REVISION...]";
   const mine: ByteString[] = [];
   const rest: ByteString[] = [];
-  const own =
-    /^--(?:progress|signed-tags|tag-of-filtered-object|reencode|export-marks|import-marks|import-marks-if-exists|fake-missing-tagger|full-tree|use-done-feature|no-data|data|refspec|anonymize|reference-excluded-parents|show-original-ids|mark-tags)(?:=|$)/;
-  const withValue =
-    /^--(?:progress|signed-tags|tag-of-filtered-object|reencode|export-marks|import-marks|import-marks-if-exists|refspec)$/;
   const diffFlags: ByteString[] = [];
   for (let i = 0; i < args.length; i++) {
     const word = args[i]!;
@@ -69,9 +65,12 @@ export function run(cli: Cli, args: ByteString[]): number {
       rest.push(...args.slice(i));
       break;
     }
-    if (own.test(word)) {
+    const option = OPTIONS.find(({ names }) => word.split("=")[0] === `--${names[0]}`);
+    if (option !== undefined) {
       mine.push(word);
-      if (withValue.test(word) && i + 1 < args.length) mine.push(args[++i]!);
+      if (option.kind !== undefined && !word.includes("=") && i + 1 < args.length) {
+        mine.push(args[++i]!);
+      }
     } else if (/^-[MC]\d*%?$/.test(word) || word === "--find-copies-harder") diffFlags.push(word);
     else rest.push(word);
   }
@@ -262,7 +261,9 @@ function exportTags(
     // An importer refuses a second tag under one name, unless the name is cleared in between.
     const ref = renamed(name);
     if (tag.type === "tag") cli.out(`reset ${ref}\nfrom ${store.algorithm.zero}\n\n`);
-    if (tag.type === "blob" && !o.flag("no-data") && !o.negated("data")) exportBlob(stream, target);
+    if (tag.type === "blob" && !o.flag("no-data") && !o.negated("data")) {
+      sendContentOnce(stream, target);
+    }
 
     const tagger = tag.tagger || (o.flag("fake-missing-tagger") ? FAKE_TAGGER : "");
     cli.out(joinLines([
@@ -278,7 +279,10 @@ function exportTags(
 }
 
 /** Writes a blob, unless the stream has it. */
-function exportBlob({ cli, store, marks, original, assign, tick }: Stream, id: ObjectId): void {
+function sendContentOnce(
+  { cli, store, marks, original, assign, tick }: Stream,
+  id: ObjectId,
+): void {
   if (marks.has(id)) return;
   const data = readBlob(store, id);
   cli.out(
@@ -355,7 +359,7 @@ function exportCommit(
   const commands = changes.map((change) => {
     const { status, old, new: { id, mode } } = change;
     const isBlob = withBlobs && mode !== 0 && !isGitlinkMode(mode);
-    if (isBlob && !(status === "R" && old.id === id)) exportBlob(stream, id);
+    if (isBlob && !(status === "R" && old.id === id)) sendContentOnce(stream, id);
     return { rank: rankOf(change), lines: fileCommands(change, isBlob ? mark(id) : id) };
   }).sort((a, b) => compareByteStrings(a.rank, b.rank));
 

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { type ByteString, fromByteString, toByteString, trimSpaceStart } from "../_bytes.ts";
+import { type ByteString, fromByteString, joinLines, toByteString, trimSpaceStart } from "../_bytes.ts";
 import { readTextIfAny, writeFile } from "../_files.ts";
 import { currentProcess } from "../_process.ts";
 import { parseDate } from "../date.ts";
@@ -11,15 +11,8 @@ import { GitError } from "../errors.ts";
 import { isAncestor } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { ObjectBatch } from "../objects/object_batch.ts";
-import { peelTo, readCommit, readTree } from "../objects/object_store.ts";
-import {
-  formatCommit,
-  formatTag,
-  formatTree,
-  isGitlinkMode,
-  isTreeMode,
-  MODE_TREE,
-} from "../objects/objects.ts";
+import { peelTo, readTree } from "../objects/object_store.ts";
+import { formatCommit, formatTag, formatTree, isGitlinkMode, isTreeMode, MODE_TREE } from "../objects/objects.ts";
 import { quotePath, unquotePath } from "../quote.ts";
 import { isRefName } from "../refs/ref_name.ts";
 import { die, Exit } from "../verbs/context.ts";
@@ -41,6 +34,39 @@ interface Branch {
 }
 
 const MAX_LINE = 1 << 20;
+const MAX_DATA_BYTES = 0x7fffffff;
+const WITHIN_COMMIT = /^(?:#|[CDMNR] |cat-blob |deleteall$|get-mark :|ls )/;
+const IGNORED = /^(?:$|#|option )/;
+const ZERO_ID = /^0+$/;
+
+/** A line that a command may have, and how often. */
+type Clause = readonly [keyword: string, least: number, most: number];
+
+/** The lines after the first of each command, as the manual gives them. */
+const GRAMMAR = {
+  alias: [["mark", 0, 1], ["to", 1, 1]],
+  blob: [["mark", 0, 1], ["original-oid", 0, 1], ["data", 1, 1]],
+  commit: [
+    ["mark", 0, 1],
+    ["original-oid", 0, 1],
+    ["author", 0, 1],
+    ["committer", 1, 1],
+    ["encoding", 0, 1],
+    ["data", 1, 1],
+    ["from", 0, 1],
+    ["merge", 0, Infinity],
+  ],
+  inline: [["data", 1, 1]],
+  reset: [["from", 0, 1]],
+  tag: [["mark", 0, 1], ["from", 1, 1], ["original-oid", 0, 1], ["tagger", 0, 1], ["data", 1, 1]],
+} satisfies Record<string, readonly Clause[]>;
+
+/** A command as it was read, before any of it is interpreted. */
+interface Command {
+  /** The texts after each keyword. */
+  readonly fields: Record<string, ByteString[]>;
+  data: Uint8Array;
+}
 
 /** Commands and data from standard input. */
 class Input {
@@ -97,6 +123,7 @@ class Input {
   }
 
   bytes(length: number): Uint8Array {
+    if (length > MAX_DATA_BYTES) die("The data exceeds the size limit");
     const out = new Uint8Array(length);
     let got = 0;
     while (got < length) {
@@ -112,6 +139,50 @@ class Input {
       this.#at += part.length;
     }
     return out;
+  }
+
+  /** Takes lines for as long as they pass a test. */
+  *linesWhile(test: (line: ByteString) => boolean, limit = Infinity): Generator<ByteString> {
+    for (let count = 0; count < limit; count++) {
+      const line = this.line();
+      if (line === undefined) return;
+      if (!test(line)) return this.unread(line);
+      yield line;
+    }
+  }
+
+  /** Reads the rest of a command by its grammar. */
+  command(kind: keyof typeof GRAMMAR): Command {
+    const command: Command = { fields: {}, data: new Uint8Array(0) };
+    for (const [keyword, least, most] of GRAMMAR[kind]) {
+      const start = `${keyword} `;
+      const texts = Array.from(
+        this.linesWhile((line) => line.startsWith(start), most),
+        (line) => line.slice(start.length),
+      );
+      if (texts.length < least) {
+        die(`Expected a '${keyword}' line, but read '${this.line() ?? ""}'`);
+      }
+
+      command.fields[keyword] = texts;
+      if (keyword === "data") command.data = this.#payload(texts[0]!);
+    }
+    return command;
+  }
+
+  #payload(extent: ByteString): Uint8Array {
+    const { size, delimiter } = /^(?:(?<size>\d+)|<<(?<delimiter>.+))$/s.exec(extent)?.groups ??
+      die(`'data' needs a length or <<DELIMITER, not '${extent}'`);
+    const data = delimiter === undefined ? this.bytes(Number(size)) : this.#textUpTo(delimiter);
+    this.skipLineFeed();
+    return data;
+  }
+
+  #textUpTo(delimiter: ByteString): Uint8Array {
+    const text = joinLines(this.linesWhile((line) => line !== delimiter));
+    return this.line() === delimiter
+      ? fromByteString(text)
+      : die(`The stream ends before the delimiter '${delimiter}'`);
   }
 
   /** The line feed that may follow data. */
@@ -132,7 +203,6 @@ class Importer {
   exportMarks: ByteString | undefined;
   /** Stays set if a file of marks cannot be read, which must then not be overwritten. */
   isReadingMarks = false;
-  done = false;
   needsDone = false;
 
   constructor(cli: Cli) {
@@ -148,48 +218,12 @@ class Importer {
   /** Whether the stream may name files to read and write. */
   allowsFiles = false;
 
-  data(line = this.input.line()): Uint8Array {
-    if (line === undefined || !line.startsWith("data ")) {
-      die(`Expected a 'data' command, but read '${line ?? ""}'`);
-    }
-    const rest = line.slice(5);
-    if (rest.startsWith("<<")) {
-      const end = rest.slice(2);
-      if (end === "") die("'data <<' needs a delimiter");
-      const lines: ByteString[] = [];
-      for (;;) {
-        const next = this.input.line();
-        if (next === undefined) die(`The stream ends before the delimiter '${end}'`);
-        if (next === end) break;
-        lines.push(`${next}\n`);
-      }
-      this.input.skipLineFeed();
-      return fromByteString(lines.join(""));
-    }
-    if (!/^\d+$/.test(rest)) die(`'data' needs a length, not '${rest}'`);
-    const size = Number(rest);
-    if (size > 0x7fffffff) die("The data exceeds the size limit");
-    const data = this.input.bytes(size);
-    this.input.skipLineFeed();
-    return data;
-  }
-
-  #optionalLine(prefix: string): ByteString | undefined {
-    const line = this.input.line();
-    if (line?.startsWith(prefix)) return line.slice(prefix.length);
-    if (line !== undefined) this.input.unread(line);
-    return undefined;
-  }
-
-  #mark(): number | undefined {
-    const text = this.#optionalLine("mark :");
-    if (text === undefined) return undefined;
-    if (!/^\d+$/.test(text)) die(`'${text}' is not a mark; write a colon and a number`);
-    return Number(text);
-  }
-
-  #setMark(mark: number | undefined, id: ObjectId): void {
-    if (mark !== undefined) this.marks.set(mark, id);
+  /** Gives an object the mark that its command asks for. */
+  #setMark({ fields }: Command, id: ObjectId): void {
+    const mark = fields.mark?.[0];
+    if (mark === undefined) return;
+    if (!/^:\d+$/.test(mark)) die(`'${mark}' is not a mark; write a colon and a number`);
+    this.marks.set(Number(mark.slice(1)), id);
   }
 
   #object(text: ByteString): ObjectId {
@@ -233,25 +267,22 @@ class Importer {
     return `${who.startsWith("<") ? ` ${who}` : who} ${when}`;
   }
 
-  branch(name: ByteString): Branch {
-    let branch = this.branches.get(name);
-    if (branch === undefined) {
-      if (!isRefName(name, { oneLevel: true })) {
-        die(`'${name}' is not allowed as the name of a branch`);
-      }
-      branch = { tip: undefined, root: { mode: MODE_TREE, id: undefined, children: new Map() } };
-      this.branches.set(name, branch);
-    }
-    return branch;
+  /** A new branch at what a `from` line names; an empty one without the line or for the zero ID. */
+  #branchAt(from: ByteString | undefined): Branch {
+    const isDeleted = ZERO_ID.test(from ?? "");
+    const tip = from === undefined || isDeleted
+      ? undefined
+      : this.#commitish(from.replace(/\^0$/, ""));
+    const id = tip && peelTo(this.#store, tip, "tree");
+    return { tip, isDeleted, root: { mode: MODE_TREE, id, children: id ? undefined : new Map() } };
   }
 
-  #load(branch: Branch, tip: ObjectId | undefined): void {
-    branch.tip = tip;
-    branch.root = {
-      mode: MODE_TREE,
-      id: tip === undefined ? undefined : readCommit(this.#store, tip).tree,
-      children: tip === undefined ? new Map() : undefined,
-    };
+  #setBranch(name: ByteString, branch: Branch): void {
+    if (!this.branches.has(name) && !isRefName(name, { oneLevel: true })) {
+      die(`'${name}' is not allowed as the name of a branch`);
+    }
+    this.branches.set(name, branch);
+    if (branch.isDeleted) this.tags.delete(name.replace(/^refs\/tags\//, ""));
   }
 
   #children(node: Node): Map<ByteString, Node> {
@@ -375,7 +406,7 @@ class Importer {
     }
     if (line.startsWith("M ")) {
       const match = /^M (\d+) ([^ ]+) (.*)$/s.exec(line);
-      if (match === null) die(`Unknown file mode in '${line}'`);
+      if (match === null) die(`Expected 'M MODE OBJECT PATH', but read '${line}'`);
       const modes: Record<string, number> = {
         "644": 0o100644,
         "755": 0o100755,
@@ -387,13 +418,13 @@ class Importer {
       }
       const { path } = this.#path(match[3]!, true);
       const id = match[2] === "inline"
-        ? this.#store.write("blob", this.data())
+        ? this.#store.write("blob", this.input.command("inline").data)
         : this.#object(match[2]!);
-      const [type, title] = isTreeMode(mode) ? ["tree", "Tree"] : ["blob", "Blob"];
+      const type = isTreeMode(mode) ? "tree" : "blob";
       if (
         !isGitlinkMode(mode) && id !== this.#store.algorithm.emptyTree &&
         this.#store.describe(id)?.type !== type
-      ) die(`${title} is missing for '${line}'`);
+      ) die(`The object of '${line}' is missing, or is not a ${type}`);
       if (isTreeMode(mode)) {
         if (id === this.cli.repo.algorithm.emptyTree) this.#remove(root, path);
         else this.#put(root, path, { mode, id, children: undefined });
@@ -423,59 +454,46 @@ class Importer {
 
   #note(branch: Branch, line: ByteString): void {
     const [, source = "", target = ""] = line.split(" ");
-    const id = source === "inline" ? this.#store.write("blob", this.data()) : this.#object(source);
+    const id = source === "inline"
+      ? this.#store.write("blob", this.input.command("inline").data)
+      : this.#object(source);
     const commit = this.#commitish(target);
     if (/^0+$/.test(id)) this.#remove(branch.root, commit);
     else this.#put(branch.root, commit, { mode: 0o100644, id, children: undefined });
   }
 
+  /** Applies the lines that end a commit to a branch, and returns the tree that results. */
+  #editedTree(branch: Branch): ObjectId {
+    for (const line of this.input.linesWhile((line) => WITHIN_COMMIT.test(line))) {
+      if (!this.#change(branch, line)) this.#query(line, branch);
+    }
+    return this.#writeTree(branch.root);
+  }
+
   commit(name: ByteString): void {
-    const branch = this.branch(name);
-    const mark = this.#mark();
-    this.#optionalLine("original-oid ");
-    let author: ByteString | undefined;
-    const authorText = this.#optionalLine("author ");
-    if (authorText !== undefined) author = this.#ident(authorText);
-    const committerText = this.#optionalLine("committer ");
-    if (committerText === undefined) die("A commit needs a 'committer' line");
-    const committer = this.#ident(committerText);
-    const encoding = this.#optionalLine("encoding ");
-    const message = toByteString(this.data());
-    const parents: ObjectId[] = [];
-    const from = this.#optionalLine("from ");
-    if (from !== undefined) {
-      if (/^0+$/.test(from)) this.#load(branch, undefined);
-      else this.#load(branch, this.#commitish(from.replace(/\^0$/, "")));
-    }
-    if (branch.tip !== undefined) parents.push(branch.tip);
-    for (
-      let text = this.#optionalLine("merge ");
-      text !== undefined;
-      text = this.#optionalLine("merge ")
-    ) {
-      parents.push(this.#commitish(text));
-    }
-    for (;;) {
-      const line = this.input.line();
-      if (line === undefined || line === "") break;
-      if (line.startsWith("#")) continue;
-      if (!this.#change(branch, line)) {
-        if (!this.#query(line, branch)) {
-          this.input.unread(line);
-          break;
-        }
-      }
-    }
-    const tree = this.#writeTree(branch.root);
-    const extra: [ByteString, ByteString][] = encoding === undefined
-      ? []
-      : [["encoding", encoding]];
-    const id = this.#store.write(
+    const command = this.input.command("commit");
+    const { from: [from] = [], merge = [], author = [], committer = [], encoding = [] } =
+      command.fields;
+    const base = (from === undefined && this.branches.get(name)) || this.#branchAt(from);
+    const parents = [...base.tip ? [base.tip] : [], ...merge.map((text) => this.#commitish(text))];
+    const people = [...author, ...committer].map((text) => this.#ident(text));
+
+    const stranger = parents.find((id) => this.#store.describe(id)?.type !== "commit");
+    if (stranger !== undefined) die(`The parent ${stranger} is not a commit`);
+
+    const tip = this.#store.write(
       "commit",
-      formatCommit({ tree, parents, author: author ?? committer, committer, extra, message }),
+      formatCommit({
+        author: people[0]!,
+        committer: people.at(-1)!,
+        extra: encoding.map((value) => ["encoding", value]),
+        message: toByteString(command.data),
+        parents,
+        tree: this.#editedTree(base),
+      }),
     );
-    branch.tip = id;
-    this.#setMark(mark, id);
+    this.#setBranch(name, { tip, root: base.root });
+    this.#setMark(command, tip);
   }
 
   #query(line: ByteString, branch?: Branch): boolean {
@@ -522,43 +540,29 @@ class Importer {
   }
 
   tag(name: ByteString): void {
-    const mark = this.#mark();
-    const from = this.#optionalLine("from ");
-    if (from === undefined) die(`Expected a 'from' line, but read '${this.input.line() ?? ""}'`);
+    const command = this.input.command("tag");
+    const { from: [from = ""] = [], tagger: [tagger] = [] } = command.fields;
     const object = from.startsWith(":")
       ? this.#object(from)
       : this.branches.get(from)?.tip ?? this.cli.tryRevision(from) ??
         die(`'${from}' names no branch, mark or commit`);
-    this.#optionalLine("original-oid ");
-    const taggerText = this.#optionalLine("tagger ");
-    const tagger = taggerText === undefined ? undefined : this.#ident(taggerText);
-    const message = toByteString(this.data());
-    const type = this.#store.describe(object)?.type ??
-      die(`Cannot find an object named '${object}'`);
+
     const id = this.#store.write(
       "tag",
-      formatTag({ object, type, tag: name, tagger: tagger ?? "", message }),
+      formatTag({
+        message: toByteString(command.data),
+        object,
+        tag: name,
+        tagger: tagger === undefined ? "" : this.#ident(tagger),
+        type: this.#store.describe(object)?.type ?? die(`Cannot find an object named '${object}'`),
+      }),
     );
     this.tags.set(name, id);
-    this.#setMark(mark, id);
+    this.#setMark(command, id);
   }
 
   reset(name: ByteString): void {
-    const branch = this.branch(name);
-    const from = this.#optionalLine("from ");
-    if (from === undefined) this.#load(branch, undefined);
-    else if (/^0+$/.test(from)) {
-      this.#load(branch, undefined);
-      branch.isDeleted = true;
-      this.tags.delete(name.replace(/^refs\/tags\//, ""));
-    } else {
-      const text = from.replace(/\^0$/, "");
-      const id = text.startsWith(":") ? this.#object(text) : this.#commitish(text);
-      if (this.#store.describe(id)?.type === "commit") this.#load(branch, id);
-      else branch.tip = id;
-    }
-    const line = this.input.line();
-    if (line !== undefined && line !== "") this.input.unread(line);
+    this.#setBranch(name, this.#branchAt(this.input.command("reset").fields.from![0]));
   }
 
   feature(text: ByteString): void {
@@ -573,7 +577,7 @@ class Importer {
     } else if (text.startsWith("export-marks=")) this.exportMarks = text.slice(13);
     else if (text.startsWith("import-marks=") || text.startsWith("import-marks-if-exists=")) {
       this.isReadingMarks = true;
-      this.readMarks(text.slice(text.indexOf("=") + 1), text.startsWith("import-marks="));
+      this.restoreMarks(text.slice(text.indexOf("=") + 1), text.startsWith("import-marks="));
       this.isReadingMarks = false;
     } else if (
       !["cat-blob", "ls", "get-mark", "notes", "relative-marks", "no-relative-marks"].includes(text)
@@ -582,7 +586,7 @@ class Importer {
     }
   }
 
-  readMarks(file: ByteString, must: boolean): void {
+  restoreMarks(file: ByteString, must: boolean): void {
     const text = readTextIfAny(this.cli.fileArgument(file));
     if (text === undefined) {
       if (must) die(`Cannot read '${file}': the file is missing`);
@@ -596,68 +600,84 @@ class Importer {
     }
   }
 
+  /** The commands other than queries, by their first word, with its space if more must follow. */
+  readonly #handlers = new Map<string, (argument: ByteString) => unknown>([
+    ["alias", () => {
+      const command = this.input.command("alias");
+      this.#setMark(command, this.#commitish(command.fields.to![0]!));
+    }],
+    ["blob", () => {
+      const command = this.input.command("blob");
+      this.#setMark(command, this.#store.write("blob", command.data));
+    }],
+    ["checkpoint", () => this.save()],
+    ["commit ", (name) => this.commit(name)],
+    ["feature ", (text) => this.feature(text)],
+    ["progress ", (text) => {
+      this.cli.out(`progress ${text}\n`);
+      this.cli.flush();
+    }],
+    ["reset ", (name) => this.reset(name)],
+    ["tag ", (name) => this.tag(name)],
+  ]);
+
   run(): void {
-    for (;;) {
-      const line = this.input.line();
-      if (line === undefined) break;
-      if (line === "" || line.startsWith("#")) continue;
-      if (line === "blob") {
-        const mark = this.#mark();
-        this.#optionalLine("original-oid ");
-        this.#setMark(mark, this.#store.write("blob", this.data()));
-      } else if (line.startsWith("commit ")) this.commit(line.slice(7));
-      else if (line.startsWith("tag ")) this.tag(line.slice(4));
-      else if (line.startsWith("reset ")) this.reset(line.slice(6));
-      else if (line === "checkpoint") this.save();
-      else if (line.startsWith("progress ")) {
-        this.cli.out(`${line}\n`);
-        this.cli.flush();
-      } else if (line.startsWith("feature ")) this.feature(line.slice(8));
-      else if (line.startsWith("option ")) continue;
-      else if (line.startsWith("alias")) {
-        const mark = this.#mark();
-        const to = this.#optionalLine("to ");
-        this.#setMark(mark, this.#commitish(to ?? die("An alias needs a 'to' line")));
-      } else if (line === "done") {
-        this.done = true;
-        break;
-      } else if (!this.#query(line)) die(`There is no command '${line}'`);
+    for (const line of this.input.linesWhile((line) => line !== "done")) {
+      const [word] = /^[^ ]* ?/.exec(line)!;
+      const handler = this.#handlers.get(word);
+      if (handler !== undefined) handler(line.slice(word.length));
+      else if (!IGNORED.test(line) && !this.#query(line)) die(`There is no command '${line}'`);
     }
-    if (this.needsDone && !this.done) die("The stream ends without 'done'");
+    if (this.needsDone && this.input.line() === undefined) die("The stream ends without 'done'");
+  }
+
+  /** The values that the stream has given to refs so far. Only a branch that moves is guarded. */
+  #wishes(): { name: ByteString; newId: ObjectId; isGuarded: boolean }[] {
+    const { zero } = this.#store.algorithm;
+    const branches = [...this.branches].filter(([, { tip, isDeleted }]) => tip ?? isDeleted);
+    return [
+      ...branches.map(([name, { tip = zero }]) => ({ name, newId: tip, isGuarded: tip !== zero })),
+      ...[...this.tags].map(([tag, newId]) => ({
+        name: `refs/tags/${tag}`,
+        newId,
+        isGuarded: false,
+      })),
+    ];
   }
 
   /** Writes refs and marks. Returns whether a branch was refused. */
   save(): boolean {
-    const { cli } = this;
-    const { refs, algorithm } = cli.repo;
-    this.#store.flush();
-    let failed = false;
-    for (const [name, { tip, isDeleted }] of this.branches) {
-      const before = refs.id(name);
-      if (tip === undefined) {
-        if (before !== undefined && isDeleted) refs.update({ name, newId: algorithm.zero });
-        continue;
-      }
-      if (before === tip) continue;
-      if (before !== undefined && !this.force) {
-        const forward = this.#store.describe(before)?.type === "commit" &&
-          this.#store.describe(tip)?.type === "commit" && isAncestor(this.#store, before, tip);
-        if (!forward) {
-          cli.warn(
-            `Leaving ${name} at ${before}, which is not an ancestor of ${tip}; pass --force to ` +
-              "move it",
-          );
-          failed = true;
-          continue;
-        }
-      }
-      refs.update({ name, newId: tip, message: "fast-import" });
-    }
-    for (const [name, id] of this.tags) {
-      refs.update({ name: `refs/tags/${name}`, newId: id, message: "fast-import" });
+    const store = this.#store;
+    const { refs, algorithm: { zero } } = this.cli.repo;
+    const keepsHistory = (oldId: ObjectId, newId: ObjectId) =>
+      oldId === zero ||
+      ([oldId, newId].every((id) => store.describe(id)?.type === "commit") &&
+        isAncestor(store, oldId, newId));
+
+    // A tag overrides a branch of its name.
+    const wishes = new Map(this.#wishes().map((wish) => [wish.name, wish]));
+    const changes = [...wishes.values()].map((wish) => ({
+      ...wish,
+      oldId: refs.id(wish.name) ?? zero,
+    })).filter(({ oldId, newId }) => oldId !== newId);
+    const refused = new Set(
+      changes.filter(({ isGuarded, oldId, newId }) =>
+        isGuarded && !this.force && !keepsHistory(oldId, newId)
+      ),
+    );
+
+    store.flush();
+    for (const { name, newId } of changes.filter((change) => !refused.has(change))) {
+      refs.update({ name, newId, message: "fast-import" });
     }
     this.saveMarks();
-    return failed;
+
+    for (const { name, oldId, newId } of refused) {
+      this.cli.warn(
+        `Leaving ${name} at ${oldId}, which is not an ancestor of ${newId}; pass --force to move it`,
+      );
+    }
+    return refused.size > 0;
   }
 
   /** Writes the marks, if a file is named for them, after the objects that they name. */
@@ -673,24 +693,24 @@ class Importer {
 }
 
 const OPTIONS: OptionSpecs = [
-  { names: ["force"] },
-  { names: ["quiet"], unread: "harmless" },
-  { names: ["stats"], unread: "harmless" },
-  { names: ["date-format"], kind: "value" },
-  { names: ["done"] },
-  { names: ["export-marks"], kind: "value" },
-  { names: ["import-marks"], kind: "value" },
-  { names: ["import-marks-if-exists"], kind: "value" },
-  { names: ["relative-marks"] },
-  { names: ["cat-blob-fd"], kind: "value", unread: "refused" },
-  { names: ["export-pack-edges"], kind: "value", unread: "refused" },
-  { names: ["max-pack-size"], kind: "value", unread: "harmless" },
-  { names: ["big-file-threshold"], kind: "value", unread: "harmless" },
-  { names: ["depth"], kind: "value", unread: "harmless" },
   { names: ["active-branches"], kind: "value", unread: "harmless" },
   { names: ["allow-unsafe-features"] },
+  { names: ["big-file-threshold"], kind: "value", unread: "harmless" },
+  { names: ["cat-blob-fd"], kind: "value", unread: "refused" },
+  { names: ["date-format"], kind: "value" },
+  { names: ["depth"], kind: "value", unread: "harmless" },
+  { names: ["done"] },
+  { names: ["export-marks"], kind: "value" },
+  { names: ["export-pack-edges"], kind: "value", unread: "refused" },
+  { names: ["force"] },
+  { names: ["import-marks"], kind: "value" },
+  { names: ["import-marks-if-exists"], kind: "value" },
+  { names: ["max-pack-size"], kind: "value", unread: "harmless" },
+  { names: ["quiet"], unread: "harmless" },
+  { names: ["relative-marks"] },
   { names: ["rewrite-submodules-from"], kind: "list", unread: "refused" },
   { names: ["rewrite-submodules-to"], kind: "list", unread: "refused" },
+  { names: ["stats"], unread: "harmless" },
 ];
 
 /** `git fast-import` */
@@ -707,9 +727,9 @@ export function run(cli: Cli, args: ByteString[]): number {
   run.needsDone = o.flag("done");
   run.dateFormat = o.text("date-format") ?? "raw";
   run.exportMarks = o.text("export-marks");
-  if (o.text("import-marks") !== undefined) run.readMarks(o.text("import-marks")!, true);
+  if (o.text("import-marks") !== undefined) run.restoreMarks(o.text("import-marks")!, true);
   if (o.text("import-marks-if-exists") !== undefined) {
-    run.readMarks(o.text("import-marks-if-exists")!, false);
+    run.restoreMarks(o.text("import-marks-if-exists")!, false);
   }
   try {
     run.run();

@@ -26,27 +26,32 @@ import { type Options, type OptionSpecs, parseOptions } from "./_options.ts";
 import { excludedCommits, startingCommits } from "./_walk.ts";
 
 const OPTIONS: OptionSpecs = [
-  { names: ["setup"], kind: "value" },
-  { names: ["subdirectory-filter"], kind: "value" },
-  { names: ["env-filter"], kind: "value" },
-  { names: ["tree-filter"], kind: "value" },
-  { names: ["index-filter"], kind: "value" },
-  { names: ["parent-filter"], kind: "value" },
-  { names: ["msg-filter"], kind: "value" },
   { names: ["commit-filter"], kind: "value" },
-  { names: ["tag-name-filter"], kind: "value" },
-  { names: ["prune-empty"] },
-  { names: ["original"], kind: "value" },
   { names: ["d"], kind: "value", unread: "harmless" },
+  { names: ["env-filter"], kind: "value" },
   { names: ["f", "force"] },
+  { names: ["index-filter"], kind: "value" },
+  { names: ["msg-filter"], kind: "value" },
+  { names: ["original"], kind: "value" },
+  { names: ["parent-filter"], kind: "value" },
+  { names: ["prune-empty"] },
   { names: ["remap-to-ancestor"], unread: "harmless" },
+  { names: ["setup"], kind: "value" },
   { names: ["state-branch"], kind: "value", unread: "refused" },
+  { names: ["subdirectory-filter"], kind: "value" },
+  { names: ["tag-name-filter"], kind: "value" },
+  { names: ["tree-filter"], kind: "value" },
 ];
 /** The functions that filters may call. */
-const FUNCTIONS = `map() { cat "$GIT_FILTER_MAP/$1" 2>/dev/null || echo "$1"; }
-skip_commit() { shift; for word; do [ "$word" = -p ] || map "$word"; done; }
+const FUNCTIONS = `map() {
+  for _id; do cat "$GIT_FILTER_MAP/$_id" 2>/dev/null || echo "$_id"; done
+}
+skip_commit() { map $(echo "$*" | sed 's/^[^ ]*//; s/ -p / /g'); }
 git_commit_non_empty_tree() {
-  if [ $# = 3 ] && [ "$(git rev-parse "$3:")" = "$1" ]; then map "$3"; else git commit-tree "$@"; fi
+  case "$*" in
+    "$(git rev-parse -q --verify "$3:") -p $3") skip_commit "$@" ;;
+    *) git commit-tree "$@" ;;
+  esac
 }`;
 const PEOPLE = ["AUTHOR", "COMMITTER"].flatMap((role) =>
   ["NAME", "EMAIL", "DATE"].map((field) => `GIT_${role}_${field}`)
@@ -87,7 +92,9 @@ class Rewriter {
       env: this.#env,
       stdout: "capture",
     });
-    return code === 0 ? toByteString(stdout) : die(`${name.replace("-", " ")} failed: ${line}`, 1);
+    return code === 0
+      ? toByteString(stdout)
+      : die(`The command of --${name} ended with code ${code}: ${line}`, 1);
   }
 
   #people(commit: Commit): Pick<Commit, "author" | "committer"> {
@@ -169,107 +176,148 @@ class Rewriter {
   }
 }
 
-function rewriteTags(cli: Cli, rewriter: Rewriter): void {
-  const { refs, objects } = cli.repo;
-  for (const { name, id } of refs.list("refs/tags/")) {
-    const commit = peelTo(objects, id, "commit");
-    const [object] = rewriter.map.get(commit ?? "") ?? [];
-    if (object === undefined) continue;
-    const tag = trimSpace(rewriter.filter("tag-name-filter", `${prettyRef(name)}\n`));
-    const old = commit === id ? undefined : readTag(objects, id);
-    refs.update({
-      name: `refs/tags/${tag}`,
-      newId: old
-        ? objects.write(
-          "tag",
-          formatTag({
-            ...old,
-            object,
-            type: "commit",
-            tag,
-            message: old.message.replace(/^-----BEGIN [^]*/m, ""),
-          }),
-        )
-        : object,
-    });
-    cli.out(`${prettyRef(name)} -> ${tag} (${commit} -> ${object})\n`);
-  }
+/** A ref whose commit was given to the filters. */
+interface Move {
+  readonly name: ByteString;
+  /** The ref's value, which differs from `from` for an annotated tag. */
+  readonly oldId: ObjectId;
+  readonly from: ObjectId;
+  /** The zero ID if nothing is left of the commit. */
+  readonly to: ObjectId;
 }
 
-/** Moves a ref to its rewritten commit, and keeps the old one below `backups`. */
-function rewriteRef(
-  cli: Cli,
-  o: Options,
-  rewriter: Rewriter,
-  name: ByteString,
-  backups: ByteString,
-): void {
-  const { refs, objects, algorithm: { zero } } = cli.repo;
-  const oldId = refs.id(name)!;
-  const commit = peelTo(objects, oldId, "commit") ?? oldId;
-  const [newId = zero] = rewriter.map.get(commit) ?? [commit];
-  if (newId === commit) return;
+function movesOf({ repo }: Cli, rewriter: Rewriter, names: Iterable<ByteString>): Move[] {
+  return [...names].flatMap((name) => {
+    const oldId = repo.refs.id(name)!;
+    const from = peelTo(repo.objects, oldId, "commit") ?? oldId;
+    const replacements = rewriter.map.get(from);
+    return replacements ? [{ name, oldId, from, to: replacements[0] ?? repo.algorithm.zero }] : [];
+  });
+}
 
-  const updates: RefUpdate[] = [{
-    name: backups + name,
-    newId: commit,
-    message: "filter-branch: backup",
-  }];
-  if (commit === oldId || newId === zero) {
-    updates.push({ name, oldId, newId, message: "filter-branch: rewrite" });
-  } else if (!o.given("tag-name-filter")) {
-    cli.err(
-      "Tags still point to the old commits. To move them too, pass --tag-name-filter cat.\n",
-    );
+/** A copy of an annotated tag for another commit. Its signature would no longer hold. */
+function copyTag({ repo }: Cli, { oldId, to }: Move, tag: ByteString): ObjectId {
+  const old = readTag(repo.objects, oldId);
+  const message = old.message.replace(/^-----BEGIN [^]*/m, "");
+  return repo.objects.write("tag", formatTag({ ...old, object: to, type: "commit", tag, message }));
+}
+
+/** A command line, resolved. */
+interface Job {
+  readonly commits: readonly ObjectId[];
+  readonly names: ReadonlySet<ByteString>;
+  /** The prefix of the refs that keep the old commits, and those that an earlier run left there. */
+  readonly backups: ByteString;
+  readonly oldBackups: readonly ByteString[];
+  readonly renamesTags: boolean;
+}
+
+function readJob(cli: Cli, o: Options): Job {
+  const { repo } = cli;
+  const backups = `${normalisePath(o.text("original") ?? "refs/original")}/`;
+  const oldBackups = repo.refs.list(backups).map(({ name }) => name);
+  const revs = parseRevs(cli, o.rest.length === 0 ? ["HEAD"] : o.rest);
+  revs.include = revs.include.filter(({ name }) => !name.startsWith(backups));
+  const refs = revs.include.flatMap(({ name }) => expandRef(repo, name).slice(0, 1));
+
+  // Mistakes in the command line come before the state of the repository.
+  if (revs.rest.length + revs.paths.length > 0) {
+    die("only revisions and ranges can limit what is rewritten");
   }
-  refs.transaction(updates);
-  cli.out(`The ref '${name}' is ${newId === zero ? "deleted" : "rewritten"}\n`);
+  if (refs.length === 0) die("Name a branch to rewrite", 1);
+  if (oldBackups.length > 0 && !o.flag("force")) {
+    die(`${backups} holds the backup of an earlier run; pass -f to replace it`, 1);
+  }
+  if (!repo.bare) requireClean(cli, "rewrite branches", 1);
+
+  const range = { include: startingCommits(cli, revs), exclude: excludedCommits(cli, revs) };
+  return {
+    commits: Array.from(
+      walkCommits(repo.objects, { ...range, order: "topo", reverse: true }),
+      ({ id }) => id,
+    ),
+    names: new Set(refs.map(({ name }) => repo.refs.resolve(name)!.target)),
+    backups,
+    oldBackups,
+    renamesTags: o.given("tag-name-filter"),
+  };
+}
+
+/** Works out every change to the refs, so that a filter that fails leaves them all alone. */
+function planRefs(
+  cli: Cli,
+  job: Job,
+  rewriter: Rewriter,
+): { updates: RefUpdate[]; report: ByteString[]; leavesTags: boolean } {
+  const { refs, algorithm: { zero } } = cli.repo;
+  const moves = movesOf(cli, rewriter, job.names).filter(({ from, to }) => from !== to);
+  const direct = moves.filter(({ oldId, from, to }) => oldId === from || to === zero);
+
+  const moved = new Set(direct.map(({ name }) => name));
+  const tagNames = job.renamesTags ? refs.list("refs/tags/").map(({ name }) => name) : [];
+  const tags = movesOf(cli, rewriter, tagNames).filter(({ name, to }) =>
+    to !== zero && !moved.has(name)
+  )
+    .map((move) => ({
+      ...move,
+      tag: trimSpace(rewriter.filter("tag-name-filter", `${prettyRef(move.name)}\n`)),
+    }));
+
+  const updates = [
+    ...moves.map(({ name, from }) => ({
+      name: job.backups + name,
+      newId: from,
+      message: "filter-branch: backup",
+    })),
+    ...direct.map(({ name, oldId, to }) => ({
+      name,
+      oldId,
+      newId: to,
+      message: "filter-branch: rewrite",
+    })),
+    ...tags.map((move) => ({
+      name: `refs/tags/${move.tag}`,
+      newId: move.oldId === move.from ? move.to : copyTag(cli, move, move.tag),
+    })),
+  ];
+  return {
+    // The filter may give several tags one name.
+    updates: [...new Map(updates.map((update) => [update.name, update])).values()],
+    report: [
+      ...moves.map(({ name, to }) =>
+        `The ref '${name}' is ${to === zero ? "deleted" : "rewritten"}`
+      ),
+      ...tags.map(({ name, tag, from, to }) => `${prettyRef(name)} -> ${tag} (${from} -> ${to})`),
+    ],
+    leavesTags: !job.renamesTags && direct.length < moves.length,
+  };
 }
 
 /** `git filter-branch` */
 export async function run(cli: Cli, args: ByteString[]): Promise<number> {
-  const o = parseOptions(
-    cli,
-    args,
-    OPTIONS,
-    "git filter-branch [options] [--] [REVISION...]",
-    { stopAtArgument: true },
-  );
-  const { repo } = cli, { refs, algorithm: { zero } } = repo;
-  if (!repo.bare) requireClean(cli, "rewrite branches", 1);
-  const backups = `${normalisePath(o.text("original") ?? "refs/original")}/`;
-  if (refs.list(backups).length > 0 && !o.flag("force")) {
-    die(`${backups} holds the backup of an earlier run; pass -f to replace it`, 1);
-  }
-  refs.transaction(refs.list(backups).map(({ name }) => ({ name, newId: zero })));
-  const revs = parseRevs(cli, o.rest.length === 0 ? ["HEAD"] : o.rest);
-  if (revs.rest.length + revs.paths.length > 0) {
-    die("only revisions and ranges can limit what is rewritten");
-  }
-  const names = new Set(
-    revs.include.flatMap(({ name }) => expandRef(repo, name).slice(0, 1)).map(({ name }) =>
-      refs.resolve(name)!.target
-    ),
-  );
-  if (names.size === 0) die("Name a branch to rewrite", 1);
+  const usage = "git filter-branch [options] [--] [REVISION...]";
+  const o = parseOptions(cli, args, OPTIONS, usage, { stopAtArgument: true });
+  const job = readJob(cli, o);
+
   using directory = temporaryDirectory();
   const rewriter = new Rewriter(cli, o, directory.path);
-  for (
-    const { id } of walkCommits(repo.objects, {
-      include: startingCommits(cli, revs),
-      exclude: excludedCommits(cli, revs),
-      order: "topo",
-      reverse: true,
-    })
-  ) await rewriter.rewrite(id);
-  // In Git's script, the variables of the last commit are still set when the reflogs are written.
+  for (const id of job.commits) await rewriter.rewrite(id);
+  const { updates, report, leavesTags } = planRefs(cli, job, rewriter);
+
+  // The reflogs that Git leaves name the committer of the last commit.
+  const { repo } = cli;
   const { lastCommitter } = rewriter;
-  if (lastCommitter !== undefined) refs.options.who = () => lastCommitter;
+  if (lastCommitter !== undefined) repo.refs.options.who = () => lastCommitter;
   const before = cli.treeOf(repo.head());
-  for (const name of names) rewriteRef(cli, o, rewriter, name, backups);
-  if (o.given("tag-name-filter")) rewriteTags(cli, rewriter);
+  repo.refs.transaction(job.oldBackups.map((name) => ({ name, newId: repo.algorithm.zero })));
+  repo.refs.transaction(updates);
   if (!repo.bare) {
     repo.updateIndex((index) => switchTree(repo, index, before, cli.treeOf(repo.head())));
+  }
+
+  cli.out(joinLines(report));
+  if (leavesTags) {
+    cli.err("Tags still point to the old commits. To move them too, pass --tag-name-filter cat.\n");
   }
   return 0;
 }

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { isWord } from "../posix_regex.ts";
+import type { Pathspec } from "../pathspec.ts";
 import type { ByteString } from "../_bytes.ts";
 import { listDirectory, lstat, readFileIfAny, readTextIfAny } from "../_files.ts";
 import { looksBinary } from "../diff/diff_format.ts";
@@ -14,12 +14,12 @@ import { peelTo, readBlob } from "../objects/object_store.ts";
 import { quotePath, relativeToPrefix } from "../quote.ts";
 import { ignoreRulesOf, listUntracked } from "../status.ts";
 import { makePathspec, refuseFileName } from "../verbs/revisions.ts";
-import { die, Exit } from "../verbs/context.ts";
+import { die } from "../verbs/context.ts";
 import { hasWildcard } from "../wildmatch.ts";
 import { attributesOf } from "../worktree_content.ts";
 import type { Cli } from "./cli.ts";
 import { type Candidate, indexFiles, type Scope, splitLines, treeFiles } from "./_grep_files.ts";
-import { type Options, type OptionSpecs, parseOptions, refuseTogether } from "./_options.ts";
+import { type Options, type OptionSpecs, parseOptions } from "./_options.ts";
 import {
   compilePattern,
   configuredPatternType,
@@ -62,27 +62,24 @@ interface Settings {
   allMatch: boolean;
 }
 
-/** The next match of a pattern in a line, as a word where asked. */
-function find(
-  pattern: Pattern,
-  line: ByteString,
-  from: number,
-  word: boolean,
-): { start: number; end: number } | undefined {
-  if (!word) return pattern.exec(line, from);
-  for (let at = from; at <= line.length;) {
-    const found = pattern.exec(line, at);
-    if (found === undefined) return undefined;
-    const before = found.start === 0 || !isWord(line.charCodeAt(found.start - 1));
-    const after = found.end === line.length || !isWord(line.charCodeAt(found.end));
-    if (found.start !== found.end && before && after) return found;
-    // Go on behind the word in which this match lies.
-    at = found.start + 1;
-    while (
-      at < line.length && isWord(line.charCodeAt(at - 1)) && isWord(line.charCodeAt(at))
-    ) at++;
-  }
-  return undefined;
+/** Restricts a pattern to matches that lead from a place where a word may begin to one where it may end. */
+function wholeWords(pattern: Pattern): Pattern {
+  const exec = (line: ByteString, from = 0) => {
+    // One search answers for all the places up to its match.
+    let match = pattern.exec(line, from);
+    if (match === undefined) return undefined;
+
+    const beginnings = /(?<!\w)/g;
+    beginnings.lastIndex = match.start;
+    for (const { index } of line.matchAll(beginnings)) {
+      if (match !== undefined && match.start < index) match = pattern.exec(line, index);
+      if (match?.start === index && match.end > index && !/\w/.test(line.charAt(match.end))) {
+        return match;
+      }
+    }
+    return undefined;
+  };
+  return { exec, test: (line) => exec(line) !== undefined };
 }
 
 class Grep {
@@ -90,7 +87,6 @@ class Grep {
   readonly s: Settings;
   readonly test: Test;
   readonly patterns: Pattern[];
-  hit = false;
   #last: ByteString | undefined;
   #binary: (path: ByteString) => boolean | undefined;
 
@@ -110,9 +106,7 @@ class Grep {
   matches(test: Test, line: ByteString): boolean {
     switch (test.kind) {
       case "pattern":
-        return this.s.word
-          ? find(test.pattern, line, 0, true) !== undefined
-          : test.pattern.test(line);
+        return test.pattern.test(line);
       case "not":
         return !this.matches(test.inner, line);
       case "and":
@@ -126,7 +120,7 @@ class Grep {
   #nextMatch(line: ByteString, from: number): { start: number; end: number } | undefined {
     let best: { start: number; end: number } | undefined;
     for (const pattern of this.patterns) {
-      const found = find(pattern, line, from, this.s.word);
+      const found = pattern.exec(line, from);
       if (
         found !== undefined &&
         (best === undefined || found.start < best.start ||
@@ -260,52 +254,52 @@ class Grep {
 }
 
 const OPTIONS: OptionSpecs = [
-  { names: ["and"], negatable: false },
-  { names: ["or"], negatable: false },
-  { names: ["not"], negatable: false },
   { names: ["("] },
   { names: [")"] },
-  { names: ["cached"] },
-  { names: ["no-index"] },
-  { names: ["untracked"] },
-  { names: ["exclude-standard"] },
+  { names: ["A", "after-context"], kind: "number" },
   { names: ["all-match"] },
-  { names: ["v", "invert-match"] },
-  { names: ["i", "ignore-case"] },
-  { names: ["w", "word-regexp"] },
-  { names: ["a", "text"] },
-  { names: ["I"] },
-  { names: ["r", "recursive"] },
-  { names: ["max-depth"], kind: "number" },
-  { names: ["E", "extended-regexp"] },
+  { names: ["and"], negatable: false },
   { names: ["G", "basic-regexp"] },
-  { names: ["F", "fixed-strings"] },
-  { names: ["P", "perl-regexp"] },
-  { names: ["n", "line-number"] },
+  { names: ["B", "before-context"], kind: "number" },
+  { names: ["break"] },
+  { names: ["cached"] },
+  { names: ["color"], kind: "optional", unread: "ignored" },
   { names: ["column"] },
-  { names: ["h"] },
-  { names: ["H"] },
-  { names: ["full-name"] },
+  { names: ["C", "context"], kind: "number" },
+  { names: ["c", "count"] },
+  { names: ["e"], kind: "value" },
+  { names: ["exclude-standard"] },
+  { names: ["E", "extended-regexp"] },
+  { names: ["f"], kind: "value" },
   { names: ["l", "name-only", "files-with-matches"] },
   { names: ["L", "files-without-match"] },
+  { names: ["F", "fixed-strings"] },
+  { names: ["full-name"] },
+  { names: ["W", "function-context"] },
+  { names: ["h"] },
+  { names: ["H"] },
+  { names: ["heading"] },
+  { names: ["I"] },
+  { names: ["i", "ignore-case"] },
+  { names: ["v", "invert-match"] },
+  { names: ["n", "line-number"] },
+  { names: ["m", "max-count"], kind: "number" },
+  { names: ["max-depth"], kind: "number" },
+  { names: ["no-index"] },
+  { names: ["not"], negatable: false },
   { names: ["z", "null"] },
   { names: ["o", "only-matching"] },
-  { names: ["c", "count"] },
-  { names: ["break"] },
-  { names: ["heading"] },
-  { names: ["C", "context"], kind: "number" },
-  { names: ["B", "before-context"], kind: "number" },
-  { names: ["A", "after-context"], kind: "number" },
-  { names: ["p", "show-function"] },
-  { names: ["W", "function-context"] },
+  { names: ["or"], negatable: false },
+  { names: ["P", "perl-regexp"] },
   { names: ["q", "quiet"] },
-  { names: ["m", "max-count"], kind: "number" },
-  { names: ["e"], kind: "value" },
-  { names: ["f"], kind: "value" },
-  { names: ["threads"], kind: "number", unread: "harmless" },
-  { names: ["color"], kind: "optional", unread: "ignored" },
-  { names: ["textconv"], unread: "ignored" },
   { names: ["recurse-submodules"] },
+  { names: ["r", "recursive"] },
+  { names: ["p", "show-function"] },
+  { names: ["a", "text"] },
+  { names: ["textconv"], unread: "ignored" },
+  { names: ["threads"], kind: "number", unread: "harmless" },
+  { names: ["untracked"] },
+  { names: ["w", "word-regexp"] },
 ];
 
 function readSettings(cli: Cli, o: Options): Settings {
@@ -358,6 +352,152 @@ function readTokens(cli: Cli, o: Options): ({ pattern: ByteString } | { operator
   });
 }
 
+/** The places that a command line asks to search. */
+interface Haystack {
+  /** Whether the files are taken as they lie, without a repository. */
+  readonly isPlain: boolean;
+  readonly revisions: readonly { id: ObjectId; name: ByteString }[];
+  readonly paths: readonly ByteString[];
+  readonly cached: boolean;
+  readonly untracked: boolean;
+  readonly recurse: boolean;
+  readonly obeysIgnores: boolean | undefined;
+}
+
+/** Some files, and the text before their names in the output. */
+type Source = readonly [label: ByteString, files: Iterable<Candidate>];
+
+/** The choices that exclude each other. */
+const CLASHES = [
+  ["--cached", "--untracked"],
+  ["--cached", "a revision"],
+  ["--recurse-submodules", "--untracked"],
+  ["--untracked", "a revision"],
+] as const;
+
+/** Divides operands at `--`, or without it, where they stop being revisions. */
+function divideOperands(
+  cli: Cli,
+  words: readonly ByteString[],
+  dashes: number,
+  isPlain: boolean,
+): Pick<Haystack, "revisions" | "paths"> {
+  const idOf = (name: ByteString) => unlessFailing(() => cli.tryRevision(name));
+  const border = isPlain ? 0 : dashes >= 0 ? dashes : words.findIndex((word) => !idOf(word));
+  const names = border < 0 ? words : words.slice(0, border);
+  const paths = words.slice(names.length);
+
+  if (dashes < 0) {
+    const stray = paths.find((path) => !/^:|[*?[]/.test(path) && !lstat(cli.fileArgument(path)));
+    if (stray !== undefined) {
+      die(
+        `'${stray}' is an unknown revision, and no file has that name\n` +
+          "If it is a path, put '--' before it.",
+      );
+    }
+    for (const name of names) refuseFileName(cli, name);
+  }
+  return {
+    paths,
+    revisions: names.map((name) => ({
+      name,
+      id: idOf(name) ?? die(`Cannot find a revision named '${name}'`),
+    })),
+  };
+}
+
+/** Reads the operands from `first` on, and the options that select files. */
+function readHaystack(cli: Cli, o: Options, first: number): Haystack {
+  const isPlain = o.flag("no-index") ||
+    (cli.findRepository() === undefined && cli.config.bool("grep.fallbacktonoindex", false));
+  const recurse = !isPlain &&
+    (o.toggle("recurse-submodules") ?? cli.repo.config.bool("submodule.recurse", false));
+  const dashes = o.dashes > 0 ? o.dashes - first : o.dashes;
+  const haystack = {
+    ...divideOperands(cli, o.rest.slice(first), dashes, isPlain),
+    isPlain,
+    recurse,
+    cached: o.flag("cached"),
+    untracked: o.flag("untracked"),
+    obeysIgnores: o.toggle("exclude-standard"),
+  };
+
+  const chosen = {
+    "--cached": haystack.cached,
+    "--recurse-submodules": recurse,
+    "--untracked": haystack.untracked,
+    "a revision": haystack.revisions.length > 0,
+  };
+  const clash = CLASHES.find((pair) => pair.every((choice) => chosen[choice]));
+  return clash === undefined ? haystack : die(`Cannot combine ${clash.join(" with ")}`);
+}
+
+/** The test of `--max-depth`, which counts from each path that was named. */
+function depthTest(
+  cli: Cli,
+  paths: readonly ByteString[],
+  maxDepth: number,
+): (path: ByteString) => boolean {
+  if (maxDepth === Infinity || paths.some(hasWildcard)) return () => true;
+  const bases = (paths.length > 0 ? paths.map((path) => cli.pathArgument(path)) : [cli.prefix]).map(
+    (base) => base.split("/").filter(Boolean),
+  );
+  return (path) => {
+    const parts = path.split("/");
+    return bases.some((base) =>
+      parts.length - base.length <= maxDepth + 1 && base.every((part, at) => part === parts[at])
+    );
+  };
+}
+
+function revisionSource({ repo }: Cli, id: ObjectId, name: ByteString, scope: Scope): Source {
+  const tree = peelTo(repo.objects, id, "tree");
+  return tree === undefined
+    ? ["", [{ path: name, read: () => readBlob(repo.objects, id) }]]
+    : [`${name}:`, treeFiles(repo, tree, "", scope)];
+}
+
+function worktreeSource(
+  { repo }: Cli,
+  haystack: Haystack,
+  pathspec: Pathspec | undefined,
+  scope: Scope,
+): Source {
+  const index = repo.readIndex();
+  const tracked = indexFiles(repo, index, "", scope);
+  if (!haystack.untracked) return ["", tracked];
+
+  const ignored = haystack.obeysIgnores === false;
+  const found = listUntracked(repo, index, { collapse: false, ignored, pathspec });
+  const others = [...found.untracked, ...ignored ? found.ignored : []].filter((path) =>
+    !path.endsWith("/") && scope.includes(path)
+  )
+    .map((path) => ({ path, read: () => readFileIfAny(repo.worktreePath(path)) }));
+  return ["", [...tracked, ...others].sort((a, b) => a.path < b.path ? -1 : 1)];
+}
+
+function sourcesOf(cli: Cli, haystack: Haystack, maxDepth: number): Source[] {
+  const { revisions, paths, recurse, cached } = haystack;
+  const isShallow = depthTest(cli, paths, maxDepth);
+  const roots = paths.length > 0 ? paths : ["."];
+  if (haystack.isPlain) {
+    const isIgnored = haystack.obeysIgnores ? ignoredFiles(cli) : () => false;
+    const skips: IgnoreTest = (path, isDirectory) =>
+      isIgnored(path, isDirectory) || !(isDirectory || isShallow(path));
+    return roots.map((root) => ["", plainFiles(cli, root, skips)]);
+  }
+
+  const spec = paths.length > 0 || cli.prefix !== "" ? makePathspec(cli, roots) : undefined;
+  const scope: Scope = {
+    includes: (path) => (spec?.matches(path) ?? true) && isShallow(path),
+    recurse,
+    cached,
+  };
+  return revisions.length > 0
+    ? revisions.map(({ id, name }) => revisionSource(cli, id, name, scope))
+    : [worktreeSource(cli, haystack, spec, scope)];
+}
+
 /** `git grep`; 0 when something was found, 1 when not. */
 export function run(cli: Cli, args: ByteString[]): number {
   // Parentheses are options without a dash.
@@ -365,135 +505,30 @@ export function run(cli: Cli, args: ByteString[]): number {
     /^[()]$/.test(word) && args[i - 1] !== "-e" && args[i - 1] !== "--" ? `-${word}` : word
   );
   const o = parseOptions(cli, words, OPTIONS, USAGE, { numberKey: "context" });
-  const s = readSettings(cli, o), tokens = readTokens(cli, o), { rest } = o;
-  const cached = o.flag("cached"),
-    untracked = o.flag("untracked"),
-    standard = o.toggle("exclude-standard");
-  refuseTogether(o, "untracked", "cached");
-  let { dashes } = o, noIndex = o.flag("no-index");
-  if (!tokens.some((token) => "pattern" in token)) {
-    const first = rest.shift();
-    if (first === undefined) throw new Exit(128, "fatal: Give a pattern to search for\n");
-    if (dashes > 0) dashes--;
-    for (const line of first.split("\n")) tokens.push({ pattern: line });
-  }
-  const patterns: Pattern[] = [];
-  const test = parseTests(tokens, s, patterns);
+  const settings = readSettings(cli, o);
+  const tokens = readTokens(cli, o);
+  const hasPattern = tokens.some((token) => "pattern" in token);
+  const sources = sourcesOf(cli, readHaystack(cli, o, hasPattern ? 0 : 1), settings.maxDepth);
 
-  const repository = noIndex ? undefined : cli.findRepository();
-  if (repository === undefined && !noIndex) {
-    if (!cli.config.bool("grep.fallbacktonoindex", false)) void cli.repo;
-    noIndex = true;
-  }
-  const trees: { id: ObjectId; name: ByteString; commit: boolean }[] = [];
-  let at = 0;
-  if (repository !== undefined) {
-    for (; at < (dashes < 0 ? rest.length : dashes); at++) {
-      const name = rest[at]!;
-      const id = unlessFailing(() => cli.tryRevision(name));
-      if (id === undefined) {
-        if (dashes >= 0) die(`Cannot find a revision named '${name}'`);
-        break;
-      }
-      if (dashes < 0) refuseFileName(cli, name);
-      trees.push({ id, name, commit: true });
-    }
-  }
-  if (trees.length > 0 && cached) die("Cannot combine --cached with a revision");
-  if (trees.length > 0 && untracked) die("Cannot combine --untracked with --cached or a revision");
-  const recurse = !noIndex &&
-    (o.toggle("recurse-submodules") ?? cli.config.bool("submodule.recurse", false));
-  if (recurse && untracked) die("Cannot combine --untracked with --recurse-submodules");
-  const paths = rest.slice(at);
-  if (dashes < 0 && repository !== undefined && trees.length === 0 || dashes < 0) {
-    for (const path of paths) {
-      if (path.startsWith(":") || /[*?[]/.test(path)) continue;
-      if (lstat(cli.fileArgument(path)) === undefined) {
-        die(
-          `'${path}' is an unknown revision, and no file has that name\n` +
-            "If it is a path, put '--' before it.",
-        );
-      }
-    }
-  }
-  const run = new Grep(cli, s, test, patterns);
-  let found = false;
-  const deep = (path: ByteString): boolean => {
-    const limit = s.maxDepth;
-    if (limit === Infinity || paths.some(hasWildcard)) return true;
-    const bases = paths.length > 0
-      ? paths.map((one) => cli.pathArgument(one))
-      : [cli.prefix.replace(/\/$/, "")];
-    return bases.some((base) => {
-      const below = base === ""
-        ? path
-        : path === base
-        ? ""
-        : path.startsWith(`${base}/`)
-        ? path.slice(base.length + 1)
-        : undefined;
-      return below !== undefined && below.split("/").length - 1 <= limit;
-    });
-  };
-  if (noIndex || repository === undefined) {
-    found = grepFiles(
-      cli,
-      run,
-      paths.length > 0 ? paths : ["."],
-      deep,
-      standard ? ignoredFiles(cli) : undefined,
-    );
-    return found ? 0 : 1;
-  }
-  const spec = paths.length > 0
-    ? makePathspec(cli, paths)
-    : cli.prefix === ""
-    ? undefined
-    : makePathspec(cli, ["."]);
-  const scope: Scope = {
-    includes: (path) => (spec === undefined || spec.matches(path)) && deep(path),
-    recurse,
-    cached,
-  };
-  if (trees.length > 0) {
-    for (const { id, name } of trees) {
-      const type = repository.objects.describe(id)?.type;
-      if (type === "blob") {
-        found = run.file(name, readBlob(repository.objects, id), "") || found;
-        continue;
-      }
-      const tree = peelTo(repository.objects, id, "tree");
-      if (tree === undefined) die(`Cannot search a ${type}`);
-      found = grepAll(run, treeFiles(repository, tree, "", scope), `${name}:`) || found;
-      if (found && s.quiet) return 0;
-    }
-    return found ? 0 : 1;
-  }
-  const index = repository.readIndex();
-  let files: Iterable<Candidate> = indexFiles(repository, index, "", scope);
-  if (untracked) {
-    const list = [...files];
-    const found = listUntracked(repository, index, {
-      collapse: false,
-      ignored: standard === false,
-      pathspec: spec,
-    });
-    for (const path of [...found.untracked, ...(standard === false ? found.ignored : [])]) {
-      if (path.endsWith("/") || !deep(path)) continue;
-      list.push({ path, read: () => readFileIfAny(repository.worktreePath(path)) });
-    }
-    files = list.sort((a, b) => a.path < b.path ? -1 : 1);
-  }
-  return grepAll(run, files, "") ? 0 : 1;
+  const lines = hasPattern ? [] : o.rest[0]?.split("\n") ?? die("Give a pattern to search for");
+  const patterns: Pattern[] = [];
+  const test = parseTests(
+    [...tokens, ...lines.map((pattern) => ({ pattern }))],
+    settings,
+    patterns,
+  );
+  return searchAll(new Grep(cli, settings, test, patterns), sources) ? 0 : 1;
 }
 
-function grepAll(run: Grep, files: Iterable<Candidate>, prefix: ByteString): boolean {
+function searchAll(grep: Grep, sources: readonly Source[]): boolean {
   let found = false;
-  for (const { path, read } of files) {
-    const data = read();
-    if (data === undefined || !run.file(path, data, prefix)) continue;
-    if (run.s.quiet) return true;
-    found = true;
+  for (const [label, files] of sources) {
+    for (const { path, read } of files) {
+      const data = read();
+      if (data === undefined || !grep.file(path, data, label)) continue;
+      if (grep.s.quiet) return true;
+      found = true;
+    }
   }
   return found;
 }
@@ -515,30 +550,16 @@ function ignoredFiles(cli: Cli): IgnoreTest {
   };
 }
 
-function grepFiles(
-  cli: Cli,
-  run: Grep,
-  roots: readonly ByteString[],
-  deep: (path: ByteString) => boolean,
-  isIgnored: IgnoreTest | undefined,
-): boolean {
-  let found = false;
-  const visit = (path: ByteString): void => {
-    const native = cli.fileArgument(path);
-    const info = lstat(native);
-    if (info === undefined || isIgnored?.(path, info.isDirectory)) return;
-    if (info.isDirectory) {
-      const names = listDirectory(native).map((entry) => entry.name).filter((name) =>
-        name !== ".git"
-      ).sort();
-      for (const name of names) visit(path === "." ? name : `${path.replace(/\/$/, "")}/${name}`);
-    } else if (info.isFile && deep(path)) {
-      const data = readFileIfAny(native);
-      if (data !== undefined && run.file(path, data, "")) found = true;
-    }
-  };
-  for (const root of roots) visit(root);
-  return found;
+function* plainFiles(cli: Cli, path: ByteString, skips: IgnoreTest): Generator<Candidate> {
+  const native = cli.fileArgument(path);
+  const info = lstat(native);
+  if (info === undefined || skips(path, info.isDirectory)) return;
+  if (info.isFile) yield { path, read: () => readFileIfAny(native) };
+  if (!info.isDirectory) return;
+
+  const base = path === "." ? "" : path.replace(/\/?$/, "/");
+  const names = listDirectory(native).map(({ name }) => name).filter((name) => name !== ".git");
+  for (const name of names.sort()) yield* plainFiles(cli, base + name, skips);
 }
 
 /** Patterns next to each other are alternatives; `--and` binds closer, `--not` closest. */
@@ -557,7 +578,8 @@ function parseTests(
     const token = tokens[at++];
     if (token === undefined) die("Expected a pattern here; give it with -e");
     if ("pattern" in token) {
-      const pattern = compilePattern(token.pattern, s.type, s.ignoreCase);
+      const plain = compilePattern(token.pattern, s.type, s.ignoreCase);
+      const pattern = s.word ? wholeWords(plain) : plain;
       patterns.push(pattern);
       return { kind: "pattern", pattern, index: patterns.length - 1 };
     }
@@ -574,7 +596,7 @@ function parseTests(
     return die(
       token.operator === ")"
         ? "The parentheses among the patterns are unbalanced"
-        : `--${token.operator} needs a pattern after it`,
+        : `--${token.operator} needs a pattern before it`,
     );
   };
   const and = (depth: number): Test => {

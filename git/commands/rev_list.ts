@@ -6,7 +6,6 @@
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { type ByteString, joinLines } from "../_bytes.ts";
 import { commitLinks } from "../merge_base.ts";
-import type { FileObjectStore } from "../objects/file_object_store.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { readCommit } from "../objects/object_store.ts";
 import type { Pathspec } from "../pathspec.ts";
@@ -30,132 +29,182 @@ import {
   walkHistory,
 } from "./_walk.ts";
 
-/** `git rev-list` */
-export function run(cli: Cli, args: ByteString[]): number {
+const USAGE = "git rev-list [options] REVISION... [-- PATH...]";
+/** The options that `log` does not share. */
+const OWN_OPTION = /^(?:--abbrev(?:=\d+)?|--bisect(?:-all|-vars)?|--no-abbrev|--quiet|-q)$/;
+
+/** A command line of `rev-list`. */
+interface Query {
+  readonly revs: RevArguments;
+  readonly settings: LogSettings;
+  readonly pathspec: Pathspec | undefined;
+  abbreviate(id: ObjectId): string;
+  /** An ID as the list shows it. */
+  name(id: ObjectId): string;
+}
+
+function readQuery(cli: Cli, args: ByteString[]): Query {
   const revs = parseRevs(cli, args, { takesValue: VALUE_OPTIONS, stdin: true, keepsBisect: true });
   const settings = parseLogOptions(cli, revs.rest);
-  let abbrev: number | undefined;
-  const bisectOptions = settings.rest.filter((option) => /^--bisect(-all|-vars)?$/.test(option));
-  const unknown = settings.rest.filter((option) => {
-    if (bisectOptions.includes(option)) return false;
-    const match = /^--abbrev(?:=(\d+))?$/.exec(option);
-    if (match !== null) abbrev = match[1] === undefined ? cli.abbrevLength : Number(match[1]);
-    if (option === "--quiet" || option === "-q") settings.quiet = true;
-    return match === null && option !== "--no-abbrev" && option !== "--quiet" && option !== "-q";
-  });
-  const usage = "git rev-list [options] REVISION... [-- PATH...]";
-  if (unknown.length > 0) throw new Exit(129, `usage: ${usage}\n`);
-  if (
-    revs.include.length === 0 && revs.exclude.length === 0 && !revs.all &&
-    !args.includes("--stdin") && !args.some((one) => /^--(branches|tags|remotes|glob)/.test(one))
-  ) {
-    throw new Exit(129, `usage: ${usage}\n`);
+  const { rest } = settings;
+  const hasStart = revs.names.length > 0 || revs.all || args.includes("--stdin");
+  if (!hasStart || !rest.every((word) => OWN_OPTION.test(word))) {
+    throw new Exit(129, `usage: ${USAGE}\n`);
   }
-  const { repo } = cli;
-  const store = repo.objects;
-  const pathspec = revs.paths.length > 0 ? makePathspec(cli, revs.paths) : undefined;
-  const name = (id: ObjectId): string => settings.abbrevCommit ? cli.abbrev(id, abbrev) : id;
-  const keep = commitFilter(settings);
-  if (bisectOptions.length > 0) {
-    const commits = walkHistory(cli, revs, settings, pathspec).commits;
-    return showBisection(cli, [...commits].reverse(), settings, bisectOptions);
-  }
-  if (settings.objects) {
-    return listObjects(settings, store, revs, pathspec, cli, name);
-  }
-  let count = 0, left = 0, right = 0, same = 0;
-  let skip = settings.skip;
-  const side = settings.leftRight && revs.symmetric !== undefined ? leftSide(cli, revs) : undefined;
-  const { commits: walk, picked } = walkHistory(cli, revs, settings, pathspec);
-  const boundary = new Set<ObjectId>();
-  const mark = (id: ObjectId): string =>
-    boundary.has(id)
-      ? "-"
-      : picked.has(id)
-      ? "="
-      : side === undefined
-      ? settings.cherryMark ? "+" : ""
-      : side.has(id)
-      ? "<"
-      : ">";
-  const verbose = settings.pretty !== "" || settings.header;
-  const bare = settings.pretty === "oneline" || settings.noCommitHeader;
+
+  settings.quiet ||= rest.includes("--quiet") || rest.includes("-q");
   if (settings.header) settings.pretty = "raw";
-  const empty = parseDiffOptions(cli, []).diff;
-  empty.color = "never";
   if (settings.decorate === "auto") settings.decorate = "no";
+
+  const digits = rest.findLast((word) => word.startsWith("--abbrev"))?.split("=")[1];
+  const abbreviate = (id: ObjectId) =>
+    cli.abbrev(id, digits === undefined ? undefined : Number(digits));
+  const pathspec = revs.paths.length > 0 ? makePathspec(cli, revs.paths) : undefined;
+  return {
+    revs,
+    settings,
+    pathspec,
+    abbreviate,
+    name: settings.abbrevCommit ? abbreviate : (id) => id,
+  };
+}
+
+/** The commits to list. The sign of each is known once it has been taken. */
+interface Listing {
+  readonly commits: Iterable<WalkedCommit>;
+  mark(id: ObjectId): string;
+}
+
+/** The commits that pass the filters, within `--skip` and `--max-count`. A graph counts for itself. */
+function* pageOf(
+  cli: Cli,
+  commits: Iterable<WalkedCommit>,
+  settings: LogSettings,
+): Generator<WalkedCommit> {
+  const keep = commitFilter(settings);
+  const start = settings.graph ? 0 : Math.max(0, settings.skip);
+  const end = settings.graph || settings.maxCount < 0 ? Infinity : start + settings.maxCount;
+
+  let place = 0;
+  for (const commit of commits) {
+    if (place >= end) return;
+    if ((keep?.(readCommit(cli.repo.objects, commit.id)) ?? true) && place++ >= start) yield commit;
+  }
+}
+
+function listingOf(cli: Cli, { revs, settings, pathspec }: Query): Listing {
+  const left = settings.leftRight && revs.symmetric !== undefined ? leftSide(cli, revs) : undefined;
+  const { commits, picked } = walkHistory(cli, revs, settings, pathspec);
+  const page = pageOf(cli, commits, settings);
+  const inner = settings.boundary ? [...page] : [];
+  const edge = boundaryCommits(cli, inner, picked, settings);
+
+  const classes = [["-", new Set(edge.map(({ id }) => id))], ["=", picked], ["<", left]] as const;
+  const otherwise = settings.leftRight ? ">" : settings.cherryMark ? "+" : "";
+  return {
+    commits: settings.boundary ? [...inner, ...edge] : page,
+    mark: (id) => classes.find(([, members]) => members?.has(id))?.[0] ?? otherwise,
+  };
+}
+
+/** The line of `--count`: a column for each class of commits that the options tell apart. */
+function countLine({ commits, mark }: Listing, { leftRight, cherryMark }: LogSettings): ByteString {
+  const marks = Array.from(commits, ({ id }) => mark(id));
+  const columns = [...leftRight ? [/</] : [], /^[^<=]?$/, ...cherryMark ? [/=/] : []];
+  return `${
+    columns.map((column) => marks.filter((sign) => column.test(sign)).length).join("\t")
+  }\n`;
+}
+
+/** One part of a commit's text. */
+type Cell = (commit: WalkedCommit) => ByteString;
+
+function messageCell(cli: Cli, { settings, abbreviate }: Query, { mark }: Listing): Cell {
+  const plain = new LogColors(cli, false);
+  const decorations = new Decorations(cli, settings);
+  const ending = settings.header ? "\0" : "\n";
+  const dropsEmpty = settings.pretty === "format" && settings.noCommitHeader;
+
+  return ({ id }) => {
+    const text = formatMessage(id, readCommit(cli.repo.objects, id), {
+      style: settings.pretty,
+      format: settings.format,
+      abbrev: abbreviate,
+      date: dateMode(cli, settings.date),
+      decorate: (id, form) =>
+        form === "bare" ? decorations.text(id, plain, "", ", ", "") : decorations.text(id, plain),
+      mark: mark(id) || ">",
+    });
+    return text === "" && dropsEmpty ? "" : text + ending;
+  };
+}
+
+/** Chooses once the parts that every commit is printed with. */
+function layoutOf(cli: Cli, query: Query, listing: Listing): Cell[] {
+  const { revs, settings, pathspec, name } = query;
+  const { pretty } = settings;
   const children = settings.children ? childrenOf(cli, revs, settings, pathspec) : undefined;
-  const tree = new LogTree(cli, settings, empty, {
-    verbose,
+  const label = pretty === "" || pretty === "oneline" || settings.header ? "" : "commit ";
+
+  const time: Cell = ({ id }) => `${commitLinks(cli.repo.objects, id).time} `;
+  const family: Cell = (commit) => {
+    const ids = [
+      commit.id,
+      ...settings.parents ? commit.parents : [],
+      ...children?.get(commit.id) ?? [],
+    ];
+    return label + listing.mark(commit.id) + ids.map(name).join(" ") +
+      (pretty === "oneline" ? " " : "\n");
+  };
+
+  const heading = settings.timestamp ? [time, family] : [family];
+  if (pretty === "") return heading;
+  return [
+    ...settings.noCommitHeader && pretty !== "oneline" ? [] : heading,
+    messageCell(cli, query, listing),
+  ];
+}
+
+function drawGraph(
+  cli: Cli,
+  { revs, settings, pathspec }: Query,
+  { commits, mark }: Listing,
+): void {
+  const { diff } = parseDiffOptions(cli, []);
+  diff.color = "never";
+  const tree = new LogTree(cli, settings, diff, {
+    verbose: settings.pretty !== "",
     always: true,
     diff: false,
     showRoot: false,
     mark,
-    ...(children === undefined ? {} : { children }),
+    ...settings.children ? { children: childrenOf(cli, revs, settings, pathspec) } : {},
   });
-  const show = (commit: WalkedCommit): void => {
-    const time = settings.timestamp ? `${commitLinks(store, commit.id).time} ` : "";
-    const related = (settings.parents ? commit.parents.map((id) => ` ${name(id)}`).join("") : "") +
-      (children?.get(commit.id) ?? []).map((id) => ` ${name(id)}`).join("");
-    const graph = tree.graph;
-    if (graph !== undefined) {
-      tree.show(commit);
-      return;
-    }
-    if (!bare || settings.pretty === "oneline") {
-      const word = verbose && settings.pretty !== "oneline" && !settings.header ? "commit " : "";
-      cli.out(`${time}${word}${mark(commit.id)}${name(commit.id)}${related}`);
-      cli.out(settings.pretty === "oneline" ? " " : "\n");
-    }
-    if (!verbose) return;
-    const full = readCommit(store, commit.id);
-    const text = formatMessage(commit.id, full, {
-      style: settings.pretty,
-      format: settings.format,
-      abbrev: (id) => cli.abbrev(id, abbrev),
-      date: dateMode(cli, settings.date),
-      decorate: (id, form) =>
-        form === "bare" ? decorations.text(id, plain, "", ", ", "") : decorations.text(id, plain),
-      mark: mark(commit.id) || ">",
-    });
-    if (settings.header) cli.out(`${text}\0`);
-    else if (settings.pretty === "format" && text === "" && settings.noCommitHeader) return;
-    else cli.out(`${text}\n`);
-  };
-  const plain = new LogColors(cli, false);
-  const decorations = new Decorations(cli, settings);
-  const all: WalkedCommit[] = [];
-  const counted: WalkedCommit[] = [];
-  const collect = settings.reverse || settings.graph;
-  for (const commit of walk) {
-    if (keep !== undefined && !keep(readCommit(store, commit.id))) continue;
-    if (!settings.graph) {
-      if (skip > 0) {
-        skip--;
-        continue;
-      }
-      if (settings.maxCount >= 0 && count >= settings.maxCount) break;
-      count++;
-      if (settings.boundary) counted.push(commit);
-    }
-    if (picked.has(commit.id)) same++;
-    else if (side?.has(commit.id)) left++;
-    else right++;
-    if (settings.count || settings.quiet) continue;
-    if (collect) all.push(commit);
-    else show(commit);
-  }
-  const edge = boundaryCommits(cli, settings.graph ? all : counted, picked, settings);
-  for (const { id } of edge) boundary.add(id);
-  if (!settings.count && !settings.quiet) all.push(...edge);
-  if (settings.graph) showGraph(tree, all, settings, mark, (commit) => tree.show(commit));
-  else for (const commit of settings.reverse ? all.reverse() : all) show(commit);
+  showGraph(tree, [...commits], settings, mark, (commit) => tree.show(commit));
+}
 
-  if (settings.count) {
-    right += edge.length;
-    const counts = side === undefined ? [right] : [left, right];
-    cli.out(`${(settings.cherryMark ? [...counts, same] : counts).join("\t")}\n`);
+function printList(cli: Cli, query: Query, listing: Listing): void {
+  const { quiet, reverse } = query.settings;
+  const cells = quiet ? [] : layoutOf(cli, query, listing);
+  for (const commit of reverse ? [...listing.commits].reverse() : listing.commits) {
+    for (const cell of cells) cli.out(cell(commit));
   }
+}
+
+/** `git rev-list` */
+export function run(cli: Cli, args: ByteString[]): number {
+  const query = readQuery(cli, args);
+  const { revs, settings, pathspec } = query;
+  if (settings.rest.some((word) => word.startsWith("--bisect"))) {
+    const { commits } = walkHistory(cli, revs, settings, pathspec);
+    return showBisection(cli, [...commits].reverse(), settings, settings.rest);
+  }
+  if (settings.objects) return listObjects(cli, query);
+
+  const listing = listingOf(cli, query);
+  if (settings.count) cli.out(countLine(listing, settings));
+  else if (settings.graph && !settings.quiet) drawGraph(cli, query, listing);
+  else printList(cli, query, listing);
   return 0;
 }
 
@@ -195,20 +244,13 @@ function showBisection(
   return 0;
 }
 
-function listObjects(
-  settings: LogSettings,
-  store: FileObjectStore,
-  revs: RevArguments,
-  pathspec: Pathspec | undefined,
-  cli: Cli,
-  name: (id: ObjectId) => string,
-) {
+function listObjects(cli: Cli, { revs, settings, pathspec, name }: Query): number {
+  const store = cli.repo.objects;
   const filter = settings.filter === undefined
     ? undefined
     : parseFilter(settings.filter) ?? die(`Unknown object filter '${settings.filter}'`);
   let count = 0;
   let disk = 0;
-  let commitsLeft = settings.maxCount;
   const walk = new ObjectWalk(store, {
     // `<rev>:<path>` and `:<stage>:<path>` name a path; other names do not.
     include: revs.include.map(({ id, name }) => ({
@@ -218,14 +260,11 @@ function listObjects(
     exclude: revs.exclude,
     pathspec,
     filter,
+    maxCommits: settings.maxCount < 0 ? undefined : settings.maxCount,
     commits: { ...settings.walk, pathspec, reverse: settings.reverse },
   });
   let line = new Uint8Array(512);
   while (walk.next()) {
-    if (walk.type === "commit") {
-      if (commitsLeft === 0) continue;
-      commitsLeft--;
-    }
     count++;
     if (settings.diskUsage) disk += store.locate(walk.id)?.diskSize ?? 0;
     else if (settings.count || settings.quiet) continue;

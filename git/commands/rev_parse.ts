@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { type ByteString, joinLines, shellQuote } from "../_bytes.ts";
+import { type ByteString, shellQuote } from "../_bytes.ts";
 import {
   baseName,
   directoryName,
@@ -13,7 +13,7 @@ import {
   relativePath,
 } from "../_files.ts";
 import { holdsRepository, readGitFile } from "../_git_directory.ts";
-import { GitError } from "../errors.ts";
+import { unlessFailing } from "../errors.ts";
 import { commitLinks, mergeBases } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { MODE_GITLINK } from "../objects/objects.ts";
@@ -77,19 +77,35 @@ interface Revision {
   name: ByteString | undefined;
 }
 
-/** The options so far, and the output by them. */
-class Printer {
+/** The kinds of output that options can leave out. An answer to a question is always shown. */
+type Kind = "answer" | "flag" | "revision" | "walk-flag" | "word";
+
+/** How items are written. An option affects only the items after it. */
+interface Style {
+  readonly hidden: readonly Kind[];
+  readonly isQuoted: boolean;
+  readonly isInverted: boolean;
+  readonly naming: "id" | "typed" | "full" | "strict" | "loose";
+  readonly digits?: number;
+}
+
+/** A piece of output, in the style that held at its place. */
+interface Item {
+  readonly kind: Kind;
+  readonly value: ByteString | Revision;
+  readonly style: Style;
+  /** Whether it comes from `--default`. */
+  readonly isDefault?: boolean;
+}
+
+/** A command line as a list of items. Nothing is printed until all are known. */
+class Transcript {
   readonly #cli: Cli;
-  readonly verified: Revision[] = [];
-  /** The kinds of arguments that are left out. */
-  readonly hidden = new Set<"revisions" | "others" | "flags" | "words">();
-  verify = false;
+  readonly items: Item[] = [];
+  style: Style = { hidden: [], isQuoted: false, isInverted: false, naming: "id" };
+  /** The place of `--verify` among the items. */
+  verifiesFrom: number | undefined;
   quiet = false;
-  quotes = false;
-  not = false;
-  naming: "id" | "typed" | "full" | "strict" | "loose" = "id";
-  length: number | undefined;
-  fallback: ByteString | undefined;
   prefix: ByteString = "";
   pathFormat: ByteString | undefined;
   excludes: ByteString[] = [];
@@ -98,78 +114,93 @@ class Printer {
     this.#cli = cli;
   }
 
-  put(text: ByteString | boolean): void {
-    this.#cli.out(this.quotes ? `${shellQuote(String(text))} ` : `${text}\n`);
+  restyle(change: Partial<Style>): void {
+    this.style = { ...this.style, ...change };
+  }
+
+  hide(...kinds: Kind[]): void {
+    this.restyle({ hidden: [...this.style.hidden, ...kinds] });
+  }
+
+  add(kind: Kind, value: Item["value"], isDefault = false): void {
+    this.items.push({ kind, value, style: this.style, isDefault });
+  }
+
+  put(answer: ByteString | boolean): void {
+    this.add("answer", String(answer));
   }
 
   path(path: ByteString | undefined): void {
     if (path === undefined) return;
-    const full = realPath(normalisePath(this.#cli.fileArgument(path)));
-    this.put(
-      this.pathFormat === undefined
-        ? path
-        : this.pathFormat === "absolute"
-        ? full
-        : relativePath(this.#cli.startDirectory, full).replace(/(?<=^\.|\.\.)$/, "/"),
+    if (this.pathFormat === undefined) return this.put(path);
+
+    const absolute = realPath(normalisePath(this.#cli.fileArgument(path)));
+    const relative = relativePath(this.#cli.startDirectory, absolute).replace(
+      /(?<=^\.|\.\.)$/,
+      "/",
     );
-  }
-
-  flag(word: ByteString): void {
-    if (
-      !this.verify && !this.hidden.has("flags") &&
-      !this.hidden.has(REV_FLAGS.test(word) ? "revisions" : "others")
-    ) this.put(word);
-  }
-
-  word(word: ByteString): void {
-    this.useFallback();
-    if (!this.verify && !this.hidden.has("words") && !this.hidden.has("others")) this.put(word);
-  }
-
-  useFallback(): void {
-    const id = this.fallback && this.#cli.tryRevision(this.fallback);
-    if (id) this.revision({ negative: false, id, name: this.fallback });
-  }
-
-  revision(revision: Revision): void {
-    this.fallback = undefined;
-    if (this.verify) this.verified.push(revision);
-    else if (!this.hidden.has("revisions")) this.print(revision);
-  }
-
-  print({ negative, id, name }: Revision): void {
-    const { repo } = this.#cli;
-    const sign = negative === this.not ? "" : "^";
-    if (name === undefined || this.naming === "id") {
-      return this.put(sign + (this.length === undefined ? id : abbreviate(repo, id, this.length)));
-    }
-    if (this.naming === "typed") return this.put(sign + name);
-    const [ref, other] = expandRef(
-      repo,
-      interpretBranchName(repo, name.replace(/^(HEAD|@)(?=@\{[uUpP])/, "").replace(/^@$/, "HEAD")),
-    );
-    if (ref === undefined) return;
-    if (other !== undefined && repo.config.bool("core.warnambiguousrefs", true)) {
-      return this.#cli.err(`error: Several refs are named '${name}'\n`);
-    }
-    const full = repo.refs.resolve(ref.name)?.target ?? ref.name;
-    this.put(
-      sign + (this.naming === "full" ? full : shortenRef(repo, full, this.naming === "strict")),
-    );
+    this.put(this.pathFormat === "absolute" ? absolute : relative);
   }
 
   /** The refs of `--all`, `--tags` and the like. */
   refs(option: ByteString, negative = false): void {
+    const shortens = this.style.naming === "typed" && !/^--(all|glob)/.test(option);
     for (const { id, name } of parseRevs(this.#cli, [...this.excludes.splice(0), option]).include) {
       if (name !== "HEAD") {
-        this.revision({
-          negative,
-          id,
-          name: this.naming === "typed" && !/^--(all|glob)/.test(option) ? prettyRef(name) : name,
-        });
+        this.add("revision", { negative, id, name: shortens ? prettyRef(name) : name });
       }
     }
   }
+}
+
+/** Moves the default to where the revisions would end, or drops it if there is a revision. */
+function placeDefault(items: readonly Item[], finalStyle: Style): Item[] {
+  const at = items.findLastIndex(({ isDefault }) => isDefault);
+  const next = items.slice(at + 1).find(({ kind }) => kind === "revision" || kind === "word");
+  const given = items.filter(({ isDefault }) => !isDefault);
+  if (at < 0 || next?.kind === "revision") return given;
+  return given.toSpliced(next ? given.indexOf(next) : given.length, 0, {
+    ...items[at]!,
+    style: next?.style ?? finalStyle,
+  });
+}
+
+/** The full name of the one ref that a revision names. */
+function refNamed(cli: Cli, name: ByteString): ByteString | undefined {
+  const { repo } = cli;
+  const refs = expandRef(repo, interpretBranchName(repo, name.replace(/^HEAD(?=@\{[uUpP])/, "")));
+  const isUnclear = refs.length > 1 && repo.config.bool("core.warnambiguousrefs", true);
+  if (isUnclear) cli.error(`Several refs are named '${name}'`);
+  return isUnclear
+    ? undefined
+    : refs.map((ref) => repo.refs.resolve(ref.name)?.target ?? ref.name)[0];
+}
+
+function spell(
+  cli: Cli,
+  { id, name }: Revision,
+  { naming, digits = id.length }: Style,
+): ByteString | undefined {
+  const shortened = (ref: ByteString | undefined) =>
+    ref && shortenRef(cli.repo, ref, naming === "strict");
+  const spellings = {
+    full: () => refNamed(cli, name!),
+    id: () => abbreviate(cli.repo, id, digits),
+    loose: () => shortened(refNamed(cli, name!)),
+    strict: () => shortened(refNamed(cli, name!)),
+    typed: () => name,
+  };
+  return spellings[name === undefined ? "id" : naming]();
+}
+
+function render(cli: Cli, items: readonly Item[]): ByteString {
+  return items.filter(({ kind, style }) => !style.hidden.includes(kind)).map(({ value, style }) => {
+    const [sign, text] = typeof value === "string"
+      ? ["", value]
+      : [value.negative === style.isInverted ? "" : "^", spell(cli, value, style)];
+    if (text === undefined) return "";
+    return style.isQuoted ? `${sign}${shellQuote(text)} ` : `${sign}${text}\n`;
+  }).join("");
 }
 
 function oneOf<T extends string>(option: string, value: ByteString, ...choices: T[]): T {
@@ -177,31 +208,33 @@ function oneOf<T extends string>(option: string, value: ByteString, ...choices: 
 }
 
 const WITH_VALUE = /^(--(git-path|default|prefix|glob|exclude|resolve-git-dir)|-n)$/;
-const OPTIONS = optionTable<Printer>({
-  "--default": (p, { value }) => p.fallback = value(),
-  "--prefix": (p, { cli, value }) => cli.prefix = p.prefix = value(),
-  "--revs-only": (p) => p.hidden.add("others"),
-  "--no-revs": (p) => p.hidden.add("revisions"),
-  "--flags": (p) => p.hidden.add("words"),
-  "--no-flags": (p) => p.hidden.add("flags"),
-  "--verify": (p) => p.verify = true,
-  "-q --quiet": (p) => p.quiet = true,
-  "--short": (p, { cli, inline }) => {
-    p.verify = true;
-    p.length = inline === undefined ? cli.abbrevLength : Math.max(4, Number(inline));
+const OPTIONS = optionTable<Transcript>({
+  "--abbrev-ref": (p, { cli, name, inline }) => {
+    const usual = cli.config.bool("core.warnambiguousrefs", true) ? "strict" : "loose";
+    p.restyle({ naming: oneOf(name, inline ?? usual, "strict", "loose") });
   },
-  "--sq": (p) => p.quotes = true,
-  "--not": (p) => p.not = !p.not,
-  "--symbolic": (p) => p.naming = "typed",
-  "--symbolic-full-name": (p) =>
-    p.naming = p.naming === "strict" || p.naming === "loose" ? p.naming : "full",
-  "--abbrev-ref": (p, { cli, name, inline }) =>
-    p.naming = oneOf(
-      name,
-      inline ?? (cli.config.bool("core.warnambiguousrefs", true) ? "strict" : "loose"),
-      "strict",
-      "loose",
-    ),
+  "--default": (p, { cli, value }) => {
+    const name = value();
+    const id = unlessFailing(() => cli.tryRevision(name));
+    if (id !== undefined) p.add("revision", { negative: false, id, name }, true);
+  },
+  "--flags": (p) => p.hide("word"),
+  "--no-flags": (p) => p.hide("flag", "walk-flag"),
+  "--no-revs": (p) => p.hide("revision", "walk-flag"),
+  "--not": (p) => p.restyle({ isInverted: !p.style.isInverted }),
+  "--prefix": (p, { cli, value }) => cli.prefix = p.prefix = value(),
+  "-q --quiet": (p) => p.quiet = true,
+  "--revs-only": (p) => p.hide("flag", "word"),
+  "--short": (p, { cli, inline }) => {
+    p.verifiesFrom ??= p.items.length;
+    p.restyle({ digits: inline === undefined ? cli.abbrevLength : Number(inline) });
+  },
+  "--sq": (p) => p.restyle({ isQuoted: true }),
+  "--symbolic": (p) => p.restyle({ naming: "typed" }),
+  "--symbolic-full-name": (p) => {
+    if (p.style.naming === "id" || p.style.naming === "typed") p.restyle({ naming: "full" });
+  },
+  "--verify": (p) => p.verifiesFrom ??= p.items.length,
   "--all --branches --tags --remotes": (p, { name, inline }) =>
     p.refs(inline === undefined ? name : `${name}=${inline}`),
   "--glob": (p, { value }) => p.refs(`--glob=${value()}`),
@@ -212,9 +245,11 @@ const OPTIONS = optionTable<Printer>({
   },
   "--disambiguate": (p, { cli, inline = "" }) =>
     inline.length >= 4 && cli.repo.objects.withPrefix(inline, 100_000).forEach((id) => p.put(id)),
-  "--since --after": (p, { cli, value }) => p.flag(`--max-age=${timeArgument(cli, value())}`),
-  "--until --before": (p, { cli, value }) => p.flag(`--min-age=${timeArgument(cli, value())}`),
-  "--local-env-vars": (_, { cli }) => cli.out(joinLines(LOCAL_VARIABLES)),
+  "--since --after": (p, { cli, value }) =>
+    p.add("walk-flag", `--max-age=${timeArgument(cli, value())}`),
+  "--until --before": (p, { cli, value }) =>
+    p.add("walk-flag", `--min-age=${timeArgument(cli, value())}`),
+  "--local-env-vars": (p) => LOCAL_VARIABLES.forEach((name) => p.put(name)),
   "--path-format": (p, { inline }) =>
     p.pathFormat = inline === "absolute" || inline === "relative" ? inline : die(
       inline
@@ -251,7 +286,7 @@ const OPTIONS = optionTable<Printer>({
 });
 
 /** Expands a revision, a range or a parent notation. */
-function revisionsOf(cli: Cli, word: ByteString): Revision[] | undefined {
+function revisionsOf(cli: Cli, word: ByteString, { naming }: Style): Revision[] | undefined {
   const named = (name: ByteString, negative = false): Revision[] | undefined => {
     const id = cli.tryRevision(name || "HEAD", name === word ? {} : { prefer: "committish" });
     return id === undefined ? undefined : [{ id, negative, name: name || "HEAD" }];
@@ -280,13 +315,61 @@ function revisionsOf(cli: Cli, word: ByteString): Revision[] | undefined {
   const parents = commitLinks(cli.repo.objects, commit).parents.map((id, i) => ({
     id,
     negative: mark !== "@",
-    name: `${name}^${i + 1}`,
+    name: naming === "typed" || naming === "full" ? `${name}^${i + 1}` : undefined,
   })).filter((_, i) => nth === undefined || i + 1 === Number(nth || 1));
   return nth !== undefined && parents.length === 0
     ? undefined
     : mark === "@"
     ? parents
     : [...named(name)!, ...parents];
+}
+
+/** Notes options and revisions, and returns the words from the first that is neither. */
+function transcribe(cli: Cli, transcript: Transcript, [...words]: ByteString[]): ByteString[] {
+  let takesOptions = true;
+  while (words.length > 0 && words[0] !== "--") {
+    const word = words.shift()!;
+    if (!takesOptions || !/^-./.test(word)) {
+      const find = () => revisionsOf(cli, word, transcript.style);
+      const revisions = transcript.quiet && transcript.verifiesFrom !== undefined
+        ? unlessFailing(find)
+        : find();
+      if (revisions === undefined) return [word, ...words];
+      for (const revision of revisions) transcript.add("revision", revision);
+    } else if (word === "--end-of-options") {
+      takesOptions = false;
+      transcript.add("word", word);
+    } else {
+      const unknown = OPTIONS(cli, transcript, [
+        word,
+        ...words.splice(0, WITH_VALUE.test(word) ? 1 : 0),
+      ]);
+      for (const flag of unknown) transcript.add(REV_FLAGS.test(word) ? "walk-flag" : "flag", flag);
+    }
+  }
+  return words;
+}
+
+/** Notes the words after the revisions. Without `--`, the first must be a file or a pattern. */
+function transcribePaths(cli: Cli, transcript: Transcript, [first, ...others]: ByteString[]): void {
+  const { prefix, style } = transcript;
+  if (first === undefined) return;
+  if (first !== "--" && others.includes("--")) die(`bad revision '${first}'`);
+
+  transcript.add("word", first === "--" ? first : prefix + first);
+  const isPlausible = first === "--" || style.hidden.includes("word") || hasWildcard(first) ||
+    exists(cli.fileArgument(prefix + first));
+  if (!isPlausible) cli.revision(first);
+  for (const path of others) transcript.add("word", prefix + path);
+}
+
+/** The only revision after `--verify`, or without any, the default. */
+function soleRevision({ items, verifiesFrom, style }: Transcript): Item | undefined {
+  const named = items.slice(verifiesFrom).filter(({ kind, isDefault }) =>
+    kind === "revision" && !isDefault
+  );
+  const [sole = items.findLast(({ isDefault }) => isDefault), rival] = named;
+  return sole && !rival ? { ...sole, style } : undefined;
 }
 
 /** `git rev-parse` */
@@ -297,74 +380,52 @@ export function run(cli: Cli, [...args]: ByteString[]): number {
   }
   if (args[0] === "--parseopt") return parseScriptOptions(cli, args.slice(1));
   if (args[0] !== "--local-env-vars" && args[0] !== "--resolve-git-dir") void cli.repo;
-  const p = new Printer(cli);
-  const notSingle = () => p.quiet ? 1 : die("The arguments do not name exactly one object");
-  let options = true;
-  for (let word = args.shift(); word !== undefined; word = args.shift()) {
-    if (options && word === "--end-of-options") {
-      options = false;
-      p.word(word);
-    } else if (options && /^-(?!-?$)/.test(word)) {
-      OPTIONS(cli, p, [word, ...args.splice(0, WITH_VALUE.test(word) ? 1 : 0)]).forEach((flag) =>
-        p.flag(flag)
-      );
-    } else {
-      const revisions = word === "--"
-        ? undefined
-        : tolerantly(p.verify && p.quiet, () => revisionsOf(cli, word));
-      revisions?.forEach((revision) => p.revision(revision));
-      if (revisions !== undefined) continue;
-      if (word !== "--" && p.verify) return notSingle();
-      if (word !== "--" && args.includes("--")) die(`bad revision '${word}'`);
-      p.word(word === "--" ? word : p.prefix + word);
-      if (
-        word !== "--" && !p.hidden.has("others") && !hasWildcard(word) &&
-        !exists(cli.fileArgument(p.prefix + word))
-      ) cli.revision(word);
-      for (const path of args.splice(0)) p.word(p.prefix + path);
-    }
-  }
-  if (p.verified.length === 0) p.useFallback();
-  if (p.verify && p.verified.length !== 1) return notSingle();
-  if (p.verify) p.print(p.verified[0]!);
-  return 0;
-}
 
-function tolerantly<T>(tolerant: boolean, find: () => T): T | undefined {
+  const transcript = new Transcript(cli);
+  let paths: ByteString[];
   try {
-    return find();
-  } catch (error) {
-    if (tolerant && error instanceof GitError) return undefined;
-    throw error;
+    paths = transcribe(cli, transcript, args);
+    if (transcript.verifiesFrom === undefined) transcribePaths(cli, transcript, paths);
+  } finally {
+    // Scripts read the answers that come before a failure.
+    const { items, style, verifiesFrom } = transcript;
+    const shown = verifiesFrom === undefined
+      ? placeDefault(items, style)
+      : items.filter(({ kind, isDefault }, at) =>
+        kind === "answer" || (at < verifiesFrom && !isDefault)
+      );
+    cli.out(render(cli, shown));
   }
+  if (transcript.verifiesFrom === undefined) return 0;
+
+  const sole = (paths[0] ?? "--") === "--" ? soleRevision(transcript) : undefined;
+  if (sole === undefined) {
+    return transcript.quiet ? 1 : die("The arguments do not name exactly one object");
+  }
+  cli.out(render(cli, [sole]));
+  return 0;
 }
 
 const REV_FLAGS =
   /^-(n\d*|\d+)$|^--(all|bisect|branches|cherry|cherry-pick|date-order|dense|disk-usage|first-parent|full-history|glob|header|ignore-missing|left-right|max-age|max-count|merges|min-age|no-merges|not|objects|parents|pretty|remotes|reverse|since|skip|sparse|tags|topo-order|until|after|before|author|committer|grep|cc|children|remove-empty)(=.*)?$/;
 
-function gitPath(cli: Cli, path: ByteString, shownDir: ByteString): ByteString {
-  const gitDir = shownDir === "." ? "" : `${shownDir}/`;
-  const { env } = cli;
-  if (path === "index" && env.get("GIT_INDEX_FILE") !== undefined) {
-    return env.get("GIT_INDEX_FILE")!;
-  }
-  if (path === "info/grafts" && env.get("GIT_GRAFT_FILE") !== undefined) {
-    return env.get("GIT_GRAFT_FILE")!;
-  }
-  const objects = env.get("GIT_OBJECT_DIRECTORY");
-  if (objects !== undefined && (path === "objects" || path.startsWith("objects/"))) {
-    return objects + path.slice(7);
-  }
-  const hooks = cli.config.get("core.hookspath");
-  if (hooks !== undefined && (path === "hooks" || path.startsWith("hooks/"))) {
-    return hooks + path.slice(5);
-  }
-  const { paths } = cli.repo;
-  if (paths.gitDir !== paths.commonDir) {
-    const shared =
-      !(/^(HEAD|index|logs\/HEAD|[A-Z_]+|config\.worktree|refs\/(bisect|worktree|rewritten).*|logs\/refs\/(bisect|worktree|rewritten).*|info\/sparse-checkout|modules.*)(\.lock)?$/
-        .test(path));
-    return shared ? `${paths.commonDir}/${path}` : `${gitDir}${path}`;
-  }
-  return `${gitDir}${path}`;
+/** The files of which each worktree has its own (gitrepository-layout). */
+const PER_WORKTREE =
+  /^(?:[A-Z_]+|config\.worktree|index|info\/sparse-checkout|logs\/HEAD|modules.*|(?:logs\/)?refs\/(?:bisect|rewritten|worktree).*)(?:\.lock)?$/;
+
+/** Treats the Git directory as a table of mounts, in which some parts lie elsewhere. */
+function gitPath({ env, config, repo }: Cli, path: ByteString, shownDir: ByteString): ByteString {
+  const { gitDir, commonDir } = repo.paths;
+  const home = gitDir === commonDir || PER_WORKTREE.test(path) ? shownDir : commonDir;
+  const mounts = Object.entries({
+    "hooks": config.get("core.hookspath"),
+    "index": env.get("GIT_INDEX_FILE"),
+    "info/grafts": env.get("GIT_GRAFT_FILE"),
+    "objects": env.get("GIT_OBJECT_DIRECTORY"),
+  });
+
+  const [point, place] =
+    mounts.find(([point, place]) => place !== undefined && `${path}/`.startsWith(`${point}/`)) ??
+      ["", home === "." ? "" : `${home}/`];
+  return place + path.slice(point.length);
 }

@@ -4,21 +4,80 @@
  * @module
  */
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
-import { type ByteString, trimSpace } from "../_bytes.ts";
+import { type ByteString, compareByteStrings, joinLines, trimSpace } from "../_bytes.ts";
 import { currentProcess } from "../_process.ts";
 import { readMailmap } from "../mailmap.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
-import { peelTo, readCommit } from "../objects/object_store.ts";
-import { parseSignature } from "../objects/objects.ts";
+import { readCommit } from "../objects/object_store.ts";
+import type { Commit } from "../objects/objects.ts";
 import { expandFormat, subjectOf } from "../pretty.ts";
-import type { Repository } from "../repository.ts";
-import { walkCommits } from "../rev_list.ts";
+import { type RevListOptions, walkCommits } from "../rev_list.ts";
 import { makePathspec, parseRevs, type RevArguments } from "../verbs/revisions.ts";
+import { optionTable } from "./_option_table.ts";
+import { excludedCommits, startingCommits } from "./_walk.ts";
 import type { Cli } from "./cli.ts";
 import { usageError } from "./_options.ts";
 import { namesNothing, timeArgument } from "./_revision_arguments.ts";
 
-function wrap(text: ByteString, first: number, rest: number, width: number): ByteString {
+const USAGE =
+  "git shortlog [options] [REVISION...] [-- PATH...]\n       git shortlog [options] < LOG";
+const GROUP = /^(author$|committer$|trailer:|format:)|%/i;
+const PERSON = /^(?<name>.*?) <(?<email>.*?)>/;
+
+/** The width of the lines, where 0 means any, and the indents of the first and the others. */
+interface Wrapping {
+  readonly width: number;
+  readonly first: number;
+  readonly rest: number;
+}
+
+interface Settings {
+  groups: ByteString[];
+  wrapping: Wrapping;
+  walk: Partial<RevListOptions>;
+  maxCount: number;
+  format?: ByteString;
+  email?: boolean;
+  numbered?: boolean;
+  reverse?: boolean;
+  summary?: boolean;
+}
+
+/** A commit's line, and the headings under which it is listed. */
+interface Entry {
+  readonly headings: readonly ByteString[];
+  readonly subject: ByteString;
+}
+
+/** Turns `Name <address>` into a heading. Any other text stays as it is. */
+type PersonFormat = (text: ByteString) => ByteString;
+
+const OPTIONS = optionTable<Settings>({
+  "-c --committer": (settings) => settings.groups.push("committer"),
+  "-e --email": (settings) => settings.email = true,
+  "--first-parent": ({ walk }) => walk.firstParent = true,
+  "--format --pretty": (settings, { value }) => settings.format = value(),
+  "--group": ({ groups }, { value }) => groups.push(value()),
+  "--max-count": (settings, { value }) => settings.maxCount = Number(value()),
+  "--merges": ({ walk }) => walk.minParents = 2,
+  "--no-email": (settings) => settings.email = false,
+  "--no-merges": ({ walk }) => walk.maxParents = 1,
+  "--no-numbered": (settings) => settings.numbered = false,
+  "--no-summary": (settings) => settings.summary = false,
+  "-n --numbered": (settings) => settings.numbered = true,
+  "--reverse": (settings) => settings.reverse = true,
+  "--since --after": ({ walk }, { cli, value }) => walk.since = timeArgument(cli, value()),
+  "-s --summary": (settings) => settings.summary = true,
+  "--until --before": ({ walk }, { cli, value }) => walk.until = timeArgument(cli, value()),
+  "-w": (settings, { inline = "" }) => {
+    const [width = 76, first = 6, rest = 9] = inline.split(",").map((part) =>
+      part === "" ? undefined : Number(part)
+    );
+    settings.wrapping = { width, first, rest };
+  },
+});
+
+function wrap(text: ByteString, { width, first, rest }: Wrapping): ByteString {
   if (width <= 0) return " ".repeat(first) + text;
   const lines: ByteString[] = [];
   let line = " ".repeat(first);
@@ -34,197 +93,141 @@ function wrap(text: ByteString, first: number, rest: number, width: number): Byt
   return lines.join("\n");
 }
 
+function readRequest(cli: Cli, args: ByteString[]): { settings: Settings; revs: RevArguments } {
+  const settings: Settings = {
+    groups: [],
+    wrapping: { width: 0, first: 6, rest: 6 },
+    walk: {},
+    maxCount: Infinity,
+  };
+  const revs = parseRevs(cli, OPTIONS(cli, settings, args));
+  const [unknown] = OPTIONS(
+    cli,
+    settings,
+    revs.rest.map((word) => word.replace(/^-(?=\d+$)/, "--max-count=")),
+  );
+  if (unknown !== undefined) {
+    throw usageError(unknown === "-h" ? "" : `error: Unknown argument ${unknown}`, USAGE);
+  }
+
+  if (settings.groups.length === 0) settings.groups.push("author");
+  return { settings, revs };
+}
+
+function personFormat(cli: Cli, settings: Settings): PersonFormat {
+  const mailmap = readMailmap(cli.repo);
+  return (text) => {
+    const person = PERSON.exec(text)?.groups;
+    if (person === undefined) return text;
+    const { name, email } = mailmap.lookup(person.name!, person.email!);
+    return settings.email ? `${name} <${email}>` : name;
+  };
+}
+
+function withoutPatchTag(subject: ByteString): ByteString {
+  return trimSpace(trimSpace(subject).replace(/^\[PATCH[^\]]*\]/i, ""));
+}
+
+/** Reads the output of `git log` as paragraphs: one that names a person precedes a message. */
+function entriesOfLog(log: ByteString, { groups }: Settings, person: PersonFormat): Entry[] {
+  const field = groups.includes("committer")
+    ? /^(?:Commit:|committer) +(.* <.*>)/m
+    : /^(?:Author:|author) +(.* <.*>)/m;
+  return log.split(/\n{2,}/).flatMap((paragraph, at, paragraphs) => {
+    const [, who] = field.exec(paragraph) ?? [];
+    const [subject = ""] = paragraphs[at + 1]?.split("\n", 1) ?? [];
+    return who === undefined
+      ? []
+      : [{ headings: [person(who)], subject: withoutPatchTag(subject) }];
+  });
+}
+
+function selectCommits(cli: Cli, revs: RevArguments, settings: Settings): ObjectId[] {
+  const walk = walkCommits(cli.repo.objects, {
+    ...settings.walk,
+    include: namesNothing(revs) ? [cli.repo.head() ?? []].flat() : startingCommits(cli, revs),
+    exclude: excludedCommits(cli, revs),
+    pathspec: revs.paths.length > 0 ? makePathspec(cli, revs.paths) : undefined,
+  });
+
+  const ids: ObjectId[] = [];
+  for (const { id } of walk) {
+    if (ids.length >= settings.maxCount) break;
+    ids.push(id);
+  }
+  return settings.reverse ? ids.reverse() : ids;
+}
+
+function trailerValues({ message }: Commit, key: ByteString): ByteString[] {
+  const start = `${key.toLowerCase()}: `;
+  const lines = message.replace(/\n[ \t]+/g, " ").split("\n");
+  return lines.filter((line) => line.toLowerCase().startsWith(start)).map((line) =>
+    line.slice(start.length)
+  );
+}
+
+function entryOfCommit(
+  cli: Cli,
+  id: ObjectId,
+  { groups, format }: Settings,
+  person: PersonFormat,
+): Entry {
+  const commit = readCommit(cli.repo.objects, id);
+  const expand = (text: ByteString) =>
+    expandFormat(text.replace(/^t?format:/, ""), id, commit, {
+      style: "format",
+      abbrev: (id) => cli.abbrev(id),
+    });
+
+  const headings = groups.flatMap((group) => {
+    if (group === "author" || group === "committer") return person(commit[group]);
+    const [, key] = /^trailer:(.*)/.exec(group) ?? [];
+    return key === undefined ? expand(group) : trailerValues(commit, key).map(person);
+  });
+  return {
+    headings,
+    subject: format === undefined ? withoutPatchTag(subjectOf(commit.message)) : expand(format),
+  };
+}
+
+/** Groups entries, which come newest first. */
+function report(
+  entries: readonly Entry[],
+  { numbered, summary, wrapping }: Settings,
+): ByteString[] {
+  const sections = new Map<ByteString, ByteString[]>();
+  for (const { headings, subject } of entries.toReversed()) {
+    for (const heading of new Set(headings)) getOrInsert(sections, heading, () => []).push(subject);
+  }
+
+  const sorted = [...sections].sort(([a], [b]) => compareByteStrings(a, b));
+  if (numbered) sorted.sort(([, a], [, b]) => b.length - a.length);
+  return sorted.flatMap(([heading, subjects]) =>
+    summary ? `${String(subjects.length).padStart(6)}\t${heading}` : [
+      `${heading} (${subjects.length}):`,
+      ...subjects.map((subject) => wrap(subject, wrapping)),
+      "",
+    ]
+  );
+}
+
 /** `git shortlog` */
 export function run(cli: Cli, args: ByteString[]): number {
-  const usage =
-    "git shortlog [options] [REVISION...] [-- PATH...]\n       git shortlog [options] < LOG";
-  const { repo } = cli;
-  let summary = false, numbered = false, email = false;
-  let wrapping: [number, number, number] | undefined;
-  const groups: ByteString[] = [];
-  let format: ByteString | undefined;
-  const rest: ByteString[] = [];
-  for (let i = 0; i < args.length; i++) {
-    const word = args[i]!;
-    if (word === "--") {
-      rest.push(...args.slice(i));
-      break;
-    }
-    if (word === "-h") throw usageError("", usage);
-    if (/^-[nsce]+$/.test(word)) {
-      for (const c of word.slice(1)) {
-        if (c === "n") numbered = true;
-        else if (c === "s") summary = true;
-        else if (c === "e") email = true;
-        else groups.push("committer");
-      }
-    } else if (word === "--numbered") numbered = true;
-    else if (word === "--no-numbered") numbered = false;
-    else if (word === "--summary") summary = true;
-    else if (word === "--no-summary") summary = false;
-    else if (word === "--email") email = true;
-    else if (word === "--no-email") email = false;
-    else if (word === "--committer") groups.push("committer");
-    else if (word.startsWith("--group=")) groups.push(word.slice(8));
-    else if (word === "--group") groups.push(args[++i] ?? "");
-    else if (/^-w/.test(word)) {
-      const parts = word.slice(2).split(",").map((part) => part === "" ? undefined : Number(part));
-      if (word === "-w") wrapping = [76, 6, 9];
-      else wrapping = [parts[0] ?? 76, parts[1] ?? 6, parts[2] ?? 9];
-    } else if (word.startsWith("--format=") || word.startsWith("--pretty=")) {
-      format = word.slice(9);
-    } else rest.push(word);
-  }
-  const map = readMailmap(repo);
-  const order = new Map<ByteString, ByteString[]>();
-  const put = (who: ByteString, subject: ByteString): void => {
-    getOrInsert(order, who, () => []).push(subject);
-  };
-  const identity = (name: ByteString, mail: ByteString): ByteString => {
-    const mapped = map.lookup(name, mail);
-    return email ? `${mapped.name} <${mapped.email}>` : mapped.name;
-  };
-  const clean = (subject: ByteString): ByteString =>
-    trimSpace(subject.replace(/^\[PATCH[^\]]*\]\s*/i, ""));
-  const revs = parseRevs(cli, rest, {
-    takesValue: new Set([
-      "--since",
-      "--until",
-      "--after",
-      "--before",
-      "-n",
-      "--max-count",
-      "--author",
-    ]),
-  });
-  const unknown = groups.find((group) => !/^(author$|committer$|trailer:|format:)|%/i.test(group));
+  const { settings, revs } = readRequest(cli, args);
+  const unknown = settings.groups.find((group) => !GROUP.test(group));
   if (unknown !== undefined) {
     return cli.error(
       `--group takes author, committer, trailer:KEY or format:FORMAT, not '${unknown}'`,
       129,
     );
   }
-  collectEntries(revs, groups, cli, put, identity, clean, repo, usage, format);
-  const rows = [...order].sort(([a], [b]) => a < b ? -1 : a > b ? 1 : 0);
-  if (numbered) rows.sort((a, b) => b[1].length - a[1].length);
-  for (const [who, subjects] of rows) {
-    if (summary) {
-      cli.out(`${String(subjects.length).padStart(6)}\t${who}\n`);
-      continue;
-    }
-    cli.out(`${who} (${subjects.length}):\n`);
-    for (const subject of [...subjects].reverse()) {
-      cli.out(
-        wrapping === undefined
-          ? `      ${subject}\n`
-          : `${wrap(subject, wrapping[1], wrapping[2], wrapping[0])}\n`,
-      );
-    }
-    cli.out("\n");
-  }
-  return 0;
-}
 
-function collectEntries(
-  revs: RevArguments,
-  groups: string[],
-  cli: Cli,
-  put: (who: ByteString, subject: ByteString) => void,
-  identity: (name: ByteString, mail: ByteString) => ByteString,
-  clean: (subject: ByteString) => ByteString,
-  repo: Repository,
-  usage: string,
-  format: string | undefined,
-) {
-  if (namesNothing(revs) && revs.paths.length === 0 && !currentProcess().isTerminal("stdin")) {
-    const byCommitter = groups.includes("committer");
-    const header = byCommitter
-      ? /^(?:Commit: |committer )\s*(.*?) <(.*?)>/
-      : /^(?:Author: |author )\s*(.*?) <(.*?)>/;
-    const lines = [...cli.stdinLines()];
-    for (let i = 0; i < lines.length; i++) {
-      const match = header.exec(lines[i]!);
-      if (match === null) continue;
-      while (i + 1 < lines.length && lines[i + 1] !== "") i++;
-      while (i + 1 < lines.length && lines[i + 1] === "") i++;
-      put(identity(match[1]!, match[2]!), clean(lines[i + 1] ?? ""));
-    }
-  } else {
-    let include = revs.include.map(({ id }) => peelTo(repo.objects, id, "commit")!);
-    if (namesNothing(revs)) {
-      const head = repo.head();
-      include = head === undefined ? [] : [head];
-    }
-    let since: number | undefined, until: number | undefined, limit = Infinity;
-    let noMerges = false, merges = false, firstParent = false, reverse = false;
-    for (let i = 0; i < revs.rest.length; i++) {
-      const word = revs.rest[i]!;
-      const equals = word.indexOf("=");
-      const name = equals < 0 ? word : word.slice(0, equals);
-      const value = (): ByteString => equals < 0 ? revs.rest[++i] ?? "" : word.slice(equals + 1);
-      if (name === "--since" || name === "--after") since = timeArgument(cli, value());
-      else if (name === "--until" || name === "--before") until = timeArgument(cli, value());
-      else if (name === "-n" || name === "--max-count") limit = Number(value());
-      else if (/^-\d+$/.test(name)) limit = Number(name.slice(1));
-      else if (name === "--no-merges") noMerges = true;
-      else if (name === "--merges") merges = true;
-      else if (name === "--first-parent") firstParent = true;
-      else if (name === "--reverse") reverse = true;
-      else throw usageError(`error: Unknown argument ${word}`, usage);
-    }
-    const spec = revs.paths.length > 0 ? makePathspec(cli, revs.paths) : undefined;
-    const ids: ObjectId[] = [];
-    for (
-      const { id } of walkCommits(repo.objects, {
-        include,
-        exclude: revs.exclude.map((one) => peelTo(repo.objects, one, "commit")!),
-        since,
-        until,
-        pathspec: spec,
-        firstParent,
-        ...(noMerges ? { maxParents: 1 } : {}),
-        ...(merges ? { minParents: 2 } : {}),
-      })
-    ) {
-      if (ids.length >= limit) break;
-      ids.push(id);
-    }
-    for (const id of reverse ? ids.reverse() : ids) {
-      const commit = readCommit(repo.objects, id);
-      const subject = format === undefined
-        ? clean(subjectOf(commit.message))
-        : expandFormat(format.replace(/^(?:t?format:)/, ""), id, commit, {
-          style: "format",
-          abbrev: (one) => cli.abbrev(one),
-        });
-      const seen = new Set<ByteString>();
-      for (const group of groups.length > 0 ? groups : ["author"]) {
-        const keys: ByteString[] = [];
-        if (group === "author" || group === "committer") {
-          const { name, email: mail } = parseSignature(
-            group === "author" ? commit.author : commit.committer,
-          );
-          keys.push(identity(name, mail));
-        } else if (group.startsWith("trailer:")) {
-          const want = group.slice(8).toLowerCase();
-          for (const line of commit.message.replace(/\n[ \t]+/g, " ").split("\n")) {
-            const match = /^([A-Za-z0-9-]+): (.*)$/.exec(line);
-            if (match === null || match[1]!.toLowerCase() !== want) continue;
-            const person = /^(.*?) <(.*?)>/.exec(match[2]!);
-            keys.push(person === null ? match[2]! : identity(person[1]!, person[2]!));
-          }
-        } else {
-          keys.push(expandFormat(group.replace(/^format:/, ""), id, commit, {
-            style: "format",
-            abbrev: (one) => cli.abbrev(one),
-          }));
-        }
-        for (const key of keys) {
-          if (seen.has(key)) continue;
-          seen.add(key);
-          put(key, subject);
-        }
-      }
-    }
-  }
+  const person = personFormat(cli, settings);
+  const readsLog = namesNothing(revs) && revs.paths.length === 0 &&
+    !currentProcess().isTerminal("stdin");
+  const entries = readsLog
+    ? entriesOfLog(joinLines(cli.stdinLines()), settings, person)
+    : selectCommits(cli, revs, settings).map((id) => entryOfCommit(cli, id, settings, person));
+  cli.out(joinLines(report(entries, settings)));
+  return 0;
 }

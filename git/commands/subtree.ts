@@ -11,7 +11,8 @@ import { exists } from "../_files.ts";
 import { isAncestor } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { readCommit } from "../objects/object_store.ts";
-import { MODE_TREE } from "../objects/objects.ts";
+import { type Commit, MODE_TREE } from "../objects/objects.ts";
+import type { RefUpdate } from "../refs/ref_store.ts";
 import { walkCommits } from "../rev_list.ts";
 import { findInTree } from "../revision.ts";
 import { writeIndexTree } from "../status.ts";
@@ -151,51 +152,76 @@ async function bringIn(
   if (!o.flag("quiet")) cli.err(`Added the subtree '${directory}'\n`);
 }
 
+/** A commit of the whole project, with what it says about the subtree. */
+interface Snapshot {
+  readonly id: ObjectId;
+  readonly commit: Commit;
+  /** The tree of the subtree's folder, if the commit has it. */
+  readonly folder: ObjectId | undefined;
+  /** Pairs of a commit and its counterpart in the subtree's history, as the trailers record them. */
+  readonly pins: readonly (readonly [ObjectId, ObjectId])[];
+}
+
+function snapshotOf({ repo }: Cli, id: ObjectId, directory: ByteString): Snapshot {
+  const commit = readCommit(repo.objects, id);
+  const entry = findInTree(repo, commit.tree, directory);
+  const { split, mainline } = markOf(commit.message, directory) ?? {};
+  return {
+    id,
+    commit,
+    folder: entry?.mode === MODE_TREE ? entry.id : undefined,
+    pins: split === undefined
+      ? []
+      : (mainline ? [mainline, split] : [id]).map((from) => [from, split]),
+  };
+}
+
+/**
+ * Cuts a history, parents first, down to the graph that has to be copied. Its edges may lead to
+ * pinned commits, and to those without the folder that descend from the subtree, which are its own.
+ */
+function graphToCopy(
+  history: readonly Snapshot[],
+  pinned: ReadonlyMap<ObjectId, ObjectId>,
+): Map<ObjectId, Commit> {
+  const holders = history.filter(({ folder }) => folder !== undefined);
+  const related = new Set([...pinned.keys(), ...holders.map(({ id }) => id)]);
+  const relatedParents = ({ parents }: Commit) => parents.filter((id) => related.has(id));
+  for (const { id, commit } of history) {
+    if (relatedParents(commit).length > 0) related.add(id);
+  }
+
+  return new Map(
+    holders.filter(({ id }) => !pinned.has(id)).map((
+      { id, commit, folder },
+    ) => [id, { ...commit, tree: folder!, parents: relatedParents(commit), extra: [] }]),
+  );
+}
+
 /** The history of a directory as a project of its own; the same commits every time. */
 function split(cli: Cli, o: Options, directory: ByteString, name: ByteString): ObjectId {
   const { objects } = cli.repo;
-  const tip = cli.revision(`${name}^{commit}`);
-  const commits = Array.from(
-    walkCommits(objects, { include: [tip], order: "topo", reverse: true }),
-    ({ id }) => ({ id, ...readCommit(objects, id) }),
+  const include = [cli.revision(`${name}^{commit}`)];
+  const history = Array.from(
+    walkCommits(objects, { include, order: "topo", reverse: true }),
+    ({ id }) => snapshotOf(cli, id, directory),
   );
-  const copies = earlierSplits(cli, commits, directory);
-  let latest: ObjectId | undefined;
-  for (const { id, ...commit } of commits) {
-    if (copies.has(id)) continue;
-    const parents = [...new Set(commit.parents.flatMap((parent) => copies.get(parent) ?? []))];
-    const entry = findInTree(cli.repo, commit.tree, directory);
-    if (entry?.mode !== MODE_TREE) {
-      // Without the folder, a commit on top of the subtree's history is one of the subtree's own.
-      if (parents.length > 0) copies.set(id, id);
-      continue;
-    }
+  const counterparts = new Map(history.flatMap(({ pins }) => pins));
+  const graph = graphToCopy(history, counterparts);
 
-    const message = (o.text("annotate") ?? "") + commit.message;
-    latest = unchangedParent(cli, entry.id, parents) ??
-      storeCommit(cli, { ...commit, tree: entry.id, parents, extra: [], message }, false);
-    copies.set(id, latest);
-  }
-  return latest ?? die("No commit touches this folder", 1);
-}
+  const missing = [...counterparts.values()].find((id) => !objects.has(id));
+  if (missing !== undefined) die(`the subtree's commit ${missing} is missing; fetch it first`);
+  const tip = [...graph.keys()].at(-1) ?? die("No commit touches this folder", 1);
 
-/** The commits whose place in the subtree's history an earlier `add`, squash or `--rejoin` recorded. */
-function earlierSplits(
-  cli: Cli,
-  commits: readonly { id: ObjectId; message: ByteString }[],
-  directory: ByteString,
-): Map<ObjectId, ObjectId> {
-  const copies = new Map<ObjectId, ObjectId>();
-  for (const { id, message } of commits) {
-    const mark = markOf(message, directory);
-    if (mark === undefined) continue;
-    if (!cli.repo.objects.has(mark.split)) {
-      die(`the subtree's commit ${mark.split} is missing; fetch it first`);
-    }
-    copies.set(mark.mainline ?? id, mark.split);
-    if (mark.mainline !== undefined) copies.set(mark.split, mark.split);
+  for (const [id, draft] of graph) {
+    const parents = [...new Set(draft.parents.map((parent) => counterparts.get(parent) ?? parent))];
+    const copy = { ...draft, parents, message: (o.text("annotate") ?? "") + draft.message };
+    counterparts.set(
+      id,
+      unchangedParent(cli, draft.tree, parents) ?? storeCommit(cli, copy, false),
+    );
   }
-  return copies;
+  return counterparts.get(tip)!;
 }
 
 /** The parent that can stand for a commit: it has the same tree, and the others add no history. */
@@ -206,29 +232,26 @@ function unchangedParent(cli: Cli, tree: ObjectId, parents: ObjectId[]): ObjectI
   );
 }
 
-function updateBranch(cli: Cli, o: Options, branch: ByteString, commit: ObjectId): void {
-  const { refs, objects } = cli.repo;
+/** The update for `--branch`, which must not drop a commit. */
+function fastForward({ repo }: Cli, branch: ByteString, newId: ObjectId): RefUpdate {
   const name = `refs/heads/${branch}`;
-  const before = refs.id(name);
-  if (before !== undefined && !isAncestor(objects, before, commit)) {
-    die(`Cannot move the branch '${branch}' to ${commit}: that would lose commits`, 1);
-  }
-  refs.update({ name, newId: commit, message: "subtree split" });
-  if (!o.flag("quiet")) {
-    cli.err(`${before === undefined ? "Created" : "Updated"} branch '${branch}'\n`);
-  }
+  const oldId = repo.refs.id(name);
+  const [lost] = walkCommits(repo.objects, { include: oldId ? [oldId] : [], exclude: [newId] });
+  return lost === undefined
+    ? { name, oldId: oldId ?? repo.algorithm.zero, newId, message: "subtree split" }
+    : die(`Cannot move the branch '${branch}' to ${newId}: that would lose ${lost.id}`, 1);
 }
 
 const OPTIONS: OptionSpecs = [
-  { names: ["q", "quiet"] },
-  { names: ["P", "prefix"], kind: "value" },
   { names: ["annotate"], kind: "value" },
   { names: ["b", "branch"], kind: "value" },
   { names: ["ignore-joins"], unread: "refused" },
+  { names: ["m", "message"], kind: "value" },
   { names: ["onto"], kind: "value", unread: "refused" },
+  { names: ["P", "prefix"], kind: "value" },
+  { names: ["q", "quiet"] },
   { names: ["rejoin"] },
   { names: ["squash"] },
-  { names: ["m", "message"], kind: "value" },
 ];
 
 /** `git subtree` */
@@ -262,11 +285,18 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   if (word === "push") cli.out(`Pushing the subtree to ${words.join(" ")}\n`);
   const [, source, target] = /^\+?(?:(.*):)?(.*)$/.exec(words[1] ?? "")!;
   const commit = split(cli, o, directory, (word === "push" ? source : words[0]) ?? "HEAD");
+  const branch = o.text("branch");
+  const updates = branch === undefined ? [] : [fastForward(cli, branch, commit)];
+
   if (o.flag("rejoin")) {
     requireClean(cli, "rejoin a subtree", 1);
     join(cli, o, directory, commit, `Split '${directory}/' into commit '${commit}'`);
   }
-  if (o.given("branch")) updateBranch(cli, o, o.text("branch")!, commit);
+  cli.repo.refs.transaction(updates);
+  if (branch !== undefined && !o.flag("quiet")) {
+    cli.err(`The branch '${branch}' now has the subtree\n`);
+  }
+
   if (word === "push") await mustRun(cli, ["push", words[0]!, `${commit}:refs/heads/${target}`]);
   else cli.out(`${commit}\n`);
   return 0;

@@ -1,35 +1,19 @@
 /**
- * Binary search for the commit that introduced a change.
+ * Binary search for the commit that introduced a change. A subcommand edits the ledger in memory;
+ * the ledger is then assessed, saved and acted on in one place.
  *
  * @module
  */
-import { type ByteString, fromByteString, joinLines, shellQuote, toByteString } from "../_bytes.ts";
-import { nativePath, readTextIfAny, removeFile, stat } from "../_files.ts";
+import { type ByteString, joinLines, shellQuote } from "../_bytes.ts";
 import { runChild, shellPath, splitWords } from "../_program.ts";
 import { unlessFailing } from "../errors.ts";
-import { isAncestor, mergeBases } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
-import { peelTo, readCommit } from "../objects/object_store.ts";
-import type { Pathspec } from "../pathspec.ts";
-import { subjectOf } from "../pretty.ts";
-import { walkCommits, type WalkedCommit } from "../rev_list.ts";
-import { bestTestable, bisectionOf, estimateSteps } from "./bisection.ts";
-import { makePathspec } from "./revisions.ts";
+import { walkCommits } from "../rev_list.ts";
+import { assess, type Assessment, labelOf, missingMarks } from "./bisecting/assessment.ts";
+import { type Ledger, readLedger, saveLedger, type Terms, termsOf } from "./bisecting/ledger.ts";
 import { switchBranch } from "./switch.ts";
 import { type Context, die, Exit } from "./context.ts";
 import { outputOf } from "./nested.ts";
-
-const STATE = [
-  "BISECT_EXPECTED_REV",
-  "BISECT_ANCESTORS_OK",
-  "BISECT_LOG",
-  "BISECT_RUN",
-  "BISECT_TERMS",
-  "BISECT_NAMES",
-  "BISECT_FIRST_PARENT",
-  "BISECT_HEAD",
-  "BISECT_START",
-];
 
 const SUBCOMMANDS = [
   "help",
@@ -49,7 +33,7 @@ const TERM_OPTION = /^--term-(?:(?<good>good|old)|bad|new)(?:=(?<value>.*))?$/s;
 
 /** The arguments of `bisect start`. */
 interface StartRequest {
-  readonly terms: { bad: ByteString; good: ByteString };
+  readonly terms: Terms;
   /** Whether an option gave a term. */
   readonly isNamed: boolean;
   readonly flags: ReadonlySet<string>;
@@ -59,463 +43,293 @@ interface StartRequest {
   readonly paths: readonly ByteString[];
 }
 
-/** The commits that have been marked. */
-interface Range {
-  readonly bad: ObjectId;
-  readonly good: readonly ObjectId[];
-  readonly skipped: ReadonlySet<ObjectId>;
-}
+/** The pairs of terms, bad and good, that need no announcement. */
+const USUAL_TERMS = [["bad", "good"], ["new", "old"]];
+/** The exit code by which the command of `bisect run` skips a commit, and the highest for bad. */
+const UNTESTABLE = 125;
+const MAX_VERDICT = 127;
+const NOT_RUNNING = "no bisection is running; begin one with 'git bisect start'";
 
-/** The result of a step that has found the first bad commit. Other results are exit codes. */
-export const FOUND = 10;
-
-/** The bisection of a repository, by the subcommands of git-bisect. */
+/** The bisection of a repository, for the time of one command. A failure throws `Exit`. */
 export class Bisect {
-  readonly context: Context;
-  readonly dir: ByteString;
+  readonly #context: Context;
+  #ledger: Ledger;
 
   constructor(context: Context) {
-    this.context = context;
-    this.dir = context.repo.paths.gitDir;
+    this.#context = context;
+    this.#ledger = readLedger(context.repo);
   }
 
-  read(name: string): ByteString | undefined {
-    return readTextIfAny(`${this.dir}/${name}`)?.replace(/\n$/, "");
-  }
+  /** Begins anew. A start that fails leaves no bisection behind. */
+  async start(args: readonly ByteString[]): Promise<Assessment> {
+    const context = this.#context;
+    const request = parseStart(context, args);
+    checkTerms(request.terms);
 
-  write(name: string, text: ByteString, append = false): void {
-    Deno.writeFileSync(nativePath(`${this.dir}/${name}`), fromByteString(text), { append });
-  }
+    const [earlier] = this.#ledger.origin ?? [];
+    if (earlier !== undefined) await this.#returnTo(earlier, { quiet: true });
+    const ledger = openLedger(context, request, earlier);
+    this.#ledger = { ...ledger, log: [...ledger.log!, `git bisect start${quoteAll(args)}`] };
 
-  get running(): boolean {
-    return stat(`${this.dir}/BISECT_START`) !== undefined;
-  }
-
-  get terms(): { bad: ByteString; good: ByteString } {
-    const text = this.read("BISECT_TERMS");
-    const [bad = "bad", good = "good"] = text === undefined ? [] : text.split("\n");
-    return { bad, good };
-  }
-
-  needRunning(): void {
-    if (!this.running) {
-      throw new Exit(1, "No bisection is running; begin one with 'git bisect start'.\n");
-    }
-  }
-
-  #commit(name: ByteString): ObjectId {
-    const id = this.context.tryRevision(name, { prefer: "committish" });
-    const commit = id === undefined ? undefined : peelTo(this.context.repo.objects, id, "commit");
-    if (commit === undefined) refuse(`'${name}' is not a commit`);
-    return commit;
-  }
-
-  describe(id: ObjectId): ByteString {
-    return `[${id}] ${subjectOf(readCommit(this.context.repo.objects, id).message)}`;
-  }
-
-  /** Known states: the bad commit, good ones, skipped ones. */
-  known(): { bad: ObjectId | undefined; good: ObjectId[]; skip: ObjectId[] } {
-    const { refs } = this.context.repo;
-    const { bad, good } = this.terms;
-    const out = {
-      bad: refs.id(`refs/bisect/${bad}`),
-      good: [] as ObjectId[],
-      skip: [] as ObjectId[],
-    };
-    for (const ref of refs.list("refs/bisect/")) {
-      if (ref.name.startsWith(`refs/bisect/${good}-`)) out.good.push(ref.id);
-      else if (ref.name.startsWith("refs/bisect/skip-")) out.skip.push(ref.id);
-    }
-    return out;
-  }
-
-  mark(state: ByteString, id: ObjectId, log: boolean, { bad, good } = this.terms): void {
-    const name = state === bad
-      ? `refs/bisect/${state}`
-      : state === good || state === "skip"
-      ? `refs/bisect/${state}-${id}`
-      : undefined;
-    if (name === undefined) refuse(`'${state}' is not ${good}, ${bad} or skip`);
-    this.context.repo.refs.update({ name, newId: id });
-    this.write("BISECT_LOG", `# ${state}: ${this.describe(id)}\n`, true);
-    if (log) this.write("BISECT_LOG", `git bisect ${state} ${id}\n`, true);
-  }
-
-  clean(): void {
-    const { refs, algorithm } = this.context.repo;
-    for (const ref of refs.list("refs/bisect/")) {
-      refs.update({ name: ref.name, newId: algorithm.zero });
-    }
-    for (const name of STATE) removeFile(`${this.dir}/${name}`);
-  }
-
-  async start(args: readonly ByteString[]): Promise<number> {
-    const { repo } = this.context;
-    const { terms, isNamed, flags, commits, paths } = this.#parseStart(args);
-    checkTerms(terms);
-    const origin = await this.#returnToOrigin();
-
-    this.clean();
-    this.write("BISECT_START", `${origin}\n`);
-    this.write("BISECT_NAMES", `${quoteAll(paths)}\n`);
-    if (isNamed || commits.length > 0) this.write("BISECT_TERMS", `${terms.bad}\n${terms.good}\n`);
-    if (flags.has("--first-parent")) this.write("BISECT_FIRST_PARENT", "\n");
-    if (flags.has("--no-checkout")) this.#moveBisectHead(repo.head()!);
-    commits.forEach((id, at) => this.mark(at === 0 ? terms.bad : terms.good, id, false, terms));
-    this.write("BISECT_LOG", `git bisect start${quoteAll(args)}\n`, true);
-
-    let code = 1;
     try {
-      code = await this.autoNext();
-      return code;
-    } finally {
-      if (code !== 0 && code !== FOUND) this.clean();
+      return await this.#settle();
+    } catch (error) {
+      this.#discard();
+      throw error;
     }
   }
 
-  /** Without `--`, the paths begin at the first word that is not a commit. */
-  #parseStart(args: readonly ByteString[]): StartRequest {
-    const { context } = this;
-    const terms = { bad: "bad", good: "good" };
-    const flags = new Set<string>();
-    const commits: ObjectId[] = [];
-    let isNamed = false;
-
-    const words = [...args];
-    while (words.length > 0 && words[0] !== "--") {
-      const word = words.shift()!;
-      const term = TERM_OPTION.exec(word)?.groups;
-      if (term !== undefined) {
-        terms[term.good === undefined ? "bad" : "good"] = term.value ?? words.shift() ?? "";
-        isNamed = true;
-      } else if (word.startsWith("--")) {
-        if (!START_FLAGS.includes(word)) refuse(`'bisect start' has no option '${word}'`);
-        flags.add(word);
-      } else {
-        const commit = unlessFailing(() => context.tryCommit(word));
-        if (commit === undefined && args.includes("--")) die(`'${word}' is not a commit`);
-        if (commit === undefined) {
-          return { terms, isNamed, flags, commits, paths: [word, ...words] };
-        }
-        commits.push(commit);
-      }
-    }
-    return { terms, isNamed, flags, commits, paths: words.length > 1 ? words : [] };
+  /** Gives a verdict on some commits, by default on the one under test. */
+  judge(word: ByteString, names: readonly ByteString[] = []): Promise<Assessment> {
+    this.#ledger = withVerdict(this.#context, this.#ledger, word, names);
+    return this.#settle();
   }
 
-  /** Leaves an earlier bisection, and returns the branch or commit that `reset` will go back to. */
-  async #returnToOrigin(): Promise<ByteString> {
-    const { repo } = this.context;
-    const earlier = this.read("BISECT_START");
-    if (earlier === undefined) {
-      const head = repo.head() ?? refuse("cannot bisect: HEAD has no commit yet");
-      return repo.headBranch()?.replace(/^refs\/heads\//, "") ?? head;
-    }
-
-    if (await switchBranch(this.context, earlier, { quiet: true }) !== 0) {
-      refuse(`cannot return to '${earlier}'; end this bisection with 'git bisect reset <commit>'`);
-    }
-    return earlier;
+  /** Goes to the commit that is to be tested. */
+  next(): Promise<Assessment> {
+    this.#needBothEnds();
+    return this.#settle();
   }
 
-  #moveBisectHead(newId: ObjectId): void {
-    this.context.repo.refs.update({ name: "BISECT_HEAD", newId, noDeref: true, skipReflog: true });
+  /** Ends the bisection, at a commit or else where it began. */
+  async reset(name?: ByteString): Promise<void> {
+    const { origin = [], cursor } = this.#ledger;
+    const [destination] = name === undefined ? origin : [name];
+    if (destination === undefined) return this.#context.out("No bisection is running.\n");
+
+    if (cursor === undefined) await this.#returnTo(destination, { quiet: false });
+    else if (name !== undefined) commitNamed(this.#context, name);
+    this.#discard();
   }
 
-  /** Says what is still missing, or goes on. */
-  async autoNext(): Promise<number> {
-    const { context } = this;
-    const { bad, good } = this.known();
-    if (bad !== undefined && good.length > 0) return await this.next();
-    const text = bad === undefined && good.length === 0
-      ? "mark a good commit and a bad one to begin"
-      : bad === undefined
-      ? `${good.length} good commit${good.length === 1 ? "" : "s"} so far; mark a bad one to ` +
-        "begin"
-      : "a bad commit is marked; mark a good one to begin";
-    context.out(`status: ${text}\n`);
-    this.write("BISECT_LOG", `# status: ${text}\n`, true);
-    return 0;
-  }
-
-  async #go(id: ObjectId): Promise<number> {
-    const { context } = this;
-    this.write("BISECT_EXPECTED_REV", `${id}\n`);
-    if (stat(`${this.dir}/BISECT_HEAD`) !== undefined) {
-      this.#moveBisectHead(id);
-    } else {
-      context.flush();
-      const code = await switchBranch(context, id, { quiet: true });
-      if (code !== 0) return 1;
-    }
-    context.out(`${this.describe(id)}\n`);
-    return 0;
-  }
-
-  #paths(): Pathspec | undefined {
-    const names = splitWords(this.read("BISECT_NAMES") ?? "").filter((word) => word !== "--");
-    return names.length === 0 ? undefined : makePathspec(this.context, names);
-  }
-
-  /** Returns the known states, and fails unless both ends of the range are among them. */
-  #range(): Range {
-    const { bad, good, skip } = this.known();
-    if (bad !== undefined && good.length > 0) return { bad, good, skipped: new Set(skip) };
-
-    const { terms } = this;
-    return refuse(`first mark one commit as ${terms.bad} and at least one as ${terms.good}`);
-  }
-
-  /** Picks the next commit to test. */
-  async next(): Promise<number> {
-    const { context } = this;
-    const range = this.#range();
-    const base = this.#untestedBase(range);
-    if (base !== undefined) {
-      context.out("Bisecting: the histories fork, so their merge base is tested first\n");
-      return await this.#go(base);
-    }
-
-    const suspects = [...walkCommits(context.repo.objects, {
-      include: [range.bad],
-      exclude: range.good,
-      pathspec: this.#paths(),
-      firstParent: this.read("BISECT_FIRST_PARENT") !== undefined,
-      reverse: true,
-    })];
-    if (suspects.length === 0) {
-      context.out(`No commit is left between the ${this.terms.good} ones and ${range.bad}\n`);
-      return 1;
-    }
-
-    const bisection = bisectionOf(suspects);
-    const chosen = bestTestable(bisection, range.skipped, range.bad);
-    if (chosen === undefined) return await this.#conclude(range.bad, suspects);
-
-    const left = suspects.length - bisection.weights.get(chosen)! - 1;
-    const steps = estimateSteps(suspects.length);
-    const revisions = left === 1 ? "1 revision" : `${left} revisions`;
-    context.out(
-      `Bisecting: ${revisions} left if this one is ${this.terms.good} (further steps: about ${steps})\n`,
+  /** Rebuilds the last bisection of a log. Its verdicts take effect together or not at all. */
+  async replay(log: ByteString): Promise<Assessment> {
+    const commands = Array.from(
+      log.matchAll(/^[ \t]*git[ -]bisect[ \t]+(?!terms)(.*)/gm),
+      ([, line]) => splitWords(line!),
     );
-    return await this.#go(chosen);
-  }
+    const opening = commands.findLastIndex(([word]) => word === "start");
+    if (opening < 0) refuse("the log has no 'git bisect start'");
 
-  /** A good commit on a side branch says nothing about the point where that branch forked. */
-  #untestedBase({ bad, good, skipped }: Range): ObjectId | undefined {
-    if (this.read("BISECT_ANCESTORS_OK") !== undefined) return undefined;
-    const { context, terms } = this;
-    const store = context.repo.objects;
-    const isLinear = good.every((id) => isAncestor(store, id, bad));
-    const bases = isLinear ? [] : mergeBases(store, bad, good).filter((id) => !good.includes(id));
-
-    if (bases.includes(bad)) {
-      const order = `The ${terms.bad} commit ${bad} comes before the ${terms.good} ${
-        good.join(" ")
-      }.`;
-      const wasOffered = this.read("BISECT_EXPECTED_REV") === bad;
-      throw wasOffered
-        ? new Exit(3, `${order}\nThe change to look for is the one back to ${terms.good}.\n`)
-        : new Exit(1, `${order}\nAre the two marks swapped?\n`);
-    }
-
-    const untested = bases.find((id) => !skipped.has(id));
-    if (untested !== undefined) return untested;
-    for (const id of bases) {
-      context.warn(`the merge base ${id} is skipped, so the change may be older than the result`);
-    }
-    this.write("BISECT_ANCESTORS_OK", "");
-    return undefined;
-  }
-
-  /** Reports the result, once every suspect but the bad commit is skipped. */
-  async #conclude(bad: ObjectId, suspects: readonly WalkedCommit[]): Promise<number> {
-    const { context, terms } = this;
-    const others = suspects.map(({ id }) => id).filter((id) => id !== bad).reverse();
-    if (others.length === 0) {
-      context.out(`${bad} is the first ${terms.bad} commit\n`);
-      context.out(
-        await outputOf(context, ["diff-tree", "--pretty", "--stat", "--summary", "--cc", bad]),
-      );
-      this.write("BISECT_LOG", `# first ${terms.bad} commit: ${this.describe(bad)}\n`, true);
-      return FOUND;
-    }
-
-    context.out(`Skipped commits hide which of these is the first ${terms.bad} one:\n`);
-    context.out(joinLines([...others.toSorted(), bad]));
-    const notes = [bad, ...others].map((id) =>
-      `# possible first ${terms.bad} commit: ${this.describe(id)}`
+    await this.reset();
+    await this.start(commands[opening]!.slice(1));
+    const { offered, basesTested } = this.#ledger;
+    const judged = commands.slice(opening + 1).reduce(
+      (ledger, [word = "", ...names]) => withVerdict(this.#context, ledger, word, names),
+      this.#ledger,
     );
-    this.write("BISECT_LOG", joinLines(["# only skipped commits left to test", ...notes]), true);
-    return 2;
+    this.#ledger = { ...judged, offered, basesTested };
+    return await this.#settle();
   }
 
-  async state(word: ByteString, names: readonly ByteString[]): Promise<number> {
-    const { context } = this;
-    this.#fitTerms(word);
-    const { bad } = this.terms;
-    this.needRunning();
-    if (word === bad && names.length > 1) {
-      refuse(`only one commit at a time can be marked as ${bad}`);
+  /** Takes verdicts from a command for as long as there is a commit to test. */
+  async run(command: readonly ByteString[]): Promise<void> {
+    if (command.length === 0) refuse("'bisect run' needs a command to run");
+    this.#needBothEnds();
+
+    const context = this.#context;
+    for (const word of verdictsFrom(context, quoteAll(command), termsOf(this.#ledger))) {
+      // The command may have marked commits itself.
+      this.#ledger = withVerdict(context, readLedger(context.repo), word, []);
+      const { candidate } = await this.#settle({ keepsReport: true });
+      if (candidate === undefined) break;
     }
-    const ids = names.length === 0
-      ? [context.repo.refs.id("BISECT_HEAD") ?? context.repo.head()!]
-      : names.map((name) => this.#commit(name));
-    for (const id of ids) this.mark(word, id, true);
-    if (
-      this.read("BISECT_EXPECTED_REV") !== undefined &&
-      !ids.includes(this.read("BISECT_EXPECTED_REV")!)
-    ) {
-      removeFile(`${this.dir}/BISECT_ANCESTORS_OK`);
-      removeFile(`${this.dir}/BISECT_EXPECTED_REV`);
-    }
-    return await this.autoNext();
+    context.out("The bisection is complete.\n");
   }
 
-  #fitTerms(word: ByteString): void {
-    const { bad, good } = this.terms;
-    if (this.read("BISECT_TERMS") !== undefined) {
-      if (word !== bad && word !== good && word !== "skip") {
-        refuse(`this bisection uses the terms ${bad} and ${good}, not '${word}'`);
-      }
+  #needBothEnds(): void {
+    const problem = this.#ledger.origin === undefined ? NOT_RUNNING : missingMarks(this.#ledger);
+    if (problem !== undefined) refuse(problem);
+  }
+
+  #discard(): void {
+    this.#ledger = { marks: new Map() };
+    saveLedger(this.#context.repo, this.#ledger);
+  }
+
+  async #returnTo(name: ByteString, options: { quiet: boolean }): Promise<void> {
+    const context = this.#context;
+    if (context.tryCommit(name) !== undefined && await switchBranch(context, name, options) === 0) {
       return;
     }
-    if (!this.running) return;
-    if (word === "bad" || word === "good") this.write("BISECT_TERMS", "bad\ngood\n");
-    else if (word === "new" || word === "old") this.write("BISECT_TERMS", "new\nold\n");
+    refuse(`cannot return to '${name}'; name another commit after 'git bisect reset'`);
   }
 
-  async skip(names: readonly ByteString[]): Promise<number> {
-    const { context } = this;
-    this.needRunning();
-    const ids: ObjectId[] = [];
-    for (const name of names.length === 0 ? ["HEAD"] : names) {
-      const range = /^(.+?)\.\.(.+)$/.exec(name);
-      if (range === null) {
-        ids.push(
-          name === "HEAD"
-            ? context.repo.refs.id("BISECT_HEAD") ?? context.repo.head()!
-            : this.#commit(name),
-        );
-        continue;
-      }
-      for (
-        const { id } of walkCommits(context.repo.objects, {
-          include: [this.#commit(range[2]!)],
-          exclude: [this.#commit(range[1]!)],
-        })
-      ) ids.push(id);
-    }
-    for (const id of ids) this.mark("skip", id, true);
-    return await this.autoNext();
-  }
+  /** Assesses the ledger, and brings the stored state, the user and the worktree up to date. */
+  async #settle({ keepsReport = false } = {}): Promise<Assessment> {
+    const context = this.#context;
+    const assessment = assess(context, this.#ledger);
+    const { candidate, culprit, failure, report = [], complaints = [] } = assessment;
+    const details = culprit === undefined
+      ? ""
+      : await outputOf(context, ["diff-tree", "--pretty", "--stat", "--summary", "--cc", culprit]);
+    const ending = candidate === undefined ? details : `${labelOf(context, candidate)}\n`;
 
-  async reset(name: ByteString | undefined): Promise<number> {
-    const { context } = this;
-    const begin = this.read("BISECT_START");
-    if (begin === undefined) {
-      if (name === undefined) {
-        context.out("No bisection is running.\n");
-        return 0;
-      }
-    }
-    if (name !== undefined && context.tryRevision(name) === undefined) {
-      refuse(`'${name}' is not a commit`);
-    }
-    const target = name ?? begin!;
-    if (stat(`${this.dir}/BISECT_HEAD`) === undefined) {
-      const code = await switchBranch(context, target);
-      if (code !== 0) {
-        refuse(`cannot return to '${target}'; name another commit after 'git bisect reset'`);
-      }
-    }
-    this.clean();
-    return 0;
-  }
+    this.#ledger = withAssessment(this.#ledger, assessment);
+    if (keepsReport) this.#ledger.lastReport = [...report, ...ending.split("\n").slice(0, -1)];
+    saveLedger(context.repo, this.#ledger);
 
-  async replay(file: ByteString): Promise<number> {
-    const { context } = this;
-    const text = readTextIfAny(context.fileArgument(file));
-    if (text === undefined) refuse(`cannot read the log '${file}'`);
-    await this.reset(undefined);
-    for (const line of text.split("\n")) {
-      const match = /^\s*git[ -]bisect (.*)$/.exec(line);
-      if (match === null) continue;
-      const [word = "", ...rest] = splitWords(match[1]!);
-      if (word === "start") {
-        await this.start(rest);
-        continue;
-      }
-      this.#fitTerms(word);
-      if (word === "skip" || word === this.terms.good || word === this.terms.bad) {
-        for (const name of rest) this.mark(word, this.#commit(name), true);
-      } else if (word !== "terms") refuse(`the log has the unknown subcommand '${word}'`);
-    }
-    return await this.autoNext();
-  }
+    context.err(joinLines(complaints));
+    context.out(joinLines(report));
+    context.flush();
+    const needsCheckout = candidate !== undefined && this.#ledger.cursor === undefined;
+    const isBlocked = needsCheckout &&
+      await switchBranch(context, candidate, { quiet: true }) !== 0;
+    if (isBlocked || failure !== undefined) throw new Exit(failure ?? 1);
 
-  async run(command: readonly ByteString[]): Promise<number> {
-    const { context } = this;
-    this.needRunning();
-    this.#range();
-    if (command.length === 0) refuse("'bisect run' needs a command to run");
-    const line = quoteAll(command);
-    for (;;) {
-      context.out(`running ${line}\n`);
-      context.flush();
-      const code = runChild([shellPath(), "-c", line], { inherit: true });
-      if (code < 0 || code >= 128) {
-        // Git exits with the negated code.
-        throw new Exit(
-          -code & 0xff,
-          `error: the command${line} stopped the bisection with exit code ${code}\n`,
-        );
-      }
-      const terms = this.terms;
-      const state = code === 125 ? "skip" : code === 0 ? terms.good : terms.bad;
-      const result = await this.#recordRun(state);
-      if (result === 2) {
-        throw new Exit(2, "error: only skipped commits are left\n");
-      }
-      if (result === FOUND) {
-        context.out("The bisection is complete.\n");
-        return 0;
-      }
-      if (result !== 0) {
-        throw new Exit(
-          1,
-          `error: marking the commit as ${state} failed with exit code ${result}\n`,
-        );
-      }
-    }
-  }
-
-  /** Marks the commit that was tested, and keeps a copy of what that prints in `BISECT_RUN`. */
-  async #recordRun(state: ByteString): Promise<number> {
-    const { context } = this;
-    const { capture } = context;
-    let output = "";
-    context.capture = (data) => output += toByteString(data);
-    try {
-      return state === "skip" ? await this.skip([]) : await this.state(state, []);
-    } finally {
-      context.capture = capture;
-      this.write("BISECT_RUN", output);
-      context.out(output);
-    }
+    context.out(ending);
+    return assessment;
   }
 }
 
-function refuse(problem: ByteString): never {
-  throw new Exit(1, `error: ${problem}\n`);
+/** Runs a line of the shell each time that a verdict is asked for. */
+function* verdictsFrom(
+  context: Context,
+  line: ByteString,
+  { good, bad }: Terms,
+): Generator<ByteString> {
+  const verdicts = Array<ByteString>(MAX_VERDICT + 1).fill(bad).with(0, good).with(
+    UNTESTABLE,
+    "skip",
+  );
+  while (true) {
+    context.out(`running ${line}\n`);
+    context.flush();
+    const code = runChild([shellPath(), "-c", line], { inherit: true });
+    // Git exits with the negated code.
+    yield verdicts[code] ??
+      refuse(`the command${line} stopped the bisection with exit code ${code}`, -code & 0xff);
+  }
+}
+
+/** The ref and the log's lines for a verdict. A new bad commit replaces the last; others add up. */
+function entryOf(
+  context: Context,
+  word: ByteString,
+  id: ObjectId,
+  isBad: boolean,
+): { mark: [ByteString, ObjectId]; comment: ByteString; command: ByteString } {
+  return {
+    mark: [isBad ? word : `${word}-${id}`, id],
+    comment: `# ${word}: ${labelOf(context, id)}`,
+    command: `git bisect ${word} ${id}`,
+  };
+}
+
+function openLedger(
+  context: Context,
+  request: StartRequest,
+  origin: ByteString | undefined,
+): Ledger {
+  const { repo } = context;
+  const { terms: { bad, good }, isNamed, flags, commits, paths } = request;
+  const head = repo.head() ?? refuse("cannot bisect: HEAD has no commit yet");
+  const entries = commits.map((id, at) => entryOf(context, at === 0 ? bad : good, id, at === 0));
+  return {
+    cursor: flags.has("--no-checkout") ? head : undefined,
+    firstParent: flags.has("--first-parent") ? [""] : undefined,
+    log: entries.map(({ comment }) => comment),
+    marks: new Map(entries.map(({ mark }) => mark)),
+    origin: [origin ?? repo.headBranch()?.replace(/^refs\/heads\//, "") ?? head],
+    paths: [quoteAll(paths)],
+    terms: isNamed || commits.length > 0 ? [bad, good] : undefined,
+  };
+}
+
+function withVerdict(
+  context: Context,
+  ledger: Ledger,
+  word: ByteString,
+  names: readonly ByteString[],
+): Ledger {
+  const terms = ledger.terms ?? USUAL_TERMS.find((pair) => pair.includes(word));
+  const isBad = word === terms?.[0];
+  const words = [...terms ?? USUAL_TERMS.flat(), "skip"];
+  const refusals: [applies: boolean, problem: ByteString][] = [
+    [isBad && names.length > 1, `only one commit at a time can be marked as ${word}`],
+    [!words.includes(word), `'${word}' is not a term of this bisection; use ${words.join(", ")}`],
+    [ledger.origin === undefined, NOT_RUNNING],
+  ];
+  for (const [applies, problem] of refusals) if (applies) refuse(problem);
+
+  const ids = (names.length > 0 ? names : [ledger.cursor ?? "HEAD"]).flatMap((name) =>
+    word === "skip" ? commitsNamed(context, name) : commitNamed(context, name)
+  );
+  const entries = ids.map((id) => entryOf(context, word, id, isBad));
+  // A commit of the user's own choice may lie on another branch, with other merge bases.
+  const isOnCourse = ids.every((id) => ledger.offered?.includes(id) ?? true);
+  return {
+    ...ledger,
+    ...isOnCourse ? {} : { offered: undefined, basesTested: undefined },
+    log: [...ledger.log ?? [], ...entries.flatMap(({ comment, command }) => [comment, command])],
+    marks: new Map([...ledger.marks, ...entries.map(({ mark }) => mark)]),
+    terms,
+  };
+}
+
+function withAssessment(
+  ledger: Ledger,
+  { candidate, basesTested, notes = [] }: Assessment,
+): Ledger {
+  return {
+    ...ledger,
+    ...candidate === undefined ? {} : { offered: [candidate], cursor: ledger.cursor && candidate },
+    basesTested: basesTested ? [] : ledger.basesTested,
+    log: [...ledger.log ?? [], ...notes.map((note) => `# ${note}`)],
+  };
+}
+
+function commitNamed(context: Context, name: ByteString): ObjectId {
+  return context.tryCommit(name) ?? refuse(`'${name}' is not a commit`);
+}
+
+/** The commits of a range, or a single commit. */
+function commitsNamed(context: Context, name: ByteString): ObjectId[] {
+  const { from, to } = /^(?<from>.+?)\.\.(?<to>.+)$/.exec(name)?.groups ?? {};
+  if (from === undefined || to === undefined) return [commitNamed(context, name)];
+
+  const range = { include: [commitNamed(context, to)], exclude: [commitNamed(context, from)] };
+  return Array.from(walkCommits(context.repo.objects, range), ({ id }) => id);
+}
+
+/** Without `--`, the paths begin at the first word that is not a commit. */
+function parseStart(context: Context, args: readonly ByteString[]): StartRequest {
+  const terms = { bad: "bad", good: "good" };
+  const flags = new Set<string>();
+  const commits: ObjectId[] = [];
+  let isNamed = false;
+
+  const words = [...args];
+  while (words.length > 0 && words[0] !== "--") {
+    const word = words.shift()!;
+    const term = TERM_OPTION.exec(word)?.groups;
+    if (term !== undefined) {
+      terms[term.good === undefined ? "bad" : "good"] = term.value ?? words.shift() ?? "";
+      isNamed = true;
+    } else if (word.startsWith("--")) {
+      if (!START_FLAGS.includes(word)) refuse(`'bisect start' has no option '${word}'`);
+      flags.add(word);
+    } else {
+      const commit = unlessFailing(() => context.tryCommit(word));
+      if (commit === undefined && args.includes("--")) die(`'${word}' is not a commit`);
+      if (commit === undefined) {
+        return { terms, isNamed, flags, commits, paths: [word, ...words] };
+      }
+      commits.push(commit);
+    }
+  }
+  return { terms, isNamed, flags, commits, paths: words.length > 1 ? words : [] };
+}
+
+function refuse(problem: ByteString, code = 1): never {
+  throw new Exit(code, `error: ${problem}\n`);
 }
 
 function quoteAll(words: readonly ByteString[]): ByteString {
   return words.map((word) => ` ${shellQuote(word)}`).join("");
 }
 
-function checkTerms({ bad, good }: StartRequest["terms"]): void {
+function checkTerms({ bad, good }: Terms): void {
   if (bad === good) refuse(`'${bad}' cannot be the term for both states`);
   if (bad === "good" || bad === "old" || good === "bad" || good === "new") {
     refuse("the terms good, bad, old and new cannot stand for their opposites");

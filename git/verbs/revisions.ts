@@ -10,7 +10,7 @@ import { type Context, die, Exit } from "./context.ts";
 import { GitError } from "../errors.ts";
 import { mergeBases } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
-import { peelTo, readCommit } from "../objects/object_store.ts";
+import { readCommit } from "../objects/object_store.ts";
 import { Pathspec, type PathspecSettings } from "../pathspec.ts";
 import type { Repository } from "../repository.ts";
 import { hasWildcard, wildmatch } from "../wildmatch.ts";
@@ -72,49 +72,10 @@ export function parseRevs(
     excludes = [];
   };
   const revision = (argument: ByteString): boolean => {
-    const range = /^(.*?)(\.\.\.?)(.*)$/s.exec(argument);
-    if (
-      range !== null && argument !== ".." && !argument.startsWith("../") && !argument.includes(":/")
-    ) {
-      const from = context.tryRevision(range[1]! || "HEAD", { prefer: "committish" });
-      const to = from === undefined
-        ? undefined
-        : context.tryRevision(range[3]! || "HEAD", { prefer: "committish" });
-      if (from !== undefined && to !== undefined) {
-        if (range[2] === "..") {
-          add(from, range[1]! || "HEAD", true);
-          add(to, range[3]! || "HEAD", false);
-        } else {
-          const a = peelTo(repo.objects, from, "commit"), b = peelTo(repo.objects, to, "commit");
-          if (a === undefined || b === undefined) return false;
-          for (const base of mergeBases(repo.objects, a, [b])) add(base, argument, true);
-          add(a, range[1]! || "HEAD", false);
-          add(b, range[3]! || "HEAD", false);
-          out.symmetric = [a, b];
-        }
-        return true;
-      }
-    }
-    const relatives = parentNotation(context, argument);
-    if (relatives !== undefined) {
-      for (const { id, name, negative } of relatives) add(id, name, negative);
-      return true;
-    }
-    const negative = argument.startsWith("^");
-    const name = negative ? argument.slice(1) : argument;
-    const id = context.tryRevision(name);
-    // A file named by its path may be one that a partial clone has yet to fetch.
-    const exists = (id: ObjectId) =>
-      repo.objects.has(id) || id === repo.algorithm.emptyTree ||
-      (name.includes(":") && repo.objects.describe(id) !== undefined);
-    if (id === undefined || !exists(id)) {
-      if (!lenient && id !== undefined && name.length === repo.algorithm.hexSize) {
-        die(`Cannot find an object named '${name}'`);
-      }
-      return false;
-    }
-    add(id, name, negative);
-    return true;
+    const selection = selectRevisions(context, argument, lenient);
+    for (const { id, name, negative } of selection?.names ?? []) add(id, name, negative);
+    out.symmetric = selection?.symmetric ?? out.symmetric;
+    return selection !== undefined;
   };
   for (let i = 0; i < args.length; i++) {
     const argument = args[i]!;
@@ -143,7 +104,7 @@ export function parseRevs(
         for (const { id, name, isGood } of bisectionRefs(context)) add(id, name, isGood);
         if (options.keepsBisect) out.rest.push(argument);
       } else if (name === "--default") {
-        fallback = value ?? args[++i] ?? die("The value of --default names no revision");
+        fallback = value ?? args[++i] ?? die("The option --default needs a value");
       } else if (name === "--ignore-missing") out.all = true;
       else if (name === "--stdin" && options.stdin) {
         let paths = false;
@@ -307,22 +268,105 @@ function indexedObjects(repository: Repository): { id: ObjectId; path: ByteStrin
   return out;
 }
 
-/** The commits of `<commit>^@`, `<commit>^!` and `<commit>^-<n>`; `undefined` for anything else. */
-function parentNotation(context: Context, argument: ByteString): RevArguments["names"] | undefined {
-  const { name, mark, number } =
-    /^(?<name>.+)\^(?<mark>@|!|-(?<number>\d*))$/s.exec(argument)?.groups ?? {};
-  const commit = name === undefined ? undefined : context.tryCommit(name);
-  if (commit === undefined) return undefined;
+/** The objects that one argument includes and excludes. */
+type Selection = Pick<RevArguments, "names"> & Partial<Pick<RevArguments, "symmetric">>;
+type Term = RevArguments["names"][number];
 
-  const { parents } = readCommit(context.repo.objects, commit);
-  if (mark === "@") return parents.map((id) => ({ id, name: argument, negative: false }));
+/** A notation of gitrevisions, "Specifying ranges". */
+interface Notation {
+  /** Its groups are the operands, of which an empty one means `HEAD`. */
+  readonly syntax: RegExp;
+  /** How an operand is looked up. */
+  readonly operand: "commit" | "committish" | "stored";
+  select(
+    operands: [Term, ...Term[]],
+    repo: Repository,
+    argument: ByteString,
+  ): Selection | undefined;
+}
 
-  const index = Number(number || 1) - 1;
-  if (mark !== "!" && parents[index] === undefined) return undefined;
-  const excluded = mark === "!" ? parents : [parents[index]!];
-  return [...excluded.map((id) => ({ id, name: argument, negative: true })), {
-    id: commit,
-    name: name!,
-    negative: false,
-  }];
+function excluded(term: Term): Term {
+  return { ...term, negative: true };
+}
+
+function parentTerms({ objects }: Repository, { id }: Term, name: ByteString): Term[] {
+  return readCommit(objects, id).parents.map((id) => ({ id, name, negative: false }));
+}
+
+/** An argument means the first notation whose operands all exist. */
+const NOTATIONS: readonly Notation[] = [{
+  syntax: /^(.+)\^@$/s,
+  operand: "commit",
+  select: ([child], repo, argument) => ({ names: parentTerms(repo, child, argument) }),
+}, {
+  syntax: /^(.+)\^!$/s,
+  operand: "commit",
+  select: ([child], repo, argument) => ({
+    names: [...parentTerms(repo, child, argument).map(excluded), child],
+  }),
+}, {
+  syntax: /^(.+)\^-\d*$/s,
+  operand: "commit",
+  select([child], repo, argument) {
+    const number = Number(argument.split("-").at(-1) || 1);
+    const parent = parentTerms(repo, child, argument)[number - 1];
+    return parent && { names: [excluded(parent), child] };
+  },
+}, {
+  syntax: /^(?!.*:\/)(?<left>.*?)\.{3}(?<right>.*)$/s,
+  operand: "commit",
+  select(sides, { objects }, name) {
+    const [left, right] = [sides[0].id, sides[1]!.id];
+    const bases = mergeBases(objects, left, [right]).map((id) => ({ id, name, negative: true }));
+    return { names: [...bases, ...sides], symmetric: [left, right] };
+  },
+}, {
+  syntax: /^(?!.*:\/|\.\.(?:\/|$))(?<from>.*?)\.\.(?<to>.*)$/s,
+  operand: "committish",
+  select: ([from, ...to]) => ({ names: [excluded(from), ...to] }),
+}, {
+  syntax: /^\^?([^^].*)$/s,
+  operand: "stored",
+  select: ([term], _, argument) => ({ names: [{ ...term, negative: argument !== term.name }] }),
+}];
+
+/** Resolves a name to an object that is there. A whole ID can be nothing else, so it must be. */
+function storedObject(
+  context: Context,
+  name: ByteString,
+  ignoresMissing: boolean,
+): ObjectId | undefined {
+  const { objects, algorithm } = context.repo;
+  const id = context.tryRevision(name);
+  if (id === undefined || id === algorithm.emptyTree || objects.has(id)) return id;
+
+  // A file named by its path may be one that a partial clone has yet to fetch.
+  if (name.includes(":") && objects.describe(id) !== undefined) return id;
+  return ignoresMissing || name.length !== algorithm.hexSize
+    ? undefined
+    : die(`Cannot find an object named '${name}'`);
+}
+
+function selectRevisions(
+  context: Context,
+  argument: ByteString,
+  ignoresMissing: boolean,
+): Selection | undefined {
+  const lookups = {
+    commit: (name: ByteString) => context.tryCommit(name),
+    committish: (name: ByteString) => context.tryRevision(name, { prefer: "committish" }),
+    stored: (name: ByteString) => storedObject(context, name, ignoresMissing),
+  };
+
+  for (const { syntax, operand, select } of NOTATIONS) {
+    const names = syntax.exec(argument)?.slice(1).map((name) => name || "HEAD") ?? [];
+    const [first, ...others] = names.map((name) => {
+      const id = lookups[operand](name);
+      return id === undefined ? undefined : { id, name, negative: false };
+    });
+    if (first !== undefined && others.every((term) => term !== undefined)) {
+      return select([first, ...others], context.repo, argument);
+    }
+  }
+  return undefined;
 }

@@ -184,46 +184,75 @@ function verifyWithGpg(
   };
 }
 
+const UNKNOWN_OWNER = "";
+const SSH_APPROVAL = /^Good "git" signature (?:for (?<signer>.*) )?with \S+ key (?<key>\S+)/;
+
+/** Reads an answer of `ssh-keygen`. A sound signature by a stranger is good, but not valid. */
+function sshVerdict(
+  { ok, out, err }: ReturnType<typeof runSigner>,
+  remarks: ByteString,
+): Partial<Verification> {
+  const { signer = "", key = "" } = SSH_APPROVAL.exec(ok ? out : "")?.groups ?? {};
+  const output = out + remarks + err;
+  const trust = signer ? "fully" : key ? "undefined" : "never";
+  return {
+    valid: signer !== "",
+    result: key ? "G" : "B",
+    trust,
+    signer,
+    key,
+    fingerprint: key,
+    output,
+    status: output,
+  };
+}
+
+/** The command lines of `ssh-keygen` for one signature; `undefined` without a file of signers. */
+function sshQuestions(
+  { config, env }: Context,
+  payload: ByteString,
+  file: ByteString,
+): { owners: ByteString[]; isBy(owner: ByteString): ByteString[] } | undefined {
+  const fileOption = (option: string, key: string) => {
+    const path = config.get(`gpg.ssh.${key}`);
+    return path ? [option, expandHome(path, env.get("HOME"))] : [];
+  };
+  const signers = fileOption("-f", "allowedsignersfile");
+  const revoked = fileOption("-r", "revocationfile");
+
+  // A key counts if it was valid when the object was made.
+  const { time } = parseSignature(/^(?:committer|tagger) (.*)/m.exec(payload)?.[1] ?? "");
+  const when = formatDate(time, "+0000", parseDateMode("format-local:%Y%m%d%H%M%S"));
+  const subject = ["-s", file, `-Overify-time=${when}`];
+
+  return signers.length === 0 ? undefined : {
+    owners: ["-Y", "find-principals", ...signers, ...subject],
+    isBy: (owner) =>
+      owner === UNKNOWN_OWNER
+        ? ["-Y", "check-novalidate", "-n", "git", ...subject]
+        : ["-Y", "verify", "-n", "git", "-I", owner, ...signers, ...revoked, ...subject],
+  };
+}
+
+/** Returns the best verdict among the possible owners of the key. */
 function verifyWithSsh(
   context: Context,
   payload: ByteString,
   file: ByteString,
 ): Partial<Verification> {
-  const [allowed, revoked] = ["gpg.ssh.allowedsignersfile", "gpg.ssh.revocationfile"].map((key) =>
-    expandHome(context.config.get(key) ?? "", context.env.get("HOME"))
-  );
-  if (!allowed) {
+  const questions = sshQuestions(context, payload, file);
+  if (questions === undefined) {
     context.error(
-      "Cannot check an SSH signature: set gpg.ssh.allowedSignersFile to a file of trusted " +
-        "keys",
+      "Cannot check an SSH signature: set gpg.ssh.allowedSignersFile to a file of trusted keys",
     );
     return {};
   }
-  // A key counts if it was valid when the object was made.
-  const { time } = parseSignature(/^(?:committer|tagger) (.*)/m.exec(payload)?.[1] ?? "");
-  const when = formatDate(time, "+0000", parseDateMode("format-local:%Y%m%d%H%M%S"));
-  const ssh = (...args: ByteString[]) =>
-    runSigner(context, "ssh", ["-Y", ...args, "-s", file, `-Overify-time=${when}`], payload);
-  const found = ssh("find-principals", "-f", allowed);
-  const attempts = (found.ok ? found.out.split("\n").filter(Boolean) : []).map((principal) =>
-    ssh("verify", "-n", "git", "-f", allowed, "-I", principal, ...(revoked ? ["-r", revoked] : []))
-  );
-  const { ok, out, err } = attempts.find(({ ok }) => ok) ?? attempts[0] ??
-    ssh("check-novalidate", "-n", "git");
-  const output = out + found.err + err;
-  const good = ok ? /^Good "git" signature (?:for (.*) )?with \S+ key (\S+)/.exec(out) : null;
-  if (good === null) return { output, status: output, result: "B", trust: "never" };
-  const [, signer = "", key = ""] = good;
-  return {
-    output,
-    status: output,
-    result: "G",
-    valid: signer !== "",
-    signer,
-    key,
-    fingerprint: key,
-    trust: signer === "" ? "undefined" : "fully",
-  };
+
+  const ask = (question: ByteString[]) => runSigner(context, "ssh", question, payload);
+  const { ok, out, err } = ask(questions.owners);
+  const owners = (ok && out.match(/.+/g)) || [UNKNOWN_OWNER];
+  const verdicts = owners.map((owner) => sshVerdict(ask(questions.isBy(owner)), err));
+  return verdicts.find(({ valid }) => valid) ?? verdicts[0]!;
 }
 
 function splitSigned(
@@ -305,7 +334,8 @@ export function reportSignature(
   }
   const check = verifyObject(context, id);
   if (options.show) context.out(check.payload);
-  if (check.result === "N" && type === "tag") context.error("The object is not signed");
+  const [, signature] = splitSigned(context, mustRead(context.repo.objects, id));
+  if (signature === "" && type === "tag") context.error("The object is not signed");
   context.err(options.raw ? check.status : check.output);
   return check.valid;
 }
