@@ -18,7 +18,7 @@ import { die, Exit } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
 import { parseDiffOptions } from "./_diff_arguments.ts";
 import { commitFilter, Decorations, type LogSettings, parseLogOptions } from "./_log_options.ts";
-import { LogTree } from "./_log_tree.ts";
+import { CommitPrinter } from "./_commit_printer.ts";
 import { dateMode, VALUE_OPTIONS } from "./_revision_arguments.ts";
 import { showGraph } from "./_show_log.ts";
 import {
@@ -69,7 +69,7 @@ function readQuery(cli: Cli, args: ByteString[]): Query {
   };
 }
 
-/** The commits to list. The sign of each is known once it has been taken. */
+/** The commits to list, and the sign before each. */
 interface Listing {
   readonly commits: Iterable<WalkedCommit>;
   mark(id: ObjectId): string;
@@ -172,7 +172,7 @@ function drawGraph(
 ): void {
   const { diff } = parseDiffOptions(cli, []);
   diff.color = "never";
-  const tree = new LogTree(cli, settings, diff, {
+  const tree = new CommitPrinter(cli, settings, diff, {
     verbose: settings.pretty !== "",
     always: true,
     diff: false,

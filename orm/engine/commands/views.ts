@@ -9,17 +9,27 @@ import { viewTarget } from "../analyzer/view_targets.ts";
 import { directTarget } from "../analyzer/write_target.ts";
 import type { CatalogContext } from "../catalog/context.ts";
 import { findTable, wrongKind } from "../catalog/find_table.ts";
+import { childrenOf } from "../catalog/inheritance.ts";
 import { type Column, INFORMATION_SCHEMA, type StoredSql, type Table } from "../catalog/objects.ts";
+import { insufficientPrivilege } from "../catalog/rights.ts";
 import { CompiledQuery } from "../executor/query.ts";
 import { BATCH_ROWS } from "../executor/query_run.ts";
 import type { Result } from "../executor/result.ts";
 import type { Row } from "../plan/rows.ts";
+import { enforce, type Refusal } from "../refusals.ts";
 import { SqlError } from "../sql_error.ts";
 import type { Task } from "../state/wait.ts";
 import type { Name, Of } from "../syntax/ast.ts";
 import { syntaxError } from "../syntax/parser.ts";
 import type { Definition } from "../syntax/statement_ast.ts";
-import { findOwnTable, placeRelation, relationAt, rowsOf, saveObject } from "./catalog_changes.ts";
+import {
+  findOwnTable,
+  placeRelation,
+  relationAt,
+  requireTypeUsage,
+  rowsOf,
+  saveObject,
+} from "./catalog_changes.ts";
 import { uniqueColumns } from "./constraints.ts";
 import type { CommandContext } from "./context.ts";
 import { NewRows, recordNewRows } from "./new_rows.ts";
@@ -38,41 +48,55 @@ function columnsOf({ columns }: Relation, names: string[] = []): Column[] {
   }));
 }
 
+/** A new query only appends columns: described in any one aspect, the old list is a prefix of the new. */
 function checkReplacement({ names, catalog }: CatalogContext, old: Table, columns: Column[]): void {
   names.rights.requireOwner(old);
-  if (columns.length < old.columns.length) {
-    throw new SqlError("42P16", "cannot drop columns from view");
-  }
-  old.columns.forEach((before, i) => {
-    const after = columns[i]!;
-    if (before.name !== after.name) {
-      throw new SqlError(
-        "42P16",
-        `cannot change name of view column "${before.name}" to "${after.name}"`,
-        { hint: "A column of a view is renamed with ALTER VIEW ... RENAME COLUMN." },
-      );
-    }
-    // In the views of earlier releases, the strings of the information schema have no collation.
-    const isCatchingUp = !before.collation && after.collation === "C" &&
-      old.query!.uses.some(([oid]) => names.catalog.find(oid)?.schema === INFORMATION_SCHEMA);
-    if (before.type === after.type && before.collation !== after.collation && !isCatchingUp) {
-      throw new SqlError(
-        "42P16",
-        `cannot change collation of view column "${before.name}" from "${
-          collationName(names.catalog, before.collation ?? "default").name
-        }" to "${collationName(names.catalog, after.collation ?? "default").name}"`,
-      );
-    }
-    const [from, to] = [before, after].map(({ type, typmod }) =>
-      names.printType(catalog.type(type), typmod)
-    );
-    if (from !== to) {
-      throw new SqlError(
-        "42P16",
-        `cannot change data type of view column "${before.name}" from ${from} to ${to}`,
-      );
-    }
+  // In the views of earlier releases, the strings of the information schema have no collation.
+  const mayCatchUp = old.query!.uses.some(([oid]) =>
+    catalog.find(oid)?.schema === INFORMATION_SCHEMA
+  );
+  const pairs = old.columns.map((before, at) => {
+    const after = columns[at];
+    if (!after) throw new SqlError("42P16", "cannot drop columns from view");
+    return {
+      before: mayCatchUp && !before.collation && after.collation === "C"
+        ? { ...before, collation: "C" }
+        : before,
+      after,
+    };
   });
+
+  const aspects: { aspect: string; key: keyof Column; show(column: Column): string }[] = [
+    { aspect: "name", key: "name", show: ({ name }) => `"${name}"` },
+    {
+      aspect: "data type",
+      key: "type",
+      show: ({ type, typmod }) => names.printType(catalog.type(type), typmod),
+    },
+    {
+      aspect: "collation",
+      key: "collation",
+      show: ({ collation = "default" }) => `"${collationName(catalog, collation).name}"`,
+    },
+  ];
+  for (const { aspect, key, show } of aspects) {
+    const changed = pairs.find(({ before, after }) =>
+      before[key] !== after[key] || show(before) !== show(after)
+    );
+    if (!changed) continue;
+    const { before, after } = changed;
+    throw new SqlError(
+      "42P16",
+      `cannot change ${aspect} of view column "${before.name}"${
+        key === "name" ? "" : ` from ${show(before)}`
+      } to ${show(after)}`,
+      {
+        hint: key === "name"
+          ? "A column of a view is renamed with ALTER VIEW ... RENAME COLUMN."
+          : undefined,
+      },
+    );
+  }
 }
 
 /**
@@ -124,26 +148,56 @@ export function checkViewOptions(backend: CommandContext, view: Table): void {
   }
 }
 
-function checkConcurrentRefresh(
-  { names, catalog }: CatalogContext,
-  view: Table,
-  withData: boolean,
-): void {
-  if (view.unpopulated) {
+/** A concurrent refresh compares new rows with old rows by a key, and needs all three. */
+const NOT_CONCURRENT: Refusal<{ backend: CatalogContext; view: Table; withData: boolean }>[] = [
+  {
+    code: "42601",
+    when: ({ withData }) => !withData,
+    message: "CONCURRENTLY and WITH NO DATA options cannot be used together",
+  },
+  {
+    code: "0A000",
+    when: ({ view }) => view.unpopulated,
+    message: "CONCURRENTLY cannot be used when the materialized view is not populated",
+  },
+  {
+    code: "55000",
+    when: ({ backend, view }) =>
+      backend.catalog.children(view.oid, "index").flatMap(uniqueColumns).length === 0,
+    message: ({ backend, view }) =>
+      `cannot refresh materialized view "${backend.names.print(view, true)}" concurrently`,
+    hint: "The view needs a unique index on plain columns that covers all of its rows.",
+  },
+];
+
+/** A table becomes a view only if it has nothing that a view cannot have. */
+function checkConvertible(backend: CommandContext, table: Table): void {
+  const { catalog } = backend;
+  const { oid, name } = table;
+  if (table.partitionKey || table.bound) {
     throw new SqlError(
-      "0A000",
-      "CONCURRENTLY cannot be used when the materialized view is not populated",
+      "42809",
+      `cannot convert ${
+        table.partitionKey ? "partitioned table" : "partition"
+      } "${name}" to a view`,
     );
   }
-  if (!withData) throw syntaxError("CONCURRENTLY and WITH NO DATA options cannot be used together");
-  if (catalog.children(view.oid, "index").some((index) => uniqueColumns(index).length > 0)) return;
-  throw new SqlError(
-    "55000",
-    `cannot refresh materialized view "${names.print(view, true)}" concurrently`,
-    {
-      hint: "The view needs a unique index on plain columns that covers all of its rows.",
-    },
-  );
+
+  const obstacle = Object.entries({
+    "is not empty": !rowsOf(backend, oid).next().done,
+    "has child tables": childrenOf(catalog, table)[0],
+    "has indexes": catalog.children(oid, "index")[0],
+    "has parent tables": table.inherits?.[0],
+    "has row security enabled": table.rowSecurity,
+    "has row security policies": catalog.children(oid, "policy")[0],
+    "has triggers": catalog.children(oid, "trigger")[0],
+  }).find(([, isPresent]) => isPresent);
+  if (obstacle) {
+    throw new SqlError(
+      "55000",
+      `could not convert table "${name}" to a view because it ${obstacle[0]}`,
+    );
+  }
 }
 
 /** Makes room for the view that a rule ON SELECT defines, and returns its name. */
@@ -156,12 +210,7 @@ function vacate(backend: CommandContext, name: Name): Name {
   }
   if (table.kind === "table") {
     backend.transaction.lockTable(table, "access exclusive");
-    if (!rowsOf(backend, table.oid).next().done) {
-      throw new SqlError(
-        "55000",
-        `could not convert table "${table.name}" to a view because it is not empty`,
-      );
-    }
+    checkConvertible(backend, table);
     dropObjects(backend, [[table.oid]], false);
   }
   return { name: table.name, schema: backend.catalog.get(table.schema).name };
@@ -184,6 +233,7 @@ export function createView(backend: CommandContext, node: Of<Definition, "create
   const old = node.replace ? relationAt(backend, place) : undefined;
   if (old && old.kind !== "view") throw wrongKind(old, "view");
   if (old) checkReplacement(backend, old, columns);
+  requireTypeUsage(backend, columns.slice(old?.columns.length).map(({ type }) => type));
   const kept = columns.map((column, i) => ({ ...old?.columns[i], ...column }));
   checkViewOptions(
     backend,
@@ -225,6 +275,7 @@ export function* createTableAs(
   const relation = analyzeQuery(scope, node.query.node);
   const place = placeRelation(backend, node);
   if (!place) return undefined;
+  requireTypeUsage(backend, relation.columns.map(({ expr }) => expr.type.oid));
   const traits = node.materialized
     ? { kind: "materialized view", query: scope.recording, unpopulated: !node.withData } as const
     : { kind: "table", onCommit: node.onCommit } as const;
@@ -258,11 +309,20 @@ export function* refresh(
   const view = findTable(backend, name, "materialized view");
   backend.names.rights.requireMaintainer(view);
   backend.transaction.lockTable(view, concurrently ? "exclusive" : "access exclusive");
-  if (concurrently) checkConcurrentRefresh(backend, view, withData);
+  if (concurrently) enforce(NOT_CONCURRENT, { backend, view, withData });
   else saveObject(backend, { ...view, unpopulated: !withData });
   const leave = backend.settings.enter({ ...view, securityDefiner: true, settings: [] });
   try {
+    const deferredBefore = backend.transaction.deferred.length;
     const rows = withData ? yield* storedRows(backend, view.query!) : new NewRows(backend);
+    // A deferred trigger would run the owner's code with the rights of whoever commits.
+    if (backend.transaction.deferred.length > deferredBefore) {
+      throw insufficientPrivilege(
+        "cannot fire deferred trigger within security-restricted operation",
+      );
+    }
+    // The query's functions may have dropped the index.
+    if (concurrently) enforce(NOT_CONCURRENT, { backend, view, withData });
     yield* (concurrently ? storeRows : replaceRows)(backend, view.oid, rows);
     backend.transaction.countsOf(view.oid).inserted += rows.count;
   } finally {
