@@ -274,7 +274,7 @@ function describeDate(text: ByteString): DateDescription {
   return {
     distances: found.flatMap(({ count, unit }) => unit ? [{ count: valueOf(count), unit }] : []),
     fields: Object.fromEntries(found.filter(({ unit }) => !unit).flatMap(Object.entries)),
-    spareNumber: found.length > 0 ? /(?<!\d)(?:[0-2]?\d|3[01])(?!\d)/.exec(rest)?.[0] : undefined,
+    spareNumber: /(?<!\d)(?:0?[1-9]|[12]\d|3[01])(?!\d)/.exec(rest)?.[0],
   };
 }
 

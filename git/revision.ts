@@ -448,7 +448,7 @@ function allTips(repository: Repository): ObjectId[] {
 
 /** Resolves `./x` and `../x` against a prefix; other paths are from the top. */
 export function relativeTo(path: ByteString, prefix: ByteString): ByteString {
-  if (!path.startsWith("./") && !path.startsWith("../") && path !== "." && path !== "..") {
+  if (!path.startsWith("./") && !path.startsWith("../")) {
     return path;
   }
   const parts: string[] = [];

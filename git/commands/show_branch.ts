@@ -43,7 +43,7 @@ function columnsOf(cli: Cli, o: Options): Branch[] {
   const refs = cli.repo.refs.list("refs/").filter(({ broken }) => !broken).map(({ name }) => name);
   const matching = (glob: ByteString) =>
     refs.filter((ref) =>
-      [ref, ref.slice("refs/".length), prettyRef(ref)].some((form) => wildmatch(glob, form))
+      wildmatch(glob.replace(/^heads\//, ""), glob.startsWith("refs/") ? ref : prettyRef(ref))
     );
 
   const names = [...o.rest, ...impliedOperands(o, current ?? "HEAD")].flatMap((word) =>

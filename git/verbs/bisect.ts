@@ -48,7 +48,6 @@ const USUAL_TERMS = [["bad", "good"], ["new", "old"]];
 /** The exit code by which the command of `bisect run` skips a commit, and the highest for bad. */
 const UNTESTABLE = 125;
 const MAX_VERDICT = 127;
-const NOT_RUNNING = "no bisection is running; begin one with 'git bisect start'";
 
 /** The bisection of a repository, for the time of one command. A failure throws `Exit`. */
 export class Bisect {
@@ -67,7 +66,7 @@ export class Bisect {
     checkTerms(request.terms);
 
     const [earlier] = this.#ledger.origin ?? [];
-    if (earlier !== undefined) await this.#returnTo(earlier, { quiet: true });
+    if (earlier !== undefined && !request.flags.has("--no-checkout")) await this.#returnTo(earlier, { quiet: true });
     const ledger = openLedger(context, request, earlier);
     this.#ledger = { ...ledger, log: [...ledger.log!, `git bisect start${quoteAll(args)}`] };
 
@@ -81,6 +80,8 @@ export class Bisect {
 
   /** Gives a verdict on some commits, by default on the one under test. */
   judge(word: ByteString, names: readonly ByteString[] = []): Promise<Assessment> {
+// The first verdict fixes the terms, even if its commits are refused.
+saveLedger(this.#context.repo, { ...this.#ledger, terms: termsFor(this.#ledger, word) });
     this.#ledger = withVerdict(this.#context, this.#ledger, word, names);
     return this.#settle();
   }
@@ -109,9 +110,9 @@ export class Bisect {
       ([, line]) => splitWords(line!),
     );
     const opening = commands.findLastIndex(([word]) => word === "start");
-    if (opening < 0) refuse("the log has no 'git bisect start'");
 
-    await this.reset();
+await this.reset();
+if (opening < 0) refuse("the log has no 'git bisect start'");
     await this.start(commands[opening]!.slice(1));
     const { offered, basesTested } = this.#ledger;
     const judged = commands.slice(opening + 1).reduce(
@@ -131,14 +132,14 @@ export class Bisect {
     for (const word of verdictsFrom(context, quoteAll(command), termsOf(this.#ledger))) {
       // The command may have marked commits itself.
       this.#ledger = withVerdict(context, readLedger(context.repo), word, []);
-      const { candidate } = await this.#settle({ keepsReport: true });
+      const { candidate } = await this.#settle({ isAutomatic: true });
       if (candidate === undefined) break;
     }
     context.out("The bisection is complete.\n");
   }
 
   #needBothEnds(): void {
-    const problem = this.#ledger.origin === undefined ? NOT_RUNNING : missingMarks(this.#ledger);
+    const problem = missingMarks(running(this.#ledger));
     if (problem !== undefined) refuse(problem);
   }
 
@@ -156,7 +157,7 @@ export class Bisect {
   }
 
   /** Assesses the ledger, and brings the stored state, the user and the worktree up to date. */
-  async #settle({ keepsReport = false } = {}): Promise<Assessment> {
+  async #settle({ isAutomatic = false } = {}): Promise<Assessment> {
     const context = this.#context;
     const assessment = assess(context, this.#ledger);
     const { candidate, culprit, failure, report = [], complaints = [] } = assessment;
@@ -166,7 +167,7 @@ export class Bisect {
     const ending = candidate === undefined ? details : `${labelOf(context, candidate)}\n`;
 
     this.#ledger = withAssessment(this.#ledger, assessment);
-    if (keepsReport) this.#ledger.lastReport = [...report, ...ending.split("\n").slice(0, -1)];
+    if (isAutomatic) this.#ledger.lastReport = [...report, ...ending.split("\n").slice(0, -1)];
     saveLedger(context.repo, this.#ledger);
 
     context.err(joinLines(complaints));
@@ -175,7 +176,7 @@ export class Bisect {
     const needsCheckout = candidate !== undefined && this.#ledger.cursor === undefined;
     const isBlocked = needsCheckout &&
       await switchBranch(context, candidate, { quiet: true }) !== 0;
-    if (isBlocked || failure !== undefined) throw new Exit(failure ?? 1);
+if (isBlocked || failure !== undefined) throw new Exit(failure ?? 1, isAutomatic ? "error: 'bisect run' ends without a result\n" : "");
 
     context.out(ending);
     return assessment;
@@ -223,7 +224,7 @@ function openLedger(
 ): Ledger {
   const { repo } = context;
   const { terms: { bad, good }, isNamed, flags, commits, paths } = request;
-  const head = repo.head() ?? refuse("cannot bisect: HEAD has no commit yet");
+  const head = context.tryCommit(origin ?? "HEAD") ?? refuse("cannot bisect: HEAD has no commit yet");
   const entries = commits.map((id, at) => entryOf(context, at === 0 ? bad : good, id, at === 0));
   return {
     cursor: flags.has("--no-checkout") ? head : undefined,
@@ -236,19 +237,27 @@ function openLedger(
   };
 }
 
+function running(ledger: Ledger): Ledger {
+if (ledger.origin !== undefined) return ledger;
+throw new Exit(1, "No bisection is running; begin one with 'git bisect start'.\n");
+}
+
+function termsFor(ledger: Ledger, word: ByteString): Ledger["terms"] {
+return running(ledger).terms ?? USUAL_TERMS.find((pair) => pair.includes(word));
+}
+
 function withVerdict(
   context: Context,
   ledger: Ledger,
   word: ByteString,
   names: readonly ByteString[],
 ): Ledger {
-  const terms = ledger.terms ?? USUAL_TERMS.find((pair) => pair.includes(word));
+  const terms = termsFor(ledger, word);
   const isBad = word === terms?.[0];
   const words = [...terms ?? USUAL_TERMS.flat(), "skip"];
   const refusals: [applies: boolean, problem: ByteString][] = [
     [isBad && names.length > 1, `only one commit at a time can be marked as ${word}`],
     [!words.includes(word), `'${word}' is not a term of this bisection; use ${words.join(", ")}`],
-    [ledger.origin === undefined, NOT_RUNNING],
   ];
   for (const [applies, problem] of refusals) if (applies) refuse(problem);
 
