@@ -57,6 +57,8 @@ interface Frame {
   at: number;
   pathLength: number;
   depth: number;
+  /** The key under which it will be kept for comparison, if it is worth that. */
+  key: ByteString | number | undefined;
   /** The tree it is compared with, where in that one the comparison is, and the entry's number. */
   before: Kept | undefined;
   beforeAt: number;
@@ -90,7 +92,7 @@ export class TreeWalk {
   #top = -1;
   /** The depth at which a tree was walked, when depth matters. */
   readonly #depths = new Map<number, number>();
-  readonly #kept = new Map<ByteString, Kept>();
+  readonly #kept = new Map<ByteString | number, Kept>();
   #keptSize = 0;
 
   /** A walk over what is in a store. */
@@ -171,7 +173,7 @@ export class TreeWalk {
     this.#reservePath(path.length);
     for (let i = 0; i < path.length; i++) this.path[i] = path.charCodeAt(i);
     this.pathLength = path.length;
-    return this.#enter(number, flags, 0);
+    return this.#enter(number, 0, this.#name, 0);
   }
 
   /** Goes to the next object below the root; false when there is none. */
@@ -203,7 +205,7 @@ export class TreeWalk {
         this.#setPath(frame.pathLength, data, name, end);
         if (kind === TREE) {
           if (!plain && !this.#wantsTree(frame.depth)) continue;
-          if (this.#enter(number, flags, frame.depth + 1)) return true;
+          if (this.#enter(number, frame.depth + 1, data, end + 1)) return true;
           // Known itself, and its frame is on top now.
           if (this.#frames[this.#top] !== frame) break;
           continue;
@@ -238,46 +240,45 @@ export class TreeWalk {
       (this.#store.describe(this.ids.hex(number))?.size ?? 0) < blobLimit);
   }
 
-  /** Goes into a tree. Returns whether it is a new object. */
-  #enter(number: number, flags: number, depth: number): boolean {
-    const fresh = (flags & DONE) === 0;
+  /**
+   * Identifies the current path without making a string of it. Only a pathspec needs it exact:
+   * otherwise, what any finished tree has is known, so a collision costs nothing but time.
+   */
+  #pathKey(): ByteString | number {
+    if (this.#options.pathspec !== undefined) return this.pathText();
+    let hash = 0;
+    for (let i = 0; i < this.pathLength; i++) {
+      hash = (Math.imul(hash, 131) + this.path[i]!) & 0x3fffffff;
+    }
+    return hash;
+  }
+
+  /** Goes into the tree whose ID stands at `idAt` of `source`. Returns whether it is a new object. */
+  #enter(number: number, depth: number, source: Uint8Array, idAt: number): boolean {
+    const fresh = (this.ids.flags(number) & DONE) === 0;
     if (this.#options.treeDepth !== undefined) {
       if (!fresh && this.#depths.get(number)! <= depth) return false;
       this.#depths.set(number, depth);
     } else if (!fresh) return false;
     this.#options.signal?.throwIfAborted();
     this.ids.set(number, DONE);
-    const data = this.#read(this.ids.raw(number), 0);
-    const view = new DataView(data.buffer, data.byteOffset, data.length);
-    let before: Kept | undefined;
-    if (data.length >= LARGE_TREE && this.#options.treeDepth === undefined) {
-      before = this.#kept.get(this.pathText());
-    }
-    const pathLength = this.pathLength;
-    const frame = this.#frames[++this.#top];
-    if (frame === undefined) {
-      this.#frames.push({
-        data,
-        view,
-        at: 0,
-        pathLength,
-        depth,
-        before,
-        beforeAt: 0,
-        entry: 0,
-        alike: true,
-      });
-    } else {
-      frame.data = data;
-      frame.view = view;
-      frame.at = 0;
-      frame.pathLength = pathLength;
-      frame.depth = depth;
-      frame.before = before;
-      frame.beforeAt = 0;
-      frame.entry = 0;
-      frame.alike = true;
-    }
+
+    const data = this.#read(source, idAt);
+    const isCompared = data.length >= LARGE_TREE && this.#options.treeDepth === undefined;
+    const key = isCompared ? this.#pathKey() : undefined;
+    this.#frames[++this.#top] = {
+      data,
+      view: new DataView(data.buffer, data.byteOffset, data.length),
+      at: 0,
+      pathLength: this.pathLength,
+      depth,
+      key,
+      before: key === undefined ? undefined : this.#kept.get(key),
+      beforeAt: 0,
+      entry: 0,
+      alike: true,
+    };
+
     this.number = number;
     this.isTree = true;
     return fresh;
@@ -286,9 +287,8 @@ export class TreeWalk {
   /** All of a tree was walked. */
   #leave(frame: Frame): void {
     this.#top--;
-    const { data, view } = frame;
-    if (data.length >= LARGE_TREE && this.#options.treeDepth === undefined) {
-      const key = toByteString(this.path, 0, frame.pathLength);
+    const { data, view, key } = frame;
+    if (key !== undefined) {
       this.#keptSize += data.length - (this.#kept.get(key)?.data.length ?? 0);
       if (this.#keptSize > MAX_KEPT) {
         this.#kept.clear();

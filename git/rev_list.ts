@@ -150,7 +150,7 @@ export function passesFilters(
   { until = Infinity, minParents = 0, maxParents = Infinity }: Partial<RevListOptions>,
 ): boolean {
   return parents.length >= minParents && parents.length <= maxParents &&
-    commitLinks(store, id).time <= until;
+    (until === Infinity || commitLinks(store, id).time <= until);
 }
 
 /** The commits that a walk may visit, and the edges between them. */

@@ -272,9 +272,7 @@ function redirect(repository: Repository, name: ByteString, word: string): ByteS
   }
 
   const isPush = word.toLowerCase() === "push";
-  const branch = name === "" || name === "HEAD"
-    ? currentBranch(repository)
-    : name.replace(/^refs\/heads\//, "");
+  const branch = name === "" || name === "HEAD" ? currentBranch(repository) : name;
   const ref = branch && (isPush ? pushTarget : trackingRef)(repository, branch);
   if (!ref) throw new GitError("invalid", whyUntracked(repository, branch, isPush));
   return ref;
@@ -404,8 +402,9 @@ function evaluate(
 ): ObjectId | undefined {
   const { redirections, position, operators } = expression;
   let name: ByteString | undefined = expression.name;
-  for (const word of redirections) {
-    name = redirect(repository, name, word);
+  for (const [at, word] of redirections.entries()) {
+    // A redirection takes a branch's short name, but may give a full one.
+    name = redirect(repository, at === 0 ? name : name.replace(/^refs\/heads\//, ""), word);
     if (name === undefined) return undefined;
   }
 

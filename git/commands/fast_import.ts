@@ -3,7 +3,13 @@
  *
  * @module
  */
-import { type ByteString, fromByteString, joinLines, toByteString, trimSpaceStart } from "../_bytes.ts";
+import {
+  type ByteString,
+  fromByteString,
+  joinLines,
+  toByteString,
+  trimSpaceStart,
+} from "../_bytes.ts";
 import { readTextIfAny, writeFile } from "../_files.ts";
 import { currentProcess } from "../_process.ts";
 import { parseDate } from "../date.ts";
@@ -12,7 +18,14 @@ import { isAncestor } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { ObjectBatch } from "../objects/object_batch.ts";
 import { peelTo, readTree } from "../objects/object_store.ts";
-import { formatCommit, formatTag, formatTree, isGitlinkMode, isTreeMode, MODE_TREE } from "../objects/objects.ts";
+import {
+  formatCommit,
+  formatTag,
+  formatTree,
+  isGitlinkMode,
+  isTreeMode,
+  MODE_TREE,
+} from "../objects/objects.ts";
 import { quotePath, unquotePath } from "../quote.ts";
 import { isRefName } from "../refs/ref_name.ts";
 import { die, Exit } from "../verbs/context.ts";

@@ -392,7 +392,7 @@ export class PackFile {
     let at = offset;
     let object: GitObject | undefined;
     while (object === undefined) {
-      object = baseCache.get(this.#cached, at);
+      if (at !== offset) object = baseCache.get(this.#cached, at);
       if (object !== undefined) break;
       const header = this.header(at);
       const plain = PACK_TYPES[header.type];

@@ -14,6 +14,9 @@ import { nativePath, readAt } from "../_files.ts";
 import { corrupt } from "../errors.ts";
 import type { HashAlgorithm, ObjectId } from "./hash_algorithm.ts";
 
+/** After so many probes a search bisects, which bounds it for IDs that are not spread evenly. */
+const MAX_GUESSES = 8;
+
 /** One object in a pack, for writing an index. */
 export interface PackIndexEntry {
   /** Object id. */
@@ -313,10 +316,16 @@ export class PackIndex {
     const stride = this.#stride, names = this.#namesAt;
     // Ids are spread evenly: three bytes tell nearly all of a bucket apart.
     const wanted = (data[at + 1]! << 16) | (data[at + 2]! << 8) | data[at + 3]!;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
+    // They also tell about where an ID lies. Each probe is a cache miss, so the first few interpolate.
+    const density = (high - low) / 2 ** 24;
+    let guess = low + Math.floor(wanted * density);
+    for (let probes = 0; low < high; probes++) {
+      const middle = probes < MAX_GUESSES
+        ? Math.max(low, Math.min(guess, high - 1))
+        : (low + high) >>> 1;
       const start = names + middle * stride;
       const found = (whole[start + 1]! << 16) | (whole[start + 2]! << 8) | whole[start + 3]!;
+      guess = middle + ((wanted - found) * density | 0);
       let order = found - wanted;
       for (let i = 4; order === 0 && i < length; i++) order = whole[start + i]! - data[at + i]!;
       if (order === 0) return middle;

@@ -66,7 +66,9 @@ export class Bisect {
     checkTerms(request.terms);
 
     const [earlier] = this.#ledger.origin ?? [];
-    if (earlier !== undefined && !request.flags.has("--no-checkout")) await this.#returnTo(earlier, { quiet: true });
+    if (earlier !== undefined && !request.flags.has("--no-checkout")) {
+      await this.#returnTo(earlier, { quiet: true });
+    }
     const ledger = openLedger(context, request, earlier);
     this.#ledger = { ...ledger, log: [...ledger.log!, `git bisect start${quoteAll(args)}`] };
 
@@ -80,8 +82,8 @@ export class Bisect {
 
   /** Gives a verdict on some commits, by default on the one under test. */
   judge(word: ByteString, names: readonly ByteString[] = []): Promise<Assessment> {
-// The first verdict fixes the terms, even if its commits are refused.
-saveLedger(this.#context.repo, { ...this.#ledger, terms: termsFor(this.#ledger, word) });
+    // The first verdict fixes the terms, even if its commits are refused.
+    saveLedger(this.#context.repo, { ...this.#ledger, terms: termsFor(this.#ledger, word) });
     this.#ledger = withVerdict(this.#context, this.#ledger, word, names);
     return this.#settle();
   }
@@ -111,8 +113,8 @@ saveLedger(this.#context.repo, { ...this.#ledger, terms: termsFor(this.#ledger, 
     );
     const opening = commands.findLastIndex(([word]) => word === "start");
 
-await this.reset();
-if (opening < 0) refuse("the log has no 'git bisect start'");
+    await this.reset();
+    if (opening < 0) refuse("the log has no 'git bisect start'");
     await this.start(commands[opening]!.slice(1));
     const { offered, basesTested } = this.#ledger;
     const judged = commands.slice(opening + 1).reduce(
@@ -176,7 +178,12 @@ if (opening < 0) refuse("the log has no 'git bisect start'");
     const needsCheckout = candidate !== undefined && this.#ledger.cursor === undefined;
     const isBlocked = needsCheckout &&
       await switchBranch(context, candidate, { quiet: true }) !== 0;
-if (isBlocked || failure !== undefined) throw new Exit(failure ?? 1, isAutomatic ? "error: 'bisect run' ends without a result\n" : "");
+    if (isBlocked || failure !== undefined) {
+      throw new Exit(
+        failure ?? 1,
+        isAutomatic ? "error: 'bisect run' ends without a result\n" : "",
+      );
+    }
 
     context.out(ending);
     return assessment;
@@ -224,7 +231,8 @@ function openLedger(
 ): Ledger {
   const { repo } = context;
   const { terms: { bad, good }, isNamed, flags, commits, paths } = request;
-  const head = context.tryCommit(origin ?? "HEAD") ?? refuse("cannot bisect: HEAD has no commit yet");
+  const head = context.tryCommit(origin ?? "HEAD") ??
+    refuse("cannot bisect: HEAD has no commit yet");
   const entries = commits.map((id, at) => entryOf(context, at === 0 ? bad : good, id, at === 0));
   return {
     cursor: flags.has("--no-checkout") ? head : undefined,
@@ -238,12 +246,12 @@ function openLedger(
 }
 
 function running(ledger: Ledger): Ledger {
-if (ledger.origin !== undefined) return ledger;
-throw new Exit(1, "No bisection is running; begin one with 'git bisect start'.\n");
+  if (ledger.origin !== undefined) return ledger;
+  throw new Exit(1, "No bisection is running; begin one with 'git bisect start'.\n");
 }
 
 function termsFor(ledger: Ledger, word: ByteString): Ledger["terms"] {
-return running(ledger).terms ?? USUAL_TERMS.find((pair) => pair.includes(word));
+  return running(ledger).terms ?? USUAL_TERMS.find((pair) => pair.includes(word));
 }
 
 function withVerdict(
