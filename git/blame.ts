@@ -95,8 +95,14 @@ interface Group {
   readonly markers: readonly Marker[];
 }
 
-/** A way to find lines in older versions. It renumbers the markers that it returns. */
-type Search = (markers: readonly Marker[]) => Group[];
+/** The markers that a search has found and renumbered, and the others. */
+interface Outcome {
+  readonly found: readonly Group[];
+  readonly left: readonly Marker[];
+}
+
+/** A way to find lines in older versions. */
+type Search = (markers: readonly Marker[]) => Outcome;
 
 /** In a table of line numbers: the older text does not have the line. */
 const ABSENT = -1;
@@ -194,22 +200,12 @@ function* trace(
 }
 
 /** Gives each marker to the first search that finds it. */
-function distribute(
-  markers: readonly Marker[],
-  searches: readonly Search[],
-): { found: Group[]; left: readonly Marker[] } {
-  let found: Group[] = [];
-  let left = markers;
-  for (const search of searches) {
-    const groups = search(left).filter((group) => group.markers.length > 0);
-    found = found.concat(groups);
-    const count = groups.reduce((sum, group) => sum + group.markers.length, 0);
-    if (count === left.length) return { found, left: [] };
-
-    const taken = new Set(groups.flatMap((group) => group.markers));
-    left = left.filter((marker) => !taken.has(marker));
-  }
-  return { found, left };
+function distribute(markers: readonly Marker[], searches: readonly Search[]): Outcome {
+  return searches.reduce((soFar: Outcome, search) => {
+    if (soFar.left.length === 0) return soFar;
+    const { found, left } = search(soFar.left);
+    return { found: soFar.found.concat(found), left };
+  }, { found: [], left: markers });
 }
 
 /** The groups that wait, newest first, so that the sides of a merge meet again at their fork. */
@@ -223,6 +219,7 @@ class Agenda {
   }
 
   add(group: Group): void {
+    if (group.markers.length === 0) return;
     const { commit, path } = group.version;
     const key = commit + path;
     if (!this.#groups.has(key)) this.#order.push(key, this.#history.timeOf(commit));
@@ -326,7 +323,9 @@ class LineFinder {
   /** The searches for the lines of a version, with the most convincing first. */
   searches(version: Version, older: readonly Version[], parents: readonly ObjectId[]): Search[] {
     const twin = older.find(({ blob }) => blob === version.blob);
-    if (twin !== undefined) return [(markers) => [{ version: twin, markers }]];
+    if (twin !== undefined) {
+      return [(markers) => ({ found: [{ version: twin, markers }], left: [] })];
+    }
 
     const { moveScore, copies } = this.#options;
     return [
@@ -366,8 +365,9 @@ class LineFinder {
     return (markers) => {
       const table = this.#table(this.#history.linesOf(source), this.#history.linesOf(version));
       const found = markers.filter(({ origin }) => table[origin] !== ABSENT);
+      const left = markers.filter(({ origin }) => table[origin] === ABSENT);
       for (const marker of found) marker.origin = table[marker.origin]!;
-      return [{ version: source, markers: found }];
+      return { found: [{ version: source, markers: found }], left };
     };
   }
 
@@ -416,7 +416,9 @@ class LineFinder {
         groups.push({ version: best.version, markers: covered });
         runs.push(run.slice(0, start), run.slice(start + covered.length));
       }
-      return groups;
+
+      const taken = new Set(groups.flatMap((group) => group.markers));
+      return { found: groups, left: markers.filter((marker) => !taken.has(marker)) };
     };
   }
 }
