@@ -391,7 +391,8 @@ function firstObstacle(
 function locateThroughLinks(cli: Cli, name: ByteString): Location {
   const { revision, start = "" } = /^(?<revision>[^:]+):(?<start>.*)/s.exec(name)?.groups ?? {};
   const tree = revision && locateObject(cli, `${revision}:`).id;
-  if (!tree) return locateObject(cli, name);
+  // A lone dot is taken for the name of a file.
+  if (!tree || start === ".") return locateObject(cli, name);
   const excuse = (word: string, text = name) => ({ excuse: `${word} ${text.length}\n${text}\n` });
 
   let path = start;

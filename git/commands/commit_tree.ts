@@ -37,11 +37,9 @@ function objectOfType(cli: Cli, type: "commit" | "tree", name: ByteString): Obje
 /** The paragraphs of `-m` and `-F`, or without any, the standard input as it is. */
 function messageOf(cli: Cli, o: Options): ByteString {
   const paragraphs = o.order.filter(([key]) => key === "m" || key === "F").map(([key, value]) =>
-    key === "m" ? `${value}` : cli.readArgument(`${value}`)
+    key === "m" ? `${value}`.replace(/[^\n]$/, "$&\n") : cli.readArgument(`${value}`)
   );
-  return paragraphs.length === 0
-    ? toByteString(cli.readStdin())
-    : paragraphs.map((text) => text.replace(/[^\n]$/, "$&\n")).join("\n");
+  return paragraphs.length === 0 ? toByteString(cli.readStdin()) : paragraphs.join("\n");
 }
 
 /** `git commit-tree` */

@@ -147,7 +147,7 @@ class Grep {
       if (s.allMatch) this.patterns.forEach((pattern, k) => pattern.test(line) && seen.add(k));
       if (this.matches(this.test, line) !== s.invert) {
         hits.push(i);
-        if (!s.allMatch && (binary || s.quiet || (s.list !== undefined))) break;
+        if (!s.allMatch && ((binary && !s.count) || s.quiet || (s.list !== undefined))) break;
         if (hits.length >= s.max) break;
       }
     }

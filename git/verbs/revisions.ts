@@ -10,7 +10,7 @@ import { type Context, die, Exit } from "./context.ts";
 import { GitError } from "../errors.ts";
 import { mergeBases } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
-import { readCommit } from "../objects/object_store.ts";
+import { peelTo, readCommit } from "../objects/object_store.ts";
 import { Pathspec, type PathspecSettings } from "../pathspec.ts";
 import type { Repository } from "../repository.ts";
 import { hasWildcard, wildmatch } from "../wildmatch.ts";
@@ -314,9 +314,11 @@ const NOTATIONS: readonly Notation[] = [{
   },
 }, {
   syntax: /^(?!.*:\/)(?<left>.*?)\.{3}(?<right>.*)$/s,
-  operand: "commit",
+  operand: "committish",
   select(sides, { objects }, name) {
-    const [left, right] = [sides[0].id, sides[1]!.id];
+    const [left, right] = sides.map(({ id }) => peelTo(objects, id, "commit"));
+    if (left === undefined || right === undefined) return undefined;
+
     const bases = mergeBases(objects, left, [right]).map((id) => ({ id, name, negative: true }));
     return { names: [...bases, ...sides], symmetric: [left, right] };
   },
