@@ -115,7 +115,7 @@ s/pick (\w)/edit \1/
 s/pick (\w)/reword \1/
 s/pick (\w)/drop \1/
 s/pick \w[^\n]*//
-s/pick \w[^\n]*/&\nbreak/
+s/pick [0-9a-f][^\n]*/&\nbreak/
 s/(pick \w[^\n]*\n)(pick \w[^\n]*\n)/\2\1/
 s/^//`.split("\n");
 
