@@ -46,7 +46,7 @@ function settingsChooseRefs({ repo, config }: Context, remote: ByteString): bool
 
 /** Marks a refspec as forced if it writes a tag. */
 function forcingTags({ repo }: Context, refspec: ByteString): ByteString {
-  const [source = "", target = source] = refspec.split(":");
+  const target = refspec.split(":").at(-1)!;
   const isLocalTag = (name: ByteString) =>
     repo.refs.id(`refs/tags/${name.replace(/^tags\//, "")}`) !== undefined;
   const writesTag = target.startsWith("refs/tags/") ||

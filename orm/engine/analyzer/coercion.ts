@@ -13,6 +13,7 @@ import { checkCommitted, readLiteral } from "./literals.ts";
 import { rowOf } from "./rows.ts";
 import { located, type Scope } from "./scope.ts";
 import { mapBounds, type Spans } from "../types/range.ts";
+import { refuseDefaultClass } from "../catalog/default_classes.ts";
 
 type Context = Cast["context"];
 type Convert = (value: t.Value) => t.Value;
@@ -301,7 +302,7 @@ function typeParameter(scope: Scope, expr: Expr & { index: number }, type: t.Typ
   if (known.oid === type.oid) return { ...expr, type };
 
   throw new SqlError("42P08", `inconsistent types deduced for parameter $${expr.index + 1}`, {
-    detail: `${known.sqlName} versus ${type.sqlName}`,
+    detail: `It is used as ${known.sqlName} and as ${type.sqlName}.`,
     position: expr.pos,
   });
 }
@@ -515,6 +516,9 @@ export function unify(
 export function comparable(scope: Scope, expr: Expr, purpose: "ordering" | "equality"): Expr {
   const typed = resolveUnknown(scope, expr);
   if (typed.type.compare) return typed;
+  if (purpose === "equality") {
+    refuseDefaultClass(scope.backend.catalog, typed.type, "grouping only");
+  }
 
   const hint = purpose === "ordering"
     ? "Sort by a value that has an order, or name an operator with USING."

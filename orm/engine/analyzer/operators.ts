@@ -21,10 +21,12 @@ import {
 } from "./overloads.ts";
 import { requireExecute } from "./privileges.ts";
 import { Scope } from "./scope.ts";
-import { freeReferences } from "../plan/plan.ts";
+import { freeReferences, isVolatile } from "../plan/plan.ts";
 import { refuseLackingMember } from "../catalog/extensions.ts";
 import { functionKey, systemPrivileges } from "../catalog/acl.ts";
 import { ORDERING_FUNCTIONS } from "./functions.ts";
+import { strategyOf } from "../catalog/default_classes.ts";
+import { isObservable } from "../plan/observable.ts";
 
 type Overload = ScalarFunction & Optional<{ definition: UserOperator; routine: Routine }>;
 
@@ -43,7 +45,11 @@ function overloadsOf(scope: Scope, operator: string): Overload[] {
     (builtins().operators.get(name.name) ?? [])
       .concat(name.name === "@>" ? backend.systemFunctions().operators.get("@>")! : []),
   );
-  const reached = reachable(scope, name.schema, provided);
+  // Transaction IDs have no order, but earlier releases have stored SQL that compares them.
+  const needsOrder = !scope.stored && /^[<>]=?$/.test(name.name);
+  const reached = reachable(scope, name.schema, provided).filter(({ args }) =>
+    !needsOrder || args[0] !== t.xid
+  );
   if (defined.length === 0) return reached;
 
   const all: Overload[] = [
@@ -141,7 +147,8 @@ export function applyOperator(
   const isOrdering = !found.routine &&
     (found.definition ? ORDERING_FUNCTIONS.test(found.name) : ORDERING.has(found.name));
   const args = isOrdering ? allInDefaultOrder(scope, typed) : typed;
-  const isLenient = args.some(t.isLenient);
+  const isOfOtherOrder = args.every(({ type }) => type.withoutClass) ||
+    (args.some(t.isLenient) && !isPlainLookup(args));
   const result = resolve(found.result);
   const { definition, routine } = found;
   if (definition) {
@@ -160,8 +167,12 @@ export function applyOperator(
   });
   return call(result, args, {
     id: definition ? `operator ${definition.oid}` : found.name,
-    // The planner understands only the built-in operators, and equality of one collation.
-    operator: definition || (isLenient && !isPlainLookup(args)) ? undefined : found.name,
+    // The planner understands only the operators of a type's own order, and equality of one collation.
+    operator: definition
+      ? strategyOf(scope.backend.catalog, definition)
+      : isOfOtherOrder
+      ? undefined
+      : found.name,
     run,
     strict: found.strict ?? true,
     // Concatenation is only as mutable as the text forms of its operands.
@@ -247,6 +258,20 @@ export function binary(
     );
   }
   const last = compare(operator, pairs.pop()!);
+  if (!scope.trace && [left, right].some(isVolatile)) {
+    // Each field is computed at most once, and only if those before it are equal.
+    const decide = (pair: Expr[], rest: Expr): Expr => (
+      {
+        kind: "case",
+        type: t.bool,
+        args: [compare(`${qualifier}=`, pair), rest, compare(operator, pair)],
+      }
+    );
+    return pairs.reduceRight(
+      (rest, [a, b]) => sharing(scope, a, (a) => sharing(scope, b, (b) => decide([a, b], rest))),
+      last,
+    );
+  }
   return pairs.reduceRight(
     (rest, pair) =>
       junction("or", [
@@ -317,6 +342,25 @@ export function isWholeNull(scope: Scope, arg: Expr, negated: boolean): Expr {
   });
 }
 
+/** Lifts a comparison to an array: it looks for an element with the `decisive` outcome. */
+function searchFor(
+  decisive: boolean,
+  test: (a: t.Value, b: t.Value) => t.Value,
+): (value: t.Value, array: t.SqlArray | null) => boolean | null {
+  return (value, array) => {
+    if (array?.values.length === 0) return !decisive;
+    if (array === null || value === null) return null;
+
+    let settled = 0;
+    for (const element of array.values) {
+      const outcome = element === null ? null : test(value, element);
+      if (outcome === decisive) return decisive;
+      if (outcome !== null) settled++;
+    }
+    return settled === array.values.length ? !decisive : null;
+  };
+}
+
 /** `left operator ANY (array)`, or ALL. */
 export function quantify(
   scope: Scope,
@@ -327,41 +371,27 @@ export function quantify(
   position: number,
 ): Expr {
   const element = array.type === t.unknown ? t.unknown : array.type.element;
-  if (!element) {
-    throw new SqlError("42809", "op ANY/ALL (array) requires array on right side", { position });
+  // The comparison with a single element is the model of the whole.
+  const model = element &&
+    applyOperator(scope, operator, [left, constant(element, null)], position);
+  if (model?.type !== t.bool) {
+    throw new SqlError(
+      "42809",
+      `op ANY/ALL (array) requires ${model ? "operator to yield boolean" : "array on right side"}`,
+      { position },
+    );
   }
-  const { run: test, args, type, volatility, print, id: each, operator: builtin } = applyOperator(
-    scope,
-    operator,
-    [
-      left,
-      constant(element, null),
-    ],
-    position,
-  );
-  if (type !== t.bool) {
-    throw new SqlError("42809", "op ANY/ALL (array) requires operator to yield boolean", {
-      position,
-    });
-  }
-  const run = (value: t.Value, list: t.SqlArray | null) => {
-    if (list === null) return null;
-    let result: boolean | null = all;
-    for (const other of list.values) {
-      const outcome = value === null || other === null ? null : test(value, other);
-      if (outcome === null) result = null;
-      else if (outcome !== all) return outcome;
-    }
-    return result;
-  };
-  const id = `${each} ${all ? "ALL" : "ANY"}`;
-  return call(t.bool, [args[0]!, coerce(scope, array, arrayTypeOf(args[1]!.type))], {
+
+  const [value, sample] = model.args as [Expr, Expr];
+  const quantifier = all ? "ALL" : "ANY";
+  const id = `${model.id} ${quantifier}`;
+  return call(t.bool, [value, coerce(scope, array, arrayTypeOf(sample.type))], {
     id,
-    operator: t.isLenient(args[0]!) ? undefined : builtin && id,
-    run,
-    volatility,
+    operator: t.isLenient(value) ? undefined : model.operator && id,
+    run: searchFor(!all, model.run),
+    volatility: model.volatility,
     strict: false,
-    print: ([a, b]) => print([a!, `${all ? "ALL" : "ANY"} (${b})`]),
+    print: ([a, b]) => model.print([a!, `${quantifier} (${b})`]),
   });
 }
 
@@ -374,9 +404,13 @@ export function inList(
 ): Expr {
   const operator = negated ? "<>" : "=";
   if (list.length === 1) return binary(scope, operator, left, list[0]!, position);
-  const columns = scope.trace ? list.filter((item) => freeReferences(item).length > 0) : [];
+  const hasColumn = (item: Expr) =>
+    freeReferences(item).some(({ level }) => scope.trace || (level ?? scope.level) === scope.level);
+  const columns = scope.trace || isObservable(left) || list.some(isObservable)
+    ? list.filter(hasColumn)
+    : [];
   if (columns.length > 0) {
-    // PostgreSQL prints an array only for several items without columns, and a comparison for each
+    // PostgreSQL makes an array only for several items without columns, and a comparison for each
     // other.
     const constants = list.filter((item) => !columns.includes(item));
     const compare = (item: Expr) => binary(scope, operator, left, item, position);

@@ -130,6 +130,8 @@ export class WriteTarget {
     this.table = this.#path.table;
     this.authorize = this.#path.authorize;
     this.defaultOf = this.#path.defaultOf;
+    // To find a conflict is to read the constraint's columns.
+    this.#isRead = node.kind === "insert" && Boolean(node.onConflict?.constraint);
     this.name = { name: node.alias ?? node.table.name, only: this.#path.only };
     this.statement = this.#named === this.table
       ? node
@@ -167,7 +169,7 @@ export class WriteTarget {
       action.when = allOf([
         action.when,
         ...this.#policies(slots, tuple)!.checks(
-          this.#commands(kind),
+          this.statement.kind === "merge" ? [kind] : this.#commands(kind),
           this.statement.kind === "merge" ? "target" : "new",
         ),
       ]);

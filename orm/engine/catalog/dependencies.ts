@@ -17,6 +17,7 @@ import {
   type StoredSql,
 } from "./objects.ts";
 import { classOwner } from "./extension_classes.ts";
+import { classesOfIndex } from "./default_classes.ts";
 
 /** An object, a column, or a column's default. */
 export type Part = readonly [
@@ -74,6 +75,7 @@ function directNeeds(catalog: Catalog, object: CatalogObject): Address[] {
       return [
         ...columns([...object.keys.map(({ source }) => source), ...object.include]),
         ...object.keys.map((key): Address => [classOwner(catalog, object.method, key)?.oid ?? 0]),
+        ...classesOfIndex(catalog, object).map(({ oid }): Address => [oid]),
       ];
     case "extension":
       return (object.requires ?? EXTENSIONS.get(object.name)?.requires ?? []).flatMap((name) =>
@@ -273,6 +275,9 @@ export function describeObject(names: Names, object: CatalogObject): string {
     }`;
   }
   if (object.kind === "system privileges") return `${object.on} ${object.name}`;
+  if (object.kind === "operator class" || object.kind === "operator family") {
+    return `${object.kind} ${names.print(object)} for access method ${object.method}`;
+  }
   if (object.kind === "extension") return `extension ${object.name}`;
   if (object.kind === "table" && object.foreign) return `foreign table ${names.print(object)}`;
   if (object.kind === "user mapping") {

@@ -1,5 +1,5 @@
 // Adding, replacing and finding the objects that definitions are about.
-import { BOOTSTRAP_ROLE, granteesOf, initialAcl, ownerOf } from "../catalog/acl.ts";
+import { aclClassOf, BOOTSTRAP_ROLE, granteesOf, initialAcl, ownerOf } from "../catalog/acl.ts";
 import { CATALOG_TREES } from "../catalog/catalog.ts";
 import type { CatalogContext } from "../catalog/context.ts";
 import { dependenciesOf } from "../catalog/dependencies.ts";
@@ -79,6 +79,8 @@ export function clash(
   if (kind !== other.kind || kind === "system privileges" || object.parent !== other.parent) {
     return undefined;
   }
+  // Each access method has its own operator classes and families.
+  if ("method" in object && "method" in other && object.method !== other.method) return undefined;
   if (kind === "collation") {
     const schema = catalog.get(object.schema).name;
     return new SqlError("42710", `collation "${name}" already exists in schema "${schema}"`);
@@ -287,6 +289,15 @@ export function skipping(backend: CommandContext, code: string, reason: string):
   backend.notice("NOTICE", code, `${reason}, skipping`);
 }
 
+/** For IF NOT EXISTS: gives the error that saving an object would meet for its name as a notice, if there is any. */
+export function skipsExisting(backend: CommandContext, object: CatalogObject): boolean {
+  const [error] = backend.catalog.named(object.name).flatMap((other) =>
+    clash(backend, object, other) ?? []
+  );
+  if (error) skipping(backend, error.code, error.message);
+  return error !== undefined;
+}
+
 /** The identity of a new relation, unless IF NOT EXISTS finds one. */
 export function placeRelation(
   backend: CommandContext,
@@ -295,6 +306,9 @@ export function placeRelation(
     & Pick<Table, "onCommit">,
 ): Place | undefined {
   const place = { ...placeFor(backend, name, temporary), ...unlogged && { unlogged } };
+  if (unlogged && isTemporarySchema(backend.catalog.find(place.schema))) {
+    throw new SqlError("42P16", "only temporary relations may be created in temporary schemas");
+  }
   if (onCommit && !isTemporarySchema(backend.catalog.find(place.schema))) {
     throw new SqlError("42P16", "ON COMMIT can only be used on temporary tables");
   }
@@ -328,6 +342,14 @@ export function claimTable(
     : transaction.deferred.some((one) => one.table === table.oid) && "has pending trigger events";
   if (obstacle) {
     throw new SqlError("55006", `cannot ${command} "${table.name}" because it ${obstacle}`);
+  }
+}
+
+/** A definition may depend only on types that the current role has USAGE on. */
+export function requireTypeUsage({ catalog, names }: CatalogContext, types: number[]): void {
+  for (const oid of types) {
+    const definition = catalog.typeOwner(oid);
+    if (definition && aclClassOf(definition) === "type") names.rights.require(definition, "usage");
   }
 }
 
@@ -431,11 +453,12 @@ function findParent(
 /** Looks for an object by its name alone. `word` is what an error calls it if it is missing. */
 function lookUpByName(
   { names, catalog }: CatalogContext,
-  { kind, name }: ObjectReference,
+  { kind, name, method }: ObjectReference,
   parent: CatalogObject | undefined,
   relationNoun: string,
 ): { found: CatalogObject | undefined; word: string } {
-  const hasKind = (object: CatalogObject): object is CatalogObject => object.kind === kind;
+  const hasKind = (object: CatalogObject): object is CatalogObject =>
+    object.kind === kind && (!method || ("method" in object && object.method === method));
 
   if (parent || KINDS_WITHOUT_SCHEMA.includes(kind)) {
     const parentOid = parent?.oid ?? 0;
@@ -446,7 +469,11 @@ function lookUpByName(
   }
 
   if (KINDS_WITH_OWN_NAMES.includes(kind)) {
-    return { found: names.lookUp(name, hasKind)[0], word: kind };
+    // The search path finds only the relations and types of the temporary schema.
+    const found = names.lookUp(name, hasKind).find((object) =>
+      name.schema || !catalog.isTemporary(object)
+    );
+    return { found, word: kind };
   }
   if (kind === "type" || kind === "domain") {
     return { found: names.lookUp(name, isType)[0], word: "type" };

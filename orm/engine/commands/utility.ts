@@ -1,4 +1,5 @@
 // Statements that are not planned.
+import { truncateName } from "../types/text.ts";
 import { Buffer } from "node:buffer";
 import { namedPrivileges } from "../catalog/acl.ts";
 import { buildCall } from "../analyzer/calls.ts";
@@ -26,7 +27,7 @@ import { copyFrom, copyTo } from "./copy/statements.ts";
 import { declareCursor, fetch } from "./cursors.ts";
 import { runDefinition } from "./definitions.ts";
 import { dropObjects } from "./drop.ts";
-import { explain, explainFields } from "./explain.ts";
+import { explain, explainFields, explainPrepared } from "./explain.ts";
 import { maintain } from "./maintenance.ts";
 import { findPrepared, storePrepared } from "./prepared_statements.ts";
 import { inBody } from "./routines/routines.ts";
@@ -44,6 +45,7 @@ const MAX_PAYLOAD_BYTES = 7999;
 
 export function notify(backend: CommandContext, channel: string | null, payload: string): void {
   if (!channel) throw new SqlError("22023", "channel name cannot be empty");
+  if (truncateName(channel) !== channel) throw new SqlError("22023", "channel name too long");
   if (Buffer.byteLength(payload) > MAX_PAYLOAD_BYTES) {
     throw new SqlError("22023", "payload string too long");
   }
@@ -106,9 +108,9 @@ function* execute(
   params: Row,
 ): Task<Result> {
   const args = yield* bindArguments(scope, node, params);
-  if (!node.explain) return yield* findPrepared(scope.backend, node.name).execute(args);
-  const [inner, query] = preparedQuery(scope, node.name);
-  return yield* explain(inner, { kind: "explain", options: node.explain, query }, args);
+  const prepared = findPrepared(scope.backend, node.name);
+  if (!node.explain) return yield* prepared.execute(args);
+  return yield* explainPrepared(scope.backend, prepared, node.explain, args);
 }
 
 function* define(
@@ -219,13 +221,7 @@ export function describeUtility(
     case "explain":
       return explainFields(statement);
     case "execute":
-      if (statement.explain) {
-        return explainFields({
-          kind: "explain",
-          options: statement.explain,
-          query: preparedQuery(scope, statement.name)[1],
-        });
-      }
+      if (statement.explain) return explainFields({ options: statement.explain });
       return findPrepared(backend, statement.name).describe();
     case "fetch":
       return statement.move ? undefined : backend.cursors.get(statement.name)?.fields;
