@@ -49,6 +49,7 @@ export interface CompactorHost {
   };
   readonly version: Version;
   readonly closed: boolean;
+  readonly isUnderLoad: boolean;
   /** Why nothing may be written any more. */
   poison: unknown;
   /** Throws when nothing may be written. */
@@ -206,7 +207,8 @@ export class Compactor {
     this.counters.jobs++;
     this.counters.readBytes += inputBytes;
     host.guard("a compaction", () => host.files.assertPresent());
-    if (host.options.worker && !this.#remoteFailed && inputBytes >= REMOTE_BYTES) {
+    const wantsWorker = host.options.worker || host.isUnderLoad;
+    if (wantsWorker && !this.#remoteFailed && inputBytes >= REMOTE_BYTES) {
       this.#remote = this.#runRemote(picked, inputBytes);
       return;
     }
@@ -266,6 +268,12 @@ export class Compactor {
       this.#remote = undefined;
     }
     this.wake();
+
+    // A worker that nobody asked for must not keep the program running.
+    if (!host.options.worker && this.#remote === undefined) {
+      this.#worker?.stop();
+      this.#worker = undefined;
+    }
   }
 
   #install(picked: Picked, added: Table[]): void {

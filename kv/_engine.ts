@@ -20,6 +20,7 @@ import { Compactor } from "./_compactor.ts";
 import type { Cursor } from "./_cursor.ts";
 import { DatabaseFiles } from "./_files.ts";
 import { Flush } from "./_flush.ts";
+import { areWorkersUseful } from "./_flush_thread.ts";
 import { LevelCursor } from "./_level_cursor.ts";
 import { GroupCommit } from "./_group_commit.ts";
 import { LookUp } from "./_look_up.ts";
@@ -57,6 +58,8 @@ export interface EngineOptions {
   /** Whether a worker merges tables, for which it must see the same files. */
   readonly worker: boolean;
   readonly flushWorker: boolean;
+  /** Whether workers take on both jobs under load. */
+  readonly adaptsToLoad: boolean;
   readonly clock: Clock;
 }
 
@@ -80,6 +83,12 @@ const FLUSH_SLICES = 64;
 const SLOW_FROM = 1;
 const WAIT_FROM = 1.8;
 const TAKE_BACK_FROM = 2;
+/**
+ * Workers are worth their memory and their start once a memtable gets this many entries within this
+ * time. For a few large entries, the copy costs more than the worker saves.
+ */
+const LOAD_ENTRIES = 10_000;
+const LOAD_MS = 1_000;
 /** A write waits this long for each whole memtable by which the worker is behind. */
 const SLOWDOWN_MS = 10;
 /** How full the memtable is when a background sync of its log starts, which leaves little for the one at the end. */
@@ -150,6 +159,9 @@ export class Engine {
   #frozen: Frozen | undefined;
   /** A flushed memtable whose memory the next one takes. */
   #spare: Memtable | undefined;
+  /** When the memtable got its first entry. */
+  #fillingSinceMs = -Infinity;
+  #loadedUntilMs = -Infinity;
   /** Up to where the log and its batches are with the operating system. */
   #settledBytes = 0;
   #settledSequence = 0;
@@ -444,6 +456,18 @@ export class Engine {
     if (tables !== undefined) this.#installFlush(tables);
   }
 
+  /** Whether writes come so fast that workers should help, where the options leave that open. */
+  get isUnderLoad(): boolean {
+    return this.options.clock.monotonic() < this.#loadedUntilMs;
+  }
+
+  /** Judges the load by the memtable, which is full. */
+  #measureLoad(): void {
+    const nowMs = this.options.clock.monotonic();
+    const isHeavy = this.memtable.count >= LOAD_ENTRIES && nowMs - this.#fillingSinceMs < LOAD_MS;
+    if (isHeavy && areWorkersUseful()) this.#loadedUntilMs = nowMs + LOAD_MS;
+  }
+
   #flushInWorker(frozen: Frozen): void {
     frozen.inWorker = frozen.flush.runInWorker((tables) => {
       if (this.poison === undefined) this.guard("a flush", () => this.#installFlush(tables));
@@ -500,8 +524,11 @@ export class Engine {
     const filled = (this.memtable.sizeBytes + size) / this.options.memtableBytes;
     const isInWorker = this.#frozen?.inWorker !== undefined;
     if (filled > (isInWorker ? TAKE_BACK_FROM : 1) && this.memtable.count > 0) {
+      if (this.options.adaptsToLoad) this.#measureLoad();
       this.guard("a flush", () => this.#rotate());
-      if (this.options.flushWorker && this.#frozen) this.#flushInWorker(this.#frozen);
+      if (this.#frozen && (this.options.flushWorker || this.isUnderLoad)) {
+        this.#flushInWorker(this.#frozen);
+      }
       return;
     }
     if (!isInWorker) this.#paceFlush(size);
@@ -615,6 +642,7 @@ export class Engine {
     this.writable();
     const log = this.log!;
     const { memtable, rowCache } = this;
+    if (memtable.count === 0) this.#fillingSinceMs = this.options.clock.monotonic();
     const first = this.sequence + 1;
     if (this.durable > this.marked) {
       log.mark(this.durable);

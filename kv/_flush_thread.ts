@@ -1,8 +1,22 @@
 /** The thread that encodes full memtables: this side of it. */
+import { availableParallelism } from "node:os";
 import { Worker } from "node:worker_threads";
 import { parcel } from "../_internal/parcel.ts";
 import { threadUrl } from "../_internal/thread_url.ts";
 import type { EncodedTable, EncodeRequest } from "./_flush_worker.ts";
+
+/** Whether a worker has a core to run on, and can load its script without a prompt or an error. */
+export function areWorkersUseful(): boolean {
+  const isBundled = Deno.build.standalone === true ||
+    !/\/_flush_thread\.[jt]s$/.test(import.meta.url);
+  if (isBundled) return false;
+
+  const folder = new URL("..", import.meta.url);
+  const needed = folder.protocol === "file:"
+    ? { name: "read", path: folder } as const
+    : { name: "import", host: folder.host } as const;
+  return Deno.permissions.querySync(needed).state === "granted" && availableParallelism() > 1;
+}
 
 /** A worker that starts on first use and keeps the process alive only while it has work. */
 export class FlushThread {

@@ -121,7 +121,8 @@ export interface DatabaseOptions {
   /**
    * Where tables are built and merged: in this thread, in slices paid for by writes and idle time, or in
    * workers, which need a second core. While they are behind, a memtable may grow to twice its size.
-   * Default `"thread"`.
+   * By default, workers help only while many small writes fill a memtable within a second. With
+   * `memoryBytes` or `fileSystem`, the default is `"thread"`.
    */
   readonly compaction?: "thread" | "worker";
   /**
@@ -189,6 +190,8 @@ function engineOptions(options: DatabaseOptions): EngineOptions {
     retainLogBytes: options.retainLogBytes ?? 16 * MIB,
     worker: options.compaction === "worker" && (options.fileSystem?.shared ?? true),
     flushWorker: options.compaction === "worker",
+    // A worker would exceed a budget of memory, and would keep a simulation from replaying.
+    adaptsToLoad: (options.compaction ?? memoryBytes ?? options.fileSystem) === undefined,
     clock: options.clock ?? callerClock,
   };
 }

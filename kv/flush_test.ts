@@ -1,6 +1,7 @@
 // Slow: it opens a store again after each of many faults.
 import { assert, assertEquals, assertRejects } from "@std/assert";
-import { FLUSH_THREAD, FlushThread } from "./_flush_thread.ts";
+import { ManualClock } from "../_internal/manual_clock.ts";
+import { areWorkersUseful, FLUSH_THREAD, FlushThread } from "./_flush_thread.ts";
 import { Memtable } from "./_memtable.ts";
 import { Database, type DatabaseOptions, MemoryFileSystem } from "./mod.ts";
 
@@ -138,4 +139,40 @@ Deno.test("A flush goes on in this thread when the worker fails", async () => {
     blockBytes: 1,
   } as const;
   await assertRejects(() => broken.encode({ plan, copy: new Memtable().copy() }), Error, "broken");
+});
+
+Deno.test("By default, the worker flushes only under load", {
+  ignore: !areWorkersUseful(),
+  sanitizeOps: true,
+  sanitizeResources: true,
+}, async () => {
+  let requests = 0;
+  const encode = FLUSH_THREAD.encode.bind(FLUSH_THREAD);
+  using _ = replaceWorker((request) => {
+    requests++;
+    return encode(request);
+  });
+
+  async function usesWorker(options: DatabaseOptions, pauseMs: number): Promise<boolean> {
+    const before = requests;
+    const clock = new ManualClock();
+    const folder = Deno.makeTempDirSync();
+    const value = new Uint8Array(8);
+    {
+      await using db = await Database.open(folder, { memtableBytes: 1 << 20, clock, ...options });
+      for (let i = 0; i < 50_000; i += 5_000) {
+        const keys = Array.from({ length: 5_000 }, (_, at) => keyOf(i + at));
+        await db.write(keys.map((key) => ({ type: "put", key, value })));
+        await clock.advance(pauseMs);
+      }
+      assertEquals(count(db), 50_000);
+    }
+    Deno.removeSync(folder, { recursive: true });
+    return requests > before;
+  }
+
+  assertEquals(await usesWorker({}, 1), true);
+  assertEquals(await usesWorker({}, 1_000), false);
+  assertEquals(await usesWorker({ compaction: "thread" }, 1), false);
+  assertEquals(await usesWorker({ memoryBytes: 8 << 20 }, 1), false);
 });
