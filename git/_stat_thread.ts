@@ -35,9 +35,17 @@ export class StatThread {
 
   constructor(root: string, entries: readonly IndexEntry[]) {
     const expected = new Int32Array(entries.length * FIELDS);
-    for (const [at, { mode, stat: { size, ino, uid, gid, mtime, ctime } }] of entries.entries()) {
-      expected.set([mode, size, ino, uid, gid, mtime, ctime], at * FIELDS);
+    let at = 0;
+    for (const { mode, stat } of entries) {
+      expected[at++] = mode;
+      expected[at++] = stat.size;
+      expected[at++] = stat.ino;
+      expected[at++] = stat.uid;
+      expected[at++] = stat.gid;
+      expected[at++] = stat.mtime;
+      expected[at++] = stat.ctime;
     }
+
     const matches = this.#matches = new Uint8Array(new SharedArrayBuffer(entries.length));
     const paths = entries.map(({ path }) => path).join("\0");
     this.#worker.onerror = (event) => event.preventDefault();

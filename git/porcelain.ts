@@ -101,15 +101,16 @@ export function status(repository: Repository, options: StatusOptions = {}): Sta
     else at(pathOf(pair)).staged = CHANGES[pair.status];
   }
   options.signal?.throwIfAborted();
+  // This comes first, so that the thread gets as far as it can.
+  const { untracked, ignored } = listUntracked(repository, index, {
+    collapse: false,
+    ...(options.ignored ? { ignored: true } : {}),
+  });
   for (const pair of diffIndexWorktree(repository, index, undefined, { thread })) {
     if (pair.status === "U") at(pathOf(pair)).conflicted = true;
     else at(pathOf(pair)).unstaged = CHANGES[pair.status];
   }
   options.signal?.throwIfAborted();
-  const { untracked, ignored } = listUntracked(repository, index, {
-    collapse: false,
-    ...(options.ignored ? { ignored: true } : {}),
-  });
   for (const path of untracked) at(path).unstaged = "untracked";
   if (options.ignored) { for (const path of ignored) at(path).unstaged = "ignored"; }
   return [...found.values()].sort((a, b) => (a.path < b.path ? -1 : 1));
