@@ -257,7 +257,7 @@ export function describePart(names: Names, [oid, column, isDefault]: Part): stri
 export function describeObject(names: Names, object: CatalogObject): string {
   const { catalog } = names;
   if (isRoutine(object)) {
-    return `function ${names.print(object)}(${
+    return `function ${names.printExact(object)}(${
       inputsOf(object).map(({ type }) => names.printType(catalog.type(type)))
     })`;
   }
@@ -265,7 +265,7 @@ export function describeObject(names: Names, object: CatalogObject): string {
     const types = object.types.map((type) => names.printType(catalog.type(type)));
     return object.kind === "cast"
       ? `cast from ${types.join(" to ")}`
-      : `operator ${names.print(object)}(${["NONE", ...types].slice(-2)})`;
+      : `operator ${names.printExact(object)}(${["NONE", ...types].slice(-2)})`;
   }
   if (object.kind === "default privileges") {
     return `default privileges on new ${

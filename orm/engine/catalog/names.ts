@@ -78,6 +78,12 @@ export class Names {
     return (this.#paths ??= this.#resolvePath()).whole;
   }
 
+  /** The path for all but relations and types, which alone are looked for in the temporary schema. */
+  get permanentPath(): number[] {
+    const temporary = this.findSchema("pg_temp");
+    return temporary === undefined ? this.path : this.path.filter((oid) => oid !== temporary);
+  }
+
   /** It is put off, since one CREATE TABLE makes many versions of the catalog and looks up names in few. */
   #resolvePath(): { explicit: number[]; whole: number[] } {
     const explicit: number[] = [];
@@ -109,7 +115,7 @@ export class Names {
     const { shared } = this;
     const database = shared.findDatabase(shared.host.config.database);
     const temporary = this.findSchema("pg_temp");
-    const path = this.path.filter((oid) => oid !== temporary);
+    const path = this.permanentPath;
     const common = environmentOf(
       JSON.stringify([this.settings, path, database?.owner, shared.localeOf(database)]),
     );
@@ -181,7 +187,8 @@ export class Names {
     const { schema, name } = this.local(written);
     const found = this.catalog.named(name).filter(test);
     if (found.length === 0 && schema === undefined) return found;
-    const path = this.schemasFor(written);
+    const skipsTemporary = schema === undefined && !isRelation(found[0]!) && !isType(found[0]!);
+    const path = skipsTemporary ? this.permanentPath : this.schemasFor(written);
     if (found.length === 1) return path.includes(found[0]!.schema) ? found : [];
     return path.flatMap((oid) => found.filter((object) => object.schema === oid));
   }
@@ -291,7 +298,7 @@ export class Names {
     if (isType(object) && !isRelation(object) && systemTypes().byName.has(object.name)) {
       return this.findType({ name: object.name })?.oid === object.oid;
     }
-    if (!rivals) return object.schema === 0 || this.path.includes(object.schema);
+    if (!rivals) return object.schema === 0 || this.permanentPath.includes(object.schema);
     if (rivals === isRelation) {
       // Only the schemas before its own can hide it, and mostly that is `pg_catalog` alone.
       const at = this.path.indexOf(object.schema);
@@ -312,6 +319,12 @@ export class Names {
         ? "pg_temp"
         : quoteIdentifier(this.catalog.get(object.schema).name)
     }.${name}`;
+  }
+
+  /** The same for messages and OID alias types, in which a temporary schema has its number. */
+  printExact(object: CatalogObject, qualified = !this.isVisible(object)): string {
+    if (!qualified || !this.catalog.isTemporary(object)) return this.print(object, qualified);
+    return `${this.catalog.get(object.schema).name}.${this.print(object, false)}`;
   }
 
   /** In a cast, `character` and `bit` alone would mean a length of one. */

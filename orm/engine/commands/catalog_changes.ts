@@ -243,9 +243,14 @@ export function creationSchema({ names }: CatalogContext, { schema, pos }: Name)
   return oid;
 }
 
-/** The identity of a new object in a schema. */
-export function placeFor(backend: CommandContext, written: Name, temporary = false): Place {
-  const { names } = backend, { schema, name, pos } = names.local(written);
+/** The identity of a new object in a schema. Errors point at `pos`, which only CREATE TABLE gives. */
+export function placeFor(
+  backend: CommandContext,
+  written: Name,
+  temporary = false,
+  pos?: number,
+): Place {
+  const { names } = backend, { schema, name } = names.local({ ...written, pos });
   if (temporary || schema === "pg_temp") {
     if (schema !== undefined && schema !== "pg_temp") {
       throw new SqlError("42P16", "cannot create temporary relation in non-temporary schema", {
@@ -271,7 +276,7 @@ export function placeFor(backend: CommandContext, written: Name, temporary = fal
         }).oid,
     );
   }
-  const oid = creationSchema(backend, written);
+  const oid = creationSchema(backend, { ...written, pos });
   if (!names.rights.has(names.catalog.get(oid), "create") && !isCreatingBundled(backend)) {
     throw permissionDenied(names.catalog.get(oid), pos);
   }
@@ -304,8 +309,9 @@ export function placeRelation(
   { name, temporary, ifNotExists, unlogged, onCommit }:
     & Omit<NewRelation, "options">
     & Pick<Table, "onCommit">,
+  pos?: number,
 ): Place | undefined {
-  const place = { ...placeFor(backend, name, temporary), ...unlogged && { unlogged } };
+  const place = { ...placeFor(backend, name, temporary, pos), ...unlogged && { unlogged } };
   if (unlogged && isTemporarySchema(backend.catalog.find(place.schema))) {
     throw new SqlError("42P16", "only temporary relations may be created in temporary schemas");
   }
@@ -376,6 +382,10 @@ function findRoutine(
   const byAll = types && mayListOutputs &&
     named.find((one) => (kind === "routine" || one.kind === kind) && fits(one.parameters));
   const found = byAll && byAll !== byInputs[0] ? [...byInputs, byAll] : byInputs;
+  if (!found[0] && !types) {
+    const noun = kind === "procedure" ? kind : "function";
+    throw new SqlError("42883", `could not find a ${noun} named "${nameText(name)}"`);
+  }
   if (!found[0]) {
     throw new SqlError(
       "42883",

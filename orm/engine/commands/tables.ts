@@ -392,7 +392,7 @@ function declaredNotNull(
 }
 
 export function createTable(backend: CommandContext, node: Of<Definition, "createTable">): void {
-  const first = placeRelation(backend, node);
+  const first = placeRelation(backend, node, node.name.pos);
   if (!first) return;
   const elements = node.elements.flatMap((element) =>
     element.kind === "like" ? expandLike(backend, element) : element

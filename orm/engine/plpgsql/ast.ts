@@ -1,5 +1,6 @@
 // The syntax tree of PL/pgSQL. An expression is kept as the SELECT that computes it.
 import type { VariableConflict } from "../analyzer/scope.ts";
+import type { SqlError } from "../sql_error.ts";
 import type { ColumnTarget, Name, Of, Optional, TypeName } from "../syntax/ast.ts";
 import type { Statement } from "../syntax/statement_ast.ts";
 
@@ -12,7 +13,8 @@ export interface QueryText {
 }
 
 export interface Query extends QueryText {
-  statement: Statement;
+  /** In a body that was not validated, it may be the syntax error to raise if the query runs. */
+  statement: Statement | SqlError;
   /**
    * Whether it is an expression without FROM or a subquery. PostgreSQL evaluates those directly, so
    * they have no line in a context and leave ROW_COUNT alone.

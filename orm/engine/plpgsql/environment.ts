@@ -210,6 +210,16 @@ export class Environment {
     this.leave();
   }
 
+  /** Returns the syntax tree of a query that is about to run, or throws its syntax error. */
+  statementOf(query: Query): Statement {
+    const { statement } = query;
+    if (!(statement instanceof SqlError)) return statement;
+
+    // Sessions share the body, and a thrown error gets the context of its call.
+    this.enter(query);
+    throw new SqlError(statement.code, statement.message, { ...statement.fields });
+  }
+
   *query(query: Query, options: RunOptions = {}): Task<Result> {
     if (options.statement) {
       const parameters = this.#parameters(this.variables);
@@ -220,7 +230,7 @@ export class Environment {
     const plan = this.#plan(query);
     const result = yield* this.runPrepared(query, plan.prepared, this.values, options);
     // Other statements are analyzed as they run, and may skip parts.
-    plan.hasRun = query.statement.kind === "plannable";
+    plan.hasRun = this.statementOf(query).kind === "plannable";
     return result;
   }
 
@@ -296,13 +306,14 @@ export class Environment {
     return true;
   }
 
-  #plan({ statement, text }: Query): StatementPlan {
+  #plan(query: Query): StatementPlan {
+    const statement = this.statementOf(query);
     const known = this.plans.statements.get(statement);
     if (known && this.#suits(known)) return known;
 
     // The analysis reads `$1` without asking for it.
     const variables = [...this.variables];
-    const isByNumber = (one: Variable) => one.number && text.includes(one.number);
+    const isByNumber = (one: Variable) => one.number && query.text.includes(one.number);
     const used = new Set(variables.flatMap((one, i) => isByNumber(one) ? i : []));
     const prepared = new Prepared(this.owner, statement, this.#parameters(variables, used));
     // One that replaces another takes about the same memory.

@@ -60,7 +60,7 @@ export function describeQuery({ role, text }: QueryText, version: number): strin
 export function describePlace(names: Names, routine: Routine, place: Place): string {
   const types = inputsOf(routine).map(({ type }) => names.printType(names.catalog.type(type)));
   // A DO block has no OID, and no parameter list.
-  const name = routine.oid === 0 ? routine.name : `${names.print(routine)}(${types})`;
+  const name = routine.oid === 0 ? routine.name : `${names.printExact(routine)}(${types})`;
   if (typeof place === "string") return `PL/pgSQL function ${name} ${place}`.trimEnd();
 
   const action = "keyword" in place

@@ -1,6 +1,7 @@
 // PostgreSQL 15, chapter 43.
 import { SqlError } from "../sql_error.ts";
 import type { ColumnTarget, Of } from "../syntax/ast.ts";
+import { indirections } from "../syntax/expressions.ts";
 import { parseWhole } from "../syntax/grammar.ts";
 import { columnTarget } from "../syntax/modifications.ts";
 import {
@@ -31,6 +32,7 @@ import {
 import { conditionCode } from "./conditions.ts";
 import { CURRENT_ITEMS, STACKED_ITEMS } from "./diagnostics.ts";
 import {
+  deferSyntaxErrors,
   errorAt,
   expression,
   expressionBefore,
@@ -62,7 +64,7 @@ function source(p: Parser, parse = statementOf): Source {
 /** A variable, a part of one, or a parameter by its number. */
 function target(p: Parser): ColumnTarget {
   if (p.peek().kind !== "param") return columnTarget(p);
-  return { pos: p.pos, name: `$${p.next().text}`, path: [] };
+  return { pos: p.pos, name: `$${p.next().text}`, path: indirections(p) };
 }
 
 function into(p: Parser): { strict: boolean; into: ColumnTarget[] } | undefined {
@@ -458,6 +460,10 @@ function program(p: Parser): Program {
   return { root, conflict, printsParameters };
 }
 
-export function parseProgram(body: string, version: number): Program {
-  return parseWhole(body, program, version);
+/** Without `checksSql`, only the syntax of PL/pgSQL itself must be right. */
+export function parseProgram(body: string, version: number, checksSql: boolean): Program {
+  return parseWhole(body, (p) => {
+    if (!checksSql) deferSyntaxErrors(p);
+    return program(p);
+  }, version);
 }

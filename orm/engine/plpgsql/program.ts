@@ -54,7 +54,7 @@ function sharedProgram({ database, version }: PlpgsqlContext, { body }: Routine)
   const known = programs.get(body)?.use() as Program | undefined;
   if (known) return known;
 
-  const program = parseProgram(body, version);
+  const program = parseProgram(body, version, false);
   programs.set(body, program, body.length * BODY_BYTES_PER_CHARACTER);
   return program;
 }
@@ -75,7 +75,7 @@ function readProgram(backend: PlpgsqlContext, routine: Routine, isNew = false): 
 
   // A new routine may never be called, and the body of DO runs once.
   const program = isNew || routine.oid === 0
-    ? parseProgram(routine.body, backend.version)
+    ? parseProgram(routine.body, backend.version, backend.setting("check_function_bodies") === "on")
     : sharedProgram(backend, routine);
   try {
     checkProgram(

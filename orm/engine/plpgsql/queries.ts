@@ -9,6 +9,7 @@ import type { Query } from "./ast.ts";
 
 const SELECT = "SELECT ";
 const SYSTEM_FIELD = /\.\s*(?:tableoid|ctid|[xc]min|[xc]max)\b/i;
+const deferringParsers = new WeakSet<Parser>();
 
 /** A piece of the body, and its position there. */
 export interface Passage {
@@ -51,12 +52,28 @@ export function readUntil(p: Parser, ...ends: string[]): Passage {
   return { text: p.textFrom(pos), pos, hasSubquery };
 }
 
+/** Makes the syntax errors in a body's queries wait until those queries run. */
+export function deferSyntaxErrors(p: Parser): void {
+  deferringParsers.add(p);
+}
+
 /** Parses `text`, in which position 1 is `pos` of the body. */
 export function parseSql(p: Parser, text: string, pos: number): Statement {
   try {
     return parseWhole(text, statement, p.version);
   } catch (error) {
     if (error instanceof SqlError && error.fields.position) error.fields.position += pos - 1;
+    throw error;
+  }
+}
+
+function parseQuery(p: Parser, text: string, pos: number): Query["statement"] {
+  if (!deferringParsers.has(p)) return parseSql(p, text, pos);
+
+  try {
+    return parseWhole(text, statement, p.version);
+  } catch (error) {
+    if (error instanceof SqlError) return error;
     throw error;
   }
 }
@@ -77,19 +94,21 @@ function withRowVersion(p: Parser, parsed: Statement): Statement {
 }
 
 export function statementOf(p: Parser, { text, pos }: Omit<Passage, "hasSubquery">): Query {
-  const parsed = parseSql(p, text, pos);
+  const parsed = parseQuery(p, text, pos);
   return { statement: parsed, role: "statement", text, shift: 0, isSimple: false };
 }
 
 /** A statement whose rows are assigned to variables. */
 export function rowSourceOf(p: Parser, passage: Omit<Passage, "hasSubquery">): Query {
   const query = statementOf(p, passage);
+  if (query.statement instanceof SqlError) return query;
   return { ...query, statement: withRowVersion(p, query.statement) };
 }
 
 export function expressionOf(p: Parser, { text, pos, hasSubquery }: Passage): Query {
-  const parsed = parseSql(p, SELECT + text, pos - SELECT.length);
-  const isSimple = !hasSubquery && parsed.kind === "plannable" && parsed.query.kind === "select" &&
+  const parsed = parseQuery(p, SELECT + text, pos - SELECT.length);
+  const isSimple = !hasSubquery && !(parsed instanceof SqlError) && parsed.kind === "plannable" &&
+    parsed.query.kind === "select" &&
     parsed.query.from.length === 0 && !parsed.query.where;
   return { statement: parsed, role: "expression", text, shift: -SELECT.length, isSimple };
 }

@@ -112,7 +112,7 @@ export function* runAsCursor(
   wrap?: (statement: Statement) => Statement,
 ): Task<Result> {
   if (!("command" in source)) {
-    return yield* env.query(source, { isCursor: true, statement: wrap?.(source.statement) });
+    return yield* env.query(source, { isCursor: true, statement: wrap?.(env.statementOf(source)) });
   }
 
   const built = yield* build(env, source), [prepared, other] = built.statements;
@@ -191,7 +191,7 @@ export function* runStatement(env: Environment, step: Of<Step, "sql">): Task<boo
   const { source, into, strict, discard } = step, { backend } = env;
   if ("command" in source) return void (yield* execute(env, source, step));
 
-  const { statement } = source;
+  const statement = env.statementOf(source);
   checkAllowed(statement, false);
   const needsOneRow = into && !strict && !isChecked(backend, "too_many_rows");
   const result = yield* env.query(source, { stopsAtFirstRow: needsOneRow });

@@ -216,7 +216,7 @@ export function overloadsOnPath<T extends Routine | UserOperator>(
 ): T[] {
   const { names } = backend;
   const all = overloadsNamed(backend, names.local(name).name, test);
-  const path = name.schema === undefined ? names.path : [names.findSchema(name.schema)];
+  const path = name.schema === undefined ? names.permanentPath : [names.findSchema(name.schema)];
   if (name.schema !== undefined && path[0] && !names.mayUse(path[0])) {
     throw permissionDenied(backend.catalog.get(path[0]), name.pos);
   }
@@ -239,9 +239,9 @@ export function isOverloadVisible(
   hasTypes = true,
 ): boolean {
   const { names } = backend;
-  if (!names.path.includes(object.schema)) return false;
+  if (!names.permanentPath.includes(object.schema)) return false;
   // psql asks this of every function, and nothing hides those of the first schema.
-  if (hasTypes && names.path[0] === object.schema) return true;
+  if (hasTypes && names.permanentPath[0] === object.schema) return true;
 
   const types = inputTypesOf(object).join();
   return overloadsOnPath<Routine | UserOperator>(

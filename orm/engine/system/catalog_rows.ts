@@ -71,6 +71,22 @@ export const LANGUAGES: Record<string, number> = {
 };
 export const COLLATIONS: Record<string, number> = { default: 100, C: 950, POSIX: 951 };
 export const HEAP_METHOD = 2;
+export const GLOBAL_TABLESPACE = 1664;
+/** The catalogs that all databases share, from `pg_tablespace` to `pg_parameter_acl`. */
+export const SHARED_CATALOGS: readonly number[] = [
+  1213,
+  1214,
+  1260,
+  1261,
+  1262,
+  2396,
+  2964,
+  3592,
+  6000,
+  6100,
+  6243,
+];
+
 export const PG_CLASS = 1259;
 export const PG_TYPE = 1247;
 export const PG_ATTRDEF = 2604;
@@ -291,6 +307,7 @@ export function classRow(backend: SystemContext, relation: Relation): SystemRow 
     kind: isForeign(relation) ? "f" : RELATION_KINDS[kind],
     type: isTable(relation) ? typeOidOf(relation) : 0,
     filenode: oid,
+    ...SHARED_CATALOGS.includes(oid) && { isshared: true, tablespace: GLOBAL_TABLESPACE },
     persistence: persistenceOf(catalog, relation)[0],
     options: storageOptions(relation, false),
     toastrelid: storageOptions(relation, true) && memberOid(oid, -2),

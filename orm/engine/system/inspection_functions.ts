@@ -13,7 +13,7 @@ import { int8Value } from "../state/sequences.ts";
 import { encodeUtf8 } from "../types/binary.ts";
 import { SqlArray, SqlRow } from "../types/mod.ts";
 import { definer } from "./catalog_functions.ts";
-import { collationKeyOf } from "./catalog_rows.ts";
+import { collationKeyOf, GLOBAL_TABLESPACE, SHARED_CATALOGS } from "./catalog_rows.ts";
 import type { SystemContext } from "./context.ts";
 import { isUpdatable, updatableEvents } from "./updatable.ts";
 import { SYSTEM_VIEWS } from "./pg_views.ts";
@@ -27,9 +27,6 @@ import { SEARCH_TEMPLATES } from "../catalog/text_search.ts";
 import { extensionClassAt } from "./builtin_classes.ts";
 
 const LENGTH_HEADER_BYTES = 4;
-const GLOBAL_TABLESPACE = 1664;
-/** The catalogs that all databases share, from `pg_tablespace` to `pg_parameter_acl`. */
-const SHARED_CATALOGS = [1213, 1214, 1260, 1261, 1262, 2396, 2964, 3592, 6000, 6100, 6243];
 
 function totalBytes(backend: SystemContext, objects: readonly CatalogObject[]): number {
   return objects.reduce((sum, object) => sum + PAGE_BYTES * pagesOf(backend, object), 0);

@@ -13,10 +13,12 @@ import {
 } from "../catalog/objects.ts";
 import { findObject } from "../commands/catalog_changes.ts";
 import { type Library, STABLE } from "../functions/library.ts";
-import { SqlError } from "../sql_error.ts";
+import { SqlError, unsupported } from "../sql_error.ts";
+import { parseWhole } from "../syntax/grammar.ts";
 import { toName } from "../syntax/parser.ts";
 import { quoteIdentifier } from "../syntax/quote.ts";
-import type { ObjectKind } from "../syntax/statement_ast.ts";
+import type { ObjectKind, ObjectReference } from "../syntax/statement_ast.ts";
+import { typeName as parseTypeName } from "../syntax/type_names.ts";
 import { invalidParameter } from "../types/errors.ts";
 import * as t from "../types/mod.ts";
 import { findBuiltin } from "./builtin_entries.ts";
@@ -36,6 +38,37 @@ const PG_OPERATOR = 2617;
 const RELATION_KINDS = /^(?:(?:foreign )?table|(?:materialized )?view|index|sequence)$/;
 const NAMED_KINDS =
   /^(?:schema|role|database|extension|collation|conversion|statistics object|publication|event trigger|server|foreign-data wrapper|text search (?:configuration|dictionary))$/;
+/** The kinds that `pg_identify_object()` names, but that PostgreSQL cannot find by name. */
+const KINDS_WITHOUT_ADDRESS = [
+  "composite type",
+  "composite type column",
+  "index column",
+  "materialized view column",
+  "sequence column",
+  "toast table",
+  "toast table column",
+  "view column",
+];
+/** The kinds that PostgreSQL can find by name, but the engine cannot. */
+const LACKING_KINDS = [
+  "default acl",
+  "function of access method",
+  "large object",
+  "operator of access method",
+  "parameter ACL",
+  "publication namespace",
+  "publication relation",
+  "subscription",
+  "transform",
+  "user mapping",
+];
+const BUILT_IN_KINDS = [
+  "access method",
+  "language",
+  "tablespace",
+  "text search parser",
+  "text search template",
+];
 
 /** Without a search path, every name is printed with its schema. */
 export function qualifying({ names }: SystemContext, catalog: Catalog): Names {
@@ -232,12 +265,28 @@ function identifyAt(
   };
 }
 
+type Address = [classid: number, objid: number, objsubid: number];
+
+/** Finds an object that is either stored or only listed in a catalog. */
+function referencedAddress(backend: SystemContext, reference: ObjectReference): Address {
+  const listed = backend.findListed(reference, undefined);
+  if (listed) return [listed.listedIn, listed.oid, 0];
+  return [...addressOf(backend.catalog, findObject(backend, reference)), 0];
+}
+
 function findAddress(
   backend: SystemContext,
   kind: string,
   path: string[],
   args: string[],
-): [classid: number, objid: number, objsubid: number] {
+): Address {
+  if (KINDS_WITHOUT_ADDRESS.includes(kind)) {
+    throw invalidParameter(`unsupported object type "${kind}"`);
+  }
+  if (LACKING_KINDS.includes(kind)) {
+    throw unsupported(`pg_get_object_address() for the type "${kind}"`);
+  }
+
   const { catalog, names, objectNames } = backend;
   const qualified = path.map((name) => quoteIdentifier(name)).join(".");
   if (kind === "type") return [PG_TYPE, objectNames.parse("regtype", path[0]!), 0];
@@ -256,6 +305,19 @@ function findAddress(
     const object = findObject(backend, { kind: kind as ObjectKind, name: toName(path) });
     return [...addressOf(catalog, object), 0];
   }
+  if (BUILT_IN_KINDS.includes(kind)) {
+    return referencedAddress(backend, { kind: kind as ObjectKind, name: toName(path) });
+  }
+  if (kind === "operator class" || kind === "operator family") {
+    if (path.length < 2) throw invalidParameter("name list length must be at least 2");
+    return referencedAddress(backend, { kind, method: path[0]!, name: toName(path.slice(1)) });
+  }
+  if (kind === "cast") {
+    if (path.length !== 1) throw invalidParameter("name list length must be exactly 1");
+    if (args.length !== 1) throw invalidParameter("argument list length must be exactly 1");
+    const types = [...path, ...args].map((text) => parseWhole(text, parseTypeName));
+    return referencedAddress(backend, { kind, name: { name: "" }, args: types });
+  }
 
   // All other kinds are parts of a table or a domain.
   const part = /^(?:(?:table |domain )(?=constraint))?(constraint|trigger|rule|policy)$/.exec(kind);
@@ -268,9 +330,7 @@ function findAddress(
     : [toName(path.slice(0, -1)), path.at(-1)!];
   if (part) {
     const reference = { kind: part[1] as ObjectKind, name: { name }, table, ofDomain };
-    const implied = backend.findListed(reference, undefined);
-    if (implied) return [implied.listedIn, implied.oid, 0];
-    return [...addressOf(catalog, findObject(backend, reference)), 0];
+    return referencedAddress(backend, reference);
   }
   const relation = names.relation(table);
   if (!isTable(relation)) throw wrongKind(relation, "table");

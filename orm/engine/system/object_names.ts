@@ -37,7 +37,7 @@ type Overload = Routine | UserOperator;
  */
 function overloadText(backend: SystemContext, object: Overload, hasTypes: boolean): string {
   const { names, catalog } = backend;
-  const name = names.print(object, !isOverloadVisible(backend, object, hasTypes));
+  const name = names.printExact(object, !isOverloadVisible(backend, object, hasTypes));
   if (!hasTypes) return name;
 
   const types = inputTypesOf(object).map((oid) => names.printType(catalog.type(oid)));
@@ -75,7 +75,7 @@ export class ObjectNames {
       const object = catalog.find(oid);
       const toasted = !object && type === "regclass" && toastOwner(catalog, oid);
       if (toasted) return `pg_toast.pg_toast_${toasted.oid}`;
-      return object && names.print(object);
+      return object && names.printExact(object);
     }
 
     const object = catalog.find(oid) ?? findBuiltin(this.backend, oid);

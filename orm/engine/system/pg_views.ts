@@ -10,7 +10,6 @@ import { ruleDefinition, viewDefinition } from "../deparser/stored.ts";
 import { int8Value } from "../state/sequences.ts";
 import { listedSettingRows } from "../state/listed_settings.ts";
 import { settingNames, settingRow } from "../state/settings.ts";
-import { type Lock, ROW_LOCKS, TABLE_LOCKS } from "../storage/locks.ts";
 import { modulo, UNIX_EPOCH } from "../types/calendar.ts";
 import { memoize } from "../types/memoize.ts";
 import { inet } from "../types/network.ts";
@@ -27,6 +26,7 @@ import { classRow } from "./catalog_rows.ts";
 import type { SystemContext } from "./context.ts";
 import { sequenceRow } from "./pg_catalog.ts";
 import { partsOf, type SystemRow, type SystemTable, withName } from "./system_table.ts";
+import { allLockRows, assignedId } from "./activity/lock_rows.ts";
 import { waitColumns } from "./activity/waits.ts";
 import { recorded } from "../catalog/recorded.ts";
 
@@ -46,35 +46,6 @@ export function located(
     [`${noun}name`]: object.name,
     [`${noun}owner`]: names.shared.roleName(ownerOf(catalog, object)),
   };
-}
-
-/** As in PostgreSQL, a lock on a row shows only while it is awaited. */
-function lockRows([{ pid, resource, mode }, granted]: [Lock, boolean]): SystemRow[] {
-  const name =
-    Object.entries({ ...ROW_LOCKS, ...TABLE_LOCKS }).find(([, one]) => one === mode)?.[0] ??
-      "share";
-  const row = {
-    pid,
-    granted,
-    fastpath: false,
-    virtualtransaction: `${pid}/0`,
-    mode: `${name} lock`.replace(/(?:^| )(\w)/g, (_, first) => first.toUpperCase()),
-  };
-  if (typeof resource === "number" && resource < 0) {
-    return [{ ...row, locktype: "relation", relation: -resource }];
-  }
-  const [locktype, ...keys] = String(resource).split(" ");
-  const [classid, objid, objsubid] = keys.map(Number);
-  return locktype === "advisory"
-    ? [{ ...row, locktype, classid, objid, objsubid }]
-    : granted
-    ? []
-    : [{ ...row, locktype: "tuple" }];
-}
-
-/** A session may hold the same lock several times, and for several durations. */
-function distinctRows(rows: SystemRow[]): SystemRow[] {
-  return [...new Map(rows.map((row) => [JSON.stringify(row), row])).values()];
 }
 
 export function activityRow({ rights, shared }: Names, one: SystemContext): SystemRow {
@@ -97,9 +68,7 @@ export function activityRow({ rights, shared }: Names, one: SystemContext): Syst
     query_start: one.statementMicros + UNIX_EPOCH,
     state_change: one.statementMicros + UNIX_EPOCH,
     client_port: one.client.link?.client.port ?? -1,
-    backend_xid: one.transactionId && one.transaction.writes.current.size > 0
-      ? one.transactionId
-      : null,
+    backend_xid: assignedId(one),
     xact_start: one.isActive || one.state !== "idle" ? one.transactionMicros + UNIX_EPOCH : null,
     client_addr: one.client.link && inet.parse(one.client.link.client.address, one),
     ...waitColumns(one),
@@ -139,9 +108,13 @@ const zoneRowsAt = memoize(
 
 function tableRows(backend: SystemContext, table: CatalogObject): SystemRow[] {
   if (table.kind !== "table" || table.foreign) return [];
-  const { hasindex, hastriggers, hasrules, rowsecurity = false } = classRow(backend, table);
+  const { hasindex, hastriggers, hasrules, isshared, rowsecurity = false } = classRow(
+    backend,
+    table,
+  );
   return [{
     ...located(backend, table, "table"),
+    tablespace: isshared ? "pg_global" : null,
     hasindexes: hasindex,
     hastriggers,
     hasrules,
@@ -417,13 +390,7 @@ export const SYSTEM_VIEWS: Record<string, SystemTable> = {
       fastpath: "bool",
       waitstart: "timestamptz",
     },
-    rows: ({ database, names }) =>
-      [...database.cluster.databases].flatMap(([name, { locks }]) =>
-        distinctRows([...locks.entries()].flatMap(lockRows)).map((row) => ({
-          ...row,
-          database: names.shared.findDatabase(name)?.oid,
-        }))
-      ),
+    rows: allLockRows,
   },
   pg_stat_activity: {
     columns: {

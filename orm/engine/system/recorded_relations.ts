@@ -10,6 +10,7 @@ import { LATEST_VERSION } from "../versions.ts";
 import { addressOf, withAddress } from "./catalog_rows.ts";
 import { slotStatistics } from "./replication.ts";
 import type { SystemContext } from "./context.ts";
+import { copyRows } from "./activity/copy_rows.ts";
 import { sinceReset, storedTables, transactionRow } from "./activity/counter_rows.ts";
 import { DEPENDENCY_VIEWS } from "./information_dependencies.ts";
 import { located } from "./pg_views.ts";
@@ -100,7 +101,7 @@ export const RECORDED_CATALOGS: Record<string, SystemTable> = {
   pg_stat_progress_analyze: {},
   pg_stat_progress_basebackup: {},
   pg_stat_progress_cluster: {},
-  pg_stat_progress_copy: {},
+  pg_stat_progress_copy: { rows: copyRows },
   pg_stat_recovery_prefetch: { hasCounters: true, rows: sinceReset("recovery_prefetch") },
   pg_stat_replication_slots: { rows: slotStatistics },
   pg_stat_slru: {},

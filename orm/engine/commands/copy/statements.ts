@@ -29,9 +29,16 @@ import type { CommandContext } from "../context.ts";
 import { readBinary } from "./binary.ts";
 import { CHUNK_BYTES, type Chunks, CopyData } from "./data.ts";
 import { CopyFormat } from "./format.ts";
+import { CopyProgress } from "./progress.ts";
 import { lazy } from "../../catalog/lazy.ts";
 
 type CopyFrom = Of<Statement, "copyFrom">;
+
+interface CopyTarget {
+  table: Table;
+  columns: number[];
+  format: CopyFormat;
+}
 
 function copiedColumns(table: Table, names: string[] | undefined): number[] {
   return names?.map((name, i, all) => {
@@ -52,7 +59,7 @@ function copiedColumns(table: Table, names: string[] | undefined): number[] {
 export function copyTarget(
   scope: Scope<CommandContext>,
   statement: CopyFrom,
-): { table: Table; columns: number[]; format: CopyFormat } {
+): CopyTarget {
   const table = targetTable(scope, statement.table);
   if (!scope.backend.catalog.isTemporary(table)) scope.backend.checkWritable("COPY FROM");
   scope.backend.transaction.lockTable(table, "row exclusive");
@@ -206,13 +213,30 @@ export function* copyFrom(
   input: string | Uint8Array | CopyData | undefined,
 ): Task<Result> {
   const { backend } = scope;
-  const { table, columns, format } = copyTarget(scope, statement);
-  const data = statement.file === undefined
-    ? input instanceof Uint8Array
-      ? [Buffer.from(input.buffer, input.byteOffset, input.length)]
-      : input
-    : chunksOfFile(new AllowedFile(backend, statement.file));
+  const target = copyTarget(scope, statement);
+  const file = statement.file === undefined ? undefined : new AllowedFile(backend, statement.file);
+  const data = file
+    ? chunksOfFile(file)
+    : input instanceof Uint8Array
+    ? [Buffer.from(input.buffer, input.byteOffset, input.length)]
+    : input;
   if (data === undefined) throw unsupported("COPY FROM STDIN outside the wire protocol");
+
+  const progress = new CopyProgress(target.table.oid, file?.size);
+  return yield* progress.during(backend, insertRecords(scope, statement, target, data, progress));
+}
+
+function* insertRecords(
+  scope: Scope<CommandContext>,
+  statement: CopyFrom,
+  { table, columns, format }: CopyTarget,
+  input: string | Chunks,
+  progress: CopyProgress,
+): Task<Result> {
+  const { backend } = scope;
+  if (typeof input === "string") progress.readBytes = Buffer.byteLength(input);
+  const data = typeof input === "string" ? input : progress.countBytes(input);
+
   const fields = columns.map((i) => backend.catalog.field(table.columns[i]!));
   const defaults = rowFunction(
     scope,
@@ -222,7 +246,7 @@ export function* copyFrom(
   const [writer, effects] = [rowWriter(backend, table), new Effects(backend)];
   effects.isDetached = !format.binary;
   const isWanted = rowFilter(scope, table, statement);
-  let [line, count] = [0, 0];
+  let line = 0;
   let isReceiving = false;
   const ownDefaults = columns.map((i) =>
     lazy(() => {
@@ -282,11 +306,15 @@ export function* copyFrom(
           }${shown}`;
         }
         rejections.add(error, line, fields[at]!.name, texts[at]);
+        progress.skippedRows++;
         continue;
       }
-      if (!isWanted(values)) continue;
+      if (!isWanted(values)) {
+        progress.excludedRows++;
+        continue;
+      }
       const row = yield* writer.prepareInsert(values);
-      if (row && (yield* writer.insert(effects, row))) count++;
+      if (row && (yield* writer.insert(effects, row))) progress.insertedRows++;
     }
   } catch (error) {
     if (error instanceof SqlError && isReceiving) {
@@ -303,7 +331,7 @@ export function* copyFrom(
   rejections.report();
   writer.triggers.afterStatement(effects, "insert");
   yield* effects.finish();
-  return { command: "COPY", count, rows: [] };
+  return { command: "COPY", count: progress.insertedRows, rows: [] };
 }
 
 /** Only a relation with rows of its own can be copied by name. */
