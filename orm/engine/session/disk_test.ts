@@ -272,7 +272,7 @@ folderTest(
 
     await using store = await Database.open(path);
     const { format, needsUpgrade } = parseJson(store.getSync(keyOf(HEADER))!);
-    assertEquals([format, needsUpgrade], [11, undefined]);
+    assertEquals([format, needsUpgrade], [12, undefined]);
   },
 );
 
