@@ -314,7 +314,10 @@ export async function pull(
   const tips = fetchedHeads(context).map(({ id }) =>
     peelTo(context.repo.objects, id, "commit") ?? id
   );
-  if (tips.length === 0) throw new Exit(1, `${whyNothingFetched(context, names)}\n`);
+  if (tips.length === 0) {
+    context.failureReason = "not_found";
+    throw new Exit(1, `${whyNothingFetched(context, names)}\n`);
+  }
 
   const standing = standingOf(context.repo, tips, head);
   const situation = { ...method, standing, several: tips.length > 1 };

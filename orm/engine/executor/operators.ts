@@ -8,7 +8,7 @@ import type { Value } from "../types/mod.ts";
 import { aggregate } from "./aggregate.ts";
 import { filtered, followedBy, spoolScan } from "./combinators.ts";
 import type { Compiler, Operator } from "./compiler.ts";
-import { functionScan } from "./function_scan.ts";
+import { computeBesideSets, functionScan } from "./function_scan.ts";
 import { distinctRows, keepingFirst, sortedGroups } from "./grouping.ts";
 import { inGroupOrder } from "./hash_order.ts";
 import { fullJoin, hashLookup, mergeJoin, nestedLoop } from "./joins.ts";
@@ -17,7 +17,13 @@ import { partitionScan } from "./partition_scan.ts";
 import { lockRows } from "./row_locks.ts";
 import { type Row, rowComparator } from "../plan/rows.ts";
 import { tableScan } from "./scans.ts";
-import { intersectOrExcept, recursiveUnion, union, withTable } from "./set_operations.ts";
+import {
+  completed,
+  intersectOrExcept,
+  recursiveUnion,
+  union,
+  withTable,
+} from "./set_operations.ts";
 import { Sorter, sortStream } from "./sorter.ts";
 import { windowAggregate } from "./window.ts";
 
@@ -63,9 +69,14 @@ function filter(c: Compiler, { inputs: [input], conditions }: Of<Plan, "filter">
   return filtered(c.plan(input!), test);
 }
 
-function project(c: Compiler, { inputs, slots, exprs }: Of<Plan, "project">): Operator {
+function project(c: Compiler, plan: Of<Plan, "project">): Operator {
+  const { inputs, slots, exprs } = plan;
+  const computed = computeBesideSets(c, plan);
   exprs.forEach((expr, i) => !c.isRead(slots[i]!) && isVolatile(expr) && c.read(slots[i]!));
-  const compute = c.assign(slots, (i) => c.expr(exprs[i]!));
+  const compute = c.assign(
+    slots,
+    (i) => computed.includes(slots[i]!) ? c.read(slots[i]!) : c.expr(exprs[i]!),
+  );
   return followedBy(c.plan(inputs[0]!), compute);
 }
 
@@ -88,7 +99,7 @@ function distinct(c: Compiler, plan: Of<Plan, "distinct">): Operator {
   const rows = c.stream(input!, [...keys, ...slots]);
   const firsts = plan.sorted
     ? c.js`${sortedGroups}(${c.workspace(plan)}, ${keepingFirst(keys)}, ${rows})`
-    : c.js`${distinctRows}(${c.workspace(plan)}, ${keys}, ${rows})`;
+    : c.js`${distinctRows}(${c.workspace(plan)}, ${keys}, ${completed(c, plan, rows)})`;
   const ordered = plan.expectedGroups
     ? c.js`${inGroupOrder}(x.backend, ${keys}, ${plan.expectedGroups}, ${firsts})`
     : firsts;

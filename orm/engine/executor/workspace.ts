@@ -126,3 +126,10 @@ export class Spool extends RowStore {
     return this.at(index);
   }
 }
+
+/** Reads a stream to its end before it passes on the first row. */
+export function* drained(workspace: Workspace, source: RowStream): RowStream {
+  const spool = new Spool(workspace).reading(source);
+  yield* spool.fetch(Infinity);
+  for (let i = 0; i < spool.length; i++) yield spool.at(i)!;
+}

@@ -156,13 +156,13 @@ export type Plan =
     // One slot for each column, then one for the tuple.
     | { kind: "scan"; table: Table; order?: ScanOrder | undefined } & ScanPath
     | { kind: "values"; rows: Expr[][] }
-    // The first slot is the ordinality. `atEnd` is computed, for its effects, after each set.
-    | { kind: "functions"; calls: SetCall[]; inSelectList?: boolean; atEnd?: Expr[] }
+    // The first slot is the ordinality.
+    | { kind: "functions"; calls: SetCall[]; inSelectList?: boolean }
     // A gate tests its conditions once, before it opens its input.
     | { kind: "filter"; conditions: Expr[]; isGate?: boolean }
     | { kind: "project"; exprs: Expr[]; keepsInput?: boolean }
-    // Opens its second input for each row of the first.
-    | { kind: "join"; type: JoinType; conditions: Expr[] }
+    // Opens its second input for each row of the first. `isOfList` marks a comma in FROM.
+    | { kind: "join"; type: JoinType; conditions: Expr[]; isOfList?: boolean }
     // Its first input ascends by the probes, and its second by the keys.
     | { kind: "mergeJoin"; type: JoinType; conditions: Expr[]; keys: Expr[]; probes: Expr[] }
     // With `dropsOuter`, only its second input keeps the rows without a match.

@@ -19,7 +19,7 @@ import { PLANNER_SWITCHES, type PlannerSwitch } from "../state/planner_settings.
 import type { Of } from "../syntax/ast.ts";
 import { memoize } from "../types/memoize.ts";
 import * as t from "../types/mod.ts";
-import { Access, type JoinMethod, lookupCost } from "./access.ts";
+import { Access, type JoinMethod, lookupCost, takesJoinConditions } from "./access.ts";
 import { factor, hashKeys, partition, readsAny, readsOnly, rejectsNulls } from "./conditions.ts";
 import type { PlannerContext } from "./context.ts";
 import { asSemiJoin, joinLists } from "./decorrelation.ts";
@@ -70,6 +70,19 @@ function isJoinKey(condition: Expr, operands: Plan[], others: Expr[]): boolean {
       !isCostly(other) && readsAny(other, slots) && !readsOnly(other, slots);
     return hashKeys([condition], slots).keys.length > 0 && !others.some(isLink);
   });
+}
+
+/** A function or a common table keeps its rows itself, so each loop over them tests them anew. */
+function isTestedAgain(plan: Plan): boolean {
+  if (plan.kind !== "filter" || !plan.conditions.some(isVolatile)) return false;
+  const source = plan.inputs[0]!;
+  return source.kind === "cteScan" || (source.kind === "functions" && !source.inSelectList);
+}
+
+function isSingleRow(plan: Plan): boolean {
+  return plan.kind === "filter"
+    ? isSingleRow(plan.inputs[0]!)
+    : plan.kind === "scan" && findsOneRow(plan);
 }
 
 function isAlwaysTrue(condition: Expr): boolean {
@@ -173,7 +186,7 @@ export class Optimizer implements Planner {
     const plan = { ...naive, inputs };
     this.estimates.register(plan);
 
-    if ("conditions" in plan) plan.conditions = this.#simplify(plan.conditions);
+    if ("conditions" in plan) plan.conditions = this.#simplify(plan.conditions, plan);
     if (plan.kind === "lock" || plan.kind === "modify") {
       plan.recheck = recheckOf(plan.inputs[0]!, plan.tuple);
     }
@@ -186,13 +199,13 @@ export class Optimizer implements Planner {
   }
 
   /** Folds conditions, splits them at AND, and leaves out those that always hold. */
-  #simplify(conditions: Expr[]): Expr[] {
+  #simplify(conditions: Expr[], plan: Plan): Expr[] {
     const simplified = conditions
       .flatMap((condition) => conjuncts(this.fold(condition)))
       .flatMap(factor)
       .filter((condition) => !isAlwaysTrue(condition));
 
-    if (!simplified.some(isNeverTrue)) this.unfolded.push(...unfoldedParts(simplified));
+    if (!simplified.some(isNeverTrue)) this.unfolded.push(...unfoldedParts(simplified, plan));
     return simplified;
   }
 
@@ -275,6 +288,13 @@ export class Optimizer implements Planner {
   withVolatile(input: Plan, conditions: Expr[]): Plan {
     if (!conditions.some(isVolatile)) return input;
 
+    if (input.kind === "join" && (input.type === "semi" || input.type === "anti")) {
+      return {
+        ...input,
+        inputs: input.inputs.with(0, this.withVolatile(input.inputs[0]!, conditions)),
+      };
+    }
+
     const tested: Expr[] = [];
     let rows = input;
     while (
@@ -285,7 +305,7 @@ export class Optimizer implements Planner {
       rows = rows.inputs[0]!;
     }
     const tests = conditions.filter((test) => isVolatile(test) || tested.includes(test));
-    return filter(rows, inTestOrder(this, tests));
+    return filter(rows, inTestOrder(this, tests, rows));
   }
 
   /** Like `#plan` for conditions that may be volatile or read the rows of an outer query. */
@@ -319,9 +339,11 @@ export class Optimizer implements Planner {
 
   /** The inner side of a nested loop. */
   #inner({ operand, conditions, equalities }: Access, method: JoinMethod): Plan {
-    if (method === "rescan") {
-      // The conditions of a join do not spare an operand any of its calls.
-      if (isVolatile(operand.plan)) {
+    if (method === "rescan" || (method === "materialize" && isTestedAgain(operand.plan))) {
+      // Without an index, the conditions of a join do not spare an operand any of its calls.
+      const isLookup = () =>
+        takesJoinConditions(operand.plan) && lookupCost(this, operand.plan, conditions) < Infinity;
+      if (isVolatile(operand.plan) && !isLookup()) {
         return this.filter(this.#plan(operand.plan, operand.conditions), conditions);
       }
       return this.#plan(operand.plan, [...operand.conditions, ...conditions]);
@@ -353,7 +375,10 @@ export class Optimizer implements Planner {
   #leftJoin({ inputs: [left, right], conditions: on }: Join, conditions: Expr[]): Plan {
     const nullable = outputsOf(right!);
     const [after, before] = partition(conditions, (condition) => readsAny(condition, nullable));
-    const [volatile, stable] = partition(on, isVolatile);
+    const [volatile, stable] = partition(
+      on,
+      (condition) => isVolatile(condition) || (readsOnly(condition, []) && isVolatile(right!)),
+    );
 
     const outer = this.#restrict(left!, before);
     const access = Access.of(this, right!, stable);
@@ -386,9 +411,12 @@ export class Optimizer implements Planner {
     let plan: Plan | undefined;
     for (const [i, step] of steps.entries()) {
       const { access } = step;
-      const method = pairsFunctions(steps[i - 1], step) && this.enabled("hashjoin")
+      const chosen = pairsFunctions(steps[i - 1], step) && this.enabled("hashjoin")
         ? "hash"
         : step.method;
+      // An operand that is read once in each run of a subquery makes its calls in each run.
+      const isReadOnce = !plan || isSingleRow(plan);
+      const method = isReadOnce && isVolatile(access.operand.plan) ? "rescan" : chosen;
       const joined = plan ? this.#join("inner", plan, access, method) : this.#inner(access, method);
       plan = this.filter(joined, costlyByStep.get(step) ?? []);
     }
