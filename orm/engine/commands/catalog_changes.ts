@@ -150,7 +150,7 @@ function withMembership<T extends CatalogObject>(
   object: T,
   old: CatalogObject | undefined,
 ): T {
-  const by = backend.creatingExtension;
+  const by = backend.scriptOwner;
   if (by === undefined) return object;
 
   const isAffected = old
@@ -228,8 +228,8 @@ export function newPlace(backend: CommandContext, name: string, schema = 0, pare
 }
 
 /** Whether the script of one of the engine's own extensions is running. */
-export function isCreatingBundled({ catalog, creatingExtension }: CommandContext): boolean {
-  const extension = creatingExtension === undefined ? undefined : catalog.find(creatingExtension);
+export function isCreatingBundled({ catalog, scriptOwner }: CommandContext): boolean {
+  const extension = scriptOwner === undefined ? undefined : catalog.find(scriptOwner);
   return extension?.kind === "extension" && extension.version === undefined;
 }
 

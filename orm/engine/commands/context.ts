@@ -87,7 +87,7 @@ export interface CommandContext extends PlpgsqlContext {
   /** The lock that changing an object takes. ALTER lowers it for the forms that need less. */
   definitionLock: TableLockMode;
   /** The OID of the extension whose script is running. */
-  creatingExtension: number | undefined;
+  scriptOwner: number | undefined;
   /** The event whose triggers are running. */
   definitionEvent: DefinitionEvent | undefined;
   /** Collects the drops of a statement that has event triggers, and the commands within it. */

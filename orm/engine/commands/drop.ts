@@ -269,7 +269,7 @@ export function dropObjects(
 
 /** The constraint, extension or identity column that an object cannot be dropped without. */
 function ownerPartOf(
-  { catalog, creatingExtension }: CommandContext,
+  { catalog, scriptOwner }: CommandContext,
   object: CatalogObject,
 ): Part | undefined {
   if (object.kind === "index") {
@@ -281,7 +281,7 @@ function ownerPartOf(
 
   // An extension's own script may drop its members.
   const extension = object.installed?.by;
-  if (extension && extension !== creatingExtension) return [extension];
+  if (extension && extension !== scriptOwner) return [extension];
 
   if (object.kind !== "sequence" || !object.parent) return undefined;
   const { identity } = catalog.get(object.parent).columns[object.column!]!;

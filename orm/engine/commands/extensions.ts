@@ -112,8 +112,8 @@ function createMembers(
   );
 
   using stack = new DisposableStack();
-  stack.adopt(backend.creatingExtension, (outer) => backend.creatingExtension = outer);
-  backend.creatingExtension = extension.oid;
+  stack.adopt(backend.scriptOwner, (outer) => backend.scriptOwner = outer);
+  backend.scriptOwner = extension.oid;
   stack.defer(
     backend.settings.enter({
       ...extension,
@@ -385,7 +385,7 @@ export function changeMembership(
 
 /** `pg_extension_config_dump()`. */
 export function dumpRowsOf(backend: CommandContext, table: number, condition: string): void {
-  const extension = backend.catalog.find(backend.creatingExtension ?? 0);
+  const extension = backend.catalog.find(backend.scriptOwner ?? 0);
   if (extension?.kind !== "extension") {
     throw new SqlError(
       "0A000",

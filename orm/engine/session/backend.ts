@@ -124,7 +124,7 @@ export class Backend implements SystemContext {
   hasTemporarySchema = false;
   readonly transitions: (Transition | undefined)[] = [];
   definitionLock: TableLockMode = "access exclusive";
-  creatingExtension: number | undefined;
+  scriptOwner: number | undefined;
   definitionEvent: DefinitionEvent | undefined;
   definitionLog: SystemContext["definitionLog"];
   links: Disposable | undefined;

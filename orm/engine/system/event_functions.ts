@@ -130,7 +130,7 @@ function commandRows(backend: SystemContext): SystemRow[] {
   return eventNamed(backend, "ddl_command_end", "ddl_commands").commands.flatMap((command) => {
     const head = {
       command_tag: command.tag,
-      in_extension: backend.creatingExtension !== undefined,
+      in_extension: backend.scriptOwner !== undefined,
     };
     if ("on" in command) return { ...head, object_type: command.on.toUpperCase() };
     const object = names.catalog.find(command.part[0]);
