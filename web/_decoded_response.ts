@@ -13,6 +13,9 @@ interface Inner {
 /** The codings that `fetch()` decodes on Node.js. */
 const DECODED_CODINGS = /^(?:(?:gzip|x-gzip|deflate|br)(?:\s*,\s*|$))+$/i;
 
+/** Looked up once: a missing global is slow to find, and every response is checked. */
+const IS_WORKERD = /* @__PURE__ */ isWorkerd();
+
 let innerSymbol: symbol | undefined;
 
 /** Whether the response came from `fetch()` with a body that was decoded on the way. */
@@ -41,7 +44,7 @@ export function isForeign(response: Response): boolean {
   if (response.type !== "default") return true;
   // The type reveals neither `Response.redirect()` nor workerd's `fetch()`.
   const { status } = response;
-  if ((status < 300 || status > 308) && !isWorkerd()) return false;
+  if ((status < 300 || status > 308) && !IS_WORKERD) return false;
   try {
     response.headers.delete("x-absent-field");
     return false;
