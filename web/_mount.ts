@@ -36,7 +36,7 @@ export function isMounted(context: Context): boolean {
 
 /** The path that mounting has removed from a request; empty if there is none. */
 export function mountPrefixOf(request: Request): string {
-  return mounts.get(lazyBehind(request))?.prefix ?? "";
+  return isInUse ? mounts.get(lazyBehind(request))?.prefix ?? "" : "";
 }
 
 /** The pattern of the route that handled a request, through any mounted applications. */

@@ -25,7 +25,10 @@ function viewBytes(input: Input, count: number): Uint8Array {
 
 /** Copies the next bytes out of an input. */
 export function takeBytes(input: Input, count: number): Uint8Array {
-  return viewBytes(input, count).slice();
+  // Unlike `slice()`, this keeps a few bytes on V8's heap, without a call to the allocator.
+  const bytes = new Uint8Array(count);
+  bytes.set(viewBytes(input, count));
+  return bytes;
 }
 
 export class ResponseBody implements BodySource {

@@ -42,7 +42,7 @@ export class ClientConnection implements BodyWire {
   #request: OutgoingRequest | undefined;
   #head: PromiseWithResolvers<IncomingResponse> | undefined;
   /** The signal that is listened to. */
-  #signal: AbortSignal | undefined;
+  #signal: OutgoingRequest["signal"];
   #deadlineMs = Infinity;
   #keepAliveMs = 0;
   #bytesBefore = 0;

@@ -5,6 +5,7 @@ import { systemClock, type Timer } from "../../_internal/time.ts";
 import type { ByteStream } from "../../_internal/net/byte_stream.ts";
 import { Http2Client } from "../http2/client.ts";
 import type { Connector } from "./dial.ts";
+import { nativeSignal } from "../server/lazy_signal.ts";
 import { HttpClientError } from "./error.ts";
 import type { HttpClientLimits } from "./_limits.ts";
 import type { IncomingResponse, OutgoingRequest } from "./message.ts";
@@ -42,14 +43,14 @@ export class Http2Pool implements Transport {
   async send(request: OutgoingRequest): Promise<IncomingResponse> {
     while (true) {
       this.#closing.signal.throwIfAborted();
-      request.signal?.throwIfAborted();
+      if (request.signal?.aborted) throw request.signal.reason;
       for (const [client, bytes] of this.#clients) {
         if (!client.hasFreeStream) continue;
         return new Http2Exchange(client, request, this.#connector.name, this.#limits).response(
           bytes,
         );
       }
-      await this.#awaitConnection(request.signal);
+      await this.#awaitConnection(request.signal && nativeSignal(request.signal));
     }
   }
 

@@ -2,6 +2,7 @@
 import { closeStream } from "../../_internal/net/byte_stream.ts";
 import { outsideTrace } from "../../_internal/trace/tracer.ts";
 import { systemClock, type Timer } from "../../_internal/time.ts";
+import { nativeSignal } from "../server/lazy_signal.ts";
 import { ClientConnection, type ConnectionOwner } from "./_connection.ts";
 import type { Connector } from "./dial.ts";
 import { HttpClientError } from "./error.ts";
@@ -94,7 +95,9 @@ export class Pool implements ConnectionOwner, Transport {
 
   async #sendOnNew(request: OutgoingRequest): Promise<IncomingResponse> {
     const closing = this.#closing.signal;
-    const signal = request.signal ? AbortSignal.any([closing, request.signal]) : closing;
+    const signal = request.signal
+      ? AbortSignal.any([closing, nativeSignal(request.signal)])
+      : closing;
     signal.throwIfAborted();
     if (this.#size >= this.limits.maxConnections) return await this.#enqueue(request);
     if (this.#ticker === undefined) this.#startTicker();

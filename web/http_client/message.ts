@@ -1,5 +1,6 @@
 /** Requests and responses below the client and the proxy, whatever the version of HTTP. */
 import type { UpgradedConnection } from "../handler.ts";
+import type { LazySignal } from "../server/lazy_signal.ts";
 
 /** A field's name in lower case, and its value with one character a byte. */
 export type Field = readonly [name: string, value: string];
@@ -30,7 +31,7 @@ export interface OutgoingRequest {
   readonly contentLength: number;
   /** The protocol to switch to. */
   readonly upgrade: string | undefined;
-  readonly signal: AbortSignal | undefined;
+  readonly signal: AbortSignal | LazySignal | undefined;
   readonly onInterim: ((status: number, fields: readonly Field[]) => void) | undefined;
 }
 

@@ -25,7 +25,7 @@ const VIA = "1.1 groundwork";
 const MAX_HOPS = 16;
 
 /** The upstream's connection writes the first two; CGI would turn `Proxy` into `HTTP_PROXY`. */
-function isForwarded([name]: Field): boolean {
+function isForwarded(name: string): boolean {
   return name !== "host" && name !== "content-length" && name !== "expect" && name !== "proxy" &&
     !describesClient(name);
 }
@@ -48,6 +48,8 @@ export class Call {
   upstreamId: string | undefined;
   /** The name that has logged in. */
   user: string | undefined;
+  /** Whether the response comes through the cache. */
+  usesCache = false;
   readonly #peer: string;
 
   constructor(request: Request, info: ConnectionInfo, trusted: TrustedProxies | undefined) {
@@ -124,7 +126,7 @@ export class Call {
       body,
       contentLength: body === undefined ? -1 : this.#statedLength(),
       upgrade: body === undefined ? this.#upgrade() : undefined,
-      signal: this.request.signal,
+      signal: LazyRequest.signal(this.request),
       onInterim: (status, fields) => {
         if (status === 103) this.info.earlyHints?.(headersOf(endToEnd(fields))).catch(() => {});
       },
@@ -134,7 +136,7 @@ export class Call {
   #forwardedFields(): Field[] {
     const { address, host, scheme } = this;
     if ((this.field("via")?.split(",").length ?? 0) >= MAX_HOPS) throw new HttpError(508);
-    const fields = endToEnd(this.fields).filter(isForwarded);
+    const fields = endToEnd(this.fields, isForwarded);
     const node = address.includes(":") ? `"[${address}]"` : address;
     fields.push(
       ["forwarded", `for=${node};host="${host}";proto=${scheme}`],

@@ -23,14 +23,18 @@ const HOP_BY_HOP: ReadonlySet<string> = new Set([
 /** A bit for the length of each of those names. Other names are not looked up, which would hash them. */
 const HOP_LENGTHS = [...HOP_BY_HOP].reduce((bits, { length }) => bits | 1 << length, 0);
 
-/** The fields without those of the connection, and those that `Connection` names. */
-export function endToEnd(fields: readonly Field[]): Field[] {
+function isHopByHop(name: string): boolean {
+  return (HOP_LENGTHS >> name.length & 1) === 1 && HOP_BY_HOP.has(name);
+}
+
+/** The fields without those of the connection, those that `Connection` names, and unwanted ones. */
+export function endToEnd(fields: readonly Field[], isWanted?: (name: string) => boolean): Field[] {
   const kept: Field[] = [];
   let namesOthers = false;
   for (const field of fields) {
     const name = field[0];
     if (name === "connection") namesOthers ||= field[1] !== "keep-alive";
-    else if ((HOP_LENGTHS >> name.length & 1) === 0 || !HOP_BY_HOP.has(name)) kept.push(field);
+    else if (!isHopByHop(name) && (isWanted?.(name) ?? true)) kept.push(field);
   }
   return namesOthers ? without(kept, listOf(fieldValue(fields, "connection")!)) : kept;
 }

@@ -2,7 +2,12 @@
 import { systemClock, type Timer } from "../../_internal/time.ts";
 import { turnIfDue } from "../../_internal/event_loop.ts";
 import { type ConnectionInfo, markStreaming, type UpgradedConnection } from "../internal.ts";
-import { lendingStreamOf, streamOf, withCheckedFields } from "../server/internal.ts";
+import {
+  lendingStreamOf,
+  responseOwning,
+  streamOf,
+  withCheckedFields,
+} from "../server/internal.ts";
 import {
   discard,
   type Field,
@@ -16,10 +21,12 @@ const TUNNEL_BUFFER_BYTES = 16_384;
 /** How long one direction of a tunnel may be silent after the other has ended. */
 const HALF_CLOSED_MS = 30_000;
 
+/** @param isShared Whether a cache may hold the bytes of the body too. */
 export function respond(
   response: IncomingResponse,
   fields: readonly Field[],
   info: ConnectionInfo,
+  isShared: boolean,
 ): Response {
   const { status, statusText, body, upgraded } = response;
   if (upgraded !== undefined || !(body instanceof Uint8Array)) {
@@ -31,10 +38,18 @@ export function respond(
     return info.upgrade!(headersOf(fields), (near) => tunnel(near, upgraded));
   }
   const init = status === 200 ? undefined : { status, statusText };
-  return withCheckedFields(new Response(bodyOf(response, info), init), fields);
+  const content = bodyOf(response, info);
+  const isOwned = content instanceof Uint8Array && !isShared;
+  return withCheckedFields(
+    isOwned ? responseOwning(content, init) : new Response(content, init),
+    fields,
+  );
 }
 
-function bodyOf(response: IncomingResponse, info: ConnectionInfo): BodyInit | null {
+function bodyOf(
+  response: IncomingResponse,
+  info: ConnectionInfo,
+): Uint8Array<ArrayBuffer> | ReadableStream<Uint8Array> | null {
   const { status, fields, body } = response;
   if (status === 204 || status === 205 || status === 304) {
     discard(response);

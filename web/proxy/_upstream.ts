@@ -127,9 +127,10 @@ export class Upstream implements Candidate {
 
   #track({ status, statusText, fields: all, body, upgraded }: IncomingResponse): IncomingResponse {
     // `Alt-Svc` names ports of the upstream, which clients would look for on the proxy.
-    const fields = endToEnd(all).filter((field) => field[0] !== "alt-svc").map((field) =>
-      field[0] === "location" ? this.#relative(field) : field
-    );
+    const fields = endToEnd(all, (name) => name !== "alt-svc");
+    for (let index = 0; index < fields.length; index++) {
+      if (fields[index]![0] === "location") fields[index] = this.#relative(fields[index]!);
+    }
     if (upgraded !== undefined) {
       fields.push(["upgrade", fieldValue(all, "upgrade") ?? ""]);
       let isOpen = true;

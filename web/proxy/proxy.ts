@@ -104,7 +104,8 @@ export class ReverseProxy implements AsyncDisposable {
   };
 
   #respond(call: Call, route: Route, response: IncomingResponse): Response {
-    return respond(response, route.responseFields(call, response.fields), call.info);
+    const fields = route.responseFields(call, response.fields);
+    return respond(response, fields, call.info, call.usesCache);
   }
 
   #serveInLayers(call: Call, route: Route): Promise<Response> {
@@ -125,6 +126,7 @@ export class ReverseProxy implements AsyncDisposable {
     const send = (body: OutgoingRequest["body"]): Promise<IncomingResponse> => {
       const request = call.outgoing(path, requestHeaders, body);
       if (rules === undefined || this.#cache === undefined) return route.forward(call, request);
+      call.usesCache = true;
       return this.#cache.fetch({
         // The route may pass on the user's name in place of `Authorization`.
         url: call.urlWith(asked) + (call.user === undefined ? "" : `#${call.user}`),

@@ -424,3 +424,29 @@ for (const cache of [false, true]) {
     assert(ports.size <= 2, `${ports.size} connections`);
   });
 }
+
+for (const cache of [false, true]) {
+  Deno.test(`\`ReverseProxy\` gives each response its own bytes, with cache: ${cache}`, async () => {
+    const bytes = new Uint8Array([0, 255, 128]);
+    const headers = { "cache-control": "max-age=600" };
+    await using upstream = startServer(() => new Response(bytes, { headers }));
+    await using proxy = await ReverseProxy.start({ upstreams: [upstream.url], cache });
+    const ask = () => proxy.fetch(new Request(upstream.url), { remoteAddr: upstream.addr });
+    const readers = [
+      (response: Response) => response.bytes(),
+      (response: Response) => response.clone().bytes(),
+      async (response: Response) => (await response.body!.getReader().read()).value!,
+    ];
+
+    for (const read of readers) {
+      const response = await ask();
+      assertEquals(response.headers.get("content-type"), null);
+      const received = await read(response);
+      assertEquals(received, bytes);
+      received.fill(1);
+    }
+
+    await using server = Deno.serve({ port: 0, hostname: "127.0.0.1", onListen() {} }, ask);
+    assertEquals(await (await fetch(`http://127.0.0.1:${server.addr.port}`)).bytes(), bytes);
+  });
+}

@@ -7,6 +7,7 @@ import { HttpError } from "../http_error.ts";
 import type { Input } from "./http1_input.ts";
 import { ChunkDecoder, type RequestHead } from "./http1_parser.ts";
 import type { RequestSource } from "./http1_request.ts";
+import { LazySignal } from "./lazy_signal.ts";
 import type { Forwarded, TrustedProxies } from "../_trusted_proxies.ts";
 
 /** The connection as an exchange sees it: the bytes that have arrived, and a way to wait for more. */
@@ -52,9 +53,7 @@ export class Exchange implements RequestSource {
   #remaining: number;
   #received = 0;
   #continued: boolean;
-  #controller: AbortController | undefined;
-  #abortListener: ((reason: unknown) => void) | undefined;
-  #disconnected: unknown;
+  #signal: LazySignal | undefined;
   #completed: PromiseWithResolvers<void> | undefined;
   #trailers: PromiseWithResolvers<Headers> | undefined;
   #forwarded: Forwarded | undefined;
@@ -95,17 +94,18 @@ export class Exchange implements RequestSource {
     return !this.#continued;
   }
 
+  get lazySignal(): LazySignal {
+    return this.#signal ??= new LazySignal();
+  }
+
   get signal(): AbortSignal {
-    if (this.#controller === undefined) {
-      this.#controller = new AbortController();
-      if (this.#disconnected !== undefined) this.#controller.abort(this.#disconnected);
-    }
-    return this.#controller.signal;
+    return this.lazySignal.native;
   }
 
   onAbort(listener: (reason: unknown) => void): void {
-    if (this.#disconnected === undefined) this.#abortListener = listener;
-    else listener(this.#disconnected);
+    const signal = this.lazySignal;
+    if (signal.aborted) listener(signal.reason);
+    else signal.addEventListener("abort", () => listener(signal.reason));
   }
 
   get completed(): Promise<void> {
@@ -124,9 +124,7 @@ export class Exchange implements RequestSource {
 
   /** The client is gone: tells the handler. */
   disconnect(reason: unknown): void {
-    this.#disconnected ??= reason;
-    this.#abortListener?.(reason);
-    this.#controller?.abort(reason);
+    this.lazySignal.abort(reason);
   }
 
   complete(error?: unknown): void {

@@ -14,6 +14,7 @@ import { copyRequest } from "../request/copy_request.ts";
 import { FOR_OTHERS, lazyBehind } from "../../_internal/net/request_stand_in.ts";
 import { keepBody } from "../request/kept_body.ts";
 import { copyMembers } from "../request/mix_in.ts";
+import type { LazySignal } from "./lazy_signal.ts";
 import { mirrorHeaders } from "./_mirror_headers.ts";
 import { nativeRequest } from "./_native_request.ts";
 
@@ -24,6 +25,8 @@ export interface RequestSource {
   /** The body has been, or is being, read. */
   readonly bodyTaken: boolean;
   readonly signal: AbortSignal;
+  /** Aborts together with `signal`, and costs less. */
+  readonly lazySignal?: LazySignal;
   /** The request that this one is a view of, such as with another URL. */
   readonly request?: Request;
   /** Calls a listener when `signal` aborts, or now if it has. It is set at most once. */
@@ -76,6 +79,12 @@ export class LazyRequest {
   static hasField(request: Request, name: string): boolean {
     const source = #source in request && !request.#headers ? request.#source : undefined;
     return source?.hasField?.(name) ?? request.headers.has(name);
+  }
+
+  /** A request's signal in its cheapest form, unless a program has put another in its place. */
+  static signal(request: Request): AbortSignal | LazySignal {
+    if (Object.hasOwn(request, "signal")) return request.signal;
+    return (#source in request ? request.#source.lazySignal : undefined) ?? request.signal;
   }
 
   /** The request that this one was made from, if it stands for another server's. */

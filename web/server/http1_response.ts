@@ -31,7 +31,11 @@ interface InnerResponse {
   status: number;
   statusMessage: string;
   headerList: [string, string][];
-  body: null | { streamOrStatic: { body?: unknown; consumed?: boolean } };
+  body: null | {
+    streamOrStatic: { body?: unknown; consumed?: boolean };
+    source: unknown;
+    length: unknown;
+  };
 }
 
 /** The symbols behind which Deno keeps what a response holds. */
@@ -224,6 +228,47 @@ export function withCheckedFields(response: Response, fields: Outgoing["fields"]
   if (writesSlots) return putFields(response, fields, deno!);
   for (const [name, value] of fields) response.headers.append(name, value);
   return response;
+}
+
+function adopt(bytes: Uint8Array, init: ResponseInit | undefined, symbols: Symbols): Response {
+  // A text is the only body for which the constructor allocates no buffer.
+  const response = new Response("", init);
+  void response.headers; // ends the use of the fast slots
+  const { body, headerList } = (response as unknown as Slots)[symbols.inner] as InnerResponse;
+  headerList.pop(); // the text's content type
+  if (body !== null) {
+    body.source = body.streamOrStatic.body = bytes;
+    body.length = bytes.length;
+  }
+  return response;
+}
+
+/** Whether `adopt()` leaves every slot of a response as the constructor would. */
+function adoptsFaithfully(symbols: Symbols): boolean {
+  const bytes = new Uint8Array([1, 2]);
+  const view = (response: Response) =>
+    JSON.stringify([
+      [...response.headers],
+      Object.getOwnPropertySymbols(response).map((symbol) => Reflect.get(response, symbol)),
+    ]);
+  return [undefined, { status: 404, statusText: "Gone fishing" }]
+    .every((init) => view(adopt(bytes, init, symbols)) === view(new Response(bytes, init)));
+}
+
+/** Checked apart from the other shortcuts, since only a proxy needs it. */
+let adoptsBytes: boolean | undefined;
+
+/**
+ * Makes a response that owns the bytes and their whole buffer: its reader may change or detach them.
+ * The constructor would copy them, which takes about 1 µs however few they are.
+ */
+export function responseOwning(
+  bytes: Uint8Array<ArrayBuffer>,
+  init: Pick<ResponseInit, "status" | "statusText"> | undefined,
+): Response {
+  const { deno, writesSlots } = shortcuts ??= findShortcuts();
+  adoptsBytes ??= writesSlots && adoptsFaithfully(deno!);
+  return adoptsBytes ? adopt(bytes, init, deno!) : new Response(bytes, init);
 }
 
 /** Whether responses are read by Deno's own slots here; for tests. */
