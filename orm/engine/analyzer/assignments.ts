@@ -128,8 +128,10 @@ export function analyzeSet(
 ): Map<number, Expr> {
   const scope = outer.in("UPDATE");
   const values = new Map<number, Expr>();
-  for (const assignment of assignments) {
-    const given = assignedValues(scope, assignment);
+  // A parameter takes the type of its column only after all values have been analyzed.
+  const sources = assignments.map((assignment) => assignedValues(scope, assignment));
+  for (const [at, assignment] of assignments.entries()) {
+    const given = sources[at]!;
     if (given.length !== assignment.targets.length) {
       throw syntaxError("number of columns does not match number of values", assignment.value.pos);
     }

@@ -292,6 +292,7 @@ function setCallInTargets(scope: Scope, node: Call, resolved: ResolvedCall): Exp
 
 export function buildCall(scope: Scope, node: Call, resolved: ResolvedCall): Expr {
   const { fn, args, site } = resolved;
+  if (fn.volatility === "volatile") scope.analysis.hasVolatileCall = true;
   if (node.over || fn.kind === "window") return windowCall(scope, node, resolved);
   if (fn.kind === "aggregate") return aggregateCall(scope, node, fn, resolved);
   if (fn.kind === "set") return setCallInTargets(scope, node, resolved);
@@ -309,7 +310,9 @@ export function buildCall(scope: Scope, node: Call, resolved: ResolvedCall): Exp
     id: `function ${fn.routine?.oid ?? fn.name}`,
     run,
     strict: fn.strict ?? true,
-    volatility: fn.volatility,
+    volatility: scope.backend.version >= (fn.immutableSince ?? Infinity)
+      ? undefined
+      : fn.volatility,
     routine: fn.routine?.oid,
     print,
   });

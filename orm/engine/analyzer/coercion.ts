@@ -9,7 +9,7 @@ import { taskOf } from "../state/wait.ts";
 import type { Expression } from "../syntax/ast.ts";
 import * as t from "../types/mod.ts";
 import type { AnalyzerContext } from "./context.ts";
-import { checkCommitted, readLiteral } from "./literals.ts";
+import { checkCommitted, isAlias, readLiteral } from "./literals.ts";
 import { rowOf } from "./rows.ts";
 import { located, type Scope } from "./scope.ts";
 import { mapBounds, type Spans } from "../types/range.ts";
@@ -111,11 +111,14 @@ function vectorConversion(
 
 /** Whether the text form of a type's values may depend on settings or on the catalog. */
 function hasVaryingText(type: t.Type): boolean {
-  return t.inCategory(type, "datetime", "timespan", "array", "composite", "enum");
+  return t.inCategory(type, "datetime", "timespan", "array", "composite", "enum", "range") ||
+    type.name === "money" || isAlias(type);
 }
 
 function throughText(backend: AnalyzerContext, source: t.Type, target: t.Type): Conversion {
-  const isStable = hasVaryingText(source) || hasVaryingText(target);
+  // A time is always written alike, but may be read from `now`.
+  const isTime = source === t.time || source === t.timetz;
+  const isStable = (hasVaryingText(source) && !isTime) || hasVaryingText(target);
   return {
     run: (value) => parseValue(backend, target, source.format(value, backend)),
     volatility: isStable ? "stable" : undefined,
@@ -299,6 +302,7 @@ function typeParameter(scope: Scope, expr: Expr & { index: number }, type: t.Typ
   const { types } = scope.analysis.parameters;
   const known = types[expr.index] ?? type;
   types[expr.index] = known;
+  scope.analysis.untypedUses?.delete(expr.pos!);
   if (known.oid === type.oid) return { ...expr, type };
 
   throw new SqlError("42P08", `inconsistent types deduced for parameter $${expr.index + 1}`, {

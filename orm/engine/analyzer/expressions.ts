@@ -89,6 +89,9 @@ function parameter(scope: Scope, number: number, position: number): Expr {
     throw new SqlError("42P02", `there is no parameter $${number}`, { position });
   }
   while (types.length < number) types.push(undefined);
+
+  if (types[number - 1]) scope.analysis.untypedUses?.delete(position);
+  else (scope.analysis.untypedUses ??= new Map()).set(position, number - 1);
   return { kind: "param", index: number - 1, type: types[number - 1] ?? t.unknown, args: [] };
 }
 

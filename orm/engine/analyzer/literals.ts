@@ -13,7 +13,7 @@ import type { Scope } from "./scope.ts";
 const FIELD_OVERFLOW = "22008";
 
 /** Whether it is `regclass` or another type whose text names an object. */
-function isAlias({ name, category, base }: t.Type): boolean {
+export function isAlias({ name, category, base }: t.Type): boolean {
   return !base && category === "N" && name.startsWith("reg");
 }
 

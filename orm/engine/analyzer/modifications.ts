@@ -25,7 +25,8 @@ import { analyzeReturning, returningOfAction } from "./returning.ts";
 interface Parts {
   /** Called last, as policies depend on all that the statement reads. */
   input(): Plan;
-  actions: Action[];
+  /** A function is called after RETURNING, which may give parameters their types. */
+  actions: Action[] | (() => Action[]);
   slots: Slot[];
   entries: readonly RangeEntry[];
   tuple?: Expr | undefined;
@@ -202,7 +203,7 @@ function updateOrDelete(
     slots,
     entries: scope.entries,
     tuple: entries[0]!.presence,
-    actions: [{ kind: node.kind, values: analyzeSet(scope, target, slots, node.set) }],
+    actions: () => [{ kind: node.kind, values: analyzeSet(scope, target, slots, node.set) }],
   };
 }
 
@@ -299,7 +300,8 @@ function analyzeChange(scope: Scope, node: Modification): Change {
     : updateOrDelete(scope, target, statement);
   scope.trace?.entries.set(node, entries.at(node.kind === "merge" ? -1 : 0)!);
   const { columns: returned, outcome } = analyzeReturning(scope, target, node, entries);
-  for (const action of parts.actions.concat(parts.conflict?.update ?? [])) {
+  const actions = Array.isArray(parts.actions) ? parts.actions : parts.actions();
+  for (const action of actions.concat(parts.conflict?.update ?? [])) {
     target.secure(action, slots, parts.tuple);
   }
   const finish = (plan: Plan, columns?: NamedExpr[]) =>
@@ -310,7 +312,7 @@ function analyzeChange(scope: Scope, node: Modification): Change {
     input: scope.driven(node, input()),
     tuple: node.kind === "insert" ? undefined : parts.tuple,
     rows: lazy(() => {
-      const given = slots.map((slot, i) => parts.actions[0]!.values.get(i) ?? slot);
+      const given = slots.map((slot, i) => actions[0]!.values.get(i) ?? slot);
       return {
         old: slots,
         new: table.columns.map((column, i) =>
@@ -334,6 +336,7 @@ function analyzeChange(scope: Scope, node: Modification): Change {
         merge: node.kind === "merge",
         outcome,
         ...parts,
+        actions,
       }, returned),
     returning: ({ plan, columns }) => finish(plan, returningOfAction(scope, target, node, columns)),
   };

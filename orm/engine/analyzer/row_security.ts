@@ -35,6 +35,19 @@ export function assertion(
   });
 }
 
+/** Conditions of which a row must meet one. Only that of a restrictive policy has a name. */
+interface Demand {
+  name: string;
+  alternatives: StoredSql[];
+}
+
+/** A policy FOR ALL applies to both UPDATE and SELECT, but is tested once. */
+function distinct(demands: Demand[]): Demand[] {
+  const isSame = ({ alternatives: a }: Demand, { alternatives: b }: Demand) =>
+    a.length === b.length && a.every((sql, i) => sql === b[i]);
+  return demands.filter((demand) => demands.find((other) => isSame(other, demand)) === demand);
+}
+
 /** The policies of a table for the role that a scope reads as, over the slots of one row. */
 export class RowSecurity {
   private constructor(
@@ -64,24 +77,22 @@ export class RowSecurity {
 
   /** The rows of a scan that all of the commands may see. */
   restrict(scan: Plan, commands: PolicyCommand[]): Plan {
-    return securityBarrier(
-      filter(
-        scan,
-        commands.flatMap((command) => this.#conditions(command, "using")).flatMap(([, expr]) =>
-          conjuncts(expr)
-        ),
-      ),
-    );
+    const demands = distinct(commands.flatMap((command) => this.#demands(command, "using")));
+    const restrictiveFirst = demands.toSorted((a, b) => Number(!a.name) - Number(!b.name));
+    const conditions = restrictiveFirst.flatMap((demand) => conjuncts(this.#condition(demand)));
+    return securityBarrier(filter(scan, conditions));
   }
 
   /** Assertions about a new row, or with `existing` about the one that is to be changed. */
   checks(commands: PolicyCommand[], existing?: "new" | "target"): Expr[] {
-    return commands.flatMap((command) =>
-      this.#conditions(command, existing || command === "select" ? "using" : "check")
-    ).map(([name, expr]) => {
+    const demands = commands.flatMap((command) =>
+      this.#demands(command, existing || command === "select" ? "using" : "check")
+    );
+    return distinct(demands).map((demand) => {
+      const { name } = demand;
       const policy = `policy${name && ` "${name}"`}${existing ? " (USING expression)" : ""}`;
       return assertion(
-        expr,
+        this.#condition(demand),
         () =>
           insufficientPrivilege(
             `${
@@ -92,23 +103,25 @@ export class RowSecurity {
     });
   }
 
-  /** One condition for all permissive policies, then one with its name for each restrictive policy. */
-  #conditions(command: PolicyCommand, clause: "using" | "check"): [string, Expr][] {
+  /** One demand for all permissive policies, then one for each restrictive policy. */
+  #demands(command: PolicyCommand, clause: "using" | "check"): Demand[] {
     const { scope } = this;
     const sqlOf = (policy: Policy) => policy[clause] ?? policy.using;
     const policies = scope.backend.catalog.children(this.table.oid, "policy").filter((one) =>
       (one.command === "all" || one.command === command) && sqlOf(one) &&
       one.roles.some((role) => scope.rights.hasPrivilegesOf(role))
     ).sort(byName);
-    const permitted = policies.filter(({ permissive }) => permissive).map((one) =>
-      this.#analyze(sqlOf(one)!)
-    );
+    const permissive = policies.filter((policy) => policy.permissive);
+    const restrictive = policies.filter((policy) => !policy.permissive);
     return [
-      ["", permitted.length > 0 ? junction("or", permitted) : constant(t.bool, false)],
-      ...policies.filter(({ permissive }) => !permissive).map((
-        one,
-      ): [string, Expr] => [one.name, this.#analyze(sqlOf(one)!)]),
+      { name: "", alternatives: permissive.map((policy) => sqlOf(policy)!) },
+      ...restrictive.map((policy) => ({ name: policy.name, alternatives: [sqlOf(policy)!] })),
     ];
+  }
+
+  #condition({ alternatives }: Demand): Expr {
+    if (alternatives.length === 0) return constant(t.bool, false);
+    return junction("or", alternatives.map((sql) => this.#analyze(sql)));
   }
 
   #analyze(sql: StoredSql): Expr {

@@ -79,6 +79,10 @@ export class Analysis<Host extends AnalyzerContext = AnalyzerContext> {
   literals: Map<string, { type: t.Type; value: t.Value }> | undefined;
   /** The literals that are parameters of its plan. It then has no other parameters. */
   lifted: LiftedLiterals | undefined;
+  /** The index of each parameter that is still without a type where it stands, by that position. */
+  untypedUses: Map<number, number> | undefined;
+  /** Whether it calls a volatile function. */
+  hasVolatileCall = false;
 
   constructor(readonly backend: Host, readonly parameters: Parameters = { types: [] }) {}
 }

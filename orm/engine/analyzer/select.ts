@@ -151,9 +151,8 @@ function takeSetCalls(calls: SetCall[], exprs: Expr[]): SetCall[] {
   });
 }
 
-function group(targets: TargetList, node: Select, input: Plan): Plan {
+function group(targets: TargetList, node: Select, input: Plan, having: Expr | undefined): Plan {
   const { scope, scope: { level } } = targets;
-  const having = node.having && condition(scope.in("HAVING", "aggregate"), node.having);
   if (!node.groupingSets && !having && !level.hasGrouping && level.aggregates.length === 0) {
     return input;
   }
@@ -332,10 +331,11 @@ export function analyzeSelect(
   for (const [name, window] of node.windows ?? []) defineWindow(scope, name, window);
   const targets = new TargetList(scope, node);
   let plan = where(scope, from.plan, node.where);
+  const having = node.having && condition(scope.in("HAVING", "aggregate"), node.having);
   const order = node.order?.map(({ expr }) => targets.key(expr, "ORDER BY")) ?? [];
   const distinct = distinctKeys(targets, node, order);
   const { setCalls } = scope.level;
-  const rows = applyWindows(scope, group(targets, node, plan));
+  const rows = applyWindows(scope, group(targets, node, plan, having));
   plan = expandSets(scope, rows, setCalls);
   const locks = node.locking?.flatMap((locking) =>
     lockedTuples(scope, node, locking).map(({ table, expr }) => ({

@@ -43,6 +43,7 @@ import {
   findConstraint,
   findObject,
   placeFor,
+  refuseWhileRead,
   rowsOf,
   saveObject,
   unlessMissing,
@@ -620,6 +621,8 @@ export function* alter(
   }
   const mode = alterationLock(object, alterations);
   claimTable(backend, object, "ALTER TABLE", mode);
+  const changesOnlyName = first?.kind.startsWith("rename") || first?.kind === "setSchema";
+  if (!changesOnlyName) refuseWhileRead(backend, object.oid, "ALTER TABLE");
   if (mode === "access exclusive" && object.kind === "index") lockIndex(backend, object);
   else if (object.parent && !object.schema) {
     backend.transaction.lockTable(backend.catalog.get(object.parent), mode);

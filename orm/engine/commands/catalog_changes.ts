@@ -334,6 +334,8 @@ export function generateName(
   return freeName(owner.name, columns, label, isTaken);
 }
 
+const IN_USE = "is being used by active queries in this session";
+
 /** Locks a table for a change that no running statement or pending trigger may overlap. */
 export function claimTable(
   { transaction }: CommandContext,
@@ -344,10 +346,23 @@ export function claimTable(
   checkChangeable(table);
   transaction.lockTable(table, mode);
   const obstacle = transaction.running.flat().some(([{ oid }]) => oid === table.oid)
-    ? "is being used by active queries in this session"
+    ? IN_USE
     : transaction.deferred.some((one) => one.table === table.oid) && "has pending trigger events";
   if (obstacle) {
     throw new SqlError("55006", `cannot ${command} "${table.name}" because it ${obstacle}`);
+  }
+}
+
+/** Refuses a command on a table whose rows a cursor or a loop of this session is reading. */
+export function refuseWhileRead(
+  { transaction }: CommandContext,
+  oid: number,
+  command: string,
+): void {
+  for (const { locks } of transaction.readers) {
+    const [table] = locks.find(([used]) => used.oid === oid) ?? [];
+    if (table?.kind !== "table" || table.partitionKey) continue;
+    throw new SqlError("55006", `cannot ${command} "${table.name}" because it ${IN_USE}`);
   }
 }
 

@@ -47,6 +47,7 @@ import {
   findOwnTable,
   generateName,
   newPlace,
+  refuseWhileRead,
   relationAt,
   saveObject,
   skipping,
@@ -248,6 +249,7 @@ export function defineIndex(
   }
   if (node.concurrently) awaitUsers(backend, table, "writers");
   claimTable(backend, table, "CREATE INDEX", "share");
+  refuseWhileRead(backend, table.oid, "CREATE INDEX");
   const name = node.name ??
     generateName(
       backend,

@@ -40,6 +40,7 @@ export function* declareCursor(
     rowIds.map(({ table }) => table.oid),
     compiled.open([...params]),
     { sql: source, hold, scroll, binary },
+    compiled,
   );
   backend.cursors.open(name, cursor);
   if (hold || !compiled.isStreamable) yield* cursor.readUpTo(Infinity);

@@ -33,6 +33,7 @@ import {
   changeColumn,
   claimTable,
   findObject,
+  refuseWhileRead,
   removeObject,
   saveObject,
   unlessMissing,
@@ -343,6 +344,8 @@ export function drop(
     if (!object) continue;
 
     checkDroppable(backend, object, reference.kind);
+    if (object.kind === "table") refuseWhileRead(backend, object.oid, "DROP TABLE");
+    if (object.kind === "index") refuseWhileRead(backend, object.parent, "DROP INDEX");
     if (
       concurrently && backend.catalog.get(object.parent).partitionKey &&
       !backend.catalog.isTemporary(object)
@@ -427,6 +430,7 @@ function claimTruncated(backend: CommandContext, statement: Of<Definition, "trun
     const referrers = new Set<Table>();
     for (const table of round) {
       claimTable(backend, table, "TRUNCATE");
+      refuseWhileRead(backend, table.oid, "TRUNCATE");
       for (const key of referencesInto(catalog, table)) {
         const referrer = catalog.get(key.parent);
         if (tables.has(referrer)) continue;

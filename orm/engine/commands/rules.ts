@@ -29,6 +29,25 @@ function refuseNewGenerated({ columns }: Table, test: Expr): void {
   );
 }
 
+/** `rows` are those of OLD and NEW that all events of the trigger have. */
+function refuseAbsentRows(test: Expr, rows: string[], isForEachRow: boolean): void {
+  const found = freeReferences(test).find(({ relation }) => relation && !rows.includes(relation));
+  if (!found) return;
+
+  const [trigger, values] = !isForEachRow
+    ? ["statement", "column"]
+    : found.relation === "old"
+    ? ["INSERT", "OLD"]
+    : ["DELETE", "NEW"];
+  throw new SqlError(
+    "42P17",
+    `${trigger} trigger's WHEN condition cannot reference ${values} values`,
+    {
+      position: found.pos,
+    },
+  );
+}
+
 function checkCommonTables(plan: Plan): void {
   const row = plan.kind === "with" &&
     freeReferences(plan.inputs[1]!).find(({ relation }) =>
@@ -67,23 +86,25 @@ function checkReturning(
   }
 }
 
-/** A condition over OLD and NEW, or one of them. That of a trigger has a `timing`. */
+/** A condition over OLD and NEW, or one of them. */
 export function storeRowCondition(
   backend: CommandContext,
   table: Table,
   rows: string[],
   { sql, node }: Sourced<Expression>,
-  timing?: string,
+  trigger?: { timing: string; forEachRow: boolean },
 ): StoredSql {
+  const timing = trigger?.timing;
   const root = recordingScope(backend, sql);
   const scope = root.with({
-    entries: rows.map((name) => ({
+    entries: (timing ? ["old", "new"] : rows).map((name) => ({
       ...tableEntry(root, table, name).entry,
       pending: name === "new" && timing === "before",
     })),
     standalone: timing && "trigger WHEN condition",
   });
   const test = condition(scope, node, timing ? "WHEN" : "WHERE");
+  if (trigger) refuseAbsentRows(test, rows, trigger.forEachRow);
   if (timing === "before") refuseNewGenerated(table, test);
   return root.recording;
 }

@@ -18,7 +18,7 @@ import { SqlError, unsupported } from "../sql_error.ts";
 import type { Task } from "../state/wait.ts";
 import type { Of } from "../syntax/ast.ts";
 import type { Definition } from "../syntax/statement_ast.ts";
-import { claimTable, findObject, rowsOf, saveObject } from "./catalog_changes.ts";
+import { claimTable, findObject, refuseWhileRead, rowsOf, saveObject } from "./catalog_changes.ts";
 import { checkPersistence, fillIndex, saveIndex } from "./constraints.ts";
 import type { CommandContext } from "./context.ts";
 import { admitReaders, awaitUsers, lockIndex } from "./lock_levels.ts";
@@ -136,6 +136,7 @@ function* sortRows(backend: CommandContext, table: Table): Task {
     throw new SqlError("42704", `there is no previously clustered index for table "${table.name}"`);
   }
   claimTable(backend, table, "CLUSTER");
+  refuseWhileRead(backend, table.oid, "CLUSTER");
 
   const { keys, keyOf } = indexAccess(backend, index);
   const compare = rowComparator(keys.map((expr, i) => ({ ...index.keys[i]!, expr })));

@@ -168,7 +168,7 @@ function storeWhen(
   const rows = ["old", "new"].filter((name) =>
     forEachRow && !events.includes(name === "old" ? "insert" : "delete")
   );
-  return storeRowCondition(backend, table, rows, when, timing);
+  return storeRowCondition(backend, table, rows, when, { timing, forEachRow });
 }
 
 /** OR REPLACE keeps the identity of a table's own trigger. */

@@ -134,7 +134,8 @@ function procedureCall(
   scope: Scope<CommandContext>,
   node: Call,
 ): { expr: Expr; routine: Routine; given: Expr[] } {
-  const given = node.args.map((arg) => analyzeExpr(scope, arg));
+  const inner = scope.with({ standalone: "CALL argument" });
+  const given = node.args.map((arg) => analyzeExpr(inner, arg));
   const resolved = resolveProcedure(scope, node, given);
   const { routine } = resolved.fn;
   if (routine?.kind === "procedure") {

@@ -1,6 +1,7 @@
 import { analyzePlannable } from "../analyzer/modifications.ts";
 import type { Relation } from "../analyzer/relations.ts";
 import { Analysis, type Parameters, Scope } from "../analyzer/scope.ts";
+import { SqlError } from "../sql_error.ts";
 import type { Plannable } from "../syntax/ast.ts";
 import { type Based, Basis } from "./basis.ts";
 import type { ExecutorContext } from "./context.ts";
@@ -19,6 +20,16 @@ export function analysisOf(
 
 export function copyParameters(parameters: Parameters): Parameters {
   return { ...parameters, types: [...parameters.types] };
+}
+
+/** Refuses `$1 IS NULL OR a = $1`, where a parameter gets its type too late for an earlier use. */
+function checkUntypedUses({ untypedUses, parameters }: Analysis): void {
+  for (const [position, index] of untypedUses ?? []) {
+    if (!parameters.types[index]) continue;
+    throw new SqlError("42P08", `could not determine data type of parameter $${index + 1}`, {
+      position,
+    });
+  }
 }
 
 /** A statement whose names and types are resolved, and that has no plan yet. */
@@ -47,6 +58,7 @@ export class AnalyzedQuery {
       const scope = new Scope(Object.assign(analysisOf(shared, parameters), literals));
       return { scope, relation: analyzePlannable(scope, query) };
     });
+    checkUntypedUses(scope.analysis);
     const { refusal, denial, hasClockLiteral } = scope.analysis;
     if (refusal) throw refusal;
 

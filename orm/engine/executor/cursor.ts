@@ -8,6 +8,8 @@ import type { Value } from "../types/mod.ts";
 import { BATCH_ROWS, type QueryRun } from "./query_run.ts";
 import type { ResultField } from "./result.ts";
 import { RowStore, Workspace } from "./workspace.ts";
+import type { OpenReader } from "../state/transaction.ts";
+import type { CompiledQuery } from "./query.ts";
 
 /** How a cursor was declared. */
 export interface CursorTraits {
@@ -18,11 +20,14 @@ export interface CursorTraits {
 }
 
 /** A cursor computes its rows on demand, and keeps them if it may go back. They are numbered from 1. */
-export class OpenCursor {
+export class OpenCursor implements OpenReader {
   position = 0;
   readonly createdMicros: number;
   /** Whether a loop reads it, which nothing in its body can close. */
   isPinned = false;
+  readonly locks: OpenReader["locks"];
+  readonly #isLazyInLoop: boolean;
+  readonly #readers: Set<OpenReader> | undefined;
   #store: RowStore;
   /** The number of rows before those in the store. */
   #forgotten = 0;
@@ -34,7 +39,11 @@ export class OpenCursor {
     readonly tables: number[],
     readonly run: Pick<QueryRun, "isDone" | "fetch" | "close">,
     readonly traits: CursorTraits,
+    query?: CompiledQuery,
   ) {
+    this.locks = query?.analysis.locks ?? [];
+    this.#isLazyInLoop = query?.isLazyInLoop ?? false;
+    this.#readers = query && backend.transaction.readers.add(this);
     this.createdMicros = backend.statementMicros;
     this.#store = new RowStore(new Workspace(backend));
   }
@@ -71,10 +80,14 @@ export class OpenCursor {
     return this.#known;
   }
 
-  /** Computes all rows, as the transaction may end before they are read. */
+  /** Keeps it open for a loop, even beyond the transaction. */
   *pin(): Task {
-    yield* this.readUpTo(Infinity);
+    if (!this.#isLazyInLoop) yield* this.readUpTo(Infinity);
     this.isPinned = true;
+  }
+
+  *readRest(): Task {
+    if (this.isPinned) yield* this.readUpTo(Infinity);
   }
 
   rows(first: number, length: number): Row[] {
@@ -115,6 +128,7 @@ export class OpenCursor {
   }
 
   close(): void {
+    this.#readers?.delete(this);
     this.run.close();
     this.#store.workspace.clear();
   }

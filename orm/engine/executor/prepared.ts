@@ -62,7 +62,8 @@ function returnsRows(query: Plannable): boolean {
 function sameTypes(a: readonly ResultField[], b: readonly ResultField[]): boolean {
   return a.length === b.length &&
     a.every(({ name, type, typmod }, i) =>
-      name === b[i]!.name && type.oid === b[i]!.type.oid && typmod === b[i]!.typmod
+      name === b[i]!.name && type.oid === b[i]!.type.oid && typmod === b[i]!.typmod &&
+      type.collation?.name === b[i]!.type.collation?.name
     );
 }
 
@@ -203,7 +204,7 @@ export class Prepared {
   /** `onStart` gets the columns of a query that changes no rows. */
   *#run(
     params: Row,
-    maxRows: number,
+    maxRows: number | "loop",
     onStart?: (fields?: readonly ResultField[]) => void,
   ): Task<Result> {
     const { statement } = this;
@@ -216,19 +217,21 @@ export class Prepared {
           return yield* backend.runUtility(this.#scope(backend), statement, params);
         }
         const fields = this.plan(), compiled = this.#compiled!;
+        const limit = maxRows !== "loop" ? maxRows : compiled.isLazyInLoop ? 1 : Infinity;
         const values = this.#bound!.literals ?? params;
         const run = compiled.open(values);
         onStart?.(compiled.changesRows ? undefined : fields);
         const bulk = !fields && bulkDeletion(compiled);
         const count = bulk ? yield* deleteInBulk(compiled, bulk, values) : undefined;
         if (count !== undefined) return { command: "DELETE", count, rows: [] };
-        const rows = yield* run.fetch(compiled.isStreamable ? maxRows : Infinity, !fields);
+        const rows = yield* run.fetch(compiled.isStreamable ? limit : Infinity, !fields);
         return {
           command: "table" in statement.query ? statement.query.kind.toUpperCase() : "SELECT",
           count: rows.length + run.discarded,
           fields,
           rows,
           more: run.isDone ? undefined : run,
+          locks: compiled.analysis.locks,
         };
       } catch (error) {
         yield* backend.restart(point, error);
@@ -253,7 +256,7 @@ export class Prepared {
   *runNested(
     params: Row,
     text?: string,
-    stopsAtFirstRow: boolean | "resumable" = false,
+    stopsAtFirstRow: boolean | "resumable" | "loop" = false,
     onStart?: () => void,
   ): Task<Result> {
     const kind = this.statement?.kind;
@@ -264,6 +267,9 @@ export class Prepared {
     // Planning and definitions count no work of their own, and may take milliseconds.
     if (!this.#bound || --scheduler.fuel < 0) yield* scheduler.pause();
     try {
+      // The body of a loop may assign the variables that its query reads.
+      if (stopsAtFirstRow === "loop") return yield* this.#run([...params], "loop", onStart);
+
       const result = yield* this.#run(params, stopsAtFirstRow ? 1 : Infinity, onStart);
       if (stopsAtFirstRow !== "resumable") result.more?.close();
       return result;

@@ -13,6 +13,7 @@ import type { Execution } from "./execution.ts";
 import { QueryRun } from "./query_run.ts";
 import type { ResultField } from "./result.ts";
 import { mapExpressions } from "../plan/map_expressions.ts";
+import { FIRST_USER_OID } from "../catalog/objects.ts";
 
 const SINGLE_ROW_KINDS = new Set(["project", "filter", "values", "modify", "lock", "limit"]);
 
@@ -103,6 +104,15 @@ export class CompiledQuery {
 
   get analysis(): Analysis<ExecutorContext> {
     return this.compiler.scope.analysis;
+  }
+
+  /**
+   * Whether a routine's loop computes its rows only as it needs them, since that decides how often a
+   * function runs. System catalogs are read at once, as the loop's body may change them.
+   */
+  get isLazyInLoop(): boolean {
+    const { hasVolatileCall, locks } = this.analysis;
+    return hasVolatileCall && locks.every(([{ oid }]) => oid >= FIRST_USER_OID);
   }
 
   /** Whether the tables, as a session sees them, are still of the sizes that it was planned for. */

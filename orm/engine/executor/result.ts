@@ -2,6 +2,7 @@ import type { Row } from "../plan/rows.ts";
 import type { Expression } from "../syntax/ast.ts";
 import type { Field } from "../types/mod.ts";
 import type { QueryRun } from "./query_run.ts";
+import type { OpenReader } from "../state/transaction.ts";
 
 /** A column of a result, with the table and column index that it comes from. */
 export interface ResultField extends Field {
@@ -16,6 +17,8 @@ export interface Result {
   rows: readonly Row[];
   /** The source of the rows after `rows`, which `count` does not include. */
   more?: QueryRun | undefined;
+  /** The relations that a query has used. */
+  locks?: OpenReader["locks"];
   /** For CALL, the argument that was written for each field. */
   outputs?: (Expression | undefined)[];
   /** For COPY TO, how its rows are written. */

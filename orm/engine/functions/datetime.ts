@@ -199,7 +199,7 @@ function defineShifts(library: Library, type: string, shift: Implementation): vo
         return (a, b, c, d) =>
           overlaps(args[0]!.compare!, period(a, b, first), period(c, d, second));
       },
-      { ...traits, ...NULLABLE },
+      first === type && second === type ? NULLABLE : { ...traits, ...NULLABLE },
     );
   }
 }
@@ -301,7 +301,7 @@ function defineTimestamps(
     (context, a, b) =>
       infiniteDifference(context, a, b) ??
         age(localIn(a, zoneOf(context)), localIn(b, zoneOf(context))),
-    traits,
+    {},
   );
   library.contextual(
     `age(${type}) -> interval`,

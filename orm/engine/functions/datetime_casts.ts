@@ -87,6 +87,7 @@ function defineZoneConversions(library: Library): void {
     library.contextual(
       `timezone(${type}, timetz) -> timetz`,
       (context, zone, value) => timeIn(value, zoneOf(zone, context), context),
+      type === "interval" ? {} : { volatility: "stable" },
     );
   }
 }

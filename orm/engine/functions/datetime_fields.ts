@@ -203,9 +203,13 @@ export function defineDateTimeFields(library: Library): void {
   };
   library.contextual("date_trunc(text, timestamp) -> timestamp", truncate, {});
   library.contextual(
-    "date_trunc(text, timestamptz [, text]) -> timestamptz",
+    "date_trunc(text, timestamptz) -> timestamptz",
+    (context, word, value) => truncate(context, word, value, sessionZone(context)),
+  );
+  library.contextual(
+    "date_trunc(text, timestamptz, text) -> timestamptz",
     (context, word, value, name) => {
-      const isNamed = name !== undefined && (!isInfinite(value) || context.version >= 18);
+      const isNamed = !isInfinite(value) || context.version >= 18;
       return truncate(
         context,
         word,
@@ -213,6 +217,7 @@ export function defineDateTimeFields(library: Library): void {
         isNamed ? requireZone(name, context) : sessionZone(context),
       );
     },
+    { volatility: "stable", immutableSince: 16 },
   );
   library.scalar(
     "date_trunc(text, interval) -> interval",

@@ -28,7 +28,10 @@ import type {
   SqlFunction,
 } from "./registry.ts";
 
-type Traits = Pick<AggregateFunction, "strict" | "volatility" | "directArgs" | "extension">;
+type Traits = Pick<
+  AggregateFunction,
+  "strict" | "volatility" | "immutableSince" | "directArgs" | "extension"
+>;
 
 /** The function is called with NULL arguments too. */
 export const NULLABLE: Traits = { strict: false };

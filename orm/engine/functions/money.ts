@@ -34,13 +34,15 @@ export function defineMoneyFunctions(library: Library): void {
   }
   library.aggregate("sum(money) -> money", () => folding(add));
   defineExtremes(library, "money");
+
+  // Taking the session makes a cast stable, as these are in PostgreSQL, where `lc_monetary` applies.
   library.cast(
     "int4 int8 -> money",
     "assignment",
-    (whole) => checkInt8(exact.multiply(whole, 100)),
+    (whole, _context) => checkInt8(exact.multiply(whole, 100)),
   );
-  library.cast("money -> numeric", "assignment", (cents) => new Decimal(cents, 2));
-  library.cast("numeric -> money", "assignment", (value: Numeric) => {
+  library.cast("money -> numeric", "assignment", (cents, _context) => new Decimal(cents, 2));
+  library.cast("numeric -> money", "assignment", (value: Numeric, _context) => {
     const cents = typeof value === "number" ? value : value.multiply(new Decimal(100));
     return checkInt8(numericToInteger(cents, "bigint"));
   });

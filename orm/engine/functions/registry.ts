@@ -29,6 +29,8 @@ export interface Signature {
   readonly strict?: boolean;
   /** Immutable if absent. */
   readonly volatility?: "stable" | "volatile";
+  /** The version of PostgreSQL that made it immutable. */
+  readonly immutableSince?: number;
   /** The extension that must be installed for the function to be visible. */
   readonly extension?: string;
   /** The first version of PostgreSQL that has it, if that is later than 15. */

@@ -37,6 +37,7 @@ import { planAsPostgres, planCatalogsAsPostgres, scanAsPostgres } from "./small/
 import { isObservable } from "../plan/observable.ts";
 import { CallRewriter, inTestOrder } from "./calls/mod.ts";
 import { withLateColumns } from "./late_columns.ts";
+import { checkFullJoins, isKeylessFullJoin } from "./full_joins.ts";
 
 type Join = Of<Plan, "join">;
 
@@ -126,6 +127,7 @@ export class Optimizer implements Planner {
   isKept = true;
   readonly #calls = new CallRewriter(this);
   #switches: Map<PlannerSwitch, boolean> | undefined;
+  #hasKeylessFullJoin = false;
   #followsPostgres: boolean | undefined;
 
   constructor(readonly backend: PlannerContext, readonly newSlot: Planner["newSlot"]) {
@@ -160,6 +162,7 @@ export class Optimizer implements Planner {
   optimize(plan: Plan): Plan {
     this.#noteFailingOutputs(plan);
     const rewritten = this.#rewrite(this.#calls.rewrite(withLateColumns(plan)));
+    if (this.#hasKeylessFullJoin) checkFullJoins(rewritten);
     return planCatalogsAsPostgres(this, rewritten) ?? this.#plan(rewritten, []);
   }
 
@@ -187,6 +190,7 @@ export class Optimizer implements Planner {
     this.estimates.register(plan);
 
     if ("conditions" in plan) plan.conditions = this.#simplify(plan.conditions, plan);
+    this.#hasKeylessFullJoin ||= isKeylessFullJoin(plan);
     if (plan.kind === "lock" || plan.kind === "modify") {
       plan.recheck = recheckOf(plan.inputs[0]!, plan.tuple);
     }

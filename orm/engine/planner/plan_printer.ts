@@ -153,7 +153,9 @@ export class PlanPrinter {
       if (part.boundTo) return this.#resolve(part.boundTo, outer);
 
       const relation = this.#relationOfSlot.get(part.slot);
-      if (relation !== undefined) return { ...part, relation };
+      // The slot `*` identifies a stored row.
+      const name = part.name === "*" ? "ctid" : part.name;
+      if (relation !== undefined) return { ...part, relation, name };
       const computed = outer.includes(part.slot) ? undefined : this.#exprOfSlot.get(part.slot);
       return computed ? this.#resolve(computed, [...outer, part.slot]) : part;
     });

@@ -13,6 +13,8 @@ export interface PlpgsqlContext extends ExecutorContext {
   checkDomain(type: Type, value: Value): void;
   /** Runs a task within which no procedure may end the transaction. */
   atomically<T>(task: Task<T>): Task<T>;
+  /** Whether the running routine could commit. */
+  mayEndTransaction(): boolean;
   /**
    * `guardedBlocks` of the enclosing calls of `atomically()` are the routine's own blocks with
    * handlers.

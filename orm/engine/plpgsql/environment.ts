@@ -44,10 +44,10 @@ interface Activity {
   rowCount: number;
 }
 
-interface RunOptions {
+export interface RunOptions {
   /** Whether PostgreSQL would open a cursor, whose query has no line in a context once it runs. */
   isCursor?: boolean | undefined;
-  stopsAtFirstRow?: boolean | undefined;
+  stopsAtFirstRow?: boolean | "loop" | undefined;
   /** What to run in place of the query's own statement. Its plan is not kept. */
   statement?: Statement | undefined;
 }

@@ -7,6 +7,7 @@ import { openCursor, useCursor } from "./cursors.ts";
 import type { Environment } from "./environment.ts";
 import { notACursor, runAsCursor } from "./statements.ts";
 import { lookUp } from "./variables.ts";
+import { LoopRows } from "./loop_rows.ts";
 
 const BOUND_NAMES = ["lower bound", "upper bound", "BY value"];
 
@@ -89,10 +90,13 @@ function* overQuery(env: Environment, { source, targets }: Of<Iteration, "query"
   // Without rows, the targets become NULL, and a record gets the query's fields.
   if (rows.length === 0) return env.assignRow(targets, fields);
 
+  using batches = new LoopRows(env.backend, result);
   const outer = env.writingLoops;
   if (command !== "SELECT") env.writingLoops++;
   try {
-    for (const row of rows) yield env.assignRow(targets, fields, row);
+    for (let batch; (batch = yield* batches.nextBatch()).length > 0;) {
+      for (const row of batch) yield env.assignRow(targets, fields, row);
+    }
   } finally {
     env.writingLoops = outer;
   }

@@ -12,7 +12,7 @@ import * as t from "../types/mod.ts";
 import type { Dynamic, QueryText, Source, Step } from "./ast.ts";
 import { isPseudoType } from "./checks.ts";
 import type { PlpgsqlContext } from "./context.ts";
-import type { Environment, Typed } from "./environment.ts";
+import type { Environment, RunOptions, Typed } from "./environment.ts";
 import { isChecked, reportFinding } from "./extra_checks.ts";
 
 /** The text of a dynamic statement, parsed, and the values of its parameters. */
@@ -85,12 +85,12 @@ function* runBuilt(
   env: Environment,
   { query, params }: Built,
   prepared: Prepared,
-  isCursor = false,
+  options: RunOptions = {},
 ): Task<Counted> {
   const statement = prepared.statement!;
   checkAllowed(statement, true);
 
-  const task = env.runPrepared(query, prepared, params.map(([value]) => value), { isCursor });
+  const task = env.runPrepared(query, prepared, params.map(([value]) => value), options);
   const result = yield* env.backend.atomically(task);
   return { ...result, rowCount: rowCountOf(statement, result) };
 }
@@ -111,19 +111,20 @@ export function* runAsCursor(
   source: Source,
   wrap?: (statement: Statement) => Statement,
 ): Task<Result> {
+  const options: RunOptions = { isCursor: true, stopsAtFirstRow: wrap ? false : "loop" };
   if (!("command" in source)) {
-    return yield* env.query(source, { isCursor: true, statement: wrap?.(env.statementOf(source)) });
+    return yield* env.query(source, { ...options, statement: wrap?.(env.statementOf(source)) });
   }
 
   const built = yield* build(env, source), [prepared, other] = built.statements;
   if (!prepared || other) throw new SqlError("42P11", "cannot open multi-query plan as cursor");
-  if (!wrap) return yield* runBuilt(env, built, prepared, true);
+  if (!wrap) return yield* runBuilt(env, built, prepared, options);
 
   // A shared syntax tree may have the literals of another text.
   const query = prepared.source?.query;
   const statement = wrap(query ? { kind: "plannable", query } : prepared.statement!);
   const wrapped = new Prepared(env.backend, statement, prepared.parameters);
-  return yield* runBuilt(env, built, wrapped, true);
+  return yield* runBuilt(env, built, wrapped, options);
 }
 
 export function notACursor({ command }: Result): SqlError {

@@ -387,13 +387,15 @@ export class Backend implements SystemContext {
     chain = false,
     guardedBlocks = 0,
   ): Task {
-    if (this.#atomicCallers > guardedBlocks || this.state !== "idle" || this.inImplicitBlock) {
+    if (!this.mayEndTransaction(guardedBlocks)) {
       throw new SqlError("2D000", "invalid transaction termination");
     }
     if (guardedBlocks > 0) {
       const verb = action === "commit" ? action : "roll back";
       throw new SqlError("2D000", `cannot ${verb} while a subtransaction is active`);
     }
+
+    for (const reader of this.transaction.readers) yield* this.atomically(reader.readRest());
 
     const modes = chain ? currentModes(this) : [];
     if (action === "commit") yield* this.finish();
@@ -403,6 +405,10 @@ export class Backend implements SystemContext {
     this.memory.endStatement();
     this.transaction.startMicros = this.currentMicros();
     for (const [name, value] of modes) this.settings.set(name, value, true);
+  }
+
+  mayEndTransaction(guardedBlocks = 0): boolean {
+    return this.#atomicCallers <= guardedBlocks && this.state === "idle" && !this.inImplicitBlock;
   }
 
   /** Waits for a promise, unless the statement is interrupted first. */

@@ -70,6 +70,14 @@ function concurrentUpdate(): SqlError {
   return new SqlError("40001", "could not serialize access due to concurrent update");
 }
 
+/** A cursor, or a routine's loop over a query. */
+export interface OpenReader {
+  /** The relations that its query uses. */
+  readonly locks: readonly [Table, unknown][];
+  /** Computes the rows that it needs after a routine has ended the transaction. */
+  readRest(): Task;
+}
+
 /** The snapshot, changes and locks of one transaction. */
 export class Transaction {
   readonly id: number;
@@ -110,6 +118,7 @@ export class Transaction {
   /** Locks that end with the statement unless it requests them again. */
   #provisional: Set<Lock> | undefined;
   #openQueries: Set<{ close(): void }> | undefined;
+  #readers: Set<OpenReader> | undefined;
   #undoActions: (() => unknown)[] | undefined;
   #counts: Map<number, PendingCounts> | undefined;
   /** The position of the first row of each statement that has stored rows. */
@@ -419,6 +428,11 @@ export class Transaction {
       typeof resource === "number" && resource < 0 ? -resource : []
     )
       .concat(log ? changesOf(log).map(({ item }) => (item as CatalogObject).oid) : []);
+  }
+
+  /** The cursors and loops that it has opened and not closed. */
+  get readers(): Set<OpenReader> {
+    return this.#readers ??= new Set();
   }
 
   /** The unfinished queries, which end with the transaction. */

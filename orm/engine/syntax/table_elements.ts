@@ -267,6 +267,10 @@ function constraint(
 ): ConstraintDefinition | undefined {
   const body = constraintBody(p, column);
   if (!body) return undefined;
+  const misplaced = column !== undefined && body.kind === "check" &&
+    ["deferrable", "initially deferred"].find((clause) => p.at(clause));
+  if (misplaced) throw syntaxError(`misplaced ${misplaced.toUpperCase()} clause`, p.pos);
+
   const node: ConstraintDefinition = { ...body, name, ...deferral(p), notValid: false };
   for (let before = -1; before < p.index;) {
     before = p.index;

@@ -1,13 +1,13 @@
 // The rows of `pg_locks` (PostgreSQL 15, section 54.12).
-import { type Lock, ROW_LOCKS, TABLE_LOCKS } from "../../storage/locks.ts";
+import { type Lock, TABLE_LOCKS } from "../../storage/locks.ts";
 import type { SystemContext } from "../context.ts";
 import type { SystemRow } from "../system_table.ts";
+import { waitOf } from "./waits.ts";
 
-/** As in PostgreSQL, a lock on a row shows only while it is awaited. */
+/** As in PostgreSQL, locks on rows and keys are not listed. */
 function lockRows([{ pid, resource, mode }, granted]: [Lock, boolean]): SystemRow[] {
-  const name =
-    Object.entries({ ...ROW_LOCKS, ...TABLE_LOCKS }).find(([, one]) => one === mode)?.[0] ??
-      "share";
+  const name = Object.entries(TABLE_LOCKS).find(([, one]) => one === mode)?.[0] ??
+    "share";
   const row = {
     pid,
     granted,
@@ -20,11 +20,7 @@ function lockRows([{ pid, resource, mode }, granted]: [Lock, boolean]): SystemRo
   }
   const [locktype, ...keys] = String(resource).split(" ");
   const [classid, objid, objsubid] = keys.map(Number);
-  return locktype === "advisory"
-    ? [{ ...row, locktype, classid, objid, objsubid }]
-    : granted
-    ? []
-    : [{ ...row, locktype: "tuple" }];
+  return locktype === "advisory" ? [{ ...row, locktype, classid, objid, objsubid }] : [];
 }
 
 /** A session may hold the same lock several times, and for several durations. */
@@ -39,8 +35,25 @@ export function assignedId(session: SystemContext): number | null {
   return isIdShown || writes.current.size > 0 ? id : null;
 }
 
+/** A session that waits for a row or a key asks for a lock on the ID of the transaction that has it. */
+function waitRows(session: SystemContext, sessions: SystemContext[]): SystemRow[] {
+  if (waitOf(session) !== "transactionid") return [];
+
+  const { pid, database } = session;
+  const [holder] = database.locks.blockersOf(pid);
+  return [{
+    pid,
+    virtualtransaction: `${pid}/0`,
+    locktype: "transactionid",
+    transactionid: sessions.find((other) => other.pid === holder)?.transactionId,
+    mode: "ShareLock",
+    granted: false,
+    fastpath: false,
+  }];
+}
+
 /** Each open transaction holds a lock on its own IDs. */
-function transactionRows(session: SystemContext): SystemRow[] {
+function transactionRows(session: SystemContext, waits: SystemRow[]): SystemRow[] {
   if (!session.isActive && session.state !== "block") return [];
 
   const { pid } = session;
@@ -48,8 +61,9 @@ function transactionRows(session: SystemContext): SystemRow[] {
   const held = { pid, virtualtransaction: virtualxid, mode: "ExclusiveLock", granted: true };
   const virtual = { ...held, locktype: "virtualxid", virtualxid, fastpath: true };
 
-  const transactionid = assignedId(session);
-  if (transactionid === null) return [virtual];
+  const isAwaited = waits.some((wait) => wait.transactionid === session.transactionId);
+  const transactionid = isAwaited ? session.transactionId : assignedId(session);
+  if (!transactionid) return [virtual];
   return [virtual, { ...held, locktype: "transactionid", transactionid, fastpath: false }];
 }
 
@@ -60,5 +74,11 @@ export function allLockRows({ database: { cluster }, names }: SystemContext): Sy
       database: names.shared.findDatabase(name)?.oid,
     }))
   );
-  return [...cluster.backends().flatMap(transactionRows), ...onObjects];
+  const sessions = [...cluster.backends()];
+  const waits = sessions.flatMap((session) => waitRows(session, sessions));
+  return [
+    ...sessions.flatMap((session) => transactionRows(session, waits)),
+    ...waits,
+    ...onObjects,
+  ];
 }

@@ -28,7 +28,7 @@ function lockWaitOf({ database }: SystemContext, { resource, mode }: Lock): Wait
   return resource.startsWith("advisory ") ? "advisory" : "transactionid";
 }
 
-function waitOf(session: SystemContext): WaitName | undefined {
+export function waitOf(session: SystemContext): WaitName | undefined {
   const { awaited } = session.scheduler;
   if (typeof awaited === "object") return lockWaitOf(session, awaited);
   if (session.client.isBehind?.()) return "ClientWrite";
