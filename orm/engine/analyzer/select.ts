@@ -77,6 +77,8 @@ class TargetList {
   add(expr: Expr): number {
     const { level } = this.scope;
     const index = this.items.findIndex((item) => sameExpr(level.asKey(item.expr), expr));
+    // A parameter that repeats a column gets its type there.
+    if (index >= 0 && expr.kind === "param") this.scope.analysis.untypedUses?.delete(expr.pos!);
     return index >= 0
       ? index
       : this.items.push({ name: expr.kind === "slot" ? expr.name : "?column?", expr }) - 1;
