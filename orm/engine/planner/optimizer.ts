@@ -119,6 +119,14 @@ function pairsFunctions(previous: JoinStep | undefined, { access }: JoinStep): b
     !freeSlots(operand.plan).some((slot) => other.outputs.includes(slot));
 }
 
+/** Whether a volatile subquery in FROM reads an enclosing query, but not the rows that it is joined to. */
+function callsOncePerRun({ operand, conditions }: Access, outer: Plan): boolean {
+  const { plan } = operand;
+  return operand.isCorrelated && conditions.length === 0 && plan.kind === "project" &&
+    isVolatile(plan) &&
+    !freeSlots(plan).some((slot) => outputsOf(outer).includes(slot));
+}
+
 export class Optimizer implements Planner {
   readonly estimates: Estimates;
   /** The constant expressions that folding has left, since they fail. */
@@ -420,7 +428,11 @@ export class Optimizer implements Planner {
         : step.method;
       // An operand that is read once in each run of a subquery makes its calls in each run.
       const isReadOnce = !plan || isSingleRow(plan);
-      const method = isReadOnce && isVolatile(access.operand.plan) ? "rescan" : chosen;
+      const method = isReadOnce && isVolatile(access.operand.plan)
+        ? "rescan"
+        : plan && callsOncePerRun(access, plan)
+        ? "materialize"
+        : chosen;
       const joined = plan ? this.#join("inner", plan, access, method) : this.#inner(access, method);
       plan = this.filter(joined, costlyByStep.get(step) ?? []);
     }

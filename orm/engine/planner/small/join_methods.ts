@@ -1,10 +1,20 @@
 // PostgreSQL's costs of the three ways to join, each with a plan that gives its order of rows.
-import type { Expr } from "../../plan/expr.ts";
-import { filter, join, materialize, outputsOf, type Plan, type SortKey } from "../../plan/plan.ts";
+import { type Expr, rewrite, sameExpr } from "../../plan/expr.ts";
+import {
+  filter,
+  isVolatile,
+  join,
+  keyExprs,
+  materialize,
+  outputsOf,
+  type Plan,
+  type SortKey,
+} from "../../plan/plan.ts";
 import { hashKeys } from "../conditions.ts";
 import { ascending } from "../ordering.ts";
 import { type Candidate, OPERATOR_COST, ROW_COST, type Search, wholeRows } from "./candidates.ts";
 import { type Guesses, operatorCount } from "./guesses.ts";
+import { isObservable, precomputed } from "../../plan/observable.ts";
 
 const MIN_BUCKETS = 1024;
 
@@ -149,6 +159,28 @@ export function mergeOrder(exprs: Expr[], like: SortKey | undefined): SortKey[] 
   return ascending(exprs).map((key) => ({ ...key, ...like, expr: key.expr }));
 }
 
+/** Lets a join's conditions read the keys of a sorted side, instead of calling their functions again. */
+function withStoredKeys(
+  { planner }: Search,
+  side: Plan,
+  conditions: Expr[],
+): { plan: Plan; conditions: Expr[] } {
+  if (side.kind !== "sort") return { plan: side, conditions };
+  const calls = keyExprs(side.keys).filter((key) => isObservable(key) && !isVolatile(key));
+  if (calls.length === 0) return { plan: side, conditions };
+
+  const { rows, read } = precomputed(planner, side.inputs[0]!, calls);
+  const stored = (expr: Expr) => {
+    const call = calls.find((key) => sameExpr(key, expr));
+    return call && read(call);
+  };
+  const keys = side.keys.map((key) => ({ ...key, expr: read(key.expr) }));
+  return {
+    plan: { ...side, inputs: [rows], keys },
+    conditions: conditions.map((condition) => rewrite(condition, stored)),
+  };
+}
+
 export function mergeJoin(
   search: Search,
   pairing: Pairing,
@@ -176,9 +208,12 @@ export function mergeJoin(
       pairs * (ROW_COST + OPERATOR_COST * operatorCount(pairing.rest)),
     rows: pairing.rows,
     order: pairing.type === "inner" || pairing.type === "left" ? left.order : [],
-    build: () =>
-      pairing.type === "right"
-        ? lookUp({ ...pairing, type: "left" }, right.build(), left.build())
-        : lookUp(pairing, left.build(), right.build()),
+    build() {
+      const first = withStoredKeys(search, left.build(), pairing.conditions);
+      const { plan, conditions } = withStoredKeys(search, right.build(), first.conditions);
+      return pairing.type === "right"
+        ? lookUp({ type: "left", conditions }, plan, first.plan)
+        : lookUp({ type: pairing.type, conditions }, first.plan, plan);
+    },
   };
 }
