@@ -210,7 +210,18 @@ export function shellQuote(text: ByteString): ByteString {
 
 /** The varint of packs, indexes and reftables: high bits first, and one form for each number. */
 export function offsetVarint(value: number): Uint8Array {
-  const bytes = [value % 128];
-  while ((value = Math.floor(value / 128)) > 0) bytes.unshift(0x80 | (--value % 128));
-  return Uint8Array.from(bytes);
+  // Each length continues where the shorter ones end: 128 numbers take one byte, 128² two.
+  let length = 1;
+  let rank = value;
+  for (let span = 128; rank >= span; span *= 128) {
+    rank -= span;
+    length++;
+  }
+
+  const bytes = new Uint8Array(length).fill(0x80, 0, -1);
+  for (let at = length - 1; rank > 0; at--) {
+    bytes[at]! |= rank % 128;
+    rank = Math.floor(rank / 128);
+  }
+  return bytes;
 }

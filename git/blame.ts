@@ -14,7 +14,7 @@ import type { ObjectId } from "./objects/hash_algorithm.ts";
 import { compareLines } from "./diff/line_diff.ts";
 import { Lines } from "./diff/lines.ts";
 import { commitLinks, TimeQueue } from "./merge_base.ts";
-import { flattenTree, type ObjectStore, readBlob } from "./objects/object_store.ts";
+import { type ObjectStore, readBlob } from "./objects/object_store.ts";
 import { detectRenames } from "./diff/rename.ts";
 import { findInTree } from "./revision.ts";
 import { diffTrees } from "./diff/tree_diff.ts";
@@ -297,14 +297,16 @@ class FileHistory {
   neighbours(version: Version, parent: ObjectId, effort: number): Version[] {
     if (!this.#isStored(version.commit)) return [];
     const formerPath = this.predecessor(version, parent)?.path;
-    const tree = this.#treeOf(parent);
-    const files = effort >= (formerPath === version.path ? 3 : 2)
-      ? Array.from(flattenTree(this.#store, tree), ([path, file]) => ({ path, ...file }))
-      : diffTrees(this.#store, tree, this.#treeOf(version.commit)).map(({ old }) => old);
-    return files.filter(({ path, mode }) =>
-      mode !== 0 && !isGitlinkMode(mode) && path !== formerPath
-    )
-      .map(({ path, id }) => ({ commit: parent, path, blob: id }));
+    // Each -C of git-blame(1) names a scope: changed files, all files for a new one, all files.
+    const seesAll = [false, formerPath !== version.path, true].slice(0, effort).includes(true);
+    const unseen = seesAll ? undefined : this.#treeOf(version.commit);
+    return diffTrees(this.#store, this.#treeOf(parent), unseen).flatMap((
+      { old: { path, mode, id } },
+    ) =>
+      mode === 0 || isGitlinkMode(mode) || path === formerPath
+        ? []
+        : { commit: parent, path, blob: id }
+    );
   }
 }
 
@@ -389,36 +391,51 @@ class LineFinder {
     );
   }
 
-  /** Covers runs greedily with the longest stretches that any of the sources has. */
+  /** The stretches of some runs that the sources have, the most telling first. */
+  #offers(
+    runs: Marker[][],
+    sources: { version: Version; text: Lines }[],
+    minScore: number,
+  ): Group[] {
+    return runs.filter((run) => this.#scoreOf(run) >= minScore).flatMap((run) =>
+      sources.flatMap(({ version, text }) =>
+        this.#stretches(run, text).map((markers) => ({
+          version,
+          markers,
+          score: this.#scoreOf(markers),
+        }))
+      )
+    ).filter(({ score }) => score >= minScore).sort((a, b) => a.score - b.score).reverse();
+  }
+
+  /** Auctions the lines: in each round, an offer wins unless a better one wants any of its lines. */
   #anywhere(listSources: () => Version[], minScore: number): Search {
     return (markers) => {
       const sources = listSources().map((version) => ({
         version,
         text: this.#history.linesOf(version),
       }));
-      const groups: Group[] = [];
-      const runs = runsOf(markers);
-      while (runs.length > 0) {
-        const run = runs.pop()!;
-        if (run.length === 0 || this.#scoreOf(run) < minScore) continue;
-        const best = sources.flatMap(({ version, text }) =>
-          this.#stretches(run, text).map((stretch) => ({
+      const unsold = new Map(markers.map((marker) => [marker.line, marker]));
+      const found: Group[] = [];
+
+      for (let runs = runsOf(markers); runs.length > 0;) {
+        const wanted = new Set<number>();
+        for (const { version, markers: offer } of this.#offers(runs, sources, minScore)) {
+          const isOutbid = offer.some(({ line }) => wanted.has(line));
+          for (const { line } of offer) wanted.add(line);
+          if (isOutbid) continue;
+
+          found.push({
             version,
-            stretch,
-            score: this.#scoreOf(stretch),
-          }))
-        ).sort((a, b) => a.score - b.score).at(-1);
-        if (best === undefined || best.score < minScore) continue;
-
-        const start = best.stretch[0]!.line - run[0]!.line;
-        const covered = run.slice(start, start + best.stretch.length);
-        covered.forEach((marker, at) => marker.origin = best.stretch[at]!.origin);
-        groups.push({ version: best.version, markers: covered });
-        runs.push(run.slice(0, start), run.slice(start + covered.length));
+            markers: offer.map(({ line, origin }) => Object.assign(unsold.get(line)!, { origin })),
+          });
+          for (const { line } of offer) unsold.delete(line);
+        }
+        runs = runs.filter((run) => run.some(({ line }) => wanted.has(line))).flatMap((run) =>
+          runsOf(run.filter(({ line }) => unsold.has(line)))
+        );
       }
-
-      const taken = new Set(groups.flatMap((group) => group.markers));
-      return { found: groups, left: markers.filter((marker) => !taken.has(marker)) };
+      return { found, left: [...unsold.values()] };
     };
   }
 }

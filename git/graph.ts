@@ -37,6 +37,12 @@ interface Lane {
 /** The characters of a row, each with its colour. A column takes two. */
 type Cells = string[];
 
+/** A line of the drawing. The one with the commit also has the lanes that arrive from above. */
+interface Row {
+  readonly cells: Cells;
+  readonly above?: Cells;
+}
+
 const OPENING = { slope: "\\", corner: "." };
 const CLOSING = { slope: "/", corner: "'" };
 
@@ -64,9 +70,7 @@ export class HistoryGraph {
   /** The column of the last commit, until a line without it has been drawn. */
   #column = -1;
   /** The rows that `nextLine()` has yet to return. */
-  #rows: { cells: Cells; commit: boolean }[] = [];
-  /** The lines that arrive from above the current commit. */
-  #above: Cells = [];
+  #rows: Row[] = [];
   #width = 0;
 
   /** `colors` are escape sequences for successive branch lines; none for a plain drawing. */
@@ -89,8 +93,8 @@ export class HistoryGraph {
   update({ id, parents, mark = "*" }: GraphCommit): void {
     const lanes = this.#lanes;
     while (lanes.length > 0 && lanes.at(-1) === undefined) lanes.pop();
-    this.#rows = this.finished ? [] : [{ cells: [..."..."], commit: false }];
-    this.#above = this.#verticals();
+    this.#rows = this.finished ? [] : [{ cells: [..."..."] }];
+    const above = this.#verticals();
 
     // A tip directly below a root would look like the root's parent.
     let column = lanes.findIndex((lane) => lane?.target === id);
@@ -105,7 +109,7 @@ export class HistoryGraph {
     lanes[column] = first === undefined ? undefined : { target: first, color };
     const cells = this.#verticals();
     cells[2 * column] = mark;
-    this.#rows.push({ cells, commit: true });
+    this.#rows.push({ cells, above });
 
     for (const parent of others) {
       this.#open(column, parent);
@@ -117,14 +121,20 @@ export class HistoryGraph {
 
   /** Returns the next line of the drawing, and whether it is the one with the commit. */
   nextLine(): { text: string; commit: boolean } {
-    const row = this.#rows.shift();
-    if (row === undefined) this.#column = -1;
-    return { text: this.#text(row?.cells ?? this.#verticals()), commit: row?.commit ?? false };
+    const { cells, above } = this.#takeRow();
+    return { text: this.#text(cells), commit: above !== undefined };
   }
 
   /** Returns a line for text between or beside commits, which is never the one with the commit. */
   paddingLine(): string {
-    return this.#rows.some((row) => row.commit) ? this.#text(this.#above) : this.nextLine().text;
+    const [filler] = this.#rows.flatMap(({ above }) => above ? [above] : []);
+    return this.#text(filler ?? this.#takeRow().cells);
+  }
+
+  /** Takes the next row. After those of the commit, the lanes run straight on. */
+  #takeRow(): Row {
+    if (this.finished) this.#column = -1;
+    return this.#rows.shift() ?? { cells: this.#verticals() };
   }
 
   #freeColumn(from: number): number {
@@ -165,7 +175,7 @@ export class HistoryGraph {
       for (let at = 2 * left + 1; at < 2 * right; at++) cells[at] ??= this.#paint("-", lane);
       cells[2 * right] = this.#paint(shape.corner, lane);
     }
-    this.#rows.push({ cells, commit: false });
+    this.#rows.push({ cells });
   }
 
   #verticals(): Cells {

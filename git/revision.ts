@@ -255,14 +255,15 @@ function whyUntracked(
   branch: ByteString | undefined,
   isPush: boolean,
 ): ByteString {
-  if (branch === undefined) return "HEAD is detached; name a branch";
-  if (refs.id(`refs/heads/${branch}`) === undefined) return `There is no branch '${branch}'`;
-  if (isPush) return `No local ref tracks where '${branch}' is pushed to`;
-
-  const merge = config.get(`branch.${branch}.merge`);
-  return merge === undefined
-    ? `The branch '${branch}' has no upstream`
-    : `No fetch refspec stores the upstream '${merge}' locally`;
+  const subject = branch === undefined ? "A detached HEAD" : `The branch '${branch}'`;
+  const settings = ["remote", "merge"].map((key) => `branch.${branch}.${key}`).filter((key) =>
+    config.has(key)
+  ).map((key) => `${key} is '${config.get(key)}'`);
+  const facts = branch && !refs.id(`refs/heads/${branch}`) ? ["it does not exist"] : settings;
+  return [
+    `${subject} has no ${isPush ? "push destination" : "upstream"} that a local ref tracks`,
+    ...facts,
+  ].join("; ");
 }
 
 /** Applies `@{-n}`, `@{upstream}` or `@{push}`, each of which leads from one name to another. */

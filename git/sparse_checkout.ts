@@ -40,34 +40,38 @@ export function sparseFilterOf({ config, paths }: Repository): SparseFilter | un
     : sparseFilter(patterns, config.bool("core.ignorecase", false));
 }
 
+/** The entries of the files that an entry stands for. */
+function unfolded(repository: Repository, entry: IndexEntry): IndexEntry[] {
+  if (!isTreeMode(entry.mode)) return [entry];
+  return Array.from(
+    flattenTree(repository, entry.id),
+    ([path, { mode, id }]) => ({ ...makeEntry(entry.path + path, mode, id), skipWorktree: true }),
+  );
+}
+
+/** The skipped entries that are on disk all the same. A missing folder costs one look. */
+function strays(repository: Repository, { entries }: GitIndex): IndexEntry[] {
+  const isOnDisk = (path: ByteString) => exists(repository.worktreePath(path));
+  const byFolder = Map.groupBy(
+    entries.filter((entry) => entry.skipWorktree),
+    ({ path }) => directoryName(path),
+  );
+  return [...byFolder].flatMap(([folder, files]) =>
+    isOnDisk(folder) ? files.filter(({ path }) => isOnDisk(path)) : []
+  );
+}
+
 /** Completes an index that was read: directories become files, and what is on disk is not skipped. */
 export function expandSparseIndex(repository: Repository, index: GitIndex): void {
-  const { config } = repository;
   if (index.entries.some(({ mode }) => isTreeMode(mode))) {
-    index.replaceAll(
-      index.entries.flatMap((entry) =>
-        !isTreeMode(entry.mode) ? entry : Array.from(
-          flattenTree(repository, entry.id),
-          ([path, { mode, id }]) => ({
-            ...makeEntry(entry.path + path, mode, id),
-            skipWorktree: true,
-          }),
-        )
-      ),
-    );
+    index.replaceAll(index.entries.flatMap((entry) => unfolded(repository, entry)));
     index.changed = false;
   }
-  if (
-    !config.bool("core.sparsecheckout", false) ||
-    config.bool("sparse.expectfilesoutsideofpatterns", false)
-  ) return;
-  let absent = "/";
-  for (const entry of index.entries) {
-    if (!entry.skipWorktree || entry.path.startsWith(absent)) continue;
-    const parent = directoryName(entry.path);
-    if (exists(repository.worktreePath(entry.path))) entry.skipWorktree = false;
-    else if (!exists(repository.worktreePath(parent))) absent = `${parent}/`;
-  }
+
+  const { config } = repository;
+  const trustsDisk = config.bool("core.sparsecheckout", false) &&
+    !config.bool("sparse.expectfilesoutsideofpatterns", false);
+  for (const entry of trustsDisk ? strays(repository, index) : []) entry.skipWorktree = false;
 }
 
 /** The entries by the outermost folder outside the cone that has nothing checked out; "" for none. */

@@ -217,48 +217,23 @@ function keepsChanges(inner: Repository, [recorded, wanted]: Leg): boolean {
   }) ?? false;
 }
 
-/** The folder of a submodule, which can be filled, updated and emptied. */
-class SubmoduleFolder {
-  readonly #outer: Repository;
-  readonly #module: Submodule;
-  readonly #force: boolean;
-  readonly #workTree: ByteString;
-  readonly #gitDir: ByteString;
+/** Parts a submodule's repository from its folder, and keeps it for later. */
+function shelveSubmodule(outer: Repository, { name, path }: Submodule): void {
+  writeSettings(`${submoduleGitDir(outer, name)}/config`, { "core.worktree": undefined });
+  removeFile(`${submoduleWorktree(outer, path)}/.git`);
+}
 
-  constructor(outer: Repository, module: Submodule, force: boolean) {
-    this.#outer = outer;
-    this.#module = module;
-    this.#force = force;
-    this.#workTree = submoduleWorktree(outer, module.path);
-    this.#gitDir = submoduleGitDir(outer, module.name);
-  }
+/** Attaches a kept repository to its folder, with nothing checked out. False if there is none. */
+export function reviveSubmodule(
+  outer: Repository,
+  { name, path }: Pick<Submodule, "name" | "path">,
+): boolean {
+  const gitDir = submoduleGitDir(outer, name);
+  if (!holdsRepository(gitDir)) return false;
 
-  /** Fills it from the repository that it had before, if there is one. */
-  fill(commit: ObjectId): void {
-    if (!holdsRepository(this.#gitDir)) return;
-
-    connectSubmodule(this.#workTree, this.#gitDir);
-    removeFile(`${this.#gitDir}/index`);
-    this.#checkOut(commit, true);
-  }
-
-  update(commit: ObjectId | undefined): void {
-    absorbSubmodule(this.#outer, this.#module);
-    this.#checkOut(commit, this.#force);
-  }
-
-  empty(): void {
-    this.update(undefined);
-    writeSettings(`${this.#gitDir}/config`, { "core.worktree": undefined });
-    removeFile(`${this.#workTree}/.git`);
-  }
-
-  #checkOut(commit: ObjectId | undefined, force: boolean): void {
-    using inner = openSubmodule(this.#outer, this.#module.path)!;
-    const options = { force, submodules: submoduleMover(inner, this.#force) };
-    inner.updateIndex((index) => travel(inner, index, [inner.head(), commit], options));
-    if (commit !== undefined) inner.refs.update({ name: "HEAD", newId: commit, noDeref: true });
-  }
+  connectSubmodule(submoduleWorktree(outer, path), gitDir);
+  removeFile(`${gitDir}/index`);
+  return true;
 }
 
 /** Moves active submodules to the commits that a checkout records; `force` discards their changes. */
@@ -277,10 +252,15 @@ export function submoduleMover(repository: Repository, force: boolean): Submodul
       const module = activeAt(path);
       if (module === undefined) return;
 
-      const folder = new SubmoduleFolder(repository, module, force);
-      const hasFiles = isPopulated(repository, path);
-      if (commit !== undefined) folder[hasFiles ? "update" : "fill"](commit);
-      else if (hasFiles) folder.empty();
+      const isThere = isPopulated(repository, path);
+      if (isThere) absorbSubmodule(repository, module);
+      else if (commit === undefined || !reviveSubmodule(repository, module)) return;
+
+      using inner = openSubmodule(repository, path)!;
+      const options = { force: force || !isThere, submodules: submoduleMover(inner, force) };
+      inner.updateIndex((index) => travel(inner, index, [inner.head(), commit], options));
+      if (commit === undefined) shelveSubmodule(repository, module);
+      else inner.refs.update({ name: "HEAD", newId: commit, noDeref: true });
     },
   };
 }

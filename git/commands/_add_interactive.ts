@@ -145,9 +145,8 @@ export function addInteractively(cli: Cli, paths: readonly ByteString[], add: Ad
   for (let answer = "status";; answer = cli.ask(`Commands:\n${menu}Command> `) ?? "quit") {
     const command = names[positionsOf(answer, names)[0] ?? -1];
     if (command === "quit") break;
-    if (command === undefined) cli.err(`Huh (${answer})?\n`);
+    if (command === undefined) cli.err(`There is no command '${answer}'\n`);
     else perform(cli, command, makePathspec(cli, paths), add);
   }
-  cli.out("Bye.\n");
   return 0;
 }

@@ -131,6 +131,23 @@ export function outputEncoding(cli: Cli, option?: ByteString): ByteString {
   return chosen.toLowerCase() === "none" ? "" : chosen;
 }
 
+/** A piece of an entry's text. `from` is the parent that the commit is compared with. */
+type Part = (
+  entry: { commit: WalkedCommit; context: PrettyContext; from: ObjectId | undefined },
+) => ByteString;
+
+/** The shape that all entries of a log have. */
+interface Layout {
+  readonly parts: readonly Part[];
+  readonly between: ByteString;
+  readonly after: ByteString;
+  /** Whether a diff follows without a gap. */
+  readonly touchesDiff?: boolean;
+}
+
+/** The styles that show notes through a placeholder, and so without a title. */
+const TEMPLATE_STYLES = ["format", "reference"];
+
 /** Shows commits. */
 export class CommitPrinter {
   readonly #cli: Cli;
@@ -143,6 +160,7 @@ export class CommitPrinter {
   readonly #notes: Notebook[];
   /** The drawing, with `--graph`. */
   readonly graph: HistoryGraph | undefined;
+  #layout: Layout | undefined;
   #entryCount = 0;
   /** The last commit that was compared with a parent differed from it. */
   lastDiffered = false;
@@ -185,21 +203,6 @@ export class CommitPrinter {
     return this.#settings.pretty === "" ? "medium" : this.#settings.pretty;
   }
 
-  get #userFormat(): boolean {
-    return this.#style === "format" || this.#style === "reference";
-  }
-
-  /** Formats of the user's end each entry with a line feed, others stand between entries. */
-  get #terminator(): boolean {
-    return this.#style === "format"
-      ? this.#settings.terminator
-      : this.#style === "oneline" || this.#style === "reference";
-  }
-
-  get #emptyFormat(): boolean {
-    return this.#style === "format" && this.#settings.format === "";
-  }
-
   get #delimiter(): ByteString {
     return this.#diff.nul ? "\0" : "\n";
   }
@@ -232,28 +235,20 @@ export class CommitPrinter {
     reflog: PrettyContext["reflog"],
     comparison: Comparison | undefined,
   ): void {
-    const [margin, delimiter] = [this.#margin, this.#delimiter];
+    const { between, parts, after, touchesDiff } = this.#layout ??= this.#chooseLayout();
     const from = comparison === "combined" ? undefined : comparison?.from;
-    if (!this.#options.verbose) {
-      margin.writeEntry(this.#sideMark(commit.id) + this.#ids(commit) + this.#refs(commit.id));
-      margin.writeDelimiter(delimiter);
-      return;
-    }
+    const entry = { commit, from, context: this.#context(commit, reflog) };
+    const text = parts.reduce((text, part) => text + part(entry), "");
+    const hasGap = comparison !== undefined && this.#diff.anyOutput && !touchesDiff;
 
-    const context = this.#context(commit, reflog);
-    const text = this.#heading(commit, reflog, from) + this.#message(commit.id, context);
-    const hasDiff = comparison !== undefined && this.#diff.anyOutput;
-
-    if (this.#entryCount > 0 && !this.#terminator) margin.writeDelimiter(delimiter);
-    margin.writeEntry(text);
-    if (this.#terminator && !this.#emptyFormat) margin.writeDelimiter(delimiter);
-    if (hasDiff) margin.write(this.#gapBefore(comparison, context));
-    this.#entryCount++;
+    this.#margin.writeDelimiter(this.#entryCount++ === 0 ? "" : between);
+    this.#margin.writeEntry(text);
+    this.#margin.writeDelimiter(after);
+    if (hasGap) this.#margin.write(this.#gapBefore(comparison, entry.context));
   }
 
   /** Returns the line between a message and its diff. `git am` ends a message at the first `---`. */
   #gapBefore(comparison: Comparison, { notes, mail }: PrettyContext): ByteString {
-    if (this.#emptyFormat) return "";
     if (comparison === "combined") return this.#delimiter;
     if (this.#style === "oneline") return "";
 
@@ -311,13 +306,12 @@ export class CommitPrinter {
     return source === undefined ? decorations : `\t${source}${decorations}`;
   }
 
-  /** Returns the text that names the commit, which a format of the user's does without. */
+  /** Returns the text that names the commit. */
   #heading(
     commit: WalkedCommit,
     reflog: PrettyContext["reflog"],
     from: ObjectId | undefined,
   ): ByteString {
-    if (this.#userFormat) return "";
     if (isMailStyle(this.#style)) return envelope(commit.id, this.#options.mail);
 
     const isOneLine = this.#style === "oneline";
@@ -337,18 +331,46 @@ export class CommitPrinter {
       : `${title}\nReflog: ${selector} (${who})\nReflog message: ${message}\n`;
   }
 
-  /** Returns the message in its style, between the verdict on its signature and its notes. */
-  #message(id: ObjectId, context: PrettyContext): ByteString {
-    const { showSignature, logSize } = this.#settings;
-    const verdict = showSignature ? this.#verdict(id) : "";
+  /** Chooses, once for all commits, the parts that an entry consists of and what surrounds it. */
+  #chooseLayout(): Layout {
+    const { showSignature, format, terminator } = this.#settings;
+    const ended = { between: "", after: this.#delimiter };
+    const separated = { between: this.#delimiter, after: "" };
 
-    // In a list of one line each, a reflog entry's message stands for the commit's.
-    if (this.#style === "oneline" && context.reflog !== undefined) {
-      return verdict + context.reflog.message;
-    }
+    const ids: Part = ({ commit }) =>
+      this.#sideMark(commit.id) + this.#ids(commit) + this.#refs(commit.id);
+    const heading: Part = ({ commit, context, from }) =>
+      this.#heading(commit, context.reflog, from);
+    const verdict: Part[] = showSignature ? [({ commit }) => this.#verdict(commit.id)] : [];
+    const template = this.#measured(({ commit, context }) => this.#styled(commit.id, context));
+    // In a mail, notes go below a `---`, which keeps them out of the commit that `git am` makes.
+    const noteRule = this.#options.mail === undefined ? "" : "---\n";
+    const annotated = this.#measured(({ commit, context }) =>
+      this.#styled(commit.id, context) + (context.notes ? noteRule + context.notes : "")
+    );
+    const summary: Part = (entry) => entry.context.reflog?.message ?? annotated(entry);
 
-    const text = this.#styled(id, context) + this.#appendedNotes(context);
-    return verdict + (logSize ? `log size ${text.length}\n` : "") + text;
+    const layouts: Record<string, Layout> = {
+      format: {
+        ...terminator ? ended : separated,
+        parts: [...verdict, template],
+        ...format === "" && { after: "", touchesDiff: true },
+      },
+      ids: { ...ended, parts: [ids], touchesDiff: true },
+      oneline: { ...ended, parts: [heading, ...verdict, summary] },
+      reference: { ...ended, parts: [...verdict, template] },
+    };
+    return layouts[this.#options.verbose ? this.#style : "ids"] ??
+      { ...separated, parts: [heading, ...verdict, annotated] };
+  }
+
+  /** Makes a part announce its length, if `--log-size` asks for that. */
+  #measured(part: Part): Part {
+    if (!this.#settings.logSize) return part;
+    return (entry) => {
+      const text = part(entry);
+      return `log size ${text.length}\n${text}`;
+    };
   }
 
   /** Returns what the signing program says of a commit, coloured by the outcome. */
@@ -369,12 +391,6 @@ export class CommitPrinter {
       commit = { ...commit, message: appendTrailer(commit.message, `Signed-off-by: ${signer}`) };
     }
     return formatMessage(id, commit, { ...context, encoding: encoding || undefined });
-  }
-
-  /** In a mail, notes go below a `---`, which keeps them out of the commit that `git am` makes. */
-  #appendedNotes({ notes, mail }: PrettyContext): ByteString {
-    if (!notes || this.#userFormat) return "";
-    return mail === undefined ? notes : `---\n${notes}`;
   }
 
   #context(commit: WalkedCommit, reflog: PrettyContext["reflog"]): PrettyContext {
@@ -407,7 +423,8 @@ export class CommitPrinter {
       parents: commit.parents,
       ...(this.#settings.mailmap ? { mailmap: this.#mailmap ??= readMailmap(this.#cli.repo) } : {}),
       readMailmap: () => this.#mailmap ??= readMailmap(this.#cli.repo),
-      notes: this.#notesOn(commit.id).map(this.#userFormat ? bareNote : titledNote).join(""),
+      notes: this.#notesOn(commit.id).map(TEMPLATE_STYLES.includes(style) ? bareNote : titledNote)
+        .join(""),
       ...(isMailStyle(style)
         ? {
           mail: {

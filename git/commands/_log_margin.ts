@@ -36,21 +36,23 @@ export class LogMargin {
 
   /** Writes the text of a commit, which starts beside its mark, and the rest of its drawing. */
   writeEntry(text: ByteString): void {
-    const graph = this.#graph;
-    let row = graph?.nextLine();
-    for (; row?.commit === false && !graph!.finished; row = graph!.nextLine()) {
-      this.#cli.out(`${this.#prefix}${row.text}\n`);
+    const rows = [];
+    while (this.#graph?.finished === false) rows.push(this.#graph.nextLine());
+    if (rows.length === 0) {
+      this.#cli.out(this.#prefix);
+      this.#isLineOpen = true;
+      return this.write(text);
     }
-    this.#cli.out(this.#prefix + (row?.text ?? ""));
-    this.#isLineOpen = true;
-    this.write(text);
 
-    // The extra rows end as the text did: with or without a line feed.
-    const endsOpen = this.#isLineOpen;
-    while (graph?.finished === false) {
-      if (endsOpen) this.#put("\n");
-      this.#put(endsOpen ? "" : "\n");
-    }
+    // Drawing and text are two columns, of which the shorter is padded.
+    const ending = text.endsWith("\n") ? "\n" : "";
+    const lines = text.slice(0, text.length - ending.length).split("\n");
+    const markAt = Math.max(0, rows.findIndex(({ commit }) => commit));
+    while (rows.length < markAt + lines.length) rows.push(this.#graph!.nextLine());
+
+    const block = rows.map((row, at) => this.#prefix + row.text + (lines[at - markAt] ?? ""));
+    this.#cli.out(block.join("\n") + ending);
+    this.#isLineOpen = ending === "";
   }
 
   /** Writes the line feed or NUL that ends an entry or stands between two. */

@@ -5,8 +5,7 @@
  */
 import { currentBranch } from "../revision.ts";
 import type { ByteString } from "../_bytes.ts";
-import { listDirectory, removeFile } from "../_files.ts";
-import { holdsRepository } from "../_git_directory.ts";
+import { listDirectory } from "../_files.ts";
 import { runChild, shellCommand } from "../_program.ts";
 import { parseBool, writeSettings } from "../config.ts";
 import type { IndexEntry } from "../index_file.ts";
@@ -16,12 +15,12 @@ import { relativeToPrefix } from "../quote.ts";
 import { OTHER_REPOSITORY, Repository } from "../repository.ts";
 import { submoduleHead } from "../status.ts";
 import {
-  connectSubmodule,
   isActiveSubmodule,
   isPopulated,
   openSubmodule,
   readSubmodules,
   resolveSubmoduleUrl,
+  reviveSubmodule,
   type Submodule,
   submoduleGitDir,
   submoduleSetting,
@@ -214,6 +213,17 @@ export function initSubmodules(top: Superproject, paths: ByteString[]): void {
   if (unknown !== undefined) lacksUrl(unknown);
 }
 
+/** The options that git-submodule(1) shares with git-clone(1). */
+const CLONE_OPTIONS = [
+  "depth",
+  "dissociate",
+  "filter",
+  "progress",
+  "quiet",
+  "reference",
+  "single-branch",
+];
+
 /** Gives a submodule its repository, without files: a clone, or the one it had before. */
 export async function cloneSubmodule(
   { cli, o, repo }: Superproject,
@@ -222,40 +232,20 @@ export async function cloneSubmodule(
   url: ByteString,
   shallow = false,
 ): Promise<void> {
-  const workTree = submoduleWorktree(repo, path), gitDir = submoduleGitDir(repo, name);
-  if (listDirectory(workTree).length > 0) {
-    die(`Cannot clone into '${workTree}': it already exists and is not empty`, 1);
-  }
-  if (holdsRepository(gitDir)) removeFile(`${gitDir}/index`);
-  else {
-    const options = [
-      ...(shallow ? ["--depth=1"] : []),
-      ...o.forward(
-        "quiet",
-        "progress",
-        "depth",
-        "reference",
-        "dissociate",
-        "single-branch",
-        "filter",
-      ),
-    ];
-    const args = [
-      "clone",
-      "--no-checkout",
-      "--no-single-branch",
-      ...options,
-      "--separate-git-dir",
-      gitDir,
-      "--",
-      url,
-      workTree,
-    ];
-    if (!await succeeds(cli, args, { at: repo.paths.workTree, env: NOT_FROM_USER })) {
-      die(`clone of '${url}' into submodule path '${workTree}' failed`, 1);
-    }
-  }
-  connectSubmodule(workTree, gitDir);
+  const folder = submoduleWorktree(repo, path);
+  const attach = () => reviveSubmodule(repo, { name, path });
+  // A folder with files is left to `clone`, which refuses it.
+  if (listDirectory(folder).length === 0 && attach()) return;
+
+  const defaults = [
+    `--separate-git-dir=${submoduleGitDir(repo, name)}`,
+    "-n",
+    "--no-single-branch",
+  ];
+  if (shallow) defaults.push("--depth=1");
+  const command = ["clone", ...defaults, ...o.forward(...CLONE_OPTIONS), "--", url, folder];
+  const isCloned = await succeeds(cli, command, { at: repo.paths.workTree, env: NOT_FROM_USER });
+  if (!isCloned || !attach()) die(`clone of '${url}' into submodule path '${folder}' failed`, 1);
 }
 
 /** A commit that a submodule should be at, and how to get it. */

@@ -297,20 +297,22 @@ function stageMerge(job: Job, before: ObjectId, after: ObjectId): Outcome | void
   if (merge.tree === ours) return { stops: false, text: "The branch already has these changes." };
 }
 
-/** Checks that what the user has staged can stand for the patch. */
-function reviewStaged(job: Job): Outcome | void {
-  const { cli, o, queue } = job;
-  const changes = stagedChanges(cli);
-  const conflicts = changes.filter(({ status }) => status === "U").map((pair) => pair.new.path);
-  const fewest = o.flag("allow-empty") && queue.read("patch") === "" ? 0 : 1;
-  if (conflicts.length === 0 && changes.length >= fewest) {
-    return say(job, changes.length === 0 ? ["Nothing is staged, so the commit is empty."] : []);
-  }
+/** Chooses the route for a patch that the user has dealt with, by what the index holds. */
+function routeOfStaged({ cli, o, queue }: Job): Step {
+  const stop = (text: ByteString): Step => () => ({ stops: true, text });
+  const commitAs = (title: string) => route(consult, announcement(title), commit);
 
-  const text = conflicts.length > 0
-    ? `Resolve the conflicts in ${conflicts.join(", ")}, and then run 'git add' or 'git rm'.`
-    : "Nothing is staged. Stage your fix with 'git add', or skip the patch if the branch already has it.";
-  return { stops: true, text };
+  const { U: conflicts, ...resolved } = Object.groupBy(stagedChanges(cli), ({ status }) => status);
+  if (conflicts !== undefined) {
+    const paths = conflicts.map((pair) => pair.new.path).join(", ");
+    return stop(`Resolve the conflicts in ${paths}, and then run 'git add' or 'git rm'.`);
+  }
+  if (Object.keys(resolved).length > 0) return commitAs("Applying");
+  return o.flag("allow-empty") && queue.read("patch") === ""
+    ? commitAs("Committing without changes")
+    : stop(
+      "Nothing is staged. Stage your fix with 'git add', or skip the patch if the branch already has it.",
+    );
 }
 
 /** The fields of a commit that come from the mail. */
@@ -374,7 +376,7 @@ const FROM_MAIL = route(
       job,
     ),
 );
-const FROM_INDEX = route(announcement("Applying"), reviewStaged, consult, commit);
+const FROM_INDEX: Step = (job) => routeOfStaged(job)(job);
 
 function waysOn({ o, queue }: Job): ByteString {
   return o.text("resolvemsg") ?? [

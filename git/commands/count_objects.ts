@@ -3,10 +3,34 @@
  *
  * @module
  */
-import type { ByteString } from "../_bytes.ts";
+import { type ByteString, joinLines } from "../_bytes.ts";
 import { stat } from "../_files.ts";
 import type { Cli } from "./cli.ts";
 import { parseOptions } from "./_options.ts";
+
+const BLOCK_BYTES = 512;
+
+function kibibytes(paths: ByteString[], bytesOf: (info: Deno.FileInfo) => number): number {
+  const files = paths.flatMap((path) => stat(path) ?? []);
+  return Math.floor(files.reduce((sum, info) => sum + bytesOf(info), 0) / 1024);
+}
+
+/** The figures that only `--verbose` shows, by their names in git-count-objects(1). */
+function packFigures({ repo: { objects } }: Cli, loose: string[]): Record<string, number> {
+  const packs = objects.packs();
+  const local = packs.filter(({ path }) => path.startsWith(`${objects.directory}/`));
+  return {
+    "in-pack": local.reduce((sum, { index }) => sum + index.count, 0),
+    "packs": local.length,
+    "size-pack": kibibytes(
+      local.flatMap(({ path }) => [`${path}.idx`, `${path}.pack`]),
+      ({ size }) => size,
+    ),
+    "prune-packable": loose.filter((id) => packs.some((pack) => pack.find(id) >= 0)).length,
+    "garbage": 0,
+    "size-garbage": 0,
+  };
+}
 
 /** `git count-objects` */
 export function run(cli: Cli, args: ByteString[]): number {
@@ -17,29 +41,17 @@ export function run(cli: Cli, args: ByteString[]): number {
     "git count-objects [options]",
   );
   const { objects } = cli.repo;
-  let count = 0, size = 0, packable = 0;
-  for (const id of objects.looseIds(true)) {
-    count++;
-    const info = stat(`${objects.directory}/${id.slice(0, 2)}/${id.slice(2)}`);
-    size += (info?.blocks ?? 0) * 512;
-    if (o.flag("verbose") && objects.packs().some((pack) => pack.find(id) >= 0)) packable++;
-  }
-  if (!o.flag("verbose")) {
-    cli.out(`${count} objects, ${Math.floor(size / 1024)} kilobytes\n`);
-    return 0;
-  }
-  const packs = objects.packs().filter((pack) => pack.path.startsWith(`${objects.directory}/`));
-  let inPack = 0, packSize = 0;
-  for (const pack of packs) {
-    inPack += pack.index.count;
-    packSize += (stat(`${pack.path}.pack`)?.size ?? 0) + (stat(`${pack.path}.idx`)?.size ?? 0);
-  }
-  cli.out(
-    `count: ${count}\nsize: ${
-      Math.floor(size / 1024)
-    }\nin-pack: ${inPack}\npacks: ${packs.length}\nsize-pack: ${
-      Math.floor(packSize / 1024)
-    }\nprune-packable: ${packable}\ngarbage: 0\nsize-garbage: 0\n`,
+  const loose = [...objects.looseIds(true)];
+  const looseSize = kibibytes(
+    loose.map((id) => `${objects.directory}/${id.slice(0, 2)}/${id.slice(2)}`),
+    ({ blocks }) => (blocks ?? 0) * BLOCK_BYTES,
   );
+
+  const report = o.flag("verbose")
+    ? Object.entries({ count: loose.length, size: looseSize, ...packFigures(cli, loose) }).map((
+      figure,
+    ) => figure.join(": "))
+    : [`${loose.length} objects, ${looseSize} kilobytes`];
+  cli.out(joinLines(report));
   return 0;
 }

@@ -87,7 +87,7 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
               `${url.protocol}//${username === undefined ? "" : `${username}@`}${url.host}`,
             )
           }', ` +
-          "and asking on the terminal is turned off",
+          "and no prompt supplied it",
       );
     }
     const http = /^https?:$/.test(url.protocol);

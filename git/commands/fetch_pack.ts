@@ -71,7 +71,7 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
       });
     if (wanted.length === 0) {
       await session.close();
-      if (names.length === 0) die("The remote has none of these refs");
+      if (names.length === 0) die("There is nothing to fetch: no ref was named or found");
       return 1;
     }
     const result = await session.fetch(repo, {

@@ -102,19 +102,16 @@ function recordChores({ config }: Cli): Chore[] {
 function objectChores({ config }: Cli, o: Options): Chore[] {
   if (config.bool("extensions.preciousobjects", false)) return [];
 
+  const given = o.values.get("prune");
+  const stated = typeof given === "string" ? given : config.get("gc.pruneexpire") ?? "2.weeks.ago";
+  const grace = o.negated("prune") ? "never" : stated;
   const effort = Object.entries(o.flag("aggressive") ? { depth: 50, window: 250 } : {})
     .map(([name, usual]) => `--${name}=${config.int(`gc.aggressive${name}`) ?? usual}`);
-  const packing = (
-    ...args: ByteString[]
-  ): Chore => [repack, ...args, ...effort, "--local", "--quiet"];
-  const given = o.values.get("prune");
-  const grace = typeof given === "string" ? given : config.get("gc.pruneexpire") ?? "2.weeks.ago";
-  if (o.negated("prune") || grace === "never") return [packing("-Ad")];
 
-  return [grace === "now" ? packing("-ad") : packing("-Ad", `--unpack-unreachable=${grace}`), [
+  // One date serves both commands, with "now" and "never" as the ends of the scale.
+  return [[repack, "-Adlq", `--unpack-unreachable=${grace}`, ...effort], [
     prune,
-    "--expire",
-    grace,
+    `--expire=${grace}`,
   ]];
 }
 

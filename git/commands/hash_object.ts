@@ -7,7 +7,7 @@ import type { ByteString } from "../_bytes.ts";
 import { isDirectory, nativePath, readFileIfAny, stat } from "../_files.ts";
 import { GitError } from "../errors.ts";
 import { hashObject, SHA1 } from "../objects/hash_algorithm.ts";
-import { isObjectType, parseCommit, parseTag, parseTree } from "../objects/objects.ts";
+import { parseCommit, parseTag, parseTree } from "../objects/objects.ts";
 import { die } from "../verbs/context.ts";
 import { cleanWorktreeContent } from "../worktree_content.ts";
 import type { Cli } from "./cli.ts";
@@ -47,74 +47,99 @@ const OPTIONS: OptionSpecs = [
   { names: ["path"], kind: "value" },
 ];
 
+/** Something to hash: a file, or else standard input. */
+interface Source {
+  readonly file?: ByteString;
+  /** The path whose attributes choose the filters. */
+  readonly path: ByteString | undefined;
+}
+
+/** Turns the bytes of a source into those of an object. */
+type Converter = (data: Uint8Array, source: Source) => Uint8Array;
+
+/** Well-formed is enough here: `fsck` is stricter. */
+const PARSERS = { commit: parseCommit, tag: parseTag, tree: parseTree };
+
+function* sourcesOf(cli: Cli, o: Options): Generator<Source> {
+  const prefix = cli.findRepository()?.paths.workTree === undefined ? "" : cli.prefix;
+  if (o.flag("stdin")) yield { path: o.text("path") };
+  for (const file of o.flag("stdin-paths") ? cli.stdinLines() : o.rest) {
+    yield { file, path: prefix + (o.text("path") ?? file) };
+  }
+}
+
+/** Chooses the converter of a run. There is none if bytes are taken as they are. */
+function converterOf(cli: Cli, o: Options, type: string): Converter | undefined {
+  const repository = cli.findRepository();
+  if (type === "blob") {
+    if (repository === undefined || o.flag("no-filters")) return undefined;
+    return (data, { path }) =>
+      path === undefined ? data : cleanWorktreeContent(repository, path, data);
+  }
+  if (o.flag("literally")) return undefined;
+
+  const parse = new Map(Object.entries(PARSERS)).get(type) ??
+    die(`The type must be blob, tree, commit or tag, not '${type}'`);
+  return (data) => {
+    try {
+      parse(data, repository?.algorithm ?? SHA1);
+      return data;
+    } catch (error) {
+      if (!(error instanceof GitError)) throw error;
+      die(`The input is not a well-formed ${type}: ${error.message}`);
+    }
+  };
+}
+
+function contentOf(cli: Cli, { file }: Source): Uint8Array {
+  if (file === undefined) return cli.readStdin();
+  const path = cli.fileArgument(file);
+  return readFileIfAny(path) ??
+    die(`Cannot read '${file}': ${isDirectory(path) ? "it is a folder" : "the file is missing"}`);
+}
+
+function* piecesOf(path: ByteString): Generator<Uint8Array> {
+  using file = Deno.openSync(nativePath(path), { read: true });
+  for (;;) {
+    const piece = new Uint8Array(65536);
+    const length = file.readSync(piece);
+    if (length === null) return;
+    yield piece.subarray(0, length);
+  }
+}
+
+/** Builds the function that gives the id of a source, and with `-w` stores it. */
+function hasherOf(cli: Cli, o: Options): (source: Source) => string | Promise<string> {
+  const type = o.text("t") ?? "blob";
+  const convert = converterOf(cli, o, type);
+  const algorithm = cli.findRepository()?.algorithm ?? SHA1;
+  const store = o.flag("w") ? cli.repo.objects : undefined;
+
+  const inMemory = (source: Source) => {
+    const content = contentOf(cli, source);
+    const data = convert?.(content, source) ?? content;
+    const id = hashObject(algorithm, type, data, true);
+    if (store?.hasLocally(id) === false) store.writeLoose(id, type, data);
+    return id;
+  };
+  if (store === undefined || convert !== undefined || type !== "blob") return inMemory;
+
+  return (source) => {
+    const path = source.file && cli.fileArgument(source.file);
+    const info = path ? stat(path) : undefined;
+    return info?.isFile && info.size >= BIG_FILE
+      ? store.writeStream("blob", info.size, piecesOf(path!))
+      : inMemory(source);
+  };
+}
+
 /** `git hash-object` */
 export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const usage = "git hash-object [options] (--stdin | --stdin-paths | FILE...)";
   const o = parseOptions(cli, args, OPTIONS, usage);
-  const type = o.text("t") ?? "blob";
-  const write = o.flag("w");
-  const repository = write ? cli.repo : cli.findRepository();
   checkSources(o, usage);
-  const algorithm = repository?.algorithm ?? SHA1;
-  const one = (data: Uint8Array, path: ByteString | undefined): void => {
-    if (!o.flag("literally") && !isObjectType(type)) {
-      die(`The type must be blob, tree, commit or tag, not '${type}'`);
-    }
-    if (
-      path !== undefined && !o.flag("no-filters") && repository !== undefined && type === "blob"
-    ) {
-      data = cleanWorktreeContent(repository, path, data);
-    }
-    if (!o.flag("literally") && type !== "blob") {
-      // Well-formed is enough: `fsck` is stricter.
-      try {
-        if (type === "commit") parseCommit(data, algorithm);
-        else if (type === "tree") parseTree(data, algorithm);
-        else if (type === "tag") parseTag(data, algorithm);
-      } catch (error) {
-        if (!(error instanceof GitError)) throw error;
-        cli.err(`error: ${error.message}\n`);
-        die(`corrupt ${type}`);
-      }
-    }
-    const id = hashObject(algorithm, type, data, true);
-    if (write && !repository!.objects.hasLocally(id)) {
-      repository!.objects.writeLoose(id, type, data);
-    }
-    cli.out(`${id}\n`);
-  };
-  /** Big files are not read whole where their bytes are stored as they are. */
-  const big = async (name: ByteString): Promise<boolean> => {
-    if (!write || type !== "blob" || !o.flag("no-filters")) return false;
-    const path = cli.fileArgument(name);
-    const info = stat(path);
-    if (info === undefined || !info.isFile || info.size < BIG_FILE) return false;
-    using source = Deno.openSync(nativePath(path), { read: true });
-    const pieces = function* (): Generator<Uint8Array> {
-      for (;;) {
-        const piece = new Uint8Array(65536);
-        const n = source.readSync(piece);
-        if (n === null) return;
-        yield piece.subarray(0, n);
-      }
-    };
-    cli.out(`${await repository!.objects.writeStream("blob", info.size, pieces())}\n`);
-    return true;
-  };
-  const file = (name: ByteString): void => {
-    const data = readFileIfAny(cli.fileArgument(name));
-    if (data === undefined) {
-      die(
-        isDirectory(cli.fileArgument(name))
-          ? `Cannot read '${name}': it is a folder`
-          : `Cannot read '${name}': the file is missing`,
-      );
-    }
-    const path = o.text("path") ?? name;
-    one(data, repository?.paths.workTree === undefined ? path : cli.prefix + path);
-  };
-  if (o.flag("stdin")) one(cli.readStdin(), o.text("path"));
-  for (const name of o.rest) if (!(await big(name))) file(name);
-  if (o.flag("stdin-paths")) { for (const name of cli.stdinLines()) file(name); }
+
+  const hash = hasherOf(cli, o);
+  for (const source of sourcesOf(cli, o)) cli.out(`${await hash(source)}\n`);
   return 0;
 }

@@ -143,7 +143,7 @@ export function run(cli: Cli, args: ByteString[]): number {
     if (o.flag("verify")) {
       const existing = readFileIfAny(target);
       if (existing === undefined || !equalBytes(existing, bytes)) {
-        die(`The index of ${name} was made for another pack`);
+        die(`The index of ${name} ${existing ? "does not match the pack" : "is missing"}`);
       }
       return 0;
     }

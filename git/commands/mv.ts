@@ -97,33 +97,47 @@ function placeAt({ cli, index, inCone }: Job, path: ByteString): Place {
   };
 }
 
+/** One of the two forms of git-mv(1): what the last argument means for each source. */
+interface Destination extends Pick<Move, "hides" | "lacksFolder"> {
+  readonly takesHiddenFolder: boolean;
+  placeFor(source: Place, position: number): Place;
+}
+
+function intoFolder(job: Job, folder: Place): Destination {
+  return {
+    hides: folder.info === undefined,
+    lacksFolder: false,
+    takesHiddenFolder: job.o.flag("sparse") || folder.info !== undefined,
+    placeFor: ({ path }) => placeAt(job, joinPath(folder.path, path.split("/").at(-1)!)),
+  };
+}
+
+function underName({ cli, o, inCone }: Job, name: Place): Destination {
+  return {
+    hides: cli.config.bool("core.sparsecheckoutcone", false) && !inCone(name.path),
+    lacksFolder: o.rest.at(-1)!.endsWith("/"),
+    takesHiddenFolder: !o.flag("sparse") && name.info !== undefined,
+    placeFor: (_, position) =>
+      position === 0
+        ? name
+        : die(`Cannot move several paths to '${name.path}': it must be a folder`),
+  };
+}
+
 /** The moves that the arguments ask for. */
 function requestedMoves(job: Job): Move[] {
   const { cli, o } = job;
   const sources = o.rest.map((word) => placeAt(job, cli.pathArgument(word)));
-  const target = sources.pop()!;
-
-  const isFolder = target.path === "" || target.info?.isDirectory ||
-    (target.isLeftOut && !target.isEntry);
-  if (sources.length > 1 && !isFolder) {
-    die(`Cannot move several paths to '${target.path}': it must be a folder`);
-  }
-
-  const hides = isFolder
-    ? target.info === undefined
-    : cli.config.bool("core.sparsecheckoutcone", false) && !job.inCone(target.path);
-  const takesHiddenFolder = o.flag("sparse") ? isFolder : target.info !== undefined;
-  const lacksFolder = !isFolder && o.rest.at(-1)!.endsWith("/");
+  const last = sources.pop()!;
+  const isFolder = last.path === "" || last.info?.isDirectory || (last.isLeftOut && !last.isEntry);
+  const { placeFor, takesHiddenFolder, ...traits } = (isFolder ? intoFolder : underName)(job, last);
   const folds = cli.config.bool("core.ignorecase", false);
 
-  return sources.map((from) => {
-    const to = isFolder
-      ? placeAt(job, joinPath(target.path, from.path.split("/").at(-1)!))
-      : target;
+  return sources.map((from, position) => {
+    const to = placeFor(from, position);
     const isRespelling = folds && from.path.toLowerCase() === to.path.toLowerCase();
     const isHidden = !from.info && from.isLeftOut && (from.isEntry || takesHiddenFolder);
-    const overwrites = to.info !== undefined && !isRespelling;
-    return { from, to, hides, isHidden, lacksFolder, overwrites };
+    return { ...traits, from, to, isHidden, overwrites: to.info !== undefined && !isRespelling };
   });
 }
 

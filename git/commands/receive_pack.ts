@@ -26,7 +26,6 @@ const OPTIONS: OptionSpecs = [
   { names: ["stateless-rpc"] },
   { names: ["http-backend-info-refs", "advertise-refs"] },
   { names: ["skip-connectivity-check"], unread: "harmless" },
-  { names: ["reject-thin-pack-for-testing"], unread: "refused" },
 ];
 
 /** `git receive-pack` */
@@ -38,7 +37,7 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
     OPTIONS,
     usage,
   );
-  if (o.rest.length !== 1) throw usageError("fatal: Name the repository's folder", usage);
+  if (o.rest.length !== 1) throw usageError("fatal: Name exactly one repository", usage);
   using repository = openServed(cli, served(cli.fileArgument(o.rest[0]!), false));
   const options = receiveOptions(repository);
   if (o.flag("advertise-refs") || !o.flag("stateless-rpc")) {

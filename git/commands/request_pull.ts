@@ -96,24 +96,15 @@ async function letterFor(
   return [opening, ...remarksOn(cli, offer), commits + changes].join(RULE);
 }
 
-/** The address to pull from, and what is wrong if the offer cannot be had there. */
-async function locate(
-  cli: Cli,
-  offer: Offer,
-  url: ByteString,
-  name: ByteString,
-): Promise<{ address: ByteString; problem: ByteString | undefined }> {
-  const { out } = await nested(cli, ["ls-remote", url], { capture: "stdout" });
-  const found = findPublished(out, name || "HEAD", offer.tip);
-  const ref = found?.name.startsWith("refs/tags/") ? found.name : name;
-  const difference = found
-    ? `At ${url}, ${found.name} points to another object`
-    : `No ref at ${url} points to ${offer.tip}`;
-
-  return {
-    address: `${readRemote(cli.repo, url).urls[0]} ${ref.replace(/^(refs\/)?(heads\/)?/, "")}`,
-    problem: found?.id === offer.id ? undefined : difference,
-  };
+/** The arguments for the reader's `git pull`. A tag is marked as such, however it was typed. */
+function addressOf(
+  { repo }: Cli,
+  remote: ByteString,
+  typed: ByteString,
+  published = "",
+): ByteString {
+  const tag = /(?<=^refs\/)tags\/.*/s.exec(published)?.[0];
+  return `${readRemote(repo, remote).urls[0]} ${tag ?? typed.replace(/^(refs\/)?(heads\/)?/, "")}`;
 }
 
 /** `git request-pull` */
@@ -127,11 +118,16 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
 
   const [here, there = end] = end.split(":");
   const offer = offerOf(cli, start, here || "HEAD");
-  const { address, problem } = await locate(cli, offer, url, there);
-  cli.out(await letterFor(cli, offer, address, o.forward("p")));
-  if (problem === undefined) return 0;
+  const { out: listing } = await nested(cli, ["ls-remote", url], { capture: "stdout" });
+  const published = findPublished(listing, there || "HEAD", offer.tip);
+  cli.out(await letterFor(cli, offer, addressOf(cli, url, there, published?.name), o.forward("p")));
+  if (published?.id === offer.id) return 0;
 
   // The warning comes last, where a long request does not scroll it away.
-  cli.err(`warn: ${problem}\nwarn: Push '${there || "HEAD"}' there before you send this request\n`);
+  cli.err(
+    `warn: ${url} does not offer ${offer.id} as '${
+      there || "HEAD"
+    }'; push it before you send this request\n`,
+  );
   return 1;
 }

@@ -48,29 +48,28 @@ function collectGarbage(cli: Cli): void {
   }
 }
 
-/** Treats known conflicts as new ones. They are rebuilt from the index, as the files are resolved. */
-function forget(cli: Cli, spec: Pathspec): void {
+/** The texts that conflicted files had before they were resolved, rebuilt from the index. */
+function pastConflicts(cli: Cli, spec: Pathspec): Map<ByteString, ByteString> {
   const index = cli.repo.readIndex();
   unresolve(index, (path) => spec.matches(path));
-  const paths = contentConflicts(index).filter((path) => spec.matches(path));
-
-  const { known } = surveyConflicts(
-    cli,
-    paths,
-    (path) => toByteString(mergeStages(cli, index, path)),
+  return new Map(
+    contentConflicts(index).filter((path) => spec.matches(path)).map((
+      path,
+    ) => [path, toByteString(mergeStages(cli, index, path))]),
   );
+}
+
+/** Treats known conflicts as new ones. */
+function forget(cli: Cli, spec: Pathspec): void {
+  const texts = pastConflicts(cli, spec);
+  const { known } = surveyConflicts(cli, [...texts.keys()], (path) => texts.get(path)!);
   awaitResolutions(cli, known, readOpenConflicts(cli));
 
-  const forgotten = new Set(known.map(({ path }) => path));
-  cli.err(
-    joinLines(
-      paths.map((path) =>
-        forgotten.has(path)
-          ? `Forgot how you resolved '${path}'`
-          : `error: There is no recorded resolution of '${path}'`
-      ),
-    ),
-  );
+  for (const { path } of known) texts.delete(path);
+  cli.err(joinLines(known.map(({ path }) => `Forgot how you resolved '${path}'`)));
+  if (texts.size > 0) {
+    cli.error(`There is no recorded resolution of '${[...texts.keys()].join("', '")}'`);
+  }
 }
 
 /** `git rerere` */

@@ -6,7 +6,7 @@
 import type { ByteString } from "../_bytes.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { type OptionSpecs, parseOptions } from "./_options.ts";
+import { type Options, type OptionSpecs, parseOptions } from "./_options.ts";
 import { pathArguments } from "./_pathspec_file.ts";
 import { restorePaths } from "./_restore_options.ts";
 
@@ -29,6 +29,27 @@ const OPTIONS: OptionSpecs = [
   { names: ["ignore-skip-worktree-bits"] },
 ];
 
+/** A place that can be restored. */
+interface Place {
+  isChosen(o: Options): boolean;
+  /** The revision that it is restored from by default; none for the index. */
+  readonly usualSource?: ByteString;
+  readonly takesConflicts: boolean;
+}
+
+const INDEX: Place = {
+  isChosen: (o) => o.flag("staged"),
+  usualSource: "HEAD",
+  takesConflicts: false,
+};
+const WORKTREE: Place = {
+  isChosen: (o) => o.toggle("worktree") ?? !o.flag("staged"),
+  takesConflicts: true,
+};
+/** In the order in which content flows from a commit. */
+const PLACES = [INDEX, WORKTREE];
+const CONFLICT_OPTIONS = ["conflict", "merge", "ours", "theirs"];
+
 /** `git restore` */
 export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const o = parseOptions(
@@ -39,22 +60,24 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   );
   cli.needWorkTree();
   const paths = pathArguments(cli, o);
-  if (paths.length === 0 && !o.flag("patch")) die("Name the paths to restore");
-  const staged = o.flag("staged");
-  const worktree = o.toggle("worktree") ?? !staged;
-  if (!staged && !worktree) die("There is nothing to restore into; pass --staged or --worktree");
-  if (!worktree && o.lastOf("ours", "theirs")) {
-    die("Cannot combine --staged with --ours or --theirs");
-  }
-  if (!worktree && o.lastOf("merge", "conflict")) {
-    die("Cannot combine --staged with --merge or --conflict");
-  }
-  const source = o.text("source") ?? (staged ? "HEAD" : undefined);
-  if (source === "HEAD" && cli.repo.head() === undefined) die("HEAD points to no commit");
+
+  const places = PLACES.filter(({ isChosen }) => isChosen(o));
+  const stray = CONFLICT_OPTIONS.filter((name) =>
+    o.lastOf(name) && !places.some(({ takesConflicts }) => takesConflicts)
+  );
+  const source = o.text("source") ?? places[0]?.usualSource;
+  const lacks = [
+    ...stray.map((name) => `--worktree, which --${name} acts on`),
+    source === "HEAD" && !cli.repo.head() && "a commit at HEAD",
+    places.length === 0 && "--staged or --worktree",
+    paths.length === 0 && !o.flag("patch") && "a path",
+  ].filter(Boolean);
+  if (lacks.length > 0) die(`Cannot restore without ${lacks.join(" and ")}`);
+
   return await restorePaths(cli, o, paths, {
     source,
-    staged,
-    worktree,
+    staged: places.includes(INDEX),
+    worktree: places.includes(WORKTREE),
     overlay: o.flag("overlay"),
     ignoreUnmerged: o.flag("ignore-unmerged"),
     counts: false,

@@ -19,14 +19,15 @@ import {
   openSubmodule,
   removeSubmoduleSection,
   resolveSubmoduleUrl,
+  reviveSubmodule,
   type Submodule,
   submoduleGitDir,
   submoduleHasChanges,
   submoduleWorktree,
 } from "../submodules.ts";
+import { ignoreRulesOf } from "../status.ts";
 import { defaultRemoteName } from "../transport/remote.ts";
 import { treeArgument } from "../verbs/head_tree.ts";
-import { mustRun } from "../verbs/nested.ts";
 import { makePathspec } from "../verbs/revisions.ts";
 import { stageFiles } from "../verbs/stage.ts";
 import { submoduleSummary } from "../verbs/submodule_summary.ts";
@@ -132,10 +133,24 @@ function newcomerOf(
   return { name, path, address, origin: isLeftOver ? "an earlier submodule" : "a clone" };
 }
 
-async function populate(top: Superproject, { name, path, address }: Newcomer): Promise<void> {
-  await cloneSubmodule(top, name, path, resolveSubmoduleUrl(top.repo, address))
-    .catch((error) => Promise.reject(withExitCode(error, 128)));
+/** The steps that remain, by where the repository comes from. */
+const LACKING: Record<Newcomer["origin"], ((top: Superproject, newcomer: Newcomer) => unknown)[]> =
+  {
+    "a clone": [download, checkOut, enrol],
+    "an earlier submodule": [
+      ({ repo }, newcomer) =>
+        reviveSubmodule(repo, newcomer) || die(`The repository of '${newcomer.name}' is damaged`),
+      checkOut,
+      enrol,
+    ],
+    "its folder": [enrol],
+  };
 
+function download(top: Superproject, { name, path, address }: Newcomer): Promise<void> {
+  return cloneSubmodule(top, name, path, resolveSubmoduleUrl(top.repo, address));
+}
+
+async function checkOut(top: Superproject, { path }: Newcomer): Promise<void> {
   const branch = top.o.text("branch");
   const start = branch ? ["-B", branch, `origin/${branch}`] : [];
   const { code } = await top.git(path, ["checkout", "-qf", ...start]);
@@ -162,21 +177,27 @@ function enrol({ o, repo, configFile }: Superproject, { name, path, address }: N
   repo.updateIndex((index) => stageFiles(repo, index, [path, ".gitmodules"], {}));
 }
 
+/** Brings about whatever a newcomer still lacks: a repository, files, and a declaration. */
 async function add(top: Superproject, words: ByteString[]): Promise<void> {
   const newcomer = newcomerOf(top, words);
   const { path, origin } = newcomer;
 
   const objections = objectionsTo(top, newcomer);
-  if (objections.length > 0) die(`Cannot add '${path}': ${objections.join("; ")}`);
-  if (!top.o.flag("force")) {
-    await mustRun(top.cli, ["add", "--dry-run", "--ignore-missing", "--", path], {
-      capture: "both",
-    });
+  const isIgnored = !top.o.flag("force") &&
+    ignoreRulesOf(top.repo, top.repo.readIndex()).isIgnored(path, exists(path));
+  const reasons = isIgnored
+    ? ["an ignore rule matches it (pass --force)", ...objections]
+    : objections;
+  if (reasons.length > 0) {
+    die(`Cannot add '${path}': ${reasons.join("; ")}`, objections.length > 0 ? 128 : 1);
   }
 
-  if (origin !== "a clone") top.cli.out(`Taking the repository of '${path}' from ${origin}\n`);
-  if (origin !== "its folder") await populate(top, newcomer);
-  enrol(top, newcomer);
+  try {
+    for (const provide of LACKING[origin]) await provide(top, newcomer);
+  } catch (error) {
+    throw withExitCode(error, 128);
+  }
+  if (origin !== "a clone") top.cli.out(`Took the repository of '${path}' from ${origin}\n`);
 }
 
 /** Chooses the options with which `describe` can name a commit, by where the tags lie. */

@@ -14,7 +14,9 @@ import type { Cli } from "./cli.ts";
 import { type OptionSpecs, parseOptions, usageError } from "./_options.ts";
 import { served, StdinPackets } from "./_serve_pack.ts";
 
-const MAX_ARGUMENTS = 64;
+/** Bounds both the memory of a request and the number of pathspecs that it can have matched. */
+const MAX_REQUEST_BYTES = 65_536;
+const ARGUMENT = /^argument (?<word>.*)$/s;
 
 /** Whether clients may ask for a format: one that runs a command needs `tar.<format>.remote`. */
 function isOffered({ config }: Repository, format: ByteString): boolean {
@@ -60,6 +62,22 @@ function permitted(
   return { args, lists: o.flag("list") };
 }
 
+/** The packets of a request, up to its flush. */
+function* requestLines(): Generator<ByteString> {
+  const source = new StdinPackets();
+  for (let budget = MAX_REQUEST_BYTES; budget >= 0;) {
+    const line = source.line() ?? die("The request is cut short");
+    if (line === "flush") return;
+    yield line;
+    budget -= line.length + 1;
+  }
+  die(`The request is longer than ${MAX_REQUEST_BYTES} bytes`);
+}
+
+function argumentOf(line: ByteString): ByteString {
+  return ARGUMENT.exec(line)?.groups?.word ?? die("The request may contain only 'argument' lines");
+}
+
 /** `git upload-archive` */
 export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   if (args.length !== 1 || args[0] === "-h") {
@@ -67,17 +85,14 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   }
   const gitDir = served(cli.fileArgument(args[0]!), false);
   using repository = openServed(cli, gitDir);
-  const source = new StdinPackets(), words: ByteString[] = [];
-  for (let line = source.line(); line !== "flush"; line = source.line()) {
-    if (
-      !line?.startsWith("argument ") || words.push(line.slice("argument ".length)) > MAX_ARGUMENTS
-    ) die("The request may contain only 'argument' lines");
-  }
+  const request = [...requestLines()];
+
+  // Whatever is wrong with the content of a request is told to the client.
   const send = (band: number, text: ByteString) =>
     sideBand(band, fromByteString(text)).forEach((data) => cli.out(data));
   cli.out(concatBytes([packet("ACK\n"), FLUSH]));
   try {
-    const { args, lists } = permitted(cli, repository, words);
+    const { args, lists } = permitted(cli, repository, request.map(argumentOf));
     const { out } = await mustRun(cli, ["archive", ...args], {
       at: gitDir,
       // The client's `-c` settings do not reach the served repository.

@@ -23,7 +23,7 @@ import {
 } from "../_files.ts";
 import { OTHER_REPOSITORY } from "../repository.ts";
 import { interpretBranchName } from "../revision.ts";
-import { configuredTrack, createBranch } from "../verbs/create_branch.ts";
+import { branchStart, configuredTrack, createBranch } from "../verbs/create_branch.ts";
 import { completeCheckout } from "../verbs/lfs.ts";
 import { idAndSubject } from "../verbs/switch_messages.ts";
 import { die, withExitCode } from "../verbs/context.ts";
@@ -134,84 +134,104 @@ const ADD_OPTIONS: OptionSpecs = [
   { names: ["track"] },
 ];
 
-/** The `HEAD` of a new worktree: its commit, and its branch unless it is detached. */
-interface NewHead {
+/** A worktree as it is to be. Drawing it up changes nothing. */
+interface Blueprint {
+  readonly place: ByteString;
   readonly commit: ObjectId;
-  readonly ref?: ByteString;
+  /** Its branch, unless it is detached. */
+  readonly ref: ByteString | undefined;
+  /** Makes that branch, if it is new. */
+  readonly makeBranch: (() => void) | undefined;
+  /** The reason of a lasting lock. */
+  readonly lock: ByteString | undefined;
+  readonly hasFiles: boolean;
 }
 
-/** Settles what a new worktree checks out, and creates or moves its branch if need be. */
-function provideHead(cli: Cli, o: Options, path: ByteString): NewHead {
-  const { start, branch, creates } = chooseStart(cli, o, path);
-  const commitOf = (name: ByteString) =>
-    cli.tryCommit(name) ?? die(`Cannot find a branch or commit named '${start}'`);
-  if (branch === undefined) return { commit: commitOf(start) };
+/** The exit code for a branch that cannot be made. */
+const BAD_BRANCH = 255;
 
-  const survey = surveyBranch(cli.repo, branch);
-  demand(survey, { idle: !o.flag("force") && !o.given("b") });
+function blueprintOf(cli: Cli, o: Options, place: ByteString): Blueprint {
+  const { start, branch, creates } = chooseStart(cli, o, place);
+  const survey = branch === undefined ? undefined : surveyBranch(cli.repo, branch);
+  if (survey) demand(survey, { idle: !o.flag("force") && !o.given("b") });
 
+  const makeBranch = () => {
+    try {
+      const track = trackOption(o, configuredTrack(cli.config));
+      createBranch(cli, branch!, start, {
+        force: o.given("B"),
+        reflog: false,
+        quiet: o.flag("quiet"),
+        track,
+      });
+    } catch (error) {
+      throw withExitCode(error, BAD_BRANCH);
+    }
+  };
+  return {
+    place,
+    ref: survey?.ref,
+    makeBranch: creates && makeBranch,
+    hasFiles: !o.negated("checkout"),
+    lock: o.flag("lock") ? o.text("reason") ?? "added with --lock" : undefined,
+    commit: creates ? startOfNewBranch(cli, start) : cli.tryCommit(survey?.ref ?? start) ??
+      die(`Cannot find a branch or commit named '${start}'`),
+  };
+}
+
+function startOfNewBranch(cli: Cli, start: ByteString): ObjectId {
   try {
-    const track = trackOption(o, configuredTrack(cli.config));
-    const options = { force: o.given("B"), reflog: false, quiet: o.flag("quiet"), track };
-    if (creates) createBranch(cli, branch, start, options);
+    return branchStart(cli, start, configuredTrack(cli.config)).commit;
   } catch (error) {
-    throw withExitCode(error, 255);
+    throw withExitCode(error, BAD_BRANCH);
   }
-  return { commit: commitOf(survey.ref), ref: survey.ref };
 }
 
-/** Gives a new worktree its `HEAD`, and its files if they are wanted. */
-async function furnish(
-  cli: Cli,
-  path: ByteString,
-  { commit, ref }: NewHead,
-  hasFiles: boolean,
-): Promise<void> {
+/** Builds a worktree, which is locked against pruning until it is whole. */
+async function build(cli: Cli, { place, commit, ref, lock, hasFiles }: Blueprint): Promise<void> {
+  makeDirectories(place);
+  const pair = { path: realPath(place), gitDir: freeGitDir(cli, place) };
+  establish(cli, pair, lock ?? "being added");
+
   using cleanup = new DisposableStack();
   const inner = cleanup.adopt(new Cli(), (inner) => inner.close());
-  inner.adopt(cli.repo.openAt(decodeText(path)));
-
+  inner.adopt(cli.repo.openAt(decodeText(pair.path)));
   const { refs } = inner.reopen();
-  if (ref !== undefined) refs.setSymbolic("HEAD", ref, "");
-  else refs.update({ name: "HEAD", newId: commit, noDeref: true });
-  if (!hasFiles) return;
+  if (ref === undefined) refs.update({ name: "HEAD", newId: commit, noDeref: true });
+  else refs.setSymbolic("HEAD", ref, "");
 
-  resetTo(inner, "hard");
-  await completeCheckout(inner);
+  if (hasFiles) {
+    resetTo(inner, "hard");
+    await completeCheckout(inner);
+  }
+  if (lock === undefined) removeFile(`${pair.gitDir}/locked`);
 }
 
-/** Reads the lasting lock that a new worktree is to have, if any. */
-function requestedLock(o: Options): ByteString | undefined {
-  if (o.flag("lock")) return o.text("reason") ?? "added with --lock";
-  return o.given("reason") ? die("--reason works only with --lock") : undefined;
+/** Tells the user and the hook of a new worktree; returns the exit code. */
+function announce(cli: Cli, { place, commit, ref, hasFiles }: Blueprint, isQuiet: boolean): number {
+  if (!isQuiet) cli.err(`Added the worktree '${place}' on ${ref ?? "a detached HEAD"}\n`);
+  if (!hasFiles) return 0;
+
+  if (!isQuiet) cli.out(`HEAD is now at ${idAndSubject(cli, commit)}\n`);
+  return cli.runHook("post-checkout", [cli.repo.algorithm.zero, commit, "1"], {
+    cwd: realPath(place),
+    env: OTHER_REPOSITORY,
+  });
 }
 
 async function add(cli: Cli, args: ByteString[]): Promise<number> {
   const o = parseOptions(cli, args, ADD_OPTIONS, USAGE);
   const [typed, , surplus] = o.rest;
   if (typed === undefined || surplus !== undefined) throw usageError("", USAGE);
+  if (o.given("reason") && !o.flag("lock")) die("--reason works only with --lock");
   refuseTogether(o, "B", "b", "detach");
 
-  const lock = requestedLock(o);
-  const hasFiles = !o.negated("checkout");
-  const place = absolutePath(cli.fileArgument(typed));
-  const head = provideHead(cli, o, place);
-
-  for (const gitDir of predecessorsAt(cli, o, place, typed)) removeTree(gitDir);
-  makeDirectories(place);
-  const pair = { path: realPath(place), gitDir: freeGitDir(cli, place) };
-  establish(cli, pair, lock ?? "being added");
-  await furnish(cli, pair.path, head, hasFiles);
-  if (lock === undefined) removeFile(`${pair.gitDir}/locked`);
-
-  if (!o.flag("quiet")) {
-    cli.err(`Added the worktree '${typed}' on ${head.ref ?? "a detached HEAD"}\n`);
-    if (hasFiles) cli.out(`HEAD is now at ${idAndSubject(cli, head.commit)}\n`);
-  }
-  const hookArguments = [cli.repo.algorithm.zero, head.commit, "1"];
-  return hasFiles
-    ? cli.runHook("post-checkout", hookArguments, { cwd: pair.path, env: OTHER_REPOSITORY })
-    : 0;
+  const blueprint = blueprintOf(cli, o, absolutePath(cli.fileArgument(typed)));
+  // As with Git, the branch stays even if the place turns out to be taken.
+  blueprint.makeBranch?.();
+  for (const gitDir of predecessorsAt(cli, o, blueprint.place, typed)) removeTree(gitDir);
+  await build(cli, blueprint);
+  return announce(cli, blueprint, o.flag("quiet"));
 }
 
 const LIST_OPTIONS: OptionSpecs = [

@@ -86,7 +86,7 @@ export class MergeJob {
   /** 0 for the merge that was asked for, 1 for one that makes its base, and so on. */
   readonly nesting: number;
   readonly submodules: MergeSubmodule[] = [];
-  neededRenameLimit: number | undefined;
+  sufficientLimit: number | undefined;
   readonly #conflicts: MergeConflict[] = [];
   readonly #messages: MergeMessage[] = [];
   readonly #listings = new Map<ByteString, Map<ByteString, Versions>>();
@@ -152,7 +152,7 @@ export class MergeJob {
       conflicts: this.#conflicts.sort(byPath),
       messages: this.#messages.sort((a, b) => compareByteStrings(a.paths[0]!, b.paths[0]!)),
       submodules: this.submodules.sort(byPath),
-      neededRenameLimit: this.neededRenameLimit,
+      neededRenameLimit: this.sufficientLimit,
     };
   }
 }

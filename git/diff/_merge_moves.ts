@@ -91,7 +91,7 @@ function trace(job: MergeJob, side: Side, losses: Losses): Moves {
       minimumScore: renameScore,
       limit: renameLimit,
       empty: false,
-      onLimit: (needed) => job.neededRenameLimit = Math.max(job.neededRenameLimit ?? 0, needed),
+      onLimit: (needed) => job.sufficientLimit = Math.max(job.sufficientLimit ?? 0, needed),
     },
     (path) => losses.files.has(path) || isInLostDirectory(path),
   );

@@ -43,12 +43,12 @@ class Planner {
     for (const side of SIDES) this.#followDirectories(side);
 
     const { ours, theirs } = this.#moves;
-    for (const [from, to] of ours.files) {
-      if (theirs.files.has(from)) this.#followBoth(from, to, theirs.files.get(from)!);
-      else this.#followFile("ours", from, to);
-    }
-    for (const [from, to] of theirs.files) {
-      if (!ours.files.has(from)) this.#followFile("theirs", from, to);
+    for (const from of new Set([...ours.files.keys(), ...theirs.files.keys()])) {
+      const movers = SIDES.filter((side) => this.#moves[side].files.has(from));
+      const [to, rival] = new Set(movers.map((side) => this.#moves[side].files.get(from)!));
+      if (rival !== undefined) this.#fork(from, { ours: to!, theirs: rival });
+      else if (movers.length === 1) this.#followFile(movers[0]!, from, to!);
+      else this.#triple(to!).base = this.#vacate(from).base;
     }
     return this.#triples;
   }
@@ -189,31 +189,31 @@ class Planner {
     );
   }
 
-  /** Follows a file that both sides renamed. */
-  #followBoth(from: ByteString, ourPath: ByteString, theirPath: ByteString): void {
+  /** Disputes a file that has another new name on each side. The user only has to drop one. */
+  #fork(from: ByteString, names: Record<Side, ByteString>): void {
     const job = this.#job;
-    const { base } = this.#vacate(from);
-    const ours = this.#triple(ourPath);
-    const theirs = this.#triple(theirPath);
-    if (ourPath === theirPath) {
-      ours.base = base;
-      return;
+    const file: Triple = { ...this.#vacate(from), origins: { base: from, ...names } };
+    for (const side of SIDES) file[side] = this.#triple(names[side])[side];
+
+    const contents = sharedContents(job, from, file);
+    for (const side of SIDES) {
+      Object.assign(this.#triple(names[side]), { [side]: contents[side], isDisputed: true });
     }
 
-    // Both names get the changes of both sides, so that the user only has to drop one.
-    const origins = { base: from, ours: ourPath, theirs: theirPath };
-    const united = { base, ours: ours.ours, theirs: theirs.theirs, origins };
-    const { version, isClean } = mergeVersions(job, from, united, true);
-    if (isClean || !isSame(version, ours.ours)) ours.ours = theirs.theirs = version;
-    ours.isDisputed = theirs.isDisputed = true;
-
-    const isDirectoryNow = SIDES.some((side) => job.at(from)[side] !== undefined);
-    if (!isDirectoryNow) job.leaveUnmerged(from, { base });
+    const fates = SIDES.map((side) => `${names[side]} in ${job.labels[side]}`).join(" and ");
     job.tell(
       "CONFLICT (rename/rename)",
-      [from, ourPath, theirPath],
-      `CONFLICT (rename/rename): ${from} became ${ourPath} in ${job.labels.ours} and ` +
-        `${theirPath} in ${job.labels.theirs}. Both are kept; remove one.`,
+      [from, names.ours, names.theirs],
+      `CONFLICT (rename/rename): ${from} became ${fates}. Both are kept; remove one.`,
     );
+    if (SIDES.every((side) => job.at(from)[side] === undefined)) {
+      job.leaveUnmerged(from, { base: file.base });
+    }
   }
+}
+
+/** Gives each side the changes of both, unless the file is of a kind that cannot hold both. */
+function sharedContents(job: MergeJob, path: ByteString, file: Triple): Pick<Triple, Side> {
+  const { version, isClean } = mergeVersions(job, path, file, true);
+  return !isClean && isSame(version, file.ours) ? file : { ours: version, theirs: version };
 }

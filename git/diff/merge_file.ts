@@ -189,20 +189,29 @@ interface Framing {
   frame(first: Spot, last: Spot): Chunk;
 }
 
-function framingOf({ style = "merge", level }: MergeFileOptions, ours: Lines): Framing {
-  // The base's lines cannot be divided, so a style that shows them has one frame for each chunk.
-  const byChunk = (above: Spot, below: Spot) => above.source !== below.source;
-  const byGap = ({ ours: { end: start } }: Spot, { ours: { start: end } }: Spot) =>
-    end - start > MAX_LINES_INSIDE &&
-    (level !== "zealous-alnum" || /[A-Za-z0-9]/.test(toByteString(bytesOf(ours, { start, end }))));
+/** The base's lines cannot be divided, so a style that shows them has one frame for each chunk. */
+const WHOLE_CHUNKS: Framing = {
+  separates: (above, below) => above.source !== below.source,
+  frame: ({ source }) => source,
+};
 
-  if (level === "eager" || style === "diff3") {
-    return {
-      separates: byChunk,
-      frame: ({ source }) => source,
-    };
-  }
-  return { separates: style === "merge" ? byGap : byChunk, frame: spanning };
+/** Frames that end at a run of shared lines which is long enough, and has a match of `substance`. */
+function framesAtGaps(ours: Lines, substance: RegExp | undefined): Framing {
+  return {
+    separates: ({ ours: { end: start } }, { ours: { start: end } }) =>
+      end - start > MAX_LINES_INSIDE &&
+      (substance?.test(toByteString(bytesOf(ours, { start, end }))) ?? true),
+    frame: spanning,
+  };
+}
+
+function framingOf({ style = "merge", level }: MergeFileOptions, ours: Lines): Framing {
+  const byStyle = {
+    diff3: WHOLE_CHUNKS,
+    merge: framesAtGaps(ours, level === "zealous-alnum" ? /[A-Za-z0-9]/ : undefined),
+    zdiff3: { ...WHOLE_CHUNKS, frame: spanning },
+  };
+  return level === "eager" ? WHOLE_CHUNKS : byStyle[style];
 }
 
 function spanning(first: Chunk, last: Chunk): Chunk {

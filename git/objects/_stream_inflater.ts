@@ -6,14 +6,15 @@
  */
 import {
   bad,
+  DAMAGE,
   DISTANCE_BASE,
   DISTANCE_EXTRA,
+  DynamicCodes,
   fixedDistances,
   fixedLiterals,
-  Huffman,
+  type Huffman,
   LENGTH_BASE,
   LENGTH_EXTRA,
-  ORDER,
 } from "./inflate.ts";
 import type { ByteSource } from "./pack_file.ts";
 
@@ -40,8 +41,8 @@ class BitReader {
   /** The place of the block in the source. */
   #blockAt: number;
   #index = 0;
-  #hold = 0;
-  #held = 0;
+  #upcoming = 0;
+  #bitCount = 0;
 
   constructor(source: ByteSource, at: number, end: number, blockBytes: number) {
     this.#source = source;
@@ -52,33 +53,33 @@ class BitReader {
 
   /** The place after the last byte of which a bit has been taken. */
   get position(): number {
-    return this.#blockAt + this.#index - (this.#held >> 3);
+    return this.#blockAt + this.#index - (this.#bitCount >> 3);
   }
 
   /** Takes up to 16 bits. */
   bits(count: number): number {
-    if (this.#held < count) this.#fill();
-    const value = this.#hold & ((1 << count) - 1);
+    if (this.#bitCount < count) this.#fill();
+    const value = this.#upcoming & ((1 << count) - 1);
     this.#drop(count);
     return value;
   }
 
   symbol(code: Huffman): number {
-    if (this.#held < 16) this.#fill();
-    const entry = code.fast[this.#hold & code.mask] || code.long(this.#hold);
+    if (this.#bitCount < 16) this.#fill();
+    const entry = code.fast[this.#upcoming & code.mask] || code.long(this.#upcoming);
     if (entry === 0) throw bad("invalid code");
     this.#drop(entry & 15);
     return entry >> 4;
   }
 
   skipToByte(): void {
-    this.#drop(this.#held & 7);
+    this.#drop(this.#bitCount & 7);
   }
 
   /** Copies whole bytes, after {@linkcode skipToByte}. */
   copy(target: Uint8Array, at: number, length: number): void {
     const end = at + length;
-    while (at < end && this.#held > 0) target[at++] = this.bits(8);
+    while (at < end && this.#bitCount > 0) target[at++] = this.bits(8);
     while (at < end) {
       if (this.#index === this.#block.length && !this.#nextBlock()) throw bad(CUT_SHORT);
       const part = this.#block.subarray(this.#index, this.#index + end - at);
@@ -89,16 +90,16 @@ class BitReader {
   }
 
   #drop(count: number): void {
-    if (count > this.#held) throw bad(CUT_SHORT);
-    this.#hold >>= count;
-    this.#held -= count;
+    if (count > this.#bitCount) throw bad(CUT_SHORT);
+    this.#upcoming >>= count;
+    this.#bitCount -= count;
   }
 
   /** Holds at least 16 bits, or all that are left. */
   #fill(): void {
-    while (this.#held < 22 && (this.#index < this.#block.length || this.#nextBlock())) {
-      this.#hold |= this.#block[this.#index++]! << this.#held;
-      this.#held += 8;
+    while (this.#bitCount < 22 && (this.#index < this.#block.length || this.#nextBlock())) {
+      this.#upcoming |= this.#block[this.#index++]! << this.#bitCount;
+      this.#bitCount += 8;
     }
   }
 
@@ -112,37 +113,13 @@ class BitReader {
   }
 }
 
-/** Reads the lengths of a dynamic block's two codes, which are themselves in a code. */
-function readCodeLengths(input: BitReader, total: number, headCount: number): Uint8Array {
-  const head = new Uint8Array(ORDER.length);
-  for (let i = 0; i < headCount; i++) head[ORDER[i]!] = input.bits(3);
-  const code = new Huffman(head.length, 7);
-  if (code.build(head, 0, head.length) !== "complete") throw bad("incomplete code length code");
-
-  const lengths = new Uint8Array(total);
-  for (let i = 0; i < total;) {
-    const symbol = input.symbol(code);
-    if (symbol < 16) {
-      lengths[i++] = symbol;
-      continue;
-    }
-    if (symbol === 16 && i === 0) throw bad("no length to repeat");
-    const repeat = symbol === 18 ? 11 + input.bits(7) : 3 + input.bits(symbol === 16 ? 2 : 3);
-    if (i + repeat > total) throw bad("too many lengths");
-    lengths.fill(symbol === 16 ? lengths[i - 1]! : 0, i, i + repeat);
-    i += repeat;
-  }
-  return lengths;
-}
-
 /** Inflates one zlib stream of a source. Memory: two pieces. */
 export class StreamInflater {
   readonly #input: BitReader;
   readonly #pieceBytes: number;
   /** The window, followed by the piece that is being made. */
   readonly #out: Uint8Array;
-  readonly #dynamicLiterals = new Huffman(288, 10);
-  readonly #dynamicDistances = new Huffman(32, 8);
+  readonly #dynamic = new DynamicCodes(10);
   #length = 0;
   #literals = fixedLiterals;
   #distances = fixedDistances;
@@ -167,14 +144,14 @@ export class StreamInflater {
     const input = this.#input;
     const [method, flags] = [input.bits(8), input.bits(8)];
     const isValid = (method & 15) === DEFLATE_METHOD && (method << 8 | flags) % 31 === 0;
-    if (!isValid || flags & HAS_DICTIONARY) throw bad("incorrect header check");
+    if (!isValid || flags & HAS_DICTIONARY) throw bad(DAMAGE.header);
 
     while (!this.#hasEnded) yield this.#nextPiece();
 
     input.skipToByte();
     let checksum = 0;
     for (let i = 0; i < 4; i++) checksum = checksum << 8 | input.bits(8);
-    if (checksum !== this.#adler) throw bad("incorrect data check");
+    if (checksum !== this.#adler) throw bad(DAMAGE.checksum);
     return input.position;
   }
 
@@ -210,28 +187,11 @@ export class StreamInflater {
     } else if (this.#blockType === FIXED) {
       this.#literals = fixedLiterals;
       this.#distances = fixedDistances;
-    } else if (this.#blockType === DYNAMIC) this.#readCodes();
-    else throw bad("invalid block type");
-  }
-
-  #readCodes(): void {
-    const input = this.#input;
-    const literalCount = input.bits(5) + 257;
-    const distanceCount = input.bits(5) + 1;
-    if (literalCount > MAX_LITERAL_CODES || distanceCount > MAX_DISTANCE_CODES) {
-      throw bad("too many codes");
-    }
-    const lengths = readCodeLengths(input, literalCount + distanceCount, input.bits(4) + 4);
-    if (lengths[END_OF_BLOCK] === 0) throw bad("no end of block code");
-
-    const literals = this.#literals = this.#dynamicLiterals;
-    if (literals.build(lengths, 0, literalCount) === "invalid") {
-      throw bad("incomplete literal code");
-    }
-    const distances = this.#distances = this.#dynamicDistances;
-    if (distances.build(lengths, literalCount, distanceCount) === "invalid") {
-      throw bad("incomplete distance code");
-    }
+    } else if (this.#blockType === DYNAMIC) {
+      if (!this.#dynamic.read(input)) throw bad(DAMAGE.codes);
+      this.#literals = this.#dynamic.literals;
+      this.#distances = this.#dynamic.distances;
+    } else throw bad(DAMAGE.blockType);
   }
 
   #copyStored(limit: number): void {
@@ -262,7 +222,7 @@ export class StreamInflater {
       const code = input.symbol(this.#distances);
       if (code >= MAX_DISTANCE_CODES) throw bad("invalid distance");
       let from = at - DISTANCE_BASE[code]! - input.bits(DISTANCE_EXTRA[code]!);
-      if (from < 0) throw bad("distance too far back");
+      if (from < 0) throw bad(DAMAGE.reach);
       while (at < stop) out[at++] = out[from++]!;
     }
     this.#length = at;

@@ -143,7 +143,7 @@ export const DISTANCE_EXTRA: Uint8Array = new Uint8Array([
   0,
   0,
 ]);
-export const ORDER: Uint8Array = new Uint8Array([
+const ORDER: Uint8Array = new Uint8Array([
   16,
   17,
   18,
@@ -262,9 +262,9 @@ export class Huffman {
   }
 
   /** Returns the entry of a code that is too long for the table, or 0. Needs 15 bits of input. */
-  long(hold: number): number {
-    let entry = this.#heads[hold & this.mask]!;
-    while (entry !== 0 && (hold & (1 << (entry & 15)) - 1) !== this.#patterns[entry >> 4]) {
+  long(upcoming: number): number {
+    let entry = this.#heads[upcoming & this.mask]!;
+    while (entry !== 0 && (upcoming & (1 << (entry & 15)) - 1) !== this.#patterns[entry >> 4]) {
       entry = this.#tails[entry >> 4]!;
     }
     return entry;
@@ -282,10 +282,116 @@ export const fixedDistances: Huffman = new Huffman(32, 7);
   fixedLiterals.build(lengths, 0, 288);
   fixedDistances.build(new Uint8Array(30).fill(5), 0, 30);
 }
-const dynamicLiterals = new Huffman(288, 9);
-const dynamicDistances = new Huffman(32, 7);
-const codeLengthCode = new Huffman(19, 7);
-const codeLengths = new Uint8Array(320);
+
+/** The messages that both inflaters share. */
+export const DAMAGE = {
+  blockType: "a block has the reserved type 3",
+  checksum: "the Adler-32 checksum does not match",
+  codes: "a block does not describe usable Huffman codes",
+  header: "the data does not begin as a zlib stream",
+  reach: "a match begins before the output does",
+} as const;
+
+/** A source of fields and codes of up to 7 bits. */
+interface BitSource {
+  bits(count: number): number;
+  symbol(code: Huffman): number;
+}
+
+/** Reads bytes in memory at an offset in bits from an origin. */
+class BitCursor implements BitSource {
+  offset: number;
+  readonly #data: Uint8Array;
+  readonly #origin: number;
+
+  constructor(data: Uint8Array, origin: number, offset: number) {
+    this.#data = data;
+    this.#origin = origin;
+    this.offset = offset;
+  }
+
+  bits(count: number): number {
+    const value = this.#peek() & ((1 << count) - 1);
+    this.offset += count;
+    return value;
+  }
+
+  symbol(code: Huffman): number {
+    const entry = code.fast[this.#peek() & code.mask]!;
+    this.offset += entry & 15;
+    return entry >> 4;
+  }
+
+  #peek(): number {
+    const at = this.#origin + (this.offset >> 3);
+    return (this.#data[at]! | this.#data[at + 1]! << 8) >> (this.offset & 7);
+  }
+}
+
+/** Each symbol of the code length alphabet is a run: its least size, and the bits that add to it. */
+const RUN_LEAST = Uint8Array.of(...Array(16).fill(1), 3, 3, 11);
+const RUN_BITS = Uint8Array.of(...Array(16).fill(0), 2, 3, 7);
+const COPY_PREVIOUS = 16;
+/** The value of a run that copies a length where there is none. */
+const NO_LENGTH = 0xff;
+const END_OF_BLOCK = 256;
+const MAX_LITERAL_CODES = 286;
+const MAX_DISTANCE_CODES = 30;
+
+/** The two codes that a dynamic block begins with (RFC 1951, section 3.2.7). */
+export class DynamicCodes {
+  readonly literals: Huffman;
+  readonly distances: Huffman;
+  readonly #runCode = new Huffman(ORDER.length, 7);
+  /** Has room for the largest counts that a header can state, and a run beyond them. */
+  readonly #lengths = new Uint8Array(512);
+
+  constructor(tableBits: number) {
+    this.literals = new Huffman(288, tableBits);
+    this.distances = new Huffman(32, tableBits - 2);
+  }
+
+  /** Reads a description whatever it says, and then returns whether its codes are usable. */
+  read(input: BitSource): boolean {
+    const lengths = this.#lengths;
+    const literalCount = 257 + input.bits(5);
+    const distanceCount = 1 + input.bits(5);
+    const total = literalCount + distanceCount;
+
+    const isWhole = this.#expandRuns(input, total) === total && lengths[0] !== NO_LENGTH;
+    return isWhole &&
+      this.distances.build(lengths, literalCount, distanceCount) !== "invalid" &&
+      distanceCount <= MAX_DISTANCE_CODES &&
+      this.literals.build(lengths, 0, literalCount) !== "invalid" &&
+      literalCount <= MAX_LITERAL_CODES && lengths[END_OF_BLOCK] !== 0;
+  }
+
+  /** Expands runs until there are at least `wanted` lengths, and returns their number. */
+  #expandRuns(input: BitSource, wanted: number): number {
+    const lengths = this.#lengths;
+    const code = this.#runCode;
+    const stated = 4 + input.bits(4);
+    for (let rank = 0; rank < ORDER.length; rank++) {
+      lengths[ORDER[rank]!] = rank < stated ? input.bits(3) : 0;
+    }
+    if (code.build(lengths, 0, ORDER.length) !== "complete") return 0;
+
+    // Most symbols have no code, so runs of zeros are only stepped over.
+    lengths.fill(0);
+    let count = 0;
+    let value = NO_LENGTH;
+    while (count < wanted) {
+      const run = input.symbol(code);
+      const end = count + RUN_LEAST[run]! + (run < COPY_PREVIOUS ? 0 : input.bits(RUN_BITS[run]!));
+      if (run !== COPY_PREVIOUS) value = run < COPY_PREVIOUS ? run : 0;
+      if (value === 0) count = end;
+      while (count < end) lengths[count++] = value;
+    }
+    return count;
+  }
+}
+
+const dynamicCodes = new DynamicCodes(9);
 
 /** Thrown (as a `GitError`) when the input ended before the stream did. */
 export const TRUNCATED = "deflate stream is truncated";
@@ -346,28 +452,28 @@ function decode(
   if (end - start < 2) throw corrupt(TRUNCATED);
   const method = data[start]!, flags = data[start + 1]!;
   if ((method & 15) !== 8 || ((method << 8) | flags) % 31 !== 0 || (flags & 32)) {
-    throw bad("incorrect header check");
+    throw bad(DAMAGE.header);
   }
   let position = start + 2;
-  let hold = 0, held = 0;
+  let upcoming = 0, bitCount = 0;
   let at = 0;
   let problem = "";
   let last = 0;
   stream:
   while (last === 0) {
-    if (position - (held >> 3) >= end) throw corrupt(TRUNCATED);
-    if (held < 16) {
-      hold |= (data[position]! | (data[position + 1]! << 8)) << held;
+    if (position - (bitCount >> 3) >= end) throw corrupt(TRUNCATED);
+    if (bitCount < 16) {
+      upcoming |= (data[position]! | (data[position + 1]! << 8)) << bitCount;
       position += 2;
-      held += 16;
+      bitCount += 16;
     }
-    last = hold & 1;
-    const type = (hold >>> 1) & 3;
-    hold >>>= 3;
-    held -= 3;
+    last = upcoming & 1;
+    const type = (upcoming >>> 1) & 3;
+    upcoming >>>= 3;
+    bitCount -= 3;
     if (type === 0) {
-      position -= held >> 3;
-      hold = held = 0;
+      position -= bitCount >> 3;
+      upcoming = bitCount = 0;
       if (position + 4 > end) throw corrupt(TRUNCATED);
       let length = data[position]! | (data[position + 1]! << 8);
       if (length !== (~(data[position + 2]! | (data[position + 3]! << 8)) & 0xffff)) {
@@ -387,114 +493,39 @@ function decode(
     }
     let literals = fixedLiterals, distances = fixedDistances;
     if (type === 3) {
-      problem = "invalid block type";
+      problem = DAMAGE.blockType;
       break;
     }
     if (type === 2) {
-      literals = dynamicLiterals;
-      distances = dynamicDistances;
-      if (held < 16) {
-        hold |= (data[position]! | (data[position + 1]! << 8)) << held;
-        position += 2;
-        held += 16;
-      }
-      const literalCount = (hold & 31) + 257;
-      const distanceCount = ((hold >>> 5) & 31) + 1;
-      const codes = ((hold >>> 10) & 15) + 4;
-      hold >>>= 14;
-      held -= 14;
-      if (literalCount > 286 || distanceCount > 30) {
-        problem = "too many codes";
-        break;
-      }
-      codeLengths.fill(0, 0, 19);
-      for (let i = 0; i < codes; i++) {
-        if (held < 16) {
-          hold |= (data[position]! | (data[position + 1]! << 8)) << held;
-          position += 2;
-          held += 16;
-        }
-        codeLengths[ORDER[i]!] = hold & 7;
-        hold >>>= 3;
-        held -= 3;
-      }
-      if (codeLengthCode.build(codeLengths, 0, 19) !== "complete") {
-        problem = "incomplete code length code";
-        break;
-      }
-      const { fast, mask } = codeLengthCode;
-      const total = literalCount + distanceCount;
-      for (let i = 0; i < total;) {
-        if (held < 16) {
-          hold |= (data[position]! | (data[position + 1]! << 8)) << held;
-          position += 2;
-          held += 16;
-        }
-        const entry = fast[hold & mask]!;
-        const symbol = entry >> 4;
-        hold >>>= entry & 15;
-        held -= entry & 15;
-        if (symbol < 16) {
-          codeLengths[i++] = symbol;
-          continue;
-        }
-        let previous = 0;
-        let repeat: number;
-        if (symbol === 16) {
-          if (i === 0) {
-            problem = "no length to repeat";
-            break stream;
-          }
-          previous = codeLengths[i - 1]!;
-          repeat = 3 + (hold & 3);
-          hold >>>= 2;
-          held -= 2;
-        } else if (symbol === 17) {
-          repeat = 3 + (hold & 7);
-          hold >>>= 3;
-          held -= 3;
-        } else {
-          repeat = 11 + (hold & 127);
-          hold >>>= 7;
-          held -= 7;
-        }
-        if (i + repeat > total) {
-          problem = "too many lengths";
-          break stream;
-        }
-        while (repeat-- > 0) codeLengths[i++] = previous;
-      }
-      if (codeLengths[256] === 0) {
-        problem = "no end of block code";
-        break;
-      }
-      if (literals.build(codeLengths, 0, literalCount) === "invalid") {
-        problem = "incomplete literal code";
-        break;
-      }
-      if (distances.build(codeLengths, literalCount, distanceCount) === "invalid") {
-        problem = "incomplete distance code";
+      ({ literals, distances } = dynamicCodes);
+      const cursor = new BitCursor(data, position, -bitCount);
+      const isUsable = dynamicCodes.read(cursor);
+      position += (cursor.offset + 7) >> 3;
+      bitCount = -cursor.offset & 7;
+      upcoming = data[position - 1]! >> (8 - bitCount);
+      if (!isUsable) {
+        problem = DAMAGE.codes;
         break;
       }
     }
     const literalTable = literals.fast, literalMask = literals.mask;
     const distanceTable = distances.fast, distanceMask = distances.mask;
     for (;;) {
-      if (held < 16) {
-        hold |= (data[position]! | (data[position + 1]! << 8)) << held;
+      if (bitCount < 16) {
+        upcoming |= (data[position]! | (data[position + 1]! << 8)) << bitCount;
         position += 2;
-        held += 16;
+        bitCount += 16;
       }
-      let entry = literalTable[hold & literalMask]!;
+      let entry = literalTable[upcoming & literalMask]!;
       if (entry === 0) {
-        entry = literals.long(hold);
+        entry = literals.long(upcoming);
         if (entry === 0) {
           problem = "invalid code";
           break stream;
         }
       }
-      hold >>>= entry & 15;
-      held -= entry & 15;
+      upcoming >>>= entry & 15;
+      bitCount -= entry & 15;
       const symbol = entry >> 4;
       if (symbol < 256) {
         if (at >= size) {
@@ -509,46 +540,42 @@ function decode(
         if (partial && at === size) return position;
         break;
       }
-      if (held < 16) {
-        hold |= (data[position]! | (data[position + 1]! << 8)) << held;
+      if (bitCount < 16) {
+        upcoming |= (data[position]! | (data[position + 1]! << 8)) << bitCount;
         position += 2;
-        held += 16;
+        bitCount += 16;
       }
       const extra = LENGTH_EXTRA[symbol - 257]!;
-      let length = LENGTH_BASE[symbol - 257]! + (hold & ((1 << extra) - 1));
-      hold >>>= extra;
-      held -= extra;
-      if (held < 16) {
-        hold |= (data[position]! | (data[position + 1]! << 8)) << held;
+      let length = LENGTH_BASE[symbol - 257]! + (upcoming & ((1 << extra) - 1));
+      upcoming >>>= extra;
+      bitCount -= extra;
+      if (bitCount < 16) {
+        upcoming |= (data[position]! | (data[position + 1]! << 8)) << bitCount;
         position += 2;
-        held += 16;
+        bitCount += 16;
       }
-      entry = distanceTable[hold & distanceMask]!;
+      entry = distanceTable[upcoming & distanceMask]!;
       if (entry === 0) {
-        entry = distances.long(hold);
+        entry = distances.long(upcoming);
         if (entry === 0) {
           problem = "invalid code";
           break stream;
         }
       }
-      hold >>>= entry & 15;
-      held -= entry & 15;
-      if (held < 16) {
-        hold |= (data[position]! | (data[position + 1]! << 8)) << held;
+      upcoming >>>= entry & 15;
+      bitCount -= entry & 15;
+      if (bitCount < 16) {
+        upcoming |= (data[position]! | (data[position + 1]! << 8)) << bitCount;
         position += 2;
-        held += 16;
+        bitCount += 16;
       }
       const code = entry >> 4;
       const more = DISTANCE_EXTRA[code]!;
-      const distance = DISTANCE_BASE[code]! + (hold & ((1 << more) - 1));
-      hold >>>= more;
-      held -= more;
+      const distance = DISTANCE_BASE[code]! + (upcoming & ((1 << more) - 1));
+      upcoming >>>= more;
+      bitCount -= more;
       if (symbol > 285 || code > 29 || distance > at) {
-        problem = symbol > 285
-          ? "invalid length"
-          : code > 29
-          ? "invalid distance"
-          : "distance too far back";
+        problem = symbol > 285 ? "invalid length" : code > 29 ? "invalid distance" : DAMAGE.reach;
         break stream;
       }
       if (at + length > size) {
@@ -568,7 +595,7 @@ function decode(
       if (partial && at === size) return position;
     }
   }
-  position -= held >> 3;
+  position -= bitCount >> 3;
   // Anything decoded from bytes past the end is meaningless.
   if (position > end) throw corrupt(TRUNCATED);
   if (problem !== "") throw bad(problem);
@@ -591,7 +618,7 @@ function decode(
     data[position] !== b >> 8 || data[position + 1] !== (b & 255) ||
     data[position + 2] !== a >> 8 ||
     data[position + 3] !== (a & 255)
-  ) throw bad("incorrect data check");
+  ) throw bad(DAMAGE.checksum);
   return position + 4;
 }
 

@@ -292,7 +292,14 @@ class PackPlan {
       store.prefetch(this.ids);
       const packs = new Map<Pack, number>();
       yield* this.#sweep(options, (i) => this.#place(store, packs, i));
-      yield* this.#sweep(options, (i) => this.#readHeader(options, i));
+      const storedBases = new Array<ObjectId | undefined>(this.total);
+      yield* this.#sweep(options, (i) => storedBases[i] = this.#readHeader(i));
+      if (options.reuseDeltas !== false) {
+        yield* this.#sweep(
+          options,
+          (i) => i < this.count && storedBases[i] && this.#link(i, storedBases[i], options),
+        );
+      }
       this.#shapeForest(options.depth ?? 50);
     }
 
@@ -328,27 +335,29 @@ class PackPlan {
     this.storedAt[i] = stored.offset;
   }
 
-  #readHeader(options: PackWriterOptions, i: number): void {
+  /** Notes the type and size of an object that is stored whole. Returns the base of a delta. */
+  #readHeader(i: number): ObjectId | undefined {
     const layout = this.layouts[this.packs[i]!];
-    if (layout === undefined) return;
+    if (layout === undefined) return undefined;
 
     const header = layout.pack.file.header(this.storedAt[i]!);
-    if (PACK_TYPES[header.type] !== undefined) {
-      this.isStoredWhole[i] = 1;
-      this.types[i] = header.type;
-      this.sizes[i] = header.size;
-    } else if (i < this.count && options.reuseDeltas !== false) {
-      const id = header.type === OFS_DELTA ? layout.idAt(header.baseOffset) : header.baseId;
-      this.bases[i] = this.#asBase(id, options);
-      if (this.bases[i] === EXTERNAL_BASE) this.externalBases.set(i, id);
+    if (PACK_TYPES[header.type] === undefined) {
+      return header.type === OFS_DELTA ? layout.idAt(header.baseOffset) : header.baseId;
     }
+    this.isStoredWhole[i] = 1;
+    this.types[i] = header.type;
+    this.sizes[i] = header.size;
+    return undefined;
   }
 
-  /** The value in `bases` for a delta against an object. */
-  #asBase(id: ObjectId, options: PackWriterOptions): number {
-    const number = this.numbers.get(id);
-    if (number === undefined) return options.receiverHas?.(id) ? EXTERNAL_BASE : NO_BASE;
-    return number < this.count ? number : EXTERNAL_BASE;
+  /** Keeps a stored delta if its base will be at the receiver, from this pack or from before. */
+  #link(i: number, base: ObjectId, { receiverHas }: PackWriterOptions): void {
+    const number = this.numbers.get(base) ?? Infinity;
+    if (number < this.count) this.bases[i] = number;
+    else if (number < this.total || receiverHas?.(base)) {
+      this.bases[i] = EXTERNAL_BASE;
+      this.externalBases.set(i, base);
+    }
   }
 
   #describe(store: ObjectStore, i: number): void {

@@ -6,7 +6,6 @@
 import type { ByteString } from "../_bytes.ts";
 import { lstat } from "../_files.ts";
 import { GitError, unlessFailing } from "../errors.ts";
-import type { ObjectId } from "../objects/hash_algorithm.ts";
 import type { FileRefStore, RefValue } from "./ref_store.ts";
 import type { ReflogEntry } from "./reflog.ts";
 
@@ -37,33 +36,46 @@ function restore(store: FileRefStore, name: ByteString, { value, log }: Snapshot
   if (log !== undefined) store.writeLog(name, log);
 }
 
-/** Returns the ID of a ref that can go elsewhere: neither it nor its log is a mere pointer. */
-function portableId(store: FileRefStore, name: ByteString): ObjectId {
-  const value = store.read(name);
-  if (value?.kind === "id" && !lstat(store.logPath(name))?.isSymlink) return value.id;
-
-  throw value === undefined
-    ? new GitError("not_found", `There is no ref '${name}'`)
-    : new GitError("invalid", `Cannot rename or copy ${name}: it or its reflog is symbolic`);
+/** Gives a name the content of a snapshot, in place of all that it has. */
+function impose(
+  store: FileRefStore,
+  name: ByteString,
+  snapshot: Snapshot,
+  message: ByteString,
+): void {
+  if (snapshot.value !== undefined) return restore(store, name, snapshot);
+  if (store.exists(name)) {
+    store.update({ name, newId: store.algorithm.zero, noDeref: true, message });
+  }
 }
 
-/** Carries out a transfer. If it fails, the vacated names get their snapshots back. */
+/** Imposes snapshots in turn. If one fails, the names that were done get their old ones back. */
+function imposeAll(
+  store: FileRefStore,
+  states: (readonly [ByteString, Snapshot])[],
+  message: ByteString,
+): void {
+  using undo = new DisposableStack();
+  for (const [name, snapshot] of states) {
+    const earlier = snapshotOf(store, name);
+    impose(store, name, snapshot, message);
+    undo.defer(() => unlessFailing(() => restore(store, name, earlier)));
+  }
+  undo.move();
+}
+
+/** Carries out a transfer, as a list of the states that its names are to have. */
 export function transferRef(store: FileRefStore, { from, to, message, vacated }: Transfer): void {
   const rival = store.conflict(to, new Set(vacated));
   if (rival !== undefined) throw new GitError("conflict", `'${rival}' is in the way of '${to}'`);
 
-  const id = portableId(store, from);
-  const log = store.readLog(from);
-
-  using undo = new DisposableStack();
-  for (const name of vacated) {
-    if (!store.exists(name)) continue;
-    const snapshot = snapshotOf(store, name);
-    store.update({ name, newId: store.algorithm.zero, noDeref: true, message });
-    undo.defer(() => unlessFailing(() => restore(store, name, snapshot)));
+  const value = store.read(from);
+  if (value === undefined) throw new GitError("not_found", `There is no ref '${from}'`);
+  if (value.kind !== "id" || lstat(store.logPath(from))?.isSymlink) {
+    throw new GitError("invalid", `Cannot rename or copy ${from}: it or its reflog is symbolic`);
   }
-  restore(store, to, { value: { kind: "id", id }, log });
-  undo.move();
 
-  store.appendLog(to, id, id, message);
+  const emptied = vacated.map((name) => [name, { value: undefined, log: undefined }] as const);
+  imposeAll(store, [...emptied, [to, { value, log: store.readLog(from) }]], message);
+  store.appendLog(to, value.id, value.id, message);
 }

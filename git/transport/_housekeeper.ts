@@ -90,10 +90,10 @@ export class Housekeeper {
   }
 }
 
-/** Estimates loose objects from one of their 256 folders, as git does. */
+/** Estimates loose objects from the first of their 256 folders, since ids are spread evenly. */
 function measureClutter(directory: ByteString): Clutter {
   return {
-    looseObjects: listDirectory(`${directory}/17`).length * 256,
+    looseObjects: listDirectory(`${directory}/00`).length * 256,
     packs: listDirectory(`${directory}/pack`).filter(({ name }) => name.endsWith(".pack")).length,
   };
 }

@@ -371,15 +371,23 @@ export class HttpTransport implements Transport {
     const accept = `application/x-${service}-result`;
     const bufferBytes = this.#options.config?.int("http.postbuffer") ?? 1 << 20;
 
-    let response!: Response;
-    for (const { makeBody, headers } of await uploadsFor(service, body, bufferBytes)) {
-      await response?.body?.cancel();
-      response = await this.#send(url, {
+    const post = ({ makeBody, headers }: Upload) =>
+      this.#send(url, {
         method: "POST",
         headers: { ...headers, accept, "content-type": `application/x-${service}-request` },
         makeBody,
       });
+    const fits = (body instanceof Uint8Array ? body.length : body.size) <= bufferBytes;
+
+    // A server that has not asked for a login yet may still do so, and cut a long upload short.
+    if (!fits && !this.#approved) {
+      await (await post(await buffered(fromByteString("0000"), false))).body?.cancel();
     }
+    const response = await post(
+      fits
+        ? await buffered(body, service === "git-upload-pack")
+        : { makeBody: () => ReadableStream.from(bodyChunks(body)) },
+    );
 
     const type = response.headers.get("content-type") ?? "";
     if (response.ok && type === accept) return this.#stream(response);
@@ -406,29 +414,18 @@ interface Upload {
   headers?: Record<string, string>;
 }
 
-/** An empty request, which settles the login before a long upload is spent on that. */
-const KNOCK: Upload = { makeBody: () => fromByteString("0000") as Uint8Array<ArrayBuffer> };
-
 /** Compression pays only if it saves about one network packet. */
 const MIN_SAVING_BYTES = 1400;
 
-/** The POSTs that carry a body. The answer to the last one counts. */
-async function uploadsFor(
-  service: GitService,
-  body: RequestBody,
-  bufferBytes: number,
-): Promise<Upload[]> {
-  const size = body instanceof Uint8Array ? body.length : body.size;
-  if (size > bufferBytes) return [KNOCK, { makeBody: () => ReadableStream.from(bodyChunks(body)) }];
-
-  // The ids of a fetch shrink by half. The pack of a push is compressed already.
-  const saving = service === "git-upload-pack" ? size / 2 : 0;
+/** Reads a body into memory, and compresses it if that is allowed and turns out to pay. */
+async function buffered(body: RequestBody, mayCompress: boolean): Promise<Upload> {
   const plain = concatBytes(await Array.fromAsync(bodyChunks(body))) as Uint8Array<ArrayBuffer>;
-  if (saving < MIN_SAVING_BYTES) return [{ makeBody: () => plain }];
-  return [{
-    makeBody: () => new Uint8Array(zlib().gzipSync(plain)),
-    headers: { "content-encoding": "gzip" },
-  }];
+  const packed = mayCompress && plain.length > MIN_SAVING_BYTES
+    ? new Uint8Array(zlib().gzipSync(plain))
+    : plain;
+  return plain.length - packed.length < MIN_SAVING_BYTES
+    ? { makeBody: () => plain }
+    : { makeBody: () => packed, headers: { "content-encoding": "gzip" } };
 }
 
 function configuredPace(config: Config | undefined, url: URL): Pace | undefined {

@@ -69,7 +69,8 @@ export class PacketReader implements PacketSource {
     if (length === 0) return "flush";
     if (length === 1) return "delimiter";
     if (length === 2) return "end";
-    if (length < 4 || this.position + length - 4 > this.#data.length) {
+    if (length < 4) throw new GitError("protocol", `a packet cannot have the length ${length}`);
+    if (this.position + length - 4 > this.#data.length) {
       throw new GitError("protocol", "packet is truncated");
     }
     const payload = this.#data.subarray(this.position, this.position + length - 4);

@@ -284,10 +284,12 @@ function byFinalRef({ repository, push, storedName }: Reception): Map<ByteString
 /** Refuses what the names alone rule out, so that no hook is asked about it. */
 function screenNames(reception: Reception): void {
   const { push, options } = reception;
-  push.refuse(
-    push.standing.filter(({ name }) => options.hideRef?.(name)),
-    "deny updating a hidden ref",
-  );
+  for (const update of push.standing.filter(({ name }) => options.hideRef?.(name))) {
+    push.refuse(
+      [update],
+      `deny ${/^0+$/.test(update.newId) ? "deleting" : "updating"} a hidden ref`,
+    );
+  }
 
   for (const group of byFinalRef(reception).values()) {
     const moves = new Set(group.map(({ oldId, newId }) => oldId + newId));

@@ -167,28 +167,29 @@ export class PushSession {
 
   /** Intersects our wishes with the remote's capabilities. Throws if an essential one is lacking. */
   #agree(hash: string, { atomic, quiet, pushOptions }: PushOptions): string[] {
-    const offered = [...this.capabilities].map(([name, value]) =>
-      value ? `${name}=${value}` : name
+    const remoteHash = this.capabilities.get("object-format");
+    const essential = [...atomic ? ["atomic"] : [], ...pushOptions?.length ? ["push-options"] : []];
+    const lacking: string[] = essential.filter((name) => !this.capabilities.has(name)).map((name) =>
+      name === "atomic" ? "--atomic" : "push options"
     );
-    const implied = this.capabilities.has("object-format") ? [] : ["object-format=sha1"];
-    const wishes = [
-      { word: "report-status", applies: true },
-      { word: "side-band-64k", applies: true },
-      { word: "quiet", applies: quiet },
-      { word: "atomic", applies: atomic, neededFor: "--atomic" },
-      { word: "push-options", applies: pushOptions?.length, neededFor: "push options" },
-      { word: `object-format=${hash}`, applies: true, neededFor: `the hash algorithm ${hash}` },
-    ].filter(({ word, applies }) => applies && !implied.includes(word));
-
-    const { met = [], unmet = [] } = Object.groupBy(
-      wishes,
-      ({ word }) => offered.includes(word) ? "met" : "unmet",
-    );
-    const lacking = unmet.flatMap(({ neededFor }) => neededFor ?? []).join(" or ");
-    if (lacking) {
-      throw new GitError("protocol", `Cannot push with ${lacking}: the remote does not offer it`);
+    if ((remoteHash ?? "sha1") !== hash) lacking.push(`the hash algorithm ${hash}`);
+    if (lacking.length > 0) {
+      throw new GitError(
+        "protocol",
+        `Cannot push with ${lacking.join(" or ")}: the remote does not offer it`,
+      );
     }
-    return [...met.map(({ word }) => word), `agent=${AGENT}`];
+
+    // The answer echoes the remote's own list, without what we have no use for.
+    const useful = new Set([
+      ...essential,
+      "object-format",
+      quiet && "quiet",
+      "report-status",
+      "side-band-64k",
+    ]);
+    const echoed = [...this.capabilities].filter(([name]) => useful.has(name));
+    return [...echoed, ["agent", AGENT]].map(([name, value]) => value ? `${name}=${value}` : name!);
   }
 
   #writePack(

@@ -206,8 +206,6 @@ function emptyRequest(): FetchRequest {
 const MAX_WANTS = 100_000;
 /** Most lines of a request unless the options say otherwise. */
 const MAX_LINES = 1_000_000;
-/** More prefixes than this are as good as none. */
-const MAX_PREFIXES = 65_536;
 
 /** The arguments of a version 2 fetch that have no value. */
 const FETCH_FLAGS = new Set([
@@ -587,7 +585,25 @@ function* linesToFlush(reader: PacketSource): Generator<ByteString> {
   }
 }
 
-const LISTING_ARGUMENT = /^(?:peel|symrefs|unborn|ref-prefix (?<prefix>.*))$/s;
+const LISTING_FLAGS = ["peel", "symrefs", "unborn"];
+const PREFIX_KEY = "ref-prefix ";
+/** The memory that the arguments of a listing may take. */
+const LISTING_BYTES = 1 << 20;
+
+/**
+ * The arguments of a listing as a set, since neither order nor repetition means anything. A prefix
+ * is cut to the room that is left: gitprotocol-v2(5) lets a server show more than was asked for.
+ */
+function listingArguments(lines: Iterable<ByteString>): Set<ByteString> {
+  const distinct = new Set<ByteString>();
+  let room = LISTING_BYTES;
+  for (const line of lines) {
+    if (!line.startsWith(PREFIX_KEY) && !LISTING_FLAGS.includes(line)) throw unexpectedLine(line);
+    distinct.add(line.slice(0, Math.max(room, PREFIX_KEY.length)));
+    room -= line.length;
+  }
+  return distinct;
+}
 
 /** The row for a `HEAD` whose branch has no commit yet, if it may be shown. */
 function unbornRows({ refs }: UploadPackSource, options: UploadPackOptions): Advertised[] {
@@ -602,29 +618,20 @@ function* answerListing(
   lines: Iterable<ByteString>,
   options: UploadPackOptions,
 ): Generator<Uint8Array> {
-  const flags = new Set<string>();
-  const prefixes: ByteString[] = [];
-  for (const line of lines) {
-    const argument = LISTING_ARGUMENT.exec(line)?.groups;
-    if (argument === undefined) throw unexpectedLine(line);
-    if (argument.prefix === undefined) flags.add(line);
-    else if (prefixes.length < MAX_PREFIXES) prefixes.push(argument.prefix);
-  }
+  const request = listingArguments(lines);
+  const [peel, symrefs, unborn] = LISTING_FLAGS.map((word) => request.delete(word));
+  const prefixes = Array.from(request, (line) => line.slice(PREFIX_KEY.length));
+  const matches = prefixTest(prefixes.length > 0 ? prefixes : [""]);
 
-  const matches = prefixTest([0, MAX_PREFIXES].includes(prefixes.length) ? [""] : prefixes);
-  const rows = [
-    ...flags.has("unborn") ? unbornRows(source, options) : [],
-    ...advertisedRefs(source, options, { matches, peel: flags.has("peel") }),
-  ];
-  for (const { id, name, symbolic, peeled } of rows) {
-    const fields = [
-      id,
-      name,
-      flags.has("symrefs") && symbolic && `symref-target:${symbolic}`,
-      peeled && `peeled:${peeled}`,
-    ];
-    yield packet(`${fields.filter(Boolean).join(" ")}\n`);
-  }
+  const attribute = (key: string, value: ByteString | undefined) => value ? ` ${key}:${value}` : "";
+  const format = ({ id, name, symbolic, peeled }: Advertised) =>
+    packet(
+      `${id} ${name}${symrefs ? attribute("symref-target", symbolic) : ""}${
+        attribute("peeled", peeled)
+      }\n`,
+    );
+  if (unborn) yield* unbornRows(source, options).map(format);
+  for (const row of advertisedRefs(source, options, { matches, peel: peel! })) yield format(row);
   yield FLUSH;
 }
 

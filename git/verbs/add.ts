@@ -41,6 +41,16 @@ function hint(context: Context, key: string, text: string): void {
   );
 }
 
+/** The paths that the user asks for by name, each with what is on disk there. */
+function namedPaths(
+  { repo }: Context,
+  spec: Pathspec,
+): { typed: ByteString; path: ByteString; info: Deno.FileInfo | undefined }[] {
+  return spec.items.map((item) => ({ typed: item.original, path: item.match.replace(/\/$/, "") }))
+    .filter(({ typed, path }) => path !== "" && !/^:([!^]|\(.*exclude)/.test(typed))
+    .map((named) => ({ ...named, info: lstat(repo.worktreePath(named.path)) }));
+}
+
 /** Fails for paths that match nothing; names those that are ignored, and returns the exit code. */
 function checkNamedPaths(
   context: Context,
@@ -48,83 +58,87 @@ function checkNamedPaths(
   index: GitIndex,
   spec: Pathspec,
 ): number {
-  const { repo } = context;
-  const rules = ignoreRulesOf(repo, index);
+  const named = namedPaths(context, spec);
+  for (const { path, typed } of named) refuseIndirectPath(context, index, path, typed);
+
+  const { present = [], absent = [] } = Object.groupBy(
+    named,
+    ({ info }) => info || options.ignoreMissing ? "present" : "absent",
+  );
   const unmatched = new Set(spec.unmatched());
-  const ignored = new Set<ByteString>();
-  for (const { original, match } of spec.items) {
-    const path = match.replace(/\/$/, "");
-    if (path === "" || /^:([!^]|\(.*exclude)/.test(original)) continue;
-    refuseIndirectPath(context, index, path, original);
-    const info = lstat(repo.worktreePath(path));
-    if (info === undefined && !options.ignoreMissing) {
-      if (unmatched.has(original)) {
-        refuse("not_found", `'${original}' did not match any file`);
-      }
-    } else if (
-      !options.force && !options.update && !index.hasPath(path) &&
-      rules.isIgnored(path, info?.isDirectory ?? false)
-    ) {
-      ignored.add(directoriesAbove(path).find((above) => rules.isIgnored(above, true)) ?? path);
-    }
-  }
-  if (ignored.size === 0) return 0;
+  const unknown = absent.map(({ typed }) => typed).filter((typed) => unmatched.has(typed));
+  if (unknown.length > 0) refuse("not_found", `'${unknown.join("', '")}' did not match any file`);
+  if (options.force || options.update) return 0;
+
+  const rules = ignoreRulesOf(context.repo, index);
+  const ignored = present.filter(({ path, info }) =>
+    !index.hasPath(path) && rules.isIgnored(path, info?.isDirectory ?? false)
+  )
+    .map(({ path }) =>
+      directoriesAbove(path).find((above) => rules.isIgnored(above, true)) ?? path
+    );
+  if (ignored.length === 0) return 0;
+
   context.err(
-    "Leaving out these paths, which an ignore rule matches:\n" +
-      `${joinLines([...ignored].sort())}`,
+    `Leaving out these paths, which an ignore rule matches:\n${
+      joinLines([...new Set(ignored)].sort())
+    }`,
   );
   hint(context, "addIgnoredFile", "Pass -f to track them all the same.");
   return 1;
 }
 
+/** Stages all that can be staged, and returns what is wrong with the rest. */
+function stagePossible(
+  { repo }: Context,
+  index: GitIndex,
+  paths: ByteString[],
+  renormalize = false,
+): string[] {
+  const failures: string[] = [];
+  stageFiles(repo, index, paths, {
+    renormalize,
+    onError(path, error) {
+      if (error instanceof GitError && error.code === "invalid") failures.push(error.message);
+      else if (error instanceof Deno.errors.PermissionDenied) {
+        failures.push(`Cannot stage '${path}': you may not read it`);
+      } else throw error;
+    },
+  });
+  return failures;
+}
+
+/** Tries every path, and then judges the outcome as a whole. */
 function addFiles(
   context: Context,
   options: AddOptions,
   index: GitIndex,
   paths: ByteString[],
 ): number {
-  const { repo } = context;
+  const { repo, config } = context;
   const fresh = paths.filter((path) => !index.hasPath(path));
   if (options.intentToAdd) {
-    for (const path of fresh) {
-      index.add(
-        intendedEntry(
-          context,
-          path,
-          worktreeMode(lstat(repo.worktreePath(path))!, undefined, true),
-        ),
-      );
-    }
+    const modeOf = (path: ByteString) =>
+      worktreeMode(lstat(repo.worktreePath(path))!, undefined, true);
+    for (const path of fresh) index.add(intendedEntry(context, path, modeOf(path)));
     return 0;
   }
-  let code = 0;
-  stageFiles(repo, index, paths, {
-    renormalize: options.renormalize === true,
-    onError(path, error) {
-      if (error instanceof Deno.errors.PermissionDenied) {
-        code = context.error(
-          `Cannot stage '${path}': you may not read it`,
-        );
-      } else if (error instanceof GitError && error.code === "invalid") {
-        code = context.error(
-          error.message,
-        );
-      } else throw error;
-      if (
-        !(options.ignoreErrors ?? context.config.bool("add.ignoreerrors") ??
-          context.config.bool("add.ignore-errors"))
-      ) die("Nothing was staged");
-    },
-  });
-  for (const path of options.warnEmbeddedRepo === false ? [] : fresh) {
-    if (index.get(path)?.mode === MODE_GITLINK) {
-      context.warn(
-        `${path} is a repository of its own, so only its commit is staged; see 'git submodule ` +
-          "add'",
-      );
-    }
+
+  const failures = stagePossible(context, index, paths, options.renormalize);
+  const repositories = fresh.filter((path) =>
+    options.warnEmbeddedRepo !== false && index.get(path)?.mode === MODE_GITLINK
+  );
+  for (const path of repositories) {
+    context.warn(
+      `${path} is a repository of its own, so only its commit is staged; see 'git submodule add'`,
+    );
   }
-  return code;
+  if (failures.length === 0) return 0;
+
+  for (const failure of failures) context.error(failure);
+  const keepsRest = options.ignoreErrors ?? config.bool("add.ignoreerrors") ??
+    config.bool("add.ignore-errors");
+  return keepsRest ? 1 : die("Nothing was staged");
 }
 
 function addPaths(context: Context, options: AddOptions, index: GitIndex, spec: Pathspec): number {

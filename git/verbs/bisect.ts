@@ -12,7 +12,7 @@ import { walkCommits } from "../rev_list.ts";
 import { assess, type Assessment, labelOf, missingMarks } from "./bisecting/assessment.ts";
 import { type Ledger, readLedger, saveLedger, type Terms, termsOf } from "./bisecting/ledger.ts";
 import { switchBranch } from "./switch.ts";
-import { type Context, decline, die, Exit } from "./context.ts";
+import { type Context, decline, Exit } from "./context.ts";
 import { outputOf } from "./nested.ts";
 
 const SUBCOMMANDS = [
@@ -29,7 +29,9 @@ const SUBCOMMANDS = [
   "visualize",
 ];
 const START_FLAGS = ["--no-checkout", "--first-parent"];
-const TERM_OPTION = /^--term-(?:(?<good>good|old)|bad|new)(?:=(?<value>.*))?$/s;
+/** An option with its value, or an operand, among words that each end in NUL. */
+const START_TOKEN =
+  /(?:--term-(?<state>bad|good|new|old)(?:[=\0](?<term>[^\0]*))?|(?<flag>--[^\0]+)|(?<operand>[^\0]*))\0/gy;
 
 /** The arguments of `bisect start`. */
 interface StartRequest {
@@ -61,23 +63,16 @@ export class Bisect {
 
   /** Begins anew. A start that fails leaves no bisection behind. */
   async start(args: readonly ByteString[]): Promise<Assessment> {
-    const context = this.#context;
-    const request = parseStart(context, args);
-    checkTerms(request.terms);
+    const { origin: [earlier] = [] } = this.#ledger;
+    const fresh = openLedger(this.#context, args, earlier);
+    if (earlier && fresh.cursor === undefined) await this.#returnTo(earlier, { quiet: true });
 
-    const [earlier] = this.#ledger.origin ?? [];
-    if (earlier !== undefined && !request.flags.has("--no-checkout")) {
-      await this.#returnTo(earlier, { quiet: true });
-    }
-    const ledger = openLedger(context, request, earlier);
-    this.#ledger = { ...ledger, log: [...ledger.log!, `git bisect start${quoteAll(args)}`] };
-
-    try {
-      return await this.#settle();
-    } catch (error) {
-      this.#discard();
-      throw error;
-    }
+    using undo = new DisposableStack();
+    undo.defer(() => this.#discard());
+    this.#ledger = fresh;
+    const assessment = await this.#settle();
+    undo.move();
+    return assessment;
   }
 
   /** Gives a verdict on some commits, by default on the one under test. */
@@ -226,18 +221,20 @@ function entryOf(
 
 function openLedger(
   context: Context,
-  request: StartRequest,
+  args: readonly ByteString[],
   origin: ByteString | undefined,
 ): Ledger {
   const { repo } = context;
-  const { terms: { bad, good }, isNamed, flags, commits, paths } = request;
+  const { terms: { bad, good }, isNamed, flags, commits, paths } = parseStart(context, args);
   const head = context.tryCommit(origin ?? "HEAD") ??
     refuse("cannot bisect: HEAD has no commit yet");
+  checkTerms({ bad, good });
+
   const entries = commits.map((id, at) => entryOf(context, at === 0 ? bad : good, id, at === 0));
   return {
     cursor: flags.has("--no-checkout") ? head : undefined,
     firstParent: flags.has("--first-parent") ? [""] : undefined,
-    log: entries.map(({ comment }) => comment),
+    log: [...entries.map(({ comment }) => comment), `git bisect start${quoteAll(args)}`],
     marks: new Map(entries.map(({ mark }) => mark)),
     origin: [origin ?? repo.headBranch()?.replace(/^refs\/heads\//, "") ?? head],
     paths: [quoteAll(paths)],
@@ -261,27 +258,35 @@ function withVerdict(
   names: readonly ByteString[],
 ): Ledger {
   const terms = termsFor(ledger, word);
-  const isBad = word === terms?.[0];
-  const words = [...terms ?? USUAL_TERMS.flat(), "skip"];
-  const refusals: [applies: boolean, problem: ByteString][] = [
-    [isBad && names.length > 1, `only one commit at a time can be marked as ${word}`],
-    [!words.includes(word), `'${word}' is not a term of this bisection; use ${words.join(", ")}`],
-  ];
-  for (const [applies, problem] of refusals) if (applies) refuse(problem);
+  const [bad = "bad", good = "good"] = terms ?? [];
+  const readers = new Map<
+    ByteString,
+    (context: Context, name: ByteString) => ObjectId | ObjectId[]
+  >([[bad, commitNamed], [good, commitNamed], ["skip", commitsNamed]]);
+  const read = readers.get(word) ??
+    refuse(`'${word}' is not a term of this bisection; use ${[...readers.keys()].join(", ")}`);
 
-  const ids = (names.length > 0 ? names : [ledger.cursor ?? "HEAD"]).flatMap((name) =>
-    word === "skip" ? commitsNamed(context, name) : commitNamed(context, name)
+  const [first = ledger.cursor ?? "HEAD", ...others] = names;
+  const ids = [first, ...others].flatMap((name) => read(context, name));
+  if (word === bad && ids.length > 1) refuse(`only one commit at a time can be marked as ${word}`);
+  return withEntries(
+    { ...ledger, terms },
+    ids.map((id) => entryOf(context, word, id, word === bad)),
   );
-  const entries = ids.map((id) => entryOf(context, word, id, isBad));
-  // A commit of the user's own choice may lie on another branch, with other merge bases.
-  const isOnCourse = ids.every((id) => ledger.offered?.includes(id) ?? true);
-  return {
+}
+
+function withEntries(ledger: Ledger, entries: ReturnType<typeof entryOf>[]): Ledger {
+  const marks = entries.map(({ mark }) => mark);
+  const lines = entries.flatMap(({ comment, command }) => [comment, command]);
+  const entered = {
     ...ledger,
-    ...isOnCourse ? {} : { offered: undefined, basesTested: undefined },
-    log: [...ledger.log ?? [], ...entries.flatMap(({ comment, command }) => [comment, command])],
-    marks: new Map([...ledger.marks, ...entries.map(({ mark }) => mark)]),
-    terms,
+    log: [...ledger.log ?? [], ...lines],
+    marks: new Map([...ledger.marks, ...marks]),
   };
+  // A commit of the user's own choice may lie on another branch, with other merge bases.
+  return marks.every(([, id]) => ledger.offered?.includes(id) ?? true)
+    ? entered
+    : { ...entered, offered: undefined, basesTested: undefined };
 }
 
 function withAssessment(
@@ -311,33 +316,34 @@ function commitsNamed(context: Context, name: ByteString): ObjectId[] {
 
 /** Without `--`, the paths begin at the first word that is not a commit. */
 function parseStart(context: Context, args: readonly ByteString[]): StartRequest {
-  const terms = { bad: "bad", good: "good" };
-  const flags = new Set<string>();
-  const commits: ObjectId[] = [];
-  let isNamed = false;
+  const line = args.map((word) => `${word}\0`).join("");
+  const tokens = Array.from(line.matchAll(START_TOKEN), ({ groups = {}, index }) => {
+    const { state, term, flag, operand } = groups;
+    const commit = operand ? unlessFailing(() => context.tryCommit(operand)) : undefined;
+    return { state, term, flag, operand, commit, index };
+  });
+  const boundary = tokens.find(({ operand, commit }) => operand !== undefined && !commit);
+  const end = boundary?.index ?? line.length;
+  const leading = tokens.filter(({ index }) => index < end);
+  const paths = line.slice(end).split("\0").slice(0, -1);
 
-  const words = [...args];
-  while (words.length > 0 && words[0] !== "--") {
-    const word = words.shift()!;
-    const term = TERM_OPTION.exec(word)?.groups;
-    if (term !== undefined) {
-      terms[term.good === undefined ? "bad" : "good"] = term.value ?? words.shift() ?? "";
-      isNamed = true;
-    } else if (word.startsWith("--")) {
-      if (!START_FLAGS.includes(word)) refuse(`'bisect start' has no option '${word}'`);
-      flags.add(word);
-    } else {
-      const commit = unlessFailing(() => context.tryCommit(word));
-      if (commit === undefined && args.includes("--")) {
-        decline("not_found", `'${word}' is not a commit`);
-      }
-      if (commit === undefined) {
-        return { terms, isNamed, flags, commits, paths: [word, ...words] };
-      }
-      commits.push(commit);
-    }
-  }
-  return { terms, isNamed, flags, commits, paths: words.length > 1 ? words : [] };
+  const flags = new Set(leading.flatMap(({ flag }) => flag ?? []));
+  const unknown = [...flags].filter((flag) => !START_FLAGS.includes(flag));
+  if (unknown.length > 0) refuse(`'bisect start' has no option '${unknown.join("' or '")}'`);
+  if (paths.indexOf("--") > 0) decline("not_found", `'${paths[0]}' is not a commit`);
+
+  const namings = leading.filter(({ state }) => state !== undefined);
+  const termOf = (...states: string[]) => {
+    const naming = namings.findLast(({ state }) => states.includes(state!));
+    return naming === undefined ? states[0]! : naming.term ?? "";
+  };
+  return {
+    commits: leading.flatMap(({ commit }) => commit ?? []),
+    flags,
+    isNamed: namings.length > 0,
+    paths: paths.join() === "--" ? [] : paths,
+    terms: { bad: termOf("bad", "new"), good: termOf("good", "old") },
+  };
 }
 
 function refuse(problem: ByteString, code = 1): never {

@@ -111,19 +111,11 @@ export function deleteBranches(
   return deleted.length === branches.length ? 0 : 1;
 }
 
-/** Points the `HEAD` of some worktrees at the new name of their branch. */
-function moveHeads(
-  { repo }: Context,
-  worktrees: readonly WorktreeInfo[],
-  name: ByteString,
-  message: ByteString,
-): void {
+/** The refs as a worktree sees them. */
+function refsOf({ repo }: Context, { gitDir }: WorktreeInfo): Context["repo"]["refs"] {
   const { commonDir, algorithm, options } = repo.refs;
-  for (const { gitDir } of worktrees) {
-    const isOwn = realPath(gitDir) === realPath(repo.paths.gitDir);
-    const refs = isOwn ? repo.refs : openRefStore(gitDir, commonDir, algorithm, options);
-    refs.setSymbolic("HEAD", name, message);
-  }
+  const isCurrent = realPath(gitDir) === realPath(repo.paths.gitDir);
+  return isCurrent ? repo.refs : openRefStore(gitDir, commonDir, algorithm, options);
 }
 
 /** How renaming and copying differ. */
@@ -139,31 +131,35 @@ export function renameBranch(
   force: boolean,
 ): void {
   const { repo } = context;
-  const { verb, done, editSection } = copy ? COPY : RENAME;
   const [source, target] = [surveyBranch(repo, from), surveyBranch(repo, to)];
+  const mode = copy ? COPY : RENAME;
+  const message = `Branch: ${mode.done} ${source.ref} to ${target.ref}`;
   const isNewName = from !== to;
-  const followers = copy && isNewName
-    ? []
-    : listWorktrees(repo).filter(({ branch }) => branch === source.ref);
 
-  // A branch without commits exists only as the target of HEAD, which is enough to rename it.
+  // A name is recorded in up to three places. A branch without commits has no ref.
+  const heads = listWorktrees(repo).filter(({ branch }) =>
+    branch === source.ref && !(copy && isNewName)
+  );
+  const carriers = [
+    ...source.exists ? [() => repo.refs.rename(source.ref, target.ref, message, { copy })] : [],
+    ...heads.map((worktree) => () =>
+      refsOf(context, worktree).setSymbolic("HEAD", target.ref, message)
+    ),
+  ];
+  const carrySettings = () =>
+    editSettings(
+      context,
+      (text, origin) => mode.editSection(text, origin, `branch.${from}`, `branch.${to}`),
+    );
   demand(target, { absent: isNewName && !force, idle: isNewName, wellNamed: true });
-  demand(source, { present: copy || followers.length === 0, unawaited: true });
+  demand(source, { present: copy || carriers.length === 0, unawaited: true });
 
   try {
-    const message = `Branch: ${done} ${source.ref} to ${target.ref}`;
-    if (source.exists) repo.refs.rename(source.ref, target.ref, message, { copy });
-    moveHeads(context, followers, target.ref, message);
+    for (const carry of isNewName ? [...carriers, carrySettings] : carriers) carry();
   } catch (error) {
     if (!(error instanceof GitError)) throw error;
-    throw new Exit(128, `error: ${error.message}\nfatal: Branch ${verb} failed\n`, error);
+    throw new Exit(128, `error: ${error.message}\nfatal: Branch ${mode.verb} failed\n`, error);
   }
-
-  if (!isNewName) return;
-  editSettings(
-    context,
-    (text, origin) => editSection(text, origin, `branch.${from}`, `branch.${to}`),
-  );
 }
 
 /** Deletes a branch or a tag, or says why that fails. */

@@ -199,32 +199,39 @@ export function acceptOffer(
   }
 }
 
+/** The way in which a branch is written. */
+interface BranchWriting {
+  reflog: boolean;
+  quiet: boolean;
+  track: Tracking;
+}
+
+/** Resolves a start point, and returns the step that puts a branch there, whatever it is now. */
+export function branchWriter(
+  context: Context,
+  name: ByteString,
+  start: ByteString,
+  options: BranchWriting,
+): () => void {
+  const { commit, offers } = branchStart(context, start, options.track);
+  return () => {
+    const { exists, ref } = surveyBranch(context.repo, name);
+    const message = `branch: ${exists ? "Reset to" : "Created from"} ${start}`;
+    context.repo.refs.update({ name: ref, newId: commit, message, createReflog: options.reflog });
+    acceptOffer(context, name, offers, options);
+  };
+}
+
 /** Creates or moves a branch; fails as `git branch` does. */
 export function createBranch(
   context: Context,
   name: ByteString,
   start: ByteString,
-  options: {
-    force: boolean;
-    reflog: boolean;
-    quiet: boolean;
-    track: Tracking;
-    evenIfInUse?: boolean;
-  },
+  options: BranchWriting & { force: boolean },
 ): void {
-  const { commit, offers } = branchStart(context, start, options.track);
-  const branch = surveyBranch(context.repo, name);
-  const isGuarded = !options.evenIfInUse;
-  demand(branch, { absent: isGuarded && !options.force, idle: isGuarded, wellNamed: true });
-
-  const message = `branch: ${branch.exists ? "Reset to" : "Created from"} ${start}`;
-  context.repo.refs.update({
-    name: branch.ref,
-    newId: commit,
-    message,
-    createReflog: options.reflog,
-  });
-  acceptOffer(context, name, offers, options);
+  const write = branchWriter(context, name, start, options);
+  demand(surveyBranch(context.repo, name), { absent: !options.force, idle: true, wellNamed: true });
+  write();
 }
 
 /** Reads `branch.autoSetupRebase`; fails for an unknown value. */

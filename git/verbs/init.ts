@@ -63,32 +63,39 @@ interface Layout {
   workTree?: ByteString | undefined;
 }
 
-/** Returns the layout that the options and the variables ask for in the folder `top`. */
-function layoutOf(
-  context: Context,
-  top: ByteString,
+/** The layout as the user states it, with paths as typed. What is left out is inferred. */
+function statedLayout(
+  { global, env }: Context,
   isNamed: boolean,
   options: InitRequest,
-): Layout {
-  const { global, env } = context;
-  const place = (path: ByteString | undefined) =>
-    path ? normalisePath(joinPath(top, path)) : undefined;
-  const saysBare = options.bare ?? global.bare;
-  const gitDir = saysBare && isNamed ? undefined : place(global.gitDir ?? env.get("GIT_DIR"));
-  const workTree = place(global.workTree ?? env.get("GIT_WORK_TREE"));
-  if (workTree !== undefined && (gitDir === undefined || saysBare)) {
+): Partial<Layout> {
+  const bare = options.bare ?? global.bare;
+  const gitDir = bare && isNamed ? undefined : global.gitDir ?? env.get("GIT_DIR");
+  return {
+    ...bare !== undefined && { bare },
+    gitDir,
+    workTree: global.workTree ?? env.get("GIT_WORK_TREE"),
+  };
+}
+
+/** Completes a layout in the folder `top`. A repository is bare if nothing implies a worktree. */
+function completeLayout(stated: Partial<Layout>, top: ByteString): Layout {
+  const [gitDir, named] = [stated.gitDir, stated.workTree].map((path) =>
+    path ? normalisePath(joinPath(top, path)) : undefined
+  );
+  const surrounding = !stated.bare && gitDir?.endsWith("/.git") ? directoryName(gitDir) : undefined;
+  const workTree = named ?? surrounding;
+  return { bare: stated.bare ?? Boolean(gitDir && !workTree), gitDir, workTree };
+}
+
+/** Fails unless the parts of a layout fit together. */
+function checkLayout({ bare, gitDir, workTree }: Layout, { separateGitDir }: InitRequest): void {
+  const parts = Object.entries({ "--separate-git-dir": separateGitDir, "a working tree": workTree })
+    .flatMap(([name, path]) => path === undefined ? [] : name);
+  if (bare && parts.length > 0) die(`A bare repository cannot have ${parts.join(" or ")}`);
+  if (workTree && !gitDir) {
     die("A separate working tree needs a repository too; set GIT_DIR, or pass --git-dir");
   }
-  if (saysBare) return { bare: true, gitDir };
-
-  if (gitDir === undefined) {
-    // A linked worktree cannot move its own part of the repository without the rest.
-    const moves = options.separateGitDir !== undefined;
-    return { bare: false, gitDir: moves ? linkedCommonDirectory(top) : undefined };
-  }
-  // Only a folder named `.git` implies a worktree.
-  const files = workTree ?? (gitDir.endsWith("/.git") ? directoryName(gitDir) : undefined);
-  return { bare: saysBare ?? files === undefined, gitDir, workTree: files };
 }
 
 /** Returns the formats of a new repository. Fails for a value that is not known. */
@@ -117,52 +124,69 @@ const BRANCH_HINT = "The first branch is named 'master'. To rename it: git branc
   "To choose the name for all new repositories, and hide this hint:\n" +
   "git config --global init.defaultBranch NAME";
 
+/** The properties of a new repository that do not depend on its place. */
+function propertiesOf(context: Context, options: InitRequest): InitOptions {
+  const config = initConfig(context);
+  const {
+    initialBranch = defaultBranchOf(context, config),
+    shared = config.get("core.sharedrepository"),
+  } = options;
+  if (initialBranch !== options.initialBranch && !isRefName(`refs/heads/${initialBranch}`)) {
+    die(`init.defaultBranch is '${initialBranch}', which is not allowed as the name of a branch`);
+  }
+
+  return {
+    ...formatsOf(context, options),
+    initialBranch,
+    separateGitDir: options.separateGitDir,
+    shared: shared === undefined ? undefined : sharedValue(`${shared}`),
+    template: templateOf(context, options.template, config),
+  };
+}
+
+function summaryOf({ repository, existed, gitDir }: ReturnType<typeof initRepository>): ByteString {
+  const isShared = sharedValue(repository.config.get("core.sharedrepository") ?? "0") !== "0";
+  const state = existed ? "Reinitialized existing" : "Initialized empty";
+  return `${state}${isShared ? " shared" : ""} Git repository in ${realPath(gitDir)}/\n`;
+}
+
 /** Makes a repository, by default in the current directory; returns the exit code. */
 export function init(
   context: Context,
   directory: ByteString | undefined,
   options: InitRequest,
 ): number {
-  const { separateGitDir, initialBranch } = options;
-  if (options.bare && separateGitDir !== undefined) {
-    die("Cannot combine --separate-git-dir with --bare");
-  }
-  const config = initConfig(context);
-  const sharing = options.shared ?? config.get("core.sharedrepository");
-  const shared = sharing === undefined ? undefined : sharedValue(`${sharing}`);
+  // The whole request is judged before any folder is made.
+  const properties = propertiesOf(context, options);
+  const stated = statedLayout(context, directory !== undefined, options);
+  checkLayout(
+    completeLayout(stated, absolutePath(context.fileArgument(directory ?? "."))),
+    options,
+  );
 
   const top = directory === undefined ? currentDirectory() : enterFolder(context, directory);
-  const layout = layoutOf(context, top, directory !== undefined, options);
-  if (layout.bare && separateGitDir !== undefined) {
-    die("A bare repository cannot have --separate-git-dir");
-  }
-
-  const branch = initialBranch ?? defaultBranchOf(context, config);
-  if (initialBranch === undefined && branch !== undefined && !isRefName(`refs/heads/${branch}`)) {
-    die(`init.defaultBranch is '${branch}', which is not allowed as the name of a branch`);
-  }
-
-  const { repository, existed, gitDir } = initRepository(top, {
+  const layout = completeLayout(stated, top);
+  // A linked worktree cannot move its own part of the repository without the rest.
+  if (options.separateGitDir !== undefined) layout.gitDir ??= linkedCommonDirectory(top);
+  const made = initRepository(top, {
+    ...properties,
     ...layout,
-    ...formatsOf(context, options),
-    shared,
-    initialBranch: branch,
-    separateGitDir,
-    template: templateOf(context, options.template, config),
     environment: context.env,
     overrides: context.global.overrides,
   });
-  context.closeLater(repository);
+  context.closeLater(made.repository);
 
-  if (existed && initialBranch !== undefined) {
-    context.warn(`--initial-branch=${initialBranch} has no effect, because the repository exists`);
+  if (!options.quiet) {
+    context.out(summaryOf(made));
+    if (!made.existed && !properties.initialBranch) {
+      context.err(`${BRANCH_HINT.replace(/^/gm, "hint: ")}\n`);
+    }
   }
-  if (options.quiet) return 0;
-  if (!existed && branch === undefined) context.err(`${BRANCH_HINT.replace(/^/gm, "hint: ")}\n`);
-  const isShared = sharedValue(repository.config.get("core.sharedrepository") ?? "0") !== "0";
-  const state = (existed ? "Reinitialized existing" : "Initialized empty") +
-    (isShared ? " shared" : "");
-  context.out(`${state} Git repository in ${realPath(gitDir)}/\n`);
+  if (made.existed && options.initialBranch !== undefined) {
+    context.warn(
+      `--initial-branch=${options.initialBranch} has no effect, because the repository exists`,
+    );
+  }
   return 0;
 }
 

@@ -11,15 +11,13 @@ import { requireClean } from "./stash_commit.ts";
 import { type Context, die, Exit, refuse, withExitCode } from "./context.ts";
 import { prefetchLfs } from "./lfs.ts";
 import { type FastForward, refuseConflicts } from "./merging/merge_into.ts";
-import { fetchedHeads } from "./merging/merge_message.ts";
+import { fetchedHeads, type MergeHead } from "./merging/merge_message.ts";
 import { followSubmodules, refuseRebasedSubmodules } from "./recurse.ts";
 import { isAncestor } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
-import { peelTo } from "../objects/object_store.ts";
-import { parseRefspec } from "../refspec.ts";
 import type { Repository } from "../repository.ts";
 import { trackingName } from "./push_plan.ts";
-import { currentBranch, trackingRef } from "../revision.ts";
+import { currentBranch } from "../revision.ts";
 import { defaultRemoteName, readRemote } from "../transport/remote.ts";
 import { SwitchError, switchTree } from "../worktree.ts";
 import { forkPoint } from "./merging/fork_point.ts";
@@ -90,38 +88,33 @@ interface Method {
   readonly autostash: boolean | undefined;
 }
 
-/** The position of the current branch relative to the fetched commits. */
-type Standing = "unborn" | "behind" | "ahead" | "diverged";
+/** The traits of fetched commits that not every method can handle. */
+type Difficulty = "diverged" | "several";
 
-/** The facts that decide whether the fetched commits may join the branch. */
-interface Situation extends Method {
-  readonly standing: Standing;
-  readonly several: boolean;
+/** The difficulties that are beyond a pull, each with its explanation. */
+type Limits = Partial<Record<Difficulty, ByteString>>;
+
+const FAST_FORWARD_LIMITS: Limits = {
+  diverged: "Cannot fast-forward: the branches have diverged; merge or rebase instead",
+  several: "Cannot fast-forward: more than one branch was fetched",
+};
+const REBASE_LIMITS: Limits = { several: "Cannot rebase onto multiple branches; name one" };
+const UNDECIDED_LIMITS: Limits = {
+  diverged: "Both this branch and its upstream have new commits; choose how to combine them\n" +
+    "hint: Pass --no-rebase to merge, --rebase to rebase, or --ff-only to refuse.\n" +
+    "hint: To choose once for all pulls, set pull.rebase to false or true, or pull.ff to only.",
+};
+
+/** A way of bringing fetched commits into the branch. */
+interface Integrator {
+  readonly limits: Limits;
+  /** Whether local changes may be present. */
+  readonly toleratesChanges: boolean;
+  /** The option of `submodule update` that treats submodules alike. */
+  readonly submoduleMode: "--checkout" | "--rebase";
+  /** Takes the first of the fetched heads, and returns the exit code. */
+  integrate(fetched: MergeHead): number;
 }
-
-const REFUSALS: readonly { when(situation: Situation): boolean; message: ByteString }[] = [
-  {
-    when: ({ several, standing }) => several && standing === "unborn",
-    message: "A branch without commits can take only one other branch",
-  },
-  {
-    when: ({ several, rebases }) => several && rebases,
-    message: "Cannot rebase onto multiple branches; name one",
-  },
-  {
-    when: ({ several, fastForward }) => several && fastForward === "only",
-    message: "Cannot fast-forward: more than one branch was fetched",
-  },
-  {
-    when: ({ standing, fastForward }) => standing === "diverged" && fastForward === "only",
-    message: "Cannot fast-forward: the branches have diverged; merge or rebase instead",
-  },
-];
-
-const CHOOSE_A_METHOD =
-  "hint: Pass --no-rebase to merge, --rebase to rebase, or --ff-only to refuse.\n" +
-  "hint: To choose once for all pulls, set pull.rebase to false or true, or pull.ff to only.\n" +
-  "fatal: Both this branch and its upstream have new commits; choose how to combine them\n";
 
 function configuredRebase({ repo, config }: Context): RebaseMode | undefined {
   const branch = currentBranch(repo);
@@ -156,73 +149,24 @@ function methodOf(context: Context, options: PullOptions): Method {
   };
 }
 
-/** Fails if the working tree is in no state to take the result of a pull. */
-function checkWorktree(context: Context, method: Method): void {
-  const { repo } = context;
-  refuseConflicts(context, "Pulling");
-  if (exists(context.gitPath("MERGE_HEAD"))) {
-    refuse("conflict", "An earlier merge is unfinished; commit or abort it first");
-  }
-  if (!method.rebases) return;
-
-  if (repo.head() !== undefined) {
-    if (!method.autostash) requireClean(context, "pull with rebase", 128);
-  } else if (repo.readIndex().entries.length > 0) {
-    die("Cannot pull into a branch without commits while files are staged");
-  }
+function difficultiesOf(repo: Repository, tips: readonly ObjectId[]): Difficulty[] {
+  const head = repo.head();
+  const news = tips.filter((tip) => head && !isAncestor(repo.objects, tip, head));
+  if (tips.length > 1) return news.length > 0 ? ["several", "diverged"] : ["several"];
+  return news.some((tip) => !isAncestor(repo.objects, head!, tip)) ? ["diverged"] : [];
 }
 
-/** Updates the index and the files after a refspec has moved the current branch. */
-function catchUpFiles(context: Context, from: ObjectId | undefined, to: ObjectId): void {
-  const { repo } = context;
-  if (from !== undefined) {
-    context.warn(`The fetch moved the current branch from ${from}, so the files are updated too`);
-  }
-
-  try {
-    repo.updateIndex((index) => switchTree(repo, index, context.treeOf(from), context.treeOf(to)));
-  } catch (error) {
-    if (!(error instanceof SwitchError)) throw error;
-    context.err(switchMessage(error, "merge"));
-    die(
-      "The branch has moved, but your changes keep its files from following\n" +
-        `See what you changed with 'git diff ${from ?? to}', save it, and run 'git reset --hard'.`,
-    );
-  }
-}
-
-function standingOf({ objects }: Repository, tips: readonly ObjectId[], head?: ObjectId): Standing {
-  if (head === undefined) return "unborn";
-  if (tips.length === 1 && isAncestor(objects, head, tips[0]!)) return "behind";
-  return tips.every((tip) => isAncestor(objects, tip, head)) ? "ahead" : "diverged";
-}
-
-function checkSituation(situation: Situation): void {
-  const refusal = REFUSALS.find(({ when }) => when(situation));
-  if (refusal !== undefined) die(refusal.message);
-
-  const { standing, rebase, fastForward } = situation;
-  if (standing === "diverged" && rebase === undefined && fastForward === undefined) {
-    throw new Exit(128, CHOOSE_A_METHOD);
-  }
-}
-
-/** The commit at which the branch left what is pulled, by the remote-tracking ref's reflog. */
-function forkOf(
-  context: Context,
-  [remote, refspec]: readonly ByteString[],
-  head: ObjectId,
-): ObjectId | undefined {
-  const { repo } = context;
-  const branch = currentBranch(repo);
-  if (branch === undefined) return undefined;
-
-  let tracking: ByteString | undefined;
-  if (refspec !== undefined) {
-    const source = parseRefspec(refspec, "fetch").source.replace(/^(refs\/)?heads\//, "");
-    tracking = trackingName(readRemote(repo, remote!), `refs/heads/${source}`);
-  } else if (pullsFromUpstream(repo, branch, remote)) tracking = trackingRef(repo, branch);
-  return tracking === undefined ? undefined : forkPoint(context, tracking, head);
+/** The local ref that mirrors a line of `FETCH_HEAD`. */
+function mirrorOf(
+  repo: Repository,
+  [remote = defaultRemoteName(repo), refspec]: readonly ByteString[],
+  { kind, label }: MergeHead,
+): ByteString | undefined {
+  const name = label.slice(1, -1);
+  if (remote === "." && refspec === undefined) return name;
+  return kind === "branch"
+    ? trackingName(readRemote(repo, remote), `refs/heads/${name}`)
+    : undefined;
 }
 
 function rebaseOnto(
@@ -256,26 +200,93 @@ function startBranch(context: Context, options: PullOptions): number {
   }
 }
 
-/** Merges or rebases; returns the exit code. `fork` is where the branch's own commits begin. */
-function join(
+function merger(context: Context, method: Method, options: PullOptions): Integrator {
+  const { autostash, fastForward, rebase } = method;
+  const onlyAdvances = fastForward === "only" || context.repo.head() === undefined;
+  const otherLimits = (rebase ?? fastForward) === undefined ? UNDECIDED_LIMITS : {};
+  return {
+    limits: onlyAdvances ? FAST_FORWARD_LIMITS : otherLimits,
+    toleratesChanges: true,
+    submoduleMode: "--checkout",
+    integrate: () =>
+      context.repo.head() === undefined
+        ? startBranch(context, options)
+        : mergeRevisions(context, ["FETCH_HEAD"], { ...options.merge, autostash, fastForward }),
+  };
+}
+
+function rebaser(
   context: Context,
-  situation: Situation,
-  tip: ObjectId,
-  fork: ObjectId | undefined,
+  method: Method,
   options: PullOptions,
-): number {
-  const { repo } = context;
-  const { standing, rebases, autostash } = situation;
-  if (standing === "unborn") return startBranch(context, options);
-  if (!rebases || standing === "behind") {
-    const fastForward = rebases ? "only" : situation.fastForward;
-    return mergeRevisions(context, ["FETCH_HEAD"], { ...options.merge, autostash, fastForward });
+  names: readonly ByteString[],
+): Integrator {
+  const advancer = merger(context, { ...method, fastForward: "only" }, options);
+  // Without reflogs, nothing else would remember these positions after the fetch.
+  const earlier = context.repo.refs.list("refs/remotes/");
+
+  return {
+    limits: { ...method.fastForward === "only" && FAST_FORWARD_LIMITS, ...REBASE_LIMITS },
+    toleratesChanges: Boolean(method.autostash && context.repo.head()),
+    submoduleMode: "--rebase",
+    integrate(fetched) {
+      const { repo } = context;
+      const head = repo.head();
+      const isFetched = (id: ObjectId) => isAncestor(repo.objects, id, fetched.id);
+      if (head === undefined || isFetched(head)) return advancer.integrate(fetched);
+
+      // Commits that the upstream once had and has dropped are not the branch's own.
+      const mirror = currentBranch(repo) && mirrorOf(repo, names, fetched);
+      const positions = earlier.filter(({ name }) => name === mirror).map(({ id }) => id);
+      const fork = mirror && forkPoint(context, mirror, head, positions);
+      const upstream = fork && !isFetched(fork) ? fork : fetched.id;
+      refuseRebasedSubmodules(context, options.fetch?.recurseSubmodules, upstream, head);
+      return rebaseOnto(context, fetched.id, upstream, method, options);
+    },
+  };
+}
+
+/** Fetches, and keeps the files at the tree of `HEAD`, which a refspec may move. */
+async function fetchWithFiles(
+  context: Context,
+  names: readonly ByteString[],
+  options: FetchOptions,
+): Promise<void> {
+  const currentTree = () => context.treeOf(context.repo.head());
+  const checkedOut = currentTree();
+  try {
+    if (await fetchRefs(context, names, { ...options, updateHeadOk: true }) !== 0) {
+      throw new Exit(1);
+    }
+    if (currentTree() === checkedOut) return;
+    context.repo.updateIndex((index) => switchTree(context.repo, index, checkedOut, currentTree()));
+  } catch (error) {
+    if (!(error instanceof SwitchError)) throw withExitCode(error, 1);
+    const state =
+      `fatal: The fetch moved the branch, but its files are still based on the tree ${checkedOut}\n`;
+    throw new Exit(128, switchMessage(error, "merge") + state, error);
+  }
+}
+
+/** Returns the fetched heads, with all that their checkout needs. Fails beyond the limits. */
+async function admitFetched(
+  context: Context,
+  names: readonly ByteString[],
+  limits: Limits,
+): Promise<MergeHead[]> {
+  const heads = fetchedHeads(context);
+  const tips = heads.map(({ id }) => id);
+  const exceeded = difficultiesOf(context.repo, tips).flatMap((trait) => limits[trait] ?? []);
+  if (exceeded.length > 0) die(exceeded.join("\n"));
+  if (tips.length === 0) {
+    context.failureReason = "not_found";
+    throw new Exit(1, `${whyNothingFetched(context, names)}\n`);
   }
 
-  // The fork point matters only if the upstream has been rewritten and no longer contains it.
-  const upstream = fork === undefined || isAncestor(repo.objects, fork, tip) ? tip : fork;
-  refuseRebasedSubmodules(context, options.fetch?.recurseSubmodules, upstream, repo.head()!);
-  return rebaseOnto(context, tip, upstream, situation, options);
+  await prefetchChanges(context, tips);
+  const remote = names[0] ?? defaultRemoteName(context.repo);
+  for (const tip of tips) await prefetchLfs(context, remote, tip);
+  return heads;
 }
 
 /** Names the pull in the reflog entries of the fetch, merge or rebase, unless a caller is named. */
@@ -296,41 +307,21 @@ export async function pull(
   const { fetch = {}, action = "pull" } = options;
   context.needWorkTree();
   const method = methodOf(context, options);
-  checkWorktree(context, method);
+  const integrator = method.rebases
+    ? rebaser(context, method, options, names)
+    : merger(context, method, options);
+
+  refuseConflicts(context, "Pulling");
+  if (exists(context.gitPath("MERGE_HEAD"))) {
+    refuse("conflict", "An earlier merge is unfinished; commit or abort it first");
+  }
+  if (!integrator.toleratesChanges) requireClean(context, "pull with rebase", 128);
 
   using _action = nameReflogAction(action);
-  const before = context.repo.head();
-  const fork = method.rebases && before !== undefined ? forkOf(context, names, before) : undefined;
-  try {
-    if (await fetchRefs(context, names, { ...fetch, updateHeadOk: true }) !== 0) return 1;
-  } catch (error) {
-    throw withExitCode(error, 1);
-  }
+  await fetchWithFiles(context, names, fetch);
   if (fetch.dryRun) return 0;
 
-  const head = context.repo.head();
-  if (head !== undefined && head !== before) catchUpFiles(context, before, head);
-
-  const tips = fetchedHeads(context).map(({ id }) =>
-    peelTo(context.repo.objects, id, "commit") ?? id
-  );
-  if (tips.length === 0) {
-    context.failureReason = "not_found";
-    throw new Exit(1, `${whyNothingFetched(context, names)}\n`);
-  }
-
-  const standing = standingOf(context.repo, tips, head);
-  const situation = { ...method, standing, several: tips.length > 1 };
-  checkSituation(situation);
-
-  await prefetchChanges(context, tips);
-  const remote = names[0] ?? defaultRemoteName(context.repo);
-  for (const tip of tips) await prefetchLfs(context, remote, tip);
-
-  return join(context, situation, tips[0]!, fork, options) ||
-    await followSubmodules(
-      context,
-      fetch.recurseSubmodules,
-      method.rebases ? "--rebase" : "--checkout",
-    );
+  const [fetched] = await admitFetched(context, names, integrator.limits);
+  return integrator.integrate(fetched!) ||
+    await followSubmodules(context, fetch.recurseSubmodules, integrator.submoduleMode);
 }

@@ -16,7 +16,7 @@ import { peelTo } from "../objects/object_store.ts";
 import { isRefName } from "../refs/ref_name.ts";
 import { interpretBranchName, mapRefspec } from "../revision.ts";
 import { checkedOutAt, listWorktrees } from "../worktree_list.ts";
-import { branchStart, configuredTrack, createBranch, type Tracking } from "./create_branch.ts";
+import { branchWriter, configuredTrack, type Tracking } from "./create_branch.ts";
 import { finishAutostash } from "./merging/autostash.ts";
 import { moveFiles } from "./switching/files.ts";
 import { arrivalText, carriedText, departureText } from "./switching/report.ts";
@@ -201,9 +201,10 @@ function refUpdates(context: Context, route: Route, request: SwitchRequest): (()
   if (to === undefined) return [attach("checkout -b")];
 
   const { quiet = false, createLog = false, track = configuredTrack(context.config) } = request;
-  branchStart(context, start, track);
-  const options = { force: true, evenIfInUse: true, reflog: createLog, quiet, track };
-  return [() => createBranch(context, branch.name, start, options), attach(message)];
+  return [
+    branchWriter(context, branch.name, start, { reflog: createLog, quiet, track }),
+    attach(message),
+  ];
 }
 
 function reportSwitch(context: Context, route: Route, request: SwitchRequest): void {

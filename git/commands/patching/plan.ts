@@ -199,6 +199,16 @@ function objection({ patch, source, target }: Encounter, content: Content): Byte
   return reason ? `Cannot patch ${patch.oldName ?? patch.newName}: ${reason}` : content.problem;
 }
 
+/** A series whose links are not settled after so many plans is refused as a whole. */
+const MAX_ROUNDS = 8;
+
+function linkVerdict(patch: FilePatch): Verdict {
+  return {
+    patch,
+    problem: `Cannot patch '${pathOf(patch)}': its path leads through a symbolic link`,
+  };
+}
+
 /** The net effect of patches, each of which builds on those before it. */
 export class Plan {
   readonly changes: Changes = new Map();
@@ -207,7 +217,6 @@ export class Plan {
   readonly #options: PlanOptions;
   /** Names that some patch gives up are free for all the others, so that files can swap names. */
   readonly #freed: ReadonlySet<ByteString | undefined>;
-  readonly #newLinks: ReadonlySet<ByteString | undefined>;
 
   constructor(patches: readonly FilePatch[], files: Files, options: PlanOptions) {
     this.#files = files;
@@ -215,23 +224,28 @@ export class Plan {
     this.#freed = new Set(
       patches.filter((patch) => patch.isDelete || patch.isRename).map(({ oldName }) => oldName),
     );
-    this.#newLinks = new Set(
-      patches.filter(({ oldName, newMode }) =>
-        newMode === undefined ? oldName && files.isLink(oldName) : newMode === MODE_SYMLINK
-      ).map(({ newName }) => newName),
-    );
 
-    this.verdicts = patches.map((patch) => this.#add(patch));
+    // Nothing is read through a link of the old state, or written through one of the result. A patch
+    // that would is barred, and the plan is drawn up again without it.
+    const wasLink = (path: ByteString) => files.isLink(path);
+    const endsAsLink = (path: ByteString) =>
+      this.changes.has(path) ? this.changes.get(path)?.mode === MODE_SYMLINK : wasLink(path);
+    const barred = new Set<FilePatch>();
+    let offenders = patches.filter(({ oldName = "" }) => directoriesAbove(oldName).some(wasLink));
+    let rounds = 0;
+    do {
+      for (const patch of ++rounds > MAX_ROUNDS ? patches : offenders) barred.add(patch);
+      this.changes.clear();
+      this.verdicts = patches.map((patch) =>
+        barred.has(patch) ? linkVerdict(patch) : this.#add(patch)
+      );
+      offenders = patches.filter((patch) =>
+        !barred.has(patch) && directoriesAbove(patch.newName ?? "").some(endsAsLink)
+      );
+    } while (offenders.length > 0);
   }
 
   #add(patch: FilePatch): Verdict {
-    if (this.#crossesLink(patch)) {
-      return {
-        patch,
-        problem: `Cannot patch '${pathOf(patch)}': its path leads through a symbolic link`,
-      };
-    }
-
     const encounter = this.#encounter(patch);
     const content = contentOf(encounter, this.#options);
     const problem = objection(encounter, content);
@@ -244,14 +258,6 @@ export class Plan {
     if (oldName && vacates) this.changes.set(oldName, undefined);
     if (newName) this.changes.set(newName, { data: content.data!, mode, stages: content.stages });
     return { ...content, patch, metMode };
-  }
-
-  /** A file is read among the links of before, and written among those of afterwards. */
-  #crossesLink({ oldName = "", newName = "" }: FilePatch): boolean {
-    const wasLink = (path: ByteString) => this.#files.isLink(path);
-    const willBeLink = (path: ByteString) =>
-      this.#newLinks.has(path) || (wasLink(path) && !this.#freed.has(path));
-    return directoriesAbove(oldName).some(wasLink) || directoriesAbove(newName).some(willBeLink);
   }
 
   #encounter(patch: FilePatch): Encounter {

@@ -26,9 +26,10 @@ export function forkPoint(
   context: Context,
   name: ByteString,
   commit: ObjectId,
+  unloggedPositions: readonly ObjectId[] = [],
 ): ObjectId | undefined {
   const { objects } = context.repo;
-  const positions = positionsOf(context, name);
+  const positions = [...positionsOf(context, name), ...unloggedPositions];
   if (positions.length === 0) return undefined;
 
   const unshared = [...walkCommits(objects, { include: [commit], exclude: positions })];

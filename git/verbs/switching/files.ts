@@ -3,6 +3,7 @@
  *
  * @module
  */
+import type { ByteString } from "../../_bytes.ts";
 import { exists } from "../../_files.ts";
 import { applyMerge } from "../merging/apply_merge.ts";
 import { type Context, die, Exit } from "../context.ts";
@@ -30,7 +31,80 @@ import { sparseFilterOf } from "../../sparse_checkout.ts";
 import type { Route, SwitchRequest } from "../switch.ts";
 import { reportConflicts } from "../stash_commit.ts";
 
-/** Moves to a tree and takes local changes along by a three-way merge. */
+/** Local changes, replayed on another tree. Only objects and the index in memory reflect it. */
+interface Replay {
+  /** The tree of the files as they are. */
+  readonly local: ObjectId;
+  readonly result: ReturnType<typeof mergeTrees>;
+  readonly changed: readonly ByteString[];
+  readonly removed: readonly ByteString[];
+  /** The paths whose state in the index a replay would lose. */
+  readonly staged: readonly ByteString[];
+}
+
+function replayOf(
+  context: Context,
+  index: GitIndex,
+  from: ObjectId,
+  to: ObjectId,
+  options: MergeTreesOptions,
+): Replay {
+  const { repo } = context;
+  const staged = [
+    ...index.entries.filter((entry) => entry.intentToAdd),
+    ...diffTreeIndex(repo, from, index, { cached: true }).map((pair) => pair.new),
+  ].map(({ path }) => path);
+
+  const { changed, removed } = findUnstaged(repo, index, new Pathspec([]), "tracked");
+  for (const path of removed) index.remove(path);
+  stageFiles(repo, index, changed, {});
+
+  const local = writeIndexTree(repo, index);
+  const settings = { ...mergeSettings(context), theirs: "local", ...options };
+  return {
+    local,
+    changed,
+    removed,
+    staged,
+    result: mergeTrees(repo.objects, from, to, local, settings),
+  };
+}
+
+/** Fails if carrying out a replay would lose an untracked file or a staged version. */
+function refuseLosses({ repo }: Context, index: GitIndex, to: ObjectId, { staged }: Replay): void {
+  try {
+    switchTree(repo, index, undefined, to, { force: "tracked", dry: true });
+  } catch (error) {
+    throw error instanceof SwitchError ? new Exit(128, obstacles(error), error) : error;
+  }
+  if (staged.length > 0) {
+    die(`Cannot merge while these files have staged changes:\n${staged.join(" ")}`);
+  }
+}
+
+/** The sets of paths in which a switch ends otherwise than a merge. */
+function deviationsOf(
+  { repo }: Context,
+  from: ObjectId,
+  to: ObjectId,
+  { result }: Replay,
+): Record<"baseless" | "carried" | "hidden", ReadonlySet<ByteString>> {
+  const original = flattenTree(repo, from);
+  const includes = sparseFilterOf(repo);
+  const oneSided = result.conflicts.filter(({ stages: [, ours, theirs] }) => !ours || !theirs);
+  const deletedHere = oneSided.filter(({ path, stages: [, ours] }) =>
+    ours && !exists(repo.worktreePath(path))
+  );
+  return {
+    baseless: new Set(oneSided.map(({ path }) => path).filter((path) => !original.has(path))),
+    carried: new Set(diffTrees(repo.objects, to, result.tree).map((pair) => pair.new.path)),
+    hidden: new Set(
+      deletedHere.map(({ path }) => path).filter((path) => includes?.(path) === false),
+    ),
+  };
+}
+
+/** Moves to a tree and takes local changes along. The outcome is known before a file changes. */
 function mergeLocalChanges(
   context: Context,
   index: GitIndex,
@@ -40,48 +114,23 @@ function mergeLocalChanges(
   submodules: SubmoduleMover | undefined,
 ): void {
   const { repo } = context;
-  const staged = diffTreeIndex(repo, from, index, { cached: true }).map((pair) => pair.new.path)
-    .concat(index.entries.filter((entry) => entry.intentToAdd).map((entry) => entry.path));
-  if (staged.length > 0) {
-    die(`Cannot merge while these files have staged changes:\n${staged.join(" ")}`);
-  }
-  const { changed, removed } = findUnstaged(repo, index, new Pathspec([]), "tracked");
-  for (const path of removed) index.remove(path);
-  stageFiles(repo, index, changed, {});
-  try {
-    switchTree(repo, index, undefined, to, { force: "tracked", dry: true });
-  } catch (error) {
-    if (!(error instanceof SwitchError)) throw error;
-    throw new Exit(128, obstacles(error), error);
-  }
-  for (const path of removed) removeWorktreeFile(repo, path, context.prefix);
-  const local = writeIndexTree(repo, index);
-  const result = mergeTrees(repo.objects, from, to, local, {
-    ...mergeSettings(context),
-    theirs: "local",
-    ...options,
-  });
-  const present = new Set(result.conflicts.filter(({ path }) => exists(repo.worktreePath(path))));
-  applyMerge(context, index, local, result, submodules);
-  // Git uses its older strategy here, which records no base for a file that one side renamed and
-  // the other deleted, and leaves a locally deleted file out of a sparse checkout.
-  const old = flattenTree(repo, from), includes = sparseFilterOf(repo);
-  for (const conflict of result.conflicts) {
-    const { path, stages: [, ours, theirs] } = conflict;
-    if (ours && theirs) continue;
-    if (!old.has(path)) index.filter((entry) => entry.path !== path || entry.stage !== 1);
-    if (ours && includes?.(path) === false && !present.has(conflict)) {
-      removeWorktreeFile(repo, path, context.prefix);
-    }
-  }
-  // Every merged file is written as a checkout writes it, with its line ends converted.
-  for (const entry of changed.flatMap((path) => index.get(path) ?? [])) {
-    if (!entry.skipWorktree) checkoutFile(repo, entry.path, entry.mode, entry.id);
-  }
-  // A local change exists only as a file, even where a rename takes it out of a sparse checkout.
-  for (const { new: { path, mode, id } } of diffTrees(repo.objects, to, result.tree)) {
-    if (index.get(path)?.skipWorktree) index.add(checkoutFile(repo, path, mode, id));
-  }
+  const replay = replayOf(context, index, from, to, options);
+  const { baseless, carried, hidden } = deviationsOf(context, from, to, replay);
+  refuseLosses(context, index, to, replay);
+
+  for (const path of replay.removed) removeWorktreeFile(repo, path, context.prefix);
+  applyMerge(context, index, replay.local, replay.result, submodules);
+  for (const path of hidden) removeWorktreeFile(repo, path, context.prefix);
+
+  // A local change exists only as a file, even outside a sparse checkout, and is written as a
+  // checkout writes it, with its line ends converted.
+  const edited = new Set(replay.changed);
+  const rewritten = index.entries.filter(({ path, stage, skipWorktree }) =>
+    stage === 0 && (skipWorktree ? carried : edited).has(path)
+  );
+  for (const { path, mode, id } of rewritten) index.add(checkoutFile(repo, path, mode, id));
+
+  index.filter(({ path, stage }) => stage !== 1 || !baseless.has(path));
   const conflicted = new Set(unmergedPaths(index));
   resetEntries(context, index, to, (path) => !conflicted.has(path));
 }
