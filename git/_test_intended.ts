@@ -178,12 +178,6 @@ const INTENDED: Record<string, (step: Case) => boolean> = {
     /^diff .*--merge-base v1$/.test(step.line) &&
     step.git.err.includes("only works with commits") &&
     step.ours.err === "" && differsOnly(step, /^(exit code|output): /),
-  "am -3 passes over a patch that the branch has, despite local changes": (step) =>
-    step.line.startsWith("am ") && step.git.err.includes("would be overwritten by merge") &&
-    step.ours.out.includes("The branch already has these changes") &&
-    differsOnly(step, /^(exit code|\S*\/rebase-apply): /),
-  "am leaves the REBASE_HEAD of a stopped rebase": (step) =>
-    step.line.startsWith("am ") && differsOnly(step, /^\S*\/REBASE_HEAD: git nothing/),
   "apply --cached writes no file": (step) =>
     step.line.startsWith("apply -3 --cached") &&
     differsOnly(
@@ -191,26 +185,32 @@ const INTENDED: Record<string, (step: Case) => boolean> = {
       /^[rw]\/(?!\.git\/).*, ours nothing$|\/index\/.*: git "(.*)", ours "\1 skip-worktree"$/,
     ),
   "a patch whose file would replace a full folder changes nothing": (step) =>
-    /Directory not empty|would lose untracked files/.test(step.git.err) &&
+    /Directory not empty/.test(step.git.err) &&
     refused(step, /a folder that is not empty/),
-  "similarities and binary deltas are computed in our own way": (step) =>
+  "similarities are computed in our own way": (step) =>
     /^(diff|format-patch) /.test(step.line) &&
-    agreeWithout(step, /(?<=^similarity index )\d\d%$|(?<=^delta )\d+\n(.+\n)+/gm),
-  "the patch of an added, dirty submodule has both its commit and the mark": (step) =>
-    step.line.startsWith("diff ") &&
-    has(step.ourState, /^(output|fix)$/, /^[-+]Subproject commit \w+-dirty$/m) &&
-    agreeWithout(step, /(?<=^@@ (-0,0 \+1|-1 \+0,0) @@\n.Subproject commit ).*/gm),
+    agreeWithout(step, /(?<=^similarity index )\d\d%$/gm),
   "an atomic push changes nothing if one of its refs is hidden": ({ line, git, ours }) =>
     line.includes("--atomic") && /a hidden ref/.test(git.out + git.err) &&
     /atomic push failure/.test(ours.out + ours.err),
-  "`--force-if-includes` looks at the branch that is pushed, not at the destination's namesake": (
-    { line, git, ours },
-  ) =>
-    /--force-if-includes origin (?<source>[^:]+):(?!\k<source>$)/.test(line) && git.code === 0 &&
-    ours.out.includes("updated since checkout"),
   "a fetch does not prune a tag whose source exists under a short name": (step) =>
     /fetch .* \w+:refs\/tags\/\w+$/.test(step.line) && step.git.err.includes("[deleted]") &&
     differsOnly(step, /refs\/tags\/\w+: git nothing/),
+  "checkout -m keeps the edited files of a submodule": (step) => {
+    const path = /Entry '(lib\/.*)' not uptodate/.exec(step.git.err)?.[1];
+    const file = `${step.folder}/${path}`;
+    return /^(checkout|switch) -m /.test(step.line) && refused(step, /'lib' is in the way/) &&
+      step.before.has(file) && !step.state.has(file) &&
+      step.ourState.get(file) === step.before.get(file);
+  },
+  "a conflict among committed markers covers other lines": (step) =>
+    stateDifferences(step.state, step.ourState).every((difference) => {
+      const [, key, path] = /^([rw]\/([^.:][^:]*)): /.exec(difference) ?? [];
+      return key !== undefined &&
+        [step.state.get(key), step.ourState.get(key), step.askGit("show", `:1:${path}`)].every((
+          text,
+        ) => /^<{7} /m.test(text ?? ""));
+    }),
   "the lines of a graph take other columns": (step) =>
     step.line.startsWith("log --graph") && differsOnly(step, /^output: /) &&
     agreeWithout(step, /^[-+*|\\/_.' ]+\n?/gm),

@@ -105,6 +105,7 @@ export const MATCHED: Readonly<Record<string, readonly RegExp[]>> = {
     /^for you to fetch changes up to \w+:/,
   ],
   "git send-email, and scripts that fill in a cover letter": [/.*\*{3} (SUBJECT|BLURB) HERE \*{3}/],
+  "scripts that read `bisect log`": [/^# only skipped commits left to test/],
   "Lerna": [/--atomic/],
   "scripts that read the headings of `status`": [
     /^(On branch|HEAD detached (at|from)) \S+$/,

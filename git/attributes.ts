@@ -67,6 +67,8 @@ export class Attributes {
   readonly #info: PatternIndex<Line>;
   /** Filled when the top folder is loaded, since only files that count from there define macros. */
   readonly #macros = new Map<ByteString, readonly Assignment[]>();
+  /** The order in which attributes are listed. */
+  readonly #ranks = new Map<ByteString, number>();
 
   /** `read` gives the text of a `.gitattributes` path; `globals` lower, `info` higher in precedence. */
   constructor(
@@ -80,10 +82,14 @@ export class Attributes {
 
     this.#above = inherited((folder) => {
       const content = read(folder + FILE_NAME);
-      if (folder !== "") return content ? indexLines(linesOf(content), folder, fold) : undefined;
+      if (folder !== "") {
+        return content ? indexLines(this.#ranked(linesOf(content)), folder, fold) : undefined;
+      }
 
       const lines = [BUILTIN, ...globals, content].flatMap(linesOf);
-      for (const { subject, assignments } of lines.concat(infoLines).filter(isMacro)) {
+      for (
+        const { subject, assignments } of this.#ranked(lines.concat(infoLines)).filter(isMacro)
+      ) {
         this.#macros.set(subject.slice(MACRO.length), assignments);
       }
       return indexLines(lines, folder, fold);
@@ -106,7 +112,18 @@ export class Attributes {
       if (value === undefined) values.delete(name);
       else values.set(name, value);
     }
-    return values;
+    if (values.size < 2) return values;
+    return new Map([...values].sort(([a], [b]) => this.#ranks.get(a)! - this.#ranks.get(b)!));
+  }
+
+  /** Ranks the names that some lines are the first to mention, and returns the lines. */
+  #ranked(lines: Line[]): Line[] {
+    for (const line of lines) {
+      const names = line.assignments.map(({ name }) => name);
+      if (isMacro(line)) names.unshift(line.subject.slice(MACRO.length));
+      for (const name of names) this.#ranks.set(name, this.#ranks.get(name) ?? this.#ranks.size);
+    }
+    return lines;
   }
 
   /** Empties `words` into a list that has each macro's words before its last mention, if that sets it. */

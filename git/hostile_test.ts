@@ -1009,3 +1009,14 @@ Deno.test("files of every kind that are cut short or changed anywhere give typed
   }
   removeScratch();
 });
+
+Deno.test("a strict `indexPack()` examines a `.gitmodules` that is already stored", () => {
+  const store = new MemoryObjectStore();
+  const id = store.write("blob", fromByteString('[submodule "../x"]\n\tpath = x\n'));
+  const tree = store.write("tree", formatTree([{ mode: MODE_FILE, name: ".gitmodules", id }]));
+  const chunks: Uint8Array[] = [];
+  writePack(store, [{ id: tree }], (data) => chunks.push(data.slice()));
+
+  const source = new MemorySource(concatBytes(chunks));
+  assertThrows(() => indexPack(source, SHA1, { strict: true, store }), GitError, "gitmodulesName");
+});

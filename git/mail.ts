@@ -133,17 +133,18 @@ function bodyLines(
   return splitLines(text).map((line) => ({ line, charset }));
 }
 
-/** Dashes and scissors, with the spaces between them. */
-const PERFORATION = /(?:-|>[8%]|[8%]<)(?: *(?:-|>[8%]|[8%]<))*/g;
+/** A dash or a pair of scissors, with the blanks after it. */
+const PERFORATION = /(?:-|>[8%]|[8%]<)[ \t]*/g;
 /** The shortest cutting line is the example of git-mailinfo(1). */
 const SHORTEST_CUT = "-- >8 --";
 
-/** Whether a line is a perforation with scissors. It may have a caption, but is not a sentence. */
+/** Whether a line is a perforation with scissors. A caption may be up to twice as long as that. */
 function isScissors(line: ByteString): boolean {
-  const drawing = line.match(PERFORATION)?.join(" ") ?? "";
-  const captionWords = line.replace(PERFORATION, " ").match(/\S+/g) ?? [];
-  return /[<>]/.test(drawing) &&
-    drawing.length >= Math.max(SHORTEST_CUT.length, 3 * captionWords.length);
+  const text = trimSpace(line);
+  const drawing = text.match(PERFORATION)?.join("") ?? "";
+  const caption = text.replace(PERFORATION, "");
+  return /[<>]/.test(drawing) && caption.length < 2 * drawing.length &&
+    text.length >= SHORTEST_CUT.length;
 }
 
 function squeeze(text: ByteString): ByteString {

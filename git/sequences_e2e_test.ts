@@ -53,6 +53,20 @@ const todo = (script: string) => `-c 'sequence.editor=sed -Ezi "${script}"' reba
 
 /** Steps, separated by `; `, after which both sides are equal. */
 const SAME: Record<string, string> = {
+  "am -3 stops at an edited file that needs a merge":
+    "format-patch -1 -o ../mail/cur HEAD~; !line a 10 w; am -3 ../mail",
+  "am removes the REBASE_HEAD of a stopped rebase":
+    "rebase side; reset --hard; format-patch -1 -o ../mail/cur origin/main; am ../mail",
+  "a reversed diff does not mark an added submodule as dirty":
+    "checkout sub; submodule update --init; r/lib: !line a 2 w; diff -R main",
+  "--force-if-includes reads the reflog of the destination's namesake":
+    "push --force-with-lease --force-if-includes origin side:topic",
+  "check-attr -a lists attributes in the order of their first mention":
+    "!write .gitattributes 'x zz' '* b a' 'a zz binary c'; ? check-attr -a a",
+  "a change follows our rename onto their copy":
+    "checkout side -- d/b; !line b 10 w; commit -am w; checkout side; cherry-pick main",
+  "stash pop --index stops at an edited file that it would stage":
+    "!line a 2 w; add a; restore -s HEAD a; !line b 2 w; stash; !line a 2 w; stash pop --index",
   "status lists the command before a rescheduled one twice":
     "rm -r d; !line d/x 2 x; commit -m x; rebase -r --root; status",
   "a refused sparse-checkout still sets its mode": "sparse-checkout set a; status; checkout side",
@@ -204,6 +218,21 @@ test("differences that random sequences have found stay mended", async (twins, t
 
 /** For faults of Git, by the name of the rule that accepts each, steps that show it. */
 const FAULTS_OF_GIT: Record<string, string> = {
+  // git-diff(1) calls it equivalent to `git diff $(git merge-base v1 HEAD)`.
+  "diff --merge-base takes an annotated tag": "diff --merge-base v1",
+  // git-apply(1) says that `--cached`, and a patch that fails, leave the working tree alone.
+  "apply --cached writes no file":
+    "diff --output=../fix v1~ v1 -- o; !remove o/q; apply -3 --cached ../fix",
+  "a patch whose file would replace a full folder changes nothing":
+    "diff --output=../fix v1~ topic~2; !write n/k mine; apply ../fix",
+  // git-push(1) promises all refs or none.
+  "an atomic push changes nothing if one of its refs is hidden":
+    "-C ../origin.git config transfer.hideRefs refs/heads/side; push -f --atomic origin main:side main:topic",
+  // git-fetch(1) prunes only what the remote no longer has.
+  "a fetch does not prune a tag whose source exists under a short name":
+    "fetch origin v1:refs/tags/t; fetch --prune origin v1:refs/tags/t",
+  "checkout -m keeps the edited files of a submodule":
+    "config submodule.recurse true; checkout sub; submodule update --init; r/lib: !line a 6 mine; checkout -m topic~",
   "a folder in place of a staged file can be stashed":
     "!remove d; mv -f a d; !line d/e/z 2 x; stash",
   "stash -u removes a folder in place of a file outside a sparse checkout":

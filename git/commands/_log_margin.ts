@@ -38,7 +38,7 @@ export class LogMargin {
   writeEntry(text: ByteString): void {
     const rows = [];
     while (this.#graph?.finished === false) rows.push(this.#graph.nextLine());
-    if (rows.length === 0) {
+    if (this.#graph === undefined) {
       this.#cli.out(this.#prefix);
       this.#isLineOpen = true;
       return this.write(text);
@@ -48,7 +48,7 @@ export class LogMargin {
     const ending = text.endsWith("\n") ? "\n" : "";
     const lines = text.slice(0, text.length - ending.length).split("\n");
     const markAt = Math.max(0, rows.findIndex(({ commit }) => commit));
-    while (rows.length < markAt + lines.length) rows.push(this.#graph!.nextLine());
+    while (rows.length < markAt + lines.length) rows.push(this.#graph.nextLine());
 
     const block = rows.map((row, at) => this.#prefix + row.text + (lines[at - markAt] ?? ""));
     this.#cli.out(block.join("\n") + ending);

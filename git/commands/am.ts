@@ -16,12 +16,12 @@ import { type DiffPair, diffTrees } from "../diff/tree_diff.ts";
 import { type MailedPatch, parseMail, splitMailbox } from "../mail.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { formatSignature, parseSignature } from "../objects/objects.ts";
-import { diffTreeIndex, writeIndexTree } from "../status.ts";
+import { diffIndexWorktree, diffTreeIndex, writeIndexTree } from "../status.ts";
 import { applyMerge } from "../verbs/merging/apply_merge.ts";
 import { formatAuthorScript, parseAuthorScript } from "../verbs/merging/author_script.ts";
 import { headTree } from "../verbs/head_tree.ts";
 import { mergeSettings } from "../verbs/merging/merge_settings.ts";
-import { forgetMerge } from "../verbs/merging/merge_state.ts";
+import { forgetMerge, writeStateFiles } from "../verbs/merging/merge_state.ts";
 import { addSignoff, cleanupMessage } from "../verbs/message.ts";
 import { encodingHeader, recordCommit, setOrigHead } from "../verbs/record_commit.ts";
 import { clearOpenConflicts, rerere } from "../verbs/merging/rerere.ts";
@@ -283,6 +283,19 @@ function stageMerge(job: Job, before: ObjectId, after: ObjectId): Outcome | void
   const merge = mergeTrees(repo.objects, before, ours, after, settings);
   const diverged = diffTrees(repo.objects, ours, before).filter(({ status }) => status !== "D");
 
+  // A file that has to be merged must be unedited, even if the merge leaves it as it is.
+  const changes = [
+    diverged,
+    diffTrees(repo.objects, before, after),
+    diffTrees(repo.objects, ours, after),
+  ]
+    .map((pairs) => new Set(pairs.map((pair) => pair.new.path)));
+  const edited = merge.tree === ours &&
+    diffIndexWorktree(repo, repo.readIndex()).find(({ status, new: { path } }) =>
+      status !== "D" && changes.every((paths) => paths.has(path))
+    );
+  if (edited) return misfit(job, `Cannot merge ${edited.new.path}: it has local changes`);
+
   repo.updateIndex((index) => applyMerge(cli, index, ours, merge));
   say(job, [
     "Merging the patch, since it was made for other versions of these files:",
@@ -503,6 +516,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   if (queue.condition === "absent") {
     queue.create(readMails(cli, o), lastingOptions(cli, o));
     setOrigHead(cli, cli.repo.head());
+    writeStateFiles(cli, { REBASE_HEAD: undefined });
   }
 
   const { rewindTo, firstRoute } = courseOf(queue, action);

@@ -86,7 +86,8 @@ function converterOf(cli: Cli, o: Options, type: string): Converter | undefined 
       return data;
     } catch (error) {
       if (!(error instanceof GitError)) throw error;
-      die(`The input is not a well-formed ${type}: ${error.message}`);
+      cli.error(error.message);
+      die(`The input is not a well-formed ${type}`);
     }
   };
 }

@@ -11,31 +11,26 @@ import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
 import { parseOptions } from "./_options.ts";
 
-/** Everything that is wrong with a tag: in what it says of its object, and in its form. */
-function flawsOf({ repo }: Cli, data: Uint8Array): { isMinor: boolean; text: string }[] {
-  const formal = checkObject("tag", data, repo.algorithm).map(({ id, severity, message }) => ({
-    isMinor: severity !== "error",
-    text: `${id}: ${message}`,
-  }));
-
-  const claim = unlessFailing(() => parseTag(data, repo.algorithm));
-  if (claim && repo.objects.describe(claim.object)?.type === claim.type) return formal;
-  const text = claim ? `there is no ${claim.type} ${claim.object}` : "its header is unreadable";
-  return [{ isMinor: false, text }, ...formal];
-}
-
 /** `git mktag` */
 export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(cli, args, [{ names: ["strict"] }], "git mktag < TAG");
+  const { objects, algorithm } = cli.repo;
   const data = cli.readStdin();
 
-  const flaws = flawsOf(cli, data);
-  const list = flaws.map(({ text }) => `\n  ${text}`).join("");
-  if (!flaws.every(({ isMinor }) => isMinor && o.negated("strict"))) {
-    die(`Cannot create the tag:${list}`);
-  }
+  // A tag is reviewed as a whole, so that one run shows all that is wrong with it.
+  const claim = unlessFailing(() => parseTag(data, algorithm));
+  const findings = checkObject("tag", data, algorithm).map(({ id, severity, message }) => ({
+    level: severity !== "error" && o.negated("strict") ? "warning" : "error",
+    text: `${id}: ${message}`,
+  }));
+  const reasons = [
+    claim && objects.describe(claim.object)?.type !== claim.type &&
+    `there is no ${claim.type} ${claim.object}`,
+    (!claim || findings.some(({ level }) => level === "error")) && "it is malformed",
+  ].filter(Boolean);
 
-  cli.out(`${cli.repo.objects.write("tag", data)}\n`);
-  if (flaws.length > 0) cli.warn(`The tag was created with flaws:${list}`);
+  cli.err(findings.map(({ level, text }) => `${level}: ${text}\n`).join(""));
+  if (reasons.length > 0) die(`Cannot create the tag: ${reasons.join(", and ")}`);
+  cli.out(`${objects.write("tag", data)}\n`);
   return 0;
 }

@@ -185,11 +185,12 @@ async function add(top: Superproject, words: ByteString[]): Promise<void> {
   const objections = objectionsTo(top, newcomer);
   const isIgnored = !top.o.flag("force") &&
     ignoreRulesOf(top.repo, top.repo.readIndex()).isIgnored(path, exists(path));
-  const reasons = isIgnored
-    ? ["an ignore rule matches it (pass --force)", ...objections]
-    : objections;
-  if (reasons.length > 0) {
-    die(`Cannot add '${path}': ${reasons.join("; ")}`, objections.length > 0 ? 128 : 1);
+  if (objections.length > 0) die(`Cannot add '${path}': ${objections.join("; ")}`);
+  if (isIgnored) {
+    throw new Exit(
+      1,
+      `An ignore rule matches '${path}'\nhint: Pass --force to add it all the same.\n`,
+    );
   }
 
   try {

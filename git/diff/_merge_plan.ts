@@ -178,6 +178,8 @@ class Planner {
 
     // The other side has another file under the new name, which is then merged with this one.
     const { version, isClean } = mergeVersions(job, from, united, true);
+    // Their exact copy of our renamed file is the same file, and takes the change too.
+    if (isClean && side === "ours" && isSame(target.ours, target.theirs)) target.theirs = version;
     target[side] = version;
     if (isClean) return;
     target.isDisputed = true;

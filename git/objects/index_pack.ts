@@ -386,8 +386,8 @@ class PackIndexer {
     const base = (id: ObjectId): number | GitObject | undefined =>
       offsetOf(id) ?? this.#options.store?.read(id);
     const read = (id: ObjectId): GitObject | undefined => {
-      const offset = offsetOf(id);
-      return offset === undefined ? undefined : this.#pack.read(offset, base);
+      const place = base(id);
+      return typeof place === "number" ? this.#pack.read(place, base) : place;
     };
     for (const { problem } of checker.finish(read)) {
       // Missing objects are left to the connectivity check.

@@ -304,7 +304,7 @@ export class DiffOutput {
     if (this.reverse) {
       out = out.map((pair) => ({
         ...pair,
-        old: pair.new,
+        old: pair.status === "A" ? { ...pair.new, dirty: false } : pair.new,
         new: pair.old,
         status: pair.status === "A" ? "D" : pair.status === "D" ? "A" : pair.status,
       }));

@@ -136,7 +136,6 @@ function propertiesOf(context: Context, options: InitRequest): InitOptions {
   }
 
   return {
-    ...formatsOf(context, options),
     initialBranch,
     separateGitDir: options.separateGitDir,
     shared: shared === undefined ? undefined : sharedValue(`${shared}`),
@@ -156,7 +155,7 @@ export function init(
   directory: ByteString | undefined,
   options: InitRequest,
 ): number {
-  // The whole request is judged before any folder is made.
+  // A layout that cannot work leaves no folder behind.
   const properties = propertiesOf(context, options);
   const stated = statedLayout(context, directory !== undefined, options);
   checkLayout(
@@ -171,6 +170,7 @@ export function init(
   const made = initRepository(top, {
     ...properties,
     ...layout,
+    ...formatsOf(context, options),
     environment: context.env,
     overrides: context.global.overrides,
   });

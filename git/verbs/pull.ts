@@ -108,8 +108,8 @@ const UNDECIDED_LIMITS: Limits = {
 /** A way of bringing fetched commits into the branch. */
 interface Integrator {
   readonly limits: Limits;
-  /** Whether local changes may be present. */
-  readonly toleratesChanges: boolean;
+  /** Fails for local changes that it cannot work around. */
+  checkChanges?(): void;
   /** The option of `submodule update` that treats submodules alike. */
   readonly submoduleMode: "--checkout" | "--rebase";
   /** Takes the first of the fetched heads, and returns the exit code. */
@@ -206,7 +206,6 @@ function merger(context: Context, method: Method, options: PullOptions): Integra
   const otherLimits = (rebase ?? fastForward) === undefined ? UNDECIDED_LIMITS : {};
   return {
     limits: onlyAdvances ? FAST_FORWARD_LIMITS : otherLimits,
-    toleratesChanges: true,
     submoduleMode: "--checkout",
     integrate: () =>
       context.repo.head() === undefined
@@ -227,7 +226,13 @@ function rebaser(
 
   return {
     limits: { ...method.fastForward === "only" && FAST_FORWARD_LIMITS, ...REBASE_LIMITS },
-    toleratesChanges: Boolean(method.autostash && context.repo.head()),
+    checkChanges() {
+      const isBorn = context.repo.head() !== undefined;
+      if (isBorn && !method.autostash) requireClean(context, "pull with rebase", 128);
+      if (!isBorn && context.repo.readIndex().entries.length > 0) {
+        die("Cannot pull into a branch without commits while files are staged");
+      }
+    },
     submoduleMode: "--rebase",
     integrate(fetched) {
       const { repo } = context;
@@ -259,6 +264,7 @@ async function fetchWithFiles(
       throw new Exit(1);
     }
     if (currentTree() === checkedOut) return;
+    context.warn("The fetch moved the current branch, so the files are updated too");
     context.repo.updateIndex((index) => switchTree(context.repo, index, checkedOut, currentTree()));
   } catch (error) {
     if (!(error instanceof SwitchError)) throw withExitCode(error, 1);
@@ -315,7 +321,7 @@ export async function pull(
   if (exists(context.gitPath("MERGE_HEAD"))) {
     refuse("conflict", "An earlier merge is unfinished; commit or abort it first");
   }
-  if (!integrator.toleratesChanges) requireClean(context, "pull with rebase", 128);
+  integrator.checkChanges?.();
 
   using _action = nameReflogAction(action);
   await fetchWithFiles(context, names, fetch);

@@ -219,17 +219,37 @@ export function makeStash(
 /** The outcome of {@linkcode applyStash}: `refused` because of the index, `blocked` by files. */
 export type StashOutcome = "applied" | "conflicts" | "refused" | "blocked";
 
-/** The state in which applying a stash ends. */
+/** The state in which applying a stash ends, unless files are in the way. */
 interface Goal {
   /** The tree of the index beforehand. */
   readonly start: ObjectId;
   readonly files: MergeTreesResult;
-  /** Absent where the index is only to gain the new files. */
-  readonly staged: MergeTreesResult | undefined;
+  /** The tree of the index afterwards. */
+  readonly wanted: ObjectId;
+  /** Whether the index is replaced. Otherwise, it also gains the new files. */
+  readonly replacesIndex: boolean;
+  readonly outcome: StashOutcome;
 }
 
-/** Replays the states of a stash on the tree `start`. Only objects are written. */
-function goalOf(context: Context, trees: StashTrees, start: ObjectId, withIndex = false): Goal {
+/** Whether the index cannot go from one tree to another, because a file of that change is edited. */
+function touchesEdits(repo: Repository, index: GitIndex, from: ObjectId, to: ObjectId): boolean {
+  const comparer = new WorktreeComparer(repo, index);
+  return diffTrees(repo.objects, from, to).flatMap(({ old }) => index.get(old.path) ?? [])
+    .some((entry) =>
+      entry.mode !== MODE_GITLINK && exists(repo.worktreePath(entry.path)) &&
+      comparer.hasChanges(entry)
+    );
+}
+
+/** Replays the states of a stash on an index, if it can take them. Only objects are written. */
+function goalOf(
+  context: Context,
+  trees: StashTrees,
+  index: GitIndex,
+  withIndex = false,
+): Goal | undefined {
+  if (index.unmerged) return undefined;
+  const start = writeIndexTree(context.repo, index);
   const replay = (state: ObjectId) =>
     mergeTrees(context.repo.objects, trees.base, start, state, {
       ...mergeSettings(context),
@@ -238,11 +258,19 @@ function goalOf(context: Context, trees: StashTrees, start: ObjectId, withIndex 
       theirs: "Stashed changes",
     });
 
-  const hasNews = withIndex && ![trees.base, start].includes(trees.staged);
+  const files = replay(trees.worktree);
+  const replacesIndex = withIndex && ![trees.base, start].includes(trees.staged);
+  const staged = replacesIndex ? replay(trees.staged) : { clean: true, tree: start };
+  if (!staged.clean) return undefined;
+
+  const isStuck = replacesIndex && touchesEdits(context.repo, index, files.tree, staged.tree);
+  const outcome = !files.clean ? "conflicts" : isStuck ? "refused" : "applied";
   return {
     start,
-    files: replay(trees.worktree),
-    staged: hasNews ? replay(trees.staged) : undefined,
+    files,
+    replacesIndex,
+    outcome,
+    wanted: outcome === "applied" ? staged.tree : files.tree,
   };
 }
 
@@ -276,12 +304,14 @@ function recordReset(context: Context): void {
 }
 
 /** Takes files and index to a goal, with one write of the index. Throws `SwitchError`. */
-function reach(context: Context, index: GitIndex, { start, files, staged }: Goal): void {
-  if (staged) recordReset(context);
+function reach(
+  context: Context,
+  index: GitIndex,
+  { start, files, wanted, replacesIndex }: Goal,
+): void {
+  if (replacesIndex) recordReset(context);
   applyMerge(context, index, start, files);
-
-  const wanted = files.clean ? staged?.tree ?? start : files.tree;
-  restage(context.repo, index, { merged: files.tree, wanted, keepsNew: !staged });
+  restage(context.repo, index, { merged: files.tree, wanted, keepsNew: !replacesIndex });
   context.repo.writeIndex(index);
 }
 
@@ -294,9 +324,8 @@ export function applyStash(
   const { repo } = context;
   const index = repo.readIndex();
   const trees = stashTrees(context, id);
-  const goal = !index.unmerged &&
-    goalOf(context, trees, writeIndexTree(repo, index), options.index);
-  if (!goal || goal.staged?.clean === false) {
+  const goal = goalOf(context, trees, index, options.index);
+  if (goal === undefined) {
     context.error(
       reportConflicts(context, index) ??
         "The staged part of the stash conflicts with the index; leave out --index",
@@ -312,14 +341,16 @@ export function applyStash(
     return "blocked";
   }
 
-  const { clean } = goal.files;
-  if (options.index && !clean) context.err("What the stash had staged is not staged again.\n");
+  const { outcome } = goal;
+  if (options.index && outcome !== "applied") {
+    context.err("What the stash had staged is not staged again.\n");
+  }
   if (!options.quiet) {
     if (trees.worktree === trees.base) context.out("Already up to date.\n");
     showMerge(context, goal.files);
   }
-  if (!clean) rerere(context);
-  return clean ? "applied" : "conflicts";
+  if (outcome === "conflicts") rerere(context);
+  return outcome;
 }
 
 /** Fails with `code` when the index or the worktree has changes, which `action` would mix with its own. */

@@ -68,7 +68,7 @@ function conclusion({ terms, bad, suspects, label }: Facts): Assessment {
         bad,
       ],
       notes: [
-        "every other suspect is skipped",
+        "only skipped commits left to test",
         ...[bad, ...others].map((id) => `possible ${title}: ${label(id)}`),
       ],
     };

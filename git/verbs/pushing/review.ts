@@ -10,7 +10,7 @@ import { fullNames } from "../../refspec.ts";
 import type { Remote } from "../../transport/remote.ts";
 import type { PushUpdate } from "../../transport/send_pack.ts";
 import { type Context, Exit } from "../context.ts";
-import { sourceRefName, trackingName } from "../push_plan.ts";
+import { trackingName } from "../push_plan.ts";
 
 /** Why a ref is not updated. */
 export interface Refusal {
@@ -114,11 +114,10 @@ export type Leases = ReadonlyMap<ByteString, Lease>;
 const ANY_REF = "";
 const LEASE = /^(?<name>[^:]*)(?::(?<revision>.*))?$/s;
 
-/** Whether the source of an update has ever contained the remote's commit. */
-function wasIntegrated(context: Context, { source = "", oldId, newId }: PushRef): boolean {
+/** Whether the update, or at some time the local ref of that name, contains the remote's commit. */
+function wasIntegrated(context: Context, { name, oldId, newId }: PushRef): boolean {
   const { refs, objects, algorithm } = context.repo;
-  const branch = sourceRefName(context, source);
-  const log = branch === undefined ? [] : refs.readLog(branch) ?? [];
+  const log = refs.readLog(name) ?? [];
   return oldId === algorithm.zero || [newId, ...log.map((entry) => entry.newId)]
     .some((id) => objects.hasLocally(id) && isAncestor(objects, oldId, id));
 }

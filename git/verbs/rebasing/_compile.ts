@@ -217,7 +217,11 @@ function stack(job: Job, { result, fate }: Trial): Effect[] {
           kind: "files",
           git: { ...NO_PICK, MERGE_MSG: message + conflictNote(context, result, undefined) },
         },
-        { kind: "halt", halt: unfinished(job, conflictAdvice(job)) },
+        // The message that `--continue` offers is the commit's own, without `--signoff`.
+        {
+          kind: "halt",
+          halt: { ...unfinished(job, conflictAdvice(job)), message: job.original!.message },
+        },
       ];
   }
 }

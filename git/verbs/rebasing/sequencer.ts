@@ -23,6 +23,7 @@ import { worktreeDiffers } from "../stash_commit.ts";
 import { switchMessage } from "../switch_messages.ts";
 import { compileStep, type Turn } from "./_compile.ts";
 import { type Halt, Performer, rebaseHeadAt } from "./_effects.ts";
+import { foldTexts, readFold } from "./_fold.ts";
 import { compileResumption } from "./_resume.ts";
 import { AUTOSTASH, type RebaseFolder, TODO } from "./folder.ts";
 import { formatStep, formatSteps, parseSteps, startsWithFold, type Step } from "./todo.ts";
@@ -146,6 +147,11 @@ function attempt(folder: RebaseFolder, turn: Turn): Halt | undefined {
   }
 }
 
+function draftWith(folder: RebaseFolder, step: Step): ByteString {
+  const { opening, members } = readFold(folder);
+  return foldTexts(folder, { opening, members: [...members, step] }).draft;
+}
+
 function retryHint(step: Step): ByteString {
   return `hint: This step is still first in the list:\nhint:     ${formatStep(step)}` +
     "hint: To try it again:  git rebase --continue\n" +
@@ -155,12 +161,19 @@ function retryHint(step: Step): ByteString {
 /** Runs the steps that are left; returns the exit code. A halt is thrown as an `Exit`. */
 export function runSteps(folder: RebaseFolder): number {
   const agenda = new Agenda(folder);
+  const lastHalt = {
+    commit: folder.read("stopped-sha"),
+    message: readTextIfAny(`${folder.path}/message`),
+  };
   for (const turn of agenda) {
     const halt = attempt(folder, turn);
     if (halt === undefined) continue;
 
     if (halt.retries) agenda.putBack(turn.step);
-    folder.write(haltFiles(folder, halt));
+    // A fold that cannot start offers its draft, which stays the same however often it is tried.
+    const draft = halt.retries && startsWithFold([turn.step]) &&
+      (lastHalt.commit === halt.commit && lastHalt.message || draftWith(folder, turn.step));
+    folder.write(haltFiles(folder, draft ? { ...halt, message: draft } : halt));
     if (halt.commit !== undefined) folder.context.repo.refs.update(rebaseHeadAt(halt.commit));
     throw new Exit(halt.code, halt.text + (halt.retries ? retryHint(turn.step) : ""), halt.cause);
   }

@@ -31,6 +31,8 @@ export function arrivalText(context: Context, { from, to, branch, detaches }: Ro
   return `${words} '${branch.name}'\n`;
 }
 
+const MAX_LISTED = 10;
+
 /** Names the detached commit that was left, and says how to keep what no ref leads to now. */
 export function departureText(context: Context, { from: { ref, commit }, to }: Route): ByteString {
   if (ref !== undefined || commit === undefined || commit === to) return "";
@@ -39,13 +41,15 @@ export function departureText(context: Context, { from: { ref, commit }, to }: R
   const tips = refs.list().flatMap(({ id, broken }) =>
     broken ? [] : peelTo(objects, id, "commit") ?? []
   );
-  const { length } = [...walkCommits(objects, { include: [commit], exclude: [...tips, to!] })];
-  const rescue = `Commits that no ref leads to now: ${length}. To keep them: git branch NAME ${
-    context.abbrev(commit)
-  }\n`;
-  return `Leaving the detached commit ${idAndSubject(context, commit)}\n${
-    length > 0 ? rescue : ""
-  }`;
+  const lost = [...walkCommits(objects, { include: [commit], exclude: [...tips, to!] })];
+  if (lost.length === 0) return `Leaving the detached commit ${idAndSubject(context, commit)}\n`;
+
+  return joinLines([
+    `Commits that no ref leads to now: ${lost.length}`,
+    ...lost.slice(0, MAX_LISTED).map(({ id }) => `  ${idAndSubject(context, id)}`),
+    ...lost.length > MAX_LISTED ? ["  (older ones are not listed)"] : [],
+    `To keep them: git branch NAME ${context.abbrev(commit)}`,
+  ]);
 }
 
 /** Lists the local changes that have come along. */
