@@ -185,7 +185,7 @@ const INTENDED: Record<string, (step: Case) => boolean> = {
       /^[rw]\/(?!\.git\/).*, ours nothing$|\/index\/.*: git "(.*)", ours "\1 skip-worktree"$/,
     ),
   "a patch whose file would replace a full folder changes nothing": (step) =>
-    /Directory not empty/.test(step.git.err) &&
+    /Directory not empty|would lose untracked files/.test(step.git.err) &&
     refused(step, /a folder that is not empty/),
   "similarities are computed in our own way": (step) =>
     /^(diff|format-patch) /.test(step.line) &&

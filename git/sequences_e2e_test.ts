@@ -55,6 +55,12 @@ const todo = (script: string) => `-c 'sequence.editor=sed -Ezi "${script}"' reba
 const SAME: Record<string, string> = {
   "am -3 stops at an edited file that needs a merge":
     "format-patch -1 -o ../mail/cur HEAD~; !line a 10 w; am -3 ../mail",
+  "apply --allow-overlap lets a hunk build on another":
+    "apply --allow-overlap <<< --- a/b\n+++ b/b\n" +
+    "@@ -2,3 +2,3 @@\n line 2 of b\n-line 3 of b\n+x\n line 4 of b\n" +
+    "@@ -3,3 +3,3 @@\n x\n-line 4 of b\n+y\n line 5 of b\n",
+  "scissors may have a caption of many short words":
+    "? mailinfo --scissors m p <<< Subject: s\n\nabove\n-- >8 -- a b c d e\nbelow\n",
   "am removes the REBASE_HEAD of a stopped rebase":
     "rebase side; reset --hard; format-patch -1 -o ../mail/cur origin/main; am ../mail",
   "a reversed diff does not mark an added submodule as dirty":

@@ -153,7 +153,7 @@ const USAGE = "git apply [options] [PATCH...]";
 const OPTIONS: OptionSpecs = [
   { names: ["3", "3way"] },
   { names: ["allow-empty"] },
-  { names: ["allow-overlap"], unread: "ignored" },
+  { names: ["allow-overlap"] },
   { names: ["apply"] },
   { names: ["build-fake-ancestor"], kind: "value", unread: "refused" },
   { names: ["C"], kind: "value" },
@@ -231,6 +231,7 @@ function planOptions(cli: Cli, o: Options): PlanOptions {
       unidiffZero: o.flag("unidiff-zero"),
       anchored: true,
     },
+    allowsOverlap: o.flag("allow-overlap"),
     allowsRejects: o.flag("reject"),
     merging: o.flag("3way") ? { labels, style: conflictStyle(cli) } : undefined,
   };

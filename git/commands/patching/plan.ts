@@ -46,6 +46,8 @@ export interface PlanOptions {
   readonly matching: ApplyOptions;
   /** Whether a patch may leave out the hunks that do not fit. */
   readonly allowsRejects?: boolean;
+  /** Whether a hunk may change lines that another has written. */
+  readonly allowsOverlap?: boolean;
   /** Set to merge each patch whose base is in `objects`. */
   readonly merging?: MergeFileOptions | undefined;
 }
@@ -127,11 +129,21 @@ function binaryContent(patch: FilePatch, before: Uint8Array, objects: ObjectStor
 function textContent(patch: FilePatch, before: Uint8Array, options: PlanOptions): Content {
   const rejected: PatchHunk[] = [];
   const shifts: { hunk: PatchHunk; line: number; by: number }[] = [];
-  const data = applyHunks(before, patch.hunks, {
-    ...options.matching,
-    rejected,
-    offset: (hunk, line, by) => shifts.push({ hunk, line, by }),
-  });
+  // In a pass of its own, a hunk meets what the earlier ones have written, at its new line number.
+  const passes = options.allowsOverlap
+    ? patch.hunks.map((
+      hunk,
+    ) => [{
+      ...hunk,
+      oldStart: hunk.newStart + Number(hunk.newCount === 0) - Number(hunk.oldCount === 0),
+    }])
+    : [patch.hunks];
+  const data = passes.reduce((text, hunks) =>
+    applyHunks(text, hunks, {
+      ...options.matching,
+      rejected,
+      offset: (hunk, line, by) => shifts.push({ hunk, line, by }),
+    }), before);
 
   if (rejected.length === 0 || options.allowsRejects) return { data, rejected, shifts };
   const place = `${patch.oldName ?? patch.newName}:${rejected[0]!.oldStart}`;

@@ -114,13 +114,11 @@ export type Leases = ReadonlyMap<ByteString, Lease>;
 const ANY_REF = "";
 const LEASE = /^(?<name>[^:]*)(?::(?<revision>.*))?$/s;
 
-/** Whether the update, or at some time the local ref of that name, contains the remote's commit. */
-function wasIntegrated(context: Context, { name, oldId, newId }: PushRef): boolean {
-  const { refs, objects, algorithm } = context.repo;
-  const log = refs.readLog(name) ?? [];
-  return oldId === algorithm.zero || [newId, ...log.map((entry) => entry.newId)]
-    .some((id) => objects.hasLocally(id) && isAncestor(objects, oldId, id));
-}
+/** Whether the local ref of the same name has ever contained the remote's commit. */
+function wasIntegrated(context: Context, { name, oldId }: PushRef): boolean {
+const { refs, objects, algorithm } = context.repo;
+const positions = [refs.id(name), ...(refs.readLog(name) ?? []).map((entry) => entry.newId)];
+return oldId === algorithm.zero || positions.some((id) => id && objects.hasLocally(id) && isAncestor(objects, oldId, id));
 
 function trackingLease(context: Context, remote: Remote, ifIncludes: boolean): Lease {
   const { refs, algorithm } = context.repo;
