@@ -313,16 +313,15 @@ function stageMerge(job: Job, before: ObjectId, after: ObjectId): Outcome | void
 /** Chooses the route for a patch that the user has dealt with, by what the index holds. */
 function routeOfStaged({ cli, o, queue }: Job): Step {
   const stop = (text: ByteString): Step => () => ({ stops: true, text });
-  const commitAs = (title: string) => route(consult, announcement(title), commit);
 
   const { U: conflicts, ...resolved } = Object.groupBy(stagedChanges(cli), ({ status }) => status);
   if (conflicts !== undefined) {
     const paths = conflicts.map((pair) => pair.new.path).join(", ");
     return stop(`Resolve the conflicts in ${paths}, and then run 'git add' or 'git rm'.`);
   }
-  if (Object.keys(resolved).length > 0) return commitAs("Applying");
+  if (Object.keys(resolved).length > 0) return route(consult, commit);
   return o.flag("allow-empty") && queue.read("patch") === ""
-    ? commitAs("Committing without changes")
+    ? route(consult, announcement("Committing without changes"), commit)
     : stop(
       "Nothing is staged. Stage your fix with 'git add', or skip the patch if the branch already has it.",
     );
@@ -389,7 +388,7 @@ const FROM_MAIL = route(
       job,
     ),
 );
-const FROM_INDEX: Step = (job) => routeOfStaged(job)(job);
+const FROM_INDEX = route(announcement("Applying"), (job) => routeOfStaged(job)(job));
 
 function waysOn({ o, queue }: Job): ByteString {
   return o.text("resolvemsg") ?? [

@@ -600,20 +600,18 @@ export class Context {
     const editor = this.editor();
     if (editor === ":") return;
     this.flush();
-    // Ctrl-C is the editor's. Should this process end without removing its locks, the shell that
-    // waits for the editor does so, if they are still the same files.
+    // Ctrl-C is the editor's. Should a signal end this process all the same, the shell that waits
+    // for the editor takes away the locks that no thread has guarded.
     const ignore = (): void => {};
     Deno.addSignalListener("SIGINT", ignore);
     let code: number | undefined;
     try {
-      const locks = LockFile.heldFiles();
       const script =
-        `trap : INT; command exec 9<"\${2:-/dev/null}"; ${editor} "$1" 9<&-; code=$?; shift; ` +
-        'kill -0 $PPID 2>/dev/null || { test "$1" -ef /dev/fd/9 && rm -f -- "$@"; }; exit $code';
-      const command = [shellPath(), "-c", script, editor, path, ...locks];
+        `trap : INT; ${editor} "$1"; code=$?; shift; kill -0 $PPID 2>/dev/null || rm -f -- "$@"; exit $code`;
       code = guardingLocks(
-        locks.map((lock) => nativePath(lock)),
-        () => runChild(command, { inherit: true, env }),
+        LockFile.heldFiles(),
+        (unguarded) =>
+          runChild([shellPath(), "-c", script, editor, path, ...unguarded], { inherit: true, env }),
       );
     } finally {
       Deno.removeSignalListener("SIGINT", ignore);

@@ -116,9 +116,11 @@ const LEASE = /^(?<name>[^:]*)(?::(?<revision>.*))?$/s;
 
 /** Whether the local ref of the same name has ever contained the remote's commit. */
 function wasIntegrated(context: Context, { name, oldId }: PushRef): boolean {
-const { refs, objects, algorithm } = context.repo;
-const positions = [refs.id(name), ...(refs.readLog(name) ?? []).map((entry) => entry.newId)];
-return oldId === algorithm.zero || positions.some((id) => id && objects.hasLocally(id) && isAncestor(objects, oldId, id));
+  const { refs, objects, algorithm } = context.repo;
+  const positions = [refs.id(name), ...(refs.readLog(name) ?? []).map((entry) => entry.newId)];
+  return oldId === algorithm.zero ||
+    positions.some((id) => id && objects.hasLocally(id) && isAncestor(objects, oldId, id));
+}
 
 function trackingLease(context: Context, remote: Remote, ifIncludes: boolean): Lease {
   const { refs, algorithm } = context.repo;
