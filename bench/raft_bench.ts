@@ -19,6 +19,7 @@ import { freePort } from "../_internal/testing/free_port.ts";
 import "./_only.ts";
 
 const OPERATIONS = 1000;
+const CLIENT_WARM_UP_ROUNDS = 6;
 const VALUE = new Uint8Array(256).fill(120);
 const CORE_EVENTS = 100_000;
 const RECOVERED_ENTRIES = 1_000_000;
@@ -55,14 +56,41 @@ async function start(
   throw new Error(`${name} has no leader`);
 }
 
-const clusters = [await start("groundwork", [...RAFT_COMMAND, "etcd"])];
-if (etcdPath !== undefined) clusters.push(await start("etcd", [etcdPath]));
+type Workload = (client: EtcdClient, i: number) => Promise<unknown>;
 
-const WORKLOADS: Record<string, (client: EtcdClient, i: number) => Promise<unknown>> = {
+const WORKLOADS: Record<string, Workload> = {
   "put": (client, i) => client.put(`key${i}`, VALUE),
   "linearizable read": (client, i) => client.get(`key${i}`),
   "serializable read": (client, i) => client.get(`key${i}`, { serializable: true }),
 };
+
+async function runRound(client: EtcdClient, run: Workload, clients: number): Promise<void> {
+  let next = 0;
+  await Promise.all(Array.from({ length: clients }, async () => {
+    while (next < OPERATIONS) await run(client, next++);
+  }));
+}
+
+/**
+ * Runs the client against a cluster that is not measured. Otherwise the server that goes first
+ * would pay for compiling the client's code.
+ */
+async function warmUpClient(): Promise<void> {
+  const { client } = await start("warm-up", [...RAFT_COMMAND, "etcd"]);
+  for (let round = 0; round < CLIENT_WARM_UP_ROUNDS; round++) {
+    for (const run of Object.values(WORKLOADS)) await runRound(client, run, 200);
+  }
+  await client.close();
+
+  for (const process of processes.splice(0)) {
+    process.kill("SIGKILL");
+    await process.status;
+  }
+}
+
+await warmUpClient();
+const clusters = [await start("groundwork", [...RAFT_COMMAND, "etcd"])];
+if (etcdPath !== undefined) clusters.push(await start("etcd", [etcdPath]));
 
 for (const [workload, run] of Object.entries(WORKLOADS)) {
   for (const clients of [200, 1]) {
@@ -73,12 +101,8 @@ for (const [workload, run] of Object.entries(WORKLOADS)) {
         baseline: name === "groundwork",
         n: 5,
         warmup: 3,
-        async fn() {
-          let next = 0;
-          await Promise.all(Array.from({ length: clients }, async () => {
-            while (next < OPERATIONS) await run(client, next++);
-          }));
-        },
+        // Deno.bench() awaits only a function that is declared async.
+        fn: async () => await runRound(client, run, clients),
       });
     }
   }
