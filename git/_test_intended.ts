@@ -190,6 +190,10 @@ const INTENDED: Record<string, (step: Case) => boolean> = {
   "similarities are computed in our own way": (step) =>
     /^(diff|format-patch) /.test(step.line) &&
     agreeWithout(step, /(?<=^similarity index )\d\d%$/gm),
+  "the patch of an added submodule names its commit": (step) =>
+    step.line.startsWith("diff ") &&
+    has(step.state, /^(output|fix)$/, /^[-+]Subproject commit 0+(-dirty)?$/m) &&
+    agreeWithout(step, /(?<=^@@ (-0,0 \+1|-1 \+0,0) @@\n.Subproject commit )\w+/gm),
   "an atomic push changes nothing if one of its refs is hidden": ({ line, git, ours }) =>
     line.includes("--atomic") && /a hidden ref/.test(git.out + git.err) &&
     /atomic push failure/.test(ours.out + ours.err),

@@ -231,6 +231,9 @@ const FAULTS_OF_GIT: Record<string, string> = {
     "diff --output=../fix v1~ v1 -- o; !remove o/q; apply -3 --cached ../fix",
   "a patch whose file would replace a full folder changes nothing":
     "diff --output=../fix v1~ topic~2; !write n/k mine; apply ../fix",
+  // Git's patch loses the commit: it has zeros in its place.
+  "the patch of an added submodule names its commit":
+    "checkout sub; submodule update --init; r/lib: !line a 2 w; r/lib: commit -am x; r/lib: !line a 3 v; diff side",
   // git-push(1) promises all refs or none.
   "an atomic push changes nothing if one of its refs is hidden":
     "-C ../origin.git config transfer.hideRefs refs/heads/side; push -f --atomic origin main:side main:topic",

@@ -84,7 +84,7 @@ Deno.test("`createGitHost()` answers garbage with an error packet", async () => 
   for (
     const [body, said] of [
       [fromByteString("zzzz"), "four hexadecimal digits"],
-      [fromByteString("0003"), "packet is truncated"],
+      [fromByteString("0003"), "cannot have the length 3"],
       [fromByteString("fff0short"), "packet is truncated"],
       [fromByteString("0009want "), "expected an object id"],
       [bytes(`want ${id.slice(1)}\n`, FLUSH), "expected an object id"],
