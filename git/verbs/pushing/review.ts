@@ -114,12 +114,12 @@ export type Leases = ReadonlyMap<ByteString, Lease>;
 const ANY_REF = "";
 const LEASE = /^(?<name>[^:]*)(?::(?<revision>.*))?$/s;
 
-/** Whether the local ref of the same name has ever contained the remote's commit. */
+/** Whether the reflog of the local ref of the same name leads to the remote's commit. */
 function wasIntegrated(context: Context, { name, oldId }: PushRef): boolean {
   const { refs, objects, algorithm } = context.repo;
-  const positions = [refs.id(name), ...(refs.readLog(name) ?? []).map((entry) => entry.newId)];
+  const log = refs.readLog(name) ?? [];
   return oldId === algorithm.zero ||
-    positions.some((id) => id && objects.hasLocally(id) && isAncestor(objects, oldId, id));
+    log.some(({ newId: id }) => objects.hasLocally(id) && isAncestor(objects, oldId, id));
 }
 
 function trackingLease(context: Context, remote: Remote, ifIncludes: boolean): Lease {
