@@ -46,6 +46,8 @@ export interface PlanOptions {
   readonly matching: ApplyOptions;
   /** Whether a patch may leave out the hunks that do not fit. */
   readonly allowsRejects?: boolean;
+  /** Whether a hunk may change lines that another has written. */
+  readonly allowsOverlap?: boolean;
   /** Set to merge each patch whose base is in `objects`. */
   readonly merging?: MergeFileOptions | undefined;
 }
@@ -127,11 +129,21 @@ function binaryContent(patch: FilePatch, before: Uint8Array, objects: ObjectStor
 function textContent(patch: FilePatch, before: Uint8Array, options: PlanOptions): Content {
   const rejected: PatchHunk[] = [];
   const shifts: { hunk: PatchHunk; line: number; by: number }[] = [];
-  const data = applyHunks(before, patch.hunks, {
-    ...options.matching,
-    rejected,
-    offset: (hunk, line, by) => shifts.push({ hunk, line, by }),
-  });
+  // In a pass of its own, a hunk meets what the earlier ones have written, at its new line number.
+  const passes = options.allowsOverlap
+    ? patch.hunks.map((
+      hunk,
+    ) => [{
+      ...hunk,
+      oldStart: hunk.newStart + Number(hunk.newCount === 0) - Number(hunk.oldCount === 0),
+    }])
+    : [patch.hunks];
+  const data = passes.reduce((text, hunks) =>
+    applyHunks(text, hunks, {
+      ...options.matching,
+      rejected,
+      offset: (hunk, line, by) => shifts.push({ hunk, line, by }),
+    }), before);
 
   if (rejected.length === 0 || options.allowsRejects) return { data, rejected, shifts };
   const place = `${patch.oldName ?? patch.newName}:${rejected[0]!.oldStart}`;
@@ -199,6 +211,16 @@ function objection({ patch, source, target }: Encounter, content: Content): Byte
   return reason ? `Cannot patch ${patch.oldName ?? patch.newName}: ${reason}` : content.problem;
 }
 
+/** A series whose links are not settled after so many plans is refused as a whole. */
+const MAX_ROUNDS = 8;
+
+function linkVerdict(patch: FilePatch): Verdict {
+  return {
+    patch,
+    problem: `Cannot patch '${pathOf(patch)}': its path leads through a symbolic link`,
+  };
+}
+
 /** The net effect of patches, each of which builds on those before it. */
 export class Plan {
   readonly changes: Changes = new Map();
@@ -207,7 +229,6 @@ export class Plan {
   readonly #options: PlanOptions;
   /** Names that some patch gives up are free for all the others, so that files can swap names. */
   readonly #freed: ReadonlySet<ByteString | undefined>;
-  readonly #newLinks: ReadonlySet<ByteString | undefined>;
 
   constructor(patches: readonly FilePatch[], files: Files, options: PlanOptions) {
     this.#files = files;
@@ -215,23 +236,28 @@ export class Plan {
     this.#freed = new Set(
       patches.filter((patch) => patch.isDelete || patch.isRename).map(({ oldName }) => oldName),
     );
-    this.#newLinks = new Set(
-      patches.filter(({ oldName, newMode }) =>
-        newMode === undefined ? oldName && files.isLink(oldName) : newMode === MODE_SYMLINK
-      ).map(({ newName }) => newName),
-    );
 
-    this.verdicts = patches.map((patch) => this.#add(patch));
+    // Nothing is read through a link of the old state, or written through one of the result. A patch
+    // that would is barred, and the plan is drawn up again without it.
+    const wasLink = (path: ByteString) => files.isLink(path);
+    const endsAsLink = (path: ByteString) =>
+      this.changes.has(path) ? this.changes.get(path)?.mode === MODE_SYMLINK : wasLink(path);
+    const barred = new Set<FilePatch>();
+    let offenders = patches.filter(({ oldName = "" }) => directoriesAbove(oldName).some(wasLink));
+    let rounds = 0;
+    do {
+      for (const patch of ++rounds > MAX_ROUNDS ? patches : offenders) barred.add(patch);
+      this.changes.clear();
+      this.verdicts = patches.map((patch) =>
+        barred.has(patch) ? linkVerdict(patch) : this.#add(patch)
+      );
+      offenders = patches.filter((patch) =>
+        !barred.has(patch) && directoriesAbove(patch.newName ?? "").some(endsAsLink)
+      );
+    } while (offenders.length > 0);
   }
 
   #add(patch: FilePatch): Verdict {
-    if (this.#crossesLink(patch)) {
-      return {
-        patch,
-        problem: `Cannot patch '${pathOf(patch)}': its path leads through a symbolic link`,
-      };
-    }
-
     const encounter = this.#encounter(patch);
     const content = contentOf(encounter, this.#options);
     const problem = objection(encounter, content);
@@ -244,14 +270,6 @@ export class Plan {
     if (oldName && vacates) this.changes.set(oldName, undefined);
     if (newName) this.changes.set(newName, { data: content.data!, mode, stages: content.stages });
     return { ...content, patch, metMode };
-  }
-
-  /** A file is read among the links of before, and written among those of afterwards. */
-  #crossesLink({ oldName = "", newName = "" }: FilePatch): boolean {
-    const wasLink = (path: ByteString) => this.#files.isLink(path);
-    const willBeLink = (path: ByteString) =>
-      this.#newLinks.has(path) || (wasLink(path) && !this.#freed.has(path));
-    return directoriesAbove(oldName).some(wasLink) || directoriesAbove(newName).some(willBeLink);
   }
 
   #encounter(patch: FilePatch): Encounter {
