@@ -14,8 +14,10 @@ import { readCommit } from "../objects/object_store.ts";
 import { type Commit, parseSignature } from "../objects/objects.ts";
 import { PosixRegex } from "../posix_regex.ts";
 import { displayWidth, subjectOf } from "../pretty.ts";
+import { quotePath } from "../quote.ts";
 import { findInTree } from "../revision.ts";
 import { die, Exit } from "../verbs/context.ts";
+import type { Options } from "./_options.ts";
 import type { Cli } from "./cli.ts";
 
 const MIN_ID_DIGITS = 4;
@@ -29,8 +31,7 @@ export function blameFile(
   path: ByteString,
   worktree: Uint8Array | undefined,
   stop: readonly ObjectId[],
-  ranges: ByteString[],
-  options: ByteString[],
+  flags: Options,
 ): BlameResult {
   const store = cli.repo.objects;
   const found = findInTree(cli.repo, commitLinks(store, start).tree, path);
@@ -40,18 +41,17 @@ export function blameFile(
     }
     if (!cli.repo.readIndex().hasPath(path)) die(`no such path '${path}' in HEAD`);
   }
-  const given = (flag: string) => options.filter((one) => one.startsWith(flag));
-  const score = (flag: string) => Number(given(flag).findLast((one) => one.length > 2)?.slice(2));
-  const effort = given("-C").length;
+  const score = (name: string) => Number(flags.every(name).findLast((value) => value !== true));
+  const effort = flags.every("C").length;
   return blame(store, start, path, {
-    moveScore: effort + given("-M").length > 0 ? score("-M") || 20 : undefined,
-    copies: effort > 0 ? { effort, score: score("-C") || 40 } : undefined,
+    moveScore: effort > 0 || flags.flag("M") ? score("M") || 20 : undefined,
+    copies: effort > 0 ? { effort, score: score("C") || 40 } : undefined,
     content: worktree,
     stop,
-    ranges: (lines) => selectLines(lines, ranges.map(parseRange)),
-    firstParent: options.includes("--first-parent"),
-    ignoreWhitespace: options.includes("-w"),
-    rootIsNoBoundary: options.includes("--root") || cli.config.bool("blame.showroot", false),
+    ranges: (lines) => selectLines(lines, flags.list("L").map(parseRange)),
+    firstParent: flags.flag("first-parent"),
+    ignoreWhitespace: flags.flag("w"),
+    rootIsNoBoundary: flags.toggle("root") ?? cli.config.bool("blame.showroot", false),
   });
 }
 
@@ -142,21 +142,17 @@ function commitReader(cli: Cli, path: ByteString): (id: ObjectId) => Commit {
   };
 }
 
-/** The options of `blame`, as they were typed. */
-interface BlameFlags {
-  has(...names: string[]): boolean;
-  value(name: string): ByteString | undefined;
-}
-
 /** The first column for each entry. It has room for the mark of a boundary. */
-function idColumn(cli: Cli, entries: BlameEntry[], flags: BlameFlags, marks: boolean): string[] {
+function idColumn(cli: Cli, entries: BlameEntry[], flags: Options, marks: boolean): string[] {
   const { hexSize, zero } = cli.repo.algorithm;
   const ids = [...new Set(entries.map(({ commit }) => commit))].filter((id) => id !== zero);
   const unique = ids.reduce((most, id) => Math.max(most, cli.abbrev(id).length), cli.abbrevLength);
-  const digits = flags.has("-l", "--no-abbrev") ? 0 : Number(flags.value("--abbrev") ?? unique);
+  const digits = flags.flag("l") || flags.negated("abbrev")
+    ? 0
+    : Number(flags.text("abbrev") ?? unique);
   const width = digits === 0 ? hexSize : Math.min(hexSize, Math.max(MIN_ID_DIGITS, digits) + 1);
 
-  const blanks = flags.has("-b") || cli.config.bool("blame.blankboundary", false);
+  const blanks = flags.flag("b") || cli.config.bool("blame.blankboundary", false);
   return entries.map(({ commit, boundary }) => {
     if (boundary && blanks) return " ".repeat(width);
     return (boundary && marks ? `^${commit}` : commit).slice(0, width);
@@ -167,18 +163,17 @@ function idColumn(cli: Cli, entries: BlameEntry[], flags: BlameFlags, marks: boo
 function authorColumns(
   cli: Cli,
   commits: Commit[],
-  flags: BlameFlags,
+  flags: Options,
 ): { people: ByteString[]; dates: ByteString[] } {
-  const showsEmail = flags.has("-e", "--show-email") ||
-    (cli.config.bool("blame.showemail", false) && !flags.has("--no-show-email"));
-  const style = flags.value("--date") ?? cli.config.get("blame.date") ?? "iso";
-  const mode = parseDateMode(flags.has("-t") ? "raw" : style);
+  const showsEmail = flags.toggle("show-email") ?? cli.config.bool("blame.showemail", false);
+  const style = flags.text("date") ?? cli.config.get("blame.date") ?? "iso";
+  const mode = parseDateMode(flags.flag("t") ? "raw" : style);
   const authors = commits.map(({ author }) => parseSignature(author));
   return {
     people: authors.map(({ name, email }) => showsEmail ? `<${email}>` : name),
     dates: authors.map(({ time, zone }) => {
       const date = formatDate(time, zone, mode);
-      return flags.has("-t") ? date : date.padEnd(dateWidth(mode.type, date));
+      return flags.flag("t") ? date : date.padEnd(dateWidth(mode.type, date));
     }),
   };
 }
@@ -194,7 +189,7 @@ function aligned(cells: ByteString[]): ByteString[] {
 type Margin = (at: number, offset: number) => ByteString;
 
 /** The margin of git-blame's default format. */
-function blameMargin(cli: Cli, result: BlameResult, commits: Commit[], flags: BlameFlags): Margin {
+function blameMargin(cli: Cli, result: BlameResult, commits: Commit[], flags: Options): Margin {
   const { entries } = result;
   const numbers = (side: "line" | "origin"): Margin => {
     const last = entries.reduce((most, entry) => Math.max(most, entry[side] + entry.count), 0);
@@ -208,9 +203,9 @@ function blameMargin(cli: Cli, result: BlameResult, commits: Commit[], flags: Bl
   const hasMoved = entries.some(({ path }) => path !== result.path);
   const columns: [isShown: boolean, cell: Margin][] = [
     [true, (at) => ids[at]!],
-    [hasMoved || flags.has("-f", "--show-name"), (at) => paths[at]!],
-    [flags.has("-n", "--show-number"), numbers("origin")],
-    [!flags.has("-s"), (at) => `(${authors[at]} ${dates[at]!.padStart(MIN_CELL)}`],
+    [hasMoved || flags.flag("show-name"), (at) => paths[at]!],
+    [flags.flag("show-number"), numbers("origin")],
+    [!flags.flag("s"), (at) => `(${authors[at]} ${dates[at]!.padStart(MIN_CELL)}`],
     [true, numbers("line")],
   ];
   const shown = columns.filter(([isShown]) => isShown);
@@ -222,7 +217,7 @@ function annotateMargin(
   cli: Cli,
   { entries }: BlameResult,
   commits: Commit[],
-  flags: BlameFlags,
+  flags: Options,
 ): Margin {
   const ids = idColumn(cli, entries, flags, false);
   const { people, dates } = authorColumns(cli, commits, flags);
@@ -238,22 +233,18 @@ function annotateMargin(
 export function formatBlame(
   cli: Cli,
   result: BlameResult,
-  options: ByteString[],
+  flags: Options,
   annotate: boolean,
 ): ByteString {
-  const flags: BlameFlags = {
-    has: (...names) => names.some((name) => options.includes(name)),
-    value: (name) =>
-      options.findLast((word) => word.startsWith(`${name}=`))?.slice(name.length + 1),
-  };
   const commitOf = commitReader(cli, result.path);
   const text = (line: number): ByteString => result.lines.text(line).replace(/\n?$/, "\n");
-  if (flags.has("-p", "--porcelain", "--line-porcelain", "--incremental")) {
-    return formatRecords(result.entries, commitOf, flags, text);
+  if (["porcelain", "line-porcelain", "incremental"].some((name) => flags.flag(name))) {
+    const quotesHigh = cli.config.bool("core.quotepath", true);
+    return formatRecords(result.entries, commitOf, flags, text, quotesHigh);
   }
 
   const commits = result.entries.map(({ commit }) => commitOf(commit));
-  const layout = annotate || flags.has("-c") ? annotateMargin : blameMargin;
+  const layout = annotate || flags.flag("c") ? annotateMargin : blameMargin;
   const margin = layout(cli, result, commits, flags);
   return result.entries.flatMap(({ line, count }, at) =>
     Array.from({ length: count }, (_, offset) => margin(at, offset) + text(line + offset))
@@ -270,19 +261,23 @@ function commitFields(commit: Commit, isBoundary: boolean): ByteString[] {
   return [...people, `summary ${subjectOf(commit.message)}`, ...isBoundary ? ["boundary"] : []];
 }
 
-function fileFields({ previous, path }: BlameEntry): ByteString[] {
-  return [...previous ? [`previous ${previous.commit} ${previous.path}`] : [], `filename ${path}`];
+function fileFields({ previous, path }: BlameEntry, quotesHigh: boolean): ByteString[] {
+  return [
+    ...previous ? [`previous ${previous.commit} ${quotePath(previous.path, quotesHigh)}`] : [],
+    `filename ${quotePath(path, quotesHigh)}`,
+  ];
 }
 
 /** The formats for programs. They differ in which lines have a record, and which have its fields. */
 function formatRecords(
   entries: readonly BlameEntry[],
   commitOf: (id: ObjectId) => Commit,
-  flags: BlameFlags,
+  flags: Options,
   text: (line: number) => ByteString,
+  quotesHigh: boolean,
 ): ByteString {
-  const isBrief = flags.has("--incremental");
-  const repeats = flags.has("--line-porcelain") && !isBrief;
+  const isBrief = flags.flag("incremental");
+  const repeats = flags.flag("line-porcelain") && !isBrief;
   const firsts = new Map(entries.toReversed().map((entry) => [entry.commit, entry]));
   const withSeveralPaths = new Set(
     entries.filter(({ commit, path }) => firsts.get(commit)!.path !== path).map(({ commit }) =>
@@ -295,7 +290,7 @@ function formatRecords(
     const introduces = repeats || firsts.get(commit) === entry;
     const fields = joinLines([
       ...introduces ? commitFields(commitOf(commit), boundary) : [],
-      ...introduces || isBrief || withSeveralPaths.has(commit) ? fileFields(entry) : [],
+      ...introduces || isBrief || withSeveralPaths.has(commit) ? fileFields(entry, quotesHigh) : [],
     ]);
 
     return Array.from({ length: isBrief ? 1 : count }, (_, offset) =>

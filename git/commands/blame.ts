@@ -8,41 +8,64 @@ import { lstat, readFileIfAny, readLink, stat } from "../_files.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo } from "../objects/object_store.ts";
 import { parseRevs } from "../verbs/revisions.ts";
-import { die, Exit } from "../verbs/context.ts";
+import { die } from "../verbs/context.ts";
+import { cleanWorktreeContent } from "../worktree_content.ts";
 import { blameFile, formatBlame } from "./_blame.ts";
+import { type Options, type OptionSpecs, parseOptions, usageError } from "./_options.ts";
 import type { Cli } from "./cli.ts";
+
+const USAGE = "git blame [options] [REVISION] [--] FILE";
+
+const OPTIONS: OptionSpecs = [
+  { names: ["abbrev"], kind: "optional" },
+  { names: ["b"] },
+  { names: ["c"] },
+  { names: ["C"], kind: "optional" },
+  { names: ["contents"], kind: "value" },
+  { names: ["date"], kind: "value" },
+  { names: ["first-parent"] },
+  { names: ["ignore-rev"], kind: "value", unread: "ignored" },
+  { names: ["ignore-revs-file"], kind: "value", unread: "ignored" },
+  { names: ["incremental"] },
+  { names: ["l"] },
+  { names: ["L"], kind: "list" },
+  { names: ["line-porcelain"] },
+  { names: ["M"], kind: "optional" },
+  { names: ["p", "porcelain"] },
+  { names: ["progress"] },
+  { names: ["reverse"], unread: "ignored" },
+  { names: ["root"] },
+  { names: ["s"] },
+  { names: ["S"], kind: "value", unread: "ignored" },
+  { names: ["e", "show-email"] },
+  { names: ["f", "show-name"] },
+  { names: ["n", "show-number"] },
+  { names: ["after", "since"], kind: "value", unread: "ignored" },
+  { names: ["t"] },
+  { names: ["w"] },
+];
+
+/** Returns the operands before `--`. The options of `log` and `diff` among them get a warning. */
+function leadingOperands(cli: Cli, o: Options): ByteString[] {
+  const words = o.dashes < 0 ? o.rest : o.rest.slice(0, o.dashes);
+  if (words.includes("--exclude-promisor-objects")) throw usageError("", USAGE);
+
+  for (const word of words) {
+    if (word.startsWith("-")) cli.warn(`${word} is not supported by this Git and is ignored`);
+  }
+  return words.filter((word) => !word.startsWith("-"));
+}
 
 /** `git blame` and `git annotate` */
 export function run(cli: Cli, args: ByteString[], command: string): number {
+  const o = parseOptions(cli, args, OPTIONS, USAGE, { forwardsOthers: true });
+  const contents = o.text("contents");
+  const plain = leadingOperands(cli, o);
+  const after = o.dashes < 0 ? [] : o.rest.slice(o.dashes);
+
   const revs: ByteString[] = [];
   let path: ByteString | undefined;
-  const options: ByteString[] = [];
-  const ranges: ByteString[] = [];
-  let contents: ByteString | undefined;
-  const values = new Set([
-    "-L",
-    "--contents",
-    "--date",
-    "-S",
-    "--ignore-rev",
-    "--ignore-revs-file",
-  ]);
-  const plain: ByteString[] = [];
-  let after: ByteString[] | undefined;
-  for (let i = 0; i < args.length; i++) {
-    const one = args[i]!;
-    if (after !== undefined) after.push(one);
-    else if (one === "--") after = [];
-    else if (values.has(one)) {
-      const value = args[++i] ?? die(`The option ${one} needs a value`);
-      if (one === "-L") ranges.push(value);
-      else if (one === "--contents") contents = value;
-      else options.push(`${one}=${value}`);
-    } else if (one.startsWith("-L")) ranges.push(one.slice(2));
-    else if (one.startsWith("-")) options.push(one);
-    else plain.push(one);
-  }
-  if (after !== undefined && after.length > 0) {
+  if (after.length > 0) {
     path = after[0];
     revs.push(...plain);
     if (after.length === 2 && revs.length === 0) revs.push(after[1]!);
@@ -55,9 +78,8 @@ export function run(cli: Cli, args: ByteString[], command: string): number {
     } else path = plain.shift();
     revs.push(...plain);
   }
-  if (path === undefined) {
-    throw new Exit(129, "usage: git blame [options] [REVISION] [--] FILE\n");
-  }
+  if (path === undefined) throw usageError("", USAGE);
+
   const full = cli.pathArgument(path);
   const { repo } = cli;
   let start: ObjectId | undefined;
@@ -87,17 +109,13 @@ export function run(cli: Cli, args: ByteString[], command: string): number {
     }
     start ??= repo.head() ?? die("HEAD points to no commit");
   }
-  if (options.includes("--exclude-promisor-objects")) {
-    throw new Exit(129, "usage: git blame [options] [REVISION] [--] FILE\n");
-  }
-  for (const option of options.filter((one) => /^(--reverse|--ignore-rev|-S|--since)/.test(one))) {
-    cli.warn(`option '${option.split("=")[0]}' is not implemented, and is ignored`);
-  }
-  const result = blameFile(cli, start, full, worktree, stop, ranges, options);
-  if (options.includes("--progress")) {
+
+  const content = worktree && cleanWorktreeContent(repo, full, worktree);
+  const result = blameFile(cli, start, full, content, stop, o);
+  if (o.flag("progress")) {
     const total = result.entries.reduce((sum, entry) => sum + entry.count, 0);
     cli.err(`Blaming lines: 100% (${total}/${total}), done.\n`);
   }
-  cli.out(formatBlame(cli, result, options, command === "annotate"));
+  cli.out(formatBlame(cli, result, o, command === "annotate"));
   return 0;
 }
