@@ -58,6 +58,26 @@ const CLASSES: Record<string, (c: number) => boolean> = {
   xdigit: (c) => (c >= 48 && c <= 57) || (c >= 65 && c <= 70) || (c >= 97 && c <= 102),
 };
 
+/** The members of the classes beyond ASCII. */
+const WIDE_CLASSES: Record<string, RegExp> = {
+  alpha: /\p{Alphabetic}/u,
+  alnum: /[\p{Alphabetic}\p{Nd}]/u,
+  upper: /\p{Uppercase}/u,
+  lower: /\p{Lowercase}/u,
+  space: /(?![\xa0\u2007\u202f])\p{Z}/u,
+  blank: /(?![\xa0\u2007\u202f])\p{Zs}/u,
+  punct: /[\p{P}\p{S}]/u,
+  print: /\P{Cc}/u,
+  graph: /[^\p{Cc}\p{Z}]/u,
+  cntrl: /\p{Cc}/u,
+};
+const ASCII_END = 0x80;
+
+/** The number of UTF-16 units of a code point. */
+function widthOf(code: number): number {
+  return code > 0xffff ? 2 : 1;
+}
+
 export function isWord(c: number): boolean {
   return (c >= 48 && c <= 57) || (c >= 65 && c <= 90) || (c >= 97 && c <= 122) || c === 95;
 }
@@ -74,8 +94,11 @@ class Parser {
   readonly #extended: boolean;
   readonly #ignoreCase: boolean;
   readonly #multiline: boolean;
+  /** Whether the pattern and its subjects are decoded text rather than bytes. */
+  readonly #isDecoded: boolean;
 
-  constructor(text: ByteString, options: PosixRegexOptions) {
+  constructor(text: string, options: PosixRegexOptions, isDecoded = false) {
+    this.#isDecoded = isDecoded;
     this.#text = text;
     this.#extended = options.extended ?? false;
     this.#ignoreCase = options.ignoreCase ?? false;
@@ -174,9 +197,33 @@ class Parser {
     return [min, max];
   }
 
+  /** A character and, if case is ignored, its other forms. */
+  #casesOf(c: number): number[] {
+    if (!this.#ignoreCase) return [c];
+    if (c < ASCII_END || !this.#isDecoded) return CLASSES.alpha!(c) ? [c, c ^ 32] : [c];
+
+    const letter = String.fromCodePoint(c);
+    return [letter, letter.toLowerCase(), letter.toUpperCase()]
+      .filter((form) => form.length === letter.length)
+      .map((form) => form.codePointAt(0)!);
+  }
+
+  #isIn(name: string, c: number): boolean {
+    if (c < ASCII_END || !this.#isDecoded) return CLASSES[name]!(c);
+    return WIDE_CLASSES[name]?.test(String.fromCodePoint(c)) ?? false;
+  }
+
   #literal(c: number): RegexpNode {
-    if (!this.#ignoreCase || !CLASSES.alpha!(c)) return literal(c);
-    return characters((other) => (other | 32) === (c | 32));
+    const forms = this.#casesOf(c);
+    if (forms.every((form) => form === c)) return literal(c);
+    return characters((other) => this.#casesOf(other).some((form) => forms.includes(form)));
+  }
+
+  /** Reads the character at a place as itself. */
+  #literalAt(at: number): RegexpNode {
+    const code = this.#text.codePointAt(at)!;
+    this.#at = at + widthOf(code);
+    return this.#literal(code);
   }
 
   #atom(first: boolean): RegexpNode {
@@ -219,8 +266,7 @@ class Parser {
       return { kind: "group", body, index };
     }
     if (c === "\\") return this.#escape();
-    this.#at++;
-    return this.#literal(c.charCodeAt(0));
+    return this.#literalAt(this.#at);
   }
 
   #escape(): RegexpNode {
@@ -236,16 +282,14 @@ class Parser {
     }
     switch (c) {
       case "w":
-        return characters(isWord);
       case "W":
-        return characters((other) => !isWord(other));
+        return characters((other) => (isWord(other) || this.#isIn("alnum", other)) === (c === "w"));
       case "s":
-        return characters(CLASSES.space!);
       case "S":
-        return characters((other) => !CLASSES.space!(other));
+        return characters((other) => this.#isIn("space", other) === (c === "s"));
     }
     if (c >= "1" && c <= "9") this.#fail("Back-references are not supported");
-    return ESCAPED_ASSERTIONS[c] ?? this.#literal(c.charCodeAt(0));
+    return ESCAPED_ASSERTIONS[c] ?? this.#literalAt(this.#at - 1);
   }
 
   #bracket(): RegexpNode {
@@ -253,10 +297,7 @@ class Parser {
     const text = this.#text;
     const negated = text[at] === "^";
     if (negated) at++;
-    const set = new Uint8Array(256);
-    const add = (c: number): void => {
-      set[c] = 1;
-    };
+    const members: ((c: number) => boolean)[] = [];
     for (let first = true;; first = false) {
       if (at >= text.length) this.#fail("A set of characters lacks its ']'");
       if (text[at] === "]" && !first) break;
@@ -265,34 +306,47 @@ class Parser {
       if (named !== null) {
         at += named[0].length;
         if (named[1] === ":") {
-          const test = CLASSES[named[2]!];
-          if (test === undefined) this.#fail(`There is no class ${named[0]}`);
-          for (let c = 0; c < 256; c++) if (test(c)) add(c);
+          if (!Object.hasOwn(CLASSES, named[2]!)) this.#fail(`There is no class ${named[0]}`);
+          members.push((c) => this.#isIn(named[2]!, c));
           continue;
         }
         if (named[2]!.length !== 1) this.#fail(`${named[0]} must hold a single character`);
         low = named[2]!.charCodeAt(0);
-      } else low = text.charCodeAt(at++);
+      } else {
+        low = text.codePointAt(at)!;
+        at += widthOf(low);
+      }
       if (text[at] === "-" && at + 1 < text.length && text[at + 1] !== "]") {
         const end = /^\[[.=](.)[.=]\]/s.exec(text.slice(at + 1, at + 7));
-        const high = end === null ? text.charCodeAt(at + 1) : end[1]!.charCodeAt(0);
-        at += 1 + (end === null ? 1 : end[0].length);
+        const high = end === null ? text.codePointAt(at + 1)! : end[1]!.charCodeAt(0);
+        at += 1 + (end === null ? widthOf(high) : end[0].length);
         if (high < low) this.#fail("A range of characters runs backwards");
-        for (let c = low; c <= high; c++) add(c);
-      } else add(low);
+        members.push((c) => c >= low && c <= high);
+      } else members.push((c) => c === low);
     }
     this.#at = at + 1;
+    if (negated && this.#multiline) members.push((c) => c === 10);
+
     // Case is folded before the set is turned around.
-    const folded = this.#ignoreCase ? foldSet(set) : set;
-    if (negated && this.#multiline) folded[10] = 1;
-    return characters((c) => (folded[c] === 1) !== negated);
+    const isMember = (c: number) => members.some((test) => test(c));
+    const known: boolean[] = [];
+    return characters((c) => known[c] ??= this.#casesOf(c).some(isMember) !== negated);
   }
 }
 
-function foldSet(set: Uint8Array): Uint8Array {
-  const out = set.slice();
-  for (let c = 65; c <= 90; c++) if (set[c] === 1 || set[c + 32] === 1) out[c] = out[c + 32] = 1;
-  return out;
+function automatonOf(parser: Parser): Automaton {
+  return new Automaton(parser.parse(), {
+    longest: true,
+    maxStates: MAX_STATES,
+    tooLarge() {
+      throw new GitError("limit", "The pattern is too big to compile");
+    },
+  });
+}
+
+/** Compiles an expression over decoded text, whose places count UTF-16 units. */
+export function textAutomaton(source: string, options: PosixRegexOptions): Automaton {
+  return automatonOf(new Parser(source, options, true));
 }
 
 /**
@@ -320,13 +374,7 @@ export class PosixRegex {
    */
   constructor(source: ByteString, options: PosixRegexOptions = {}) {
     const parser = new Parser(source, options);
-    this.#automaton = new Automaton(parser.parse(), {
-      longest: true,
-      maxStates: MAX_STATES,
-      tooLarge() {
-        throw new GitError("limit", "The pattern is too big to compile");
-      },
-    });
+    this.#automaton = automatonOf(parser);
     this.#groupCount = parser.groupCount;
   }
 

@@ -4,8 +4,14 @@
  * @module
  */
 import { type ByteString, decodeText, encodeText } from "../_bytes.ts";
+import { currentProcess } from "../_process.ts";
 import { GitError } from "../errors.ts";
-import { PosixRegex, type RegexMatch } from "../posix_regex.ts";
+import {
+  PosixRegex,
+  type PosixRegexOptions,
+  type RegexMatch,
+  textAutomaton,
+} from "../posix_regex.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
 
@@ -65,6 +71,51 @@ function perlPattern(source: ByteString, ignoreCase: boolean): Pattern {
   return { exec, test: (line) => exec(line) !== undefined };
 }
 
+function hasUtf8Locale(): boolean {
+  const { env } = currentProcess();
+  return /utf-?8/i.test(env.get("LC_ALL") || env.get("LC_CTYPE") || env.get("LANG") || "");
+}
+
+/** Decodes UTF-8. Other bytes are read as Latin-1, a character each. */
+function charactersOf(bytes: ByteString): string {
+  const text = decodeText(bytes);
+  return text === bytes || encodeText(text) === bytes ? text : bytes;
+}
+
+/** A POSIX expression whose unit is the character. Its matches still count bytes. */
+function characterPattern(source: ByteString, options: PosixRegexOptions): Pattern {
+  const automaton = textAutomaton(charactersOf(source), options);
+  // The start of the last match, so that a line with many matches is decoded once.
+  let cursor = { line: "", text: "", byte: 0, unit: 0 };
+
+  function exec(line: ByteString, from = 0): RegexMatch | undefined {
+    if (line !== cursor.line || from < cursor.byte) {
+      cursor = { line, text: charactersOf(line), byte: 0, unit: 0 };
+    }
+    const { text, byte, unit } = cursor;
+    if (text.length === line.length) return automaton.find(line, from, line.length);
+
+    // A search cannot begin inside a character.
+    while (/[\x80-\xbf]/.test(line.charAt(from))) from++;
+    const match = automaton.find(
+      text,
+      unit + decodeText(line.slice(byte, from)).length,
+      text.length,
+    );
+    if (match === undefined) return undefined;
+
+    const start = byte + encodeText(text.slice(unit, match.start)).length;
+    cursor = { line, text, byte: start, unit: match.start };
+    return { start, end: start + encodeText(text.slice(match.start, match.end)).length };
+  }
+
+  function test(line: ByteString): boolean {
+    const text = charactersOf(line);
+    return automaton.test(text, 0, text.length);
+  }
+  return { exec, test };
+}
+
 /** Compiles a pattern; fails when it is malformed. */
 export function compilePattern(
   source: ByteString,
@@ -73,11 +124,14 @@ export function compilePattern(
 ): Pattern {
   try {
     if (type === "perl") return perlPattern(source, ignoreCase);
-    return new PosixRegex(type === "fixed" ? source.replace(/[.[{()*+?^$|\\]/g, "\\$&") : source, {
-      extended: type !== "basic",
-      ignoreCase,
-      multiline: true,
-    });
+
+    const expression = type === "fixed" ? source.replace(/[.[{()*+?^$|\\]/g, "\\$&") : source;
+    const options = { extended: type !== "basic", ignoreCase, multiline: true };
+    // Other patterns match only ASCII, and need no decoding.
+    const countsCharacters = /[.[\x80-\xff]|\\[sSwW]/.test(source) && hasUtf8Locale();
+    return countsCharacters
+      ? characterPattern(expression, options)
+      : new PosixRegex(expression, options);
   } catch (error) {
     if (!(error instanceof GitError || error instanceof SyntaxError)) throw error;
     die(`Cannot use the pattern '${source}': ${error.message}`);

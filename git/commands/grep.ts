@@ -226,7 +226,12 @@ class Grep {
         while (up > 0 && !isFunction(lines[up]!)) up--;
         let down = at + 1;
         while (down < lines.length && !isFunction(lines[down]!)) down++;
-        from = Math.max(previous + 1, Math.min(from, isFunction(lines[up]!) ? up : at));
+        // The lines directly above a function are its comment.
+        let top = up;
+        while (top > previous + 1 && /\S/.test(lines[top - 1]!) && !isFunction(lines[top - 1]!)) {
+          top--;
+        }
+        from = Math.max(previous + 1, Math.min(from, isFunction(lines[up]!) ? top : at));
         let last = down - 1;
         while (last > at && lines[last] === "") last--;
         to = Math.max(to, last);
