@@ -21,7 +21,7 @@ export type GitErrorCode =
   | "usage"
   | "io";
 
-/** A finer cause of an error with the code `refused`, for the cases that programs often handle. */
+/** A finer cause of an error with the code `refused` or `invalid`, for the cases that programs often handle. */
 export type GitErrorReason =
   | "authentication_failed"
   | "push_rejected"

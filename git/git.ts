@@ -59,6 +59,7 @@ import { Context, Exit, type GlobalOptions } from "./verbs/context.ts";
 import { fetchRefs } from "./verbs/fetch.ts";
 import { init } from "./verbs/init.ts";
 import { endMerge, mergeRevisions } from "./verbs/merge.ts";
+import { cleanupMessage, commentCharacter } from "./verbs/message.ts";
 import { pull } from "./verbs/pull.ts";
 import { rebase, resumeRebase } from "./verbs/rebase.ts";
 import { remove } from "./verbs/remove.ts";
@@ -88,11 +89,21 @@ export interface Integration {
 
 type Verb<T> = (context: Context) => T | Promise<T>;
 
+/** Concludes a merge. A subject such as `#12 Merge` is the caller's text, not a comment. */
+function commitMerge(context: Context): number {
+  const draft = readTextIfAny(context.gitPath("MERGE_MSG")) ?? "";
+  const comment = commentCharacter(context);
+  if (!draft.startsWith(comment)) return endMerge(context, "continue");
+
+  const [message] = draft.split(`\n${comment} Conflicts:\n`);
+  return makeCommit(context, { message: [cleanupMessage(message!, "scissors", comment)] });
+}
+
 /** Continues or aborts whichever operation has stopped. */
 function resume(context: Context, step: "continue" | "abort"): number | Promise<number> {
   const has = (file: string) => exists(context.gitPath(file));
   if (has("rebase-merge")) return resumeRebase(context, step);
-  if (has("MERGE_HEAD")) return endMerge(context, step);
+  if (has("MERGE_HEAD")) return step === "abort" ? endMerge(context, step) : commitMerge(context);
   if (has("CHERRY_PICK_HEAD")) return resumePick(context, "cherry-pick", step);
   if (has("REVERT_HEAD")) return resumePick(context, "revert", step);
 
@@ -144,7 +155,7 @@ function failure({ code, out, err, error }: Outcome, reason?: GitErrorReason): G
   const cause = error instanceof Exit ? error.cause : error;
   return new GitError(
     cause instanceof GitError ? cause.code : code === 129 ? "usage" : "refused",
-    decodeText(err || out).trim() || `failed with exit code ${code}`,
+    decodeText(err || out).replaceAll("':(literal)", "'").trim() || `failed with exit code ${code}`,
     { cause, reason: cause instanceof GitError ? cause.reason : reason, exitCode: code },
   );
 }
@@ -330,9 +341,12 @@ export class Git {
    * Runs any command, such as `["diff", "--stat"]`, and returns its output as UTF-8 text. Options are
    * not filtered. For binary output, use {@linkcode Git.runBytes}.
    */
-  async run(args: readonly string[], input = ""): Promise<string> {
+  async run(args: readonly string[], input: string | Uint8Array = ""): Promise<string> {
     checkCall("run", arguments);
-    return decodeText(await this.#output(args, new TextEncoder().encode(input ?? "")));
+    const bytes = typeof input === "string"
+      ? new TextEncoder().encode(input)
+      : new Uint8Array(input);
+    return decodeText(await this.#output(args, bytes));
   }
 
   /** Runs any command, such as `["archive", "HEAD"]`, with bytes as its input and output. */
@@ -583,6 +597,7 @@ export class Git {
       if (request.delete) return deleteTags(context, [nameOf(name)]);
       return makeTag(context, nameOf(name), nameOf(target ?? "HEAD"), {
         force,
+        cleanup: "whitespace",
         message: message === undefined ? [] : [encodeText(message)],
       });
     });

@@ -275,7 +275,11 @@ function redirect(repository: Repository, name: ByteString, word: string): ByteS
   const isPush = word.toLowerCase() === "push";
   const branch = name === "" || name === "HEAD" ? currentBranch(repository) : name;
   const ref = branch && (isPush ? pushTarget : trackingRef)(repository, branch);
-  if (!ref) throw new GitError("invalid", whyUntracked(repository, branch, isPush));
+  if (!ref) {
+    throw new GitError("invalid", whyUntracked(repository, branch, isPush), {
+      reason: "not_found",
+    });
+  }
   return ref;
 }
 

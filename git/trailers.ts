@@ -85,9 +85,12 @@ export function splitTrailers(
     : { before: lines.join(""), trailers: [], after };
 }
 
-/** Adds a line as the last trailer, unless it is that already. */
-export function appendTrailer(message: ByteString, line: ByteString): ByteString {
-  const { trailers, after } = splitTrailers(message);
+/**
+ * Adds a line as the last trailer, unless it is that already. It goes above the closing comments of
+ * a draft. In a message that was already committed, such lines are text.
+ */
+export function appendTrailer(message: ByteString, line: ByteString, isDraft = false): ByteString {
+  const { trailers, after } = splitTrailers(message, { comment: isDraft ? "#" : "\0" });
   if (trailers.at(-1)?.text === line) return message;
   const text = message.slice(0, message.length - after.length).replace(/\n+$/, "");
   return `${text}${trailers.length > 0 ? "\n" : "\n\n"}${line}\n${

@@ -122,6 +122,15 @@ const CAUSES = {
   },
 };
 
+Deno.test("a missing upstream or object is `not_found` beside its code", async () => {
+  using place = await scene();
+  const { git } = place;
+  for (const call of [() => git.resolve("@{u}"), () => git.tag("x", { target: "1".repeat(40) })]) {
+    const error = await assertRejects(call, GitError);
+    assertEquals([error.code, error.is("not_found")], ["invalid", true]);
+  }
+});
+
 for (const [name, { cause, prepare, exact, refused = [] }] of Object.entries(CAUSES)) {
   Deno.test(`${name} is "${cause}" in every method of \`Git\``, async () => {
     using place = await scene();

@@ -160,7 +160,7 @@ export const SIGNATURES: Readonly<Record<string, Signature>> = {
   resolve: { parameters: { revision: NAME } },
   restore: { parameters: { paths: PATHS }, options: { source: TEXT } },
   revert: PICK,
-  run: { parameters: { args: WORDS, input: optional("string") } },
+  run: { parameters: { args: WORDS, input: optional(either("string", "bytes")) } },
   runBytes: { parameters: { args: WORDS, input: optional("bytes") } },
   setConfig: { parameters: { key: TEXT, value: SETTING } },
   stage: { parameters: { paths: PATHS }, options: { force: truthy } },
@@ -209,6 +209,12 @@ export function checkCall<Options extends object>(
   const { parameters = {}, options: rules, exclusive = [] } = SIGNATURES[method]!;
   const owner = `Git.${method}()`;
 
+  const given = options as Record<string, unknown>;
+  const paths = parameters.paths ? args[0] : rules?.paths && given?.paths;
+  if (Array.isArray(paths) && paths.length === 0) {
+    throw misuse(method, 'the array of paths is empty; ["."] means everything');
+  }
+
   const entries = Object.entries(parameters);
   for (const [position, [name, rule]] of entries.entries()) {
     const code = rule === NAME || rule === OPTIONAL_NAME ? "invalid" : "usage";
@@ -221,7 +227,6 @@ export function checkCall<Options extends object>(
     throw misuse(method, "it takes no options in that place");
   }
 
-  const given = options as Record<string, unknown>;
   const checked = checkOptions(owner, given, rules ?? {}, policyOf(method, "usage"));
   for (const [first, second] of exclusive) {
     if (checked[first] && checked[second]) {

@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
+import { Buffer } from "node:buffer";
 import { GitError } from "../errors.ts";
 import { Git } from "../git.ts";
 import { scene } from "./_test_repositories.ts";
@@ -80,6 +81,8 @@ Deno.test("`Git` says what to write", async () => {
     [() => git.run("status"), '["status", "--short"]'],
     [() => git.log({ limit: 1 }), "Write log(revision, { limit, paths, since, follow })"],
     [() => git.log("HEAD", { follow: true }), "exactly one file"],
+    [() => git.stage([]), "is empty"],
+    [() => git.log("HEAD", { paths: [] }), "is empty"],
     [() => git.commit(), "needs no message"],
     [() => git.branches({ remote: true }), "takes no options"],
     [() => git.tag("v1", { delete: true, message: "x" }), "not both"],
@@ -88,4 +91,15 @@ Deno.test("`Git` says what to write", async () => {
   for (const [call, advice] of cases) {
     assert((await assertRejects(call, GitError, advice)).kind === "invalid_argument");
   }
+});
+
+Deno.test("`Git.run()` takes a Buffer as its input, byte for byte", async () => {
+  using place = await scene();
+  const id = await place.git.run(["hash-object", "-w", "--stdin"], Buffer.of(0xe9));
+  assertEquals(await place.git.runBytes(["cat-file", "blob", id.trim()]), Uint8Array.of(0xe9));
+});
+
+Deno.test("`Git` names a path as the caller wrote it", async () => {
+  using place = await scene();
+  await assertRejects(() => place.git.stage(["no"]), GitError, "'no'");
 });

@@ -51,10 +51,16 @@ function* unfitValues(store: FileRefStore, changes: readonly RefChange[]): Gener
   for (const { update, holder, stored } of changes) {
     if (stored === undefined) continue;
     const isBranch = /^(HEAD$|refs\/heads\/)/.test(holder);
-    const why = hasObject?.(stored) === false
+    const isMissing = hasObject?.(stored) === false;
+    const reason = isMissing ? "not_found" : undefined;
+    const why = isMissing
       ? "the object is missing"
       : isBranch && isCommit?.(stored) === false && "a branch must point to a commit";
-    if (why) yield new GitError("invalid", `Cannot point '${update.name}' to ${stored}: ${why}`);
+    if (why) {
+      yield new GitError("invalid", `Cannot point '${update.name}' to ${stored}: ${why}`, {
+        reason,
+      });
+    }
   }
 }
 

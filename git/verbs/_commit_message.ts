@@ -136,7 +136,7 @@ export function composeMessage(context: Context, request: CommitRequest): Draft 
   const mode = cleanup === "verbatim" || source[0] === "template" ? "verbatim" : "whitespace";
   const filters: ((text: ByteString) => ByteString)[] = [
     (text) => cleanupMessage(autosquashSubject(context, request) + text, mode, "#"),
-    (text) => signoff ? addSignoff(context, text) : text,
+    (text) => signoff ? addSignoff(context, text, { isDraft: true }) : text,
     (text) =>
       trailer.length > 0
         ? interpretTrailers(context, text, trailer.map((text) => ({ text })))

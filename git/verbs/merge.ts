@@ -281,7 +281,7 @@ function recordingOf(
     action: env.get("GIT_REFLOG_ACTION") ?? `merge ${heads.map(({ name }) => name).join(" ")}`,
     cleanup: options.cleanup ?? config.get("commit.cleanup"),
     edit: options.edit ?? (canAsk && !hasMessage),
-    message: options.signoff ? addSignoff(context, message) : message,
+    message: options.signoff ? addSignoff(context, message, { isDraft: true }) : message,
     note: hasMessage ? " (no commit created; -m option ignored)" : "",
     noVerify: options.noVerify === true,
     people: () => ({ author: context.ident("author"), committer: context.ident("committer") }),

@@ -69,9 +69,13 @@ export function cleanupMessage(text: ByteString, mode: string, comment: string):
 }
 
 /** Adds the committer's `Signed-off-by` to a message. */
-export function addSignoff(context: Context, message: ByteString): ByteString {
+export function addSignoff(
+  context: Context,
+  message: ByteString,
+  { isDraft = false }: { isDraft?: boolean } = {},
+): ByteString {
   const { name, email } = parseSignature(context.ident("committer"));
-  return appendTrailer(message, `Signed-off-by: ${name} <${email}>`);
+  return appendTrailer(message, `Signed-off-by: ${name} <${email}>`, isDraft);
 }
 
 /** The line below which a message is cut off, with its explanation. */
