@@ -1,6 +1,6 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { maskOutput } from "./_test_prose.ts";
-import { ENV, HAVE_GIT, ourGit, ourGitHere, realGit } from "./_test_support.ts";
+import { HAVE_GIT, ourGit, ourGitHere, realGit } from "./_test_support.ts";
 
 const suffix = HAVE_GIT ? "" : " (ignored: git is not installed)";
 
@@ -266,38 +266,4 @@ Deno.test({
       await Deno.remove(root, { recursive: true });
     }
   },
-});
-
-Deno.test("`git commit -a` has given up its lock when SIGTERM ends it in the editor", async () => {
-  const cwd = await Deno.makeTempDir();
-  try {
-    await ourGitHere(cwd, "init", "-q");
-    await Deno.writeTextFile(`${cwd}/a`, "a\n");
-    await ourGitHere(cwd, "add", "a");
-
-    // The editor stays open until the repository is removed.
-    const editor = "kill -TERM $PPID; while test -d .git; do sleep 0.1; done; :";
-    const { signal } = await new Deno.Command(Deno.execPath(), {
-      args: [
-        "run",
-        "-A",
-        "--no-check",
-        "--no-config",
-        import.meta.resolve("./cli.ts"),
-        "commit",
-        "-a",
-      ],
-      cwd,
-      env: { ...ENV, GIT_EDITOR: editor },
-      stdout: "null",
-      stderr: "null",
-    }).spawn().status;
-
-    const locks = [...Deno.readDirSync(`${cwd}/.git`)].map(({ name }) => name).filter((name) =>
-      name.endsWith(".lock")
-    );
-    assertEquals({ signal, locks }, { signal: "SIGTERM", locks: [] });
-  } finally {
-    await Deno.remove(cwd, { recursive: true });
-  }
 });

@@ -34,7 +34,6 @@ import {
   UnknownIdentityError,
 } from "../ident.ts";
 import { LockFile } from "../lock_file.ts";
-import { guardingLocks } from "./editing/lock_guard.ts";
 import { commitLinks } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo } from "../objects/object_store.ts";
@@ -601,18 +600,17 @@ export class Context {
     if (editor === ":") return;
     this.flush();
     // Ctrl-C is the editor's. Should a signal end this process all the same, the shell that waits
-    // for the editor takes away the locks that no thread has guarded.
+    // for the editor takes away the locks that nobody holds any more.
     const ignore = (): void => {};
     Deno.addSignalListener("SIGINT", ignore);
-    let code: number | undefined;
+    let code: number;
     try {
       const script =
         `trap : INT; ${editor} "$1"; code=$?; shift; kill -0 $PPID 2>/dev/null || rm -f -- "$@"; exit $code`;
-      code = guardingLocks(
-        LockFile.heldFiles(),
-        (unguarded) =>
-          runChild([shellPath(), "-c", script, editor, path, ...unguarded], { inherit: true, env }),
-      );
+      code = runChild([shellPath(), "-c", script, editor, path, ...LockFile.heldFiles()], {
+        inherit: true,
+        env,
+      });
     } finally {
       Deno.removeSignalListener("SIGINT", ignore);
     }
