@@ -215,6 +215,13 @@ const INTENDED: Record<string, (step: Case) => boolean> = {
           text,
         ) => /^<{7} /m.test(text ?? ""));
     }),
+  "rebase --signoff also signs a commit that had a conflict": (step) => {
+    const tip = ["log", "-1", "--format=%T %P %B"];
+    const theirs = step.line === "rebase --continue" ? step.askGit(...tip) : "";
+    return theirs !== "" && step.git.code === 0 &&
+      step.askGit("-C", `../../ours/${step.folder}`, ...tip).startsWith(`${theirs}Signed-off-by`) &&
+      differsOnly(step, /^\S*\/(refs\/heads\/\S+|HEAD): /);
+  },
   "the lines of a graph take other columns": (step) =>
     step.line.startsWith("log --graph") && differsOnly(step, /^output: /) &&
     agreeWithout(step, /^[-+*|\\/_.' ]+\n?/gm),

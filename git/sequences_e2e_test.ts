@@ -234,6 +234,9 @@ const FAULTS_OF_GIT: Record<string, string> = {
   // Git's patch loses the commit: it has zeros in its place.
   "the patch of an added submodule names its commit":
     "checkout sub; submodule update --init; r/lib: !line a 2 w; r/lib: commit -am x; r/lib: !line a 3 v; diff side",
+  // git-rebase(1) promises the trailer on all rebased commits.
+  "rebase --signoff also signs a commit that had a conflict":
+    "rebase --signoff side; !resolve a; add -u; rebase --continue",
   // git-push(1) promises all refs or none.
   "an atomic push changes nothing if one of its refs is hidden":
     "-C ../origin.git config transfer.hideRefs refs/heads/side; push -f --atomic origin main:side main:topic",

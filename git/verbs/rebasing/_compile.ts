@@ -217,11 +217,7 @@ function stack(job: Job, { result, fate }: Trial): Effect[] {
           kind: "files",
           git: { ...NO_PICK, MERGE_MSG: message + conflictNote(context, result, undefined) },
         },
-        // The message that `--continue` offers is the commit's own, without `--signoff`.
-        {
-          kind: "halt",
-          halt: { ...unfinished(job, conflictAdvice(job)), message: job.original!.message },
-        },
+        { kind: "halt", halt: unfinished(job, conflictAdvice(job)) },
       ];
   }
 }
