@@ -16,12 +16,12 @@ import { type DiffPair, diffTrees } from "../diff/tree_diff.ts";
 import { type MailedPatch, parseMail, splitMailbox } from "../mail.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { formatSignature, parseSignature } from "../objects/objects.ts";
-import { diffTreeIndex, writeIndexTree } from "../status.ts";
+import { diffIndexWorktree, diffTreeIndex, writeIndexTree } from "../status.ts";
 import { applyMerge } from "../verbs/merging/apply_merge.ts";
 import { formatAuthorScript, parseAuthorScript } from "../verbs/merging/author_script.ts";
 import { headTree } from "../verbs/head_tree.ts";
 import { mergeSettings } from "../verbs/merging/merge_settings.ts";
-import { forgetMerge } from "../verbs/merging/merge_state.ts";
+import { forgetMerge, writeStateFiles } from "../verbs/merging/merge_state.ts";
 import { addSignoff, cleanupMessage } from "../verbs/message.ts";
 import { encodingHeader, recordCommit, setOrigHead } from "../verbs/record_commit.ts";
 import { clearOpenConflicts, rerere } from "../verbs/merging/rerere.ts";
@@ -283,6 +283,19 @@ function stageMerge(job: Job, before: ObjectId, after: ObjectId): Outcome | void
   const merge = mergeTrees(repo.objects, before, ours, after, settings);
   const diverged = diffTrees(repo.objects, ours, before).filter(({ status }) => status !== "D");
 
+  // A file that has to be merged must be unedited, even if the merge leaves it as it is.
+  const changes = [
+    diverged,
+    diffTrees(repo.objects, before, after),
+    diffTrees(repo.objects, ours, after),
+  ]
+    .map((pairs) => new Set(pairs.map((pair) => pair.new.path)));
+  const edited = merge.tree === ours &&
+    diffIndexWorktree(repo, repo.readIndex()).find(({ status, new: { path } }) =>
+      status !== "D" && changes.every((paths) => paths.has(path))
+    );
+  if (edited) return misfit(job, `Cannot merge ${edited.new.path}: it has local changes`);
+
   repo.updateIndex((index) => applyMerge(cli, index, ours, merge));
   say(job, [
     "Merging the patch, since it was made for other versions of these files:",
@@ -297,20 +310,21 @@ function stageMerge(job: Job, before: ObjectId, after: ObjectId): Outcome | void
   if (merge.tree === ours) return { stops: false, text: "The branch already has these changes." };
 }
 
-/** Checks that what the user has staged can stand for the patch. */
-function reviewStaged(job: Job): Outcome | void {
-  const { cli, o, queue } = job;
-  const changes = stagedChanges(cli);
-  const conflicts = changes.filter(({ status }) => status === "U").map((pair) => pair.new.path);
-  const fewest = o.flag("allow-empty") && queue.read("patch") === "" ? 0 : 1;
-  if (conflicts.length === 0 && changes.length >= fewest) {
-    return say(job, changes.length === 0 ? ["Nothing is staged, so the commit is empty."] : []);
-  }
+/** Chooses the route for a patch that the user has dealt with, by what the index holds. */
+function routeOfStaged({ cli, o, queue }: Job): Step {
+  const stop = (text: ByteString): Step => () => ({ stops: true, text });
 
-  const text = conflicts.length > 0
-    ? `Resolve the conflicts in ${conflicts.join(", ")}, and then run 'git add' or 'git rm'.`
-    : "Nothing is staged. Stage your fix with 'git add', or skip the patch if the branch already has it.";
-  return { stops: true, text };
+  const { U: conflicts, ...resolved } = Object.groupBy(stagedChanges(cli), ({ status }) => status);
+  if (conflicts !== undefined) {
+    const paths = conflicts.map((pair) => pair.new.path).join(", ");
+    return stop(`Resolve the conflicts in ${paths}, and then run 'git add' or 'git rm'.`);
+  }
+  if (Object.keys(resolved).length > 0) return route(consult, commit);
+  return o.flag("allow-empty") && queue.read("patch") === ""
+    ? route(consult, announcement("Committing without changes"), commit)
+    : stop(
+      "Nothing is staged. Stage your fix with 'git add', or skip the patch if the branch already has it.",
+    );
 }
 
 /** The fields of a commit that come from the mail. */
@@ -374,7 +388,7 @@ const FROM_MAIL = route(
       job,
     ),
 );
-const FROM_INDEX = route(announcement("Applying"), reviewStaged, consult, commit);
+const FROM_INDEX = route(announcement("Applying"), (job) => routeOfStaged(job)(job));
 
 function waysOn({ o, queue }: Job): ByteString {
   return o.text("resolvemsg") ?? [
@@ -501,6 +515,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   if (queue.condition === "absent") {
     queue.create(readMails(cli, o), lastingOptions(cli, o));
     setOrigHead(cli, cli.repo.head());
+    writeStateFiles(cli, { REBASE_HEAD: undefined });
   }
 
   const { rewindTo, firstRoute } = courseOf(queue, action);

@@ -4,6 +4,7 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
+import { unlessFailing } from "../errors.ts";
 import { checkObject } from "../objects/fsck.ts";
 import { parseTag } from "../objects/objects.ts";
 import { die } from "../verbs/context.ts";
@@ -13,22 +14,23 @@ import { parseOptions } from "./_options.ts";
 /** `git mktag` */
 export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(cli, args, [{ names: ["strict"] }], "git mktag < TAG");
+  const { objects, algorithm } = cli.repo;
   const data = cli.readStdin();
-  for (const { id, severity, message } of checkObject("tag", data, cli.repo.algorithm)) {
-    const text = `The tag fails the check ${id}: ${message}`;
-    if (severity === "error" || !o.negated("strict")) {
-      cli.error(text);
-      die("Cannot create a malformed tag");
-    }
-    cli.warn(text);
-  }
 
-  const tag = parseTag(data, cli.repo.algorithm);
-  const info = cli.repo.objects.describe(tag.object);
-  if (info === undefined) die("Cannot find the tag's object '" + tag.object + "'");
-  if (info.type !== tag.type) {
-    die(`The tag calls ${tag.object} a ${tag.type}, but it is a ${info.type}`);
-  }
-  cli.out(`${cli.repo.objects.write("tag", data)}\n`);
+  // A tag is reviewed as a whole, so that one run shows all that is wrong with it.
+  const claim = unlessFailing(() => parseTag(data, algorithm));
+  const findings = checkObject("tag", data, algorithm).map(({ id, severity, message }) => ({
+    level: severity !== "error" && o.negated("strict") ? "warning" : "error",
+    text: `${id}: ${message}`,
+  }));
+  const reasons = [
+    claim && objects.describe(claim.object)?.type !== claim.type &&
+    `there is no ${claim.type} ${claim.object}`,
+    (!claim || findings.some(({ level }) => level === "error")) && "it is malformed",
+  ].filter(Boolean);
+
+  cli.err(findings.map(({ level, text }) => `${level}: ${text}\n`).join(""));
+  if (reasons.length > 0) die(`Cannot create the tag: ${reasons.join(", and ")}`);
+  cli.out(`${objects.write("tag", data)}\n`);
   return 0;
 }
