@@ -13,9 +13,9 @@ import { concatBytes, fromByteString, toByteString } from "./_bytes.ts";
 import { writeFileAtomically } from "./_files.ts";
 import { Attributes } from "./attributes.ts";
 import { editConfig, readConfigText } from "./config.ts";
-import { approximateDate, parseDate, parseDateMode } from "./date.ts";
+import { approximateDate, parseDate, parseDateStyle } from "./date.ts";
 import { applyHunks } from "./diff/apply_hunks.ts";
-import { applyBinary, parsePatches, reversePatch } from "./diff/apply_patch.ts";
+import { parsePatches, patchedBytes, reversePatch } from "./diff/apply_patch.ts";
 import { diffLines } from "./diff/line_diff.ts";
 import { mergeFile } from "./diff/merge_file.ts";
 import { GitError } from "./errors.ts";
@@ -336,7 +336,7 @@ export const OTHER_PARSERS: readonly (readonly [name: string, parse: Parser])[] 
           applyHunks(BASE, patch.hunks);
         });
         const { binary } = patch;
-        if (typeof binary === "object") attempt(() => applyBinary(BASE, binary.forward));
+        if (typeof binary === "object") attempt(() => patchedBytes(BASE, binary.forward));
       }
     },
   ],
@@ -379,7 +379,7 @@ export const OTHER_PARSERS: readonly (readonly [name: string, parse: Parser])[] 
       for (const line of all.slice(0, 50)) {
         attempt(() => parseRefspec(line, "fetch"));
         attempt(() => parseRefspec(line, "push"));
-        attempt(() => parseDateMode(line));
+        attempt(() => parseDateStyle(line));
         isRefName(line);
         isSafePath(line);
         parseDate(line);

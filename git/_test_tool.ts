@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { approximateDate, formatDate, localZone, parseDate, parseDateMode } from "./date.ts";
+import { approximateDate, formatDate, localZone, parseDate, parseDateStyle } from "./date.ts";
 import { Repository } from "./repository.ts";
 
 function out(text: string): void {
@@ -135,7 +135,12 @@ function date(args: string[]): number {
     for (const one of rest) {
       out(
         `${one} -> ${
-          formatDate(parseInt(one), one.split(" ")[1] ?? "+0000", parseDateMode(kind.slice(5)), now)
+          formatDate(
+            parseInt(one),
+            one.split(" ")[1] ?? "+0000",
+            parseDateStyle(kind.slice(5)),
+            now,
+          )
         }\n`,
       );
     }

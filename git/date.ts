@@ -317,7 +317,7 @@ function timeOf({ distances, fields, spareNumber }: DateDescription, now: number
 }
 
 /** How {@linkcode formatDate} writes. */
-export interface DateMode {
+export interface DateStyle {
   /** `default`, `iso`, `iso-strict`, `rfc`, `short`, `raw`, `unix`, `relative`, `human` or `format`. */
   readonly type: string;
   /** Show in the local zone. */
@@ -327,7 +327,7 @@ export interface DateMode {
 }
 
 /** Parses `--date=`. Throws `GitError` ("usage"). */
-export function parseDateMode(text: ByteString): DateMode {
+export function parseDateStyle(text: ByteString): DateStyle {
   if (text.startsWith("format:")) return { type: "format", pattern: text.slice(7) };
   if (text.startsWith("format-local:")) {
     return { type: "format", pattern: text.slice(13), local: true };
@@ -373,7 +373,7 @@ function pad(n: number, width = 2): string {
 export function formatDate(
   time: number,
   zoneText: string,
-  mode: DateMode,
+  mode: DateStyle,
   now: number = currentTime(),
 ): ByteString {
   if (mode.type === "unix") return String(time);

@@ -6,7 +6,7 @@
  */
 import { getOrInsert } from "../_internal/get_or_insert.ts";
 import { diffTrees } from "./diff/tree_diff.ts";
-import { commitLinks, removeRedundant } from "./merge_base.ts";
+import { commitLinks, independentOf } from "./merge_base.ts";
 import type { ObjectId } from "./objects/hash_algorithm.ts";
 import type { ObjectStore } from "./objects/object_store.ts";
 import type { Pathspec } from "./pathspec.ts";
@@ -156,7 +156,7 @@ export function simplifyMerges(
     const { id } = commit;
     const original = firstParent ? commit.parents.slice(0, 1) : commit.parents;
     const sources = original.filter((parent) => same(id, parent));
-    const parents = removeRedundant(store, original.flatMap((parent) => standInOf(parent) ?? []));
+    const parents = independentOf(store, original.flatMap((parent) => standInOf(parent) ?? []));
 
     // If the commit took its content from a parent, one such parent must stay to explain it.
     const source = sources.map(standInOf).find((standIn) => standIn !== undefined);

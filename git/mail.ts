@@ -11,7 +11,7 @@ import { GitError } from "./errors.ts";
 const MAX_PART_DEPTH = 5;
 
 /** Whether a line starts a mail of a mailbox. */
-export function isFromLine(line: ByteString): boolean {
+export function opensMessage(line: ByteString): boolean {
   return /^From .*\d:\d\d:\d\d\s+\S*\s*\d{2,}/.test(line.slice(0, 1000));
 }
 
@@ -23,7 +23,7 @@ export function splitMailbox(
   const mails: ByteString[] = [];
   const lines = splitLines(trimSpaceStart(options.keepCr ? text : text.replaceAll("\r\n", "\n")));
   for (const line of lines) {
-    if (mails.length === 0 || (isFromLine(line) && isFromLine(lines[0]!))) mails.push("");
+    if (mails.length === 0 || (opensMessage(line) && opensMessage(lines[0]!))) mails.push("");
     mails[mails.length - 1] += options.mboxrd ? line.replace(/^>(?=>*From )/, "") : line;
   }
   return mails;

@@ -367,12 +367,12 @@ function bestOfGroups(store: ObjectStore, groups: readonly (readonly ObjectId[])
 
   // Most of them are parents of others, which takes no walk to see.
   const parents = new Set(common.flatMap((id) => commitLinks(store, id).parents));
-  const best = removeRedundant(store, common.filter((id) => !parents.has(id)));
+  const best = independentOf(store, common.filter((id) => !parents.has(id)));
   return best.sort((a, b) => commitLinks(store, b).time - commitLinks(store, a).time);
 }
 
 /** Drops commits that others can reach. */
-export function removeRedundant(store: ObjectStore, commits: readonly ObjectId[]): ObjectId[] {
+export function independentOf(store: ObjectStore, commits: readonly ObjectId[]): ObjectId[] {
   const distinct = [...new Set(commits)];
   const reach = reachOfGroups(store, distinct.map((id) => [id]));
   return distinct.filter((id, index) => reach.marksOf(id) === 1n << BigInt(index));

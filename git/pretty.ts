@@ -12,7 +12,7 @@ import {
   trimSpaceEnd,
 } from "./_bytes.ts";
 import { COLOR_RESET, colorSequence } from "./color.ts";
-import { currentTime, type DateMode, formatDate } from "./date.ts";
+import { currentTime, type DateStyle, formatDate } from "./date.ts";
 import type { Mailmap } from "./mailmap.ts";
 import type { ObjectId } from "./objects/hash_algorithm.ts";
 import { type Commit, parseSignature, type Signature } from "./objects/objects.ts";
@@ -29,7 +29,7 @@ export interface PrettyContext {
   /** Shortens an id. */
   abbrev: (id: ObjectId) => string;
   /** How dates look. */
-  date?: DateMode | undefined;
+  date?: DateStyle | undefined;
   /** Ref names of a commit, as ` (HEAD -> main, tag: v1)`, or "". */
   decorate?:
     | ((id: ObjectId, style: "wrapped" | "bare", color: boolean) => ByteString)
@@ -87,7 +87,7 @@ export interface MailOptions {
 /** The subject: the first paragraph on one line. */
 export function subjectOf(message: ByteString): ByteString {
   const lines: string[] = [];
-  for (const line of skipBlankLines(message).split("\n")) {
+  for (const line of fromFirstText(message).split("\n")) {
     const text = trimSpaceEnd(line);
     if (text === "") break;
     lines.push(text);
@@ -97,12 +97,12 @@ export function subjectOf(message: ByteString): ByteString {
 
 /** Returns the first line of a message, by which a pick or revert names its commit. */
 export function firstLineOf(message: ByteString): ByteString {
-  return skipBlankLines(message).split("\n", 1)[0]!;
+  return fromFirstText(message).split("\n", 1)[0]!;
 }
 
 /** Returns the part of a message that follows the subject. */
 export function bodyOf(message: ByteString): ByteString {
-  const text = skipBlankLines(message);
+  const text = fromFirstText(message);
   const lines = text.split("\n");
   let i = 0;
   while (i < lines.length && trimSpaceEnd(lines[i]!) !== "") i++;
@@ -110,7 +110,7 @@ export function bodyOf(message: ByteString): ByteString {
   return lines.slice(i).join("\n");
 }
 
-function skipBlankLines(message: ByteString): ByteString {
+function fromFirstText(message: ByteString): ByteString {
   return message.replace(/^([\t\r ]*\n)+/, "");
 }
 
@@ -158,7 +158,7 @@ export function displayWidth(text: string): number {
 }
 
 function indented(message: ByteString, tabs: number): ByteString {
-  const text = trimSpaceEnd(skipBlankLines(message));
+  const text = trimSpaceEnd(fromFirstText(message));
   if (text === "") return "";
   return text.split("\n").map((line) => {
     const clean = line.replace(/[\t\r ]+$/, "");
@@ -209,7 +209,7 @@ export function formatMessage(id: ObjectId, commit: Commit, context: PrettyConte
     case "raw":
       return storedHeaders(commit) + quotedMessage(commit.message, context.expandTabs ?? 0);
     case "short": {
-      const title = skipBlankLines(commit.message).split(/\n[\t\r ]*\n/, 1)[0]!;
+      const title = fromFirstText(commit.message).split(/\n[\t\r ]*\n/, 1)[0]!;
       return styledHeaders(commit, context) + quotedMessage(title, context.expandTabs ?? 0);
     }
     default:
@@ -360,7 +360,7 @@ export function foldWords(
 }
 
 function firstParagraph(message: ByteString): ByteString {
-  const lines = `${skipBlankLines(message)}\n`.split("\n").map((line) => trimSpaceEnd(line));
+  const lines = `${fromFirstText(message)}\n`.split("\n").map((line) => trimSpaceEnd(line));
   return lines.slice(0, lines.indexOf("")).join("\n");
 }
 
@@ -756,7 +756,7 @@ class PlaceholderValues {
       const map = context.readMailmap?.();
       if (map !== undefined) one = { ...one, ...map.lookup(one.name, one.email) };
     }
-    const date = (mode: DateMode): ByteString => formatDate(one.time, one.zone, mode, now);
+    const date = (mode: DateStyle): ByteString => formatDate(one.time, one.zone, mode, now);
     switch (c) {
       case "n":
       case "N":
@@ -791,7 +791,7 @@ class PlaceholderValues {
 
 /** The subject's first line as part of a file name. */
 export function sanitizedSubject(message: ByteString): ByteString {
-  return skipBlankLines(message).split("\n", 1)[0]!.replace(/[^A-Za-z0-9._]+/g, "-")
+  return fromFirstText(message).split("\n", 1)[0]!.replace(/[^A-Za-z0-9._]+/g, "-")
     .replace(/\.+/g, ".").replace(/^-+|[-.]+$/g, "");
 }
 

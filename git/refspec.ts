@@ -24,7 +24,7 @@ export interface Refspec {
 }
 
 /** The refspec `refs/tags/*:refs/tags/*`. */
-export const TAG_REFSPEC: Refspec = {
+export const EVERY_TAG: Refspec = {
   source: "refs/tags/*",
   destination: "refs/tags/*",
   selects: "glob",

@@ -38,7 +38,7 @@ export interface RevisionOptions {
 }
 
 /** Finds the ref a short name means. */
-export function expandRef(
+export function refsCalled(
   repository: Repository,
   short: ByteString,
 ): { name: ByteString; id: ObjectId }[] {
@@ -53,19 +53,19 @@ export function expandRef(
 }
 
 /** Replaces `@`, `@{-n}` and `@{upstream}` at the start of a branch name. */
-export function interpretBranchName(repository: Repository, name: ByteString): ByteString {
+export function spellOutBranch(repository: Repository, name: ByteString): ByteString {
   if (name === "@") return "HEAD";
   const back = /^@\{-(\d+)\}/.exec(name);
   if (back !== null) {
     const branch = previousBranch(repository, Number(back[1]));
     if (branch === undefined) return name;
-    return interpretBranchName(repository, branch + name.slice(back[0].length));
+    return spellOutBranch(repository, branch + name.slice(back[0].length));
   }
   const upstream = /^(.*?)@\{(u|upstream|push)\}$/i.exec(name);
   if (upstream !== null) {
     const branch = upstream[1] === "" || upstream[1] === "@"
       ? currentBranch(repository)
-      : interpretBranchName(repository, upstream[1]!);
+      : spellOutBranch(repository, upstream[1]!);
     const ref = branch === undefined
       ? undefined
       : upstream[2]!.toLowerCase() === "push"
@@ -222,7 +222,7 @@ function formerValue(
   const { refs } = repository;
   const meanings = name === ""
     ? [repository.headBranch() ?? "HEAD"]
-    : expandRef(repository, name).map((ref) => ref.name);
+    : refsCalled(repository, name).map((ref) => ref.name);
   if (meanings.length === 0) return undefined;
 
   const targets = meanings.map((ref) => refs.resolve(ref)?.target ?? ref);
@@ -296,7 +296,7 @@ function objectNamed(
   const missingDigits = repository.algorithm.hexSize - (digits?.length ?? 0);
   if (digits === name && missingDigits === 0) return name.toLowerCase();
 
-  const [ref, rival] = expandRef(repository, name);
+  const [ref, rival] = refsCalled(repository, name);
   if (rival !== undefined && repository.config.bool("core.warnambiguousrefs", true)) {
     warn?.(`Several refs are named '${name}'`);
   }

@@ -60,11 +60,11 @@ import {
 export function worktreeMode(
   info: Deno.FileInfo,
   known: number | undefined,
-  trustExecutable: boolean,
+  keepsModes: boolean,
 ): number {
   if (info.isSymlink) return MODE_SYMLINK;
   if (info.isDirectory) return MODE_GITLINK;
-  if (!trustExecutable) {
+  if (!keepsModes) {
     return known !== undefined && (known & 0o170000) === 0o100000 ? known : MODE_FILE;
   }
   return (info.mode ?? 0) & 0o100 ? MODE_EXECUTABLE : MODE_FILE;
@@ -124,14 +124,14 @@ export type EntryState = "clean" | "modified" | "deleted" | "type";
 export class WorktreeComparer {
   readonly #repository: Repository;
   readonly #index: GitIndex;
-  readonly #trustExecutable: boolean;
+  readonly #keepsModes: boolean;
   readonly #trustCtime: boolean;
   #directories = new Map<ByteString, boolean>();
 
   constructor(repository: Repository, index: GitIndex) {
     this.#repository = repository;
     this.#index = index;
-    this.#trustExecutable = repository.config.bool("core.filemode", true);
+    this.#keepsModes = repository.config.bool("core.filemode", true);
     this.#trustCtime = repository.config.bool("core.trustctime", true);
   }
 
@@ -185,7 +185,7 @@ export class WorktreeComparer {
     if (
       isLinkMode(entry.mode) && info.isFile && !this.#repository.config.bool("core.symlinks", true)
     ) return entry.mode;
-    return worktreeMode(info, entry.mode, this.#trustExecutable);
+    return worktreeMode(info, entry.mode, this.#keepsModes);
   }
 
   /** Whether writing over a file would lose changes, whatever marks its entry has. */
@@ -314,7 +314,7 @@ export function hasRacyEntries(index: GitIndex): boolean {
 }
 
 /** Refreshes stat data; returns what is not clean, by path. */
-export function refreshIndex(
+export function renewStatData(
   repository: Repository,
   index: GitIndex,
   pathspec?: Pathspec,

@@ -325,7 +325,7 @@ function runFilterProcess(
     : undefined;
 }
 
-function applyFilter(
+function throughDriver(
   repository: Repository,
   { filter }: Conversion,
   direction: "clean" | "smudge",
@@ -408,8 +408,8 @@ function codecsOf(repository: Repository, path: ByteString): Codec[] {
       toBlob: (data) => data.length === 0 ? data : decodeFile(path, data, encoding),
     },
     filter !== undefined && {
-      toFile: (data) => applyFilter(repository, settings, "smudge", path, data),
-      toBlob: (data) => applyFilter(repository, settings, "clean", path, data),
+      toFile: (data) => throughDriver(repository, settings, "smudge", path, data),
+      toBlob: (data) => throughDriver(repository, settings, "clean", path, data),
     },
   ];
   return codecs.filter((codec) => codec !== false);

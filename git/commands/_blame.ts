@@ -5,7 +5,7 @@
  */
 import { type ByteString, decodeText, joinLines } from "../_bytes.ts";
 import { blame, type BlameEntry, type BlameResult } from "../blame.ts";
-import { currentTime, formatDate, localZone, parseDateMode } from "../date.ts";
+import { currentTime, formatDate, localZone, parseDateStyle } from "../date.ts";
 import type { Lines } from "../diff/lines.ts";
 import { readMailmap } from "../mailmap.ts";
 import { commitLinks } from "../merge_base.ts";
@@ -167,7 +167,7 @@ function authorColumns(
 ): { people: ByteString[]; dates: ByteString[] } {
   const showsEmail = flags.toggle("show-email") ?? cli.config.bool("blame.showemail", false);
   const style = flags.text("date") ?? cli.config.get("blame.date") ?? "iso";
-  const mode = parseDateMode(flags.flag("t") ? "raw" : style);
+  const mode = parseDateStyle(flags.flag("t") ? "raw" : style);
   const authors = commits.map(({ author }) => parseSignature(author));
   return {
     people: authors.map(({ name, email }) => showsEmail ? `<${email}>` : name),

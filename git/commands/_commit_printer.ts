@@ -92,7 +92,7 @@ function configuredNotes(cli: Cli): ByteString[] {
   const displayed = cli.config.entries.flatMap(({ key, value }) =>
     key === "notes.displayref" ? value ?? [] : []
   );
-  return [defaultNotesRef(cli), ...cli.env.get("GIT_NOTES_DISPLAY_REF")?.split(":") ?? displayed];
+  return [chosenNotesRef(cli), ...cli.env.get("GIT_NOTES_DISPLAY_REF")?.split(":") ?? displayed];
 }
 
 /** The notes to show: the refs that match a pattern, ranked by the first that they match. */
@@ -120,7 +120,7 @@ function notebooks(cli: Cli, { defaultNotes, notesRefs }: LogSettings): Notebook
 }
 
 /** The ref that notes go to. */
-export function defaultNotesRef(cli: Cli): ByteString {
+export function chosenNotesRef(cli: Cli): ByteString {
   return cli.env.get("GIT_NOTES_REF") ?? cli.config.get("core.notesref") ?? "refs/notes/commits";
 }
 

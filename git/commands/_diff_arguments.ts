@@ -324,7 +324,7 @@ function breakOptions(text: string): BreakOptions {
 const MOVED_HELP = "the modes are plain, blocks, zebra, dimmed-zebra, default and no";
 
 function dirstatDefaults(cli: Cli): DirstatOptions {
-  const builtIn: DirstatOptions = { mode: "changes", cumulative: false, permille: 30 };
+  const builtIn: DirstatOptions = { mode: "changes", cumulative: false, leastThousandths: 30 };
   const { options, unknown } = parseDirstat(cli.config.get("diff.dirstat") ?? "", builtIn);
   if (unknown !== "") cli.warn(`Ignoring ${unknown} in diff.dirstat`);
   return options;
@@ -351,7 +351,7 @@ function parseDirstat(
     options: {
       mode: mode as DirstatOptions["mode"],
       cumulative: sum ? sum === "cumulative" : defaults.cumulative,
-      permille: percent ? Number(percent + tenths) : defaults.permille,
+      leastThousandths: percent ? Number(percent + tenths) : defaults.leastThousandths,
     },
     unknown: words.filter((_, i) => !parsed[i]).map((word) => `'${word}'`).join(", "),
   };

@@ -136,13 +136,13 @@ function rangeOf(
 }
 
 /** `git cherry-pick` and `git revert` */
-export function pickCommits(cli: Cli, args: ByteString[], action: PickAction): number {
+export function runPickCommand(cli: Cli, args: ByteString[], action: PickAction): number {
   if (args.join() === "-h") throw usageError("", usage(action));
   const walk = args.filter((word) => WALK_OPTION.test(word));
   const others = args.filter((word) => !WALK_OPTION.test(word));
   const specs = action === "revert" ? REVERT_OPTIONS : PICK_OPTIONS;
   const o = parseOptions(cli, others, specs, usage(action), { keepDashes: true });
-  cli.needWorkTree();
+  cli.demandWorkTree();
   refuseRivals(o);
 
   // A command line has either a request or commits.

@@ -6,7 +6,7 @@
 import { type ByteString, toByteString } from "../_bytes.ts";
 import { lstat } from "../_files.ts";
 import { COLOR_RESET, colorSequence } from "../color.ts";
-import { currentTime, formatDate, parseDateMode } from "../date.ts";
+import { currentTime, formatDate, parseDateStyle } from "../date.ts";
 import { isAncestor } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo, readTag } from "../objects/object_store.ts";
@@ -218,7 +218,7 @@ function contentAtom(
       return formatDate(
         s.time,
         s.zone,
-        parseDateMode(form ?? "default"),
+        parseDateStyle(form ?? "default"),
         currentTime(cli.env),
       );
     }

@@ -7,10 +7,10 @@ import type { ByteString } from "../_bytes.ts";
 import {
   approximateDate,
   currentTime,
-  type DateMode,
+  type DateStyle,
   isApproximateDate,
   parseDate,
-  parseDateMode,
+  parseDateStyle,
 } from "../date.ts";
 import type { RevArguments } from "../verbs/revisions.ts";
 import { die } from "../verbs/context.ts";
@@ -57,9 +57,9 @@ export const VALUE_OPTIONS: ReadonlySet<string> = new Set([
 ]);
 
 /** Date mode from `--date` and `log.date`. */
-export function dateMode(cli: Cli, text: ByteString | undefined): DateMode | undefined {
+export function dateMode(cli: Cli, text: ByteString | undefined): DateStyle | undefined {
   const chosen = text ?? cli.config.get("log.date");
-  return chosen === undefined ? undefined : parseDateMode(chosen);
+  return chosen === undefined ? undefined : parseDateStyle(chosen);
 }
 
 /** A time given as text. */

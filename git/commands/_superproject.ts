@@ -225,7 +225,7 @@ const CLONE_OPTIONS = [
 ];
 
 /** Gives a submodule its repository, without files: a clone, or the one it had before. */
-export async function cloneSubmodule(
+export async function obtainRepository(
   { cli, o, repo }: Superproject,
   name: ByteString,
   path: ByteString,
@@ -367,7 +367,7 @@ async function carryOut(top: Superproject, { link, strategy }: Job): Promise<boo
   if (isNew) {
     const isShallow = !top.o.negated("recommend-shallow") &&
       parseBool(module.declared("shallow") ?? "");
-    await cloneSubmodule(
+    await obtainRepository(
       top,
       module.name,
       module.path,
@@ -378,12 +378,12 @@ async function carryOut(top: Superproject, { link, strategy }: Job): Promise<boo
   if (!await moveSubmodule(top, link, strategy, isNew)) return false;
 
   using inner = top.enter(module.path);
-  if (inner !== undefined) await updateSubmodules(inner, []);
+  if (inner !== undefined) await bringUpToDate(inner, []);
   return true;
 }
 
 /** Clones the submodules that are missing and brings each to its commit. */
-export async function updateSubmodules(top: Superproject, paths: ByteString[]): Promise<void> {
+export async function bringUpToDate(top: Superproject, paths: ByteString[]): Promise<void> {
   if (top.o.flag("init")) initSubmodules(top, paths);
   const jobs = top.list(paths).map((link) => jobFor(top, link, paths.length > 0));
 

@@ -4,7 +4,7 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import { interpretBranchName } from "../revision.ts";
+import { spellOutBranch } from "../revision.ts";
 import { configuredTrack, TRACKING, type Tracking } from "../verbs/create_branch.ts";
 import { die, Exit } from "../verbs/context.ts";
 import type { SwitchRequest } from "../verbs/switch.ts";
@@ -29,7 +29,7 @@ export function switchRequest(
     die("a new branch cannot be used with '--detach' or '--orphan'");
   }
   return {
-    create: create && interpretBranchName(cli.repo, create),
+    create: create && spellOutBranch(cli.repo, create),
     detach: o.flag("detach"),
     orphan: o.text("orphan"),
     force: o.flag("force"),

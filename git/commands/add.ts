@@ -64,7 +64,7 @@ function stageDraft(cli: Cli, proposal: ByteString): number {
 /** `git add` */
 export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(cli, args, OPTIONS, "git add [options] [--] PATH...");
-  cli.needWorkTree();
+  cli.demandWorkTree();
   if (o.flag("all") && o.flag("update")) die("Cannot combine -A with -u");
   if (!o.flag("dry-run") && o.flag("ignore-missing")) {
     die("--ignore-missing works only with --dry-run");

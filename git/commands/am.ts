@@ -498,7 +498,7 @@ function refusalOf({ o, queue }: Job, action: string | undefined): ByteString | 
 /** `git am` */
 export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(cli, args, OPTIONS, USAGE);
-  cli.needWorkTree();
+  cli.demandWorkTree();
   refuseMisuse(o);
 
   const queue = new MailQueue(cli);

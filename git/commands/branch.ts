@@ -12,7 +12,7 @@ import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { readCommit } from "../objects/object_store.ts";
 import { displayWidth, subjectOf } from "../pretty.ts";
 import { shortenRef } from "../ref_filter.ts";
-import { currentBranch, interpretBranchName, trackingRef } from "../revision.ts";
+import { currentBranch, spellOutBranch, trackingRef } from "../revision.ts";
 import { columnLayout } from "../verbs/column_layout.ts";
 import {
   acceptOffer,
@@ -226,7 +226,7 @@ function listBranches(cli: Cli, o: Options): void {
 
 /** Returns the branch that was named, or else the current one. */
 function namedOrCurrent(cli: Cli, typed: ByteString | undefined, purpose: string): ByteString {
-  if (typed !== undefined && typed !== "HEAD") return interpretBranchName(cli.repo, typed);
+  if (typed !== undefined && typed !== "HEAD") return spellOutBranch(cli.repo, typed);
   return currentBranch(cli.repo) ?? die(`HEAD is detached; name the branch ${purpose}`);
 }
 
@@ -246,7 +246,7 @@ function create(cli: Cli, o: Options): void {
   }
 
   const [name, start = currentBranch(cli.repo) ?? "HEAD"] = o.rest;
-  createBranch(cli, interpretBranchName(cli.repo, name!), start, {
+  createBranch(cli, spellOutBranch(cli.repo, name!), start, {
     force: o.flag("force"),
     reflog: o.flag("create-reflog"),
     quiet: o.flag("quiet"),
@@ -266,7 +266,7 @@ function remove(cli: Cli, o: Options): number {
 function moveOrCopy(cli: Cli, o: Options): void {
   const isCopy = o.flag("copy") || o.flag("C");
   const from = namedOrCurrent(cli, o.rest.at(-2), isCopy ? "to copy" : "to rename");
-  const to = interpretBranchName(cli.repo, o.rest.at(-1)!);
+  const to = spellOutBranch(cli.repo, o.rest.at(-1)!);
   renameBranch(cli, from, to, isCopy, o.flag("force") || o.flag("M") || o.flag("C"));
 }
 

@@ -6,7 +6,7 @@
 import { runtimeName } from "../../_internal/runtime.ts";
 import { type ByteString, joinLines } from "../_bytes.ts";
 import { directoryName, joinPath, listDirectory, makeDirectories, writeFile } from "../_files.ts";
-import { currentTime, formatDate, parseDateMode } from "../date.ts";
+import { currentTime, formatDate, parseDateStyle } from "../date.ts";
 import { outputOf } from "../verbs/nested.ts";
 import type { Cli } from "./cli.ts";
 import { parseOptions } from "./_options.ts";
@@ -25,7 +25,7 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const suffix = formatDate(
     currentTime(cli.env),
     "+0000",
-    parseDateMode(`format-local:${o.text("suffix") ?? "%Y-%m-%d-%H%M"}`),
+    parseDateStyle(`format-local:${o.text("suffix") ?? "%Y-%m-%d-%H%M"}`),
   );
   const name = joinPath(o.text("output-directory") ?? "", `git-bugreport-${suffix}.txt`);
   const directory = cli.findRepository() &&

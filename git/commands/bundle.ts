@@ -15,7 +15,7 @@ import { writePack } from "../objects/pack_writer.ts";
 import { subjectOf } from "../pretty.ts";
 import { fullNames } from "../refspec.ts";
 import { parseFilter, type RevListOptions, walkCommits, walkObjects } from "../rev_list.ts";
-import { formatBundleHeader, parseBundleHeader, readBundleHeader } from "../transport/bundle.ts";
+import { bundleHeaderAt, formatBundleHeader, parseBundleHeader } from "../transport/bundle.ts";
 import { PackReceiver } from "../transport/pack_receiver.ts";
 import { thinBases } from "../transport/thin_bases.ts";
 import { missingPrerequisites, requirePrerequisites } from "../verbs/connect.ts";
@@ -197,7 +197,7 @@ function create(cli: Cli, args: ByteString[]): number {
 }
 
 interface OpenBundle {
-  header: ReturnType<typeof readBundleHeader>;
+  header: ReturnType<typeof bundleHeaderAt>;
   path: ByteString;
 }
 
@@ -207,7 +207,7 @@ function open(cli: Cli, file: ByteString): OpenBundle {
     throw new Exit(1, `error: Cannot read '${file}'\n`);
   }
   try {
-    return { header: readBundleHeader(path), path };
+    return { header: bundleHeaderAt(path), path };
   } catch (error) {
     if (!(error instanceof GitError)) throw error;
     throw new Exit(1, `error: Cannot read '${file}'. ${error.message}\n`);

@@ -80,7 +80,7 @@ export function run(cli: Cli, args: ByteString[]): number {
     OPTIONS,
     "git check-ignore [options] (--stdin | PATH...)",
   );
-  cli.needWorkTree();
+  cli.demandWorkTree();
   const misuse = MISUSES.find(([applies]) => applies(o));
   if (misuse !== undefined) die(misuse[1]);
 

@@ -5,7 +5,7 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { isRefName, isShortName } from "../refs/ref_name.ts";
-import { interpretBranchName } from "../revision.ts";
+import { spellOutBranch } from "../revision.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
 import { type Options, type OptionSpecs, parseOptions, usageError } from "./_options.ts";
@@ -31,7 +31,7 @@ function checkRef(cli: Cli, o: Options): number {
 
 function checkBranch(cli: Cli, o: Options): void {
   const typed = o.text("branch")!;
-  const name = cli.findRepository() ? interpretBranchName(cli.repo, typed) : typed;
+  const name = cli.findRepository() ? spellOutBranch(cli.repo, typed) : typed;
   cli.out(isShortName(name) ? `${name}\n` : die(`'${typed}' is not a valid branch name`));
 }
 

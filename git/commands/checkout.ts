@@ -43,7 +43,7 @@ const CHECKOUT_OPTIONS: OptionSpecs = [
 export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const usage = "git checkout [options] BRANCH\n       git checkout [options] [COMMIT] -- PATH...";
   const o = parseOptions(cli, args, CHECKOUT_OPTIONS, usage);
-  cli.needWorkTree();
+  cli.demandWorkTree();
   refuseTogether(o, "b", "B");
   if (o.dashes > 1) die(`Only one commit may come before '--', not ${o.dashes}`);
   const request = {

@@ -142,7 +142,7 @@ export function run(cli: Cli, args: ByteString[]): number {
     OPTIONS,
     "git checkout-index [options] [--] [PATH...]",
   );
-  cli.needWorkTree();
+  cli.demandWorkTree();
   if (o.rest.length > 0 && o.lastOf("all", "stdin")) {
     die(
       `Cannot combine --${o.flag("all") ? "all" : "stdin"} with paths`,

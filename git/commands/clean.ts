@@ -33,7 +33,7 @@ const OPTIONS: OptionSpecs = [
 /** `git clean` */
 export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(cli, args, OPTIONS, "git clean [options] [--] [PATH...]");
-  cli.needWorkTree();
+  cli.demandWorkTree();
   const quoteHigh = cli.config.bool("core.quotepath", true);
   const shown = (path: ByteString) => quotePath(relativeToPrefix(path, cli.prefix), quoteHigh);
   const isGuarded = (path: ByteString) =>

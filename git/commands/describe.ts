@@ -35,7 +35,7 @@ const OPTIONS: OptionSpecs = [
   { names: ["tags"] },
 ];
 const USAGE = "git describe [<options>] [--dirty[=<mark>] | <commit>... | <blob>]";
-const DEFAULT_CANDIDATES = 10;
+const USUAL_TAG_LIMIT = 10;
 const SHORTEST_ID = 4;
 
 const REACHED = 1n;
@@ -90,7 +90,7 @@ function nearest(
   o: Options,
 ): { landmark: Landmark; distance: number } | undefined {
   if (landmarks.has(commit)) return { landmark: landmarks.get(commit)!, distance: 0 };
-  const most = o.flag("exact-match") ? 0 : Number(o.text("candidates") ?? DEFAULT_CANDIDATES);
+  const most = o.flag("exact-match") ? 0 : Number(o.text("candidates") ?? USUAL_TAG_LIMIT);
   if (most <= 0) die(`no tag points to ${commit} itself`);
 
   if (o.flag("first-parent")) {
@@ -147,7 +147,7 @@ function describer(cli: Cli, o: Options): (commit: ObjectId) => ByteString {
 
 /** Returns what `--dirty` and `--broken` append. */
 function worktreeMark(cli: Cli, o: Options): ByteString {
-  cli.needWorkTree();
+  cli.demandWorkTree();
   const { repo } = cli;
   const isDirty = (): boolean =>
     diffTreeIndex(repo, cli.treeOf(repo.head()), repo.readIndex(), { cached: false }).length > 0;

@@ -65,7 +65,7 @@ const FORMS: readonly (readonly [RegExp, (request: Request) => number])[] = [
 /** `git diff` */
 export function run(cli: Cli, args: ByteString[]): number {
   const words = args.filter((word) => word !== "--no-index");
-  if (words.length < args.length || !cli.findRepository()) return diffNoIndex(cli, words);
+  if (words.length < args.length || !cli.findRepository()) return compareOutside(cli, words);
 
   const request = parseRequest(cli, words);
   const kinds = request.operands.map(({ id }) =>
@@ -190,7 +190,7 @@ function compareMerge({ cli, diff, operands, pathspec }: Request): number {
 }
 
 function indexFor({ cli, diff, flags }: Request): GitIndex {
-  if (!diff.cached) cli.needWorkTree();
+  if (!diff.cached) cli.demandWorkTree();
   const index = cli.repo.readIndex();
 
   // The index is not written back, so this only shows such entries as the empty files that they name.
@@ -255,7 +255,7 @@ function filesBelow(path: ByteString): ByteString[] {
   return out.sort();
 }
 
-function diffNoIndex(cli: Cli, args: ByteString[]): number {
+function compareOutside(cli: Cli, args: ByteString[]): number {
   const { diff: d, rest } = parseDiffOptions(cli, args);
   const paths = rest.filter((one) => one !== "--" && (!one.startsWith("-") || one === "-"));
   if (paths.length !== 2) {

@@ -40,7 +40,7 @@ function splitArguments(
 
 /** `git diff-files` */
 export function run(cli: Cli, args: ByteString[]): number {
-  cli.needWorkTree();
+  cli.demandWorkTree();
   const { options, paths } = splitArguments(cli, args);
   const { diff: d, rest } = parseDiffOptions(cli, options);
   const base = rest.includes("-1") || rest.includes("--base")

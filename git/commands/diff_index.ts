@@ -38,7 +38,7 @@ export function run(cli: Cli, args: ByteString[]): number {
       ])[0] ?? die("The commits have no common ancestor"),
     ).tree;
   }
-  if (!d.cached) cli.needWorkTree();
+  if (!d.cached) cli.demandWorkTree();
   const index = repo.readIndex();
   const pathspec = revs.paths.length > 0 ? makePathspec(cli, revs.paths) : undefined;
   const pairs = diffTreeIndex(repo, tree, index, { cached: d.cached, pathspec, ignoresDeleted });

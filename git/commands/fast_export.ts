@@ -19,7 +19,7 @@ import { isGitlinkMode, type Tag } from "../objects/objects.ts";
 import type { Pathspec } from "../pathspec.ts";
 import { quoteBody } from "../quote.ts";
 import { walkCommits, type WalkedCommit } from "../rev_list.ts";
-import { expandRef } from "../revision.ts";
+import { refsCalled } from "../revision.ts";
 import { makePathspec, parseRevs, requireFileName, type RevArguments } from "../verbs/revisions.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
@@ -402,7 +402,7 @@ function tipsOf(cli: Cli, revs: RevArguments): Tip[] {
   const { objects, refs } = cli.repo;
   const tips = new Map<ByteString, Tip>();
   for (const { name: typed, id } of revs.names.filter(({ negative }) => !negative)) {
-    const ref = expandRef(cli.repo, typed)[0]?.name;
+    const ref = refsCalled(cli.repo, typed)[0]?.name;
     const name = ref === undefined ? typed : refs.resolve(ref)?.target ?? ref;
     const tip: Tip = { name, tags: [], target: id, type: objects.describe(id)?.type };
     while (tip.type === "tag") {

@@ -6,14 +6,14 @@
 import { type ByteString, decodeText, joinLines, toByteString, trimSpace } from "../_bytes.ts";
 import { makeDirectories, normalisePath, temporaryDirectory, writeFile } from "../_files.ts";
 import { runProgram, shellCommand, splitWords } from "../_program.ts";
-import { removeRedundant } from "../merge_base.ts";
+import { independentOf } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo, readCommit, readTag } from "../objects/object_store.ts";
 import { type Commit, formatTag, parseSignature } from "../objects/objects.ts";
 import type { RefUpdate } from "../refs/ref_store.ts";
 import { prettyRef } from "../refspec.ts";
 import { walkCommits } from "../rev_list.ts";
-import { expandRef, findInTree } from "../revision.ts";
+import { findInTree, refsCalled } from "../revision.ts";
 import { writeFilesTree } from "../status.ts";
 import { outputOf } from "../verbs/nested.ts";
 import { parseRevs } from "../verbs/revisions.ts";
@@ -151,7 +151,7 @@ class Rewriter {
 
     const tree = await this.#tree(commit.tree);
     let mapped = [...new Set(commit.parents.flatMap((parent) => this.map.get(parent) ?? parent))];
-    if (o.given("subdirectory-filter")) mapped = removeRedundant(cli.repo.objects, mapped);
+    if (o.given("subdirectory-filter")) mapped = independentOf(cli.repo.objects, mapped);
     const words = splitWords(
       this.filter("parent-filter", `${mapped.map((parent) => ` -p ${parent}`).join("")}\n`),
     );
@@ -218,7 +218,7 @@ function readJob(cli: Cli, o: Options): Job {
   const oldBackups = repo.refs.list(backups).map(({ name }) => name);
   const revs = parseRevs(cli, o.rest.length === 0 ? ["HEAD"] : o.rest);
   revs.include = revs.include.filter(({ name }) => !name.startsWith(backups));
-  const refs = revs.include.flatMap(({ name }) => expandRef(repo, name).slice(0, 1));
+  const refs = revs.include.flatMap(({ name }) => refsCalled(repo, name).slice(0, 1));
 
   // Mistakes in the command line come before the state of the repository.
   if (revs.rest.length + revs.paths.length > 0) {

@@ -14,7 +14,7 @@ import {
 } from "../verbs/merging/merge_message.ts";
 import type { Cli } from "./cli.ts";
 import { type OptionSpecs, parseOptions } from "./_options.ts";
-import { removeRedundant } from "../merge_base.ts";
+import { independentOf } from "../merge_base.ts";
 
 const OPTIONS: OptionSpecs = [
   { names: ["summary", "log"], kind: "optional" },
@@ -33,7 +33,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   );
   const fetched = fetchedHeads(cli, cli.readArgument(o.text("file") ?? "-"));
   const ids = fetched.map(({ id }) => id);
-  const tips = new Set(removeRedundant(cli.repo.objects, ids.concat(cli.repo.head() ?? [])));
+  const tips = new Set(independentOf(cli.repo.objects, ids.concat(cli.repo.head() ?? [])));
   const heads = fetched.filter(({ id }) => tips.has(id));
   if (heads.length === 0) return 0;
   const title = mergeTitle(cli, heads, o.text("into-name") ?? currentBranch(cli.repo));

@@ -44,7 +44,7 @@ interface PatchOptions {
   prefix: ByteString;
   directory: ByteString | undefined;
   cover: boolean;
-  coverAuto: boolean;
+  coversSeriesOnly: boolean;
   attach: boolean | undefined;
   boundary: ByteString;
   keepSubject: boolean;
@@ -81,7 +81,7 @@ const PATCH_OPTIONS = optionTable<PatchOptions>({
   "-v --reroll-count": (o, { value }) => o.reroll = value(),
   "-o --output-directory": (o, { value }) => o.directory = value(),
   "--cover-letter": (o) => o.cover = true,
-  "--no-cover-letter": (o) => o.cover = o.coverAuto = false,
+  "--no-cover-letter": (o) => o.cover = o.coversSeriesOnly = false,
 
   "--attach --inline": (o, { name, inline }) => {
     o.attach = name === "--attach";
@@ -136,7 +136,7 @@ function parsePatchOptions(cli: Cli, args: readonly ByteString[]): [PatchOptions
     prefix: config.get("format.subjectprefix") ?? "PATCH",
     directory: undefined,
     cover: false,
-    coverAuto: false,
+    coversSeriesOnly: false,
     attach: attach === undefined ? undefined : true,
     boundary: attach?.value || VERSION,
     keepSubject: false,
@@ -165,9 +165,9 @@ function parsePatchOptions(cli: Cli, args: readonly ByteString[]): [PatchOptions
     quiet: false,
     base: undefined,
   };
-  const coverSetting = config.entry("format.coverletter");
-  if (coverSetting?.value === "auto") o.coverAuto = true;
-  else if (coverSetting !== undefined) o.cover = config.bool("format.coverletter", false);
+  const letterPolicy = config.entry("format.coverletter");
+  if (letterPolicy?.value === "auto") o.coversSeriesOnly = true;
+  else if (letterPolicy !== undefined) o.cover = config.bool("format.coverletter", false);
   const threadSetting = config.get("format.thread");
   if (threadSetting === "deep" || threadSetting === "shallow") o.thread = threadSetting;
   else if (threadSetting !== undefined && config.bool("format.thread", false)) o.thread = "shallow";
@@ -318,7 +318,7 @@ function subjectTag(words: readonly ByteString[]): ByteString {
 /** Numbers, names and threads all mails, before any is written. */
 function planLetters(cli: Cli, o: PatchOptions, series: readonly WalkedCommit[]): Letter[] {
   const store = cli.repo.objects;
-  const hasCover = o.cover || (o.coverAuto && series.length > 1);
+  const hasCover = o.cover || (o.coversSeriesOnly && series.length > 1);
   const commits = hasCover ? [undefined, ...series] : series;
   const last = String(o.startNumber + series.length - 1);
   const isNumbered = o.numbered ?? commits.length > 1;

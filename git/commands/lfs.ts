@@ -97,7 +97,7 @@ function showEnvironment(cli: Cli): void {
 /** Lists the large files that are not pushed, not committed and not staged. */
 function showStatus(cli: Cli): void {
   const { repo } = cli;
-  cli.needWorkTree();
+  cli.demandWorkTree();
   const index = repo.readIndex(), head = cli.treeOf(repo.head());
   const branch = currentBranch(repo);
   const upstream = branch && trackingRef(repo, branch);

@@ -42,7 +42,7 @@ export function run(cli: Cli, args: ByteString[]): number {
     revs.include.push({ id: head, name: "HEAD" });
   }
   if (settings.lineRanges.length > 0) return showLineLog(cli, revs, settings, diff);
-  if (settings.walk.firstParent) diff.firstParentMerges();
+  if (settings.walk.firstParent) diff.diffsMainlineOnly();
   const searching = diff.pickaxe !== undefined || diff.filter !== undefined;
   const { impliedPatches = "none" } = diff;
   const mergesOnly = impliedPatches === "merges" && !needsDiff(diff);

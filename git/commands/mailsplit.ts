@@ -5,7 +5,7 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { isDirectory, listDirectory, writeFile } from "../_files.ts";
-import { isFromLine, splitMailbox } from "../mail.ts";
+import { opensMessage, splitMailbox } from "../mail.ts";
 import { Exit } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
 import { type OptionSpecs, parseOptions, usageError } from "./_options.ts";
@@ -41,7 +41,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   );
   if (
     !o.flag("b") && !o.rest.some((name) => isDirectory(cli.fileArgument(name))) &&
-    !mails.every(isFromLine)
+    !mails.every(opensMessage)
   ) throw new Exit(1, "The input is not a mailbox: it must begin with a 'From ' line\n");
   let number = Number(o.text("f") ?? 0);
   for (const mail of mails) {

@@ -13,7 +13,7 @@ import { parseOptions, usageError } from "./_options.ts";
 export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(cli, args, MERGE_OPTIONS, MERGE_USAGE);
   const action = o.lastOf("abort", "quit", "continue");
-  cli.needWorkTree();
+  cli.demandWorkTree();
   if (action !== undefined && args.length > 1) {
     throw usageError(`fatal: Cannot combine --${action} with other arguments`, MERGE_USAGE);
   }

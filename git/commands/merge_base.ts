@@ -4,7 +4,7 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import { isAncestor, mergeBases, octopusBases, removeRedundant } from "../merge_base.ts";
+import { independentOf, isAncestor, mergeBases, octopusBases } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { type ObjectStore, peelTo } from "../objects/object_store.ts";
 import { forkPoint } from "../verbs/merging/fork_point.ts";
@@ -53,7 +53,7 @@ function checkAncestor(store: ObjectStore, ids: readonly ObjectId[]): number {
 function findBases(store: ObjectStore, options: Options, ids: readonly ObjectId[]): ObjectId[] {
   const fewest = options.flag("independent") || options.flag("octopus") ? 1 : 2;
   if (ids.length < fewest) throw usageError("", USAGE);
-  if (options.flag("independent")) return removeRedundant(store, ids);
+  if (options.flag("independent")) return independentOf(store, ids);
 
   const bases = options.flag("octopus")
     ? octopusBases(store, ids)

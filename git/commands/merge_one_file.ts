@@ -22,7 +22,7 @@ export function run(cli: Cli, args: ByteString[]): number {
       "git merge-one-file BASE OURS THEIRS PATH BASE_MODE OUR_MODE THEIR_MODE",
     );
   }
-  cli.needWorkTree();
+  cli.demandWorkTree();
   const { repo } = cli, path = args[3]!;
   const [base, ours, theirs] = [0, 1, 2].map((i) =>
     writeFilesTree(repo, args[i] ? [[path, { id: args[i], mode: parseInt(args[i + 4]!, 8) }]] : [])

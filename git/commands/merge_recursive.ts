@@ -17,7 +17,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   if (args.at(-3) !== "--") {
     throw usageError("", "git merge-recursive BASE... -- OURS THEIRS");
   }
-  cli.needWorkTree();
+  cli.demandWorkTree();
   refuseConflicts(cli, "Merging");
   const { repo } = cli;
   const [ours = "", theirs = ""] = args.slice(-2);

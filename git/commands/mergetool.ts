@@ -136,7 +136,7 @@ export function run(cli: Cli, args: ByteString[]): number {
     ],
     "git mergetool [options] [PATH...]",
   );
-  cli.needWorkTree();
+  cli.demandWorkTree();
   const index = cli.repo.readIndex(), spec = makePathspec(cli, o.rest);
   const paths = unmergedPaths(index).filter((path) => spec.matches(path));
   cli.out(

@@ -238,7 +238,7 @@ function perform(job: Job, move: Move): void {
 /** `git mv` */
 export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(cli, args, OPTIONS, USAGE);
-  cli.needWorkTree();
+  cli.demandWorkTree();
   if (o.rest.length < 2) throw usageError("", USAGE);
 
   cli.repo.updateIndex((index) => {

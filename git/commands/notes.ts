@@ -11,7 +11,7 @@ import { peelTo, readBlob } from "../objects/object_store.ts";
 import { saveNotes } from "../verbs/commit_notes.ts";
 import { die, Exit } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { defaultNotesRef } from "./_commit_printer.ts";
+import { chosenNotesRef } from "./_commit_printer.ts";
 import { type Options, type OptionSpecs, parseOptions, usageError } from "./_options.ts";
 
 const USAGE =
@@ -75,7 +75,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   });
   const given = outer.text("ref");
   const ref = given === undefined
-    ? defaultNotesRef(cli)
+    ? chosenNotesRef(cli)
     : given.startsWith("refs/notes/")
     ? given
     : given.startsWith("notes/")

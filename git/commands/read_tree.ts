@@ -215,7 +215,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   if (o.flag("u") && !merges) die("-u works only with -m, --reset or --prefix");
   if (o.flag("empty") && trees.length > 0) die("Cannot combine --empty with a tree");
   if (merges && trees.length === 0) die("Name a tree to merge");
-  if (o.flag("u")) cli.needWorkTree();
+  if (o.flag("u")) cli.demandWorkTree();
   for (const tree of trees) {
     for (const [path, { mode }] of flattenTree(repo, tree)) ensureSafePath(path, mode);
   }

@@ -13,7 +13,7 @@ import type { FileRefStore } from "../refs/ref_store.ts";
 import type { ReflogEntry } from "../refs/reflog.ts";
 import { openRefStore } from "../refs/reftable_store.ts";
 import { walkCommits } from "../rev_list.ts";
-import { expandRef } from "../revision.ts";
+import { refsCalled } from "../revision.ts";
 import { isConnected } from "../transport/fetch_pack.ts";
 import { wildmatch } from "../wildmatch.ts";
 import { listWorktrees } from "../worktree_list.ts";
@@ -26,7 +26,7 @@ const SECONDS_PER_DAY = 86_400;
 
 function logName(cli: Cli, name: ByteString): ByteString | undefined {
   const { repo } = cli;
-  return [name || "HEAD", ...expandRef(repo, name).map((ref) => ref.name)].find((full) =>
+  return [name || "HEAD", ...refsCalled(repo, name).map((ref) => ref.name)].find((full) =>
     isRefName(full, { oneLevel: true }) && repo.refs.hasLog(full)
   );
 }

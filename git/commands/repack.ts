@@ -27,7 +27,7 @@ function writerOptions(cli: Cli, text: (name: string) => string | undefined): Pa
 }
 
 /** Makes loose what is only in packs that go and nothing reaches, unless it is older than `spared` (seconds). */
-function loosenUnreachable(
+function spillOrphans(
   cli: Cli,
   going: readonly Pack[],
   reachable: ReadonlySet<ObjectId>,
@@ -157,7 +157,7 @@ function repack(cli: Cli, o: Options): void {
   // With -A what nothing reaches becomes loose, until `prune` finds it old enough.
   if (o.flag("A") && o.flag("d")) {
     const limit = o.text("unpack-unreachable");
-    loosenUnreachable(
+    spillOrphans(
       cli,
       going,
       reachable,

@@ -42,7 +42,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   const name = named ? o.rest[0]! : "HEAD";
   const paths = pathArguments(cli, o, o.rest.slice(named ? 1 : 0));
   if (o.flag("patch")) {
-    cli.needWorkTree();
+    cli.demandWorkTree();
     return applyChosenHunks(cli, "index", name, paths);
   }
   return reset(cli, mode, name, paths, {

@@ -58,7 +58,7 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
     OPTIONS,
     "git restore [options] [--] PATH...",
   );
-  cli.needWorkTree();
+  cli.demandWorkTree();
   const paths = pathArguments(cli, o);
 
   const places = PLACES.filter(({ isChosen }) => isChosen(o));

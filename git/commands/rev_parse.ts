@@ -21,7 +21,7 @@ import { shortenRef } from "../ref_filter.ts";
 import { prettyRef } from "../refspec.ts";
 import { LOCAL_VARIABLES, Repository } from "../repository.ts";
 import { discoverRepository } from "../discovery.ts";
-import { abbreviate, expandRef, interpretBranchName } from "../revision.ts";
+import { abbreviate, refsCalled, spellOutBranch } from "../revision.ts";
 import { parseRevs } from "../verbs/revisions.ts";
 import { die } from "../verbs/context.ts";
 import { hasWildcard } from "../wildmatch.ts";
@@ -168,7 +168,7 @@ function placeDefault(items: readonly Item[], finalStyle: Style): Item[] {
 /** The full name of the one ref that a revision names. */
 function refNamed(cli: Cli, name: ByteString): ByteString | undefined {
   const { repo } = cli;
-  const refs = expandRef(repo, interpretBranchName(repo, name.replace(/^HEAD(?=@\{[uUpP])/, "")));
+  const refs = refsCalled(repo, spellOutBranch(repo, name.replace(/^HEAD(?=@\{[uUpP])/, "")));
   const isUnclear = refs.length > 1 && repo.config.bool("core.warnambiguousrefs", true);
   if (isUnclear) cli.error(`Several refs are named '${name}'`);
   return isUnclear
@@ -265,7 +265,7 @@ const OPTIONS = optionTable<Transcript>({
         ? nearGitDir(cli)
         : cli.repo.paths.commonDir,
     ),
-  "--show-toplevel": (p, { cli }) => p.path(cli.needWorkTree()),
+  "--show-toplevel": (p, { cli }) => p.path(cli.demandWorkTree()),
   "--show-superproject-working-tree": (p, { cli }) => p.path(superprojectOf(cli)),
   "--show-prefix": (p, { cli }) => p.put(isInsideWorkTree(cli) ? cli.prefix : ""),
   "--show-cdup": (p, { cli }) => isInsideWorkTree(cli) && p.put(cli.prefix.replace(/[^/]+/g, "..")),

@@ -5,9 +5,9 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import type { Cli } from "./cli.ts";
-import { pickCommits } from "./_pick_options.ts";
+import { runPickCommand } from "./_pick_options.ts";
 
 /** `git revert` */
 export function run(cli: Cli, args: ByteString[]): number {
-  return pickCommits(cli, args, "revert");
+  return runPickCommand(cli, args, "revert");
 }

@@ -97,7 +97,7 @@ function showSettings(cli: Cli, args: ByteString[]): ReturnType<typeof logSettin
     revs.names = [{ name: "HEAD", id: cli.revision("HEAD"), negative: false }];
     revs.include = revs.names;
   }
-  if (settings.walk.firstParent) diff.firstParentMerges();
+  if (settings.walk.firstParent) diff.diffsMainlineOnly();
   else if (diff.impliedPatches === undefined) diff.combined = "cc";
   if (!diff.given && !diff.quiet) diff.patch = diff.given = true;
   return { revs, settings, diff };

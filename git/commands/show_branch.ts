@@ -6,7 +6,7 @@
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { currentBranch } from "../revision.ts";
 import { type ByteString, joinLines } from "../_bytes.ts";
-import { octopusBases, removeRedundant } from "../merge_base.ts";
+import { independentOf, octopusBases } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { readCommit } from "../objects/object_store.ts";
 import { subjectOf } from "../pretty.ts";
@@ -196,7 +196,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   const more = Number(o.text("more") ?? o.flag("more"));
 
   const views = {
-    "independent": () => removeRedundant(cli.repo.objects, tips),
+    "independent": () => independentOf(cli.repo.objects, tips),
     "list": () => listView(cli, branches),
     "merge-base": () => octopusBases(cli.repo.objects, tips),
   };

@@ -145,7 +145,7 @@ export function run(cli: Cli, [word, ...args]: ByteString[]): number {
     throw subcommandError(word, USAGE);
   }
   const o = parseOptions(cli, args, OPTIONS, USAGE);
-  cli.needWorkTree();
+  cli.demandWorkTree();
   const file = cli.gitPath("info/sparse-checkout");
   const old = readTextIfAny(file);
   const active = cli.config.bool("core.sparsecheckout", false);

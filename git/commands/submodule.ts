@@ -42,13 +42,13 @@ import {
   usageError,
 } from "./_options.ts";
 import {
-  cloneSubmodule,
+  bringUpToDate,
   type Gitlink,
   initSubmodules,
   isWanted,
+  obtainRepository,
   Superproject,
   untilFirst,
-  updateSubmodules,
 } from "./_superproject.ts";
 import { peelTo } from "../objects/object_store.ts";
 import { walkCommits } from "../rev_list.ts";
@@ -147,7 +147,7 @@ const LACKING: Record<Newcomer["origin"], ((top: Superproject, newcomer: Newcome
   };
 
 function download(top: Superproject, { name, path, address }: Newcomer): Promise<void> {
-  return cloneSubmodule(top, name, path, resolveSubmoduleUrl(top.repo, address));
+  return obtainRepository(top, name, path, resolveSubmoduleUrl(top.repo, address));
 }
 
 async function checkOut(top: Superproject, { path }: Newcomer): Promise<void> {
@@ -438,7 +438,7 @@ const SUBCOMMANDS = new Map<
       { names: ["single-branch"] },
       { names: ["v", "verbose"], unread: "harmless" },
     ],
-    action: updateSubmodules,
+    action: bringUpToDate,
   }],
   ["set-branch", {
     spec: [{ names: ["d", "default"] }, { names: ["b", "branch"], kind: "value" }],
@@ -470,7 +470,7 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
     [{ names: ["q", "quiet"] }, ...subcommand.spec],
     word === "foreach",
   );
-  cli.needWorkTree();
+  cli.demandWorkTree();
   using top = new Superproject(cli, o, cli.repo);
   await subcommand.action(top, o.rest);
   return 0;

@@ -265,7 +265,7 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const [word = "", ...words] = o.rest;
   const counts = ARGUMENT_COUNTS.get(word) ?? die(`There is no command '${word}'`, 1);
   if (!counts.includes(words.length)) throw new Exit(1, `usage: ${USAGE}\n`);
-  cli.needWorkTree();
+  cli.demandWorkTree();
   const directory = cli.pathArgument(
     o.text("prefix") ?? die("Name the folder with --prefix", 1),
   );

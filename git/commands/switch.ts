@@ -5,7 +5,7 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { exists, readTextIfAny } from "../_files.ts";
-import { interpretBranchName } from "../revision.ts";
+import { spellOutBranch } from "../revision.ts";
 import { die } from "../verbs/context.ts";
 import { guessStart, switchBranch, type SwitchRequest } from "../verbs/switch.ts";
 import type { Cli } from "./cli.ts";
@@ -37,7 +37,7 @@ export function run(cli: Cli, args: ByteString[]): number {
     OPTIONS,
     "git switch [options] [BRANCH | START]",
   );
-  cli.needWorkTree();
+  cli.demandWorkTree();
   if (o.rest.length > 1) die("Name only one branch or commit");
   const [name] = o.rest;
   const request = {
@@ -75,7 +75,7 @@ function unfinishedCommands(cli: Cli): string[] {
 
 /** Switches to a local branch, which may first have to be made from a remote's. */
 function switchToNamedBranch(cli: Cli, word: ByteString, request: SwitchRequest): number {
-  const name = interpretBranchName(cli.repo, word === "-" ? "@{-1}" : word);
+  const name = spellOutBranch(cli.repo, word === "-" ? "@{-1}" : word);
   if (cli.repo.refs.id(`refs/heads/${name}`) !== undefined) return switchBranch(cli, name, request);
 
   const isRevision = cli.tryRevision(name) !== undefined;

@@ -231,7 +231,7 @@ class IndexUpdate {
   }
 
   path(argument: ByteString): void {
-    this.#cli.needWorkTree();
+    this.#cli.demandWorkTree();
     const path = this.#cli.pathArgument(argument);
     for (const edit of this.#admits({ path }) ? this.#editsOf(path) : []) this.#commit(edit);
   }

@@ -5,7 +5,7 @@
  */
 import { type ByteString, concatBytes, fromByteString, joinLines } from "../_bytes.ts";
 import type { Repository } from "../repository.ts";
-import { expandRef } from "../revision.ts";
+import { refsCalled } from "../revision.ts";
 import { FLUSH, packet, sideBand } from "../transport/pkt_line.ts";
 import { openServed } from "../verbs/connect.ts";
 import { mustRun } from "../verbs/nested.ts";
@@ -51,7 +51,7 @@ function permitted(
   }
   if (
     name !== undefined && !config.bool("uploadarchive.allowunreachable") &&
-    expandRef(repository, name).length === 0
+    refsCalled(repository, name).length === 0
   ) die(`There is no ref '${name}'`);
   if (o.rest.some((word) => word.startsWith("-"))) die("a path may not start with a dash");
   const args = [

@@ -12,7 +12,7 @@ import { logSettings, printHistory } from "./_show_log.ts";
 export function run(cli: Cli, args: ByteString[]): number {
   const { revs, settings, diff } = logSettings(cli, args);
   if (!diff.given) diff.raw = diff.given = true;
-  if (settings.walk.firstParent) diff.firstParentMerges();
+  if (settings.walk.firstParent) diff.diffsMainlineOnly();
   if (namesNothing(revs)) revs.include.push({ id: cli.revision("HEAD"), name: "HEAD" });
   return printHistory(cli, revs, settings, diff, false);
 }

@@ -22,7 +22,7 @@ import {
   writeFile,
 } from "../_files.ts";
 import { OTHER_REPOSITORY } from "../repository.ts";
-import { interpretBranchName } from "../revision.ts";
+import { spellOutBranch } from "../revision.ts";
 import { branchStart, configuredTrack, createBranch } from "../verbs/create_branch.ts";
 import { completeCheckout } from "../verbs/lfs.ts";
 import { idAndSubject } from "../verbs/switch_messages.ts";
@@ -61,7 +61,7 @@ const USAGE = "git worktree add [options] PATH [COMMIT]\n" +
   "       git worktree repair [PATH...]";
 
 /** The worktree that a path, or the end of one, names. */
-function findWorktree(cli: Cli, name: ByteString): WorktreeInfo | undefined {
+function worktreeNamed(cli: Cli, name: ByteString): WorktreeInfo | undefined {
   const all = listWorktrees(cli.repo);
   const full = realPath(absolutePath(cli.fileArgument(name)));
   const exact = all.find((one) => realPath(one.path) === full);
@@ -89,7 +89,7 @@ function chooseStart(
   path: ByteString,
 ): { start: ByteString; branch?: ByteString; creates?: true } {
   const given = o.rest[1];
-  const start = interpretBranchName(cli.repo, given === "-" ? "@{-1}" : given ?? "HEAD");
+  const start = spellOutBranch(cli.repo, given === "-" ? "@{-1}" : given ?? "HEAD");
   const named = o.text("b") ?? o.text("B");
   if (named !== undefined) return { start, branch: named, creates: true };
   if (o.flag("detach")) return { start };
@@ -356,7 +356,7 @@ function change(cli: Cli, operation: keyof typeof CHANGES, args: ByteString[]): 
   const o = parseOptions(cli, args, options, USAGE);
   if (o.rest.length !== operands) throw usageError("", USAGE);
 
-  const worktree = findWorktree(cli, o.rest[0]!) ?? die(`There is no worktree '${o.rest[0]}'`);
+  const worktree = worktreeNamed(cli, o.rest[0]!) ?? die(`There is no worktree '${o.rest[0]}'`);
   refuseObstacles(cli, operation, worktree, o.count("force"));
   apply(worktree, cli, o);
   return 0;

@@ -5,7 +5,7 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import { octopusBases, removeRedundant } from "../merge_base.ts";
+import { independentOf, octopusBases } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo } from "../objects/object_store.ts";
 import { walkCommits } from "../rev_list.ts";
@@ -41,7 +41,7 @@ function shapeOf(
   if (!commits.every((id) => objects.has(id))) return undefined;
   return {
     growsFromBase: octopusBases(objects, commits).join() === commits[0],
-    tips: removeRedundant(objects, commits),
+    tips: independentOf(objects, commits),
   };
 }
 

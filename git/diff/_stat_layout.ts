@@ -136,7 +136,7 @@ interface Directory {
  */
 export function directoryShares(
   files: readonly { path: ByteString; weight: number }[],
-  { cumulative, permille }: { cumulative: boolean; permille: number },
+  { cumulative, leastThousandths }: { cumulative: boolean; leastThousandths: number },
 ): ByteString {
   const parentOf = (path: ByteString) => path.slice(0, path.lastIndexOf("/", path.length - 2) + 1);
   const directories = new Map<ByteString, Directory>();
@@ -160,7 +160,7 @@ export function directoryShares(
   for (const name of deepestFirst.map((key) => key.slice(0, -1))) {
     const { weight, hasFiles, subdirectories } = directories.get(name)!;
     const share = Math.floor(weight * 1000 / total);
-    const isShown = weight > 0 && share >= permille && (hasFiles || subdirectories > 1);
+    const isShown = weight > 0 && share >= leastThousandths && (hasFiles || subdirectories > 1);
     if (isShown) out += `${(share / 10).toFixed(1).padStart(6)}% ${name}\n`;
 
     const parent = directories.get(parentOf(name));

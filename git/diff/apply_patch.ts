@@ -139,7 +139,7 @@ function reorder(lines: readonly ByteString[]): ByteString[] {
 }
 
 /** Applies a binary change. Throws `GitError` ("corrupt"). */
-export function applyBinary(data: Uint8Array, hunk: BinaryHunk): Uint8Array {
+export function patchedBytes(data: Uint8Array, hunk: BinaryHunk): Uint8Array {
   return hunk.kind === "literal" ? hunk.data : applyDelta(data, hunk.data, MAX_BINARY_BYTES);
 }
 

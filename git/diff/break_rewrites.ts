@@ -79,7 +79,7 @@ export function halvesOf(pair: DiffPair, { algorithm }: ObjectStore): DiffPair[]
 }
 
 /** Puts the parts of pairs together for which no rename was found. */
-export function mergeBroken(pairs: readonly DiffPair[]): DiffPair[] {
+export function rejoinHalves(pairs: readonly DiffPair[]): DiffPair[] {
   const halves = (status: string) =>
     new Map(
       pairs.filter((pair) => pair.broken && pair.status === status)

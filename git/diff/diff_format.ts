@@ -124,7 +124,7 @@ export interface DirstatOptions {
   /** Directories count what is below them again. */
   cumulative: boolean;
   /** The smallest share that is shown. */
-  permille: number;
+  leastThousandths: number;
 }
 
 /** Whether content is binary: a NUL among the first 8000 bytes. */

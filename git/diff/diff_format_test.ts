@@ -1,7 +1,7 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { randomIntegers } from "../../_internal/testing/random.ts";
 import { fromByteString } from "../_bytes.ts";
-import { breakRewrites, mergeBroken } from "./break_rewrites.ts";
+import { breakRewrites, rejoinHalves } from "./break_rewrites.ts";
 import { formatCombined } from "./combined_diff.ts";
 import {
   type DiffFormatOptions,
@@ -230,14 +230,14 @@ Deno.test("`languageHeadings()` tells a heading from a statement in each languag
   }
 });
 
-Deno.test("`breakRewrites()` takes rewritten files apart and `mergeBroken()` together again", () => {
+Deno.test("`breakRewrites()` takes rewritten files apart and `rejoinHalves()` together again", () => {
   const store = new MemoryObjectStore();
   const text = (word: string): string =>
     Array.from({ length: 40 }, (_, i) => `${word} line number ${i}\n`).join("");
   const pair = pairOf(store, text("old"), text("altogether new"));
   const broken = breakRewrites(store, [pair]);
   assertEquals(broken.map((one) => [one.status, one.broken]), [["D", true], ["A", true]]);
-  assertEquals(mergeBroken(broken).map((one) => [one.status, one.score]), [["M", 60000]]);
+  assertEquals(rejoinHalves(broken).map((one) => [one.status, one.score]), [["M", 60000]]);
   const same = pairOf(store, text("old"), `${text("old")}one more\n`);
   assertEquals(breakRewrites(store, [same]), [same]);
 });

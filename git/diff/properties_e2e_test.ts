@@ -19,7 +19,7 @@ import { Repository } from "../repository.ts";
 import { dataMerge } from "./_test_data_merges.ts";
 import { RandomHistory } from "./_test_random_history.ts";
 import { applyHunks } from "./apply_hunks.ts";
-import { applyBinary, parsePatches } from "./apply_patch.ts";
+import { parsePatches, patchedBytes } from "./apply_patch.ts";
 import { formatPatch } from "./diff_format.ts";
 import type { LineDiffOptions } from "./line_diff.ts";
 import { mergeCommits, type MergeTreesOptions } from "./merge_trees.ts";
@@ -137,7 +137,7 @@ function applyWithOurs(store: ObjectStore, patch: ByteString, commit: string): v
     if (file.oldId === "" || isGitlinkMode(file.oldMode ?? file.newMode!)) continue;
     const before = file.isNew ? new Uint8Array() : readBlob(store, file.oldId);
     const after = typeof file.binary === "object"
-      ? applyBinary(before, file.binary.forward)
+      ? patchedBytes(before, file.binary.forward)
       : applyHunks(before, file.hunks, { anchored: true });
     const expected = file.isDelete ? store.algorithm.emptyBlob : file.newId;
     assertEquals(hashObject(store.algorithm, "blob", after), expected, `${commit} ${file.newName}`);

@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { fromByteString } from "../_bytes.ts";
 import { MemoryObjectStore } from "../objects/object_store.ts";
-import { breakRewrites, mergeBroken } from "./break_rewrites.ts";
+import { breakRewrites, rejoinHalves } from "./break_rewrites.ts";
 import { percent } from "./diff_format.ts";
 import { detectRenames, type RenameOptions } from "./rename.ts";
 import { makePair } from "./tree_diff.ts";
@@ -28,7 +28,7 @@ function changes(
     .map((path) => makePair(file(path, before[path]), file(path, after[path])));
 
   const found = detectRenames(store, breaks ? breakRewrites(store, pairs) : pairs, options);
-  return mergeBroken(found).map(({ status, score, old, new: { path } }) =>
+  return rejoinHalves(found).map(({ status, score, old, new: { path } }) =>
     score === 0 ? `${status} ${path}` : `${status}${percent(score)} ${old.path} ${path}`
   );
 }

@@ -138,7 +138,7 @@ export interface FileObjectStoreOptions {
 }
 
 const MAX_ALTERNATE_DEPTH = 5;
-const MAX_REPLACE_DEPTH = 5;
+const LONGEST_REPLACEMENT_CHAIN = 5;
 /** How many bytes of a loose object are looked at for its header. */
 const MAX_HEADER = 64;
 /** Longest header of a loose object with one of the known types, with its NUL. */
@@ -149,7 +149,7 @@ const SETTLED_MS = 2000;
 const MAX_UNKNOWN_HEADER = 8192;
 
 /** Reads the header of a loose object; `at` is where content starts. */
-export function parseLooseHeader(
+export function typeAndSizeOf(
   head: Uint8Array,
 ): { type: ByteString; size: number; at: number } | undefined {
   const nul = head.indexOf(0);
@@ -185,7 +185,7 @@ function withAlternates(own: ByteString, extras: readonly ByteString[]): ByteStr
 /** Composes replacements into single steps. A result that is still a key is nested too deeply. */
 function composeReplacements(steps: ReadonlyMap<ObjectId, ObjectId>): Map<ObjectId, ObjectId> {
   const ends = new Map(steps);
-  for (let objects = 2; objects < MAX_REPLACE_DEPTH; objects++) {
+  for (let objects = 2; objects < LONGEST_REPLACEMENT_CHAIN; objects++) {
     for (const [id, end] of ends) ends.set(id, steps.get(end) ?? end);
   }
   return ends;
@@ -862,14 +862,14 @@ function looseHead(
     inflateInto(packed, 0, packed.length, head, true);
   } catch (error) {
     // Objects shorter than the window end early; what came out is in `head`.
-    const parsed = parseLooseHeader(head);
+    const parsed = typeAndSizeOf(head);
     if (parsed !== undefined && parsed.at + parsed.size <= limit) {
       if (!anyType && parsed.at > MAX_HEADER_SIZE) throw longHeader(id);
       return parsed;
     }
     throw new GitError("corrupt", `Cannot decompress the start of object ${id}`, { cause: error });
   }
-  const parsed = parseLooseHeader(head);
+  const parsed = typeAndSizeOf(head);
   if (!anyType && !head.subarray(0, MAX_HEADER_SIZE).includes(0)) throw longHeader(id);
   if (parsed === undefined) throw corrupt(`The type and size of object ${id} are malformed`);
   return parsed;

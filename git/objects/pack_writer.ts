@@ -533,7 +533,7 @@ function trimWindow(window: Version[], places: number, memoryBytes: number): voi
 }
 
 /** Looks for deltas; yields now and then so that others can work. */
-function* findDeltas(
+function* chooseBases(
   store: ObjectStore,
   plan: PackPlan,
   found: FoundDeltas,
@@ -667,7 +667,7 @@ function* packChunksWithEntries(
   const plan = new PackPlan(store, objects, options);
   yield* plan.locate(store, options);
   const found = new FoundDeltas();
-  yield* findDeltas(store, plan, found, options);
+  yield* chooseBases(store, plan, found, options);
   const { ids, bases, types, sizes, count } = plan;
   const { crc32, deflateSync } = zlib();
   const level = options.compression ?? -1;

@@ -55,7 +55,7 @@ export function isAddressable(name: ByteString): boolean {
 }
 
 /** Whether a ref belongs to one worktree rather than to the repository. */
-export function isPerWorktreeRef(name: ByteString): boolean {
+export function isPrivateRef(name: ByteString): boolean {
   return !name.startsWith("refs/") || name.startsWith("refs/worktree/") ||
     name.startsWith("refs/bisect/") ||
     name.startsWith("refs/rewritten/");

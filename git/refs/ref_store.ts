@@ -25,7 +25,7 @@ import {
   parsePackedRefs,
   writePackedRefs,
 } from "./packed_refs.ts";
-import { isAddressable, isPerWorktreeRef, isRefName } from "./ref_name.ts";
+import { isAddressable, isPrivateRef, isRefName } from "./ref_name.ts";
 import { RefTransaction } from "./ref_transaction.ts";
 import { formatReflog, parseReflog, type ReflogEntry } from "./reflog.ts";
 import { deadEnd, trailFrom } from "./ref_trail.ts";
@@ -151,7 +151,7 @@ export class FileRefStore {
   path(name: ByteString): ByteString {
     if (name.startsWith("main-worktree/")) return `${this.commonDir}/${name.slice(14)}`;
     if (name.startsWith("worktrees/")) return `${this.commonDir}/${name}`;
-    return `${isPerWorktreeRef(name) ? this.gitDir : this.commonDir}/${name}`;
+    return `${isPrivateRef(name) ? this.gitDir : this.commonDir}/${name}`;
   }
 
   /** The file of a reflog. */
@@ -161,7 +161,7 @@ export class FileRefStore {
       const rest = name.indexOf("/", 10);
       return `${this.commonDir}/${name.slice(0, rest)}/logs/${name.slice(rest + 1)}`;
     }
-    return `${isPerWorktreeRef(name) ? this.gitDir : this.commonDir}/logs/${name}`;
+    return `${isPrivateRef(name) ? this.gitDir : this.commonDir}/logs/${name}`;
   }
 
   /** Locks a ref. Throws `GitError` ("locked"). */
@@ -246,7 +246,7 @@ export class FileRefStore {
         const name = at + entry.name;
         if (entry.name.startsWith(".") || entry.name.endsWith(".lock")) continue;
         if (entry.isDirectory || (entry.isSymlink && stat(`${base}/${name}`)?.isDirectory)) {
-          if (base === this.commonDir && base !== this.gitDir && isPerWorktreeRef(`${name}/`)) {
+          if (base === this.commonDir && base !== this.gitDir && isPrivateRef(`${name}/`)) {
             continue;
           }
           if (`${name}/`.startsWith(prefix) || prefix.startsWith(`${name}/`)) {
@@ -502,7 +502,7 @@ export class FileRefStore {
     const pruned: { name: ByteString; id: ObjectId }[] = [];
     this.rewritePacked((map) => {
       for (const entry of this.list()) {
-        if (entry.broken || entry.symbolic !== undefined || isPerWorktreeRef(entry.name)) continue;
+        if (entry.broken || entry.symbolic !== undefined || isPrivateRef(entry.name)) continue;
         if (!options.all && !entry.name.startsWith("refs/tags/") && !map.has(entry.name)) continue;
         if (this.options.hasObject !== undefined && !this.options.hasObject(entry.id)) continue;
         const loose = lstat(this.path(entry.name));

@@ -16,7 +16,7 @@ import {
 } from "../_files.ts";
 import { corrupt } from "../errors.ts";
 import { LockFile } from "../lock_file.ts";
-import { isPerWorktreeRef, isRefName } from "./ref_name.ts";
+import { isPrivateRef, isRefName } from "./ref_name.ts";
 import { FileRefStore, type RefEntry, type RefLock, type RefValue } from "./ref_store.ts";
 import type { ReflogEntry } from "./reflog.ts";
 import { formatReftable, logKey, parseReftable, type Reftable } from "./reftable.ts";
@@ -139,7 +139,7 @@ class ReftableStore extends FileRefStore {
   readonly #own = this.gitDir === this.commonDir ? this.#shared : new Stack(this.gitDir, this);
 
   #stack(name: ByteString): Stack {
-    return isPerWorktreeRef(name) ? this.#own : this.#shared;
+    return isPrivateRef(name) ? this.#own : this.#shared;
   }
 
   #names(of: (view: Reftable) => Iterable<ByteString>): ByteString[] {

@@ -90,7 +90,7 @@ export function parseBundleHeader(read: Read): BundleHeader {
 }
 
 /** Reads the header of a bundle file. */
-export function readBundleHeader(path: ByteString): BundleHeader {
+export function bundleHeaderAt(path: ByteString): BundleHeader {
   using file = Deno.openSync(nativePath(path), { read: true });
   return parseBundleHeader((at, length) => {
     const out = new Uint8Array(length);

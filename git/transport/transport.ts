@@ -11,7 +11,7 @@ import { holdsRepository, readGitFile } from "../_git_directory.ts";
 import { childSettings } from "../_program.ts";
 import { GitError } from "../errors.ts";
 import { Repository } from "../repository.ts";
-import { type BundleHeader, readBundleHeader } from "./bundle.ts";
+import { type BundleHeader, bundleHeaderAt } from "./bundle.ts";
 import { PacketStream } from "./packet_stream.ts";
 import { FLUSH, packet, PacketReader, sideBand } from "./pkt_line.ts";
 import { receivePack, type ReceivePackOptions } from "./receive_pack.ts";
@@ -164,7 +164,7 @@ export class BundleTransport implements Transport {
   constructor(path: ByteString, beforePack?: (header: BundleHeader) => void) {
     this.#path = path;
     this.#beforePack = beforePack;
-    this.#header = readBundleHeader(path);
+    this.#header = bundleHeaderAt(path);
   }
 
   open(service: GitService, _version: number): Promise<PacketStream> {

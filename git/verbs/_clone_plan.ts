@@ -6,7 +6,7 @@
 import type { ByteString } from "../_bytes.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { isRefName } from "../refs/ref_name.ts";
-import { isLeftOut, mapRef, parseRefspec, type Refspec, TAG_REFSPEC } from "../refspec.ts";
+import { EVERY_TAG, isLeftOut, mapRef, parseRefspec, type Refspec } from "../refspec.ts";
 import type { RemoteRef } from "../transport/fetch_pack.ts";
 import { refuse } from "./context.ts";
 
@@ -63,7 +63,7 @@ export function planClone(shape: CloneShape, advertised: readonly RemoteRef[]): 
   // The start always comes, even if it is a tag and other tags do not.
   const refs = new Map([
     ...placeRefs(singleBranch ? [start] : offered, [main, ...shape.refspecs]),
-    ...placeRefs(shape.tags && !singleBranch ? offered : [start], [TAG_REFSPEC]),
+    ...placeRefs(shape.tags && !singleBranch ? offered : [start], [EVERY_TAG]),
   ]);
   const tracked = kind === "normal" ? defaultBranch && mapRef(main, defaultBranch.name) : undefined;
   const recorded = { normal: singleBranch ? narrow : wildcard, bare: undefined, mirror: wildcard };
@@ -71,7 +71,7 @@ export function planClone(shape: CloneShape, advertised: readonly RemoteRef[]): 
   return {
     start,
     refs,
-    incidentalTags: new Map(shape.tags && singleBranch ? placeRefs(offered, [TAG_REFSPEC]) : []),
+    incidentalTags: new Map(shape.tags && singleBranch ? placeRefs(offered, [EVERY_TAG]) : []),
     remoteHead: tracked !== undefined && refs.has(tracked) ? tracked : undefined,
     refspec: recorded[kind],
   };

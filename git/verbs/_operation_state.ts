@@ -7,7 +7,7 @@ import { type ByteString, joinLines, trimSpace } from "../_bytes.ts";
 import { isDirectory, readTextIfAny, stat } from "../_files.ts";
 import { peelTo } from "../objects/object_store.ts";
 import { isHex } from "../objects/objects.ts";
-import { expandRef } from "../revision.ts";
+import { refsCalled } from "../revision.ts";
 import type { Context } from "./context.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 
@@ -62,7 +62,7 @@ const CHECKOUT = /^checkout: moving from .* to (?<typed>[^ \n]*)/;
 /** Returns what to call a commit: `typed`, while that means this commit and nothing else. */
 function lastingName(context: Context, typed: ByteString, id: ObjectId): ByteString {
   const { repo } = context;
-  const meanings = expandRef(repo, typed);
+  const meanings = refsCalled(repo, typed);
   const holds = meanings.map((ref) => peelTo(repo.objects, ref.id, "commit")).join() === id;
   return holds && typed !== "HEAD"
     ? meanings[0]!.name.replace(/^refs\/(remotes|tags)\//, "")

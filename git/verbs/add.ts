@@ -12,7 +12,7 @@ import { GitError } from "../errors.ts";
 import type { GitIndex } from "../index_file.ts";
 import { isFileMode, MODE_EXECUTABLE, MODE_FILE, MODE_GITLINK } from "../objects/objects.ts";
 import type { Pathspec } from "../pathspec.ts";
-import { ignoreRulesOf, refreshIndex, worktreeMode } from "../status.ts";
+import { ignoreRulesOf, renewStatData, worktreeMode } from "../status.ts";
 import { makePathspec } from "./revisions.ts";
 import { sparseFilterOf } from "../sparse_checkout.ts";
 
@@ -204,7 +204,7 @@ export function add(
   paths: readonly ByteString[],
   options: AddOptions = {},
 ): number {
-  context.needWorkTree();
+  context.demandWorkTree();
   const { repo } = context;
   if (paths.length === 0 && !options.all && !options.update && !options.renormalize) {
     context.err("Nothing was staged, because no path was given.\n");
@@ -215,7 +215,7 @@ export function add(
   if (options.dryRun) return addPaths(context, options, repo.readIndex(), spec);
   return repo.updateIndex((index) => {
     if (!options.refresh) return addPaths(context, options, index, spec);
-    refreshIndex(repo, index, spec);
+    renewStatData(repo, index, spec);
     const [missing] = spec.unmatched();
     return missing === undefined ? 0 : die(`'${missing}' did not match any file`);
   });

@@ -12,7 +12,7 @@ import { isAncestor } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo } from "../objects/object_store.ts";
 import { openRefStore } from "../refs/reftable_store.ts";
-import { interpretBranchName, trackingRef } from "../revision.ts";
+import { spellOutBranch, trackingRef } from "../revision.ts";
 import { listWorktrees, type WorktreeInfo } from "../worktree_list.ts";
 import type { RefValue } from "../refs/ref_store.ts";
 import { type BranchSurvey, demand, surveyBranch, unmetDemand } from "./refs/branch_survey.ts";
@@ -90,7 +90,7 @@ export function deleteBranches(
 ): number {
   const { repo } = context;
   const spelled = names.map((typed) => {
-    const name = interpretBranchName(repo, typed);
+    const name = spellOutBranch(repo, typed);
     return remote && name !== typed ? name.replace(/^refs\/remotes\//, "") : name;
   });
   const branches = Array.from(new Set(spelled), (name) => surveyBranch(repo, name, remote));

@@ -26,7 +26,7 @@ import { peelTo, readCommit } from "../objects/object_store.ts";
 import { parseSignature } from "../objects/objects.ts";
 import { firstLineOf, subjectOf } from "../pretty.ts";
 import { walkCommits } from "../rev_list.ts";
-import { refreshIndex, writeIndexTree } from "../status.ts";
+import { renewStatData, writeIndexTree } from "../status.ts";
 import { splitTrailers } from "../trailers.ts";
 import { SwitchError } from "../worktree.ts";
 import { parseRevs } from "./revisions.ts";
@@ -156,7 +156,7 @@ class Picker {
   readonly #directory: ByteString;
 
   constructor(context: Context, action: PickAction, options: PickOptions) {
-    context.needWorkTree();
+    context.demandWorkTree();
     this.context = context;
     this.action = action;
     this.settings = {
@@ -446,7 +446,7 @@ class Picker {
     const { context } = this;
     using lock = context.repo.lockIndex();
     try {
-      refreshIndex(context.repo, index);
+      renewStatData(context.repo, index);
       applyMerge(context, index, current, result);
     } catch (error) {
       if (!(error instanceof SwitchError)) throw error;

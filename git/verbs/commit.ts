@@ -245,7 +245,7 @@ export function makeCommit(
   options: MakeCommitOptions = {},
   paths: ByteString[] = [],
 ): number {
-  context.needWorkTree();
+  context.demandWorkTree();
   const request = readRequest(context, paths, options);
   if (options.choose === undefined) return commit(context, request, paths);
   const before = context.repo.readIndex();

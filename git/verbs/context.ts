@@ -376,7 +376,7 @@ export class Context {
   }
 
   /** Fails unless there is a worktree. */
-  needWorkTree(): ByteString {
+  demandWorkTree(): ByteString {
     const { workTree } = this.repo.paths;
     if (workTree === undefined) die("This needs a working tree, and there is none here");
     const here = currentDirectory();

@@ -11,7 +11,7 @@ import { mergeBases } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo } from "../objects/object_store.ts";
 import { parseRefspec, unmapRef } from "../refspec.ts";
-import { expandRef, interpretBranchName } from "../revision.ts";
+import { refsCalled, spellOutBranch } from "../revision.ts";
 import { demand, surveyBranch } from "./refs/branch_survey.ts";
 
 /** A possible upstream of a branch. No remote means this repository. */
@@ -97,7 +97,7 @@ export function branchStart(
   const { repo, config } = context;
   const id = startObject(context, start);
   const commit = id && peelTo(repo.objects, id, "commit");
-  const [ref, ...rivals] = expandRef(repo, interpretBranchName(repo, start));
+  const [ref, ...rivals] = refsCalled(repo, spellOutBranch(repo, start));
   const offers = ref ? offersOf(config, repo.refs.resolve(ref.name)?.target ?? ref.name) : [];
 
   const isClear = rivals.length === 0 || !config.bool("core.warnambiguousrefs", true);

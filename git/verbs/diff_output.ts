@@ -13,7 +13,7 @@ import { countExternal, diffDrivers } from "./diff_drivers.ts";
 import { submoduleDiff } from "./submodule_summary.ts";
 import { checkWhitespace, ruleForPath } from "./whitespace.ts";
 import type { MovedOptions } from "../diff/moved_lines.ts";
-import { type BreakOptions, breakRewrites, mergeBroken } from "../diff/break_rewrites.ts";
+import { type BreakOptions, breakRewrites, rejoinHalves } from "../diff/break_rewrites.ts";
 import {
   type DiffFormatOptions,
   diffStats,
@@ -152,7 +152,7 @@ export class DiffOutput {
   }
 
   /** `--first-parent`: the other parents are left out, unless a format was chosen that needs them. */
-  firstParentMerges(): void {
+  diffsMainlineOnly(): void {
     if (this.impliedPatches === undefined || this.mergeMode === "m") this.mergeMode = "first";
   }
 
@@ -320,7 +320,7 @@ export class DiffOutput {
         sources: unchanged,
       });
     }
-    if (this.rewrites !== undefined) out = mergeBroken(out);
+    if (this.rewrites !== undefined) out = rejoinHalves(out);
     if (this.pickaxe !== undefined) out = this.#pickaxe(context, out);
     if (this.orderFile !== undefined) {
       const patterns = [

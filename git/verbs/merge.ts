@@ -34,7 +34,7 @@ import { diffTrees } from "../diff/tree_diff.ts";
 import { commitLinks } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { shortenRef } from "../ref_filter.ts";
-import { currentBranch, interpretBranchName } from "../revision.ts";
+import { currentBranch, spellOutBranch } from "../revision.ts";
 import { DiffOutput, terminalColumns } from "./diff_output.ts";
 import { makeCommit } from "./commit.ts";
 import { checkOutOrExit } from "./merging/apply_merge.ts";
@@ -152,7 +152,7 @@ function namedHeads(context: Context, operands: readonly ByteString[]): MergeHea
   if (operands.join() === "FETCH_HEAD") return fetchedHeads(context);
 
   const found = operands.map((typed) =>
-    interpretBranchName(context.repo, typed === "-" ? "@{-1}" : typed)
+    spellOutBranch(context.repo, typed === "-" ? "@{-1}" : typed)
   )
     .map((name) => ({ name, id: context.tryCommit(name) }));
   const complaints = found.flatMap(({ name, id }) => id ? [] : unmergeable(context, name));
@@ -338,7 +338,7 @@ export function mergeRevisions(
   revisions: readonly ByteString[],
   given: MergeRevisionsOptions,
 ): number {
-  context.needWorkTree();
+  context.demandWorkTree();
   refuseUnfinished(context);
 
   const options = withConfigured(context, given);

@@ -311,7 +311,7 @@ export async function pull(
   options: PullOptions,
 ): Promise<number> {
   const { fetch = {}, action = "pull" } = options;
-  context.needWorkTree();
+  context.demandWorkTree();
   const method = methodOf(context, options);
   const integrator = method.rebases
     ? rebaser(context, method, options, names)

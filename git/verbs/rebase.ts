@@ -82,7 +82,7 @@ const TODO_HELP =
   "#\n";
 
 function openRebase(context: Context): RebaseFolder {
-  context.needWorkTree();
+  context.demandWorkTree();
   if (exists(context.gitPath("rebase-apply"))) {
     die("Cannot rebase: an earlier 'git am' is unfinished");
   }

@@ -189,7 +189,7 @@ export function remove(
   options: RemoveOptions,
 ): number {
   const { repo } = context;
-  if (!options.cached) context.needWorkTree();
+  if (!options.cached) context.demandWorkTree();
   using lock = repo.lockIndex();
   const index = repo.readIndex();
   const { entries, files, submodules, listing, outside } = planRemoval(

@@ -212,7 +212,7 @@ export function reset(
   if (mode === "mixed" && context.repo.bare) {
     die("A bare repository has no index to reset; pass --soft");
   }
-  if (mode !== "soft") context.needWorkTree();
+  if (mode !== "soft") context.demandWorkTree();
   if (paths.length === 0) resetTo(context, mode, name, { ...options, discardAssumed: true });
   else if (mode === "mixed") resetPaths(context, treeArgument(context, name), paths, options);
   else die(`Cannot combine --${mode} with paths; use 'git restore'`);

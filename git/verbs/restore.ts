@@ -178,7 +178,7 @@ export function restore(
   paths: readonly ByteString[],
   request: RestoreRequest,
 ): number {
-  context.needWorkTree();
+  context.demandWorkTree();
   const { repo } = context;
   const spec = makePathspec(context, paths);
 

@@ -7,7 +7,7 @@ import { type ByteString, splitLines, toByteString } from "../_bytes.ts";
 import { readTextIfAny, temporaryFile } from "../_files.ts";
 import { runProgram, splitWords } from "../_program.ts";
 import { expandHome } from "../config.ts";
-import { formatDate, parseDateMode } from "../date.ts";
+import { formatDate, parseDateStyle } from "../date.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { mustRead } from "../objects/object_store.ts";
 import { type Commit, formatCommit, type GitObject, parseSignature } from "../objects/objects.ts";
@@ -222,7 +222,7 @@ function sshQuestions(
 
   // A key counts if it was valid when the object was made.
   const { time } = parseSignature(/^(?:committer|tagger) (.*)/m.exec(payload)?.[1] ?? "");
-  const when = formatDate(time, "+0000", parseDateMode("format-local:%Y%m%d%H%M%S"));
+  const when = formatDate(time, "+0000", parseDateStyle("format-local:%Y%m%d%H%M%S"));
   const subject = ["-s", file, `-Overify-time=${when}`];
 
   return signers.length === 0 ? undefined : {

@@ -143,7 +143,7 @@ export function pushStash(
   paths: readonly ByteString[],
   options: StashOptions,
 ): boolean {
-  context.needWorkTree();
+  context.demandWorkTree();
   const selection = (options.choose ? selectPart : selectFiles)(context, paths, options);
   const made = makeStash(context, options.message, selection);
   const summary = made
@@ -215,7 +215,7 @@ export function unstash(
   { index = false, quiet = false },
 ): StashOutcome {
   const { repo } = context;
-  context.needWorkTree();
+  context.demandWorkTree();
   const files = [...flattenTree(repo, stashTrees(context, stash.id).untracked)]
     .sort(([a], [b]) => a < b ? -1 : 1);
   let outcome = applyStash(context, stash.id, { index, quiet });

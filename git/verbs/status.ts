@@ -149,7 +149,7 @@ export function showStatus(
   paths: ByteString[] = [],
   options: StatusReportOptions = {},
 ): void {
-  context.needWorkTree();
+  context.demandWorkTree();
   const { repo } = context;
   const settings = { ...statusSettings(context, options, true), paths };
   const index = repo.readIndex();

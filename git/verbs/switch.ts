@@ -14,7 +14,7 @@ import { trackingText } from "./status_text.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo } from "../objects/object_store.ts";
 import { isRefName } from "../refs/ref_name.ts";
-import { interpretBranchName, mapRefspec } from "../revision.ts";
+import { mapRefspec, spellOutBranch } from "../revision.ts";
 import { checkedOutAt, listWorktrees } from "../worktree_list.ts";
 import { branchWriter, configuredTrack, type Tracking } from "./create_branch.ts";
 import { finishAutostash } from "./merging/autostash.ts";
@@ -143,7 +143,7 @@ export interface Route {
 
 function routeOf(context: Context, typed: ByteString | undefined, request: SwitchRequest): Route {
   const { repo } = context;
-  const start = interpretBranchName(repo, typed === "-" ? "@{-1}" : typed ?? "HEAD");
+  const start = spellOutBranch(repo, typed === "-" ? "@{-1}" : typed ?? "HEAD");
   const tip = start === "HEAD" ? undefined : repo.refs.id(`refs/heads/${start}`);
   const object = tip ?? mergeBaseOrRevision(context, start);
   const to = object && peelTo(repo.objects, object, "commit");
@@ -244,6 +244,6 @@ export function switchBranch(
   name: ByteString | undefined,
   request: SwitchRequest = {},
 ): number {
-  context.needWorkTree();
+  context.demandWorkTree();
   return switchTo(context, name, { overwriteIgnored: true, ...request });
 }

@@ -6,7 +6,7 @@
 import type { ByteString } from "../../_bytes.ts";
 import { directoriesAbove } from "../../_files.ts";
 import { applyHunks, type ApplyOptions } from "../../diff/apply_hunks.ts";
-import { applyBinary, type FilePatch, type PatchHunk } from "../../diff/apply_patch.ts";
+import { type FilePatch, patchedBytes, type PatchHunk } from "../../diff/apply_patch.ts";
 import { mergeFile, type MergeFileOptions } from "../../diff/merge_file.ts";
 import { unlessFailing } from "../../errors.ts";
 import { hashObject } from "../../objects/hash_algorithm.ts";
@@ -110,7 +110,7 @@ function binaryContent(patch: FilePatch, before: Uint8Array, objects: ObjectStor
 
   const sources = [
     () => EMPTY,
-    () => typeof binary === "object" ? applyBinary(before, binary.forward) : undefined,
+    () => typeof binary === "object" ? patchedBytes(before, binary.forward) : undefined,
     () => newId.length === algorithm.hexSize ? objects.read(newId)?.data : undefined,
   ];
   const fits = matches(before, oldId);

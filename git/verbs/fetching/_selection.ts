@@ -8,13 +8,13 @@ import type { ByteString } from "../../_bytes.ts";
 import type { ObjectId } from "../../objects/hash_algorithm.ts";
 import { isRefName } from "../../refs/ref_name.ts";
 import {
+  EVERY_TAG,
   findAbbreviated,
   isLeftOut,
   mapRef,
   parseRefspec,
   refPrefixes,
   type Refspec,
-  TAG_REFSPEC,
 } from "../../refspec.ts";
 import { currentBranch } from "../../revision.ts";
 import type { RemoteRef } from "../../transport/fetch_pack.ts";
@@ -128,7 +128,7 @@ function queryOfSettings(
     : [];
 
   const prunesTags = options.pruneTags ?? remote.pruneTags ?? config.bool("fetch.prunetags", false);
-  if (prunesTags && !options.prefetch) refspecs.push(TAG_REFSPEC);
+  if (prunesTags && !options.prefetch) refspecs.push(EVERY_TAG);
   return { refspecs, merged, upstreams, refmap: [] };
 }
 
@@ -154,8 +154,8 @@ export function readQuery(
 
 /** The beginnings of the names that can matter to a query. There are none if it has only ids. */
 export function prefixesOf({ refspecs, upstreams, tags }: Query): ByteString[] {
-  const named = upstreams.map((source) => ({ ...TAG_REFSPEC, selects: "name" as const, source }));
-  return refPrefixes([...refspecs, ...named, ...tags === "none" ? [] : [TAG_REFSPEC]]);
+  const named = upstreams.map((source) => ({ ...EVERY_TAG, selects: "name" as const, source }));
+  return refPrefixes([...refspecs, ...named, ...tags === "none" ? [] : [EVERY_TAG]]);
 }
 
 /** The sources that a refspec names. */
@@ -191,7 +191,7 @@ export class Selection {
     const upstreams = new Set(
       query.upstreams.flatMap((name) => findAbbreviated(this.#offered, name) ?? []),
     );
-    for (const refspec of [...query.refspecs, ...query.tags === "all" ? [TAG_REFSPEC] : []]) {
+    for (const refspec of [...query.refspecs, ...query.tags === "all" ? [EVERY_TAG] : []]) {
       if (refspec.excludes) continue;
       const sources = sourcesOf(refspec, this.#offered);
       if (sources.length === 0 && refspec.selects !== "glob" && !missingOk) {
@@ -213,10 +213,10 @@ export class Selection {
   followTags(isReachable: (id: ObjectId) => boolean): void {
     if (this.#query.tags !== "reachable") return;
 
-    for (const tag of sourcesOf(TAG_REFSPEC, this.#offered)) {
+    for (const tag of sourcesOf(EVERY_TAG, this.#offered)) {
       if (!isRefName(tag.name) || this.assignments.has(tag.name)) continue;
       if (!this.#context.repo.refs.exists(tag.name) && isReachable(tag.peeled ?? tag.id)) {
-        this.#take(tag, TAG_REFSPEC, false);
+        this.#take(tag, EVERY_TAG, false);
       }
     }
   }

@@ -5,14 +5,14 @@
  */
 import type { ByteString } from "../../_bytes.ts";
 import type { Context } from "../context.ts";
-import { removeRedundant } from "../../merge_base.ts";
+import { independentOf } from "../../merge_base.ts";
 import type { ObjectId } from "../../objects/hash_algorithm.ts";
-import { expandRef, interpretBranchName } from "../../revision.ts";
+import { refsCalled, spellOutBranch } from "../../revision.ts";
 import { walkCommits } from "../../rev_list.ts";
 
 /** Returns every commit that a ref is known to have been at. */
 function positionsOf({ repo }: Context, name: ByteString): ObjectId[] {
-  const ids = expandRef(repo, interpretBranchName(repo, name)).slice(0, 1).flatMap((ref) => [
+  const ids = refsCalled(repo, spellOutBranch(repo, name)).slice(0, 1).flatMap((ref) => [
     ref.id,
     ...repo.refs.readLog(ref.name)?.flatMap(({ oldId, newId }) => [oldId, newId]) ?? [],
   ]);
@@ -36,6 +36,6 @@ export function forkPoint(
   const footing = new Set([commit, ...unshared.flatMap(({ parents }) => parents)]);
   for (const { id } of unshared) footing.delete(id);
 
-  const highest = removeRedundant(objects, [...footing]).join();
+  const highest = independentOf(objects, [...footing]).join();
   return positions.find((id) => id === highest);
 }

@@ -10,7 +10,7 @@ import type { ObjectId } from "../../objects/hash_algorithm.ts";
 import { mustRead, peelTo, readCommit, readTag } from "../../objects/object_store.ts";
 import { formatMessage, subjectOf } from "../../pretty.ts";
 import { walkCommits } from "../../rev_list.ts";
-import { expandRef } from "../../revision.ts";
+import { refsCalled } from "../../revision.ts";
 import { verifyObject } from "../signing.ts";
 import type { MergeRevisionsOptions } from "../merge.ts";
 import { wildmatch } from "../../wildmatch.ts";
@@ -51,7 +51,7 @@ export function describeHead(context: Context, name: ByteString, id: ObjectId): 
   const head = { name, id, ...object !== id && { tag: object } };
 
   // Only a branch lends its name to its ancestors.
-  const [ref] = expandRef(repo, stem === name ? name : `refs/heads/${stem}`);
+  const [ref] = refsCalled(repo, stem === name ? name : `refs/heads/${stem}`);
   const kind = KIND_BY_NAMESPACE.get(ref && repo.refs.resolve(ref.name)!.target.split("/")[1]);
   if (kind === undefined) {
     const source = `${object === id ? "commit" : "tag"} '${name}'`;

@@ -16,7 +16,7 @@ import type { Step } from "./todo.ts";
 import { type Context, decline, die, Exit } from "../context.ts";
 import type { RebaseOptions } from "../rebase.ts";
 import { refuseTaken } from "../switch.ts";
-import { currentBranch, expandRef, interpretBranchName, trackingRef } from "../../revision.ts";
+import { currentBranch, refsCalled, spellOutBranch, trackingRef } from "../../revision.ts";
 import { formatCommit } from "../../objects/objects.ts";
 
 function noUpstream(context: Context): never {
@@ -133,7 +133,7 @@ export function readPlan(
     : undefined;
   const forks = options.forkPoint ??
     (names.length === 0 && !kept && context.config.bool("rebase.forkpoint", true));
-  if (forks && expandRef(context.repo, interpretBranchName(context.repo, name)).length === 0) {
+  if (forks && refsCalled(context.repo, spellOutBranch(context.repo, name)).length === 0) {
     die(`--fork-point needs the log of a ref, but '${name}' is not a ref`);
   }
 
