@@ -188,10 +188,10 @@ function fetchWith(
   const isSingle = list === undefined || (options.all && list.length === 1);
   if (!isSingle) return fetchSeveral(context, options, list, action);
   const [name = defaultRemoteName(context.repo), ...refspecs] = list ?? words;
-  return fetchFrom(context, options, name, refspecs, action, options.append === true);
+  return fetchSingle(context, options, name, refspecs, action, options.append === true);
 }
 
-async function fetchFrom(
+async function fetchSingle(
   context: Context,
   options: FetchOptions,
   name: ByteString,
@@ -230,7 +230,7 @@ async function fetchSeveral(
   const codes = await Array.fromAsync(names, (name) => {
     if (!options.quiet) context.out(`Fetching ${name}\n`);
     context.flush();
-    return fetchFrom(context, options, name, [], action, true).catch((error) =>
+    return fetchSingle(context, options, name, [], action, true).catch((error) =>
       reportFailure(context, error)
     );
   });
