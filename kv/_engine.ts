@@ -161,6 +161,8 @@ export class Engine {
   #spare: Memtable | undefined;
   /** When the memtable got its first entry. */
   #fillingSinceMs = -Infinity;
+  /** Whether the program has awaited anything since then. */
+  #hasYielded = false;
   #loadedUntilMs = -Infinity;
   /** Up to where the log and its batches are with the operating system. */
   #settledBytes = 0;
@@ -461,8 +463,20 @@ export class Engine {
     return this.options.clock.monotonic() < this.#loadedUntilMs;
   }
 
+  #startMeasuringLoad(): void {
+    this.#fillingSinceMs = this.options.clock.monotonic();
+    this.#hasYielded = false;
+    void Promise.resolve().then(() => this.#hasYielded = true);
+  }
+
   /** Judges the load by the memtable, which is full. */
   #measureLoad(): void {
+    // A loop that awaits nothing receives no reply from a worker, so its tables would pile up.
+    if (!this.#hasYielded) {
+      this.#loadedUntilMs = -Infinity;
+      return;
+    }
+
     const nowMs = this.options.clock.monotonic();
     const isHeavy = this.memtable.count >= LOAD_ENTRIES && nowMs - this.#fillingSinceMs < LOAD_MS;
     if (isHeavy && areWorkersUseful()) this.#loadedUntilMs = nowMs + LOAD_MS;
@@ -642,7 +656,7 @@ export class Engine {
     this.writable();
     const log = this.log!;
     const { memtable, rowCache } = this;
-    if (memtable.count === 0) this.#fillingSinceMs = this.options.clock.monotonic();
+    if (memtable.count === 0 && this.options.adaptsToLoad) this.#startMeasuringLoad();
     const first = this.sequence + 1;
     if (this.durable > this.marked) {
       log.mark(this.durable);

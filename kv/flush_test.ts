@@ -153,18 +153,23 @@ Deno.test("By default, the worker flushes only under load", {
     return encode(request);
   });
 
-  async function usesWorker(options: DatabaseOptions, pauseMs: number): Promise<boolean> {
+  /** Without a pause, no write is awaited until all are made. */
+  async function usesWorker(options: DatabaseOptions, pauseMs?: number): Promise<boolean> {
     const before = requests;
     const clock = new ManualClock();
     const folder = Deno.makeTempDirSync();
     const value = new Uint8Array(8);
     {
       await using db = await Database.open(folder, { memtableBytes: 1 << 20, clock, ...options });
+      const writes = [];
       for (let i = 0; i < 50_000; i += 5_000) {
         const keys = Array.from({ length: 5_000 }, (_, at) => keyOf(i + at));
-        await db.write(keys.map((key) => ({ type: "put", key, value })));
+        writes.push(db.write(keys.map((key) => ({ type: "put", key, value }))));
+        if (pauseMs === undefined) continue;
+        await writes.at(-1);
         await clock.advance(pauseMs);
       }
+      await Promise.all(writes);
       assertEquals(count(db), 50_000);
     }
     Deno.removeSync(folder, { recursive: true });
@@ -173,6 +178,7 @@ Deno.test("By default, the worker flushes only under load", {
 
   assertEquals(await usesWorker({}, 1), true);
   assertEquals(await usesWorker({}, 1_000), false);
+  assertEquals(await usesWorker({}), false);
   assertEquals(await usesWorker({ compaction: "thread" }, 1), false);
   assertEquals(await usesWorker({ memoryBytes: 8 << 20 }, 1), false);
 });
