@@ -1,14 +1,17 @@
 /** Starts compactions in a worker, and receives their results. */
+import type { Worker } from "node:worker_threads";
 import { messageOf } from "../_internal/message_of.ts";
+import { parcel } from "../_internal/parcel.ts";
 import type { CompactionPlan } from "./_compaction.ts";
 import type { CompactionReply, CompactionRequest } from "./_compaction_worker.ts";
+import { startWorker } from "./_flush_thread.ts";
 import { newTable, type Table } from "./_version.ts";
 import { CorruptionError } from "./errors.ts";
 
 /** The worker could not be started or died; the same work can be done in this thread. */
 export class WorkerUnavailable extends Error {}
 
-/** A worker that runs one compaction at a time. */
+/** A worker that runs one compaction at a time, and keeps the process alive only meanwhile. */
 export class CompactionWorker {
   readonly #path: string;
   readonly #worker: Worker;
@@ -21,17 +24,15 @@ export class CompactionWorker {
     this.#path = path;
     const script = new URL("./_compaction_worker.ts", import.meta.url);
     try {
-      this.#worker = new Worker(script, { type: "module" });
+      this.#worker = startWorker(script);
     } catch (error) {
       throw new WorkerUnavailable(messageOf(error), { cause: error });
     }
 
-    this.#worker.onmessage = ({ data }: MessageEvent<CompactionReply>) => this.#receive(data);
-    this.#worker.onerror = (event) => {
-      event.preventDefault();
-      this.#failure = new WorkerUnavailable(event.message);
-      this.#reject(this.#failure);
-    };
+    this.#worker.on("message", (reply: CompactionReply) => this.#receive(reply));
+    this.#worker.on("error", (error) => this.#fail(messageOf(error)));
+    this.#worker.on("exit", () => this.#fail("the worker has ended"));
+    this.#worker.unref();
   }
 
   /** Runs a compaction of these tables, found under these names. */
@@ -45,17 +46,24 @@ export class CompactionWorker {
     const running = Promise.withResolvers<Table[]>();
     this.#running = running;
     const request: CompactionRequest = { path: this.#path, plan, inputs, numbers };
-    this.#worker.postMessage(request);
+    this.#worker.postMessage(parcel(request));
+    this.#worker.ref();
     return running.promise;
   }
 
   /** Ends the worker, and gives up a compaction that is running. */
   stop(): void {
-    this.#worker.terminate();
-    this.#reject(new WorkerUnavailable("the worker was stopped"));
+    void this.#worker.terminate();
+    this.#fail("the worker was stopped");
+  }
+
+  #fail(reason: string): void {
+    this.#failure ??= new WorkerUnavailable(reason);
+    this.#reject(this.#failure);
   }
 
   #receive(reply: CompactionReply): void {
+    this.#worker.unref();
     if (reply.kind === "failed") return this.#reject(new Error(reply.message));
     if (reply.kind === "corrupt") {
       return this.#reject(new CorruptionError(reply.file, reply.offset, reply.reason));

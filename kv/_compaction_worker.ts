@@ -1,8 +1,10 @@
 /** Runs compactions in a worker: gets names and positions, writes table files. */
+import { parentPort } from "node:worker_threads";
 import { CompactionJob, type CompactionPlan } from "./_compaction.ts";
 import { TableReader } from "./_table_reader.ts";
 import { RealFileSystem } from "../_internal/disk/file_system.ts";
 import { messageOf } from "../_internal/message_of.ts";
+import { type Parcel, unwrap } from "../_internal/parcel.ts";
 import { CorruptionError } from "./errors.ts";
 
 /** One compaction to run. */
@@ -73,12 +75,6 @@ function replyTo(request: CompactionRequest): CompactionReply {
   }
 }
 
-/** What a worker has and a page has not. */
-const scope = globalThis as unknown as {
-  onmessage: (event: MessageEvent<CompactionRequest>) => void;
-  postMessage(reply: CompactionReply): void;
-};
-
-if (typeof scope.postMessage === "function") {
-  scope.onmessage = ({ data }) => scope.postMessage(replyTo(data));
-}
+parentPort?.on("message", (request: Parcel<CompactionRequest>) => {
+  parentPort!.postMessage(replyTo(unwrap(request)));
+});

@@ -269,7 +269,7 @@ export class Compactor {
     }
     this.wake();
 
-    // A worker that nobody asked for must not keep the program running.
+    // A worker that nobody asked for gives its memory back.
     if (!host.options.worker && this.#remote === undefined) {
       this.#worker?.stop();
       this.#worker = undefined;

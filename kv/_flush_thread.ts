@@ -18,6 +18,14 @@ export function areWorkersUseful(): boolean {
   return Deno.permissions.querySync(needed).state === "granted" && availableParallelism() > 1;
 }
 
+/**
+ * Starts a thread that runs only this script. The program's flags and `NODE_OPTIONS` would load its
+ * transpiler, mocks and agents again, and Deno would ask for permission to copy the environment.
+ */
+export function startWorker(script: URL): Worker {
+  return new Worker(threadUrl(script), { execArgv: [], env: {} });
+}
+
 /** A worker that starts on first use and keeps the process alive only while it has work. */
 export class FlushThread {
   readonly #script: URL;
@@ -43,8 +51,7 @@ export class FlushThread {
   }
 
   #start(): Worker {
-    // The flags of a test runner would load its transpiler and its mocks into the thread.
-    const worker = new Worker(threadUrl(this.#script), { execArgv: [] });
+    const worker = startWorker(this.#script);
     const fail = (error: unknown) => {
       this.#failure ??= error;
       for (const { reject } of this.#waiting.splice(0)) reject(error);

@@ -2,6 +2,7 @@
 // Slow: it needs a lot of data.
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import process from "node:process";
+import { Worker } from "node:worker_threads";
 import { stub } from "@std/testing/mock";
 import { CompactionWorker } from "./_compaction_client.ts";
 import {
@@ -318,7 +319,7 @@ Deno.test("`Database.watch()` gives the operations of a range, from the call on"
 
 /** Compressed, the tables would be too small to be worth a worker. */
 const IN_WORKER = { compaction: "worker", memtableBytes: 500_000, compression: "none" } as const;
-/** The two tests of the worker have only been seen to pass on Deno, and one replaces its `Worker`. */
+/** The two tests of the worker have only been seen to pass on Deno. */
 const ONLY_DENO = { ignore: !("deno" in process.versions) };
 
 Deno.test(
@@ -352,34 +353,27 @@ Deno.test(
   "`Database` compacts in its own thread where a worker does not start or dies (needs Deno)",
   ONLY_DENO,
   async () => {
-    const { Worker } = globalThis;
+    const { postMessage } = Worker.prototype;
     let failures = 0;
-    class Refused {
-      constructor() {
-        failures++;
-        throw new Error("no workers here");
-      }
-    }
-    class Dying {
-      onerror: ((event: ErrorEvent) => void) | undefined;
-      postMessage(): void {
-        failures++;
-        queueMicrotask(() => this.onerror?.(new ErrorEvent("error", { message: "gone" })));
-      }
-      terminate(): void {}
-    }
-    for (const stub of [Refused, Dying]) {
+    const deaths = [
+      (worker) => worker.emit("error", new Error("no such script")),
+      (worker) => worker.terminate(),
+    ];
+    for (const die of deaths) {
       const path = await Deno.makeTempDir();
-      globalThis.Worker = stub as unknown as typeof Worker;
-      try {
+      {
+        using _ = stub(Worker.prototype, "postMessage", function (message, transfers) {
+          const isFlush = transfers !== undefined;
+          if (isFlush) return postMessage.call(this, message, transfers);
+          failures++;
+          queueMicrotask(() => die(this));
+        });
         await using db = await Database.open(path, IN_WORKER);
         failures = 0;
         for (let i = 0; i < 3000; i++) await db.put(key(i % 1800), bytes(`${i}`.padEnd(1000, "y")));
         await db.compactRange();
         assertEquals([keysOf(db).length, failures], [1800, 1]);
         assertEquals((await db.verify()).problems, []);
-      } finally {
-        globalThis.Worker = Worker;
       }
       await Deno.remove(path, { recursive: true });
     }
