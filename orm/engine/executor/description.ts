@@ -261,7 +261,10 @@ export class PlanDescriber {
     return {
       ...node,
       ...this.#estimated(plan, node),
-      Plans: [{ ...table!, "Parent Relationship": "InitPlan" }, ...Plans],
+      Plans: [
+        { ...table!, ...this.#storage(plan, table), "Parent Relationship": "InitPlan" },
+        ...Plans,
+      ],
     };
   }
 
@@ -483,8 +486,20 @@ export class PlanDescriber {
         { "Actual Startup Time": isBlocking(node) ? ms : 0, "Actual Total Time": ms },
       "Actual Rows": Math.round(usage.rows / (usage.loops || 1)),
       "Actual Loops": usage.loops,
-      ...usage.peakBytes > 0 && { "Peak Memory Usage": Math.ceil(usage.peakBytes / 1024) },
-      ...usage.diskBytes > 0 && { "Disk Usage": Math.ceil(usage.diskBytes / 1024) },
+      ...this.#storage(plan),
+    };
+  }
+
+  /** The memory and the disk space of a plan, added to those of the node that stands for it. */
+  #storage(plan: Plan, node?: PlanNode): Partial<PlanNode> {
+    const usage = this.compiler.usage.get(plan);
+    if (!usage || !this.compiler.counts) return {};
+
+    const memory = Math.ceil(usage.peakBytes / 1024) + (node?.["Peak Memory Usage"] ?? 0);
+    const disk = Math.ceil(usage.diskBytes / 1024) + (node?.["Disk Usage"] ?? 0);
+    return {
+      ...memory > 0 && { "Peak Memory Usage": memory },
+      ...disk > 0 && { "Disk Usage": disk },
     };
   }
 }
