@@ -20,6 +20,17 @@ import { die, Exit } from "../verbs/context.ts";
 import type { Options } from "./_options.ts";
 import type { Cli } from "./cli.ts";
 
+/** The width of the date column, for the styles whose dates can differ in length. */
+const DATE_COLUMNS: Readonly<Record<string, number>> = {
+  default: 30,
+  human: 18,
+  "iso-strict": 25,
+  raw: 16,
+  relative: 22,
+  rfc: 31,
+  unix: 10,
+};
+
 const MIN_ID_DIGITS = 4;
 /** The least width of a date, and of an author in `annotate`. */
 const MIN_CELL = 10;
@@ -173,7 +184,7 @@ function authorColumns(
     people: authors.map(({ name, email }) => showsEmail ? `<${email}>` : name),
     dates: authors.map(({ time, zone }) => {
       const date = formatDate(time, zone, mode);
-      return flags.flag("t") ? date : date.padEnd(dateWidth(mode.type, date));
+      return flags.flag("t") ? date : date.padEnd(DATE_COLUMNS[mode.type] ?? 0);
     }),
   };
 }
@@ -301,19 +312,4 @@ function formatRecords(
         isBrief ? "" : `\t${text(line + offset)}`,
       ].join(""));
   }).join("");
-}
-
-function dateWidth(type: string, text: string): number {
-  const widths: Record<string, number> = {
-    rfc: 31,
-    "iso-strict": 25,
-    iso: 25,
-    raw: 16,
-    unix: 10,
-    short: 10,
-    relative: 22,
-    human: 18,
-    default: 30,
-  };
-  return Math.max(text.length, widths[type] ?? text.length);
 }

@@ -301,18 +301,27 @@ export function parseLogOptions(cli: Cli, args: ByteString[]): LogSettings {
   );
   s.walk.keepMerges = s.parents || s.graph || s.children || s.simplifyMerges ||
     s.simplifyByDecoration;
-  const together = (a: string, b: string): never => die(`Cannot combine ${a} with ${b}`);
-  if (s.parents && s.children) together("--parents", "--children");
+
+  refuseContradictions(s);
+  return s;
+}
+
+function refuseContradictions(s: LogSettings): void {
+  const exclusiveGroups = [
+    { "--cherry-mark": s.cherryMark, "--cherry-pick": s.cherryPick },
+    { "--children": s.children, "--parents": s.parents },
+    { "--graph": s.graph, "--no-walk": s.noWalk !== false },
+    { "--graph": s.graph, "--reverse": s.reverse, "--walk-reflogs": s.walkReflogs },
+    { "--left-only": s.leftOnly, "--right-only": s.rightOnly },
+  ];
+  for (const group of exclusiveGroups) {
+    const chosen = Object.entries(group).flatMap(([name, isOn]) => isOn ? name : []);
+    if (chosen.length > 1) die(`Cannot combine ${chosen[0]} with ${chosen[1]}`);
+  }
+
   if (s.reflogGreps.length > 0 && !s.walkReflogs) {
     die("--grep-reflog works only with --walk-reflogs");
   }
-  if (s.reverse && s.walkReflogs) together("--reverse", "--walk-reflogs");
-  if (s.graph && s.reverse) together("--reverse", "--graph");
-  if (s.graph && s.walkReflogs) together("--walk-reflogs", "--graph");
-  if (s.graph && s.noWalk !== false) together("--no-walk", "--graph");
-  if (s.cherryPick && s.cherryMark) together("--cherry-pick", "--cherry-mark");
-  if (s.leftOnly && s.rightOnly) together("--left-only", "--right-only");
-  return s;
 }
 
 /** A format that is spelled out, and is not the name of one. */
@@ -407,44 +416,36 @@ export class Decorations {
 
   /** The labels in the order in which they are shown: HEAD, then the refs from last to first. */
   #load(): Map<ObjectId, Decoration[]> {
-    const { repo } = this.#cli;
+    const { repo, env, config } = this.#cli;
     const { shown, hidden } = decorationPatterns(this.#cli, this.#settings);
     const head = repo.head();
     const refs = [
       ...head === undefined ? [] : [{ name: "HEAD", id: head }],
       ...repo.refs.list().filter(({ broken }) => !broken).reverse(),
+    ].filter(({ name }) => covers(shown, name) && !covers(hidden, name));
+
+    const base = env.get("GIT_REPLACE_REF_BASE") ?? "refs/replace/";
+    const { ordinary = [], replacing = [] } = Object.groupBy(
+      refs.map(({ name, id }, rank) => ({ name, id, rank })),
+      ({ name }) => name.startsWith(base) ? "replacing" : "ordinary",
+    );
+    const showsReplaced = replacing.length > 0 && env.get("GIT_NO_REPLACE_OBJECTS") === undefined &&
+      config.bool("core.usereplacerefs", true);
+
+    const direct = ordinary.map((ref) => ({
+      ...ref,
+      kind: REF_KINDS.find(([pattern]) => pattern.test(ref.name))?.[1] ?? "",
+    }));
+    const labels = [
+      ...withTagTargets(this.#cli, direct),
+      ...[...shallowCommits(repo.objects)].map((id) => ({ ...GRAFTED, id, rank: -1 })),
+      ...(showsReplaced ? replacing : []).map(({ name, rank }) => ({
+        ...REPLACED,
+        id: name.slice(base.length),
+        rank,
+      })),
     ];
-    const labels: [ObjectId, Decoration][] = [
-      ...[...shallowCommits(repo.objects)].map((id): [ObjectId, Decoration] => [id, GRAFTED]),
-      ...refs.filter(({ name }) => covers(shown, name) && !covers(hidden, name)).flatMap((ref) =>
-        this.#labelsOf(ref)
-      ),
-    ];
-
-    const byObject = new Map<ObjectId, Decoration[]>();
-    for (const [id, label] of labels) {
-      if (byObject.has(id)) byObject.get(id)!.push(label);
-      else byObject.set(id, [label]);
-    }
-    return byObject;
-  }
-
-  /** The objects that a ref decorates. */
-  #labelsOf({ name, id }: { name: ByteString; id: ObjectId }): [ObjectId, Decoration][] {
-    const { repo: { objects }, env, config } = this.#cli;
-    const replacements = env.get("GIT_REPLACE_REF_BASE") ?? "refs/replace/";
-    if (name.startsWith(replacements)) {
-      const applies = env.get("GIT_NO_REPLACE_OBJECTS") === undefined &&
-        config.bool("core.usereplacerefs", true);
-      return applies ? [[name.slice(replacements.length), REPLACED]] : [];
-    }
-
-    const kind = REF_KINDS.find(([pattern]) => pattern.test(name))?.[1] ?? "";
-    const chain = [id];
-    while (objects.describe(chain.at(-1)!)?.type === "tag") {
-      chain.push(readTag(objects, chain.at(-1)!).object);
-    }
-    return chain.map((target) => [target, { kind: target === id ? kind : "tag", name }]);
+    return Map.groupBy(labels.sort((a, b) => a.rank - b.rank), ({ id }) => id);
   }
 
   /** The names with what goes in front, between and behind; "" without any. */
@@ -520,4 +521,21 @@ export function commitFilter(
 export function reflogFilter(settings: LogSettings): (message: ByteString) => boolean {
   if (settings.reflogGreps.length === 0) return () => true;
   return matcher(settings.reflogGreps, { ...settings, allMatch: false });
+}
+
+/** A decoration on an object. Lower ranks are shown first. */
+type PlacedDecoration = Decoration & { id: ObjectId; rank: number };
+
+/** Copies the labels on tag objects to their targets, one level of nesting at a time. */
+function withTagTargets(
+  { repo: { objects } }: Cli,
+  labels: PlacedDecoration[],
+): PlacedDecoration[] {
+  const levels: PlacedDecoration[][] = [];
+  for (let level = labels; level.length > 0;) {
+    levels.push(level);
+    level = level.filter(({ id }) => objects.describe(id)?.type === "tag")
+      .map((label) => ({ ...label, kind: "tag", id: readTag(objects, label.id).object }));
+  }
+  return levels.flat();
 }

@@ -166,6 +166,139 @@ function optionList(specs: readonly Spec[]): string {
   return lines.length === 0 ? "" : `\n${lines.join("")}\n`;
 }
 
+/** One mention of an option. An argument holds one long option, or several short ones. */
+interface Mention {
+  /** The name as it was typed, with its dashes. */
+  readonly typed: string;
+  /** `undefined` if the command has no such option. */
+  readonly spec: Spec | undefined;
+  readonly negated?: boolean;
+  /** The value within the same argument. */
+  readonly attached?: ByteString | undefined;
+}
+
+/** One way to write a long option. */
+interface Spelling {
+  readonly text: string;
+  readonly spec: Spec;
+  readonly negated: boolean;
+  /** The length of its shortest abbreviation. */
+  readonly shortest: number;
+}
+
+function spellingsOf(spec: Spec): Spelling[] {
+  return spec.names.filter((name) => name.length > 1).flatMap((name) => [
+    { text: name, spec, negated: false, shortest: 0 },
+    { text: `no-${name}`, spec, negated: true, shortest: "no-x".length },
+    ...name.startsWith("no-")
+      ? [{ text: name.slice(3), spec, negated: true, shortest: Infinity }]
+      : [],
+  ]).filter(({ negated }) => spec.negatable || !negated);
+}
+
+/** Completes an abbreviation, which must have only one meaning. */
+function complete(dictionary: Spelling[], name: string, usage: string): Spelling | undefined {
+  const [first, ...others] = dictionary.filter(({ text, shortest }) =>
+    name.length >= shortest && text.startsWith(name)
+  );
+  if (first === undefined) return undefined;
+
+  const strictness = currentProcess().env.get("GIT_TEST_DISALLOW_ABBREVIATED_OPTIONS") ?? "";
+  if (/^(1|true|yes|on)$/i.test(strictness)) {
+    die(`Write the option '${name}' in full: abbreviations are turned off`);
+  }
+  if (
+    others.every(({ spec, negated }) => spec.key === first.spec.key && negated === first.negated)
+  ) return first;
+  throw usageError(`error: Several options begin with '${name}'; write more of the name`, usage);
+}
+
+function takesValue({ kind }: Spec): boolean {
+  return kind !== "flag" && kind !== "count";
+}
+
+/** Returns a function that splits an argument that begins with a dash into its mentions. */
+function mentionReader(
+  specs: Spec[],
+  usage: string,
+  numberKey: string | undefined,
+): (word: ByteString) => Mention[] {
+  let dictionary: Spelling[] | undefined;
+
+  return (word) => {
+    const { name, attached, digits } =
+      /^-(?:-(?<name>[^=]*)(?:=(?<attached>.*))?|(?<digits>\d+))$/s.exec(word)?.groups ?? {};
+    if (digits !== undefined && numberKey !== undefined) {
+      return [{
+        typed: word,
+        spec: withDefaults({ names: [numberKey], kind: "value" }),
+        attached: digits,
+      }];
+    }
+    if (name === undefined) return bundledMentions(specs, word.slice(1));
+
+    dictionary ??= specs.flatMap(spellingsOf);
+    const found = dictionary.find(({ text }) => text === name) ?? complete(dictionary, name, usage);
+    return [found ? { ...found, typed: `--${name}`, attached } : { typed: word, spec: undefined }];
+  };
+}
+
+/** A bundle is some flags, then perhaps one other letter, to which the remainder is attached. */
+function bundledMentions(specs: Spec[], letters: string): Mention[] {
+  const mentions = letters.split("").map((letter) => ({
+    typed: `-${letter}`,
+    spec: specs.find(({ names }) => names.includes(letter)),
+  }));
+  const end = mentions.findIndex(({ spec }) => spec === undefined || takesValue(spec));
+  if (end < 0) return mentions;
+  return [...mentions.slice(0, end), {
+    ...mentions[end]!,
+    attached: letters.slice(end + 1) || undefined,
+  }];
+}
+
+/** The value of a mention, which it may take from the following arguments. */
+function valueOf(
+  spec: Spec,
+  { typed, negated, attached }: Mention,
+  following: Iterator<ByteString, undefined>,
+): ByteString | boolean {
+  const isLong = typed.startsWith("--");
+  const refuse = (problem: string): never => {
+    throw new Exit(129, `error: The option ${isLong ? `'${typed.slice(2)}'` : typed} ${problem}\n`);
+  };
+  if (negated || !takesValue(spec)) {
+    return attached === undefined ? !negated : refuse("has no value; leave out the '='");
+  }
+
+  const text = attached ?? (spec.kind === "optional" ? true : following.next().value);
+  return text ?? ((spec.kind === "last" && isLong) || refuse("needs a value"));
+}
+
+/** What is stored for an option once another value has been given. */
+function accumulated(
+  o: Options,
+  { key, kind }: Spec,
+  value: ByteString | boolean,
+  typed: string,
+): boolean | number | ByteString | ByteString[] {
+  if (kind === "count") return value ? o.count(key) + 1 : 0;
+  if (kind === "list") return value === false ? [] : [...o.list(key), String(value)];
+  if (kind !== "number" || value === false) return value;
+
+  const number = parseInt64(String(value));
+  if (number === undefined) throw new Exit(129, `error: The value of ${typed} must be a number\n`);
+  return String(number);
+}
+
+function objectIfUnread(cli: Context, { key, unread }: Spec, value: ByteString | boolean): void {
+  if (/^(no|false|never)$/.test(String(value))) return;
+  if (unread === "refused") die(`${optionName(key)} is not supported by this Git`);
+  if (unread === "ignored") {
+    cli.warn(`${optionName(key)} is not supported by this Git and is ignored`);
+  }
+}
+
 /** Parses arguments; fails with 129 on what is not known. */
 export function parseOptions(
   cli: Context,
@@ -175,165 +308,42 @@ export function parseOptions(
   settings: ParseSettings = {},
 ): Options {
   const specs = table.map(withDefaults);
+  const mentionsIn = mentionReader(specs, usage, settings.numberKey);
   const help = settings.help ?? (() => `usage: ${usage}\n${optionList(specs)}`);
-  const unknown = (text: string): Exit => new Exit(129, `${text}\n${help()}`);
-  const out = new Options();
-  const set = (spec: Spec, value: ByteString | boolean, shown: string): void => {
-    if (value !== false && !/^(no|false|never)$/.test(String(value))) {
-      if (spec.unread === "refused") die(`${optionName(spec.key)} is not supported by this Git`);
-      if (spec.unread === "ignored") {
-        cli.warn(`${optionName(spec.key)} is not supported by this Git and is ignored`);
-      }
+  const helpWords = ["--help", "--help-all", ...args.length === 1 ? ["-h"] : []];
+  const answerWithHelp = (word: string): never => {
+    if (word !== "-h" && !helpWords.includes(word)) {
+      throw new Exit(129, `error: Unknown option ${word}\n${help()}`);
     }
-    out.order.push([spec.key, value]);
-    if (value === false) {
-      out.values.set(spec.key, spec.kind === "count" ? 0 : spec.kind === "list" ? [] : false);
-      if (spec.kind !== "list" && spec.kind !== "count") out.values.set(spec.key, false);
-    } else if (spec.kind === "count") out.values.set(spec.key, out.count(spec.key) + 1);
-    else if (spec.kind === "list") {
-      out.values.set(spec.key, [...out.list(spec.key), value as string]);
-    } else if (spec.kind === "number") {
-      const n = typeof value === "string" ? parseInt64(value) : undefined;
-      if (n === undefined) {
-        throw new Exit(129, `error: The value of ${shown} must be a number\n`);
-      }
-      out.values.set(spec.key, String(n));
-    } else out.values.set(spec.key, value);
+    cli.out(help(word === "--help-all" ? word : "-h"));
+    throw new Exit(129);
   };
-  let i = 0;
-  for (; i < args.length; i++) {
-    const argument = args[i]!;
-    if (argument === "--") {
-      out.dashes = out.rest.length;
-      if (settings.keepDashes) out.rest.push("--");
-      i++;
-      break;
-    }
-    if (argument === "--end-of-options") {
-      i++;
-      break;
-    }
-    if (!argument.startsWith("-") || argument === "-") {
-      if (settings.stopAtArgument) break;
-      out.rest.push(argument);
-      continue;
-    }
-    if (
-      (argument === "-h" && args.length === 1) || argument === "--help-all" || argument === "--help"
-    ) {
-      cli.out(help(argument === "--help" ? "-h" : argument));
-      throw new Exit(129);
-    }
-    if (argument.startsWith("--")) {
-      const equals = argument.indexOf("=");
-      const name = equals < 0 ? argument.slice(2) : argument.slice(2, equals);
-      const inline = equals < 0 ? undefined : argument.slice(equals + 1);
-      const found = findLong(specs, name);
-      if (found === "ambiguous") {
-        throw new Exit(
-          129,
-          `error: Several options begin with '${name}'; write more of the name\n` +
-            `usage: ${usage}\n`,
-        );
-      }
-      if (found === undefined) {
-        if (settings.forwardsOthers) {
-          out.rest.push(argument);
-          continue;
-        }
-        throw unknown(`error: Unknown option --${argument.slice(2)}`);
-      }
-      const { spec, negated } = found;
-      if (negated) {
-        if (inline !== undefined) {
-          throw new Exit(129, `error: The option '${name}' has no value; leave out the '='\n`);
-        }
-        set(spec, false, `--${name}`);
-      } else if (spec.kind === "flag" || spec.kind === "count") {
-        if (inline !== undefined) {
-          throw new Exit(129, `error: The option '${name}' has no value; leave out the '='\n`);
-        }
-        set(spec, true, `--${name}`);
-      } else if (inline !== undefined) set(spec, inline, `--${name}`);
-      else if (spec.kind === "optional") set(spec, true, `--${name}`);
-      else if (i + 1 < args.length) set(spec, args[++i]!, `--${name}`);
-      else if (spec.kind === "last") set(spec, true, `--${name}`);
-      else throw new Exit(129, `error: The option '${name}' needs a value\n`);
-      continue;
-    }
-    if (settings.numberKey !== undefined && /^-\d+$/.test(argument)) {
-      out.values.set(settings.numberKey, argument.slice(1));
-      out.order.push([settings.numberKey, argument.slice(1)]);
-      continue;
-    }
-    for (let at = 1; at < argument.length; at++) {
-      const letter = argument[at]!;
-      const spec = specs.find((spec) => spec.names.includes(letter));
-      if (spec === undefined) {
-        if (settings.forwardsOthers && at === 1) {
-          out.rest.push(argument);
-          break;
-        }
-        if (letter === "h") {
-          cli.out(help("-h"));
-          throw new Exit(129);
-        }
-        throw unknown(`error: Unknown option -${letter}`);
-      }
-      if (spec.kind === "flag" || spec.kind === "count") {
-        set(spec, true, `-${letter}`);
-        continue;
-      }
-      const tail = argument.slice(at + 1);
-      if (tail !== "") set(spec, tail, `-${letter}`);
-      else if (spec.kind === "optional") set(spec, true, `-${letter}`);
-      else if (i + 1 < args.length) set(spec, args[++i]!, `-${letter}`);
-      else throw new Exit(129, `error: The option -${letter} needs a value\n`);
-      break;
-    }
-  }
-  for (; i < args.length; i++) out.rest.push(args[i]!);
-  return out;
-}
 
-function findLong(
-  specs: Spec[],
-  name: string,
-): { spec: Spec; negated: boolean } | "ambiguous" | undefined {
-  for (const spec of specs) {
-    for (const own of spec.names) {
-      if (own.length < 2) continue;
-      if (own === name) return { spec, negated: false };
-      if (spec.negatable && name === `no-${own}`) return { spec, negated: true };
-      if (spec.negatable && own.startsWith("no-") && name === own.slice(3)) {
-        return { spec, negated: true };
-      }
-    }
+  const o = new Options();
+  const words = args.values();
+  const record = (mention: Mention): void => {
+    const spec = mention.spec ?? answerWithHelp(mention.typed);
+    const value = valueOf(spec, mention, words);
+    objectIfUnread(cli, spec, value);
+    o.order.push([spec.key, value]);
+    o.values.set(spec.key, accumulated(o, spec, value, mention.typed));
+  };
+
+  for (const word of words) {
+    if (helpWords.includes(word)) answerWithHelp(word);
+    const isSeparator = word === "--" || word === "--end-of-options";
+    const isOperand = !/^-./s.test(word);
+    const mentions = isSeparator || isOperand ? [] : mentionsIn(word);
+    const isKept = isSeparator
+      ? word === "--" && settings.keepDashes
+      : isOperand || (settings.forwardsOthers && mentions[0]!.spec === undefined);
+
+    if (word === "--") o.dashes = o.rest.length;
+    if (isKept) o.rest.push(word);
+    else mentions.forEach(record);
+    if (isSeparator || (isOperand && settings.stopAtArgument)) o.rest = [...o.rest, ...words];
   }
-  const found: { spec: Spec; negated: boolean }[] = [];
-  for (const spec of specs) {
-    for (const own of spec.names) {
-      if (own.length < 2) continue;
-      if (own.startsWith(name)) found.push({ spec, negated: false });
-      else if (spec.negatable && name.length > 3 && `no-${own}`.startsWith(name)) {
-        found.push({ spec, negated: true });
-      }
-    }
-  }
-  const keys = new Set(found.map((one) => `${one.spec.key}${one.negated}`));
-  if (
-    found.length > 0 &&
-    /^(1|true|yes|on)$/i.test(
-      currentProcess().env.get("GIT_TEST_DISALLOW_ABBREVIATED_OPTIONS") ?? "",
-    )
-  ) {
-    throw new Exit(
-      128,
-      `fatal: Write the option '${name}' in full: abbreviations are turned off\n`,
-    );
-  }
-  if (keys.size > 1) return "ambiguous";
-  return found[0];
+  return o;
 }
 
 /** The usage error for a subcommand that is missing or unknown. */

@@ -131,79 +131,124 @@ function editPart(cli: Cli, mode: Mode, header: ByteString, part: PatchPart): vo
   }
 }
 
-/** Where `g` or `/` leads. */
-function jump(cli: Cli, parts: readonly PatchPart[], at: number, answer: ByteString): number {
-  let text = trimSpace(answer.slice(1));
-  if (answer[0] === "g") {
-    const list = parts.map((part, i) =>
-      `${part.chosen === undefined ? " " : part.chosen ? "+" : "-"}${String(i + 1).padStart(2)}: ${
-        formatPart(part).split("\n")[0]
-      }`
-    );
-    text ||= cli.ask(`${joinLines(list)}Number of the hunk? `) ?? "";
-    if (parts[Number(text) - 1] !== undefined) return Number(text) - 1;
-    cli.err(`Choose a number from 1 to ${parts.length}.\n`);
-    return at;
-  }
+/** A way for the user to name a hunk. */
+interface Locator {
+  readonly question: ByteString;
+  readonly compile: (reply: ByteString) => (part: PatchPart) => boolean;
+  readonly noMatch: string;
+}
+
+const BY_CONTENT: Locator = {
+  question: "Pattern to look for? ",
+  compile(reply) {
+    const pattern = new PosixRegex(reply, { extended: true, multiline: true });
+    return (part) => pattern.test(formatPart(part));
+  },
+  noMatch: "The pattern occurs in no hunk.\n",
+};
+
+function byNumber(parts: readonly PatchPart[]): Locator {
+  const rows = parts.map((part, i) => {
+    const mark = part.chosen === undefined ? " " : part.chosen ? "+" : "-";
+    return `${mark}${String(i + 1).padStart(2)}: ${formatPart(part).split("\n")[0]}`;
+  });
+  return {
+    question: `${joinLines(rows)}Number of the hunk? `,
+    compile: (reply) => (part) => part === parts[Number(reply) - 1],
+    noMatch: `Choose a number from 1 to ${parts.length}.\n`,
+  };
+}
+
+/** The first candidate that the user's text names. Asks for the text if there is none yet. */
+function locate(
+  cli: Cli,
+  locator: Locator,
+  candidates: PatchPart[],
+  text: ByteString,
+): PatchPart | void {
   try {
-    const pattern = new PosixRegex(text || (cli.ask("Pattern to look for? ") ?? ""), {
-      extended: true,
-      multiline: true,
-    });
-    const found = [...parts.slice(at), ...parts].find((part) => pattern.test(formatPart(part)));
-    if (found !== undefined) return parts.indexOf(found);
-    cli.err("The pattern occurs in no hunk.\n");
+    return candidates.find(locator.compile(text || (cli.ask(locator.question) ?? ""))) ??
+      cli.err(locator.noMatch);
   } catch (error) {
     if (!(error instanceof GitError)) throw error;
     cli.error(error.message);
   }
-  return at;
+}
+
+/** The effect of a key. It returns the part to show next, or nothing to show the same again. */
+type Action = (text: ByteString) => PatchPart | "quit" | void;
+
+function isOpen(part: PatchPart): boolean {
+  return part.chosen === undefined;
+}
+
+/** The actions that are possible at a part, by key. */
+function menuAt(
+  cli: Cli,
+  mode: Mode,
+  { header, parts }: SelectablePatch,
+  part: PatchPart,
+): Record<string, Action | false> {
+  const before = parts.slice(0, parts.indexOf(part));
+  const after = parts.slice(before.length + 1);
+  const pieces = splitPart(part);
+  const remaining = [part, ...after].filter(isOpen);
+  const ring = [part, ...after, ...before];
+
+  const onward = () => after.find(isOpen) ?? parts[0];
+  const visit = (target?: PatchPart) => target !== undefined && (() => target);
+  const decide = (targets: PatchPart[], chosen: boolean) => () => {
+    for (const target of targets) target.chosen = chosen;
+    return onward();
+  };
+  const edit = () => {
+    editPart(cli, mode, header, part);
+    return isOpen(part) ? part : onward();
+  };
+  const split = () => {
+    parts.splice(before.length, 1, ...pieces);
+    cli.out(`The hunk is now ${pieces.length} hunks.\n`);
+    return pieces[0];
+  };
+
+  return {
+    "/": ring.length > 1 && ((text) => locate(cli, BY_CONTENT, ring, text)),
+    a: decide(remaining, true),
+    d: decide(remaining, false),
+    e: (part.kind === "hunk" || part.kind === "addition") && edit,
+    g: ring.length > 1 && ((text) => locate(cli, byNumber(parts), ring, text)),
+    j: visit(after.find(isOpen)),
+    J: visit(after[0]),
+    k: visit(before.findLast(isOpen)),
+    K: visit(before.at(-1)),
+    n: decide([part], false),
+    q: () => "quit",
+    s: pieces.length > 1 && split,
+    y: decide([part], true),
+  };
 }
 
 /** Asks about the parts of one file; returns whether to go on with the next. */
-function askAboutFile(cli: Cli, mode: Mode, { header, parts }: SelectablePatch): boolean {
+function askAboutFile(cli: Cli, mode: Mode, file: SelectablePatch): boolean {
+  const { header, parts } = file;
   show(cli, header, "meta");
-  for (let at = 0; parts.some(({ chosen }) => chosen === undefined);) {
-    const part = parts[at]!;
-    const previous = parts.findLastIndex(({ chosen }, i) => i < at && chosen === undefined);
-    const next = parts.findIndex(({ chosen }, i) => i > at && chosen === undefined);
-    const moves: Record<string, number> = { k: previous, K: at - 1, j: next, J: at + 1 };
-    const pieces = splitPart(part);
-    const keys = [
-      ..."ynqad",
-      ...Object.keys(moves).filter((key) => moves[key]! in parts),
-      ...(parts.length > 1 ? "g/" : ""),
-      ...(pieces.length > 1 ? "s" : ""),
-      ...(part.kind === "hunk" || part.kind === "addition" ? "e" : ""),
-      "?",
-    ];
+
+  let part: PatchPart | "quit" = parts[0]!;
+  while (part !== "quit" && parts.some(isOpen)) {
+    const menu = menuAt(cli, mode, file, part);
+    const keys = Object.keys(HELP).filter((key) => menu[key] !== false);
+    const help: Action = () => cli.out(joinLines(keys.map((key) => `${key} - ${HELP[key]}`)));
+    const position = `${parts.indexOf(part) + 1}/${parts.length}`;
+    const subject = part.kind === "hunk" ? "this hunk" : part.kind;
+
     show(cli, formatPart(part));
-    const answer = cli.ask(
-      `(${at + 1}/${parts.length}) ${mode.verb} ${
-        part.kind === "hunk" ? "this hunk" : part.kind
-      }${mode.place} [${keys}]? `,
-    );
-    if (answer === undefined) break;
-    if (answer === "") continue;
-    const key = answer[0]!.replace(/[YNQAD]/, (letter) => letter.toLowerCase());
-    if (key === "q") return false;
-    if (key === "?" || !keys.includes(key)) {
-      cli.out(joinLines(keys.map((one) => `${one} - ${HELP[one]}`)));
-    } else if (key in moves) at = moves[key]!;
-    else if (key === "g" || key === "/") at = jump(cli, parts, at, answer);
-    else if (key === "s") {
-      parts.splice(at, 1, ...pieces);
-      cli.out(`The hunk is now ${pieces.length} hunks.\n`);
-    } else if (key === "a" || key === "d") {
-      for (const later of parts.slice(at)) later.chosen ??= key === "a";
-      at = 0;
-    } else {
-      if (key === "e") editPart(cli, mode, header, part);
-      else part.chosen = key === "y";
-      if (part.chosen !== undefined) at = Math.max(next, 0);
-    }
+    const reply = cli.ask(`(${position}) ${mode.verb} ${subject}${mode.place} [${keys}]? `);
+    if (reply === undefined) break;
+
+    const key = reply.charAt(0).replace(/[ADNQY]/, (letter) => letter.toLowerCase());
+    if (key !== "") part = (menu[key] || help)(trimSpace(reply.slice(1))) ?? part;
   }
-  return true;
+  return part !== "quit";
 }
 
 /** Asks about the hunks that differ from a revision, or the index; yields a patch for each file. */

@@ -61,28 +61,57 @@ function stageDraft(cli: Cli, proposal: ByteString): number {
   return isStaged ? 0 : die(`Nothing was staged; your version of the patch is in '${draft}'`);
 }
 
+/** A way to choose what is staged. */
+interface Picker {
+  /** The option that selects it. */
+  readonly option: string;
+  readonly excludes: readonly string[];
+  readonly stage: (cli: Cli, paths: ByteString[]) => number;
+}
+
+/** Of several that are selected, the last counts. */
+const PICKERS: readonly Picker[] = [
+  {
+    option: "edit",
+    excludes: [],
+    stage: (cli, paths) => stageDraft(cli, unstagedPatch(cli, paths)),
+  },
+  {
+    option: "interactive",
+    excludes: ["dry-run"],
+    stage: (cli, paths) => addInteractively(cli, paths, (chosen) => run(cli, chosen)),
+  },
+  {
+    option: "patch",
+    excludes: ["dry-run"],
+    stage: (cli, paths) => applyChosenHunks(cli, "stage", undefined, paths),
+  },
+];
+
+/** Every mistake among the options, which can be told without a repository. */
+function mistakesIn(o: Options): string[] {
+  const chmod = o.text("chmod") ?? "+x";
+  const clashes = [...PICKERS, { option: "update", excludes: ["all"] }]
+    .flatMap(({ option, excludes }) => excludes.map((other) => [other, option]))
+    .filter((pair) => pair.every((name) => o.flag(name)));
+
+  return [
+    !/^[+-]x$/.test(chmod) && `--chmod takes +x or -x, not '${chmod}'`,
+    o.flag("ignore-missing") && !o.flag("dry-run") && "--ignore-missing works only with --dry-run",
+    ...clashes.map(([first, second]) => `Cannot combine --${first} with --${second}`),
+  ].filter((mistake) => mistake !== false);
+}
+
 /** `git add` */
 export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(cli, args, OPTIONS, "git add [options] [--] PATH...");
+  const picker = PICKERS.findLast(({ option }) => o.flag(option));
+  const [mistake] = mistakesIn(o);
+  if (mistake !== undefined) die(mistake);
+
   cli.demandWorkTree();
-  if (o.flag("all") && o.flag("update")) die("Cannot combine -A with -u");
-  if (!o.flag("dry-run") && o.flag("ignore-missing")) {
-    die("--ignore-missing works only with --dry-run");
-  }
-  if (!/^[+-]x$/.test(o.text("chmod") ?? "+x")) {
-    die(`--chmod takes +x or -x, not '${o.text("chmod")}'`);
-  }
   const paths = pathArguments(cli, o);
-  if (o.flag("patch") || o.flag("interactive")) {
-    if (o.flag("dry-run")) {
-      die("Cannot combine --dry-run with --patch or --interactive");
-    }
-    return o.flag("patch")
-      ? applyChosenHunks(cli, "stage", undefined, paths)
-      : addInteractively(cli, paths, (chosen) => run(cli, chosen));
-  }
-  if (o.flag("edit")) return stageDraft(cli, unstagedPatch(cli, paths));
-  return add(cli, paths, addOptions(o));
+  return picker ? picker.stage(cli, paths) : add(cli, paths, addOptions(o));
 }
 
 function addOptions(o: Options): AddOptions {

@@ -214,11 +214,11 @@ export function run(cli: Cli, args: ByteString[]): number | Promise<number> {
   const output = o.text("output");
   if (o.flag("verbose")) cli.err(joinLines(entries.map(({ path }) => path)));
   if (output !== undefined) cli.redirect(cli.fileArgument(output));
-  emitArchive(cli, format, entries, options);
+  printInFormat(cli, format, entries, options);
   return 0;
 }
 
-function emitArchive(
+function printInFormat(
   cli: Cli,
   format: string,
   entries: ArchiveEntry[],

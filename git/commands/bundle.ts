@@ -55,21 +55,26 @@ function headerRefs(
   const byFullName = new Map(named.map((object) => [fullRef(cli, object.name), object]));
   byFullName.delete(undefined);
 
-  const isOffered = ({ id, name }: NamedObject): boolean => {
-    const type = store.describe(id)?.type;
-    if (type === "tag") {
-      // A tag is news in itself, even to a receiver that has its commit.
-      const { tagger } = readTag(store, id);
-      const { time } = parseSignature(tagger);
-      return tagger === "" || (time >= since && time <= until);
-    }
-    if (type !== "commit" || range.has(id)) return true;
+  const { commit: commits = [], tag: tags = [] } = Object.groupBy(
+    byFullName.values(),
+    ({ id }) => store.describe(id)?.type ?? "missing",
+  );
+  const outOfRange = commits.filter(({ id }) => !range.has(id));
+  // A tag is news in itself, even to a receiver that has its commit, so only its date counts.
+  const outOfPeriod = tags.filter(({ id }) => {
+    const { tagger } = readTag(store, id);
+    const { time } = parseSignature(tagger);
+    return tagger !== "" && !(time >= since && time <= until);
+  });
+
+  for (const { name } of outOfRange) {
     cli.warn(`Leaving out '${name}', whose commit is outside the given range`);
-    return false;
-  };
-  return [...byFullName]
-    .filter(([, object]) => isOffered(object))
-    .map(([name, { id }]) => ({ id, name: name! }));
+  }
+  const withheld = new Set([...outOfRange, ...outOfPeriod]);
+  return [...byFullName].filter(([, object]) => !withheld.has(object)).map(([name, { id }]) => ({
+    id,
+    name: name!,
+  }));
 }
 
 const CREATE_OPTIONS: OptionSpecs = [

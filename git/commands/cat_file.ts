@@ -321,21 +321,12 @@ interface BatchRequest {
   object: ByteString;
 }
 
+const REQUEST = /^(?:flush|(?<command>contents|info) (?<object>.*?))\r?$/s;
+
 function parseRequest(line: ByteString): BatchRequest {
-  const { command, object } = /^(?:(?<command>contents|info|flush)(?: (?<object>.*?))?\r?$)?/s.exec(
-    line,
-  )!.groups!;
-  if (command === undefined) {
-    if (line === "") die("The input has an empty line where a command belongs");
-    die(
-      /^\s/.test(line)
-        ? `A command may not be indented: '${line}'`
-        : `There is no command '${line}'`,
-    );
-  }
-  if (command === "flush" && object !== undefined) die("Nothing may follow 'flush' on its line");
-  if (command !== "flush" && object === undefined) die(`The command '${command}' needs an object`);
-  return { command, object: object ?? "" };
+  const { command = "flush", object = "" } = REQUEST.exec(line)?.groups ??
+    die(`Expected 'contents OBJECT', 'info OBJECT' or 'flush', not '${line}'`);
+  return { command, object };
 }
 
 /** The requests that are answered together: each alone, or with `--buffer` all up to a `flush`. */

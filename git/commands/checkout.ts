@@ -54,21 +54,28 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const { revision, create } = readFirstArgument(cli, o, request);
   request.create ??= create;
   const paths = pathArguments(cli, o, o.rest.slice(revision === undefined ? 0 : 1));
-  if (paths.length === 0 && !o.flag("patch")) {
-    if (o.lastOf("ours", "theirs")) die("--ours and --theirs work only with paths");
+
+  // Each part of the command line speaks either of HEAD or of files, and all must agree.
+  const branch = request.create ?? request.orphan;
+  const forHead = branch === undefined
+    ? request.detach && "--detach"
+    : `the new branch '${branch}'`;
+  const forFiles = paths.length === 0
+    ? o.flag("patch") && "--patch"
+    : `'${paths[0]}', which is taken as a path and not as a commit`;
+  if (forFiles ? forHead : o.lastOf("ours", "theirs")) {
+    die(
+      forFiles
+        ? `Cannot combine ${forHead} with ${forFiles}`
+        : "--ours and --theirs work only with paths",
+    );
+  }
+
+  if (!forFiles) {
     // Only `-b` leaves the files alone when there is no starting point.
     const stays = o.given("b") || cli.repo.head() === undefined;
     return switchBranch(cli, revision ?? (stays ? undefined : "HEAD"), request);
   }
-  const branch = request.create ?? request.orphan;
-  if (branch !== undefined) {
-    die(
-      revision === undefined && paths.length === 1
-        ? `Cannot start the branch '${branch}' at '${paths[0]}': there is no such commit`
-        : `Cannot combine paths with the new branch '${branch}'; switch first`,
-    );
-  }
-  if (request.detach) die(`Cannot detach at '${paths[0]}': it is a path, not a commit`);
   return await restorePaths(cli, o, paths, {
     source: revision === "-" ? "@{-1}" : revision,
     staged: revision !== undefined,

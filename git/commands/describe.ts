@@ -16,7 +16,7 @@ import { wildmatch } from "../wildmatch.ts";
 import type { Cli } from "./cli.ts";
 import { type Landmark, landmarksOf } from "./_commit_names.ts";
 import { type Options, type OptionSpecs, parseOptions, usageError } from "./_options.ts";
-import { run as nameRev } from "./name_rev.ts";
+import { identify, namesFor, selectRefs } from "./name_rev.ts";
 
 const OPTIONS: OptionSpecs = [
   { names: ["abbrev"], kind: "optional" },
@@ -35,7 +35,7 @@ const OPTIONS: OptionSpecs = [
   { names: ["tags"] },
 ];
 const USAGE = "git describe [<options>] [--dirty[=<mark>] | <commit>... | <blob>]";
-const USUAL_TAG_LIMIT = 10;
+const NEAREST_TAGS_COMPARED = 10;
 const SHORTEST_ID = 4;
 
 const REACHED = 1n;
@@ -90,7 +90,7 @@ function nearest(
   o: Options,
 ): { landmark: Landmark; distance: number } | undefined {
   if (landmarks.has(commit)) return { landmark: landmarks.get(commit)!, distance: 0 };
-  const most = o.flag("exact-match") ? 0 : Number(o.text("candidates") ?? USUAL_TAG_LIMIT);
+  const most = o.flag("exact-match") ? 0 : Number(o.text("candidates") ?? NEAREST_TAGS_COMPARED);
   if (most <= 0) die(`no tag points to ${commit} itself`);
 
   if (o.flag("first-parent")) {
@@ -158,15 +158,22 @@ function worktreeMark(cli: Cli, o: Options): ByteString {
 }
 
 /** `--contains` asks for a name of the kind that `name-rev` makes. */
-function describeByDescendant(cli: Cli, o: Options, names: ByteString[]): number {
-  const tagOptions = [
-    "--tags",
-    ...o.list("match").map((pattern) => `--refs=refs/tags/${pattern}`),
-    ...o.list("exclude").map((pattern) => `--exclude=refs/tags/${pattern}`),
-  ];
-  const always = o.forward("always");
-  const options = ["--name-only", "--no-undefined", "--peel-tag", ...always];
-  return nameRev(cli, [...options, ...o.flag("all") ? [] : tagOptions, "--", ...names]);
+function describeByDescendant(cli: Cli, o: Options, words: ByteString[]): number {
+  const patterns = (option: string) => o.list(option).map((pattern) => `refs/tags/${pattern}`);
+  const tags = {
+    below: "refs/tags/",
+    only: patterns("match"),
+    except: patterns("exclude"),
+    shortens: true,
+  };
+  const commits = identify(cli, words, "commit").map(({ id }) => id);
+  const names = namesFor(cli, selectRefs(cli, o.flag("all") ? {} : tags), commits);
+
+  for (const id of commits) {
+    if (!names.has(id) && !o.flag("always")) die(`no ref leads to ${id}`);
+    cli.out(`${names.get(id) ?? cli.abbrev(id)}\n`);
+  }
+  return 0;
 }
 
 /** Returns the description of a commit with the options `args`, or "" if it has none. */

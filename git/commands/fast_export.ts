@@ -230,19 +230,28 @@ function tagTarget(
   { object, type }: Tag,
   pathspec: Pathspec | undefined,
 ): ObjectId | undefined {
-  if (marks.has(object) || type === "blob") return object;
-  if (type === "tree") return void cli.warn(`Leaving out ${name}, which is a tag of a tree`);
-  if (type === "tag" && !o.flag("mark-tags")) {
-    die(`${name} is a tag of a tag, which needs --mark-tags`);
-  }
-
-  const mode = o.text("tag-of-filtered-object");
-  if (mode !== "drop" && mode !== "rewrite") {
+  const policy = (): string => {
+    const mode = o.text("tag-of-filtered-object");
+    if (mode === "drop" || mode === "rewrite") return mode;
     die(`${name} points to ${object}, which is not exported; see --tag-of-filtered-object`);
-  }
-  if (mode === "drop" || type === "tag") return undefined;
-  const [nearest] = walkCommits(store, { include: [object], pathspec });
-  return nearest?.id;
+  };
+
+  // What takes the place of an object that the stream does not have.
+  const substitutes: Record<Tag["type"], () => ObjectId | undefined> = {
+    blob: () => object,
+    commit() {
+      const [nearest] = policy() === "drop"
+        ? []
+        : walkCommits(store, { include: [object], pathspec });
+      return nearest?.id;
+    },
+    tag: () =>
+      o.flag("mark-tags")
+        ? void policy()
+        : die(`${name} is a tag of a tag, which needs --mark-tags`),
+    tree: () => void cli.warn(`Leaving out ${name}, which is a tag of a tree`),
+  };
+  return marks.has(object) ? object : substitutes[type]();
 }
 
 /** Writes the `tag` commands. In `tags`, a tag of a tag comes before the inner one. */

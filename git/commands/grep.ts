@@ -139,42 +139,37 @@ class Grep {
     const binary = !s.text && (this.#binary(path) ?? looksBinary(data));
     if (binary && s.skipBinary) return false;
     const lines = splitLines(data);
-    // Most files do not match at all.
-    const hits: number[] = [];
-    const seen = new Set<number>();
-    for (let i = 0; i < lines.length; i++) {
-      const line = lines[i]!;
-      if (s.allMatch) this.patterns.forEach((pattern, k) => pattern.test(line) && seen.add(k));
-      if (this.matches(this.test, line) !== s.invert) {
-        hits.push(i);
-        if (!s.allMatch && ((binary && !s.count) || s.quiet || (s.list !== undefined))) break;
-        if (hits.length >= s.max) break;
-      }
-    }
-    if (s.allMatch && seen.size < this.patterns.length) hits.length = 0;
-    if (hits.length === 0) {
-      if (s.list === "missing") {
-        if (!s.quiet) cli.out(`${name}${s.nul ? "\0" : "\n"}`);
-        return true;
-      }
-      return false;
-    }
-    if (s.list === "missing") return false;
-    if (s.quiet) return true;
-    if (s.list === "matching") {
-      cli.out(`${name}${s.nul ? "\0" : "\n"}`);
-      return true;
-    }
-    if (s.count) {
-      cli.out(`${s.names === "without" ? "" : `${name}${s.nul ? "\0" : ":"}`}${hits.length}\n`);
-      return true;
-    }
-    if (binary) {
-      cli.out(`Binary file ${name} matches\n`);
-      return true;
-    }
-    this.#show(name, lines, hits);
+
+    const summary = this.#summary(name, binary);
+    const needsOnlyOne = !s.allMatch && summary !== undefined && !summary.counts;
+    const hits = this.#hits(lines, needsOnlyOne ? 1 : s.max);
+    if ((hits.length === 0) !== (s.list === "missing")) return false;
+
+    if (summary === undefined) this.#show(name, lines, hits);
+    else cli.out(summary.counts ? `${summary.text}${hits.length}\n` : summary.text);
     return true;
+  }
+
+  /** The text that stands in for the lines of a file, and whether their number follows it. */
+  #summary(name: ByteString, isBinary: boolean): { text: ByteString; counts?: true } | undefined {
+    const { quiet, list, count, nul, names } = this.s;
+    if (quiet || list !== undefined) return { text: quiet ? "" : name + (nul ? "\0" : "\n") };
+    if (count) return { text: names === "without" ? "" : name + (nul ? "\0" : ":"), counts: true };
+    return isBinary ? { text: `Binary file ${name} matches\n` } : undefined;
+  }
+
+  /** The indexes of the first lines that are selected. */
+  #hits(lines: readonly ByteString[], limit: number): number[] {
+    const hits: number[] = [];
+    const last = lines.findIndex((line, i) =>
+      this.matches(this.test, line) !== this.s.invert && hits.push(i) >= limit
+    );
+    if (!this.s.allMatch) return hits;
+
+    const searched = last < 0 ? lines : lines.slice(0, last + 1);
+    return this.patterns.every((pattern) => searched.some((line) => pattern.test(line)))
+      ? hits
+      : [];
   }
 
   #show(name: ByteString, lines: readonly ByteString[], hits: readonly number[]): void {
@@ -567,61 +562,58 @@ function* plainFiles(cli: Cli, path: ByteString, skips: IgnoreTest): Generator<C
   for (const name of names.sort()) yield* plainFiles(cli, base + name, skips);
 }
 
+const MAX_NESTING = 200;
+
+/** A pair of parentheses that is being read. */
+interface Group {
+  /** Each alternative is a list of tests that must all hold. */
+  readonly alternatives: Test[][];
+  /** The operators since the last operand. */
+  readonly pending: string[];
+}
+
+function addOperand({ alternatives, pending }: Group, operand: Test): void {
+  const joiner = alternatives.length > 0 && pending[0] !== "not" ? pending.shift() : undefined;
+  const test = pending.splice(0).reduce<Test>(
+    (inner, operator) =>
+      operator === "not" ? { kind: "not", inner } : die(`--${operator} needs a pattern before it`),
+    operand,
+  );
+
+  if (joiner === "and") alternatives.at(-1)!.push(test);
+  else alternatives.push([test]);
+}
+
+function closeGroup({ alternatives, pending }: Group): Test {
+  if (pending.length > 0) die(`--${pending.at(-1)} needs a pattern after it`);
+  if (alternatives.length === 0) die("Expected a pattern here; give it with -e");
+  return alternatives.map((tests) => tests.reduce((left, right) => ({ kind: "and", left, right })))
+    .reduce((left, right) => ({ kind: "or", left, right }));
+}
+
 /** Patterns next to each other are alternatives; `--and` binds closer, `--not` closest. */
 function parseTests(
   tokens: readonly ({ pattern: ByteString } | { operator: string })[],
   s: Settings,
   patterns: Pattern[],
 ): Test {
-  let at = 0;
-  const peek = (): string | undefined => {
-    const token = tokens[at];
-    return token !== undefined && "operator" in token ? token.operator : undefined;
-  };
-  const atom = (depth: number): Test => {
-    if (depth > 200) die("expression is nested too deeply");
-    const token = tokens[at++];
-    if (token === undefined) die("Expected a pattern here; give it with -e");
+  const unbalanced = "The parentheses among the patterns are unbalanced";
+  const open: Group[] = [{ alternatives: [], pending: [] }];
+
+  for (const token of tokens) {
     if ("pattern" in token) {
       const plain = compilePattern(token.pattern, s.type, s.ignoreCase);
       const pattern = s.word ? wholeWords(plain) : plain;
+      addOperand(open.at(-1)!, { kind: "pattern", pattern, index: patterns.length });
       patterns.push(pattern);
-      return { kind: "pattern", pattern, index: patterns.length - 1 };
-    }
-    if (token.operator === "not") {
-      if (at >= tokens.length) die("--not needs a pattern after it");
-      return { kind: "not", inner: atom(depth + 1) };
-    }
-    if (token.operator === "(") {
-      const inner = or(depth + 1);
-      if (peek() !== ")") die("The parentheses among the patterns are unbalanced");
-      at++;
-      return inner;
-    }
-    return die(
-      token.operator === ")"
-        ? "The parentheses among the patterns are unbalanced"
-        : `--${token.operator} needs a pattern before it`,
-    );
-  };
-  const and = (depth: number): Test => {
-    let left = atom(depth);
-    while (peek() === "and") {
-      at++;
-      if (at >= tokens.length) die("--and needs a pattern after it");
-      left = { kind: "and", left, right: atom(depth) };
-    }
-    return left;
-  };
-  const or = (depth: number): Test => {
-    let left = and(depth);
-    while (at < tokens.length && peek() !== ")") {
-      if (peek() === "or") at++;
-      left = { kind: "or", left, right: and(depth) };
-    }
-    return left;
-  };
-  const test = or(0);
-  if (at < tokens.length) die("The parentheses among the patterns are unbalanced");
-  return test;
+    } else if (token.operator === ")") {
+      const inner = open.pop()!;
+      addOperand(open.at(-1) ?? die(unbalanced), closeGroup(inner));
+    } else if (token.operator === "(") open.push({ alternatives: [], pending: [] });
+    else open.at(-1)!.pending.push(token.operator);
+
+    const negations = open.flatMap(({ pending }) => pending).filter((word) => word === "not");
+    if (open.length - 1 + negations.length > MAX_NESTING) die("expression is nested too deeply");
+  }
+  return open.length === 1 ? closeGroup(open[0]!) : die(unbalanced);
 }

@@ -49,7 +49,7 @@ export function run(cli: Cli, args: ByteString[]): number {
     }
   }
   if (additions.length > 0 && (o.flag("only-input") || o.flag("parse"))) {
-    throw usageError("fatal: Cannot combine --trailer with --only-input", usage);
+    throw usageError("fatal: Cannot combine --trailer with --only-input or --parse", usage);
   }
   if (o.rest.length === 0 && o.flag("in-place")) die("--in-place needs a file");
   for (const name of o.rest.length === 0 ? ["-"] : o.rest) {

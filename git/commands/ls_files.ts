@@ -24,7 +24,13 @@ import { makePathspec, refuseUnmatched } from "../verbs/revisions.ts";
 import { die } from "../verbs/context.ts";
 import { attributesOf, lineEndings } from "../worktree_content.ts";
 import type { Cli } from "./cli.ts";
-import { type Options, type OptionSpecs, parseOptions, usageError } from "./_options.ts";
+import {
+  optionName,
+  type Options,
+  type OptionSpecs,
+  parseOptions,
+  usageError,
+} from "./_options.ts";
 import type { Pathspec } from "../pathspec.ts";
 
 /** The rules that the options `--exclude*` give. */
@@ -246,22 +252,24 @@ function sectionsFor(o: Options): { source: View["source"]; tags: View["tag"][] 
     .filter(({ tags }) => tags.length > 0);
 }
 
+const USAGE = "git ls-files [options] [PATH...]";
+
+/** The options that bring a layout of their own. */
+const OWN_LAYOUT = ["deduplicate", "eol", "killed", "others", "resolve-undo", "stage", "t"];
+
+function refuseMisuse(o: Options): void {
+  const rival = o.given("format") && OWN_LAYOUT.find((name) => o.flag(name));
+  if (rival) throw usageError(`fatal: Cannot combine --format with ${optionName(rival)}`, USAGE);
+  if (o.flag("ignored") && !o.lastOf("others", "cached")) {
+    die("-i needs -c for tracked files or -o for untracked ones");
+  }
+}
+
 /** `git ls-files` */
 export function run(cli: Cli, args: ByteString[]): number {
-  const o = parseOptions(
-    cli,
-    args,
-    OPTIONS,
-    "git ls-files [options] [PATH...]",
-  );
-  const fixesFormat = ["stage", "others", "killed", "t", "resolve-undo", "deduplicate", "eol"];
-  if (o.given("format") && fixesFormat.some((name) => o.flag(name))) {
-    throw usageError(
-      "fatal: Cannot combine --format with another layout: -s, -t, -o, -k, --eol, " +
-        "--deduplicate or --resolve-undo",
-      "git ls-files [options] [PATH...]",
-    );
-  }
+  const o = parseOptions(cli, args, OPTIONS, USAGE);
+  refuseMisuse(o);
+
   const { repo } = cli;
   const index = o.flag("sparse") ? readIndex(repo.indexPath, repo.algorithm) : repo.readIndex();
   const pathspec = makePathspec(cli, o.rest.length === 0 && cli.prefix !== "" ? ["."] : o.rest, {
@@ -269,9 +277,6 @@ export function run(cli: Cli, args: ByteString[]): number {
   });
   const rules = excludeRules(cli, o, index);
   const print = printer(cli, o);
-  if (o.flag("ignored") && !o.lastOf("others", "cached")) {
-    die("-i needs -c for tracked files or -o for untracked ones");
-  }
 
   const query = { cli, o, index, pathspec, rules, files: new WorktreeComparer(repo, index) };
   for (const { source, tags } of sectionsFor(o)) {

@@ -13,18 +13,18 @@ import type { Cli } from "./cli.ts";
 import { type OptionSpecs, parseOptions, refuseSeveralModes, usageError } from "./_options.ts";
 
 const OPTIONS: OptionSpecs = [
+  { names: ["abbrev"], kind: "optional" },
   { names: ["d"] },
-  { names: ["r"] },
-  { names: ["t"] },
-  { names: ["z"] },
+  { names: ["format"], kind: "value" },
+  { names: ["full-name"] },
+  { names: ["full-tree"] },
   { names: ["l", "long"] },
   { names: ["name-only"] },
   { names: ["name-status"] },
   { names: ["object-only"] },
-  { names: ["full-name"] },
-  { names: ["full-tree"] },
-  { names: ["format"], kind: "value" },
-  { names: ["abbrev"], kind: "optional" },
+  { names: ["r"] },
+  { names: ["t"] },
+  { names: ["z"] },
 ];
 
 /** `git ls-tree` */

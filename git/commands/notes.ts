@@ -55,15 +55,15 @@ function clean(text: ByteString): ByteString {
 }
 
 const OPTIONS: OptionSpecs = [
-  { names: ["m", "message"], kind: "list" },
+  { names: ["allow-empty"] },
+  { names: ["n", "dry-run"] },
   { names: ["F", "file"], kind: "list" },
+  { names: ["f", "force"] },
+  { names: ["ignore-missing"] },
+  { names: ["m", "message"], kind: "list" },
   { names: ["c", "reedit-message"], kind: "list" },
   { names: ["C", "reuse-message"], kind: "list" },
-  { names: ["f", "force"] },
-  { names: ["allow-empty"] },
   { names: ["stdin"] },
-  { names: ["ignore-missing"] },
-  { names: ["n", "dry-run"] },
   { names: ["v", "verbose"] },
 ];
 

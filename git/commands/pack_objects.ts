@@ -18,7 +18,7 @@ import { parseFilter, walkObjects } from "../rev_list.ts";
 import { parseRevs } from "../verbs/revisions.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { type OptionSpecs, parseOptions, usageError } from "./_options.ts";
+import { type Options, type OptionSpecs, parseOptions, usageError } from "./_options.ts";
 
 /** The objects of the packs that lines name, without those of packs with `^` in front. */
 function objectsOfPacks(cli: Cli, lines: readonly ByteString[]): ObjectId[] {
@@ -65,115 +65,117 @@ function leftOut(
 }
 
 const OPTIONS: OptionSpecs = [
-  { names: ["q", "quiet"], unread: "harmless" },
-  { names: ["progress"] },
+  { names: ["all"] },
   { names: ["all-progress"] },
   { names: ["all-progress-implied"], unread: "harmless" },
+  { names: ["compression"], kind: "value" },
+  { names: ["cruft"], unread: "refused" },
+  { names: ["delta-base-offset"] },
+  { names: ["depth"], kind: "value" },
+  { names: ["filter"], kind: "value" },
+  { names: ["honor-pack-keep"] },
+  { names: ["include-tag"], unread: "ignored" },
+  { names: ["incremental"] },
+  { names: ["index-version"], kind: "value" },
+  { names: ["indexed-objects"], unread: "refused" },
+  { names: ["keep-true-parents"], unread: "harmless" },
+  { names: ["local"] },
+  { names: ["max-pack-size"], kind: "value" },
+  { names: ["missing"], kind: "value", unread: "ignored" },
+  { names: ["name-hash-version"], kind: "value", unread: "harmless" },
   { names: ["no-reuse-delta"] },
   { names: ["no-reuse-object"] },
-  { names: ["window"], kind: "value" },
-  { names: ["depth"], kind: "value" },
-  { names: ["window-memory"], kind: "value", unread: "harmless" },
-  { names: ["delta-base-offset"] },
-  { names: ["threads"], kind: "value", unread: "harmless" },
-  { names: ["revs"] },
-  { names: ["unpacked"] },
-  { names: ["all"] },
-  { names: ["reflog"], unread: "refused" },
-  { names: ["indexed-objects"], unread: "refused" },
-  { names: ["stdout"] },
-  { names: ["include-tag"], unread: "ignored" },
-  { names: ["thin"] },
-  { names: ["shallow"], unread: "harmless" },
-  { names: ["local"] },
-  { names: ["incremental"] },
-  { names: ["honor-pack-keep"] },
-  { names: ["keep-true-parents"], unread: "harmless" },
-  { names: ["compression"], kind: "value" },
-  { names: ["index-version"], kind: "value" },
-  { names: ["filter"], kind: "value" },
-  { names: ["missing"], kind: "value", unread: "ignored" },
-  { names: ["sparse"], unread: "harmless" },
   { names: ["non-empty"] },
-  { names: ["max-pack-size"], kind: "value" },
-  { names: ["use-bitmap-index"], unread: "harmless" },
-  { names: ["write-bitmap-index"], unread: "ignored" },
-  { names: ["name-hash-version"], kind: "value", unread: "harmless" },
+  { names: ["progress"] },
+  { names: ["q", "quiet"], unread: "harmless" },
+  { names: ["reflog"], unread: "refused" },
+  { names: ["revs"] },
+  { names: ["shallow"], unread: "harmless" },
+  { names: ["sparse"], unread: "harmless" },
   { names: ["stdin-packs"] },
-  { names: ["cruft"], unread: "refused" },
+  { names: ["stdout"] },
+  { names: ["thin"] },
+  { names: ["threads"], kind: "value", unread: "harmless" },
+  { names: ["unpacked"] },
+  { names: ["use-bitmap-index"], unread: "harmless" },
+  { names: ["window"], kind: "value" },
+  { names: ["window-memory"], kind: "value", unread: "harmless" },
+  { names: ["write-bitmap-index"], unread: "ignored" },
 ];
 
-/** `git pack-objects` */
-export function run(cli: Cli, args: ByteString[]): number {
-  cli.findRepository()?.objects.setReplacements(undefined);
-  const o = parseOptions(
-    cli,
-    args,
-    OPTIONS,
-    "git pack-objects [options] (--stdout | PREFIX) < OBJECTS",
+const USAGE = "git pack-objects [options] (--stdout | PREFIX) < OBJECTS";
+
+/** What the input asks for. */
+interface Contents {
+  readonly members: { id: ObjectId; path: ByteString }[];
+  /** The commits that the receiver has, on which a thin pack may build. */
+  readonly bases: readonly ObjectId[];
+}
+
+function listedContents(cli: Cli): Contents {
+  const { hexSize } = cli.repo.algorithm;
+  const grammar = new RegExp(`^(?:-|[0-9a-f]{${hexSize}})`);
+  const lines = [...cli.stdinLines()];
+  const malformed = lines.find((line) => !grammar.test(line));
+  if (malformed !== undefined) {
+    die(`Each line must begin with a full object ID, unlike '${malformed}'`);
+  }
+
+  return {
+    members: lines.filter((line) => line[0] !== "-")
+      .map((line) => ({ id: line.slice(0, hexSize), path: line.slice(hexSize + 1) })),
+    bases: lines.filter((line) => line[0] === "-").map((line) => line.slice(1)),
+  };
+}
+
+/** Reads no further than the first empty line, since the writer may keep the pipe open. */
+function* firstParagraph(cli: Cli): Generator<ByteString> {
+  for (const line of cli.stdinLines()) {
+    if (line === "") return;
+    yield line;
+  }
+}
+
+function reachableContents(cli: Cli, o: Options): Contents {
+  const words = [...o.flag("all") ? ["--all"] : [], ...o.flag("revs") ? firstParagraph(cli) : []];
+  const unknown = words.filter((word) => !/^-|\.\./.test(word))
+    .find((word) => cli.tryRevision(word.replace(/^\^/, "")) === undefined);
+  if (unknown !== undefined) die(`bad revision '${unknown}'`);
+
+  const { include, exclude } = parseRevs(cli, words, { onlyRevisions: true });
+  const spec = o.text("filter");
+  const filter = spec === undefined ? undefined : parseFilter(spec);
+  const walk = walkObjects(cli.repo.objects, { include, exclude, filter });
+  return { members: Array.from(walk, ({ id, path }) => ({ id, path })), bases: exclude };
+}
+
+function repackedContents(cli: Cli, o: Options): Contents {
+  const { objects } = cli.repo;
+  const packed = objectsOfPacks(cli, [...cli.stdinLines()]);
+  const loose = [...o.flag("unpacked") ? objects.looseIds() : []].filter((id) =>
+    objects.packed(id) === undefined
   );
-  const { repo } = cli;
-  if (o.flag("stdout") === (o.rest.length === 1)) {
-    throw usageError(
-      "",
-      "git pack-objects [options] (--stdout | PREFIX) < OBJECTS",
-    );
+  return { members: [...packed, ...loose].map((id) => ({ id, path: "" })), bases: [] };
+}
+
+/** The reader of the input that each option selects. Options with different readers clash. */
+const READERS = {
+  all: reachableContents,
+  revs: reachableContents,
+  "stdin-packs": repackedContents,
+};
+
+function readerFor(o: Options): (cli: Cli, o: Options) => Contents {
+  const selected = Object.entries(READERS).flatMap(([name, read]) => o.flag(name) ? read : []);
+  const [read = listedContents, rival] = new Set(selected);
+  if (rival !== undefined || (read === repackedContents && o.given("filter"))) {
+    die("Cannot combine --stdin-packs with --all, --filter or --revs");
   }
-  if (o.flag("thin") && !o.flag("stdout")) {
-    die("--thin works only with --stdout, since a stored pack must be complete");
-  }
-  let list: { id: ObjectId; path: ByteString }[] = [];
-  const boundary: ObjectId[] = [];
-  if (o.flag("stdin-packs")) {
-    if (o.given("filter")) die("Cannot combine --filter with --stdin-packs");
-    if (o.flag("revs") || o.flag("all")) {
-      die("Cannot combine --stdin-packs with options that select revisions");
-    }
-    for (const id of objectsOfPacks(cli, [...cli.stdinLines()])) list.push({ id, path: "" });
-    if (o.flag("unpacked")) {
-      for (const id of repo.objects.looseIds()) {
-        if (repo.objects.packed(id) === undefined) list.push({ id, path: "" });
-      }
-    }
-  } else if (o.flag("revs") || o.flag("all")) {
-    const names: ByteString[] = o.flag("all") ? ["--all"] : [];
-    if (o.flag("revs")) {
-      for (const line of cli.stdinLines()) {
-        if (line === "") break;
-        if (
-          !line.startsWith("-") && !line.includes("..") &&
-          cli.tryRevision(line.replace(/^\^/, "")) === undefined
-        ) die(`bad revision '${line}'`);
-        names.push(line);
-      }
-    }
-    const revs = parseRevs(cli, names, { onlyRevisions: true });
-    const spec = o.text("filter");
-    const filter = spec === undefined ? undefined : parseFilter(spec);
-    const walk = walkObjects(repo.objects, {
-      include: revs.include,
-      exclude: revs.exclude,
-      filter,
-    });
-    for (const { id, path } of walk) list.push({ id, path });
-    if (o.flag("thin")) boundary.push(...revs.exclude);
-  } else {
-    for (const line of cli.stdinLines()) {
-      if (line.startsWith("-")) {
-        if (o.flag("thin")) boundary.push(line.slice(1));
-        continue;
-      }
-      const id = line.slice(0, repo.algorithm.hexSize);
-      if (!/^[0-9a-f]+$/.test(id) || id.length !== repo.algorithm.hexSize) {
-        die(`Each line must begin with a full object ID, unlike '${line}'`);
-      }
-      list.push({ id, path: line.slice(repo.algorithm.hexSize + 1) });
-    }
-  }
-  const left = leftOut(cli, (name) => o.flag(name));
-  if (left !== undefined) list = list.filter(({ id }) => !left(id));
-  if (list.length === 0 && o.flag("non-empty")) return 0;
-  const options: PackWriterOptions = {
+  return read;
+}
+
+function encodingOf(cli: Cli, o: Options, { bases }: Contents): PackWriterOptions {
+  return {
     window: Math.max(0, Number(o.text("window") ?? cli.config.int("pack.window", 10))),
     depth: Math.max(0, Number(o.text("depth") ?? cli.config.int("pack.depth", 50))),
     offsetDeltas: o.flag("delta-base-offset"),
@@ -182,33 +184,66 @@ export function run(cli: Cli, args: ByteString[]): number {
       : cli.config.int("pack.compression") ?? cli.config.int("core.compression") ?? -1,
     reuseDeltas: !o.flag("no-reuse-delta") && !o.flag("no-reuse-object"),
     reuseObjects: !o.flag("no-reuse-object"),
-    ...(boundary.length > 0 ? { boundary } : {}),
+    ...o.flag("thin") && bases.length > 0 && { boundary: [...bases] },
   };
-  const report = (written: PackSummary): void => {
-    if (!o.flag("progress") && !o.flag("all-progress")) return;
-    cli.err(
-      `Total ${written.count} (delta ${written.deltas}), reused ${written.reused} (delta ${written.reusedDeltas}), pack-reused 0\n`,
-    );
+}
+
+/** A place for packs. */
+interface Destination {
+  write(members: Contents["members"], encoding: PackWriterOptions): Iterable<PackSummary>;
+  /** The output that tells of a finished pack. */
+  receipt(pack: PackSummary): ByteString;
+}
+
+function toOutput(cli: Cli, o: Options): Destination {
+  if (o.rest.length === 1) throw usageError("", USAGE);
+  return {
+    write: (
+      members,
+      encoding,
+    ) => [writePack(cli.repo.objects, members, (data) => cli.out(data), encoding)],
+    receipt: () => "",
   };
-  if (o.flag("stdout")) {
-    report(writePack(repo.objects, list, (data) => cli.out(data), options));
-    return 0;
-  }
-  const version = Number(
-    o.text("index-version")?.split(",")[0] ?? cli.config.int("pack.indexversion") ?? 2,
-  );
-  const large = o.text("index-version")?.split(",")[1];
-  const limit = o.text("max-pack-size") ?? cli.config.get("pack.packsizelimit");
-  const packs = writePackFiles(repo.objects, list, cli.fileArgument(o.rest[0]!), {
-    ...options,
-    fsync: repo.fsync,
-    indexVersion: version === 1 ? 1 : 2,
-    ...(large === undefined ? {} : { largeOffsetsFrom: Number(large) }),
-    ...(limit === undefined ? {} : { sizeLimit: packSizeLimit(cli, limit) }),
-  });
-  for (const written of packs) {
-    report(written);
-    cli.out(`${toHex(written.checksum)}\n`);
+}
+
+function toFiles(cli: Cli, o: Options): Destination {
+  if (o.rest.length !== 1) throw usageError("", USAGE);
+  if (o.flag("thin")) die("--thin works only with --stdout, since a stored pack must be complete");
+
+  return {
+    write(members, encoding) {
+      const [version, large] = o.text("index-version")?.split(",") ?? [];
+      const limit = o.text("max-pack-size") ?? cli.config.get("pack.packsizelimit");
+      return writePackFiles(cli.repo.objects, members, cli.fileArgument(o.rest[0]!), {
+        ...encoding,
+        fsync: cli.repo.fsync,
+        indexVersion: Number(version ?? cli.config.int("pack.indexversion")) === 1 ? 1 : 2,
+        ...large !== undefined && { largeOffsetsFrom: Number(large) },
+        ...limit !== undefined && { sizeLimit: packSizeLimit(cli, limit) },
+      });
+    },
+    receipt: ({ checksum }) => `${toHex(checksum)}\n`,
+  };
+}
+
+function totalsOf({ count, deltas, reused, reusedDeltas }: PackSummary): string {
+  return `Total ${count} (delta ${deltas}), reused ${reused} (delta ${reusedDeltas}), pack-reused 0\n`;
+}
+
+/** `git pack-objects` */
+export function run(cli: Cli, args: ByteString[]): number {
+  const o = parseOptions(cli, args, OPTIONS, USAGE);
+  cli.repo.objects.setReplacements(undefined);
+  const destination = o.flag("stdout") ? toOutput(cli, o) : toFiles(cli, o);
+
+  const contents = readerFor(o)(cli, o);
+  const isLeftOut = leftOut(cli, (name) => o.flag(name));
+  const members = contents.members.filter(({ id }) => !isLeftOut?.(id));
+  if (members.length === 0 && o.flag("non-empty")) return 0;
+
+  for (const pack of destination.write(members, encodingOf(cli, o, contents))) {
+    if (o.flag("progress") || o.flag("all-progress")) cli.err(totalsOf(pack));
+    cli.out(destination.receipt(pack));
   }
   return 0;
 }

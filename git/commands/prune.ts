@@ -4,7 +4,7 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import { listDirectory, nativePath, removeFile, stat } from "../_files.ts";
+import { listDirectory, removeEmptyDirectory, removeFile, removeTree, stat } from "../_files.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { walkObjects } from "../rev_list.ts";
 import { die } from "../verbs/context.ts";
@@ -12,6 +12,9 @@ import type { Cli } from "./cli.ts";
 import { type OptionSpecs, parseOptions } from "./_options.ts";
 import { objectsInUse } from "./_reachable.ts";
 import { timeArgument } from "./_revision_arguments.ts";
+
+/** The name of a folder of loose objects. */
+const BUCKET = /^[0-9a-f]{2}$/;
 
 function limitOf(cli: Cli, text: ByteString): number {
   if (text === "now" || text === "all") return Infinity;
@@ -21,91 +24,84 @@ function limitOf(cli: Cli, text: ByteString): number {
 
 const OPTIONS: OptionSpecs = [
   { names: ["n", "dry-run"] },
-  { names: ["v", "verbose"] },
-  { names: ["progress"], unread: "harmless" },
-  { names: ["expire"], kind: "value" },
   { names: ["exclude-promisor-objects"], unread: "ignored" },
+  { names: ["expire"], kind: "value" },
+  { names: ["progress"], unread: "harmless" },
+  { names: ["v", "verbose"] },
 ];
+
+/** The contents of the object directory and of its buckets and `pack`, as relative paths. */
+function inventory(root: ByteString): ByteString[] {
+  return listDirectory(root).sort((a, b) => a.name < b.name ? -1 : 1).flatMap(
+    ({ name, isDirectory }) => {
+      const inside = name === "pack" || (isDirectory && BUCKET.test(name))
+        ? listDirectory(`${root}/${name}`)
+        : [];
+      return [name, ...inside.map((entry) => `${name}/${entry.name}`)];
+    },
+  );
+}
+
+/** Narrows the loose objects to those that are old, and that no used, named or young object reaches. */
+function garbageAmong(
+  cli: Cli,
+  files: ByteString[],
+  isOld: (file: ByteString) => boolean,
+  kept: ObjectId[],
+): Map<ObjectId, ByteString> {
+  const garbage = new Map(files.map((file) => [file.replace("/", ""), file]));
+  const spare = (ids: ObjectId[]): void => {
+    for (const { id } of walkObjects(cli.repo.objects, { include: ids.map((id) => ({ id })) })) {
+      garbage.delete(id);
+    }
+  };
+  spare(kept);
+  for (const id of objectsInUse(cli.repo)) garbage.delete(id);
+
+  const young = [...garbage].filter(([, file]) => !isOld(file)).map(([id]) => id);
+  for (const id of young) garbage.delete(id);
+  for (const id of young) {
+    try {
+      if (garbage.size > 0) spare([id]);
+    } catch { /* It leads to something that is gone already. */ }
+  }
+  return garbage;
+}
 
 /** `git prune`: removes loose objects that nothing leads to. */
 export function run(cli: Cli, args: ByteString[]): number {
-  cli.findRepository()?.objects.setReplacements(undefined);
-  const usage = "git prune [options] [--] [COMMIT_TO_KEEP...]";
-  const o = parseOptions(
-    cli,
-    args,
-    OPTIONS,
-    usage,
-  );
-  const { repo } = cli;
-  if (repo.config.bool("extensions.preciousobjects", false)) {
-    die("Cannot delete objects: extensions.preciousObjects is set");
-  }
-  const limit = o.text("expire") === undefined ? Infinity : limitOf(cli, o.text("expire")!);
-  const used = objectsInUse(repo);
-  const extra = o.rest.map((name) =>
+  const o = parseOptions(cli, args, OPTIONS, "git prune [options] [--] [COMMIT_TO_KEEP...]");
+  const { objects, config, algorithm } = cli.repo;
+  objects.setReplacements(undefined);
+  const kept = o.rest.map((name) =>
     cli.tryRevision(name) ?? die(`Cannot find an object named '${name}'`)
   );
-  for (const object of walkObjects(repo.objects, { include: extra.map((id) => ({ id })) })) {
-    used.add(object.id);
+  const limit = limitOf(cli, o.text("expire") ?? "now");
+  if (config.bool("extensions.preciousobjects", false)) {
+    die("Cannot delete objects: extensions.preciousObjects is set");
   }
-  const old = (path: ByteString): boolean => {
-    const time = stat(path)?.mtime?.getTime();
-    return time !== undefined && time / 1000 < limit;
-  };
-  // Recent objects keep everything reachable from them.
-  const loose: { id: ObjectId; path: ByteString }[] = [];
-  const young: ObjectId[] = [];
-  const root = repo.objects.directory;
-  const directories = listDirectory(root).sort((a, b) => a.name < b.name ? -1 : 1);
-  for (const { name, isDirectory } of directories) {
-    if (!isDirectory || !/^[0-9a-f]{2}$/.test(name)) continue;
-    for (const file of listDirectory(`${root}/${name}`)) {
-      const path = `${root}/${name}/${file.name}`;
-      if (file.name.startsWith("tmp_obj_")) {
-        if (old(path)) {
-          cli.out(o.flag("dry-run") ? `Deleting the leftover file ${path}\n` : "");
-          if (!o.flag("dry-run")) removeFile(path);
-        }
-        continue;
-      }
-      const id = name + file.name;
-      if (!/^[0-9a-f]+$/.test(file.name) || id.length !== repo.algorithm.hexSize) continue;
-      if (used.has(id)) continue;
-      if (old(path)) loose.push({ id, path });
-      else young.push(id);
-    }
+
+  const pathOf = (file: ByteString) => `${objects.directory}/${file}`;
+  const isOld = (file: ByteString) =>
+    (stat(pathOf(file))?.mtime?.getTime() ?? Infinity) / 1000 < limit;
+  const files = inventory(objects.directory);
+  const matching = (pattern: RegExp) => files.filter((file) => pattern.test(file));
+  const stale = (pattern: RegExp) => matching(pattern).filter(isOld).map(pathOf);
+  const loose = matching(new RegExp(`^../[0-9a-f]{${algorithm.hexSize - 2}}$`));
+  const garbage = garbageAmong(cli, loose, isOld, kept);
+  const unfinished = stale(/^..\/tmp_obj_/);
+
+  const isDry = o.flag("dry-run");
+  for (const path of isDry ? unfinished : []) cli.out(`Deleting the leftover file ${path}\n`);
+  for (const id of isDry || o.flag("verbose") ? garbage.keys() : []) {
+    cli.out(`${id} ${objects.describe(id)?.type ?? "unknown"}\n`);
   }
-  if (young.length > 0 && loose.length > 0) {
-    for (const id of young) {
-      try {
-        for (const object of walkObjects(repo.objects, { include: [{ id }] })) used.add(object.id);
-      } catch { /* It leads to something that is gone already. */ }
-    }
-  }
-  for (const { id, path } of loose) {
-    if (used.has(id)) continue;
-    if (o.flag("dry-run") || o.flag("verbose")) {
-      cli.out(`${id} ${repo.objects.describe(id)?.type ?? "unknown"}\n`);
-    }
-    if (!o.flag("dry-run")) removeFile(path);
-  }
-  if (!o.flag("dry-run")) {
-    for (const { name, isDirectory } of listDirectory(root)) {
-      if (!isDirectory || !/^[0-9a-f]{2}$/.test(name)) continue;
-      try {
-        Deno.removeSync(nativePath(`${root}/${name}`));
-      } catch { /* Objects are left in it. */ }
-    }
-    for (const { name } of listDirectory(`${root}/pack`)) {
-      const path = `${root}/pack/${name}`;
-      if (name.startsWith("tmp_") && old(path)) removeFile(path);
-    }
-    for (const { name } of listDirectory(root)) {
-      if (name.startsWith("tmp_objdir-") && old(`${root}/${name}`)) {
-        Deno.removeSync(nativePath(`${root}/${name}`), { recursive: true });
-      }
-    }
-  }
+  if (isDry) return 0;
+
+  for (
+    const path of [...unfinished, ...Array.from(garbage.values(), pathOf), ...stale(/^pack\/tmp_/)]
+  ) removeFile(path);
+  for (const path of stale(/^tmp_objdir-/)) removeTree(path);
+  for (const bucket of matching(BUCKET)) removeEmptyDirectory(pathOf(bucket));
   return 0;
 }

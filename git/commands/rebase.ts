@@ -68,6 +68,12 @@ const OPTIONS: OptionSpecs = [
   { names: ["whitespace"], kind: "value", unread: "ignored" },
 ];
 
+/** The options that contradict a choice of the base. */
+const EXCLUDED_BY: Readonly<Record<string, readonly string[]>> = {
+  onto: ["keep-base"],
+  root: ["fork-point", "keep-base"],
+};
+
 /** `git rebase` */
 export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const o = parseOptions(
@@ -80,14 +86,14 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const step = o.lastOf(...STEPS);
   if (step !== undefined) return await resumeRebase(cli, step);
   if (o.rest.length > (o.flag("root") ? 1 : 2)) throw usageError("", USAGE);
-  if (o.flag("keep-base")) refuseTogether(o, "keep-base", "onto", "root");
-  refuseTogether(o, "fork-point", "root");
 
-  const empty = o.text("empty");
-  if (empty !== undefined && !/^(drop|keep|ask)$/i.test(empty)) {
-    die(`--empty takes drop, keep or ask, not '${empty}'`);
+  for (const [option, value] of o.values) {
+    if (value === false) continue;
+    refuseTogether(o, option, ...EXCLUDED_BY[option] ?? []);
+    if (option === "empty" && !/^(ask|drop|keep)$/i.test(String(value))) {
+      die(`--empty takes drop, keep or ask, not '${value}'`);
+    }
   }
-
   return await rebase(cli, o.rest, rebaseOptions(o));
 }
 

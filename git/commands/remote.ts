@@ -173,31 +173,31 @@ function selectUrls(urls: ByteString[], pattern: ByteString): ByteString[] {
   return selected.length > 0 ? selected : die(`No URL of the remote matches '${pattern}'`);
 }
 
+/** Every form of `set-url` is an exchange: some URLs leave the list, and at most one enters it. */
 function setUrl(cli: Cli, o: Options): void {
-  const [name, operand, pattern] = o.rest as [ByteString, ByteString, ByteString?];
-  const modes = ["add", "delete"].filter((mode) => o.flag(mode));
-  if (modes.length > 1) die("Cannot combine --add with --delete");
-  if (modes.length > 0 && pattern !== undefined) throw usageError("", USAGE);
-  const key = `remote.${known(cli, name).name}.${o.flag("push") ? "pushurl" : "url"}`;
-  const urls = cli.config.all(key);
+  const [name, ...operands] = o.rest as [ByteString, ...ByteString[]];
+  const incoming = o.flag("delete") ? undefined : operands.shift();
+  const pattern = o.flag("add") ? undefined : operands.shift();
+  if ((incoming ?? pattern) === undefined) die("Cannot combine --add with --delete");
+  if (operands.length > 0) throw usageError("", USAGE);
 
-  switch (modes[0]) {
-    case "add":
-      return applyEdits(cli, { settings: [{ key, append: operand }] });
-    case "delete": {
-      const unwanted = selectUrls(urls, operand);
-      if (unwanted.length === urls.length && !o.flag("push")) {
-        die("Cannot delete every URL: the remote needs one to fetch from");
-      }
-      return applyEdits(cli, { settings: unwanted.map((only) => ({ key, only })) });
+  const key = `remote.${known(cli, name).name}.${o.flag("push") ? "pushurl" : "url"}`;
+  const candidates = o.flag("add") ? [] : cli.config.all(key);
+  const outgoing = pattern === undefined ? candidates : selectUrls(candidates, pattern);
+  const limit = incoming === undefined
+    ? {
+      count: candidates.length - (o.flag("push") ? 0 : 1),
+      refusal: "Cannot delete every URL: the remote needs one to fetch from",
     }
-    default: {
-      const [only, ...others] = pattern === undefined ? urls : selectUrls(urls, pattern);
-      if (others.length > 0) die(`Cannot replace ${key} by '${operand}'; name the URL to replace`);
-      const edit = only === undefined ? { key, append: operand } : { key, only, to: operand };
-      return applyEdits(cli, { settings: [edit] });
-    }
-  }
+    : { count: 1, refusal: `Cannot replace ${key} by '${incoming}'; name the URL to replace` };
+  if (outgoing.length > limit.count) die(limit.refusal);
+
+  const exchanges = outgoing.map((only) => ({
+    key,
+    only,
+    ...incoming !== undefined && { to: incoming },
+  }));
+  applyEdits(cli, { settings: exchanges.length > 0 ? exchanges : appending(key, [incoming!]) });
 }
 
 async function askDefaultBranch(cli: Cli, name: ByteString): Promise<ByteString> {

@@ -285,43 +285,91 @@ const OPTIONS = optionTable<Transcript>({
   },
 });
 
-/** Expands a revision, a range or a parent notation. */
-function revisionsOf(cli: Cli, word: ByteString, { naming }: Style): Revision[] | undefined {
-  const named = (name: ByteString, negative = false): Revision[] | undefined => {
-    const id = cli.tryRevision(name || "HEAD", name === word ? {} : { prefer: "committish" });
-    return id === undefined ? undefined : [{ id, negative, name: name || "HEAD" }];
+/** The sets of revisions that operands determine. Each may depend on those before it. */
+const TERMS = ["object", "left", "right", "bases", "parents"] as const;
+type Term = typeof TERMS[number];
+
+/** The notations of gitrevisions(7), as the terms that each includes and excludes. */
+const NOTATIONS: readonly { form: RegExp; include: Term[]; exclude: Term[] }[] = [
+  {
+    form: /^(?!\.\.$)(?<left>(?:(?!\.\.(?!\/)).)*)\.\.(?!\/|\.(?!\/))(?<right>.*)$/s,
+    include: ["right"],
+    exclude: ["left"],
+  },
+  {
+    form: /^(?<left>(?:(?!\.\.(?!\/)).)*)\.\.\.(?!\/)(?<right>.*)$/s,
+    include: ["right", "left"],
+    exclude: ["bases"],
+  },
+  { form: /^(?<left>.+)\^(?:!|-(?<nth>\d*))$/s, include: ["left"], exclude: ["parents"] },
+  { form: /^(?<left>.+)\^@$/s, include: ["parents"], exclude: [] },
+  { form: /^\^(?<left>.+)$/s, include: [], exclude: ["left"] },
+  { form: /^(?<left>[^^].*)$/s, include: ["object"], exclude: [] },
+];
+
+type Members = Omit<Revision, "negative">[] | undefined;
+
+/** Evaluates terms for some operands. A term is `undefined` if it names nothing. */
+function termsOf(
+  cli: Cli,
+  { left = "", right = "", nth }: Record<string, ByteString>,
+  { naming }: Style,
+): Record<Term, () => Members> {
+  // Each operand is resolved once, so that an ambiguous name is reported once.
+  const ends: ObjectId[] = [];
+  const resolve = (name: ByteString, prefersCommit: boolean): Members => {
+    const id = cli.tryRevision(name, prefersCommit ? { prefer: "committish" } : {});
+    if (id === undefined) return undefined;
+    ends.push(id);
+    return [{ id, name }];
   };
-  const [, left = "", dots, right = ""] = word === ".."
-    ? []
-    : /^(.*?)(\.\.\.?)(?!\/)(.*)$/s.exec(word) ?? [];
-  const from = dots && named(left, dots === ".."), to = from && named(right);
-  if (from && to) {
-    const [a, b] = [from, to].map(([side]) => cli.tryCommit(side!.id));
-    return [
-      ...to,
-      ...from,
-      ...(dots === "..." && a && b ? mergeBases(cli.repo.objects, a, [b]) : []).map((id) => ({
+
+  return {
+    bases() {
+      const [a, b] = ends.map((id) => cli.tryCommit(id));
+      return (a && b ? mergeBases(cli.repo.objects, a, [b]) : []).map((id) => ({
         id,
-        negative: true,
         name: undefined,
-      })),
-    ];
+      }));
+    },
+    left: () => resolve(left || "HEAD", true),
+    object: () => resolve(left, false),
+    parents() {
+      const commit = cli.tryCommit(left);
+      if (commit === undefined) return undefined;
+
+      const isNamed = naming === "typed" || naming === "full";
+      const all = commitLinks(cli.repo.objects, commit).parents.map((id, i) => ({
+        id,
+        name: isNamed ? `${left}^${i + 1}` : undefined,
+      }));
+      const chosen = all[Number(nth || 1) - 1];
+      return nth === undefined ? all : chosen && [chosen];
+    },
+    right: () => resolve(right || "HEAD", true),
+  };
+}
+
+/** Expands a word by the first notation whose terms all have a value. */
+function revisionsOf(cli: Cli, word: ByteString, style: Style): Revision[] | undefined {
+  for (const { form, include, exclude } of NOTATIONS) {
+    const operands = form.exec(word)?.groups;
+    if (operands === undefined) continue;
+
+    const terms = termsOf(cli, operands, style);
+    const values: Partial<Record<Term, Members>> = {};
+    const used = [...include, ...exclude];
+    const isComplete = TERMS.filter((term) => used.includes(term)).every((term) => {
+      values[term] = terms[term]();
+      return values[term] !== undefined;
+    });
+    if (!isComplete) continue;
+
+    return used.flatMap((term) =>
+      values[term]!.map((member) => ({ ...member, negative: exclude.includes(term) }))
+    );
   }
-  const [, name = "", mark, nth] = /^(.+)\^([@!]|-(\d*))$/s.exec(word) ?? [];
-  const commit = mark && cli.tryCommit(name);
-  if (!commit) {
-    return /^\^?$/.test(word) ? undefined : named(word.replace(/^\^/, ""), word[0] === "^");
-  }
-  const parents = commitLinks(cli.repo.objects, commit).parents.map((id, i) => ({
-    id,
-    negative: mark !== "@",
-    name: naming === "typed" || naming === "full" ? `${name}^${i + 1}` : undefined,
-  })).filter((_, i) => nth === undefined || i + 1 === Number(nth || 1));
-  return nth !== undefined && parents.length === 0
-    ? undefined
-    : mark === "@"
-    ? parents
-    : [...named(name)!, ...parents];
+  return undefined;
 }
 
 /** Notes options and revisions, and returns the words from the first that is neither. */

@@ -54,7 +54,7 @@ function push(
   if (untracked && o.flag("staged")) {
     throw new Exit(
       1,
-      "error: Cannot combine --staged with --include-untracked\n",
+      "error: Cannot combine --staged with --include-untracked or --all\n",
     );
   }
   const choose = o.lastOf("patch", "staged") && (() => choosePart(cli, o, paths));

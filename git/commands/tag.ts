@@ -82,23 +82,22 @@ function create(cli: Cli, o: Options): number {
   return makeTag(cli, name!, target, tagOptions(o));
 }
 
+/** Narrows the names to those that exist, then to those with a good signature, which it lists. */
 function verifyTags(cli: Cli, names: ByteString[], format: ByteString | undefined): number {
-  let failed = 0;
-  for (const name of names) {
-    const id = cli.repo.refs.id(`refs/tags/${name}`);
-    if (id === undefined) {
-      failed = cli.error(`There is no tag '${name}'`);
-      continue;
-    }
-    if (!reportSignature(cli, "tag", id, name, { show: format === undefined, raw: false })) {
-      failed = 1;
-    } else if (format !== undefined) {
-      cli.out(
-        `${expandRefFormat(cli, format, { name: `refs/tags/${name}`, id }, (text) => text)}\n`,
-      );
-    }
+  const asked = names.map((name) => ({ name, id: cli.repo.refs.id(`refs/tags/${name}`) }));
+  const missing = asked.filter(({ id }) => id === undefined);
+  for (const { name } of missing) cli.error(`There is no tag '${name}'`);
+
+  const display = { show: format === undefined, raw: false };
+  const trusted = asked.filter(({ name, id }) =>
+    id && reportSignature(cli, "tag", id, name, display)
+  )
+    .map(({ name, id }) => ({ name: `refs/tags/${name}`, id: id! }));
+
+  if (format !== undefined) {
+    cli.out(joinLines(trusted.map((ref) => expandRefFormat(cli, format, ref, (text) => text))));
   }
-  return failed;
+  return trusted.length === names.length ? 0 : 1;
 }
 
 /** The width of the names beside which `-n` shows messages. */

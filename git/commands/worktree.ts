@@ -241,50 +241,80 @@ const LIST_OPTIONS: OptionSpecs = [
   { names: ["z"] },
 ];
 
+/** The attributes of a worktree under their porcelain labels. A boolean attribute is "". */
+type Attributes = Partial<
+  Record<
+    "worktree" | "bare" | "HEAD" | "branch" | "detached" | "locked" | "prunable",
+    ByteString | undefined
+  >
+>;
+
+function attributesOf(cli: Cli, info: WorktreeInfo, isAbandoned: boolean): Attributes {
+  const { path, bare, head = cli.repo.algorithm.zero, branch, locked } = info;
+  const checkout = { HEAD: head, ...branch === undefined ? { detached: "" } : { branch } };
+  return {
+    worktree: path,
+    ...bare ? { bare: "" } : checkout,
+    locked,
+    prunable: isAbandoned ? FOLDER_IS_GONE : undefined,
+  };
+}
+
+/** Spells each attribute that is set: by `withValue` if it has a value, else by `alone`. */
+function spell(
+  attributes: Attributes,
+  alone: (label: string) => string,
+  withValue: (label: string, value: ByteString) => string,
+): ByteString {
+  return Object.entries(attributes).filter(([, value]) => value !== undefined)
+    .map(([label, value]) => value ? withValue(label, value) : alone(label)).join("");
+}
+
+function asRecords(rows: Attributes[], end: string): ByteString {
+  return rows.map((row) =>
+    spell(row, (label) => label + end, (label, value) => `${label} ${value}${end}`) + end
+  ).join("");
+}
+
+function aligned(column: ByteString[]): ByteString[] {
+  const width = Math.max(...column.map(({ length }) => length));
+  return column.map((cell) => cell.padEnd(width));
+}
+
+/** Builds the table column by column. */
+function asTable(cli: Cli, rows: Attributes[], isVerbose: boolean): ByteString {
+  const brief = (label: string) => ` ${label}`;
+  const explained = (label: string, value: ByteString) => `\n\t${label}: ${value}`;
+
+  const paths = aligned(rows.map(({ worktree }) => worktree!));
+  const ids = aligned(rows.map(({ HEAD }) => cli.abbrev(HEAD ?? cli.repo.algorithm.zero)));
+  const branches = rows.map(({ branch }) =>
+    branch ? `[${branch.replace(/^refs\/heads\//, "")}]` : "(detached HEAD)"
+  );
+  const checkouts = rows.map(({ HEAD }, i) => HEAD ? `${ids[i]} ${branches[i]}` : "(bare)");
+  const remarks = rows.map(({ locked, prunable }) =>
+    spell({ locked, prunable }, brief, isVerbose ? explained : brief)
+  );
+  return joinLines(paths.map((path, i) => `${path}  ${checkouts[i]}${remarks[i]}`));
+}
+
 function list(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(cli, args, LIST_OPTIONS, USAGE);
-  if (o.flag("z") && !o.flag("porcelain")) die("-z works only with --porcelain");
-  if (o.flag("verbose") && o.flag("porcelain")) {
-    die("Cannot combine --verbose with --porcelain");
+  const isPorcelain = o.flag("porcelain");
+  if (o.flag(isPorcelain ? "verbose" : "z")) {
+    die("-z works only with --porcelain, and --verbose only without it");
   }
-  const zero = cli.repo.algorithm.zero;
-  const end = o.flag("z") ? "\0" : "\n";
-  const all = listWorktrees(cli.repo);
-  const rest = all.slice(1).sort((a, b) => a.path < b.path ? -1 : 1);
-  const rows = all.length === 0 ? [] : [all[0]!, ...rest];
-  const wide = Math.max(...rows.map((row) => row.path.length));
-  const short = Math.max(...rows.map((row) => cli.abbrev(row.head ?? zero).length));
+
   const isAbandoned = abandonment(cli, o);
-  for (const row of rows) {
-    const gone = isAbandoned(row) ? FOLDER_IS_GONE : undefined;
-    if (o.flag("porcelain")) {
-      cli.out(`worktree ${row.path}${end}`);
-      if (row.bare) cli.out(`bare${end}`);
-      else {
-        cli.out(`HEAD ${row.head ?? zero}${end}`);
-        cli.out(row.branch === undefined ? `detached${end}` : `branch ${row.branch}${end}`);
-      }
-      if (row.locked !== undefined) {
-        cli.out(`locked${row.locked === "" ? "" : ` ${row.locked}`}${end}`);
-      }
-      if (gone !== undefined) cli.out(`prunable ${gone}${end}`);
-      cli.out(end);
-      continue;
-    }
-    let line = `${row.path.padEnd(wide + 1)} `;
-    if (row.bare) line += "(bare)";
-    else {
-      line += `${cli.abbrev(row.head ?? zero).padEnd(short)} `;
-      line += row.branch === undefined
-        ? "(detached HEAD)"
-        : `[${row.branch.replace(/^refs\/heads\//, "")}]`;
-    }
-    if (row.locked !== undefined) {
-      line += o.flag("verbose") && row.locked !== "" ? `\n\tlocked: ${row.locked}` : " locked";
-    }
-    if (gone !== undefined) line += o.flag("verbose") ? `\n\tprunable: ${gone}` : " prunable";
-    cli.out(`${line}\n`);
-  }
+  const rows = listWorktrees(cli.repo).map((info) => attributesOf(cli, info, isAbandoned(info)));
+  const linked = rows.splice(1).sort((a, b) => a.worktree! < b.worktree! ? -1 : 1);
+  rows.push(...linked);
+
+  cli.out(
+    isPorcelain
+      ? asRecords(rows, o.flag("z") ? "\0" : "\n")
+      : asTable(cli, rows, o.flag("verbose")),
+  );
   return 0;
 }
 
