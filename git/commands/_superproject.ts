@@ -301,40 +301,71 @@ async function obtainCommit(top: Superproject, link: Gitlink): Promise<ObjectId>
   return goal.commit();
 }
 
-async function moveSubmodule(
+/** A way to bring a submodule to a commit. */
+interface Move {
+  readonly attempt: () => number | Promise<number>;
+  readonly success: ByteString;
+  readonly failure: ByteString;
+  /** Whether the other submodules are still updated after a failure. */
+  readonly mayFail: boolean;
+}
+
+function moveByShell(top: Superproject, { entry, shown }: Gitlink, command: ByteString): Move {
+  return {
+    attempt() {
+      const cwd = submoduleWorktree(top.repo, entry.path);
+      top.cli.flush();
+      return runChild(shellCommand(command), { cwd, env: OTHER_REPOSITORY, inherit: true });
+    },
+    success: `Updated the submodule '${shown}' with '${command}'`,
+    failure: `Cannot update the submodule '${shown}': '${command}' failed`,
+    mayFail: false,
+  };
+}
+
+function moveByGit(
   top: Superproject,
-  link: Gitlink,
+  { entry: { path }, shown }: Gitlink,
   strategy: ByteString,
+  id: ObjectId,
   fresh: boolean,
-): Promise<boolean> {
-  const { entry: { path }, shown } = link;
-  const id = await obtainCommit(top, link);
-  const cwd = submoduleWorktree(top.repo, path);
-  const force = fresh || top.o.flag("force");
-  if (!force && submoduleHead(cwd) === id) return true;
-  if (strategy.startsWith("!")) {
-    const command = `${strategy.slice(1)} ${id}`;
-    top.cli.flush();
-    if (runChild(shellCommand(command), { cwd, env: OTHER_REPOSITORY, inherit: true }) !== 0) {
-      die(`Cannot update the submodule '${shown}': '${command}' failed`);
-    }
-    top.say(`Updated the submodule '${shown}' with '${command}'`);
-    return true;
-  }
+): Move {
   if (!Object.hasOwn(STRATEGIES, strategy)) {
     die(
       `The submodule '${path}' has the unknown update mode '${strategy}'; use checkout, ` +
         "rebase, merge or none",
     );
   }
+
   const { verb, done } = STRATEGIES[fresh ? "checkout" : strategy]!;
   const options = verb === "checkout"
-    ? [force ? "-qf" : "-q", "--no-recurse-submodules"]
+    ? [fresh || top.o.flag("force") ? "-qf" : "-q", "--no-recurse-submodules"]
     : top.o.forward("quiet");
-  const moved = (await top.git(path, [verb, ...options, id])).code === 0;
-  if (moved) top.say(`Submodule path '${shown}': ${done} '${id}'`);
-  else top.cli.err(`fatal: Cannot ${verb} ${id} in the submodule '${shown}'\n`);
-  if (!moved && verb !== "checkout") throw new Exit(128);
+  return {
+    attempt: async () => (await top.git(path, [verb, ...options, id])).code,
+    success: `Submodule path '${shown}': ${done} '${id}'`,
+    failure: `Cannot ${verb} ${id} in the submodule '${shown}'`,
+    mayFail: verb === "checkout",
+  };
+}
+
+async function moveSubmodule(
+  top: Superproject,
+  link: Gitlink,
+  strategy: ByteString,
+  fresh: boolean,
+): Promise<boolean> {
+  const id = await obtainCommit(top, link);
+  const folder = submoduleWorktree(top.repo, link.entry.path);
+  if (!fresh && !top.o.flag("force") && submoduleHead(folder) === id) return true;
+
+  const move = strategy.startsWith("!")
+    ? moveByShell(top, link, `${strategy.slice(1)} ${id}`)
+    : moveByGit(top, link, strategy, id, fresh);
+  const moved = await move.attempt() === 0;
+  if (moved) top.say(move.success);
+  else if (move.mayFail) top.cli.err(`fatal: ${move.failure}\n`);
+  else die(move.failure);
   return moved;
 }
 

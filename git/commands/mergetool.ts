@@ -130,9 +130,9 @@ export function run(cli: Cli, args: ByteString[]): number {
     cli,
     args,
     [
-      { names: ["t", "tool"], kind: "value" },
       { names: ["g", "gui"] },
       { names: ["y", "no-prompt"] },
+      { names: ["t", "tool"], kind: "value" },
     ],
     "git mergetool [options] [PATH...]",
   );
