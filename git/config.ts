@@ -65,7 +65,11 @@ const SECTION_START = /\[(?<name>[A-Za-z0-9.-]*)(?:(?<=[^[])\]|(?<quote>[ \t\r]+
 const SUBSECTION_PIECE = /(?<plain>[^"\\\n]+)|\\(?<escaped>[^\n])/y;
 const SECTION_END = /"\]/y;
 const VARIABLE = /(?<name>[A-Za-z][A-Za-z0-9-]*)[ \t]*(?:(?<equals>=)|(?=\r?\n|$))/y;
-const VALUE_PIECE = /(?<blank>[ \t\r]+)|\\(?<escaped>\r?\n|[^]|$)|[#;"]|[^ \t\r\n\\#;"]+/y;
+const ESCAPE = /\\([ntb"\\]|\r?\n|$)/g;
+const BARE_TEXT = new RegExp(String.raw`[^\n\\"#;]+|${ESCAPE.source}`, "y");
+const QUOTED_TEXT = new RegExp(String.raw`[^\n\\"]+|${ESCAPE.source}`, "y");
+const QUOTE = /"/y;
+const VALUE_END = /[#;][^\n]*|(?=\n|$)/y;
 const ESCAPES: Readonly<Record<string, string>> = {
   "n": "\n",
   "t": "\t",
@@ -99,6 +103,13 @@ class ConfigScanner {
     return match;
   }
 
+  /** Takes a pattern as often as it matches. A `*` in the pattern could overflow the stack. */
+  takeAll(pattern: RegExp): ByteString {
+    const start = this.at;
+    while (this.take(pattern)) continue;
+    return this.#text.slice(start, this.at);
+  }
+
   fail(): never {
     throw new ConfigSyntaxError(this.line, this.#source);
   }
@@ -114,28 +125,28 @@ function readSubsection(scanner: ConfigScanner): ByteString {
   return name;
 }
 
-/** Reads from after `=` to the end of the line. Each blank between words becomes a space. */
+/** Reads `bare ('"' quoted '"' bare)* comment?`, the text from after `=` to the end of the line. */
 function readValue(scanner: ConfigScanner): ByteString {
-  let value = "";
-  let gap = "";
-  let isQuoted = false;
-  for (;;) {
-    if (!isQuoted) scanner.take(COMMENT);
-    const piece = scanner.take(VALUE_PIECE);
-    if (piece === undefined) return isQuoted ? scanner.fail() : value;
-
-    const { blank, escaped } = piece.groups!;
-    if (blank !== undefined && !isQuoted) {
-      gap = value === "" ? "" : " ".repeat(blank.length);
-      continue;
-    }
-
-    value += gap;
-    gap = "";
-    if (escaped !== undefined) value += ESCAPES[escaped] ?? scanner.fail();
-    else if (piece[0] === '"') isQuoted = !isQuoted;
-    else value += piece[0];
+  const spans = [scanner.takeAll(BARE_TEXT)];
+  while (scanner.take(QUOTE)) {
+    spans.push(scanner.takeAll(QUOTED_TEXT));
+    if (!scanner.take(QUOTE)) scanner.fail();
+    spans.push(scanner.takeAll(BARE_TEXT));
   }
+  return scanner.take(VALUE_END) ? decodeValue(spans) : scanner.fail();
+}
+
+/** Joins spans that are bare and quoted in turn. Bare blanks are spaces, or nothing at the ends. */
+function decodeValue(spans: readonly ByteString[]): ByteString {
+  const isBare = (at: number) => at % 2 === 0;
+  const texts = spans
+    .map((span, at) => isBare(at) ? span.replace(/\t|\r(?!\n)/g, " ") : span)
+    .map((span, at) => at === spans.length - 1 ? span.replace(/(?<! ) +$/, "") : span)
+    .map((span) => span.replace(ESCAPE, (_, code) => ESCAPES[code]!));
+
+  const openings = texts.map((text, at) => isBare(at) ? text.replace(/^ +/, "") : text);
+  const first = openings.findIndex((text) => text !== "");
+  return first < 0 ? "" : openings[first] + texts.slice(first + 1).join("");
 }
 
 /** Git reads no further than a NUL, and checks of `.gitmodules` must see what it sees. */
@@ -486,14 +497,15 @@ export class Config {
   }
 }
 
+/** The words of git-config, "Values", as the numbers that they stand for. */
+const BOOLEAN_WORDS = new Map(
+  Object.entries({ "": 0, false: 0, no: 0, off: 0, on: 1, true: 1, yes: 1 }),
+);
+
 /** Reads a boolean; `undefined` when it is none. A missing value is true, an empty one false. */
 export function parseBool(value: ByteString | undefined): boolean | undefined {
-  if (value === undefined) return true;
-  const word = value.toLowerCase();
-  if (word === "") return false;
-  if (word === "true" || word === "yes" || word === "on") return true;
-  if (word === "false" || word === "no" || word === "off") return false;
-  const number = parseInt64(value);
+  const text = value ?? "true";
+  const number = BOOLEAN_WORDS.get(text.toLowerCase()) ?? parseInt64(text);
   return number === undefined ? undefined : number !== 0;
 }
 

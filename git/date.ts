@@ -353,7 +353,6 @@ export function parseDateStyle(text: ByteString): DateStyle {
     unix: "unix",
     relative: "relative",
     human: "human",
-    normal: "default",
   };
   const type = names[base];
   if (type === undefined) {
@@ -369,6 +368,73 @@ function pad(n: number, width = 2): string {
   return String(n).padStart(width, "0");
 }
 
+/** A time as it reads on the clocks of one zone, with the request to write it. */
+interface Reading {
+  readonly time: number;
+  readonly zone: string;
+  /** The UTC fields of this date are those of the zone. */
+  readonly wall: Date;
+  readonly style: DateStyle;
+  readonly now: number;
+}
+
+function wallClock(time: number, zone: string): Date {
+  return new Date((time + zoneMinutes(zone) * 60) * 1000);
+}
+
+/** The words that dates are made of. An empty word is left out. */
+const WORDS = {
+  age: ({ time, now }) => relativeDate(time, now),
+  calendar: ({ wall }) =>
+    `${pad(wall.getUTCFullYear(), 4)}-${pad(wall.getUTCMonth() + 1)}-${pad(wall.getUTCDate())}`,
+  clock: (at): string => `${WORDS.minute(at)}:${pad(at.wall.getUTCSeconds())}`,
+  custom: (at): string =>
+    strftime(at.style.pattern ?? "", at.wall, at.time, WORDS.offset(at), at.style.local ?? false),
+  day: ({ wall }) => String(wall.getUTCDate()),
+  epoch: ({ time }) => String(time),
+  foreignOffset: (at): string => at.zone === localZone(at.now) ? "" : WORDS.storedOffset(at),
+  minute: ({ wall }) => `${pad(wall.getUTCHours())}:${pad(wall.getUTCMinutes())}`,
+  month: ({ wall }) => MONTHS[wall.getUTCMonth()]!,
+  offset: ({ zone }) => formatZone(zoneMinutes(zone)),
+  rfc3339: (at): string =>
+    `${WORDS.calendar(at)}T${WORDS.clock(at)}${WORDS.offset(at).replace(/^.../, "$&:")}`,
+  storedOffset: (at): string => at.style.local ? "" : WORDS.offset(at),
+  weekday: ({ wall }) => DAYS[wall.getUTCDay()]!,
+  weekdayComma: (at): string => `${WORDS.weekday(at)},`,
+  year: ({ wall }) => String(wall.getUTCFullYear()),
+  zone: ({ zone }) => zone,
+} satisfies Record<string, (at: Reading) => string>;
+
+type Layout = readonly (keyof typeof WORDS)[];
+
+/** The words that can also express a time beyond the range of `Date`. */
+const UNBOUNDED_WORDS: Layout = ["age", "epoch", "zone"];
+
+const DEFAULT_LAYOUT: Layout = ["weekday", "month", "day", "clock", "year", "storedOffset"];
+const LAYOUTS = new Map<string, Layout>([
+  ["format", ["custom"]],
+  ["human", ["month", "day", "year"]],
+  ["iso", ["calendar", "clock", "offset"]],
+  ["iso-strict", ["rfc3339"]],
+  ["raw", ["epoch", "zone"]],
+  ["relative", ["age"]],
+  ["rfc", ["weekdayComma", "day", "month", "year", "clock", "offset"]],
+  ["short", ["calendar"]],
+  ["unix", ["epoch"]],
+]);
+
+/** The layout of `human` for the narrowest period around the present that contains a time. */
+function recentLayout({ wall, now }: Reading): Layout | undefined {
+  const [year, month, day] = utcFields(wallClock(now, localZone(now)));
+  const midnight = (day: number) => Date.UTC(year, month, Math.max(1, day));
+  const periods: [startMs: number, endMs: number, layout: Layout][] = [
+    [midnight(day), midnight(day + 1), ["age"]],
+    [midnight(day - 4), midnight(day), ["weekday", "minute", "foreignOffset"]],
+    [Date.UTC(year, 0), Date.UTC(year + 1, 0), ["weekday", "month", "day", "minute"]],
+  ];
+  return periods.find(([start, end]) => start <= wall.getTime() && wall.getTime() < end)?.[2];
+}
+
 /** Writes a time. `now` (seconds) is what relative dates count from. */
 export function formatDate(
   time: number,
@@ -376,45 +442,16 @@ export function formatDate(
   mode: DateStyle,
   now: number = currentTime(),
 ): ByteString {
-  if (mode.type === "unix") return String(time);
   const zone = mode.local ? localZone(time) : zoneText;
-  if (mode.type === "raw") return `${time} ${zone}`;
-  if (mode.type === "relative") return relativeDate(time, now);
-  const minutes = zoneMinutes(zone);
-  const date = new Date((time + minutes * 60) * 1000);
-  if (Number.isNaN(date.getTime())) return formatDate(0, "+0000", mode, now);
-  const [y, mo, d, h, mi, s, w] = utcFields(date);
-  const clock = `${pad(h)}:${pad(mi)}:${pad(s)}`;
-  const shown = formatZone(minutes);
-  switch (mode.type) {
-    case "short":
-      return `${pad(y, 4)}-${pad(mo + 1)}-${pad(d)}`;
-    case "iso":
-      return `${pad(y, 4)}-${pad(mo + 1)}-${pad(d)} ${clock} ${shown}`;
-    case "iso-strict": {
-      const offset = `${shown.slice(0, 3)}:${shown.slice(3)}`;
-      return `${pad(y, 4)}-${pad(mo + 1)}-${pad(d)}T${clock}${offset}`;
-    }
-    case "rfc":
-      return `${DAYS[w]}, ${d} ${MONTHS[mo]} ${y} ${clock} ${shown}`;
-    case "human": {
-      const here = new Date((now + zoneMinutes(localZone(now)) * 60) * 1000);
-      const sameYear = here.getUTCFullYear() === y;
-      const sameMonth = sameYear && here.getUTCMonth() === mo;
-      const days = here.getUTCDate() - d;
-      if (sameMonth && days === 0) return relativeDate(time, now);
-      if (sameMonth && days > 0 && days < 5) {
-        const showZone = !mode.local && zone !== localZone(now);
-        return `${DAYS[w]} ${pad(h)}:${pad(mi)}${showZone ? ` ${shown}` : ""}`;
-      }
-      if (sameYear) return `${DAYS[w]} ${MONTHS[mo]} ${d} ${pad(h)}:${pad(mi)}`;
-      return `${MONTHS[mo]} ${d} ${y}`;
-    }
-    case "format":
-      return strftime(mode.pattern ?? "", date, time, shown, mode.local ?? false);
-    default:
-      return `${DAYS[w]} ${MONTHS[mo]} ${d} ${clock} ${y}${mode.local ? "" : ` ${shown}`}`;
-  }
+  const reading = { time, zone, wall: wallClock(time, zone), style: mode, now };
+  const recent = mode.type === "human" ? recentLayout(reading) : undefined;
+  const layout = recent ?? LAYOUTS.get(mode.type) ?? DEFAULT_LAYOUT;
+
+  const isExpressible = !Number.isNaN(reading.wall.getTime()) ||
+    layout.every((word) => UNBOUNDED_WORDS.includes(word));
+  return isExpressible
+    ? layout.map((word) => WORDS[word](reading)).filter((text) => text !== "").join(" ")
+    : formatDate(0, "+0000", mode, now);
 }
 
 function utcFields(date: Date): [number, number, number, number, number, number, number] {

@@ -18,7 +18,7 @@ export interface LimitedWalk {
   readonly fullHistory: boolean;
   readonly keepMerges: boolean;
   /** The commits at which the walk was told to stop. */
-  readonly bottoms: ReadonlySet<ObjectId>;
+  readonly excludedTips: ReadonlySet<ObjectId>;
   /** Whether the walk leaves a commit out, whatever it changes. */
   isOutside(id: ObjectId): boolean;
   /** With `firstParent`: whether the walk is known to come to a commit. */
@@ -70,13 +70,15 @@ export class PathLimit {
   }
 
   #judge(id: ObjectId): Verdict {
-    const { firstParent, fullHistory, bottoms, isExcluded } = this.#walk;
+    const { firstParent, fullHistory, excludedTips, isExcluded } = this.#walk;
     const { parents } = commitLinks(this.#store, id);
     if (parents.length === 0) return { changesPaths: !this.#isSame(id, undefined), parents };
 
     const candidates = firstParent ? parents.slice(0, 1) : parents;
     if (!fullHistory) {
-      const ways = candidates.filter((parent) => bottoms.has(parent) || !isExcluded(parent, id));
+      const ways = candidates.filter((parent) =>
+        excludedTips.has(parent) || !isExcluded(parent, id)
+      );
       const origin = ways.find((parent) => this.#isSame(id, parent));
       if (origin !== undefined) return { changesPaths: false, parents: [origin] };
       if (ways.length > 0) return { changesPaths: true, parents };
@@ -89,7 +91,7 @@ export class PathLimit {
 
   /** A side that was merged from outside the range does not explain a change within it. */
   #inRange(parents: readonly ObjectId[]): ObjectId[] {
-    return parents.filter((id) => this.#walk.bottoms.has(id) || !this.#walk.isOutside(id));
+    return parents.filter((id) => this.#walk.excludedTips.has(id) || !this.#walk.isOutside(id));
   }
 
   #isSame(id: ObjectId, parent: ObjectId | undefined): boolean {
@@ -140,12 +142,12 @@ export function simplifyMerges(
   store: ObjectStore,
   commits: readonly HistoryNode[],
   same: (id: ObjectId, parent: ObjectId | undefined) => boolean,
-  { firstParent, bottoms }: Pick<LimitedWalk, "firstParent" | "bottoms">,
+  { firstParent, excludedTips }: Pick<LimitedWalk, "firstParent" | "excludedTips">,
 ): HistoryNode[] {
   // What stands for a commit in the result: itself, an ancestor, or nothing at all.
   const standIns = new Map<ObjectId, ObjectId | undefined>();
   const standInOf = (id: ObjectId) => standIns.has(id) ? standIns.get(id) : id;
-  const inRange = new Set([...commits.map(({ id }) => id), ...bottoms]);
+  const inRange = new Set([...commits.map(({ id }) => id), ...excludedTips]);
   const isInRange = (id: ObjectId) => inRange.has(id);
   // A side that was merged from outside the range does not explain a change within it.
   const decisive = (parents: readonly ObjectId[]) =>

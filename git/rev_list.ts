@@ -296,7 +296,7 @@ export function* walkCommits(store: ObjectStore, options: RevListOptions): Gener
     firstParent: options.firstParent ?? false,
     fullHistory: offPath !== undefined || (options.fullHistory ?? false),
     keepMerges: options.keepMerges ?? false,
-    bottoms: new Set(options.exclude),
+    excludedTips: new Set(options.exclude),
     isOutside: (id) => hasOutside && !has(id),
     visits: (id) => hasOutside && (visited ??= new Set(newestFirst(store, graph, options))).has(id),
     isExcluded: range?.isExcluded ?? (() => false),

@@ -52,28 +52,31 @@ export function refsCalled(
   return out;
 }
 
+/** The suffixes that lead from a branch to another ref. */
+const BRANCH_LINKS = new Map([
+  ["@{push}", pushTarget],
+  ["@{u}", trackingRef],
+  ["@{upstream}", trackingRef],
+]);
+
 /** Replaces `@`, `@{-n}` and `@{upstream}` at the start of a branch name. */
 export function spellOutBranch(repository: Repository, name: ByteString): ByteString {
-  if (name === "@") return "HEAD";
-  const back = /^@\{-(\d+)\}/.exec(name);
-  if (back !== null) {
-    const branch = previousBranch(repository, Number(back[1]));
-    if (branch === undefined) return name;
-    return spellOutBranch(repository, branch + name.slice(back[0].length));
-  }
-  const upstream = /^(.*?)@\{(u|upstream|push)\}$/i.exec(name);
-  if (upstream !== null) {
-    const branch = upstream[1] === "" || upstream[1] === "@"
-      ? currentBranch(repository)
-      : spellOutBranch(repository, upstream[1]!);
-    const ref = branch === undefined
-      ? undefined
-      : upstream[2]!.toLowerCase() === "push"
-      ? pushTarget(repository, branch)
-      : trackingRef(repository, branch);
-    if (ref !== undefined) return ref.startsWith("refs/heads/") ? ref.slice(11) : ref;
-  }
-  return name;
+  const text = name.replace(
+    /^@(?:\{-(\d+)\}|$)/,
+    (typed, count) => count ? previousBranch(repository, Number(count)) ?? typed : "HEAD",
+  );
+
+  // The name is a path through branches: a start, and any number of links to follow from it.
+  const words = text.split(/(?=@\{)/);
+  const links = words.map((word) => BRANCH_LINKS.get(word.toLowerCase()));
+  const startLength = links.lastIndexOf(undefined) + 1;
+  const start = words.slice(0, startLength).join("");
+  if (start === text || /^@\{-\d+\}/.test(start)) return text;
+
+  return links.slice(startLength).reduce(
+    (branch, follow) => branch && follow!(repository, branch)?.replace(/^refs\/heads\//, ""),
+    /^@?$/.test(start) ? currentBranch(repository) : start,
+  ) ?? text;
 }
 
 /** The branch that `HEAD` names, short. */
@@ -539,9 +542,8 @@ export function defaultAbbreviation(repository: Repository): number {
     }
     return n;
   }
-  let count = 0;
-  for (const pack of repository.objects.packs()) count += pack.index.count;
-  let bits = 0;
-  for (let n = count; n > 0; n = Math.floor(n / 2)) bits++;
-  return Math.max(7, Math.ceil(bits / 2));
+
+  // By the birthday bound, each hexadecimal digit tells four times as many objects apart.
+  const count = repository.objects.packs().reduce((sum, { index }) => sum + index.count, 0);
+  return Math.max(7, count.toString(4).length);
 }

@@ -575,23 +575,30 @@ export interface UntrackedOptions {
   allIgnored?: "directory" | "files" | "both" | undefined;
 }
 
-/** Paths that are not tracked, sorted; ignored ones separately. */
-export function listUntracked(
-  repository: Repository,
+/** A file or folder of the worktree, with what it inherits from the folders around it. */
+interface Place {
+  /** That of a folder ends in a slash, and that of the root is empty. */
+  readonly path: ByteString;
+  readonly isIgnored: boolean;
+  /** The unignored folders that may be listed in its stead, the outermost first. */
+  readonly covers: readonly ByteString[];
+  /** The ignored folder that is listed in its stead. */
+  readonly ignoredAs?: ByteString | undefined;
+  /** A folder in place of a tracked file is reported only as the deletion of that file. */
+  readonly isHidden?: boolean;
+}
+
+/** Returns a lookup of the modes of tracked paths, which is fastest for ascending paths. */
+function trackedModes(
+  { config }: Repository,
   index: GitIndex,
-  options: UntrackedOptions = {},
-): { untracked: ByteString[]; ignored: ByteString[] } {
-  const rules = options.rules ?? ignoreRulesOf(repository, index);
-  const untracked: ByteString[] = [];
-  const ignored: ByteString[] = [];
-  const collapse = options.collapse ?? true;
-  const spec = options.pathspec?.empty ? undefined : options.pathspec;
-  const folded = repository.config.bool("core.ignorecase", false)
+): (path: ByteString) => number | undefined {
+  const folded = config.bool("core.ignorecase", false)
     ? new Map(index.entries.map(({ path, mode }) => [path.toLowerCase(), mode]))
     : undefined;
-  // Names come sorted, so the entry after the last one found is nearly always the next.
+
   let next = 0;
-  const trackedMode = (path: ByteString): number | undefined => {
+  return (path) => {
     if (index.entries[next]?.path !== path) {
       const at = index.search(path);
       next = at < 0 ? -1 - at : at;
@@ -599,75 +606,119 @@ export function listUntracked(
     }
     return index.entries[next++]!.mode;
   };
-  /** Returns what is inside: has untracked files, has ignored files, has tracked ones. */
-  const scan = (
-    directory: ByteString,
-    inIgnored: boolean,
-    collect: { untracked: ByteString[]; ignored: ByteString[] },
-  ): void => {
-    const entries = listDirectory(repository.worktreePath(directory)).sort((
-      a,
-      b,
-    ) => (a.name < b.name ? -1 : 1));
-    for (const entry of entries) {
-      if (entry.name.length === 4 && entry.name.toLowerCase() === ".git") continue;
-      if (!entry.isFile && !entry.isDirectory && !entry.isSymlink) continue;
-      const path = directory === "" ? entry.name : `${directory}/${entry.name}`;
-      const mode = trackedMode(path);
-      // A directory may stand where a file is tracked; a submodule is one.
-      if (mode !== undefined && (!entry.isDirectory || isGitlinkMode(mode))) continue;
-      if (entry.isDirectory) {
-        if (spec !== undefined && !spec.mayMatchInside(path)) continue;
-        const isIgnored = inIgnored || rules.isIgnored(path, true);
-        if (index.hasDirectory(path)) {
-          scan(path, isIgnored, collect);
-          continue;
-        }
-        if (isIgnored && !options.ignored) continue;
-        const dotGit = `${repository.worktreePath(path)}/.git`;
-        const marker = stat(dotGit);
-        if (
-          marker?.isFile
-            ? readTextIfAny(dotGit)?.startsWith("gitdir: ")
-            : marker && holdsRepository(dotGit)
-        ) {
-          if (spec !== undefined && !spec.matches(path, true)) continue;
-          (isIgnored ? collect.ignored : collect.untracked).push(`${path}/`);
-          continue;
-        }
-        const inner = { untracked: [] as ByteString[], ignored: [] as ByteString[] };
-        scan(path, isIgnored, inner);
-        const whole = spec === undefined || spec.matches(path, true);
-        if (isIgnored) {
-          const isOneEntry = collapse || options.allIgnored === "files";
-          if (isOneEntry && whole && inner.ignored.length > 0) collect.ignored.push(`${path}/`);
-          else collect.ignored.push(...inner.ignored);
-        } else if (collapse && whole) {
-          // A directory in place of a tracked file is reported as the deletion of that file.
-          if (mode !== undefined) continue;
-          if (inner.untracked.length > 0) collect.untracked.push(`${path}/`);
-          const isAllIgnored = inner.untracked.length === 0 && inner.ignored.length > 0;
-          const listed = options.ignored && isAllIgnored
-            ? options.allIgnored ?? "directory"
-            : "files";
-          if (listed !== "files") collect.ignored.push(`${path}/`);
-          if (listed !== "directory") collect.ignored.push(...inner.ignored);
-          if (
-            inner.untracked.length === 0 && inner.ignored.length === 0 && options.emptyDirectories
-          ) collect.untracked.push(`${path}/`);
-        } else {
-          collect.untracked.push(...inner.untracked);
-          collect.ignored.push(...inner.ignored);
-        }
-        continue;
-      }
-      if (spec !== undefined && !spec.matches(path)) continue;
-      if (inIgnored || rules.isIgnored(path, false)) collect.ignored.push(path);
-      else collect.untracked.push(path);
-    }
+}
+
+/** The sorted paths in a folder, by kind. Sockets, devices and `.git` are left out. */
+function contentsOf(
+  repository: Repository,
+  folder: ByteString,
+): Record<"files" | "folders", ByteString[]> {
+  const files: ByteString[] = [];
+  const folders: ByteString[] = [];
+  for (const entry of listDirectory(repository.worktreePath(folder.slice(0, -1)))) {
+    if (entry.name.length === 4 && entry.name.toLowerCase() === ".git") continue;
+    if (entry.isDirectory) folders.push(entry.name);
+    else if (entry.isFile || entry.isSymlink) files.push(entry.name);
+  }
+
+  const paths = (names: ByteString[]) => names.sort().map((name) => folder + name);
+  return { files: paths(files), folders: paths(folders) };
+}
+
+function isNestedRepository(repository: Repository, path: ByteString): boolean {
+  const dotGit = `${repository.worktreePath(path)}/.git`;
+  const marker = stat(dotGit);
+  if (marker?.isFile) return readTextIfAny(dotGit)?.startsWith("gitdir: ") ?? false;
+  return marker !== undefined && holdsRepository(dotGit);
+}
+
+/** Lets an untracked folder stand for its contents, where the options ask for that. */
+function asCover(folder: Place, replacesFile: boolean, options: UntrackedOptions): Place {
+  const { collapse = true, allIgnored } = options;
+  const { path, covers, ignoredAs = path, isHidden } = folder;
+  if (folder.isIgnored) {
+    return collapse || allIgnored === "files" ? { ...folder, ignoredAs } : folder;
+  }
+  return collapse
+    ? { ...folder, covers: [...covers, path], isHidden: isHidden || replacesFile }
+    : folder;
+}
+
+/** Searches breadth first. Strays are the files and nested repositories that the index lacks. */
+function findStrays(
+  repository: Repository,
+  index: GitIndex,
+  options: UntrackedOptions,
+): Record<"strays" | "searched", Place[]> {
+  const rules = options.rules ?? ignoreRulesOf(repository, index);
+  const spec = options.pathspec?.empty ? undefined : options.pathspec;
+  const modeOf = trackedModes(repository, index);
+  const isStray = (path: ByteString) => modeOf(path) === undefined && (spec?.matches(path) ?? true);
+  const mayHoldStrays = (path: ByteString) =>
+    !isGitlinkMode(modeOf(path) ?? 0) && (spec?.mayMatchInside(path) ?? true);
+
+  const strays: Place[] = [];
+  const queue: Place[] = [{ path: "", isIgnored: false, covers: [] }];
+  const admit = (path: ByteString, folder: Place) => {
+    const isSelected = spec?.matches(path, true) ?? true;
+    if (!isNestedRepository(repository, path)) {
+      queue.push(isSelected ? asCover(folder, modeOf(path) !== undefined, options) : folder);
+    } else if (isSelected) strays.push(folder);
   };
-  if (repository.paths.workTree !== undefined) scan("", false, { untracked, ignored });
-  return { untracked: untracked.sort(), ignored: ignored.sort() };
+
+  for (const parent of queue) {
+    const { files, folders } = contentsOf(repository, parent.path);
+    const placeOf = (path: ByteString, isFolder: boolean): Place => ({
+      ...parent,
+      path: isFolder ? `${path}/` : path,
+      isIgnored: parent.isIgnored || rules.isIgnored(path, isFolder),
+    });
+
+    for (const path of files.filter(isStray)) strays.push(placeOf(path, false));
+    for (const path of folders.filter(mayHoldStrays)) {
+      const folder = placeOf(path, true);
+      if (index.hasDirectory(path)) queue.push(folder);
+      else if (options.ignored || !folder.isIgnored) admit(path, folder);
+    }
+  }
+
+  const isShown = ({ isHidden }: Place) => !isHidden;
+  return { strays: strays.filter(isShown), searched: queue.filter(isShown) };
+}
+
+function coversOf(places: readonly Place[]): Set<ByteString> {
+  // The files of a folder share one array.
+  return new Set([...new Set(places.map(({ covers }) => covers))].flat());
+}
+
+/** Paths that are not tracked, sorted; ignored ones separately. */
+export function listUntracked(
+  repository: Repository,
+  index: GitIndex,
+  options: UntrackedOptions = {},
+): { untracked: ByteString[]; ignored: ByteString[] } {
+  if (repository.paths.workTree === undefined) return { untracked: [], ignored: [] };
+  const { strays, searched } = findStrays(repository, index, options);
+
+  const occupied = coversOf(strays);
+  const empty = options.emptyDirectories
+    ? searched.filter(({ path, covers }) => covers.at(-1) === path && !occupied.has(path))
+    : [];
+  const unignored = strays.filter(({ isIgnored }) => !isIgnored).concat(empty);
+  const untracked = unignored.map(({ path, covers }) => covers[0] ?? path);
+
+  // A folder can stand for an ignored file only if it holds nothing else.
+  const mixed = coversOf(unignored);
+  const listing = options.ignored ? options.allIgnored ?? "directory" : "files";
+  const ignored = strays.filter(({ isIgnored }) => isIgnored).flatMap((stray) => {
+    const names = [
+      ...stray.covers.filter((path) => !mixed.has(path)),
+      stray.ignoredAs ?? stray.path,
+    ];
+    return { both: names, directory: names[0]!, files: names.at(-1)! }[listing];
+  });
+
+  return { untracked: [...new Set(untracked)].sort(), ignored: [...new Set(ignored)].sort() };
 }
 
 /** The ignore rules of a repository; `index` gives the files that a sparse checkout leaves out. */
@@ -826,15 +877,18 @@ export function writeIndexTree(
  */
 export function smudgeRacyEntries(repository: Repository, index: GitIndex): void {
   if (index.timestamp === 0 || repository.paths.workTree === undefined) return;
-  for (const entry of index.entries) {
-    if (entry.stage !== 0 || entry.stat.mtime < index.timestamp || entry.stat.size === 0) continue;
-    if ((entry.mode & 0o170000) === 0o160000) continue;
-    const info = lstat(repository.worktreePath(entry.path));
-    if (info === undefined || info.isDirectory) continue;
-    if (!statMatches(entry.stat, statDataOf(info), true)) continue;
-    if (worktreeMode(info, entry.mode, true) !== entry.mode) continue;
-    if (hashWorktreeFile(repository, entry, info) !== entry.id) entry.stat.size = 0;
-  }
+
+  const recent = index.entries.filter(({ stat }) => stat.mtime >= index.timestamp && stat.size > 0);
+  for (const { stat } of recent.filter((entry) => hidesChange(repository, entry))) stat.size = 0;
+}
+
+/** Whether a file differs from its entry in nothing but its content. */
+function hidesChange(repository: Repository, entry: IndexEntry): boolean {
+  const isBlob = entry.stage === 0 && !isGitlinkMode(entry.mode);
+  const info = isBlob ? lstat(repository.worktreePath(entry.path)) : undefined;
+  return info?.isDirectory === false && worktreeMode(info, entry.mode, true) === entry.mode &&
+    statMatches(entry.stat, statDataOf(info), true) &&
+    hashWorktreeFile(repository, entry, info) !== entry.id;
 }
 
 /** Writes the tree that has the given files. */

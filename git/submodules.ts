@@ -167,8 +167,10 @@ export function absorbSubmodule(repository: Repository, { name, path }: Submodul
   const workTree = submoduleWorktree(repository, path), gitDir = submoduleGitDir(repository, name);
   const info = lstat(`${workTree}/.git`);
   if (info?.isDirectory) {
-    if (exists(gitDir) || exists(`${workTree}/.git/worktrees`)) {
-      throw new GitError("exists", `cannot move the git directory of '${path}' to '${gitDir}'`);
+    const failure = `Cannot move the repository of '${path}'`;
+    if (exists(gitDir)) throw new GitError("exists", `${failure}: '${gitDir}' is in the way`);
+    if (exists(`${workTree}/.git/worktrees`)) {
+      throw new GitError("exists", `${failure}: linked worktrees depend on its location`);
     }
     movePath(`${workTree}/.git`, gitDir);
   }
@@ -236,6 +238,39 @@ export function reviveSubmodule(
   return true;
 }
 
+/** Whether a submodule's repository is in use, kept for later, or was never cloned. */
+type Presence = "attached" | "shelved" | "uncloned";
+
+function presenceOf(outer: Repository, { name, path }: Submodule): Presence {
+  if (isPopulated(outer, path)) return "attached";
+  return holdsRepository(submoduleGitDir(outer, name)) ? "shelved" : "uncloned";
+}
+
+type Effect = (
+  outer: Repository,
+  module: Submodule,
+  request: { commit: ObjectId | undefined; force: boolean },
+) => void;
+
+function checkOut({ overwrites = false } = {}): Effect {
+  return (outer, { path }, { commit, force }) => {
+    using inner = openSubmodule(outer, path)!;
+    const options = { force: force || overwrites, submodules: submoduleMover(inner, force) };
+    inner.updateIndex((index) => travel(inner, index, [inner.head(), commit], options));
+    if (commit !== undefined) inner.refs.update({ name: "HEAD", newId: commit, noDeref: true });
+  };
+}
+
+/** The effects that lead from one presence to another. Without an entry, nothing happens. */
+const TRANSITIONS: Record<Presence, Partial<Record<Presence, readonly Effect[]>>> = {
+  attached: {
+    attached: [absorbSubmodule, checkOut()],
+    shelved: [absorbSubmodule, checkOut(), shelveSubmodule],
+  },
+  shelved: { attached: [reviveSubmodule, checkOut({ overwrites: true })] },
+  uncloned: {},
+};
+
 /** Moves active submodules to the commits that a checkout records; `force` discards their changes. */
 export function submoduleMover(repository: Repository, force: boolean): SubmoduleMover {
   const activeAt = (path: ByteString) =>
@@ -252,15 +287,10 @@ export function submoduleMover(repository: Repository, force: boolean): Submodul
       const module = activeAt(path);
       if (module === undefined) return;
 
-      const isThere = isPopulated(repository, path);
-      if (isThere) absorbSubmodule(repository, module);
-      else if (commit === undefined || !reviveSubmodule(repository, module)) return;
-
-      using inner = openSubmodule(repository, path)!;
-      const options = { force: force || !isThere, submodules: submoduleMover(inner, force) };
-      inner.updateIndex((index) => travel(inner, index, [inner.head(), commit], options));
-      if (commit === undefined) shelveSubmodule(repository, module);
-      else inner.refs.update({ name: "HEAD", newId: commit, noDeref: true });
+      const goal = commit === undefined ? "shelved" : "attached";
+      for (const effect of TRANSITIONS[presenceOf(repository, module)][goal] ?? []) {
+        effect(repository, module, { commit, force });
+      }
     },
   };
 }

@@ -133,7 +133,7 @@ function simplified(
     return diffTrees(store, before, commitLinks(store, id).tree, { pathspec }).length === 0;
   };
 
-  const walk = { firstParent: settings.walk.firstParent ?? false, bottoms: new Set(exclude) };
+  const walk = { firstParent: settings.walk.firstParent ?? false, excludedTips: new Set(exclude) };
   return simplifyMerges(store, commits, same, walk)
     .filter((commit) => passesFilters(store, commit, settings.walk));
 }

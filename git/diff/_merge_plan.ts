@@ -194,13 +194,17 @@ class Planner {
   /** Disputes a file that has another new name on each side. The user only has to drop one. */
   #fork(from: ByteString, names: Record<Side, ByteString>): void {
     const job = this.#job;
+    const copies = SIDES.map((side) => ({ side, triple: this.#triple(names[side]) }));
     const file: Triple = { ...this.#vacate(from), origins: { base: from, ...names } };
-    for (const side of SIDES) file[side] = this.#triple(names[side])[side];
-
-    const contents = sharedContents(job, from, file);
-    for (const side of SIDES) {
-      Object.assign(this.#triple(names[side]), { [side]: contents[side], isDisputed: true });
+    for (const { side, triple } of copies) {
+      file[side] = triple[side];
+      triple.isDisputed = true;
     }
+
+    // A copy is overwritten only by a version that accounts for its changes.
+    const { version, isClean } = mergeVersions(job, from, file, true);
+    const covers = { ours: true, theirs: isClean || !isSame(version, file.ours) };
+    for (const { side, triple } of copies) if (covers[side]) triple[side] = version;
 
     const fates = SIDES.map((side) => `${names[side]} in ${job.labels[side]}`).join(" and ");
     job.tell(
@@ -212,10 +216,4 @@ class Planner {
       job.leaveUnmerged(from, { base: file.base });
     }
   }
-}
-
-/** Gives each side the changes of both, unless the file is of a kind that cannot hold both. */
-function sharedContents(job: MergeJob, path: ByteString, file: Triple): Pick<Triple, Side> {
-  const { version, isClean } = mergeVersions(job, path, file, true);
-  return !isClean && isSame(version, file.ours) ? file : { ours: version, theirs: version };
 }

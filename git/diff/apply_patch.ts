@@ -85,42 +85,42 @@ export function parsePatches(text: ByteString, options: ParseOptions = {}): File
   return parseSections(text, options.strip);
 }
 
+/** Returns a copy in which `oldX` and `newX` have traded places, for each given `X`. */
+function mirrored<
+  Field extends string,
+  T extends { [Key in `${"old" | "new"}${Field}`]?: unknown },
+>(
+  value: T,
+  fields: readonly Field[],
+): T {
+  const traded = fields.flatMap((field) => [
+    [`old${field}`, value[`new${field}`]],
+    [`new${field}`, value[`old${field}`]],
+  ]);
+  return { ...value, ...Object.fromEntries(traded) };
+}
+
+function reverseBinary(binary: FilePatch["binary"]): FilePatch["binary"] {
+  if (typeof binary !== "object") return binary;
+  return binary.reverse ? { forward: binary.reverse, reverse: binary.forward } : "unknown";
+}
+
 /** The same change, backwards. */
 export function reversePatch(patch: FilePatch): FilePatch {
-  return {
-    ...patch,
-    oldName: patch.newName,
-    newName: patch.oldName,
-    oldMode: patch.newMode ?? (patch.isDelete || patch.isNew ? undefined : patch.oldMode),
-    newMode: patch.oldMode,
-    isNew: patch.isDelete,
-    isDelete: patch.isNew,
-    oldId: patch.newId,
-    newId: patch.oldId,
-    binary: patch.binary === undefined || patch.binary === "unknown"
-      ? patch.binary
-      : patch.binary.reverse === undefined
-      ? "unknown"
-      : { forward: patch.binary.reverse, reverse: patch.binary.forward },
-    hunks: patch.hunks.map((hunk) => ({
-      ...hunk,
-      oldStart: hunk.newStart,
-      oldCount: hunk.newCount,
-      newStart: hunk.oldStart,
-      newCount: hunk.oldCount,
-      oldNoEnd: hunk.newNoEnd,
-      newNoEnd: hunk.oldNoEnd,
-      lines: reorder(
-        hunk.lines.map((line) =>
-          line.startsWith("-")
-            ? `+${line.slice(1)}`
-            : line.startsWith("+")
-            ? `-${line.slice(1)}`
-            : line
-        ),
-      ),
-    })),
-  };
+  const flip = (line: ByteString) => line.replace(/^[-+]/, (sign) => sign === "-" ? "+" : "-");
+  const hunks = patch.hunks.map((hunk) => ({
+    ...mirrored(hunk, ["Count", "NoEnd", "Start"]),
+    lines: reorder(hunk.lines.map(flip)),
+  }));
+
+  // A mode that does not change is stated only as the old one.
+  const { isNew, isDelete, newMode = isNew || isDelete ? undefined : patch.oldMode } = patch;
+  const binary = reverseBinary(patch.binary);
+  return mirrored({ ...patch, binary, hunks, newMode, isNew: isDelete, isDelete: isNew }, [
+    "Id",
+    "Mode",
+    "Name",
+  ]);
 }
 
 /** Removed lines come before added ones within each run of changes. */

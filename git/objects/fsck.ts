@@ -226,20 +226,29 @@ function checkInRole(object: GitObject | undefined, role: Role): FsckProblem[] {
 
 const NO_PROBLEMS: FsckProblem[] = [];
 
-function judgeName(name: ByteString): NameVerdict {
-  // On Windows a backslash ends a name.
-  const [first, ...others] = name.split("\\") as [ByteString, ...ByteString[]];
-  const problems: TreeProblem[] = [];
-  if (name.includes("/")) problems.push("fullPathname");
-  if (name === ".") problems.push("hasDot");
-  if (name === "..") problems.push("hasDotdot");
-  if ([name, ...others].some((part) => isDotGit(part))) problems.push("hasDotgit");
+/** The names that are a problem as they are spelled. */
+const BAD_SPELLINGS = [["fullPathname", /\//], ["hasDot", /^\.$/], [
+  "hasDotdot",
+  /^\.\.$/,
+]] as const;
 
-  const dotFiles = DOT_FILES.filter((file) =>
-    isDotFile(first, file) ||
-    (file === "gitmodules" && others.some((part) => isDotFile(part, file)))
-  );
-  return { problems, dotFiles };
+/** The special files that a part of a name may be on some file system, without their dot. */
+function aliasesOf(part: ByteString, depth: number, parts: ByteString[]): string[] {
+  const watched = depth === 0 ? DOT_FILES : ["gitmodules"] as const;
+  // HFS+ sees the first part only as the start of the whole name.
+  return isDotGit(depth === 0 ? parts.join("\\") : part)
+    ? ["git"]
+    : watched.filter((file) => isDotFile(part, file));
+}
+
+function judgeName(name: ByteString): NameVerdict {
+  // On Windows, a name with backslashes is a path.
+  const aliases = new Set(name.split("\\").flatMap(aliasesOf));
+  const misspelled = BAD_SPELLINGS.filter(([, pattern]) => pattern.test(name)).map(([id]) => id);
+  return {
+    problems: aliases.has("git") ? [...misspelled, "hasDotgit"] : misspelled,
+    dotFiles: DOT_FILES.filter((file) => aliases.has(file)),
+  };
 }
 
 /** Checks the names of a tree, in which those of trees end in a slash. */

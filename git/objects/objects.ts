@@ -382,7 +382,7 @@ export function parseTag(data: Uint8Array, algorithm: HashAlgorithm): Tag {
   if (
     object?.[0] !== "object" || !isHex(object[1], algorithm.hexSize) || type?.[0] !== "type" ||
     !isObjectType(type[1]) || tag?.[0] !== "tag"
-  ) throw corrupt("bogus tag object");
+  ) throw corrupt("A tag must begin with valid object, type and tag headers");
   return {
     object: object[1],
     type: type[1],

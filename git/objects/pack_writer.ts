@@ -786,7 +786,9 @@ function* packChunksWithEntries(
       yield* out.isReady ? out.take() : [NOTHING];
     }
     if (crc !== (layout?.crc(plan.storedAt[i]!) ?? crc)) {
-      throw corrupt(`packed object ${ids[i]} is corrupt`);
+      throw corrupt(
+        `The stored bytes of ${ids[i]} do not match the checksum in their pack's index`,
+      );
     }
     onEntry?.({ id: ids[i]!, offset: offsets[i]!, crc });
     if (layout !== undefined) reused++;

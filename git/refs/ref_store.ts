@@ -303,16 +303,15 @@ export class FileRefStore {
 
   /** A ref that is in the way of `name` as file or directory, other than those in `except`. */
   conflict(name: ByteString, except: ReadonlySet<ByteString> = new Set()): ByteString | undefined {
-    for (let slash = name.indexOf("/"); slash >= 0; slash = name.indexOf("/", slash + 1)) {
-      const above = name.slice(0, slash);
-      if (above === "refs" || except.has(above)) continue;
-      const info = lstat(this.path(above));
-      if ((info !== undefined && !info.isDirectory) || this.#packedRefs().map.has(above)) {
-        return above;
-      }
-    }
-    for (const entry of this.list(`${name}/`)) if (!except.has(entry.name)) return entry.name;
-    return undefined;
+    const folders = Array.from(name.matchAll(/(?<!^refs)\//g), ({ index }) => name.slice(0, index));
+    const packed = this.#packedRefs().map;
+    const rivals = [
+      ...this.list(`${name}/`).map((entry) => entry.name),
+      ...folders.filter((path) =>
+        packed.has(path) || lstat(this.path(path))?.isDirectory === false
+      ),
+    ];
+    return rivals.filter((rival) => !except.has(rival)).sort()[0];
   }
 
   /** Entries of a reflog, oldest first; `undefined` when there is none. */

@@ -49,9 +49,9 @@ function headerText(read: Read): ByteString {
     const isWhole = text.length < size;
     const end = text.search(isWhole ? /\n\n|\n$/ : /\n\n/);
     if (end >= 0) return text.slice(0, end);
-    if (isWhole) break;
+    if (isWhole) throw new GitError("corrupt", "The bundle ends within its header");
   }
-  throw new GitError("corrupt", "The bundle ends within its header");
+  throw new GitError("corrupt", `The bundle's header exceeds the limit of ${MAX_HEADER} bytes`);
 }
 
 /** Parses the header from the start of a bundle. Throws `GitError` ("corrupt" or "invalid"). */

@@ -100,32 +100,44 @@ function stepsIn(context: Context, file: string): ByteString[] | undefined {
   return list === undefined ? undefined : list.match(STEP)?.map(trimSpace) ?? [];
 }
 
-/** The steps on both sides of the place where an interactive rebase stands. */
-function rebaseProgress(context: Context): Remark[] {
-  if (!isInteractive(context)) return [];
-  const done = stepsIn(context, "rebase-merge/done") ?? [];
-  const todo = stepsIn(context, "rebase-merge/git-rebase-todo");
-  const left = todo ?? [];
+/** A file of steps, and how `status` shows the end of it that is nearest to the present. */
+interface StepList {
+  readonly file: string;
+  readonly window: readonly [start: number, end?: number];
+  /** The titles for no step, one step and several. */
+  readonly titles: (count: number) => readonly [string, string, string];
+  readonly hint: { readonly minSteps: number; readonly text: (path: ByteString) => ByteString };
+  readonly ifMissing?: string;
+}
 
-  const excerpt = (steps: ByteString[]) => steps.map((step) => `   ${step}`);
-  const pastTitle = ["No step has run yet.", "The step so far:"][done.length] ??
-    `The latest of ${done.length} steps so far:`;
-  const futureTitle = ["No step is left.", "The step that is left:"][left.length] ??
-    `The next of ${left.length} steps that are left:`;
+const STEP_LISTS: readonly StepList[] = [{
+  file: "rebase-merge/done",
+  window: [-SHOWN_STEPS],
+  titles: (
+    count,
+  ) => ["No step has run yet.", "The step so far:", `The latest of ${count} steps so far:`],
+  hint: { minSteps: SHOWN_STEPS + 1, text: (path) => `all of them are in ${path}` },
+}, {
+  file: "rebase-merge/git-rebase-todo",
+  window: [0, SHOWN_STEPS],
+  titles: (
+    count,
+  ) => ["No step is left.", "The step that is left:", `The next of ${count} steps that are left:`],
+  hint: { minSteps: 1, text: () => "to change the steps: git rebase --edit-todo" },
+  ifMissing: "The rebase has lost its list of steps.",
+}];
+
+function excerptOf(context: Context, { file, window, titles, hint, ifMissing }: StepList): Remark {
+  const steps = stepsIn(context, file);
+  const count = steps?.length ?? 0;
   const { gitDir, workTree } = context.repo.paths;
-  const folder = gitDir === `${workTree}/.git` ? ".git" : gitDir;
+  const path = `${gitDir === `${workTree}/.git` ? ".git" : gitDir}/${file}`;
 
-  return [
-    { lines: todo === undefined ? ["The rebase has lost its list of steps."] : [] },
-    {
-      lines: [pastTitle, ...excerpt(done.slice(-SHOWN_STEPS))],
-      hints: done.length > SHOWN_STEPS ? [`all of them are in ${folder}/rebase-merge/done`] : [],
-    },
-    {
-      lines: [futureTitle, ...excerpt(left.slice(0, SHOWN_STEPS))],
-      hints: left.length > 0 ? ["to change the steps: git rebase --edit-todo"] : [],
-    },
-  ];
+  const body = steps?.slice(...window).map((step) => `   ${step}`) ?? ifMissing ?? [];
+  return {
+    lines: [titles(count)[Math.min(count, 2)]!, body].flat(),
+    hints: count >= hint.minSteps ? [hint.text(path)] : [],
+  };
 }
 
 /** The settings that affect the description of an operation in progress. */
@@ -220,7 +232,7 @@ export function operationText(context: Context, settings: StateSettings): ByteSt
   const paragraphs = [current, bisection(context, settings)]
     .flatMap((remark) => remark === undefined ? [] : [remark, { lines: [""] }]);
 
-  const progress = rebaseProgress(context);
+  const progress = isInteractive(context) ? STEP_LISTS.map((list) => excerptOf(context, list)) : [];
   if (progress.length > 0 && merge(context, settings) !== undefined) progress.push({ lines: [""] });
   return formatRemarks([...progress, ...paragraphs], settings.hints);
 }

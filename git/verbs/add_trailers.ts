@@ -62,33 +62,83 @@ function commandOf(
   return old === undefined ? undefined : shellCommand(old.replace("$ARG", () => value));
 }
 
-function insert(config: Config, list: Trailer[], given: Trailer, policy: Policy): void {
+/** A change to a list of trailers. It does not depend on the message. */
+type Edit = (list: readonly Trailer[]) => readonly Trailer[];
+
+function outputOf(command: ByteString[]): ByteString {
+  const { code, stdout } = runProgram(command, { stdout: "capture", env: OTHER_REPOSITORY });
+  return code === 0 ? trimSpace(toByteString(stdout)) : "";
+}
+
+/** Compiles a new trailer and its settings into an edit. */
+function additionOf(config: Config, given: Trailer, policy: Policy): Edit {
   const section = sectionOf(config, given.token);
   const choice = (key: keyof Policy) =>
     (policy[key] ?? (section && config.get(`${section}.${key}`)) ?? config.get(`trailer.${key}`) ??
       CHOICES[key][0]!).toLowerCase();
   const trailer = withConfiguredKey(config, given);
   const where = choice("where");
-  const behind = where === "end" || where === "after";
-  const existing = list[behind ? "findLast" : "find"]((one) => tokensAgree(one, trailer));
-  const action = choice(existing ? "ifexists" : "ifmissing");
-  if (action === "donothing") return;
-  const command = commandOf(config, section, trailer.value || (existing?.value ?? ""));
-  if (command !== undefined) {
-    const { code, stdout } = runProgram(command, { stdout: "capture", env: OTHER_REPOSITORY });
-    trailer.value = code === 0 ? trimSpace(toByteString(stdout)) : "";
-  }
-  const beside = existing && (where === "after" || where === "before")
-    ? list.indexOf(existing)
-    : behind
-    ? list.length - 1
-    : 0;
-  const equal = (one: Trailer) =>
-    tokensAgree(one, trailer) && one.value.toLowerCase() === trailer.value.toLowerCase();
-  if (action === "addifdifferent" && list.some(equal)) return;
-  if (action === "addifdifferentneighbor" && equal(list[beside]!)) return;
-  list.splice(behind ? beside + 1 : beside, 0, trailer);
-  if (action === "replace") list.splice(list.indexOf(existing!), 1);
+
+  const prepend: Edit = (list) => {
+    const namesakes = list.filter((other) => tokensAgree(other, trailer));
+    const [nearest] = namesakes;
+    const action = choice(nearest ? "ifexists" : "ifmissing");
+    if (action === "donothing") return list;
+
+    const command = commandOf(config, section, trailer.value || (nearest?.value ?? ""));
+    const value = command ? outputOf(command) : trailer.value;
+    const at = nearest && ["after", "before"].includes(where) ? list.indexOf(nearest) : 0;
+    const added = { ...trailer, value };
+
+    // The trailer always goes in. The action names the trailer that is then one too many.
+    const twins = namesakes.filter((other) => other.value.toLowerCase() === value.toLowerCase());
+    const surplus = {
+      addifdifferent: twins.length > 0 && added,
+      addifdifferentneighbor: twins.includes(list[at]!) && added,
+      replace: nearest,
+    }[action];
+    return list.toSpliced(at, 0, added).filter((other) => other !== surplus);
+  };
+
+  // `end` and `after` are the mirror images of `start` and `before`.
+  return ["after", "end"].includes(where)
+    ? (list) => prepend(list.toReversed()).toReversed()
+    : prepend;
+}
+
+/** The edits for the trailers of `trailer.<name>.command`, and for the given ones. */
+function additionsOf(
+  context: Context,
+  given: readonly NewTrailer[],
+  separators: ByteString,
+): Edit[] {
+  const { config } = context;
+  const automatic = config.subsections("trailer")
+    .filter((name) => config.has(`trailer.${name}.command`)).map((text) => ({ text }));
+
+  return [...automatic, ...given].flatMap(({ text, ...policy }) => {
+    const trailer = parseTrailer(text, `=${separators}`) ??
+      { token: trimSpace(text), value: "", text };
+    if (trailer.token !== "") return additionOf(config, trailer, policy);
+    context.error(`The trailer '${trimSpace(text)}' has no key`);
+    return [];
+  });
+}
+
+/** The options that are edits. A line of the block that is not a trailer has an empty token. */
+const CLEANUPS: readonly (readonly ["onlyTrailers" | "trimEmpty" | "unfold", Edit])[] = [
+  ["onlyTrailers", (list) => list.filter(({ token }) => token !== "")],
+  ["trimEmpty", (list) => list.filter(({ token, value }) => token === "" || value !== "")],
+  ["unfold", (list) => list.map(unfolded)],
+];
+
+function unfolded(line: Trailer): Trailer {
+  return line.token === "" ? line : { ...line, value: line.value.replace(/\n[ \t]*/g, " ") };
+}
+
+function lineOf({ token, value }: Trailer, separators: ByteString): ByteString {
+  const needsSeparator = token !== "" && !separators.includes(trimSpace(token).at(-1)!);
+  return needsSeparator ? `${token}${separators[0]} ${value}` : token + value;
 }
 
 /** A message with more trailers; the options are those of `interpret-trailers`. */
@@ -105,31 +155,22 @@ export function interpretTrailers(
   } = {},
 ): ByteString {
   const { config } = context;
-
   const separators = config.get("trailer.separators") ?? ":";
+  const edits: Edit[] = [
+    (list) => list.map((trailer) => withConfiguredKey(config, trailer)),
+    ...options.onlyInput ? [] : additionsOf(context, additions, separators),
+    ...CLEANUPS.flatMap(([option, edit]) => options[option] ? edit : []),
+  ];
+
   const { before, trailers, after } = splitTrailers(message, {
     separators,
     comment: commentCharacter(context),
     divider: !options.noDivider,
     isKnown: (token) => sectionOf(config, token) !== undefined,
   });
-  const list = trailers.map((trailer) => withConfiguredKey(config, trailer));
-  const automatic = config.subsections("trailer").filter((name) =>
-    config.has(`trailer.${name}.command`)
-  ).map((text) => ({ text }));
-  for (const { text, ...policy } of options.onlyInput ? [] : [...automatic, ...additions]) {
-    const trailer = parseTrailer(text, `=${separators}`) ??
-      { token: trimSpace(text), value: "", text };
-    if (trailer.token === "") context.error(`The trailer '${trimSpace(text)}' has no key`);
-    else insert(config, list, trailer, policy);
-  }
-  const block = joinLines(list.flatMap(({ token, value }) => {
-    if (token === "") return options.onlyTrailers ? [] : value;
-    if (value === "" && options.trimEmpty) return [];
-    const separator = separators.includes(trimSpace(token).at(-1)!) ? "" : `${separators[0]} `;
-    return token + separator + (options.unfold ? value.replace(/\n[ \t]*/g, " ") : value);
-  }));
-  return options.onlyTrailers
-    ? block
-    : `${before}${/(^|\n)[ \t]*\n$/.test(before) ? "" : "\n"}${block}${after}`;
+  const edited = edits.reduce<readonly Trailer[]>((list, edit) => edit(list), trailers);
+  const block = joinLines(edited.map((trailer) => lineOf(trailer, separators)));
+
+  const gap = /(^|\n)[ \t]*\n$/.test(before) ? "" : "\n";
+  return options.onlyTrailers ? block : before + gap + block + after;
 }

@@ -119,8 +119,8 @@ function refsOf({ repo }: Context, { gitDir }: WorktreeInfo): Context["repo"]["r
 }
 
 /** How renaming and copying differ. */
-const RENAME = { verb: "rename", done: "renamed", editSection: renameSection };
-const COPY = { verb: "copy", done: "copied", editSection: copySection };
+const RENAME = { failure: "Branch rename failed", done: "renamed", editSection: renameSection };
+const COPY = { failure: "Cannot copy the branch", done: "copied", editSection: copySection };
 
 /** Renames or copies a branch, with its reflog and settings. */
 export function renameBranch(
@@ -158,7 +158,7 @@ export function renameBranch(
     for (const carry of isNewName ? [...carriers, carrySettings] : carriers) carry();
   } catch (error) {
     if (!(error instanceof GitError)) throw error;
-    throw new Exit(128, `error: ${error.message}\nfatal: Branch ${mode.verb} failed\n`, error);
+    throw new Exit(128, `error: ${error.message}\nfatal: ${mode.failure}\n`, error);
   }
 }
 

@@ -84,18 +84,22 @@ export interface CloneRequest extends Exchange {
   fsync?: boolean | undefined;
 }
 
+/** The place of a repository's name in the first segment of an address, and in any later one. */
+const NAME_IN_HOST = /(?<![^:@])(?<name>[^:@]*?)(?:\.git|\.bundle)?(?::\d*)? *$/;
+const NAME_IN_FOLDER = /(?<![^:])(?<name>[^:]*?)(?:\.git|\.bundle)? *$/;
+/** A segment that says something: not a scheme, not blank, and not the `.git` of a worktree. */
+const TELLING_SEGMENT = /(?:^(?![^/]*:\/\/)|(?<=\/)(?!\.git\/*$))(?= *[^ /])[^/]+/g;
+
 /** The directory that a clone of an address gets. */
 export function cloneDirectory(url: ByteString, bare: boolean): ByteString {
-  const address = trimSpace(url).replace(/^[^/]*:\/\//, "").replace(/^[^/]*@/, "");
-  const path = address.replace(/[ /]*(\/\.git\/*)?$/, "");
-  // An address without a path is named after its host.
-  const names = path.replace(/^([^/]*):\d*$/, "$1").split(/[/:]/);
+  const address = trimSpace(url);
+  const segment = [...address.matchAll(TELLING_SEGMENT)].at(-1);
+  const isHost = /^([^/]*:\/\/)?$/.test(address.slice(0, segment?.index));
+  const name = segment?.[0].match(isHost ? NAME_IN_HOST : NAME_IN_FOLDER)?.groups!.name;
 
-  const stem = names.at(-1)!.replace(/\.(git|bundle)$/, "");
-  // deno-lint-ignore no-control-regex
-  const name = trimSpace(stem.replace(/[\x00-\x20]+/g, " "));
-  if (name === "") die("Cannot derive a folder's name from this address; give one after it");
-  return bare ? `${name}.git` : name;
+  const words = name?.match(/[!-\uffff]+/g) ??
+    die("Cannot derive a folder's name from this address; give one after it");
+  return words.join(" ") + (bare ? ".git" : "");
 }
 
 /** Settings outside any repository. */

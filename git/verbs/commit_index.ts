@@ -138,15 +138,11 @@ function choosePaths(
   if (paths.length === 0) return [];
 
   const spec = makePathspec(context, paths);
-  const chosen = new Set<ByteString>();
-  for (const entry of index.entries) if (spec.matches(entry.path)) chosen.add(entry.path);
-  if (withHead) {
-    for (const path of flattenTree(context.repo, headTree(context)).keys()) {
-      if (spec.matches(path)) chosen.add(path);
-    }
-  }
+  const committed = withHead ? flattenTree(context.repo, headTree(context)).keys() : [];
+  const known = new Set([...index.entries.map(({ path }) => path), ...committed]);
+  const chosen = [...known].filter((path) => spec.matches(path));
   refuseUnmatched(spec);
-  return [...chosen];
+  return chosen;
 }
 
 /** HEAD with the chosen paths as they are in the index. */

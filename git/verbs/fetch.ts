@@ -145,34 +145,48 @@ function checkDepth(context: Context, { depth, deepen, unshallow }: FetchOptions
   }
 }
 
-/** The remotes that the arguments stand for, if they are not one remote with its refspecs. */
-function remoteList(
-  context: Context,
-  { all, multiple }: FetchOptions,
-  words: readonly ByteString[],
-): ByteString[] | undefined {
-  const { repo } = context;
-  const [first, ...others] = words;
-  if (first === undefined) {
-    if (all) return remoteNames(repo).filter((name) => !readRemote(repo, name).skipDefault);
-    // Without a default remote there is nothing to fetch, which is not an error.
-    return defaultRemoteName(repo) === "origin" && !isKnownRemote(context, "origin")
-      ? []
-      : undefined;
-  }
-  if (all) die(`Cannot combine --all with ${others.length > 0 ? "refspecs" : "a remote"}`);
+/** The remotes that a command line stands for. */
+interface Source {
+  readonly remotes: readonly ByteString[];
+  /** Whether each remote is announced, and the others go on after it fails. */
+  readonly isBatch: boolean;
+}
 
-  if (multiple) {
-    return words.flatMap((word) =>
-      remoteGroup(context, word) ??
-        (isKnownRemote(context, word) ? word : die(`There is no remote or group '${word}'`))
-    );
-  }
-  const group = remoteGroup(context, first);
-  if (others.length === 0) return group;
-  return (group?.length ?? 0) > 1
-    ? die("Cannot combine a group of remotes with refspecs")
-    : undefined;
+/** The source of a command line that names none. It may be empty, which is not an error. */
+function impliedSource(context: Context, { all }: FetchOptions): Source {
+  const { repo } = context;
+  const remotes = all
+    ? remoteNames(repo).filter((name) => !readRemote(repo, name).skipDefault)
+    : [defaultRemoteName(repo)].filter((name) => name !== "origin" || isKnownRemote(context, name));
+  return { remotes, isBatch: remotes.length !== 1 };
+}
+
+/** Reads every command line as `source* refspec*`, and then rejects what makes no sense. */
+function readOperands(
+  context: Context,
+  options: FetchOptions,
+  words: readonly ByteString[],
+): Source & { refspecs: readonly ByteString[] } {
+  const { all, multiple = false } = options;
+  const sources = words.slice(0, multiple ? undefined : 1)
+    .map((word) => ({ word, members: remoteGroup(context, word) }));
+  const refspecs = words.slice(sources.length);
+  const remotes = sources.flatMap(({ word, members }) => members ?? word);
+  const hasRefspecs = refspecs.length > 0;
+
+  const stranger = multiple &&
+    sources.find(({ word, members }) => !members && !isKnownRemote(context, word));
+  const mistakes = [
+    hasRefspecs && remotes.length > 1 && "Cannot combine a group of remotes with refspecs",
+    stranger && `There is no remote or group '${stranger.word}'`,
+    all && words.length > 0 && `Cannot combine --all with ${hasRefspecs ? "refspecs" : "a remote"}`,
+  ].filter(Boolean);
+  if (mistakes.length > 0) die(mistakes.join("\n"));
+
+  const [first] = sources;
+  if (first === undefined) return { ...impliedSource(context, options), refspecs };
+  const isBatch = multiple || (first.members !== undefined && !hasRefspecs);
+  return { remotes: isBatch ? remotes : [first.word], isBatch, refspecs };
 }
 
 function fetchWith(
@@ -180,32 +194,19 @@ function fetchWith(
   options: FetchOptions,
   words: readonly ByteString[],
 ): Promise<number> {
+  const { remotes, refspecs, isBatch } = readOperands(context, options, words);
   checkDepth(context, options);
-  const action = context.env.get("GIT_REFLOG_ACTION") ?? options.action ?? "fetch";
-  const list = remoteList(context, options, words);
 
-  // Where "all" is a single remote, there is no need to announce it.
-  const isSingle = list === undefined || (options.all && list.length === 1);
-  if (!isSingle) return fetchSeveral(context, options, list, action);
-  const [name = defaultRemoteName(context.repo), ...refspecs] = list ?? words;
-  return fetchFrom(context, options, name, refspecs, action, options.append === true);
-}
-
-async function fetchFrom(
-  context: Context,
-  options: FetchOptions,
-  name: ByteString,
-  refspecs: readonly ByteString[],
-  action: ByteString,
-  append: boolean,
-): Promise<number> {
-  if (name === "") {
-    die(
-      "There is no default remote; name one, or give a URL",
-    );
-  }
-  const remote = readRemote(context.repo, name);
-  return (await fetchFrom(context, remote, refspecs, { ...options, action, append })).code;
+  const settings = {
+    ...options,
+    action: context.env.get("GIT_REFLOG_ACTION") ?? options.action ?? "fetch",
+    append: isBatch || options.append === true,
+  };
+  const visit = async (name: ByteString) => {
+    if (name === "") die("There is no default remote; name one, or give a URL");
+    return (await fetchFrom(context, readRemote(context.repo, name), refspecs, settings)).code;
+  };
+  return isBatch ? fetchSeveral(context, options, remotes, visit) : visit(remotes[0]!);
 }
 
 /** Reports an expected failure, and returns an exit code in its place. */
@@ -220,7 +221,7 @@ async function fetchSeveral(
   context: Context,
   options: FetchOptions,
   names: readonly ByteString[],
-  action: ByteString,
+  visit: (name: ByteString) => Promise<number>,
 ): Promise<number> {
   const keepsOldHeads = options.append || options.dryRun || options.writeFetchHead === false;
   if (!keepsOldHeads) {
@@ -230,9 +231,7 @@ async function fetchSeveral(
   const codes = await Array.fromAsync(names, (name) => {
     if (!options.quiet) context.out(`Fetching ${name}\n`);
     context.flush();
-    return fetchFrom(context, options, name, [], action, true).catch((error) =>
-      reportFailure(context, error)
-    );
+    return visit(name).catch((error) => reportFailure(context, error));
   });
 
   // One line at the end, where it is not lost among the reports.

@@ -1,6 +1,9 @@
 /**
  * Fetching, then merging or rebasing.
  *
+ * A pull is a state machine. Each state has one effect and names the next state. After the fetch,
+ * the next state is a cell of a table: the shape of the history, crossed with the user's policy.
+ *
  * @module
  */
 import { type ByteString, decodeText } from "../_bytes.ts";
@@ -20,6 +23,7 @@ import { trackingName } from "./push_plan.ts";
 import { currentBranch } from "../revision.ts";
 import { defaultRemoteName, readRemote } from "../transport/remote.ts";
 import { SwitchError, switchTree } from "../worktree.ts";
+import { type Move, type Policy, routeOf } from "./merging/pull_routes.ts";
 import { forkPoint } from "./merging/fork_point.ts";
 import { type FetchOptions, fetchRefs } from "./fetch.ts";
 import { mergeRevisions, type MergeRevisionsOptions } from "./merge.ts";
@@ -88,34 +92,6 @@ interface Method {
   readonly autostash: boolean | undefined;
 }
 
-/** The traits of fetched commits that not every method can handle. */
-type Difficulty = "diverged" | "several";
-
-/** The difficulties that are beyond a pull, each with its explanation. */
-type Limits = Partial<Record<Difficulty, ByteString>>;
-
-const FAST_FORWARD_LIMITS: Limits = {
-  diverged: "Cannot fast-forward: the branches have diverged; merge or rebase instead",
-  several: "Cannot fast-forward: more than one branch was fetched",
-};
-const REBASE_LIMITS: Limits = { several: "Cannot rebase onto multiple branches; name one" };
-const UNDECIDED_LIMITS: Limits = {
-  diverged: "Both this branch and its upstream have new commits; choose how to combine them\n" +
-    "hint: Pass --no-rebase to merge, --rebase to rebase, or --ff-only to refuse.\n" +
-    "hint: To choose once for all pulls, set pull.rebase to false or true, or pull.ff to only.",
-};
-
-/** A way of bringing fetched commits into the branch. */
-interface Integrator {
-  readonly limits: Limits;
-  /** Fails for local changes that it cannot work around. */
-  checkChanges?(): void;
-  /** The option of `submodule update` that treats submodules alike. */
-  readonly submoduleMode: "--checkout" | "--rebase";
-  /** Takes the first of the fetched heads, and returns the exit code. */
-  integrate(fetched: MergeHead): number;
-}
-
 function configuredRebase({ repo, config }: Context): RebaseMode | undefined {
   const branch = currentBranch(repo);
   const keys = [...branch === undefined ? [] : [`branch.${branch}.rebase`], "pull.rebase"];
@@ -149,11 +125,10 @@ function methodOf(context: Context, options: PullOptions): Method {
   };
 }
 
-function difficultiesOf(repo: Repository, tips: readonly ObjectId[]): Difficulty[] {
-  const head = repo.head();
-  const news = tips.filter((tip) => head && !isAncestor(repo.objects, tip, head));
-  if (tips.length > 1) return news.length > 0 ? ["several", "diverged"] : ["several"];
-  return news.some((tip) => !isAncestor(repo.objects, head!, tip)) ? ["diverged"] : [];
+function policyOf({ rebase, rebases, fastForward }: Method, isBorn: boolean): Policy {
+  if (rebases) return fastForward === "only" ? "linearRebase" : "rebase";
+  if (fastForward === "only" || !isBorn) return "linear";
+  return (rebase ?? fastForward) === undefined ? "undecided" : "merge";
 }
 
 /** The local ref that mirrors a line of `FETCH_HEAD`. */
@@ -200,100 +175,136 @@ function startBranch(context: Context, options: PullOptions): number {
   }
 }
 
-function merger(context: Context, method: Method, options: PullOptions): Integrator {
-  const { autostash, fastForward, rebase } = method;
-  const onlyAdvances = fastForward === "only" || context.repo.head() === undefined;
-  const otherLimits = (rebase ?? fastForward) === undefined ? UNDECIDED_LIMITS : {};
-  return {
-    limits: onlyAdvances ? FAST_FORWARD_LIMITS : otherLimits,
-    submoduleMode: "--checkout",
-    integrate: () =>
-      context.repo.head() === undefined
-        ? startBranch(context, options)
-        : mergeRevisions(context, ["FETCH_HEAD"], { ...options.merge, autostash, fastForward }),
-  };
+/** The request, and what a pull remembers between its states. */
+interface Pull {
+  readonly context: Context;
+  readonly names: readonly ByteString[];
+  readonly options: PullOptions;
+  readonly method: Method;
+  readonly policy: Policy;
+  /** The remote-tracking refs before the fetch. Without reflogs, nothing else remembers them. */
+  readonly mirrors: readonly { name: ByteString; id: ObjectId }[];
+  /** The tree that the files are based on. */
+  checkedOut: ReturnType<Context["treeOf"]>;
+  /** The lines of `FETCH_HEAD` to bring in; `undefined` before the fetch. */
+  fetched?: readonly MergeHead[];
 }
 
-function rebaser(
-  context: Context,
-  method: Method,
-  options: PullOptions,
-  names: readonly ByteString[],
-): Integrator {
-  const advancer = merger(context, { ...method, fastForward: "only" }, options);
-  // Without reflogs, nothing else would remember these positions after the fetch.
-  const earlier = context.repo.refs.list("refs/remotes/");
+type State = Move | "blocked" | "choose" | "fetch" | "files" | "submodules" | "unmatched";
 
-  return {
-    limits: { ...method.fastForward === "only" && FAST_FORWARD_LIMITS, ...REBASE_LIMITS },
-    checkChanges() {
-      const isBorn = context.repo.head() !== undefined;
-      if (isBorn && !method.autostash) requireClean(context, "pull with rebase", 128);
-      if (!isBorn && context.repo.readIndex().entries.length > 0) {
-        die("Cannot pull into a branch without commits while files are staged");
-      }
-    },
-    submoduleMode: "--rebase",
-    integrate(fetched) {
-      const { repo } = context;
-      const head = repo.head();
-      const isFetched = (id: ObjectId) => isAncestor(repo.objects, id, fetched.id);
-      if (head === undefined || isFetched(head)) return advancer.integrate(fetched);
+/** The next state, or the exit code. */
+type Transition = State | number;
 
-      // Commits that the upstream once had and has dropped are not the branch's own.
-      const mirror = currentBranch(repo) && mirrorOf(repo, names, fetched);
-      const positions = earlier.filter(({ name }) => name === mirror).map(({ id }) => id);
-      const fork = mirror && forkPoint(context, mirror, head, positions);
-      const upstream = fork && !isFetched(fork) ? fork : fetched.id;
-      refuseRebasedSubmodules(context, options.fetch?.recurseSubmodules, upstream, head);
-      return rebaseOnto(context, fetched.id, upstream, method, options);
-    },
-  };
+/** Reads from the repository which state a pull is in, up to its move. */
+function observe({ context, checkedOut, fetched }: Pull): State {
+  const { repo } = context;
+  if (fetched === undefined) {
+    return exists(context.gitPath("MERGE_HEAD")) || repo.readIndex().unmerged ? "blocked" : "fetch";
+  }
+
+  // A refspec may name the current branch as its destination.
+  if (context.treeOf(repo.head()) !== checkedOut) return "files";
+  return fetched.length > 0 ? "choose" : "unmatched";
 }
 
-/** Fetches, and keeps the files at the tree of `HEAD`, which a refspec may move. */
-async function fetchWithFiles(
-  context: Context,
-  names: readonly ByteString[],
-  options: FetchOptions,
-): Promise<void> {
-  const currentTree = () => context.treeOf(context.repo.head());
-  const checkedOut = currentTree();
-  try {
-    if (await fetchRefs(context, names, { ...options, updateHeadOk: true }) !== 0) {
-      throw new Exit(1);
-    }
-    if (currentTree() === checkedOut) return;
-    context.warn("The fetch moved the current branch, so the files are updated too");
-    context.repo.updateIndex((index) => switchTree(context.repo, index, checkedOut, currentTree()));
-  } catch (error) {
-    if (!(error instanceof SwitchError)) throw withExitCode(error, 1);
-    const state =
-      `fatal: The fetch moved the branch, but its files are still based on the tree ${checkedOut}\n`;
-    throw new Exit(128, switchMessage(error, "merge") + state, error);
+/** Fails for local changes that a rebase cannot work around. */
+function requireRebasable({ context, method }: Pull): void {
+  const isBorn = context.repo.head() !== undefined;
+  if (isBorn && !method.autostash) requireClean(context, "pull with rebase", 128);
+  if (!isBorn && context.repo.readIndex().entries.length > 0) {
+    die("Cannot pull into a branch without commits while files are staged");
   }
 }
 
-/** Returns the fetched heads, with all that their checkout needs. Fails beyond the limits. */
-async function admitFetched(
-  context: Context,
-  names: readonly ByteString[],
-  limits: Limits,
-): Promise<MergeHead[]> {
-  const heads = fetchedHeads(context);
-  const tips = heads.map(({ id }) => id);
-  const exceeded = difficultiesOf(context.repo, tips).flatMap((trait) => limits[trait] ?? []);
-  if (exceeded.length > 0) die(exceeded.join("\n"));
-  if (tips.length === 0) {
+/** The commit after which the branch's own begin. Those that the upstream dropped are not its own. */
+function ownCommitsBase({ context, names, mirrors }: Pull, fetched: MergeHead): ObjectId {
+  const { repo } = context;
+  const mirror = currentBranch(repo) && mirrorOf(repo, names, fetched);
+  const positions = mirrors.filter(({ name }) => name === mirror).map(({ id }) => id);
+  const fork = mirror && forkPoint(context, mirror, repo.head()!, positions);
+  return fork && !isAncestor(repo.objects, fork, fetched.id) ? fork : fetched.id;
+}
+
+function mergeFetched(
+  { context, options, method }: Pull,
+  fastForward = method.fastForward,
+): number {
+  const { autostash } = method;
+  return mergeRevisions(context, ["FETCH_HEAD"], { ...options.merge, autostash, fastForward });
+}
+
+const STATES: Record<State, (pull: Pull) => Transition | Promise<Transition>> = {
+  advance: (pull) => mergeFetched(pull, "only") || "submodules",
+
+  blocked({ context }) {
+    refuseConflicts(context, "Pulling");
+    return refuse("conflict", "An earlier merge is unfinished; commit or abort it first");
+  },
+
+  async choose({ context, names, fetched, policy }) {
+    const tips = fetched!.map(({ id }) => id);
+    const route = routeOf(context.repo, tips, policy);
+    if (typeof route !== "string") die(route.refusal);
+
+    // The moves are synchronous, so they cannot download what their checkout needs.
+    await prefetchChanges(context, tips);
+    const remote = names[0] ?? defaultRemoteName(context.repo);
+    for (const tip of tips) await prefetchLfs(context, remote, tip);
+    return route;
+  },
+
+  async fetch(pull) {
+    const { context, names, options: { fetch } } = pull;
+    if (pull.method.rebases) requireRebasable(pull);
+
+    const code = await fetchRefs(context, names, { ...fetch, updateHeadOk: true }).catch(
+      (error) => {
+        throw withExitCode(error, 1);
+      },
+    );
+    if (code !== 0) throw new Exit(1);
+    if (fetch?.dryRun) return 0;
+
+    pull.fetched = fetchedHeads(context);
+    return observe(pull);
+  },
+
+  files(pull) {
+    const { context, context: { repo }, checkedOut: stale } = pull;
+    pull.checkedOut = context.treeOf(repo.head());
+    context.warn("The fetch moved the current branch, so the files are updated too");
+
+    try {
+      repo.updateIndex((index) => switchTree(repo, index, stale, pull.checkedOut));
+    } catch (error) {
+      if (!(error instanceof SwitchError)) throw withExitCode(error, 1);
+      const state =
+        `The fetch moved the branch, but its files are still based on the tree ${stale}`;
+      throw new Exit(128, `${switchMessage(error, "merge")}fatal: ${state}\n`, error);
+    }
+    return observe(pull);
+  },
+
+  merge: (pull) => mergeFetched(pull) || "submodules",
+
+  rebase(pull) {
+    const { context, method, options } = pull;
+    const onto = pull.fetched![0]!;
+    const base = ownCommitsBase(pull, onto);
+    refuseRebasedSubmodules(context, options.fetch?.recurseSubmodules, base, context.repo.head()!);
+    return rebaseOnto(context, onto.id, base, method, options) || "submodules";
+  },
+
+  start: ({ context, options }) => startBranch(context, options) || "submodules",
+
+  submodules: ({ context, options: { fetch }, method }) =>
+    followSubmodules(context, fetch?.recurseSubmodules, method.rebases ? "--rebase" : "--checkout"),
+
+  unmatched({ context, names }) {
     context.failureReason = "not_found";
     throw new Exit(1, `${whyNothingFetched(context, names)}\n`);
-  }
-
-  await prefetchChanges(context, tips);
-  const remote = names[0] ?? defaultRemoteName(context.repo);
-  for (const tip of tips) await prefetchLfs(context, remote, tip);
-  return heads;
-}
+  },
+};
 
 /** Names the pull in the reflog entries of the fetch, merge or rebase, unless a caller is named. */
 function nameReflogAction(action: ByteString): Disposable | undefined {
@@ -310,24 +321,22 @@ export async function pull(
   names: readonly ByteString[],
   options: PullOptions,
 ): Promise<number> {
-  const { fetch = {}, action = "pull" } = options;
   context.demandWorkTree();
+  using _action = nameReflogAction(options.action ?? "pull");
+
+  const head = context.repo.head();
   const method = methodOf(context, options);
-  const integrator = method.rebases
-    ? rebaser(context, method, options, names)
-    : merger(context, method, options);
+  const job: Pull = {
+    context,
+    names,
+    options,
+    method,
+    policy: policyOf(method, head !== undefined),
+    mirrors: method.rebases ? context.repo.refs.list("refs/remotes/") : [],
+    checkedOut: context.treeOf(head),
+  };
 
-  refuseConflicts(context, "Pulling");
-  if (exists(context.gitPath("MERGE_HEAD"))) {
-    refuse("conflict", "An earlier merge is unfinished; commit or abort it first");
-  }
-  integrator.checkChanges?.();
-
-  using _action = nameReflogAction(action);
-  await fetchWithFiles(context, names, fetch);
-  if (fetch.dryRun) return 0;
-
-  const [fetched] = await admitFetched(context, names, integrator.limits);
-  return integrator.integrate(fetched!) ||
-    await followSubmodules(context, fetch.recurseSubmodules, integrator.submoduleMode);
+  let next: Transition = observe(job);
+  while (typeof next === "string") next = await STATES[next](job);
+  return next;
 }

@@ -35,110 +35,186 @@ export interface RevArguments {
   all: boolean;
 }
 
+/** Options of {@linkcode parseRevs}. */
+interface RevSyntax {
+  takesValue?: ReadonlySet<string>;
+  stdin?: boolean;
+  keepsBisect?: boolean;
+  onlyRevisions?: boolean;
+}
+
+/** An operand, or an option with its value. `--` has all that follows it among its words. */
+interface Term {
+  readonly words: readonly ByteString[];
+  /** The name of the option; empty for an operand. */
+  readonly option: string;
+  readonly value?: ByteString | undefined;
+  /** The meaning of an operand that is a revision. */
+  selection?: Selection | undefined;
+}
+
+/** The options that stand for the refs below a prefix. Each uses up the `--exclude`s before it. */
+const REF_GROUPS: Readonly<Record<string, ByteString>> = {
+  "--all": "refs/",
+  "--branches": "refs/heads/",
+  "--glob": "refs/",
+  "--remotes": "refs/remotes/",
+  "--tags": "refs/tags/",
+};
+
+type Member = { id: ObjectId; name: ByteString; negative?: boolean };
+
+/** The objects that options stand for, beyond those of {@linkcode REF_GROUPS}. */
+const OBJECT_GROUPS: Readonly<Record<string, (context: Context) => Member[]>> = {
+  "--all": (context) => worktreeHeads(context).map(([name, id]) => ({ id, name })),
+  "--bisect": (context) => bisectionRefs(context).map((ref) => ({ ...ref, negative: ref.isGood })),
+  "--indexed-objects": ({ repo }) =>
+    indexedObjects(repo).map(({ id, path }) => ({ id, name: `:0:${path}` })),
+  "--reflog": ({ repo }) => loggedCommits(repo).map((id) => ({ id, name: "" })),
+};
+
+const VALUE_OPTIONS = ["--default", "--exclude", "--glob"];
+/** The options after which an empty selection is what the user asked for. */
+const MAY_SELECT_NOTHING = [...Object.keys(REF_GROUPS), "--ignore-missing", "--indexed-objects"];
+const REVISION_OPTIONS = new Set([
+  ...MAY_SELECT_NOTHING,
+  ...Object.keys(OBJECT_GROUPS),
+  ...VALUE_OPTIONS,
+  "--",
+  "--not",
+]);
+
+/** Groups arguments into terms, without a look at the repository. */
+function termsOf(args: readonly ByteString[], { takesValue }: RevSyntax): Term[] {
+  const terms: Term[] = [];
+  for (let at = 0; at < args.length; at += terms.at(-1)!.words.length) {
+    const word = args[at]!;
+    const { option = "", value } =
+      /^(?<option>--=.*|-.[^=]*)(?:=(?<value>.*))?/s.exec(word)?.groups ?? {};
+    const isPair = REVISION_OPTIONS.has(option)
+      ? VALUE_OPTIONS.includes(word)
+      : takesValue?.has(word);
+    const words = args.slice(at, word === "--" ? undefined : at + (isPair ? 2 : 1));
+    terms.push({ words, option, value: value ?? words[1] });
+  }
+  return terms;
+}
+
+/** The terms of standard input, where the only options are `--not` and `--`. */
+function inputTerms(context: Context, select: (word: ByteString) => Selection | undefined): Term[] {
+  const lines = [...context.stdinLines()].filter((line) => line !== "");
+  const paths = lines.includes("--") ? lines.splice(lines.indexOf("--")) : [];
+  const terms = lines.map((line): Term =>
+    line === "--not"
+      ? { words: [line], option: line }
+      : { words: [line], option: "", selection: select(line) }
+  );
+  return [...terms, { words: paths, option: "--" }];
+}
+
+/** Cuts terms into runs, each of which ends with a term that passes a test, or with the last. */
+function splitAfter(terms: readonly Term[], isEnd: (term: Term) => boolean): Term[][] {
+  const cuts = terms.flatMap((term, at) => isEnd(term) ? at + 1 : []);
+  return [0, ...cuts].map((start, at) => terms.slice(start, cuts[at]));
+}
+
+/** The objects that terms select, in order. */
+function evaluate(context: Context, terms: readonly Term[]): RevArguments["names"] {
+  const scopes = splitAfter(terms, ({ option }) => option in REF_GROUPS);
+  const excludes = new Map(scopes.map((scope) => [
+    scope.at(-1),
+    scope.flatMap(({ option, value = "" }) => option === "--exclude" ? value : []),
+  ]));
+
+  const membersOf = (term: Term): readonly Member[] => {
+    const prefix = REF_GROUPS[term.option];
+    const pattern = term.option === "--all" ? undefined : term.value;
+    return term.selection?.names ?? [
+      ...prefix ? matchingRefs(context.repo, prefix, pattern, excludes.get(term)!) : [],
+      ...OBJECT_GROUPS[term.option]?.(context) ?? [],
+    ];
+  };
+
+  // Every second run is negated.
+  return splitAfter(terms, ({ option }) => option === "--not").flatMap((run, at) =>
+    run.flatMap(membersOf).map(({ name, id, negative = false }) => ({
+      name,
+      id,
+      negative: negative !== (at % 2 === 1),
+    }))
+  );
+}
+
+function refuseRevision(word: ByteString): never {
+  return decline("not_found", `bad revision '${word}'`);
+}
+
+/** Resolves the operands. The `tail` has the words from the first that is not a revision. */
+function resolveTerms(
+  context: Context,
+  args: readonly ByteString[],
+  syntax: RevSyntax,
+): { terms: Term[]; tail: ByteString[] } {
+  const lenient = args.includes("--ignore-missing");
+  const select = (word: ByteString) => selectRevisions(context, word, lenient);
+  const isUnknown = ({ option, selection }: Term) => option === "" && !selection && !lenient;
+
+  const typed = termsOf(args, syntax);
+  const end = typed.findIndex((term) => {
+    if (term.option === "") term.selection = select(term.words[0]!);
+    return isUnknown(term);
+  });
+
+  // Without `--`, the boundary is a guess, which the files must bear out.
+  const isGuess = !args.includes("--");
+  const tail = isGuess && end >= 0 ? typed.splice(end).flatMap(({ words }) => words) : [];
+  for (const { words, selection } of isGuess && !syntax.onlyRevisions ? typed : []) {
+    if (selection) refuseFileName(context, words[0]!.replace(/^\^/, ""));
+  }
+  for (const word of tail) if (!word.startsWith("-")) requireFileName(context, word);
+
+  const terms = typed.flatMap((term) =>
+    syntax.stdin && term.option === "--stdin" ? inputTerms(context, select) : term
+  );
+  const unknown = terms.find(isUnknown);
+  return unknown ? refuseRevision(unknown.words[0]!) : { terms, tail };
+}
+
 /** Takes revisions and paths from arguments; options stay in `rest`. */
 export function parseRevs(
   context: Context,
   args: readonly ByteString[],
-  options: {
-    takesValue?: ReadonlySet<string>;
-    stdin?: boolean;
-    keepsBisect?: boolean;
-    onlyRevisions?: boolean;
-  } = {},
+  options: RevSyntax = {},
 ): RevArguments {
-  const out: RevArguments = {
-    include: [],
-    exclude: [],
-    symmetric: undefined,
-    paths: [],
-    rest: [],
-    dashes: args.includes("--"),
-    names: [],
-    all: false,
-  };
-  const { repo } = context;
-  const lenient = args.includes("--ignore-missing");
-  let not = false;
-  let fallback: ByteString | undefined;
-  let excludes: ByteString[] = [];
-  const add = (id: ObjectId, name: ByteString, negative: boolean): void => {
-    out.names.push({ name, id, negative: negative !== not });
-    if (negative !== not) out.exclude.push(id);
-    else out.include.push({ id, name });
-  };
-  const addRefs = (prefix: ByteString, pattern?: ByteString): void => {
-    out.all = true;
-    for (const { id, name } of matchingRefs(repo, prefix, pattern, excludes)) add(id, name, false);
-    excludes = [];
-  };
-  const revision = (argument: ByteString): boolean => {
-    const selection = selectRevisions(context, argument, lenient);
-    for (const { id, name, negative } of selection?.names ?? []) add(id, name, negative);
-    out.symmetric = selection?.symmetric ?? out.symmetric;
-    return selection !== undefined;
-  };
-  for (let i = 0; i < args.length; i++) {
-    const argument = args[i]!;
-    if (argument === "--") {
-      out.paths.push(...args.slice(i + 1));
-      break;
-    }
-    if (argument.startsWith("-") && argument !== "-") {
-      const equals = argument.indexOf("=");
-      const name = equals < 0 ? argument : argument.slice(0, equals);
-      const value = equals < 0 ? undefined : argument.slice(equals + 1);
-      if (name === "--all") {
-        addRefs("refs/");
-        for (const [label, id] of worktreeHeads(context)) add(id, label, false);
-      } else if (name === "--branches") addRefs("refs/heads/", value);
-      else if (name === "--tags") addRefs("refs/tags/", value);
-      else if (name === "--remotes") addRefs("refs/remotes/", value);
-      else if (name === "--glob") addRefs("refs/", value ?? args[++i]);
-      else if (name === "--exclude") excludes.push(value ?? args[++i] ?? "");
-      else if (name === "--not") not = !not;
-      else if (name === "--reflog") { for (const id of loggedCommits(repo)) add(id, "", false); }
-      else if (name === "--indexed-objects") {
-        out.all = true;
-        for (const { id, path } of indexedObjects(repo)) add(id, `:0:${path}`, false);
-      } else if (name === "--bisect") {
-        for (const { id, name, isGood } of bisectionRefs(context)) add(id, name, isGood);
-        if (options.keepsBisect) out.rest.push(argument);
-      } else if (name === "--default") {
-        fallback = value ?? args[++i] ?? die("The option --default needs a value");
-      } else if (name === "--ignore-missing") out.all = true;
-      else if (name === "--stdin" && options.stdin) {
-        let paths = false;
-        for (const line of context.stdinLines()) {
-          if (line === "") continue;
-          if (line === "--") paths = true;
-          else if (paths) out.paths.push(line);
-          else if (line === "--not") not = !not;
-          else if (!revision(line) && !lenient) decline("not_found", `bad revision '${line}'`);
-        }
-      } else if (argument === "--end-of-options") continue;
-      else {
-        out.rest.push(argument);
-        if (options.takesValue?.has(argument) && i + 1 < args.length) out.rest.push(args[++i]!);
-      }
-      continue;
-    }
-    if (revision(argument)) {
-      if (!out.dashes && !options.onlyRevisions) {
-        refuseFileName(context, argument.replace(/^\^/, ""));
-      }
-      continue;
-    }
-    if (lenient) continue;
-    if (out.dashes) decline("not_found", `bad revision '${argument}'`);
-    // The first argument that is not a revision begins the paths.
-    takePaths(context, args.slice(i), out);
-    break;
+  const { terms, tail } = resolveTerms(context, args, options);
+  const termsNamed = (name: string) => terms.filter(({ option }) => option === name);
+  const all = terms.some(({ option }) => MAY_SELECT_NOTHING.includes(option));
+  const fallback = termsNamed("--default")
+    .map(({ value }) => value ?? die("The option --default needs a value")).at(-1);
+
+  let names = evaluate(context, terms);
+  if (fallback !== undefined && names.length === 0 && !all) {
+    const selection = selectRevisions(context, fallback, false) ?? refuseRevision(fallback);
+    terms.push({ words: [fallback], option: "", selection });
+    names = evaluate(context, terms);
   }
 
-  if (fallback !== undefined && out.names.length === 0 && !out.all && !revision(fallback)) {
-    decline("not_found", `bad revision '${fallback}'`);
-  }
-  return out;
+  const isForCaller = ({ option, words }: Term) =>
+    option === "--bisect"
+      ? options.keepsBisect
+      : option !== "" && !REVISION_OPTIONS.has(option) && words[0] !== "--end-of-options";
+  return {
+    include: names.filter(({ negative }) => !negative).map(({ id, name }) => ({ id, name })),
+    exclude: names.filter(({ negative }) => negative).map(({ id }) => id),
+    symmetric: terms.findLast(({ selection }) => selection?.symmetric)?.selection?.symmetric,
+    paths: termsNamed("--").flatMap(({ words }) => words.slice(1))
+      .concat(tail.filter((word) => !word.startsWith("-"))),
+    rest: terms.filter(isForCaller).flatMap(({ words }) => words)
+      .concat(tail.filter((word) => word.startsWith("-"))),
+    dashes: args.includes("--"),
+    names,
+    all,
+  };
 }
 
 /** The refs below `prefix` that match `pattern`, if there is one, and none of `excludes`. */
@@ -167,17 +243,6 @@ function bisectionRefs(context: Context): { id: ObjectId; name: ByteString; isGo
   return context.repo.refs.list("refs/bisect/")
     .map(({ id, name }) => ({ id, name, isGood: name.startsWith(`refs/bisect/${good}-`) }))
     .filter(({ name, isGood }) => isGood || name === `refs/bisect/${bad}`);
-}
-
-function takePaths(context: Context, args: readonly ByteString[], out: RevArguments): void {
-  for (const path of args) {
-    if (path.startsWith("-")) {
-      out.rest.push(path);
-      continue;
-    }
-    requireFileName(context, path);
-    out.paths.push(path);
-  }
 }
 
 function loggedCommits({ refs, objects }: Repository): ObjectId[] {

@@ -221,23 +221,29 @@ export function registerPartialClone(
 
 /** Returns the commits that `--negotiation-tip` names. */
 export function negotiationTips(context: Context, options: FetchOptions): ObjectId[] | undefined {
-  if (!options.negotiationTip?.length) return undefined;
-  const { objects } = context.repo;
+  const tips = options.negotiationTip ?? [];
+  if (tips.length === 0) return undefined;
 
-  // A tip means what it would mean to `rev-list`, with `--glob` before a pattern.
-  const ids = options.negotiationTip.flatMap((tip) => {
-    if (!hasWildcard(tip)) {
-      return context.tryRevision(tip) ?? die(`Cannot find an object named '${tip}'`);
-    }
-    const { include } = parseRevs(context, [`--glob=${tip}`]);
-    if (include.length === 0) {
-      context.warn(`No ref matches --negotiation-tip=${tip}, so it has no effect`);
-    }
-    return include.map(({ id }) => id);
-  });
+  const meanings = tips.map((tip) => objectsCalled(context, tip));
+  const meaningless = tips.filter((_, at) => meanings[at]!.length === 0);
 
-  const absent = ids.find((id) => !objects.has(id));
-  return absent === undefined ? ids : die(`Object ${absent} is missing from this repository`);
+  // Only a pattern may stand for nothing.
+  const unknown = meaningless.find((tip) => !hasWildcard(tip));
+  if (unknown !== undefined) die(`Cannot find an object named '${unknown}'`);
+  const absent = meanings.flat().find((id) => !context.repo.objects.has(id));
+  if (absent !== undefined) die(`Object ${absent} is missing from this repository`);
+
+  for (const tip of meaningless) {
+    context.warn(`No ref matches --negotiation-tip=${tip}, so it has no effect`);
+  }
+  return meanings.flat();
+}
+
+/** The objects that a revision or a pattern of refs stands for. */
+function objectsCalled(context: Context, name: ByteString): ObjectId[] {
+  return hasWildcard(name)
+    ? parseRevs(context, [`--glob=${name}`]).include.map(({ id }) => id)
+    : [context.tryRevision(name) ?? []].flat();
 }
 
 /** The setting `fetch.negotiationAlgorithm`. */

@@ -74,6 +74,51 @@ interface Conflicted {
   text: ByteString;
 }
 
+/** A line, with its character if it is a marker; or a whole conflict, with its sorted sides. */
+interface Piece {
+  text: ByteString;
+  marker?: string | undefined;
+  sides?: ByteString[];
+}
+
+function markerOf(line: ByteString, size: number): string | undefined {
+  const run = /^(?:(?:<+|>+)(?= )|(?:=+|\|+)(?=\s))/.exec(line)?.[0];
+  return run?.length === size ? run[0] : undefined;
+}
+
+/** Reduces the pieces from `<` up to `>` to one. Fails unless the last section begins with `=`. */
+function reduceConflict(pieces: readonly Piece[], size: number): Piece | undefined {
+  const starts = pieces.flatMap(({ marker }, at) => marker ? at : []);
+  const sections = starts.map((start, at) => pieces.slice(start, starts[at + 1]));
+  if (sections.at(-1)![0]!.marker !== "=") return undefined;
+
+  const sides = ["<", "="].map((marker) =>
+    sections.flatMap(([head, ...body]) => head!.marker === marker ? body : []).map(({ text }) =>
+      text
+    ).join("")
+  ).sort();
+  const rule = (marker: string) => `${marker.repeat(size)}\n`;
+  return { sides, text: rule("<") + sides.join(rule("=")) + rule(">") };
+}
+
+/** Parses a text bottom-up, the innermost conflicts first. Fails when a marker is missing. */
+function foldConflicts(content: ByteString, size: number): Piece[] | undefined {
+  const pieces: Piece[] = [];
+  const openings: number[] = [];
+  for (const text of splitLines(content)) {
+    const marker = markerOf(text, size);
+    if (marker === "<") openings.push(pieces.length);
+
+    const start = marker === ">" ? openings.pop() : undefined;
+    const piece = start === undefined
+      ? { text, marker }
+      : reduceConflict(pieces.splice(start), size);
+    if (piece === undefined) return undefined;
+    pieces.push(piece);
+  }
+  return openings.length === 0 ? pieces : undefined;
+}
+
 /** Normalises conflicts; `none` when there are none, `broken` when a marker is missing. */
 function normaliseConflicts(
   context: Context,
@@ -82,29 +127,14 @@ function normaliseConflicts(
 ): Conflicted | "none" | "broken" {
   if (content === undefined) return "broken";
   const size = Number(attributesOf(context.repo).get(path).get("conflict-marker-size")) || 7;
+  const pieces = foldConflicts(content, size);
+  if (pieces === undefined) return "broken";
+  const sides = pieces.flatMap(({ sides = [] }) => sides);
+  if (sides.length === 0) return "none";
+
   const hasher = context.repo.algorithm.create();
-  const stack = [{ sides: [""], at: 0 }];
-  let count = 0;
-  for (const line of splitLines(content)) {
-    const top = stack.at(-1)!;
-    const is = (mark: string, after: RegExp) =>
-      line.startsWith(mark.repeat(size)) && after.test(line[size] ?? "");
-    if (is("<", / /)) stack.push({ sides: ["", "", ""], at: 0 });
-    else if (stack.length > 1 && is("|", /\s/)) top.at = 2;
-    else if (stack.length > 1 && is("=", /\s/)) top.at = 1;
-    else if (stack.length > 1 && is(">", / /)) {
-      if (stack.pop()!.at !== 1) return "broken";
-      const [first, second] = top.sides.slice(0, 2).sort();
-      const outer = stack.at(-1)!;
-      outer.sides[outer.at] += `${"<".repeat(size)}\n${first}${"=".repeat(size)}\n${second}${
-        ">".repeat(size)
-      }\n`;
-      if (stack.length === 1) hasher.update(fromByteString(`${first}\0${second}\0`));
-      count++;
-    } else top.sides[top.at] += line;
-  }
-  if (stack.length > 1) return "broken";
-  return count === 0 ? "none" : { id: toHex(hasher.digest()), text: stack[0]!.sides[0]! };
+  hasher.update(fromByteString(`${sides.join("\0")}\0`));
+  return { id: toHex(hasher.digest()), text: pieces.map(({ text }) => text).join("") };
 }
 
 /** The recorded resolution that fits a conflict, applied to it. */
