@@ -95,7 +95,7 @@ export function cloneDirectory(url: ByteString, bare: boolean): ByteString {
   const address = trimSpace(url);
   const segment = [...address.matchAll(TELLING_SEGMENT)].at(-1);
   const isHost = /^([^/]*:\/\/)?$/.test(address.slice(0, segment?.index));
-  const name = segment?.[0].match(isHost ? NAME_IN_HOST : NAME_IN_FOLDER)?.groups!.name;
+  const name = segment?.[0].match(isHost ? NAME_IN_HOST : NAME_IN_FOLDER)?.groups?.name;
 
   const words = name?.match(/[!-\uffff]+/g) ??
     die("Cannot derive a folder's name from this address; give one after it");

@@ -44,7 +44,7 @@ interface RevSyntax {
 }
 
 /** An operand, or an option with its value. `--` has all that follows it among its words. */
-interface Term {
+interface Clause {
   readonly words: readonly ByteString[];
   /** The name of the option; empty for an operand. */
   readonly option: string;
@@ -84,10 +84,10 @@ const REVISION_OPTIONS = new Set([
   "--not",
 ]);
 
-/** Groups arguments into terms, without a look at the repository. */
-function termsOf(args: readonly ByteString[], { takesValue }: RevSyntax): Term[] {
-  const terms: Term[] = [];
-  for (let at = 0; at < args.length; at += terms.at(-1)!.words.length) {
+/** Groups arguments into clauses, without a look at the repository. */
+function clausesOf(args: readonly ByteString[], { takesValue }: RevSyntax): Clause[] {
+  const clauses: Clause[] = [];
+  for (let at = 0; at < args.length; at += clauses.at(-1)!.words.length) {
     const word = args[at]!;
     const { option = "", value } =
       /^(?<option>--=.*|-.[^=]*)(?:=(?<value>.*))?/s.exec(word)?.groups ?? {};
@@ -95,48 +95,51 @@ function termsOf(args: readonly ByteString[], { takesValue }: RevSyntax): Term[]
       ? VALUE_OPTIONS.includes(word)
       : takesValue?.has(word);
     const words = args.slice(at, word === "--" ? undefined : at + (isPair ? 2 : 1));
-    terms.push({ words, option, value: value ?? words[1] });
+    clauses.push({ words, option, value: value ?? words[1] });
   }
-  return terms;
+  return clauses;
 }
 
-/** The terms of standard input, where the only options are `--not` and `--`. */
-function inputTerms(context: Context, select: (word: ByteString) => Selection | undefined): Term[] {
+/** The clauses of standard input, where the only options are `--not` and `--`. */
+function inputClauses(
+  context: Context,
+  select: (word: ByteString) => Selection | undefined,
+): Clause[] {
   const lines = [...context.stdinLines()].filter((line) => line !== "");
   const paths = lines.includes("--") ? lines.splice(lines.indexOf("--")) : [];
-  const terms = lines.map((line): Term =>
+  const clauses = lines.map((line): Clause =>
     line === "--not"
       ? { words: [line], option: line }
       : { words: [line], option: "", selection: select(line) }
   );
-  return [...terms, { words: paths, option: "--" }];
+  return [...clauses, { words: paths, option: "--" }];
 }
 
-/** Cuts terms into runs, each of which ends with a term that passes a test, or with the last. */
-function splitAfter(terms: readonly Term[], isEnd: (term: Term) => boolean): Term[][] {
-  const cuts = terms.flatMap((term, at) => isEnd(term) ? at + 1 : []);
-  return [0, ...cuts].map((start, at) => terms.slice(start, cuts[at]));
+/** Cuts clauses into runs, each of which ends with a clause that passes a test, or with the last. */
+function splitAfter(clauses: readonly Clause[], isEnd: (clause: Clause) => boolean): Clause[][] {
+  const cuts = clauses.flatMap((clause, at) => isEnd(clause) ? at + 1 : []);
+  return [0, ...cuts].map((start, at) => clauses.slice(start, cuts[at]));
 }
 
-/** The objects that terms select, in order. */
-function evaluate(context: Context, terms: readonly Term[]): RevArguments["names"] {
-  const scopes = splitAfter(terms, ({ option }) => option in REF_GROUPS);
+/** The objects that clauses select, in order. */
+function evaluate(context: Context, clauses: readonly Clause[]): RevArguments["names"] {
+  const scopes = splitAfter(clauses, ({ option }) => option in REF_GROUPS);
   const excludes = new Map(scopes.map((scope) => [
     scope.at(-1),
     scope.flatMap(({ option, value = "" }) => option === "--exclude" ? value : []),
   ]));
 
-  const membersOf = (term: Term): readonly Member[] => {
-    const prefix = REF_GROUPS[term.option];
-    const pattern = term.option === "--all" ? undefined : term.value;
-    return term.selection?.names ?? [
-      ...prefix ? matchingRefs(context.repo, prefix, pattern, excludes.get(term)!) : [],
-      ...OBJECT_GROUPS[term.option]?.(context) ?? [],
+  const membersOf = (clause: Clause): readonly Member[] => {
+    const prefix = REF_GROUPS[clause.option];
+    const pattern = clause.option === "--all" ? undefined : clause.value;
+    return clause.selection?.names ?? [
+      ...prefix ? matchingRefs(context.repo, prefix, pattern, excludes.get(clause)!) : [],
+      ...OBJECT_GROUPS[clause.option]?.(context) ?? [],
     ];
   };
 
   // Every second run is negated.
-  return splitAfter(terms, ({ option }) => option === "--not").flatMap((run, at) =>
+  return splitAfter(clauses, ({ option }) => option === "--not").flatMap((run, at) =>
     run.flatMap(membersOf).map(({ name, id, negative = false }) => ({
       name,
       id,
@@ -150,19 +153,19 @@ function refuseRevision(word: ByteString): never {
 }
 
 /** Resolves the operands. The `tail` has the words from the first that is not a revision. */
-function resolveTerms(
+function resolveClauses(
   context: Context,
   args: readonly ByteString[],
   syntax: RevSyntax,
-): { terms: Term[]; tail: ByteString[] } {
+): { clauses: Clause[]; tail: ByteString[] } {
   const lenient = args.includes("--ignore-missing");
   const select = (word: ByteString) => selectRevisions(context, word, lenient);
-  const isUnknown = ({ option, selection }: Term) => option === "" && !selection && !lenient;
+  const isUnknown = ({ option, selection }: Clause) => option === "" && !selection && !lenient;
 
-  const typed = termsOf(args, syntax);
-  const end = typed.findIndex((term) => {
-    if (term.option === "") term.selection = select(term.words[0]!);
-    return isUnknown(term);
+  const typed = clausesOf(args, syntax);
+  const end = typed.findIndex((clause) => {
+    if (clause.option === "") clause.selection = select(clause.words[0]!);
+    return isUnknown(clause);
   });
 
   // Without `--`, the boundary is a guess, which the files must bear out.
@@ -173,11 +176,11 @@ function resolveTerms(
   }
   for (const word of tail) if (!word.startsWith("-")) requireFileName(context, word);
 
-  const terms = typed.flatMap((term) =>
-    syntax.stdin && term.option === "--stdin" ? inputTerms(context, select) : term
+  const clauses = typed.flatMap((clause) =>
+    syntax.stdin && clause.option === "--stdin" ? inputClauses(context, select) : clause
   );
-  const unknown = terms.find(isUnknown);
-  return unknown ? refuseRevision(unknown.words[0]!) : { terms, tail };
+  const unknown = clauses.find(isUnknown);
+  return unknown ? refuseRevision(unknown.words[0]!) : { clauses, tail };
 }
 
 /** Takes revisions and paths from arguments; options stay in `rest`. */
@@ -186,30 +189,30 @@ export function parseRevs(
   args: readonly ByteString[],
   options: RevSyntax = {},
 ): RevArguments {
-  const { terms, tail } = resolveTerms(context, args, options);
-  const termsNamed = (name: string) => terms.filter(({ option }) => option === name);
-  const all = terms.some(({ option }) => MAY_SELECT_NOTHING.includes(option));
-  const fallback = termsNamed("--default")
+  const { clauses, tail } = resolveClauses(context, args, options);
+  const clausesNamed = (name: string) => clauses.filter(({ option }) => option === name);
+  const all = clauses.some(({ option }) => MAY_SELECT_NOTHING.includes(option));
+  const fallback = clausesNamed("--default")
     .map(({ value }) => value ?? die("The option --default needs a value")).at(-1);
 
-  let names = evaluate(context, terms);
+  let names = evaluate(context, clauses);
   if (fallback !== undefined && names.length === 0 && !all) {
     const selection = selectRevisions(context, fallback, false) ?? refuseRevision(fallback);
-    terms.push({ words: [fallback], option: "", selection });
-    names = evaluate(context, terms);
+    clauses.push({ words: [fallback], option: "", selection });
+    names = evaluate(context, clauses);
   }
 
-  const isForCaller = ({ option, words }: Term) =>
+  const isForCaller = ({ option, words }: Clause) =>
     option === "--bisect"
       ? options.keepsBisect
       : option !== "" && !REVISION_OPTIONS.has(option) && words[0] !== "--end-of-options";
   return {
     include: names.filter(({ negative }) => !negative).map(({ id, name }) => ({ id, name })),
     exclude: names.filter(({ negative }) => negative).map(({ id }) => id),
-    symmetric: terms.findLast(({ selection }) => selection?.symmetric)?.selection?.symmetric,
-    paths: termsNamed("--").flatMap(({ words }) => words.slice(1))
+    symmetric: clauses.findLast(({ selection }) => selection?.symmetric)?.selection?.symmetric,
+    paths: clausesNamed("--").flatMap(({ words }) => words.slice(1))
       .concat(tail.filter((word) => !word.startsWith("-"))),
-    rest: terms.filter(isForCaller).flatMap(({ words }) => words)
+    rest: clauses.filter(isForCaller).flatMap(({ words }) => words)
       .concat(tail.filter((word) => word.startsWith("-"))),
     dashes: args.includes("--"),
     names,
