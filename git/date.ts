@@ -342,6 +342,7 @@ export function parseDateStyle(text: ByteString): DateStyle {
   }
   const names: Record<string, string> = {
     default: "default",
+    normal: "default",
     iso: "iso",
     iso8601: "iso",
     "iso-strict": "iso-strict",

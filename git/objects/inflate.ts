@@ -289,7 +289,7 @@ export const DAMAGE = {
   checksum: "the Adler-32 checksum does not match",
   codes: "a block does not describe usable Huffman codes",
   header: "the data does not begin as a zlib stream",
-  reach: "a match begins before the output does",
+  reach: "the distance of a match leads before the output",
 } as const;
 
 /** A source of fields and codes of up to 7 bits. */
