@@ -18,7 +18,7 @@ import {
   SieveCache,
   TinyLfuCache,
 } from "../cache/mod.ts";
-import "./_only.ts";
+import { IS_WHOLE } from "./_only.ts";
 
 const ENTRIES = 10_000;
 const KEYS = 100_000;
@@ -93,6 +93,7 @@ for (const [loadName, load] of Object.entries(loads)) {
     console.log(`${loadName} ${name}: ${(100 * hits / load.length).toFixed(1)} % hits`);
     Deno.bench({
       name,
+      ignore: !IS_WHOLE && name.startsWith("groundwork "),
       group: `cache ${loadName} x${REQUESTS}`,
       baseline: name === "groundwork",
       fn: () => void run(store, load),

@@ -254,7 +254,7 @@ if (Deno.args[0] === "serve") await serveAll();
 else {
   if (IS_WHOLE) await measureHedging();
   await addBenches();
-  await takeTurns({ rounds: 40, sliceMs: 150 });
+  await takeTurns({ rounds: IS_WHOLE ? 40 : 16, sliceMs: 150 });
   // The peers' clients keep their connections open.
   Deno.exit();
 }
