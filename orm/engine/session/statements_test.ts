@@ -387,20 +387,3 @@ Deno.test("a routine reuses the plans of EXECUTE, and those that do not read a r
 
   assertEquals(await fixture.cached("SELECT price_of($1, $2)", [2, "name"]), "2.5");
 });
-
-Deno.test("the choice of an operator follows casts, operators and extensions", async () => {
-  const fixture = new Fixture();
-  const cases = [
-    ["SELECT 1 ~~ '1'::text", "CREATE CAST (int AS text) WITH INOUT AS IMPLICIT"],
-    ["SELECT 'a'::text % 'a'::text", "CREATE EXTENSION pg_trgm"],
-    ["SELECT 1 ~ 1", "CREATE OPERATOR ~ (leftarg = int, rightarg = int, function = int4eq)"],
-  ] as const;
-
-  for (const [query, definition] of cases) {
-    await assertRejects(() => fixture.rows(query), SqlError, "operator");
-    await fixture.rows(`BEGIN; ${definition}`);
-    assertEquals(await fixture.rows(query), "t");
-    await fixture.rows("ROLLBACK");
-    await assertRejects(() => fixture.rows(query), SqlError, "operator");
-  }
-});

@@ -1,14 +1,12 @@
 import { Buffer } from "node:buffer";
 import type { Duplex } from "node:stream";
 import { copyRange } from "../../../_internal/bytes/byte_writer.ts";
-import { immediate } from "../../../_internal/time.ts";
 import { MessageWriter } from "../../internal.ts";
 import { originOf } from "../session/origin.ts";
 import { SqlError } from "../sql_error.ts";
 import type { Notice } from "../state/client.ts";
 import { decodeText } from "../syntax/lexer.ts";
 import type { Encoding } from "../types/encodings.ts";
-import { LocalSocket } from "./local_socket.ts";
 
 const FIELD_CODES = {
   detail: "D",
@@ -33,10 +31,6 @@ export const BUFFER_BYTES = 64 * 1024;
 const HELD_BYTES = 8192;
 const SHORT_TEXT_BYTES = 12;
 const REPLACEMENT = "\uFFFD";
-
-let channelCount = 0;
-/** The id of the channel that has last finished a response. */
-let latestResponder = 0;
 
 export function protocolViolation(message: string): SqlError {
   return new SqlError("08P01", message);
@@ -136,7 +130,6 @@ export class Channel {
   readonly out = new EncodingWriter();
   /** Called when input has arrived, the client has caught up, or the stream has closed. */
   onChange: (() => void) | undefined;
-  readonly #id = ++channelCount;
   #chunks: Buffer[] = [];
   /** How much of the first chunk has been taken. */
   #offset = 0;
@@ -152,15 +145,9 @@ export class Channel {
     this.#wake();
   };
 
-  readonly #flushAwaited = () => {
-    if (this.#isAwaited) this.flush();
-  };
-
   constructor(readonly stream: Duplex) {
     stream.on("data", this.#receive);
     stream.on("drain", () => this.#wake()).on("close", () => this.#wake());
-    // The end of the input closes the output too, and the client may still be reading.
-    stream.prependListener("end", this.#flushAwaited);
     stream.on("error", () => stream.destroy());
   }
 
@@ -210,8 +197,7 @@ export class Channel {
    */
   hasMessage(maxBytes: number, typed = true, mayHold = false): boolean {
     for (let count; (count = this.#awaited(maxBytes, typed)) > 0;) {
-      if (!mayHold || this.out.length > HELD_BYTES) this.flush();
-      else if (this.#isAwaited) this.#respond();
+      if (!mayHold || this.#isAwaited || this.out.length > HELD_BYTES) this.flush();
       const isBehind = this.stream.writableNeedDrain;
       if (isBehind || this.#buffered < count) {
         this.#checkOpen();
@@ -296,17 +282,6 @@ export class Channel {
   async drain(): Promise<void> {
     this.flush();
     while (this.stream.writableNeedDrain) await this.#event();
-  }
-
-  /**
-   * While clients take turns, responses wait until all sockets that are ready have been served.
-   * Waking a client is the costliest part of a write, and a pool of connections then wakes only once.
-   */
-  #respond(): void {
-    const isAlone = latestResponder === this.#id || this.stream instanceof LocalSocket;
-    latestResponder = this.#id;
-    if (isAlone || this.hasInput) this.flush();
-    else immediate(this.#flushAwaited);
   }
 
   /** The size that the rest of the first chunk must reach, or 0 if it holds a whole message. */
