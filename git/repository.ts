@@ -27,7 +27,7 @@ import type { FileRefStore } from "./refs/ref_store.ts";
 import { openRefStore } from "./refs/reftable_store.ts";
 import { readShallow } from "./shallow.ts";
 import { collapseSparseIndex, expandSparseIndex } from "./sparse_checkout.ts";
-import { smudgeRacyEntries } from "./status.ts";
+import { distrustRecentEntries } from "./status.ts";
 import { rememberIndex } from "./worktree_content.ts";
 
 /** Where a repository's parts are. */
@@ -252,7 +252,7 @@ export class Repository {
 
   /** Writes the index under its lock. */
   writeIndex(index: GitIndex, lock: LockFile = this.lockIndex()): void {
-    smudgeRacyEntries(this, index);
+    distrustRecentEntries(this, index);
     commitIndex(collapseSparseIndex(this, index), lock, { fsync: this.fsync });
     index.changed = false;
   }

@@ -875,7 +875,7 @@ export function writeIndexTree(
  * written, with its stat data unchanged, gets a size of zero, so that every later reader compares
  * content.
  */
-export function smudgeRacyEntries(repository: Repository, index: GitIndex): void {
+export function distrustRecentEntries(repository: Repository, index: GitIndex): void {
   if (index.timestamp === 0 || repository.paths.workTree === undefined) return;
 
   const recent = index.entries.filter(({ stat }) => stat.mtime >= index.timestamp && stat.size > 0);

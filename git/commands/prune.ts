@@ -92,7 +92,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   const unfinished = stale(/^..\/tmp_obj_/);
 
   const isDry = o.flag("dry-run");
-  for (const path of isDry ? unfinished : []) cli.out(`Deleting the leftover file ${path}\n`);
+  for (const path of isDry ? unfinished : []) cli.out(`Would delete the leftover file ${path}\n`);
   for (const id of isDry || o.flag("verbose") ? garbage.keys() : []) {
     cli.out(`${id} ${objects.describe(id)?.type ?? "unknown"}\n`);
   }

@@ -114,6 +114,14 @@ function parseEntry(
   return makeEntry(path, parseInt(mode, 8), id, Number(stage));
 }
 
+/** The entries that each option keeps out of the report of `--refresh`. */
+const EXCUSES: Readonly<Record<string, (state: string, entry: { mode: number }) => boolean>> = {
+  "--ignore-missing": (state) => state === "deleted",
+  "--ignore-submodules": (_, { mode }) => isGitlinkMode(mode),
+  "--unmerged": (state) => state === "unmerged",
+  "-q": (state) => state !== "unmerged",
+};
+
 class IndexUpdate {
   readonly #cli: Cli;
   readonly #index: GitIndex;
@@ -127,26 +135,21 @@ class IndexUpdate {
     this.#index = index;
   }
 
+  /** Renews the entries' stat data, and lists the paths whose states no option excuses. */
   #refresh(really: boolean): void {
-    const on = this.#on;
     const comparer = new WorktreeComparer(this.#cli.repo, this.#index);
-    const lines = new Set<ByteString>();
-    for (const entry of this.#index.entries) {
-      if (on.has("--ignore-submodules") && isGitlinkMode(entry.mode)) continue;
-      if (entry.stage > 0) {
-        if (!on.has("--unmerged")) lines.add(`${entry.path}: needs merge`);
-        continue;
-      }
-      const state = comparer.state(
-        really && entry.assumeValid ? { ...entry, assumeValid: false } : entry,
-        true,
-      );
-      if (
-        state !== "clean" && !on.has("-q") && !(state === "deleted" && on.has("--ignore-missing"))
-      ) lines.add(`${entry.path}: needs update`);
-    }
-    this.#cli.out(joinLines(lines));
-    if (lines.size > 0) this.code = 1;
+    const states = new Map(this.#index.entries.map((entry) => {
+      const tested = really && entry.assumeValid ? { ...entry, assumeValid: false } : entry;
+      return [entry, entry.stage === 0 ? comparer.state(tested, true) : "unmerged"];
+    }));
+
+    const excuses = [...this.#on].flatMap((option) => EXCUSES[option] ?? []);
+    const lines = [...states]
+      .filter(([entry, state]) => state !== "clean" && !excuses.some((fits) => fits(state, entry)))
+      .map(([{ path, stage }]) => `${path}: needs ${stage === 0 ? "update" : "merge"}`);
+
+    this.#cli.out(joinLines(new Set(lines)));
+    if (lines.length > 0) this.code = 1;
   }
 
   /** Applies an edit, if the options allow it. */

@@ -10,7 +10,7 @@ import { formatIndex, GitIndex, makeEntry, readIndex, unmergedPaths } from "../i
 import { LockFile } from "../lock_file.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { collapseSparseIndex, expandSparseIndex } from "../sparse_checkout.ts";
-import { flattenTree, smudgeRacyEntries, writeIndexTree } from "../status.ts";
+import { distrustRecentEntries, flattenTree, writeIndexTree } from "../status.ts";
 import { makePathspec, refuseUnmatched } from "./revisions.ts";
 import { addPath } from "./add_path.ts";
 import { type Context, Exit } from "./context.ts";
@@ -118,7 +118,7 @@ export class CommitIndex {
 }
 
 function write(context: Context, index: GitIndex, lock: LockFile): void {
-  smudgeRacyEntries(context.repo, index);
+  distrustRecentEntries(context.repo, index);
   lock.write(formatIndex(collapseSparseIndex(context.repo, index)));
   lock.close(context.repo.fsync);
 }
