@@ -126,7 +126,7 @@ for (
     const response = await fetch(new Request("http://localhost:8000/items", POST));
     if (response.status !== 200) throw new Error(await response.text());
   };
-  for (let round = 0; round < 2_000; round++) await send();
+  for (let round = 0; round < 30_000; round++) await send();
   const group = "app: cookies and validated JSON";
   Deno.bench({ name, group, baseline: name === "groundwork", fn: send });
 }
