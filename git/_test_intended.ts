@@ -5,6 +5,7 @@
  */
 import { type DiskState, stateDifferences } from "./_test_disk_state.ts";
 import type { Ran } from "./_test_support.ts";
+import { parsePatches, patchedBytes } from "./diff/apply_patch.ts";
 
 /** A step after which the two sides differ. */
 interface Case {
@@ -75,6 +76,16 @@ function agreeWithout({ state, ourState }: Case, part: RegExp): boolean {
   const reduced = (side: DiskState) =>
     new Map([...side].map(([key, value]) => [key, value.replace(part, "")]));
   return stateDifferences(reduced(state), reduced(ourState)).length === 0;
+}
+
+/** The texts that the binary changes of a patch give, in both directions. */
+function binaryResults(patch: string, { askGit }: Case): string[] {
+  const blob = (id: string) => new TextEncoder().encode(askGit("cat-file", "blob", id));
+  return parsePatches(patch).flatMap(({ binary, oldId, newId }) =>
+    typeof binary === "object"
+      ? [patchedBytes(blob(oldId), binary.forward), patchedBytes(blob(newId), binary.reverse!)]
+      : []
+  ).map((bytes) => new TextDecoder().decode(bytes));
 }
 
 const INTENDED: Record<string, (step: Case) => boolean> = {
@@ -190,6 +201,14 @@ const INTENDED: Record<string, (step: Case) => boolean> = {
   "similarities are computed in our own way": (step) =>
     /^(diff|format-patch) /.test(step.line) &&
     agreeWithout(step, /(?<=^similarity index )\d\d%$/gm),
+  "a binary delta has other instructions with the same result": (step) =>
+    agreeWithout(step, /(?<=^delta )\d+\n(.+\n)+/gm) &&
+    [...step.state].every(([key, theirs]) => {
+      const ours = step.ourState.get(key)!;
+      if (ours === theirs) return true;
+      const expected = binaryResults(theirs, step);
+      return expected.length > 0 && expected.join("\0") === binaryResults(ours, step).join("\0");
+    }),
   "the patch of an added submodule names its commit": (step) =>
     step.line.startsWith("diff ") &&
     has(step.state, /^(output|fix)$/, /^[-+]Subproject commit 0+(-dirty)?$/m) &&
