@@ -60,7 +60,9 @@ function writeShelf({ path, matches, otherLines }: Shelf, lines: readonly string
 /** The line for a login; `undefined` if a part of it is missing. */
 function formatLogin(login: Attributes): string | undefined {
   const { protocol, username, password, host, path } = Object.fromEntries(login);
-  if ([protocol, username, password, host ?? path].includes(undefined)) return undefined;
+  if ([protocol, username, password, host ?? path].some((part) => part === undefined)) {
+    return undefined;
+  }
 
   const place = [host ?? "", ...path?.split("/") ?? []].map(escapePart).join("/");
   return `${protocol}://${escapePart(username!)}:${escapePart(password!)}@${place}`;
