@@ -5,7 +5,6 @@ import { sessionOf } from "../state/running_session.ts";
 import { itemAt } from "../storage/btree.ts";
 import { heapOf, type IndexEntry } from "../storage/versions.ts";
 import type { Of } from "../syntax/ast.ts";
-import { partition } from "./conditions.ts";
 import type { PlannerContext } from "./context.ts";
 import { attempt, isComputable, isConstant, tryEvaluate } from "./folding.ts";
 import { type ColumnStatistics, hasDrifted, MAX_SMALL_ROWS } from "./statistics.ts";
@@ -69,8 +68,8 @@ function isSmall({ rows, maintained }: TableState): boolean {
 export class Estimates {
   readonly #tables = new Map<number, TableState>();
   readonly #skippable = new Set<number>();
-  /** The tables that are checked before each run, and those that take turns. */
-  #watched: [always: TableState[], inTurn: TableState[]] | undefined;
+  readonly #alwaysChecked: Set<TableState> = new Set();
+  readonly #checkedInTurn: TableState[] = [];
   #turn = 0;
   readonly #known = new Map<Plan, number>();
   readonly #origins = new Map<number, Origin | undefined>();
@@ -89,12 +88,9 @@ export class Estimates {
 
   /** Whether statistics or sizes, as a session sees them, have changed so that the plan should be made again. */
   isStale(backend: PlannerContext): boolean {
-    const [always, inTurn] = this.#watched ??= partition(
-      [...this.#tables.values()],
-      ({ oid }) => !this.#skippable.has(oid),
-    );
-    for (const then of always) if (hasChanged(backend, then)) return true;
+    for (const then of this.#alwaysChecked) if (hasChanged(backend, then)) return true;
 
+    const inTurn = this.#checkedInTurn;
     for (let left = Math.min(SKIPPABLE_CHECKS, inTurn.length); left > 0; left--) {
       if (hasChanged(backend, inTurn[this.#turn]!)) return true;
       this.#turn = (this.#turn + 1) % inTurn.length;
@@ -104,9 +100,11 @@ export class Estimates {
 
   /** Notes partitions of which a run reads few. Checking them all each time would cost more than the run. */
   noteSkippable(partitions: readonly Table[]): void {
-    for (const { oid } of partitions) this.#skippable.add(oid);
-    this.#watched = undefined;
-    this.#turn = 0;
+    for (const { oid } of partitions) {
+      this.#skippable.add(oid);
+      const state = this.#tables.get(oid);
+      if (state && this.#alwaysChecked.delete(state)) this.#checkedInTurn.push(state);
+    }
   }
 
   /** Whether PostgreSQL would plan for a stored table without statistics. */
@@ -215,12 +213,10 @@ export class Estimates {
   #stateOf(oid: number): TableState {
     if (!this.#tables.has(oid)) {
       const session = sessionOf(this.backend);
-      this.#watched = undefined;
-      this.#tables.set(oid, {
-        oid,
-        rows: rowsOf(session, oid),
-        maintained: maintenanceOf(session, oid),
-      });
+      const state = { oid, rows: rowsOf(session, oid), maintained: maintenanceOf(session, oid) };
+      this.#tables.set(oid, state);
+      if (this.#skippable.has(oid)) this.#checkedInTurn.push(state);
+      else this.#alwaysChecked.add(state);
     }
     return this.#tables.get(oid)!;
   }
