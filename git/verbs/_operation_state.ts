@@ -239,12 +239,9 @@ export function operationText(context: Context, settings: StateSettings): ByteSt
 
 /** The paragraph of `status` that says how much of a sparse checkout is present. */
 export function sparseText({ repo, config }: Context): ByteString {
-  const { entries } = config.bool("core.sparsecheckout", false)
-    ? repo.readIndex()
-    : { entries: [] };
-  if (entries.length === 0) return "";
-  if (config.bool("index.sparse", false)) return "This checkout is sparse.\n\n";
-  const absent = entries.filter(({ skipWorktree }) => skipWorktree).length;
-  const percent = 100 - Math.floor(100 * absent / entries.length);
-  return `This checkout is sparse: it has ${percent}% of the files.\n\n`;
+  if (!config.bool("core.sparsecheckout", false)) return "";
+
+  const { entries } = repo.readIndex();
+  const present = entries.filter(({ skipWorktree }) => !skipWorktree);
+  return `This checkout is sparse: it has ${present.length} of ${entries.length} files.\n\n`;
 }
