@@ -1,5 +1,6 @@
 import { checkOptions, numeric } from "../_internal/options.ts";
 import { callerClock } from "../_internal/time.ts";
+import { warnOnce } from "../_internal/warn_once.ts";
 import type { Cache, Loader, LoadOptions, SetOptions } from "./cache.ts";
 import { redisStore, type RedisStoreClient } from "./redis_store.ts";
 import { type Flight, Singleflight } from "./singleflight.ts";
@@ -28,17 +29,19 @@ export interface CacheStore<K, V> {
 
 export type { CacheDatabase };
 
-/** The local cache that uses each database without a prefix. */
-const UNPREFIXED = new WeakMap<CacheDatabase, object>();
+/** The first local cache that has used each database without a prefix. */
+const UNPREFIXED = new WeakMap<CacheDatabase, { local: object; warn(message: string): void }>();
 
-function refuseSecondCache(database: CacheDatabase, local: object): void {
-  if ((UNPREFIXED.get(database) ?? local) !== local) {
-    throw new TypeError(
-      "Cannot make a second TieredCache on this database without a prefix: the two would return " +
+function warnOfSecondCache(database: CacheDatabase, local: object): void {
+  const first = UNPREFIXED.get(database);
+  if (first === undefined) {
+    UNPREFIXED.set(database, { local, warn: warnOnce("GROUNDWORK_SHARED_CACHE") });
+  } else if (first.local !== local) {
+    first.warn(
+      "A second TieredCache uses this database without a prefix, so the two return " +
         `each other's values. Pass { prefix: "NAME" }, or { prefix: "" } to share them`,
     );
   }
-  UNPREFIXED.set(database, local);
 }
 
 function storeOf<K, V>(
@@ -47,7 +50,7 @@ function storeOf<K, V>(
   prefix: string | undefined,
 ): CacheStore<K, V> {
   if ("namespace" in given && !("set" in given)) {
-    if (prefix === undefined) refuseSecondCache(given, local);
+    if (prefix === undefined) warnOfSecondCache(given, local);
     return databaseStore(given, prefix ?? "");
   }
   if (!("delete" in given) && "command" in given) {
@@ -88,10 +91,10 @@ export class TieredCache<K, V> {
    * keeps the values in its namespace `cache`, and must be opened with `ttl: true` for lifetimes.
    *
    * With either, `prefix` keeps this cache's keys apart from those of others. In a database, the
-   * namespace is then `cache:PREFIX`.
+   * namespace is then `cache:PREFIX`. Caches without a prefix on one database share their values, with
+   * the warning `GROUNDWORK_SHARED_CACHE`; `prefix: ""` shares them without it.
    *
-   * @throws {TypeError} For a second cache without a prefix on one database, and for a prefix with
-   * another kind of store.
+   * @throws {TypeError} For a prefix with another kind of store.
    */
   constructor(
     local: Cache<K, V>,

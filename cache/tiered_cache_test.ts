@@ -153,9 +153,19 @@ Deno.test("two `TieredCache`s on one store keep their values apart by `prefix`",
     assertEquals(await over(store).get(7), undefined);
   }
 
-  assertThrows(() => over(db), TypeError, "second TieredCache on this database");
   assertThrows(() => over(new Map(), { prefix: "a" }), TypeError, "needs a Redis client");
   assertThrows(() => over(redis, { namespace: "a" }), TypeError, "namespace");
+});
+
+Deno.test("`TieredCache`s without a prefix share a database's values, with one warning", async () => {
+  await using db = await Database.open("/db", { fileSystem: new MemoryFileSystem() });
+  using warnings = collectWarnings();
+  await over(db).set(7, "Ada");
+  assertEquals(await over(db, { prefix: "" }).get(7), "Ada");
+  assertEquals(warnings.messages, []);
+
+  assertEquals([await over(db).get(7), await over(db).get(7)], ["Ada", "Ada"]);
+  assertEquals(warnings.messages.map((text) => text.includes("second TieredCache")), [true]);
 });
 
 Deno.test("a cache follows `FakeTime`, also one that was made before it", () => {

@@ -1,4 +1,5 @@
 import { checkOptions } from "../_internal/options.ts";
+import { warnOnce } from "../_internal/warn_once.ts";
 import { POLICY } from "./_options.ts";
 import { LexerDefinitionError, parsePattern } from "./_lexer_pattern.ts";
 import { buildTable, type DfaTable, type RegexpNode, wideClass } from "./regexp/internal.ts";
@@ -33,7 +34,10 @@ export interface LexerOptions {
   maxModeDepth?: number;
   /** Compile the table when it is first used instead of in the constructor; errors in it are then thrown on first use. Default false. */
   lazy?: boolean;
-  /** Accept rules that can never match, such as a keyword after the rule for names. Default false. */
+  /**
+   * Whether to accept rules that can never match, such as a keyword after the rule for names. By default
+   * they are accepted with the warning `GROUNDWORK_UNREACHABLE_RULE`.
+   */
   allowUnreachable?: boolean;
 }
 
@@ -113,14 +117,14 @@ export class Lexer<K extends string = string> {
   readonly #kinds: ReadonlyMap<string, number>;
   readonly #rules: readonly TokenRule<K>[];
   readonly #maxModeDepth: number;
-  readonly #allowUnreachable: boolean;
+  readonly #allowUnreachable: boolean | undefined;
   #compiled: Table | undefined;
 
   /**
    * Compiles the table.
    *
-   * @throws {LexerDefinitionError} If a pattern is malformed, matches the empty text, can never match, names an unknown mode, or the table
-   * needs more than 20,000 states.
+   * @throws {LexerDefinitionError} If a pattern is malformed, matches the empty text, names an unknown mode, or the table
+   * needs more than 20,000 states. With `allowUnreachable: false`, also if a rule can never match.
    */
   constructor(rules: readonly TokenRule<K>[], options: LexerOptions = {}) {
     options = checkOptions(
@@ -130,7 +134,7 @@ export class Lexer<K extends string = string> {
       POLICY,
     );
     this.#maxModeDepth = options.maxModeDepth ?? 10_000;
-    this.#allowUnreachable = options.allowUnreachable ?? false;
+    this.#allowUnreachable = options.allowUnreachable;
     const names = ["error", "end"];
     const kinds = new Map<string, number>();
     for (const { name } of rules) {
@@ -293,33 +297,54 @@ function winnersOf(entries: readonly Entry[], automaton: DfaTable): Set<TokenRul
   return new Set(Array.from(automaton.accept, (index) => entries[index]?.rule));
 }
 
-/** Refuses a rule that can never match, unless it only repeats earlier rules of its own name. */
-function checkReachable(entries: readonly Entry[], automaton: DfaTable): void {
+/** Finds a rule that can never match, unless it only repeats earlier rules of its own name. */
+function findUnreachable(
+  entries: readonly Entry[],
+  automaton: DfaTable,
+): { name: string; reason: string } | undefined {
   const entered = new Set(["main", ...entries.map(({ rule }) => rule.push)]);
   const winners = winnersOf(entries, automaton);
   for (const { rule } of entries) {
-    const refusal = (reason: string) =>
-      new LexerDefinitionError(
-        `Cannot use the rule '${rule.name}': it can never match, since ${reason}`,
-      );
+    const { name } = rule;
     if (rule.modes?.every((mode) => !entered.has(mode))) {
-      throw refusal(`no rule enters the mode '${rule.modes[0]}'`);
+      return { name, reason: `no rule enters the mode '${rule.modes[0]}'` };
     }
     if (winners.has(rule)) continue;
 
-    const namesakes = entries.filter((entry) => entry.rule.name === rule.name);
+    const namesakes = entries.filter((entry) => entry.rule.name === name);
     if (winnersOf(namesakes, automatonOf(namesakes, automaton.starts.length)).has(rule)) {
-      throw refusal(
-        `earlier rules match all of ${rule.literal ?? rule.pattern}; list it before them`,
-      );
+      const source = rule.literal ?? rule.pattern;
+      return { name, reason: `earlier rules match all of ${source}; list it before them` };
     }
   }
+  return undefined;
+}
+
+const MAX_WARNINGS = 100;
+/** A program may make its lexer anew for each text, so each warning is given once. */
+const warnings = new Set<string>();
+
+function checkReachable(entries: readonly Entry[], automaton: DfaTable, refuses: boolean): void {
+  const unreachable = findUnreachable(entries, automaton);
+  if (unreachable === undefined) return;
+
+  const { name, reason } = unreachable;
+  if (refuses) {
+    throw new LexerDefinitionError(
+      `Cannot use the rule '${name}': it can never match, since ${reason}`,
+    );
+  }
+
+  const warning = `The Lexer's rule '${name}' can never match, since ${reason}`;
+  if (warnings.has(warning) || warnings.size >= MAX_WARNINGS) return;
+  warnings.add(warning);
+  warnOnce("GROUNDWORK_UNREACHABLE_RULE")(warning);
 }
 
 function compile(
   rules: readonly TokenRule[],
   kinds: ReadonlyMap<string, number>,
-  allowUnreachable: boolean,
+  allowUnreachable: boolean | undefined,
 ): Table {
   const modes = new Map<string, number>([["main", 0]]);
   for (const rule of rules) {
@@ -363,7 +388,7 @@ function compile(
       );
     }
   }
-  if (!allowUnreachable) checkReachable(flat, automaton);
+  if (!allowUnreachable) checkReachable(flat, automaton, allowUnreachable === false);
   return { automaton, kindOf, flags, push, pop };
 }
 

@@ -1,4 +1,5 @@
-import { assertEquals, assertThrows } from "@std/assert";
+import { assertEquals, assertStringIncludes, assertThrows } from "@std/assert";
+import { collectWarnings } from "../_internal/testing/warnings.ts";
 import { Lexer, LexerDefinitionError, PrattParser, type TokenRule, TokenStream } from "./mod.ts";
 
 const NAME = { name: "name", pattern: "[a-z]+" };
@@ -32,24 +33,37 @@ Deno.test("`PrattParser.parseAll()` gives a result only for a whole text", () =>
   assertEquals(run("2 +"), [undefined, "expected an expression, found the end of the input"]);
 });
 
-Deno.test("`Lexer` refuses a rule that can never match", () => {
+Deno.test("`Lexer` warns of a rule that can never match, unless told to accept or refuse it", () => {
   const tables: TokenRule[][] = [
     [NAME, TASK],
     [NAME, { name: "task", pattern: "tasks?" }],
-    [{ name: "task", literal: "job" }, NAME, TASK],
+    [{ name: "task", literal: "job" }, NAME, { name: "task", literal: "chore" }],
     [{ ...TASK, modes: ["mian"] }, NAME],
   ];
   for (const rules of tables) {
-    assertThrows(() => new Lexer(rules), LexerDefinitionError, "'task': it can never match");
+    using warnings = collectWarnings();
+    assertThrows(
+      () => new Lexer(rules, { allowUnreachable: false }),
+      LexerDefinitionError,
+      "'task': it can never match",
+    );
     assertEquals(firstKind(new Lexer(rules, { allowUnreachable: true }), "task"), "name");
+    assertEquals(warnings.messages, []);
+
+    assertEquals(firstKind(new Lexer(rules), "task"), "name");
+    assertEquals(firstKind(new Lexer(rules, { lazy: true }), "task"), "name");
+    assertEquals(warnings.messages.length, 1);
+    assertStringIncludes(warnings.messages[0]!, "'task' can never match");
   }
 });
 
 Deno.test("`Lexer` accepts a rule that is repeated, or hidden only in part", () => {
+  using warnings = collectWarnings();
   assertEquals(firstKind(new Lexer([TASK, TASK, NAME]), "task"), "task");
   assertEquals(firstKind(new Lexer([NAME, { ...TASK, ignoreCase: true }]), "Task"), "task");
   const modal = new Lexer([{ ...NAME, push: "inner" }, { ...TASK, modes: ["main", "inner"] }]);
   assertEquals(modal.nameOf(modal.tokenize("a task").kinds[2]!), "task");
+  assertEquals(warnings.messages, []);
 });
 
 Deno.test("`Lexer` takes a `RegExp` as a pattern", () => {
