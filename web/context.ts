@@ -320,7 +320,10 @@ export class Context<
   get executionCtx(): Required<ExecutionContext> {
     const { executionCtx } = this.info;
     if (executionCtx !== undefined) return executionCtx as Required<ExecutionContext>;
-    throw new TypeError("Cannot use c.executionCtx: this host has none; write c.waitUntil()");
+    throw new TypeError(
+      "Cannot use c.executionCtx: this host has none; write c.waitUntil(), " +
+        "or let the promise run on without waitUntil() and catch its errors",
+    );
   }
 
   set executionCtx(value: ExecutionContext) {
