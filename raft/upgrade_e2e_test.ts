@@ -1,6 +1,6 @@
 /**
  * A cluster of an earlier release is upgraded one member at a time while a client writes.
- * `GROUNDWORK_LATEST` and `GROUNDWORK_PREVIOUS` name checkouts of such releases.
+ * The variables in `UPGRADES` name checkouts of such releases.
  */
 import { assertEquals } from "@std/assert";
 import { temporaryFolder } from "../_internal/testing/folders.ts";
@@ -15,6 +15,7 @@ const UPGRADES = [
   ["GROUNDWORK_LATEST", 100_000],
   ["GROUNDWORK_PREVIOUS", 20],
   ["GROUNDWORK_PREVIOUS", 100_000],
+  ["GROUNDWORK_WITHOUT_BIN", 20],
 ] as const;
 
 for (const [index, [variable, snapshotCount]] of UPGRADES.entries()) {

@@ -1,17 +1,20 @@
 // @ts-nocheck: tests need no type annotations
-/** `GROUNDWORK_PREVIOUS` names a checkout of the previous release. */
+/** The variables in `RELEASES` name checkouts of earlier releases. */
 import { assertEquals } from "@std/assert";
 import { join, toFileUrl } from "@std/path";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { setting } from "../../../_internal/testing/settings.ts";
 import { Engine } from "../mod.ts";
 
-const PREVIOUS = setting("GROUNDWORK_PREVIOUS");
-const NAME = "views over system relations that the previous release stored mean the same";
+const RELEASES = ["GROUNDWORK_PREVIOUS", "GROUNDWORK_WITHOUT_BIN"];
 
 const MAKE_VIEWS = `DO $$ DECLARE one record; BEGIN
   FOR one IN SELECT oid, relname FROM pg_class WHERE oid < 16384 AND relkind IN ('r', 'v') LOOP
-    EXECUTE format('CREATE VIEW %I AS SELECT * FROM %s', 'my_' || one.relname, one.oid::regclass);
+    BEGIN
+      EXECUTE format('CREATE VIEW %I AS SELECT * FROM %s', 'my_' || one.relname, one.oid::regclass);
+    -- Later releases refuse a view with a column of a pseudo-type, as PostgreSQL does.
+    EXCEPTION WHEN invalid_table_definition THEN NULL;
+    END;
   END LOOP; END $$;
   CREATE VIEW zone AS SELECT name, vartype, boot_val FROM pg_settings WHERE name = 'TimeZone'`;
 
@@ -30,17 +33,18 @@ async function describe(db) {
   return found;
 }
 
-Deno.test(
-  PREVIOUS ? NAME : `${NAME} (needs GROUNDWORK_PREVIOUS)`,
-  { ignore: !PREVIOUS },
-  async () => {
+for (const variable of RELEASES) {
+  const checkout = setting(variable);
+  const name = `views over system relations that ${variable} stored mean the same`;
+
+  Deno.test(checkout ? name : `${name} (needs ${variable})`, { ignore: !checkout }, async () => {
     using folder = temporaryFolder();
-    const previous = await import(toFileUrl(join(PREVIOUS, "orm/engine/mod.ts")).href);
+    const previous = await import(toFileUrl(join(checkout, "orm/engine/mod.ts")).href);
     const old = await previous.Engine.open(folder.path);
     await old.query(MAKE_VIEWS);
     const expected = await describe(old);
     await old.close();
     await using db = await Engine.open(folder.path);
     assertEquals(await describe(db), expected);
-  },
-);
+  });
+}

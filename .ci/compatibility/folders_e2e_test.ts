@@ -1,0 +1,69 @@
+// Needs Deno: it loads the source of a release.
+/** Every store of the release in `GROUNDWORK_WITHOUT_BIN` writes its folder, and this version opens it. */
+import { assert, assertEquals, assertNotEquals } from "@std/assert";
+import { join, toFileUrl } from "@std/path";
+import { existsSync } from "node:fs";
+import { STD_FLAGS } from "../../_internal/testing/deno.ts";
+import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { setting } from "../../_internal/testing/settings.ts";
+import { execute, inSandbox, obstacle } from "../../cloud/container/_test_sandbox.ts";
+import { listFiles, ROOT, TEST_CODE } from "../_project.ts";
+
+const RELEASE = setting("GROUNDWORK_WITHOUT_BIN");
+const MAP = STD_FLAGS[0]!.startsWith("--import-map=") ? ".ci/std_npm.json" : "deno.json";
+
+function contractFiles(root: string, isSandboxed: boolean): string[] {
+  return listFiles(root)
+    .filter((path) => path.endsWith(".ts") && TEST_CODE.test(path))
+    .filter((path) => path.includes("cloud/container/") === isSandboxed)
+    .map((path) => join(ROOT, path))
+    .filter((path) => /^\s*storeContract\(/m.test(Deno.readTextFileSync(path)));
+}
+
+/** Returns the import map of a checkout, with `_stores.ts` in the place of its contract. */
+function importMapOf(root: string): string {
+  const url = toFileUrl(join(root, MAP));
+  const { imports }: { imports: Record<string, string> } = JSON.parse(Deno.readTextFileSync(url));
+  for (const [name, target] of Object.entries(imports)) {
+    imports[name] = new URL(target, url).href;
+    // Only `deno.json` implies the paths below a package.
+    if (target.startsWith("jsr:")) imports[`${name}/`] = `${target.replace("jsr:", "jsr:/")}/`;
+  }
+
+  const contract = toFileUrl(join(root, "_internal/testing/store_contract.ts"));
+  imports[contract.href] = import.meta.resolve("./_stores.ts");
+  return JSON.stringify({ imports });
+}
+
+/** Returns the names of the stores that it has written or read. */
+async function useStores(
+  action: "write" | "read",
+  folder: string,
+  isSandboxed: boolean,
+): Promise<string> {
+  const root = action === "write" ? RELEASE! : ROOT;
+  const map = join(folder, `${action}.json`);
+  Deno.writeTextFileSync(map, importMapOf(root));
+
+  const { out, err } = await (isSandboxed ? inSandbox : execute)([
+    ...[Deno.execPath(), "run", "-A", "--no-check", `--import-map=${map}`],
+    ...[import.meta.resolve("./_use_stores.ts"), action, folder],
+    ...contractFiles(root, isSandboxed),
+  ]);
+  const report = join(folder, `${action}.txt`);
+  assert(existsSync(report), `Cannot ${action} the folders: ${out}${err}`);
+  return Deno.readTextFileSync(report);
+}
+
+for (const isSandboxed of [false, true]) {
+  const stores = isSandboxed ? "the container engine" : "every store";
+  const name = `${stores} opens the previous release's folder, after a close and after a kill`;
+  const reason = RELEASE ? isSandboxed && await obstacle() : "needs GROUNDWORK_WITHOUT_BIN";
+
+  Deno.test(reason ? `${name} (${reason})` : name, { ignore: Boolean(reason) }, async () => {
+    using folder = temporaryFolder();
+    const written = await useStores("write", folder.path, isSandboxed);
+    assertNotEquals(written, "");
+    assertEquals(await useStores("read", folder.path, isSandboxed), written);
+  });
+}
