@@ -1,7 +1,7 @@
 /**
  * Runs all that `.ci/run` shortens or leaves out, for some files and folders or for the whole project:
- * every test at its full size on Deno, the unit tests on each version of Node.js, and plain `deno test`
- * in each module, which also checks the types of its tests.
+ * every test at its full size on Deno, the unit tests on each version of Node.js, the previous release's
+ * tests and examples, and plain `deno test` in each module, which also checks the types of its tests.
  */
 import { deno, EXPORTED } from "../_project.ts";
 
@@ -19,6 +19,7 @@ parts.set("full size", ["run", "-A", ...std, ".ci/test/run_tests.ts", "soak", ..
 if (modules.length > 0) {
   parts.set("Node.js", ["run", "-A", ...std, ".ci/test/test_node.ts", ...std, ...targets]);
 }
+parts.set("the previous release", ["run", "-A", ...std, ".ci/compatibility/run.ts", ...targets]);
 for (const module of modules) {
   parts.set(`deno test ${module}/`, [
     "test",

@@ -12,6 +12,18 @@ jobs:
     with:
       full: true
 
+  compatibility:
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # for the previous release's tests
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 22
+      - run: npx -y deno@2.9.6 task script .ci/compatibility/run.ts
+
   check:
     runs-on: ubuntu-latest
     timeout-minutes: 45
@@ -41,7 +53,7 @@ jobs:
   # written, each publication is tried five times, and a version that is there already is left alone:
   # after an outage, running the job again completes the release.
   publish:
-    needs: [stages, check]
+    needs: [stages, compatibility, check]
     runs-on: ubuntu-latest
     timeout-minutes: 30
     permissions:

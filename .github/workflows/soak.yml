@@ -15,10 +15,25 @@ jobs:
     timeout-minutes: 360
     steps:
       - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # for the previous release's tests
       - uses: actions/setup-node@v4
         with:
           node-version: 22
       - run: npx -y deno@2.9.6 task soak ${{ matrix.module }}
+
+  # The manual belongs to no module.
+  previous-manual:
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # for the previous release's examples
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 22
+      - run: npx -y deno@2.9.6 task script .ci/compatibility/run.ts --examples
 
   stages:
     uses: ./.github/workflows/ci.yml
