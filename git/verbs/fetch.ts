@@ -12,7 +12,7 @@ import { connect, type Exchange, protocolVersion } from "./connect.ts";
 import { negotiationTips } from "./fetching/download.ts";
 import { fetchFrom } from "./fetching/fetch_from.ts";
 import { asArguments, nested } from "./nested.ts";
-import { fetchWithSubmodules, type Recursion } from "./recurse.ts";
+import { fetchWithSubmodules, forwardedFetchArguments, type Recursion } from "./recurse.ts";
 import { type Context, die, Exit } from "./context.ts";
 
 /** The options of git-fetch, by their long names. One that is left out follows the settings. */
@@ -189,6 +189,9 @@ function readOperands(
   return { remotes: isBatch ? remotes : [first.word], isBatch, refspecs };
 }
 
+/** The start of a reflog entry for one of several remotes, as in the recorded cases. */
+const BATCH_ACTION = "fetch --append --no-auto-gc --no-write-commit-graph";
+
 function fetchWith(
   context: Context,
   options: FetchOptions,
@@ -197,13 +200,16 @@ function fetchWith(
   const { remotes, refspecs, isBatch } = readOperands(context, options, words);
   checkDepth(context, options);
 
-  const settings = {
-    ...options,
-    action: context.env.get("GIT_REFLOG_ACTION") ?? options.action ?? "fetch",
-    append: isBatch || options.append === true,
-  };
   const visit = async (name: ByteString) => {
     if (name === "") die("There is no default remote; name one, or give a URL");
+    const action = isBatch
+      ? [BATCH_ACTION, ...forwardedFetchArguments(options), name].join(" ")
+      : options.action;
+    const settings = {
+      ...options,
+      action: context.env.get("GIT_REFLOG_ACTION") ?? action ?? "fetch",
+      append: isBatch || options.append === true,
+    };
     return (await fetchFrom(context, readRemote(context.repo, name), refspecs, settings)).code;
   };
   return isBatch ? fetchSeveral(context, options, remotes, visit) : visit(remotes[0]!);

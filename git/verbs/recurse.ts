@@ -108,7 +108,7 @@ function populatedSubmodules({ repo }: Context): Submodule[] {
 }
 
 /** The options that a fetch passes on to the fetches that it starts. */
-function forwardedFetchArguments(options: FetchOptions): ByteString[] {
+export function forwardedFetchArguments(options: FetchOptions): ByteString[] {
   const { prune, pruneTags, tags, recurseSubmodules, verbose = 0, quiet } = options;
   const switches = ["dryRun", "force", "keep", "updateHeadOk"] as const;
 
