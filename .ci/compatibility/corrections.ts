@@ -11,6 +11,10 @@ export interface Correction {
   reason: string;
 }
 
+function gitCases(titles: readonly string[]): string[] {
+  return titles.map((title) => `The commands print, exit and change files as Git does: ${title}`);
+}
+
 export const CORRECTIONS: readonly Correction[] = [
   {
     file: "cache/tiered_cache_test.ts",
@@ -31,5 +35,62 @@ export const CORRECTIONS: readonly Correction[] = [
     file: "web/app_test.ts",
     tests: ["`Middleware` that misbehaves is a 500 that names the mistake"],
     reason: "Middleware that reads `c.res` before `next()`, as Hono's `cors()` does, got a 500.",
+  },
+  {
+    file: "cloud/parallel/parallel_e2e_test.ts",
+    tests: ["a command without a known runner runs as it is, and says so"],
+    reason: "It said that the tests of an unknown runner ran serially, which it had not observed.",
+  },
+  {
+    file: "cloud/parallel/reuse_e2e_test.ts",
+    tests: [
+      "a package's state fails a file only in the reused worker",
+      "a package's state fails a file only in the reused worker > Vitest 3",
+      "the second try hides no failure of the serial run",
+      "the second try hides no failure of the serial run > Vitest 4",
+    ],
+    reason: "These expect the control runs of a failed file, which could hide a real failure.",
+  },
+  {
+    file: "git/cases_test.ts",
+    tests: gitCases([
+      "add, clean and embedded repositories",
+      "add, clean and embedded repositories, continued",
+      "am, options, continued",
+      "branch, further forms, continued",
+      "grep, options",
+      "listing, check-attr",
+      "listing, check-attr, continued",
+      "log, show and whatchanged",
+      "log, show and whatchanged, continued",
+      "rebase, commands of the list, continued",
+      "rev_parse, approximate dates",
+      "status, an embedded repository",
+      "status, files that are intended to be added, continued",
+      "status, a detached HEAD",
+      "worktree, repairing",
+      "worktree, subcommands, continued",
+      "worktree, repairing, continued",
+    ]),
+    reason: "These pin a known difference from Git, where we now give Git's result.",
+  },
+  {
+    file: "git/cases_test.ts",
+    tests: gitCases([
+      "add, interactive clean",
+      "add, interactive clean, continued",
+      "am, a mail without a patch, continued",
+      "conflicts, further commands",
+      "conflicts, further commands, continued",
+      "interactive, add -i",
+      "interactive, add -i, continued",
+      "merge, mergetool",
+      "merge, mergetool, continued",
+      "push, to a branch that is checked out",
+      "push, further refusals",
+      "remote, a remote that settings refer to, continued",
+    ]),
+    reason: "Messages for people had Git's wording, which this project may not copy. " +
+      "Exit codes, refs and files are the same.",
   },
 ];
