@@ -1,4 +1,5 @@
 /** The sections of INFO. */
+import { VERSION } from "../../_internal/version.ts";
 import { nowMicros } from "../../_internal/time.ts";
 import { modulesInfo } from "./_modules.ts";
 import { totalmem } from "node:os";
@@ -7,8 +8,8 @@ import type { Engine } from "./_engine.ts";
 import { percentiles } from "./commands/server.ts";
 import { replicationInfo } from "./replication/info.ts";
 
-/** Version of this server, beside that of the Redis it stands for. */
-const GROUNDWORK_REDIS_VERSION = "1.0.0";
+/** Programs that were written for groundwork 0.2.0 may read this field. */
+const MINIREDIS_VERSION = "1.0.0";
 
 /** The fields of INFO that come from persistence and sockets. */
 export interface InfoExtras {
@@ -122,11 +123,12 @@ export function infoSections(
   const links = [...engine.cluster?.bus.links ?? []];
   return {
     server: {
-      miniredis_version: GROUNDWORK_REDIS_VERSION,
+      groundwork_version: VERSION,
       redis_version: engine.config.version.text,
       redis_mode: mode,
       server_mode: mode,
       server_name: "groundwork",
+      miniredis_version: MINIREDIS_VERSION,
       os: `${Deno.build.os} ${Deno.build.arch}`,
       arch_bits: 64,
       multiplexing_api: "deno",

@@ -1,6 +1,7 @@
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import Redis from "npm:ioredis@5.4.2";
 import { createClient } from "npm:redis@4.7.0";
+import { VERSION } from "../../_internal/version.ts";
 import { randomFractions } from "../../_internal/testing/random.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { RedisServer, RedisServerError } from "./server.ts";
@@ -21,7 +22,8 @@ Deno.test("`RedisServer` answers the session of the transcript", async () => {
   const info = await wire.call("INFO") as string;
   for (
     const field of [
-      "# Server\r\nminiredis_version:1.0.0",
+      `# Server\r\ngroundwork_version:${VERSION}`,
+      "miniredis_version:1.0.0",
       "uptime_in_seconds:",
       "connected_clients:1",
       "used_memory:",

@@ -177,7 +177,7 @@ Deno.test("The Redis page bounds a reply, shows texts as they are, and gives fig
   await withConsole(async ({ url, command, get }) => {
     await command("SETRANGE big 2000000 x");
     assertStringIncludes(await command("GET big"), "longer than a mebibyte");
-    assertStringIncludes(await command("INFO server"), "# Server\nminiredis_version:");
+    assertStringIncludes(await command("INFO server"), "# Server\ngroundwork_version:");
     await command("GET nothing");
     const stats = JSON.parse(await get("redis/stats")) as { id: string; value: string }[];
     assertEquals(stats.map(({ id }) => id), [
