@@ -6,7 +6,7 @@ import {
   assertStrictEquals,
   assertThrows,
 } from "@std/assert";
-import { randomFractions } from "../_internal/testing/random.ts";
+import { chooseSeed, randomFractions } from "../_internal/testing/random.ts";
 import { IS_SOAK } from "../_internal/testing/settings.ts";
 import {
   type BoundedCache,
@@ -25,7 +25,7 @@ type Make = new <K, V>(options: CacheOptions<K, V>) => BoundedCache<K, V>;
 
 for (const [name, CacheClass] of Object.entries(CACHES) as [string, Make][]) {
   Deno.test(`\`${name}\` holds what a map holds, within its bounds, over random operations`, () => {
-    const seed = Math.floor(Math.random() * 2 ** 32);
+    const seed = chooseSeed();
     const next = randomFractions(seed);
     const model = new Map<number, { value: number; sizeBytes: number }>();
     const cache = new CacheClass<number, number>({

@@ -1,6 +1,6 @@
 import { TextLineStream } from "@std/streams";
 import { assert, assertEquals, assertRejects } from "@std/assert";
-import { randomIntegers } from "../_internal/testing/random.ts";
+import { chooseSeed, randomIntegers } from "../_internal/testing/random.ts";
 import { IS_SOAK } from "../_internal/testing/settings.ts";
 import { concatBytes } from "./_bytes.ts";
 import { ourGitHere } from "./_test_support.ts";
@@ -136,7 +136,7 @@ const MUTATIONS = IS_SOAK ? 3_000 : 30;
 
 Deno.test("damaged files: every parser throws `GitError` or succeeds, in time and memory", async () => {
   const root = await Deno.realPath(await Deno.makeTempDir());
-  const seed = IS_SOAK ? Date.now() >>> 0 : 1;
+  const seed = chooseSeed(1);
   try {
     const samples = await makeSamples(root);
     const kinds = samples.map((path) => path.slice(path.lastIndexOf("/") + 1));

@@ -1,7 +1,7 @@
 // Slow: it opens a store again after each of many faults.
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { crc32c, maskCrc } from "../_internal/bytes/crc32c.ts";
-import { randomIntegers } from "../_internal/testing/random.ts";
+import { chooseSeed, randomIntegers } from "../_internal/testing/random.ts";
 import { IS_SOAK } from "../_internal/testing/settings.ts";
 import { readFixed32, writeFixed32 } from "./_bytes.ts";
 import { snappyDecompress } from "./snappy.ts";
@@ -74,7 +74,7 @@ async function readAll(
 
 Deno.test("`Database` answers bit flips and truncations with `CorruptionError` or the truth", async () => {
   const origin = await sample();
-  const first = IS_SOAK ? Date.now() % 1e9 : 7;
+  const first = chooseSeed(7);
   let refused = 0;
   for (let run = 0; run < (IS_SOAK ? 20_000 : 250); run++) {
     const next = randomIntegers(first + run);
@@ -129,7 +129,7 @@ function forge(name: string, data: Uint8Array, next: (limit: number) => number):
 
 Deno.test("`Database` answers forged records and blocks with values or `CorruptionError`", async () => {
   const origin = await sample();
-  const first = IS_SOAK ? Date.now() % 1e9 : 3;
+  const first = chooseSeed(3);
   const targets = origin.files.filter(({ name }) => name !== "CURRENT");
   for (let run = 0; run < (IS_SOAK ? 10_000 : 100); run++) {
     const next = randomIntegers(first + run);
@@ -144,7 +144,7 @@ Deno.test("`Database` answers forged records and blocks with values or `Corrupti
 
 Deno.test("`Database.repair()` makes something that opens of any damage", async () => {
   const origin = await sample();
-  const first = IS_SOAK ? Date.now() % 1e9 : 5;
+  const first = chooseSeed(5);
   for (let run = 0; run < (IS_SOAK ? 3000 : 40); run++) {
     const next = randomIntegers(first + run);
     const { name, data } = origin.files[next(origin.files.length)]!;

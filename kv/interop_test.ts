@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { ClassicLevel } from "npm:classic-level@3.0.0";
-import { randomIntegers } from "../_internal/testing/random.ts";
+import { chooseSeed, randomIntegers } from "../_internal/testing/random.ts";
 import { IS_SOAK } from "../_internal/testing/settings.ts";
 import { Database, type Operation } from "./mod.ts";
 
@@ -83,7 +83,7 @@ async function theirs(path: string): Promise<unknown> {
 }
 
 Deno.test("`Database` and classic-level read each other's databases, closed and not", async () => {
-  const first = IS_SOAK ? Date.now() % 1e9 : 3;
+  const first = chooseSeed(3);
   for (let run = 0; run < (IS_SOAK ? 50 : 1); run++) {
     const seed = first + run;
     try {

@@ -8,9 +8,10 @@
  */
 import { assertEquals } from "@std/assert";
 import { Buffer } from "node:buffer";
+import { chooseSeed } from "../_internal/testing/random.ts";
 import { runtimeHas } from "../_internal/runtime_has.ts";
 import { rounds } from "../_internal/testing/depth.ts";
-import { IS_SOAK, setting } from "../_internal/testing/settings.ts";
+import { IS_SOAK } from "../_internal/testing/settings.ts";
 import {
   codecs,
   Database,
@@ -21,7 +22,7 @@ import {
 } from "./mod.ts";
 
 const OPERATIONS = IS_SOAK ? 1_000_000 : rounds(7_500);
-const SEED = Number(setting("GROUNDWORK_SEED") ?? Math.floor(Math.random() * 2 ** 31));
+const SEED = chooseSeed();
 
 /** Keys and values of the model are strings of one character a byte. */
 const bytes = (text: string) => new Uint8Array(Buffer.from(text, "latin1"));

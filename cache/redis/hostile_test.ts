@@ -1,6 +1,6 @@
 /** What hostile and careless clients do: the server stays small, answers others, and never fails itself. */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
-import { randomIntegers } from "../../_internal/testing/random.ts";
+import { chooseSeed, randomIntegers } from "../../_internal/testing/random.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { encodeRequest, ReplyParser, RespErrorReply, type RespValue } from "./resp.ts";
 import { RedisServer } from "./server.ts";
@@ -185,7 +185,7 @@ Deno.test("subscribers and monitors that never read are closed at their limits (
 Deno.test("every command answers random arguments, and none fails in the server itself", async () => {
   await using peer = await RedisServer.start({ port: 0 });
   await using server = await RedisServer.start({ port: 0 });
-  const seed = Math.floor(Math.random() * 2 ** 31);
+  const seed = chooseSeed();
   const random = randomIntegers(seed);
   using first = await Wire.to(server.port);
   const names = await first.call("COMMAND", "LIST") as string[];
@@ -307,7 +307,7 @@ Deno.test("every command answers random arguments, and none fails in the server 
 
 Deno.test("random requests, cut and spliced anywhere, are answered or refused", async () => {
   await using server = await RedisServer.start({ port: 0 });
-  const seed = Math.floor(Math.random() * 2 ** 31);
+  const seed = chooseSeed();
   const random = randomIntegers(seed);
   for (let round = 0; round < (IS_SOAK ? 5_000 : 30); round++) {
     using wire = await Wire.to(server.port);

@@ -1,7 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
-import { randomIntegers } from "../../_internal/testing/random.ts";
+import { chooseSeed, randomIntegers } from "../../_internal/testing/random.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { encodeRequest, ReplyParser, RequestParser, type RespValue } from "./resp.ts";
@@ -328,7 +328,7 @@ Deno.test("no acknowledged write is lost when the process is killed, with append
       }, appendfsync: "always" });\n` +
       `console.log(server.port);`,
   );
-  const seed = Math.floor(Math.random() * 2 ** 31);
+  const seed = chooseSeed();
   const random = randomIntegers(seed);
   const writers = 4;
   const acknowledged = new Array<number>(writers).fill(0);

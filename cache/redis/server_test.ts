@@ -2,7 +2,7 @@ import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/
 import Redis from "npm:ioredis@5.4.2";
 import { createClient } from "npm:redis@4.7.0";
 import { VERSION } from "../../_internal/version.ts";
-import { randomFractions } from "../../_internal/testing/random.ts";
+import { chooseSeed, randomFractions } from "../../_internal/testing/random.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { RedisServer, RedisServerError } from "./server.ts";
 import { encodeRequest, RespErrorReply, type RespPush, type RespValue } from "./resp.ts";
@@ -278,7 +278,7 @@ Deno.test("members around a position come in the order of their scores, also acr
 Deno.test("`GEOSEARCH` by its cells finds what a look at every member finds", async () => {
   await using server = await RedisServer.start({ port: 0 });
   using wire = await Wire.to(server);
-  const seed = Math.floor(Math.random() * 2 ** 31);
+  const seed = chooseSeed();
   const random = randomFractions(seed);
   const points: [number, number][] = [];
   const add = ["GEOADD", "g"];
@@ -430,7 +430,7 @@ Deno.test("a subscriber that never reads is closed at its limit, others are unaf
 
 Deno.test("random bytes are answered with an error or nothing, and the server lives on", async () => {
   await using server = await RedisServer.start({ port: 0 });
-  const seed = Date.now() % 100_000;
+  const seed = chooseSeed();
   const random = randomFractions(seed);
   for (let round = 0; round < (IS_SOAK ? 2000 : 60); round++) {
     using wire = await Wire.to(server);

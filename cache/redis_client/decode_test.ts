@@ -1,5 +1,5 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
-import { randomFractions } from "../../_internal/testing/random.ts";
+import { chooseSeed, randomFractions } from "../../_internal/testing/random.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { INCOMPLETE, Push, ReplyReader } from "./_decode.ts";
 import { RedisProtocolError, RedisReplyError } from "./errors.ts";
@@ -246,7 +246,7 @@ function randomReply(random: () => number, depth: number): [string, RedisReply] 
 }
 
 Deno.test("`ReplyReader` gives the same values however the bytes are split", () => {
-  const seed = Math.floor(Math.random() * 2 ** 32);
+  const seed = chooseSeed();
   const random = randomFractions(seed);
   for (let round = 0; round < (IS_SOAK ? 2_000 : 60); round++) {
     const replies = Array.from({ length: 3 }, () => randomReply(random, 3));
@@ -273,7 +273,7 @@ Deno.test("`ReplyReader` gives the same values however the bytes are split", () 
 });
 
 Deno.test("`ReplyReader` answers random bytes with values or its typed error", () => {
-  const seed = Math.floor(Math.random() * 2 ** 32);
+  const seed = chooseSeed();
   const random = randomFractions(seed);
   const alphabet = "$*%~>|:+-_#,(=!0123456789\r\n\r\n\r\ntfx";
   for (let round = 0; round < (IS_SOAK ? 200_000 : 5_000); round++) {

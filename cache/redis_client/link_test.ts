@@ -2,7 +2,7 @@
 /** Connections that break: nothing is lost or repeated without a word. */
 import { assert, assertEquals, assertInstanceOf, assertRejects } from "@std/assert";
 import { backoffMs } from "../../_internal/backoff.ts";
-import { randomFractions } from "../../_internal/testing/random.ts";
+import { chooseSeed, randomFractions } from "../../_internal/testing/random.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { until } from "../../_internal/testing/until.ts";
 import {
@@ -83,7 +83,7 @@ Deno.test("`RedisClient` tells what happened however a reply is cut: at every by
 Deno.test("`RedisClient` neither loses nor repeats a write through a storm of cuts", async () => {
   await using server = await startOwn();
   await using control = await RedisClient.connect({ port: server.port });
-  const seed = Math.floor(Math.random() * 2 ** 32);
+  const seed = chooseSeed();
   const random = randomFractions(seed);
   await using proxy = new Proxy(server.port);
   await using redis = await RedisClient.connect({

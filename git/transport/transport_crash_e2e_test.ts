@@ -1,5 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
-import { randomFractions } from "../../_internal/testing/random.ts";
+import { chooseSeed, randomFractions } from "../../_internal/testing/random.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { listen, makeHistory, makeRepository } from "../_test_history.ts";
 import { HAVE_GIT, ourGitHere, realGit } from "../_test_support.ts";
@@ -84,7 +84,7 @@ async function timed(child: Deno.ChildProcess): Promise<number> {
 }
 
 Deno.test("a client that is killed while it fetches or pushes leaves both sides sound", async () => {
-  const seed = IS_SOAK ? Date.now() % 2 ** 31 : 7;
+  const seed = chooseSeed(7);
   const next = randomFractions(seed);
   const root = await Deno.makeTempDir();
   await using server = listen(createGitHost({ root }));
@@ -138,7 +138,7 @@ Deno.test("a client that is killed while it fetches or pushes leaves both sides 
 });
 
 Deno.test("a host that is killed during a push is sound, and gc removes what was left", async () => {
-  const seed = IS_SOAK ? Date.now() % 2 ** 31 : 11;
+  const seed = chooseSeed(11);
   const next = randomFractions(seed);
   const root = await Deno.makeTempDir();
   const serving = async (): Promise<{ child: Deno.ChildProcess; url: string }> => {

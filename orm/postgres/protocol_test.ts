@@ -1,8 +1,8 @@
 import { assert, assertEquals, assertInstanceOf, assertRejects } from "@std/assert";
 import { delay } from "@std/async";
 import { rounds } from "../../_internal/testing/depth.ts";
-import { randomIntegers } from "../../_internal/testing/random.ts";
-import { IS_SOAK, setting } from "../../_internal/testing/settings.ts";
+import { chooseSeed, randomIntegers } from "../../_internal/testing/random.ts";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { DatabaseError } from "../errors.ts";
 import { fakeServer, join, message, WELCOME } from "./_test_server.ts";
 import { PostgresConnection } from "./connection.ts";
@@ -283,7 +283,7 @@ Deno.test("a loss tells whether the statement was sent, was a commit, and may ha
 });
 
 Deno.test("random damage to a server's bytes gives errors of the database and nothing else", async () => {
-  const seed = Number(setting("GROUNDWORK_SEED") ?? Math.floor(Math.random() * 1e9));
+  const seed = chooseSeed();
   const random = randomIntegers(seed);
   const rows = join(...Array.from({ length: 20 }, () => ROW));
   const whole = join(WELCOME, DESCRIPTION, rows, COMPLETE, READY);

@@ -1,6 +1,6 @@
 import { assertEquals, assertInstanceOf, assertThrows } from "@std/assert";
-import { randomIntegers } from "../../_internal/testing/random.ts";
-import { IS_SOAK, setting } from "../../_internal/testing/settings.ts";
+import { chooseSeed, randomIntegers } from "../../_internal/testing/random.ts";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { DatabaseError } from "../errors.ts";
 import { type Bytes, bytesOf } from "./_bytes.ts";
 import { readArrayText } from "./array_text.ts";
@@ -16,7 +16,7 @@ function readableTypes(): number[] {
 }
 
 Deno.test("random bytes and texts read as some value or as a `DatabaseError`, for every type", () => {
-  const seed = Number(setting("GROUNDWORK_SEED") ?? Math.floor(Math.random() * 1e9));
+  const seed = chooseSeed();
   const random = randomIntegers(seed);
   const catalog = catalogOf(new TypeRegistry());
   const alphabet = '{}[](),"\\ 0123456789-+:.TZPYMDHSNULinfytaxBC/;';

@@ -1,6 +1,5 @@
 import { assertEquals, assertThrows } from "@std/assert";
-import { randomIntegers } from "../../_internal/testing/random.ts";
-import { setting } from "../../_internal/testing/settings.ts";
+import { chooseSeed, randomIntegers } from "../../_internal/testing/random.ts";
 import { JsonDocument } from "./document.ts";
 import { edit, editAll, type EditOptions } from "./edit.ts";
 import { JsonSyntaxError } from "./error.ts";
@@ -105,7 +104,7 @@ Deno.test("`edit()` writes the value that it was given, or refuses it", () => {
 });
 
 Deno.test("`edit()` gives the text of the edited value, on random edits", () => {
-  const seed = Number(setting("GROUNDWORK_SEED") ?? Date.now() % 1e9);
+  const seed = chooseSeed();
   const random = randomIntegers(seed);
   for (let round = 0; round < 60; round++) {
     let text = [CONFIG, '{"a":[1,2,{"b":3}],"c":{}}', "[\n\t[1], // x\n\t{}\n]"][round % 3]!;

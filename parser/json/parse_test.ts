@@ -1,7 +1,7 @@
 import { assert, assertEquals, assertInstanceOf, assertThrows } from "@std/assert";
 import { DEEP, rounds } from "../../_internal/testing/depth.ts";
-import { randomFractions, randomIntegers } from "../../_internal/testing/random.ts";
-import { IS_SOAK, setting } from "../../_internal/testing/settings.ts";
+import { chooseSeed, randomFractions, randomIntegers } from "../../_internal/testing/random.ts";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { equal } from "./equal.ts";
 import { JsonSyntaxError } from "./error.ts";
 import { parse, type ParseOptions, validate } from "./parse.ts";
@@ -23,7 +23,7 @@ Deno.test("`parse()` reads every kind of value", () => {
 });
 
 Deno.test("`parse()` agrees with the engine on random numbers", () => {
-  const seed = Number(setting("GROUNDWORK_SEED") ?? Date.now() % 1e9);
+  const seed = chooseSeed();
   const random = randomFractions(seed);
   const view = new DataView(new ArrayBuffer(8));
   const count = IS_SOAK ? 5_000_000 : rounds(15_000);
@@ -282,7 +282,7 @@ Deno.test("`parse()` calls a reviver like `JSON.parse`", () => {
 });
 
 Deno.test("`parse()` agrees with `JSON.parse` on mutated documents", () => {
-  const seed = Number(setting("GROUNDWORK_SEED") ?? Date.now() % 1e9);
+  const seed = chooseSeed();
   const random = randomIntegers(seed);
   const base = '{"name":"Gö \\u00e9\\n","n":[1,-2.5e-3,0,123456789012],"t":true,"f":false,' +
     '"z":null,"o":{"a":{"b":[]}},"日":"😀"}';

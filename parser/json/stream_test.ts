@@ -1,7 +1,7 @@
 import { assert, assertEquals, assertInstanceOf, assertRejects, assertThrows } from "@std/assert";
 import { DEEP, rounds } from "../../_internal/testing/depth.ts";
-import { randomIntegers } from "../../_internal/testing/random.ts";
-import { IS_SOAK, setting } from "../../_internal/testing/settings.ts";
+import { chooseSeed, randomIntegers } from "../../_internal/testing/random.ts";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { JsonSyntaxError } from "./error.ts";
 import { JsonLinesParseStream, JsonLinesStringifyStream } from "./lines.ts";
 import { parse } from "./parse.ts";
@@ -246,7 +246,7 @@ Deno.test("`validateStream()` accepts and refuses without building", async () =>
 });
 
 Deno.test("`JsonParseStream` agrees with `parse()` on mutated documents cut at random", async () => {
-  const seed = Number(setting("GROUNDWORK_SEED") ?? Date.now() % 1e9);
+  const seed = chooseSeed();
   const random = randomIntegers(seed);
   const base = '[{"name":"Gö \\u00e9\\n","n":[1,-2.5e-3,0]},{"日":"😀","o":{"a":{"b":[]}}},' +
     '\r\n[[true,[{}]],false],{"name":"x","n":[null]}]';

@@ -1,4 +1,5 @@
 /** A cluster without replicas or a network, for tests of transactions. */
+import { randomFractions } from "../../_internal/testing/random.ts";
 import { type Clock, systemClock } from "../../_internal/time.ts";
 import { COMMANDS } from "./_commands.ts";
 import { compare, EMPTY, holds, textOf } from "./_keys.ts";
@@ -48,9 +49,7 @@ export class MemoryRegions implements Regions {
     });
   }
 
-  random(): number {
-    return Math.random();
-  }
+  readonly random: () => number = randomFractions(1);
 
   #nextTs(): Timestamp {
     return this.#lastTs = Math.max(this.#lastTs + 1, this.clock.now() * 1_000);

@@ -11,7 +11,7 @@ import {
 import { delay } from "@std/async";
 import { Buffer } from "node:buffer";
 import { rounds } from "../../_internal/testing/depth.ts";
-import { randomIntegers } from "../../_internal/testing/random.ts";
+import { chooseSeed, randomIntegers } from "../../_internal/testing/random.ts";
 import type { ConnectionInfo, Handler } from "../handler.ts";
 import { type HttpServer, ListenError, serve, type ServeOptions } from "./http1.ts";
 import { DEFAULT_HTTP1_LIMITS } from "./http1_limits.ts";
@@ -957,7 +957,7 @@ Deno.test("`readResponse()` says what the public interface says", async () => {
 });
 
 Deno.test("Random mutations of valid requests neither crash the server nor leak a connection", async () => {
-  const seed = Math.floor(Math.random() * 2 ** 32);
+  const seed = chooseSeed();
   const random = randomIntegers(seed);
   const valid = [
     `GET /a?b=c HTTP/1.1\r\n${HOST}Accept: */*\r\n\r\n`,

@@ -1,5 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
-import { randomIntegers } from "../../../_internal/testing/random.ts";
+import { chooseSeed, randomIntegers } from "../../../_internal/testing/random.ts";
 import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { HashValue, SetValue, ZSetValue } from "./values.ts";
 
@@ -15,7 +15,7 @@ interface Round {
 
 /** Runs rounds that stay compact, and rounds that outgrow it by entries, by an item or by bytes. */
 function rounds(run: (round: Round) => { table: unknown }): void {
-  const seed = Date.now() % 2 ** 31 || 1;
+  const seed = chooseSeed();
   const random = randomIntegers(seed);
   const compact: boolean[] = [];
   for (let round = 0; round < ROUNDS; round++) {

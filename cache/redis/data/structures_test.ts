@@ -1,5 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
-import { randomIntegers } from "../../../_internal/testing/random.ts";
+import { chooseSeed, randomIntegers } from "../../../_internal/testing/random.ts";
 import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { Dict } from "./dict.ts";
 import { globMatch } from "../_glob.ts";
@@ -13,7 +13,7 @@ import { writeLatin1 } from "./values.ts";
 const ROUNDS = IS_SOAK ? 1_000_000 : 6_000;
 
 Deno.test("`Dict` agrees with a Map under random changes", () => {
-  const seed = Date.now() >>> 0;
+  const seed = chooseSeed();
   const random = randomIntegers(seed);
   const dict = new Dict<number>();
   const model = new Map<string, number>();
@@ -32,7 +32,7 @@ Deno.test("`Dict` agrees with a Map under random changes", () => {
 });
 
 Deno.test("`writeLatin1()` writes one byte a character, wherever characters above 127 are", () => {
-  const seed = Date.now() >>> 0;
+  const seed = chooseSeed();
   const random = randomIntegers(seed);
   for (let round = 0; round < 500; round++) {
     const codes = Array.from(
@@ -49,7 +49,7 @@ Deno.test("`writeLatin1()` writes one byte a character, wherever characters abov
 });
 
 Deno.test("`Dict` of many entries agrees with a Map while it grows, splits and is emptied", () => {
-  const seed = Date.now() >>> 0;
+  const seed = chooseSeed();
   const random = randomIntegers(seed);
   const dict = new Dict<number>(true);
   const model = new Map<string, number>();
@@ -71,7 +71,7 @@ Deno.test("`Dict` of many entries agrees with a Map while it grows, splits and i
 });
 
 Deno.test("`OrderTree` agrees with a sorted array under random changes", () => {
-  const seed = Date.now() >>> 0;
+  const seed = chooseSeed();
   const random = randomIntegers(seed);
   const tree = new OrderTree();
   const model = new Map<string, number>();
@@ -106,7 +106,7 @@ Deno.test("`OrderTree` agrees with a sorted array under random changes", () => {
 });
 
 Deno.test("`ListValue` agrees with an array under random changes", () => {
-  const seed = Date.now() >>> 0;
+  const seed = chooseSeed();
   const random = randomIntegers(seed);
   const list = new ListValue();
   let model: string[] = [];
@@ -152,7 +152,7 @@ Deno.test("`ListValue` agrees with an array under random changes", () => {
 });
 
 Deno.test("`SortedMap` agrees with a sorted array under random changes", () => {
-  const seed = Date.now() >>> 0;
+  const seed = chooseSeed();
   const random = randomIntegers(seed);
   const map = new SortedMap<number>();
   const model = new Map<bigint, number>();
