@@ -1,5 +1,6 @@
 /** Runs Node.js, npm and other programs. */
 import { tmpdir } from "node:os";
+import { pinned } from "../_internal/testing/pinned.ts";
 import { ROOT } from "./_project.ts";
 
 const SUFFIX = Deno.build.os === "windows" ? ".cmd" : "";
@@ -39,7 +40,7 @@ export async function findNode(version: string): Promise<string> {
       "-y",
       "--prefer-offline",
       "-p",
-      `node@${version}`,
+      pinned("node", version),
       ...print,
     ]);
   }

@@ -1,6 +1,7 @@
 /** `globalSetup({ parallel })` of the installed package, under a Vitest whose configuration is serial. */
 import { assertMatch } from "@std/assert";
 import { join } from "@std/path";
+import { pinned } from "../../_internal/testing/pinned.ts";
 import { NPM, run } from "../_programs.ts";
 
 function testOf(name: string, other: string): string {
@@ -41,7 +42,8 @@ const FILES = {
 
 /** Runs the project inside a folder that has the package and `pg`. */
 export async function checkParallelSetup(folder: string): Promise<void> {
-  await run(folder, [NPM, "install", "--no-audit", "--legacy-peer-deps", "vitest@3", "vite@6"]);
+  const runner = [pinned("vitest", 3), pinned("vite", 6)];
+  await run(folder, [NPM, "install", "--no-audit", "--legacy-peer-deps", ...runner]);
   const project = join(folder, "serial");
   Deno.mkdirSync(project);
   for (const [name, text] of Object.entries(FILES)) {

@@ -3,6 +3,7 @@ import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { dirname, join } from "@std/path";
 import { existsSync, readdirSync, rmSync } from "node:fs";
 import { homedir, tmpdir } from "node:os";
+import { pinned } from "../../_internal/testing/pinned.ts";
 import { findNode, NODE_VERSIONS, NPM, run } from "../_programs.ts";
 import { findUncovered } from "../build/node_gaps.ts";
 import { describeSize, measure, SIZE_LIMITS } from "../build/package_size.ts";
@@ -50,7 +51,7 @@ async function checkDeclarations(folder: string): Promise<void> {
 
   for (const [index, [version, file, options]] of projects.entries()) {
     if (version !== projects[index - 1]?.[0]) {
-      const types = [`@types/node@${version}`, "typescript@5.9.3"];
+      const types = [pinned("@types/node", version), "typescript@5.9.3"];
       await run(folder, [NPM, "install", "--prefer-offline", "--no-audit", ...types]);
     }
     const imports = (file === "main.mts" ? ALL : COMMON_JS)

@@ -3,6 +3,7 @@
 import { assertEquals } from "@std/assert";
 import { join } from "@std/path";
 import process from "node:process";
+import { pinnedVersion } from "../../_internal/testing/pinned.ts";
 import { folderWith } from "../testing/_test_folder.ts";
 
 const NODE_PACKAGE = `node-linux-${process.arch}`;
@@ -21,7 +22,7 @@ export async function install({ node, ...packages }) {
   const dependencies = { ...packages, [NODE_PACKAGE]: node };
   const text = JSON.stringify(
     { dependencies },
-    (_name, value) => Number.isInteger(value) ? String(value) : value,
+    (name, value) => Number.isInteger(value) ? pinnedVersion(name, value) : value,
   );
   const folder = folderWith({ "package.json": text });
 
