@@ -2,7 +2,7 @@
 /**
  * A chat server that speaks gRPC.
  *
- * Usage: `deno task chat-server`
+ * Usage: `deno task script rpc/examples/chat/chat_server.ts`
  *
  * @internal
  * @module
