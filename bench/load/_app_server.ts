@@ -1,4 +1,4 @@
-/** One subject of `app_load.ts`, in a process of its own; prints its port. */
+/** One subject of `web_app.ts`, in a process of its own; prints its port. */
 import { Hono } from "npm:hono@4.13.19";
 import { serve } from "../../web/server/http1.ts";
 import { App, type Handler } from "../../web/mod.ts";

@@ -1,4 +1,4 @@
-/** The peer of `crawl.ts`: crawlee's Cheerio crawler, in memory and at full concurrency from the start. */
+/** The peer of `web_crawl.ts`: crawlee's Cheerio crawler, in memory and at full concurrency from the start. */
 import { createRequire } from "node:module";
 import process from "node:process";
 

@@ -1,4 +1,4 @@
-/** The site of `crawl.ts`: as many pages as its argument says, of 9 KB and 20 links each. Prints its port. */
+/** The site of `web_crawl.ts`: as many pages as its argument says, of 9 KB and 20 links each. Prints its port. */
 import { App, serve } from "../../web/mod.ts";
 
 const PAGES = Number(Deno.args[0]);

@@ -1,4 +1,4 @@
-/** The echo service of `grpc.ts`. Prints its port. */
+/** The echo service of `rpc_grpc.ts`. Prints its port. */
 import { GrpcServer } from "../../rpc/grpc/mod.ts";
 import { loadProto } from "../../rpc/protobuf/mod.ts";
 

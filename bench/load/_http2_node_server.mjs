@@ -1,4 +1,4 @@
-/** `node:http2` on Node.js, as a subject of `http2.ts`; prints its port. */
+/** `node:http2` on Node.js, as a subject of `web_http2.ts`; prints its port. */
 import { createServer } from "node:http2";
 
 const server = createServer((_request, response) => {

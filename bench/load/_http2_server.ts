@@ -1,4 +1,4 @@
-/** A subject of `http2.ts`, in a process of its own; prints its port. */
+/** A subject of `web_http2.ts`, in a process of its own; prints its port. */
 import { http2 } from "../../web/http2/mod.ts";
 import { serve } from "../../web/mod.ts";
 

@@ -1,4 +1,4 @@
-/** The subject of `http3.ts`, in a process of its own; prints its port. */
+/** The subject of `web_http3.ts`, in a process of its own; prints its port. */
 import { http3 } from "../../web/http3/mod.ts";
 import { serve } from "../../web/mod.ts";
 

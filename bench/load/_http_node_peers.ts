@@ -1,4 +1,4 @@
-/** Starts the peers of `http.ts` that are at home on Node.js, where their users run them. */
+/** Starts the peers of `web_http.ts` that are at home on Node.js, where their users run them. */
 import type { Subject } from "./_load.ts";
 
 /** What `_http_node_server.mjs` can be. */

@@ -1,5 +1,5 @@
 /**
- * A peer of `http.ts` on Node.js, in a process of its own; prints its port. Its packages are in the
+ * A peer of `web_http.ts` on Node.js, in a process of its own; prints its port. Its packages are in the
  * folder that the second argument names.
  */
 import { createServer } from "node:http";

@@ -1,4 +1,4 @@
-/** A subject of `http.ts` and `idle.ts` on Deno, in a process of its own; prints its port. */
+/** A subject of `web_http.ts` and `web_idle.ts` on Deno, in a process of its own; prints its port. */
 import { serve } from "../../web/mod.ts";
 
 const TEXT = "Hello, World!";

@@ -1,4 +1,4 @@
-/** The subject of `http_upload.ts`: counts what is uploaded; prints its port. */
+/** The subject of `web_http_upload.ts`: counts what is uploaded; prints its port. */
 import { App, readMultipart, serve } from "../../web/mod.ts";
 
 const app = new App();

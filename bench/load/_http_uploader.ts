@@ -1,4 +1,4 @@
-/** The client of `http_upload.ts`, in a process of its own: sends a form of 1 GB to a port. */
+/** The client of `web_http_upload.ts`, in a process of its own: sends a form of 1 GB to a port. */
 
 const FILE_BYTES = 1_073_741_824;
 const CHUNK_BYTES = 65_536;

@@ -1,4 +1,4 @@
-/** A subject of `http_workers.ts`, with as many threads as it is told; prints its port. */
+/** A subject of `web_http_workers.ts`, with as many threads as it is told; prints its port. */
 import { serve } from "../../web/mod.ts";
 
 const module = new URL("./_http_workers_handler.ts", import.meta.url);

@@ -1,4 +1,4 @@
-/** A subject of `https.ts`, in a process of its own; prints its port. */
+/** A subject of `web_https.ts`, in a process of its own; prints its port. */
 import { serve } from "../../web/mod.ts";
 
 const [name, certFile, keyFile] = Deno.args as [string, string, string];

@@ -1,4 +1,4 @@
-/** The programs of `lua.ts`. Each runs on Lua 5.1 to 5.4 and returns a checksum. */
+/** The programs of `parser_lua.ts`. Each runs on Lua 5.1 to 5.4 and returns a checksum. */
 const TEXT =
   `local text = string.rep("The quick brown fox, id=12345; jumps over 13 lazy dogs. ", 2000)`;
 

@@ -1,4 +1,4 @@
-// http-proxy-3 as a subject of `proxy.ts`, from the packages in a folder; prints its port.
+// http-proxy-3 as a subject of `web_proxy.ts`, from the packages in a folder; prints its port.
 import { Agent, createServer } from "node:http";
 import { createRequire } from "node:module";
 import process from "node:process";

@@ -1,4 +1,4 @@
-// ws as a subject of `websocket.ts`, from the packages in a folder; prints its port.
+// ws as a subject of `web_websocket.ts`, from the packages in a folder; prints its port.
 import { createRequire } from "node:module";
 import process from "node:process";
 

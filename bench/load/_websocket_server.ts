@@ -1,4 +1,4 @@
-/** A subject of `websocket.ts`, in a process of its own; prints its port. */
+/** A subject of `web_websocket.ts`, in a process of its own; prints its port. */
 import { App, serve } from "../../web/mod.ts";
 
 if (Deno.args[0] === "groundwork") {

@@ -1,5 +1,5 @@
 /**
- * The sharded store's cost at rest, and its time to recover: `deno task script bench/sharded_idle.ts`.
+ * The sharded store's cost at rest, and its time to recover: `deno task script bench/raft_sharded_idle.ts`.
  * It reads processor time from `/proc`, so it needs Linux.
  */
 import { TOKEN } from "../_internal/testing/kv_connect.ts";

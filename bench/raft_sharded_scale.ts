@@ -1,5 +1,5 @@
 /**
- * How the sharded store grows, in the simulator: `deno task script bench/sharded_scale.ts [stores…]`.
+ * How the sharded store grows, in the simulator: `deno task script bench/raft_sharded_scale.ts [stores…]`.
  *
  * Each store has ten regions' worth of leaders and two clients, which write one key after another
  * with a stamp. Packets take 0.2 ms and an fsync 2 ms on average. Processors are infinitely fast, so

@@ -1,6 +1,6 @@
 /**
  * The SQL engine beside `node:sqlite`, PGlite, pg-mem, alasql and PostgreSQL, each in a process of its own.
- * `deno task script bench/sql_bench.ts [basics] [socket] [pgbench] [storage] [changes] [tpch] [PEER…]` runs only some of it.
+ * `deno task script bench/orm_sql_bench.ts [basics] [socket] [pgbench] [storage] [changes] [tpch] [PEER…]` runs only some of it.
  */
 import { findSuite } from "../_internal/testing/suites.ts";
 import { denoRun } from "../orm/testdata/deno_run.ts";

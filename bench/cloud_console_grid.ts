@@ -2,7 +2,7 @@
  * The console's data grid on a table of a million rows, in PostgreSQL and SQLite, and its tree on a million keys: the time until a whole
  * response has arrived, the first time and as the median of seven, and the mean CPU time of all threads.
  *
- *     deno task script bench/console_grid.ts
+ *     deno task script bench/cloud_console_grid.ts
  */
 import process from "node:process";
 import { temporaryFolder } from "../_internal/testing/folders.ts";

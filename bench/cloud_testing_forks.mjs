@@ -2,7 +2,7 @@
  * The time of a fork of PostgreSQL to another thread, with 100 MB of rows and a primary key. Each figure ends
  * with the fork's first answer to a lookup. It measures the built package:
  *
- *     deno task pack --build && node bench/testing_forks.mjs
+ *     deno task pack --build && node bench/cloud_testing_forks.mjs
  */
 import { once } from "node:events";
 import { connect } from "node:net";

@@ -4,7 +4,7 @@
  * installation, without V8's code cache. CPU time covers all threads, and is the figure to read on a busy machine. It
  * measures the built package:
  *
- *     deno task pack --build && node bench/testing_startup.mjs
+ *     deno task pack --build && node bench/cloud_testing_startup.mjs
  */
 import { execFileSync, execSync } from "node:child_process";
 import { once } from "node:events";

@@ -1,8 +1,8 @@
 /**
  * The time that `start` takes until it is ready, and the resident memory of the idle stack. Linux only.
  *
- *   deno task script bench/stack_startup.ts                                  # the clone, on Deno
- *   deno task script bench/stack_startup.ts node_modules/.bin/groundwork     # an installed package
+ *   deno task script bench/cloud_stack_startup.ts                                  # the clone, on Deno
+ *   deno task script bench/cloud_stack_startup.ts node_modules/.bin/groundwork     # an installed package
  *
  * npm's command is a Node.js process that waits for Deno; its memory is shown apart.
  */

@@ -3,7 +3,7 @@
  * run, which includes Ryuk, a second beside it, and a third after both have stopped. It measures the built
  * package, from a set-up of Vitest or Jest and under `groundwork run --docker`. Testcontainers needs Node.js 22:
  *
- *     deno task pack --build && node bench/testing_docker.mjs
+ *     deno task pack --build && node bench/cloud_testing_docker.mjs
  */
 import { execFileSync, execSync } from "node:child_process";
 import { existsSync, mkdirSync } from "node:fs";
