@@ -57,6 +57,7 @@ const steps: [name: string, run: () => Promise<boolean>][] = [
   ["examples", () => deno(["run", "-A", ...std, ".ci/check/examples.ts", ...std])],
   ["exports", () => deno(["run", "-A", ...std, ".ci/build/pack.ts", "--check"])],
   ["shape", () => deno(["run", "-A", ...std, ".ci/check/shape.ts"])],
+  ["durations", () => deno(["run", "-A", ...std, ".ci/test/check_durations.ts"])],
   ["pages", () => deno(["run", "-A", ...std, ".ci/check/pages.ts"])],
   ["publish", () => deno(["run", "-A", ...std, ".ci/check/publish.ts", ...std])],
 ];

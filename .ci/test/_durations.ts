@@ -1,5 +1,5 @@
 /**
- * The recorded times of the slower test files. They decide only how files are grouped and which start
+ * The recorded times of the test files. They decide only how files are grouped and which start
  * first, so an outdated one costs time and never a test.
  */
 import { existsSync } from "node:fs";
@@ -17,9 +17,9 @@ export interface Timing {
 }
 
 const PATH = new URL("./durations.json", import.meta.url);
-/** Quicker files are neither recorded nor listed. */
+/** Quicker files are not listed, and quicker examples are not recorded. */
 const MIN_SECONDS = 4;
-const UNRECORDED_SECONDS = 1;
+const UNRECORDED_SECONDS = 0.3;
 const MIN_LISTED_TEST_CPU_SECONDS = 1;
 
 const durations: Partial<Record<Kind, Record<string, number>>> = JSON.parse(
@@ -28,6 +28,10 @@ const durations: Partial<Record<Kind, Record<string, number>>> = JSON.parse(
 
 export function expectedSeconds(kind: Kind, files: readonly string[]): number {
   return files.reduce((sum, file) => sum + (durations[kind]?.[file] ?? UNRECORDED_SECONDS), 0);
+}
+
+export function hasDuration(kind: Kind, file: string): boolean {
+  return durations[kind]?.[file] !== undefined;
 }
 
 function totalsOf(timings: readonly Timing[]): Timing[] {
@@ -61,10 +65,11 @@ export function printTimings(timings: readonly Timing[]): void {
 /** Records the times of the files that have run, and keeps those of the others. */
 export function saveTimings(kind: Kind, timings: readonly Timing[]): void {
   const byFile = { ...durations[kind] };
-  for (const { file, seconds } of totalsOf(timings)) byFile[file] = Math.round(seconds);
+  for (const { file, seconds } of totalsOf(timings)) byFile[file] = Math.ceil(seconds * 10) / 10;
 
   const kept = Object.entries(byFile)
-    .filter(([file, seconds]) => seconds >= MIN_SECONDS && existsSync(join(ROOT, file)));
+    .filter(([file, seconds]) => file.endsWith("_test.ts") || seconds >= MIN_SECONDS)
+    .filter(([file]) => existsSync(join(ROOT, file)));
   durations[kind] = Object.fromEntries(kept.sort());
   Deno.writeTextFileSync(PATH, `${JSON.stringify(durations, null, 2)}\n`);
 }

@@ -1,4 +1,5 @@
 /** The results of `deno test`, from its JUnit report. */
+import { DENO_MARK, E2E_MARK, SOAK_MARK } from "./_kinds.ts";
 
 export interface Counts {
   passed: number;
@@ -51,4 +52,21 @@ export function count(cases: Iterable<Case>): Counts {
 
 export function line({ passed, failed, skipped }: Counts): string {
   return `${passed} passed, ${failed} failed, ${skipped} skipped`;
+}
+
+/** A test gives the reason for skipping it in parentheses, at the end of its name. */
+const SKIP_REASON = / \((?:ignored: |skipped: )?(?<reason>(?:[^()]|\([^()]*\))+)\)\s*$/;
+
+function reasonForSkipping({ name }: Case): string {
+  if (name.includes(SOAK_MARK)) return "only `deno task soak` runs it";
+  const unmarked = name.replace(E2E_MARK, "").replace(DENO_MARK, "");
+  return SKIP_REASON.exec(unmarked)?.groups?.["reason"] ?? "its name gives no reason";
+}
+
+/** Returns a line for each reason for skipping tests, the most frequent first. */
+export function describeSkips(cases: readonly Case[]): string[] {
+  const skipped = cases.filter(({ outcome }) => outcome === "skipped");
+  return [...Map.groupBy(skipped, reasonForSkipping)]
+    .sort(([, a], [, b]) => b.length - a.length)
+    .map(([reason, { length }]) => `${String(length).padStart(5)}  ${reason}`);
 }

@@ -84,3 +84,13 @@ export function findSuites(files: readonly string[], args: readonly string[]): b
   }
   return complete;
 }
+
+/** Returns the last line of a run whose files lack some of their suites. */
+export function describeMissingSuites(files: readonly string[]): string | undefined {
+  const uses = SUITE_USES.filter(({ usedBy }) => files.includes(usedBy));
+  const folders = [...new Set(uses.map(({ folder }) => folder))];
+  const missing = folders.filter((folder) => !isThere(folder));
+  if (missing.length === 0) return undefined;
+  return `This run was without ${missing.length} of the ${folders.length} outside suites; ` +
+    "`deno task suites` fetches them.";
+}

@@ -1,5 +1,6 @@
 /**
- * Runs one kind of tests, and ends with the plain line `N passed, N failed, N skipped`.
+ * Runs one kind of tests. It ends with the reasons for skips, the plain line
+ * `N passed, N failed, N skipped`, and a line about outside suites that did not run.
  * `docs/contributing/tests.md` describes the kinds.
  *
  * The arguments are the kind, files and folders, flags of `deno test` with their value after `=`, and:
@@ -9,6 +10,7 @@
  * - `--times`: lists the slower files and tests. `--save-times` also records them for later plans.
  * - `--package=FOLDER`: the built package whose commands `e2e` starts, on `node` or on
  *   `--runtime=PROGRAM`. By default it builds one, and with `--source` it starts the clone's on Deno.
+ * - `--shard=2/3`: the second of three parts that take about the same time.
  * - `--skip=SUITE,…`: published suites that `conformance` may lack.
  */
 import { join } from "@std/path";
@@ -17,12 +19,13 @@ import { deno, ROOT } from "../_project.ts";
 import { printTimings, saveTimings } from "./_durations.ts";
 import { CONFORMANCE_FILE, type Kind } from "./_kinds.ts";
 import { isSlow, planTests, selectFiles } from "./_plan.ts";
-import { count, line } from "./_report.ts";
+import { count, describeSkips, line } from "./_report.ts";
 import { type Results, runBatches } from "./_run_batches.ts";
+import { filesOfShard, parseShard } from "./_shards.ts";
 import { writeStandIn } from "./_stand_in_command.ts";
-import { findSuites } from "./_suites.ts";
+import { describeMissingSuites, findSuites } from "./_suites.ts";
 
-const OWN_FLAG = /^--(?:skip=|package=|runtime=|(?:source|verbose|times|save-times)$)/;
+const OWN_FLAG = /^--(?:skip=|shard=|package=|runtime=|(?:source|verbose|times|save-times)$)/;
 const FILE_NAME = /\.(?:ts|md)$/;
 
 const [kind = "unit", ...args] = Deno.args as [Kind?, ...string[]];
@@ -50,7 +53,8 @@ async function findPackage(): Promise<string | undefined> {
 /** `deno task test` runs all tests of a file that is named, and the unit tests of a folder. */
 function chooseFiles(): Map<Kind, string[]> {
   const files = selectFiles(targets);
-  if (kind !== "unit") return new Map([[kind, files]]);
+  // Times are recorded by kind, also those of a file that is named.
+  if (kind !== "unit" || args.includes("--save-times")) return new Map([[kind, files]]);
 
   if (targets.length === 0) {
     const quick = files.filter((path) => !isSlow(path));
@@ -72,13 +76,19 @@ async function runFiles(filesByKind: Map<Kind, string[]>): Promise<Results> {
 
   const all: Results = { cases: [], timings: [] };
   for (const [kind, files] of filesByKind) {
-    const results = await runBatches(planTests(kind, files), { kind, flags, standIn, isVerbose });
+    const batches = planTests(kind, shard ? filesOfShard(kind, files, shard) : files);
+    const results = await runBatches(batches, { kind, flags, standIn, isVerbose });
     all.cases.push(...results.cases);
     all.timings.push(...results.timings);
   }
   return all;
 }
 
+const shard = parseShard(flag("shard") ?? "");
+if (shard === undefined && args.some((argument) => argument.startsWith("--shard"))) {
+  console.error("Name a part and the number of parts, as in --shard=2/3.");
+  Deno.exit(2);
+}
 const missing = targets.filter((target) => selectFiles([target]).length === 0);
 if (missing.length > 0) {
   console.error(
@@ -108,5 +118,13 @@ if (cases.length === 0) {
   console.error(`No matching tests were found in ${targets.join(", ") || "the project"}.${hint}`);
 }
 if (counts.failed === 0 && (!hasSuites || cases.length === 0)) counts.failed = 1;
+if (counts.skipped > 0 && !isFiltered) {
+  console.log(["Skipped tests, by reason:", ...describeSkips(cases)].join("\n"));
+}
 console.log(line(counts));
+
+const aboutSuites = kind === "unit" && targets.length === 0
+  ? "The outside suites were not part of this run; `deno task conformance` runs them."
+  : describeMissingSuites(kind === "soak" ? selectFiles(targets) : suiteReaders);
+if (aboutSuites !== undefined) console.log(aboutSuites);
 Deno.exit(counts.failed === 0 ? 0 : 1);

@@ -12,15 +12,20 @@ permissions:
   contents: read
 jobs:
   linux:
-    name: ${{ matrix.stage }}
+    name: ${{ matrix.stage }} ${{ matrix.shard }}
     strategy:
       fail-fast: false
       matrix:
-        stage: [e2e, install-check, test-node, test, conformance, ok]
+        stage: [install-check, test-node, test, conformance, ok]
+        include:
+          - { stage: e2e, shard: 1/3 }
+          - { stage: e2e, shard: 2/3 }
+          - { stage: e2e, shard: 3/3 }
     runs-on: ubuntu-latest
     timeout-minutes: 45
     env:
       GROUNDWORK_FULL: ${{ inputs.full && '1' || '' }}
+      GROUNDWORK_SHARD: ${{ matrix.shard }}
       # Only these are set up by hand; any other suite that is missing fails the run.
       GROUNDWORK_SKIP_SUITES: cache-tests,grpc-node,etcd3,sample_databases,compose
     steps:

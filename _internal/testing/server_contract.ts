@@ -529,12 +529,13 @@ const CASES: Record<CaseName, Case> = {
   },
 };
 
-/** Registers a test for each case. One that does not apply is reported as skipped, with the reason. */
+/** Registers a test for each case that applies. One that cannot run here is skipped, with the reason. */
 export function serverContract<Server extends CommonServer>(subject: ServerSubject<Server>): void {
   for (const [name, { title, needs, onlyWith, obstacle, run }] of Object.entries(CASES)) {
-    const isApplicable = onlyWith === undefined || subject[onlyWith] !== undefined;
-    const reason = subject.notApplicable?.[name as CaseName] ??
-      (isApplicable ? obstacle?.() || undefined : "it has nothing that a GET reads");
+    if (onlyWith !== undefined && subject[onlyWith] === undefined) continue;
+    if (subject.notApplicable?.[name as CaseName] !== undefined) continue;
+
+    const reason = obstacle?.() || undefined;
     const testName = `${subject.name} ${title}${reason === undefined ? "" : ` (${reason})`}`;
     Deno.test(testName, { ignore: reason !== undefined }, async () => {
       assert(needs === undefined || subject[needs] !== undefined, `The subject lacks "${needs}"`);

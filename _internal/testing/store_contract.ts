@@ -456,10 +456,12 @@ const CASES: Record<StoreCaseName, Case> = {
   },
 };
 
-/** Registers a test for each case. One that does not apply is reported as skipped, with the reason. */
+/** Registers a test for each case that applies. One that cannot run here is skipped, with the reason. */
 export function storeContract(subject: StoreSubject): void {
   for (const [name, { title, obstacle, run }] of Object.entries(CASES)) {
-    const reason = subject.notApplicable?.[name as StoreCaseName] ?? (obstacle?.() || undefined);
+    if (subject.notApplicable?.[name as StoreCaseName] !== undefined) continue;
+
+    const reason = obstacle?.() || undefined;
     const testName = `${subject.name} ${title}${reason === undefined ? "" : ` (${reason})`}`;
     Deno.test(testName, { ignore: reason !== undefined }, () => run(subject, testName));
   }

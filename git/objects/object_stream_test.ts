@@ -126,7 +126,7 @@ Deno.test("`FileObjectStore.openStream()` throws for damaged, short, long and wr
 });
 
 Deno.test({
-  name: "`FileObjectStore` writes and reads a blob of 512 MiB in little memory",
+  name: "`FileObjectStore` writes and reads a blob of 512 MiB in little memory (soak)",
   ignore: !IS_SOAK,
   async fn() {
     await inStore(async (store) => {

@@ -75,7 +75,7 @@ const FILES = {
 };
 
 Deno.test({
-  name: "parseProto() makes the descriptors that protoc makes, byte for byte",
+  name: "parseProto() makes the descriptors that protoc makes, byte for byte (needs protoc)",
   ignore: !await hasProtoc(),
   async fn() {
     const folder = await Deno.makeTempDir();

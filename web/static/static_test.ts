@@ -235,13 +235,17 @@ Deno.test("`staticFiles()` answers HEAD without a body and refuses other methods
   }
 });
 
-Deno.test("`staticFiles()` answers 403 for a file it may not read", {
-  ignore: Deno.build.os === "windows" || Deno.uid() === 0,
-}, async () => {
-  using site = new Site({ "a.txt": "hello" });
-  Deno.chmodSync(join(site.root, "a.txt"), 0);
-  assertEquals((await site.get("/a.txt")).status, 403);
-});
+Deno.test(
+  "`staticFiles()` answers 403 for a file it may not read (needs a Unix user other than root)",
+  {
+    ignore: Deno.build.os === "windows" || Deno.uid() === 0,
+  },
+  async () => {
+    using site = new Site({ "a.txt": "hello" });
+    Deno.chmodSync(join(site.root, "a.txt"), 0);
+    assertEquals((await site.get("/a.txt")).status, 403);
+  },
+);
 
 Deno.test("`staticFiles()` does not open anything but regular files (e2e)", {
   ignore: Deno.build.os === "windows",

@@ -235,7 +235,7 @@ for (
 }
 
 Deno.test({
-  name: "a pattern that backtracks ends after five seconds (with GROUNDWORK_SOAK=1)",
+  name: "a pattern that backtracks ends after five seconds (soak)",
   ignore: !IS_SOAK,
   async fn() {
     await using server = await RedisServer.start({ port: 0 });

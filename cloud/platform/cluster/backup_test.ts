@@ -96,7 +96,7 @@ Deno.test("a backup has the state, the keys and the artifacts of all nodes, and 
 });
 
 Deno.test({
-  name: "a cluster that has lost its quorum for good is restored from its last node",
+  name: "a cluster that has lost its quorum for good is restored from its last node (soak)",
   ignore: !IS_SOAK,
 }, async () => {
   await using members = new TestMembers();

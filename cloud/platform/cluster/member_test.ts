@@ -196,7 +196,7 @@ Deno.test("members keep their state in an existing etcd, and open while it is do
 });
 
 Deno.test({
-  name: "the sixth node is a client, and takes the seat of a removed one",
+  name: "the sixth node is a client, and takes the seat of a removed one (soak)",
   ignore: !IS_SOAK,
 }, async () => {
   await using members = new TestMembers();
@@ -220,7 +220,7 @@ Deno.test({
 });
 
 Deno.test(
-  { name: "a member leaves a silent endpoint of an etcd with TLS", ignore: !IS_SOAK },
+  { name: "a member leaves a silent endpoint of an etcd with TLS (soak)", ignore: !IS_SOAK },
   async () => {
     await using members = new TestMembers();
     const { etcdUrls: [url], tls } = await members.open();
