@@ -41,3 +41,18 @@ export function listOfEntries(name: string, docs: ReadonlyMap<string, string>): 
     "Paths that begin with `internal` serve groundwork's other packages, and any version may change " +
     `them. [\`${SCOPE}/${STD}\`](https://jsr.io/${SCOPE}/${STD}) has all modules under one name.\n`;
 }
+
+const CLONE_SET_UP = /^The package is not on JSR yet.*$/m;
+/** The clone's import map, or its folder at the start of a path. */
+const OF_THE_CLONE = /--import-map=\S+ |\.\.\/groundwork\//g;
+const BEFORE_ENTRY_POINT = /(?<=^deno run (?:-\S+ )*)(?=@)/gm;
+
+/** Replaces the commands that use a clone with those that use a package on JSR. */
+export function withJsrCommands(readme: string, packageName: string): string {
+  if (!CLONE_SET_UP.test(readme)) throw new Error(`The README of ${packageName} lacks its set-up`);
+
+  const setUp = ["```sh ignore", `deno add jsr:${packageName}`, "```"].join("\n");
+  return readme.replace(CLONE_SET_UP, setUp)
+    .replaceAll(OF_THE_CLONE, "")
+    .replaceAll(BEFORE_ENTRY_POINT, "jsr:");
+}

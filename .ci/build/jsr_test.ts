@@ -8,7 +8,7 @@ import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { exportsOf } from "./_jsr_entries.ts";
 import { type Linker, parse, rewriteModule } from "./_jsr_module.ts";
 import { privateEntry, publicEntry } from "./jsr_packages.ts";
-import { withAbsoluteLinks } from "./_jsr_readme.ts";
+import { withAbsoluteLinks, withJsrCommands } from "./_jsr_readme.ts";
 import { listPublished, ROOT } from "../_project.ts";
 import { isStdBarrel, stdFileOf } from "./_std_files.ts";
 import { checkSize } from "./jsr.ts";
@@ -124,4 +124,13 @@ Deno.test("each name that the source imports from `@std` is in the file that std
     const file = stdFileOf(barrel, name).replace("@std/", "").replaceAll("-", "_");
     assertStringIncludes(Deno.readTextFileSync(new URL(`../${file}.js`, root)), name);
   }
+});
+
+Deno.test("A README on JSR installs and runs the package, not a clone", () => {
+  const readme = withJsrCommands(Deno.readTextFileSync(`${ROOT}/rpc/README.md`), "@groundwork/rpc");
+  assertEquals(readme.match(/^deno .*/gm), [
+    "deno add jsr:@groundwork/rpc",
+    "deno run --allow-net main.ts",
+    "deno run jsr:@groundwork/std/rpc/cli --help",
+  ]);
 });

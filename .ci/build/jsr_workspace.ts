@@ -18,7 +18,12 @@ import {
   STD,
   STD_README,
 } from "./jsr_packages.ts";
-import { INTERNAL_README, listOfEntries, withAbsoluteLinks } from "./_jsr_readme.ts";
+import {
+  INTERNAL_README,
+  listOfEntries,
+  withAbsoluteLinks,
+  withJsrCommands,
+} from "./_jsr_readme.ts";
 import type { Config } from "../_project.ts";
 
 export interface Package {
@@ -158,12 +163,12 @@ class Workspace {
   }
 
   /**
-   * Returns a module's README. In the repository it uses `@groundwork/std`, so that its examples
-   * run.
+   * Returns a module's README. In the repository it imports the clone as `@groundwork/std`, so that
+   * its examples run.
    */
   #readmeOf(name: string): string {
-    return this.#withOwnNames(this.#pageOf(`${name}/README.md`), ANY_PATH)
-      .replace(`deno add jsr:${SCOPE}/${STD}`, `deno add jsr:${SCOPE}/${name}`);
+    const page = withJsrCommands(this.#pageOf(`${name}/README.md`), `${SCOPE}/${name}`);
+    return this.#withOwnNames(page, ANY_PATH);
   }
 
   /**
