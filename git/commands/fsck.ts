@@ -246,15 +246,6 @@ class Audit {
         yield failure(`Cannot check ${table.id(source)}: ${error.message}`, DAMAGE.connectivity);
       }
     }
-
-    // What an unreachable object names does not dangle, and so far nobody has read those.
-    const wantsDangling = !this.#options.negated("dangling") || this.#options.flag("lost-found");
-    if (this.#readsContent || !wantsDangling) return;
-    for (let number = 0; number < table.size; number++) {
-      if (table.has(number, PRESENT) && !table.has(number, REACHED)) {
-        this.#markTargets(number, NAMED);
-      }
-    }
   }
 
   /** Reaches the target of a link. Of the links to a missing object, the first is reported. */
@@ -291,7 +282,14 @@ class Audit {
     const isSpare = (number: number): boolean =>
       table.has(number, PRESENT) && !table.has(number, listsUnreachable ? REACHED : NAMED);
 
-    for (const number of table.sorted((number) => isMissing(number) || isSpare(number))) {
+    const suspects = table.sorted((number) => isMissing(number) || isSpare(number));
+    // Suspects that were never read may still clear each other.
+    const showsDangling = !this.#options.negated("dangling") || this.#options.flag("lost-found");
+    if (!this.#readsContent && showsDangling) {
+      for (const number of suspects.filter(isSpare)) this.#markTargets(number, NAMED);
+    }
+
+    for (const number of suspects.filter((number) => isMissing(number) || isSpare(number))) {
       const label = this.#label(number);
       if (isMissing(number)) yield result(`missing ${label}`, DAMAGE.connectivity);
       else if (listsUnreachable) yield result(`unreachable ${label}`);

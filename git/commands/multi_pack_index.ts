@@ -18,14 +18,43 @@ import { type OptionSpecs, parseOptions, subcommandError } from "./_options.ts";
 const MIDX_USAGE = "git multi-pack-index [options] (write | verify | expire)";
 
 const OPTIONS: OptionSpecs = [
-  { names: ["object-dir"], kind: "value" },
-  { names: ["progress"], unread: "harmless" },
-  { names: ["preferred-pack"], kind: "value" },
-  { names: ["bitmap"], unread: "harmless" },
-  { names: ["stdin-packs"] },
-  { names: ["refs-snapshot"], kind: "value", unread: "harmless" },
   { names: ["batch-size"], kind: "value", unread: "harmless" },
+  { names: ["bitmap"], unread: "harmless" },
+  { names: ["object-dir"], kind: "value" },
+  { names: ["preferred-pack"], kind: "value" },
+  { names: ["progress"], unread: "harmless" },
+  { names: ["refs-snapshot"], kind: "value", unread: "harmless" },
+  { names: ["stdin-packs"] },
 ];
+
+/**
+ * Inverts the stored index. `inspect` gets each pack's name, with the positions of the entries that
+ * point into it; its results are joined.
+ */
+function surveyPacks(
+  { repo }: Cli,
+  directory: ByteString,
+  inspect: (name: ByteString, positions: number[], index: MultiPackIndex) => ByteString[],
+): ByteString[] {
+  const index = MultiPackIndex.open(directory, repo.algorithm);
+  if (index === undefined) return [];
+  try {
+    index.verify(repo.algorithm);
+    const shares = index.packs.map((): number[] => []);
+    for (let at = 0; at < index.count; at++) {
+      const share = shares[index.at(at).pack];
+      if (!share) {
+        throw new GitError("corrupt", `The multi-pack-index has no pack for ${index.id(at)}`);
+      }
+      share.push(at);
+    }
+    return index.packs.flatMap((name, number) =>
+      inspect(name.replace(/\.idx$/, ""), shares[number]!, index)
+    );
+  } finally {
+    index.close();
+  }
+}
 
 /** `git multi-pack-index` */
 export function run(cli: Cli, args: ByteString[]): number {
@@ -77,44 +106,30 @@ export function run(cli: Cli, args: ByteString[]): number {
     }
     case "verify":
       try {
-        const index = MultiPackIndex.open(directory, repo.algorithm);
-        if (index === undefined) return 0;
-        index.verify(repo.algorithm);
-        const byName = new Map(own().map((pack) => [pack.name.replace(/\.pack$/, ".idx"), pack]));
-        let failed = 0;
-        for (let i = 0; i < index.count; i++) {
-          const { pack, offset } = index.at(i);
-          const file = byName.get(index.packs[pack]!);
-          if (file === undefined) {
-            failed = cli.error(`Cannot open pack number ${pack} of the multi-pack-index`);
-            break;
-          }
-          if (file.find(index.id(i)) !== offset) {
-            failed = cli.error(`The multi-pack-index has the wrong offset for ${index.id(i)}`);
-          }
-        }
-        index.close();
-        return failed;
+        const problems = surveyPacks(cli, directory, (name, positions, index) => {
+          const pack = own().find((pack) => pack.name === `${name}.pack`);
+          const wrong = positions.filter((at) => pack?.find(index.id(at)) !== index.at(at).offset);
+          return wrong.slice(0, pack ? undefined : 1).map((at) =>
+            `${index.id(at)} in ${pack ? "" : "the missing "}${name}`
+          );
+        });
+        for (const place of problems) cli.error(`The multi-pack-index misplaces ${place}`);
+        return problems.length > 0 ? 1 : 0;
       } catch (error) {
         if (error instanceof GitError) return cli.error(error.message);
         throw error;
       }
     case "expire": {
-      const index = MultiPackIndex.open(directory, repo.algorithm);
-      if (index === undefined) return 0;
-      const used = new Set<number>();
-      for (let i = 0; i < index.count; i++) used.add(index.at(i).pack);
-      const unused = index.packs.filter((_, i) => !used.has(i));
-      index.close();
-      if (unused.length === 0) return 0;
-      for (const name of unused) {
-        const base = `${directory}/pack/${name.replace(/\.idx$/, "")}`;
-        if (stat(`${base}.keep`) !== undefined) continue;
-        for (const extension of ["idx", "pack", "rev", "mtimes"]) {
-          removeFile(`${base}.${extension}`);
-        }
-      }
-      removeFile(path);
+      const idle = surveyPacks(
+        cli,
+        directory,
+        (name, { length }) => length > 0 ? [] : [`${directory}/pack/${name}`],
+      );
+      if (idle.length === 0) return 0;
+
+      const files = idle.filter((base) => !stat(`${base}.keep`))
+        .flatMap((base) => ["idx", "pack", "rev", "mtimes"].map((ending) => `${base}.${ending}`));
+      for (const file of [path, ...files]) removeFile(file);
       store.refresh();
       return run(cli, ["write"]);
     }

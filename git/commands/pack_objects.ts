@@ -19,26 +19,18 @@ import { parseRevs } from "../verbs/revisions.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
 import { type Options, type OptionSpecs, parseOptions, usageError } from "./_options.ts";
+import { idsInPacks } from "./_pack_ids.ts";
 
 /** The objects of the packs that lines name, without those of packs with `^` in front. */
 function objectsOfPacks(cli: Cli, lines: readonly ByteString[]): ObjectId[] {
   const packs = new Map(cli.repo.objects.packs().map((pack) => [pack.name, pack]));
-  const names = lines.filter((line) => line !== "").sort();
-  for (const line of names) {
-    const name = line.replace(/^\^/, "");
-    if (!packs.has(name)) die(`There is no pack '${name}'`);
-  }
-  const left = new Set<ObjectId>();
-  const each = (name: ByteString, visit: (id: ObjectId) => void): void => {
-    const { index } = packs.get(name)!;
-    for (let i = 0; i < index.count; i++) visit(index.id(i));
-  };
-  for (const line of names) if (line.startsWith("^")) each(line.slice(1), (id) => left.add(id));
-  const out = new Set<ObjectId>();
-  for (const line of names) {
-    if (!line.startsWith("^")) each(line, (id) => left.has(id) || out.add(id));
-  }
-  return [...out];
+  const packOf = (name: ByteString) => packs.get(name) ?? die(`There is no pack '${name}'`);
+  const offered = new Set(
+    idsInPacks(lines.filter((line) => /^[^^]/.test(line)).sort().map(packOf)),
+  );
+  const barred = lines.flatMap((line) => line.startsWith("^") ? packOf(line.slice(1)) : []);
+  for (const id of idsInPacks(barred)) offered.delete(id);
+  return [...offered];
 }
 
 /** Which objects options leave out of a pack: those that are packed, kept, or borrowed already. */

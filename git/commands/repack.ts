@@ -4,7 +4,14 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import { makeDirectories, nativePath, removeFile, stat, syncDirectory } from "../_files.ts";
+import {
+  baseName,
+  makeDirectories,
+  nativePath,
+  removeFile,
+  stat,
+  syncDirectory,
+} from "../_files.ts";
 import type { Pack } from "../objects/file_object_store.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { type PackWriterOptions, writePackFile } from "../objects/pack_writer.ts";
@@ -12,6 +19,7 @@ import { walkObjects } from "../rev_list.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
 import { type Options, type OptionSpecs, parseOptions } from "./_options.ts";
+import { idsInPacks } from "./_pack_ids.ts";
 import { rootsInUse } from "./_reachable.ts";
 import { timeArgument } from "./_revision_arguments.ts";
 import { run as prunePacked } from "./prune_packed.ts";
@@ -95,94 +103,98 @@ export function run(cli: Cli, args: ByteString[]): number {
     OPTIONS,
     "git repack [options]",
   );
-  if (o.flag("d") && cli.config.bool("extensions.preciousobjects", false)) {
-    die("Cannot delete objects: extensions.preciousObjects is set");
-  }
-
-  repack(cli, o);
+  carryOut(cli, o, planOf(cli, o));
   if (!o.flag("n") && cli.config.bool("repack.updateserverinfo", true)) updateServerInfo(cli, []);
   return 0;
 }
 
-function repack(cli: Cli, o: Options): void {
-  const { repo } = cli;
+/** The outcome of a repack, decided before any file changes. */
+interface Plan {
+  /** The objects of the new pack. */
+  readonly contents: { id: ObjectId; path: ByteString }[];
+  /** The objects that some pack will hold. */
+  readonly preserved: ReadonlySet<ObjectId>;
+  /** The packs to delete afterwards. */
+  readonly obsolete: readonly Pack[];
+}
+
+/** A pack's objects go into the new pack unless it is `trusted` to go on holding them. */
+function fateOf(pack: Pack, o: Options, directory: ByteString): "trusted" | "copied" | "replaced" {
+  if (!pack.path.startsWith(`${directory}/`)) return o.flag("local") ? "trusted" : "copied";
+  if (!o.flag("a") && !o.flag("A")) return "trusted";
+
+  const isProtected = ["keep", "promisor"].some((mark) => stat(`${pack.path}.${mark}`)) ||
+    o.list("keep-pack").some((name) => name.replace(/\.pack$/, "") === baseName(pack.path));
+  if (!isProtected) return "replaced";
+  return o.flag("pack-kept-objects") ? "copied" : "trusted";
+}
+
+function planOf({ repo, config }: Cli, o: Options): Plan {
   const { objects } = repo;
-  const all = o.flag("a") || o.flag("A");
-  const own = objects.packs().filter((pack) => pack.path.startsWith(`${objects.directory}/`));
-  const named = new Set(o.list("keep-pack").map((name) => name.replace(/\.pack$/, "")));
-  const isKept = (pack: Pack): boolean =>
-    stat(`${pack.path}.keep`) !== undefined || stat(`${pack.path}.promisor`) !== undefined ||
-    named.has(pack.path.slice(pack.path.lastIndexOf("/") + 1));
-  const kept = own.filter(isKept);
-  const going = all ? own.filter((pack) => !kept.includes(pack)) : [];
-  // Objects in a pack that is kept need not be packed again.
-  const skipped = new Set([
-    ...(o.flag("pack-kept-objects") ? [] : kept),
-    ...(all ? [] : own),
-    ...(o.flag("local") ? objects.packs().filter((pack) => !own.includes(pack)) : []),
-  ]);
-  const others = [...skipped];
-  const reachable = new Set<ObjectId>();
-  function* wanted(): Generator<{ id: ObjectId; path: ByteString }> {
-    for (
-      const { id, path } of walkObjects(objects, {
-        include: rootsInUse(repo),
-      })
-    ) {
-      if (reachable.has(id)) continue;
-      reachable.add(id);
-      if (!others.some((pack) => pack.find(id) >= 0)) yield { id, path };
-    }
-    if (!o.flag("keep-unreachable")) return;
-    for (const id of cli.repo.objects.looseIds(true)) {
-      if (reachable.has(id)) continue;
-      reachable.add(id);
-      yield { id, path: "" };
-    }
-    for (const pack of going) {
-      for (let at = 0; at < pack.index.count; at++) {
-        const id = pack.index.id(at);
-        if (reachable.has(id)) continue;
-        reachable.add(id);
-        yield { id, path: "" };
-      }
-    }
+  const fates = Map.groupBy(objects.packs(), (pack) => fateOf(pack, o, objects.directory));
+  const [trusted = [], replaced = []] = [fates.get("trusted"), fates.get("replaced")];
+  if (o.flag("d") && config.bool("extensions.preciousobjects", false)) {
+    die("Cannot delete objects: extensions.preciousObjects is set");
   }
-  const list = [...wanted()];
-  if (list.length === 0 && !all) {
-    if (!o.flag("quiet")) cli.err("All objects are packed already.\n");
-    if (o.flag("d")) prunePacked(cli, ["-q"]);
-    return;
+
+  const contents: Plan["contents"] = [];
+  const preserved = new Set<ObjectId>();
+  const preserve = (id: ObjectId, path: ByteString, holders: readonly Pack[]): void => {
+    if (!preserved.has(id) && holders.every((pack) => pack.find(id) < 0)) {
+      contents.push({ id, path });
+    }
+    preserved.add(id);
+  };
+  for (const { id, path } of walkObjects(objects, { include: rootsInUse(repo) })) {
+    preserve(id, path, trusted);
   }
+  if (o.flag("keep-unreachable")) {
+    for (const id of [...objects.looseIds(true), ...idsInPacks(replaced)]) preserve(id, "", []);
+  }
+  return { contents, preserved, obsolete: o.flag("d") ? replaced : [] };
+}
+
+function deletePacks({ repo }: Cli, directory: ByteString, packs: readonly Pack[]): void {
+  repo.objects.close();
+  if (packs.length === 0) return;
+
+  // Whatever names a file goes before that file, so a crash leaves nothing dangling.
+  const files = ["idx", "rev", "bitmap", "mtimes", "pack"]
+    .flatMap((extension) => packs.map(({ path }) => `${path}.${extension}`));
+  for (const file of [`${directory}/multi-pack-index`, ...files]) removeFile(file);
+  if (repo.fsync) syncDirectory(directory);
+}
+
+/** Makes every new copy before it deletes an old copy. */
+function carryOut(cli: Cli, o: Options, { contents, preserved, obsolete }: Plan): void {
+  const { objects, fsync } = cli.repo;
   // With -A what nothing reaches becomes loose, until `prune` finds it old enough.
   if (o.flag("A") && o.flag("d")) {
     const limit = o.text("unpack-unreachable");
     spillOrphans(
       cli,
-      going,
-      reachable,
+      obsolete,
+      preserved,
       limit === undefined ? -Infinity : timeArgument(cli, limit),
     );
   }
+
   const directory = `${objects.directory}/pack`;
   makeDirectories(directory);
-  const path = list.length === 0 ? undefined : writePackFile(objects, list, `${directory}/pack`, {
-    ...writerOptions(cli, (name) => o.text(name)),
-    reuseDeltas: !o.flag("f") && !o.flag("F"),
-    reuseObjects: !o.flag("F"),
-    fsync: repo.fsync,
-  }).path;
-  if (!o.flag("d")) return;
-  objects.close();
-  const gone = going.filter((pack) => pack.path !== path);
-  if (gone.length > 0) {
-    // It would name packs that are gone.
-    removeFile(`${directory}/multi-pack-index`);
-    // A pack without its index does not count, so that goes first.
-    for (const extension of ["idx", "rev", "bitmap", "mtimes", "pack"]) {
-      for (const pack of gone) removeFile(`${pack.path}.${extension}`);
-    }
-    if (repo.fsync) syncDirectory(directory);
+  const written = contents.length === 0
+    ? undefined
+    : writePackFile(objects, contents, `${directory}/pack`, {
+      ...writerOptions(cli, (name) => o.text(name)),
+      reuseDeltas: !o.flag("f") && !o.flag("F"),
+      reuseObjects: !o.flag("F"),
+      fsync,
+    });
+
+  if (o.flag("d")) {
+    deletePacks(cli, directory, obsolete.filter(({ path }) => path !== written?.path));
+    prunePacked(cli, ["-q"]);
   }
-  prunePacked(cli, ["-q"]);
+  if (!written && !["a", "A", "quiet"].some((name) => o.flag(name))) {
+    cli.err("All objects are packed already.\n");
+  }
 }
