@@ -9,24 +9,29 @@ import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
 import { parseOptions } from "./_options.ts";
 
-/** `git check-mailmap` */
-export function run(cli: Cli, args: ByteString[]): number {
-  const usage = "git check-mailmap [--stdin] [CONTACT...]";
-  const o = parseOptions(cli, args, [{ names: ["stdin"] }], usage);
-  if (o.rest.length === 0 && !o.flag("stdin")) die("Name a contact, or pass --stdin");
-  const map = readMailmap(cli.repo);
-  const one = (contact: ByteString): void => {
-    const match = /^(.*?)\s*<([^>]*)>\s*$/.exec(contact);
-    if (match === null) die(`A contact has the form 'Name <address>', unlike '${contact}'`);
-    const { name, email } = map.lookup(match[1]!, match[2]!);
-    cli.out(`${name === "" ? "" : `${name} `}<${email}>\n`);
-  };
-  for (const contact of o.rest) one(contact);
-  if (o.flag("stdin")) {
-    for (const line of cli.stdinLines()) {
-      one(line);
-      cli.flush();
+const USAGE = "git check-mailmap [--stdin] [CONTACT...]";
+const CONTACT = /^(?<name>.*?)\s*<(?<email>[^>]*)>\s*$/;
+
+/** Parses lazily, since a program may wait for each answer before it sends the next contact. */
+function* peopleIn(sources: Iterable<ByteString>[]): Generator<[ByteString, ByteString]> {
+  for (const source of sources) {
+    for (const text of source) {
+      const { name, email } = CONTACT.exec(text)?.groups ??
+        die(`A contact has the form 'Name <address>', unlike '${text}'`);
+      yield [name!, email!];
     }
   }
-  return 0;
+}
+
+/** `git check-mailmap` */
+export function run(cli: Cli, args: ByteString[]): number {
+  const o = parseOptions(cli, args, [{ names: ["stdin"] }], USAGE);
+  const sources = [...o.rest.map((word) => [word]), ...o.flag("stdin") ? [cli.stdinLines()] : []];
+  const mailmap = readMailmap(cli.repo);
+
+  for (const person of peopleIn(sources)) {
+    const { name, email } = mailmap.lookup(...person);
+    cli.out(`${name}${name && " "}<${email}>\n`);
+  }
+  return sources.length > 0 ? 0 : die("Name a contact, or pass --stdin");
 }

@@ -5,8 +5,8 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { nativePath, readFileIfAny } from "../_files.ts";
+import { looksBinary } from "../diff/diff_format.ts";
 import { mergeFile } from "../diff/merge_file.ts";
-import { Exit } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
 import { type OptionSpecs, parseOptions, usageError } from "./_options.ts";
 
@@ -22,38 +22,40 @@ const OPTIONS: OptionSpecs = [
   { names: ["zdiff3"] },
 ];
 
+const USAGE = "git merge-file [options] OURS BASE THEIRS";
+
+/** One of the three files. */
+interface Version {
+  readonly label: ByteString;
+  /** Absent if the file is missing or binary. */
+  readonly text: Uint8Array | undefined;
+  /** The file's name and kind, for messages. */
+  readonly description: ByteString;
+}
+
+function versionAt(cli: Cli, name: ByteString, label: ByteString = name): Version {
+  const data = readFileIfAny(cli.fileArgument(name));
+  const kind = data ? looksBinary(data) ? "binary" : "text" : "missing";
+  return { label, text: kind === "text" ? data : undefined, description: `${name} is ${kind}` };
+}
+
 /** `git merge-file` */
 export function run(cli: Cli, args: ByteString[]): number {
-  const o = parseOptions(
-    cli,
-    args,
-    OPTIONS,
-    "git merge-file [options] OURS BASE THEIRS",
-  );
-  if (o.list("L").length > 3) return cli.error("-L can be given three times at most", 129);
-  if (o.rest.length !== 3) {
-    throw usageError(
-      "",
-      "git merge-file [options] OURS BASE THEIRS",
-    );
+  const o = parseOptions(cli, args, OPTIONS, USAGE);
+  if (o.rest.length !== 3) throw usageError("", USAGE);
+
+  const labels = [...o.list("L")];
+  const versions = o.rest.map((name) => versionAt(cli, name, labels.shift()));
+  if (labels.length > 0) return cli.error(`There is no file for the label '${labels[0]}'`, 129);
+
+  const [ours, base, theirs] = versions;
+  if (!ours?.text || !base?.text || !theirs?.text) {
+    const found = versions.map(({ description }) => description).join(", ");
+    return cli.error(`A merge needs three text files, but ${found}`, 255);
   }
-  const [ours, base, theirs] = o.rest.map((path) => {
-    const data = readFileIfAny(cli.fileArgument(path));
-    if (data !== undefined) return data;
-    throw new Exit(255, `error: Cannot read ${path}: the file is missing\n`);
-  }) as [Uint8Array, Uint8Array, Uint8Array];
-  for (const [at, data] of [ours, base, theirs].entries()) {
-    if (data.subarray(0, 8000).includes(0)) {
-      throw new Exit(255, `error: Cannot merge ${o.rest[at]} line by line: it is binary\n`);
-    }
-  }
-  const labels = o.list("L");
-  const result = mergeFile(base, ours, theirs, {
-    labels: {
-      ours: labels[0] ?? o.rest[0]!,
-      base: labels[1] ?? o.rest[1]!,
-      theirs: labels[2] ?? o.rest[2]!,
-    },
+
+  const result = mergeFile(base.text, ours.text, theirs.text, {
+    labels: { ours: ours.label, base: base.label, theirs: theirs.label },
     style: o.flag("zdiff3") ? "zdiff3" : o.flag("diff3") ? "diff3" : "merge",
     favor: o.flag("ours")
       ? "ours"

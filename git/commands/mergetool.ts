@@ -29,11 +29,12 @@ interface Conflict {
   readonly versions: Record<"BASE" | "LOCAL" | "REMOTE", IndexEntry | undefined>;
   /** The text in the worktree before anybody was asked. */
   readonly text: ByteString | undefined;
+  readonly suitsTool: boolean;
 }
 
-/** The user's answer: a version, the file as the tool left it, or with `undefined` no file. */
+/** The user's answer: a version, the file after or before the tool ran, or no file. */
 interface Decision {
-  readonly keep: IndexEntry | "edited" | undefined;
+  readonly keep: IndexEntry | "edited" | "conflict" | undefined;
   readonly backsUp?: boolean;
 }
 
@@ -42,6 +43,7 @@ function conflictAt(index: GitIndex, path: ByteString): Conflict {
     path,
     versions: { BASE: index.get(path, 1), LOCAL: index.get(path, 2), REMOTE: index.get(path, 3) },
     text: lstat(path)?.isFile ? readTextIfAny(path) : undefined,
+    suitsTool: isContentConflict(index, path),
   };
 }
 
@@ -87,29 +89,39 @@ function runOnCopies(cli: Cli, line: ByteString, { path, versions }: Conflict): 
   return runTool(cli, line, { ...Object.fromEntries(variables), MERGED: path });
 }
 
+function confirms(cli: Cli, question: ByteString): boolean {
+  return /^y/i.test(cli.ask(`${question} [y/n]? `) ?? "");
+}
+
+/** Configures the tool, as a function that tells whether it has resolved a conflict. */
+function resolver(cli: Cli, name: ByteString, line: ByteString): (conflict: Conflict) => boolean {
+  const byExitCode = (conflict: Conflict) => runOnCopies(cli, line, conflict) === 0;
+  const byContent = (conflict: Conflict) => {
+    const { path, text = "" } = conflict;
+    runOnCopies(cli, line, conflict);
+    return readTextIfAny(path) !== text ||
+      confirms(cli, `The tool did not change ${path}.\nIs the conflict resolved`);
+  };
+  return cli.config.bool(`mergetool.${name}.trustexitcode`) ? byExitCode : byContent;
+}
+
 function askTool(cli: Cli, o: Options, conflict: Conflict): Decision | undefined {
-  const { path, text = "" } = conflict;
   const { name, line } = chooseTool(cli, o, "merge");
+  const resolves = resolver(cli, name, line);
   const startsAtOnce = o.toggle("no-prompt") ?? !cli.config.bool("mergetool.prompt");
   if (!startsAtOnce && cli.ask(`Press Enter to open ${name}: `) === undefined) return undefined;
 
-  const code = runOnCopies(cli, line, conflict);
-  const question = `The tool did not change ${path}.\nIs the conflict resolved [y/n]? `;
-  const isResolved = cli.config.bool(`mergetool.${name}.trustexitcode`)
-    ? code === 0
-    : readTextIfAny(path) !== text || /^y/i.test(cli.ask(question) ?? "");
-  if (isResolved) return { keep: "edited", backsUp: true };
-
-  writeFile(path, text);
-  cli.err(`The conflict in ${path} is not resolved\n`);
-  return undefined;
+  return resolves(conflict) ? { keep: "edited", backsUp: true } : { keep: "conflict" };
 }
 
-function carryOut(
-  { repo, config }: Cli,
-  { path, text }: Conflict,
-  { keep, backsUp }: Decision,
-): void {
+function carryOut(cli: Cli, { path, text }: Conflict, { keep, backsUp }: Decision): void {
+  const { repo, config } = cli;
+  if (keep === "conflict") {
+    writeFile(path, text ?? "");
+    cli.err(`The conflict in ${path} is not resolved\n`);
+    return;
+  }
+
   if (backsUp && text !== undefined && config.bool("mergetool.keepbackup", true)) {
     writeFileAtomically(`${path}.orig`, text);
   }
@@ -122,6 +134,17 @@ function carryOut(
       index.remove(path);
     }
   });
+}
+
+/** Yields conflicts for as long as the index shows progress, or the user wants more without it. */
+function* agenda(cli: Cli, paths: readonly ByteString[]): Generator<Conflict> {
+  for (const [at, path] of paths.entries()) {
+    const index = cli.repo.readIndex();
+    const open = unmergedPaths(index);
+    const isStuck = at > 0 && open.includes(paths[at - 1]!);
+    if (isStuck && !confirms(cli, "Go on with the other files")) return;
+    if (open.includes(path)) yield conflictAt(index, path);
+  }
 }
 
 /** `git mergetool` */
@@ -137,28 +160,17 @@ export function run(cli: Cli, args: ByteString[]): number {
     "git mergetool [options] [PATH...]",
   );
   cli.demandWorkTree();
-  const index = cli.repo.readIndex(), spec = makePathspec(cli, o.rest);
-  const paths = unmergedPaths(index).filter((path) => spec.matches(path));
+  const spec = makePathspec(cli, o.rest);
+  const remaining = () => unmergedPaths(cli.repo.readIndex()).filter((path) => spec.matches(path));
+  const paths = remaining();
   cli.out(
     paths.length === 0 ? "No file has a conflict.\n" : `The files to resolve:\n${joinLines(paths)}`,
   );
-  let code = 0;
-  for (const path of paths) {
-    const conflict = conflictAt(index, path);
-    cli.out(overview(conflict));
-    const decision = isContentConflict(index, path)
-      ? askTool(cli, o, conflict)
-      : askForSide(cli, conflict);
-    if (decision !== undefined) {
-      carryOut(cli, conflict, decision);
-      continue;
-    }
 
-    code = 1;
-    if (
-      path !== paths.at(-1) &&
-      !/^y/i.test(cli.ask("Go on with the other files [y/n]? ") ?? "")
-    ) break;
+  for (const conflict of agenda(cli, paths)) {
+    cli.out(overview(conflict));
+    const decision = conflict.suitsTool ? askTool(cli, o, conflict) : askForSide(cli, conflict);
+    if (decision !== undefined) carryOut(cli, conflict, decision);
   }
-  return code;
+  return remaining().length === 0 ? 0 : 1;
 }

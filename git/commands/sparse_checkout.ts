@@ -9,7 +9,7 @@ import { parseBool, writeSettings } from "../config.ts";
 import { parseIgnore } from "../ignore.ts";
 import { LockFile } from "../lock_file.ts";
 import { quotePath } from "../quote.ts";
-import { groupByLeftOutFolder, type SparseFilter, sparseFilterOf } from "../sparse_checkout.ts";
+import { groupByLeftOutFolder, sparseFilterOf } from "../sparse_checkout.ts";
 import { die } from "../verbs/context.ts";
 import { applySparsity, linkAbove } from "../worktree.ts";
 import type { Cli } from "./cli.ts";
@@ -114,21 +114,37 @@ const PATTERNS: Notation = {
   },
 };
 
-/** Removes the directories outside the cone in which nothing but ignored files is left. */
-function removeLeftOutDirectories(cli: Cli, index: GitIndex, includes: SparseFilter): void {
+/** The folders among `paths` that have an untracked file at any depth, found in one search. */
+function foldersInUse({ repo }: Cli, index: GitIndex, paths: ByteString[]): Set<ByteString> {
+  if (paths.length === 0) return new Set();
+
+  const pathspec = new Pathspec(paths, "", "", { literal: true });
+  const { untracked } = listUntracked(repo, index, { collapse: false, pathspec });
+  const holders = new Set(untracked.flatMap((path) => directoriesAbove(`${path}/`)));
+  return new Set(paths.filter((path) => holders.has(path)));
+}
+
+/** Makes the index and the worktree agree with the stored patterns. */
+function conform(cli: Cli, index: GitIndex, isCone: boolean): void {
   const { repo } = cli;
-  if (index.unmerged) return;
-  const outside = [...groupByLeftOutFolder(index, includes).keys()].filter(Boolean);
-  for (const path of outside) {
-    const full = repo.worktreePath(path);
-    if (linkAbove(repo, path) !== undefined || !lstat(full)?.isDirectory) continue;
-    const pathspec = new Pathspec([path], "", "", { literal: true });
-    if (listUntracked(repo, index, { collapse: false, pathspec }).untracked.length === 0) {
-      removeTree(full);
-    } else {cli.warn(
-        `Keeping the folder '${path}/' outside the sparse checkout, because it has untracked ` +
-          "files",
-      );}
+  const includes = sparseFilterOf(repo) ?? (() => true);
+  applySparsity(repo, index, includes);
+
+  // Outside a cone, ignored files do not keep a folder alive.
+  const isRealFolder = (path: ByteString) =>
+    path !== "" && linkAbove(repo, path) === undefined &&
+    lstat(repo.worktreePath(path))?.isDirectory;
+  const leftovers = isCone && !index.unmerged
+    ? [...groupByLeftOutFolder(index, includes).keys()].filter(isRealFolder)
+    : [];
+  const inUse = foldersInUse(cli, index, leftovers);
+  const disposable = leftovers.filter((path) => !inUse.has(path));
+
+  for (const path of disposable) removeTree(repo.worktreePath(path));
+  if (inUse.size > 0) {
+    cli.warn(
+      `Untracked files remain outside the sparse checkout, in '${[...inUse].join("/', '")}/'`,
+    );
   }
 }
 
@@ -139,53 +155,78 @@ const OPTIONS: OptionSpecs = [
   { names: ["stdin"] },
 ];
 
+/** The pattern file that a subcommand finds, and the notation to read it in. */
+interface Selection {
+  readonly text: ByteString | undefined;
+  readonly notation: Notation;
+}
+
+/** Computes the next text of the pattern file. */
+type Revision = (selection: Selection, cli: Cli, o: Options) => ByteString;
+type Action = (selection: Selection, cli: Cli, o: Options) => void;
+
+const PATTERN_FILE = "info/sparse-checkout";
+
+const unchanged: Revision = ({ text }) => text ?? TOP_FILES;
+const replaced: Revision = ({ notation: { format, given } }, cli, o) => format(given(cli, o));
+const extended: Revision = ({ text = "", notation: { format, given, parse } }, cli, o) =>
+  format([...parse(text), ...given(cli, o)]);
+
+/** The action that checks out what a revision selects, or without one, everything. */
+function selecting(revise?: Revision): Action {
+  return (selection, cli, o) => {
+    const isSparse = revise !== undefined;
+    const isCone = isSparse && selection.notation === FOLDERS;
+    // The mode changes even where the patterns are then refused.
+    configureWorktree(cli, {
+      "core.sparseCheckout": String(isSparse),
+      "core.sparseCheckoutCone": String(isCone),
+      ...((!isSparse || o.given("sparse-index")) &&
+        { "index.sparse": String(o.flag("sparse-index")) }),
+    });
+
+    if (isSparse) {
+      using lock = LockFile.takeIn(cli.gitPath(PATTERN_FILE));
+      lock.write(revise(selection, cli, o));
+      lock.commit(cli.repo.fsync);
+    }
+    if (exists(cli.repo.indexPath)) cli.repo.updateIndex((index) => conform(cli, index, isCone));
+  };
+}
+
+function list({ text, notation }: Selection, cli: Cli): void {
+  const folders = notation === FOLDERS ? coneDirectories(text ?? "") : undefined;
+  cli.out(joinLines(folders?.map((path) => quotePath(path)) ?? PATTERNS.parse(text ?? "")));
+  if (text === undefined) cli.warn("The checkout has no sparse patterns");
+}
+
+const WHILE_FULL = new Map([
+  ["disable", selecting()],
+  ["init", selecting(unchanged)],
+  ["set", selecting(replaced)],
+]);
+const WHILE_SPARSE = new Map([
+  ...WHILE_FULL,
+  ["add", selecting(extended)],
+  ["list", list],
+  ["reapply", selecting(unchanged)],
+]);
+
 /** `git sparse-checkout` */
 export function run(cli: Cli, [word, ...args]: ByteString[]): number {
-  if (!["init", "list", "set", "add", "reapply", "disable"].includes(word!)) {
-    throw subcommandError(word, USAGE);
-  }
+  if (word === undefined || !WHILE_SPARSE.has(word)) throw subcommandError(word, USAGE);
   const o = parseOptions(cli, args, OPTIONS, USAGE);
   cli.demandWorkTree();
-  const file = cli.gitPath("info/sparse-checkout");
-  const old = readTextIfAny(file);
-  const active = cli.config.bool("core.sparsecheckout", false);
-  const cone = o.toggle("cone") ?? (!active || cli.config.bool("core.sparsecheckoutcone", false));
-  if (!active && ["add", "list", "reapply"].includes(word!)) {
+
+  const [actions, prefersCone] = cli.config.bool("core.sparsecheckout", false)
+    ? [WHILE_SPARSE, cli.config.bool("core.sparsecheckoutcone", false)]
+    : [WHILE_FULL, true];
+  const selection = {
+    text: readTextIfAny(cli.gitPath(PATTERN_FILE)),
+    notation: o.toggle("cone") ?? prefersCone ? FOLDERS : PATTERNS,
+  };
+  const action = actions.get(word) ??
     die("The checkout is not sparse; begin with 'git sparse-checkout set'");
-  }
-  if (word === "list") {
-    if (old === undefined) {
-      cli.warn("The checkout has no sparse patterns");
-    }
-    const directories = cone
-      ? coneDirectories(old ?? "")?.map((path) => quotePath(path))
-      : undefined;
-    cli.out(joinLines(directories ?? PATTERNS.parse(old ?? "")));
-    return 0;
-  }
-  const on = word !== "disable";
-  // As in Git, the mode changes even where the patterns are then refused.
-  configureWorktree(cli, {
-    "core.sparseCheckout": String(on),
-    "core.sparseCheckoutCone": String(on && cone),
-    ...((!on || o.given("sparse-index")) && { "index.sparse": String(o.flag("sparse-index")) }),
-  });
-  if (on) {
-    using lock = LockFile.takeIn(file);
-    const { parse, format, given } = cone ? FOLDERS : PATTERNS;
-    const kept = word === "add" ? parse(old ?? "") : [];
-    lock.write(
-      word === "set" || word === "add" ? format([...kept, ...given(cli, o)]) : old ?? TOP_FILES,
-    );
-    lock.commit(cli.repo.fsync);
-  }
-  const { repo } = cli;
-  if (exists(repo.indexPath)) {
-    const includes = sparseFilterOf(repo) ?? (() => true);
-    repo.updateIndex((index) => {
-      applySparsity(repo, index, includes);
-      if (on && cone) removeLeftOutDirectories(cli, index, includes);
-    });
-  }
+  action(selection, cli, o);
   return 0;
 }

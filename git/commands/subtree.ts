@@ -28,14 +28,13 @@ const USAGE =
   "git subtree (add | merge | pull | split | push) --prefix=FOLDER [options] [REPOSITORY] " +
   "[COMMIT]";
 
-/** The numbers of arguments that each subcommand takes. */
-const ARGUMENT_COUNTS = new Map([
-  ["add", [1, 2]],
-  ["merge", [1]],
-  ["pull", [2]],
-  ["split", [0, 1]],
-  ["push", [2]],
-]);
+/** One call of the command. */
+interface Job {
+  readonly cli: Cli;
+  readonly o: Options;
+  readonly directory: ByteString;
+  readonly operands: ByteString[];
+}
 
 /** The project's commit that a message names for a directory, and whether it is that of a join. */
 function markOf(
@@ -60,48 +59,48 @@ function newCommit(cli: Cli, tree: ObjectId, parents: ObjectId[], message: ByteS
   }, false);
 }
 
-/** One commit for all that the project did since it was last squashed. */
-async function squash(
-  cli: Cli,
-  directory: ByteString,
-  commit: ObjectId,
-  first: boolean,
-): Promise<ObjectId> {
-  const { objects } = cli.repo;
-  const trailers = `\ngit-subtree-dir: ${directory}\ngit-subtree-split: ${commit}\n`;
-  if (first) {
-    return newCommit(
-      cli,
-      cli.treeOf(commit),
-      [],
-      `Squashed '${directory}/' content from commit ${cli.abbrev(commit)}\n${trailers}`,
-    );
-  }
-  for (const { id, parents } of walkCommits(objects, { include: [cli.revision("HEAD")] })) {
-    const mark = markOf(readCommit(objects, id).message, directory);
-    if (mark === undefined) continue;
-    if (mark.split === commit) return id;
-    const changes = await outputOf(cli, ["log", "--format=%h %s", `${mark.split}..${commit}`]) +
-      await outputOf(cli, ["log", "--format=REVERT: %h %s", `${commit}..${mark.split}`]);
-    return newCommit(
-      cli,
-      cli.treeOf(commit),
-      [mark.mainline === undefined ? id : parents.at(-1)!],
-      `Squashed '${directory}/' changes from ${cli.abbrev(mark.split)}..${
-        cli.abbrev(commit)
-      }\n\n${changes}${trailers}`,
-    );
-  }
-  die(`Cannot squash into '${directory}': add it with 'git subtree add' first`, 1);
+/** A commit of our history, and the project's commit whose files it has. */
+interface StandIn {
+  readonly id: ObjectId;
+  readonly original: ObjectId;
 }
 
-function join(
-  cli: Cli,
-  o: Options,
-  directory: ByteString,
+/** Yields the stand-ins that the trailers of HEAD's history record, newest first. */
+function* standIns({ cli, directory }: Job): Generator<StandIn> {
+  const { objects } = cli.repo;
+  for (const { id, parents } of walkCommits(objects, { include: [cli.revision("HEAD")] })) {
+    const mark = markOf(readCommit(objects, id).message, directory);
+    if (mark) yield { id: mark.mainline ? parents.at(-1)! : id, original: mark.split };
+  }
+}
+
+/** Stores a stand-in for `commit`. */
+function squash(
+  { cli, directory }: Job,
   commit: ObjectId,
-  title: ByteString,
-): void {
+  parents: ObjectId[],
+  summary: ByteString,
+): ObjectId {
+  const message = `Squashed '${directory}/' ${summary}\n` +
+    `git-subtree-dir: ${directory}\ngit-subtree-split: ${commit}\n`;
+  return newCommit(cli, cli.treeOf(commit), parents, message);
+}
+
+/** Extends the chain of stand-ins so that it ends with `commit`. */
+async function caughtUp(job: Job, commit: ObjectId): Promise<ObjectId> {
+  const { cli, directory } = job;
+  const [newest] = standIns(job);
+  const { id, original } = newest ??
+    die(`Cannot squash into '${directory}': add it with 'git subtree add' first`, 1);
+  if (original === commit) return id;
+
+  const gained = await outputOf(cli, ["log", "--format=%h %s", commit, `^${original}`]);
+  const lost = await outputOf(cli, ["log", "--format=REVERT: %h %s", original, `^${commit}`]);
+  const range = `${cli.abbrev(original)}..${cli.abbrev(commit)}`;
+  return squash(job, commit, [id], `changes from ${range}\n\n${gained}${lost}`);
+}
+
+function join({ cli, o, directory }: Job, commit: ObjectId, title: ByteString): void {
   const { repo } = cli;
   const head = cli.revision("HEAD");
   const trailers = o.flag("squash")
@@ -119,37 +118,39 @@ function join(
   );
 }
 
-async function bringIn(
-  cli: Cli,
-  o: Options,
-  directory: ByteString,
-  words: ByteString[],
-  first: boolean,
-): Promise<void> {
-  requireClean(cli, "change a subtree", 1);
-  if (words.length === 2) await mustRun(cli, ["fetch", ...words]);
-  let commit = cli.revision(`${words.length === 2 ? "FETCH_HEAD" : words[0]}^{commit}`);
-  if (o.flag("squash")) commit = await squash(cli, directory, commit, first);
-  if (!first) {
-    return void await mustRun(cli, [
-      "merge",
-      "--no-ff",
-      `-Xsubtree=${directory}`,
-      ...o.forward("message"),
-      commit,
-    ]);
-  }
-  await mustRun(cli, ["read-tree", "-u", `--prefix=${directory}`, commit]);
-  join(
-    cli,
-    o,
-    directory,
-    commit,
-    o.flag("squash")
-      ? `Merge commit '${commit}' as '${directory}'`
-      : `Add '${directory}/' from commit '${commit}'`,
-  );
+function named({ cli, operands }: Job): ObjectId {
+  return cli.revision(`${operands[0]}^{commit}`);
+}
+
+async function fetched({ cli, operands }: Job): Promise<ObjectId> {
+  await mustRun(cli, ["fetch", ...operands]);
+  return cli.revision("FETCH_HEAD^{commit}");
+}
+
+async function intoNewFolder(job: Job, commit: ObjectId): Promise<void> {
+  const { cli, o, directory } = job;
+  const parent = o.flag("squash")
+    ? squash(job, commit, [], `content from commit ${cli.abbrev(commit)}\n`)
+    : commit;
+  const title = parent === commit
+    ? `Add '${directory}/' from commit '${parent}'`
+    : `Merge commit '${parent}' as '${directory}'`;
+
+  await mustRun(cli, ["read-tree", "-u", `--prefix=${directory}`, parent]);
+  join(job, parent, title);
   if (!o.flag("quiet")) cli.err(`Added the subtree '${directory}'\n`);
+}
+
+async function intoFolder(job: Job, commit: ObjectId): Promise<void> {
+  const { cli, o, directory } = job;
+  const parent = o.flag("squash") ? await caughtUp(job, commit) : commit;
+  await mustRun(cli, [
+    "merge",
+    `-Xsubtree=${directory}`,
+    ...o.forward("message"),
+    "--no-ff",
+    parent,
+  ]);
 }
 
 /** A commit of the whole project, with what it says about the subtree. */
@@ -254,50 +255,79 @@ const OPTIONS: OptionSpecs = [
   { names: ["squash"] },
 ];
 
-/** `git subtree` */
-export async function run(cli: Cli, args: ByteString[]): Promise<number> {
-  const o = parseOptions(
-    cli,
-    args,
-    OPTIONS,
-    USAGE,
-  );
-  const [word = "", ...words] = o.rest;
-  const counts = ARGUMENT_COUNTS.get(word) ?? die(`There is no command '${word}'`, 1);
-  if (!counts.includes(words.length)) throw new Exit(1, `usage: ${USAGE}\n`);
-  cli.demandWorkTree();
-  const directory = cli.pathArgument(
-    o.text("prefix") ?? die("Name the folder with --prefix", 1),
-  );
-  if (exists(directory) === (word === "add")) {
-    die(
-      word === "add"
-        ? `Cannot add a subtree at '${directory}': the folder exists`
-        : `There is no folder '${directory}'; create it with 'git subtree add'`,
-      1,
-    );
-  }
-  if (word !== "split" && word !== "push") {
-    await bringIn(cli, o, directory, words, word === "add");
-    return 0;
-  }
+/** Splits a revision, and leaves the records that `--branch` and `--rejoin` ask for. */
+function extracted(job: Job, revision: ByteString = job.operands[0] ?? "HEAD"): ObjectId {
+  const { cli, o, directory } = job;
   refuseTogether(o, "rejoin", "squash");
-  if (word === "push") cli.out(`Pushing the subtree to ${words.join(" ")}\n`);
-  const [, source, target] = /^\+?(?:(.*):)?(.*)$/.exec(words[1] ?? "")!;
-  const commit = split(cli, o, directory, (word === "push" ? source : words[0]) ?? "HEAD");
+  const commit = split(cli, o, directory, revision);
   const branch = o.text("branch");
   const updates = branch === undefined ? [] : [fastForward(cli, branch, commit)];
 
-  if (o.flag("rejoin")) {
-    requireClean(cli, "rejoin a subtree", 1);
-    join(cli, o, directory, commit, `Split '${directory}/' into commit '${commit}'`);
-  }
+  if (o.flag("rejoin")) join(job, commit, `Split '${directory}/' into commit '${commit}'`);
   cli.repo.refs.transaction(updates);
   if (branch !== undefined && !o.flag("quiet")) {
     cli.err(`The branch '${branch}' now has the subtree\n`);
   }
+  return commit;
+}
 
-  if (word === "push") await mustRun(cli, ["push", words[0]!, `${commit}:refs/heads/${target}`]);
-  else cli.out(`${commit}\n`);
+function refspecOf({ operands }: Job): { source: ByteString; target: ByteString } {
+  const { source = "HEAD", target = "" } = /^\+?(?:(?<source>.*):)?(?<target>.*)$/s.exec(
+    operands[1]!,
+  )!.groups!;
+  return { source, target };
+}
+
+async function toRemote(job: Job, commit: ObjectId): Promise<void> {
+  const { cli, operands } = job;
+  cli.out(`Pushing the subtree to ${operands.join(" ")}\n`);
+  await mustRun(cli, ["push", operands[0]!, `${commit}:refs/heads/${refspecOf(job).target}`]);
+}
+
+function toOutput({ cli }: Job, commit: ObjectId): void {
+  cli.out(`${commit}\n`);
+}
+
+/** A form of the command line. Each takes one of the project's commits from a place to another. */
+interface Route {
+  readonly word: string;
+  readonly operands: number;
+  from(job: Job): ObjectId | Promise<ObjectId>;
+  to(job: Job, commit: ObjectId): void | Promise<void>;
+}
+
+const ROUTES: readonly Route[] = [
+  { word: "add", operands: 1, from: named, to: intoNewFolder },
+  { word: "add", operands: 2, from: fetched, to: intoNewFolder },
+  { word: "merge", operands: 1, from: named, to: intoFolder },
+  { word: "pull", operands: 2, from: fetched, to: intoFolder },
+  { word: "push", operands: 2, from: (job) => extracted(job, refspecOf(job).source), to: toRemote },
+  { word: "split", operands: 0, from: extracted, to: toOutput },
+  { word: "split", operands: 1, from: extracted, to: toOutput },
+];
+
+/** `git subtree` */
+export async function run(cli: Cli, args: ByteString[]): Promise<number> {
+  const o = parseOptions(cli, args, OPTIONS, USAGE);
+  const [word = "", ...operands] = o.rest;
+  cli.demandWorkTree();
+  const directory = cli.pathArgument(o.text("prefix") ?? die("Name the folder with --prefix", 1));
+
+  // The state of the folder decides which routes are open.
+  const isNew = !exists(directory);
+  const open = ROUTES.filter(({ to }) => (to === intoNewFolder) === isNew);
+  const words = new Set(open.map((route) => route.word));
+  if (!words.has(word)) {
+    const folder = `the ${isNew ? "missing" : "existing"} folder '${directory}'`;
+    die(`Cannot run '${word}' on ${folder}; use ${[...words].join(" or ")}`, 1);
+  }
+  const route = open.find((route) => route.word === word && route.operands === operands.length);
+  if (route === undefined) throw new Exit(1, `usage: ${USAGE}\n`);
+
+  const movesHead = isNew || route.to === intoFolder || o.flag("rejoin");
+  if (movesHead) requireClean(cli, "change a subtree", 1);
+
+  const job = { cli, o, directory, operands };
+  await route.to(job, await route.from(job));
   return 0;
 }
