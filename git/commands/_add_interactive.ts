@@ -19,7 +19,7 @@ import { positionsOf, select } from "./_menu.ts";
 import { applyChosenHunks } from "./_patch_mode.ts";
 
 const MENU = {
-  "status": "show the paths with changes",
+  "status": "count the staged and unstaged lines of each file",
   "update": "stage the changes of paths",
   "revert": "unstage the changes of paths",
   "add untracked": "stage files that are not tracked",

@@ -464,20 +464,20 @@ export class Decorations {
       ? this.#cli.repo.headBranch()
       : undefined;
     const current = all.find(({ name }) => name === branch);
-    const label = ({ kind, name }: Decoration): ByteString => {
-      const shown = this.#settings.decorate === "full"
-        ? name
-        : name.replace(/^refs\/(heads|tags|remotes)\//, "");
-      return colors.decorate(kind) + (kind === "tag" ? `tag: ${shown}` : shown);
-    };
-    const labels = all.filter((decoration) => decoration !== current).map((decoration) =>
-      decoration.kind === "HEAD" && current !== undefined
-        ? `${label(decoration)} -> ${colors.reset}${label(current)}${colors.reset}`
-        : label(decoration) + colors.reset
-    );
+    const groups = all.filter((decoration) => decoration !== current)
+      .map((decoration) =>
+        decoration.kind === "HEAD" && current ? [decoration, current] : [decoration]
+      );
 
-    const punctuation = (text: string) => colors.diff("commit") + text + colors.reset;
-    return punctuation(prefix) + labels.join(punctuation(separator)) + punctuation(suffix);
+    const hidden = this.#settings.decorate === "full" ? "" : /^refs\/(heads|tags|remotes)\//;
+    const spans = groups.flatMap((group, at) => [
+      colors.diff("commit") + (at === 0 ? prefix : separator),
+      ...group.map(({ kind, name }, position) =>
+        colors.decorate(kind) + (kind === "tag" ? "tag: " : "") + name.replace(hidden, "") +
+        (position + 1 < group.length ? " -> " : "")
+      ),
+    ]);
+    return [...spans, colors.diff("commit") + suffix, ""].join(colors.reset);
   }
 }
 

@@ -302,18 +302,18 @@ export function applyChosenHunks(
   revision: ByteString | undefined,
   paths: readonly ByteString[],
 ): number {
+  const places = modeOf(target, revision).applies;
   let code = 0;
   for (const patch of chooseHunks(cli, target, revision, paths)) {
-    const places = modeOf(target, revision).applies;
-    if (target === "both" && !applies(cli, patch, places[0]!)) {
-      cli.err("These hunks fit the working tree, but not the staged files.\n");
-      if (!/^y/i.test(cli.ask("Change only the working tree? ") ?? "")) {
-        cli.err("No file was changed.\n");
-        continue;
-      }
-      places.shift();
-    }
-    for (const args of places) code |= applyText(cli, patch, args);
+    // The last place is the one that matters; the user may do without the others.
+    const usable = places.filter((args) => args === places.at(-1) || applies(cli, patch, args));
+    const agreed = usable.length === places.length || acceptsWorktreeOnly(cli) ? usable : [];
+    for (const args of agreed) code |= applyText(cli, patch, args);
   }
   return code;
+}
+
+function acceptsWorktreeOnly(cli: Cli): boolean {
+  cli.err("These hunks do not fit the staged files. Unless you answer yes, they are skipped.\n");
+  return /^y/i.test(cli.ask("Change only the working tree? ") ?? "");
 }

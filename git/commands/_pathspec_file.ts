@@ -3,36 +3,30 @@
  *
  * @module
  */
-import { type ByteString, toByteString } from "../_bytes.ts";
-import { readFileIfAny } from "../_files.ts";
+import type { ByteString } from "../_bytes.ts";
 import { unquotePath } from "../quote.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import type { Options } from "./_options.ts";
+import { optionName, type Options } from "./_options.ts";
+
+function unquoted(line: ByteString): ByteString {
+  if (!line.startsWith('"')) return line;
+  return unquotePath(line)?.path ?? die(`A line has malformed quotes: ${line}`);
+}
 
 /** The pathspecs of a command. Fails when both ways are used at once. */
 export function pathArguments(cli: Cli, o: Options, given: ByteString[] = o.rest): ByteString[] {
   const file = o.text("pathspec-from-file");
-  if (file === undefined) {
-    if (o.flag("pathspec-file-nul")) {
-      die("--pathspec-file-nul works only with --pathspec-from-file");
-    }
-    return given;
+  const isRaw = o.flag("pathspec-file-nul");
+  const switchedOn = (...names: string[]) => names.filter((name) => o.flag(name)).map(optionName);
+  const [misfits, relation] = file === undefined
+    ? [switchedOn("pathspec-file-nul"), "without"]
+    : [[...given, ...switchedOn("interactive", "patch")], "with"];
+  if (misfits.length > 0) {
+    die(`Cannot give '${misfits.join("', '")}' ${relation} --pathspec-from-file`);
   }
-  if (o.flag("patch") || o.flag("interactive")) {
-    die("Cannot combine --pathspec-from-file with --patch or --interactive");
-  }
-  if (given.length > 0) {
-    die("Give paths either as arguments or with --pathspec-from-file");
-  }
-  const text = toByteString(
-    file === "-" ? cli.readStdin() : readFileIfAny(cli.fileArgument(file)) ??
-      die(`Cannot read '${file}': the file is missing`),
-  );
-  if (o.flag("pathspec-file-nul")) return text.split("\0").filter((path) => path !== "");
-  return text.split("\n").map((line) => line.replace(/\r$/, "")).filter((line) => line !== "")
-    .map((line) => {
-      if (!line.startsWith('"')) return line;
-      return unquotePath(line)?.path ?? die(`A line has malformed quotes: ${line}`);
-    });
+  if (file === undefined) return given;
+
+  const records = cli.readArgument(file).split(isRaw ? "\0" : /\r?\n|\r$/).filter(Boolean);
+  return isRaw ? records : records.map(unquoted);
 }

@@ -118,16 +118,11 @@ function refAtom(cli: Cli, atomText: string, row: RefRow): ByteString {
       return refNameForm(cli, row.name, form);
     case "symref":
       return row.symbolic === undefined ? "" : refNameForm(cli, row.symbolic, form);
-    case "objectname":
-      if (form === undefined) return id;
-      if (form === "short") return cli.abbrev(id);
-      if (/^short=\d+$/.test(form)) {
-        if (Number(form.slice(6)) === 0) {
-          die(`'${form.slice(6)}' in %(${atomText}) must be a number above zero`);
-        }
-        return cli.abbrev(id, Number(form.slice(6)));
-      }
-      return die(`%(objectname) has no option '${form}'`);
+    case "objectname": {
+      const { digits } = /^short(?:=0*(?<digits>[1-9]\d*))?$/.exec(form ?? "short")?.groups ??
+        die(`%(${atomText}) takes only 'short', or 'short=N' with N above zero`);
+      return form === undefined ? id : cli.abbrev(id, digits ? Number(digits) : undefined);
+    }
     case "objecttype":
       return objects.describe(id)?.type ?? die(`${row.name} points to ${id}, which is missing`);
     case "objectsize":

@@ -123,16 +123,18 @@ export function printHistory(
     settings,
     follow ? undefined : pathspec,
   );
+  const markedSets = [
+    { ids: boundary, sign: settings.graph ? "o" : "-" },
+    { ids: picked, sign: "=" },
+    { ids: side, sign: "<" },
+  ];
+  const plainSign = settings.cherryMark && !settings.graph && !side
+    ? "+"
+    : settings.leftRight
+    ? ">"
+    : "";
   const mark = (id: ObjectId): string =>
-    boundary.has(id)
-      ? settings.graph ? "o" : "-"
-      : picked.has(id)
-      ? "="
-      : side === undefined
-      ? settings.cherryMark && !settings.graph ? "+" : settings.leftRight ? ">" : ""
-      : side.has(id)
-      ? "<"
-      : ">";
+    markedSets.find(({ ids }) => ids?.has(id))?.sign ?? plainSign;
   const tree = new CommitPrinter(cli, settings, diff, {
     pathspec: settings.fullDiff ? undefined : pathspec,
     verbose: true,
@@ -151,42 +153,37 @@ export function printHistory(
         ? { id: commit.id, parents: commitLinks(store, commit.id).parents }
         : commit,
     );
-  // `--quiet` only hides the differences here.
-  const exitCode = (): number =>
-    (diff.exitCode && !diff.quiet && tree.lastDiffered ? 1 : 0) |
-    (diff.check && diff.problems ? 2 : 0);
-  let count = 0;
-  let { skip } = settings;
-  const list: WalkedCommit[] = [];
   if (settings.walkReflogs) {
     showReflogs(cli, revs, settings, tree);
     return 0;
   }
-  const counted: WalkedCommit[] = [];
-  const collect = settings.reverse || settings.graph;
+
+  // A graph applies the limits itself. It and `--reverse` need all commits before the first line.
+  const { skip, maxCount } = settings.graph ? { skip: 0, maxCount: -1 } : settings;
+  const streams = !settings.reverse && !settings.graph;
+  const start = Math.max(skip, 0) || 0;
+  const end = maxCount >= 0 ? start + maxCount : Infinity;
+  const page: WalkedCommit[] = [];
+  let position = 0;
   for (const commit of walk) {
+    if (position >= end) break;
     if (keep !== undefined && !keep(readCommit(store, commit.id))) continue;
-    if (settings.graph) {
-      list.push(commit);
-      continue;
-    }
-    if (skip > 0) {
-      skip--;
-      continue;
-    }
-    if (settings.maxCount >= 0 && count >= settings.maxCount) break;
-    count++;
-    if (settings.boundary) counted.push(commit);
-    if (collect) list.push(commit);
-    else if (!display(commit)) count--;
+
+    const isOnPage = position >= start;
+    if (isOnPage && (settings.boundary || !streams)) page.push(commit);
+    const takesRoom = isOnPage && streams ? display(commit) : true;
+    if (takesRoom) position++;
   }
 
-  const edge = boundaryCommits(cli, settings.graph ? list : counted, picked, settings);
+  const edge = boundaryCommits(cli, page, picked, settings);
   for (const { id } of edge) boundary.add(id);
-  list.push(...edge);
-  if (settings.graph) showGraph(tree, list, settings, mark, display);
-  else for (const commit of settings.reverse ? list.reverse() : list) display(commit);
-  return exitCode();
+  const pending = streams ? edge : page.concat(edge);
+  if (settings.graph) showGraph(tree, pending, settings, mark, display);
+  else for (const commit of settings.reverse ? pending.toReversed() : pending) display(commit);
+
+  // `--quiet` only hides the differences here.
+  return (diff.exitCode && !diff.quiet && tree.lastDiffered ? 1 : 0) |
+    (diff.check && diff.problems ? 2 : 0);
 }
 
 /** `log -g` */

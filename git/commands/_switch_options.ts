@@ -43,15 +43,16 @@ export function switchRequest(
   };
 }
 
+const TRACK_VALUES = new Map<string | boolean, Tracking>([
+  ["direct", TRACKING.direct],
+  ["inherit", TRACKING.inherit],
+  [true, TRACKING.direct],
+  [false, TRACKING.none],
+]);
+
 /** The kind of tracking that `--track` asks for. */
 export function trackOption(o: Options, fallback: Tracking): Tracking {
-  let track = fallback;
-  for (const [key, value] of o.order) {
-    if (key !== "track") continue;
-    if (value === false) track = TRACKING.none;
-    else if (value === true || value === "direct") track = TRACKING.direct;
-    else if (value === "inherit") track = TRACKING.inherit;
-    else throw new Exit(129, "error: --track takes direct or inherit\n");
-  }
-  return track;
+  const choices = o.every("track").map((value) => TRACK_VALUES.get(value));
+  if (choices.includes(undefined)) throw new Exit(129, "error: --track takes direct or inherit\n");
+  return choices.at(-1) ?? fallback;
 }

@@ -10,8 +10,8 @@ import type { Cli } from "./cli.ts";
 import type { Options } from "./_options.ts";
 
 const VIM = [
-  '-R -f -d "$LOCAL" "$REMOTE"',
-  '-f -d -c "4wincmd w | wincmd J" "$LOCAL" "$BASE" "$REMOTE" "$MERGED"',
+  '-dfR "$LOCAL" "$REMOTE"',
+  '-df "+wincmd b" "+wincmd J" "$LOCAL" "$BASE" "$REMOTE" "$MERGED"',
 ];
 const BOTH = '"$LOCAL" "$REMOTE"';
 /** The program of a tool, and its arguments for a diff and for a merge. */

@@ -391,12 +391,12 @@ const FROM_MAIL = route(
 const FROM_INDEX = route(announcement("Applying"), (job) => routeOfStaged(job)(job));
 
 function waysOn({ o, queue }: Job): ByteString {
-  return o.text("resolvemsg") ?? [
-    "To go on after you fix this:   git am --continue",
-    "To leave this patch out:       git am --skip",
-    ...queue.read("patch") === "" ? ["To commit it without changes:  git am --allow-empty"] : [],
-    "To undo all of the patches:    git am --abort",
-  ].join("\n");
+  const remedy = queue.read("patch") === ""
+    ? "--continue if you have staged something, or else --allow-empty"
+    : "--continue once you have staged a fix";
+  return o.text("resolvemsg") ??
+    "You can drop the series (git am --abort) or only this patch (git am --skip).\n" +
+      `To keep the patch, run git am ${remedy}.`;
 }
 
 /** Gives each mail its turn, or fails at the first that needs the user. */

@@ -56,59 +56,55 @@ function leadingOperands(cli: Cli, o: Options): ByteString[] {
   return words.filter((word) => !word.startsWith("-"));
 }
 
+/** Tells the file from the revisions, which may stand on either side of it. */
+function operandsOf(
+  cli: Cli,
+  o: Options,
+): [path: ByteString | undefined, ...revisions: ByteString[]] {
+  const before = leadingOperands(cli, o);
+  const [marked, ...trailing] = o.dashes < 0 ? [] : o.rest.slice(o.dashes);
+  if (marked !== undefined) {
+    return [marked, ...before.length === 0 && trailing.length === 1 ? trailing : before];
+  }
+
+  const isRevision = (word: ByteString) => !stat(cli.fileArgument(word)) && cli.tryRevision(word);
+  const at = before.length < 2 || isRevision(before.at(-1)!) ? 0 : before.length - 1;
+  return [before[at], ...before.toSpliced(at, 1)];
+}
+
+/** The content of a file or link in the worktree; `undefined` in a bare repository. */
+function uncommitted({ repo }: Cli, path: ByteString): Uint8Array | undefined {
+  if (repo.paths.workTree === undefined) return undefined;
+
+  const file = repo.worktreePath(path);
+  const data = lstat(file)?.isSymlink ? fromByteString(readLink(file)) : readFileIfAny(file);
+  return data ?? die(
+    repo.readIndex().hasPath(path)
+      ? `Cannot read '${path}': the file is missing`
+      : `no such path '${path}' in HEAD`,
+  );
+}
+
 /** `git blame` and `git annotate` */
 export function run(cli: Cli, args: ByteString[], command: string): number {
   const o = parseOptions(cli, args, OPTIONS, USAGE, { forwardsOthers: true });
-  const contents = o.text("contents");
-  const plain = leadingOperands(cli, o);
-  const after = o.dashes < 0 ? [] : o.rest.slice(o.dashes);
-
-  const revs: ByteString[] = [];
-  let path: ByteString | undefined;
-  if (after.length > 0) {
-    path = after[0];
-    revs.push(...plain);
-    if (after.length === 2 && revs.length === 0) revs.push(after[1]!);
-  } else if (plain.length === 1) path = plain[0];
-  else if (plain.length >= 2) {
-    // Both "<rev> <file>" and "<file> <rev>" are taken.
-    const last = plain.at(-1)!;
-    if (stat(cli.fileArgument(last)) !== undefined || cli.tryRevision(last) === undefined) {
-      [path] = [plain.pop()!];
-    } else path = plain.shift();
-    revs.push(...plain);
-  }
+  const [path, ...revisions] = operandsOf(cli, o);
   if (path === undefined) throw usageError("", USAGE);
 
-  const full = cli.pathArgument(path);
   const { repo } = cli;
-  let start: ObjectId | undefined;
-  const stop: ObjectId[] = [];
-  for (const rev of revs) {
-    const parsed = parseRevs(cli, [rev], { onlyRevisions: true });
-    for (const { id } of parsed.include) start = peelTo(repo.objects, id, "commit");
-    for (const id of parsed.exclude) stop.push(peelTo(repo.objects, id, "commit")!);
-  }
-  let worktree: Uint8Array | undefined;
-  if (start === undefined || contents !== undefined) {
-    if (contents !== undefined) {
-      worktree = contents === "-" ? cli.readStdin() : readFileIfAny(cli.fileArgument(contents)) ??
-        die(`Cannot read '${contents}': the file is missing`);
-    } else if (revs.length === 0 && repo.paths.workTree !== undefined) {
-      worktree = lstat(repo.worktreePath(full))?.isSymlink
-        ? fromByteString(readLink(repo.worktreePath(full)))
-        : readFileIfAny(repo.worktreePath(full));
-      if (worktree === undefined) {
-        const isTracked = repo.readIndex().hasPath(full);
-        die(
-          isTracked
-            ? `Cannot read '${path}': the file is missing`
-            : `no such path '${full}' in HEAD`,
-        );
-      }
-    }
-    start ??= repo.head() ?? die("HEAD points to no commit");
-  }
+  const full = cli.pathArgument(path);
+  const substitute = o.text("contents");
+  const worktree = substitute !== undefined
+    ? fromByteString(cli.readArgument(substitute))
+    : revisions.length === 0
+    ? uncommitted(cli, full)
+    : undefined;
+
+  const ranges = revisions.map((word) => parseRevs(cli, [word], { onlyRevisions: true }));
+  const commitOf = (id: ObjectId) => peelTo(repo.objects, id, "commit");
+  const stop = ranges.flatMap(({ exclude }) => exclude).map((id) => commitOf(id)!);
+  const tip = ranges.flatMap(({ include }) => include).at(-1);
+  const start = (tip && commitOf(tip.id)) ?? repo.head() ?? die("HEAD points to no commit");
 
   const content = worktree && cleanWorktreeContent(repo, full, worktree);
   const result = blameFile(cli, start, full, content, stop, o);

@@ -7,7 +7,6 @@ import { type ByteString, decodeText, joinLines } from "../_bytes.ts";
 import { readTextIfAny, writeFile } from "../_files.ts";
 import { currentProcess } from "../_process.ts";
 import { colorSequence } from "../color.ts";
-import { editConfig, updateConfigFile } from "../config.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { readCommit } from "../objects/object_store.ts";
 import { displayWidth, subjectOf } from "../pretty.ts";
@@ -302,13 +301,11 @@ function setUpstream(cli: Cli, o: Options): void {
 
 function unsetUpstream(cli: Cli, o: Options): void {
   const name = namedOrCurrent(cli, o.rest[0], "whose upstream is to be removed");
-  const keys = [`branch.${name}.remote`, `branch.${name}.merge`];
-  if (!keys.every((key) => cli.config.has(key))) die(`The branch '${name}' has no upstream`);
-
-  const file = `${cli.repo.paths.commonDir}/config`;
-  const without = (config: ByteString, key: ByteString) =>
-    editConfig(config, `file ${file}`, key, undefined, { all: true }).text;
-  updateConfigFile(file, (config) => keys.reduce(without, config));
+  const present = ["merge", "remote"].map((variable) => `branch.${name}.${variable}`).filter((
+    key,
+  ) => cli.config.has(key));
+  if (present.length < 2) die(`The branch '${name}' has no upstream`);
+  cli.configure(Object.fromEntries(present.map((key) => [key, undefined])));
 }
 
 /** One of the things that `git branch` does. */

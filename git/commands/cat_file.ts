@@ -238,7 +238,7 @@ function namesSymbolicLink(cli: Cli, name: ByteString): boolean {
   return folder !== undefined && findInTree(cli.repo, folder, name.slice(cut))?.mode === 0o120000;
 }
 
-const DEFAULT_FORMAT = "%(objectname) %(objecttype) %(objectsize)";
+const PLAIN_BATCH_HEADER = "%(objectname) %(objecttype) %(objectsize)";
 
 /** An object of a batch, with the rest of the line that asked for it. */
 interface BatchRow {
@@ -289,7 +289,7 @@ function* requestsOf(cli: Cli, o: Options, kind: string): Generator<BatchRequest
 
 function runBatch(cli: Cli, o: Options, kind: string, convert: Converter | undefined): number {
   const { objects } = cli.repo;
-  const format = o.text(kind) ?? DEFAULT_FORMAT;
+  const format = o.text(kind) ?? PLAIN_BATCH_HEADER;
   const heading = compileFormat(format, objects);
   const syntax = convert !== undefined || format.includes("%(rest)")
     ? /^(?<name>[^ \t]*)[ \t]*(?<rest>.*)/s

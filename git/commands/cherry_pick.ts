@@ -1,5 +1,5 @@
 /**
- * `git cherry-pick`: applies the changes of existing commits.
+ * `git cherry-pick`: copies commits onto the current branch.
  *
  * @module
  */

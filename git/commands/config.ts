@@ -90,6 +90,35 @@ interface Call {
   readonly pattern?: ByteString;
 }
 
+/** The times that the words for "nothing expires" and "everything expires" stand for. */
+const EXPIRY_WORDS = new Map([["all", 2n ** 64n - 1n], ["false", 0n], ["never", 0n], [
+  "now",
+  2n ** 64n - 1n,
+]]);
+
+/** Reads a value in one way; `undefined` if it cannot be read so. */
+type Reader = (text: ByteString, cli: Cli) => ByteString | boolean | number | bigint | undefined;
+
+/** The ways to read each `--type`. The first that succeeds counts. */
+const READERS: Readonly<Record<string, readonly Reader[]>> = {
+  "bool": [parseBool],
+  "bool-or-int": [parseInt64, parseBool],
+  "bool-or-str": [parseBool, String],
+  "color": [(text) => colorSequence(text)],
+  "expiry-date": [
+    (text) => EXPIRY_WORDS.get(text),
+    (text) => isApproximateDate(text) ? approximateDate(text) : undefined,
+  ],
+  "int": [parseInt64],
+  "path": [(text, cli) => expandHome(text, cli.env.get("HOME"))],
+};
+
+/** Says where a setting comes from, as the end of a sentence. */
+function whereFrom(cli: Cli, { originType, origin }: ConfigEntry): ByteString {
+  const name = originType === "file" ? relativeOrigin(cli, origin) : origin;
+  return originType === "stdin" ? " in standard input" : ` in ${originType}${name && ` ${name}`}`;
+}
+
 function typedValue(
   cli: Cli,
   type: string | undefined,
@@ -97,72 +126,20 @@ function typedValue(
   key: ByteString,
   entry?: ConfigEntry,
 ): ByteString {
-  const home = cli.env.get("HOME");
-  const where = entry?.originType === "file"
-    ? ` in file ${relativeOrigin(cli, entry.origin)}`
-    : entry?.originType === "stdin"
-    ? " in standard input"
-    : entry?.originType === "blob"
-    ? ` in blob ${entry.origin}`
-    : entry?.originType === "command line"
-    ? " in command line"
-    : "";
-  const missing = (): never => {
-    const from = entry?.originType === "file"
-      ? `fatal: Correct '${key}' on line ${entry.line} of ` +
-        `'${relativeOrigin(cli, entry.origin)}'\n`
-      : "";
-    throw new Exit(128, `error: The setting '${key}' needs a value\n${from}`);
-  };
-  switch (type) {
-    case "bool": {
-      const bool = parseBool(value);
-      if (bool === undefined) die(notBoolean(key, value));
-      return String(bool);
-    }
-    case "int": {
-      const n = value === undefined ? undefined : parseInt64(value);
-      if (n === undefined) {
-        die(notNumeric(key, value, where));
-      }
-      return String(n);
-    }
-    case "bool-or-int": {
-      const n = value === undefined ? undefined : parseInt64(value);
-      if (n !== undefined) return String(n);
-      const bool = parseBool(value);
-      if (bool === undefined) {
-        die(notNumeric(key, value, where));
-      }
-      return String(bool);
-    }
-    case "bool-or-str": {
-      const bool = parseBool(value);
-      return bool === undefined ? value! : String(bool);
-    }
-    case "path":
-      return expandHome(value ?? missing(), home);
-    case "expiry-date": {
-      if (value === undefined) missing();
-      if (value === "never" || value === "false") return "0";
-      if (value === "now" || value === "all") return "18446744073709551615";
-      if (!isApproximateDate(value!)) {
-        throw new Exit(
-          128,
-          `error: The setting '${key}' must be a time, not '${value}'\n` +
-            (entry?.originType === "file"
-              ? `fatal: Correct '${key}' on line ${entry.line} of ` +
-                `'${relativeOrigin(cli, entry.origin)}'\n`
-              : ""),
-        );
-      }
-      return String(approximateDate(value!));
-    }
-    case "color":
-      return colorSequence(value ?? missing());
-    default:
-      return value ?? "";
+  if (!type) return value ?? "";
+  const text = value ?? (type.startsWith("bool") ? "true" : undefined);
+  for (const read of text === undefined ? [] : READERS[type]!) {
+    const result = read(text!, cli);
+    if (result !== undefined) return String(result);
   }
+
+  if (type === "bool") die(notBoolean(key, value));
+  if (type.endsWith("int")) die(notNumeric(key, value, entry ? whereFrom(cli, entry) : ""));
+  const problem = value === undefined ? "needs a value" : `must be a time, not '${value}'`;
+  const advice = entry?.originType === "file"
+    ? `fatal: Correct '${key}' on line ${entry.line} of '${relativeOrigin(cli, entry.origin)}'\n`
+    : "";
+  throw new Exit(128, `error: The setting '${key}' ${problem}\n${advice}`);
 }
 
 function originOf(cli: Cli, o: Options, entry: ConfigEntry): ByteString {
@@ -308,9 +285,8 @@ function getColorUse(call: Call): number | void {
 /** The text that the user's own file begins as. */
 function starterSettings(cli: Cli): ByteString {
   const { name, email } = parseSignature(cli.ident("committer", { strict: false }));
-  return "# Your settings for all repositories.\n" +
-    "[user]\n# To set who you are, correct these lines and remove their '#':\n" +
-    `#\tname = ${name}\n#\temail = ${email}\n`;
+  return `# Commits are now made as ${name} <${email}>.\n` +
+    "# A 'name' and an 'email' in the section below take the place of that guess.\n[user]\n";
 }
 
 function edit(call: Call): void {

@@ -18,14 +18,7 @@ import { isAncestor } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { ObjectBatch } from "../objects/object_batch.ts";
 import { peelTo, readTree } from "../objects/object_store.ts";
-import {
-  formatCommit,
-  formatTag,
-  formatTree,
-  isGitlinkMode,
-  isTreeMode,
-  MODE_TREE,
-} from "../objects/objects.ts";
+import { formatCommit, formatTag, formatTree, isTreeMode, MODE_TREE } from "../objects/objects.ts";
 import { quotePath, unquotePath } from "../quote.ts";
 import { isRefName } from "../refs/ref_name.ts";
 import { die, Exit } from "../verbs/context.ts";
@@ -51,6 +44,15 @@ const MAX_DATA_BYTES = 0x7fffffff;
 const WITHIN_COMMIT = /^(?:#|[CDMNR] |cat-blob |deleteall$|get-mark :|ls )/;
 const IGNORED = /^(?:$|#|option )/;
 const ZERO_ID = /^0+$/;
+
+/** The modes of an `M` line, with the type of object that the repository must have for each. */
+const FILE_KINDS = [
+  { spelling: /^(0*100)?644$/, mode: 0o100644, type: "blob" },
+  { spelling: /^(0*100)?755$/, mode: 0o100755, type: "blob" },
+  { spelling: /^0*120000$/, mode: 0o120000, type: "blob" },
+  { spelling: /^0*160000$/, mode: 0o160000, type: undefined },
+  { spelling: /^0*40000$/, mode: MODE_TREE, type: "tree" },
+];
 
 /** A line that a command may have, and how often. */
 type Clause = readonly [keyword: string, least: number, most: number];
@@ -410,59 +412,38 @@ class Importer {
       : { path: text.slice(0, space), rest: text.slice(space + 1) };
   }
 
-  #change(branch: Branch, line: ByteString): boolean {
-    const { root } = branch;
-    if (line === "deleteall") {
-      root.id = undefined;
-      root.children = new Map();
-      return true;
+  /** The node that the first two fields of an `M` line describe; none for an empty folder. */
+  #described(modeText: ByteString, source: ByteString, line: ByteString): Node | undefined {
+    const { mode, type } = FILE_KINDS.find(({ spelling }) => spelling.test(modeText)) ??
+      die(`Unknown file mode in '${line}'`);
+    const id = source === "inline"
+      ? this.#store.write("blob", this.input.command("inline").data)
+      : this.#object(source);
+
+    const node = { mode, id, children: undefined };
+    if (id === this.#store.algorithm.emptyTree) return type === "tree" ? undefined : node;
+    return type === undefined || this.#store.describe(id)?.type === type
+      ? node
+      : die(`The object of '${line}' is missing, or is not a ${type}`);
+  }
+
+  /** Translates a `C`, `D`, `M` or `R` line into paths and their new nodes. No node deletes. */
+  #assignments({ root }: Branch, line: ByteString): [ByteString, Node | undefined][] {
+    const lastPath = (text: ByteString) => this.#path(text, true).path;
+    const { mode, source, target } =
+      /^M (?<mode>\d+) (?<source>[^ ]+) (?<target>.*)$/s.exec(line)?.groups ?? {};
+    if (target !== undefined) return [[lastPath(target), this.#described(mode!, source!, line)]];
+    if (line[0] === "M") die(`Expected 'M MODE OBJECT PATH', but read '${line}'`);
+
+    const { path, rest } = this.#path(line.slice(2), line[0] === "D");
+    const assignments: [ByteString, Node | undefined][] = line[0] === "C"
+      ? []
+      : [[path, undefined]];
+    if (line[0] !== "D") {
+      const original = this.#find(root, path) ?? die(`The branch has no file ${path}`);
+      assignments.push([lastPath(rest), this.#copy(original)]);
     }
-    if (line.startsWith("M ")) {
-      const match = /^M (\d+) ([^ ]+) (.*)$/s.exec(line);
-      if (match === null) die(`Expected 'M MODE OBJECT PATH', but read '${line}'`);
-      const modes: Record<string, number> = {
-        "644": 0o100644,
-        "755": 0o100755,
-        "40000": MODE_TREE,
-      };
-      const mode = modes[match[1]!] ?? parseInt(match[1]!, 8);
-      if (![0o100644, 0o100755, 0o120000, 0o160000, MODE_TREE].includes(mode)) {
-        die(`Unknown file mode in '${line}'`);
-      }
-      const { path } = this.#path(match[3]!, true);
-      const id = match[2] === "inline"
-        ? this.#store.write("blob", this.input.command("inline").data)
-        : this.#object(match[2]!);
-      const type = isTreeMode(mode) ? "tree" : "blob";
-      if (
-        !isGitlinkMode(mode) && id !== this.#store.algorithm.emptyTree &&
-        this.#store.describe(id)?.type !== type
-      ) die(`The object of '${line}' is missing, or is not a ${type}`);
-      if (isTreeMode(mode)) {
-        if (id === this.cli.repo.algorithm.emptyTree) this.#remove(root, path);
-        else this.#put(root, path, { mode, id, children: undefined });
-      } else this.#put(root, path, { mode, id, children: undefined });
-      return true;
-    }
-    if (line.startsWith("D ")) {
-      this.#remove(root, this.#path(line.slice(2), true).path);
-      return true;
-    }
-    if (line.startsWith("R ") || line.startsWith("C ")) {
-      const from = this.#path(line.slice(2), false);
-      const to = this.#path(from.rest, true).path;
-      const node = this.#find(root, from.path);
-      if (node === undefined) die(`The branch has no file ${from.path}`);
-      const copy = this.#copy(node);
-      if (line.startsWith("R ")) this.#remove(root, from.path);
-      this.#put(root, to, copy);
-      return true;
-    }
-    if (line.startsWith("N ")) {
-      this.#note(branch, line);
-      return true;
-    }
-    return false;
+    return assignments;
   }
 
   #note(branch: Branch, line: ByteString): void {
@@ -478,7 +459,15 @@ class Importer {
   /** Applies the lines that end a commit to a branch, and returns the tree that results. */
   #editedTree(branch: Branch): ObjectId {
     for (const line of this.input.linesWhile((line) => WITHIN_COMMIT.test(line))) {
-      if (!this.#change(branch, line)) this.#query(line, branch);
+      if (/^[CDMR] /.test(line)) {
+        for (const [path, node] of this.#assignments(branch, line)) {
+          if (node === undefined) this.#remove(branch.root, path);
+          else this.#put(branch.root, path, node);
+        }
+      } else if (line === "deleteall") {
+        Object.assign(branch.root, { id: undefined, children: new Map() });
+      } else if (line.startsWith("N ")) this.#note(branch, line);
+      else this.#query(line, branch);
     }
     return this.#writeTree(branch.root);
   }

@@ -87,7 +87,8 @@ class Grep {
   readonly s: Settings;
   readonly test: Test;
   readonly patterns: Pattern[];
-  #last: ByteString | undefined;
+  /** The text that sets the next file off from those before it. */
+  #gap = "";
   #binary: (path: ByteString) => boolean | undefined;
 
   constructor(cli: Cli, s: Settings, test: Test, patterns: Pattern[]) {
@@ -116,18 +117,26 @@ class Grep {
     }
   }
 
-  /** The first match of any pattern from a place on. */
-  #nextMatch(line: ByteString, from: number): { start: number; end: number } | undefined {
-    let best: { start: number; end: number } | undefined;
-    for (const pattern of this.patterns) {
-      const found = pattern.exec(line, from);
-      if (
-        found !== undefined &&
-        (best === undefined || found.start < best.start ||
-          (found.start === best.start && found.end > best.end))
-      ) best = found;
+  /** The leftmost, longest match of any pattern from a place on. */
+  #leftmost(line: ByteString, from: number): { start: number; end: number } | undefined {
+    return this.patterns.flatMap((pattern) => pattern.exec(line, from) ?? [])
+      .sort((a, b) => a.start - b.start || b.end - a.end)[0];
+  }
+
+  /** The parts of a selected line that get a row each, with their columns. */
+  #excerpts(line: ByteString): { column: number; text: ByteString }[] {
+    const { column: hasColumn, invert, only } = this.s;
+    const column = 1 + (hasColumn && !invert ? this.#leftmost(line, 0)?.start ?? 0 : 0);
+    if (!only || invert) return [{ column, text: line }];
+
+    const parts = [];
+    for (let at = 0; at <= line.length;) {
+      const { start, end } = this.#leftmost(line, at) ?? { start: line.length, end: line.length };
+      // Git counts the column of a later match from that of the first.
+      parts.push({ column: column + at, text: line.slice(start, end) });
+      at = Math.max(end, start + 1);
     }
-    return best;
+    return parts.filter(({ text }) => text !== "");
   }
 
   /** Looks through one file. Returns whether anything was found. */
@@ -174,42 +183,25 @@ class Grep {
 
   #show(name: ByteString, lines: readonly ByteString[], hits: readonly number[]): void {
     const { cli, s } = this;
-    const first = this.#last === undefined;
     const around = s.before > 0 || s.after > 0 || s.functionContext;
-    if (!first && s.breaks) cli.out("\n");
-    else if (!first && around) cli.out("--\n");
-    if (s.heading && s.names !== "without") cli.out(`${name}${s.nul ? "\0" : "\n"}`);
+    const namePlace = s.names === "without" ? undefined : s.heading ? "above" : "beside";
+    cli.out(this.#gap + (namePlace === "above" ? name + (s.nul ? "\0" : "\n") : ""));
+    this.#gap = s.breaks ? "\n" : around ? "--\n" : "";
+
     const isFunction = (line: ByteString): boolean => /^[A-Za-z_$]/.test(line);
     const marked = new Set(hits);
     let previous = -1;
     const put = (i: number, sign: string): void => {
-      const line = lines[i]!;
-      let head = "";
-      if (s.names !== "without" && !s.heading) head += `${name}${s.nul ? "\0" : sign}`;
-      const separator = s.nul ? "\0" : sign;
-      if (s.lineNumber) head += `${i + 1}${separator}`;
-      if (sign === ":" && s.only && !s.invert) {
-        // Git counts the column of a later match from that of the first.
-        const column = (this.#nextMatch(line, 0)?.start ?? 0) + 1;
-        for (let at = 0; at <= line.length;) {
-          const found = this.#nextMatch(line, at);
-          if (found === undefined) break;
-          if (found.end > found.start) {
-            cli.out(
-              `${head}${s.column ? `${column + at}${separator}` : ""}${
-                line.slice(found.start, found.end)
-              }\n`,
-            );
-          }
-          at = Math.max(found.end, found.start + 1);
-        }
-        return;
+      const rows = sign === ":" ? this.#excerpts(lines[i]!) : [{ column: false, text: lines[i]! }];
+      for (const { column, text } of rows) {
+        const fields = [
+          namePlace === "beside" && name,
+          s.lineNumber && i + 1,
+          s.column && column,
+          `${text}\n`,
+        ];
+        cli.out(fields.filter(Boolean).join(s.nul ? "\0" : sign));
       }
-      if (s.column && sign === ":") {
-        const found = s.invert ? undefined : this.#nextMatch(line, 0);
-        head += `${(found?.start ?? 0) + 1}${separator}`;
-      }
-      cli.out(`${head}${line}\n`);
     };
     let shownFunction = -1;
     for (let k = 0; k < hits.length; k++) {
@@ -249,7 +241,6 @@ class Grep {
       }
       previous = Math.max(previous, to);
     }
-    this.#last = name;
   }
 }
 

@@ -38,13 +38,13 @@ function checkSources(o: Options, usage: string): void {
 }
 
 const OPTIONS: OptionSpecs = [
-  { names: ["t"], kind: "value" },
-  { names: ["w"] },
+  { names: ["literally"] },
+  { names: ["no-filters"] },
+  { names: ["path"], kind: "value" },
   { names: ["stdin"], kind: "count" },
   { names: ["stdin-paths"] },
-  { names: ["no-filters"] },
-  { names: ["literally"] },
-  { names: ["path"], kind: "value" },
+  { names: ["t"], kind: "value" },
+  { names: ["w"] },
 ];
 
 /** Something to hash: a file, or else standard input. */

@@ -31,7 +31,7 @@ const ROWS: Readonly<Record<string, Row>> = {
   "cat-file": ["Print an object's contents, type or size.", "-p HEAD"],
   "check-attr": ["Print the attributes of paths.", "--all README.md"],
   "check-ignore": ["Tell which paths are ignored.", "-v debug.log"],
-  "check-mailmap": ["Print the canonical names of contacts.", "'Ada <ada@example.com>'"],
+  "check-mailmap": ["Look people up in .mailmap.", "'Ada <ada@example.com>'"],
   "check-ref-format": [
     "Check that a ref's name is valid.",
     "refs/heads/topic",
@@ -40,7 +40,7 @@ const ROWS: Readonly<Record<string, Row>> = {
   "checkout": ["Go to a branch, or take files from a commit.", "-b topic"],
   "checkout-index": ["Write staged files out to disk.", "--all --force"],
   "cherry": ["Find the commits that upstream lacks.", "main"],
-  "cherry-pick": ["Apply the changes of existing commits.", "feature"],
+  "cherry-pick": ["Copy commits onto the current branch.", "feature"],
   "clean": ["Remove untracked files.", "--dry-run -d"],
   "clone": ["Make a local copy of a repository.", ". copy"],
   "column": ["Lay out standard input in columns.", "--mode=column"],
@@ -87,7 +87,7 @@ const ROWS: Readonly<Record<string, Row>> = {
   "fetch-pack": ["Get a remote's objects without storing refs.", "--all ../origin"],
   "filter-branch": ["Rewrite the history of branches.", "--subdirectory-filter src"],
   "fmt-merge-msg": ["Write the message of a merge commit.", "-F .git/FETCH_HEAD"],
-  "for-each-ref": ["Print information about each ref.", "refs/heads"],
+  "for-each-ref": ["List refs in a format of your choice.", "refs/heads"],
   "for-each-repo": ["Run a command in several repositories.", "--config=maintenance.repo gc"],
   "format-patch": [
     "Write commits as patches for mail.",
@@ -101,7 +101,7 @@ const ROWS: Readonly<Record<string, Row>> = {
     "",
     "< ARCHIVE",
   ],
-  "grep": ["Print the lines that match a pattern.", "-n hello"],
+  "grep": ["Search the text of tracked files.", "-n hello"],
   "hash-object": ["Compute an object's id, and optionally store it.", "-w README.md"],
   "hook": ["Run a hook.", "run --ignore-missing pre-commit"],
   "http-backend": ["Serve a repository over HTTP as a CGI program.", "", ""],
@@ -133,7 +133,7 @@ const ROWS: Readonly<Record<string, Row>> = {
     "BASE OURS THEIRS README.md 100644 100644 100644",
   ],
   "merge-recursive": ["Merge two commits, given their bases.", "HEAD~1 -- HEAD feature"],
-  "merge-tree": ["Merge without the index and the working tree.", "--write-tree main feature"],
+  "merge-tree": ["Compute a merge, and print its tree's ID.", "--write-tree main feature"],
   "mergetool": ["Resolve conflicts in a merge tool.", "--tool=vimdiff"],
   "mktag": ["Create a tag object from standard input.", ""],
   "mktree": ["Create a tree from the output of ls-tree.", ""],
@@ -169,7 +169,7 @@ const ROWS: Readonly<Record<string, Row>> = {
   "repack": ["Pack objects anew.", "-a -d"],
   "replace": ["Let one object stand for another.", "HEAD~1 feature"],
   "request-pull": ["Summarise changes for someone to pull.", "HEAD~1 origin main"],
-  "rerere": ["Reuse the recorded resolutions of conflicts.", "status"],
+  "rerere": ["Settle a repeated conflict as you did before.", "status"],
   "reset": ["Move the current branch, or unstage files.", "--soft HEAD~1"],
   "restore": ["Undo changes to files, staged or not.", "--staged README.md"],
   "rev-list": [
@@ -222,7 +222,7 @@ const ROWS: Readonly<Record<string, Row>> = {
   "update-server-info": ["Write the files that dumb servers need.", ""],
   "upload-archive": ["Send an archive to a client.", "."],
   "upload-pack": ["Send objects to a client that fetches.", "--advertise-refs ."],
-  "var": ["Print one of Git's logical variables.", "GIT_AUTHOR_IDENT"],
+  "var": ["Tell which identity, editor or pager applies.", "GIT_AUTHOR_IDENT"],
   "verify-commit": ["Check the signatures of commits.", "HEAD"],
   "verify-pack": ["Check packs.", "-v objects.idx"],
   "verify-tag": ["Check the signatures of tags.", "v1.0"],
@@ -231,8 +231,8 @@ const ROWS: Readonly<Record<string, Row>> = {
     "-3",
     "[options] [REVISION...]",
   ],
-  "worktree": ["Manage several working trees.", "add ../hotfix"],
-  "write-tree": ["Create a tree from the index.", ""],
+  "worktree": ["Check out other branches in other folders.", "add ../hotfix"],
+  "write-tree": ["Store what is staged, and print the tree's ID.", ""],
 };
 
 /** Returns what `git NAME --help` prints: the summary, the usage with the options, and an example. */

@@ -9,14 +9,14 @@ import type { Cli } from "./cli.ts";
 import { type Options, type OptionSpecs, parseOptions, usageError } from "./_options.ts";
 
 const OPTIONS: OptionSpecs = [
-  { names: ["template"], kind: "value" },
   { names: ["bare"] },
-  { names: ["shared"], kind: "optional" },
-  { names: ["q", "quiet"] },
-  { names: ["separate-git-dir"], kind: "value" },
   { names: ["b", "initial-branch"], kind: "value" },
   { names: ["object-format"], kind: "value" },
+  { names: ["q", "quiet"] },
   { names: ["ref-format"], kind: "value" },
+  { names: ["separate-git-dir"], kind: "value" },
+  { names: ["shared"], kind: "optional" },
+  { names: ["template"], kind: "value" },
 ];
 
 /** `git init` */

@@ -8,7 +8,7 @@ import { stat, writeFileAtomically } from "../_files.ts";
 import { CHOICES, interpretTrailers, type NewTrailer, type Policy } from "../verbs/add_trailers.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { type OptionSpecs, parseOptions, usageError } from "./_options.ts";
+import { type Options, type OptionSpecs, parseOptions, usageError } from "./_options.ts";
 
 const OPTIONS: OptionSpecs = [
   { names: ["if-exists"], kind: "value" },
@@ -24,34 +24,49 @@ const OPTIONS: OptionSpecs = [
   { names: ["where"], kind: "value" },
 ];
 
+const USAGE = "git interpret-trailers [options] [FILE...]";
+
+const POLICY_KEYS = new Map<string, keyof Policy>([
+  ["if-exists", "ifexists"],
+  ["if-missing", "ifmissing"],
+  ["where", "where"],
+]);
+
+/** The policy that holds after some options. */
+function policyAfter(options: Options["order"]): Policy {
+  return Object.fromEntries(
+    options.filter(([name]) => POLICY_KEYS.has(name))
+      .map(([name, value]) => [POLICY_KEYS.get(name), value || undefined]),
+  );
+}
+
+/** The trailers since the last `--no-trailer`, each under the options to its left. */
+function additionsOf({ order }: Options): NewTrailer[] {
+  const start = order.findLastIndex(([name, value]) => name === "trailer" && value === false);
+  return order.flatMap(([name, value], at) =>
+    name === "trailer" && at > start
+      ? { ...policyAfter(order.slice(0, at)), text: String(value) }
+      : []
+  );
+}
+
 /** `git interpret-trailers` */
 export function run(cli: Cli, args: ByteString[]): number {
-  const usage = "git interpret-trailers [options] [FILE...]";
-  const o = parseOptions(
-    cli,
-    args,
-    OPTIONS,
-    usage,
-  );
-  const additions: NewTrailer[] = [];
-  const policy: Policy = {};
-  for (const [name, value] of o.order) {
-    const text = typeof value === "string" ? value : undefined;
-    if (name === "trailer") {
-      if (text === undefined) additions.length = 0;
-      else additions.push({ ...policy, text });
-    } else if (["where", "if-exists", "if-missing"].includes(name)) {
-      const key = name.replace("-", "") as keyof Policy;
-      if (text !== undefined && !CHOICES[key].includes(text.toLowerCase())) {
-        throw usageError(`error: Cannot use this value of --${name}`, usage);
-      }
-      policy[key] = text;
+  const o = parseOptions(cli, args, OPTIONS, USAGE);
+  if (o.rest.length === 0 && o.flag("in-place")) die("--in-place needs a file");
+  for (const [name, key] of POLICY_KEYS) {
+    const isKnown = (value: ByteString | boolean) =>
+      value === false || CHOICES[key].includes(String(value).toLowerCase());
+    if (!o.every(name).every(isKnown)) {
+      throw usageError(`error: Cannot use this value of --${name}`, USAGE);
     }
   }
+
+  const additions = additionsOf(o);
   if (additions.length > 0 && (o.flag("only-input") || o.flag("parse"))) {
-    throw usageError("fatal: Cannot combine --trailer with --only-input or --parse", usage);
+    throw usageError("fatal: Cannot combine --trailer with --only-input or --parse", USAGE);
   }
-  if (o.rest.length === 0 && o.flag("in-place")) die("--in-place needs a file");
+
   for (const name of o.rest.length === 0 ? ["-"] : o.rest) {
     const text = interpretTrailers(cli, cli.readArgument(name), additions, {
       onlyTrailers: o.flag("only-trailers") || o.flag("parse"),

@@ -23,35 +23,34 @@ const OPTIONS: OptionSpecs = [
   { names: ["z"] },
 ];
 
+const USAGE = "git merge-tree [options] OURS THEIRS";
+
+function* pairsOfInput(cli: Cli): Generator<ByteString[]> {
+  for (const line of cli.stdinLines()) {
+    yield /^[^ ]* [^ ]*$/.test(line)
+      ? line.split(" ").map((name) => name.trimEnd())
+      : die(`Expected two commits on each line, but read '${line}'`);
+  }
+}
+
 /** `git merge-tree --write-tree` */
 export function run(cli: Cli, args: ByteString[]): number {
-  const usage = "git merge-tree [options] OURS THEIRS";
-  const o = parseOptions(
-    cli,
-    args,
-    OPTIONS,
-    usage,
-  );
-  if (o.flag("trivial-merge") && o.order.some(([key]) => key !== "trivial-merge")) {
-    die("--trivial-merge takes no other option");
-  }
-  if (o.rest.length === 3 && !o.given("write-tree")) {
+  const o = parseOptions(cli, args, OPTIONS, USAGE);
+  const isBatch = o.flag("stdin");
+  const isUnsupported = (o.rest.length === 3 && !o.given("write-tree")) ||
+    (o.flag("trivial-merge") && o.values.size > 1);
+  if (isUnsupported) {
     die("--trivial-merge, the form with three arguments, is not supported by this Git");
   }
-  if (o.flag("trivial-merge")) throw usageError("", usage);
-  if (o.flag("stdin")) {
-    for (const line of cli.stdinLines()) {
-      const names = line.split(" ");
-      if (names.length !== 2) die(`Expected two commits on each line, but read '${line}'`);
-      report(cli, o, mergeNamed(cli, o, names.map((name) => name.trimEnd())));
-    }
-    return 0;
-  }
-  if (o.rest.length !== 2) throw usageError("", usage);
+  if (o.flag("trivial-merge") || !(isBatch || o.rest.length === 2)) throw usageError("", USAGE);
 
-  const result = mergeNamed(cli, o, o.rest);
-  report(cli, o, result);
-  return result.clean ? 0 : 1;
+  for (const pair of isBatch ? pairsOfInput(cli) : [o.rest]) {
+    const result = mergeNamed(cli, o, pair);
+    report(cli, o, result);
+    // A batch has the status of each merge in its output.
+    if (!result.clean && !isBatch) return 1;
+  }
+  return 0;
 }
 
 function mergeNamed(

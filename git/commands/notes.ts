@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { type ByteString, fromByteString, toByteString } from "../_bytes.ts";
+import { type ByteString, fromByteString, joinLines, toByteString } from "../_bytes.ts";
 import { nativePath, readFileIfAny, writeFile } from "../_files.ts";
 import { findNote, listNotes } from "../notes.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
@@ -54,6 +54,31 @@ function clean(text: ByteString): ByteString {
   return body === "" ? "" : `${body}\n`;
 }
 
+/** The makings of a new note: a part that stays as it is, then a part that the user may edit. */
+interface Composition {
+  readonly fixed: ByteString;
+  readonly draft: ByteString;
+  readonly needsEditor: boolean;
+  /** Whether a note would be lost without the user's consent. */
+  readonly overwrites: boolean;
+}
+
+function compositionOf(
+  command: string,
+  o: Options,
+  old: ByteString | undefined,
+  given: ByteString | undefined,
+): Composition {
+  const appends = command === "append";
+  const [fixed = "", replaced = ""] = appends ? [old, ""] : ["", old];
+  return {
+    fixed,
+    draft: given ?? replaced,
+    needsEditor: given === undefined || (!appends && o.list("reedit-message").length > 0),
+    overwrites: command === "add" && !o.flag("force") && old !== undefined && given !== undefined,
+  };
+}
+
 const OPTIONS: OptionSpecs = [
   { names: ["allow-empty"] },
   { names: ["n", "dry-run"] },
@@ -93,15 +118,18 @@ export function run(cli: Cli, args: ByteString[]): number {
     }
     saveNotes(cli, ref, tip, notes, message);
   };
-  const put = (target: ObjectId, text: ByteString, word: string, allowEmpty: boolean): void => {
-    const notes = new Map(listNotes(store, tree));
-    if (text === "" && !allowEmpty) {
-      cli.err(`Deleting the note of ${target}\n`);
-      if (notes.delete(target)) save(notes, `Notes removed by 'git notes ${word}'`);
-      return;
-    }
-    notes.set(target, store.write("blob", fromByteString(text)));
-    save(notes, `Notes added by 'git notes ${word}'`);
+  /** Gives objects a note, or with `undefined` none. */
+  const assign = (targets: ObjectId[], note: ObjectId | undefined): void => {
+    const chosen = new Set(targets);
+    const before = [...listNotes(store, tree)];
+    const others = before.filter(([id]) => !chosen.has(id));
+    const added = note === undefined ? [] : targets.map((id) => [id, note] as const);
+    if (added.length === 0 && others.length === before.length) return;
+
+    save(
+      new Map([...others, ...added]),
+      `Notes ${note ? "added" : "removed"} by 'git notes ${command}'`,
+    );
   };
   const o = parseOptions(cli, rest, OPTIONS, USAGE);
   if (o.rest.length > (MAX_ARGUMENTS.get(command) ?? Infinity)) {
@@ -137,21 +165,23 @@ export function run(cli: Cli, args: ByteString[]): number {
     case "edit": {
       const id = object(o.rest[0]);
       const note = findNote(store, tree, id);
-      const before = note === undefined ? "" : toByteString(readBlob(store, note));
-      let text = messageOf(cli, o);
-      if (command === "add" && note !== undefined && !o.flag("force")) {
-        if (text !== undefined) {
-          return cli.error(
-            `There is already a note for ${id}; pass -f to replace it`,
-          );
-        }
-      }
-      if (command === "append") {
-        text ??= editNote(cli, id, "");
-        text = before === "" || text === "" ? before + text : `${before}\n${text}`;
-      } else if (text === undefined) text = editNote(cli, id, before);
-      else if (o.list("reedit-message").length > 0) text = editNote(cli, id, text);
-      put(id, text, command, o.flag("allow-empty"));
+      const old = note && toByteString(readBlob(store, note));
+      const { fixed, draft, needsEditor, overwrites } = compositionOf(
+        command,
+        o,
+        old,
+        messageOf(cli, o),
+      );
+      if (overwrites) return cli.error(`There is already a note for ${id}; pass -f to replace it`);
+
+      const text = [fixed, needsEditor ? editNote(cli, id, draft) : draft].filter(Boolean).join(
+        "\n",
+      );
+      const blob = text || o.flag("allow-empty")
+        ? store.write("blob", fromByteString(text))
+        : undefined;
+      assign([id], blob);
+      if (blob === undefined) cli.err(`Deleting the note of ${id}\n`);
       return 0;
     }
     case "copy": {
@@ -184,32 +214,28 @@ export function run(cli: Cli, args: ByteString[]): number {
       return code;
     }
     case "remove": {
-      const notes = new Map(listNotes(store, tree));
       const names = o.flag("stdin") ? [...cli.stdinLines()] : o.rest.length > 0 ? o.rest : ["HEAD"];
-      let missing = false;
-      const count = notes.size;
-      for (const name of names) {
-        const id = object(name);
-        if (notes.delete(id)) cli.err(`Deleting the note of ${name}\n`);
-        else {
-          cli.err(`There is no note for ${name}\n`);
-          missing = true;
-        }
-      }
-      if (missing && !o.flag("ignore-missing")) return 1;
-      if (notes.size < count) save(notes, "Notes removed by 'git notes remove'");
-      return 0;
+      const ids = names.map(object);
+      // An object that is named twice has a note only the first time.
+      const firstMention = new Map(ids.map((id, at) => [id, at] as const).reverse());
+      const notes = new Map(listNotes(store, tree));
+      const found = ids.map((id, at) => notes.has(id) && firstMention.get(id) === at);
+      const isAccepted = o.flag("ignore-missing") || !found.includes(false);
+
+      if (isAccepted) assign(ids, undefined);
+      cli.err(
+        joinLines(
+          names.map((name, at) =>
+            found[at] ? `Deleting the note of ${name}` : `There is no note for ${name}`
+          ),
+        ),
+      );
+      return isAccepted ? 0 : 1;
     }
     case "prune": {
-      const notes = new Map(listNotes(store, tree));
-      let pruned = false;
-      for (const id of [...notes.keys()]) {
-        if (store.has(id)) continue;
-        if (o.flag("verbose") || o.flag("dry-run")) cli.out(`${id}\n`);
-        notes.delete(id);
-        pruned = true;
-      }
-      if (pruned && !o.flag("dry-run")) save(notes, "Notes removed by 'git notes prune'");
+      const gone = [...listNotes(store, tree)].map(([id]) => id).filter((id) => !store.has(id));
+      if (o.flag("verbose") || o.flag("dry-run")) cli.out(joinLines(gone));
+      if (!o.flag("dry-run")) assign(gone, undefined);
       return 0;
     }
     default:

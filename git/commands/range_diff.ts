@@ -81,10 +81,20 @@ function readSeries(cli: Cli, range: ByteString, pathspec: Pathspec): Patch[] {
   );
 }
 
+/** The title that a line gives to those below it: that of a section, or of an inner hunk. */
+function sectionTitle(line: ByteString): ByteString | undefined {
+  const text = line.split(/[\r\n]/, 1)[0]!;
+  const end = text.lastIndexOf(" ##");
+  if (text.startsWith(" ## ") && end >= " ## ".length) return text.slice(" ## ".length, end);
+
+  const marker = text.indexOf("@@ ");
+  return marker === 0 || marker === 1 ? text.slice(marker + "@@ ".length) : undefined;
+}
+
 function difference(before: ByteString, after: ByteString): ByteString {
   return formatHunks(fromByteString(before), fromByteString(after), {
     indentHeuristic: true,
-    heading: (line) => (/^ ## (.*) ##/.exec(line) ?? /^.?@@ (.*)/.exec(line))?.[1],
+    heading: sectionTitle,
   });
 }
 

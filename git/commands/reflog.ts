@@ -39,19 +39,18 @@ function prune(
   drops: (entry: ReflogEntry, at: number) => boolean,
 ): void {
   const entries = refs.readLog(name) ?? [];
-  const kept: ReflogEntry[] = [];
-  for (const [at, entry] of entries.entries()) {
-    const dropped = drops(entry, at);
-    if (o.flag("verbose")) {
-      cli.out(
-        `${!dropped ? "keep" : o.flag("dry-run") ? "would prune" : "prune"} ${entry.message}\n`,
-      );
-    }
-    if (!dropped) {
-      kept.push(
-        o.flag("rewrite") ? { ...entry, oldId: kept.at(-1)?.newId ?? refs.algorithm.zero } : entry,
-      );
-    }
+  const verdicts = entries.map(drops);
+  const survivors = entries.filter((_, at) => !verdicts[at]);
+  const chain = [refs.algorithm.zero, ...survivors.map(({ newId }) => newId)];
+  const kept = o.flag("rewrite")
+    ? survivors.map((entry, at) => ({ ...entry, oldId: chain[at]! }))
+    : survivors;
+
+  if (o.flag("verbose")) {
+    const loss = o.flag("dry-run") ? "would prune" : "prune";
+    cli.out(
+      entries.map(({ message }, at) => `${verdicts[at] ? loss : "keep"} ${message}\n`).join(""),
+    );
   }
   if (o.flag("dry-run")) return;
 

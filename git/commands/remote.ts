@@ -200,34 +200,31 @@ function setUrl(cli: Cli, o: Options): void {
   applyEdits(cli, { settings: exchanges.length > 0 ? exchanges : appending(key, [incoming!]) });
 }
 
-async function askDefaultBranch(cli: Cli, name: ByteString): Promise<ByteString> {
-  const { defaults } = await surveyRemote(cli, readRemote(cli.repo, name));
-  if (defaults.length === 1) return defaults[0]!;
-
-  const commands = defaults.map((branch) => `\n  git remote set-head ${name} ${branch}`);
-  throw failure(
-    1,
-    commands.length === 0
-      ? "Cannot tell which branch is the remote's default; name it"
-      : `Several branches could be the remote's default. Run one of these:${commands.join("")}`,
-  );
-}
-
 async function setHead(cli: Cli, o: Options): Promise<void> {
   const [name, given] = o.rest as [ByteString, ByteString?];
   const choices = [given !== undefined, o.flag("auto"), o.flag("delete")];
   if (choices.filter(Boolean).length !== 1) throw usageError("", USAGE);
-  if (o.flag("delete")) {
-    return applyEdits(cli, { deletions: [{ name: `refs/remotes/${name}/HEAD` }] });
-  }
 
-  const branch = given ?? await askDefaultBranch(cli, name);
-  const link = headLink(name, branch, "remote set-head");
-  if (!isRefName(link.target) || !cli.repo.refs.exists(link.target)) {
-    throw failure(1, `There is no ref '${link.target}'; fetch it first`);
+  // Each form names the branches that HEAD could point to; `--delete` names none.
+  const branches = o.flag("auto")
+    ? (await surveyRemote(cli, readRemote(cli.repo, name))).defaults
+    : o.rest.slice(1);
+  const links = branches.map((branch) => headLink(name, branch, "remote set-head"));
+  const unfetched = links.find(({ target }) => !isRefName(target) || !cli.repo.refs.exists(target));
+  if (o.flag("auto") && links.length !== 1) {
+    const choice = branches.join(" | ") || "BRANCH";
+    throw failure(
+      1,
+      `Cannot tell the remote's default; run 'git remote set-head ${name} (${choice})'`,
+    );
   }
-  applyEdits(cli, { links: [link] });
-  if (given === undefined) cli.out(`${name}/HEAD set to ${branch}\n`);
+  if (unfetched) throw failure(1, `There is no ref '${unfetched.target}'; fetch it first`);
+
+  applyEdits(
+    cli,
+    links.length > 0 ? { links } : { deletions: [{ name: `refs/remotes/${name}/HEAD` }] },
+  );
+  if (o.flag("auto")) cli.out(`${name}/HEAD set to ${branches[0]}\n`);
 }
 
 async function show(cli: Cli, o: Options, verbose: boolean): Promise<void> {

@@ -25,27 +25,34 @@ import { makePathspec } from "../verbs/revisions.ts";
 import { die } from "../verbs/context.ts";
 import { mergeStages } from "../verbs/restore.ts";
 import type { Cli } from "./cli.ts";
-import { parseOptions, usageError } from "./_options.ts";
+import { type Options, parseOptions, usageError } from "./_options.ts";
 import { expiryTime } from "./_revision_arguments.ts";
 
 const USAGE =
   "git rerere [status | remaining | diff | clear | gc]\n       git rerere forget PATH...";
 
-function collectGarbage(cli: Cli): void {
-  const cutoff = (key: string, days: string): number => {
-    const text = cli.config.get(key) ?? days;
-    return expiryTime(cli, /^\d+$/.test(text) ? `${text}.days.ago` : text) * 1000;
-  };
-  for (const { name } of listDirectory(`${cli.repo.paths.commonDir}/rr-cache`)) {
-    for (const variant of variantsOf(cli, name)) {
-      const resolved = stat(imagePath(cli, variant, "postimage"));
-      const usedMs = (resolved ?? stat(imagePath(cli, variant, "preimage")))?.mtime?.getTime() ?? 0;
-      if (
-        usedMs <
-          (resolved ? cutoff("gc.rerereresolved", "60") : cutoff("gc.rerereunresolved", "15"))
-      ) dropVariant(cli, variant);
-    }
-  }
+/** The first of these files that a record has gives its age, and the setting that limits it. */
+const LIFETIMES = [
+  { image: "postimage", key: "gc.rerereresolved", days: "60" },
+  { image: "preimage", key: "gc.rerereunresolved", days: "15" },
+] as const;
+
+function expireRecords(cli: Cli): void {
+  const records = [...listDirectory(`${cli.repo.paths.commonDir}/rr-cache`)]
+    .flatMap(({ name }) => variantsOf(cli, name));
+  const byLifetime = Map.groupBy(
+    records,
+    (record) => LIFETIMES.find(({ image }) => stat(imagePath(cli, record, image))) ?? LIFETIMES[1],
+  );
+
+  const expired = [...byLifetime].flatMap(([{ image, key, days }, group]) => {
+    const limit = (cli.config.get(key) ?? days).replace(/^\d+$/, "$&.days.ago");
+    const limitMs = expiryTime(cli, limit) * 1000;
+    return group.filter((record) =>
+      Number(stat(imagePath(cli, record, image))?.mtime ?? 0) < limitMs
+    );
+  });
+  for (const record of expired) dropVariant(cli, record);
 }
 
 /** The texts that conflicted files had before they were resolved, rebuilt from the index. */
@@ -72,39 +79,39 @@ function forget(cli: Cli, spec: Pathspec): void {
   }
 }
 
+function unresolvedPaths(cli: Cli): ByteString[] {
+  const open = readOpenConflicts(cli);
+  const index = cli.repo.readIndex();
+  return unmergedPaths(index).filter((path) => open.has(path) || !isContentConflict(index, path));
+}
+
+function showProgress(cli: Cli): void {
+  for (const [path, variant] of readOpenConflicts(cli)) {
+    const [before, after] = [imagePath(cli, variant, "preimage"), cli.repo.worktreePath(path)]
+      .map((file) =>
+        readFileIfAny(file) ?? die(`Cannot compare '${path}' with its recorded conflict`)
+      );
+    const hunks = formatHunks(before!, after!, { heading: () => undefined });
+    cli.out(`--- a/${path}\n+++ b/${path}\n${hunks}`);
+  }
+}
+
+const ACTIONS = new Map<ByteString | undefined, (cli: Cli, o: Options) => void>([
+  ["clear", (cli) => clearOpenConflicts(cli)],
+  ["diff", showProgress],
+  ["forget", (cli, o) => forget(cli, makePathspec(cli, o.rest.slice(1)))],
+  ["gc", expireRecords],
+  ["remaining", (cli) => cli.out(joinLines(unresolvedPaths(cli)))],
+  ["status", (cli) => cli.out(joinLines(readOpenConflicts(cli).keys()))],
+  [undefined, (cli, o) => rerere(cli, o.toggle("rerere-autoupdate"))],
+]);
+
 /** `git rerere` */
 export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(cli, args, [{ names: ["rerere-autoupdate"] }], USAGE);
-  const [word, ...paths] = o.rest;
-  if (
-    word !== undefined && !["clear", "forget", "diff", "status", "remaining", "gc"].includes(word)
-  ) throw usageError("", USAGE);
-  if (!rerereEnabled(cli)) return 0;
-  const open = readOpenConflicts(cli);
-  if (word === undefined) rerere(cli, o.toggle("rerere-autoupdate"));
-  else if (word === "clear") clearOpenConflicts(cli);
-  else if (word === "gc") collectGarbage(cli);
-  else if (word === "forget") forget(cli, makePathspec(cli, paths));
-  else if (word === "status") cli.out(joinLines(open.keys()));
-  else if (word === "remaining") {
-    const index = cli.repo.readIndex();
-    cli.out(
-      joinLines(
-        unmergedPaths(index).filter((path) => open.has(path) || !isContentConflict(index, path)),
-      ),
-    );
-  } else {
-    for (const [path, variant] of open) {
-      const [before, after] = [imagePath(cli, variant, "preimage"), cli.repo.worktreePath(path)]
-        .map((file) =>
-          readFileIfAny(file) ?? die(`Cannot compare '${path}' with its recorded conflict`)
-        );
-      cli.out(
-        `--- a/${path}\n+++ b/${path}\n${
-          formatHunks(before!, after!, { heading: () => undefined })
-        }`,
-      );
-    }
-  }
+  const action = ACTIONS.get(o.rest[0]);
+  if (action === undefined) throw usageError("", USAGE);
+
+  if (rerereEnabled(cli)) action(cli, o);
   return 0;
 }

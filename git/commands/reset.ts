@@ -13,18 +13,18 @@ import { applyChosenHunks } from "./_patch_mode.ts";
 import { pathArguments } from "./_pathspec_file.ts";
 
 const OPTIONS: OptionSpecs = [
-  { names: ["q", "quiet"] },
-  { names: ["refresh"] },
-  { names: ["mixed"] },
-  { names: ["soft"] },
   { names: ["hard"] },
-  { names: ["merge"] },
-  { names: ["keep"] },
-  { names: ["p", "patch"] },
   { names: ["N", "intent-to-add"] },
-  { names: ["recurse-submodules"], kind: "optional" },
-  { names: ["pathspec-from-file"], kind: "value" },
+  { names: ["keep"] },
+  { names: ["merge"] },
+  { names: ["mixed"] },
+  { names: ["p", "patch"] },
   { names: ["pathspec-file-nul"] },
+  { names: ["pathspec-from-file"], kind: "value" },
+  { names: ["q", "quiet"] },
+  { names: ["recurse-submodules"], kind: "optional" },
+  { names: ["refresh"] },
+  { names: ["soft"] },
 ];
 
 /** `git reset` */

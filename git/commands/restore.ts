@@ -11,22 +11,22 @@ import { pathArguments } from "./_pathspec_file.ts";
 import { restorePaths } from "./_restore_options.ts";
 
 const OPTIONS: OptionSpecs = [
+  { names: ["conflict"], kind: "value" },
+  { names: ["ignore-skip-worktree-bits"] },
+  { names: ["ignore-unmerged"] },
+  { names: ["m", "merge"] },
+  { names: ["2", "ours"] },
+  { names: ["overlay"] },
+  { names: ["p", "patch"] },
+  { names: ["pathspec-file-nul"] },
+  { names: ["pathspec-from-file"], kind: "value" },
+  { names: ["progress"], unread: "harmless" },
+  { names: ["q", "quiet"] },
+  { names: ["recurse-submodules"], kind: "optional" },
   { names: ["s", "source"], kind: "value" },
   { names: ["S", "staged"] },
-  { names: ["W", "worktree"] },
-  { names: ["ignore-unmerged"] },
-  { names: ["overlay"] },
-  { names: ["q", "quiet"] },
-  { names: ["progress"], unread: "harmless" },
-  { names: ["m", "merge"] },
-  { names: ["conflict"], kind: "value" },
-  { names: ["2", "ours"] },
   { names: ["3", "theirs"] },
-  { names: ["p", "patch"] },
-  { names: ["recurse-submodules"], kind: "optional" },
-  { names: ["pathspec-from-file"], kind: "value" },
-  { names: ["pathspec-file-nul"] },
-  { names: ["ignore-skip-worktree-bits"] },
+  { names: ["W", "worktree"] },
 ];
 
 /** A place that can be restored. */

@@ -10,15 +10,15 @@ import { type Options, type OptionSpecs, parseOptions } from "./_options.ts";
 import { pathArguments } from "./_pathspec_file.ts";
 
 const OPTIONS: OptionSpecs = [
-  { names: ["n", "dry-run"] },
-  { names: ["q", "quiet"] },
   { names: ["cached"] },
+  { names: ["n", "dry-run"] },
   { names: ["f", "force"] },
-  { names: ["r"] },
   { names: ["ignore-unmatch"] },
-  { names: ["sparse"] },
-  { names: ["pathspec-from-file"], kind: "value" },
   { names: ["pathspec-file-nul"] },
+  { names: ["pathspec-from-file"], kind: "value" },
+  { names: ["q", "quiet"] },
+  { names: ["r"] },
+  { names: ["sparse"] },
 ];
 
 /** `git rm` */

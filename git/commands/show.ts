@@ -91,16 +91,20 @@ function viewers(
 /** Parses the options of `log`, whose defaults here are `HEAD`, `--patch` and `--cc`. */
 function showSettings(cli: Cli, args: ByteString[]): ReturnType<typeof logSettings> {
   const { revs, settings, diff } = logSettings(cli, args);
-  if (settings.graph) die("'git show' draws no graph; use 'git log --graph'");
-
-  if (namesNothing(revs)) {
-    revs.names = [{ name: "HEAD", id: cli.revision("HEAD"), negative: false }];
-    revs.include = revs.names;
-  }
+  const lacksFormat = !diff.given && !diff.quiet;
+  const lacksMergeFormat = !settings.walk.firstParent && diff.impliedPatches === undefined;
+  Object.assign(
+    diff,
+    lacksFormat && { patch: true, given: true },
+    lacksMergeFormat && { combined: "cc" },
+  );
   if (settings.walk.firstParent) diff.diffsMainlineOnly();
-  else if (diff.impliedPatches === undefined) diff.combined = "cc";
-  if (!diff.given && !diff.quiet) diff.patch = diff.given = true;
-  return { revs, settings, diff };
+
+  if (settings.graph) die("'git show' draws no graph; use 'git log --graph'");
+  if (!namesNothing(revs)) return { revs, settings, diff };
+
+  const names = [{ name: "HEAD", id: cli.revision("HEAD"), negative: false }];
+  return { revs: { ...revs, names, include: names }, settings, diff };
 }
 
 /** `git show` */

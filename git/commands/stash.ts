@@ -4,7 +4,7 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import { peelTo, readCommit } from "../objects/object_store.ts";
+import { readCommit } from "../objects/object_store.ts";
 import { diffTreeIndex, flattenTree, writeFilesTree } from "../status.ts";
 import { makePathspec } from "../verbs/revisions.ts";
 import { makeStash, reportConflicts, stashTrees, storeStash } from "../verbs/stash_commit.ts";
@@ -47,16 +47,16 @@ function push(
   message: ByteString | undefined,
   paths: readonly ByteString[],
 ): number {
-  const untracked = o.flag("include-untracked") || o.flag("all");
-  if (untracked && o.flag("patch")) {
-    throw new Exit(1, "Cannot combine --patch with --include-untracked or --all\n");
-  }
-  if (untracked && o.flag("staged")) {
+  // A stash holds either less than the tracked changes, or more.
+  const [less, more] = [["patch", "staged"], ["all", "include-untracked"]]
+    .map((names) => names.find((name) => o.flag(name)));
+  if (less && more) {
     throw new Exit(
       1,
-      "error: Cannot combine --staged with --include-untracked or --all\n",
+      `${less === "staged" ? "error: " : ""}Cannot combine --${less} with --${more}\n`,
     );
   }
+
   const choose = o.lastOf("patch", "staged") && (() => choosePart(cli, o, paths));
   pushStash(cli, paths, {
     ...stashOptions(o),
@@ -132,101 +132,91 @@ const PUSH_OPTIONS: OptionSpecs = [
   { names: ["S", "staged"] },
 ];
 
+const QUIET: OptionSpecs = [{ names: ["q", "quiet"] }];
+const APPLY_OPTIONS: OptionSpecs = [{ names: ["index"] }, ...QUIET];
+
+type Action = (cli: Cli, args: ByteString[]) => number | Promise<number>;
+
+/** An action on the one entry that its arguments name. */
+function onEntry(
+  specs: OptionSpecs,
+  act: (cli: Cli, stash: NamedStash, options: { index: boolean; quiet: boolean }) => number,
+): Action {
+  return (cli, args) => {
+    const o = parseOptions(cli, args, specs, USAGE);
+    return act(cli, oneStash(cli, o.rest), { index: o.flag("index"), quiet: o.flag("quiet") });
+  };
+}
+
+async function branch(cli: Cli, [name, ...names]: ByteString[]): Promise<number> {
+  if (name === undefined) throw new Exit(1, "Name the branch to create\n");
+  const stash = oneStash(cli, names);
+  const base = readCommit(cli.repo.objects, stash.id).parents[0]!;
+  if (!await succeeds(cli, ["checkout", "-b", name, base])) return 1;
+
+  cli.reopen();
+  if (unstash(cli, stash, { index: true }) !== "applied") return 1;
+  return stash.index === undefined ? 0 : dropStash(cli, stash, false);
+}
+
+function clear(cli: Cli, args: ByteString[]): number {
+  const { refs, algorithm } = cli.repo;
+  if (args.length > 0) {
+    return cli.error(
+      "'git stash clear' takes no arguments; remove one entry with 'git stash drop'",
+    );
+  }
+  if (refs.exists(STASH_REF)) refs.update({ name: STASH_REF, newId: algorithm.zero });
+  return 0;
+}
+
+function list(cli: Cli, args: ByteString[]): number | Promise<number> {
+  const defaults = ["--first-parent", "--walk-reflogs", "--format=%gd: %gs"];
+  return cli.repo.refs.exists(STASH_REF) ? log(cli, [...defaults, ...args, "stash", "--"]) : 0;
+}
+
+function store(cli: Cli, args: ByteString[]): number {
+  const o = parseOptions(cli, args, [{ names: ["m", "message"], kind: "value" }, ...QUIET], USAGE);
+  const commit = o.rest.length === 1 && cli.tryCommit(o.rest[0]!);
+  if (commit) storeStash(cli, commit, o.text("message") ?? 'Created via "git stash store".');
+  else if (!o.flag("quiet")) cli.err(`Name one commit to store, not '${o.rest.join(" ")}'\n`);
+  return commit ? 0 : 1;
+}
+
+/** The subcommands other than `push` and `save`. */
+const ACTIONS = new Map<ByteString, Action>([
+  ["apply", onEntry(APPLY_OPTIONS, (...call) => unstash(...call) === "applied" ? 0 : 1)],
+  ["branch", branch],
+  ["clear", clear],
+  ["create", create],
+  ["drop", onEntry(QUIET, (cli, stash, { quiet }) => dropStash(cli, stash, quiet))],
+  ["list", list],
+  ["pop", onEntry(APPLY_OPTIONS, popStash)],
+  ["show", show],
+  ["store", store],
+]);
+
 /** `git stash` */
 export async function run(cli: Cli, args: ByteString[]): Promise<number> {
-  const { repo } = cli;
-  const word = args[0];
-  const rest = args.slice(1);
-  switch (word) {
-    case "list":
-      if (!repo.refs.exists(STASH_REF)) return 0;
-      return await log(cli, ["--format=%gd: %gs", "-g", "--first-parent", ...rest, "stash", "--"]);
-    case "show":
-      return await show(cli, rest);
-    case "clear":
-      if (rest.length > 0) {
-        throw new Exit(
-          1,
-          "error: 'git stash clear' takes no arguments; remove one entry with 'git stash " +
-            "drop'\n",
-        );
-      }
-      if (repo.refs.exists(STASH_REF)) {
-        repo.refs.update({ name: STASH_REF, newId: repo.algorithm.zero });
-      }
-      return 0;
-    case "drop": {
-      const o = parseOptions(cli, rest, [{ names: ["q", "quiet"] }], USAGE);
-      return dropStash(cli, oneStash(cli, o.rest), o.flag("quiet"));
-    }
-    case "apply":
-    case "pop": {
-      const o = parseOptions(cli, rest, [{ names: ["index"] }, { names: ["q", "quiet"] }], USAGE);
-      const stash = oneStash(cli, o.rest);
-      const options = { index: o.flag("index"), quiet: o.flag("quiet") };
-      if (word === "pop") return popStash(cli, stash, options);
-      return unstash(cli, stash, options) === "applied" ? 0 : 1;
-    }
-    case "branch": {
-      const [branch, ...names] = rest;
-      if (branch === undefined) throw new Exit(1, "Name the branch to create\n");
-      const stash = oneStash(cli, names);
-      const base = readCommit(repo.objects, stash.id).parents[0]!;
-      if (!await succeeds(cli, ["checkout", "-b", branch, base])) return 1;
-      cli.reopen();
-      if (unstash(cli, stash, { index: true }) !== "applied") return 1;
-      return stash.index === undefined ? 0 : dropStash(cli, stash, false);
-    }
-    case "create":
-      return create(cli, rest);
-    case "store": {
-      const o = parseOptions(cli, rest, [
-        { names: ["m", "message"], kind: "value" },
-        { names: ["q", "quiet"] },
-      ], USAGE);
-      if (o.rest.length !== 1) {
-        throw new Exit(1, "Name one commit to store\n");
-      }
-      const id = cli.tryRevision(o.rest[0]!);
-      const commit = id === undefined ? undefined : peelTo(repo.objects, id, "commit");
-      if (commit === undefined) {
-        if (!o.flag("quiet")) cli.err(`Cannot store ${o.rest[0]} in ${STASH_REF}\n`);
-        return 1;
-      }
-      storeStash(cli, commit, o.text("message") ?? 'Created via "git stash store".');
-      return 0;
-    }
-    case "save": {
-      const o = parseOptions(cli, rest, PUSH_OPTIONS, USAGE, { stopAtArgument: true });
-      return push(cli, o, o.rest.length > 0 ? o.rest.join(" ") : o.text("message"), []);
-    }
-    case "push": {
-      const o = parseOptions(cli, rest, PUSH_OPTIONS, USAGE);
-      return push(cli, o, o.text("message"), pathArguments(cli, o));
-    }
-    case "-h":
-      cli.out(`usage: ${USAGE}\n`);
-      return 129;
-    default: {
-      // Without a word, or with options only, it is push.
-      if (word !== undefined && !word.startsWith("-")) {
-        throw new Exit(
-          128,
-          `fatal: There is no subcommand '${word}'; to stash a path, write 'git stash push ` +
-            "PATH'\n",
-        );
-      }
-      const o = parseOptions(cli, args, PUSH_OPTIONS, USAGE);
-      if (o.rest.length > 0 && o.dashes !== 0 && !o.flag("patch")) {
-        throw new Exit(
-          128,
-          `fatal: There is no subcommand '${o.rest[0]}'; to stash a path, write 'git stash ` +
-            "push PATH'\n",
-        );
-      }
-      return push(cli, o, o.text("message"), pathArguments(cli, o));
-    }
+  if (args[0] === "-h") {
+    cli.out(`usage: ${USAGE}\n`);
+    return 129;
   }
+  const rest = [...args];
+  const word = rest[0]?.startsWith("-") ? undefined : rest.shift();
+  const action = ACTIONS.get(word ?? "push");
+  if (action !== undefined) return await action(cli, rest);
+
+  const o = parseOptions(cli, rest, PUSH_OPTIONS, USAGE, { stopAtArgument: word === "save" });
+  if (word === "save") {
+    return push(cli, o, o.rest.length > 0 ? o.rest.join(" ") : o.text("message"), []);
+  }
+
+  // A misspelled subcommand must not pass for a path.
+  const suspect = word ?? (o.dashes === 0 || o.flag("patch") ? undefined : o.rest[0]);
+  return word === "push" || suspect === undefined
+    ? push(cli, o, o.text("message"), pathArguments(cli, o))
+    : die(`There is no subcommand '${suspect}'; to stash a path, write 'git stash push PATH'`);
 }
 
 /** The changes that `--patch` or `--staged` stashes. */

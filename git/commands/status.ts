@@ -9,20 +9,20 @@ import type { Cli } from "./cli.ts";
 import { type Options, type OptionSpecs, parseOptions } from "./_options.ts";
 
 const OPTIONS: OptionSpecs = [
-  { names: ["v", "verbose"], kind: "count" },
-  { names: ["s", "short"] },
-  { names: ["b", "branch"] },
-  { names: ["show-stash"] },
   { names: ["ahead-behind"] },
-  { names: ["porcelain"], kind: "optional", negatable: false },
-  { names: ["long"] },
-  { names: ["z", "null"] },
-  { names: ["u", "untracked-files"], kind: "optional" },
-  { names: ["ignored"], kind: "optional" },
-  { names: ["ignore-submodules"], kind: "optional" },
+  { names: ["b", "branch"] },
   { names: ["column"], kind: "optional" },
-  { names: ["no-renames"] },
   { names: ["M", "find-renames"], kind: "optional" },
+  { names: ["ignore-submodules"], kind: "optional" },
+  { names: ["ignored"], kind: "optional" },
+  { names: ["long"] },
+  { names: ["no-renames"] },
+  { names: ["z", "null"] },
+  { names: ["porcelain"], kind: "optional", negatable: false },
+  { names: ["s", "short"] },
+  { names: ["show-stash"] },
+  { names: ["u", "untracked-files"], kind: "optional" },
+  { names: ["v", "verbose"], kind: "count" },
 ];
 
 /** `git status` */

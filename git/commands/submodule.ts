@@ -229,20 +229,31 @@ async function describeIn(top: Superproject, path: ByteString, id: ObjectId): Pr
   return code === 0 ? ` (${trimSpace(out)})` : "";
 }
 
+/** The sign and the commit of a line of `status`. Only a live submodule can say more about it. */
+function standingOf(
+  { repo, o }: Superproject,
+  link: Gitlink,
+): { sign: string; commit: ObjectId; isLive: boolean } {
+  const { path, id, stage } = link.entry;
+  const head = isActiveSubmodule(repo, mapped(link)) && stage === 0 &&
+    submoduleHead(repo.worktreePath(path));
+  return head
+    ? { sign: head === id ? " " : "+", commit: o.flag("cached") ? id : head, isLive: true }
+    : {
+      sign: stage === 0 ? "-" : "U",
+      commit: stage === 0 ? id : repo.algorithm.zero,
+      isLive: false,
+    };
+}
+
 async function showStatus(top: Superproject, paths: ByteString[]): Promise<void> {
   for (const link of top.list(paths)) {
-    const { entry: { path, id, stage }, shown } = link;
-    const head = isActiveSubmodule(top.repo, mapped(link))
-      ? submoduleHead(top.repo.worktreePath(path))
-      : undefined;
-    if (stage > 0) top.say(`U${top.repo.algorithm.zero} ${shown}`);
-    else if (head === undefined) top.say(`-${id} ${shown}`);
-    else {
-      const commit = top.o.flag("cached") ? id : head;
-      top.say(`${head === id ? " " : "+"}${commit} ${shown}${await describeIn(top, path, commit)}`);
-      using inner = top.enter(path);
-      if (inner !== undefined) await showStatus(inner, []);
-    }
+    const { sign, commit, isLive } = standingOf(top, link);
+    const name = isLive ? await describeIn(top, link.entry.path, commit) : "";
+    top.say(`${sign}${commit} ${link.shown}${name}`);
+
+    using inner = isLive ? top.enter(link.entry.path) : undefined;
+    if (inner !== undefined) await showStatus(inner, []);
   }
 }
 

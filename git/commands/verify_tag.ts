@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { ByteString } from "../_bytes.ts";
+import { type ByteString, joinLines } from "../_bytes.ts";
 import { reportSignature } from "../verbs/signing.ts";
 import type { Cli } from "./cli.ts";
 import { parseOptions, usageError } from "./_options.ts";
@@ -13,24 +13,23 @@ import { expandRefFormat } from "./_ref_format.ts";
 export function run(cli: Cli, args: ByteString[]): number {
   const usage = "git verify-tag [options] TAG...";
   const o = parseOptions(cli, args, [
-    { names: ["v", "verbose"] },
-    { names: ["raw"] },
     { names: ["format"], kind: "value" },
+    { names: ["raw"] },
+    { names: ["v", "verbose"] },
   ], usage);
   if (o.rest.length === 0) throw usageError("", usage);
   const format = o.text("format");
-  let failed = 0;
-  for (const name of o.rest) {
+  const shown = { show: o.flag("verbose") && format === undefined, raw: o.flag("raw") };
+
+  const tags = o.rest.flatMap((name) => {
     const id = cli.tryRevision(name);
-    if (id === undefined) {
-      failed = cli.error(`There is no tag '${name}'`);
-      continue;
-    }
-    const shown = { show: o.flag("verbose") && format === undefined, raw: o.flag("raw") };
-    if (!reportSignature(cli, "tag", id, name, shown)) failed = 1;
-    else if (format !== undefined) {
-      cli.out(`${expandRefFormat(cli, format, { name, id }, (text) => text)}\n`);
-    }
+    if (id === undefined) cli.error(`There is no tag '${name}'`);
+    return id === undefined ? [] : { name, id };
+  });
+  const genuine = tags.filter(({ name, id }) => reportSignature(cli, "tag", id, name, shown));
+
+  if (format !== undefined) {
+    cli.out(joinLines(genuine.map((tag) => expandRefFormat(cli, format, tag, (text) => text))));
   }
-  return failed;
+  return genuine.length === o.rest.length ? 0 : 1;
 }

@@ -4,6 +4,7 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
+import { isGitlinkMode } from "../objects/objects.ts";
 import { findInTree } from "../revision.ts";
 import { writeIndexTree } from "../status.ts";
 import { die, Exit } from "../verbs/context.ts";
@@ -20,36 +21,24 @@ export function run(cli: Cli, args: ByteString[]): number {
   );
   const { repo } = cli;
   const index = repo.readIndex();
-  if (index.unmerged) {
-    const lines = index.entries.filter((entry) => entry.stage > 0).map((entry) =>
-      `${entry.path}: unmerged (${entry.id})\n`
-    ).join("");
-    throw new Exit(128, `${lines}fatal: Cannot write a tree while the index has conflicts\n`);
-  }
-  if (!o.flag("missing-ok")) {
-    for (const entry of index.entries) {
-      if (
-        (entry.mode & 0o170000) !== 0o160000 && !entry.intentToAdd && !repo.objects.has(entry.id)
-      ) {
-        throw new Exit(
-          128,
-          `error: '${entry.path}' points to ${entry.id}, which is missing\n` +
-            "fatal: Cannot write the tree; pass --missing-ok to allow that\n",
-        );
-      }
+  const checksObjects = !o.flag("missing-ok") && !index.unmerged;
+  const obstacles = index.entries.flatMap(({ path, id, mode, stage, intentToAdd }) => {
+    if (checksObjects && !intentToAdd && !isGitlinkMode(mode) && !repo.objects.has(id)) {
+      return `error: '${path}' points to ${id}, which is missing; --missing-ok allows that\n`;
     }
+    return stage > 0 ? `${path}: unmerged (${id})\n` : [];
+  });
+  if (obstacles.length > 0) {
+    throw new Exit(128, `${obstacles.join("")}fatal: Cannot write a tree with these entries\n`);
   }
-  const id = writeIndexTree(repo, index);
-  const prefix = o.text("prefix");
-  if (prefix !== undefined) {
-    const inner = findInTree(repo, id, prefix.replace(/\/$/, ""));
-    if (inner === undefined) die(`The index has no folder '${prefix}'`);
-    cli.out(`${inner.id}\n`);
-    return 0;
-  }
-  cli.out(`${id}\n`);
+
+  const root = writeIndexTree(repo, index);
+  const folder = o.text("prefix")?.replace(/\/$/, "");
+  const id = folder === undefined ? root : findInTree(repo, root, folder)?.id;
+  cli.out(`${id ?? die(`The index has no folder '${folder}'`)}\n`);
+
   try {
-    repo.writeIndex(index, repo.lockIndex());
+    if (folder === undefined) repo.writeIndex(index, repo.lockIndex());
   } catch { /* Keeping the trees in the index is only a short cut. */ }
   return 0;
 }

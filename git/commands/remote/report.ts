@@ -124,16 +124,15 @@ function routesOf(context: Context, refspec: Refspec, survey: Survey): Route[] {
 
 /** What a push would do along a route; `undefined` if its source does not exist. */
 function forecast(context: Context, [source, target]: Route, survey: Survey): string | undefined {
-  if (source === "") return "delete";
-  const ours = context.tryRevision(source);
-  const theirs = survey.refs.get(target)?.id;
-  if (ours === undefined) return undefined;
-  if (theirs === undefined) return "create";
-  if (theirs === ours) return "up to date";
-
   const { objects } = context.repo;
-  const isAhead = objects.has(theirs) && isFastForward(objects, theirs, ours);
-  return isAhead ? "fast-forwardable" : "local out of date";
+  const theirs = survey.refs.get(target)?.id;
+  const ours = source && context.tryRevision(source);
+  if (ours && theirs) {
+    const losesCommits = ours !== theirs &&
+      !(objects.has(theirs) && isFastForward(objects, theirs, ours));
+    return losesCommits ? "local out of date" : ours === theirs ? "up to date" : "fast-forwardable";
+  }
+  return ours ? "create" : source ? undefined : "delete";
 }
 
 function pushRows(context: Context, remote: Remote, survey: Survey | undefined): Row[] {
